@@ -608,7 +608,7 @@ static const struct cli_command table[] = {
      .summary = "save the volumes of an app now",
      .text = "The member 'backup' of the app's definition says where to, and how. The id "
              "of a volume selects one instance.",
-     .options = OPERATES,
+     .options = OPERATES | CLI_BIT(CLI_ACCEPT_SIZE),
      .least = 1,
      .most = 1,
      .first = CLI_APP,
@@ -647,7 +647,8 @@ static const struct cli_command table[] = {
          "  muster volume restore shop/db\n"
          "  muster volume restore shop/db --backup=latest",
      .options = CLI_BIT(CLI_INSTEAD_OF) | CLI_BIT(CLI_AT_NODE) |
-                CLI_BIT(CLI_FROM_BACKUP) | CLI_BIT(CLI_FORCE_MOVE) | OPERATES,
+                CLI_BIT(CLI_FROM_BACKUP) | CLI_BIT(CLI_FORCE_MOVE) |
+                CLI_BIT(CLI_EMPTY_REST) | OPERATES,
      .least = 1,
      .most = 2,
      .first = CLI_APP,

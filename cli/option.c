@@ -152,9 +152,17 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_AT_NODE] = {"node", 0, "NODE", CLI_NODE, "Restore the data on this host."},
     [CLI_TO_NODE] = {"to", 0, "NODE", CLI_NODE,
                      "The new host. Default: the leader chooses one."},
-    [CLI_FORCE_MOVE] = {"force", 0, NULL, CLI_NOTHING,
-                        "Go on although a borrower must then wait until its other "
-                        "volumes are on the same host."},
+    [CLI_FORCE_MOVE] =
+        {"force", 0, NULL, CLI_NOTHING,
+         "Go on although a borrower must then wait until its other "
+         "volumes are on the same host, or a path of the old host stays behind."},
+    [CLI_ACCEPT_SIZE] = {"accept-size", 0, NULL, CLI_NOTHING,
+                         "The data has shrunk on purpose. Take this backup's size as "
+                         "right, and let the larger backups be pruned."},
+    [CLI_EMPTY_REST] =
+        {"empty-rest", 0, NULL, CLI_NOTHING,
+         "Start without the volumes and files that the backup does not cover, such as "
+         "those beside a dump. Otherwise they stay as they are."},
     [CLI_MOVE_VOLUMES] =
         {"move-volumes", 0, NULL, CLI_NOTHING,
          "First move the instances with persistent volumes to other hosts, with their "

@@ -86,6 +86,8 @@ enum cli_option {
     CLI_AT_NODE,
     CLI_TO_NODE,
     CLI_FORCE_MOVE,
+    CLI_ACCEPT_SIZE,
+    CLI_EMPTY_REST,
     CLI_MOVE_VOLUMES,
     CLI_FOLLOW,
     CLI_TAIL,

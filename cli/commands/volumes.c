@@ -229,8 +229,8 @@ int cli_volume_restore(struct cli_session *s)
         return cli_volume_operate(s);
     }
     if (cli_has(&s->args, CLI_DETACH) || cli_has(&s->args, CLI_TIMEOUT) ||
-        cli_has(&s->args, CLI_FORCE_MOVE)) {
-        cli_error(s, "--detach, --timeout and --force need --backup.");
+        cli_has(&s->args, CLI_FORCE_MOVE) || cli_has(&s->args, CLI_EMPTY_REST)) {
+        cli_error(s, "--empty-rest, --detach, --timeout and --force need --backup.");
         return CLI_USAGE;
     }
     json_t *rows = NULL;

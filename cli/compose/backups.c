@@ -3,9 +3,11 @@
 
 #include <string.h>
 
+#include "base/alloc.h"
 #include "cli/compose/holders.h"
 #include "cli/compose/stores.h"
 #include "cli/fields.h"
+#include "common/backups/pins.h"
 
 static json_t *persistent_of(const json_t *app, const char *name)
 {
@@ -104,30 +106,142 @@ static void lift_backup(struct cmp_run *r, const struct cmp_node *volume, json_t
     }
 }
 
-static void check_service_backup(struct cmp_run *r, const struct cmp_app *a, json_t *apps)
+/* ---- the backup of a service ---- */
+
+static bool has_data_of_its_own(const json_t *app)
+{
+    size_t i;
+    const json_t *volume;
+    bool has = false;
+    json_array_foreach (json_object_get(json_object_get(app, "container"), "volumes"), i,
+                        volume) {
+        const json_t *persistent = json_object_get(volume, "persistent");
+        bool is_pin = cli_integer(persistent, "size") == PLUG_PIN_MB &&
+                      plug_is_pin_name(cli_text(volume, "containerPath"));
+        has |= persistent != NULL && !is_pin;
+    }
+    return has;
+}
+
+/* Return the service's backup as a holder can have it. The dump and the check are about
+ * the service's own volumes, if it has any. */
+static json_t *backup_for_holder(const json_t *service)
+{
+    static const char *const of_dump[] = {"method", "cmd", "path", "maxPauseSeconds"};
+    json_t *backup = json_deep_copy(json_object_get(service, "backup"));
+    if (!has_data_of_its_own(service)) {
+        return backup;
+    }
+    bool dumps = cli_is(backup, "method", "command");
+    for (size_t i = 0; dumps && i < MU_COUNT_OF(of_dump); i++) {
+        (void)json_object_del(backup, of_dump[i]);
+    }
+    (void)json_object_del(json_object_get(backup, "verify"), "cmd");
+    return backup;
+}
+
+/* Give the service's backup to the holder of a volume that it borrows. Return true if the
+ * volume is saved. */
+static bool cover_loan(struct cmp_apps *all,
+                       const struct cmp_app *a,
+                       const struct cmp_store *store,
+                       json_t *apps)
 {
     const struct cmp_node *at = cmp_get(a->service, "x-muster.backup");
-    size_t i;
-    const json_t *loan;
-    if (at == NULL) {
-        return;
-    }
-    if (a->is_job || (!a->has_persistent_volume &&
-                      cmp_get(a->service, "x-muster.container.volumes") == NULL)) {
-        cmp_error(r, at,
-                  "'%s' has no volume of its own. For a shared volume, put 'backup' into "
-                  "the 'x-muster' of the top-level volume.",
-                  a->service->key);
-        return;
-    }
-    json_array_foreach (json_object_get(a->json, "borrows"), i, loan) {
-        if (json_object_get(cli_find(apps, "id", cli_text(loan, "app")), "backup") ==
-            NULL) {
-            cmp_warn(r, at,
-                     "This backup lacks the shared volume '%s'. Put a 'backup' into the "
-                     "'x-muster' of the top-level volume.",
-                     cli_text(loan, "volume"));
+    json_t *owner = cli_find(apps, "id", store->owner);
+    json_auto_t *wanted = backup_for_holder(a->json);
+    bool is_holder =
+        json_object_get(json_object_get(owner, "labels"), CMP_LABEL_HOLDER) != NULL;
+    if (is_holder && json_object_get(owner, "backup") == NULL) {
+        cmp_json_set(owner, "backup", json_incref(wanted));
+        if (json_object_get(
+                cli_find(json_object_get(all->stored, "apps"), "id", store->owner),
+                "backup") == NULL) {
+            cmp_note(all, json_sprintf("%s has '%s' for '%s', so it gets a backup of all "
+                                       "its volumes. Name that app to restore them.",
+                                       store->owner, store->shown, a->service->key));
         }
+    }
+    const json_t *backup = json_object_get(owner, "backup");
+    if (!json_is_object(backup) || cli_is(backup, "method", "command")) {
+        cmp_warn(all->r, at,
+                 "This backup lacks the shared volume '%s'. It belongs to %s, so give "
+                 "that service a 'backup' with the method 'freeze' or 'stop'.",
+                 store->shown, store->owner);
+        return false;
+    }
+    if (!json_equal(backup, wanted)) {
+        cmp_warn(all->r, at,
+                 "These settings do not apply to '%s', which is saved with the different "
+                 "'backup' of %s.",
+                 store->shown, store->owner);
+    }
+    return true;
+}
+
+/* Can the service write data to this entry that lies in no persistent volume? The service
+ * has no volume of its own. */
+static bool is_outside(const struct cmp_node *entry)
+{
+    const char *source = cmp_text(entry, "source", "");
+    if (cmp_get(entry, "store") != NULL || cmp_is(entry, "read_only", "true")) {
+        return false;
+    }
+    return cmp_is(entry, "type", "bind")
+               ? source[0] == '/' && !plug_is_system_path(source)
+               : cmp_is(entry, "type", "volume") &&
+                     !cmp_is(cmp_wish(entry), "kind", "temporary");
+}
+
+/* The masters name what the backup of an app lacks, but this app gets none. */
+static void name_gaps(struct cmp_run *r, const struct cmp_app *a, bool saves_any)
+{
+    MU_AUTO_BUF(gaps, CMP_TEXT_MAX);
+    CMP_EACH(entry, cmp_get(a->service, "volumes"))
+    {
+        if (is_outside(entry)) {
+            (void)mu_buf_printf(&gaps, "%s%s", gaps.len > 0 ? ", " : "",
+                                cmp_text(entry, "target", ""));
+        }
+    }
+    const struct cmp_node *at = cmp_get(a->service, "x-muster.backup");
+    if (gaps.len > 0) {
+        (saves_any ? cmp_warn : cmp_error)(
+            r, at,
+            "The backup of '%s' %s %s, because it holds neither paths of the host nor "
+            "volumes that Docker keeps. "
+            "Use a named volume, which 'muster volume copy' can fill, or %ssave that "
+            "data in another way.",
+            a->service->key, saves_any ? "lacks" : "would be empty. It lacks",
+            mu_buf_str(&gaps), saves_any ? "" : "remove 'backup' and ");
+    } else if (!saves_any) {
+        cmp_error(r, at,
+                  "'%s' has no volume of its own, so its backup would be empty. Give it "
+                  "a named volume, or put 'backup' into the service that has the data.",
+                  a->service->key);
+    }
+}
+
+static void
+spread_service_backup(struct cmp_apps *all, const struct cmp_app *a, json_t *apps)
+{
+    /* The masters judge any other value. */
+    if (cmp_get(a->service, "x-muster.backup") == NULL ||
+        !json_is_object(json_object_get(a->json, "backup"))) {
+        return;
+    }
+    bool saves_any = false;
+    for (const struct cmp_store *store = all->stores; store != NULL;
+         store = store->next) {
+        bool has_data =
+            !store->is_pin && !json_is_true(json_object_get(store->folder, "readOnly"));
+        if (has_data && store->users[a - all->v] && strcmp(store->owner, a->id) != 0) {
+            saves_any |= cover_loan(all, a, store, apps);
+        }
+    }
+    if (!has_data_of_its_own(a->json)) {
+        name_gaps(all->r, a, saves_any);
+        (void)json_object_del(a->json, "backup");
     }
 }
 
@@ -143,6 +257,6 @@ void cmp_backups_write(struct cmp_apps *all, json_t *group)
         lift_backup(all->r, volume, apps);
     }
     for (const struct cmp_app *a = all->v; a < all->v + all->count; a++) {
-        check_service_backup(all->r, a, apps);
+        spread_service_backup(all, a, apps);
     }
 }

@@ -1,5 +1,6 @@
 /* `backup` in the `x-muster` of volumes and services. A backup belongs to an app, and
- * covers all its volumes. So that of a volume goes to the app or holder that has it. */
+ * covers all its volumes. So that of a volume goes to the app or holder that has it.
+ * That of a service also goes to the holders of its folders and shared volumes. */
 #ifndef MU_CLI_COMPOSE_BACKUPS_H
 #define MU_CLI_COMPOSE_BACKUPS_H
 

@@ -9,8 +9,7 @@
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
-
-enum { PIN_MB = 2 };
+#include "common/backups/pins.h"
 
 /* ---- the entries of a service ---- */
 
@@ -311,21 +310,13 @@ static void plan_volume(struct cmp_apps *all, struct cmp_app *a, struct cmp_node
 /* The entry's path if it can hold data that only one host has, or NULL. */
 static const char *host_path_of(struct cmp_run *r, const struct cmp_node *entry)
 {
-    static const char *const of_system[] = {
-        "/dev",           "/proc",         "/sys",         "/run",          "/var/run",
-        "/etc/localtime", "/etc/timezone", "/lib/modules", "/tmp/.X11-unix"};
     const char *source = cmp_text(entry, "source", "");
     if (!cmp_is(entry, "type", "bind") || source[0] != '/' || cmp_is_full(r) ||
-        strstr(source, ".sock") != NULL || cmp_is(cmp_wish(entry), "kind", "anywhere")) {
+        cmp_is(cmp_wish(entry), "kind", "anywhere")) {
         return NULL;
     }
     source = cmp_absolute(r, source);
-    for (size_t i = 0; i < MU_COUNT_OF(of_system); i++) {
-        if (cmp_lies_in(source, of_system[i])) {
-            return NULL;
-        }
-    }
-    return source;
+    return plug_is_system_path(source) ? NULL : source;
 }
 
 static void plan_pin(struct cmp_apps *all, struct cmp_app *a, struct cmp_node *entry)
@@ -340,7 +331,7 @@ static void plan_pin(struct cmp_apps *all, struct cmp_app *a, struct cmp_node *e
         return;
     }
     store->is_pin = true;
-    store->usual_mb = PIN_MB;
+    store->usual_mb = PLUG_PIN_MB;
     for (size_t i = 0; i < all->count; i++) {
         CMP_EACH(other, cmp_get(all->v[i].service, "volumes"))
         {

@@ -10,6 +10,7 @@
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
+#include "common/backups/pins.h"
 #include "system/clock.h"
 
 int cli_backups_ask(struct cli_session *s,
@@ -87,6 +88,7 @@ void cli_backups_annotate(struct cli_session *s, json_t *volumes)
         /* The method `command` saves only the volume that has the dump. */
         const char *dump = cli_text(one, "path");
         bool is_saved = one != NULL && !cli_is(row, "state", "dropped") &&
+                        !plug_is_pin_name(cli_text(row, "path")) &&
                         (dump[0] == '\0' || cli_is_below(dump, cli_text(row, "path")));
         (void)json_object_set(row, "backup", is_saved ? one : json_null());
     }
@@ -108,6 +110,7 @@ void cli_backups_add_cell(struct cli_table *t, const json_t *backup)
     const json_t *newest = json_array_get(json_object_get(backup, "backups"), 0);
     const char *fault = json_is_true(json_object_get(backup, "lost"))
                             ? ", waits for a restore"
+                        : json_object_get(backup, "shrunk") != NULL ? ", nearly empty"
                         : has_gone_wrong(backup, "last")  ? ", last attempt failed"
                         : has_gone_wrong(backup, "trial") ? ", trial failed"
                         : json_is_true(json_object_get(backup, "overdue")) ? ", overdue"
@@ -163,7 +166,8 @@ static void print_saved_instances(struct cli_session *s, const json_t *instances
         cli_table_add(&t, CLI_PLAIN, cli_text(one, "host"));
         cli_table_add(&t, CLI_PLAIN, cli_text(one, "to"));
         cli_backups_add_cell(&t, one);
-        if (json_is_true(json_object_get(trial, "ok"))) {
+        if (json_is_true(json_object_get(trial, "ok")) &&
+            json_object_get(one, "shrunk") == NULL) {
             cli_table_addf(&t, CLI_GREEN, "%s %s ago on %s",
                            json_is_true(json_object_get(trial, "checked")) ? "checked"
                                                                            : "restored",
@@ -226,6 +230,14 @@ static void print_backup_reasons(struct cli_session *s, const json_t *one)
             cli_say(s, "%s on %s: %s %s ago: %s", app, host, reasons[i].text,
                     age_of_backup(attempt, age), reason);
         }
+    }
+    if (json_object_get(one, "shrunk") != NULL) {
+        cli_say(s, "%s on %s: %s", app, host, cli_text(one, "shrunk"));
+    }
+    const json_t *gaps = json_object_get(one, "lacks");
+    for (size_t i = 0; i < json_array_size(gaps); i++) {
+        cli_say(s, "%s on %s: %s", app, host,
+                cli_text(json_array_get(gaps, i), "message"));
     }
     if (json_is_true(json_object_get(one, "lost"))) {
         cli_say(s, "%s has lost its data on %s: muster volume restore %s --backup=latest",

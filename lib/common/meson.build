@@ -1,6 +1,6 @@
 # Code that several plugins share. This folder is not a plugin.
 plug_libc_sources = files('files.c', 'output_limit.c', 'stop_plan.c', 'os/tree.c') # muster-container compiles these files without the library
-plug_common = static_library('plug_common', 'allocations.c', 'container_limits.c', 'cgroup_usage.c', 'handover.c', 'hops.c', 'jobs.c', 'leadership.c', 'metric_help.c', 'metric_name.c', 'os/sandboxes.c', 'pieces.c', 'prometheus.c', 'relay.c', 'resource_details.c', 'retention.c', 'rights/harmless.c', 'rights/job_rights.c', 'rights/user_rights.c', 'rights/questions.c', 'rights/walls.c', 'sandbox_file.c', 'task_place.c', 'to_leader.c', 'traffic/evidence.c', 'traffic/labels.c', 'traffic/protocol.c', 'users.c', 'viewer.c', plug_libc_sources,
+plug_common = static_library('plug_common', 'allocations.c', 'backups/gaps.c', 'container_limits.c', 'cgroup_usage.c', 'handover.c', 'hops.c', 'jobs.c', 'leadership.c', 'metric_help.c', 'metric_name.c', 'os/sandboxes.c', 'pieces.c', 'prometheus.c', 'relay.c', 'resource_details.c', 'retention.c', 'rights/harmless.c', 'rights/job_rights.c', 'rights/user_rights.c', 'rights/questions.c', 'rights/walls.c', 'sandbox_file.c', 'task_place.c', 'to_leader.c', 'traffic/evidence.c', 'traffic/labels.c', 'traffic/protocol.c', 'users.c', 'viewer.c', plug_libc_sources,
     include_directories: inc_plugins, gnu_symbol_visibility: 'hidden', pic: true)
 # The schedulers, lib/mesos and the command line link this library too. The daemon does not.
 plug_older_words = static_library('plug_older_words', 'older/words.c', kwargs: lib_kwargs)

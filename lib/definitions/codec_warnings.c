@@ -8,6 +8,7 @@
 
 #include "common/app_executor.h"
 #include "common/app_network.h"
+#include "common/backups/gaps.h"
 #include "common/docker_options.h"
 
 /* Marathon writes this delay into every health check, so it says nothing about what the
@@ -161,6 +162,26 @@ static void warn_of_labels(const struct sink *s, const struct mu_pairs *labels)
     }
 }
 
+/* Only the lender's definition tells whether a borrowed volume is saved. */
+static void warn_of_gap(void *arg, const struct plug_gap *gap)
+{
+    const struct sink *s = arg;
+    char member[320];
+    (void)snprintf(member, sizeof(member), "%s[%.255s]", gap->list, gap->path);
+    if (gap->kind != PLUG_GAP_BORROWED) {
+        s->cb(s->arg, &(struct mrt_warning){.member = member, .why = gap->why});
+    }
+}
+
+static void warn_of_backup(struct sink s, const struct mu_app *app)
+{
+    if (app->backup_json != NULL) {
+        json_auto_t *backup = json_loads(app->backup_json, 0, NULL);
+        const char *dump = json_string_value(json_object_get(backup, "path"));
+        plug_gaps_each(app, dump != NULL ? dump : "", warn_of_gap, &s);
+    }
+}
+
 void mrt_warnings(const struct mu_app *app, mrt_warning_cb cb, void *arg)
 {
     const struct sink s = {.cb = cb, .arg = arg};
@@ -174,6 +195,7 @@ void mrt_warnings(const struct mu_app *app, mrt_warning_cb cb, void *arg)
         warn_of_gpus(&s, "gpus", app->gpus);
         warn_of_uris(&s, "fetch", &app->fetch);
         warn_of_container(&s, app);
+        warn_of_backup(s, app);
         warn_of_mappings(&s, app);
         warn_of_checks(&s, &app->checks);
         return;

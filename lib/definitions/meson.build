@@ -53,5 +53,5 @@ foreach list : is_batched ? ['definitions_sources'] : []
 endforeach
 # The command line links only this part.
 json_texts = static_library('json_texts', 'json/fault.c', 'json/number_texts.c', kwargs: lib_kwargs)
-marathon_definitions = static_library('marathon_definitions', definitions_sources, kwargs: lib_kwargs, link_with: [json_texts, mu_cron], dependencies: [dep_jansson, dep_m])
+marathon_definitions = static_library('marathon_definitions', definitions_sources, kwargs: lib_kwargs, link_with: [json_texts, mu_cron, plug_common], dependencies: [dep_jansson, dep_m])
 dep_marathon_definitions = declare_dependency(link_with: marathon_definitions, dependencies: [dep_jansson, dep_m])

@@ -260,10 +260,20 @@ def a_backup_goes_to_the_app_that_has_the_volume():
         p.refuses("This volume is shared", a=["v:/db"], b=["v:/db"])
         p.refuses("lies in no volume", a={"volumes": ["w:/db"], **dump("/dbx")})
         p.volumes["v"] = plain
-        p.refuses("no volume of its own", a={"volumes": ["w:/w"], **plain}, b=["w:/w"])
-        check(p.run("diff", a={"volumes": ["/x", "w:/w"], **plain}, b=["w:/w"]) == 7 and "lacks the shared volume 'w'" in p.said and "has no effect" in p.said, "two warnings", p.said)
+        p.refuses("no volume of its own", a=plain)
+        for line in "diff", "diff --network=bridge":
+            p.refuses("would be empty. It lacks /pg,", line, a={"volumes": ["/srv/pg:/pg", "/srv/ro:/ro:ro", "/run/x:/x"], **plain})
+        for own, saved in ([], ["volumes"]), (["/srv/pg:/pg"], ["volumes"]), (["/x"], ["a", "volumes"]):
+            check(p.run("diff", a={"volumes": ["w:/w", *own], **plain}, b=["w:/w"]) == 7 and "has no effect" in p.said, "nobody mounts v", p.said)
+            check([name for name, app in p.sent.items() if "backup" in app] == saved and ("lacks /pg," in p.said) == (own == ["/srv/pg:/pg"]), "the holder is saved", p.sent, p.said)
+        p.run("diff", a={"volumes": ["w:/w"], **plain}, b={"volumes": ["w:/w"], "x-muster": {"backup": {"to": "near"}}})
+        check("do not apply to 'w'" in p.said and p.sent["volumes"]["backup"] == {"to": "far"}, "the second backup of a holder is named", p.said)
+        p.run("diff", a={"volumes": ["w:/w"], "restart": "no", **plain}, b={"depends_on": {"a": {"condition": "service_completed_successfully"}}})
+        check("backup" in p.sent["volumes"] and p.jobs and "backup" not in json.dumps(p.jobs), "the volume of a job is saved", p.said, p.sent, p.jobs)
         p.release(a=["v:/db"], b=["v:/db"])
         check([name for name, app in p.apps.items() if "backup" in app] == ["volumes"], "the holder has the backup", p.apps)
+        p.release(c=["w:/w"])
+        check(p.run("diff", c=["w:/w"], d={"volumes": ["/x", "w:/w"], **plain}) == 7 and "lacks the shared volume 'w'" in p.said, "another service owns it", p.said)
 
 
 if __name__ == "__main__":

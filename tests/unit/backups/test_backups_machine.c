@@ -45,6 +45,7 @@ struct world {
     uint64_t held_until_ms, quiet, last_quiet, down_ms;
     /* the operation's record, in memory and in the store */
     bool has_intent, is_intent_stored, is_cancelled, is_proven, is_over, was_pruned;
+    bool is_partial; /* the backup lacks the volume with the rows */
     uint32_t stored_attempts;
     enum bk_action action;
     uint64_t due_ms, presented, rows_at_action;
@@ -70,7 +71,8 @@ static bool do_switch(struct world *w)
         return false;
     }
     assert_false(w->runs);
-    assert_int_equal(w->kept, w->m.plan == BK_MOVE ? w->acknowledged : w->uploaded);
+    assert_int_equal(w->kept, w->m.plan == BK_MOVE || w->is_partial ? w->acknowledged
+                                                                    : w->uploaded);
     w->is_switched = true;
     w->acknowledged = w->target.rows = w->kept;
     w->held_until_ms = 0;
@@ -100,6 +102,7 @@ static bool take_effect(struct world *w)
         return is_up(w, to);
     } else if (a == BK_DOWNLOAD) {
         to->scratch = w->uploaded;
+        w->m.carries = w->is_partial;
     } else if (a == BK_UPLOAD || a == BK_ADOPT) {
         if (to->scratch == 0) {
             return false;
@@ -205,6 +208,9 @@ static void run_leader(struct world *w)
     }
 }
 
+/* A further plan of the simulation: a restore whose backup lacks a volume. */
+#define PARTIAL_RESTORE (BK_MOVE + 1)
+
 static struct world simulate(enum bk_plan plan, const enum blow *blows, bool is_proven)
 {
     struct world w = {.source.rows = 100,
@@ -212,9 +218,10 @@ static struct world simulate(enum bk_plan plan, const enum blow *blows, bool is_
                       .rows_at_start = 100,
                       .uploaded = 50,
                       .runs = true,
+                      .is_partial = plan == PARTIAL_RESTORE,
                       .is_proven = is_proven};
     size_t count = 0, tick = 0;
-    bk_machine_init(&w.m, plan, 0);
+    bk_machine_init(&w.m, w.is_partial ? BK_RESTORE : plan, 0);
     for (; !w.is_over; tick++) {
         assert_true(tick < TICKS_MAX);
         w.now_ms += TICK_MS;
@@ -246,7 +253,7 @@ static void each_part_dies_at_each_moment(void **state)
 {
     (void)state;
     uint32_t faults = 0;
-    for (enum bk_plan plan = BK_BY_FREEZE; plan <= BK_MOVE; plan++) {
+    for (enum bk_plan plan = BK_BY_FREEZE; plan <= PARTIAL_RESTORE; plan++) {
         for (size_t i = 0; i < MOMENTS * BLOW_COUNT; i++) {
             enum blow blows[MOMENTS] = {0}, b = (enum blow)(i % BLOW_COUNT);
             blows[i / BLOW_COUNT] = b;
@@ -272,7 +279,8 @@ static void several_parts_die(void **state)
             size_t at = mu_prng_below(&p, MOMENTS);
             blows[at] = (enum blow)mu_prng_below(&p, BLOW_COUNT);
         }
-        (void)simulate((enum bk_plan)(seed % (BK_MOVE + 1)), blows, seed % 5 != 0);
+        (void)simulate((enum bk_plan)(seed % (PARTIAL_RESTORE + 1)), blows,
+                       seed % 5 != 0);
     }
 }
 

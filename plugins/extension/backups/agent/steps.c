@@ -53,6 +53,7 @@ void bk_scratch_reset(struct bk_scratch *scratch)
     json_decref(mu_steal(&scratch->directories));
     json_decref(mu_steal(&scratch->complete));
     json_decref(mu_steal(&scratch->arrivals));
+    free(mu_steal(&scratch->dump));
     free(mu_steal(&scratch->ticket));
 }
 
@@ -184,6 +185,16 @@ static void end_copy(struct bk_step *s)
     (void)json_object_update(s->scratch->complete, s->scratch->directories);
 }
 
+static void end_exact_copy(struct bk_step *s)
+{
+    if (json_object_get(s->order, "graft") != NULL) {
+        set_text(s->order, "step", "graft");
+        start_program(s, end_copy);
+    } else {
+        end_copy(s);
+    }
+}
+
 static void copy_exactly(struct bk_step *s)
 {
     s->users = json_array();
@@ -205,12 +216,27 @@ static void copy_exactly(struct bk_step *s)
     mark_frozen(s, true);
     (void)json_object_set(s->order, "users", s->users);
     (void)json_object_set_new(s->order, "last", json_true());
-    start_program(s, end_copy);
+    start_program(s, end_exact_copy);
 }
 
 static void add_directory(void *arg, const void *row)
 {
     (void)json_array_append_new(arg, json_string(row));
+}
+
+/* Set the volume's directory as its `from`. */
+static void find_source(struct bk_step *s, json_t *v)
+{
+    json_auto_t *found = json_array();
+    (void)s->env->core->query(s->env->core, PLUG_Q_LOCAL_VOLUME, bk_text(v, "id"),
+                              add_directory, found);
+    if (json_array_size(found) != 1) {
+        STEP_FAIL(s, "the volume '%s' %s", bk_text(v, "name"),
+                  json_array_size(found) == 0
+                      ? "has no directory. Its disk may not be mounted"
+                      : "has the same id as a volume of another role");
+    }
+    (void)json_object_set(v, "from", json_array_get(found, 0));
 }
 
 static void begin_copy(struct bk_step *s)
@@ -226,16 +252,7 @@ static void begin_copy(struct bk_step *s)
             (void)json_array_remove(volumes, i);
             continue;
         }
-        json_auto_t *found = json_array();
-        (void)s->env->core->query(s->env->core, PLUG_Q_LOCAL_VOLUME, bk_text(v, "id"),
-                                  add_directory, found);
-        if (json_array_size(found) != 1) {
-            STEP_FAIL(s, "the volume '%s' %s", name,
-                      json_array_size(found) == 0
-                          ? "has no directory. Its disk may not be mounted"
-                          : "has the same id as a volume of another role");
-        }
-        (void)json_object_set(v, "from", json_array_get(found, 0));
+        find_source(s, v);
         if (json_object_get(s->order, "peer") == NULL) {
             mu_auto_free char *to = mu_xasprintf("%s/volumes/%s", s->scratch->dir, name);
             set_text(v, "to", to);
@@ -247,6 +264,7 @@ static void begin_copy(struct bk_step *s)
     } else if (!json_is_true(json_object_get(s->order, "last"))) {
         start_program(s, NULL);
     } else if (path[0] != '\0') {
+        s->scratch->dump = mu_xstrdup(path);
         start_program(s, end_copy);
     } else if (bk_number(s->order, "freezeMs") > 0) {
         (void)json_object_del(s->order, "last");
@@ -355,6 +373,7 @@ static void place_arrivals(struct bk_step *s)
         (void)json_object_set_new(v, "disk", json_integer(row.disk));
         (void)json_array_append_new(places, bk_string(mu_buf_str(&path)));
         (void)mu_buf_printf(&path, "/%s", row.container_path);
+        set_text(v, "directory", mu_buf_str(&path));
         set_text(s->scratch->directories, row.container_path, mu_buf_str(&path));
     }
 }
@@ -395,6 +414,7 @@ static void end_download(struct bk_step *s)
 {
     json_decref(s->scratch->directories);
     s->scratch->directories = json_incref(json_object_get(s->result, "directories"));
+    s->scratch->dump = mu_xstrdup(bk_text(s->result, "dump"));
     end_copy(s);
 }
 
@@ -402,6 +422,48 @@ static void begin_download(struct bk_step *s)
 {
     place_arrivals(s);
     start_program(s, end_download);
+}
+
+/* The copy lies beside the download, which may have a dump for it. */
+static void aim_carried(struct bk_step *s, json_t *v, const char *downloaded)
+{
+    const char *name = bk_text(v, "name"), *dump = s->scratch->dump;
+    mu_auto_free char *to = mu_xasprintf("%s.present", downloaded);
+    find_source(s, v);
+    set_text(v, "to", to);
+    set_text(s->scratch->directories, name, to);
+    (void)json_object_del(s->scratch->complete, name);
+    if (strncmp(dump, name, strlen(name)) == 0 && dump[strlen(name)] == '/') {
+        (void)json_object_set_new(s->order, "graft",
+                                  json_pack("{s:o,s:o,s:s}", "from",
+                                            bk_string(downloaded), "to", bk_string(to),
+                                            "path", dump));
+    }
+}
+
+/* Add the instance's present files to a download that lacks them. */
+static void begin_carry(struct bk_step *s)
+{
+    size_t i, k, count = 0;
+    json_t *v, *arrival, *volumes = json_object_get(s->order, "volumes");
+    /* Only a complete download has both. */
+    bool has_download = s->scratch->arrivals != NULL && s->scratch->dump != NULL;
+    json_array_foreach (has_download ? volumes : NULL, i, v) {
+        json_array_foreach (s->scratch->arrivals, k, arrival) {
+            if (strcmp(bk_text(arrival, "name"), bk_text(v, "name")) == 0) {
+                aim_carried(s, v, bk_text(arrival, "directory"));
+                count++;
+            }
+        }
+    }
+    set_text(s->order, "step", "copy");
+    if (count == 0 || count != json_array_size(volumes)) {
+        STEP_FAIL(s, "the download is gone, because the agent has restarted. Try again");
+    } else if (json_is_true(json_object_get(s->order, "last"))) {
+        copy_exactly(s);
+    } else {
+        start_program(s, NULL);
+    }
 }
 
 /* On a worker thread. The loop leaves the order, the result and the scratch alone. */
@@ -463,6 +525,7 @@ static void begin_upload(struct bk_step *s)
     if (s->scratch->arrivals != NULL || !has_whole_copy(s->scratch)) {
         STEP_FAIL(s, "the copy is not complete, or the agent has restarted. Try again");
     }
+    set_text(s->order, "dump", s->scratch->dump != NULL ? s->scratch->dump : "");
     start_program(s, NULL);
 }
 
@@ -514,10 +577,10 @@ struct bk_step *bk_step_begin(struct bk_scratch *scratch,
     static const struct {
         const char *name;
         step_phase begin;
-    } steps[] = {{"copy", begin_copy},       {"dump", begin_dump},
-                 {"receive", begin_receive}, {"upload", begin_upload},
-                 {"forget", run_plainly},    {"download", begin_download},
-                 {"adopt", begin_adopt},     {"clean", begin_clean}};
+    } steps[] = {
+        {"copy", begin_copy},     {"dump", begin_dump},    {"receive", begin_receive},
+        {"upload", begin_upload}, {"forget", run_plainly}, {"download", begin_download},
+        {"adopt", begin_adopt},   {"clean", begin_clean},  {"carry", begin_carry}};
     struct bk_step *s = PLUG_NEW(struct bk_step);
     *s = (struct bk_step){.scratch = scratch,
                           .agent = scratch->agent,

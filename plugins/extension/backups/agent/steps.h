@@ -27,6 +27,7 @@ struct bk_scratch {
     json_t *directories; /* name of a volume -> directory of its copy */
     json_t *complete;    /* the entries of `directories` whose copy is exact */
     json_t *arrivals;    /* `volumes` of receive or download; NULL: a local copy */
+    char *dump;          /* the only path that was copied or downloaded, or NULL */
     char *ticket;        /* NULL: no peer is expected */
 };
 

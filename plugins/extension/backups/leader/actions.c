@@ -6,6 +6,8 @@
 #include "common/alloc.h"
 #include "common/json/codec_channel.h"
 #include "common/retention.h"
+#include "leader/coverage.h"
+#include "leader/sizes.h"
 #include "leader/trial.h"
 #include "targets/targets.h"
 
@@ -140,10 +142,15 @@ static void begin_attempt(struct bk_operation *o, const json_t *homes)
     bk_set(r, "from", bk_share(home, "host"));
     bk_set(r, "target", bk_share(r, "node"));
     bk_set(r, "earlier", NULL);
+    bk_set(r, "remark", NULL);
     /* Without its target, a backup would pause the app for nothing. */
     json_auto_t *repository = m->plan != BK_MOVE ? open_repository(o, &err) : json_null();
     if (repository == NULL || check_source(o, home, &err) < 0) {
         fail_action(o, "%s", err.text);
+    } else if (m->plan != BK_MOVE && !bk_coverage_has_data(fact(o, "volumes"))) {
+        fail_action(o,
+                    "the instance has no volume for data, and a backup holds no path of "
+                    "the host. Move the data into a named volume, or remove 'backup'");
     } else if (m->plan == BK_BY_COMMAND && bk_is(home, "task", "")) {
         fail_action(o, "the method 'command' needs a running instance");
     } else {
@@ -355,6 +362,18 @@ static void submit_command(struct bk_operation *o, enum bk_action action)
     mu_strings_release(&ids);
 }
 
+/* The app may have got a volume since the restore began. */
+static void switch_to_restored(struct bk_operation *o, const json_t *homes)
+{
+    const char *emptied = bk_coverage_emptied(bk_home_of(o, homes), fact(o, "kept"));
+    if (emptied != NULL && !bk_flag(o->record, "emptyRest")) {
+        fail_action(o, "the instance has got the volume '%s' meanwhile. Try again",
+                    emptied);
+    } else {
+        submit_command(o, BK_SWITCH);
+    }
+}
+
 /* ---- steps on agents ---- */
 
 /* Return the name of a volume that the object lacks, or NULL. */
@@ -367,6 +386,37 @@ static const char *missing_volume(const struct bk_operation *o, const json_t *by
         }
     }
     return NULL;
+}
+
+static void take_upload(struct bk_operation *o, const json_t *line)
+{
+    bk_sizes_judge(o->ledger, line, bk_flag(o->record, "acceptSize"));
+    mu_auto_free char *problem = bk_sizes_problem(o->ledger, bk_text(o->record, "app"));
+    if (problem != NULL) {
+        bk_remark(o->record, "%s", problem);
+    }
+    bk_coverage_remark_gaps(o->env, o->record);
+}
+
+/* Decide what a restore takes over from the instance, and answer. */
+static void take_download(struct bk_operation *o, const json_t *line)
+{
+    struct mu_error err;
+    json_auto_t *homes = bk_homes(o->env, bk_text(o->record, "app"));
+    if (homes == NULL) {
+        answer_with(o, BK_UNSURE);
+        return;
+    }
+    /* An agent of 0.3.0 does not tell whether the backup is a dump. */
+    const char *dump = json_object_get(line, "dump") != NULL
+                           ? bk_text(line, "dump")
+                           : bk_text(fact(o, "policy"), "path");
+    const struct bk_restore r = {o->record, bk_home_of(o, homes), fact(o, "volumes"),
+                                 line, dump};
+    json_t *carried = bk_coverage_plan_restore(o->env, &r, &err);
+    bk_set(o->facts, "carried", carried);
+    o->machine.carries = json_array_size(carried) > 0;
+    answer_status(o, carried != NULL ? 0 : MU_E_CONFLICT, err.text);
 }
 
 static void take_results(struct bk_operation *o, const json_t *line)
@@ -388,13 +438,21 @@ static void take_results(struct bk_operation *o, const json_t *line)
             return;
         }
         bk_set(o->facts, "kept", bk_share(line, "kept"));
-        bk_set(o->record, "remark",
-               missing != NULL
-                   ? json_sprintf("the backup has no volume '%s', which begins empty",
-                                  missing)
-                   : NULL);
     }
-    answer_with(o, BK_SUCCEEDED);
+    if (action == BK_UPLOAD) {
+        take_upload(o, line);
+    } else if (action == BK_DOWNLOAD && bk_is(o->record, "named", "") &&
+               bk_sizes_have_shrunk(o->ledger)) {
+        bk_remark(o->record,
+                  "this backup has shrunk to nearly nothing, and 'muster volume backups "
+                  "%s' lists earlier ones",
+                  bk_text(o->record, "app"));
+    }
+    if (action == BK_DOWNLOAD && o->machine.plan == BK_RESTORE) {
+        take_download(o, line);
+    } else {
+        answer_with(o, BK_SUCCEEDED);
+    }
 }
 
 static void on_step_line(void *arg, const json_t *line, bool is_last)
@@ -432,15 +490,23 @@ static json_t *order_of_step(const struct bk_operation *o, enum bk_action action
         return json_pack("{s:s,s:O}", "step", "receive", "ticket", fact(o, "ticket"));
     }
     if (action == BK_DOWNLOAD) {
-        return json_pack("{s:s,s:s}", "step", "download", "snapshot",
+        return json_pack("{s:s,s:s,s:s}", "step", "download", "dump",
+                         bk_text(policy, "path"), "snapshot",
                          bk_is(r, "backup", "") ? "latest" : bk_text(r, "backup"));
     }
     if (action == BK_ADOPT) {
         return json_pack("{s:s,s:s,s:s}", "step", "adopt", "app", bk_text(r, "app"),
                          "home", bk_text(r, "instance"));
     }
-    if (action >= BK_UPLOAD) {
-        return json_pack("{s:s}", "step", action == BK_UPLOAD ? "upload" : "clean");
+    if (action == BK_UPLOAD) {
+        return json_pack("{s:s,s:o*}", "step", "upload", "accepted",
+                         bk_share(o->ledger, "accepted"));
+    }
+    if (action > BK_UPLOAD) {
+        return json_pack("{s:s}", "step", "clean");
+    }
+    if (o->machine.carries) {
+        return json_pack("{s:s,s:b}", "step", "carry", "last", action != BK_COPY);
     }
     json_t *order = json_pack("{s:s,s:b}", "step", "copy", "last", action != BK_COPY);
     if (action == BK_COPY_FROZEN) {
@@ -468,7 +534,8 @@ static void send_step(struct bk_operation *o, enum bk_action action)
     int64_t check_s =
         bk_number(json_object_get(fact(o, "policy"), "verify"), "timeLimitSeconds");
     bk_set(order, "work", bk_share(r, "work"));
-    bk_set(order, "volumes", bk_share(o->facts, "volumes"));
+    bk_set(order, "volumes",
+           bk_share(o->facts, bk_is(order, "step", "carry") ? "carried" : "volumes"));
     bk_set(order, "keepSeconds",
            json_integer(2 * BK_PATIENCE_MS / 1000 + (plan == BK_TRIAL ? check_s : 0)));
     if ((action == BK_UPLOAD || action == BK_PRUNE || action == BK_DOWNLOAD) &&
@@ -547,6 +614,8 @@ void bk_action_do(struct bk_operation *o, enum bk_action action, const json_t *h
         store_operation(o, homes);
     } else if (action == BK_CHECK) {
         run_check(o);
+    } else if (action == BK_SWITCH && o->machine.plan == BK_RESTORE) {
+        switch_to_restored(o, homes);
     } else if (action <= BK_SWITCH) {
         submit_command(o, action);
     } else {

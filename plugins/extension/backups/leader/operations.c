@@ -4,6 +4,7 @@
 #include <muster/notices.h>
 
 #include "common/alloc.h"
+#include "leader/sizes.h"
 #include "targets/targets.h"
 
 enum {
@@ -166,7 +167,8 @@ static struct bk_view view_of(const struct bk_operation *o, const json_t *homes)
                                    !has_same_volumes(home, at_first)),
         .is_switched = next != NULL,
         .is_started = bk_flag(next, "made") && !bk_flag(next, "restoring"),
-        .is_proven = bk_flag(json_object_get(o->ledger, "trial"), "ok"),
+        .is_proven = bk_flag(json_object_get(o->ledger, "trial"), "ok") &&
+                     !bk_sizes_have_shrunk(o->ledger),
     };
 }
 
@@ -188,7 +190,8 @@ static void note_backup(struct bk_operation *o, json_t *result)
     bk_set(result, "pruning",
            trial != NULL && !bk_flag(trial, "ok")
                ? json_string("the last trial has failed")
-               : bk_share(o->facts, "pruning"));
+           : bk_sizes_have_shrunk(o->ledger) ? json_string("the backup has shrunk")
+                                             : bk_share(o->facts, "pruning"));
     bk_set(result, "pruneFailed", bk_is(o->facts, "pruning", "") ? NULL : json_true());
     bk_set(o->ledger, "failures", NULL);
     bk_set(o->ledger, "instance", bk_share(o->record, "instance"));
@@ -224,7 +227,7 @@ static void note_result(struct bk_operation *o, const json_t *homes)
         bk_set(o->ledger, "trialFailedAgain",
                !is_ok && json_is_false(was_ok) ? json_true() : NULL);
         bk_set(o->ledger, "trial", json_incref(result));
-        if (is_ok) {
+        if (is_ok && !bk_sizes_have_shrunk(o->ledger)) {
             bk_set(o->ledger, "proven", bk_share(r, "backup"));
         }
     } else if (o->machine.plan == BK_MOVE && is_ok) {

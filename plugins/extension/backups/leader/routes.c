@@ -5,8 +5,10 @@
 
 #include "common/alloc.h"
 #include "common/rights/walls.h"
+#include "leader/coverage.h"
 #include "leader/operations.h"
 #include "leader/schedule.h"
+#include "leader/sizes.h"
 #include "targets/targets.h"
 
 enum { WISH_BYTES_MAX = 8192 };
@@ -18,6 +20,7 @@ struct call {
     const char *principal;
     char app[MU_APP_ID_MAX + 1]; /* absolute, and without a slash at the end */
     json_t *out;
+    const json_t *lenders; /* the keys are further apps that a list shows */
 };
 
 static bool is_allowed(const struct call *c, enum mu_action action, const char *app)
@@ -28,7 +31,9 @@ static bool is_allowed(const struct call *c, enum mu_action action, const char *
 /* `wish` is a request's body or an operation's record. */
 static bool may_order(const struct call *c, const json_t *wish, const char *app)
 {
-    bool replaces = bk_is(wish, "kind", "restore") || bk_is(wish, "kind", "move");
+    /* An accepted size lets the last backups with the data go. */
+    bool replaces = bk_is(wish, "kind", "restore") || bk_is(wish, "kind", "move") ||
+                    bk_flag(wish, "acceptSize");
     const char *lacking = !is_allowed(c, MU_ACTION_CHANGE_APPS, app) ? "change_apps"
                           : replaces && !is_allowed(c, MU_ACTION_RESTORE_VOLUMES, app)
                               ? "restore_volumes"
@@ -89,7 +94,9 @@ static bool is_listed(const struct call *c, const json_t *object)
 {
     const char *app = bk_text(object, "app");
     size_t len = strlen(c->app);
-    return strncmp(app, c->app, len) == 0 && (app[len] == '\0' || app[len] == '/') &&
+    bool is_below =
+        strncmp(app, c->app, len) == 0 && (app[len] == '\0' || app[len] == '/');
+    return (is_below || json_object_get(c->lenders, app) != NULL) &&
            is_allowed(c, MU_ACTION_VIEW_APPS, app);
 }
 
@@ -127,6 +134,9 @@ static void list_instance(void *arg, const struct bk_instance *i)
     bk_set(row, "backups", public_parts(json_object_get(i->ledger, "backups"), NULL));
     bk_set(row, "last", public_part(json_object_get(i->ledger, "last")));
     bk_set(row, "trial", public_part(json_object_get(i->ledger, "trial")));
+    mu_auto_free char *shrunk = bk_sizes_problem(i->ledger, bk_text(i->home, "app"));
+    bk_set(row, "shrunk", json_string(shrunk));
+    bk_set(row, "lacks", bk_coverage_gaps(c->env, bk_text(i->home, "app")));
     json_array_append_new(c->out, row);
 }
 
@@ -141,6 +151,11 @@ on_backups(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
     char id[MU_APP_ID_MAX];
     int len = mu_http_query_get(req->query, "app", 0, id, sizeof(id));
     set_app(&c, len > 0 ? id : "");
+    json_auto_t *policy = c.app[0] != '\0' ? bk_policy(arg, c.app) : NULL;
+    json_auto_t *lenders = policy == NULL && is_allowed(&c, MU_ACTION_VIEW_APPS, c.app)
+                               ? bk_coverage_lenders(arg, c.app)
+                               : NULL;
+    c.lenders = lenders;
     if (len < 0 && len != MU_E_NOT_FOUND) {
         bk_refuse(arg, x, 400, "The parameter 'app' is not the id of an app or a group.");
     } else if (!bk_instances_each(arg, list_instance, &c)) {
@@ -243,18 +258,20 @@ on_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_request
 static int check_wish(json_t *wish, struct mu_error *err)
 {
     const char *kind = "", *other, *backup = NULL, *node = NULL;
-    int force = 0;
+    int force = 0, accepts = 0, empties = 0;
     json_error_t why;
     if (wish == NULL) {
         return mu_fail(err, MU_E_INVALID, "The body must be JSON of at most 8 KiB");
     }
-    if (json_unpack_ex(wish, &why, JSON_STRICT, "{s:s,s:s,s?s,s?s,s?s,s?b}", "kind",
-                       &kind, "app", &other, "instance", &other, "backup", &backup,
-                       "node", &node, "force", &force) < 0) {
+    if (json_unpack_ex(wish, &why, JSON_STRICT, "{s:s,s:s,s?s,s?s,s?s,s?b,s?b,s?b}",
+                       "kind", &kind, "app", &other, "instance", &other, "backup",
+                       &backup, "node", &node, "force", &force, "acceptSize", &accepts,
+                       "emptyRest", &empties) < 0) {
         return mu_fail(
             err, MU_E_INVALID,
             "The body needs the texts 'kind' and 'app', and may have the texts "
-            "'instance', 'backup' and 'node', and the boolean 'force': %s",
+            "'instance', 'backup' and 'node', and the booleans 'force', 'acceptSize' and "
+            "'emptyRest': %s",
             why.text);
     }
     bool reads = strcmp(kind, "restore") == 0 || strcmp(kind, "verify") == 0;
@@ -266,6 +283,8 @@ static int check_wish(json_t *wish, struct mu_error *err)
     const char *useless = backup != NULL && !reads                          ? "backup"
                           : node != NULL && saves                           ? "node"
                           : force && (saves || strcmp(kind, "verify") == 0) ? "force"
+                          : accepts && !saves                               ? "acceptSize"
+                          : empties && strcmp(kind, "restore") != 0         ? "emptyRest"
                                                                             : NULL;
     if (useless != NULL) {
         return mu_fail(err, MU_E_INVALID, "A %s takes no '%s'", kind, useless);
@@ -315,6 +334,14 @@ static int check_app(const struct call *c, const json_t *wish, struct mu_error *
     }
     bool has_backup = app->backup_json != NULL;
     mu_app_unref(app);
+    json_auto_t *lenders = bk_coverage_lenders(c->env, c->app);
+    const char *lender = json_object_iter_key(json_object_iter(lenders));
+    if (!has_backup && lender != NULL && !bk_is(wish, "kind", "move")) {
+        return mu_fail(err, MU_E_CONFLICT,
+                       "%s has no member 'backup'. The volumes that it borrows are saved "
+                       "with %s, so name that app",
+                       c->app, lender);
+    }
     return has_backup || bk_is(wish, "kind", "move")
                ? 0
                : mu_fail(
@@ -361,6 +388,44 @@ static int choose_homes(const struct call *c,
                          count > 0 ? "such" : "persistent");
 }
 
+/* A backup of an app also saves the holders from which it borrows. Return their homes. */
+static json_t *homes_of_holders(const struct call *c, const json_t *wish)
+{
+    bool is_whole = bk_is(wish, "kind", "backup") && bk_is(wish, "instance", "") &&
+                    !bk_flag(wish, "acceptSize");
+    json_auto_t *lenders = is_whole ? bk_coverage_lenders(c->env, c->app) : NULL;
+    const char *id;
+    json_t *is_holder, *all = json_array();
+    json_object_foreach (lenders, id, is_holder) {
+        if (json_is_true(is_holder) && is_allowed(c, MU_ACTION_CHANGE_APPS, id)) {
+            json_auto_t *homes = bk_homes(c->env, id);
+            json_array_extend(all, homes);
+        }
+    }
+    return all;
+}
+
+/* Turn the app's homes into those that get an operation. */
+static int
+resolve_wish(const struct call *c, json_t *wish, json_t *homes, struct mu_error *err)
+{
+    json_auto_t *held = homes_of_holders(c, wish);
+    int rc = check_app(c, wish, err);
+    /* An app with volumes of its own must not look saved when only its holder is. */
+    bool has_own = json_array_size(held) == 0 || rc == 0;
+    for (size_t i = 0; i < json_array_size(homes); i++) {
+        has_own |=
+            bk_coverage_has_data(json_object_get(json_array_get(homes, i), "volumes"));
+    }
+    if (has_own) {
+        rc = rc < 0 ? rc : resolve_node(c, wish, err);
+        rc = rc < 0 ? rc : choose_homes(c, wish, homes, err);
+    } else {
+        rc = json_array_clear(homes);
+    }
+    return rc < 0 ? rc : json_array_extend(homes, held);
+}
+
 static int check_queue(const struct call *c,
                        const json_t *wish,
                        const json_t *homes,
@@ -375,7 +440,7 @@ static int check_queue(const struct call *c,
             return mu_fail(
                 err, MU_E_CONFLICT,
                 "A %s of %s is under way. Wait, or run 'muster volume cancel %s'",
-                bk_text(o->record, "kind"), c->app, bk_text(o->record, "id"));
+                bk_text(o->record, "kind"), bk_text(h, "app"), bk_text(o->record, "id"));
         }
         if (bk_is(wish, "kind", "move") ? bk_is(h, "agent", bk_text(wish, "node"))
                                         : bk_number(h, "number") == UINT32_MAX) {
@@ -388,7 +453,7 @@ static int check_queue(const struct call *c,
     }
     /* One app must not fill the queue of all. */
     mu_list_each (struct bk_operation, o, &c->env->leader->operations, link) {
-        own += bk_is(o->record, "app", c->app);
+        own += bk_find(homes, "app", bk_text(o->record, "app")) != NULL;
     }
     return own >= BK_OPERATIONS_MAX / 4 + 8 ||
                    c->env->leader->operation_count + count > BK_OPERATIONS_MAX
@@ -424,9 +489,7 @@ on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_req
         bk_refuse(arg, x, 503, "The leader has not loaded the apps. Try again.");
         return;
     }
-    int rc = check_app(&c, wish, &err);
-    rc = rc < 0 ? rc : resolve_node(&c, wish, &err);
-    rc = rc < 0 ? rc : choose_homes(&c, wish, homes, &err);
+    int rc = resolve_wish(&c, wish, homes, &err);
     rc = rc < 0 ? rc : check_queue(&c, wish, homes, &err);
     if (rc < 0) {
         bk_refuse(arg, x, rc == MU_E_NOT_FOUND ? 404 : 409, "%s.", err.text);
@@ -443,6 +506,8 @@ on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_req
         }
         bk_set(r, "node", bk_share(wish, "node"));
         bk_set(r, "force", bk_share(wish, "force"));
+        bk_set(r, "acceptSize", bk_share(wish, "acceptSize"));
+        bk_set(r, "emptyRest", bk_share(wish, "emptyRest"));
         bk_set(r, "user", json_string(req->principal));
         bk_operations_add(arg, r, true);
         json_array_append_new(records, r);

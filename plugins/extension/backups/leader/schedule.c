@@ -6,6 +6,7 @@
 #include "common/alloc.h"
 #include "cron/cron.h"
 #include "leader/operations.h"
+#include "leader/sizes.h"
 #include "targets/targets.h"
 
 #define SCHEDULE_HOUR_MS INT64_C(3600000)
@@ -257,8 +258,31 @@ static void complain(void *arg, const struct bk_instance *i)
     }
 }
 
+/* This problem has its own key, because no other one must hide a loss of data. */
+static void complain_of_size(void *arg, const struct bk_instance *i)
+{
+    const struct complaints *c = arg;
+    const struct mu_problem_reader *r = c->reader;
+    const char *app = bk_text(i->home, "app");
+    mu_auto_free char *text = bk_sizes_problem(i->ledger, app);
+    if (text == NULL || !(r->is_survey || c->env->host->may(c->env->host, r->principal,
+                                                            MU_ACTION_VIEW_APPS, app))) {
+        return;
+    }
+    mu_auto_free char *key =
+        mu_xasprintf("backup-size%s/%d", app, (int)bk_number(i->home, "number"));
+    mu_auto_free char *command = mu_xasprintf("muster volume backups %s", app);
+    r->tell(r->arg, &(struct mu_finding){key, text, command, app, NULL, 0}, NULL);
+}
+
+static void complain_of_all(void *arg, const struct bk_instance *i)
+{
+    complain_of_size(arg, i);
+    complain(arg, i);
+}
+
 void bk_schedule_problems(struct bk_env *env, const struct mu_problem_reader *reader)
 {
     /* The status reports apps that are not loaded. */
-    (void)bk_instances_each(env, complain, &(struct complaints){env, reader, 0});
+    (void)bk_instances_each(env, complain_of_all, &(struct complaints){env, reader, 0});
 }

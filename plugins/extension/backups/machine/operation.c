@@ -17,6 +17,9 @@ static const enum bk_action plans[][13] = {
     [BK_MOVE] = {BK_PLACE, BK_STORE, BK_FETCH, BK_RECEIVE, BK_COPY, BK_PLACE, BK_HOLD,
                  BK_AWAIT_QUIET, BK_COPY_STOPPED, BK_ADOPT, BK_STORE, BK_SWITCH},
 };
+/* After the download, a restore copies what the backup lacks, as a move would. */
+static const enum bk_action carrying[] = {
+    BK_COPY, BK_HOLD, BK_AWAIT_QUIET, BK_COPY_STOPPED, BK_ADOPT, BK_STORE, BK_SWITCH};
 static const enum bk_action starting[] = {BK_AWAIT_START, BK_NOTHING};
 static const enum bk_action ending[] = {BK_RELEASE, BK_CLEAN_SOURCE, BK_CLEAN_TARGET,
                                         BK_END};
@@ -154,6 +157,8 @@ void bk_machine_answer(struct bk_machine *m, enum bk_answer answer)
         bk_machine_init(m, m->plan, m->attempts);
     } else if (answer == BK_FAILED && !is_optional) {
         give_up(m, BK_STEP_FAILED);
+    } else if (at == BK_DOWNLOAD && m->carries) {
+        go_to(m, carrying);
     } else if (at == BK_SWITCH) {
         m->holds = false;
         go_to(m, starting);

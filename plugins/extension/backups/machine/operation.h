@@ -86,14 +86,16 @@ struct bk_view {
     bool is_host_away;    /* an agent that the operation needs is not connected */
     bool is_home_changed; /* it is gone, or has other volumes than at BK_BEGIN */
     bool is_switched, is_started;
-    bool is_proven; /* the last trial has succeeded */
+    bool is_proven; /* the last trial has succeeded, and the backup has not shrunk */
 };
 
 struct bk_machine {
     enum bk_plan plan;     /* BK_BEGIN may choose another method of backup */
     uint64_t max_pause_ms; /* BK_BEGIN sets it for BK_BY_STOP */
-    uint32_t attempts;     /* is stored */
-    bool is_fresh; /* a person has just asked, and wants to hear of a missing host */
+    /* BK_DOWNLOAD of a restore sets it: the instance has data that the backup lacks. */
+    bool carries;
+    uint32_t attempts; /* is stored */
+    bool is_fresh;     /* a person has just asked, and wants to hear of a missing host */
     const enum bk_action *at;
     enum bk_fault fault;
     bool is_busy, is_ending, holds;

@@ -14,6 +14,7 @@
 #include "parts.h"
 #include "program/child.h"
 #include "program/copy.h"
+#include "program/dump.h"
 #include "program/freeze.h"
 #include "program/restic.h"
 #include "program/scratch.h"
@@ -58,6 +59,9 @@ static int dispatch(const json_t *order, json_t *result, struct mu_error *err)
     }
     if (strcmp(step, "accept") == 0) {
         return copy_accept(order, result, err);
+    }
+    if (strcmp(step, "graft") == 0) {
+        return dump_graft(json_object_get(order, "graft"), err);
     }
     if (strcmp(step, "adopt") == 0) {
         return check_arrivals(order, true, result, err);

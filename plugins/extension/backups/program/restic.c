@@ -4,7 +4,8 @@
  * A snapshot has one folder with *parts*: volumes/NAME, or muster/state and
  * muster/pushed_images. Its tags have the size of each part. restic also writes a
  * snapshot if it could not read some files. We forget that one at once, but may die
- * first, so each download compares the sizes. */
+ * first, so each download compares the sizes. The tag depth= is that of a dump (dump.h),
+ * or 0 for whole volumes. */
 #include "program/restic.h"
 
 #include <dirent.h>
@@ -22,6 +23,7 @@
 #include "common/os/tree.h"
 #include "parts.h"
 #include "program/child.h"
+#include "program/dump.h"
 #include "program/repository.h"
 #include "program/scratch.h"
 
@@ -183,6 +185,28 @@ static char *label_of(const char *name)
     return label;
 }
 
+/* name -> bytes, for each part of the snapshot. */
+static json_t *sizes_of_parts(const json_t *snapshot)
+{
+    size_t i;
+    json_t *tag, *sizes = json_object();
+    json_array_foreach (json_object_get(snapshot, "tags"), i, tag) {
+        const char *text = json_is_string(tag) ? json_string_value(tag) : "";
+        const char *end = strrchr(text, '/');
+        if (text[0] != '/' || end == text) {
+            continue;
+        }
+        mu_auto_free char *name = mu_xstrndup(text + 1, (size_t)(end - text) - 1);
+        for (char *slash = name; (slash = strchr(slash, '/')) != NULL;) {
+            *slash = ',';
+        }
+        mu_auto_free char *label = label_of(name);
+        (void)json_object_set_new(sizes, name,
+                                  json_integer((json_int_t)size_of(snapshot, label)));
+    }
+    return sizes;
+}
+
 /* A file with several names counts once. */
 struct total {
     json_int_t bytes, disk_bytes; /* with and without holes */
@@ -340,10 +364,15 @@ static int restore(struct step *s, const json_t *snapshot, const char *top, json
     json_object_foreach (rc < 0 ? found : NULL, key, value) {
         (void)plug_tree_remove(AT_FDCWD, json_string_value(value), NULL, NULL);
     }
-    return rc < 0 || json_object_size(found) > 0
-               ? rc
-               : mu_fail(s->err, MU_E_NOT_FOUND, "the backup %s has none of the volumes",
-                         bk_text(snapshot, "short_id"));
+    if (rc < 0 || json_object_size(found) > 0) {
+        return rc;
+    }
+    json_auto_t *sizes = sizes_of_parts(snapshot);
+    const char *other = json_object_iter_key(json_object_iter(sizes));
+    return mu_fail(s->err, MU_E_NOT_FOUND, "the backup %s has none of the volumes%s%s",
+                   bk_text(snapshot, "short_id"),
+                   other != NULL ? ". Give the app a volume with the name " : "",
+                   other != NULL ? other : "");
 }
 
 static bool wants_latest(const struct step *s)
@@ -372,10 +401,49 @@ static const json_t *find_wanted(struct step *s, const char *origin)
 
 /* ---- the steps of agents ---- */
 
+/* Tell the sizes of the new snapshot, and the largest that each volume and the whole have
+ * had since the order's time `accepted`. The list of snapshots may be too short for that.
+ */
+static void report_sizes(struct step *s, const json_t *saved)
+{
+    json_int_t since_ms = bk_number(s->order, "accepted");
+    /* A time in the future is from a wrong clock. */
+    since_ms = since_ms <= time_of(saved) ? since_ms : 0;
+    json_auto_t *by_name = json_object();
+    size_t i;
+    const char *name;
+    json_t *one, *bytes, *peaks = json_array();
+    json_array_foreach (s->snapshots, i, one) {
+        if (!is_from(one, s->r.origin) || time_of(one) < since_ms) {
+            continue;
+        }
+        json_auto_t *sizes = sizes_of_parts(one);
+        (void)json_object_set_new(sizes, "",
+                                  json_integer((json_int_t)size_of(one, "bytes=")));
+        json_object_foreach (sizes, name, bytes) {
+            if (json_integer_value(bytes) >
+                bk_number(json_object_get(by_name, name), "bytes")) {
+                (void)json_object_set_new(by_name, name,
+                                          json_pack("{s:s, s:O, s:s}", "volume", name,
+                                                    "bytes", bytes, "id",
+                                                    bk_text(one, "short_id")));
+            }
+        }
+    }
+    json_object_foreach (by_name, name, one) {
+        (void)json_array_append(peaks, one);
+    }
+    (void)json_object_set_new(s->result, "peaks", peaks);
+    (void)json_object_set_new(s->result, "volumes", sizes_of_parts(saved));
+}
+
 static int upload(struct step *s)
 {
     json_t *parts = json_object_get(s->order, "directories");
-    json_auto_t *options = json_pack("[s]", "--force"), *again = json_copy(options);
+    json_auto_t *options =
+        json_pack("[s, o]", "--force",
+                  json_sprintf("--tag=depth=%zu", dump_depth(bk_text(s->order, "dump"))));
+    json_auto_t *again = json_copy(options);
     int rc = back_up(s, "volumes", parts, options);
     if (rc == MU_E_NOT_FOUND) {
         rc = repository_run(&s->r, WORDS("init"), NULL, s->err);
@@ -384,6 +452,7 @@ static int upload(struct step *s)
     rc = rc < 0 ? rc : list_snapshots(s);
     for (size_t i = 0; i < json_array_size(s->snapshots); i++) {
         if (has_id(json_array_get(s->snapshots, i), bk_text(s->result, "snapshot"))) {
+            report_sizes(s, json_array_get(s->snapshots, i));
             return expect_latest(s, bk_text(s->result, "snapshot"));
         }
     }
@@ -430,6 +499,25 @@ static int forget(struct step *s)
                                 s->err);
 }
 
+/* A snapshot of 0.3.0 lacks the tag. It counts as a dump if it has nothing but the path
+ * that the app dumps to now. */
+static int report_dump(struct step *s, const json_t *snapshot)
+{
+    const char *expected = bk_text(s->order, "dump");
+    bool has_tag = tag_of(snapshot, "depth=") != NULL;
+    size_t depth = has_tag ? size_of(snapshot, "depth=") : dump_depth(expected);
+    mu_auto_free char *found =
+        dump_find(json_object_get(s->result, "directories"), depth);
+    if (has_tag && depth > 0 && found == NULL) {
+        return mu_fail(s->err, MU_E_CORRUPT,
+                       "the dump in the backup %s cannot be found: name another one with "
+                       "--backup=ID",
+                       bk_text(snapshot, "short_id"));
+    }
+    bool is_dump = found != NULL && (has_tag || strcmp(found, expected) == 0);
+    return json_object_set_new(s->result, "dump", bk_string(is_dump ? found : ""));
+}
+
 /* The backups of another cluster count only while this one has made none. */
 static int download(struct step *s)
 {
@@ -438,9 +526,12 @@ static int download(struct step *s)
                              ? s->r.origin
                              : bk_text(json_array_get(s->snapshots, 0), "hostname");
     const json_t *wanted = rc < 0 ? NULL : find_wanted(s, origin);
-    return wanted == NULL
-               ? MU_E_NOT_FOUND
-               : restore(s, wanted, "volumes", json_object_get(s->order, "directories"));
+    if (wanted == NULL) {
+        return MU_E_NOT_FOUND;
+    }
+    (void)json_object_set_new(s->result, "volumes", sizes_of_parts(wanted));
+    rc = restore(s, wanted, "volumes", json_object_get(s->order, "directories"));
+    return rc < 0 ? rc : report_dump(s, wanted);
 }
 
 /* ---- the steps of the leader ---- */

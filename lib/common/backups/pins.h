@@ -1,0 +1,45 @@
+/* Paths of the host that hold data, and their pins.
+ *
+ * A *pin* is an empty persistent volume. `muster apply` gives one to a Compose service
+ * that writes to such a path, so that the service stays on its host. */
+#ifndef PLUG_BACKUPS_PINS_H
+#define PLUG_BACKUPS_PINS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
+
+enum { PLUG_PIN_MB = 2 };
+
+/* The names are those of cmp_store_name(): "host-srv-pg-0a1b2c3d". */
+static inline bool plug_is_pin_name(const char *name)
+{
+    if (strncmp(name, "host-", strlen("host-")) != 0) {
+        return false;
+    }
+    const char *checksum = strrchr(name, '-') + 1;
+    return strlen(checksum) == 8 && strspn(checksum, "0123456789abcdef") == 8;
+}
+
+static inline bool plug_is_pin(const char *name, int64_t size_milli)
+{
+    return size_milli == PLUG_PIN_MB * INT64_C(1000) && plug_is_pin_name(name);
+}
+
+/* Is this absolute path a socket or a part of the system, which holds no app's data? */
+static inline bool plug_is_system_path(const char *path)
+{
+    static const char *const of_system[] = {
+        "/dev",           "/proc",         "/sys",         "/run",          "/var/run",
+        "/etc/localtime", "/etc/timezone", "/lib/modules", "/tmp/.X11-unix"};
+    for (size_t i = 0; i < sizeof(of_system) / sizeof(of_system[0]); i++) {
+        size_t len = strlen(of_system[i]);
+        if (strncmp(path, of_system[i], len) == 0 &&
+            (path[len] == '/' || path[len] == '\0')) {
+            return true;
+        }
+    }
+    return strstr(path, ".sock") != NULL;
+}
+
+#endif

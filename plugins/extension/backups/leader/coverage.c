@@ -1,0 +1,241 @@
+/* See coverage.h. */
+#include "leader/coverage.h"
+
+#include "common/alloc.h"
+#include "common/app_borrows.h"
+#include "common/backups/gaps.h"
+
+enum { REMARK_BYTES_MAX = 2000 };
+
+/* ---- definitions ---- */
+
+struct gap_list {
+    const struct bk_env *env;
+    json_t *gaps;
+};
+
+static void list_gap(void *arg, const struct plug_gap *gap)
+{
+    const struct gap_list *l = arg;
+    struct mu_app *lender = gap->lender != NULL ? bk_app(l->env, gap->lender) : NULL;
+    if (!plug_saves_whole_volumes(lender)) {
+        json_array_append_new(l->gaps,
+                              json_pack("{s:s,s:o}", "path", gap->path, "message",
+                                        json_sprintf("'%s' %s", gap->path, gap->why)));
+    }
+    mu_app_unref(lender);
+}
+
+json_t *bk_coverage_gaps(const struct bk_env *env, const char *app_id)
+{
+    struct gap_list l = {env, json_array()};
+    struct mu_app *app = bk_app(env, app_id);
+    json_auto_t *policy = bk_policy(env, app_id);
+    if (app != NULL) {
+        plug_gaps_each(app, bk_text(policy, "path"), list_gap, &l);
+    }
+    mu_app_unref(app);
+    return l.gaps;
+}
+
+json_t *bk_coverage_lenders(const struct bk_env *env, const char *app_id)
+{
+    json_t *lenders = json_object();
+    struct mu_app *app = app_id[0] != '\0' ? bk_app(env, app_id) : NULL;
+    for (size_t i = 0; app != NULL && i < app->borrows.count; i++) {
+        const struct plug_borrow b = plug_borrow_at(app, i);
+        struct mu_app *lender = bk_app(env, b.lender);
+        if (plug_saves_whole_volumes(lender) && !plug_is_pin_name(b.volume)) {
+            bk_set(lenders, b.lender,
+                   json_boolean(lender->holds_only || lender->instances == 0));
+        }
+        mu_app_unref(lender);
+    }
+    mu_app_unref(app);
+    return lenders;
+}
+
+static bool is_pin_volume(const json_t *volume)
+{
+    return plug_is_pin(bk_text(volume, "name"), bk_number(volume, "sizeMilli"));
+}
+
+bool bk_coverage_has_data(const json_t *volumes)
+{
+    bool has = false;
+    for (size_t i = 0; i < json_array_size(volumes); i++) {
+        has |= !is_pin_volume(json_array_get(volumes, i));
+    }
+    return has;
+}
+
+/* ---- remarks ---- */
+
+void bk_remark(json_t *record, const char *fmt, ...)
+{
+    static const char cut[] = "and more";
+    const char *before = bk_text(record, "remark");
+    size_t len = strlen(before);
+    bool is_full = len > REMARK_BYTES_MAX;
+    if (is_full && strcmp(before + len - strlen(cut), cut) == 0) {
+        return;
+    }
+    va_list args;
+    va_start(args, fmt);
+    json_auto_t *text = json_vsprintf(fmt, args);
+    va_end(args);
+    bk_set(record, "remark",
+           json_sprintf("%s%s%s", before, len > 0 ? "; " : "",
+                        is_full || text == NULL ? cut : json_string_value(text)));
+}
+
+void bk_coverage_remark_gaps(const struct bk_env *env, json_t *record)
+{
+    json_auto_t *gaps = bk_coverage_gaps(env, bk_text(record, "app"));
+    json_auto_t *policy = bk_policy(env, bk_text(record, "app"));
+    const char *dump = bk_text(policy, "path");
+    mu_auto_free char *around = mu_xstrndup(dump, strcspn(dump, "/"));
+    for (size_t i = 0; i < json_array_size(gaps); i++) {
+        const char *path = bk_text(json_array_get(gaps, i), "path");
+        if (strcmp(path, around) == 0) {
+            bk_remark(record, "the backup has only '%s' of the volume '%s'", dump, path);
+        } else {
+            bk_remark(record, "the backup lacks '%s'", path);
+        }
+    }
+}
+
+/* ---- restores ---- */
+
+static bool may_have_data(const json_t *home)
+{
+    return !bk_flag(home, "lost") &&
+           (bk_flag(home, "made") || bk_flag(home, "restoring"));
+}
+
+struct outside {
+    json_t *record;
+    char *on_host; /* a mount whose data no other host has, or NULL */
+};
+
+static void note_outside(void *arg, const struct plug_gap *gap)
+{
+    struct outside *o = arg;
+    if (gap->kind == PLUG_GAP_BORROWED) {
+        bk_remark(o->record, "'%s' belongs to %s, and is restored only with that app",
+                  gap->path, gap->lender);
+    } else {
+        bk_remark(o->record, "the backup lacks '%s', which is not restored", gap->path);
+    }
+    if (gap->kind == PLUG_GAP_HOST_PATH || gap->kind == PLUG_GAP_DOCKER_VOLUME) {
+        mu_text_set(&o->on_host, gap->path);
+    }
+}
+
+/* Remark on the mounts that are no volumes of the app. Return the name of one that lies
+ * on the instance's host, or NULL. The caller frees it. */
+static char *look_outside(const struct bk_env *env, const struct bk_restore *r)
+{
+    struct outside o = {.record = r->record};
+    /* The pin of a holder stands for a path of its borrowers. */
+    for (size_t i = 0; i < json_array_size(r->volumes); i++) {
+        if (is_pin_volume(json_array_get(r->volumes, i))) {
+            mu_text_set(&o.on_host, bk_text(json_array_get(r->volumes, i), "name"));
+        }
+    }
+    struct mu_app *app = bk_app(env, bk_text(r->record, "app"));
+    if (app != NULL) {
+        plug_gaps_each(app, "", note_outside, &o);
+    }
+    mu_app_unref(app);
+    return o.on_host;
+}
+
+static void remark_on_unused(const struct bk_restore *r)
+{
+    const char *name;
+    const json_t *bytes;
+    json_object_foreach (json_object_get(r->download, "volumes"), name, bytes) {
+        if (json_integer_value(bytes) > 0 && bk_find(r->volumes, "name", name) == NULL) {
+            bk_remark(r->record,
+                      "the backup's volume '%s' is not restored, because the app has "
+                      "none of that name",
+                      name);
+        }
+    }
+}
+
+/* Return true if the instance's present files must stay in this volume. */
+static bool plan_volume(const struct bk_restore *r, const char *name, bool has_files)
+{
+    size_t len = strlen(name);
+    if (bk_is(json_object_get(r->download, "directories"), name, "")) {
+        bk_remark(r->record, "the backup has no volume '%s', which %s", name,
+                  has_files ? "stays as it is" : "begins empty");
+        return has_files;
+    }
+    if (strncmp(r->dump, name, len) == 0 && r->dump[len] == '/') {
+        bk_remark(r->record,
+                  "only the dump '%s' is restored, and the app must load it. The rest of "
+                  "its volume %s",
+                  r->dump, has_files ? "stays as it is" : "is empty");
+        return has_files;
+    }
+    return false;
+}
+
+json_t *bk_coverage_plan_restore(const struct bk_env *env,
+                                 const struct bk_restore *r,
+                                 struct mu_error *err)
+{
+    bool keeps = may_have_data(r->home) && !bk_flag(r->record, "emptyRest");
+    bool is_waiting = bk_flag(r->home, "restoring");
+    json_auto_t *carried = json_array();
+    size_t i;
+    const json_t *volume;
+    json_array_foreach (r->volumes, i, volume) {
+        const char *name = bk_text(volume, "name");
+        json_t *present = bk_find(json_object_get(r->home, "volumes"), "name", name);
+        if (is_pin_volume(volume) ||
+            !plan_volume(r, name, keeps && (present != NULL || is_waiting))) {
+            continue;
+        }
+        if (present == NULL) {
+            (void)mu_fail(err, MU_E_CONFLICT,
+                          "the backup lacks data of '%s', for which an earlier restore "
+                          "still waits. "
+                          "Wait for it, or add --empty-rest",
+                          name);
+            return NULL;
+        }
+        json_array_append(carried, present);
+    }
+    remark_on_unused(r);
+    mu_auto_free char *on_host = look_outside(env, r);
+    bool carries = json_array_size(carried) > 0;
+    bool strands = carries || (on_host != NULL && !bk_flag(r->record, "force"));
+    if (keeps && strands && !bk_is(r->home, "agent", bk_text(r->record, "target"))) {
+        const char *host = bk_text(r->home, "host");
+        (void)mu_fail(
+            err, MU_E_CONFLICT,
+            "the backup lacks data of '%s', which would stay behind. Restore with "
+            "--node=%s, or add %s to start without that data",
+            carries ? bk_text(json_array_get(carried, 0), "name") : on_host, host,
+            carries ? "--empty-rest" : "--force");
+        return NULL;
+    }
+    return json_incref(carried);
+}
+
+const char *bk_coverage_emptied(const json_t *home, const json_t *kept)
+{
+    size_t i;
+    const json_t *volume;
+    json_array_foreach (json_object_get(home, "volumes"), i, volume) {
+        const char *name = bk_text(volume, "name");
+        if (may_have_data(home) && !is_pin_volume(volume) && bk_is(kept, name, "")) {
+            return name;
+        }
+    }
+    return NULL;
+}

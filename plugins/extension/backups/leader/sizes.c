@@ -1,0 +1,119 @@
+/* See sizes.h. */
+#include "leader/sizes.h"
+
+#include <inttypes.h>
+
+#include "common/alloc.h"
+
+enum {
+    SHRUNK_DIVISOR = 10,
+    /* An emptied database grows again. It must not end the problem with its first rows.
+     */
+    RECOVERED_DIVISOR = 2,
+    /* A volume with only a lock or a pid is empty now and then. */
+    VOLUME_BYTES_MIN = 1024,
+};
+
+/* The size that a part has had in an earlier backup. */
+struct peak {
+    const char *volume; /* "": the whole backup */
+    const char *backup;
+    int64_t bytes;
+};
+
+static struct peak decode_peak(const json_t *o, const char *bytes_key, const char *id_key)
+{
+    return (struct peak){bk_text(o, "volume"), bk_text(o, id_key),
+                         bk_number(o, bytes_key)};
+}
+
+/* Add the part to `shrunk` if the upload has less than this fraction of the peak. */
+static void
+compare_with_peak(json_t *shrunk, const json_t *upload, struct peak p, int64_t divisor)
+{
+    const json_t *volumes = json_object_get(upload, "volumes");
+    bool is_whole = p.volume[0] == '\0';
+    /* An agent of 0.3.0 tells only the sum, which cannot show that a volume is back. */
+    int64_t bytes = is_whole ? bk_number(upload, "bytes") : bk_number(volumes, p.volume);
+    bool counts = p.bytes >= (is_whole ? 1 : VOLUME_BYTES_MIN);
+    if (counts && bytes <= (p.bytes - 1) / divisor &&
+        bk_find(shrunk, "volume", p.volume) == NULL) {
+        json_array_append_new(shrunk,
+                              json_pack("{s:s,s:I,s:I,s:s}", "volume", p.volume, "bytes",
+                                        (json_int_t)bytes, "earlierBytes",
+                                        (json_int_t)p.bytes, "backup", p.backup));
+    }
+}
+
+static void accept_sizes(json_t *ledger, const json_t *upload)
+{
+    size_t i;
+    const json_t *one;
+    json_array_foreach (json_object_get(upload, "snapshots"), i, one) {
+        const char *id = bk_text(one, "id");
+        if (strncmp(bk_text(upload, "snapshot"), id, strlen(id)) == 0) {
+            bk_set(ledger, "accepted", bk_share(one, "time"));
+            bk_set(ledger, "shrunk", NULL);
+        }
+    }
+}
+
+void bk_sizes_judge(json_t *ledger, const json_t *upload, bool is_accepted)
+{
+    if (is_accepted) {
+        accept_sizes(ledger, upload);
+        return;
+    }
+    json_auto_t *shrunk = json_array();
+    const json_t *one, *peaks = json_object_get(upload, "peaks");
+    size_t i;
+    json_array_foreach (json_object_get(ledger, "shrunk"), i, one) {
+        compare_with_peak(shrunk, upload, decode_peak(one, "earlierBytes", "backup"),
+                          RECOVERED_DIVISOR);
+    }
+    json_array_foreach (peaks, i, one) {
+        compare_with_peak(shrunk, upload, decode_peak(one, "bytes", "id"),
+                          SHRUNK_DIVISOR);
+    }
+    /* An agent of 0.3.0 tells no peaks. */
+    json_array_foreach (peaks == NULL ? json_object_get(upload, "snapshots") : NULL, i,
+                        one) {
+        if (bk_number(one, "time") >= bk_number(ledger, "accepted")) {
+            compare_with_peak(shrunk, upload, decode_peak(one, "bytes", "id"),
+                              SHRUNK_DIVISOR);
+        }
+    }
+    bk_set(ledger, "shrunk", json_array_size(shrunk) > 0 ? json_incref(shrunk) : NULL);
+}
+
+bool bk_sizes_have_shrunk(const json_t *ledger)
+{
+    return json_array_size(json_object_get(ledger, "shrunk")) > 0;
+}
+
+static char *format_size(int64_t bytes)
+{
+    static const char *const units[] = {"bytes", "kB", "MB", "GB", "TB"};
+    size_t unit = 0;
+    for (; bytes >= 10000 && unit + 1 < MU_COUNT_OF(units); unit++) {
+        bytes /= 1000;
+    }
+    return mu_xasprintf("%" PRId64 " %s", bytes, units[unit]);
+}
+
+char *bk_sizes_problem(const json_t *ledger, const char *app)
+{
+    const json_t *part = json_array_get(json_object_get(ledger, "shrunk"), 0);
+    if (part == NULL) {
+        return NULL;
+    }
+    const struct peak p = decode_peak(part, "earlierBytes", "backup");
+    mu_auto_free char *before = format_size(p.bytes);
+    mu_auto_free char *now = format_size(bk_number(part, "bytes"));
+    mu_auto_free char *where = mu_xasprintf(" in the volume '%s'", p.volume);
+    return mu_xasprintf(
+        "the backup of %s has shrunk from %s to %s%s, so no old backup is pruned. "
+        "If data is lost, restore an earlier one, such as %s. If the size is "
+        "right, run 'muster volume backup %s --accept-size'",
+        app, before, now, p.volume[0] != '\0' ? where : "", p.backup, app);
+}
