@@ -27,6 +27,10 @@ if get_option('optimization') not in ['0', 'g'] and get_option('b_sanitize') == 
     add_project_arguments(cc.get_supported_arguments('-D_FORTIFY_SOURCE=2', '-fstack-protector-strong', '-fstack-clash-protection'), language: 'c')
 endif
 sanitizing = get_option('b_sanitize') != 'none'
+if sanitizing
+    add_project_arguments('-DMU_SANITIZING', language: 'c') # clang 14 has no macro of its own for that
+endif
+sanitizer_hooks = get_option('b_sanitize').contains('address') ? files('lib/system/sanitizer_hooks.c') : [] # for each program
 if get_option('fuzz')
     # Without coverage feedback from the code under test, libFuzzer only guesses.
     add_project_arguments('-fsanitize=fuzzer-no-link', language: 'c')
@@ -119,30 +123,30 @@ subdir('core/include')
 subdir('cli')
 subdir('plugins')
 # The supervisor of native containers. It is installed beside the daemon.
-muster_container = executable('muster-container', muster_container_sources, plug_libc_sources,
+muster_container = executable('muster-container', muster_container_sources, sanitizer_hooks, plug_libc_sources,
     include_directories: inc_plugins, link_args: muster_container_link_args, pie: muster_container_link_args.length() == 0, install: true, install_dir: libexecdir)
 # The fetcher of a task's files, for all containerizers. It is installed beside the daemon too.
-muster_fetcher = executable('muster-fetcher', muster_fetcher_sources, include_directories: inc_plugins, link_with: mu_system,
+muster_fetcher = executable('muster-fetcher', muster_fetcher_sources, sanitizer_hooks, include_directories: inc_plugins, link_with: mu_system,
     dependencies: [loaded_deps, dep_threads], install: true, install_dir: libexecdir)
 # The name server of a host, which the plugin api/traffic starts.
 subdir('plugins/api/traffic/names')
 dep_names = declare_dependency(link_with: [static_library('names_pure', names_pure_sources, include_directories: inc_plugins, dependencies: dep_ldns), mu_system],
     dependencies: [dep_services, dep_ldns])
-muster_names = executable('muster-names', names_io_sources, include_directories: inc_plugins, dependencies: [dep_names, dep_uv], install: true, install_dir: libexecdir)
+muster_names = executable('muster-names', names_io_sources, sanitizer_hooks, include_directories: inc_plugins, dependencies: [dep_names, dep_uv], install: true, install_dir: libexecdir)
 # The steps of backups and moves, which the extension `backups` starts.
 subdir('plugins/extension/backups/program')
-muster_volume = executable('muster-volume', volume_sources, include_directories: [inc_plugins, include_directories('plugins/extension/backups')],
+muster_volume = executable('muster-volume', volume_sources, sanitizer_hooks, include_directories: [inc_plugins, include_directories('plugins/extension/backups')],
     link_with: mu_system, dependencies: [dep_json_routes, dep_jansson], install: true, install_dir: libexecdir)
 # It sends one message of the extension `alerts`.
-muster_alert = executable('muster-alert', 'plugins/extension/alerts/program/main.c', include_directories: inc_plugins,
+muster_alert = executable('muster-alert', 'plugins/extension/alerts/program/main.c', sanitizer_hooks, include_directories: inc_plugins,
     link_with: mu_system, dependencies: [loaded_deps, dep_jansson], install: true, install_dir: libexecdir)
 # The steps of the extension `certificates`.
-muster_certificate = executable('muster-certificate', certificate_sources, include_directories: inc_plugins,
+muster_certificate = executable('muster-certificate', certificate_sources, sanitizer_hooks, include_directories: inc_plugins,
     link_with: mu_system, dependencies: [loaded_deps, dep_json_routes, dep_ssl, dep_ldns], install: true, install_dir: libexecdir)
 subdir('core')
 
 # The command line. Because of link_depends, everything that needs it also gets the daemon.
-muster = executable('muster', 'cli/main.c', include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: [muster_daemon, container_link, fetcher_link, names_link, volume_link, alert_link, certificate_link], install: true)
+muster = executable('muster', 'cli/main.c', sanitizer_hooks, include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: [muster_daemon, container_link, fetcher_link, names_link, volume_link, alert_link, certificate_link], install: true)
 if get_option('tests') or get_option('fuzz') or get_option('contract')
     subdir('tests')
 endif

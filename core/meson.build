@@ -25,7 +25,7 @@ if get_option('static_plugins')
     daemon_sources += configure_file(input: 'loader/static_plugins_linked.c.in', output: 'static_plugins_linked.c',
         configuration: {'DECLARATIONS': static_declarations, 'ENTRIES': static_entries, 'PROGRAM': '@PROGRAM@'})
 endif
-muster_daemon = executable('muster', daemon_sources, include_directories: [inc_public, inc_core],
+muster_daemon = executable('muster', daemon_sources, sanitizer_hooks, include_directories: [inc_public, inc_core],
     c_args: ['-DMUSTER_PLUGINDIR="@0@"'.format(plugindir), '-DMUSTER_PLUGINDIR_FROM_DAEMON="@0@"'.format(ways['to_plugins'])],
     link_with: [mu_runtime, static_plugin_libs], dependencies: [dep_ltdl, dep_uv], install: true, install_dir: libexecdir)
 # The daemon reads this file when it starts (process/version.h). No program depends on it, so a new commit compiles and links nothing.

@@ -52,7 +52,7 @@ static void on_assert(const char *text)
     put_report();
 }
 
-#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
+#ifndef MU_SANITIZING
 static const struct {
     int number;
     const char *name;
