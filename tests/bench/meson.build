@@ -33,6 +33,6 @@ foreach name, target : plugin_targets
 endforeach
 alias_target('bench', bench_needs)
 # Run the scenarios of `scripts/bench scale` in small clusters. The test fails if a scenario does not end or has a wrong result. Speed does not matter.
-test('scale', python, args: [files('bench.py'), '--short'], suite: 'integration', timeout: 600, depends: bench_needs,
+test('scale', python, args: [files('bench.py'), '--short'], suite: ['integration', 'root', 'tools'], timeout: 600, depends: bench_needs,
     env: ['MUSTER_BENCH_BUILD=' + meson.project_build_root(), 'MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'])
 test('bench_parts', python, args: files('test_bench.py'), suite: 'unit', env: ['PYTHONDONTWRITEBYTECODE=1'])

@@ -18,37 +18,38 @@ if dep_cmocka.found() and get_option('tests')
         plugin = run[0] + '_' + run[1]
         if plugin in plugin_targets
             test(plugin + run[2], contract, args: [plugin_targets[plugin], run[3]],
-                depends: plugin_targets[plugin], suite: 'contract', timeout: 120)
+                depends: plugin_targets[plugin], suite: run[1] == 'replicated_log' ? ['contract', 'threads'] : 'contract', timeout: 120)
         endif
     endforeach
     foreach run : [['election', []], ['registry', ['durable']]]
         plugin = run[0] + '_zk'
         if plugin in plugin_targets
             test(plugin, find_program('../integration/with-zookeeper'),
-                args: ['sh', '-c', 'exec "$0" "$@" --zk=zk://$MUSTER_TEST_ZK/contract@', contract, plugin_targets[plugin]] + run[1],
-                depends: plugin_targets[plugin], suite: 'contract', timeout: 180, env: ['PYTHONDONTWRITEBYTECODE=1'])
+                args: ['--anywhere', 'sh', '-c', 'exec "$0" "$@" --zk=zk://$MUSTER_TEST_ZK/contract@', contract, plugin_targets[plugin]] + run[1],
+                depends: plugin_targets[plugin], suite: ['contract', 'zookeeper'], timeout: 180, env: ['PYTHONDONTWRITEBYTECODE=1'])
         endif
     endforeach
     if 'registry_replicated_log' in plugin_targets
         test('replicated_log', executable('contract_replicated_log', 'replicated_log.c', link_with: contract_world, dependencies: [test_dep, dep_dl]),
-            args: plugin_targets['registry_replicated_log'], suite: 'contract', timeout: 120)
+            args: plugin_targets['registry_replicated_log'], suite: ['contract', 'threads'], timeout: 120)
     endif
     # These suites run real containers. Without a Docker engine, with-dockerd skips its test, or fails it if MU_REQUIRE contains "docker".
     foreach name, suffix : {'containerizer': '', 'exec': '_exec', 'terminal': '_terminal'}
+        variant = suffix == '' ? [] : ['variant']
         if 'containerizer_docker' in plugin_targets
             test('containerizer_docker' + suffix, find_program('../integration/with-dockerd'),
                 args: ['sh', '-c', '"$0" "$@" --docker_socket="$MUSTER_TEST_DOCKER_SOCKET"',
                     contract, plugin_targets['containerizer_docker'], 'suite=' + name],
-                depends: plugin_targets['containerizer_docker'], suite: 'contract', timeout: 300)
+                depends: plugin_targets['containerizer_docker'], suite: ['contract', 'root', 'docker', 'docker_28'] + variant, timeout: 300)
         endif
         if 'containerizer_mesos' in plugin_targets
             helper_arg = '--launcher_dir=@0@'.format(meson.project_build_root())
             test('containerizer_mesos' + suffix, contract,
                 args: [plugin_targets['containerizer_mesos'], 'suite=' + name, helper_arg],
-                depends: [plugin_targets['containerizer_mesos'], muster_container], suite: 'contract', timeout: 120)
+                depends: [plugin_targets['containerizer_mesos'], muster_container], suite: ['contract', 'threads'], timeout: 120)
             test('containerizer_mesos_posix' + suffix, contract,
                 args: [plugin_targets['containerizer_mesos'], 'suite=' + name, helper_arg, '--launcher=posix'], env: ['MU_NATIVE_POSIX=1'],
-                depends: [plugin_targets['containerizer_mesos'], muster_container], suite: 'contract', timeout: 120)
+                depends: [plugin_targets['containerizer_mesos'], muster_container], suite: ['contract', 'threads'] + variant, timeout: 120)
         endif
     endforeach
     if 'containerizer_external' in plugin_targets

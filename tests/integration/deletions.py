@@ -1,6 +1,6 @@
 """`muster app delete` names the data and the apps that a deletion affects, and asks in a terminal.
 
-MUSTER_TEST_OLD_BINARY is the `muster` of ddc266ff."""
+With the `muster` of ddc266ff in MUSTER_TEST_OLD_BINARY, only the test of that version runs."""
 import os
 import signal
 from unittest import mock
@@ -72,4 +72,4 @@ def an_older_master_is_known_to_keep_nothing():
 
 
 if __name__ == "__main__":
-    cluster.main(a_terminal_is_asked_and_a_script_is_told, an_older_master_is_known_to_keep_nothing)
+    cluster.main(an_older_master_is_known_to_keep_nothing if "MUSTER_TEST_OLD_BINARY" in os.environ else a_terminal_is_asked_and_a_script_is_told)

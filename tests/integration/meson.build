@@ -30,14 +30,15 @@ scripts = [
     ['dashboards', 120, 'root docker'],
     ['dead_hosts', 300, 'root'],
     ['definitions', 600, 'root docker'],
-    ['deletions', 1200, 'root', {'release': 'ddc266ff'}],
+    ['deletions', 300, ''],
+    ['deletions_older', 1200, 'root long', {'script': 'deletions', 'release': 'ddc266ff'}],
     ['docker_and_native', 600, 'root docker'],
     ['drain_under_load', 600, 'root zookeeper'],
-    ['draining', 300, 'root'],
+    ['draining', 300, ''],
     ['examples', 300, 'root docker'],
     ['executor_plugins', 300, 'root'],
     ['executors', 300, 'root'],
-    ['expose', 300, 'root'],
+    ['expose', 300, ''],
     ['external', 300, 'root'],
     ['external_volumes', 300, 'root'],
     ['external_volumes_docker', 300, 'root docker', {'script': 'external_volumes', 'args': ['a_docker_container_has_the_volume']}],
@@ -45,7 +46,7 @@ scripts = [
     ['fetching_ahead', 300, 'root docker'],
     ['first_app', 300, 'root'],
     ['first_year', 1800, 'root package long', {'script': '../package/first_year'}],
-    ['framework_plugins', 300, 'root'],
+    ['framework_plugins', 300, ''],
     ['frameworks', 300, 'root'],
     ['frameworks_go', 900, 'root'],
     ['full_disk', 600, 'root zookeeper'],
@@ -56,7 +57,7 @@ scripts = [
     ['ha_clock', 600, 'root zookeeper'],
     ['ha_command_line', 600, 'root zookeeper'],
     ['ha_frameworks', 600, 'root zookeeper'],
-    ['ha_health', 600, 'root zookeeper'],
+    ['ha_health', 600, 'zookeeper'],
     ['ha_images', 600, 'root docker zookeeper'],
     ['ha_log', 600, 'root zookeeper'],
     ['ha_log_disk', 600, 'root zookeeper'],
@@ -79,7 +80,7 @@ scripts = [
     ['ha_v0_drivers', 600, 'root zookeeper'],
     ['https_story', 600, 'root zookeeper'],
     ['image_store', 300, 'root'],
-    ['job_commands', 300, 'root'],
+    ['job_commands', 300, ''],
     ['jobs', 300, 'root'],
     ['jobs_beside', 300, 'root docker'],
     ['kept_volumes', 300, 'root'],
@@ -88,7 +89,7 @@ scripts = [
     ['last_release', 1200, 'root zookeeper long', {'release': 'ddc266ff'}],
     ['lent_volumes', 300, 'root'],
     ['loading', 300, 'root docker'],
-    ['log_tool', 120, 'root'],
+    ['log_tool', 120, ''],
     ['lost_cluster', 600, 'root'],
     ['lost_majority', 600, 'root zookeeper'],
     ['lost_masters', 300, 'root docker'],
@@ -96,7 +97,8 @@ scripts = [
     ['managed_joins', 600, 'root'],
     ['migration', 600, 'root docker zookeeper'],
     ['migration_faults', 300, 'root'],
-    ['mounts', 1200, 'root docker', {'release': 'ddc266ff'}],
+    ['mounts', 300, 'root docker'],
+    ['mounts_older', 1200, 'root docker long', {'script': 'mounts', 'release': 'ddc266ff'}],
     ['moved_tags', 300, 'root docker'],
     ['muster_api', 600, 'root docker'],
     ['name_server', 300, 'root'],
@@ -108,10 +110,10 @@ scripts = [
     ['operators', 300, 'root docker'],
     ['own_zookeeper', 900, 'root package', {'script': '../package/own_zookeeper'}],
     ['people', 600, 'root zookeeper'],
-    ['placement', 300, 'root'],
-    ['plugin_store', 300, 'root'],
+    ['placement', 300, ''],
+    ['plugin_store', 300, ''],
     ['pods', 300, 'root'],
-    ['pods_api', 300, 'root'],
+    ['pods_api', 300, ''],
     ['private_links', 300, 'root docker'],
     ['private_registry', 300, 'root docker'],
     ['private_story', 600, 'root docker zookeeper'],
@@ -124,10 +126,10 @@ scripts = [
     ['refusals', 600, 'root docker'],
     ['release_0_2', 1200, 'root zookeeper long', {'release': '22b7807b'}],
     ['release_story', 600, 'root docker zookeeper'],
-    ['releases', 300, 'root'],
-    ['reloading', 300, 'root'],
+    ['releases', 300, ''],
+    ['reloading', 300, ''],
     ['remote_story', 300, 'root docker'],
-    ['removed_files', 120, 'root'],
+    ['removed_files', 120, ''],
     ['residents', 600, 'root zookeeper'],
     ['resize', 300, 'root'],
     ['restrictions', 300, 'root docker'],
@@ -149,7 +151,7 @@ scripts = [
     ['task_usage', 300, 'root docker'],
     ['traefik', 300, 'root'],
     ['traffic_host', 300, 'root'],
-    ['updating', 300, 'root'],
+    ['updating', 300, ''],
     ['users', 300, 'root docker'],
     ['v0_access', 300, 'root'],
     ['v0_drivers', 300, 'root'],
@@ -158,7 +160,7 @@ scripts = [
     ['v0_executors_secure', 300, 'root'],
     ['v0_framework_messages', 300, 'root'],
     ['versions', 1200, 'root long', {'release': '9420823'}],
-    ['views', 300, 'root'],
+    ['views', 300, ''],
     ['visibility', 300, 'root docker'],
     ['volume_copies', 300, 'root'],
     ['volume_files', 300, 'root docker'],
@@ -171,6 +173,35 @@ scripts = [
     ['zk_ensemble', 600, 'root zookeeper'],
 ]
 
+# CI runs these scripts with sanitizers. Each stands for the plugins that it tests, and no plugin may be missing.
+sanitized_scripts = {
+    'access': ['api_mesos', 'extension_acl_review', 'extension_file_access'],
+    'certificate_orders': ['extension_certificates'],
+    'changing_masters': ['extension_masters', 'registry_replicated_log'],
+    'external': ['containerizer_external'],
+    'external_volumes': ['extension_volume_program'],
+    'fetching': ['extension_fetcher'],
+    'ha_images': ['extension_images'],
+    'ha_secrets': ['api_secrets', 'election_zk', 'registry_zk'],
+    'jobs_beside': ['api_jobs', 'framework_jobs'],
+    'lost_cluster': ['extension_backups'],
+    'operator_api': ['api_mesos_v1'],
+    'people': ['extension_people', 'extension_store'],
+    'secure': ['extension_join_server'],
+    'story': ['api_marathon', 'containerizer_docker', 'containerizer_mesos', 'election_in_memory', 'framework_apps'],
+    'task_usage': ['extension_usage'],
+    'ha_command_line': ['api_muster', 'registry_in_memory'],
+    'v0_framework_messages': ['api_mesos_v0'],
+    'watching_story': ['api_services', 'api_traffic', 'extension_alerts', 'extension_history', 'extension_judge', 'extension_logs'],
+}
+sanitized_plugins = ['api_ui'] # by page_failover, in tests/ui
+foreach row : scripts
+    sanitized_plugins += sanitized_scripts.get(row[0], [])
+endforeach
+foreach name, _ : plugin_list
+    assert(name in sanitized_plugins or name.endswith('_skeleton'), 'Add the plugin ' + name + ' to sanitized_scripts.')
+endforeach
+
 python = find_program('/usr/bin/python3', 'python3') # the first in PATH may be a wrapper that is slow to start
 all_plugins = [extension_skeleton]
 foreach name, target : plugin_targets
@@ -181,7 +212,7 @@ script_needs = [muster, muster_container, muster_names, muster_volume, all_plugi
 # The parts of api/traffic that drive HAProxy and write the rules of the private network, as programs.
 if dep_cmocka.found() and 'api_traffic' in plugin_parts
     foreach name : ['proxy_driver', 'filter_driver']
-        script_needs += executable(name, name + '.c', include_directories: include_directories('../../plugins/api/traffic'),
+        script_needs += executable(name, name + '.c', sanitizer_hooks, include_directories: include_directories('../../plugins/api/traffic'),
             link_with: plugin_parts['api_traffic'], dependencies: [test_dep, dep_services, dep_common])
     endforeach
 endif
@@ -198,11 +229,12 @@ endif
 with_dockerd = find_program('with-dockerd')
 with_zookeeper = find_program('with-zookeeper')
 own_network = find_program('with-own-network')
-has_zookeeper = 'election_zk' in plugin_targets and 'registry_zk' in plugin_targets
+has_zk_plugins = 'election_zk' in plugin_targets and 'registry_zk' in plugin_targets
 foreach row : scripts
     suites = row[2].split()
+    suites += row[0] in sanitized_scripts ? ['asan'] : []
     options = row.get(3, {})
-    if ('zookeeper' in suites and not has_zookeeper) or ('docker' in suites and 'containerizer_docker' not in plugin_targets)
+    if ('zookeeper' in suites and not has_zk_plugins) or ('docker' in suites and 'containerizer_docker' not in plugin_targets)
         continue
     endif
     command = [python.full_path(), meson.current_source_dir() / options.get('script', row[0]) + '.py', options.get('args', [])]
@@ -211,7 +243,7 @@ foreach row : scripts
             files('released'), meson.project_build_root(), options['release'], command]
     endif
     if 'zookeeper' in suites
-        command = [options.get('servers', '1'), command]
+        command = ['root' in suites ? [] : '--anywhere', options.get('servers', '1'), command]
     endif
     env = ['PYTHONDONTWRITEBYTECODE=1'] + options.get('env', [])
     if 'package' in suites

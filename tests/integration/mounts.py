@@ -1,6 +1,6 @@
 """Volumes whose host path leads into another volume, in every containerizer, and the data that an agent of ddc266ff has left in sandboxes.
 
-Run under with-dockerd. MUSTER_TEST_OLD_BINARY is the `muster` of ddc266ff."""
+Run under with-dockerd. With the `muster` of ddc266ff in MUSTER_TEST_OLD_BINARY, only the test of that version runs."""
 import json
 import os
 import pathlib
@@ -150,5 +150,7 @@ def data_that_an_older_agent_left_in_sandboxes_is_kept_and_named():
 
 
 if __name__ == "__main__":
+    if "MUSTER_TEST_OLD_BINARY" in os.environ:
+        cluster.main(data_that_an_older_agent_left_in_sandboxes_is_kept_and_named)
     cluster.main(data_outlives_the_task_in_every_kind_of_container, an_external_containerizer_gets_resolved_paths,
-                 the_tasks_of_a_group_get_the_persistent_volume_of_their_executor, data_that_an_older_agent_left_in_sandboxes_is_kept_and_named)
+                 the_tasks_of_a_group_get_the_persistent_volume_of_their_executor)

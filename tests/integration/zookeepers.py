@@ -16,7 +16,8 @@ import subprocess
 import sys
 import time
 
-PORT, PEER_PORT, ELECTION_PORT = 2180, 2880, 3880  # plus the server's number
+PORT = int(os.environ.get("MUSTER_TEST_ZK_PORT", 2180))  # plus the server's number, like the next two
+PEER_PORT, ELECTION_PORT = PORT + 700, PORT + 1700
 SERVER = "/usr/share/zookeeper/bin/zkServer.sh"
 MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain"  # the class that this script starts, after a dozen other programs
 CONNECT_MS = 5000
@@ -58,6 +59,8 @@ class ZooKeepers:
             (home / "data" / "myid").write_text(f"{n}\n")
             lines = [f"dataDir={home}/data", f"clientPort={PORT + n}", "tickTime=500", "maxSessionTimeout=40000", "initLimit=20", "syncLimit=10", "admin.enableServer=false",
                      "4lw.commands.whitelist=*", "maxClientCnxns=0"]
+            if "MUSTER_TEST_ZK_PORT" in os.environ:  # in the host's network
+                lines.append("clientPortAddress=127.0.0.1")
             if count > 1:
                 lines += [f"server.{k}=127.0.0.1:{PEER_PORT + k}:{ELECTION_PORT + k}" for k in range(1, count + 1)]
             (home / "zoo.cfg").write_text("\n".join(lines) + "\n")

@@ -1,7 +1,7 @@
 # Rules that no compiler knows; `meson test --suite lint`.
 lint_python = import('python').find_installation('python3')
 test('rules', lint_python, suite: 'lint', timeout: 120, args: [files('lint.py'), test_source_root])
-test('format', lint_python, suite: 'lint', timeout: 300, args: [files('lint.py'), test_source_root, '--format'])
+test('format', lint_python, suite: ['lint', 'tools'], timeout: 300, args: [files('lint.py'), test_source_root, '--format'])
 test('modules', lint_python, suite: 'lint', timeout: 120, args: [files('modules.py'), test_source_root],
     env: ['PYTHONDONTWRITEBYTECODE=1'])
 test('modules_selftest', lint_python, suite: 'lint', timeout: 60, args: files('test_modules.py'),
@@ -26,11 +26,11 @@ if shellcheck.found()
         args: ['--severity=warning', '.ci/run', 'core/include/muster/locked/build-id.sh', 'plugins/api/ui/build-page.sh', 'tests/ui/run', 'scripts/bench', 'scripts/debian/preinst', 'scripts/debian/postinst', 'scripts/debian/prerm', 'scripts/debian/postrm', 'scripts/debian/start', 'scripts/debian/zookeeper',
             'tests/integration/systemctl', 'scripts/ha-demo', 'scripts/install-packages', 'scripts/package', 'scripts/quickstart',
             'scripts/test', 'tests/integration/released', 'tests/integration/with-dockerd', 'tests/integration/with-own-network', 'tests/model/run_model.sh', 'tests/package/inside',
-            'tests/runner/timed', 'tests/integration/cheaper/containerd', 'tests/integration/cheaper/restic'])
+            'tests/runner/tiers', 'tests/runner/timed', 'tests/runner/without-reports', 'tests/integration/cheaper/containerd', 'tests/integration/cheaper/restic'])
 endif
 tsc = find_program('tsc', required: false)
 if tsc.found() and has_ui
     test('types', tsc, suite: 'lint', timeout: 300, args: ['-p', test_source_root / 'plugins' / 'api' / 'ui' / 'page'])
 endif
 # clang-tidy keeps two processors busy for a minute, so it has a suite of its own.
-test('clang_tidy', lint_python, suite: 'tidy', timeout: 1800, args: [files('tidy.py'), meson.project_build_root()])
+test('clang_tidy', lint_python, suite: ['tidy', 'tools'], timeout: 1800, args: [files('tidy.py'), meson.project_build_root()])

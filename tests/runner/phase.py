@@ -16,6 +16,9 @@ import passes
 
 HERE = pathlib.Path(__file__).resolve().parent
 Info = dict[str, Any]  # a test, as Meson describes it
+KINDS = {"lint", "tidy", "unit", "runtime", "contract", "abi", "oot", "stored", "story", "sanitized", "sim", "model", "fuzz", "integration"}
+NEEDS = {"root", "tools", "docker", "zookeeper", "package"}
+MARKS = {"long", "asan", "variant", "valgrind", "threads", "docker_28", "debian_13"}
 TIMES = re.compile(r"\nprocessor time: .*\n(\d+)m([\d.]+)s (\d+)m([\d.]+)s\n")
 
 
@@ -33,7 +36,7 @@ def suites_of(test: Info) -> list[str]:
 
 
 def label_of(test: Info) -> str:
-    return f"{'+'.join(suites_of(test))} / {test['name']}"
+    return f"{suites_of(test)[0]} / {test['name']}"
 
 
 def introspect(build: pathlib.Path, what: str) -> list[Info]:
@@ -41,10 +44,18 @@ def introspect(build: pathlib.Path, what: str) -> list[Info]:
     return found
 
 
-def choose(build: pathlib.Path, only: str, without: str) -> list[Info]:
-    def matches(pattern: str, test: Info) -> bool:
-        return any(re.fullmatch(pattern, f"{suite} / {test['name']}") for suite in suites_of(test))
-    return [test for test in introspect(build, "tests") if matches(only, test) and not matches(without, test)]
+def is_in(test: Info, choice: str) -> bool:
+    """In a choice such as "lint unit+root", a space means "or", and a plus means "and"."""
+    return any(set(term.split("+")) <= set(suites_of(test)) for term in choice.split())
+
+
+def choose(tests: list[Info], only: str, without: str) -> list[Info]:
+    for test in tests:
+        # A test with a misspelt suite might run in no tier.
+        kind, *others = suites_of(test)
+        if kind not in KINDS or not set(others) <= NEEDS | MARKS or ("docker" in others and "root" not in others):
+            sys.exit(f"The test {test['name']} has the suites {suites_of(test)}. tests/README.md says which are allowed.")
+    return [test for test in tests if is_in(test, only) and not is_in(test, without)]
 
 
 def build_for(build: pathlib.Path, tests: list[Info]) -> int:
@@ -63,7 +74,8 @@ def read_log(log: pathlib.Path) -> list[Result]:
     for line in log.read_text().splitlines() if log.exists() else []:
         entry = json.loads(line)
         # Meson 1.0 writes "muster:a+b / name", and later versions "a+b - muster:name".
-        label = entry["name"].replace("muster:", "").replace(" - ", " / ")
+        suites, name = entry["name"].replace("muster:", "").replace(" - ", " / ").split(" / ")
+        label = f"{suites.split('+')[0]} / {name}"
         text = entry.get("stdout", "") + entry.get("stderr", "")
         processor_s = sum(60 * (int(found[1]) + int(found[3])) + float(found[2]) + float(found[4]) for found in TIMES.finditer(text))
         results.append(Result(label, entry["result"], entry["duration"], processor_s, TIMES.sub("", text)))
@@ -122,7 +134,7 @@ def absolute(path: str) -> pathlib.Path:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, epilog="`meson test` gets all other options.", allow_abbrev=False)
     parser.add_argument("build", type=absolute)
-    parser.add_argument("only", help="a regular expression for 'suite / name'")
+    parser.add_argument("only", help="the suites, as in 'lint unit+root'")
     parser.add_argument("--without", default="", help="the same for tests to leave out")
     action = parser.add_mutually_exclusive_group(required=True)
     action.add_argument("--compile", action="store_true", help="build what the tests need")
@@ -131,7 +143,7 @@ def main() -> int:
     parser.add_argument("--wrap", type=shlex.split, default=[], help="a command that runs each test")
     options, rest = parser.parse_known_args()
     options.meson = rest
-    tests = choose(options.build, options.only, options.without)
+    tests = choose(introspect(options.build, "tests"), options.only, options.without)
     if not tests:
         sys.exit(f"{options.build} has no test that matches {options.only}")
     if options.compile:

@@ -5,6 +5,7 @@ Usage: summary.py FOLDER PHASE...
 
 For each phase that has ended, FOLDER has PHASE.time with five numbers: exit status, start, wall time, user time and system time.
 A phase with tests also has PHASE.json, from phase.py. The file `stat` is a copy of /proc/stat from the start of the run.
+The file `closing` may have a text for the end.
 """
 import json
 import os
@@ -79,6 +80,7 @@ def main(folder: pathlib.Path, phases: list[str]) -> int:
             print(f"failed: {test.label} ({phase}): {test.result}")
             if failed <= 3:
                 print(excerpt(test), end="")
+    print(read("closing"), end="")
     print(f"{remembered} of the passes were remembered from earlier runs.")
     print(f"{passed} passed, {failed} failed, {skipped} skipped")
     return 1 if failed or skipped > excused or not passed else 0

@@ -6,7 +6,7 @@ foreach name : stored_needs
     stored_plugins += plugin_targets.get(name, [])
 endforeach
 if stored_plugins.length() == stored_needs.length()
-    test('stored', find_program('../integration/with-zookeeper'), suite: 'stored', timeout: 300,
+    test('stored', find_program('../integration/with-zookeeper'), suite: ['stored', 'root', 'zookeeper'], timeout: 300,
         args: ['1', import('python').find_installation('python3').full_path(), files('stored.py')],
         env: ['MUSTER_TEST_BINARY=' + meson.project_build_root() / 'muster', 'PYTHONDONTWRITEBYTECODE=1'],
         depends: [muster, muster_container, stored_plugins])

@@ -2,11 +2,11 @@
 if has_ui
     ui_tests = find_program('run')
     # page_lint mostly waits for npm. It is in the suite 'tidy', so that it does not delay the integration tests.
-    test('page_lint', ui_tests, args: [meson.project_build_root(), 'lint'], suite: 'tidy', timeout: 1800)
-    test('page', ui_tests, args: [meson.project_build_root(), 'browser'], suite: 'integration', timeout: 900, priority: 1,
+    test('page_lint', ui_tests, args: [meson.project_build_root(), 'lint'], suite: ['tidy', 'tools'], timeout: 1800)
+    test('page', ui_tests, args: [meson.project_build_root(), 'browser'], suite: ['integration', 'root', 'tools'], timeout: 900, priority: 1,
         workdir: meson.project_build_root(), depends: [muster, muster_container, all_plugins])
     if 'election_zk' in plugin_targets and 'registry_zk' in plugin_targets
-        test('page_failover', ui_tests, args: [meson.project_build_root(), 'failover'], suite: 'integration', timeout: 600, priority: 1,
+        test('page_failover', ui_tests, args: [meson.project_build_root(), 'failover'], suite: ['integration', 'root', 'tools', 'zookeeper', 'asan'], timeout: 600, priority: 1,
             workdir: meson.project_build_root(), depends: [muster, muster_container, all_plugins])
     endif
 endif

@@ -3,7 +3,7 @@ foreach name : ['agent', 'agent_addresses', 'agent_attachments', 'agent_checks',
     test(name, executable('unit_' + name, 'test_' + name + '.c',
         include_directories: test_inc, c_args: test_args,
         link_with: [agent_world, mu_codec, mu_agent, mu_base], dependencies: [dep_cmocka, dep_jansson]),
-        suite: 'unit', timeout: 60)
+        suite: name == 'agent' ? ['unit', 'valgrind'] : 'unit', timeout: 60)
 endforeach
 test('agent_check_rules', executable('unit_checks', 'test_checks.c', include_directories: test_inc, c_args: test_args,
         link_with: [mu_checks, mu_base], dependencies: dep_cmocka),

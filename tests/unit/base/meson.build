@@ -3,5 +3,5 @@ foreach name : ['alloc', 'arena', 'base64', 'buf', 'check', 'containers', 'error
     test('base_' + name,
         executable('unit_base_' + name, 'test_' + name + '.c', include_directories: test_inc,
             link_with: mu_base, dependencies: [dep_cmocka, dep_m], c_args: test_args),
-        suite: 'unit', timeout: 60)
+        suite: ['unit', 'valgrind'], timeout: 60)
 endforeach

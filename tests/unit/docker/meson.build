@@ -7,6 +7,6 @@ if dep_cmocka.found()
             'attach', 'credentials', 'engine', 'exec', 'groups', 'image_gc', 'images', 'log_files', 'logs', 'plugin']
         test('docker_' + name, executable('test_docker_' + name, 'test_docker_' + name + '.c',
                 include_directories: dkr_inc, link_with: [dkr_kit, dkr_lib], dependencies: test_dep),
-            suite: 'unit', timeout: 60)
+            suite: name == 'logs' ? ['unit', 'threads'] : 'unit', timeout: 60)
     endforeach
 endif

@@ -2,5 +2,5 @@ foreach name : ['app', 'ids', 'reservation', 'resources', 'resources_model', 'ta
     test('domain_' + name,
         executable('unit_domain_' + name, 'test_' + name + '.c', include_directories: test_inc,
             link_with: mu_base, dependencies: [dep_cmocka, dep_m], c_args: test_args),
-        suite: 'unit', timeout: 60)
+        suite: ['unit', 'valgrind'], timeout: 60)
 endforeach

@@ -4,8 +4,8 @@ if dep_cmocka.found()
         'journal_read']
         exe = executable('test_' + name, 'test_@0@.c'.format(name), link_with: journal_kit, dependencies: test_dep,
             link_args: name == 'journal' ? ['-Wl,--wrap=fsync'] : [])
-        test(name, exe, suite: 'unit', timeout: 60)
+        test(name, exe, suite: ['unit', 'threads'], timeout: 60)
     endforeach
     test('rlog_state', executable('test_rlog_state', 'test_rlog_state.c', include_directories: inc_plugins, link_with: plugin_parts['registry_replicated_log'], dependencies: test_dep),
-        suite: 'unit', timeout: 60)
+        suite: ['unit', 'valgrind'], timeout: 60)
 endif

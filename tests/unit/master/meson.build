@@ -4,7 +4,7 @@ foreach name : ['addresses', 'agents', 'checks', 'descriptions', 'drain', 'drive
         executable('unit_master_' + name, 'test_master_' + name + '.c',
             include_directories: test_inc, link_with: [master_kit, mu_master, mu_base],
             dependencies: [dep_cmocka, dep_m], c_args: test_args),
-        suite: 'unit', timeout: 60)
+        suite: name.endswith('random') ? 'unit' : ['unit', 'valgrind'], timeout: 60)
 endforeach
 allocator_kit = static_library('allocator_kit', 'allocator_kit.c', include_directories: test_inc, c_args: test_args, link_with: test_invariants, dependencies: dep_cmocka)
 foreach name : ['allocator', 'allocator_quota', 'allocator_random', 'role_sums', 'samples']
@@ -12,5 +12,5 @@ foreach name : ['allocator', 'allocator_quota', 'allocator_random', 'role_sums',
         executable('unit_master_' + name, 'test_' + name + '.c',
             include_directories: test_inc, link_with: [allocator_kit, mu_master, mu_base],
             dependencies: [dep_cmocka, dep_m], c_args: test_args),
-        suite: 'unit', timeout: 60)
+        suite: name.endswith('random') ? 'unit' : ['unit', 'valgrind'], timeout: 60)
 endforeach

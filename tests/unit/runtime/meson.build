@@ -7,7 +7,8 @@ if dep_cmocka.found()
         program = executable('test_' + name, 'test_' + name + '.c', dependencies: [is_of_mesos ? test_v1_dep : test_dep, dep_llhttp],
             link_with: name in extension_of ? plugin_parts['extension_' + extension_of[name]] : [], include_directories: '../../../plugins',
             c_args: name == 'sandbox' ? '-DFETCHER_PATH="@0@"'.format(muster_fetcher.full_path()) : [])
-        test(name, program, suite: 'unit', timeout: 60, depends: name == 'sandbox' ? muster_fetcher : [])
+        has_threads = name in ['workers', 'inbox', 'link_client', 'log', 'host_services', 'timers']
+        test(name, program, suite: has_threads ? ['unit', 'threads'] : 'unit', timeout: 60, depends: name == 'sandbox' ? muster_fetcher : [])
         if name == 'link_client'
             test(name + '_tls', program, env: ['MUSTER_TEST_TLS=1'], suite: 'unit', timeout: 60)
         endif
@@ -45,7 +46,7 @@ if dep_cmocka.found()
     endforeach
     test('loader', executable('test_loader', 'test_loader.c', dependencies: [test_dep, dep_ltdl],
             c_args: ['-DBROKEN_DIR="@0@"'.format(meson.current_build_dir()), '-DPLUGIN_DIR="@0@"'.format(meson.project_build_root() / 'plugins')]),
-        suite: 'unit', timeout: 60, depends: [broken_plugins, plugin_targets.get('framework_skeleton', [])])
+        suite: ['unit', 'threads'], timeout: 60, depends: [broken_plugins, plugin_targets.get('framework_skeleton', [])])
 
     # A whole master. All its plugins are real, except the election.
     reign_plugins = []
@@ -61,10 +62,10 @@ if dep_cmocka.found()
         test('master_slices', executable('test_master_slices', 'test_master_slices.c', 'reign_kit.c', dependencies: [test_dep, dep_ltdl],
                 c_args: '-DPLUGIN_DIR="@0@"'.format(meson.project_build_root() / 'plugins'),
                 link_args: '-Wl,--wrap=master_step,--wrap=master_deadline_ms,--wrap=link_server_lag_ms,--wrap=registry_store_create'),
-            suite: 'unit', timeout: 120, depends: reign_plugins)
+            suite: ['unit', 'valgrind'], timeout: 120, depends: reign_plugins)
         test('scheduler_slices', executable('test_scheduler_slices', 'test_scheduler_slices.c', dependencies: [test_dep, dep_jansson],
                 link_with: plugin_parts['framework_apps'], link_args: '-Wl,--wrap=scheduler_step,--wrap=scheduler_deadline_ms'),
-            suite: 'unit', timeout: 60)
+            suite: ['unit', 'valgrind'], timeout: 60)
         channels = executable('test_channels', 'test_channels.c', 'reign_kit.c', dependencies: [test_dep, dep_ltdl],
             c_args: '-DPLUGIN_DIR="@0@"'.format(meson.project_build_root() / 'plugins'))
         test('channels', channels, suite: 'unit', timeout: 120, depends: reign_plugins)
@@ -81,11 +82,11 @@ if 'api_skeleton' in plugin_targets and 'election_zk' in plugin_targets
     foreach name, target : plugin_targets
         process_plugins += target
     endforeach
-    test('process', import('python').find_installation('python3'), suite: 'runtime', timeout: 120,
+    test('process', import('python').find_installation('python3'), suite: ['runtime', 'threads'], timeout: 120,
         args: [files('process.py'), muster] + (sanitizing ? ['sanitized'] : []),
         depends: process_plugins)
     subdir('plugins')
-    test('extensions', import('python').find_installation('python3'), suite: 'runtime', timeout: 120,
+    test('extensions', import('python').find_installation('python3'), suite: ['runtime', 'threads'], timeout: 120,
         args: ['-B', files('extensions.py'), muster, test_extensions_dir], depends: [process_plugins, test_extensions])
 endif
 

@@ -17,6 +17,6 @@ if dep_cmocka.found() and has_zookeeper
     foreach name, sources : {'zk_session': ['look_ups.c'], 'zk_expiry': []}
         test(name, find_program('../../integration/with-zookeeper'),
             args: executable('test_' + name, 'test_' + name + '.c', sources, link_with: session_kit, kwargs: zk_test_kwargs),
-            suite: 'contract', timeout: 180, env: ['PYTHONDONTWRITEBYTECODE=1'])
+            suite: ['contract', 'root', 'zookeeper'], timeout: 180, env: ['PYTHONDONTWRITEBYTECODE=1'])
     endforeach
 endif
