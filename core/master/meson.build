@@ -77,7 +77,6 @@ master_sources = files(
     'codec/master_json.c',
 )
 runtime_sources += files(
-    'backup/warden.c',
     'driver/channels.c',
     'driver/master_driver.c',
     'driver/usage_reports.c',

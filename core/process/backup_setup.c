@@ -13,10 +13,10 @@
 #include "flags/flags.h"
 #include "journal/journal_file.h"
 #include "loader/loader.h"
-#include "master/backup/warden.h"
 #include "master/driver/master_driver.h"
 #include "process/core_calls.h"
 #include "process/roles.h"
+#include "store/warden.h"
 
 /* The registries whose place follows from the core's flags, and that flag. */
 static const struct {

@@ -1,4 +1,4 @@
-/* Connects the warden (master/backup/warden.h) to the drivers and the flags of this
+/* Connects the warden (store/warden.h) to the drivers and the flags of this
  * process. It also searches other registry plugins for state, and loads them only for
  * that search. Loop thread. */
 #ifndef MU_PROCESS_BACKUP_SETUP_H

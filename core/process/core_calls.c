@@ -18,7 +18,6 @@
 #include "host/host.h"
 #include "http/http_crowd.h"
 #include "http/http_exchange.h"
-#include "master/backup/warden.h"
 #include "master/driver/master_driver.h"
 #include "process/backup_setup.h"
 #include "process/framework_role.h"
@@ -27,6 +26,7 @@
 #include "process/version.h"
 #include "remote/remote_master.h"
 #include "store/registry_store.h"
+#include "store/warden.h"
 
 static struct core_calls *of_core(const struct mu_core *c)
 {

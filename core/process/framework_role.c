@@ -9,12 +9,12 @@
 #include "base/alloc.h"
 #include "election/driver/candidate.h"
 #include "election/driver/roster.h"
-#include "master/backup/warden.h"
 #include "master/driver/master_driver.h"
 #include "process/backup_setup.h"
 #include "process/plugin_life.h"
 #include "remote/remote_master.h"
 #include "store/registry_store.h"
+#include "store/warden.h"
 
 struct framework {
     struct mu_framework_core core; /* first, for of_core() */

@@ -92,7 +92,7 @@ const char *registry_store_name(const struct registry_store *s);
 #define REGISTRY_STORE_RESTORED "!restored"
 bool registry_store_is_restored(const struct registry_store *s);
 
-/* ---- for the warden (backup/warden.h), the second user of a store ---- */
+/* ---- for the warden (store/warden.h), the second user of a store ---- */
 
 enum registry_store_state {
     /* The store is not recovered. The warden gets no answer to its earlier requests. */

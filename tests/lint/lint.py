@@ -86,7 +86,7 @@ ARROWS = {
     "core/host": "base system tls http journal uv.h",
     "core/flags": f"{PURE} codec system uv.h jansson.h",
     "core/loader": "locked base flags ltdl.h",
-    "core/process": f"locked {PURE} store system tls credentials join access http journal host flags loader election/driver master/driver master/backup "
+    "core/process": f"locked {PURE} store system tls credentials join access http journal host flags loader election/driver master/driver "
                     "agent/driver remote uv.h",
 
     "cli": "base common system credentials join backup definitions/json curl/ jansson.h yaml.h",

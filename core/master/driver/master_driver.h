@@ -89,7 +89,7 @@ void master_driver_hold_kill(struct master_driver *r,
                              const char *framework_id,
                              const char *task_id,
                              const char *waiting_for);
-/* For the warden (backup/warden.h). */
+/* For the warden (store/warden.h). */
 struct registry_store *master_driver_store(const struct master_driver *r);
 /* The machine, for reading. */
 const struct master *master_driver_machine(const struct master_driver *r);

@@ -15,8 +15,8 @@
 #include "base/alloc.h"
 #include "base/list.h"
 #include "base/vec.h"
-#include "master/backup/warden.h"
 #include "store/registry_store.h"
+#include "store/warden.h"
 
 /* JOBS is the store of a framework that has no fixed place in the file. */
 enum { JOBS = BACKUP_STORES, STORES };

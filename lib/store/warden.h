@@ -8,8 +8,8 @@
  *
  * The warden uses only recover() and commit() of the registry, so it works with every
  * registry plugin. Use it only on the event loop's thread. */
-#ifndef MU_MASTER_BACKUP_WARDEN_H
-#define MU_MASTER_BACKUP_WARDEN_H
+#ifndef MU_STORE_WARDEN_H
+#define MU_STORE_WARDEN_H
 
 #include <muster/kind/api.h>
 

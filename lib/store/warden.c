@@ -2,7 +2,7 @@
  *
  * The callbacks of the stores only note what has happened. step() runs in the next loop
  * iteration, when no machine is in a step, and begins the next read or write. */
-#include "master/backup/warden.h"
+#include "store/warden.h"
 
 #include <errno.h>
 #include <stdio.h>
