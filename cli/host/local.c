@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -416,7 +417,8 @@ static void warn_of_missing_programs(const struct cli_local *h)
 void cli_local_describe_network(const struct cli_local *h, bool is_first_host)
 {
     for (enum cli_role role = CLI_MASTER; role <= CLI_AGENT; role++) {
-        if (strcmp(cli_local_flag(h, role, "private_network", ""), "false") == 0) {
+        const char *wish = cli_local_flag(h, role, "private_network", "");
+        if (strcasecmp(wish, "false") == 0 || strcmp(wish, "0") == 0) {
             return;
         }
     }

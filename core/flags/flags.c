@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <muster/kind/api.h>
+
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/flag_values.h"
@@ -683,6 +685,48 @@ const char *flags_text(const struct flags *f, const char *full_name)
 {
     const struct entry *e = find(f, full_name);
     return e != NULL ? mu_flags_text(f->groups.v[e->group].values, e->flag->name) : NULL;
+}
+
+bool flags_value(const struct flags *f,
+                 const char *full_name,
+                 struct mu_flag_value_row *out)
+{
+    const struct entry *e = full_name[0] != '\0' ? find(f, full_name) : NULL;
+    if (e == NULL) {
+        return false;
+    }
+    const struct mu_flags *values = f->groups.v[e->group].values;
+    const char *name = e->flag->name;
+    const char *text = mu_flags_text(values, name);
+    *out = (struct mu_flag_value_row){.type = e->flag->type,
+                                      .is_set = mu_flags_is_set(values, name)};
+    if (text == NULL || (e->flag->bits & MU_FLAG_SECRET) != 0) {
+        return true;
+    }
+    switch ((enum mu_flag_type)out->type) {
+    case MU_FLAG_STRING:
+        out->text = text[0] != '\0' ? text : NULL;
+        break;
+    case MU_FLAG_BOOL:
+        out->is_on = mu_flags_bool(values, name);
+        out->is_off = !out->is_on;
+        break;
+    case MU_FLAG_INT:
+        out->number = mu_flags_int(values, name);
+        break;
+    case MU_FLAG_BYTES:
+        out->quantity = mu_flags_bytes(values, name);
+        break;
+    case MU_FLAG_DURATION:
+        out->quantity = mu_flags_duration_ms(values, name);
+        break;
+    case MU_FLAG_LIST:
+        break;
+    }
+    if (out->type == MU_FLAG_LIST || (e->flag->bits & MU_FLAG_REPEATABLE) != 0) {
+        out->item_count = mu_flags_list(values, name, &out->items);
+    }
+    return true;
 }
 
 size_t flags_table_count(const struct flags *f)

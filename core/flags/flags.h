@@ -20,6 +20,7 @@
 #include <muster/flag.h>
 
 struct flags;
+struct mu_flag_value_row;
 
 /* A bit for core's own flags, in addition to those of <muster/flag.h>. It marks a core
  * flag that is newer than some released plugins. Such a plugin may already have a flag
@@ -96,6 +97,10 @@ void flags_each(const struct flags *f,
 bool flags_has(const struct flags *f, const char *full_name);
 /* The value of a flag of any table. NULL: it is unset, or no table has it. */
 const char *flags_text(const struct flags *f, const char *full_name);
+/* The typed value, for plugins. Returns false if no table has the flag. */
+bool flags_value(const struct flags *f,
+                 const char *full_name,
+                 struct mu_flag_value_row *out);
 
 /* For --help and --help=man, which print the tables in order. */
 struct flags_shown {

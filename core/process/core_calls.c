@@ -65,6 +65,17 @@ static void on_flag(void *arg, const char *name, const char *value)
 }
 
 static int
+query_flag(const struct core_calls *calls, const char *name, mu_row_cb cb, void *arg)
+{
+    struct mu_flag_value_row row;
+    if (name == NULL || !flags_value(calls->runtime->flags, name, &row)) {
+        return 0;
+    }
+    cb(arg, &row);
+    return 1;
+}
+
+static int
 query_process(const struct core_calls *calls, uint32_t type, mu_row_cb cb, void *arg)
 {
     if (type == MU_Q_FLAGS) {
@@ -152,6 +163,9 @@ static int core_query(
     const struct core_calls *calls = of_core(c);
     if (type == MU_Q_FLAGS || type == MU_Q_PROCESS) {
         return query_process(calls, type, cb, arg);
+    }
+    if (type == MU_Q_FLAG_VALUE) {
+        return query_flag(calls, key, cb, arg);
     }
     if (type == PLUG_Q_PRINCIPALS) {
         return acls_principals(access_gate_acls(calls->runtime->gate), cb, arg);

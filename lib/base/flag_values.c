@@ -208,6 +208,10 @@ static int assign(struct value *v, const char *text, bool by_user, struct mu_err
         }
         return status;
     }
+    /* Clients of /flags and plugins of ABI 0.10 compare this text. */
+    if (v->flag->type == MU_FLAG_BOOL) {
+        text = v->is_true ? "true" : "false";
+    }
     /* The first value from the user replaces the default. Later values of a repeatable
      * flag are appended. */
     bool repeats = (v->flag->bits & MU_FLAG_REPEATABLE) != 0 && v->is_set;

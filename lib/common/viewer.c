@@ -628,11 +628,9 @@ static mu_row_cb decider_of(const struct plug_viewer *v, uint32_t type, bool *ou
         *out_is_open = v->sees_reasons;
         return on_app_task;
     case MU_Q_HOMES:
-        *out_is_open = v->sees_apps;
-        return on_home;
     case MU_Q_ORPHANS:
         *out_is_open = v->sees_apps;
-        return on_orphan;
+        return type == MU_Q_HOMES ? on_home : on_orphan;
     case MU_Q_DEPLOYMENTS:
         *out_is_open = v->sees_reasons;
         return on_deployment;
@@ -674,6 +672,7 @@ static mu_row_cb decider_of(const struct plug_viewer *v, uint32_t type, bool *ou
         *out_is_open = v->sees_apps && !plug_is_walled(v);
         return NULL;
     case MU_Q_FLAGS:
+    case MU_Q_FLAG_VALUE:
         *out_is_open = plug_may(v, MU_ACTION_VIEW_FLAGS, NULL);
         return NULL;
     /* These views describe only masters and agents, so everybody may see them. */

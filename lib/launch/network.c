@@ -8,20 +8,14 @@
 #include "common/app_network.h"
 #include "common/app_ports.h"
 
-static void on_network_flag(void *arg, const void *row)
-{
-    const struct mu_flag_row *flag = row;
-    if (strcmp(flag->name, "private_network") == 0 && strcmp(flag->value, "false") == 0) {
-        ((struct launch_network *)arg)->why_off = "the masters have --no-private_network";
-    }
-}
-
 void launch_network_find(struct launch_network *out,
                          const struct mu_host *host,
                          const struct mu_core *core)
 {
     *out = (struct launch_network){0};
-    (void)core->query(core, MU_Q_FLAGS, NULL, on_network_flag, out); /* cannot fail */
+    if (mu_core_flag(core, "private_network").is_off) {
+        out->why_off = "the masters have --no-private_network";
+    }
     out->hosts = host->find_interface(host, MU_NETWORK_HOSTS_INTERFACE, &out->instance);
 }
 

@@ -20,27 +20,6 @@
 
 /* ---- looking things up ---- */
 
-struct flag_match {
-    const char *name, *value;
-    bool is_found;
-};
-
-static void on_matched_flag(void *arg, const void *row)
-{
-    struct flag_match *m = arg;
-    const struct mu_flag_row *flag = row;
-    m->is_found |=
-        strcmp(flag->name, m->name) == 0 && plug_same_text(flag->value, m->value);
-}
-
-static bool
-has_flag_value(const struct mu_core *core, const char *name, const char *value)
-{
-    struct flag_match m = {name, value, false};
-    (void)core->query(core, MU_Q_FLAGS, NULL, on_matched_flag, &m);
-    return m.is_found;
-}
-
 static void on_present_app(void *arg, const void *row)
 {
     *(struct mu_app **)arg = mu_app_ref(((const struct mu_app_row *)row)->app);
@@ -236,7 +215,7 @@ static bool stays_in_group(const struct plug_viewer *v,
     }
     /* The name then means an ordinary network, and jobs like the app get the host's. */
     if (plug_names_private_network(app) &&
-        has_flag_value(v->core, "private_network", "false")) {
+        mu_core_flag(v->core, "private_network").is_off) {
         (void)mu_buf_puts(why, "is in the network 'muster', but the masters have "
                                "--no-private_network. Use the mode container/bridge.");
     }
@@ -423,7 +402,8 @@ static void on_own_framework(void *arg, const void *row)
     const struct mu_framework_row *f = row;
     s->is_own |=
         strcmp(f->id, s->id) == 0 &&
-        (f->is_former || has_flag_value(s->core, "jobs_framework_name", f->name));
+        (f->is_former ||
+         plug_same_text(mu_core_flag(s->core, "jobs_framework_name").text, f->name));
 }
 
 bool plug_wall_admits_framework(const struct plug_viewer *v, const char *id)

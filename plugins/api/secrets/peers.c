@@ -20,20 +20,6 @@ struct member_walk {
     void *arg;
 };
 
-static void note_tls_flag(void *arg, const void *data)
-{
-    struct member_walk *w = arg;
-    const struct mu_flag_row *f = data;
-    if (f->value == NULL || f->value[0] == '\0') {
-        return;
-    }
-    w->has_certificate |= strcmp(f->name, "ssl_cert_file") == 0;
-    w->may_be_plain |= (strcmp(f->name, "ssl_enabled") == 0 &&
-                        strcmp(f->value, "true") != 0 && strcmp(f->value, "1") != 0) ||
-                       (strcmp(f->name, "ssl_support_downgrade") == 0 &&
-                        strcmp(f->value, "false") != 0 && strcmp(f->value, "0") != 0);
-}
-
 static void show_member(void *arg, const void *data)
 {
     const struct member_walk *w = arg;
@@ -60,7 +46,9 @@ void sec_each_member(const struct mu_core *core,
                      void *arg)
 {
     struct member_walk w = {.own = own, .cb = cb, .arg = arg};
-    (void)core->query(core, MU_Q_FLAGS, NULL, note_tls_flag, &w);
+    w.has_certificate = mu_core_flag(core, "ssl_cert_file").text != NULL;
+    w.may_be_plain = mu_core_flag(core, "ssl_enabled").is_off ||
+                     mu_core_flag(core, "ssl_support_downgrade").is_on;
     (void)core->query(core, MU_Q_MASTERS, NULL, show_member, &w);
 }
 

@@ -240,13 +240,6 @@ static void keep_ports(const struct master_reader *r,
     }
 }
 
-static void on_master_flag(void *arg, const void *data)
-{
-    const struct mu_flag_row *row = data;
-    struct master_reader *r = arg;
-    r->has_zookeeper |= strcmp(row->name, "zk") == 0 && row->value[0] != '\0';
-}
-
 static void on_own_process(void *arg, const void *data)
 {
     const struct mu_process_row *row = data;
@@ -278,7 +271,7 @@ void svl_masters_read(struct svl_catalog *c)
     struct mu_map old = c->masters;
     c->masters = (struct mu_map){0};
     struct master_reader r = {.c = c};
-    (void)c->core->query(c->core, MU_Q_FLAGS, NULL, on_master_flag, &r);
+    r.has_zookeeper = mu_core_flag(c->core, "zk").text != NULL;
     (void)c->core->query(c->core, MU_Q_PROCESS, NULL, on_own_process, &r);
     (void)c->core->query(c->core, MU_Q_MASTER, NULL, on_own_row, &r);
     /* Not every election can list its members. */

@@ -59,20 +59,12 @@ static void place_console(const struct svl_catalog *c, struct svc_node *n)
     }
 }
 
-static void find_agents_sign_in(void *arg, const void *data)
-{
-    const struct mu_flag_row *row = data;
-    *(bool *)arg |=
-        strcmp(row->name, "authenticate_agents") == 0 && strcmp(row->value, "true") == 0;
-}
-
 /* Returns NULL if anybody may read the table, because with the pass of
  * muster/visitors.h, a guesser of passwords need not wait. */
 static char *make_pass(const struct svl_catalog *c)
 {
-    bool is_secret = false;
+    bool is_secret = mu_core_flag(c->core, "authenticate_agents").is_on;
     uint64_t bits[2];
-    (void)c->core->query(c->core, MU_Q_FLAGS, NULL, find_agents_sign_in, &is_secret);
     return is_secret && getrandom(bits, sizeof(bits), 0) == (ssize_t)sizeof(bits)
                ? plug_format("%016" PRIx64 "%016" PRIx64, bits[0], bits[1])
                : NULL;

@@ -500,14 +500,6 @@ static const char *keeper_of_port(void *arg, uint16_t port, bool is_label)
                : s.keeper;
 }
 
-static void find_ca_file(void *arg, const void *data)
-{
-    const struct mu_flag_row *row = data;
-    if (strcmp(row->name, "ssl_ca_file") == 0) {
-        mu_text_set(arg, row->value + (strncmp(row->value, "file://", 7) == 0 ? 7 : 0));
-    }
-}
-
 static void start_hap(struct trf_duties *d)
 {
     struct trf_table *t = &d->table;
@@ -519,8 +511,7 @@ static void start_hap(struct trf_duties *d)
                  "This host forwards no traffic to services, because the program haproxy "
                  "is missing. Install the package haproxy, and start the agent again.");
     }
-    mu_auto_free char *ca_file = NULL;
-    (void)d->core->query(d->core, MU_Q_FLAGS, NULL, find_ca_file, &ca_file);
+    const char *ca_file = mu_core_flag(d->core, "ssl_ca_file").text;
     struct trf_ip inner = trf_ip_format(trf_server_address(d->claim.range));
     const struct hap_options options = {.program = program,
                                         .dir = d->hap_dir,

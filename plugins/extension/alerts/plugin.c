@@ -116,14 +116,6 @@ static void alerts_attach(void *instance, uint32_t roles, const struct mu_core *
     a->to_leader.relays.answer_ms = a->timeout_ms + 30000; /* a test may take that long */
 }
 
-static void on_flag(void *arg, const void *row)
-{
-    const struct mu_flag_row *r = row;
-    if (strcmp(r->name, "cluster") == 0 && r->value != NULL && r->value[0] != '\0') {
-        ((struct alerts *)arg)->cluster = mu_xstrndup(r->value, 60);
-    }
-}
-
 static int alerts_start(void *instance, struct mu_error *err)
 {
     struct alerts *a = instance;
@@ -134,7 +126,10 @@ static int alerts_start(void *instance, struct mu_error *err)
     a->calls = h->find_interface(h, MU_STORE_INTERFACE, &store);
     a->sealing = h->find_interface(h, PLUG_SEALING_INTERFACE, &a->sealer);
     a->findings = h->find_interface(h, MU_FINDINGS_INTERFACE, &a->finder);
-    (void)a->core->query(a->core, MU_Q_FLAGS, NULL, on_flag, a);
+    const char *cluster = mu_core_flag(a->core, "cluster").text;
+    if (cluster != NULL) {
+        a->cluster = mu_xstrndup(cluster, 60);
+    }
     int rc = al_routes_add(a, err);
     return rc < 0 || a->calls == NULL ? rc
                                       : a->calls->open(store, h, &user, &a->store, err);

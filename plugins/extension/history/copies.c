@@ -231,18 +231,11 @@ on_rows(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     hst_submit(&v.h->worker, hst_db_export, in, on_exported, plug_copy(&v, sizeof(v)));
 }
 
-static void note_sign_in(void *arg, const void *row)
-{
-    const struct mu_flag_row *f = row;
-    *(bool *)arg |=
-        strcmp(f->name, "authenticate_agents") == 0 && strcmp(f->value, "true") == 0;
-}
-
 int hst_copies_start(struct hst *h, struct mu_error *err)
 {
     /* Without --authenticate_agents, the routes of masters need no sign-in. Then a master
      * asks as a reader, so that this route gives nobody more than the timeline does. */
-    (void)h->core->query(h->core, MU_Q_FLAGS, NULL, note_sign_in, &h->members_sign_in);
+    h->members_sign_in = mu_core_flag(h->core, "authenticate_agents").is_on;
     enum mu_action action =
         h->members_sign_in ? MU_ACTION_REGISTER_MASTERS : MU_ACTION_VIEW_APPS;
     const struct mu_http_route route = {.struct_size = sizeof(route),

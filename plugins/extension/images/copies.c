@@ -73,14 +73,6 @@ static void note_self(void *arg, const void *data)
     (void)snprintf(r->self, sizeof(r->self), "%s", row->id != NULL ? row->id : "");
 }
 
-static void note_quorum(void *arg, const void *data)
-{
-    const struct mu_flag_row *row = data;
-    if (strcmp(row->name, "quorum") == 0 && row->value != NULL) {
-        ((struct roll *)arg)->quorum = img_scan(&(const char *){row->value});
-    }
-}
-
 static void note_master(void *arg, const void *data)
 {
     struct roll *r = arg;
@@ -390,7 +382,8 @@ static void survey(struct img_copies *c)
         p->is_listed = p->is_present = false;
     }
     roll_call(c, true, &r);
-    (void)c->env->core->query(c->env->core, MU_Q_FLAGS, NULL, note_quorum, &r);
+    int64_t quorum = mu_core_flag(c->env->core, "quorum").number;
+    r.quorum = quorum > 0 ? (size_t)quorum : 0;
     mu_auto_free char *path = plug_format(HAVE_PATH "?serial=%" PRIu64, c->serial);
     c->masters = 1;
     mu_map_foreach_safe (e, &c->peers) {

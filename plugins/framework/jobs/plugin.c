@@ -32,14 +32,6 @@ static bool check_flags(const struct mu_flags *f, struct mu_buf *errors)
     return is_good;
 }
 
-static void on_process_flag(void *arg, const void *row)
-{
-    const struct mu_flag_row *flag = row;
-    if (flag->value != NULL && flag->value[0] != '\0') {
-        mu_pairs_add(arg, flag->name, flag->value);
-    }
-}
-
 static int jobs_start(void *instance, struct mu_error *err)
 {
     const struct mu_flags *f = jobs_driver_flags(instance);
@@ -51,22 +43,19 @@ static int jobs_start(void *instance, struct mu_error *err)
     }
     /* A run gets the same user, role and network as an app. Those flags belong to the app
      * scheduler, which this process may lack. */
-    struct mu_pairs all = {0};
     const struct mu_core *api = &core->api(core)->core;
-    (void)api->query(api, MU_Q_FLAGS, NULL, on_process_flag, &all);
-    const char *role = mu_pairs_get(&all, "mesos_role");
+    const char *role = mu_core_flag(api, "mesos_role").text;
     struct jobs_config cfg = jobs_config_defaults();
     cfg.name = mu_flags_string(f, "framework_name");
-    cfg.user = mu_pairs_get(&all, "mesos_user");
+    cfg.user = mu_core_flag(api, "mesos_user").text;
     cfg.role = role != NULL ? role : cfg.role;
-    cfg.bridge_name = mu_pairs_get(&all, "mesos_bridge_name");
+    cfg.bridge_name = mu_core_flag(api, "mesos_bridge_name").text;
     cfg.hostname = core->hostname;
     cfg.webui_url = core->marathon_url;
     cfg.seed = core->host->random(core->host);
     cfg.history_max = (uint32_t)mu_flags_int(f, "history");
     cfg.active_max = (uint32_t)mu_flags_int(f, "max_active_runs");
     jobs_driver_start(instance, &cfg);
-    mu_pairs_release(&all);
     return 0;
 }
 

@@ -11,6 +11,8 @@
 
 #include <cmocka.h>
 
+#include <muster/kind/api.h>
+
 #include "base/alloc.h"
 #include "base/flag_values.h"
 #include "flags/flags.h"
@@ -94,7 +96,7 @@ static const struct {
     {OPTIONS_MASTER, {0}, {"MARATHON_HTTPS_PORT=443"}, "https_port", "443"},
     {OPTIONS_MASTER, {0}, {"MESOSPHERE_KEYSTORE_PATH=/k"}, "ssl_keystore_path", "/k"},
     {OPTIONS_AGENT, {0}, {"LIBPROCESS_SSL_CERT_FILE=/c"}, "ssl_cert_file", "/c"},
-    {OPTIONS_AGENT, {0}, {"LIBPROCESS_SSL_ENABLED=1"}, "ssl_enabled", "1"},
+    {OPTIONS_AGENT, {0}, {"LIBPROCESS_SSL_ENABLED=1"}, "ssl_enabled", "true"},
     {OPTIONS_AGENT,
      {0},
      {"LIBPROCESS_SSL_REQUIRE_CERT=true"},
@@ -122,7 +124,7 @@ static const struct {
     /* an empty value counts as no value, and so do blanks */
     {OPTIONS_MASTER, {0}, {"MUSTER_ZK="}, "zk", NULL},
     {OPTIONS_MASTER, {0}, {"MUSTER_ZK= \r", "MESOS_ZK=zk://a/m"}, "zk", "zk://a/m"},
-    {OPTIONS_AGENT, {0}, {"MESOS_SWITCH_USER="}, "switch_user", ""},
+    {OPTIONS_AGENT, {0}, {"MESOS_SWITCH_USER="}, "switch_user", "true"},
     /* a value with a byte order mark and a carriage return, as Windows writes it */
     {OPTIONS_MASTER, {0}, {"\xef\xbb\xbfMESOS_ZK=zk://a/m\r"}, "zk", "zk://a/m"},
     {OPTIONS_MASTER,
@@ -158,6 +160,101 @@ static void the_strongest_source_of_a_flag_wins(void **state)
         if (x.status != 0 || !is_right) {
             fail_msg("case %zu: --%s is '%s'; %s", i, sources[i].flag, value,
                      mu_buf_str(&x.errors));
+        }
+        end(&x);
+    }
+}
+
+/* setting is an argument or a variable. */
+static struct fixture parse_one(const char *setting)
+{
+    const char *const words[] = {setting, NULL};
+    return setting[0] == '-' ? parse(OPTIONS_MASTER, words, NULL)
+                             : parse(OPTIONS_MASTER, NULL, words);
+}
+
+static void check_boolean(const char *setting, bool is_on)
+{
+    struct fixture x = parse_one(setting);
+    struct mu_flag_value_row v;
+    assert_true(flags_value(x.flags, "ssl_require_client_cert", &v));
+    if (x.status != 0 || !v.is_set || v.is_on != is_on || v.is_off == is_on) {
+        fail_msg("'%s' is misread; %s", setting, mu_buf_str(&x.errors));
+    }
+    assert_string_equal(flags_text(x.flags, "ssl_require_client_cert"),
+                        is_on ? "true" : "false");
+    end(&x);
+}
+
+static void plugins_get_one_boolean_from_every_spelling_and_source(void **state)
+{
+    static const char *const names[] = {"--ssl_require_client_cert",
+                                        "--SSL-Require-Client-Cert",
+                                        "--ssl_require_cert",
+                                        "MUSTER_SSL_REQUIRE_CLIENT_CERT",
+                                        "MESOS_SSL_REQUIRE_CLIENT_CERT",
+                                        "LIBPROCESS_SSL_REQUIRE_CERT"};
+    static const struct {
+        const char *text;
+        bool is_on;
+    } spellings[] = {{"true", true}, {"True", true},   {"TRUE", true},   {"1", true},
+                     {" 1\r", true}, {"false", false}, {"False", false}, {"FALSE", false},
+                     {"0", false},   {" 0\r", false}};
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(spellings); i++) {
+        char path[] = "/tmp/muster-flag-XXXXXX";
+        int fd = mkstemp(path);
+        assert_true(dprintf(fd, "%s\n", spellings[i].text) > 0);
+        assert_int_equal(close(fd), 0);
+        for (size_t k = 0; k < MU_COUNT_OF(names); k++) {
+            mu_auto_free char *direct =
+                mu_xasprintf("%s=%s", names[k], spellings[i].text);
+            mu_auto_free char *in_file = mu_xasprintf("%s=file://%s", names[k], path);
+            check_boolean(direct, spellings[i].is_on);
+            check_boolean(in_file, spellings[i].is_on);
+        }
+        assert_int_equal(unlink(path), 0);
+    }
+    check_boolean("--ssl_require_client_cert", true);
+    check_boolean("--ssl_require_client_cert=", true);
+    check_boolean("MESOS_SSL_REQUIRE_CLIENT_CERT=", true);
+    check_boolean("--no-ssl_require_client_cert", false);
+    check_boolean("--disable_ssl_require_client_cert", false);
+    check_boolean("MUSTER_SSL_REQUIRE_CLIENT_CERT='0'", false);
+}
+
+static void plugins_get_the_other_types_parsed(void **state)
+{
+    static const struct {
+        const char *setting, *flag;
+        struct mu_flag_value_row wanted;
+    } cases[] = {
+        {"--quorum=02", "quorum", {.number = 2}},
+        {"--quorum=2", "port", {.number = 5050}},
+        {"--quorum=2", "ssl_enabled", {0}},
+        {"--agent_ping_timeout=1.5mins", "agent_ping_timeout", {.quantity = 90000}},
+        {"--zk_session_timeout=9000", "zk_session_timeout", {.quantity = 9000}},
+        {"--ssl_cert_file=", "ssl_cert_file", {0}},
+        {"--ssl_cert_file=file:///a", "ssl_cert_file", {.text = "/a"}},
+        {"--http_credentials=ann:secret", "http_credentials", {0}},
+        {"--api=mesos, services ,", "api", {.item_count = 2}},
+    };
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        const struct mu_flag_value_row *wanted = &cases[i].wanted;
+        struct fixture x = parse_one(cases[i].setting);
+        struct mu_flag_value_row v;
+        assert_int_equal(x.status, 0);
+        assert_false(flags_value(x.flags, "missing", &v));
+        assert_true(flags_value(x.flags, cases[i].flag, &v));
+        assert_false(v.is_on || v.is_off);
+        assert_int_equal(v.number, wanted->number);
+        assert_int_equal(v.quantity, wanted->quantity);
+        assert_string_equal(v.text != NULL ? v.text : "none",
+                            wanted->text != NULL ? wanted->text : "none");
+        assert_int_equal(v.item_count, wanted->item_count);
+        if (v.item_count > 0) {
+            assert_string_equal(v.items[1], "services");
         }
         end(&x);
     }
@@ -452,6 +549,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_strongest_source_of_a_flag_wins),
+        cmocka_unit_test(plugins_get_one_boolean_from_every_spelling_and_source),
+        cmocka_unit_test(plugins_get_the_other_types_parsed),
         cmocka_unit_test(environment_variables_that_match_no_flag_are_ignored),
         cmocka_unit_test(unsupported_flags_that_would_restrict_access_are_refused),
         cmocka_unit_test(

@@ -9,6 +9,7 @@
 
 #include <muster/jobs.h>
 
+#include "../../lib/test_flag_value.h"
 #include "api/secrets/codec.h"
 #include "api/secrets/delivery.h"
 #include "api/secrets/peers.h"
@@ -387,17 +388,15 @@ static const struct way {
 static int query_way(
     const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, void *arg)
 {
-    (void)c, (void)key;
-    if (type == MU_Q_FLAGS) {
-        cb(arg,
-           &(struct mu_flag_row){.name = "ssl_cert_file", .value = way->certificate});
-        cb(arg, &(struct mu_flag_row){.name = "ssl_enabled", .value = way->enabled});
-        cb(arg, &(struct mu_flag_row){.name = "ssl_support_downgrade",
-                                      .value = way->downgrade});
-    } else {
-        cb(arg,
-           &(struct mu_member_row){.member = &(struct mu_member){.hostname = way->to}});
+    (void)c;
+    if (type == MU_Q_FLAG_VALUE) {
+        const struct mu_flag_row flags[] = {{"ssl_cert_file", way->certificate},
+                                            {"ssl_enabled", way->enabled},
+                                            {"ssl_support_downgrade", way->downgrade},
+                                            {0}};
+        return test_flag_value(flags, key, cb, arg);
     }
+    cb(arg, &(struct mu_member_row){.member = &(struct mu_member){.hostname = way->to}});
     return 1;
 }
 

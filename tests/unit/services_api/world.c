@@ -9,6 +9,7 @@
 
 #include <muster/network.h>
 
+#include "../../lib/test_flag_value.h"
 #include "common/alloc.h"
 #include "common/task_key.h"
 #include "definitions/codec_app.h"
@@ -361,11 +362,8 @@ static int fake_query(
                                         .recovered = true,
                                         .elected_ms = w.elected_ms});
         return 1;
-    case MU_Q_FLAGS:
-        for (const struct mu_flag_row *f = w.flags; f != NULL && f->name != NULL; f++) {
-            cb(arg, f);
-        }
-        return 0;
+    case MU_Q_FLAG_VALUE:
+        return test_flag_value(w.flags, key, cb, arg);
     case MU_Q_PROCESS:
         cb(arg, &(struct mu_process_row){
                     .ip = "10.0.1.1", .master_port = 5050, .marathon_port = 8080});

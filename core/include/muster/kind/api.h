@@ -267,12 +267,16 @@ enum mu_query_type {
     /* Since 0.9: struct mu_volume_row for each kept volume of this agent, without
      * agent_id and host; key: the volume's id. */
     MU_Q_LOCAL_KEPT = 45,
-    /* struct mu_flag_row: the flags of this process. Secrets are hidden. */
+    /* struct mu_flag_row: the flags of this process, for display. Secrets are hidden.
+     * Code that depends on a flag calls mu_core_flag(). */
     MU_Q_FLAGS = 60,
     MU_Q_PROCESS, /* one struct mu_process_row */
     /* struct mu_registry_row for each store; key: the store's name. Standby masters
      * answer too. */
     MU_Q_REGISTRY,
+    /* Since 0.11: one struct mu_flag_value_row, or none if this process lacks the flag;
+     * key: the flag's full name. */
+    MU_Q_FLAG_VALUE,
 };
 
 struct mu_task_failure {
@@ -687,6 +691,21 @@ struct mu_offer_row {
 struct mu_flag_row {
     const char *name, *value;
 };
+/* Since 0.11. A flag as the parser has understood it, whatever its spelling and source.
+ * The members for other types are zero. The pointers outlive the plugin's instance. */
+struct mu_flag_value_row {
+    uint32_t type; /* enum mu_flag_type; 0: this process has no such flag */
+    bool is_set;   /* false: the flag has its default */
+    /* MU_FLAG_BOOL. Both are false if the flag has neither a value nor a default. */
+    bool is_on, is_off;
+    int64_t number;    /* MU_FLAG_INT */
+    uint64_t quantity; /* MU_FLAG_BYTES, or MU_FLAG_DURATION in ms */
+    /* MU_FLAG_STRING; NULL: unset or empty. A URL keeps its password, so do not show
+     * this text. A flag with MU_FLAG_SECRET tells only `type` and `is_set`. */
+    const char *text;
+    const char *const *items; /* MU_FLAG_LIST, or MU_FLAG_REPEATABLE */
+    size_t item_count;
+};
 struct mu_process_row {
     uint32_t roles; /* enum mu_roles */
     const char *version, *hostname, *ip;
@@ -979,6 +998,21 @@ struct mu_core {
                          const struct mu_task_watcher *w,
                          struct mu_report_place *place);
 };
+
+static inline void mu_core_flag_copy(void *arg, const void *row)
+{
+    *(struct mu_flag_value_row *)arg = *(const struct mu_flag_value_row *)row;
+}
+
+/* Since 0.11. Read a flag of the core or of any plugin of this process, by its full name.
+ * All members are zero if there is no such flag. */
+static inline struct mu_flag_value_row mu_core_flag(const struct mu_core *c,
+                                                    const char *name)
+{
+    struct mu_flag_value_row value = {0, false, false, false, 0, 0, NULL, NULL, 0};
+    (void)c->query(c, MU_Q_FLAG_VALUE, name, mu_core_flag_copy, &value);
+    return value;
+}
 
 struct mu_api_ops {
     uint32_t struct_size;

@@ -147,8 +147,10 @@ static void write_number(struct mu_jw *w, const char *text, const char *fallback
     }
 }
 
-static void
-write_keys(struct mu_jw *w, const struct key *keys, const struct mu_pairs *flags)
+static void write_keys(struct mu_jw *w,
+                       const struct mu_core *core,
+                       const struct key *keys,
+                       const struct mu_pairs *flags)
 {
     mu_jw_object_begin(w);
     for (const struct key *k = keys; k->name != NULL; k++) {
@@ -162,7 +164,8 @@ write_keys(struct mu_jw *w, const struct key *keys, const struct mu_pairs *flags
             write_number(w, value, k->fallback);
             break;
         case BOOL:
-            mu_jw_bool(w, strcmp(value, "true") == 0);
+            mu_jw_bool(w, flag != NULL ? mu_core_flag(core, k->name).is_on
+                                       : strcmp(k->fallback, "true") == 0);
             break;
         case TEXT:
             write_text(w, value);
@@ -247,9 +250,9 @@ void mrt_info(struct mrt_request *rq)
     mu_jw_kv_string(&w, "frameworkId",
                     self.framework_id[0] == '\0' ? NULL : self.framework_id);
     mu_jw_key(&w, "marathon_config");
-    write_keys(&w, sees_flags ? marathon_keys : no_keys, &flags);
+    write_keys(&w, rq->viewer.core, sees_flags ? marathon_keys : no_keys, &flags);
     mu_jw_key(&w, "zookeeper_config");
-    write_keys(&w, sees_flags ? zookeeper_keys : no_keys, &flags);
+    write_keys(&w, rq->viewer.core, sees_flags ? zookeeper_keys : no_keys, &flags);
     mu_jw_key(&w, "event_subscriber");
     write_subscriber(&w, sees_flags ? mrt_callbacks_endpoints(m) : NULL);
     plug_kv_object(&w, "http_config");

@@ -1,7 +1,6 @@
 /* See claim_rights.h. */
 #include "requests/claim_rights.h"
 
-#include "base/parse.h"
 #include "common/alloc.h"
 #include "common/app_ports.h"
 #include "common/list.h"
@@ -23,21 +22,6 @@ struct claim_check {
     struct mu_strings had;
 };
 
-static void on_scheduler_flag(void *arg, const void *row)
-{
-    struct claim_check *c = arg;
-    const struct mu_flag_row *flag = row;
-    uint64_t *port = strcmp(flag->name, "local_port_min") == 0   ? &c->port_min
-                     : strcmp(flag->name, "local_port_max") == 0 ? &c->port_max
-                                                                 : NULL;
-    if (port != NULL && mu_parse_u64(flag->value, port, NULL) < 0) {
-        return; /* the default stays */
-    }
-    if (strcmp(flag->name, "framework_name") == 0 && flag->value[0] != '\0') {
-        mu_text_set(&c->framework_name, flag->value);
-    }
-}
-
 /* Return false if the person may claim everything. */
 static bool
 claim_check_begin(struct claim_check *c, const struct plug_viewer *v, struct mu_buf *out)
@@ -47,13 +31,16 @@ claim_check_begin(struct claim_check *c, const struct plug_viewer *v, struct mu_
         plug_may(v, MU_ACTION_CHANGE_APPS, NULL) && !plug_is_walled(v)) {
         return false;
     }
+    const char *name = mu_core_flag(v->core, "framework_name").text;
+    int64_t port_min = mu_core_flag(v->core, "local_port_min").number;
+    int64_t port_max = mu_core_flag(v->core, "local_port_max").number;
     *c = (struct claim_check){.v = v,
                               .out = out,
-                              .framework_name = plug_strdup("marathon"),
-                              .port_min = 10000,
-                              .port_max = 20000,
+                              .framework_name =
+                                  plug_strdup(name != NULL ? name : "marathon"),
+                              .port_min = port_min > 0 ? (uint64_t)port_min : 10000,
+                              .port_max = port_max > 0 ? (uint64_t)port_max : 20000,
                               .may_have_chosen_ports = may_have_ports};
-    (void)v->core->query(v->core, MU_Q_FLAGS, NULL, on_scheduler_flag, c);
     return true;
 }
 

@@ -68,14 +68,15 @@ static void note_warning(void *arg, const struct mrt_warning *w)
     mrt_notes_add(n->notes, MRT_STORED, n->id, w->member, w->why);
 }
 
-static void find_services(void *arg, const void *row)
+static bool has_services(const struct mu_core *core)
 {
-    const struct mu_flag_row *flag = row;
-    if (strcmp(flag->name, "api") == 0) {
-        char *list = plug_format(",%s,", flag->value);
-        *(bool *)arg = strstr(list, ",services,") != NULL;
-        free(list);
+    const struct mu_flag_value_row apis = mu_core_flag(core, "api");
+    for (size_t i = 0; i < apis.item_count; i++) {
+        if (strcmp(apis.items[i], "services") == 0) {
+            return true;
+        }
     }
+    return apis.item_count == 0;
 }
 
 void mrt_note_warnings(const struct mu_host *host,
@@ -84,7 +85,6 @@ void mrt_note_warnings(const struct mu_host *host,
                        size_t count,
                        struct mrt_notes *notes)
 {
-    bool has_asked = false, has_services = true;
     for (size_t i = 0; i < count; i++) {
         mrt_warnings(apps[i], note_warning, &(struct noting){notes, apps[i]->id});
         void *judge;
@@ -95,11 +95,7 @@ void mrt_note_warnings(const struct mu_host *host,
                           "has no effect, because the extension 'judge' is off. It needs "
                           "a master without --no-judge.");
         }
-        if (apps[i]->exposed_count > 0 && !has_asked) {
-            has_asked = true;
-            (void)core->query(core, MU_Q_FLAGS, NULL, find_services, &has_services);
-        }
-        if (apps[i]->exposed_count > 0 && !has_services) {
+        if (apps[i]->exposed_count > 0 && !has_services(core)) {
             mrt_notes_add(
                 notes, MRT_STORED, apps[i]->id, "expose",
                 "has no effect until you add 'services' to the masters' --api.");
@@ -178,9 +174,7 @@ static void note_new_host(const struct mu_core *core,
         if (s.was_http) {
             continue;
         }
-        bool has_services = true;
-        (void)core->query(core, MU_Q_FLAGS, NULL, find_services, &has_services);
-        if (has_services) {
+        if (has_services(core)) {
             mrt_notes_add(notes, MRT_STORED, app->id, member, why);
         }
         return;
