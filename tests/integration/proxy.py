@@ -36,7 +36,7 @@ class Web(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.server.paths.append(self.path)
         if self.headers["Upgrade"]:
-            self.wfile.write(b"HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: echo\r\n\r\n")
+            self.wfile.write(b"HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: echo\r\nOffered: %s\r\n\r\n" % ",".join(self.headers.get_all("Upgrade")).encode())
             for line in self.rfile:
                 self.wfile.write(line)
         if self.headers["Upgrade"] or self.path in ("/crash", "/reset", f"/crash/{self.server.server_port}"):
@@ -406,6 +406,7 @@ def each_request_is_counted_once_for_its_instance():
     half, whole = "Content-Length: 2\r\n\r\nx", "Content-Length: 1\r\n\r\nx"
     rows = {"missing": ((1, 0, 0), f"GET {say(404)}"), "error": ((1, 1, 0), f"GET {say(500)}"), "garbled": ((1, 1, 0), "GET /say/0/00ff0d0a0d0a"),
             "closed": ((1, 1, 0), "POST /crash"), "cut": ((1, 0, 0), f"GET {say(200, length=9)}"), "unknown-method": ((1, 0, 0), "ODD /"),
+            "reset": ((1, 1, 0), "POST /reset"), "closed-twice": ((2, 2, 0), "GET /crash"), "reset-twice": ((2, 2, 0), "GET /reset"),
             "timed": ((1, 0, 1), f"POST {say(200, 0.1)}", whole), "timed-upload": ((1, 0, 0), f"POST {say(200, 0.1)}", half),
             "patient": ((1, 0, 0), f"GET {say(200, 1.1)}"), "stalled": (None, "POST /say/1.5/", half),
             "junk": (None, "POST /slow", "Transfer-Encoding: chunked\r\n\r\nzz\r\n"), "inner": ((1, 1, 1), f"GET {say(500, 1.5)}")}

@@ -152,8 +152,8 @@ static void on_requests(void *arg, const struct svc_line *line)
 static void show_server(struct bench *b, int host, int open, int answers, int timeouts)
 {
     mu_auto_free char *line = plug_format(
-        "b1,10.0.0.%d:80,,,%d,,,,,,,,,,%d,,,,,,,,,,,,,,,,,,,,,,,,,,%d,,,,,,,,,,,,\n",
-        host, open, timeouts, answers);
+        "b1,10.0.0.%d:80,,,%d,,,%d,,,,,,,%d,,,,,,,,,,,,,,,,,,,,,,,,,,%d,,,,,,,,,,,,\n",
+        host, open, open + answers + timeouts, timeouts, answers);
     hap_requests_take(&b->m, line);
 }
 
@@ -190,7 +190,42 @@ static void requests_hang_only_if_other_instances_answer(void **state)
             show_server(b, 1, 0, s * rows[i].others, 0);
             show_server(b, 2, s * 2, s / 6 * rows[i].own, 0);
         }
-        show_server(b, 2, 0, 0, 26);
+        show_server(b, 2, 0, 2 * rows[i].own, 26);
+        assert_string_equal(mu_buf_str(&b->said), rows[i].said);
+    }
+}
+
+static void a_failure_counts_once_however_often_eresp_rises(void **state)
+{
+    static const struct {
+        int sessions, open, eresp, retries, answers, stalled;
+        const char *said;
+    } rows[] = {
+        {20, 0, 10, .answers = 10, .said = "10/20 "},
+        {20, 0, 20, .answers = 10, .said = "10/20 "},
+        {25, 5, 13, .answers = 10, .said = "10/20 "},
+        {4, 0, 4, .retries = 4, .said = "4/4 "},
+        {13, 10, 6, .answers = 10, .said = "3/13 "}, /* the answers are long */
+        {20, 0, 0, .answers = 10, .said = "0/10 "},  /* clients have given up */
+        {20, 0, 6, .stalled = 3, .said = ""},
+        {4, 0, 8, .stalled = 3, .said = "1/1 "},
+    };
+    struct bench *b = *state;
+    move(b, "two", "10.0.0.2", 0, SVC_UP);
+    b->m.counted = on_requests;
+    b->m.counted_arg = &b->said;
+    for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
+        hap_requests_reset(&b->m);
+        mu_buf_clear(&b->said);
+        mu_auto_free char *notes =
+            plug_format("# table:\n0x1: key=b1 use=0 gpc0=%d\n", rows[i].stalled);
+        mu_auto_free char *line =
+            plug_format("b1,10.0.0.2:80,,,%d,,,%d,,,,,,,%d,%d,,,,,,,,,,,,,,,,,,,,,,,,,%d,"
+                        ",,,,,,,,,,\n",
+                        rows[i].open, rows[i].sessions, rows[i].eresp, rows[i].retries,
+                        rows[i].answers);
+        hap_requests_take(&b->m, notes);
+        hap_requests_take(&b->m, line);
         assert_string_equal(mu_buf_str(&b->said), rows[i].said);
     }
 }
@@ -329,6 +364,7 @@ int main(void)
         BENCH(an_address_stays_while_any_instance_has_it),
         BENCH(only_proof_from_all_workers_ends_a_drain),
         BENCH(requests_hang_only_if_other_instances_answer),
+        BENCH(a_failure_counts_once_however_often_eresp_rises),
         BENCH(a_wrong_or_missing_answer_is_an_error),
         BENCH(a_backend_serves_only_one_service_ever),
         BENCH(a_bad_value_becomes_a_problem_and_no_command),

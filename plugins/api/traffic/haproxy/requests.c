@@ -9,6 +9,7 @@ enum request_column {
     COLUMN_BACKEND = 0,
     COLUMN_SERVER = 1,
     COLUMN_OPEN = 4,
+    COLUMN_SESSIONS = 7,
     COLUMN_ECON = 13,
     COLUMN_ERESP = 14,
     COLUMN_WRETR = 15,
@@ -150,6 +151,31 @@ static uint64_t count_hung(const struct hap_model *m,
     return count;
 }
 
+/* Returns how many requests have ended without an answer and without a repeat. `known`
+ * sessions have had another outcome.
+ *
+ * eresp rises for an error of the connection, and again for the missing answer. HAProxy
+ * 2.6 takes a reset for such an error, and 3.0 every hang-up. So the count lies between
+ * half of eresp and all of it. The sessions that have ended decide within that range.
+ * They cannot decide alone, because clients give up, and long answers end late. */
+static uint64_t
+count_broken(struct hap_server *s, char *const *f, uint64_t known, uint64_t retried)
+{
+    /* eresp includes the breaks after a good head. A client can cause those. */
+    uint64_t most = hap_number(f[COLUMN_ERESP]);
+    (void)draw(&most, hap_number(f[COLUMN_SRV_ABRT]));
+    most = growth_of(most, &s->tally.broken);
+    uint64_t stalled = draw(&s->pool->tally.stalled, (most + 1) / 2);
+    (void)draw(&most, 2 * stalled);
+    uint64_t least = (most - smaller(most, retried) + 1) / 2;
+
+    uint64_t ended = hap_number(f[COLUMN_SESSIONS]);
+    (void)draw(&ended, hap_number(f[COLUMN_OPEN]));
+    ended = growth_of(ended, &s->tally.ended);
+    (void)draw(&ended, known + stalled);
+    return ended < least ? least : smaller(ended, most);
+}
+
 /* A request counts when its outcome is known. The number of sessions would also have
  * those that still wait, and those that the client has given up. */
 static void count_server(const struct hap_model *m, struct hap_server *s, char *const *f)
@@ -164,19 +190,14 @@ static void count_server(const struct hap_model *m, struct hap_server *s, char *
         growth_of(hap_number(f[COLUMN_5XX]) + hap_number(f[COLUMN_OTHER]), &t->errors);
     errors -= draw(&t->unsupported, errors);
 
-    /* eresp includes the breaks after a good head. A client can cause those. */
-    uint64_t broken = hap_number(f[COLUMN_ERESP]);
-    (void)draw(&broken, hap_number(f[COLUMN_SRV_ABRT]));
-    broken = growth_of(broken, &t->broken);
-    broken -= draw(&s->pool->tally.stalled, broken);
-
     /* A refusal raises one of these two, and a hang-up raises both. */
     uint64_t retried = growth_of(hap_number(f[COLUMN_WRETR]), &t->retried);
     uint64_t moved = growth_of(hap_number(f[COLUMN_WREDIS]), &t->moved);
     uint64_t refused = growth_of(hap_number(f[COLUMN_ECON]), &t->refused);
     s->pool->tally.refused += refused;
 
-    uint64_t failed = broken + refused + (retried > moved ? retried : moved);
+    uint64_t failed = refused + (retried > moved ? retried : moved);
+    failed += count_broken(s, f, answers + failed, retried);
     uint64_t slow = draw(&t->slow, answers);
     s->pool->tally.prompt += answers - slow;
     answers += draw(&t->upgrades, UINT64_MAX);
