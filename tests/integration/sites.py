@@ -79,8 +79,11 @@ def only_allowed_networks_get_in(p):
         check(visit(STRANGER, host).status in (400, 403), "no Host gets round", host)
     for path in "/", "/Admins", "/Docs/A%20b", "/a%20b":
         check(visit(STRANGER, "a.test", path).status == 200, "the rest is open", path)
-    for offers, status in (["h2c"], 200), (["echo, H2C", "echo"], 200), (["echo"], 101):
+    for offers, status in (["h2c"], 200), (["echo, TLS/1.0", "echo"], 200), (["echo"], 101):
         check(visit(STRANGER, "a.test", "/", "Connection: upgrade", *(f"Upgrade: {o}" for o in offers)).status == status, "no tunnel carries further requests", offers)
+    # Newer versions of HAProxy take h2c out before the rules run, and keep the other offers.
+    r = visit(STRANGER, "a.test", "/", "Connection: upgrade", "Upgrade: echo, H2C", "Upgrade: echo")
+    check((r.status, r.getheader("Offered")) in ((200, None), (101, "echo,echo")), "the instance is never offered h2c", r.status, r.getheaders())
     many = [f"2001:db8::{k:x}:0/125" for k in range(31)]
     for last, status in ("::/0", 403), ("0.0.0.0/0", 503), (STRANGER, 503):
         p.apply(service("/empty", route("empty.test", allowed=[*many, last])))
