@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Debian 12 hosts that boot with systemd, as containers of systemd-nspawn on a bridge. They need root, and reach only each other.
+"""Debian hosts that boot with systemd, as containers of systemd-nspawn on a bridge. They need root, and reach only each other.
 
 A test calls isolate() first, and then uses objects of the class Machine. To try something by hand:
 
@@ -13,6 +13,7 @@ import fcntl
 import hashlib
 import os
 import pathlib
+import platform
 import shutil
 import signal
 import subprocess
@@ -28,6 +29,10 @@ CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / "
 PACKAGES = """systemd systemd-sysv dbus ifupdown iproute2 procps curl ca-certificates
     libuv1 libltdl7 libjansson4 libyaml-0-2 libprotobuf-c1 libzookeeper-mt2 libldns3 libseccomp2 libsqlite3-0 libwslay1 libcmocka0 haproxy nftables tzdata
     wireguard-tools wireguard-go zookeeper docker.io containernetworking-plugins ufw python3 redis-server busybox-static""".split()
+# Each release's suite, and the parts of PACKAGES that it has in packages of their own.
+RELEASES = {"12": ("bookworm", []), "13": ("trixie", ["docker-cli", "docker-buildx"])}
+# A package that is built on Debian 13 cannot be installed on Debian 12.
+RELEASE = os.environ.get("MUSTER_TEST_DEBIAN") or ("13" if platform.freedesktop_os_release().get("VERSION_ID") == "13" else "12")
 DISABLED = ["docker.service", "docker.socket", "containerd.service", "redis-server.service", "apt-daily.timer", "apt-daily-upgrade.timer"]
 # The networks are those of docs/reference/ports.md. The test itself has the address of a visitor.
 ADDRESSES = {**{f"host{n}": f"10.0.0.{n}" for n in range(1, 10)}, "laptop": "10.0.1.1"}
@@ -75,17 +80,30 @@ def cached(name, make):
     return path
 
 
-def base_system(packages):
-    """An archive of Debian without Muster. It comes from the mirrors that this machine uses."""
-    def make(path):
-        sources = call("apt-get", "indextargets", "--format", "deb $(REPO_URI) $(RELEASE) main", "Origin: Debian", "Component: main").splitlines()
-        sources = sorted({line for line in sources if " bookworm" in line})
-        check(sources, "apt knows a mirror of Debian 12. Run apt-get update")
-        # Without apt's lists, apt does not ask for the packages that Muster recommends. mmdebstrap deletes them.
-        call("unshare", "--mount", "mmdebstrap", "--variant=apt", "--format=tar", f"--include={','.join(packages)}",
-             f'--customize-hook=systemctl --root="$1" disable {" ".join(DISABLED)}',
-             '--customize-hook=rm -rf "$1"/usr/share/doc/* "$1"/usr/share/locale/* "$1"/etc/resolv.conf', "bookworm", path, *sources)
-    return cached(f"debian-12-{hashlib.sha256(repr((packages, DISABLED)).encode()).hexdigest()[:8]}.tar", make)
+def mirror():
+    """The address from which this machine gets Debian."""
+    mirrors = call("apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian").split()
+    check(mirrors, "apt knows a mirror of Debian. Run apt-get update")
+    return mirrors[0]
+
+
+def bootstrap(release, packages, path):
+    """Write Debian without Muster to a folder or a .tar. It comes from the mirrors that this machine uses."""
+    suite, more_packages = RELEASES[release]
+    sources = call("apt-get", "indextargets", "--format", "deb $(REPO_URI) $(RELEASE) main", "Origin: Debian", "Component: main").splitlines()
+    sources = sorted({line for line in sources if f" {suite}" in line}) or [f"deb {mirror()} {suite} main"]
+    # Without apt's lists, apt does not ask for the packages that Muster recommends. mmdebstrap deletes them.
+    call("unshare", "--mount", "mmdebstrap", "--variant=apt", f"--include={','.join(packages + more_packages)}",
+         f'--customize-hook=systemctl --root="$1" disable {" ".join(DISABLED)}',
+         '--customize-hook=rm -rf "$1"/usr/share/doc/* "$1"/usr/share/locale/* "$1"/etc/resolv.conf', suite, path, *sources)
+
+
+def system_name(release, packages):
+    return f"debian-{release}-{hashlib.sha256(repr((packages + RELEASES[release][1], DISABLED)).encode()).hexdigest()[:8]}"
+
+
+def base_system(packages, release=RELEASE):
+    return cached(f"{system_name(release, packages)}.tar", lambda path: bootstrap(release, packages, path))
 
 
 def own_groups():
