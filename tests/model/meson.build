@@ -25,9 +25,7 @@ foreach mutant : ['OWN_EPOCH', 'LATE_OFFSET', 'NO_CHECK']
     model_tests += [['mutant_' + mutant.to_lower(), 'fails', 'epochs.pml', ['-DMUTANT_' + mutant]]]
 endforeach
 run_model = find_program('run_model.sh')
-# Variants of the same models. They read no code of the product, so scripts/test searches them only with --long.
-long_searches = ['log_four_ballots', 'lost_disk_three_ballots', 'away_asks_again', 'lost_disk_not_tidied', 'epochs_without_margin']
 foreach t : model_tests
-    test(t[0], run_model, args: [t[1], files(t[2]), t[3]], suite: t[0] in long_searches ? ['model', 'long'] : 'model', timeout: 300)
+    test(t[0], run_model, args: [t[1], files(t[2]), t[3]], suite: 'model', timeout: 300)
 endforeach
 test('run_model', find_program('selftest.sh'), suite: 'model', timeout: 300)

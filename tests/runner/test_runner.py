@@ -135,6 +135,16 @@ class Phases(InClone):
         with mock.patch.object(passes, "ROOT", self.root), contextlib.redirect_stdout(io.StringIO()):
             return [result.result for result in phase.run_and_remember([test], options)]
 
+    def test_suites_choose_tests_and_an_unknown_suite_is_refused(self):
+        def chosen(only, without, *more):
+            tests = [{"name": words, "suite": [f"muster:{word}" for word in words.split()]} for words in ("unit", "unit root", "lint root", *more)]
+            return [test["name"] for test in phase.choose(tests, only, without)]
+        self.assertEqual(chosen("unit lint", "root"), ["unit"])
+        self.assertEqual(chosen("unit+root", ""), ["unit root"])
+        self.assertEqual(chosen("root", "sim unit+root"), ["lint root"])
+        for wrong in "units", "unit rot", "root unit", "integration docker":
+            self.assertRaises(SystemExit, chosen, "unit", "", wrong)
+
     def test_only_a_pass_is_remembered(self):
         for result in "FAIL", "SKIP", "TIMEOUT", None, "OK":
             self.assertEqual(self.run_phase(result), [result or "NOT RUN"])
