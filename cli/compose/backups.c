@@ -188,7 +188,7 @@ static bool is_outside(const struct cmp_node *entry)
         return false;
     }
     return cmp_is(entry, "type", "bind")
-               ? source[0] == '/' && !plug_is_system_path(source)
+               ? source[0] == '/' && plug_may_hold_data(source)
                : cmp_is(entry, "type", "volume") &&
                      !cmp_is(cmp_wish(entry), "kind", "temporary");
 }

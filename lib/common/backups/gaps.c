@@ -89,7 +89,7 @@ static void search_mount(const struct gap_search *s, const struct mu_volume *v)
     if (v->read_only) {
         return;
     }
-    if (source[0] == '/' && !plug_is_system_path(source)) {
+    if (source[0] == '/' && plug_may_hold_data(source)) {
         tell_gap(s, PLUG_GAP_HOST_PATH, IN_VOLUMES, v->container_path);
     } else if (source[0] != '/' && !leads_into_any_volume(s->app, source)) {
         tell_gap(s, has_volume_driver(s->app) ? PLUG_GAP_DOCKER_VOLUME : PLUG_GAP_OF_TASK,
@@ -181,7 +181,7 @@ static void search_parameter(const struct gap_search *s, const struct mu_pair *p
     const struct engine_mount m = plug_option_is_in(" mount ", p->key)
                                       ? parse_mount_option(text)
                                       : parse_volume_option(text);
-    if (m.is_read_only || m.is_tmpfs || plug_is_system_path(m.source)) {
+    if (m.is_read_only || m.is_tmpfs || !plug_may_hold_data(m.source)) {
         return;
     }
     if (m.source[0] != '\0') {

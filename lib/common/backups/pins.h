@@ -26,7 +26,7 @@ static inline bool plug_is_pin(const char *name, int64_t size_milli)
     return size_milli == PLUG_PIN_MB * INT64_C(1000) && plug_is_pin_name(name);
 }
 
-/* Is this absolute path a socket or a part of the system, which holds no app's data? */
+/* Does this absolute path look like a socket or a part of the system? It gets no pin. */
 static inline bool plug_is_system_path(const char *path)
 {
     static const char *const of_system[] = {
@@ -40,6 +40,17 @@ static inline bool plug_is_system_path(const char *path)
         }
     }
     return strstr(path, ".sock") != NULL;
+}
+
+/* Can an app keep data at this absolute path? A needless warning does less harm than a
+ * needless pin, so fewer paths are exempt here. Desktops mount disks in /run/media. */
+static inline bool plug_may_hold_data(const char *path)
+{
+    const char *ending = strstr(path, ".sock");
+    if (ending != NULL) {
+        return strcmp(ending, ".sock") != 0 && strcmp(ending, ".socket") != 0;
+    }
+    return !plug_is_system_path(path) || strstr(path, "/run/media/") != NULL;
 }
 
 #endif

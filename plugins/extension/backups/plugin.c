@@ -3,6 +3,7 @@
 
 #include "agent/works.h"
 #include "common/alloc.h"
+#include "leader/advice.h"
 #include "leader/leader.h"
 #include "leader/schedule.h"
 #include "targets/targets.h"
@@ -58,6 +59,7 @@ static void each_problem(void *instance, const struct mu_problem_reader *reader)
     }
     if (b->env.is_loaded && b->env.leader != NULL) {
         bk_schedule_problems(&b->env, reader);
+        bk_advice_tell(&b->env, reader);
     }
 }
 

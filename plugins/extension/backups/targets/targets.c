@@ -44,6 +44,11 @@ bool bk_target_exists(const struct bk_env *env, const char *target)
     return state_of(env, target) != NULL;
 }
 
+const char *bk_target_first(const struct bk_env *env)
+{
+    return json_object_iter_key(json_object_iter(env->targets->states));
+}
+
 json_t *bk_target_repository(struct bk_env *env,
                              const char *target,
                              const char *name,

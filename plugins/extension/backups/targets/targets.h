@@ -7,6 +7,8 @@
 extern const struct bk_part bk_targets_part;
 
 bool bk_target_exists(const struct bk_env *env, const char *target);
+/* Lend the name of one target, or return NULL. */
+const char *bk_target_first(const struct bk_env *env);
 /* The member `repository` of a step, for a name such as "volumes/shop_db.0". It holds
  * the target's login and that repository's own password. The caller owns the result.
  * NULL: err says why, and what to do. */

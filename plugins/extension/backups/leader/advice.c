@@ -1,0 +1,75 @@
+/* See advice.h. */
+#include "leader/advice.h"
+
+#include "common/alloc.h"
+#include "common/backups/pins.h"
+#include "targets/targets.h"
+
+enum { ADVISED_APPS_MAX = 10 };
+
+struct unsaved_apps {
+    const struct mu_host *host;
+    const char *principal;
+    struct mu_buf *names;
+    size_t count;
+};
+
+/* `muster apply` marks a read-only copy of a project's folder with a label, which ends
+ * like the volume's name (cli/compose/paths.c). */
+static bool is_copy_of_folder(const struct mu_app *app, const char *name)
+{
+    const char *dash = strrchr(name, '-');
+    mu_auto_free char *label =
+        mu_xasprintf("MUSTER_COMPOSE_PATH_%s", dash != NULL ? dash + 1 : "");
+    const char *kind = mu_pairs_get(&app->labels, label);
+    return kind != NULL && strncmp(kind, "files ", strlen("files ")) == 0;
+}
+
+static void note_unsaved(void *arg, const void *row)
+{
+    struct unsaved_apps *u = arg;
+    const struct mu_app *app = ((const struct mu_app_row *)row)->app;
+    bool has_data = false, has_pin = false;
+    for (size_t i = 0; app->backup_json == NULL && i < app->disk_count; i++) {
+        const struct mu_persistent_volume *d = &app->disks[i];
+        if (plug_is_pin(d->container_path, d->size_milli)) {
+            has_pin = true;
+        } else {
+            has_data |= !is_copy_of_folder(app, d->container_path);
+        }
+    }
+    if (!(has_data || has_pin) ||
+        !u->host->may(u->host, u->principal, MU_ACTION_VIEW_APPS, app->id)) {
+        return;
+    }
+    if (u->count < ADVISED_APPS_MAX) {
+        (void)mu_buf_printf(
+            u->names, "%s%s%s", u->count > 0 ? ", " : "", app->id,
+            has_data ? "" : " (whose path of the host must first become a named volume)");
+    }
+    u->count++;
+}
+
+void bk_advice_tell(const struct bk_env *env, const struct mu_problem_reader *reader)
+{
+    const char *target = bk_target_first(env);
+    if (target == NULL || reader->is_survey) {
+        return;
+    }
+    MU_AUTO_BUF(names, SIZE_MAX);
+    struct unsaved_apps u = {env->host, reader->principal, &names, 0};
+    /* The status reports apps that are not loaded. */
+    (void)env->core->query(env->core, MU_Q_APPS, NULL, note_unsaved, &u);
+    if (u.count == 0) {
+        return;
+    }
+    if (u.count > ADVISED_APPS_MAX) {
+        (void)mu_buf_printf(&names, " and %zu more", u.count - ADVISED_APPS_MAX);
+    }
+    mu_auto_free char *text =
+        mu_xasprintf("%s %s data and no backup. Add 'backup: {to: %s}' to the app, or to "
+                     "the 'x-muster' of its service",
+                     mu_buf_str(&names), u.count == 1 ? "has" : "have", target);
+    reader->tell(reader->arg,
+                 &(struct mu_finding){.key = "advice/no-backup", .text = text}, NULL);
+}
