@@ -68,7 +68,8 @@ def checksums(c, writes=False):
 
 
 def each_mount_with_each_method():
-    with cluster.Cluster(resources="cpus:8;mem:4096;disk:20000") as c:
+    with cluster.Cluster(["--services"], resources="cpus:8;mem:4096;disk:20000") as c:
+        wait(lambda: c.ask("GET", "/muster/network")[2].get("is_ready"), "the private network is ready")
         add_target(c)
         for name in "shop/folder/.gitkeep", "shop/file", "shop/settings/a", "host-file", "driver/f":
             (c.dir / name).parent.mkdir(parents=True, exist_ok=True)
@@ -105,7 +106,7 @@ def define(c, volumes, backup, app="/db", mounts=(), **more):
 def folder(c, name):
     def found():
         ids = [v["id"] for v in c.get("/muster/volumes?app=/db")["volumes"] if v["path"] == name and v["state"] not in ("kept", "releasing")]
-        return c.running("db") and [p for p in cluster.paths(c.dir, "work/*/volumes/roles/*/*") + cluster.paths(c.dir, "second/volumes/roles/*/*") if p.name in ids]
+        return c.running("db") and [p for p in cluster.paths(c.dir, "*/volumes/roles/*/*") if p.name in ids]
     return wait(found, f"the app runs with the volume {name}")[0]
 
 
@@ -119,7 +120,7 @@ def instance(c):
 
 def second_host(c):
     agent = cluster.Process(["agent", f"--master=127.0.0.1:{c.port}", f"--port={cluster.free_ports(1)[0]}", f"--work_dir={c.dir}/second", "--ip=127.0.0.1", "--hostname=second",
-                             "--containerizers=mesos", f"--cgroups_root={c.dir.name}-2", "--resources=cpus:1;mem:512;disk:100"], c.dir / "second.log")
+                             "--containerizers=mesos", f"--cgroups_root={c.dir.name}-second", "--resources=cpus:1;mem:512;disk:100"], c.dir / "second.log")
     c.processes.append(agent)
     agent.start()
     wait(lambda: cluster.request(c.port, "GET", "/state")[2]["activated_slaves"] == 2, "the second host has joined")

@@ -6,6 +6,7 @@
 
 #include "common/alloc.h"
 #include "common/app_ports.h"
+#include "common/backups/gaps.h"
 #include "common/json_members.h"
 #include "common/traffic/evidence.h"
 #include "common/traffic/protocol.h"
@@ -79,6 +80,38 @@ static bool has_services(const struct mu_core *core)
     return apis.item_count == 0;
 }
 
+struct loan_search {
+    const struct mu_core *core;
+    const struct mu_app *const *apps; /* of the change */
+    size_t count;
+    struct noting noting;
+};
+
+static void on_stored_lender(void *arg, const void *row)
+{
+    *(bool *)arg = plug_saves_whole_volumes(((const struct mu_app_row *)row)->app);
+}
+
+/* mrt_warnings() names the other gaps of a backup. */
+static void note_unsaved_loan(void *arg, const struct plug_gap *gap)
+{
+    const struct loan_search *s = arg;
+    if (gap->kind != PLUG_GAP_BORROWED) {
+        return;
+    }
+    bool is_saved = false;
+    (void)s->core->query(s->core, MU_Q_APPS, gap->lender, on_stored_lender, &is_saved);
+    for (size_t i = 0; i < s->count; i++) {
+        if (strcmp(s->apps[i]->id, gap->lender) == 0) {
+            is_saved = plug_saves_whole_volumes(s->apps[i]);
+        }
+    }
+    if (!is_saved) {
+        mu_auto_free char *member = plug_format("%s[%s]", gap->list, gap->path);
+        mrt_notes_add(s->noting.notes, MRT_STORED, s->noting.id, member, gap->why);
+    }
+}
+
 void mrt_note_warnings(const struct mu_host *host,
                        const struct mu_core *core,
                        const struct mu_app *const *apps,
@@ -87,6 +120,10 @@ void mrt_note_warnings(const struct mu_host *host,
 {
     for (size_t i = 0; i < count; i++) {
         mrt_warnings(apps[i], note_warning, &(struct noting){notes, apps[i]->id});
+        if (apps[i]->backup_json != NULL) {
+            struct loan_search s = {core, apps, count, {notes, apps[i]->id}};
+            plug_gaps_each(apps[i], "", note_unsaved_loan, &s);
+        }
         void *judge;
         if (plug_has_traffic_rule(apps[i]) && apps[i]->traffic_action != MU_TRAFFIC_OFF &&
             (host->find_interface == NULL ||

@@ -154,6 +154,8 @@ export interface SavedInstance {
   targetExists?: boolean;
   /* Only this path is saved. It begins with the name of a volume. */
   path?: string;
+  /* Says how the last backup has shrunk to nearly nothing. */
+  shrunk?: string;
   overdue?: boolean;
   lost?: boolean;
   backups: { id: string; time: string }[];

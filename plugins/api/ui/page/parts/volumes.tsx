@@ -61,8 +61,11 @@ function State({ volume: v }: { volume: Volume }) {
   );
 }
 
+/* An empty volume that stands for a path of the host (lib/common/backups/pins.h). */
+const PIN = /^host-(.*-)?[0-9a-f]{8}$/;
+
 function Backup({ volume: v, all }: { volume: Volume; all: BackupList }) {
-  const saved = all.instances.find((one) => one.instance === v.instance && v.state !== "dropped" && `${one.path ?? v.path}/`.startsWith(`${v.path}/`));
+  const saved = all.instances.find((one) => one.instance === v.instance && v.state !== "dropped" && !PIN.test(v.path) && `${one.path ?? v.path}/`.startsWith(`${v.path}/`));
   const running = all.operations.filter((o) => o.instance === v.instance && o.state !== "done" && o.state !== "failed");
   const { last, trial } = saved ?? {};
   const newest = saved?.backups[0];
@@ -76,6 +79,7 @@ function Backup({ volume: v, all }: { volume: Volume; all: BackupList }) {
       {saved?.lost && line("bad", "Data lost", "The instance waits for a restore")}
       {saved?.targetExists === false && line("bad", "No target", `The backup target ${saved.to} does not exist`)}
       {last?.ok === false && line("bad", "Backup failed", last.reason)}
+      {saved?.shrunk && line("bad", "Backup nearly empty", saved.shrunk)}
       {saved?.overdue && line("bad", "Backup overdue")}
       {trial?.ok === false && line("bad", "Trial restore failed", trial.reason)}
       {running.map((o) => line("busy", OPERATIONS[o.kind] ?? o.kind, `${o.to && o.kind !== "backup" ? `To ${o.to}` : "State"}: ${o.state}${o.note ? `, ${o.note}` : ""}`, o.id))}
