@@ -34,9 +34,13 @@ def read():
     return {kind: {row["name"]: row for row in cluster.wait(lambda: rows(kind), f"the {kind} are loaded")[kind]} for kind in ("users", "tokens", "certificates")}
 
 
+def certificate():
+    return subprocess.check_output("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 36500 -subj /CN=shop.example.org "
+                                   "-addext subjectAltName=DNS:shop.example.org -keyout -".split(), text=True)
+
+
 def make(folder, out):
-    pem = subprocess.check_output("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 36500 -subj /CN=shop.example.org "
-                                  "-addext subjectAltName=DNS:shop.example.org -keyout -".split(), text=True)
+    pem = certificate()
     # A token lasts at most a year, so this master lives in the future.
     os.environ.update(LD_PRELOAD="/usr/$LIB/faketime/libfaketimeMT.so.1", FAKETIME="+50y", DONT_FAKE_MONOTONIC="1")
     cluster.HEADERS.update(ADMIN)

@@ -1,6 +1,7 @@
 # The current executable opens the data that older versions have stored.
 stored_needs = ['election_in_memory', 'election_zk', 'registry_zk', 'registry_replicated_log', 'containerizer_mesos', 'api_mesos', 'api_mesos_v0', 'api_mesos_v1', 'api_marathon', 'api_muster', 'api_secrets',
-    'framework_apps', 'framework_jobs', 'api_jobs', 'api_services', 'extension_store', 'extension_people', 'extension_certificates']
+    'framework_apps', 'framework_jobs', 'api_jobs', 'api_services', 'extension_store', 'extension_people', 'extension_certificates',
+    'extension_alerts', 'extension_backups', 'extension_history', 'extension_images']
 stored_plugins = []
 foreach name : stored_needs
     stored_plugins += plugin_targets.get(name, [])

@@ -8,11 +8,13 @@ import pathlib
 import shutil
 import sys
 import tempfile
+import unittest.mock
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 import accounts  # noqa: E402
 import cluster  # noqa: E402
+import team  # noqa: E402
 from alert_kit import Webhook  # noqa: E402
 from cluster import Process, check, request, wait  # noqa: E402
 from contents import (AGENT_FLAGS, MASTER_PORTS, SECRETS_KEY, accepted, agents, containers, differences, get, is_up, jobs, pinned, pods_and_settings, read,  # noqa: E402
@@ -300,6 +302,40 @@ def users_tokens_and_certificates_stay():
             wait(lambda: request(8080, "GET", "/muster/network", headers=accounts.ADMIN)[2].get("isolate_groups"), "the groups are closed")
 
 
+def a_team_finds_everything_and_restores_its_backup(part):
+    with host(part) as h, Webhook(port=RECEIVER_PORT) as hook, unittest.mock.patch.dict(cluster.HEADERS, accounts.ADMIN):
+        answers, admin = json.loads((part / "answers.json").read_text()), h.expected["admin"]
+        for name in "master", "agent", "target":
+            h.copy(name)
+        h.processes.append(team.start(h.dir, "master", h.expected["made"]))
+        wrong = list(differences(answers, team.read()))
+        check(not wrong, "the master reports all data of answers.json unchanged", *wrong[:20])
+        for who in h.expected["session"], bearer(h.expected["kept"]), bearer(session(8080, "ann")):
+            expect(200, 8080, "GET", "/v2/apps/shop/web", by=who)
+        expect(401, 8080, "GET", "/v2/apps/shop/web", by=bearer(h.expected["revoked"]))
+        wait(lambda: [a for a in hook.alerts() if "/watched by admin has failed" in a["text"]], "the receiver gets the alert that has waited")
+        blobs = [{"digest": f"sha256:{file.name}", "size": file.stat().st_size} for file in part.glob("master/pushed_images/" + "?" * 64)]
+        missing = expect(200, 8080, "POST", "/muster/images/missing", {"repository": "shop/web", "blobs": blobs})["missing"]
+        check(blobs and not missing, "the master has the blobs of the pushed image", missing)
+        h.processes.append(team.start(h.dir, "agent", h.expected["made"]))
+        wait(lambda: [t for t in get(8080, "/v2/apps/ledger/tasks")["tasks"] if t["state"] == "TASK_RUNNING" and t["id"] not in answers["tasks"]], "the task is replaced")
+        team.muster(admin, "apply", "-f", part / "compose.yaml", "--force", "--detach")  # no host is a gateway
+        wrong = list(differences({name: app["version"] for name, app in answers["apps"].items()}, {a["id"]: a["version"] for a in get(8080, "/v2/apps")["apps"]}))
+        check(not wrong, "the same Compose file changes no app", *wrong)
+        check([file.read_text() for file in team.orders(h.dir)] == ["not saved\n"], "the volume has its data")
+        team.muster(admin, "volume", "restore", "ledger", "--backup=latest")
+        wait(lambda: len(team.orders(h.dir)) == 1, "the replaced volume is given up")
+        check(team.orders(h.dir)[0].read_text() == "in the backup\n", "the backup is restored")
+        team.muster(admin, "app", "scale", "ledger", "0")  # the task's variables lack the folder's name, so close() would not find it
+
+
+def teams_find_everything():
+    parts = sorted(HERE.glob("*/team"))
+    check(parts, "a set has a team")
+    for part in parts:
+        a_team_finds_everything_and_restores_its_backup(part)
+
+
 def tests():
     for stored in SETS:
         of_registries = (master_and_agent_start_with_torn_journals, three_masters_read_and_change_the_old_log,
@@ -317,4 +353,4 @@ def tests():
 
 
 check(SETS, "there are stored sets")
-cluster.main(*tests(), users_tokens_and_certificates_stay)
+cluster.main(*tests(), users_tokens_and_certificates_stay, teams_find_everything)
