@@ -114,6 +114,7 @@ cli_sources = files(
     'output/definition_text.c',
     'output/event_text.c',
     'output/plain_text.c',
+    'output/rollback_text.c',
     'output/status_line.c',
     'output/table.c',
     'output/yaml_text.c',

@@ -30,6 +30,7 @@ mu_checks = static_library('mu_checks', checks_sources, kwargs: lib_kwargs, link
 mu_probe = static_library('mu_probe', probe_sources, kwargs: lib_kwargs, link_with: mu_system, dependencies: [loaded_deps, dep_uv])
 
 subdir('common')
+subdir('common/rollback')
 subdir('mesos')
 subdir('launch')
 subdir('records')

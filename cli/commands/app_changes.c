@@ -532,6 +532,8 @@ static int choose_version(struct cli_session *s, const char *id, json_t **out)
     json_decref(answer);
     if (!is_named && good == 0) {
         cli_error(s, "%s has no earlier configuration that ran well.", id);
+        cli_hint(s, "A rollback keeps 'instances', 'backup' and the limits on who may "
+                    "reach the app. 'muster app set' changes those.");
         cli_hint(s,
                  "Choose one from 'muster app versions %s', and name its number: muster "
                  "app rollback %s NUMBER",
@@ -546,7 +548,10 @@ static int choose_version(struct cli_session *s, const char *id, json_t **out)
     const json_t *version = json_array_get(json_object_get(answer, "versions"), 0);
     cli_hint(s, "%s goes back to version %d%s.", id, (int)cli_integer(version, "number"),
              is_named ? "" : ", the last one that ran well");
-    *out = json_incref(json_object_get(version, "definition"));
+    const json_t *way_back = json_object_get(version, "way_back");
+    cli_explain_rollback(s, way_back);
+    *out =
+        json_incref(json_object_get(way_back != NULL ? way_back : version, "definition"));
     json_decref(answer);
     return CLI_DONE;
 }

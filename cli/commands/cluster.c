@@ -689,8 +689,9 @@ cancel(struct cli_session *s, const char *deployment, const struct mu_strings *n
      * starts another deployment that brings back the state before this one. People expect
      * that, so it is the default. */
     mu_auto_free char *id = cli_encode(deployment);
-    mu_auto_free char *path = mu_xasprintf(
-        "/v2/deployments/%s%s", id, cli_has(&s->args, CLI_FORCE) ? "?force=true" : "");
+    mu_auto_free char *path =
+        mu_xasprintf("/v2/deployments/%s?%s=true", id,
+                     cli_has(&s->args, CLI_FORCE) ? "force" : "keepProtection");
     struct cli_reply r;
     int status = cli_ask(s, "DELETE", path, NULL, &r);
     if (status != CLI_DONE || r.status == 404) {

@@ -13,8 +13,10 @@
 #include "cli/commands/services.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/client.h"
+#include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/output/rollback_text.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
 #include "common/app_of_task.h"
@@ -343,6 +345,46 @@ void cli_say_release_output(struct cli_session *s, const json_t *failure)
     }
 }
 
+void cli_explain_rollback(struct cli_session *s, const json_t *rollback)
+{
+    struct mu_strings lines = {0};
+    cli_rollback_lines(rollback, &lines);
+    for (size_t i = 0; i < lines.count; i++) {
+        cli_hint(s, "  %s", lines.v[i]);
+    }
+    mu_strings_release(&lines);
+}
+
+/* f has followed a rollback to its end. An older leader names no versions. */
+static void explain_undone(const struct follow *f)
+{
+    enum { APPS_SHOWN = 30 }; /* each needs a request */
+    json_t *versions = json_object_get(f->outcome, "versions"), *number;
+    const char *id;
+    size_t shown = 0;
+    if (f->outcome != NULL && versions == NULL) {
+        cli_explain_rollback(f->s, NULL);
+    }
+    json_object_foreach (versions, id, number) {
+        if (shown++ == APPS_SHOWN) {
+            cli_hint(f->s,
+                     "'muster app versions APP' shows what the other apps got back.");
+            return;
+        }
+        mu_auto_free char *text = mu_xasprintf("%d", (int)json_integer_value(number));
+        json_auto_t *answer = NULL;
+        if (cli_view_versions(f->s, id, text, &answer) != CLI_DONE) {
+            return;
+        }
+        const json_t *version = json_array_get(json_object_get(answer, "versions"), 0);
+        if (cli_integer(version, "restores") > 0) {
+            cli_hint(f->s, "%s is back at version %d.", id,
+                     (int)cli_integer(version, "restores"));
+            cli_explain_rollback(f->s, version);
+        }
+    }
+}
+
 /* A pipeline should go on only when the old version serves again. */
 static void follow_rollback(const struct follow *failed, const char *id)
 {
@@ -358,6 +400,7 @@ static void follow_rollback(const struct follow *failed, const char *id)
         cli_hint(s, "Another change has replaced the rollback.");
     } else {
         cli_hint(s, "It is rolled back.");
+        explain_undone(&f);
     }
     json_decref(f.outcome);
     cli_status_line_release(&f.status);
@@ -442,6 +485,9 @@ static int report(struct follow *f, int status)
         if (!s->wants_json) {
             cli_say(s, f->goal == CLI_UNDONE ? "The deployment is undone."
                                              : "The change is done.");
+        }
+        if (f->goal == CLI_UNDONE) {
+            explain_undone(f);
         }
     } else if (status == CLI_UNREACHABLE) {
         cli_error(s, "No master has answered for a minute.");

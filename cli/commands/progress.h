@@ -53,4 +53,7 @@ enum {
  * look() sets the text of that line. */
 int cli_wait(struct cli_status_line *line, int (*look)(void *arg), void *arg);
 
+/* Print the lines of cli_rollback_lines(). */
+void cli_explain_rollback(struct cli_session *s, const json_t *rollback);
+
 #endif

@@ -11,6 +11,9 @@ enum { PLUG_Q_JOB = 16 };
 /* A key of MU_Q_APP_VERSIONS that is no id: each version that a rollback or a cancelled
  * deployment can bring back, also of deleted apps. A row has only `app`. */
 #define PLUG_VERSIONS_ALL "all versions"
+/* Such a key, if an app's id follows: the last good version, which the runs of jobs are
+ * like. The one row has only `app`. */
+#define PLUG_VERSION_GOOD "last-good:"
 
 /* The members of struct job (lib/jobs/job.h) with these names. */
 struct plug_job_row {

@@ -189,6 +189,7 @@ def what_an_administrator_lends_stays_in_its_definition():
     expect("deployer", "DELETE", path, None, "blog/key")
     deployment = C.accepted("PUT", path, {"files": [], "instances": 1, "mem": 99999})["deploymentId"]
     expect("deployer", "DELETE", f"/v2/deployments/{deployment}", None, "blog/key")
+    expect("deployer", "PUT", "/muster/jobs/shop.dump", job("shop.dump", docker=None, like="/shop/lent"), "blog/key")  # its runs would get the last good version
     for more, refusal in (theirs, "blog/key"), ({"borrows": members.BORROWS[0][0]}, "/blog/web"):
         C.accepted("PUT", "/muster/jobs/shop.dump", job("shop.dump", docker=None, like="/shop/lent", **more))
         expect("deployer", "PUT", path, {"cmd": "true"}, refusal)

@@ -83,6 +83,28 @@ export const changeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await cluster.ask("DELETE", "/v2/apps/talk?force=true");
   }],
 
+  ["both kinds of rollback keep what protects the app", async ({ cluster, page }) => {
+    const isBack = async (expose: object) => {
+      const { app } = (await cluster.ask("GET", "/v2/apps/guarded?embed=app.muster")) as { app: { cmd: string; expose: object[] } };
+      return app.cmd === "true" && JSON.stringify(app.expose) === JSON.stringify([expose]);
+    };
+    const local = { port: 0, public: 8123, loopback: true };
+    await cluster.ask("POST", "/v2/apps", { id: "/guarded", cmd: "true", instances: 0, expose: [{ public: 8123 }] });
+    await cluster.ask("PUT", "/v2/apps/guarded?force=true", { cmd: "false", expose: [local] });
+    await page.goto(`${cluster.url}/ui/apps/guarded`);
+    await page.getByRole("button", { name: "Go back to version 1" }).click();
+    await page.getByRole("dialog").getByText("it protects the app: expose[0].loopback.").waitFor();
+    await page.getByRole("dialog").getByRole("button", { name: "Go back" }).click();
+    await until("the old command is back, on the loopback", () => isBack(local));
+    const guarded = { ...local, allowFrom: ["127.0.0.1"] };
+    await cluster.ask("PUT", "/v2/apps/guarded?force=true", { ...TOO_BIG, cmd: "false", instances: 1, expose: [guarded] });
+    await page.reload();
+    await page.getByRole("button", { name: "Roll back" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Roll back" }).click();
+    await until("the old command is back, with the guard", () => isBack(guarded));
+    await cluster.ask("DELETE", "/v2/apps/guarded?force=true");
+  }],
+
   ["the first deployment has one step, and its rollback says that the app is deleted", async ({ cluster, page }) => {
     await cluster.ask("POST", "/v2/apps", { id: "/big", ...TOO_BIG });
     await page.goto(`${cluster.url}/ui/cluster`);

@@ -250,6 +250,22 @@ int plug_borrow_refusal(const struct plug_viewer *v,
     return 0;
 }
 
+/* Until the release of `like` has succeeded, runs get an older version. Return a
+ * reference to that one, or NULL. */
+static struct mu_app *find_older_model(const struct mu_core *core,
+                                       const struct mu_app *like)
+{
+    struct mu_app *good = NULL;
+    mu_auto_free char *key = plug_format(PLUG_VERSION_GOOD "%s", like->id);
+    /* The caller has just read the app, so its versions are loaded. */
+    (void)core->query(core, MU_Q_APP_VERSIONS, key, on_like_app, &good);
+    if (good != NULL && good->version_ms == like->version_ms) {
+        mu_app_unref(good);
+        return NULL;
+    }
+    return good;
+}
+
 /* A run gets the app's user and secrets. So the person needs what it would take to change
  * the app's command. */
 int plug_job_refusal(const struct plug_viewer *v,
@@ -268,6 +284,14 @@ int plug_job_refusal(const struct plug_viewer *v,
     rc = rc != 0 || like == NULL ? rc : check_job_secrets(v, job, like, like, out);
     rc = rc != 0 ? rc : plug_borrow_refusal(v, job->task, out);
     rc = rc != 0 || like == NULL ? rc : plug_borrow_refusal(v, like, out);
+    struct mu_app *older =
+        like != NULL && like != release ? find_older_model(v->core, like) : NULL;
+    if (rc == 0 && older != NULL) {
+        rc = check_job_user(v, job, had, older, out);
+        rc = rc != 0 ? rc : check_job_secrets(v, job, older, like, out);
+        rc = rc != 0 ? rc : plug_borrow_refusal(v, older, out);
+    }
+    mu_app_unref(older);
     mu_app_unref(like);
     return rc;
 }

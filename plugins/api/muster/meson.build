@@ -49,4 +49,4 @@ muster_api_sources = muster_api_pure + files(
     'volumes/list.c',
     'volumes/restore.c',
 )
-plugin_list += {'api_muster': {'sources': muster_api_sources, 'deps': [dep_common, dep_http_wire, dep_program_run, declare_dependency(link_with: plug_volume_files), dep_map, dep_marathon_definitions, declare_dependency(include_directories: '.')]}}
+plugin_list += {'api_muster': {'sources': muster_api_sources, 'deps': [dep_common, dep_http_wire, dep_program_run, declare_dependency(link_with: [plug_protection, plug_volume_files]), dep_map, dep_marathon_definitions, declare_dependency(include_directories: '.')]}}

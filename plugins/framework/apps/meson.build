@@ -5,6 +5,7 @@ scheduler_sources = files(
     'machine/apps/claims.c',
     'machine/apps/definition.c',
     'machine/apps/digests.c',
+    'machine/apps/pruning.c',
     'machine/apps/releases.c',
     'machine/apps/service_ports.c',
     'machine/apps/wanted.c',
@@ -126,6 +127,6 @@ foreach list : is_batched ? ['scheduler_sources'] : []
     set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
 endforeach
 mu_scheduler = static_library('mu_scheduler', scheduler_sources, include_directories: [inc_plugins, inc_apps], pic: true,
-    gnu_symbol_visibility: 'hidden', link_with: [mu_launch, mu_records, plug_older_words], dependencies: dep_jansson, build_by_default: false)
+    gnu_symbol_visibility: 'hidden', link_with: [plug_protection, mu_launch, mu_records, plug_older_words], dependencies: dep_jansson, build_by_default: false)
 plugin_list += {'framework_apps': {'sources': files('plugin.c', 'remote_checks.c', 'task_loader.c', 'scheduler_driver.c'), 'locked': true,
     'deps': [declare_dependency(link_with: [mu_scheduler, mu_checks, mu_probe], include_directories: inc_apps), dep_jansson, dep_uv]}}

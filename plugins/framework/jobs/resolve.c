@@ -11,8 +11,10 @@
 #include "common/app_secrets.h"
 #include "common/home_keys.h"
 #include "common/images/pins.h"
+#include "common/job_view.h"
 #include "common/rights/harmless.h"
 #include "common/secret_names.h"
+#include "domain/texts.h"
 #include "like.h"
 #include "records/job_json.h"
 
@@ -57,7 +59,26 @@ static bool look_up(struct resolution *r, uint32_t type, const char *key, mu_row
 static void on_model(void *arg, const void *row)
 {
     struct resolution *r = arg;
+    mu_app_unref(r->model);
     r->model = mu_app_ref(((const struct mu_app_row *)row)->app);
+}
+
+static void on_deployed(void *arg, const void *row)
+{
+    const struct mu_app_row *app = row;
+    mu_text_set(arg, app->deployment_count > 0 ? app->deployments[0] : NULL);
+}
+
+/* Does the deployment of `release` change the model too? */
+static bool is_released_with(const struct resolution *r, const struct mu_app *release)
+{
+    mu_auto_free char *own = NULL;
+    mu_auto_free char *other = NULL;
+    uint32_t view = release->pod != NULL ? MU_Q_PODS : MU_Q_APPS;
+    /* If the apps are not loaded, the caller's next query fails too. */
+    (void)r->core->query(r->core, view, release->id, on_deployed, &own);
+    (void)r->core->query(r->core, MU_Q_APPS, r->model->id, on_deployed, &other);
+    return own != NULL && texts_equal(own, other);
 }
 
 static bool find_model(struct resolution *r, const struct mu_app *release)
@@ -70,6 +91,10 @@ static bool find_model(struct resolution *r, const struct mu_app *release)
                r->model == NULL) {
         r->out->waits_for =
             mu_xasprintf("The run waits for the app %s, which does not exist.", like);
+    } else if (r->model != NULL && (release == NULL || !is_released_with(r, release))) {
+        /* A version that has not passed must not work on the real data. */
+        mu_auto_free char *key = mu_xasprintf(PLUG_VERSION_GOOD "%s", like);
+        return look_up(r, MU_Q_APP_VERSIONS, key, on_model);
     }
     return r->out->waits_for == NULL;
 }

@@ -221,12 +221,12 @@ static void only_the_newest_added_versions_are_stored_up_to_max_versions(void **
     c = add(&w, "/a", (const int64_t[]){500}, 1);
     assert_ok(&w, c);
     assert_int_equal(world_reply(&w, c)->apps, 0);
-    /* A change of the app removes the oldest version. */
+    /* A change of the app removes the oldest version that only repeats another. */
     int64_t before = present(&w);
     world_put(&w, make_app("/a", 2));
     world_settle(&w);
     int64_t age = present(&w) - before;
-    assert_ages(&w, (const int64_t[]){0, age, age + 1000, age + 2000}, 4);
+    assert_ages(&w, (const int64_t[]){0, age, age + 1000, age + 9000}, 4);
     world_close(&w);
 }
 

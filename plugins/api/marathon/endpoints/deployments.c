@@ -7,6 +7,7 @@
 #include <muster/json_writer.h>
 #include <muster/time.h>
 
+#include "common/rollback/protection.h"
 #include "endpoints/app_view.h"
 #include "marathon.h"
 #include "requests/answer.h"
@@ -137,11 +138,14 @@ static void answer_stopped(struct mrt_call *c, const struct mu_command_result *r
 void mrt_deployment_delete(struct mrt_call *c)
 {
     bool force = mrt_query_flag(c->rq.http, "force", false);
-    const char *ids[] = {c->rq.sub};
+    bool protects = mrt_query_flag(c->rq.http, "keepProtection", false);
+    const char *ids[] = {c->rq.sub, PLUG_UNDO_PROTECTED};
     /* Marathon's rule: without `force`, a new deployment restores the previous state, and
      * the answer contains the id of the new deployment. With `force`, the deployment just
      * stops where it is, so the answer has no id to report. */
-    struct mu_command_request cmd = {
-        .type = MU_CMD_DEPLOYMENT_STOP, .ids = ids, .id_count = 1, .force = force};
+    struct mu_command_request cmd = {.type = MU_CMD_DEPLOYMENT_STOP,
+                                     .ids = ids,
+                                     .id_count = protects ? 2 : 1,
+                                     .force = force};
     mrt_call_submit(c, &cmd, force ? answer_stopped : mrt_call_answer_result);
 }

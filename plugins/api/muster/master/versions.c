@@ -11,6 +11,7 @@
 #include "common/json_members.h"
 #include "common/no_work.h"
 #include "common/rights/walls.h"
+#include "common/rollback/protection.h"
 #include "definitions/changes/codec_differences.h"
 #include "master/leader.h"
 #include "releases/digests.h"
@@ -25,6 +26,10 @@ struct versions {
         const struct mu_app *app;
         uint32_t number;
         struct json_t *configuration;
+        /* What a rollback to this version deploys. `back_configuration` is NULL if that
+         * is `app` itself. */
+        const struct mu_app *back;
+        struct json_t *back_configuration;
         char *author;
         bool is_judged;
         struct mu_evidence evidence;
@@ -40,14 +45,23 @@ static void keep_version(void *arg, const void *row)
     const struct mu_app_row *r = row;
     size_t i = --all->missing;
     struct mu_app *shown = plug_app_shown(all->viewer, r->app);
-    all->v[i] = (struct kept_version){shown,
-                                      r->number,
-                                      mrt_configuration_create(shown),
-                                      mu_xstrdup(r->author),
-                                      r->evidence != NULL,
-                                      r->evidence != NULL ? *r->evidence
-                                                          : (struct mu_evidence){0}};
+    struct kept_version *v = &all->v[i];
+    *v = (struct kept_version){.app = shown,
+                               .number = r->number,
+                               .configuration = mrt_configuration_create(shown),
+                               .author = mu_xstrdup(r->author),
+                               .is_judged = r->evidence != NULL,
+                               .evidence = r->evidence != NULL ? *r->evidence
+                                                               : (struct mu_evidence){0}};
+    /* The current version is the first row. */
+    v->back = plug_protected_version(shown, all->v[all->count - 1].app, NULL, NULL);
+    v->back_configuration = v->back != shown ? mrt_configuration_create(v->back) : NULL;
     all->facts[i] = (struct mst_version){i, r->release, r->app->instances};
+}
+
+static struct json_t *back_configuration_of(const struct kept_version *v)
+{
+    return v->back != v->app ? v->back_configuration : v->configuration;
 }
 
 /* Returns the number of versions, or the error of the query. */
@@ -70,8 +84,8 @@ read_versions(const struct plug_viewer *v, const char *id, struct versions *out)
     (void)plug_view(v, view, id, keep_version, out); /* the same rows again */
     for (size_t i = 0; i < out->count; i++) {
         for (size_t k = i; k-- > 0 && out->facts[i].configuration == i;) {
-            if (mrt_configuration_equal(out->v[k].configuration,
-                                        out->v[i].configuration) &&
+            if (mrt_configuration_equal(back_configuration_of(&out->v[k]),
+                                        back_configuration_of(&out->v[i])) &&
                 mu_pairs_equal(&out->v[k].app->image_digests,
                                &out->v[i].app->image_digests)) {
                 out->facts[i].configuration = out->facts[k].configuration;
@@ -85,6 +99,8 @@ static void release_versions(struct versions *all)
 {
     for (size_t i = 0; i < all->count; i++) {
         mu_app_unref(all->v[i].app);
+        mu_app_unref(all->v[i].back);
+        mrt_configuration_destroy(all->v[i].back_configuration);
         free(all->v[i].author);
         mrt_configuration_destroy(all->v[i].configuration);
     }
@@ -147,6 +163,65 @@ static void write_changes(struct mu_jw *w,
 }
 
 static void
+write_losses(struct mu_jw *w, const struct mu_app *from, const struct mu_app *to)
+{
+    struct mu_strings lost = {0};
+    plug_protection_lost(from, to, &lost);
+    plug_kv_array(w, "warnings");
+    for (size_t i = 0; i < lost.count; i++) {
+        mu_jw_string(w, lost.v[i]);
+    }
+    mu_jw_array_end(w);
+    mu_strings_release(&lost);
+}
+
+struct kept_members {
+    struct mu_jw *w;
+    bool has_backup;
+};
+
+static void
+write_kept_member(void *arg, const char *member, struct json_t *old, struct json_t *kept)
+{
+    struct kept_members *m = arg;
+    (void)old;
+    (void)kept;
+    /* `backup` stays as a whole, so one name stands for its many members. */
+    if (strncmp(member, "backup.", strlen("backup.")) != 0) {
+        mu_jw_string(m->w, member);
+    } else if (!m->has_backup) {
+        mu_jw_string(m->w, "backup");
+        m->has_backup = true;
+    }
+}
+
+static void write_kept(struct mu_jw *w, struct json_t *old, struct json_t *deployed)
+{
+    plug_kv_array(w, "kept");
+    mrt_differences_each(old, deployed, write_kept_member,
+                         &(struct kept_members){.w = w});
+    mu_jw_array_end(w);
+}
+
+/* What a rollback from `present` to v would do. */
+static void write_way_back(struct mu_jw *w,
+                           const struct kept_version *present,
+                           const struct kept_version *v)
+{
+    plug_kv_object(w, "way_back");
+    plug_kv_array(w, "changes");
+    mrt_differences_write(w, present->configuration, back_configuration_of(v));
+    write_digest_changes(w, present->app, v->back);
+    mu_jw_array_end(w);
+    write_kept(w, v->configuration, back_configuration_of(v));
+    write_losses(w, present->app, v->back);
+    plug_kv_object(w, "definition");
+    mrt_whole_write(w, v->back);
+    mu_jw_object_end(w);
+    mu_jw_object_end(w);
+}
+
+static void
 write_version(struct mu_jw *w, const struct versions *all, size_t i, bool has_definition)
 {
     size_t restored = mst_restored_version(all->facts, all->count, i);
@@ -165,6 +240,8 @@ write_version(struct mu_jw *w, const struct versions *all, size_t i, bool has_de
     }
     if (restored < all->count) {
         mu_jw_kv_int(w, "restores", all->v[restored].number);
+        write_kept(w, all->v[restored].configuration, all->v[i].configuration);
+        write_losses(w, all->v[i - 1].app, all->v[i].app);
     }
     mst_write_images(w, all->v[i].app);
     if (i > 0) {
@@ -174,6 +251,7 @@ write_version(struct mu_jw *w, const struct versions *all, size_t i, bool has_de
         plug_kv_object(w, "definition");
         mrt_whole_write(w, all->v[i].app);
         mu_jw_object_end(w);
+        write_way_back(w, &all->v[all->count - 1], &all->v[i]);
     }
     mu_jw_object_end(w);
 }

@@ -252,6 +252,15 @@ static void write_traffic_of_app(void *arg, const void *row)
     }
 }
 
+static void write_version_of_app(void *arg, const void *row)
+{
+    struct outcome *o = arg;
+    const struct mu_app_row *r = row;
+    if (r->made_by != NULL && strcmp(r->made_by, o->id) == 0) {
+        mu_jw_kv_int(&o->answer.w, r->app->id, r->number);
+    }
+}
+
 static void find_running(void *arg, const void *row)
 {
     struct outcome *o = arg;
@@ -305,6 +314,12 @@ void mst_on_outcome(void *arg,
     (void)plug_view(&o.viewer, MU_Q_APPS, NULL, write_traffic_of_app, &o);
     (void)plug_view(&o.viewer, MU_Q_PODS, NULL, write_traffic_of_app, &o);
     mu_jw_array_end(&o.answer.w);
+    if (!o.is_running) {
+        plug_kv_object(&o.answer.w, "versions");
+        (void)plug_view(&o.viewer, MU_Q_APPS, NULL, write_version_of_app, &o);
+        (void)plug_view(&o.viewer, MU_Q_PODS, NULL, write_version_of_app, &o);
+        mu_jw_object_end(&o.answer.w);
+    }
     mu_jw_kv_string(&o.answer.w, "id", o.id);
     mu_jw_kv_string(&o.answer.w, "result",
                     o.is_running     ? "running"

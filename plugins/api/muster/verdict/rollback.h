@@ -7,7 +7,7 @@
 /* The lists of these functions begin with the oldest version, and end with the current
  * one. Both functions return an index, or `count` if there is no such version. */
 struct mst_version {
-    /* Equal for versions that differ at most in their number of instances. */
+    /* Equal for versions that differ at most in what a rollback keeps. */
     size_t configuration;
     enum mu_release release;
     uint32_t instances;

@@ -17,6 +17,7 @@
 #include "machine/apps/apps.h"
 #include "machine/apps/releases.h"
 #include "machine/commands/marks.h"
+#include "machine/commands/release_commands.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
 #include "machine/deployments/resolving.h"
@@ -411,11 +412,26 @@ static int query_all_versions(const struct scheduler *s, mu_row_cb cb, void *arg
     return rows;
 }
 
+static int
+query_last_good(const struct scheduler *s, const char *id, mu_row_cb cb, void *arg)
+{
+    const struct sched_app *a = app_get(s, id);
+    if (!is_shown(a, false)) {
+        return MU_E_NOT_FOUND;
+    }
+    cb(arg, &(struct mu_app_row){.app = release_last_good(s, a)});
+    return 1;
+}
+
 static int query_versions(
     const struct scheduler *s, const char *key, bool pods, mu_row_cb cb, void *arg)
 {
     if (key != NULL && !pods && strcmp(key, PLUG_VERSIONS_ALL) == 0) {
         return query_all_versions(s, cb, arg);
+    }
+    size_t lead = strlen(PLUG_VERSION_GOOD);
+    if (key != NULL && !pods && strncmp(key, PLUG_VERSION_GOOD, lead) == 0) {
+        return query_last_good(s, key + lead, cb, arg);
     }
     const struct sched_app *a = key != NULL ? app_get(s, key) : NULL;
     if (!is_shown(a, pods)) {
@@ -751,6 +767,9 @@ static bool is_loaded(const struct scheduler *s, uint32_t type, const char *key)
 {
     if (type == MU_Q_GROUPS || type == MU_Q_CALLBACKS) {
         return s->loading.open.count > 0;
+    }
+    if (key != NULL && strncmp(key, PLUG_VERSION_GOOD, strlen(PLUG_VERSION_GOOD)) == 0) {
+        key += strlen(PLUG_VERSION_GOOD);
     }
     return (type == MU_Q_APPS || type == MU_Q_PODS || type == MU_Q_APP_VERSIONS ||
             type == MU_Q_POD_VERSIONS) &&

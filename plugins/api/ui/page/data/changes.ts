@@ -68,7 +68,7 @@ export const stopTask = (id: string, isScaled: boolean, force = false) =>
 /* Roll back a deployment. With isForced, only stop it and leave everything as it is at
  * this moment. */
 export const stopDeployment = (id: string, isForced: boolean) =>
-  change("DELETE", `/v2/deployments/${encodeURIComponent(id)}`, undefined, isForced);
+  change("DELETE", `/v2/deployments/${encodeURIComponent(id)}?keepProtection=true`, undefined, isForced);
 
 export const promoteDeployment = (id: string) => change("POST", `/muster/deployments/${encodeURIComponent(id)}/promote`);
 

@@ -1,7 +1,8 @@
 /* The versions of an app or a pod. An older leader knows only their times. */
-import { inUrl, type Target, versionsUrl } from "./changes";
-import { useAnswer } from "./store";
-import type { VersionList } from "./types";
+import { inUrl, type Target, versionsUrl, versionUrl } from "./changes";
+import { ask } from "./http";
+import { readOnce, useAnswer } from "./store";
+import type { Definition, Version, VersionList } from "./types";
 
 export function useVersions(app: Target | null): VersionList {
   const { data, error } = useAnswer<VersionList>(app && `/muster/versions${inUrl(app.id)}`);
@@ -9,4 +10,22 @@ export function useVersions(app: Target | null): VersionList {
   /* For a pod, the answer is a plain array and not an object. */
   const times = Array.isArray(older) ? older : older?.versions ?? [];
   return data ?? { versions: times.map((version) => ({ version })) };
+}
+
+/* What a rollback to a version deploys. */
+export interface WayBack {
+  definition: Definition;
+  /* The members that stay as they are now, because they protect the app. */
+  kept: string[];
+  warnings: string[];
+}
+
+/* The answer depends on the app's present version. An older leader keeps nothing. */
+export async function readWayBack(app: Target, to: Version): Promise<WayBack> {
+  if (to.number !== undefined) {
+    const answer = await ask(`/muster/versions${inUrl(app.id)}?version=${encodeURIComponent(to.version)}`);
+    const { versions } = (await answer.json()) as { versions: { way_back?: WayBack }[] };
+    if (versions[0].way_back) return versions[0].way_back;
+  }
+  return { definition: await readOnce<Definition>(versionUrl(app, to.version)), kept: [], warnings: [] };
 }

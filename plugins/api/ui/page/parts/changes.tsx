@@ -26,6 +26,7 @@ export function RollBackDialog({ deployment, onClose }: { deployment: Deployment
   return (
     <ChangeDialog title="Roll back the deployment?" verb={deletes ? "Roll back and delete" : "Roll back"} isGrave={deletes} run={() => stopDeployment(deployment.id, false)} done="The deployment is being rolled back." onClose={onClose}>
       <p>{text}</p>
+      <p className="hint">Secrets get their previous values too. Backups and the limits on who may reach an app stay.</p>
     </ChangeDialog>
   );
 }

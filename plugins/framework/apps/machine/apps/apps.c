@@ -16,7 +16,6 @@
 #include "machine/store/records.h"
 #include "machine/tasks/containers.h"
 #include "machine/tasks/tasks.h"
-#include "machine/tasks/walk.h"
 #include "machine/timers.h"
 
 struct sched_app *app_get(const struct scheduler *s, const char *id)
@@ -163,45 +162,5 @@ void app_drop_version(struct sched_app *a, int64_t version_ms)
     if (i < a->versions.count && a->versions.v[i]->version_ms == version_ms) {
         mu_app_unref(a->versions.v[i]);
         MU_VEC_REMOVE(&a->versions, i);
-    }
-}
-
-/* Does the app, its deployment or one of its tasks refer to this version? */
-static bool is_in_use(const struct sched_app *a, const struct mu_app *version)
-{
-    const struct scheduler_change *c =
-        a->deployment != NULL ? &a->deployment->changes[a->change] : NULL;
-    /* A user may undo the deployment, which restores one of these versions. */
-    if (c != NULL && ((c->from != NULL && c->from->version_ms == version->version_ms) ||
-                      (c->back != NULL && c->back->version_ms == version->version_ms))) {
-        return true;
-    }
-    if (a->def != NULL && a->def->version_ms == version->version_ms) {
-        return true;
-    }
-    /* After a failover, the new leader needs the version to know what the task runs. */
-    TASK_WALK(walk, a);
-    for (const struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
-        if (t->version_ms == version->version_ms) {
-            return true;
-        }
-    }
-    return false;
-}
-
-void app_prunable(const struct scheduler *s,
-                  const struct sched_app *a,
-                  const struct mu_app *kept,
-                  struct app_versions *out)
-{
-    /* The new version is not in the list yet. */
-    size_t after = a->versions.count + 1;
-    size_t surplus = after > s->cfg.max_versions ? after - s->cfg.max_versions : 0;
-    size_t enough = out->count + surplus; /* out may have versions of other apps */
-    for (size_t i = 0; i < a->versions.count && out->count < enough; i++) {
-        bool is_kept = kept != NULL && kept->version_ms == a->versions.v[i]->version_ms;
-        if (!is_kept && !is_in_use(a, a->versions.v[i])) {
-            MU_VEC_PUSH(out, mu_app_ref(a->versions.v[i]));
-        }
     }
 }

@@ -73,12 +73,5 @@ void app_drop_version(struct sched_app *a, int64_t version_ms);
 void app_releases_clear(struct releases *all);
 void app_versions_release(struct app_versions *v);
 const struct mu_app *app_version(const struct sched_app *a, int64_t version_ms);
-/* Append to out the versions that must be removed when a new version is added. These are
- * the oldest versions that nothing refers to, except `kept`, which may be NULL. out owns
- * the appended references. */
-void app_prunable(const struct scheduler *s,
-                  const struct sched_app *a,
-                  const struct mu_app *kept,
-                  struct app_versions *out);
 
 #endif

@@ -2,7 +2,8 @@
  *
  * These facts need no commit of their own. The record of a version has its number, and
  * the result of the version before it. The current version has succeeded if no deployment
- * runs, unless its record says that a command has stopped that deployment.
+ * runs, unless its record says that a command has stopped that deployment. If a version
+ * outlasts the next one, its own record gets its result.
  *
  * An older master writes none of this. Its versions get the numbers between those of
  * their neighbours, and the result of a version that it has replaced is not known. */

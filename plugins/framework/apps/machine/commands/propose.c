@@ -11,10 +11,12 @@
 
 #include "base/check.h"
 #include "base/vec.h"
+#include "common/rollback/protection.h"
 #include "domain/app/app.h"
 #include "domain/uuid.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/digests.h"
+#include "machine/apps/pruning.h"
 #include "machine/commands/borrow_check.h"
 #include "machine/commands/marks.h"
 #include "machine/commands/proposal.h"
@@ -292,36 +294,49 @@ propose_kill_and_scale(struct scheduler *s, struct proposal *p, struct outcome *
 
 /* ---- stop ---- */
 
+/* `now` is NULL if the app is deleted. */
+static void
+go_back(struct proposal *p, const struct mu_app *now, const struct mu_app *old)
+{
+    if (now != NULL && put_apps_changes_nothing(now, old)) {
+        /* The definition has not changed, so the deployment was a restart. The
+         * restart may have killed instances without replacing them yet, so deploy the
+         * app again. */
+        proposal_deploy_again(p, now);
+        return;
+    }
+    struct mu_app *to = mu_app_clone(old);
+    to->version_ms = to->last_scaling_ms = to->last_config_ms = p->deployment->version_ms;
+    if (now != NULL && app_same_task(now, to)) {
+        /* The configuration stays the same, so no instance has to be replaced. */
+        to->last_config_ms = old->last_config_ms;
+    }
+    proposal_add_change(p, old->id, now, to);
+    mu_app_unref(to);
+}
+
 /* Undo a deployment: its apps get back the definitions that they had before. */
 static void undo(struct scheduler *s, struct proposal *p, const struct deployment *d)
 {
+    const struct mu_strings *ids = &p->command->ids;
+    /* Marathon's clients get the old definitions to the letter. */
+    bool protects = p->command->is_automatic ||
+                    (ids->count > 1 && strcmp(ids->v[1], PLUG_UNDO_PROTECTED) == 0);
     for (size_t i = 0; i < d->change_count; i++) {
         const struct scheduler_change *c = &d->changes[i];
         const struct mu_app *now = app_definition(s, c->app_id);
         const struct mu_app *old = release_old_version(c);
-        if (p->command->is_automatic && !release_restores(c)) {
+        if (p->command->is_automatic && !release_restores(d, c)) {
             continue;
         }
         if (old == NULL) {
             proposal_add_change(p, c->app_id, now, NULL);
             continue;
         }
-        if (now != NULL && put_apps_changes_nothing(now, old)) {
-            /* The definition has not changed, so the deployment was a restart. The
-             * restart may have killed instances without replacing them yet, so deploy the
-             * app again. */
-            proposal_deploy_again(p, now);
-            continue;
-        }
-        struct mu_app *to = mu_app_clone(old);
-        to->version_ms = to->last_scaling_ms = to->last_config_ms =
-            p->deployment->version_ms;
-        if (now != NULL && app_same_task(now, to)) {
-            /* The configuration stays the same, so no instance has to be replaced. */
-            to->last_config_ms = old->last_config_ms;
-        }
-        proposal_add_change(p, c->app_id, now, to);
-        mu_app_unref(to);
+        const struct mu_app *back =
+            protects ? release_protected_version(d, c) : mu_app_ref(old);
+        go_back(p, now, back);
+        mu_app_unref(back);
     }
     if (p->command->is_automatic) {
         release_return_claims(p, d);
@@ -439,7 +454,9 @@ static void collect_pruned(struct scheduler *s, struct proposal *p)
         const struct scheduler_change *c = &p->deployment->changes[i];
         const struct sched_app *a = app_get(s, c->app_id);
         if (a != NULL && c->to != NULL) {
-            app_prunable(s, a, c->back, &p->pruned);
+            size_t first = p->pruned.count;
+            app_prunable(s, a, c, &p->pruned);
+            version_notes_before_gaps(p, a, first);
         }
     }
 }

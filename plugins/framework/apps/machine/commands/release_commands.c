@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/vec.h"
 #include "common/app_borrows.h"
+#include "common/rollback/protection.h"
 #include "domain/app/app.h"
 #include "domain/texts.h"
 #include "machine/apps/claims.h"
@@ -30,10 +31,39 @@
 
 /* ---- the commands that the scheduler gives itself ---- */
 
-bool release_restores(const struct scheduler_change *c)
+static bool is_route_of_old_version(const void *arg, const struct mu_exposed *route)
+{
+    const struct deployment *d = arg;
+    for (size_t i = 0; i < d->change_count; i++) {
+        const struct mu_app *old = release_old_version(&d->changes[i]);
+        for (size_t k = 0; old != NULL && k < old->exposed_count; k++) {
+            if (texts_equal(old->exposed[k].host, route->host) &&
+                texts_equal(old->exposed[k].path, route->path)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+const struct mu_app *release_protected_version(const struct deployment *d,
+                                               const struct scheduler_change *c)
+{
+    const struct mu_app *old = release_old_version(c);
+    return c->to != NULL ? plug_protected_version(old, c->to, is_route_of_old_version, d)
+                         : mu_app_ref(old);
+}
+
+bool release_restores(const struct deployment *d, const struct scheduler_change *c)
 {
     const struct mu_app *old = c->is_release ? c->back : c->from;
-    return old != NULL && (c->to == NULL || !put_apps_changes_nothing(c->to, old));
+    if (old == NULL || c->to == NULL || !app_same_task(old, c->to)) {
+        return old != NULL;
+    }
+    const struct mu_app *back = release_protected_version(d, c);
+    bool restores = !put_apps_changes_nothing(c->to, back);
+    mu_app_unref(back);
+    return restores;
 }
 
 /* Does `app` borrow a volume of an app that d has stopped, and that the rollback starts
@@ -44,7 +74,7 @@ static bool has_taken_volume(const struct deployment *d, const struct mu_app *ap
          i++) {
         const struct scheduler_change *c = &d->changes[i];
         const struct mu_app *old = release_old_version(c);
-        bool returns = release_restores(c) && old->instances > 0 && !old->holds_only &&
+        bool returns = release_restores(d, c) && old->instances > 0 && !old->holds_only &&
                        (c->to == NULL || c->to->instances == 0);
         for (size_t k = 0; returns && k < app->borrows.count; k++) {
             const struct plug_borrow b = plug_borrow_at(app, k);
@@ -61,13 +91,13 @@ void release_return_claims(struct proposal *p, const struct deployment *d)
 {
     struct mu_map needed = {0};
     for (size_t i = 0; i < d->change_count; i++) {
-        if (release_restores(&d->changes[i])) {
+        if (release_restores(d, &d->changes[i])) {
             claims_collect(release_old_version(&d->changes[i]), &needed);
         }
     }
     for (size_t i = 0; i < d->change_count; i++) {
         const struct scheduler_change *c = &d->changes[i];
-        if (!release_restores(c) &&
+        if (!release_restores(d, c) &&
             (claims_meet(c->to, &needed) || has_taken_volume(d, c->to))) {
             /* With instances, the rollback would wait for an app that may never start. */
             struct mu_app *to = mu_app_clone(c->to);
@@ -86,7 +116,7 @@ static void choose_answer_to_failure(const struct deployment *d, struct queued_c
     const struct scheduler_change *culprit = &d->changes[d->release.culprit];
     bool restores = false;
     for (size_t i = 0; i < d->change_count; i++) {
-        restores = restores || release_restores(&d->changes[i]);
+        restores = restores || release_restores(d, &d->changes[i]);
     }
     bool pauses = d->release.must_pause || (culprit->to->release.pauses_on_failure &&
                                             (restores || culprit->back != NULL));
@@ -515,6 +545,24 @@ static const struct mu_app *find_way_back(const struct scheduler *s,
         return release_of(a)->back;
     }
     return tally_both(&a->tally, CLASS_UP) > 0 ? a->def : NULL;
+}
+
+const struct mu_app *release_last_good(const struct scheduler *s,
+                                       const struct sched_app *a)
+{
+    const struct scheduler_change *running = release_of(a);
+    const struct deployment *d = a->deployment;
+    const struct mu_app *good = running != NULL ? running->back : find_way_back(s, a);
+    if (good == NULL || (d != NULL && !MU_ID_EMPTY(d->release.undoes))) {
+        return a->def;
+    }
+    /* As in is_in_service(), a user may live with a version whose deployment was stopped.
+     * A missing instance or a scaling must not bring an older version back then. */
+    bool is_on_trial =
+        running != NULL || (d != NULL && a->def->last_config_ms == a->def->version_ms);
+    bool serves_alone = a->tally.n[0][CLASS_UP] > 0 && tally_present(&a->tally, 1) == 0 &&
+                        version_notes_result(a) != MU_RELEASE_FAILED;
+    return (serves_alone && !is_on_trial) || app_same_task(good, a->def) ? a->def : good;
 }
 
 static void prepare_change(const struct scheduler *s, struct scheduler_change *c)

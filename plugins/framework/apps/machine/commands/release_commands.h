@@ -21,7 +21,15 @@ int release_take_evidence(struct scheduler *s, struct proposal *p, struct mu_err
 /* Decide which changes of p's new deployment are releases, and what they go back to. */
 void release_prepare(const struct scheduler *s, struct proposal *p);
 /* Would an automatic rollback give this app another definition? It deletes no app. */
-bool release_restores(const struct scheduler_change *c);
+bool release_restores(const struct deployment *d, const struct scheduler_change *c);
+/* The old version of c, which must have one, with the settings that protect the app
+ * (common/rollback/protection.h). The caller owns the reference. */
+const struct mu_app *release_protected_version(const struct deployment *d,
+                                               const struct scheduler_change *c);
+/* The current version if its release has succeeded, or else the last good one. If the app
+ * has none, it is the current version too. */
+const struct mu_app *release_last_good(const struct scheduler *s,
+                                       const struct sched_app *a);
 /* An automatic rollback of d keeps d's new apps. Add to p that such an app is suspended,
  * without `expose`, if it has taken a port, a host or a volume from an app that goes
  * back. */

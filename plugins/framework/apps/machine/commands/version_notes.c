@@ -91,6 +91,28 @@ struct scheduler_version_note *version_notes_forgive(struct proposal *p,
     return note;
 }
 
+void version_notes_before_gaps(struct proposal *p,
+                               const struct sched_app *a,
+                               size_t first)
+{
+    size_t next = first;
+    bool follows_kept = false;
+    for (size_t i = 0; i < a->versions.count && next < p->pruned.count; i++) {
+        bool goes = p->pruned.v[next] == a->versions.v[i];
+        if (goes && follows_kept) {
+            const struct release *r = &a->releases.v[i - 1];
+            enum mu_release result = releases_result(a, i - 1);
+            /* An older master's version has its number from its neighbour too. */
+            bool is_new_gap = r->number + 1 == a->releases.v[i].number;
+            if (is_new_gap || r->stopped != result) {
+                version_notes_again(p, a, i - 1)->stopped = result;
+            }
+        }
+        next += goes;
+        follows_kept = !goes;
+    }
+}
+
 /* The deployment of the current version ends early. */
 static struct scheduler_version_note *note_left(struct proposal *p,
                                                 const struct sched_app *a)

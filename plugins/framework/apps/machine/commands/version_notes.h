@@ -16,6 +16,11 @@ version_notes_again(struct proposal *p, const struct sched_app *a, size_t index)
 /* The current version gets another chance, so its failure is forgotten. */
 struct scheduler_version_note *version_notes_forgive(struct proposal *p,
                                                      const struct sched_app *a);
+/* The app loses the versions from p->pruned.v[first] on. Their records have the results
+ * of the versions before them, so store these results with those versions themselves. */
+void version_notes_before_gaps(struct proposal *p,
+                               const struct sched_app *a,
+                               size_t first);
 
 /* Fill p->noted. This is the last step of a proposal. */
 void version_notes_propose(const struct scheduler *s, struct proposal *p);

@@ -1,11 +1,10 @@
 /* The versions of an app: what each has changed, whether its release succeeded, and buttons
  * to go back. */
 import { useEffect, useState } from "react";
-import { inUrl, replaceApp, versionUrl } from "../../data/changes";
+import { inUrl, replaceApp } from "../../data/changes";
 import { ask, Failed } from "../../data/http";
-import { readOnce } from "../../data/store";
-import type { AppPage, Definition, Version } from "../../data/types";
-import { useVersions } from "../../data/versions";
+import type { AppPage, Version } from "../../data/types";
+import { readWayBack, useVersions, type WayBack } from "../../data/versions";
 import { Breakable, Fold, Status, type Tone } from "../../parts/basics";
 import { Changes } from "../../parts/changes";
 import { ChangeDialog } from "../../parts/dialog";
@@ -31,15 +30,16 @@ function GoBack({ app: atFirst, versions, to, onClose }: { app: AppPage; version
   /* The app as the dialog describes it. It does not follow the news, so that the user confirms
    * only what they have read. */
   const [app, setApp] = useState(atFirst);
-  const [answer, setAnswer] = useState<{ old?: Definition; error?: Error }>({});
-  const url = versionUrl(app, to.version);
-  useEffect(() => void readOnce<Definition>(url).then((old) => setAnswer({ old }), (error: Error) => setAnswer({ error })), [url]);
+  const [answer, setAnswer] = useState<{ back?: WayBack; error?: Error }>({});
+  useEffect(() => void readWayBack(app, to).then((back) => setAnswer({ back }), (error: Error) => setAnswer({ error })), [app, to]);
+  const kept = answer.back?.kept ?? [];
   const secrets = secretsBack(versions, app.version, to);
-  const next = answer.old && restored(answer.old, app.definition, secrets.length > 0);
+  const next = answer.back && restored(answer.back.definition, app.definition, secrets.length + kept.length > 0);
   const others = app.deployment ? othersIn(app.deployment, app.id) : "";
   const run = async (force: boolean) => {
     const now = (await (await ask(`/muster/apps${inUrl(app.id)}`)).json()) as AppPage;
     if (now.version !== app.version || (now.deployment && now.deployment.id !== app.deployment?.id)) {
+      setAnswer({});
       setApp(now);
       throw new Failed(409, "The app has changed since this dialog opened, so nothing was done. Read the differences again, and confirm if you still want to go back.");
     }
@@ -53,6 +53,8 @@ function GoBack({ app: atFirst, versions, to, onClose }: { app: AppPage; version
       {others !== "" && <p className="problem">That deployment also changes {others}, which may stay half changed. Its button &quot;Roll back&quot; takes all its apps back.</p>}
       {answer.error && <p className="problem" role="alert">{answer.error.message}</p>}
       {next && <Changes changes={[...differences(app.definition, next), ...secrets]} />}
+      {kept.length > 0 && <p>What stays, because it protects the app: {kept.join(", ")}.</p>}
+      {answer.back?.warnings.map((text) => <p key={text} className="problem">{text}</p>)}
     </ChangeDialog>
   );
 }

@@ -1,0 +1,61 @@
+/* See rollback_text.h. */
+#include "cli/output/rollback_text.h"
+
+#include <string.h>
+
+#include <muster/buf.h>
+
+#include "base/alloc.h"
+#include "cli/fields.h"
+
+enum { NAMES_BYTES_MAX = 16 * 1024 * 1024 }; /* more than a definition has */
+
+static void add_name(struct mu_buf *names, const char *name)
+{
+    (void)mu_buf_printf(names, "%s%s", names->len > 0 ? ", " : "", name);
+}
+
+static void add_sentence(const char *lead, struct mu_buf *names, struct mu_strings *out)
+{
+    if (names->len > 0) {
+        mu_auto_free char *line = mu_xasprintf("%s: %s.", lead, mu_buf_str(names));
+        mu_strings_add(out, line);
+    }
+}
+
+void cli_rollback_lines(const json_t *rollback, struct mu_strings *out)
+{
+    static const char pin[] = "secretVersions.";
+    if (rollback == NULL) {
+        mu_strings_add(out,
+                       "Warning: The leader is older than version 0.4.0, so everything "
+                       "goes back: also 'backup', 'reachableFrom', 'allowFrom' and the "
+                       "values of secrets. 'muster app versions APP' shows the changes.");
+        return;
+    }
+    MU_AUTO_BUF(members, NAMES_BYTES_MAX);
+    MU_AUTO_BUF(secrets, NAMES_BYTES_MAX);
+    MU_AUTO_BUF(kept, NAMES_BYTES_MAX);
+    size_t i;
+    json_t *one;
+    json_array_foreach (json_object_get(rollback, "changes"), i, one) {
+        const char *member = cli_text(one, "member");
+        if (strncmp(member, pin, strlen(pin)) != 0) {
+            add_name(&members, member);
+        } else if (json_object_get(one, "after") != NULL) {
+            add_name(&secrets, member + strlen(pin));
+        }
+    }
+    json_array_foreach (json_object_get(rollback, "kept"), i, one) {
+        add_name(&kept, json_is_string(one) ? json_string_value(one) : "");
+    }
+    add_sentence("What goes back", &members, out);
+    add_sentence("These secrets get the values of that version again", &secrets, out);
+    add_sentence("What stays, because it protects the app", &kept, out);
+    const json_t *warnings = json_object_get(rollback, "warnings");
+    for (i = 0; json_is_string(json_array_get(warnings, i)); i++) {
+        mu_auto_free char *line =
+            mu_xasprintf("Warning: %s", json_string_value(json_array_get(warnings, i)));
+        mu_strings_add(out, line);
+    }
+}
