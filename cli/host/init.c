@@ -275,6 +275,8 @@ static void say_next_steps(struct cli_session *s)
     cli_say(s, "  muster agent token HOST     (or: muster master token HOST)");
     cli_say(s, "A backup's secrets need this cluster's key, so keep a copy of it:");
     cli_say(s, "  muster secret key export FILE");
+    cli_say(s, "Once HTTPS is on, give the web page a name that browsers trust:");
+    cli_say(s, "  muster https console NAME");
 }
 
 static void check_first_host(struct cli_local *h)
