@@ -157,6 +157,16 @@ static const struct option option_table[] = {
                    "Origins whose pages may use the APIs from a browser, and send "
                    "changes; * for all. "
                    "Changes from pages of other sites are refused."}},
+    {ALL,
+     .flag =
+         {"http_host_names", MU_FLAG_LIST, FLAGS_YIELDS, NULL, "NAME,...",
+          "Answer plain HTTP only under these host names, and those that no stranger can "
+          "own, such as addresses and localhost; * for all. Default: all, but a new "
+          "'muster local' without passwords takes only the safe names on loopback."}},
+    {OPTIONS_LOCAL,
+     .flag = {"safe_names_on_loopback", MU_FLAG_BOOL, MU_FLAG_HIDDEN | FLAGS_YIELDS, NULL,
+              NULL,
+              "Whether the default of --http_host_names is that of a new cluster."}},
 
     /* ---- access ---- */
     {SCHEDULERS,

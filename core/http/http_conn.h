@@ -26,6 +26,7 @@
 #include "http/byte_stream.h"
 #include "http/http_gate.h"
 #include "http/http_gzip.h"
+#include "http/http_origin.h"
 #include "http/http_router.h"
 #include "http/http_server.h"
 
@@ -239,6 +240,7 @@ struct http_server {
     size_t bodies_held;          /* size of all large bodies, see cfg.max_bodies */
     struct mu_strings origins;   /* web origins that may send changes */
     char *hostname;              /* NULL: unknown */
+    struct http_names names;
     struct http_gate gate;
     uint64_t crowd_told_until;
     struct mu_map shares; /* http_share.c */

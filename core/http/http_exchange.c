@@ -570,6 +570,38 @@ static void call_handler(struct http_conn *c, const struct http_route_match *m)
     m->target.handler(m->target.arg, &c->x, &c->x.request);
 }
 
+/* Returns whether the request was refused. */
+static bool refuse_host_name(struct http_conn *c)
+{
+    const struct http_server *s = c->server;
+    const struct mu_http_request *r = &c->x.request;
+    /* With TLS, the browser checks the name. A master has checked the requests of a
+     * channel. */
+    if (c->tls != NULL || c->is_adopted || !http_names_apply_to(&s->names, c->peer)) {
+        return false;
+    }
+    /* Browsers always send a name, but Mesos' drivers do not. */
+    const char *host = mu_http_header_get(r->headers, r->header_count, "Host");
+    if (host == NULL || host[0] == '\0' ||
+        http_name_is_ours(host, strlen(host), s->hostname) ||
+        http_name_is_listed(host, &s->names.added) ||
+        http_name_is_listed(host, &s->origins)) {
+        return false;
+    }
+    char name[256];
+    char text[768];
+    (void)snprintf(name, sizeof(name), "%.*s", (int)strcspn(host, ":"), host);
+    (void)snprintf(
+        text, sizeof(text),
+        "someone else may control the host name %s, so Muster does not answer under it "
+        "(use the address of the host, or start Muster with --http_host_names=%s)",
+        name, name);
+    http_log(c->server, MU_WARN, "refused a request under an unknown host name",
+             "peer=%s name=%s allow_with=--http_host_names", c->peer, name);
+    answer_error(c, 403, text, NULL);
+    return true;
+}
+
 /* Refuse changes and protocol upgrades that a web page of another site requests. Returns
  * whether the request was refused. */
 static bool refuse_foreign(struct http_conn *c)
@@ -579,7 +611,8 @@ static bool refuse_foreign(struct http_conn *c)
     char text[640];
     enum http_origin_verdict verdict =
         http_origin_judge(&c->x.request, &s->origins, s->hostname, &site);
-    if (verdict == HTTP_ORIGIN_OK) {
+    if (verdict == HTTP_ORIGIN_OK || (verdict == HTTP_ORIGIN_UNKNOWN_NAME &&
+                                      http_name_is_listed(site, &s->names.added))) {
         return false;
     }
     if (verdict == HTTP_ORIGIN_FOREIGN) {
@@ -686,7 +719,7 @@ static void dispatch(struct http_conn *c)
         answer_error(c, 503, why, NULL);
         return;
     }
-    if (refuse_foreign(c)) {
+    if (refuse_host_name(c) || refuse_foreign(c)) {
         return;
     }
     /* Browsers ask with OPTIONS what they may send, and never sign in for that. */

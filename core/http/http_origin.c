@@ -142,8 +142,18 @@ enum { NAME_MAX_LEN = 253 }; /* RFC 1035, section 2.3.4, without the final dot *
 /* Nobody can register names below these domains in the public DNS. See RFC 2606, 6761,
  * 6762 and 8375, and ICANN's decisions about .internal, .corp and .home. */
 static const char *const private_domains[] = {
-    "localhost", "local", "internal", "home.arpa", "test",
-    "corp",      "home",  "lan",      "intranet",
+    "localhost",
+    "local",
+    "internal",
+    "home.arpa",
+    "test",
+    "corp",
+    "home",
+    "lan",
+    "intranet",
+    /* The domains of the cluster's own name server. */
+    "mesos",
+    "muster",
 };
 
 static bool is_address(const char *name)
@@ -236,4 +246,37 @@ bool http_name_is_ours(const char *authority, size_t len, const char *hostname)
     }
     return hostname != NULL &&
            (strcasecmp(name, hostname) == 0 || is_registered_with(name, hostname));
+}
+
+/* The host of a name, an authority or an origin, without a final dot. */
+static struct authority host_part(const char *text)
+{
+    const char *scheme_end = strstr(text, "://");
+    const char *at = scheme_end != NULL ? scheme_end + 3 : text;
+    size_t len = strcspn(at, ":/");
+    return (struct authority){at, len > 0 && at[len - 1] == '.' ? len - 1 : len};
+}
+
+bool http_name_is_listed(const char *authority, const struct mu_strings *list)
+{
+    const struct authority asked = host_part(authority);
+    for (size_t i = 0; i < list->count; i++) {
+        const struct authority item = host_part(list->v[i]);
+        if (strcmp(list->v[i], "*") == 0 ||
+            (item.len == asked.len && strncasecmp(item.at, asked.at, item.len) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool http_names_apply_to(const struct http_names *names, const char *peer)
+{
+    static const char *const loopback[] = {"127.", "[::1]", "[::ffff:127."};
+    for (size_t i = 0; i < sizeof(loopback) / sizeof(loopback[0]); i++) {
+        if (strncmp(peer, loopback[i], strlen(loopback[i])) == 0) {
+            return names->scope != HTTP_NAMES_NOWHERE;
+        }
+    }
+    return names->scope == HTTP_NAMES_EVERYWHERE;
 }

@@ -48,4 +48,22 @@ enum http_origin_verdict http_origin_judge(const struct mu_http_request *req,
  * ours if the host is m1.example.org. */
 bool http_name_is_ours(const char *authority, size_t len, const char *hostname);
 
+/* The host names under which a server answers at all. A page that uses DNS rebinding can
+ * otherwise read everything that needs no password. */
+enum http_names_scope {
+    HTTP_NAMES_NOWHERE,
+    HTTP_NAMES_ON_LOOPBACK,
+    HTTP_NAMES_EVERYWHERE
+};
+struct http_names {
+    enum http_names_scope scope; /* the connections on which names are checked */
+    struct mu_strings added;     /* by the operator */
+};
+
+/* Whether an item of the list has the host of this authority. An item is "*", a name, or
+ * an origin. Ports do not count. */
+bool http_name_is_listed(const char *authority, const struct mu_strings *list);
+/* peer is "IP:PORT". */
+bool http_names_apply_to(const struct http_names *names, const char *peer);
+
 #endif

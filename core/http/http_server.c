@@ -100,6 +100,7 @@ void http_server_destroy(struct http_server *s)
     http_deflater_destroy(s->deflater);
     mu_map_release(&s->shares);
     mu_strings_release(&s->origins);
+    mu_strings_release(&s->names.added);
     free(s->hostname);
     mu_buf_release(&s->scratch);
     mu_buf_release(&s->packed);
@@ -165,6 +166,21 @@ void http_server_allow_origins(struct http_server *s,
 void http_server_set_hostname(struct http_server *s, const char *hostname)
 {
     mu_text_set(&s->hostname, hostname);
+}
+
+void http_server_limit_names(struct http_server *s,
+                             const char *const *names,
+                             size_t count)
+{
+    s->names.scope = count > 0 ? HTTP_NAMES_EVERYWHERE : HTTP_NAMES_ON_LOOPBACK;
+    for (size_t i = 0; i < count; i++) {
+        /* Pages of the added names may send changes, which "*" must not allow. */
+        if (strcmp(names[i], "*") == 0) {
+            s->names.scope = HTTP_NAMES_NOWHERE;
+        } else {
+            mu_strings_add(&s->names.added, names[i]);
+        }
+    }
 }
 
 void http_server_end_admitted(struct http_server *s,

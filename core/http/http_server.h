@@ -83,6 +83,11 @@ void http_server_allow_origins(struct http_server *s,
  * name in the same registered domain, may send changes: see http_origin.h. The string is
  * copied. */
 void http_server_set_hostname(struct http_server *s, const char *hostname);
+/* Answer plain HTTP only under safe host names (http_origin.h) and under these, which are
+ * copied. "*" allows all. Without any, only loopback connections are checked. */
+void http_server_limit_names(struct http_server *s,
+                             const char *const *names,
+                             size_t count);
 /* Set the function that writes the bodies of the server's own error answers. NULL: plain
  * text such as "404 Not Found.". */
 void http_server_set_error_body(struct http_server *s,

@@ -7,6 +7,7 @@ runtime_sources += files(
     'executor_tokens.c',
     'find_leader.c',
     'framework_role.c',
+    'host_names.c',
     'log_tool.c',
     'master_role.c',
     'plugin_life.c',

@@ -31,6 +31,7 @@
 #include "process/backup_setup.h"
 #include "process/certificates.h"
 #include "process/framework_role.h"
+#include "process/host_names.h"
 #include "process/startup.h"
 #include "process/version.h"
 #include "system/clock.h"
@@ -408,6 +409,7 @@ static int open_process(struct process *p, const struct startup *s, struct mu_er
     size_t count = mu_flags_list(s->core, "access_control_allow_origin", &origins);
     http_server_allow_origins(p->rt.http, origins, count);
     http_server_set_hostname(p->rt.http, p->rt.options->hostname);
+    host_names_apply(p->rt.options, p->rt.http);
     rt_host_set_http_server(p->rt.services, p->rt.http);
     p->clock_watch = clock_watch_create(p->rt.host);
     p->turn_watch =

@@ -19,6 +19,7 @@
 #include "flags/zk_url.h"
 #include "join/secrets_key.h"
 #include "loader/loader.h"
+#include "process/host_names.h"
 #include "process/startup_help.h"
 #include "system/file.h"
 
@@ -437,6 +438,7 @@ prepare_run(struct startup *s, const struct startup_input *in, const struct argu
     flags_doubt(s->flags, &s->warnings);
     options_doubt(s->command, s->core, &s->warnings);
     parsed = check_frameworks(s) < 0 ? MU_E_INVALID : parsed;
+    parsed = host_names_check(s->core, &s->errors) < 0 ? MU_E_INVALID : parsed;
     hand_on_zk_url(s);
     int resolved = options_resolve(s->command, s->core, &s->options, &s->errors);
     resolved = resolved < 0 ? resolved : check_peers_have_election(s);
@@ -445,6 +447,7 @@ prepare_run(struct startup *s, const struct startup_input *in, const struct argu
     if (loaded < 0 || parsed < 0 || resolved < 0) {
         return STARTUP_REFUSED;
     }
+    host_names_choose(s->flags, &s->options, &s->warnings);
     choose_secrets_key(s);
     return STARTUP_RUN;
 }
