@@ -3,7 +3,8 @@ traffic_sources = files('addresses.c', 'claims.c', 'codec_askers.c', 'duties.c',
     'program.c', 'store.c')
 traffic_sources += files('private/chains.c', 'private/filter.c', 'private/forwarding.c', 'private/rules.c')
 traffic_sources += files('private/leases.c', 'private/links.c', 'private/paths.c', 'private/plan.c', 'private/private.c', 'private/routes.c', 'private/tunnel.c')
+traffic_sources += files('transit/barriers.c', 'transit/guard.c', 'transit/sides.c', 'transit/sysctl.c', 'transit/watch.c')
 subdir('haproxy')
 plugin_list += {'api_traffic': {'sources': traffic_sources + traffic_haproxy_sources,
-    'deps': [dep_services, dep_common, dep_images, dep_http_wire, dep_uv, dep_ssl.partial_dependency(compile_args: true, includes: true),
+    'deps': [dep_services, dep_common, dep_images, dep_http_wire, dep_threads, dep_uv, dep_ssl.partial_dependency(compile_args: true, includes: true),
         declare_dependency(include_directories: '.', compile_args: '-DTRF_LIBEXECDIR="@0@"'.format(libexecdir))]}}

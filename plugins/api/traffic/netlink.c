@@ -309,7 +309,89 @@ bool trf_has_bridge(void)
     return ask_kernel(NETLINK_ROUTE, &r, on_any_link, &has_bridge) < 0 || has_bridge;
 }
 
+/* ---- links ---- */
+
+static void on_listed_link(void *arg, struct kernel_bytes payload)
+{
+    static const struct {
+        const char *name;
+        enum trf_link_kind kind;
+    } kinds[] = {{"bridge", TRF_LINK_BRIDGE},
+                 {"veth", TRF_LINK_VETH},
+                 {"tun", TRF_LINK_VPN},
+                 {"wireguard", TRF_LINK_VPN}};
+    struct trf_links *links = arg;
+    struct ifinfomsg m;
+    struct kernel_bytes all = take_fixed(payload, &m, sizeof(m));
+    struct kernel_bytes name = find_attribute(all, IFLA_IFNAME);
+    struct kernel_bytes kind =
+        find_attribute(find_attribute(all, IFLA_LINKINFO), IFLA_INFO_KIND);
+    struct trf_link link = {.index = (uint32_t)m.ifi_index,
+                            .bridge_index = find_u32(all, IFLA_MASTER)};
+    if (name.len == 0 || name.len > sizeof(link.name)) {
+        return;
+    }
+    memcpy(link.name, name.data, name.len - 1);
+    for (size_t i = 0; kind.len > 0 && i < PLUG_COUNT_OF(kinds); i++) {
+        if (strncmp(kind.data, kinds[i].name, kind.len) == 0) {
+            link.kind = kinds[i].kind;
+        }
+    }
+    links->v = plug_grow(links->v, links->count, &links->cap, sizeof(*links->v));
+    links->v[links->count++] = link;
+}
+
+static struct trf_link *link_with_index(const struct trf_links *links, uint32_t index)
+{
+    for (size_t i = 0; index != 0 && i < links->count; i++) {
+        if (links->v[i].index == index) {
+            return &links->v[i];
+        }
+    }
+    return NULL;
+}
+
+static void on_route_of_link(void *arg, const struct trf_route *route)
+{
+    bool is_wide = route->type == RTN_UNICAST && route->to.prefix_bits < 32;
+    struct trf_link *link = is_wide ? link_with_index(arg, route->link) : NULL;
+    if (link != NULL) {
+        link->has_subnet = true;
+        link->has_default_route |= route->to.prefix_bits == 0;
+    }
+}
+
+int trf_links_read(struct trf_links *out)
+{
+    const struct ifinfomsg m = {0};
+    const struct kernel_request r = new_request(RTM_GETLINK, NLM_F_DUMP, &m, sizeof(m));
+    struct trf_links links = {0};
+    int rc = ask_kernel(NETLINK_ROUTE, &r, on_listed_link, &links);
+    rc = rc < 0 ? rc : trf_routes_each(on_route_of_link, &links);
+    if (rc < 0) {
+        free(links.v);
+        return rc;
+    }
+    for (size_t i = 0; i < links.count; i++) {
+        const struct trf_link *port = &links.v[i];
+        struct trf_link *bridge = port->kind != TRF_LINK_VETH
+                                      ? link_with_index(&links, port->bridge_index)
+                                      : NULL;
+        if (bridge != NULL) {
+            bridge->has_outer_port = true;
+        }
+    }
+    *out = links;
+    return 0;
+}
+
 /* ---- routing rules ---- */
+
+struct rule_census {
+    uint32_t present; /* see trf_routing_rules_read() */
+    uint32_t priority;
+    int count; /* of that priority */
+};
 
 static void on_routing_rule(void *arg, struct kernel_bytes payload)
 {
@@ -317,19 +399,32 @@ static void on_routing_rule(void *arg, struct kernel_bytes payload)
     struct kernel_bytes all = take_fixed(payload, &m, sizeof(m));
     uint8_t protocol;
     (void)take_fixed(find_attribute(all, FRA_PROTOCOL), &protocol, sizeof(protocol));
-    uint32_t bit = find_u32(all, FRA_PRIORITY) - TRF_FIRST_ROUTING_RULE;
+    struct rule_census *census = arg;
+    uint32_t priority = find_u32(all, FRA_PRIORITY);
+    census->count += protocol == OUR_PROTOCOL && priority == census->priority;
+    uint32_t bit = priority - TRF_FIRST_ROUTING_RULE;
     if (protocol == OUR_PROTOCOL && bit < 32) {
-        *(uint32_t *)arg |= 1u << bit;
+        census->present |= 1u << bit;
     }
+}
+
+static struct rule_census take_census(uint32_t priority)
+{
+    const struct fib_rule_hdr m = {.family = AF_INET};
+    const struct kernel_request r = new_request(RTM_GETRULE, NLM_F_DUMP, &m, sizeof(m));
+    struct rule_census census = {.priority = priority};
+    (void)ask_kernel(NETLINK_ROUTE, &r, on_routing_rule, &census); /* then it has none */
+    return census;
 }
 
 uint32_t trf_routing_rules_read(void)
 {
-    const struct fib_rule_hdr m = {.family = AF_INET};
-    const struct kernel_request r = new_request(RTM_GETRULE, NLM_F_DUMP, &m, sizeof(m));
-    uint32_t present = 0;
-    (void)ask_kernel(NETLINK_ROUTE, &r, on_routing_rule, &present); /* then it has none */
-    return present;
+    return take_census(0).present;
+}
+
+int trf_routing_rules_count(uint32_t priority)
+{
+    return take_census(priority).count;
 }
 
 int trf_routing_rule_change(const struct trf_routing_rule *rule, bool is_wanted)
@@ -344,9 +439,12 @@ int trf_routing_rule_change(const struct trf_routing_rule *rule, bool is_wanted)
     const struct {
         uint16_t type;
         uint32_t value;
-    } numbers[] = {{FRA_PRIORITY, rule->priority},     {FRA_GOTO, rule->go_to},
-                   {FRA_FWMARK, rule->mark},           {FRA_FWMASK, rule->mark},
-                   {FRA_SRC, htonl(rule->from.first)}, {FRA_DST, htonl(rule->to.first)}};
+    } numbers[] = {{FRA_PRIORITY, rule->priority},
+                   {FRA_GOTO, rule->go_to},
+                   {FRA_FWMARK, rule->mark},
+                   {FRA_FWMASK, rule->mark | rule->lacking_marks},
+                   {FRA_SRC, htonl(rule->from.first)},
+                   {FRA_DST, htonl(rule->to.first)}};
     for (size_t i = 0; i < PLUG_COUNT_OF(numbers); i++) {
         if (numbers[i].value != 0) {
             add_attribute(&r, numbers[i].type, &numbers[i].value, sizeof(uint32_t));
@@ -354,6 +452,8 @@ int trf_routing_rule_change(const struct trf_routing_rule *rule, bool is_wanted)
     }
     if (rule->is_from_host) {
         add_attribute(&r, FRA_IIFNAME, "lo", sizeof("lo"));
+    } else if (rule->from_link != NULL) {
+        add_attribute(&r, FRA_IIFNAME, rule->from_link, strlen(rule->from_link) + 1);
     }
     add_attribute(&r, FRA_PROTOCOL, &(uint8_t){OUR_PROTOCOL}, sizeof(uint8_t));
     return ask_kernel(NETLINK_ROUTE, &r, NULL, NULL);
@@ -367,21 +467,39 @@ static void on_rule(void *arg, struct kernel_bytes payload)
     (*(int *)arg)++;
 }
 
-static struct kernel_request request_for_rules(const char *table)
+static struct kernel_request request_for_rules(uint8_t family, const char *table)
 {
-    const struct nfgenmsg m = {.nfgen_family = NFPROTO_IPV4};
+    const struct nfgenmsg m = {.nfgen_family = family};
     struct kernel_request r = new_request(NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETRULE,
                                           NLM_F_DUMP, &m, sizeof(m));
     add_attribute(&r, NFTA_RULE_TABLE, table, strlen(table) + 1);
     return r;
 }
 
-int trf_rules_count(const char *table)
+static int count_rules(uint8_t family, const char *table, const char *chain)
 {
-    const struct kernel_request r = request_for_rules(table);
+    struct kernel_request r = request_for_rules(family, table);
+    if (chain != NULL) {
+        add_attribute(&r, NFTA_RULE_CHAIN, chain, strlen(chain) + 1);
+    }
     int count = 0;
     int rc = ask_kernel(NETLINK_NETFILTER, &r, on_rule, &count);
     return rc < 0 ? rc : count;
+}
+
+int trf_rules_count(const char *table)
+{
+    return count_rules(NFPROTO_IPV4, table, NULL);
+}
+
+int trf_chain_rules_count(const char *table, const char *chain)
+{
+    return count_rules(NFPROTO_IPV4, table, chain);
+}
+
+int trf_ipv6_rules_count(const char *table)
+{
+    return count_rules(NFPROTO_IPV6, table, NULL);
 }
 
 static void on_counter(void *arg, struct kernel_bytes payload)
@@ -398,7 +516,7 @@ static void on_counter(void *arg, struct kernel_bytes payload)
 
 uint64_t trf_packets_count(const char *table, const char *chain)
 {
-    struct kernel_request r = request_for_rules(table);
+    struct kernel_request r = request_for_rules(NFPROTO_IPV4, table);
     add_attribute(&r, NFTA_RULE_CHAIN, chain, strlen(chain) + 1);
     uint64_t count = 0;
     (void)ask_kernel(NETLINK_NETFILTER, &r, on_counter, &count); /* then it stays 0 */

@@ -38,8 +38,27 @@ bool trf_has_family(const char *name);
  * or a port that is no veth. */
 int trf_outer_bridges(struct mu_buf *out);
 bool trf_has_bridge(void);
+
+enum trf_link_kind { TRF_LINK_OTHER, TRF_LINK_BRIDGE, TRF_LINK_VETH, TRF_LINK_VPN };
+struct trf_link {
+    char name[16];
+    uint32_t index, bridge_index;
+    enum trf_link_kind kind;
+    bool has_default_route;
+    bool has_subnet;     /* a route to more than one address */
+    bool has_outer_port; /* a port that is no veth */
+};
+struct trf_links {
+    struct trf_link *v;
+    size_t count, cap;
+};
+/* The caller frees out->v. */
+int trf_links_read(struct trf_links *out);
+
 /* The number of rules in this nftables table of the family ip. 0 if it does not exist. */
 int trf_rules_count(const char *table);
+int trf_chain_rules_count(const char *table, const char *chain);
+int trf_ipv6_rules_count(const char *table);
 /* The packets that the counter has seen with which this chain begins. 0 after an error.
  */
 uint64_t trf_packets_count(const char *table, const char *chain);
@@ -53,9 +72,13 @@ struct trf_routing_rule {
     uint32_t go_to, mark;
     bool is_from_host;
     struct trf_range from, to;
+    const char *from_link;
+    uint32_t lacking_marks; /* the packet has none of these bits */
 };
 /* Bit N is set if our rule with the priority TRF_FIRST_ROUTING_RULE + N exists. */
 uint32_t trf_routing_rules_read(void);
+/* The number of our rules with this priority. */
+int trf_routing_rules_count(uint32_t priority);
 /* To delete a rule, its priority is enough. */
 int trf_routing_rule_change(const struct trf_routing_rule *rule, bool is_wanted);
 

@@ -1,5 +1,7 @@
 /* The api plugin `traffic`: an agent's names of services and its gateway. See README.md.
  */
+#include <unistd.h>
+
 #include <muster/plugin.h>
 #include <muster/traffic.h>
 
@@ -8,6 +10,8 @@
 #include "common/traffic/networks.h"
 #include "duties.h"
 #include "services/codec.h"
+#include "transit/guard.h"
+#include "transit/watch.h"
 
 struct traffic {
     const struct mu_host *host;
@@ -21,6 +25,10 @@ struct traffic {
     int route_status;
     struct trf_duties *duties;
     struct prv_leases *leases;
+    struct trf_watch watch;
+    unsigned stopping_parts;
+    mu_cb stopped_cb;
+    void *stopped_arg;
 };
 
 static const struct mu_flag traffic_flags[] = {
@@ -163,6 +171,7 @@ static int traffic_create(const struct mu_host *host,
     }
     struct traffic *t = PLUG_NEW(struct traffic);
     t->host = host;
+    t->watch.jobs.host = host;
     t->flags = values;
     t->settings = settings;
     t->leases = prv_leases_create(host);
@@ -247,16 +256,31 @@ static int traffic_start(void *instance, struct mu_error *err)
     if (t->has_duties) {
         t->duties = trf_duties_open(t->host, t->core, t->leases, s);
     }
+    if ((t->roles & MU_ROLE_AGENT) != 0 && geteuid() == 0) {
+        trf_watch_start(&t->watch);
+    }
     return 0;
+}
+
+static void on_traffic_part_stopped(void *arg)
+{
+    struct traffic *t = arg;
+    if (--t->stopping_parts == 0) {
+        t->stopped_cb(t->stopped_arg);
+    }
 }
 
 static void traffic_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct traffic *t = instance;
+    t->stopped_cb = stopped_cb;
+    t->stopped_arg = arg;
+    t->stopping_parts = 2;
+    trf_watch_stop(&t->watch, on_traffic_part_stopped, t);
     if (t->duties != NULL) {
-        trf_duties_close(mu_steal(&t->duties), stopped_cb, arg);
+        trf_duties_close(mu_steal(&t->duties), on_traffic_part_stopped, t);
     } else {
-        prv_leases_stop(t->leases, stopped_cb, arg);
+        prv_leases_stop(t->leases, on_traffic_part_stopped, t);
     }
 }
 
@@ -311,8 +335,24 @@ static const struct mu_network_calls network_calls = {
     .waits_for = network_waits_for,
 };
 
+/* ---- the interface "transit" ---- */
+
+static void transit_end(void *instance)
+{
+    trf_guard_end();
+    trf_watch_wake(&((struct traffic *)instance)->watch);
+}
+
+static const struct plug_transit_calls transit_calls = {
+    .struct_size = sizeof(transit_calls),
+    .begin = trf_guard_begin,
+    .end = transit_end,
+};
+
 static const struct mu_interface traffic_interfaces[] = {
-    {MU_NETWORK_INTERFACE, &network_calls}, {0}};
+    {MU_NETWORK_INTERFACE, &network_calls},
+    {PLUG_TRANSIT_INTERFACE, &transit_calls},
+    {0}};
 
 static const struct mu_api_ops traffic_ops = {
     .struct_size = sizeof(struct mu_api_ops),

@@ -264,7 +264,18 @@ static void on_applied(void *arg)
 
 static void on_worker(void *arg)
 {
-    apply_change(&((struct prv_filter *)arg)->kernel);
+    struct kernel_side *k = &((struct prv_filter *)arg)->kernel;
+    if (k->range.prefix_bits == 0 || k->change.script == NULL) {
+        apply_change(k);
+        return;
+    }
+    k->status = prv_forwarding_begin(k->host_rules == NULL, &k->error);
+    if (k->status == 0) {
+        apply_change(k);
+    } else {
+        k->must_rewrite = true;
+    }
+    prv_forwarding_end();
 }
 
 static void make_rules(struct prv_filter *f)

@@ -1,50 +1,50 @@
 #include "private/forwarding.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <linux/fib_rules.h>
 
 #include "common/alloc.h"
-#include "common/files.h"
 #include "network.h"
+#include "private/chains.h"
 #include "program.h"
-
-#define FORWARDING "/proc/sys/net/ipv4/ip_forward"
-/* Without this, rp_filter asks the routing rules without the mark, and drops all. */
-#define MARKED_SOURCES "/proc/sys/net/ipv4/conf/all/src_valid_mark"
+#include "transit/guard.h"
+#include "transit/sysctl.h"
 
 enum {
     GUARD_RULES = 5,
     GUARD_END = TRF_FIRST_ROUTING_RULE + GUARD_RULES - 1,
     ALL_GUARD_RULES = (1 << GUARD_RULES) - 1,
-    OURS_RULE = 1 << GUARD_RULES
+    OURS_RULE = 1 << GUARD_RULES,
+    NO_ROUTER_RULES = 5 /* the chain `foreign` of 0.3.0, with PRV_BE_NO_ROUTER */
 };
 
-/* This rule does nothing. It tells later agents that we have switched forwarding on, and
- * a reboot ends both. */
+/* This rule does nothing. It tells an agent of 0.3.0 that we have switched forwarding on,
+ * and a reboot ends both. */
 static const struct trf_routing_rule ours = {.priority = GUARD_END + 1,
                                              .action = FR_ACT_NOP};
 
-static bool is_on(const char *path)
+/* Version 0.3.0 leaves two traces, and another program may have removed either. */
+static int adopt_forwarding(struct mu_error *err)
 {
-    char text[8];
-    return plug_read_file(AT_FDCWD, path, text, sizeof(text)) > 0 && text[0] != '0';
+    bool was_ours = (trf_routing_rules_read() & OURS_RULE) != 0 ||
+                    trf_chain_rules_count(PRV_TABLE, "foreign") == NO_ROUTER_RULES;
+    return was_ours ? trf_guard_adopt(err) : 0;
 }
 
-static int switch_to(const char *path, bool is_wanted)
+int prv_forwarding_begin(bool is_first, struct mu_error *err)
 {
-    if (is_on(path) == is_wanted) {
-        return 0;
-    }
-    int fd = open(path, O_WRONLY | O_CLOEXEC);
-    int rc = fd < 0 ? -errno : plug_write_all(fd, is_wanted ? "1" : "0", 1);
-    plug_close(fd);
-    return rc;
+    int adopted = is_first ? adopt_forwarding(err) : 0;
+    int rc = trf_guard_begin(&(struct plug_transit_cause){.is_private = true}, err);
+    return rc < 0 ? rc : adopted;
+}
+
+void prv_forwarding_end(void)
+{
+    trf_guard_end();
 }
 
 bool prv_forwarding_is_ours(void)
 {
-    return !is_on(FORWARDING) || (trf_routing_rules_read() & OURS_RULE) != 0;
+    return trf_guard_is_for_private();
 }
 
 static void remove_guard(void)
@@ -65,7 +65,7 @@ int prv_forwarding_keep(struct trf_range range, bool is_new, struct mu_error *er
         {GUARD_END - 3, FR_ACT_GOTO, .go_to = GUARD_END, .mark = TRF_JUDGED_MARK},
         {GUARD_END - 2, FR_ACT_BLACKHOLE, .to = range},
         {GUARD_END - 1, FR_ACT_BLACKHOLE, .from = range}};
-    int rc = switch_to(MARKED_SOURCES, true);
+    int rc = trf_sysctl_set(TRF_MARKED_SOURCES, 1);
     uint32_t present = trf_routing_rules_read();
     if (rc == 0 && (is_new || (present & ALL_GUARD_RULES) != ALL_GUARD_RULES)) {
         remove_guard();
@@ -73,9 +73,13 @@ int prv_forwarding_keep(struct trf_range range, bool is_new, struct mu_error *er
             rc = trf_routing_rule_change(&guard[i], true);
         }
     }
-    if (rc == 0 && !is_on(FORWARDING)) {
-        rc = (present & OURS_RULE) != 0 ? 0 : trf_routing_rule_change(&ours, true);
-        rc = rc < 0 ? rc : switch_to(FORWARDING, true);
+    bool is_ours = prv_forwarding_is_ours();
+    if (rc == 0 && is_ours != ((present & OURS_RULE) != 0)) {
+        rc = trf_routing_rule_change(&ours, is_ours);
+    }
+    /* Without the guard, forwarding was on a moment ago. The next check sees a change. */
+    if (rc == 0 && trf_guard_has_ipv4()) {
+        rc = trf_sysctl_set(TRF_FORWARDING, 1);
     }
     return rc == 0
                ? 0
@@ -103,15 +107,16 @@ int prv_forwarding_pass_iptables(struct mu_error *err)
 
 void prv_forwarding_remove(void)
 {
-    uint32_t present = trf_routing_rules_read();
-    if (present == 0) {
+    struct mu_error err;
+    (void)adopt_forwarding(&err); /* the guard's watch tries again, and reports errors */
+    if (trf_routing_rules_read() == 0 && !prv_forwarding_is_ours()) {
         return;
     }
     /* Docker and CNI may have come to rely on the forwarding. */
-    if ((present & OURS_RULE) != 0 && !trf_has_bridge()) {
-        (void)switch_to(FORWARDING, false); /* we could write it before */
+    if (prv_forwarding_is_ours() && !trf_has_bridge()) {
+        (void)trf_sysctl_set(TRF_FORWARDING, 0); /* we could write it before */
     }
-    struct mu_error err;
+    (void)trf_guard_leave(&err);    /* as above */
     (void)run_iptables("-D", &err); /* it may be missing, and no packet matches it */
     remove_guard();
     (void)trf_routing_rule_change(&ours, false); /* it may be missing */

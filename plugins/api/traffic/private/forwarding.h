@@ -11,6 +11,11 @@
 
 #include "netlink.h"
 
+/* Raise the guard of transit/guard.h. The next two functions belong between these two,
+ * and prv_forwarding_end() follows an error too. With is_first, the kernel may still have
+ * the rules of an earlier agent. */
+int prv_forwarding_begin(bool is_first, struct mu_error *err);
+void prv_forwarding_end(void);
 /* Whether the host forwards, or is about to, only because of the private network. */
 bool prv_forwarding_is_ours(void);
 /* Put back what is missing of the routing rules and the kernel's settings. With is_new,

@@ -222,6 +222,19 @@ bool nat_record_is_host_bridge(const struct nat_record *r)
             json_is_true(json_object_get(plugin, "isDefaultGateway")));
 }
 
+const char *nat_record_host_bridge(const struct nat_record *r)
+{
+    if (!nat_record_is_host_bridge(r)) {
+        return NULL;
+    }
+    const json_t *plugin = plugin_at(r, 0);
+    while (json_object_get(plugin, "delegate") != NULL) {
+        plugin = json_object_get(plugin, "delegate");
+    }
+    const char *name = text_of(plugin, "bridge");
+    return name[0] != '\0' ? name : "cni0"; /* the plugin's default */
+}
+
 int nat_record_skip_mapper(struct nat_record *r,
                            const struct mu_port_mappings *ports,
                            struct mu_error *err)

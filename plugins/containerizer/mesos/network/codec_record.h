@@ -43,6 +43,8 @@ bool nat_record_forwards_ports(const struct nat_record *r);
 /* Return true if the network is known to be a bridge whose gateway is this host. Only
  * then can the container reach the agent's name server. */
 bool nat_record_is_host_bridge(const struct nat_record *r);
+/* The name of that bridge, or NULL. */
+const char *nat_record_host_bridge(const struct nat_record *r);
 /* Append the plugin portmap. */
 void nat_record_add_portmap(struct nat_record *r, const struct mu_port_mappings *ports);
 

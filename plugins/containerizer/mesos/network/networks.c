@@ -14,6 +14,7 @@
 #include "common/list.h"
 #include "common/os/task_network.h"
 #include "common/sandbox_file.h"
+#include "common/traffic/transit.h"
 #include "config_dir.h"
 #include "directory.h"
 #include "resolvers.h"
@@ -196,6 +197,12 @@ struct nat_network {
     struct mu_task_info *private_task;
     bool has_own_config;
     const char *found_lacking, *lacking; /* a plugin; the second is for the loop */
+    /* The worker in IS_PREPARING raises the guard, and the end of IS_ADDING releases it.
+     */
+    const struct plug_transit_calls *transit; /* NULL: this agent lacks the interface */
+    void *transit_instance;
+    bool holds_guard;
+    struct mu_error guard_err; /* its code is 0 if the host is guarded */
     size_t members;
     struct waiter *joins, *leaves;
     size_t plugin; /* index of the running plugin */
@@ -228,6 +235,10 @@ static void move_to(struct nat_network *w, enum state next)
         abort();
     }
     w->state = next;
+    if (w->holds_guard && next != IS_ADDING) {
+        w->holds_guard = false;
+        w->transit->end(w->transit_instance);
+    }
 }
 
 static void network_free(struct nat_network *w)
@@ -271,6 +282,26 @@ static struct nat_network *add(struct nat_networks *s, const char *key)
 
 /* ---- jobs on worker threads ---- */
 
+static void guard_host(struct nat_network *w)
+{
+    const struct plug_transit_cause cause = {.is_private = w->private_task != NULL,
+                                             .bridge = nat_record_host_bridge(w->record)};
+    w->guard_err = (struct mu_error){0};
+    if (w->transit == NULL) {
+        (void)mu_fail(&w->guard_err, MU_E_UNSUPPORTED,
+                      "the agent's --api lacks 'traffic'. Add it");
+        return;
+    }
+    w->holds_guard = true;
+    int rc = w->transit->begin(&cause, &w->guard_err);
+    /* The operator's own networks also work without nftables, and get a warning. */
+    if (rc < 0 && cause.is_private) {
+        w->job_code = mu_fail(&w->job_err, rc,
+                              "the host would route for other machines, because %s",
+                              w->guard_err.text);
+    }
+}
+
 static void prepare(void *arg)
 {
     struct nat_network *w = arg;
@@ -290,6 +321,9 @@ static void prepare(void *arg)
     }
     if (w->job_code == 0) {
         w->job_code = nat_net_dir_make(w->dir, w->record, &w->job_err);
+    }
+    if (w->job_code == 0) {
+        guard_host(w);
     }
 }
 
@@ -560,6 +594,11 @@ static void on_added(struct nat_network *w)
 static void warn_of_gaps(const struct nat_network *w)
 {
     const struct mu_host *h = w->s->n->host;
+    if (w->guard_err.code < 0) {
+        h->log(h, MU_WARN,
+               "a CNI plugin may have made this host a router for other machines",
+               "network=%s reason=%s", w->name, w->guard_err.text);
+    }
     if (!w->has_resolver) {
         h->log(h, MU_WARN,
                "a container can reach no name server of the host: set "
@@ -698,6 +737,8 @@ void nat_network_join(struct nat_networks *s,
     *j = (struct waiter){.next = w->joins, .joined_cb = cb, .arg = arg};
     w->joins = j;
     if (w->name == NULL) { /* new, or loaded after a restart */
+        const struct mu_host *h = s->n->host;
+        w->transit = h->find_interface(h, PLUG_TRANSIT_INTERFACE, &w->transit_instance);
         w->name = plug_strdup(ask->name);
         w->hostname = plug_strdup(ask->hostname != NULL ? ask->hostname : ask->key);
         w->resolvers = plug_strdup(ask->resolvers);
