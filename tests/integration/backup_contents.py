@@ -50,7 +50,7 @@ def add_target(c):
 
 def project(method):
     dump = {"cmd": "true", "path": "/db/out/dump"} if method == "command" else {}
-    idle = {"image": "busybox", "command": ["sleep", "9999"], "stop_signal": "SIGKILL", "deploy": {"update_config": {"monitor": "1s"}}}
+    idle = {"image": "busybox", "command": ["sleep", "9999"], "init": True, "stop_grace_period": "1s", "deploy": {"update_config": {"monitor": "1s"}}}
     app = {**idle, "volumes": [row[1] for row in MOUNTS if row[1]] + READ_ONLY, "volumes_from": ["other"],
            "x-muster": {"backup": {**BACKUP, "method": method, **dump}, "mounts": {"/nfs": "anywhere", "/quiet-temporary": "temporary"}}}
     other = {**idle, "volumes": ["shared:/shared", "./shared-folder:/shared-folder", "/inherited"]}
