@@ -222,7 +222,9 @@ static const struct cli_command table[] = {
      .text = "VERSION is a number of 'muster app versions', or the time of a version. "
              "Without it, each rollback goes further back, and skips the releases that "
              "failed or were cancelled. The rollback takes the place of a release that "
-             "is still running. The number of instances does not change.",
+             "is still running. The number of instances does not change. The backups "
+             "and the limits on who may reach the app stay too. Secrets get their old "
+             "values.",
      .options = CLI_DEPLOYS,
      .least = 1,
      .most = 2,
