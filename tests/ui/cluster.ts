@@ -55,7 +55,8 @@ export class Cluster {
 
   protected flags(): string[] {
     const [marathon, master, agent] = this.ports;
-    return [`--work_dir=${this.dir}/work`, `--marathon_port=${marathon}`, `--port=${master}`, `--agent_port=${agent}`, "--containerizers=mesos"];
+    /* One test opens the page under an untrusted host name. */
+    return [`--work_dir=${this.dir}/work`, `--marathon_port=${marathon}`, `--port=${master}`, `--agent_port=${agent}`, "--containerizers=mesos", "--http_host_names=*"];
   }
 
   protected headers(): Record<string, string> {

@@ -42,6 +42,7 @@ muster_api_sources = muster_api_pure + files(
     'requests/arguments.c',
     'requests/task_names.c',
     'routes.c',
+    'verdict/exposure.c',
     'verdict/findings.c',
     'volumes/contents.c',
     'volumes/delete.c',

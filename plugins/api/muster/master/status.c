@@ -25,6 +25,7 @@
 #include "master/orphans.h"
 #include "master/survey.h"
 #include "requests/answers.h"
+#include "verdict/exposure.h"
 #include "verdict/findings.h"
 #include "verdict/words.h"
 #include "volumes/list.h"
@@ -656,6 +657,7 @@ static enum mst_progress answer(struct mst_survey *survey)
     mst_exempt_write(((const struct status_survey *)survey)->exempt, &o.w);
     mst_array_write(&s.named_apps, &o.w, "problem_apps");
     mst_array_drop(&s.named_apps);
+    mst_exposure_advise(&s.viewer, &s.advice);
     if (s.advice.count > 0) {
         plug_kv_array(&o.w, "advice");
         write_sentences(&o.w, &s.advice);
