@@ -216,7 +216,7 @@ def a_job_does_not_reach_the_host_through_its_app():
     expect("deployer", "POST", "/v2/apps", app("/shop/hooked", release={"before": ["hook"]}), "'hostPath'")
     expect("deployer", "PUT", "/muster/jobs/shop.hook", job("shop.hook"), "'hostPath'")
     C.processes[0].stop()
-    C.processes[0].args += ["--isolate_groups", "--no-private_network"]
+    C.processes[0].args += ["--isolate_groups", "--private_network=0"]
     C.processes[0].start()
     C.wait_ready()
     wait(lambda: ask("deployer", "GET", "/muster/jobs")[0] == 200, "the leader has loaded tokens and jobs")
