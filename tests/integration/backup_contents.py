@@ -5,6 +5,7 @@ import shutil
 import subprocess
 
 import cluster
+from alert_kit import QUICK, Webhook
 from cluster import check, wait
 
 NEVER = "0 0 29 2 *"
@@ -163,7 +164,9 @@ def a_backup_that_shrinks_stops_pruning():
         return [text for text in c.get("/muster/status")["problems"] if "has shrunk" in text]
 
     backup = {**BACKUP, "keep": {"last": 1}}
-    with cluster.Cluster(docker="") as c:
+    hook = Webhook()
+    with cluster.Cluster(QUICK, docker="") as c:
+        muster(c, "alert", "add", "hook", *hook.options(c.dir))
         add_target(c)
         define(c, ["data", "media"], backup)
         (folder(c, "media") / "photo").write_text("x" * 500000)
@@ -177,6 +180,7 @@ def a_backup_that_shrinks_stops_pruning():
         define(c, ["renamed", "media"], backup)
         said = muster(c, "volume", "backup", "db")
         check(len(problems()) == 1 and problems()[0] in said and "from 20 kB to 0 bytes in the volume 'data'" in said and good in said, "a large volume hides no loss", said)
+        wait(lambda: any("has shrunk" in text for _, text in hook.taken), "an alert arrives")
         c.processes[0].kill()
         c.processes[0].start()
         c.wait_ready()
