@@ -224,6 +224,36 @@ static void add_use(struct cli_table *t, const json_t *used)
     }
 }
 
+/* Rounded up, as df does. */
+static int percent_used(const json_t *disk, const char *used, const char *all)
+{
+    double size = cli_number(disk, all);
+    return size > 0 ? 100 - (int)(100 * (size - cli_number(disk, used)) / size) : 0;
+}
+
+/* Add the use of the fullest disk that the node needs. */
+static void add_disk_use(struct cli_table *t, const json_t *node)
+{
+    const json_t *fullest = NULL;
+    int most = -1;
+    size_t i;
+    json_t *disk;
+    json_array_foreach (json_object_get(node, "disks"), i, disk) {
+        int percent = percent_used(disk, "used", "size");
+        if (percent > most) {
+            most = percent;
+            fullest = disk;
+        }
+    }
+    char size[CLI_AMOUNT_TEXT];
+    if (fullest == NULL) { /* the agent has not reported, or is of an older version */
+        cli_table_add(t, CLI_PLAIN, "");
+    } else {
+        cli_table_addf(t, CLI_PLAIN, "%d%% of %s", most,
+                       cli_format_bytes(cli_number(fullest, "size"), size));
+    }
+}
+
 /* The caller frees the text. */
 static char *format_attributes(const json_t *node)
 {
@@ -280,6 +310,7 @@ int cli_node_list(struct cli_session *s)
         {.title = "CPUS", .is_right = true},
         {.title = "MEMORY", .is_right = true},
         {.title = "IN USE", .is_right = true},
+        {.title = "DISK", .is_right = true},
         {.title = "VERSION"},
         {.title = "BUILD", .can_shrink = true},
         {.title = "WHY", .can_shrink = true},
@@ -312,6 +343,7 @@ int cli_node_list(struct cli_session *s)
         add_share(&t, node, "cpus", false);
         add_share(&t, node, "mem", true);
         add_use(&t, json_object_get(node, "used"));
+        add_disk_use(&t, node);
         cli_table_add(&t, CLI_PLAIN, cli_text(node, "version"));
         cli_table_add(&t, CLI_PLAIN, cli_text(node, "build"));
         cli_table_add(&t, CLI_PLAIN, cli_text(node, "why"));
@@ -358,6 +390,20 @@ static void say_resource(struct cli_session *s,
     }
 }
 
+static void say_disks(struct cli_session *s, const json_t *node)
+{
+    size_t i;
+    json_t *disk;
+    json_array_foreach (json_object_get(node, "disks"), i, disk) {
+        char size[CLI_AMOUNT_TEXT];
+        cli_say(s, "%-10s %s: %d%% of %s and %d%% of the inodes (%s)",
+                i == 0 ? "Disk use" : "", cli_text(disk, "mount"),
+                percent_used(disk, "used", "size"),
+                cli_format_bytes(cli_number(disk, "size"), size),
+                percent_used(disk, "used_inodes", "inodes"), cli_text(disk, "purpose"));
+    }
+}
+
 static void say_node(struct cli_session *s, const json_t *node)
 {
     static const char *const facts[][2] = {{"Host", "hostname"},
@@ -377,6 +423,7 @@ static void say_node(struct cli_session *s, const json_t *node)
     say_resource(s, node, "CPUs", "cpus");
     say_resource(s, node, "Memory", "mem");
     say_resource(s, node, "Disk", "disk");
+    say_disks(s, node);
     say_resource(s, node, "GPUs", "gpus");
     mu_auto_free char *attributes = format_attributes(node);
     if (attributes[0] != '\0') {

@@ -13,6 +13,7 @@
 #include "flags/options.h"
 #include "host/host.h"
 #include "tls/tls_context.h"
+#include "tls/tls_ends.h"
 
 /* The time between two calls of tls_context_refresh(). That function reloads a changed
  * file only when two calls in a row have seen the same new file. */
@@ -120,6 +121,17 @@ static int open_marathon(struct certificates *c,
     return status < 0 ? mu_wrap(err, status, "--ssl_keystore_path") : 0;
 }
 
+static void each_end(void *instance, tls_ends_cb cb, void *arg)
+{
+    const struct certificates *c = instance;
+    if (c->ports != NULL) {
+        cb(arg, "--ssl_cert_file", tls_context_ends(c->ports));
+    }
+    if (c->marathon != NULL) {
+        cb(arg, "--ssl_keystore_path", tls_context_ends(c->marathon));
+    }
+}
+
 int certificates_open(struct rt_host *services,
                       const struct options *options,
                       struct certificates **out,
@@ -130,6 +142,10 @@ int certificates_open(struct rt_host *services,
     int status = open_ports(services, options->flags, &c->ports, err);
     if (status == 0 && (options->roles & MU_ROLE_SCHEDULER) != 0) {
         status = open_marathon(c, services, options->flags, err);
+    }
+    if (status == 0) {
+        static const struct tls_ends_calls calls = {sizeof(calls), each_end};
+        status = rt_host_offer(c->host, TLS_ENDS_INTERFACE, &calls, c, err);
     }
     if (status < 0) {
         certificates_close(c);

@@ -54,6 +54,7 @@
     X(ASN1_INTEGER_set_uint64) \
     X(ASN1_STRING_get0_data) \
     X(ASN1_STRING_length) \
+    X(ASN1_TIME_to_tm) \
     X(BIO_clear_flags) \
     X(BIO_ctrl) \
     X(BIO_free) \
@@ -103,10 +104,14 @@
     X(X509_EXTENSION_free) \
     X(X509_NAME_add_entry_by_txt) \
     X(X509_NAME_get_text_by_NID) \
+    X(X509_STORE_CTX_free) \
     X(X509_STORE_CTX_get0_cert) \
+    X(X509_STORE_CTX_get0_chain) \
     X(X509_STORE_CTX_get_current_cert) \
     X(X509_STORE_CTX_get_error) \
     X(X509_STORE_CTX_get_ex_data) \
+    X(X509_STORE_CTX_init) \
+    X(X509_STORE_CTX_new) \
     X(X509_STORE_free) \
     X(X509_STORE_load_file) \
     X(X509_STORE_load_path) \
@@ -123,6 +128,7 @@
     X(X509_digest) \
     X(X509_free) \
     X(X509_get0_notAfter) \
+    X(X509_get0_notBefore) \
     X(X509_get_ext_d2i) \
     X(X509_get_serialNumber) \
     X(X509_get_subject_name) \
@@ -135,6 +141,7 @@
     X(X509_set_version) \
     X(X509_sign) \
     X(X509_time_adj_ex) \
+    X(X509_verify_cert) \
     X(X509_verify_cert_error_string) \
     X(d2i_PKCS12)
 /* clang-format on */
@@ -188,6 +195,7 @@ MU_NODISCARD int openssl_library_start(struct mu_error *err);
 #define ASN1_INTEGER_set_uint64 openssl_library.ASN1_INTEGER_set_uint64
 #define ASN1_STRING_get0_data openssl_library.ASN1_STRING_get0_data
 #define ASN1_STRING_length openssl_library.ASN1_STRING_length
+#define ASN1_TIME_to_tm openssl_library.ASN1_TIME_to_tm
 #define BIO_clear_flags openssl_library.BIO_clear_flags
 #define BIO_ctrl openssl_library.BIO_ctrl
 #define BIO_free openssl_library.BIO_free
@@ -237,10 +245,14 @@ MU_NODISCARD int openssl_library_start(struct mu_error *err);
 #define X509_EXTENSION_free openssl_library.X509_EXTENSION_free
 #define X509_NAME_add_entry_by_txt openssl_library.X509_NAME_add_entry_by_txt
 #define X509_NAME_get_text_by_NID openssl_library.X509_NAME_get_text_by_NID
+#define X509_STORE_CTX_free openssl_library.X509_STORE_CTX_free
 #define X509_STORE_CTX_get0_cert openssl_library.X509_STORE_CTX_get0_cert
+#define X509_STORE_CTX_get0_chain openssl_library.X509_STORE_CTX_get0_chain
 #define X509_STORE_CTX_get_current_cert openssl_library.X509_STORE_CTX_get_current_cert
 #define X509_STORE_CTX_get_error openssl_library.X509_STORE_CTX_get_error
 #define X509_STORE_CTX_get_ex_data openssl_library.X509_STORE_CTX_get_ex_data
+#define X509_STORE_CTX_init openssl_library.X509_STORE_CTX_init
+#define X509_STORE_CTX_new openssl_library.X509_STORE_CTX_new
 #define X509_STORE_free openssl_library.X509_STORE_free
 #define X509_STORE_load_file openssl_library.X509_STORE_load_file
 #define X509_STORE_load_path openssl_library.X509_STORE_load_path
@@ -257,6 +269,7 @@ MU_NODISCARD int openssl_library_start(struct mu_error *err);
 #define X509_digest openssl_library.X509_digest
 #define X509_free openssl_library.X509_free
 #define X509_get0_notAfter openssl_library.X509_get0_notAfter
+#define X509_get0_notBefore openssl_library.X509_get0_notBefore
 #define X509_get_ext_d2i openssl_library.X509_get_ext_d2i
 #define X509_get_serialNumber openssl_library.X509_get_serialNumber
 #define X509_get_subject_name openssl_library.X509_get_subject_name
@@ -269,6 +282,7 @@ MU_NODISCARD int openssl_library_start(struct mu_error *err);
 #define X509_set_version openssl_library.X509_set_version
 #define X509_sign openssl_library.X509_sign
 #define X509_time_adj_ex openssl_library.X509_time_adj_ex
+#define X509_verify_cert openssl_library.X509_verify_cert
 #define X509_verify_cert_error_string openssl_library.X509_verify_cert_error_string
 #define d2i_PKCS12 openssl_library.d2i_PKCS12
 #endif

@@ -11,6 +11,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "tls/openssl_library.h"
+#include "tls/tls_ends.h"
 #include "tls/tls_identity.h"
 #include "tls/tls_words.h"
 
@@ -37,6 +38,7 @@ struct material {
     struct tls_identity identity;
     X509_STORE *trusted;
     SSL_CTX *server, *client;
+    struct tls_ends ends;
 };
 
 struct tls_context {
@@ -196,6 +198,7 @@ static int load(const struct tls_settings *s, struct material *out, struct mu_er
         material_release(&m);
         return status;
     }
+    m.ends = tls_ends_of(&m.identity, m.trusted);
     *out = m;
     return 0;
 }
@@ -303,6 +306,11 @@ void tls_context_refresh(struct tls_context *c, int64_t wall_ms)
         }
     }
     check_end(c, wall_ms);
+}
+
+const struct tls_ends *tls_context_ends(const struct tls_context *c)
+{
+    return &c->now.ends;
 }
 
 /* ---- sessions ---- */

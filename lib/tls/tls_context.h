@@ -42,6 +42,8 @@ void tls_context_destroy(struct tls_context *c);
  * after two consecutive calls have seen it in the same state, so that a half-written file
  * is not used. wall_ms is the time since 1970. */
 void tls_context_refresh(struct tls_context *c, int64_t wall_ms);
+/* Of the certificate in use: see tls_ends.h. */
+const struct tls_ends *tls_context_ends(const struct tls_context *c);
 
 struct tls_session *tls_context_accept(const struct tls_context *c);
 /* host is the host name or address of the server, without its port. */

@@ -17,21 +17,21 @@ def _openssl(*words):
 
 
 class Authority:
-    def __init__(self, directory, name="Test CA"):
+    def __init__(self, directory, name="Test CA", days=30):
         self.dir = pathlib.Path(directory)
         self.dir.mkdir(parents=True)
         self.ca = self.dir / "ca.pem"
-        _openssl("req", "-x509", *KEY, "-subj", f"/CN={name}", "-days", 30, "-keyout", self.dir / "ca.key", "-out", self.ca)
+        _openssl("req", "-x509", *KEY, "-subj", f"/CN={name}", "-days", days, "-keyout", self.dir / "ca.key", "-out", self.ca)
         self.issue("node")
 
-    def issue(self, name, hosts="IP:127.0.0.1,DNS:localhost", expired=False):
+    def issue(self, name, hosts="IP:127.0.0.1,DNS:localhost", expired=False, days=30):
         """Write NAME.pem and NAME.key. A new certificate replaces the old one at once, as tools that renew certificates do it."""
         request, extensions = self.dir / f"{name}.csr", self.dir / f"{name}.ext"
         fresh, fresh_key = self.dir / f"{name}.pem.new", self.dir / f"{name}.key.new"
         extensions.write_text(f"subjectAltName={hosts}\n")
         _openssl("req", *KEY, "-subj", f"/CN={name}", "-keyout", fresh_key, "-out", request)
         # A negative number of days makes a certificate that has expired.
-        _openssl("x509", "-req", "-in", request, "-CA", self.ca, "-CAkey", self.dir / "ca.key", "-CAcreateserial", "-days", -1 if expired else 30,
+        _openssl("x509", "-req", "-in", request, "-CA", self.ca, "-CAkey", self.dir / "ca.key", "-CAcreateserial", "-days", -1 if expired else days,
                  "-extfile", extensions, "-out", fresh)
         fresh_key.rename(self.dir / f"{name}.key")
         fresh.rename(self.dir / f"{name}.pem")

@@ -9,6 +9,8 @@ const WAIT_MS = 60_000;
 export const MUSTER = process.env.MUSTER_TEST_BINARY ?? "build/muster";
 /* `muster local` would change the machine's routes and rules, and take its port 80. */
 const NO_TRAFFIC = { MUSTER_SERVICES: "false", MUSTER_GATEWAY: "false" };
+/* A nearly full disk of this machine is no problem of a test's cluster. */
+const ANY_DISK = { MUSTER_SUPPLIES_DISK_PERCENT: "100" };
 
 /* Find free ports between 10000 and 20000. The kernel gives outgoing connections ports
  * from 32768 upwards, so no connection can take a chosen port before Muster listens on
@@ -66,7 +68,7 @@ export class Cluster {
   async start(): Promise<void> {
     if (this.ports.length === 0) this.ports = await freePorts(3);
     const log = openSync(join(this.dir, "log"), "a");
-    this.process = spawn(MUSTER, ["local", ...this.flags()], { stdio: ["ignore", log, log], env: { ...process.env, ...NO_TRAFFIC } });
+    this.process = spawn(MUSTER, ["local", ...this.flags()], { stdio: ["ignore", log, log], env: { ...process.env, ...NO_TRAFFIC, ...ANY_DISK } });
     await until("muster answers", async () => (await fetch(`${this.url}/v2/info`, { headers: this.headers() })).ok);
   }
 

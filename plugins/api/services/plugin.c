@@ -9,6 +9,7 @@
 
 #include "common/alloc.h"
 #include "common/list.h"
+#include "common/supplies.h"
 #include "common/to_leader.h"
 #include "common/traffic/gateway_keys.h"
 #include "common/traffic/isolation.h"
@@ -345,9 +346,21 @@ static void tell_of_services(struct services *s, const struct mu_problem_reader 
     }
 }
 
+static void tell_of_blocks(const struct services *s,
+                           const struct mu_problem_reader *reader)
+{
+    static const struct plug_limit blocks = {
+        "limit/blocks", "blocks of addresses of the private network",
+        "Remove hosts that will not come back, or choose a larger --private_range"};
+    size_t used, all;
+    prl_blocks_count(&s->leader.network.blocks, &used, &all);
+    plug_tell_if_scarce(reader, &blocks, used, all);
+}
+
 static void each_problem(void *instance, const struct mu_problem_reader *reader)
 {
     tell_of_services(instance, reader);
+    tell_of_blocks(instance, reader);
     struct mu_strings texts = {0};
     prl_problems(&((const struct services *)instance)->leader.network, &texts);
     for (size_t i = 0; i < texts.count; i++) {

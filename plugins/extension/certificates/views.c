@@ -3,6 +3,7 @@
 
 #include <muster/time.h>
 
+#include "common/supplies.h"
 #include "common/viewer.h"
 
 bool crt_is_administrator(const struct certificates *c, const char *principal)
@@ -146,7 +147,9 @@ void crt_each_problem(void *instance, const struct mu_problem_reader *reader)
     }
     bool sees_all = reader->is_survey || crt_is_administrator(c, reader->principal);
     struct crt_gateway_search search = {.reader = reader};
+    size_t in_use = 0; /* the other certificates give way by themselves */
     mu_map_foreach (e, &c->book.names) {
+        in_use += !crt_is_blank(e->value) && json_object_get(c->wanted, e->key) != NULL;
         json_auto_t *row = row_of(c, e->value, reader->principal, sees_all);
         if (c->gateways != NULL && json_object_get(row, "version") != NULL &&
             json_object_get(c->published, e->key) != NULL) {
@@ -171,6 +174,10 @@ void crt_each_problem(void *instance, const struct mu_problem_reader *reader)
         reader->tell(reader->arg, &f, NULL);
     }
     mu_map_release(&search.told);
+    static const struct plug_limit names = {
+        "limit/certificates", "certificates of sites",
+        "Replace some by a wildcard: see 'muster help https dns'"};
+    plug_tell_if_scarce(reader, &names, in_use, CRT_NAMES_MAX);
     if (c->store_failure.code < 0) {
         mu_auto_free char *text =
             mu_xasprintf("certificates wait for the registry: %s", c->store_failure.text);

@@ -127,6 +127,18 @@ bool ppl_is_pipeline(const json_t *token)
     return ppl_has(token, "kind", "pipeline");
 }
 
+/* How long before its end a token is a problem. */
+static int64_t notice_ms_of(const json_t *token)
+{
+    int64_t life_ms = plug_number(token, "expires") - plug_number(token, "created");
+    if (life_ms > 28 * PPL_DAY_MS) {
+        return 14 * PPL_DAY_MS;
+    }
+    /* A token that was made for a few days is meant to end. */
+    bool is_in_use = ppl_is_pipeline(token) && plug_number(token, "used") != 0;
+    return is_in_use && life_ms >= 7 * PPL_DAY_MS ? life_ms / 4 : 0;
+}
+
 enum ppl_token_state
 ppl_state_of(const struct ppl_book *b, const json_t *token, int64_t now_ms)
 {
@@ -139,13 +151,10 @@ ppl_state_of(const struct ppl_book *b, const json_t *token, int64_t now_ms)
         return PPL_REVOKED;
     }
     int64_t left_ms = plug_number(token, "expires") - now_ms;
-    /* A token that was made for a few days is meant to end. */
-    bool is_lasting =
-        plug_number(token, "expires") - plug_number(token, "created") > 28 * PPL_DAY_MS;
-    return left_ms <= 0                              ? PPL_EXPIRED
-           : b->is_suspended                         ? PPL_SUSPENDED
-           : is_lasting && left_ms < 14 * PPL_DAY_MS ? PPL_EXPIRING
-                                                     : PPL_ACTIVE;
+    return left_ms <= 0                    ? PPL_EXPIRED
+           : b->is_suspended               ? PPL_SUSPENDED
+           : left_ms < notice_ms_of(token) ? PPL_EXPIRING
+                                           : PPL_ACTIVE;
 }
 
 void ppl_sweep(const struct ppl_book *b, json_t *change, int64_t now_ms)

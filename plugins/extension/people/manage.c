@@ -342,3 +342,20 @@ void ppl_resume(struct ppl_call *c)
     ppl_answer_stored(c, change, 200, json_pack("{s:b}", "resumed", true),
                       mu_xstrdup("Users and tokens were resumed."));
 }
+
+void ppl_tell_of_limits(const struct people *p, const struct mu_problem_reader *reader)
+{
+    static const struct plug_limit users = {"limit/users", "users",
+                                            "Remove some with 'muster user remove'"};
+    static const struct plug_limit tokens = {"limit/tokens", "tokens",
+                                             "Revoke some with 'muster token revoke'"};
+    size_t count = 0;
+    const char *id;
+    const json_t *t;
+    json_object_foreach (p->book.shelves[PPL_TOKENS], id, t) {
+        count += ppl_is_pipeline(t);
+    }
+    plug_tell_if_scarce(reader, &users, json_object_size(p->book.shelves[PPL_USERS]),
+                        USERS_MAX);
+    plug_tell_if_scarce(reader, &tokens, count, TOKENS_MAX);
+}

@@ -3,10 +3,13 @@
 #ifndef PEOPLE_MANAGE_H
 #define PEOPLE_MANAGE_H
 
+#include "common/supplies.h"
 #include "driver.h"
 
 bool ppl_may_manage_users(const struct people *p, const char *principal);
 bool ppl_may_make_tokens(const struct people *p, const char *principal);
+/* Tell of the limits of users and tokens, if they are near. */
+void ppl_tell_of_limits(const struct people *p, const struct mu_problem_reader *reader);
 
 void ppl_show_me(struct ppl_call *c);
 void ppl_list_users(struct ppl_call *c);

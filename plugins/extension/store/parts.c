@@ -6,6 +6,7 @@
 
 #include "backup/backup_file.h"
 #include "common/alloc.h"
+#include "common/supplies.h"
 
 /* A part lives as long as the process, so callbacks may close it at any time. */
 struct mu_store {
@@ -450,6 +451,12 @@ list_problems(void *instance, void (*cb)(void *arg, const char *text), void *arg
                 plug_format("the plugin %s cannot use its stored entries (see 'A damaged "
                             "store of plugins' in the manual): %s",
                             s->name, s->damage);
+            cb(arg, text);
+        } else if (plug_is_scarce(s->bytes, s->user.max_bytes)) {
+            mu_auto_free char *text =
+                plug_format("the plugin %s stores %zu of at most %u bytes, and can soon "
+                            "store no change. Delete what it need not keep",
+                            s->name, s->bytes, s->user.max_bytes);
             cb(arg, text);
         }
     }

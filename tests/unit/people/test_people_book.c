@@ -54,6 +54,21 @@ static void a_token_warns_ends_and_is_forgotten(void **state)
     ppl_book_release(&b);
 }
 
+static void a_token_for_some_weeks_warns_only_if_it_is_in_use(void **state)
+{
+    (void)state;
+    struct ppl_book b = {0};
+    json_auto_t *store = first_store();
+    load(&b, store);
+    json_auto_t *token = json_deep_copy(ppl_token(&b, "0a"));
+    json_object_set_new(token, "expires", json_integer(20 * PPL_DAY_MS));
+    assert_int_equal(ppl_state_of(&b, token, 16 * PPL_DAY_MS), PPL_ACTIVE);
+    json_object_set_new(token, "used", json_integer(PPL_DAY_MS));
+    assert_int_equal(ppl_state_of(&b, token, 14 * PPL_DAY_MS), PPL_ACTIVE);
+    assert_int_equal(ppl_state_of(&b, token, 16 * PPL_DAY_MS), PPL_EXPIRING);
+    ppl_book_release(&b);
+}
+
 static void a_later_format_is_refused(void **state)
 {
     (void)state;
@@ -130,6 +145,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_token_warns_ends_and_is_forgotten),
+        cmocka_unit_test(a_token_for_some_weeks_warns_only_if_it_is_in_use),
         cmocka_unit_test(a_later_format_is_refused),
         cmocka_unit_test(a_revoked_token_returns_only_if_a_new_cluster_resumes_it),
     };

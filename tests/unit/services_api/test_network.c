@@ -253,6 +253,9 @@ static void a_key_has_one_host(void **state)
 {
     (void)state;
     start("10.56.0.0/13", 2);
+    size_t used, all;
+    prl_blocks_count(&(NETWORK)->blocks, &used, &all);
+    assert_true(used == 2 && all == 2047);
     own[3] = own[2];
     join(3);
     run(1000);

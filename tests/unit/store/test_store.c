@@ -375,7 +375,9 @@ static void a_bad_commit_is_refused_whole(void **state)
     }
     /* The part will be full, and then is. */
     assert_int_equal(put(&w.a, "c", ""), -EAGAIN);
+    assert_int_equal(problems(), 0);
     answer_commit(0);
+    assert_int_equal(problems(), 1);
     assert_int_equal(put(&w.a, "c", ""), MU_E_LIMIT);
     assert_int_equal(put(&w.b, "c", ""), 0);
     assert_int_equal(put(&w.a, "b", NULL), 0);

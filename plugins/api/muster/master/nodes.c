@@ -5,6 +5,7 @@
 
 #include "common/json_members.h"
 #include "common/refusal.h"
+#include "common/supplies.h"
 #include "definitions/json/members.h"
 #include "master/leader.h"
 #include "master/tasks.h"
@@ -78,6 +79,30 @@ static void write_used(struct mu_jw *w, const struct mst_node *n)
     }
 }
 
+static void write_disk_use(void *w, const struct plug_disk_use *d)
+{
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "mount", d->mount);
+    mu_jw_kv_string(w, "purpose", d->purpose);
+    plug_kv_uint(w, "used", d->used_bytes);
+    plug_kv_uint(w, "size", d->all_bytes);
+    plug_kv_uint(w, "used_inodes", d->used_inodes);
+    plug_kv_uint(w, "inodes", d->all_inodes);
+    mu_jw_object_end(w);
+}
+
+static void write_disks(struct mu_jw *w, const struct mu_host *host, const char *agent_id)
+{
+    void *instance;
+    const struct plug_disks_calls *disks =
+        host->find_interface(host, PLUG_DISKS_INTERFACE, &instance);
+    if (disks != NULL) {
+        plug_kv_array(w, "disks");
+        disks->each(instance, agent_id, write_disk_use, w);
+        mu_jw_array_end(w);
+    }
+}
+
 static void write_ports(struct mu_jw *w, const struct mu_resources *total)
 {
     plug_kv_array(w, "ports");
@@ -111,6 +136,7 @@ static void write_members(void *arg, const void *row)
      * measured. */
     mst_write_resources(w, "reserved", a->used);
     write_used(w, n);
+    write_disks(w, l->survey.m->host, a->id);
     mst_write_resources(w, "offered", a->offered);
     mu_jw_kv_int(w, "tasks", n != NULL ? n->tasks : 0);
     plug_kv_version(w, "version", "build", a->version);

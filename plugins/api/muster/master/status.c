@@ -20,6 +20,7 @@
 #include "common/json_members.h"
 #include "common/problem_keys.h"
 #include "common/seats.h"
+#include "common/supplies.h"
 #include "master/exempt.h"
 #include "master/leader.h"
 #include "master/orphans.h"
@@ -41,9 +42,27 @@ struct trouble {
     struct mu_buf names;
 };
 
+/* The app scheduler's limits. Each has two metrics: the name with "used.gauge", and with
+ * "limit.gauge". */
+static const struct {
+    const char *metric;
+    struct plug_limit limit;
+} scheduler_limits[] = {
+    {"marathon.service-ports.",
+     {"limit/service-ports", "service ports",
+      "Delete apps, or raise --local_port_max on the masters"}},
+    {"marathon.secrets.",
+     {"limit/secrets", "stored secrets", "Delete some with 'muster secret delete'"}},
+    {"marathon.secret-bytes.",
+     {"limit/secret-bytes", "bytes for secrets and their old values",
+      "Delete some with 'muster secret delete'"}},
+};
+enum { LIMITS = PLUG_COUNT_OF(scheduler_limits) };
+
 struct status_survey {
     struct mst_survey survey;
     double unusable_files, masters_without_key; /* two metrics */
+    uint64_t used[LIMITS], allowed[LIMITS];
     struct mst_exempt *exempt;
     int read_status; /* negative: the apps could not be read */
     /* Only for a survey of findings: */
@@ -396,6 +415,18 @@ static void on_metric(void *arg, const char *name, double value)
     } else if (strcmp(name, "secrets/masters_without_key") == 0) {
         s->masters_without_key = value;
     }
+    for (size_t i = 0; i < LIMITS; i++) {
+        const char *metric = scheduler_limits[i].metric;
+        size_t len = strlen(metric);
+        if (strncmp(name, metric, len) != 0) {
+            continue;
+        }
+        if (strcmp(name + len, "used.gauge") == 0) {
+            s->used[i] = (uint64_t)value;
+        } else if (strcmp(name + len, "limit.gauge") == 0) {
+            s->allowed[i] = (uint64_t)value;
+        }
+    }
 }
 
 static void metric_problems(struct summary *s, const struct status_survey *metrics)
@@ -415,6 +446,11 @@ static void metric_problems(struct summary *s, const struct status_survey *metri
                        "which",
                        masters, masters > 1 ? "masters lack" : "master lacks");
         problem(s, ABOUT("secrets", .command = "muster secret list"), text);
+    }
+    const struct mu_problem_reader reader = {.tell = on_plugin_finding, .arg = s};
+    for (size_t i = 0; i < LIMITS; i++) {
+        plug_tell_if_scarce(&reader, &scheduler_limits[i].limit, metrics->used[i],
+                            metrics->allowed[i]);
     }
 }
 

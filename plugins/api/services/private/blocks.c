@@ -61,6 +61,16 @@ static size_t slot_count(const struct prl_blocks *b)
     return (size_t)1 << (SVC_BLOCK_BITS - b->range.bits);
 }
 
+void prl_blocks_count(const struct prl_blocks *b, size_t *out_used, size_t *out_all)
+{
+    *out_used = 0;
+    *out_all = b->slots != NULL ? slot_count(b) - 1 : 0;
+    for (size_t i = 1; i <= *out_all; i++) {
+        const struct prl_holder *owner = b->slots[i].owner;
+        *out_used += owner != NULL && owner->state != PRL_REMOVED;
+    }
+}
+
 bool prl_blocks_cover(const struct prl_blocks *b, uint32_t address)
 {
     return (address - b->range.first) >> BLOCK_SHIFT < slot_count(b);

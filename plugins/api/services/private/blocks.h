@@ -85,6 +85,8 @@ void prl_blocks_stored(struct prl_blocks *b, bool has_succeeded);
 
 /* The node for the table, or NULL. The caller owns it. */
 struct svc_node *prl_blocks_peer(const struct prl_blocks *b, const char *id);
+/* Count the blocks that hosts hold, and all that they can get. */
+void prl_blocks_count(const struct prl_blocks *b, size_t *out_used, size_t *out_all);
 bool prl_blocks_cover(const struct prl_blocks *b, uint32_t address);
 /* NULL: nobody has the address' block. */
 const struct prl_holder *prl_blocks_owner(const struct prl_blocks *b, uint32_t address);

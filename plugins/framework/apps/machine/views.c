@@ -34,6 +34,7 @@
 #include "machine/moves/plan.h"
 #include "machine/orphans/adopt.h"
 #include "machine/rows.h"
+#include "machine/secrets/setting.h"
 #include "machine/secrets/values.h"
 #include "machine/states.h"
 #include "machine/store/commits.h"
@@ -869,6 +870,10 @@ void scheduler_metrics(const struct scheduler *s, mu_metric_cb cb, void *arg)
     mu_list_each (const struct deployment, d, &s->deployments, link) {
         paused += d->release.halt == HALT_PAUSED;
     }
+    uint32_t service_ports = 0;
+    for (size_t i = 0; i < s->ports.range; i++) {
+        service_ports += s->ports.uses[i] > 0;
+    }
     uint64_t silent_seconds = store_slow_ms(s, s->now.mono_ms) / 1000;
     /* The names have the form of Marathon's metrics, and some names are identical to
      * Marathon's. */
@@ -900,6 +905,12 @@ void scheduler_metrics(const struct scheduler *s, mu_metric_cb cb, void *arg)
         {"marathon.tasks.killed.counter", (double)s->stats.kills},
         {"marathon.tasks.failed.counter", (double)s->stats.failures},
         {"marathon.tasks.updates.counter", (double)s->stats.updates},
+        {"marathon.service-ports.used.gauge", service_ports},
+        {"marathon.service-ports.limit.gauge", (double)s->ports.range},
+        {"marathon.secrets.used.gauge", (double)s->secrets.by_name.count},
+        {"marathon.secrets.limit.gauge", SECRETS_COUNT_MAX},
+        {"marathon.secret-bytes.used.gauge", (double)s->secrets.sealed_bytes},
+        {"marathon.secret-bytes.limit.gauge", SECRETS_BYTES_MAX},
         {"marathon.commands.waiting.gauge", (double)s->commands.count},
         {"marathon.registry.silent.seconds.gauge", (double)silent_seconds},
         {"marathon.subscribed.gauge", s->link == LINK_SUBSCRIBED},

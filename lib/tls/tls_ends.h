@@ -1,0 +1,34 @@
+/* Says how long certificates are valid. The core offers this for the certificates that it
+ * has in use, and the extension `supplies` makes problems of them. Loop thread only. */
+#ifndef MU_TLS_TLS_ENDS_H
+#define MU_TLS_TLS_ENDS_H
+
+#include <muster/error.h>
+
+struct tls_identity;
+struct x509_store_st;
+
+/* Times of the wall clock. Zeroed: there is no such certificate. */
+struct tls_span {
+    int64_t from_ms, until_ms;
+};
+struct tls_ends {
+    struct tls_span own;
+    /* The issuer in its chain that ends first. Other trusted CAs do not count, because a
+     * bundle may keep old ones. */
+    struct tls_span authority;
+};
+
+struct tls_ends tls_ends_of(const struct tls_identity *id, struct x509_store_st *trusted);
+/* For a file with a certificate and its key. Zeroed if the file cannot be used. */
+struct tls_span tls_span_of_file(const char *path);
+
+/* This interface is no part of the stable ABI. */
+#define TLS_ENDS_INTERFACE "tls_ends"
+typedef void (*tls_ends_cb)(void *arg, const char *flag, const struct tls_ends *ends);
+struct tls_ends_calls {
+    uint32_t struct_size;
+    void (*each)(void *instance, tls_ends_cb cb, void *arg);
+};
+
+#endif

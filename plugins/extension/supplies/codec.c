@@ -1,0 +1,121 @@
+/* See codec.h. */
+#include "codec.h"
+
+#include "common/alloc.h"
+#include "common/json/codec_routes.h"
+#include "common/resource_details.h"
+
+static json_t *encode_amount(struct sup_amount a)
+{
+    return json_pack("{s:I,s:I}", "used", (json_int_t)a.used, "all", (json_int_t)a.all);
+}
+
+static struct sup_amount decode_amount(const json_t *parent, const char *key)
+{
+    int64_t used = plug_number(json_object_get(parent, key), "used");
+    int64_t all = plug_number(json_object_get(parent, key), "all");
+    if (used < 0 || all <= 0) {
+        return (struct sup_amount){0};
+    }
+    return (struct sup_amount){(uint64_t)(used < all ? used : all), (uint64_t)all};
+}
+
+static json_t *encode_disk(const struct sup_disk *d)
+{
+    return json_pack("{s:o,s:o,s:o,s:o}", "mount", plug_string(d->mount), "purpose",
+                     plug_string(d->purpose), "bytes", encode_amount(d->bytes), "inodes",
+                     encode_amount(d->inodes));
+}
+
+static void decode_disk(const json_t *json, struct sup_report *r)
+{
+    const struct sup_disk d = {.mount = sup_text_copy(plug_text(json, "mount")),
+                               .purpose = sup_text_copy(plug_text(json, "purpose")),
+                               .bytes = decode_amount(json, "bytes"),
+                               .inodes = decode_amount(json, "inodes")};
+    MU_VEC_PUSH(&r->disks, d);
+}
+
+static json_t *encode_certificate(const struct sup_certificate *c)
+{
+    return json_pack("{s:i,s:o,s:I,s:I}", "kind", (int)c->kind, "source",
+                     plug_string(c->source), "from", (json_int_t)c->from_ms, "until",
+                     (json_int_t)c->until_ms);
+}
+
+static void decode_certificate(const json_t *json, struct sup_report *r)
+{
+    int64_t kind = plug_number(json, "kind");
+    int64_t from_ms = plug_number(json, "from");
+    int64_t until_ms = plug_number(json, "until");
+    if (kind >= 0 && kind < SUP_CERTIFICATE_KINDS && until_ms > 0) {
+        const struct sup_certificate c = {.kind = (enum sup_certificate_kind)kind,
+                                          .source =
+                                              sup_text_copy(plug_text(json, "source")),
+                                          .from_ms = from_ms > 0 ? from_ms : 0,
+                                          .until_ms = until_ms};
+        MU_VEC_PUSH(&r->certificates, c);
+    }
+}
+
+char *sup_report_encode(const struct sup_report *r)
+{
+    json_t *disks = json_array();
+    json_t *certificates = json_array();
+    for (size_t i = 0; i < r->disks.count; i++) {
+        (void)json_array_append_new(disks, encode_disk(&r->disks.v[i]));
+    }
+    for (size_t i = 0; i < r->certificates.count; i++) {
+        (void)json_array_append_new(certificates,
+                                    encode_certificate(&r->certificates.v[i]));
+    }
+    json_auto_t *json =
+        json_pack("{s:b,s:o,s:o,s:o,s:o,s:o*}", "ok", true, "disks", disks,
+                  "certificates", certificates, "files", encode_amount(r->files),
+                  "connections", encode_amount(r->connections), "failure",
+                  r->failure != NULL ? plug_string(r->failure) : NULL);
+    mu_auto_free char *text = json_dumps(json, JSON_COMPACT);
+    return plug_format("%s\n", text);
+}
+
+bool sup_report_decode(const json_t *json, struct sup_report *out)
+{
+    if (!json_is_true(json_object_get(json, "ok"))) {
+        return false;
+    }
+    sup_report_release(out);
+    const json_t *disks = json_object_get(json, "disks");
+    for (size_t i = 0; i < json_array_size(disks) && i < SUP_LIST_MAX; i++) {
+        decode_disk(json_array_get(disks, i), out);
+    }
+    const json_t *certificates = json_object_get(json, "certificates");
+    for (size_t i = 0; i < json_array_size(certificates) && i < SUP_LIST_MAX; i++) {
+        decode_certificate(json_array_get(certificates, i), out);
+    }
+    out->files = decode_amount(json, "files");
+    out->connections = decode_amount(json, "connections");
+    const char *failure = plug_text(json, "failure");
+    out->failure = failure[0] != '\0' ? sup_text_copy(failure) : NULL;
+    return true;
+}
+
+bool sup_report_parse(const char *text, struct sup_report *out)
+{
+    json_auto_t *json = json_loads(text, 0, NULL);
+    return sup_report_decode(json, out);
+}
+
+char *sup_decode_disk_root(const struct mu_resource *resource)
+{
+    MU_AUTO_BUF(text, (size_t)64 * 1024);
+    struct mu_jw w;
+    mu_jw_init(&w, &text);
+    mu_jw_object_begin(&w);
+    plug_write_details(&w, resource->role);
+    mu_jw_object_end(&w);
+    json_auto_t *json = json_loads(mu_buf_str(&text), 0, NULL);
+    const json_t *source = json_object_get(json_object_get(json, "disk"), "source");
+    const json_t *place = json_object_get(source, "path");
+    place = place != NULL ? place : json_object_get(source, "mount");
+    return place != NULL ? plug_strdup(plug_text(place, "root")) : NULL;
+}

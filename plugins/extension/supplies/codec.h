@@ -1,0 +1,18 @@
+/* A report as JSON, for the way to the leader. Unknown members and kinds are left out,
+ * so a later version can add some. Any thread. */
+#ifndef SUP_CODEC_H
+#define SUP_CODEC_H
+
+#include <jansson.h>
+
+#include "report.h"
+
+/* One line, with its end. The caller frees it. */
+char *sup_report_encode(const struct sup_report *r);
+/* Replace *out. Return false, and change nothing, if the input is no report. */
+bool sup_report_decode(const json_t *json, struct sup_report *out);
+bool sup_report_parse(const char *text, struct sup_report *out);
+/* The directory of a PATH or MOUNT disk, or NULL. The caller frees it. */
+char *sup_decode_disk_root(const struct mu_resource *resource);
+
+#endif

@@ -1,0 +1,209 @@
+/* See measure.h. */
+#include "measure.h"
+
+#include <assert.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "common/alloc.h"
+#include "common/files.h"
+#include "places.h"
+
+enum { HANGS_MS = 30 * 1000 };
+
+/* ---- on the worker ---- */
+
+/* Shorten a path without links to its highest directory on the same device. */
+static void cut_to_mount(char *path, dev_t device)
+{
+    while (path[1] != '\0') {
+        char *slash = strrchr(path, '/');
+        char *end = slash == path ? slash + 1 : slash;
+        char cut = *end;
+        struct stat st;
+        *end = '\0';
+        if (stat(path, &st) < 0 || st.st_dev != device) {
+            *end = cut;
+            return;
+        }
+    }
+}
+
+static void add_purpose(struct sup_disk *d, const char *purpose)
+{
+    if (strstr(d->purpose, purpose) == NULL) {
+        mu_auto_free char *before = d->purpose;
+        d->purpose = plug_format("%s, %s", before, purpose);
+    }
+}
+
+/* devices has the device of each disk of r. */
+static int measure_place(struct sup_report *r,
+                         dev_t *devices,
+                         const char *place,
+                         const char *purpose)
+{
+    struct stat st;
+    struct statvfs fs;
+    mu_auto_free char *path = realpath(place, NULL);
+    if (path == NULL || stat(path, &st) < 0 || statvfs(path, &fs) < 0) {
+        return -errno;
+    }
+    if (fs.f_blocks == 0 || (fs.f_flag & ST_RDONLY) != 0) {
+        return 0; /* nothing can fill it */
+    }
+    for (size_t i = 0; i < r->disks.count; i++) {
+        if (devices[i] == st.st_dev) {
+            add_purpose(&r->disks.v[i], purpose);
+            return 0;
+        }
+    }
+    if (r->disks.count == SUP_LIST_MAX) {
+        return -E2BIG;
+    }
+    cut_to_mount(path, st.st_dev);
+    /* As in df, free blocks that are not available count neither as used nor as free. */
+    uint64_t used = (uint64_t)(fs.f_blocks - fs.f_bfree) * fs.f_frsize;
+    const struct sup_disk d = {
+        .mount = sup_text_copy(path),
+        .purpose = plug_strdup(purpose),
+        .bytes = {used, used + (uint64_t)fs.f_bavail * fs.f_frsize},
+        .inodes = {fs.f_files - fs.f_ffree, fs.f_files}};
+    devices[r->disks.count] = st.st_dev;
+    MU_VEC_PUSH(&r->disks, d);
+    return 0;
+}
+
+static struct sup_amount count_files(void)
+{
+    struct rlimit limit;
+    (void)getrlimit(RLIMIT_NOFILE, &limit); /* it cannot fail */
+    struct sup_amount files = {.all = limit.rlim_cur};
+    DIR *dir = opendir("/proc/self/fd");
+    if (dir == NULL) {
+        files.used = errno == EMFILE ? files.all : 0;
+        return files;
+    }
+    for (const struct dirent *e; (e = readdir(dir)) != NULL;) {
+        files.used += e->d_name[0] != '.';
+    }
+    (void)closedir(dir); /* nothing was written */
+    return files;
+}
+
+/* 0 if the kernel lacks the file. */
+static uint64_t read_count(const char *path)
+{
+    char text[32];
+    const char *at = text;
+    return plug_read_file(AT_FDCWD, path, text, sizeof(text)) > 0 ? plug_scan_u64(&at)
+                                                                  : 0;
+}
+
+static void run_measurement(void *arg)
+{
+    struct sup_meter *m = arg;
+    struct sup_report *r = &m->next;
+    dev_t devices[SUP_LIST_MAX] = {0};
+    for (size_t i = 0; i < m->places.count; i++) {
+        /* Most hosts lack some of these places. */
+        (void)measure_place(r, devices, m->places.v[i].key, m->places.v[i].value);
+    }
+    for (size_t i = 0; i < m->dirs.count; i++) {
+        int rc = measure_place(r, devices, m->dirs.v[i], "--supplies_dirs");
+        if (rc < 0 && r->failure == NULL) {
+            r->failure = plug_format("%.100s: %s. Correct --supplies_dirs", m->dirs.v[i],
+                                     mu_strerror(rc));
+        }
+    }
+    r->files = count_files();
+    r->connections.used = read_count("/proc/sys/net/netfilter/nf_conntrack_count");
+    r->connections.all = read_count("/proc/sys/net/netfilter/nf_conntrack_max");
+}
+
+/* ---- on the loop ---- */
+
+static void add_certificate(struct sup_report *r,
+                            enum sup_certificate_kind kind,
+                            const char *source,
+                            struct tls_span span)
+{
+    if (span.until_ms != 0) {
+        const struct sup_certificate c = {kind, plug_strdup(source), span.from_ms,
+                                          span.until_ms};
+        MU_VEC_PUSH(&r->certificates, c);
+    }
+}
+
+static void on_ends(void *report, const char *flag, const struct tls_ends *ends)
+{
+    add_certificate(report, SUP_OWN, flag, ends->own);
+    add_certificate(report, SUP_AUTHORITY, flag, ends->authority);
+}
+
+static void on_measurement_done(void *arg)
+{
+    struct sup_meter *m = arg;
+    m->is_busy = false;
+    mu_pairs_release(&m->places);
+    sup_report_release(&m->latest);
+    m->latest = m->next;
+    m->next = (struct sup_report){0};
+    m->measured_cb(m->arg);
+}
+
+void sup_meter_measure(struct sup_meter *m)
+{
+    uint64_t now_ms = m->host->now_ms(m->host);
+    if (m->is_busy) {
+        if (now_ms - m->began_ms >= HANGS_MS) {
+            mu_text_set(&m->latest.failure,
+                        "a file system does not answer. Check the host's mounts");
+            m->measured_cb(m->arg);
+        }
+        return;
+    }
+    void *instance;
+    const struct tls_ends_calls *tls =
+        m->host->find_interface(m->host, TLS_ENDS_INTERFACE, &instance);
+    if (tls != NULL) {
+        tls->each(instance, on_ends, &m->next);
+    }
+    add_certificate(&m->next, SUP_ZOOKEEPER, "ZooKeeper", m->zookeeper);
+    sup_places_find(m->host, m->core, m->roles, &m->places);
+    m->is_busy = true;
+    m->began_ms = now_ms;
+    plug_jobs_work(m->jobs, run_measurement, on_measurement_done, m);
+}
+
+/* This file changes only when the master joins, which is before it starts. */
+static void on_secure_dir(void *arg, const void *row)
+{
+    struct sup_meter *m = arg;
+    const struct mu_flag_row *f = row;
+    if (strcmp(f->name, "secure_dir") == 0 && f->value != NULL && f->value[0] != '\0') {
+        mu_auto_free char *path = plug_format("%s/masters/identity.pem", f->value);
+        if (access(path, R_OK) == 0) { /* otherwise OpenSSL need not be loaded */
+            m->zookeeper = tls_span_of_file(path);
+        }
+    }
+}
+
+void sup_meter_start(struct sup_meter *m)
+{
+    if ((m->roles & MU_ROLE_MASTER) != 0) {
+        (void)m->core->query(m->core, MU_Q_FLAGS, NULL, on_secure_dir, m);
+    }
+}
+
+void sup_meter_release(struct sup_meter *m)
+{
+    assert(!m->is_busy);
+    mu_strings_release(&m->dirs);
+    sup_report_release(&m->latest);
+}

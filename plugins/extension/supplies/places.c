@@ -1,0 +1,101 @@
+/* See places.h. */
+#include "places.h"
+
+#include "codec.h"
+#include "common/alloc.h"
+#include "common/supplies.h"
+
+enum { PLACES_MAX = 256 };
+
+static void add_place(struct mu_pairs *out, const char *path, const char *purpose)
+{
+    if (path != NULL && path[0] != '\0' && out->count < PLACES_MAX &&
+        mu_pairs_get(out, path) == NULL) {
+        mu_pairs_add(out, path, purpose);
+    }
+}
+
+static void add_work_dir(struct mu_pairs *out, const char *dir)
+{
+    /* An operator may mount a disk of its own on each large part. */
+    static const char *const parts[] = {".",    "volumes", "slaves",
+                                        "meta", "images",  "replicated_log"};
+    for (size_t i = 0; dir != NULL && i < PLUG_COUNT_OF(parts); i++) {
+        mu_auto_free char *path = plug_format("%s/%s", dir, parts[i]);
+        add_place(out, path, "--work_dir");
+    }
+}
+
+static void on_own_agent(void *out, const void *row)
+{
+    const struct mu_agent_row *a = row;
+    add_work_dir(out, a->work_dir);
+    const struct mu_resources *all = a->configured;
+    for (size_t i = 0; all != NULL && i < all->count; i++) {
+        if (strcmp(all->v[i].name, "disk") == 0) {
+            mu_auto_free char *root = sup_decode_disk_root(&all->v[i]);
+            add_place(out, root, "volumes");
+        }
+    }
+}
+
+static void on_engine_dir(void *out, const char *dir)
+{
+    add_place(out, dir, "Docker");
+}
+
+static void on_directory_flag(void *out, const void *row)
+{
+    static const char *const flags[] = {"--log_dir", "--secure_dir", "--docker_store_dir",
+                                        "--fetcher_cache_dir"};
+    const struct mu_flag_row *f = row;
+    for (size_t i = 0; i < PLUG_COUNT_OF(flags); i++) {
+        if (strcmp(f->name, flags[i] + strlen("--")) == 0) {
+            add_place(out, f->value, flags[i]);
+        }
+    }
+}
+
+/* ZooKeeper does not tell its clients where it writes. These are the directories of
+ * Muster's own server and of Debian's. */
+static void on_master_flag(void *out, const void *row)
+{
+    const struct mu_flag_row *f = row;
+    if (strcmp(f->name, "zk") == 0 && f->value != NULL && f->value[0] != '\0') {
+        add_place(out, "/var/lib/muster-zookeeper", "ZooKeeper");
+        add_place(out, "/var/lib/zookeeper", "ZooKeeper");
+    }
+}
+
+static void on_own_task(void *out, const void *row)
+{
+    const struct mu_local_task_row *t = row;
+    const struct mu_volumes *all = &t->info->container.volumes;
+    for (size_t i = 0; !t->completed && i < all->count; i++) {
+        const struct mu_volume *v = &all->v[i];
+        if (!v->read_only && v->host_path != NULL && v->host_path[0] == '/') {
+            add_place(out, v->host_path, "volumes");
+        }
+    }
+}
+
+void sup_places_find(const struct mu_host *host,
+                     const struct mu_core *core,
+                     uint32_t roles,
+                     struct mu_pairs *out)
+{
+    /* In a process without an agent, the agent's views fail and add nothing. */
+    (void)core->query(core, MU_Q_LOCAL_AGENT, NULL, on_own_agent, out);
+    add_work_dir(out, host->work_dir(host));
+    void *instance;
+    const struct plug_engine_dirs_calls *engine =
+        host->find_interface(host, PLUG_ENGINE_DIRS_INTERFACE, &instance);
+    if (engine != NULL) {
+        engine->each(instance, on_engine_dir, out);
+    }
+    if ((roles & MU_ROLE_MASTER) != 0) {
+        (void)core->query(core, MU_Q_FLAGS, NULL, on_master_flag, out);
+    }
+    (void)core->query(core, MU_Q_FLAGS, NULL, on_directory_flag, out);
+    (void)core->query(core, MU_Q_LOCAL_TASKS, NULL, on_own_task, out);
+}

@@ -1,0 +1,230 @@
+/* The extension `supplies`: its flags, its routes and its interfaces. See README.md. */
+#include <muster/kind/extension.h>
+
+#include "codec.h"
+#include "common/alloc.h"
+#include "common/hops.h"
+#include "common/json/codec_routes.h"
+#include "common/supplies.h"
+#include "members.h"
+
+struct supplies {
+    const struct mu_host *host;
+    struct sup_rules rules;
+    struct plug_jobs jobs;
+    struct sup_meter meter;
+    struct sup_members members;
+    struct mu_http_exchange *asker; /* it waits for the measurement; NULL: none */
+    bool has_rules;                 /* a flag for masters was given */
+    bool is_stopping;
+};
+
+/* ---- the leader's question ---- */
+
+static void on_measured(void *arg)
+{
+    static const struct mu_http_header type = {"Content-Type", "application/json"};
+    struct supplies *s = arg;
+    mu_auto_free char *line = sup_report_encode(&s->meter.latest);
+    sup_members_own_report(&s->members, line);
+    if (s->asker != NULL) {
+        s->host->http_reply(mu_steal(&s->asker), 200, &type, 1, line, strlen(line));
+    }
+}
+
+static void on_asker_left(void *arg)
+{
+    ((struct supplies *)arg)->asker = NULL;
+}
+
+static void
+on_question(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct supplies *s = arg;
+    (void)req;
+    if (s->asker != NULL || s->is_stopping) {
+        plug_refuse(s->host, x, 503, "This process cannot measure now. Try again.");
+        return;
+    }
+    s->asker = x;
+    s->host->http_on_close(x, on_asker_left, s);
+    sup_meter_measure(&s->meter);
+}
+
+static void on_question_to_agent(void *arg,
+                                 struct mu_http_exchange *x,
+                                 const struct mu_http_request *req)
+{
+    const struct supplies *s = arg;
+    /* A person's request has the same peer, if the master has passed it on. */
+    if (strncmp(req->peer, "master ", strlen("master ")) != 0 ||
+        plug_hops_was_passed(req)) {
+        plug_refuse(s->host, x, 403, "Only the leader may ask. Use 'muster node show'.");
+    } else {
+        on_question(arg, x, req);
+    }
+}
+
+/* ---- interfaces ---- */
+
+static void each_problem(void *instance, const struct mu_problem_reader *reader)
+{
+    const struct supplies *s = instance;
+    struct sup_verdict v = {
+        .rules = s->rules, .wall_ms = s->host->wall_ms(s->host), .reader = reader};
+    sup_members_judge(&s->members, &v);
+    sup_verdict_end(&v);
+}
+
+static void
+each_disk(void *instance, const char *agent_id, plug_disk_use_cb cb, void *arg)
+{
+    const struct supplies *s = instance;
+    const struct sup_report *r = sup_members_get(&s->members, agent_id);
+    for (size_t i = 0; r != NULL && i < r->disks.count; i++) {
+        const struct sup_disk *d = &r->disks.v[i];
+        const struct plug_disk_use use = {.mount = d->mount,
+                                          .purpose = d->purpose,
+                                          .used_bytes = d->bytes.used,
+                                          .all_bytes = d->bytes.all,
+                                          .used_inodes = d->inodes.used,
+                                          .all_inodes = d->inodes.all};
+        cb(arg, &use);
+    }
+}
+
+/* ---- life ---- */
+
+static const struct mu_flag supplies_flags[] = {
+    {"dirs", MU_FLAG_LIST, 0, NULL, "DIR,...",
+     "More directories on this host whose disks are watched, such as the dataDir of your "
+     "own ZooKeeper."},
+    {"disk_percent", MU_FLAG_INT, 0, "90", NULL,
+     "For masters. A disk of any host is a problem if more than this percentage of its "
+     "bytes or inodes is used. With 100, none is."},
+    {"certificate_notice", MU_FLAG_DURATION, 0, "0secs", NULL,
+     "For masters. The certificate of a host or of its CA is a problem for this long "
+     "before it expires. With 0secs, that is a twelfth of its lifetime, from 14 to 90 "
+     "days."},
+    {"interval", MU_FLAG_DURATION, 0, "10secs", NULL,
+     "For masters. The time between two measurements of a host."},
+    {0},
+};
+
+static int supplies_create(const struct mu_host *host,
+                           const struct mu_flags *values,
+                           void **out_instance,
+                           struct mu_error *err)
+{
+    int64_t percent = mu_flags_int(values, "disk_percent");
+    uint64_t interval_ms = mu_flags_duration_ms(values, "interval");
+    if (percent < 1 || percent > 100) {
+        return mu_fail(err, MU_E_INVALID,
+                       "--supplies_disk_percent must be from 1 to 100");
+    }
+    if (interval_ms < 100 || interval_ms > UINT64_C(3600000)) {
+        return mu_fail(err, MU_E_INVALID,
+                       "--supplies_interval must be from 100ms to 1hrs");
+    }
+    struct supplies *s = PLUG_NEW(struct supplies);
+    s->host = host;
+    s->jobs.host = host;
+    s->rules.disk_percent = (uint32_t)percent;
+    s->rules.notice_ms = (int64_t)mu_flags_duration_ms(values, "certificate_notice");
+    s->has_rules = mu_flags_is_set(values, "disk_percent") ||
+                   mu_flags_is_set(values, "certificate_notice") ||
+                   mu_flags_is_set(values, "interval");
+    s->meter = (struct sup_meter){
+        .host = host, .jobs = &s->jobs, .measured_cb = on_measured, .arg = s};
+    s->members = (struct sup_members){.meter = &s->meter, .interval_ms = interval_ms};
+    const char *const *dirs = NULL;
+    size_t count = mu_flags_list(values, "dirs", &dirs);
+    for (size_t i = 0; i < count; i++) {
+        mu_strings_add(&s->meter.dirs, dirs[i]);
+    }
+    *out_instance = s;
+    return 0;
+}
+
+static void supplies_attach(void *instance, uint32_t roles, const struct mu_core *core)
+{
+    struct supplies *s = instance;
+    s->meter.roles = roles;
+    s->meter.core = core;
+}
+
+static int supplies_start(void *instance, struct mu_error *err)
+{
+    struct supplies *s = instance;
+    const struct mu_http_route of_agent = {.struct_size = sizeof(of_agent),
+                                           .action = MU_ACTION_READ,
+                                           .listener = "agent",
+                                           .method = "POST",
+                                           .pattern = SUP_REPORT_PATH,
+                                           .handler = on_question_to_agent,
+                                           .arg = s};
+    const struct mu_http_route of_master = {.struct_size = sizeof(of_master),
+                                            .action = MU_ACTION_REGISTER_MASTERS,
+                                            .listener = "master",
+                                            .method = "GET",
+                                            .pattern = SUP_REPORT_PATH,
+                                            .handler = on_question,
+                                            .arg = s};
+    int rc = 0;
+    if (s->has_rules && (s->meter.roles & MU_ROLE_MASTER) == 0) {
+        /* This is no error, because a master and an agent may share an environment. */
+        s->host->log(
+            s->host, MU_INFO,
+            "an agent uses only --supplies_dirs: give the other flags to the masters",
+            NULL);
+    }
+    sup_meter_start(&s->meter);
+    if ((s->meter.roles & MU_ROLE_AGENT) != 0) {
+        rc = s->host->http_serve(s->host, &of_agent, err);
+    }
+    if (rc < 0 || (s->meter.roles & MU_ROLE_MASTER) == 0) {
+        return rc;
+    }
+    rc = s->host->http_serve(s->host, &of_master, err);
+    if (rc == 0) {
+        sup_members_start(&s->members);
+    }
+    return rc;
+}
+
+static void supplies_stop(void *instance, mu_cb stopped_cb, void *arg)
+{
+    struct supplies *s = instance;
+    s->is_stopping = true;
+    sup_members_stop(&s->members);
+    plug_jobs_wait(&s->jobs, stopped_cb, arg);
+}
+
+static void supplies_destroy(void *instance)
+{
+    sup_meter_release(&((struct supplies *)instance)->meter);
+    free(instance);
+}
+
+static const struct mu_api_ops supplies_ops = {sizeof(supplies_ops), supplies_attach};
+static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
+                                                      each_problem};
+static const struct plug_disks_calls disks_calls = {sizeof(disks_calls), each_disk};
+static const struct mu_interface supplies_offers[] = {
+    {MU_PROBLEMS_INTERFACE, &problem_calls}, {PLUG_DISKS_INTERFACE, &disks_calls}, {0}};
+
+MU_PLUGIN_DEFINE(extension_supplies) = {
+    MU_PLUGIN_HEAD,
+    .kind = MU_KIND_EXTENSION,
+    .name = "supplies",
+    .version = MU_PLUGIN_VERSION,
+    .summary = "announces disks that fill up, and certificates of hosts that expire",
+    .flags = supplies_flags,
+    .ops = &supplies_ops,
+    .create = supplies_create,
+    .start = supplies_start,
+    .stop = supplies_stop,
+    .destroy = supplies_destroy,
+    .interfaces = supplies_offers,
+    .roles = MU_ROLE_MASTER | MU_ROLE_AGENT,
+};

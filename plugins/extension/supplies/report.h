@@ -1,0 +1,47 @@
+/* What one master or agent has left of the things that run out. A report holds facts, and
+ * no verdict. It owns its strings, and a zeroed one is empty. Any thread. */
+#ifndef SUP_REPORT_H
+#define SUP_REPORT_H
+
+#include <muster/task.h>
+
+#include "base/vec.h"
+
+/* The longest list and the longest text. A whole report fits into a line of a channel. */
+enum { SUP_LIST_MAX = 64, SUP_TEXT_MAX = 200 };
+
+struct sup_amount {
+    uint64_t used, all; /* all is 0 if there is no limit, or it is not known */
+};
+
+struct sup_disk {
+    char *mount;
+    char *purpose; /* "--work_dir, Docker" */
+    struct sup_amount bytes, inodes;
+};
+
+/* These numbers are sent to other versions. */
+enum sup_certificate_kind {
+    SUP_OWN,
+    SUP_AUTHORITY,
+    SUP_ZOOKEEPER,
+    SUP_CERTIFICATE_KINDS
+};
+struct sup_certificate {
+    enum sup_certificate_kind kind;
+    char *source; /* "--ssl_cert_file" */
+    int64_t from_ms, until_ms;
+};
+
+struct sup_report {
+    MU_VEC(struct sup_disk) disks;
+    MU_VEC(struct sup_certificate) certificates;
+    struct sup_amount files, connections;
+    char *failure; /* why a disk was not measured; NULL: all were */
+};
+
+/* Copy at most SUP_TEXT_MAX bytes, with '?' for control characters. */
+char *sup_text_copy(const char *text);
+void sup_report_release(struct sup_report *r);
+
+#endif

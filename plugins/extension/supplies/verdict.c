@@ -1,0 +1,170 @@
+/* See verdict.h. */
+#include "verdict.h"
+
+#include <muster/time.h>
+
+#include "common/alloc.h"
+#include "common/supplies.h"
+
+#define DAY_MS (INT64_C(24) * 3600 * 1000)
+enum {
+    SHOWN_MAX = 10,
+    /* An agent with fewer ports has them for certain apps, which are meant to take all.
+     */
+    PORTS_MIN = 10,
+};
+
+static void tell_once(struct sup_verdict *v, const struct mu_finding *f)
+{
+    if (mu_map_put(&v->told, f->key, v) == NULL &&
+        (v->reader->is_survey || v->told.count <= SHOWN_MAX)) {
+        v->reader->tell(v->reader->arg, f, NULL);
+    }
+}
+
+/* `kind` and `detail` make the key. This function frees `text`. */
+static void tell_of_host(struct sup_verdict *v,
+                         const struct sup_subject *s,
+                         const char *kind,
+                         const char *detail,
+                         char *text)
+{
+    mu_auto_free char *key = plug_format("%s/%s%s", kind, s->host, detail);
+    mu_auto_free char *command =
+        s->is_agent ? plug_format("muster node show %s", s->host) : NULL;
+    tell_once(v, &(struct mu_finding){.key = key, .text = text, .command = command});
+    free(text);
+}
+
+/* Rounded up, as df does. */
+static uint32_t percent_of(struct sup_amount a)
+{
+    return a.all == 0 ? 0
+                      : 100 - (uint32_t)(100 * (double)(a.all - a.used) / (double)a.all);
+}
+
+static void
+judge_disk(struct sup_verdict *v, const struct sup_subject *s, const struct sup_disk *d)
+{
+    if (percent_of(d->bytes) > v->rules.disk_percent) {
+        uint64_t free_mb = (d->bytes.all - d->bytes.used) >> 20;
+        bool is_much = free_mb >= 10240;
+        char *text = plug_format(
+            "the disk %s of %s is %u%% full, with %" PRIu64
+            " %s left for %s. Free some space, or enlarge the disk%s",
+            d->mount, s->host, percent_of(d->bytes), is_much ? free_mb >> 10 : free_mb,
+            is_much ? "GB" : "MB", d->purpose,
+            s->is_agent ? ". 'muster volume move' takes a volume to another host" : "");
+        tell_of_host(v, s, "disk", d->mount, text);
+    }
+    if (percent_of(d->inodes) > v->rules.disk_percent) {
+        char *text =
+            plug_format("the disk %s of %s uses %u%% of its inodes, with %" PRIu64
+                        " files left for %s. Delete files: 'du --inodes -x' finds them",
+                        d->mount, s->host, percent_of(d->inodes),
+                        d->inodes.all - d->inodes.used, d->purpose);
+        tell_of_host(v, s, "inodes", d->mount, text);
+    }
+}
+
+static void judge_counts(struct sup_verdict *v, const struct sup_subject *s)
+{
+    const struct sup_report *r = &s->report;
+    /* A process turns clients away well before its last file. */
+    if (percent_of(r->files) > 66) {
+        char *text = plug_format(
+            "the %s on %s has %" PRIu64 " of at most %" PRIu64
+            " open files. Raise LimitNOFILE of its service, and restart it",
+            s->is_agent ? "agent" : "master", s->host, r->files.used, r->files.all);
+        tell_of_host(v, s, "files", s->is_agent ? "/agent" : "/master", text);
+    }
+    if (plug_is_scarce(r->connections.used, r->connections.all)) {
+        char *text =
+            plug_format("the kernel of %s tracks %" PRIu64 " of at most %" PRIu64
+                        " connections. Raise net.netfilter.nf_conntrack_max with sysctl",
+                        s->host, r->connections.used, r->connections.all);
+        tell_of_host(v, s, "connections", "", text);
+    }
+}
+
+/* A certificate for many years is renewed by hand, which needs more time. */
+static int64_t notice_ms_of(const struct sup_rules *rules,
+                            const struct sup_certificate *c)
+{
+    if (rules->notice_ms != 0) {
+        return rules->notice_ms;
+    }
+    int64_t part_ms = (c->until_ms - c->from_ms) / 12;
+    return part_ms < 14 * DAY_MS   ? 14 * DAY_MS
+           : part_ms > 90 * DAY_MS ? 90 * DAY_MS
+                                   : part_ms;
+}
+
+static void judge_certificate(struct sup_verdict *v,
+                              const struct sup_subject *s,
+                              const struct sup_certificate *c)
+{
+    if (c->until_ms - v->wall_ms > notice_ms_of(&v->rules, c)) {
+        return;
+    }
+    char end[MU_TIME_TEXT];
+    mu_time_format(c->until_ms, end);
+    const char *verb = c->until_ms > v->wall_ms ? "expires" : "has expired";
+    if (c->kind == SUP_AUTHORITY) {
+        mu_auto_free char *key = plug_format("authority/%s", end);
+        mu_auto_free char *text = plug_format(
+            "the certificate of the CA that has signed %s of %s %s on %.10s. Replace it "
+            "on all hosts: see 'Change passwords and the CA' in the manual",
+            c->source, s->host, verb, end);
+        tell_once(v, &(struct mu_finding){.key = key, .text = text});
+        return;
+    }
+    const char *remedy =
+        c->kind == SUP_ZOOKEEPER
+            ? "Remove this master with 'muster master remove', and let it join again"
+            : "Replace the file, which needs no restart. For the files of 'muster init', "
+              "see 'Change passwords and the CA' in the manual";
+    mu_auto_free char *detail = plug_format("/%s/%.10s", c->source, end);
+    char *text = plug_format("the certificate of %s (%s) %s on %.10s. %s", s->host,
+                             c->source, verb, end, remedy);
+    tell_of_host(v, s, "own-certificate", detail, text);
+}
+
+void sup_verdict_add(struct sup_verdict *v, const struct sup_subject *s)
+{
+    const struct sup_report *r = &s->report;
+    for (size_t i = 0; i < r->certificates.count; i++) {
+        judge_certificate(v, s, &r->certificates.v[i]);
+    }
+    if (s->ports.all >= PORTS_MIN && plug_is_scarce(s->ports.used, s->ports.all)) {
+        char *text = plug_format(
+            "tasks have %" PRIu64 " of the %" PRIu64
+            " ports of %s. Add a host, or add ports to the agent's --resources",
+            s->ports.used, s->ports.all, s->host);
+        tell_of_host(v, s, "ports", "", text);
+    }
+    if (s->is_stale) {
+        return;
+    }
+    for (size_t i = 0; i < r->disks.count; i++) {
+        judge_disk(v, s, &r->disks.v[i]);
+    }
+    judge_counts(v, s);
+    if (r->failure != NULL) {
+        char *text =
+            plug_format("a disk of %s cannot be measured: %s", s->host, r->failure);
+        tell_of_host(v, s, "unmeasured", "", text);
+    }
+}
+
+void sup_verdict_end(struct sup_verdict *v)
+{
+    if (!v->reader->is_survey && v->told.count > SHOWN_MAX) {
+        mu_auto_free char *text = plug_format(
+            "hosts have %zu more such problems. 'muster node list' shows their disks",
+            v->told.count - SHOWN_MAX);
+        const struct mu_finding f = {.key = "supplies", .text = text};
+        v->reader->tell(v->reader->arg, &f, NULL);
+    }
+    mu_map_release(&v->told);
+}

@@ -1,0 +1,132 @@
+/* The leader's verdict on the reports of hosts, which come through the real codec. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include <muster/buf.h>
+
+#include "codec.h"
+#include "common/alloc.h"
+#include "verdict.h"
+
+#define DAY_MS (INT64_C(24) * 3600 * 1000)
+#define NOW_MS (20000 * DAY_MS)
+
+struct heard {
+    size_t count;
+    char last[1000];
+};
+
+static void on_problem(void *arg, const struct mu_finding *f, const char *quote)
+{
+    struct heard *h = arg;
+    (void)quote;
+    h->count++;
+    snprintf(h->last, sizeof(h->last), "%s", f->text);
+}
+
+/* Each host has a master and an agent with this report. ' stands for ". */
+static struct heard judge(const char *members, int hosts, bool is_survey, bool is_stale)
+{
+    struct heard h = {0};
+    const struct mu_problem_reader reader = {NULL, is_survey, on_problem, &h};
+    struct sup_verdict v = {
+        .rules = {.disk_percent = 90}, .wall_ms = NOW_MS, .reader = &reader};
+    struct sup_subject s = {.is_stale = is_stale};
+    mu_auto_free char *json = plug_format("{'ok':true,%s}", members);
+    for (char *c = json; (c = strchr(c, '\'')) != NULL;) {
+        *c = '"';
+    }
+    assert_true(sup_report_parse(json, &s.report));
+    mu_auto_free char *again = sup_report_encode(&s.report);
+    assert_true(sup_report_parse(again, &s.report));
+    for (int i = 0; i < 2 * hosts; i++) {
+        mu_auto_free char *name = plug_format("h%d", i / 2);
+        s.host = name;
+        s.is_agent = i % 2 == 0;
+        sup_verdict_add(&v, &s);
+    }
+    sup_verdict_end(&v);
+    sup_report_release(&s.report);
+    return h;
+}
+
+static void each_amount_has_its_threshold(void **state)
+{
+    static const struct {
+        const char *members;
+        size_t count;
+        const char *text;
+    } rows[] = {
+        {"'disks':[{'bytes':{'used':900,'all':1000}}]", 0, ""},
+        {"'disks':[{'mount':'/a\\n','bytes':{'used':901,'all':1000}}]", 1,
+         "/a? of h0 is 91% full"},
+        {"'disks':[{'bytes':{'used':2000,'all':1000}}]", 1, "100% full, with 0 MB"},
+        {"'disks':[{'bytes':{'used':-1,'all':1000}},7]", 0, ""},
+        {"'disks':[{'inodes':{'used':95,'all':100}}]", 1, "5 files left"},
+        {"'disks':[{'inodes':{'used':0,'all':0}}]", 0, ""},
+        {"'files':{'used':600,'all':1024}", 0, ""},
+        {"'files':{'used':700,'all':1024}", 2, "LimitNOFILE"},
+        {"'connections':{'used':89,'all':100}", 0, ""},
+        {"'connections':{'used':90,'all':100}", 1, "nf_conntrack_max"},
+        {"'failure':'it hangs'", 1, "cannot be measured: it hangs"},
+    };
+    (void)state;
+    for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
+        struct heard h = judge(rows[i].members, 1, false, false);
+        assert_int_equal(h.count, rows[i].count);
+        assert_non_null(strstr(h.last, rows[i].text));
+        assert_int_equal(judge(rows[i].members, 1, false, true).count, 0);
+    }
+}
+
+static void the_notice_of_a_certificate_follows_its_lifetime(void **state)
+{
+    static const struct {
+        int kind, days, days_left;
+        size_t count; /* for three hosts */
+        const char *text;
+    } rows[] = {
+        {SUP_OWN, 90, 15, 0, ""},
+        {SUP_OWN, 90, 13, 3, "expires on"},
+        {SUP_OWN, 365, 29, 3, "Replace the file"},
+        {SUP_OWN, 365, -1, 3, "has expired"},
+        {SUP_AUTHORITY, 3650, 91, 0, ""},
+        {SUP_AUTHORITY, 3650, 89, 1, "the CA"},
+        {SUP_ZOOKEEPER, 3650, 1, 3, "join again"},
+        {SUP_CERTIFICATE_KINDS, 90, 1, 0, ""},
+    };
+    (void)state;
+    for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
+        long long until_ms = NOW_MS + rows[i].days_left * DAY_MS;
+        mu_auto_free char *members =
+            plug_format("'certificates':[{'kind':%d,'from':%lld,'until':%lld}]",
+                        rows[i].kind, until_ms - rows[i].days * DAY_MS, until_ms);
+        /* A host whose certificate has expired cannot answer, so its report is stale. */
+        struct heard h = judge(members, 3, false, true);
+        assert_int_equal(h.count, rows[i].count);
+        assert_non_null(strstr(h.last, rows[i].text));
+    }
+}
+
+static void only_the_status_cuts_a_long_list(void **state)
+{
+    const char *full = "'disks':[{'bytes':{'used':99,'all':100}}]";
+    (void)state;
+    struct heard h = judge(full, 30, false, false);
+    assert_non_null(strstr(h.last, "20 more"));
+    assert_int_equal(judge(full, 30, true, false).count, 30);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_amount_has_its_threshold),
+        cmocka_unit_test(the_notice_of_a_certificate_follows_its_lifetime),
+        cmocka_unit_test(only_the_status_cuts_a_long_list),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
