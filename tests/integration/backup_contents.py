@@ -164,8 +164,7 @@ def a_backup_that_shrinks_stops_pruning():
         return [text for text in c.get("/muster/status")["problems"] if "has shrunk" in text]
 
     backup = {**BACKUP, "keep": {"last": 1}}
-    hook = Webhook()
-    with cluster.Cluster(QUICK, docker="") as c:
+    with Webhook() as hook, cluster.Cluster(QUICK, docker="") as c:
         muster(c, "alert", "add", "hook", *hook.options(c.dir))
         add_target(c)
         define(c, ["data", "media"], backup)
