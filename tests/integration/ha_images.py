@@ -1,4 +1,5 @@
 """Pushed images: uploads, refusals, rights and retention on one master, and copies on three. Run it under with-dockerd, whose network keeps port 5052 free."""
+import contextlib
 import gzip
 import hashlib
 import io
@@ -8,6 +9,7 @@ import platform
 import pathlib
 import shutil
 import socket
+import subprocess
 import tarfile
 import tempfile
 
@@ -37,9 +39,9 @@ def layer(files):
 class Image:
     """Busybox, and a layer with the file /data."""
 
-    def __init__(self, repository, data, **changes):
+    def __init__(self, repository, data, has_shell=True, **changes):
         with open(shutil.which("busybox"), "rb") as f:
-            tars = [layer({"bin/sh": f.read()}), layer({"data": data})]
+            tars = [layer({"bin/sh": f.read() if has_shell else b""}), layer({"data": data})]
         config = json.dumps({"architecture": {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()], "os": "linux", "config": {},
                              "rootfs": {"type": "layers", "diff_ids": [digest(t) for t in tars]}}).encode()
         self.layers = [gzip.compress(t, 1, mtime=0) for t in tars]
@@ -235,6 +237,51 @@ def one_master():
         retention(c, web)
 
 
+def release(c, image):
+    """No task runs, so the release is cheap. Returns its version."""
+    change = {**image.push(c.ask).app(f"/{image.repository}"), "instances": 0}
+    version = expect(cluster.when_unlocked(lambda: c.ask("PUT", "/v2/apps", [change])), 200)["version"]
+    wait(lambda: c.ask("GET", "/v2/deployments")[2] in ([], "[]"), "the release ends")
+    return version
+
+
+def of_size(repository, megabytes):
+    """An image that cannot run, with one large layer."""
+    return Image(repository, os.urandom(int(megabytes * 2**20)), has_shell=False)
+
+
+def old_images_give_way():
+    def room_problems():
+        return [p for p in c.get("/muster/status")["problems"] if "raise --images_size" in p]
+    with Cluster(flags=["--images_size=1MB"], docker="") as c:
+        of_run, replaced, of_job, unused = (of_size("shop/job", 0.01) for _ in range(4))
+        for image in of_run, replaced, of_job:
+            c.accepted("PUT", "/muster/jobs/shop.job", {"id": "shop.job", "run": {"cmd": "true", "cpus": 99, "docker": {"image": image.push(c.ask).name}}})
+            if image is of_run:
+                c.accepted("POST", "/muster/jobs/shop.job/runs")
+        unused.push(c.ask)
+        images = [of_size("shop/web", 0.2) for _ in range(7)]
+        versions = [release(c, image) for image in images]
+        staying = {i.name for i in (of_run, of_job, unused, *images[3:])}
+        expect(of_size("blog/web", 0.6).ask_missing(c.ask), 413, "the last good versions")
+        check({i["name"] for i in c.get("/muster/images")["images"]} == staying, "the oldest images have gone, and none for a refused push", c.get("/muster/images"))
+        check(sum(f.stat().st_size for f in c.dir.glob("work/pushed_images/*") if not f.suffix) <= 1 << 20, "their files have gone too")
+        expect(c.ask("PUT", "/v2/apps/shop/web", {"version": versions[2]}), 422, "give way when the masters need room")
+        check(c.app("shop/web")["version"] == versions[-1] and not room_problems(), "nothing has changed, and nothing is wrong")
+
+        first, second = of_size("blog/web", 0.25), of_size("mail/web", 0.25)
+        second.missing(c.ask)
+        first.upload(c.ask)
+        for blob in second.blobs.values():
+            expect(second.put(c.ask, blob, 0), 200)
+        for image in first, second:
+            expect(image.record(c.ask), 200)
+        wait(room_problems, "the status warns of images that cannot give way")
+        c.accepted("PUT", "/v2/apps/shop/web", {"version": versions[-2]})
+        expect(c.ask("DELETE", f"/muster/images?name={first.name}"), 200)
+        wait(lambda: not room_problems(), "the remedy ends the problem")
+
+
 class Masters(Site):
     """Three masters with TLS and passwords. The user `blog` may change only /blog."""
 
@@ -253,7 +300,7 @@ class Masters(Site):
     def ask(self, method, path, body=None, user=None, port=3):
         try:
             status, text = secure.ask(self.ports[port + MASTERS.index(self.through)], path, self.ca, user or self.user, method,
-                                      json.dumps(body) if isinstance(body, dict) else body)
+                                      json.dumps(body) if isinstance(body, (dict, list)) else body)
         except OSError:
             return 0, {}, None
         return status, {}, json.loads(text) if text.startswith("{") else text
@@ -314,11 +361,39 @@ def copies(s):
     check(damaged.read_bytes() == web.layers[0], "with the right bytes")
 
 
-def three_masters():
+def small_disks(s):
+    """The standbys' disks hold three images, and the leader's has much more room."""
+    s.start("m1")
+    wait(lambda: s.ask("GET", "/ping")[0], "the first master answers")
+    with contextlib.ExitStack() as mounts:
+        for name in "m2", "m3":
+            s.join("master", name)
+            shelf = s.work_dir(name) / "pushed_images"
+            shelf.mkdir(parents=True)
+            subprocess.run(["mount", "-t", "tmpfs", "-o", "size=2m", "shelf", shelf], check=True)
+            mounts.callback(subprocess.run, ["umount", "--lazy", shelf], check=True)
+            s.start(name)
+        images = [of_size("shop/web", 0.27) for _ in range(7)]
+        for image in images:
+            if image is images[5]:
+                s.processes["m1"].stop()
+                s.through = "m2"
+            for path in "/muster/images", "/muster/jobs", "/v2/apps":
+                s.get(path)
+            release(s, image)
+            wait(lambda: has_files(s.work_dir("m2"), image) and has_files(s.work_dir("m3"), image), "both small disks have the image")
+        check({i["name"] for i in s.get("/muster/images")["images"]} == {i.name for i in images[4:]}, "the newest images stay, also after a failover")
+
+
+def old_images_give_way_on_small_disks():
+    three_masters(small_disks)
+
+
+def three_masters(story=copies):
     root = pathlib.Path(tempfile.mkdtemp(prefix="muster-ha-images-"))
     site = Masters(root)
     try:
-        copies(site)
+        story(site)
     except BaseException:
         secure.print_logs(root)
         raise
@@ -332,4 +407,4 @@ def three_masters():
 
 if __name__ == "__main__":
     os.environ["MUSTER_IMAGES_DISK_RESERVE"] = "1MB"
-    main(one_master, three_masters)
+    main(one_master, three_masters, old_images_give_way, old_images_give_way_on_small_disks)

@@ -8,12 +8,14 @@
 
 #define HAVE_PATH IMG_PATH "/masters/have"
 #define WANTED_PATH IMG_PATH "/masters/wanted"
+#define ROOM_LINE "room "
 enum { RECHECK_MS = 5000, MISSES_MAX = 32 };
 
 struct peer {
     struct img_copies *of;
     struct mu_map blobs; /* as of its last answer */
     uint64_t serial, fetched_pieces;
+    uint64_t capacity_bytes; /* UINT64_MAX: it has not said that */
     bool is_listed, is_present, is_asked, has_answered, is_behind;
     struct mu_error trouble;
 };
@@ -103,6 +105,7 @@ static void note_master(void *arg, const void *data)
         if (p == NULL) {
             p = PLUG_NEW(struct peer);
             p->of = r->c;
+            p->capacity_bytes = UINT64_MAX;
             (void)mu_map_put(&r->c->peers, address, p);
         }
         p->is_listed = true;
@@ -215,6 +218,69 @@ static void fetch_piece(struct img_copies *c)
     roll_release(&r);
 }
 
+/* ---- room ---- */
+
+static uint64_t own_limit(const struct img_copies *c)
+{
+    uint64_t capacity_bytes = c->shelf->capacity_bytes;
+    return capacity_bytes < c->env->size_bytes ? capacity_bytes : c->env->size_bytes;
+}
+
+static bool fits_on_majority(const struct img_copies *c, uint64_t bytes)
+{
+    size_t count = 1;
+    mu_map_foreach (e, &c->peers) {
+        const struct peer *p = e->value;
+        count += p->is_present && p->capacity_bytes >= bytes;
+    }
+    return count >= c->majority;
+}
+
+uint64_t img_copies_limit(const struct img_copies *c)
+{
+    /* Without a majority, no push ends, however much room it gets. */
+    if (fits_on_majority(c, own_limit(c)) || !fits_on_majority(c, 0)) {
+        return own_limit(c);
+    }
+    uint64_t limit_bytes = 0;
+    mu_map_foreach (e, &c->peers) {
+        const struct peer *p = e->value;
+        if (p->capacity_bytes > limit_bytes && fits_on_majority(c, p->capacity_bytes)) {
+            limit_bytes = p->capacity_bytes;
+        }
+    }
+    return limit_bytes;
+}
+
+uint64_t img_copies_sweep(struct img_copies *c, uint64_t coming_bytes)
+{
+    uint64_t bytes = img_shelf_bytes(c->shelf) + coming_bytes, freed_bytes = 0;
+    mu_map_foreach (e, &c->wanted) {
+        const struct img_blob *b = e->value;
+        bytes += img_shelf_has(c->shelf, b) ? 0 : b->size;
+    }
+    if (!c->may_sweep || bytes <= own_limit(c)) {
+        return 0;
+    }
+    struct mu_map of_pushes = {0};
+    mu_map_foreach (e, &c->shelf->files) {
+        if (e->key[IMG_HEX] != '\0') {
+            mu_auto_free char *hex = plug_copy(e->key, IMG_HEX);
+            (void)mu_map_put(&of_pushes, hex, e->value);
+        }
+    }
+    mu_map_foreach_safe (e, &c->shelf->files) {
+        if (bytes - freed_bytes > own_limit(c) && e->key[IMG_HEX] == '\0' &&
+            mu_map_get(&c->wanted, e->key) == NULL &&
+            mu_map_get(&of_pushes, e->key) == NULL) {
+            freed_bytes += ((const struct img_file *)e->value)->size;
+            img_shelf_remove(c->shelf, e->key);
+        }
+    }
+    mu_map_release(&of_pushes);
+    return freed_bytes;
+}
+
 /* ---- the list of wanted blobs ---- */
 
 static void take_wanted(struct img_copies *c)
@@ -229,6 +295,7 @@ static void take_wanted(struct img_copies *c)
             img_shelf_remove(c->shelf, e->key);
         }
     }
+    (void)img_copies_sweep(c, 0);
     if (c->fetching.size == 0) {
         fetch_piece(c);
     }
@@ -334,6 +401,7 @@ on_have(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
             (void)mu_buf_printf(&text, "%s %" PRIu64 "\n", b->hex, b->size);
         }
     }
+    (void)mu_buf_printf(&text, ROOM_LINE "%" PRIu64 "\n", c->shelf->capacity_bytes);
     reply_text(c, x, &text);
 }
 
@@ -365,6 +433,9 @@ on_have_answer(void *arg, const char *from, const struct mu_http_answer *answer)
     p->trouble.code = p->trouble.text[0] != '\0' ? MU_E_UNAVAILABLE : 0;
     p->has_answered = p->serial != 0; /* without a list, it names none of its blobs */
     read_blobs(answer->body, &p->blobs);
+    const char *room = strstr(answer->body, "\n" ROOM_LINE);
+    p->capacity_bytes =
+        room != NULL ? img_scan(&(const char *){room + sizeof(ROOM_LINE)}) : UINT64_MAX;
     p->is_behind = p->blobs.count < p->of->wanted.count;
 }
 

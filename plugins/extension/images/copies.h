@@ -3,7 +3,8 @@
  * The leader has the list of wanted blobs. It asks each standby for its files, and names
  * the list's serial number. If the number is new, the standby asks the leader for the
  * list. So a master believes only the answers of masters that it has called itself. Both
- * texts have a first line, and then "HEX SIZE" for each blob. */
+ * texts have a first line, and then "HEX SIZE" for each blob. Since 0.4.0, a standby
+ * ends with "room BYTES", the capacity of its disk. */
 #ifndef IMAGES_COPIES_H
 #define IMAGES_COPIES_H
 
@@ -34,6 +35,11 @@ void img_copies_release(struct img_copies *c);
 void img_wanted_begin(struct img_copies *c);
 void img_wanted_add(struct img_copies *c, const struct img_image *image);
 void img_wanted_end(struct img_copies *c, bool may_sweep);
+/* Remove blobs that nothing names before their day is over, as far as this master needs
+ * room for the wanted blobs and `coming_bytes`. Returns the bytes that will be freed. */
+uint64_t img_copies_sweep(struct img_copies *c, uint64_t coming_bytes);
+/* --images_size, or less if the disks of the leader or of a majority have less room. */
+uint64_t img_copies_limit(const struct img_copies *c);
 /* Call this often. It asks the standbys that are behind, fetches, and checks a blob. */
 void img_copies_step(struct img_copies *c);
 /* The number of masters that answer and have the whole image. */

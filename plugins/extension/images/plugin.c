@@ -4,6 +4,7 @@
 #include "common/alloc.h"
 #include "common/images/pushed.h"
 #include "registry.h"
+#include "room.h"
 #include "routes.h"
 
 enum { HURRY_MS = 100, STEP_MS = 2000, TIDY_MS = 60 * 1000, STOP_POLL_MS = 5 };
@@ -72,6 +73,7 @@ static const char *only_copy(void *instance, const char *address)
 static void each_problem(void *instance, const struct mu_problem_reader *reader)
 {
     img_records_problems(&((struct images *)instance)->records, reader);
+    img_room_problems(&((struct images *)instance)->records, reader);
 }
 
 /* ---- life ---- */

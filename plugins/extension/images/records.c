@@ -5,6 +5,8 @@
 
 #include <muster/jobs.h>
 
+#include "base/hash.h"
+#include "common/active_runs.h"
 #include "common/alloc.h"
 #include "common/images/pins.h"
 #include "common/images/pushed.h"
@@ -12,11 +14,12 @@
 
 #define HOLD_KEY "~hold"
 enum {
-    RECORDS_BYTES_MAX = 4 * 1024 * 1024,
     HOLD_KEEPS = 7, /* a restore holds all for this many times --images_keep */
     STALL_MS = 60 * 1000,
     EXPIRIES_MAX = 32, /* in one round */
     PROBLEMS_MAX = 5,
+    CHANGE_MS = 60 * 1000,    /* from the check of a change to its commit */
+    PREVIEW_MS = 3600 * 1000, /* from a dry run to the end of its pushes */
 };
 
 /* A push that waits for copies or for its commit, or a removal. */
@@ -51,6 +54,7 @@ static void publish(struct img_records *r)
     if (!r->is_loaded) {
         return;
     }
+    r->outlook_due_ms = 0;
     img_wanted_begin(r->copies);
     /* People wait for these, so they are fetched first. */
     mu_list_each (struct change, c, &r->changes, link) {
@@ -71,10 +75,21 @@ static void free_record(struct img_record *record)
     }
 }
 
+static void await_user(struct img_record *record, int64_t from_ms, uint64_t patience_ms)
+{
+    int64_t until_ms = from_ms + (int64_t)patience_ms;
+    record->awaited_from_ms = from_ms;
+    if (until_ms > record->awaited_until_ms) {
+        record->awaited_until_ms = until_ms;
+    }
+}
+
 static void put_record(struct img_records *r, const char *name, struct img_image *image)
 {
     struct img_record *record = PLUG_NEW(struct img_record);
     record->image = *image;
+    await_user(record, image->pushed_ms, r->env->keep_ms + CHANGE_MS);
+    r->outlook_due_ms = 0;
     *image = (struct img_image){0};
     free_record(mu_map_put(&r->by_name, name, record));
 }
@@ -127,6 +142,16 @@ static void end_change(struct change *c, int status, const char *text)
     free(c);
 }
 
+static bool is_last_removal(const struct change *c)
+{
+    mu_list_each (struct change, other, &c->r->changes, link) {
+        if (other != c && other->image.count == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void on_committed(void *arg, int status, const char *text)
 {
     struct change *c = arg;
@@ -147,7 +172,7 @@ static void on_committed(void *arg, int status, const char *text)
         put_record(r, c->name, &c->image);
     } else if (status == 0) {
         free_record(mu_map_remove(&r->by_name, c->name));
-        if (c->cb != NULL) {
+        if (c->cb != NULL || is_last_removal(c)) {
             publish(r); /* the person may push into the free room at once */
         }
     } else if (old != NULL && c->image.count == 0) {
@@ -279,7 +304,27 @@ struct walk {
     struct mu_strings deploying;
     struct mu_strings unknown; /* digests of images without a record */
     bool runs;
+    enum img_need need;
 };
+
+static void raise_need(struct img_record *record, enum img_need need)
+{
+    record->need = need > record->need ? need : record->need;
+}
+
+static void note_need(struct img_record *record, enum img_need need, int64_t version_ms)
+{
+    raise_need(record, need);
+    if (version_ms > record->named_ms) {
+        record->named_ms = version_ms;
+    }
+    if (need == IMG_RUNNING || version_ms >= record->awaited_from_ms) {
+        record->awaited_until_ms = 0;
+    }
+    if (need == IMG_RUNNING || version_ms >= record->previewed_until_ms - PREVIEW_MS) {
+        record->previewed_until_ms = 0;
+    }
+}
 
 static void note_user(struct walk *w, const char *path, const struct mu_app *app)
 {
@@ -293,6 +338,7 @@ static void note_user(struct walk *w, const char *path, const struct mu_app *app
         }
         if (record != NULL) {
             record->runs = record->runs || w->runs;
+            note_need(record, w->need, app->version_ms);
         } else if (img_parse_name(name, &parsed) && w->unknown.count < PROBLEMS_MAX &&
                    !plug_is_listed(&w->unknown, parsed.manifest)) {
             mu_strings_add(&w->unknown, parsed.manifest);
@@ -314,10 +360,91 @@ static void note_app(void *arg, const void *data)
     }
 }
 
+struct versions {
+    struct img_version *v; /* each holds a reference to its definition */
+    size_t count, cap;
+};
+
 static void note_version(void *arg, const void *data)
 {
-    const struct mu_app *app = ((const struct mu_app_row *)data)->app;
-    note_user(arg, app->id, app);
+    struct versions *all = arg;
+    const struct mu_app_row *row = data;
+    all->v = plug_grow(all->v, all->count, &all->cap, sizeof(*all->v));
+    struct img_version *version = &all->v[all->count++];
+    *version = (struct img_version){.app = mu_app_ref(row->app)};
+    /* As for a rollback, a version without instances is good only for a suspended app. */
+    version->is_good =
+        (row->release == MU_RELEASE_SUCCEEDED || row->release == MU_RELEASE_UNKNOWN) &&
+        (row->app->instances > 0 || all->v[0].app->instances == 0);
+    for (size_t i = 0; i < plug_image_count(row->app); i++) {
+        const char *name = plug_image_at(row->app, i).name;
+        if (name != NULL) {
+            version->images = mu_hash64(version->images, name, strlen(name));
+        }
+    }
+}
+
+static int walk_versions(struct walk *w, uint32_t view, const char *id)
+{
+    const struct mu_core *core = w->r->env->core;
+    struct versions all = {0};
+    int rc = core->query(core, view, id, note_version, &all);
+    /* A deployment may go back to an earlier version by itself. */
+    w->runs = plug_is_listed(&w->deploying, id);
+    img_judge_versions(all.v, all.count, w->runs);
+    for (size_t i = 0; i < all.count; i++) {
+        w->need = all.v[i].need;
+        note_user(w, id, all.v[i].app);
+        mu_app_unref(all.v[i].app);
+    }
+    free(all.v);
+    return rc;
+}
+
+/* A rollback brings back the apps that a deployment deletes. The list of apps lacks them,
+ * so all images stay that may be theirs. */
+static void note_deployment(void *arg, const void *data)
+{
+    const struct walk *w = arg;
+    const struct mu_deployment_row *row = data;
+    for (size_t i = 0; i < row->affected_count; i++) {
+        const char *path = row->affected[i] + 1;
+        if (mu_map_get_len(&w->groups, path, img_group_len(path)) == NULL ||
+            plug_is_listed(&w->deploying, row->affected[i])) {
+            continue;
+        }
+        mu_map_foreach (e, &w->r->by_name) {
+            struct img_record *record = e->value;
+            const char *repository = record->image.repository;
+            if (record->users.count == 0 ? img_same_group(repository, path)
+                                         : strcmp(repository, path) == 0) {
+                raise_need(record, IMG_WAY_BACK);
+            }
+        }
+    }
+}
+
+static void note_run(void *arg, const char *path, const struct mu_app *task)
+{
+    note_user(arg, path, task);
+}
+
+static void note_promises(struct img_records *r)
+{
+    mu_map_foreach (e, &r->by_name) {
+        struct img_record *record = e->value;
+        if (wall_in(r) < record->awaited_until_ms) {
+            raise_need(record, IMG_AWAITED);
+        } else if (wall_in(r) < record->previewed_until_ms) {
+            raise_need(record, IMG_PREVIEWED);
+        }
+    }
+    mu_list_each (struct change, c, &r->changes, link) {
+        struct img_record *old = mu_map_get(&r->by_name, c->name);
+        if (old != NULL && c->image.count > 0) {
+            raise_need(old, IMG_AWAITED);
+        }
+    }
 }
 
 static void note_task(void *arg, const void *data)
@@ -347,7 +474,7 @@ static int walk_definitions(struct img_records *r, struct walk *w)
     void *instance;
     const struct mu_jobs_interface *jobs =
         r->env->host->find_interface(r->env->host, "jobs", &instance);
-    *w = (struct walk){.r = r, .runs = true};
+    *w = (struct walk){.r = r, .runs = true, .need = IMG_RUNNING};
     mu_map_foreach (e, &r->by_name) {
         struct img_record *record = e->value;
         const char *repository = record->image.repository;
@@ -355,6 +482,8 @@ static int walk_definitions(struct img_records *r, struct walk *w)
         (void)mu_map_put(&w->groups, group, record);
         mu_strings_release(&record->users);
         record->runs = false;
+        record->need = IMG_SPARE;
+        record->named_ms = record->image.pushed_ms;
     }
     int rc = core->query(core, MU_Q_APPS, NULL, note_app, w);
     rc = rc < 0 ? rc : core->query(core, MU_Q_PODS, NULL, note_app, w);
@@ -367,17 +496,22 @@ int img_find_users(struct img_records *r)
     static const uint32_t versions[] = {MU_Q_APP_VERSIONS, MU_Q_POD_VERSIONS};
     const struct mu_core *core = r->env->core;
     struct walk w;
+    void *instance;
+    const struct plug_runs_calls *runs =
+        r->env->host->find_interface(r->env->host, PLUG_RUNS_INTERFACE, &instance);
     int rc = walk_definitions(r, &w);
+    rc = rc < 0 || runs == NULL ? rc : runs->each(instance, note_run, &w);
     for (size_t k = 0; k < 2; k++) {
         for (size_t i = 0; rc >= 0 && i < w.ids[k].count; i++) {
             const char *id = w.ids[k].v[i];
             w.runs = true;
+            w.need = IMG_RUNNING;
             rc = core->query(core, tasks[k], id, note_task, &w);
-            /* A deployment may go back to an earlier version by itself. */
-            w.runs = plug_is_listed(&w.deploying, id);
-            rc = rc < 0 ? rc : core->query(core, versions[k], id, note_version, &w);
+            rc = rc < 0 ? rc : walk_versions(&w, versions[k], id);
         }
     }
+    rc = rc < 0 ? rc : core->query(core, MU_Q_DEPLOYMENTS, NULL, note_deployment, &w);
+    note_promises(r);
     walk_release(&w);
     return rc < 0 ? rc : 0;
 }
@@ -387,21 +521,29 @@ static void skip_row(void *arg, const void *data)
     (void)arg, (void)data;
 }
 
-void img_records_tidy(struct img_records *r)
+const char *img_records_blindness(const struct img_records *r)
 {
     const struct mu_core *core = r->env->core;
     void *unused;
     /* Orphans are tasks whose definitions were lost, so their images are not known.
      * Neither are those of stored jobs while the job scheduler is off. */
-    bool can_judge =
-        r->is_loaded && r->by_name.count > 0 && may_remove(r) &&
-        r->env->host->find_interface(r->env->host, "jobs", &unused) != NULL &&
-        core->query(core, MU_Q_ORPHANS, NULL, skip_row, NULL) == 0 &&
-        img_find_users(r) == 0;
+    int orphans = core->query(core, MU_Q_ORPHANS, NULL, skip_row, NULL);
+    if (orphans == MU_E_UNSUPPORTED ||
+        r->env->host->find_interface(r->env->host, "jobs", &unused) == NULL) {
+        return "no image gives way while --frameworks lacks apps or jobs";
+    }
+    return orphans > 0 ? "no image gives way while there are orphans" : NULL;
+}
+
+void img_records_tidy(struct img_records *r)
+{
+    bool can_judge = r->is_loaded && r->by_name.count > 0 && may_remove(r) &&
+                     img_records_blindness(r) == NULL && img_find_users(r) == 0;
     size_t left = can_judge ? EXPIRIES_MAX : 0;
     for (struct mu_map_entry *e = r->by_name.first; e != NULL && left > 0; e = e->next) {
         const struct img_record *record = e->value;
-        if (record->users.count == 0 && !record->is_leaving &&
+        if (record->users.count == 0 && record->need < IMG_WAY_BACK &&
+            !record->is_leaving &&
             wall_in(r) - record->image.pushed_ms > (int64_t)r->env->keep_ms &&
             (record->asked_ms == 0 || now_in(r) - record->asked_ms > r->env->keep_ms)) {
             img_records_remove(r, e->key, NULL, NULL);
@@ -483,6 +625,9 @@ int img_records_refusal(struct img_records *r,
         return 403;
     }
     if (is_dry_run) {
+        if (record != NULL) {
+            record->previewed_until_ms = wall_in(r) + PREVIEW_MS;
+        }
         return 0;
     }
     if (!r->is_loaded) {
@@ -491,11 +636,14 @@ int img_records_refusal(struct img_records *r,
         return 503;
     }
     if (record == NULL || record->is_leaving) {
-        (void)mu_buf_printf(out,
-                            "The masters do not have the image '%s' of '%s'. It was "
-                            "removed, or never pushed. Push it again. For a registry of "
-                            "your own on that port, name a tag.",
-                            image, path);
+        (void)mu_buf_printf(
+            out,
+            "The masters do not have the image '%s' of '%s'. It was "
+            "removed, or never pushed. The images of old versions give way when the "
+            "masters need room. Push it again, or choose a version whose image 'muster "
+            "image list' shows. For a registry of "
+            "your own on that port, name a tag.",
+            image, path);
         return 422;
     }
     if (img_copies_are_known(r->copies) &&
@@ -507,6 +655,7 @@ int img_records_refusal(struct img_records *r,
         return 422;
     }
     record->asked_ms = now_in(r);
+    await_user(record, wall_in(r), CHANGE_MS);
     return 0;
 }
 
@@ -574,8 +723,8 @@ static void on_store_lost(void *arg)
 int img_records_open(struct img_records *r, struct mu_error *err)
 {
     const struct mu_host *host = r->env->host;
-    const struct mu_store_user user = {sizeof(user), RECORDS_BYTES_MAX, on_store_loaded,
-                                       on_store_lost, r};
+    const struct mu_store_user user = {sizeof(user), IMG_RECORDS_BYTES_MAX,
+                                       on_store_loaded, on_store_lost, r};
     void *instance;
     r->store = host->find_interface(host, MU_STORE_INTERFACE, &instance);
     return r->store != NULL ? r->store->open(instance, host, &user, &r->part, err) : 0;

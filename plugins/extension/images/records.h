@@ -7,15 +7,21 @@
 #include <muster/store.h>
 
 #include "copies.h"
+#include "surplus.h"
 
 struct img_record {
     struct img_image image;
     bool is_leaving; /* its removal is being stored */
     /* When a push or a definition has last asked for it; 0: not under this leader. */
     uint64_t asked_ms;
-    /* img_find_users() sets these two. A stored version is a user, but does not run. */
+    /* The image is IMG_AWAITED between these wall-clock times, until it gets a user. */
+    int64_t awaited_from_ms, awaited_until_ms;
+    int64_t previewed_until_ms;
+    /* img_find_users() sets the rest. A stored version is a user, but does not run. */
     struct mu_strings users;
     bool runs;
+    enum img_need need;
+    int64_t named_ms;
 };
 
 struct img_records {
@@ -28,6 +34,8 @@ struct img_records {
     struct mu_list changes;
     /* Nothing is removed before this wall-clock time. 0: the registry is empty. */
     int64_t hold_ms;
+    struct img_outlook outlook; /* of room.c */
+    uint64_t outlook_due_ms;
 };
 
 /* status is an HTTP status. text is a sentence, or NULL for 200. */
@@ -58,6 +66,8 @@ void img_records_of_group(const struct img_records *r,
                           struct mu_map *out);
 /* Returns a negative code if the apps or jobs cannot be read now. */
 int img_find_users(struct img_records *r);
+/* Return a phrase if images may have users that the leader cannot find, or else NULL. */
+const char *img_records_blindness(const struct img_records *r);
 void img_records_problems(struct img_records *r, const struct mu_problem_reader *reader);
 /* See common/images/pushed.h. */
 int img_records_refusal(struct img_records *r,

@@ -9,6 +9,7 @@
 
 #include "common/alloc.h"
 #include "common/json_members.h"
+#include "room.h"
 
 enum {
     UPLOAD_PIECE_MAX = 4 * 1024 * 1024,
@@ -25,6 +26,7 @@ struct request {
     struct img_image image;
     struct img_blob blob; /* of a PUT */
     char *name;
+    mu_http_handler_cb again; /* when old images have given way */
 };
 
 static struct request *begin_request(struct img_routes *r, struct mu_http_exchange *x)
@@ -112,6 +114,7 @@ take_post(struct img_routes *r, struct mu_http_exchange *x, mu_http_handler_cb a
         return NULL;
     }
     struct request *q = begin_request(r, x);
+    q->again = again;
     if (img_decode(req->body, req->body_len, &q->image, &err) < 0) {
         img_refuse(r->env, x, 400, "The request is not valid: %s.", err.text);
     } else if (may_change(r, x, q->image.repository)) {
@@ -189,11 +192,48 @@ static bool has_room(const struct request *q, const struct usage *u, uint64_t mo
     img_refuse(q->r->env, q->x, 413,
                "The image needs %" PRIu64
                " MiB more, but images and this group's unfinished pushes use %" PRIu64
-               " of %" PRIu64 " MiB. Free some with 'muster image delete', or raise "
+               " of %" PRIu64
+               " MiB, and %s. Free some with 'muster image delete', or raise "
                "--images_size of the masters.",
                (more_bytes + MIB - 1) / MIB, u->firm_bytes / MIB,
-               q->r->env->size_bytes / MIB);
+               q->r->env->size_bytes / MIB, img_room_obstacle(q->r->records));
     return false;
+}
+
+static void on_room_made(void *arg, int status, const char *text)
+{
+    struct request *q = arg;
+    if (status == 200) {
+        q->again(q->r, q->x, q->r->env->host->http_request_of(q->x));
+    } else {
+        img_refuse(q->r->env, q->x, status, "%s", text);
+    }
+    end_request(q);
+}
+
+/* Returns true if the request is answered, or starts again when old images have gone. */
+static bool waits_for_room(const struct request *q, uint64_t total_bytes)
+{
+    struct request *later = begin_request(q->r, q->x);
+    later->again = q->again;
+    int rc = img_room_make(q->r->records, &q->image, total_bytes, on_room_made, later);
+    if (rc < 0) {
+        on_room_made(later, 503,
+                     "The leader has not loaded the apps and jobs. Try again.");
+    } else if (rc == 0) {
+        end_request(later);
+    }
+    return rc != 0;
+}
+
+/* In a full store, two pushes at a time are usual. So old images give way before the
+ * unfinished pushes of other groups, if that is enough. */
+static bool
+evicts_for(const struct request *q, const struct usage *u, uint64_t more_bytes)
+{
+    uint64_t total_bytes = u->firm_bytes + more_bytes;
+    return (u->other_bytes > 0 && waits_for_room(q, total_bytes + u->other_bytes)) ||
+           waits_for_room(q, total_bytes);
 }
 
 static int compare_age(const void *a, const void *b)
@@ -236,7 +276,9 @@ static bool make_room(const struct request *q, size_t piece_bytes)
     }
     /* A lost blob of a record is counted already. */
     bool is_lost = known != NULL && known->size == b->size && !img_shelf_has(r->shelf, b);
-    if (!has_room(q, &u, is_lost ? 0 : b->size - had)) {
+    uint64_t more_bytes = is_lost ? 0 : b->size - had;
+    /* Another push may have taken the room that was made for this one. */
+    if (evicts_for(q, &u, more_bytes) || !has_room(q, &u, more_bytes)) {
         return false;
     }
     for (size_t i = 0; i < u.other_count &&
@@ -249,6 +291,7 @@ static bool make_room(const struct request *q, size_t piece_bytes)
         u.other_bytes -= others[i].size;
         drop_unfinished(r, &others[i]);
     }
+    (void)img_copies_sweep(r->records->copies, more_bytes);
     return true;
 }
 
@@ -278,6 +321,20 @@ has_sent(const struct request *q, const struct mu_map *recorded, const struct im
     return true;
 }
 
+static bool has_disk(const struct request *q, uint64_t more_bytes)
+{
+    const struct img_routes *r = q->r;
+    uint64_t free_bytes = r->shelf->free_bytes;
+    if (more_bytes <= img_copies_limit(r->records->copies)) {
+        free_bytes += img_copies_sweep(r->records->copies, more_bytes);
+    }
+    if (more_bytes > 0 && free_bytes < r->env->reserve_bytes + more_bytes) {
+        refuse_disk(q, -ENOSPC, IMG_NO_ROOM);
+        return false;
+    }
+    return true;
+}
+
 static void answer_missing(struct request *q)
 {
     const struct img_shelf *shelf = q->r->shelf;
@@ -303,9 +360,8 @@ static void answer_missing(struct request *q)
     mu_jw_array_end(&w);
     mu_jw_object_end(&w);
     const struct usage u = measure_usage(q);
-    if (to_send > 0 && shelf->free_bytes < q->r->env->reserve_bytes + to_send) {
-        refuse_disk(q, -ENOSPC, IMG_NO_ROOM);
-    } else if (has_room(q, &u, to_count)) {
+    if (!evicts_for(q, &u, to_count) && has_disk(q, to_send) &&
+        has_room(q, &u, to_count)) {
         img_reply(q->r->env, q->x, 200, &json);
     }
     free(u.others);
@@ -330,6 +386,8 @@ on_missing(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
     struct request *q = take_post(arg, x, on_missing);
     (void)req;
     if (q != NULL) {
+        /* A job has no versions, so only this look shows that its last push was used. */
+        (void)img_find_users(q->r->records);
         img_shelf_scan(q->r->shelf, on_scanned, q);
     }
 }
@@ -378,6 +436,7 @@ on_upload(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
     char *repository = q->image.repository;
     struct img_blob *b = &q->blob;
     uint64_t offset;
+    q->again = on_upload;
     if (!img_parse_digest(req->params[0], b->hex) ||
         mu_http_query_get(req->query, "repository", 0, repository,
                           sizeof(q->image.repository)) < 0 ||

@@ -119,6 +119,15 @@ bool img_shelf_has(const struct img_shelf *s, const struct img_blob *blob)
     return f != NULL && f->size == blob->size;
 }
 
+uint64_t img_shelf_bytes(const struct img_shelf *s)
+{
+    uint64_t bytes = 0;
+    mu_map_foreach (e, &s->files) {
+        bytes += ((const struct img_file *)e->value)->size;
+    }
+    return bytes;
+}
+
 /* ---- jobs ---- */
 
 struct job {
@@ -274,6 +283,10 @@ static void note_scan(struct job *j)
     s->files = j->found;
     j->found = (struct mu_map){0};
     s->free_bytes = j->free_bytes;
+    uint64_t all = s->free_bytes + img_shelf_bytes(s);
+    uint64_t usable = all > s->env->reserve_bytes ? all - s->env->reserve_bytes : 0;
+    /* The margin is for whole blocks, and for other writers until the next scan. */
+    s->capacity_bytes = usable - usable / 32;
 }
 
 void img_shelf_scan(struct img_shelf *s, img_done_cb cb, void *arg)
@@ -453,6 +466,7 @@ void img_shelf_init(struct img_shelf *s, struct img_env *env)
 {
     const char *work_dir = env->host->work_dir(env->host);
     s->env = env;
+    s->capacity_bytes = env->size_bytes;
     s->dir = work_dir != NULL ? plug_format("%s/pushed_images", work_dir) : NULL;
     mu_list_init(&s->queue);
 }

@@ -28,6 +28,8 @@ struct img_shelf {
     char *dir;           /* NULL: this master has no --work_dir */
     struct mu_map files; /* name -> struct img_file */
     uint64_t free_bytes; /* of the disk, at the last scan */
+    /* The files may take this much of the disk, as of the last scan. */
+    uint64_t capacity_bytes;
     struct mu_list queue;
     bool is_checking;
 };
@@ -51,6 +53,7 @@ uint64_t img_shelf_offset(const struct img_shelf *s,
                           const struct img_blob *blob,
                           const char *repository);
 bool img_shelf_has(const struct img_shelf *s, const struct img_blob *blob);
+uint64_t img_shelf_bytes(const struct img_shelf *s);
 
 /* Each callback runs once, later. */
 void img_shelf_scan(struct img_shelf *s, img_done_cb cb, void *arg);

@@ -773,6 +773,20 @@ const struct mu_jobs_interface jobs_driver_interface = {
     .cancel_once = once_cancel,
 };
 
+static int call_each_active(void *instance, plug_run_cb cb, void *arg)
+{
+    const struct jobs_driver *d = instance;
+    int rc = check_service(d);
+    rc = rc < 0 ? rc : jobs_view_status(d->machine);
+    if (rc == 0) {
+        jobs_view_active(d->machine, cb, arg);
+    }
+    return rc;
+}
+
+const struct plug_runs_calls jobs_driver_runs = {sizeof(jobs_driver_runs),
+                                                 call_each_active};
+
 /* ---- metrics ---- */
 
 struct metric_sink {

@@ -10,6 +10,7 @@
 #include <muster/jobs.h>
 #include <muster/locked/framework.h>
 
+#include "common/active_runs.h"
 #include "machine/machine.h"
 
 struct jobs_driver;
@@ -35,5 +36,6 @@ void jobs_driver_stop(void *instance, mu_cb cb, void *arg);
 void jobs_driver_destroy(void *instance);
 extern const struct job_calls jobs_driver_calls;
 extern const struct mu_jobs_interface jobs_driver_interface;
+extern const struct plug_runs_calls jobs_driver_runs;
 
 #endif

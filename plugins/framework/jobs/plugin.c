@@ -86,7 +86,8 @@ static const struct mu_framework_ops ops = {
     .calls = &jobs_driver_calls,
 };
 
-static const struct mu_interface interfaces[] = {{"jobs", &jobs_driver_interface}, {0}};
+static const struct mu_interface interfaces[] = {
+    {"jobs", &jobs_driver_interface}, {PLUG_RUNS_INTERFACE, &jobs_driver_runs}, {0}};
 
 MU_PLUGIN_DEFINE(framework_jobs) = {
     MU_LOCKED_HEAD,

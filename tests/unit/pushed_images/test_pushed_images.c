@@ -8,6 +8,7 @@
 
 #include "common/alloc.h"
 #include "extension/images/codec.h"
+#include "extension/images/surplus.h"
 
 #define HEX(c) c "123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 #define SHA(c) "sha256:" HEX(c)
@@ -111,6 +112,108 @@ static void a_record_keeps_its_form(void **state)
     mu_buf_release(&out);
 }
 
+/* One letter for each enum img_need. */
+static const char needs[] = "sopawr";
+
+static void the_last_good_versions_are_the_way_back(void **state)
+{
+    /* The newest version comes first. A digit is a good image, and a letter a bad one. */
+    static const struct {
+        const char *versions;
+        bool is_deploying;
+        const char *needs;
+    } rows[] = {
+        {"4321", false, "wwoo"},       {"333321", false, "wwwwwo"},
+        {"3b3a321", false, "wswswwo"}, {"ba321", false, "sswwo"},
+        {"cb3a21", true, "wwwswo"},    {"354321", false, "wwowwo"},
+    };
+    (void)state;
+    for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
+        struct img_version v[8];
+        char found[8] = "";
+        size_t count = strlen(rows[i].versions);
+        for (size_t k = 0; k < count; k++) {
+            char image = rows[i].versions[k];
+            v[k] =
+                (struct img_version){.images = (uint64_t)image, .is_good = image <= '9'};
+        }
+        img_judge_versions(v, count, rows[i].is_deploying);
+        for (size_t k = 0; k < count; k++) {
+            found[k] = needs[v[k].need];
+        }
+        assert_string_equal(found, rows[i].needs);
+    }
+}
+
+struct store {
+    struct img_blob blobs[4][4];
+    struct img_image images[4];
+    struct img_stored v[4];
+    size_t count;
+};
+
+/* Each text has the letter of its need, and a capital for each blob of ten bytes. */
+static void fill_store(struct store *s, const char *const texts[4])
+{
+    *s = (struct store){0};
+    for (size_t i = 0; i < 4 && texts[i] != NULL; i++) {
+        s->images[i] =
+            (struct img_image){.blobs = s->blobs[i], .count = strlen(texts[i]) - 1};
+        for (size_t k = 0; k < s->images[i].count; k++) {
+            s->blobs[i][k] = (struct img_blob){{texts[i][k + 1]}, 10};
+        }
+        enum img_need need = (enum img_need)(strchr(needs, texts[i][0]) - needs);
+        s->v[s->count++] = (struct img_stored){texts[i], &s->images[i], need, (int64_t)i};
+    }
+}
+
+static void only_as_many_images_give_way_as_help(void **state)
+{
+    static const struct {
+        const char *images[4];
+        struct img_amount excess;
+        size_t count;
+        const char *first;
+    } rows[] = {
+        {{"oB", "oA", "rC"}, {10, 0}, 1, "oB"},
+        {{"pA", "oB", "sC"}, {11, 0}, 2, "sC"},
+        {{"oA", "oA", "oB"}, {10, 0}, 2, "oA"},
+        {{"oAB", "rA"}, {11, 0}, 0, "oAB"},
+        {{"oN", "oA"}, {10, 0}, 2, "oN"},
+        {{"aA", "wB", "rC", "oD"}, {11, 0}, 0, "oD"},
+        {{"oA", "oA", "rA"}, {0, 1}, 1, "oA"},
+    };
+    const struct img_image coming = {.blobs = &(struct img_blob){"N", 10}, .count = 1};
+    struct store s;
+    (void)state;
+    for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
+        fill_store(&s, rows[i].images);
+        assert_int_equal(img_choose_surplus(s.v, s.count, &coming, rows[i].excess),
+                         rows[i].count);
+        assert_string_equal(s.v[0].name, rows[i].first);
+    }
+}
+
+static void the_warning_comes_before_a_release_is_refused(void **state)
+{
+    static const struct {
+        const char *images[4];
+        uint64_t limit_bytes;
+        bool warns;
+    } rows[] = {
+        {{"oA", "wB", "rC"}, 30, false}, {{"wB", "rC"}, 29, true},
+        {{"wAB", "rAC"}, 40, false},     {{"aAB", "rCD"}, 50, false},
+        {{"aAB", "rCD"}, 48, true},
+    };
+    struct store s;
+    (void)state;
+    for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
+        fill_store(&s, rows[i].images);
+        assert_int_equal(img_look_ahead(s.v, s.count, rows[i].limit_bytes).lacks_bytes,
+                         rows[i].warns);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -118,6 +221,9 @@ int main(void)
         cmocka_unit_test(a_group_is_the_exact_parent),
         cmocka_unit_test(a_manifest_names_only_blobs_of_known_types),
         cmocka_unit_test(a_record_keeps_its_form),
+        cmocka_unit_test(the_last_good_versions_are_the_way_back),
+        cmocka_unit_test(only_as_many_images_give_way_as_help),
+        cmocka_unit_test(the_warning_comes_before_a_release_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

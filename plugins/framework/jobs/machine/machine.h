@@ -263,6 +263,10 @@ const struct mu_app *jobs_view_task_definition(const struct jobs_machine *m,
                                                const char *task_id,
                                                const char *agent_id);
 bool jobs_view_uses_home(const struct jobs_machine *m, const char *uuid);
+/* See common/active_runs.h. */
+void jobs_view_active(const struct jobs_machine *m,
+                      void (*cb)(void *arg, const char *path, const struct mu_app *task),
+                      void *arg);
 void jobs_view_metrics(const struct jobs_machine *m, mu_metric_cb cb, void *arg);
 
 #endif

@@ -141,6 +141,22 @@ bool jobs_view_uses_home(const struct jobs_machine *m, const char *uuid)
     return false;
 }
 
+void jobs_view_active(const struct jobs_machine *m,
+                      void (*cb)(void *arg, const char *path, const struct mu_app *task),
+                      void *arg)
+{
+    mu_omap_foreach (e, &m->entries) {
+        const struct jobs_entry *entry = e->value;
+        mu_list_each (struct jobs_run, r, &entry->active, link) {
+            char path[JOB_ID_MAX + 2];
+            job_path(entry->id, path);
+            cb(arg, path, r->live->def->task);
+            cb(arg, path, r->live->release);
+            cb(arg, path, r->live->launch.app);
+        }
+    }
+}
+
 void jobs_view_metrics(const struct jobs_machine *m, mu_metric_cb cb, void *arg)
 {
     cb(arg, "jobs/defined", (double)m->entries.count);

@@ -1,0 +1,129 @@
+/* See surplus.h. */
+#include "surplus.h"
+
+#include "base/map.h"
+#include "common/alloc.h"
+
+enum { RECORD_HEAD_BYTES = 450, RECORD_BLOB_BYTES = 106 };
+
+void img_judge_versions(struct img_version *v, size_t count, bool is_deploying)
+{
+    struct img_version *last_good = NULL, *before = NULL;
+    bool seeks_other = false;
+    for (size_t i = 0; i < count; i++) {
+        if (!v[i].is_good) {
+            /* A deployment may have begun at any version since the last good one. */
+            v[i].need = is_deploying && last_good == NULL ? IMG_WAY_BACK : IMG_SPARE;
+        } else if (last_good == NULL || v[i].images == last_good->images) {
+            last_good = &v[i];
+            v[i].need = IMG_WAY_BACK;
+            seeks_other = true;
+        } else {
+            v[i].need = before == NULL ? IMG_WAY_BACK : IMG_OLD;
+            before = seeks_other ? &v[i] : before;
+            seeks_other = false;
+        }
+    }
+    /* After a rollback, the next one goes on from the version that was restored. */
+    if (before != NULL) {
+        before->need = IMG_WAY_BACK;
+    }
+}
+
+uint64_t img_record_bytes(const struct img_image *image)
+{
+    return RECORD_HEAD_BYTES + 2 * strlen(image->repository) +
+           RECORD_BLOB_BYTES * image->count;
+}
+
+static uint64_t bytes_beyond(const struct mu_map *blobs, const struct img_image *image)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < image->count; i++) {
+        const struct img_blob *b = &image->blobs[i];
+        bytes += mu_map_get(blobs, b->hex) == NULL ? b->size : 0;
+    }
+    return bytes;
+}
+
+/* Return the size of the blobs that are new in the set. */
+static uint64_t gather_blobs(struct mu_map *blobs, const struct img_image *image)
+{
+    uint64_t bytes = bytes_beyond(blobs, image);
+    for (size_t i = 0; i < image->count; i++) {
+        (void)mu_map_put(blobs, image->blobs[i].hex, &image->blobs[i]);
+    }
+    return bytes;
+}
+
+static int compare_need(const void *a, const void *b)
+{
+    const struct img_stored *x = a, *y = b;
+    if (x->need != y->need) {
+        return x->need < y->need ? -1 : 1;
+    }
+    if (x->named_ms != y->named_ms) {
+        return x->named_ms < y->named_ms ? -1 : 1;
+    }
+    return strcmp(x->name, y->name);
+}
+
+size_t img_choose_surplus(struct img_stored *v,
+                          size_t count,
+                          const struct img_image *coming,
+                          struct img_amount excess)
+{
+    struct mu_map staying = {0};
+    struct img_amount freed = {0};
+    mu_auto_free uint64_t *gains = plug_alloc_array(count, sizeof(*gains));
+    qsort(v, count, sizeof(*v), compare_need);
+    /* A blob goes with the last image that has it. */
+    (void)gather_blobs(&staying, coming);
+    for (size_t i = count; i-- > 0;) {
+        gains[i] = gather_blobs(&staying, v[i].image);
+    }
+    mu_map_release(&staying);
+    size_t chosen = 0;
+    while (freed.blob_bytes < excess.blob_bytes ||
+           freed.record_bytes < excess.record_bytes) {
+        if (chosen == count || v[chosen].need >= IMG_AWAITED) {
+            return 0;
+        }
+        freed.blob_bytes += gains[chosen];
+        freed.record_bytes += img_record_bytes(v[chosen].image);
+        chosen++;
+    }
+    return chosen;
+}
+
+static bool is_most_of(uint64_t part, uint64_t whole)
+{
+    return part > whole - whole / 5;
+}
+
+struct img_outlook
+img_look_ahead(const struct img_stored *v, size_t count, uint64_t limit_bytes)
+{
+    struct mu_map blobs = {0};
+    struct img_outlook o = {0};
+    uint64_t release_bytes = 0;
+    for (enum img_need need = IMG_RUNNING; need >= IMG_AWAITED; need--) {
+        for (size_t i = 0; i < count; i++) {
+            if (v[i].need != need) {
+                continue;
+            }
+            uint64_t bytes = gather_blobs(&blobs, v[i].image);
+            o.firm.blob_bytes += bytes;
+            o.firm.record_bytes += img_record_bytes(v[i].image);
+            /* The next release probably replaces as many bytes as the last one. */
+            if (need == IMG_WAY_BACK && bytes > release_bytes) {
+                release_bytes = bytes;
+            }
+        }
+    }
+    mu_map_release(&blobs);
+    o.lacks_bytes = is_most_of(o.firm.blob_bytes, limit_bytes) ||
+                    o.firm.blob_bytes + release_bytes > limit_bytes;
+    o.lacks_records = is_most_of(o.firm.record_bytes, IMG_RECORDS_BYTES_MAX);
+    return o;
+}
