@@ -5,6 +5,7 @@ dkr_pure_sources = files(
     'container/states.c',
     'exec/machine.c',
     'exec/reason.c',
+    'images/names.c',
     'images/pull_stream.c',
     'images/pulled.c',
     'output/demux.c',

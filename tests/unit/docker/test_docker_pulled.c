@@ -3,6 +3,7 @@
 
 #include "common/images/codec_gc_config.h"
 #include "images/codec_images.h"
+#include "images/names.h"
 
 static struct dkr_pulled_list list;
 static struct dkr_stock stock;
@@ -103,6 +104,90 @@ static void the_list_of_pulled_images_is_encoded_and_decoded_unchanged(void **st
     assert_true(dkr_decode_pulled("{\"im", 4, &read, &err) < 0);
 }
 
+#define PUSHED(app) "localhost:5052/" app "@sha256:1"
+#define MARKS "localhost:5052/blog/site/muster_build"
+#define WEB_MARK MARKS ":name-6635ba2e092a9c40" /* of web:1 */
+
+static void a_built_name_is_only_for_its_group(void **state)
+{
+    static const struct {
+        const char *names[3], *ref, *path;
+        bool is_foreign;
+    } rows[] = {
+        {{"web:1", WEB_MARK}, "web:1", "/blog/other", false},
+        {{"web:1", WEB_MARK}, "web:1", "/shop/a", true},
+        {{"web:1", WEB_MARK}, "web:1", "/blog/test/a", true},
+        {{"web:1", WEB_MARK}, "web:1", "/blog", true},
+        {{"web:1", WEB_MARK}, "docker.io/library/web:1", "/shop/a", true},
+        {{"web:1", WEB_MARK}, "web:2@sha256:1", "/shop/a", true},
+        {{"localhost/web:1", WEB_MARK}, "web:1", "/shop/a", true},
+        {{"web:1", WEB_MARK}, WEB_MARK, "/shop/a", true},
+        {{MARKS ":build-1-2"}, MARKS ":build-1-2", "/shop/a", true},
+        {{"web:1", WEB_MARK, "shared:1"}, "shared:1", "/shop/a", false},
+        {{"web:1", WEB_MARK, PUSHED("shop/a")}, PUSHED("shop/a"), "/shop/a", false},
+        {{"blog-site:latest", PUSHED("blog/site")}, "blog-site:latest", "/shop/a", true},
+        {{"redis:latest", PUSHED("redis"), PUSHED("blog/a")},
+         "redis:latest",
+         "/shop/a",
+         false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct mu_strings names = {0};
+        for (size_t k = 0; k < 3 && rows[i].names[k] != NULL; k++) {
+            mu_strings_add(&names, rows[i].names[k]);
+        }
+        if (dkr_name_is_foreign(&names, rows[i].ref, rows[i].path) !=
+            rows[i].is_foreign) {
+            fail_msg("row %zu", i);
+        }
+        mu_strings_release(&names);
+    }
+}
+
+static void an_image_goes_name_by_name_if_all_names_are_ours(void **state)
+{
+    static const struct {
+        const char *names[2], *pulls[2], *first_to_go;
+    } rows[] = {
+        {{PUSHED("a"), PUSHED("b")}, {PUSHED("b")}, PUSHED("a")},
+        {{"a@sha256:1", "b@sha256:1"}, {"a:1@sha256:1", "b:1@sha256:1"}, "a@sha256:1"},
+        {{"a@sha256:1", "b@sha256:1"}, {"a:1@sha256:1"}, "nothing"},
+        {{"a:1", "a@sha256:1"}, {"a:1"}, "id"},
+        {{"mine:1", PUSHED("a")}, {PUSHED("a")}, "nothing"},
+        {{WEB_MARK, "web:1"}, {PUSHED("a")}, "web:1"},
+        {{WEB_MARK, "web:1"}, {0}, "nothing"}, /* a command may still need it */
+        {{MARKS ":build-aa"}, {0}, "id"},
+        {{MARKS ":build-aa", "mine:1"}, {0}, "nothing"},
+        {{MARKS ":build-bb-aa"}, {0}, "nothing"}, /* its build is there */
+        {{MARKS ":build-cc-aa"}, {0}, "id"},
+        {{0}, {0}, "nothing"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct dkr_image_seen seen[] = {{.id = "sha256:aa"}, {.id = "sha256:bb"}};
+        const struct dkr_stock engine = {.images = seen, .image_count = 2};
+        struct dkr_pulled_list own = {0};
+        seen->tag = strdup(rows[i].names[0] != NULL ? rows[i].names[0] : "");
+        for (size_t k = 0; k < 2 && rows[i].names[k] != NULL; k++) {
+            mu_strings_add(&seen->names, rows[i].names[k]);
+            seen->tag_count += strchr(rows[i].names[k], '@') == NULL;
+        }
+        for (size_t k = 0; k < 2 && rows[i].pulls[k] != NULL; k++) {
+            assert_true(dkr_pulled_note(&own, seen, rows[i].pulls[k], 1));
+        }
+        (void)dkr_pulled_adopt(&own, &engine, 2);
+        const struct dkr_pulled *next = dkr_pulled_oldest(&own, &engine, is_needed, NULL);
+        const char *name =
+            next != NULL ? dkr_stock_extra_name(&engine, next->id) : "nothing";
+        if (strcmp(name != NULL ? name : "id", rows[i].first_to_go) != 0) {
+            fail_msg("row %zu", i);
+        }
+        dkr_pulled_release(&own);
+        dkr_seen_release(seen);
+    }
+}
+
 static void the_image_gc_config_is_parsed_in_the_format_of_mesos(void **state)
 {
     static const struct {
@@ -179,6 +264,8 @@ static void the_digest_is_that_of_the_images_own_repository(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_built_name_is_only_for_its_group),
+        cmocka_unit_test(an_image_goes_name_by_name_if_all_names_are_ours),
         TEST(the_least_recently_used_image_is_removed_first),
         TEST(excluded_images_are_not_removed),
         TEST(the_digest_is_that_of_the_images_own_repository),

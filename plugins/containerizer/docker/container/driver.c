@@ -179,7 +179,8 @@ static void on_credentials(void *arg, const struct plug_credentials *found)
     const struct dkr_image_ask ask = {.ref = c->image,
                                       .force = c->must_pull,
                                       .credentials = found->login.header,
-                                      .credentials_origin = found->origin};
+                                      .credentials_origin = found->origin,
+                                      .task_id = c->task->id.s};
     c->credentials_search = NULL;
     c->image_wait = dkr_images_ensure(c->in->images, &ask, on_image, c);
 }

@@ -8,9 +8,12 @@
 #include "base/parse.h"
 #include "codec_submounts.h"
 #include "common/alloc.h"
+#include "common/app_of_task.h"
 #include "common/handover.h"
 #include "engine/codec_user.h"
 #include "engine_calls.h"
+#include "images/codec_images.h"
+#include "images/names.h"
 #include "output/log_files.h"
 
 enum {
@@ -351,6 +354,19 @@ static bool warn_of_volumes(struct dkr_owner *o)
     return o->warnings.count > 0;
 }
 
+/* See judge_present() in pulls.c, which has the last word. */
+static bool is_image_of_other_group(const struct dkr_container *c,
+                                    const struct dkr_reply *reply)
+{
+    struct dkr_image_seen seen = {0};
+    struct plug_app_id app;
+    bool is = c->machine.image_tries == 0 && plug_app_of_task(c->task->id.s, &app) &&
+              dkr_decode_image(reply->body, reply->len, &seen, NULL) == 0 &&
+              dkr_name_is_foreign(&seen.names, c->image, app.s);
+    dkr_seen_release(&seen);
+    return is;
+}
+
 static void on_image_seen(void *arg, const struct dkr_reply *reply)
 {
     struct dkr_owner *o = arg;
@@ -360,6 +376,8 @@ static void on_image_seen(void *arg, const struct dkr_reply *reply)
          * machine pulls the image. */
         owner_fail(o, reply->outcome == DKR_REFUSED ? DKR_REFUSED : DKR_UNREACHED,
                    reply->http_status, reply->text);
+    } else if (is_image_of_other_group(o->c, reply)) {
+        owner_fail(o, DKR_REFUSED, 404, "the image was built for another group");
     } else if (dkr_decode_image_user(reply->body, reply->len, &o->image_id,
                                      &o->image_user, &o->image_volumes, &o->err) < 0) {
         owner_fail(o, DKR_UNREACHED, 0, o->err.text);

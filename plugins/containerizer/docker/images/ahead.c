@@ -28,6 +28,7 @@ struct dkr_ahead {
     struct dkr_ahead *next;
     struct dkr_instance *in;
     struct mu_container_id id;
+    struct mu_task_id task_id;
     char *image;
     bool force;
     char *login, *origin;
@@ -126,7 +127,8 @@ static void ahead_begin_step(struct dkr_ahead *a, enum ahead_step step)
         const struct dkr_image_ask ask = {.ref = a->image,
                                           .force = a->force || a->resolved != NULL,
                                           .credentials = a->login,
-                                          .credentials_origin = a->origin};
+                                          .credentials_origin = a->origin,
+                                          .task_id = a->task_id.s};
         a->wait = dkr_images_ensure(a->in->images, &ask, on_ahead_image, a);
         return;
     }
@@ -176,6 +178,7 @@ static int ahead_start(const struct dkr_ahead *caller,
     struct dkr_ahead *a = plug_copy(caller, sizeof(*caller));
     a->next = in->aheads;
     a->id = spec->id;
+    a->task_id = spec->task->id;
     a->image = dkr_image_with_tag(c->image);
     a->force = c->force_pull;
     in->aheads = a;

@@ -114,6 +114,13 @@ static bool take_image(const json_t *object, struct dkr_image_seen *out)
             /* Older engines write "<none>:<none>" for an image without a name. */
             first = seen.tag_count == 0 ? name : first;
             seen.tag_count++;
+            mu_strings_add(&seen.names, name);
+        }
+    }
+    json_array_foreach (json_object_get(object, "RepoDigests"), index, tag) {
+        const char *name = json_string_value(tag);
+        if (name != NULL && !dkr_equal(name, "<none>@<none>")) {
+            mu_strings_add(&seen.names, name);
         }
     }
     seen.tag = plug_strdup(first);

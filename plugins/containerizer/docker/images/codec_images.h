@@ -27,7 +27,7 @@ MU_NODISCARD int dkr_decode_storage(const char *body,
 /* Return containerd's data directory, given the text of its config.toml. The caller frees
  * it. */
 char *dkr_decode_containerd_root(const char *toml);
-/* Decode the answer to an inspect call for one image. The caller frees out->tag. */
+/* Decode the answer to an inspect call for one image. The caller releases *out. */
 MU_NODISCARD int dkr_decode_image(const char *body,
                                   size_t len,
                                   struct dkr_image_seen *out,

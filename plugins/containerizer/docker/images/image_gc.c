@@ -172,6 +172,7 @@ struct dkr_image_gc {
     bool has_warned;
     struct dkr_stock stock;
     char removing[DKR_ENGINE_ID_SIZE];
+    bool removes_name; /* only one of that image's names goes */
 };
 
 /* ---- one round ---- */
@@ -217,7 +218,9 @@ static void on_removed(void *arg, const struct dkr_reply *reply)
     const struct mu_host *host = gc->in->host;
     bool is_gone = reply->outcome == DKR_OK || reply->http_status == 404;
     dkr_stock_release(&gc->stock);
-    if (is_gone) {
+    if (gc->removes_name && reply->outcome == DKR_OK) {
+        host->log(host, MU_DEBUG, "name of an image removed", "image=%s", gc->removing);
+    } else if (is_gone && !gc->removes_name) {
         host->log(host, MU_INFO, "image removed to free disk space", "image=%s disk=%s",
                   gc->removing, gc->measured_dir);
         dkr_pulled_drop(&gc->file.list, gc->removing);
@@ -226,8 +229,8 @@ static void on_removed(void *arg, const struct dkr_reply *reply)
         /* The engine still needs the image, although the lists of containers and images
          * show no reason. Skip this image for the rest of the round, and go on with the
          * next image. */
-        host->log(host, MU_DEBUG, "image not removed", "image=%s reason=%s", gc->removing,
-                  reply->text);
+        host->log(host, gc->has_warned ? MU_DEBUG : MU_WARN, "image not removed",
+                  "image=%s reason=%s", gc->removing, reply->text);
         for (size_t i = 0; i < gc->file.list.count; i++) {
             gc->file.list.v[i].is_held = gc->file.list.v[i].is_held ||
                                          dkr_equal(gc->file.list.v[i].id, gc->removing);
@@ -248,6 +251,9 @@ static void remove_one(struct dkr_image_gc *gc)
         /* Another program has removed images, so the list has changed. */
         pulled_file_save(&gc->file);
     }
+    if (dkr_pulled_adopt(&gc->file.list, &gc->stock, host->wall_ms(host)) > 0) {
+        pulled_file_save(&gc->file);
+    }
     const struct dkr_pulled *image =
         dkr_pulled_oldest(&gc->file.list, &gc->stock, is_needed, gc);
     if (image == NULL) {
@@ -263,11 +269,16 @@ static void remove_one(struct dkr_image_gc *gc)
         end_round(gc);
         return;
     }
-    char path[sizeof("/images/") + DKR_ENGINE_ID_SIZE];
+    const char *name = dkr_stock_extra_name(&gc->stock, image->id);
+    struct mu_buf path;
     memcpy(gc->removing, image->id, sizeof(gc->removing));
-    (void)snprintf(path, sizeof(path), "/images/%s", image->id); /* fits */
+    mu_buf_init(&path, PATH_MAX_BYTES);
+    (void)mu_buf_puts(&path, "/images/");
+    dkr_url_encode(&path, name != NULL ? name : image->id);
+    gc->removes_name = name != NULL;
     /* Without "force", the engine refuses to remove an image that is in use. */
-    ask(gc, "DELETE", path, on_removed);
+    ask(gc, "DELETE", mu_buf_str(&path), on_removed);
+    mu_buf_release(&path);
 }
 
 static void on_images(void *arg, const struct dkr_reply *reply)
@@ -449,16 +460,11 @@ static void on_arrived(void *arg, const struct dkr_reply *reply)
     struct mu_error err;
     if (reply->outcome == DKR_OK &&
         dkr_decode_image(reply->body, reply->len, &seen, &err) == 0) {
-        if (seen.tag_count <= 1) {
-            /* Record the image only if it has at most one name. If it has more names, it
-             * was already on the engine before the pull. Muster did not download such an
-             * image, so Muster does not remove it. */
-            dkr_pulled_add(&gc->file.list, seen.id, a->ref, seen.tag,
-                           host->wall_ms(host));
+        if (dkr_pulled_note(&gc->file.list, &seen, a->ref, host->wall_ms(host))) {
             pulled_file_save(&gc->file);
             watch(gc);
         }
-        free(seen.tag);
+        dkr_seen_release(&seen);
     }
     free(a->ref);
     free(a);

@@ -1,5 +1,6 @@
 /* Frees space when the disk with the engine's images gets full. It removes only images
- * that Muster pulled and that no task uses. pulled.h decides which images may be removed.
+ * that Muster pulled or built, and that no task uses. pulled.h decides which images may
+ * be removed.
  *
  * The agent stores a list of the images that it pulled. A crash or a full
  * disk may leave an image out of this list. Such an image is never removed. The agent

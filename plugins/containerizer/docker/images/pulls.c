@@ -7,10 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "codec_images.h"
 #include "common/alloc.h"
+#include "common/app_of_task.h"
 #include "common/images/pins.h"
 #include "common/list.h"
 #include "engine/codec_answers.h"
+#include "names.h"
 #include "pull_stream.h"
 #include "text.h"
 
@@ -26,6 +29,8 @@ enum {
 struct dkr_image_wait {
     struct image *image;
     struct dkr_image_wait *next;
+    struct plug_app_id app; /* "": the task is of no app, pod or job */
+    bool may_use_present;   /* the pull is only for tasks of other groups */
     dkr_image_cb cb;
     void *arg;
 };
@@ -43,6 +48,7 @@ struct image {
     char *credentials; /* NULL: none */
     char *credentials_origin;
     bool must_pull, is_pulling, is_done;
+    bool is_foreign; /* to one of the tasks */
     struct dkr_call *call;
     struct mu_timer *timer; /* progress and stall */
     struct dkr_image_wait *waits;
@@ -112,7 +118,8 @@ static void image_done(struct image *image, enum dkr_outcome outcome, const char
          * another wait. */
         struct dkr_image_wait *wait = image->waits;
         image->waits = wait->next;
-        wait->cb(wait->arg, outcome, text);
+        wait->cb(wait->arg, wait->may_use_present ? DKR_OK : outcome,
+                 wait->may_use_present ? "" : text);
         free(wait);
     }
     image_free(image);
@@ -131,6 +138,10 @@ static void image_refused(struct image *image, const char *why)
     const char *advice = is_pin ? "(to run a loaded copy instead, give it a tag that no "
                                   "registry has, on every host) "
                                 : "";
+    if (image->is_foreign) {
+        advice = "(the host's image of this name was built for another group, so build "
+                 "or push your own) ";
+    }
     (void)snprintf(text, /* may be cut */
                    sizeof(text), "image '%.256s' cannot be %s: %s%s%s%s%s", image->ref,
                    what, advice, why, *origin == '\0' ? "" : " (", origin,
@@ -320,11 +331,32 @@ static void start_pull(struct image *image)
 
 /* ---- is the image there? ---- */
 
+/* A build holds its group's source code. Tasks of other groups get what any other host
+ * would give them under its name: the image of a registry, or none. */
+static void judge_present(struct image *image, const struct dkr_reply *reply)
+{
+    struct dkr_image_seen seen;
+    if (dkr_decode_image(reply->body, reply->len, &seen, NULL) < 0) {
+        return;
+    }
+    for (struct dkr_image_wait *wait = image->waits; wait != NULL; wait = wait->next) {
+        wait->may_use_present =
+            wait->app.s[0] == '\0' ||
+            !dkr_name_is_foreign(&seen.names, image->ref, wait->app.s);
+        image->is_foreign = image->is_foreign || !wait->may_use_present;
+    }
+    image->must_pull = image->is_foreign;
+    dkr_seen_release(&seen);
+}
+
 static void on_inspected(void *arg, const struct dkr_reply *reply)
 {
     struct image *image = arg;
 
     image->call = NULL;
+    if (reply->outcome == DKR_OK && !image->must_pull) {
+        judge_present(image, reply);
+    }
     if (reply->outcome == DKR_OK && !image->must_pull) {
         image_done(image, DKR_OK, "");
     } else if (reply->outcome == DKR_OK ||
@@ -391,6 +423,9 @@ struct dkr_image_wait *dkr_images_ensure(struct dkr_images *images,
     struct dkr_image_wait *wait = plug_alloc(sizeof(*wait));
     *wait = (struct dkr_image_wait){
         .image = image, .next = image->waits, .cb = cb, .arg = arg};
+    if (ask->task_id != NULL && !plug_app_of_task(ask->task_id, &wait->app)) {
+        wait->app.s[0] = '\0';
+    }
     image->waits = wait;
     /* This task may force a pull while the check for another task is under way. In that
      * case, on_inspected() sees must_pull and pulls the image for both tasks. */

@@ -32,11 +32,13 @@ struct dkr_image_ask {
     const char *credentials; /* the value of X-Registry-Auth; NULL: none */
     /* Where the credentials are from, for the log and for errors. NULL or "": none. */
     const char *credentials_origin;
+    const char *task_id; /* NULL: no task will run the image */
 };
 
 /* Make sure that the engine has the image. Pull it if it is missing or if ask->force is
- * set. As with Mesos, every task may use an image that the engine has. cb runs exactly
- * once, never inside this call. */
+ * set. As with Mesos, every task may use an image that the engine has. But a name that
+ * `muster apply` built for another group counts as missing. cb runs exactly once, never
+ * inside this call. */
 struct dkr_image_wait *dkr_images_ensure(struct dkr_images *images,
                                          const struct dkr_image_ask *ask,
                                          dkr_image_cb cb,
