@@ -2,7 +2,7 @@ foreach name : ['planner', 'placement', 'task_info']
     exe = executable('test_scheduler_' + name, 'test_' + name + '.c',
         include_directories: test_inc, c_args: test_args, dependencies: dep_cmocka,
         link_with: [mu_scheduler, mu_base])
-    test('scheduler_' + name, exe, suite: 'unit', timeout: 60)
+    test('scheduler_' + name, exe, suite: ['unit', 'valgrind'], timeout: 60)
 endforeach
 
 scheduler_world = static_library('scheduler_world', 'fake_master.c', 'world.c', 'world_views.c', '../../lib/fake_jobs.c',
@@ -11,10 +11,10 @@ foreach name : ['acknowledged', 'ahead', 'batch', 'deploy', 'digests', 'evidence
     exe = executable('test_scheduler_' + name, 'test_' + name + '.c',
         include_directories: test_inc, c_args: test_args, dependencies: [dep_cmocka, dep_jansson],
         link_with: [scheduler_world, mu_codec, mu_scheduler, mu_base])
-    test('scheduler_' + name, exe, suite: 'unit', timeout: 60)
+    test('scheduler_' + name, exe, suite: name == 'batch' ? 'unit' : ['unit', 'valgrind'], timeout: 60)
 endforeach
 
 test('scheduler_task_loader', executable('test_scheduler_task_loader', 'test_task_loader.c', '../../../plugins/framework/apps/task_loader.c',
         include_directories: [test_inc, inc_apps], c_args: test_args, dependencies: [dep_cmocka, dep_jansson],
         link_with: [mu_codec, mu_scheduler, mu_base]),
-    suite: 'unit', timeout: 60)
+    suite: ['unit', 'valgrind'], timeout: 60)
