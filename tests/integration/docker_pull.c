@@ -126,7 +126,9 @@ static void an_unknown_tag_fails_the_launch_with_the_registrys_message(void **st
     mu_auto_free char *wanted =
         mu_xasprintf("image '127.0.0.1:%d/absent:9' cannot be pulled: ", port);
     assert_memory_equal(r->text, wanted, strlen(wanted));
-    assert_non_null(strstr(r->text, "manifest unknown"));
+    /* containerd's store asks only with HEAD, whose answer has no message. */
+    bool has_message = requests("GET /v2/absent/manifests/9") > 0;
+    assert_non_null(strstr(r->text, has_message ? "manifest unknown" : "not found"));
 }
 
 /* Return true if the plugin reports progress of the pull. The agent needs this to tell a

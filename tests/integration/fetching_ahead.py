@@ -50,8 +50,8 @@ def app(kind, image, version, *uris):
                           "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}]}}
 
 
-def waits_for(c, text):
-    wait(lambda: text in json.dumps(c.get("/v2/deployments?embed=waitingFor")), f"the deployment says {text!r}")
+def waits_for(c, *texts):
+    wait(lambda: any(text in json.dumps(c.get("/v2/deployments?embed=waitingFor")) for text in texts), f"the deployment says one of {texts}")
 
 
 def beats(c):
@@ -88,7 +88,7 @@ def story(kind):
             waits_for(c, "cancelled.tar': 5000 bytes of")
             c.accepted("PUT", "/v2/apps/db?force=true", app(kind, image, "new"))
             waits_for(c, "could not be fetched")
-            waits_for(c, "manifest unknown")
+            waits_for(c, "manifest unknown", "db:2: not found")  # the second is from containerd's store
             wait(lambda: not os.listdir(c.dir / "agent/fetched_ahead"), "the cancelled download is removed")
             check_runs_on(c, old)
 

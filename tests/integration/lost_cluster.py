@@ -72,6 +72,7 @@ class Refuser(http.server.BaseHTTPRequestHandler):
         self.wfile.write(b"<Error><Code>InvalidAccessKeyId</Code><Message>The Access Key Id the-key-id does not exist</Message></Error>")
 
     def do_HEAD(self):
+        self.server.asked = self.path
         self.send_error(403)
 
 
@@ -121,7 +122,8 @@ def only_whole_snapshots_count_and_failures_have_reasons():
             s.run("upload", "is silent", b"7", repository={"url": f"s3:http://127.0.0.1:{silent.getsockname()[1]}/bucket", "login": KEYS}, silenceMs=1000)
             s.run("upload", "refuses the login", b"7", repository={"url": f"s3:http://127.0.0.1:{refuser.server_port}/bucket", "login": KEYS}, silenceMs=20000)
             s.run("upload", "refuses the login", b"7", repository={"url": f"s3:http://127.0.0.1:{refuser.server_port}/bucket/", "login": KEYS + "\nAWS_DEFAULT_REGION=r"})
-            check("prefix=volumes" in refuser.asked, "a slash at the end of the URL changes no object's name", refuser.asked)
+            # restic 0.14 lists the folder, and 0.18 asks for one file.
+            check("prefix=volumes" in refuser.asked or refuser.asked == "/bucket/volumes/db.0/config", "a slash at the end of the URL changes no object's name", refuser.asked)
             refuser.shutdown()
 
 

@@ -67,7 +67,7 @@ def an_app_brings_the_credentials_of_its_image():
         check(private in text and "no basic auth credentials" in text, "the failure quotes the engine's error", text)
         post(c, "bad", private, bad)
         text = failure_of(c, "bad")
-        check("unauthorized" in text and "(credentials of .docker/config.json)" in text, "the failure names the source of the refused credentials", text)
+        check("unauthorized" in text.lower() and "(credentials of .docker/config.json)" in text, "the failure names the source of the refused credentials", text)
         post(c, "helper", private, helper)
         text = failure_of(c, "helper")
         check("docker-credential-desktop" in text, "the failure names the credential helper that would be needed", text)

@@ -41,6 +41,11 @@ def replace_file(path, text):
     fresh.rename(path)
 
 
+def settings(text):
+    """The lines without the comments, which newer engines add."""
+    return {line for line in text.splitlines() if line and not line.startswith("#")}
+
+
 class Resolving(Cluster):
     def __init__(self, *agent_flags, **kw):
         flags = [f"--plugin_dir={os.environ['MUSTER_TEST_PLUGINS']}", "--api=mesos,marathon,muster,resolver"]
@@ -59,12 +64,12 @@ class Resolving(Cluster):
     def seen(self, name):
         """The lines that the task has written to its file `seen`."""
         found = wait(lambda: [p for p in files_below(self.dir / "agent" / "slaves", "seen") if f"/{name}." in str(p).replace("/marathon-", "/")], f"{name} has looked")
-        return set(found[0].read_text().splitlines())
+        return settings(found[0].read_text())
 
     def inside(self, name):
         done = subprocess.run([MUSTER, "task", "exec", f"--url=http://127.0.0.1:{self.api}", self.wait_running(name, 1)[0]["id"], "cat", CONF],
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, check=False)
-        return set(done.stdout.splitlines())
+        return settings(done.stdout)
 
 
 def has_found_db(lines):
