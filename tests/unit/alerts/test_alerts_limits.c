@@ -148,6 +148,7 @@ static void a_cause_is_stored_once_and_counts_its_present_apps(void **state)
     assert_false(survey(0, &host, &app));
     assert_true(survey(0, &host, &app_of_host));
     assert_false(survey(0, &host, &app_of_host));
+    assert_int_equal(alert("host")->explained, 1);
     al_found(&b, &(struct mu_finding){.key = "disk", .cause = "host"});
     survey(PENDING_MS, &host, &app_of_host);
     assert_int_equal(b.news.count, 1);
@@ -239,6 +240,17 @@ static void an_event_is_told_once_and_the_list_is_bounded(void **state)
     assert_false(is_news("a", 1));
 }
 
+static void a_floor_far_ahead_hides_no_recent_event_while_there_is_room(void **state)
+{
+    reset(state);
+    b.floor_wall_ms = b.wall_ms + AL_SKEW_MS;
+    assert_false(is_news("a", b.wall_ms));
+    b.floor_wall_ms++;
+    for (int i = 0; i <= 1000; i++) {
+        assert_int_equal(is_news("a", b.wall_ms - i), i < 1000);
+    }
+}
+
 static void messages_wait_for_the_batch_the_retry_and_the_credit(void **state)
 {
     reset(state);
@@ -269,6 +281,7 @@ int main(void)
         cmocka_unit_test(alerts_end_with_their_last_listener),
         cmocka_unit_test(a_mute_ends_on_time_and_makes_room),
         cmocka_unit_test(an_event_is_told_once_and_the_list_is_bounded),
+        cmocka_unit_test(a_floor_far_ahead_hides_no_recent_event_while_there_is_room),
         cmocka_unit_test(messages_wait_for_the_batch_the_retry_and_the_credit),
     };
     return cmocka_run_group_tests(tests, NULL, release);

@@ -262,6 +262,16 @@ static void an_order_starts_only_if_its_stored_attempt_describes_it(void **state
     }
 }
 
+static void the_wait_after_a_failed_check_doubles_up_to_five_minutes(void **state)
+{
+    reset(state);
+    struct crt_name *n = want(CRT_CHECKING);
+    for (int i = 0; i < 70; i++) {
+        crt_checked(&b, n, CRT_WRONG, "elsewhere");
+        assert_int_equal(n->check_ms - b.now_ms, i < 5 ? 15000 << i : 300000);
+    }
+}
+
 static void gateways_are_blamed_only_after_some_patience(void **state)
 {
     reset(state);
@@ -312,6 +322,7 @@ int main(void)
         cmocka_unit_test(few_checks_and_orders_run_at_once),
         cmocka_unit_test(the_name_that_has_waited_longest_is_ordered_first),
         cmocka_unit_test(an_order_starts_only_if_its_stored_attempt_describes_it),
+        cmocka_unit_test(the_wait_after_a_failed_check_doubles_up_to_five_minutes),
         cmocka_unit_test(gateways_are_blamed_only_after_some_patience),
         cmocka_unit_test(a_refusal_stays_the_reason_until_another_fault),
     };
