@@ -239,6 +239,22 @@ static void say(struct mu_http_call *call, const char *status, int kilobytes)
     fake_data(call, record, (size_t)len);
 }
 
+static void a_repeated_report_is_no_progress(void **state)
+{
+    struct fixture *x = *state;
+    struct answer a = {0};
+    const struct dkr_image_wait *wait = ensure(x, &a, true);
+    struct mu_http_call *call = fake_take(&x->host, PULL);
+    fake_headers(call, 200);
+    say(call, "Downloading", 2);
+    uint64_t mark = look_at(wait, "pulling image '" IMAGE "': 2 kB of 9 kB");
+    fake_advance(&x->host, 400000);
+    say(call, "Downloading", 2);
+    assert_int_equal(look_at(wait, "pulling image '" IMAGE "': 2 kB of 9 kB"), mark);
+    fake_advance(&x->host, 220000);
+    assert_non_null(strstr(a.text, "no progress"));
+}
+
 /* The mark is a number that changes when a pull makes progress. During a download, it
  * stays the same while no data arrives. While the engine unpacks, the mark changes even
  * if the engine reports nothing, because unpacking may take minutes. */
@@ -360,6 +376,7 @@ int main(void)
         TEST(a_pull_with_a_truncated_answer_fails),
         TEST(a_pull_continues_until_all_waiting_tasks_have_cancelled),
         TEST(a_pull_without_progress_is_given_up),
+        TEST(a_repeated_report_is_no_progress),
         TEST(the_progress_of_a_pull_is_reported),
         TEST(registry_ports_and_digests_are_not_mistaken_for_tags),
         TEST(a_failed_pull_of_a_digest_says_what_to_do_about_a_loaded_copy),

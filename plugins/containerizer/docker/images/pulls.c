@@ -200,19 +200,23 @@ static void on_record(void *arg, const char *record, size_t len)
     } else if (r.total > 0) {
         struct layer *layer = layer_of(image, r.layer);
         if (layer != NULL) {
+            /* containerd's store repeats its report while a download hangs. */
+            if (layer->current == r.current && dkr_equal(r.status, "Downloading")) {
+                return;
+            }
             layer->current = r.current;
             layer->total = r.total;
         }
     }
+    image->heard_ms = image->images->host->now_ms(image->images->host);
+    /* The scheduler watches this number. See progress() in struct
+     * mu_containerizer_ops. */
+    image->mark++;
 }
 
 static void on_pull_data(void *arg, const char *data, size_t len)
 {
     struct image *image = arg;
-    image->heard_ms = image->images->host->now_ms(image->images->host);
-    /* The scheduler watches this number. See progress() in struct
-     * mu_containerizer_ops. */
-    image->mark++;
     dkr_pull_stream_feed(&image->stream, data, len, on_record, image);
 }
 
