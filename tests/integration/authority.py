@@ -21,7 +21,8 @@ class Authority:
         self.dir = pathlib.Path(directory)
         self.dir.mkdir(parents=True)
         self.ca = self.dir / "ca.pem"
-        _openssl("req", "-x509", *KEY, "-subj", f"/CN={name}", "-days", days, "-keyout", self.dir / "ca.key", "-out", self.ca)
+        # Python 3.13 trusts no CA without keyUsage.
+        _openssl("req", "-x509", *KEY, "-addext", "keyUsage=critical,keyCertSign,cRLSign", "-subj", f"/CN={name}", "-days", days, "-keyout", self.dir / "ca.key", "-out", self.ca)
         self.issue("node")
 
     def issue(self, name, hosts="IP:127.0.0.1,DNS:localhost", expired=False, days=30):
