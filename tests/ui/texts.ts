@@ -81,7 +81,14 @@ export const texts: [string, () => void][] = [
     const after = { id: "/a", mem: 32, env: { A: "1", B: "2" }, container: { docker: { image: "a:2" } }, version: "y" };
     const found = differences(before, after);
     assert.deepEqual(found.map((d) => d.member), ["env.B", "container.docker.image"]);
-    assert.equal(inBrief(found), "It sets env.B to 2 and sets the image to a:2.");
+    assert.equal(inBrief(found), "It adds env.B and sets the image to a:2.");
+    const docker = (value: string) => ({ container: { docker: { parameters: [{ key: "env", value }] } } });
+    const pod = { containers: [{ name: "c", resources: {}, environment: { A: "hunter2" } }] };
+    for (const [one, other] of [[{}, docker("A=hunter2")], [docker("A=1"), docker("A=hunter2")], [{}, pod], [{ env: { A: { secret: "s" } } }, { env: { A: "hunter2" } }]]) {
+      const [{ values, ...seen }] = differences(one, other);
+      assert.doesNotMatch(JSON.stringify(seen), /hunter2/);
+      assert.match(values?.after ?? "", /hunter2/);
+    }
     assert.equal(inBrief(differences({ ...after, cmd: "a" }, before)), "It removes env.B, sets the image to a:1, and makes 1 more change.");
     assert.deepEqual(differences({ checks: [{ path: "/a", n: 1 }] }, { checks: [{ path: "/b", n: 1 }] }), [{ member: "checks[0].path", before: "/a", after: "/b" }]);
     assert.deepEqual(differences(before, before), []);

@@ -35,6 +35,47 @@ export const volumeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await row(page, "/store/db").getByRole("link", { name: host, exact: true }).waitFor();
   }],
 
+  ["each way to more instances first speaks of empty volumes", async ({ cluster, page }) => {
+    const warning = page.getByRole("dialog").getByText("More instances of /store/db mean new, empty volumes.");
+    await page.goto(`${cluster.url}/ui/apps/store/db`);
+    await page.getByRole("button", { name: "Scale", exact: true }).click();
+    await page.getByRole("dialog").getByLabel("Instances").fill("2");
+    await warning.waitFor();
+    await page.getByRole("dialog").getByLabel("Instances").fill("0");
+    await warning.waitFor({ state: "detached" });
+    await page.keyboard.press("Escape");
+    await page.getByRole("link", { name: "Edit" }).click();
+    await page.getByLabel("Instances", { exact: true }).fill("2");
+    await page.getByRole("button", { name: "Save and deploy" }).click();
+    await warning.waitFor();
+    await page.goto(`${cluster.url}/ui/apps?group=/store`);
+    await page.getByRole("button", { name: "Change /store" }).click();
+    await page.getByRole("menuitem", { name: "Scale all apps" }).click();
+    await warning.waitFor();
+  }],
+
+  ["a database's password is hidden until a click", async ({ cluster, page }) => {
+    await cluster.ask("POST", "/v2/apps", { id: "/login", cmd: "true", instances: 0, env: { PASSWORD: "hunter1" } });
+    await cluster.ask("PUT", "/v2/apps/login?force=true", { env: { PASSWORD: "hunter2" } });
+    await until("no deployment runs", () => isQuiet(cluster));
+    await page.goto(`${cluster.url}/ui/apps/login`);
+    await page.getByText("It changes env.PASSWORD.").waitFor();
+    await page.getByRole("button", { name: "Show JSON" }).click();
+    assert.doesNotMatch(await page.locator("body").innerText(), /hunter/);
+    await page.keyboard.press("Escape");
+    await page.getByRole("button", { name: "Show values" }).click();
+    await page.getByText("PASSWORD=hunter2").waitFor();
+    await page.getByRole("link", { name: "Edit" }).click();
+    assert.doesNotMatch(await page.getByLabel("JSON").inputValue(), /hunter/);
+    assert.equal(await page.getByLabel("value 1").evaluate((field) => getComputedStyle(field).getPropertyValue("-webkit-text-security")), "disc");
+    await page.getByLabel("NAME 1").fill("KEY");
+    await page.getByRole("button", { name: "Save and deploy" }).click();
+    assert.doesNotMatch(await page.getByRole("dialog").innerText(), /hunter/);
+    await page.getByRole("dialog").getByRole("button", { name: "Show values" }).click();
+    await page.getByRole("dialog").locator("ins", { hasText: "hunter2" }).waitFor();
+    await cluster.ask("DELETE", "/v2/apps/login");
+  }],
+
   ["a volume shows its last backup, what has failed, and what runs", async ({ cluster, page }) => {
     await page.goto(`${cluster.url}/ui/apps/store/db`);
     await row(page, "No backup").waitFor();

@@ -1,23 +1,29 @@
 /* What a change does: the differences of two definitions, and the rollback of a deployment. */
+import { useState } from "react";
 import { stopDeployment } from "../data/changes";
 import type { Deployment } from "../data/types";
 import type { Difference } from "../text/differences";
 import { rollBackText } from "../text/sentences";
 import { Breakable } from "./basics";
 import { ChangeDialog } from "./dialog";
+import { ShowValues } from "./values";
 
 export function Changes({ changes }: { changes: Difference[] }) {
+  const [isShown, setShown] = useState(false);
   return changes.length === 0 ? (
     <p className="muted">Both definitions are the same.</p>
   ) : (
-    <dl className="changes">
-      {changes.map((d) => (
-        <div key={d.member} className={d.line === undefined ? undefined : "lines"}>
-          <dt><Breakable text={d.member} />{d.line !== undefined && `, from line ${d.line}`}</dt>
-          <dd><del>{d.before}</del> <ins>{d.after}</ins></dd>
-        </div>
-      ))}
-    </dl>
+    <>
+      <dl className="changes">
+        {changes.map((d) => (isShown ? { ...d, ...d.values } : d)).map((d) => (
+          <div key={d.member} className={d.line === undefined ? undefined : "lines"}>
+            <dt><Breakable text={d.member} />{d.line !== undefined && `, from line ${d.line}`}</dt>
+            <dd><del>{d.before}</del> <ins>{d.after}</ins></dd>
+          </div>
+        ))}
+      </dl>
+      {changes.some((d) => d.values) && <p><ShowValues isShown={isShown} onChange={setShown} /></p>}
+    </>
   );
 }
 

@@ -1,6 +1,7 @@
 /* Says in words how two versions of an app differ. */
 import type { Definition, Version } from "../data/types";
 import { count, size } from "./format";
+import { HIDDEN, withoutValues } from "./values";
 
 /* Members that are not compared: the id, the version, the current state of the app, and
  * members that the server derives from others. */
@@ -25,6 +26,8 @@ export interface Difference {
   after: string;
   /* For the text of a file, the number of the first line that differs. */
   line?: number;
+  /* Both sides with the values of variables, if they have any. */
+  values?: { before: string; after: string };
 }
 
 /* Turn a pod's list of containers into an object whose keys are the containers' names. Then compare() shows only the containers that differ. */
@@ -87,6 +90,11 @@ function compare(one: Json, other: Json, member: string, out: Difference[]): voi
     out.push(compareContent(before, after, member));
     return;
   }
+  const hidden = { before: show(withoutValues(before, member)), after: show(withoutValues(after, member)) };
+  if (hidden.before !== show(before) || hidden.after !== show(after)) {
+    out.push({ member, ...hidden, values: { before: show(before), after: show(after) } });
+    return;
+  }
   const unit = (value: Json) => (typeof value === "number" ? UNITS[member] ?? "" : "");
   out.push({ member, before: show(before) + unit(before), after: show(after) + unit(after) });
 }
@@ -116,6 +124,7 @@ function inWords({ member, before, after }: Difference): string {
   const file = CONTENT.exec(member);
   if (file !== null) return `${after === NOTHING ? "removes" : before === NOTHING ? "adds" : "changes"} ${file[1] === undefined ? "the content of a file" : `the file ${file[1]}`}`;
   if (member.startsWith(PINS)) return `changes the value of the secret ${member.slice(PINS.length)}`;
+  if (after === HIDDEN) return `${before === NOTHING ? "adds" : "changes"} ${member}`;
   return after === NOTHING ? `removes ${SHORT[member] ?? member}` : `sets ${SHORT[member] ?? member} to ${after.length > 50 ? `${after.slice(0, 49)}…` : after}`;
 }
 

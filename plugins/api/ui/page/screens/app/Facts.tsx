@@ -9,7 +9,7 @@ import { editable } from "../edit/members";
 export function Facts({ app }: { app: AppPage }) {
   const labels = Object.entries(app.labels ?? {}).map(([key, value]) => (value === "" ? key : `${key}: ${value}`));
   return (
-    <DefinitionCard name={nameOf(app.id)} facts={factsOf(app.definition)} json={editable(app.definition)}>
+    <DefinitionCard key={app.id} name={nameOf(app.id)} factsOf={factsOf} json={editable(app.definition)}>
       {labels.length > 0 && (
         <div>
           <dt>Labels</dt>

@@ -10,6 +10,7 @@ import { Changes } from "../../parts/changes";
 import { ChangeDialog } from "../../parts/dialog";
 import { WithRuns } from "../../parts/jobs";
 import { Evidence, FailedInstance } from "../../parts/releases";
+import { splitsData, SplitWarning } from "../../parts/scaling";
 import { differences, secretsBack, versionText } from "../../text/differences";
 import { exactMoment, moment, nameOf, sentence } from "../../text/format";
 import { othersIn } from "../../text/sentences";
@@ -52,6 +53,7 @@ function GoBack({ app: atFirst, versions, to, onClose }: { app: AppPage; version
       {app.deployment && <p>This stops the deployment that is running.</p>}
       {others !== "" && <p className="problem">That deployment also changes {others}, which may stay half changed. Its button &quot;Roll back&quot; takes all its apps back.</p>}
       {answer.error && <p className="problem" role="alert">{answer.error.message}</p>}
+      {next && splitsData(app.definition, next) && <SplitWarning ids={[app.id]} />}
       {next && <Changes changes={[...differences(app.definition, next), ...secrets]} />}
       {kept.length > 0 && <p>What stays, because it protects the app: {kept.join(", ")}.</p>}
       {answer.back?.warnings.map((text) => <p key={text} className="problem">{text}</p>)}

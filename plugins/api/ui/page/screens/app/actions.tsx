@@ -1,11 +1,13 @@
 /* The buttons of an app, and the confirmation dialog of each button. */
 import { type ReactNode, useEffect, useState } from "react";
-import { deleteApp, resetDelay, restartApp, scaleApp } from "../../data/changes";
+import { deleteApp, inUrl, resetDelay, restartApp, scaleApp } from "../../data/changes";
+import { useAnswer } from "../../data/store";
 import type { AppPage, AppRow } from "../../data/types";
 import { DeleteDialog } from "../../parts/deletion";
 import { ChangeDialog } from "../../parts/dialog";
 import { Menu } from "../../parts/menu";
 import { For } from "../../parts/role";
+import { hasOwnVolumes, isMore, SplitWarning } from "../../parts/scaling";
 import { say } from "../../parts/toast";
 import { go, Link, toApp } from "../../router";
 import { count, nameOf } from "../../text/format";
@@ -20,13 +22,21 @@ interface AskProps {
 function Scale({ app, onClose }: AskProps) {
   const [text, setText] = useState(String(app.instances));
   const wanted = /^\d{1,7}$/.test(text) ? Number(text) : null;
+  /* A row of the list has no definition. */
+  const known = (app as Partial<AppPage>).definition;
+  const { data, error } = useAnswer<AppPage>(known ? null : `/muster/apps${inUrl(app.id)}`);
+  const definition = known ?? data?.definition;
+  const grows = isMore(app.instances, wanted ?? 0);
+  const splits = grows && (definition ? hasOwnVolumes(definition) : error !== undefined);
+  const isReady = wanted !== null && wanted !== app.instances && (!grows || splits || definition !== undefined);
   return (
-    <ChangeDialog title={`Scale ${nameOf(app.id)}`} verb="Scale" isReady={wanted !== null && wanted !== app.instances} run={(force) => scaleApp(app, wanted ?? app.instances, force)} done={`${nameOf(app.id)} gets ${count(wanted ?? 0, "instance")}.`} onClose={onClose}>
+    <ChangeDialog title={`Scale ${nameOf(app.id)}`} verb="Scale" isReady={isReady} isGrave={splits} run={(force) => scaleApp(app, wanted ?? app.instances, force)} done={`${nameOf(app.id)} gets ${count(wanted ?? 0, "instance")}.`} onClose={onClose}>
       <label className="field">
         Instances
         <input type="number" min={0} value={text} autoFocus onFocus={(e) => e.target.select()} onChange={(e) => setText(e.target.value)} />
       </label>
       <p className="muted">{count(app.instances, "instance")} currently requested, {app.running} running.</p>
+      {splits && <SplitWarning ids={[app.id]} isUnsure={!definition} />}
     </ChangeDialog>
   );
 }

@@ -1,10 +1,13 @@
 /* Changes of a whole group of apps. The buttons appear when the list shows one group. */
 import { useState } from "react";
 import { deleteGroup, scaleGroup } from "../../data/changes";
-import type { AppRow } from "../../data/types";
+import { useAnswer } from "../../data/store";
+import type { AppRow, VolumeList } from "../../data/types";
+import { volumesUrl } from "../../data/volumes";
 import { DeleteDialog } from "../../parts/deletion";
 import { ChangeDialog } from "../../parts/dialog";
 import { Menu } from "../../parts/menu";
+import { isMore, SplitWarning } from "../../parts/scaling";
 import { count } from "../../text/format";
 
 interface Props {
@@ -20,13 +23,19 @@ function Scale({ group, apps, onClose }: Props & { onClose: () => void }) {
   const before = apps.reduce((sum, app) => sum + app.instances, 0);
   /* The server rounds up for each app. */
   const after = apps.reduce((sum, app) => sum + Math.ceil(app.instances * factor), 0);
+  const { data, error } = useAnswer<VolumeList>(volumesUrl(group));
+  const owners = new Set(data?.volumes.filter((v) => !["kept", "releasing", "dropped", "held"].includes(v.state)).map((v) => v.app));
+  const growing = apps.filter((app) => isMore(app.instances, Math.ceil(app.instances * factor))).map((app) => app.id);
+  const split = growing.filter((id) => (data ? owners.has(id) : error !== undefined));
+  const isKnown = growing.length === 0 || data !== undefined || error !== undefined;
   return (
-    <ChangeDialog title={`Scale ${group}`} verb="Scale" isReady={isReady} run={(force) => scaleGroup(group, factor, force)} done={`${group} is being scaled.`} onClose={onClose}>
+    <ChangeDialog title={`Scale ${group}`} verb="Scale" isReady={isReady && isKnown} isGrave={split.length > 0} run={(force) => scaleGroup(group, factor, force)} done={`${group} is being scaled.`} onClose={onClose}>
       <label className="field">
         Multiply the instances of each app by
         <input type="text" inputMode="decimal" value={text} autoFocus onFocus={(e) => e.target.select()} onChange={(e) => setText(e.target.value)} />
       </label>
       <p className="muted">{isReady ? `${count(before, "instance becomes", "instances become")} ${after.toLocaleString("en")}.` : "Type a number, such as 2 or 0.5."}</p>
+      <SplitWarning ids={split} isUnsure={!data} />
     </ChangeDialog>
   );
 }

@@ -6,11 +6,14 @@ import type { Definition } from "../../data/types";
 import { Breakable, Empty, Loading, Notice } from "../../parts/basics";
 import { Changes } from "../../parts/changes";
 import { ChangeDialog } from "../../parts/dialog";
+import { splitsData, SplitWarning } from "../../parts/scaling";
 import { say } from "../../parts/toast";
+import { ShowValues } from "../../parts/values";
 import { go, Link, toApp, usePlace } from "../../router";
 import { differences } from "../../text/differences";
 import { nameOf, sentence } from "../../text/format";
 import { problemText } from "../../text/sentences";
+import { hasValues, withoutValues } from "../../text/values";
 import { rememberWarnings } from "../app/warnings";
 import { Form } from "./Form";
 import { cloned, editable, openProblems, problemsAt } from "./members";
@@ -36,6 +39,7 @@ function Editor({ start, id }: EditorProps) {
   const [refused, setRefused] = useState(start);
   const [isBusy, setBusy] = useState(false);
   const [isAsking, setAsking] = useState(false);
+  const [isShown, setShown] = useState(() => !hasValues(start));
   const isChanged = useMemo(() => JSON.stringify(definition) !== JSON.stringify(start), [definition, start]);
 
   const change = (next: Definition) => {
@@ -89,13 +93,14 @@ function Editor({ start, id }: EditorProps) {
   const verb = id === null ? "Create" : "Save and deploy";
   return (
     <>
-      <form className="editor" onKeyDown={onKey} onSubmit={(e) => { e.preventDefault(); save(); }}>
+      <form className={isShown ? "editor" : "editor hides"} onKeyDown={onKey} onSubmit={(e) => { e.preventDefault(); save(); }}>
         <div className="top">
           <div>
             <nav className="crumbs" aria-label="Above"><Link to="/apps">Apps</Link>{id !== null && <> / <Link to={toApp(id)}>{id.slice(1)}</Link></>}</nav>
             <h1>{id === null ? "Create app" : `Edit ${nameOf(id)}`}</h1>
           </div>
           <span className="grow" />
+          {hasValues(start) && <ShowValues isShown={isShown} onChange={setShown} />}
           <Link className="button" to={id === null ? "/apps" : toApp(id)}>Cancel</Link>
           <button type="submit" className="first" disabled={!canSave} title="Ctrl Enter">{verb}</button>
         </div>
@@ -105,17 +110,19 @@ function Editor({ start, id }: EditorProps) {
             {problems.length > elsewhere.length && <p>The fields below say what is wrong.</p>}
           </Notice>
         )}
+        {id === null && splitsData(FRESH, definition) && <SplitWarning ids={["this app"]} />}
         <div className={hasForm ? "halves" : ""}>
           {hasForm && <section className="card pad"><Form definition={definition} problems={problems} onChange={change} isNew={id === null} /></section>}
           <section className="card json">
-            <label htmlFor="json">JSON</label>
-            <textarea id="json" className="mono" spellCheck={false} value={text} onChange={(e) => type(e.target.value)} aria-invalid={jsonError !== ""} />
+            <label htmlFor="json">JSON{!isShown && <span className="muted"> · Show the values to edit it.</span>}</label>
+            <textarea id="json" className="mono" spellCheck={false} readOnly={!isShown} value={isShown ? text : JSON.stringify(withoutValues(definition), null, 2)} onChange={(e) => type(e.target.value)} aria-invalid={jsonError !== ""} />
             {jsonError !== "" && <p className="problem" role="alert">{jsonError}</p>}
           </section>
         </div>
       </form>
       {isAsking && id !== null && (
         <ChangeDialog title={`Deploy these changes of ${nameOf(id)}?`} verb="Deploy" run={async (force) => rememberWarnings(id, (await saveApp(id, start, definition, force)).warnings)} done={`${nameOf(id)} is being updated.`} onDone={() => go(toApp(id))} onRefused={refuse} onClose={() => setAsking(false)}>
+          {splitsData(start, definition) && <SplitWarning ids={[id]} />}
           <Changes changes={differences(start, definition)} />
         </ChangeDialog>
       )}

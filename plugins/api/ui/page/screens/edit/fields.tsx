@@ -126,7 +126,7 @@ export function PairsField(p: FieldProps & { names: string; values: string }) {
       {pairs.map(([key, value], n) => (
         <span className="pair" key={n}>
           <input type="text" className="mono" aria-label={`${p.names} ${n + 1}`} placeholder={p.names} autoComplete="off" spellCheck={false} value={key} onChange={(e) => set(n, 0, e.target.value)} />
-          <input type="text" className="mono" aria-label={`${p.values} ${n + 1}`} placeholder={p.values} autoComplete="off" spellCheck={false} value={value} onChange={(e) => set(n, 1, e.target.value)} />
+          <input type="text" className={p.path === "env" && value !== "" ? "mono variable" : "mono"} aria-label={`${p.values} ${n + 1}`} placeholder={p.values} autoComplete="off" spellCheck={false} value={value} onChange={(e) => set(n, 1, e.target.value)} />
           <button type="button" className="quiet" aria-label={`Remove ${key || "this row"}`} onClick={() => change(pairs.filter((_, k) => k !== n))}>×</button>
         </span>
       ))}

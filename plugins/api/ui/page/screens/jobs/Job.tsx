@@ -48,7 +48,7 @@ function Facts({ job: { id, definition } }: { job: JobPage }) {
   const { like } = definition.run;
   const labels = Object.entries(definition.labels ?? {}).map(([key, value]) => (value === "" ? key : `${key}: ${value}`));
   return (
-    <DefinitionCard name={id} facts={runFactsOf(definition.run)} json={definition}>
+    <DefinitionCard key={id} name={id} factsOf={({ run }) => runFactsOf(run)} json={definition}>
       {like !== undefined && <div><dt>Like the app</dt><dd><Link to={toApp(like)}>{like}</Link></dd></div>}
       {labels.length > 0 && <div><dt>Labels</dt><dd>{labels.map((text) => <span key={text} className="label" title={text}>{text}</span>)}</dd></div>}
     </DefinitionCard>
