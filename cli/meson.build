@@ -128,6 +128,7 @@ cli_sources = files(
     'volumes/ends.c',
     'volumes/folders.c',
     'volumes/operations.c',
+    'volumes/scaling.c',
     'volumes/scan.c',
 )
 foreach list : is_batched ? ['cli_sources'] : []

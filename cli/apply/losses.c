@@ -12,6 +12,7 @@
 #include "cli/fields.h"
 #include "cli/host/systemctl.h"
 #include "cli/session.h"
+#include "cli/volumes/scaling.h"
 
 static const json_t *docker_of(const json_t *app)
 {
@@ -194,6 +195,7 @@ int cli_losses_check(struct cli_session *s,
     size_t i;
     bool loses = false, may_stop = !cli_has(&s->args, CLI_FORCE) &&
                                    strcmp(s->command->name, "apply") == 0;
+    cli_scaling_warn_diff(s, diff);
     if (explain_twins(s, stack, diff) && may_stop) {
         cli_error(s, "Nothing is changed, because two databases on the same files would "
                      "destroy them.");

@@ -22,6 +22,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
+#include "cli/volumes/scaling.h"
 
 /* `muster app set` tries again if another client changes the app at the same time. TRIES
  * limits the attempts, because a program may change the app constantly. NAMES_MAX is the
@@ -235,6 +236,7 @@ static int create_pod(struct cli_session *s, const json_t *json)
     mu_auto_free char *id = cli_app_id(cli_text(json, "id"));
     bool replaces = cli_has(&s->args, CLI_REPLACE) && cli_text(json, "id")[0] != '\0';
     struct cli_reply r;
+    cli_scaling_warn(s, id, json);
     int status = send_pod(s, replaces ? "PUT" : "POST", replaces ? id : NULL, "",
                           query_of(s), json, &r);
     if (status != CLI_DONE) {
@@ -270,6 +272,7 @@ static int create_one(struct cli_session *s, const json_t *json)
                                 query_of(s))
                  : mu_xasprintf("/v2/apps?%s", query_of(s));
     struct cli_reply r;
+    cli_scaling_warn(s, id, wrapped[0] != '\0' ? json_object_get(json, "app") : json);
     int status = cli_ask(s, replaces ? "PUT" : "POST", path, json, &r);
     if (status != CLI_DONE) {
         cli_reply_release(&r);
@@ -365,6 +368,9 @@ int cli_app_set(struct cli_session *s)
         (void)json_object_set_new(change, "version", json_string(version));
         json_decref(current);
         cli_reply_release(&r);
+        if (status == 0 && tries == 0) {
+            cli_scaling_warn(s, id, change);
+        }
         int asked = status < 0 ? CLI_DONE : cli_ask(s, "PUT", path, change, &r);
         json_decref(change);
         if (status < 0) {
@@ -392,6 +398,7 @@ int cli_app_scale(struct cli_session *s)
     }
     mu_auto_free char *id = cli_app_id(s->args.words.v[0]);
     json_t *body = json_pack("{s:I}", "instances", (json_int_t)instances);
+    cli_scaling_warn(s, id, body);
     /* PATCH refuses unknown apps, while PUT would try to create one. */
     int status = change_app(s, "PATCH", id, "", body, CLI_APP_RUNS);
     json_decref(body);
