@@ -14,6 +14,7 @@
 #include "cli/output/status_line.h"
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
+#include "common/backups/pins.h"
 
 /* ---- following ---- */
 
@@ -208,6 +209,42 @@ int cli_volume_operate(struct cli_session *s)
     return status;
 }
 
+/* From the switch on, only the end of an operation shows what a cancel has done. */
+static bool is_past_switch(const json_t *o)
+{
+    return cli_is(o, "state", "switching") || cli_is(o, "state", "starting") ||
+           cli_is(o, "state", "going back");
+}
+
+/* Wait for the end of a cancelled operation, and say where that leaves the instance. */
+static int follow_cancelled(struct cli_session *s, json_t *o)
+{
+    json_auto_t *one = json_pack("[O]", o);
+    struct cli_status_line line;
+    cli_status_line_begin(&line, s, "The operation");
+    int status =
+        cli_wait(&line, look_at_operations, &(struct followed_operations){&line, one});
+    cli_status_line_clear(&line);
+    cli_status_line_release(&line);
+    if (status != CLI_DONE) {
+        cli_error(s, "The instance may be down. See 'muster volume backups'.");
+        return status;
+    }
+    (void)json_object_del(o, "note");
+    (void)json_object_update(o, json_array_get(one, 0));
+    mu_auto_free char *text = cli_operation_text(o);
+    if (json_is_true(json_object_get(o, "down"))) {
+        cli_error(s, "%s cannot be undone: %s", text, cli_text(o, "reason"));
+        return CLI_FAILED;
+    }
+    if (!s->wants_json && cli_is(o, "state", "done")) {
+        cli_say(s, "%s was done already.", text);
+    } else if (!s->wants_json) {
+        cli_say(s, "%s has ended: %s.", text, cli_text(o, "reason"));
+    }
+    return CLI_DONE;
+}
+
 int cli_volume_cancel(struct cli_session *s)
 {
     const char *word = s->args.words.v[0];
@@ -230,10 +267,15 @@ int cli_volume_cancel(struct cli_session *s)
             status = result;
             continue;
         }
-        if (!s->wants_json) {
+        if (is_past_switch(after)) {
+            result = follow_cancelled(s, after);
+            status = result != CLI_DONE ? result : status;
+        } else if (!s->wants_json) {
             cli_say(s, "The operation %s (%s of %s) %s.", id, cli_text(o, "kind"),
                     cli_text(o, "app"),
-                    cli_is(after, "state", "done") ? "was done already" : "is cancelled");
+                    cli_is(after, "state", "done")     ? "was done already"
+                    : cli_is(after, "state", "failed") ? "has failed already"
+                                                       : "is cancelled");
         }
         (void)json_array_append_new(cancelled, after);
     }
@@ -293,8 +335,12 @@ static json_t *next_move(const json_t *volumes, const json_t *apps, const char *
     }
     json_auto_t *tied = json_object();
     collect_tied(apps, cli_text(next, "app"), tied);
-    bool shares = json_object_size(tied) > 1;
+    bool shares = json_object_size(tied) > 1, is_pinned = false;
     json_array_foreach (volumes, i, row) {
+        /* Only a person may decide to leave a path of the host behind. */
+        is_pinned |= is_of_instance(row) && cli_is(row, "node", node) &&
+                     json_object_get(tied, cli_text(row, "app")) != NULL &&
+                     plug_is_pin_name(cli_text(row, "path"));
         if (shares && is_of_instance(row) && !cli_is(row, "node", node) &&
             json_object_get(tied, cli_text(row, "app")) != NULL &&
             (ahead == NULL || cli_is(ahead, "state", "idle"))) {
@@ -303,7 +349,8 @@ static json_t *next_move(const json_t *volumes, const json_t *apps, const char *
     }
     return json_pack("{s:s, s:s, s:s, s:O*, s:b}", "kind", "move", "app",
                      cli_text(next, "app"), "instance", cli_text(next, "instance"),
-                     "node", json_object_get(ahead, "node"), "force", shares);
+                     "node", json_object_get(ahead, "node"), "force",
+                     shares && !is_pinned);
 }
 
 /* Return the running moves that take an instance away from the node. */

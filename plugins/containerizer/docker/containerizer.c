@@ -6,6 +6,7 @@
 
 #include "common/alloc.h"
 #include "common/jobs.h"
+#include "common/moves.h"
 #include "container/container.h"
 #include "container/driver.h"
 #include "container/orphans.h"
@@ -192,6 +193,38 @@ destroy(void *instance, const struct mu_container_id *id, mu_status_cb cb, void 
     plug_jobs_later(&in->jobs, on_answer_due, a);
 }
 
+static void on_rehearsed(void *arg,
+                         int status,
+                         const char *text,
+                         const struct mu_container_status *container)
+{
+    struct answer_later *a = arg;
+    (void)container; /* it has not started */
+    a->cb(a->arg, status == DKR_REHEARSED ? 0 : status, text);
+    free(a);
+}
+
+static int prepare_launch(void *instance,
+                          const struct mu_container_spec *spec,
+                          mu_status_cb cb,
+                          void *arg,
+                          struct mu_error *err)
+{
+    if (!plug_is_rehearsal(spec->task)) {
+        return dkr_ahead_begin(instance, spec, cb, arg, err);
+    }
+    struct answer_later *a = plug_alloc(sizeof(*a));
+    *a = (struct answer_later){.cb = cb, .arg = arg};
+    int rc = launch(instance, spec, on_rehearsed, a, err);
+    if (rc < 0) {
+        free(a);
+        return rc;
+    }
+    /* The machine gets its first event in the next loop iteration. */
+    dkr_container_find(instance, spec->id.s)->machine.is_rehearsal = true;
+    return 0;
+}
+
 enum { PING_PAUSE_MS = 3000, PING_TIMEOUT_MS = 15000 };
 
 static void on_pinged(void *arg, const struct dkr_reply *reply)
@@ -237,6 +270,6 @@ const struct mu_containerizer_ops dkr_ops = {
     .terminal_pause = dkr_terminal_pause,
     .terminal_resize = dkr_terminal_resize,
     .terminal_close = dkr_terminal_close,
-    .prepare = dkr_ahead_begin,
+    .prepare = prepare_launch,
     .resolve = dkr_ahead_resolve,
 };

@@ -9,6 +9,7 @@
 
 #include "base/alloc.h"
 #include "base/host_calls.h"
+#include "common/moves.h"
 #include "domain/task.h"
 #include "domain/texts.h"
 #include "system/file.h"
@@ -185,6 +186,13 @@ static bool has_method(const struct mu_containerizer_ops *ops, bool asks_for_dig
                      ops->prepare != NULL;
 }
 
+/* The label is no part of the ABI, so another containerizer only judges the task. */
+static bool can_rehearse(const struct agent_containerizer *by)
+{
+    return has_method(by->ops, false) &&
+           (strcmp(by->name, "docker") == 0 || strcmp(by->name, "mesos") == 0);
+}
+
 static struct mu_container_spec spec_of_task(const struct preparation *p)
 {
     static const struct mu_pairs none;
@@ -202,7 +210,9 @@ static void on_downloaded(void *arg, int status, const char *text)
     bool asks_for_digest = p->order.latest_state == MU_PREPARE_RESOLVES;
     struct mu_error err;
     p->job = NULL;
-    if (status < 0 || p->is_dropped || spec.task->container.image == NULL) {
+    bool rehearses = plug_is_rehearsal(spec.task);
+    if (status < 0 || p->is_dropped ||
+        (spec.task->container.image == NULL && !rehearses)) {
         on_task_fetched(p, status, text, NULL);
         return;
     }
@@ -210,7 +220,7 @@ static void on_downloaded(void *arg, int status, const char *text)
         a->choose(a->launches, a->containerizers, a->containerizer_count, &spec, &err);
     if (by == NULL) {
         on_task_fetched(p, MU_E_UNSUPPORTED, err.text, NULL);
-    } else if (!has_method(by->ops, asks_for_digest)) {
+    } else if (rehearses ? !can_rehearse(by) : !has_method(by->ops, asks_for_digest)) {
         on_task_fetched(p, 0, "", NULL); /* the launch gets the image */
     } else {
         p->puller = by;

@@ -13,6 +13,7 @@
  *   of its image. TASK_FINISHED then has the digest in `text`, and any warning as its
  *   message. An older agent or containerizer gives neither. TASK_STAGING repeats
  *   latest_state once the downloads are over.
+ * - A task with PLUG_LABEL_REHEARSAL fetches nothing, and fails if it could not launch.
  *
  * The downloads of each task go into a directory below <work_dir>/fetched_ahead, which
  * the launch renames to its sandbox. Nothing is journalled, and a start removes all. */

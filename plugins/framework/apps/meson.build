@@ -49,6 +49,8 @@ scheduler_sources = files(
     'machine/homes/holders.c',
     'machine/homes/pauses.c',
     'machine/homes/sites.c',
+    'machine/homes/rehearsal.c',
+    'machine/homes/way_back.c',
     'machine/homes/homes.c',
     'machine/homes/lending.c',
     'machine/homes/missing.c',

@@ -27,6 +27,8 @@ enum blow {
     STEP_IS_SLOW,
     JOB_NEVER_ENDS,
     USER_CANCELS,
+    LAUNCHES_FAIL, /* on the target */
+    FAILED_LAUNCH_WRITES,
     BLOW_COUNT
 };
 
@@ -42,6 +44,8 @@ struct world {
     uint64_t acknowledged, kept, uploaded, rows_at_start;
     /* the app scheduler */
     bool is_switched, runs, has_started, has_job;
+    bool cannot_launch, is_called_off;
+    uint32_t failed_launches;
     uint64_t held_until_ms, quiet, last_quiet, down_ms;
     /* the operation's record, in memory and in the store */
     bool has_intent, is_intent_stored, is_cancelled, is_proven, is_over, was_pruned;
@@ -79,6 +83,18 @@ static bool do_switch(struct world *w)
     return true;
 }
 
+static bool do_return(struct world *w)
+{
+    if (w->presented != w->quiet || w->has_started || !is_up(w, &w->source)) {
+        return false;
+    }
+    assert_true(w->is_switched && w->is_called_off && w->presented != 0);
+    assert_int_equal(w->source.rows, w->target.rows);
+    w->is_switched = false;
+    w->held_until_ms = 0;
+    return true;
+}
+
 static bool take_effect(struct world *w)
 {
     enum bk_action a = w->action;
@@ -94,6 +110,12 @@ static bool take_effect(struct world *w)
         w->stored_attempts = w->m.attempts;
     } else if (a == BK_SWITCH) {
         return do_switch(w);
+    } else if (a == BK_CALL_OFF) {
+        w->is_called_off = w->is_cancelled = true;
+    } else if (a == BK_COMPARE) {
+        return w->target.rows == w->kept;
+    } else if (a == BK_RETURN) {
+        return do_return(w);
     } else if (a == BK_COPY || a == BK_RECEIVE) {
         to->scratch = 1; /* not consistent */
         return is_up(w, to);
@@ -154,6 +176,10 @@ static void strike(struct world *w, enum blow b)
     } else if (b == STEP_IS_SLOW && actor(w) != NULL) {
         w->due_ms += 3 * MAX_PAUSE_MS;
     }
+    w->cannot_launch = w->cannot_launch || b >= LAUNCHES_FAIL;
+    if (b == FAILED_LAUNCH_WRITES && w->is_switched && w->quiet == 0) {
+        w->acknowledged = ++w->target.rows;
+    }
     w->has_job = w->has_job || (b == JOB_NEVER_ENDS && w->runs);
     w->is_cancelled = w->is_cancelled || b == USER_CANCELS;
 }
@@ -161,14 +187,16 @@ static void strike(struct world *w, enum blow b)
 static void run_app(struct world *w)
 {
     struct host *home = w->is_switched ? &w->target : &w->source;
-    bool is_held = !w->is_switched && w->now_ms < w->held_until_ms;
+    bool is_held = w->now_ms < w->held_until_ms;
     if (w->runs) {
         assert_int_equal(home->rows, w->acknowledged);
         w->acknowledged = ++home->rows;
     }
     /* A task needs a moment to start and to end. */
     if (is_up(w, home) && w->now_ms % (4 * TICK_MS) == 0) {
-        w->runs = !is_held;
+        bool fails = w->is_switched && w->cannot_launch && !w->has_started;
+        w->failed_launches += fails && !is_held;
+        w->runs = !is_held && !fails;
     }
     w->has_started = w->has_started || (w->is_switched && w->runs);
     w->down_ms = is_held ? w->down_ms + TICK_MS : 0;
@@ -191,6 +219,8 @@ static void run_leader(struct world *w)
                               .is_home_changed = w->is_switched,
                               .is_switched = w->is_switched && w->has_intent,
                               .is_started = w->has_started,
+                              .failed_launches = w->failed_launches,
+                              .can_return = w->is_switched && !w->has_started,
                               .is_proven = w->is_proven};
     enum bk_action a = bk_machine_next(&w->m, &v);
     if (a == BK_HOLD || a == BK_RENEW || a == BK_RELEASE) {
@@ -284,6 +314,19 @@ static void several_parts_die(void **state)
     }
 }
 
+static void each_part_dies_on_the_way_back(void **state)
+{
+    (void)state;
+    for (size_t i = BLOW_COUNT; i < MOMENTS * BLOW_COUNT; i++) {
+        enum blow blows[MOMENTS] = {LAUNCHES_FAIL}, b = (enum blow)(i % BLOW_COUNT);
+        blows[i / BLOW_COUNT] = b;
+        struct world w = simulate(BK_MOVE, blows, true);
+        assert_true(b != NO_BLOW || w.m.fault == BK_WENT_BACK);
+        assert_false(w.is_switched &&
+                     (b <= ANSWER_IS_UNSURE_AFTER_EFFECT || b == USER_CANCELS));
+    }
+}
+
 static void an_operation_that_ends_each_leader_is_given_up(void **state)
 {
     (void)state;
@@ -297,6 +340,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_part_dies_at_each_moment),
         cmocka_unit_test(several_parts_die),
+        cmocka_unit_test(each_part_dies_on_the_way_back),
         cmocka_unit_test(an_operation_that_ends_each_leader_is_given_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -357,6 +357,57 @@ static void the_old_home_stays_until_the_new_one_has_room(void **state)
     }
 }
 
+static uint64_t go_back(struct world *w, const char *former, uint64_t quiet)
+{
+    const struct seen h = home(w);
+    const char *ids[] = {"/db", "", "", h.id, former};
+    return submit(
+        w, (struct mu_command_request){
+               .type = MU_CMD_VOLUME_RESTORE, .ids = ids, .id_count = 5, .quiet = quiet});
+}
+
+static void a_switch_is_undone_wherever_the_leader_dies(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 12; i++) {
+        struct world w;
+        size_t at = begin(&w, i < 6 ? APP : POD);
+        const struct seen old = home(&w);
+        uint64_t quiet = quieten(&w);
+        w.fails_restores = true;
+        assert_ok(&w, switch_to(&w, 1 - at, quiet));
+        world_crash(&w);
+        world_advance(&w, 10 * MINUTE_MS);
+        assert_says(world_reply(&w, go_back(&w, old.id, quiet))->text, "stay stopped");
+        quiet = quieten(&w);
+        w.crash_at = i % 3 != 0 ? w.durable + i % 3 : 0;
+        w.crash_answered = i & 1;
+        (void)go_back(&w, old.id, quiet);
+        world_advance(&w, 20 * MINUTE_MS);
+        assert_string_equal(home(&w).id, old.id);
+        assert_int_equal(count_on(&w, at), 2);
+        assert_int_equal(count_volumes(&w), 1);
+        assert_int_equal(w.volumes_kept, 0);
+        world_close(&w);
+    }
+}
+
+static void a_switch_stays_once_a_task_may_have_run(void **state)
+{
+    (void)state;
+    struct world w;
+    size_t at = begin(&w, APP);
+    const struct seen old = home(&w);
+    w.auto_run = false;
+    assert_ok(&w, switch_to(&w, 1 - at, quieten(&w)));
+    fake_update(&w, fake_nth(&w, "/db", 0), MU_TASK_FAILED);
+    world_run(&w);
+    world_crash(&w);
+    world_run(&w);
+    assert_says(world_reply(&w, go_back(&w, old.id, quieten(&w)))->text, "may have run");
+    world_close(&w);
+}
+
 static void nothing_starts_while_a_switch_is_being_stored(void **state)
 {
     (void)state;
@@ -584,6 +635,8 @@ int main(void)
         cmocka_unit_test(a_switch_ends_in_one_real_home_wherever_the_leader_dies),
         cmocka_unit_test(a_moved_home_goes_with_its_old_host_and_is_no_loss),
         cmocka_unit_test(the_old_home_stays_until_the_new_one_has_room),
+        cmocka_unit_test(a_switch_is_undone_wherever_the_leader_dies),
+        cmocka_unit_test(a_switch_stays_once_a_task_may_have_run),
         cmocka_unit_test(nothing_starts_while_a_switch_is_being_stored),
         cmocka_unit_test(a_home_with_backups_gets_a_number_and_keeps_it),
         cmocka_unit_test(a_place_counts_the_replaced_home_as_free),

@@ -130,7 +130,7 @@ void dkr_report_launched(struct dkr_container *c, int status, const char *text)
         host->log(host, MU_INFO, "docker container started",
                   "container=%s task=%s engine_id=%.12s", c->id.s, c->task->id.s,
                   c->machine.id);
-    } else {
+    } else if (status != DKR_REHEARSED) {
         host->log(host, MU_WARN, "docker container not started",
                   "container=%s task=%s reason=%s", c->id.s, c->task->id.s, text);
     }

@@ -308,6 +308,8 @@ create_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effe
          * in_create() waited for this answer, because the answer contains the id of the
          * container to remove. */
         give_up(m, out);
+    } else if (m->is_rehearsal && (ev->outcome == DKR_OK || is_refused_with(ev, 404))) {
+        fail(m, out, DKR_REHEARSED, "");
     } else if (ev->outcome == DKR_OK) {
         dkr_move(m, out, DKR_START);
     } else if (is_refused_with(ev, 404) && m->image_tries < IMAGE_TRIES) {

@@ -111,10 +111,15 @@ struct dkr_effects {
 };
 
 /* Only the machine writes this struct. Other code may read it. */
+#define DKR_REHEARSED (-EALREADY)
+
 struct dkr_machine {
     enum dkr_state state;
     bool force_pull;
     bool may_finish; /* see common/may_finish.h. The owner sets it after the init */
+    /* Likewise. The launch ends before a pull or a start, with the status DKR_REHEARSED.
+     */
+    bool is_rehearsal;
     /* The engine's id of the container. It is "" if it is not known. */
     char id[DKR_ENGINE_ID_SIZE];
     char ip[46];

@@ -3,10 +3,12 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/alloc.h"
 #include "common/images/credentials.h"
 #include "common/list.h"
+#include "common/moves.h"
 #include "images.h"
 
 struct nat_ahead {
@@ -64,12 +66,53 @@ static int ahead_start(const struct nat_ahead *caller,
     return 0;
 }
 
+/* The agent and can_run() have checked the rest of a rehearsed task. */
+struct path_check {
+    struct mu_volumes volumes;
+    struct mu_error err;
+    mu_status_cb cb;
+    void *arg;
+};
+
+static void check_host_paths(void *arg)
+{
+    struct path_check *c = arg;
+    for (size_t i = 0; c->err.code == 0 && i < c->volumes.count; i++) {
+        const struct mu_volume *v = &c->volumes.v[i];
+        if (v->host_path != NULL && v->host_path[0] == '/' &&
+            access(v->host_path, F_OK) < 0) {
+            int rc = -errno;
+            (void)mu_fail(&c->err, rc, "volume '%s': host path '%s': %s",
+                          v->container_path, v->host_path, mu_strerror(rc));
+        }
+    }
+}
+
+static void on_host_paths_checked(void *arg)
+{
+    struct path_check *c = arg;
+    c->cb(c->arg, c->err.code, c->err.text);
+    mu_volumes_release(&c->volumes);
+    free(c);
+}
+
 int nat_ahead_begin(void *instance,
                     const struct mu_container_spec *spec,
                     mu_status_cb cb,
                     void *arg,
                     struct mu_error *err)
 {
+    if (plug_is_rehearsal(spec->task)) {
+        struct nat_instance *n = instance;
+        struct path_check *c = PLUG_NEW(struct path_check);
+        *c = (struct path_check){.cb = cb, .arg = arg};
+        /* With an image, the launch creates a missing path. */
+        if (spec->task->container.image == NULL) {
+            mu_volumes_copy(&c->volumes, &spec->task->container.volumes);
+        }
+        plug_jobs_work(&n->jobs, check_host_paths, on_host_paths_checked, c);
+        return 0;
+    }
     return ahead_start(&(struct nat_ahead){.n = instance, .cb = cb, .arg = arg}, spec,
                        err);
 }

@@ -520,6 +520,23 @@ static void begin_adopt(struct bk_step *s)
     start_program(s, adopt_synced);
 }
 
+static void begin_stamp(struct bk_step *s)
+{
+    const json_t *volumes = expect_volumes(s);
+    for (size_t i = 0; i < json_array_size(volumes); i++) {
+        const json_t *v = json_array_get(volumes, i);
+        json_auto_t *found = json_array();
+        (void)s->env->core->query(s->env->core, PLUG_Q_LOCAL_VOLUME, bk_text(v, "id"),
+                                  add_directory, found);
+        if (json_array_size(found) != 1) {
+            STEP_FAIL(s, "the volume '%s' has no directory", bk_text(v, "name"));
+        }
+        (void)json_object_set(s->scratch->directories, bk_text(v, "name"),
+                              json_array_get(found, 0));
+    }
+    start_program(s, NULL);
+}
+
 static void begin_upload(struct bk_step *s)
 {
     if (s->scratch->arrivals != NULL || !has_whole_copy(s->scratch)) {
@@ -577,10 +594,11 @@ struct bk_step *bk_step_begin(struct bk_scratch *scratch,
     static const struct {
         const char *name;
         step_phase begin;
-    } steps[] = {
-        {"copy", begin_copy},     {"dump", begin_dump},    {"receive", begin_receive},
-        {"upload", begin_upload}, {"forget", run_plainly}, {"download", begin_download},
-        {"adopt", begin_adopt},   {"clean", begin_clean},  {"carry", begin_carry}};
+    } steps[] = {{"copy", begin_copy},       {"dump", begin_dump},
+                 {"receive", begin_receive}, {"upload", begin_upload},
+                 {"forget", run_plainly},    {"download", begin_download},
+                 {"adopt", begin_adopt},     {"clean", begin_clean},
+                 {"stamp", begin_stamp},     {"carry", begin_carry}};
     struct bk_step *s = PLUG_NEW(struct bk_step);
     *s = (struct bk_step){.scratch = scratch,
                           .agent = scratch->agent,

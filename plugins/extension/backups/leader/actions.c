@@ -101,7 +101,11 @@ check_source(const struct bk_operation *o, const json_t *home, struct mu_error *
         return mu_fail(err, MU_E_CONFLICT, "the present data would be destroyed. %s",
                        kept.why_not);
     }
-    return plan == BK_RESTORE || bk_flag(home, "made")
+    /* An instance that cannot start after a switch must be able to leave again. The copy
+     * fails if the agent has not made the volumes. */
+    bool is_stranded = plan == BK_MOVE && bk_flag(home, "restoring") &&
+                       json_array_size(json_object_get(home, "volumes")) > 0;
+    return plan == BK_RESTORE || bk_flag(home, "made") || is_stranded
                ? 0
                : mu_fail(err, MU_E_CONFLICT, "the volumes on %s are not ready yet", host);
 }
@@ -145,7 +149,9 @@ static void begin_attempt(struct bk_operation *o, const json_t *homes)
     bk_set(r, "remark", NULL);
     /* Without its target, a backup would pause the app for nothing. */
     json_auto_t *repository = m->plan != BK_MOVE ? open_repository(o, &err) : json_null();
-    if (repository == NULL || check_source(o, home, &err) < 0) {
+    if (repository == NULL || check_source(o, home, &err) < 0 ||
+        (m->plan == BK_MOVE &&
+         bk_coverage_check_move(o->env, r, fact(o, "volumes"), &err) < 0)) {
         fail_action(o, "%s", err.text);
     } else if (m->plan != BK_MOVE && !bk_coverage_has_data(fact(o, "volumes"))) {
         fail_action(o,
@@ -201,7 +207,7 @@ static void on_operation_stored(void *arg, int status, const char *text)
 static void store_operation(struct bk_operation *o, const json_t *homes)
 {
     struct mu_error err;
-    if (fact(o, "kept") != NULL) {
+    if (fact(o, "kept") != NULL && !o->machine.is_returning) {
         /* The scheduler draws the id of the new home. It is none of these. */
         json_t *earlier = json_object();
         for (size_t i = 0; i < json_array_size(homes); i++) {
@@ -214,6 +220,15 @@ static void store_operation(struct bk_operation *o, const json_t *homes)
     if (rc < 0) {
         on_operation_stored(o->awaited, rc, err.text);
     }
+}
+
+static void call_off(struct bk_operation *o, const json_t *homes)
+{
+    if (bk_is(o->record, "cancelled", "")) {
+        mu_auto_free char *cause = bk_start_cause(&o->start, o->record);
+        bk_set(o->record, "cancelled", bk_string(cause));
+    }
+    store_operation(o, homes);
 }
 
 static void on_end_stored(void *arg, int status, const char *text)
@@ -319,7 +334,8 @@ static void add_kept(const struct bk_operation *o, struct mu_strings *ids)
 static void submit_command(struct bk_operation *o, enum bk_action action)
 {
     const json_t *r = o->record;
-    const char *home = bk_text(r, "instance");
+    const char *home =
+        o->machine.is_returning ? bk_text(o->start.home, "id") : bk_text(r, "instance");
     struct mu_command_request c = {.struct_size = sizeof(c),
                                    .force = bk_flag(r, "force"),
                                    .create_only = o->machine.plan != BK_RESTORE};
@@ -331,6 +347,13 @@ static void submit_command(struct bk_operation *o, enum bk_action action)
         c.hold_ms = action == BK_FETCH ? BK_HOLD_MS : 0;
         mu_strings_add(&ids, bk_text(r, "target"));
         mu_strings_add(&ids, home);
+    } else if (action == BK_RETURN) {
+        c.type = MU_CMD_VOLUME_RESTORE;
+        c.quiet = o->machine.quiet;
+        mu_strings_add(&ids, bk_text(r, "source"));
+        mu_strings_add(&ids, bk_text(r, "from"));
+        mu_strings_add(&ids, home);
+        mu_strings_add(&ids, bk_text(r, "instance"));
     } else if (action == BK_SWITCH) {
         c.type = MU_CMD_VOLUME_RESTORE;
         c.quiet = o->machine.quiet;
@@ -425,6 +448,10 @@ static void take_results(struct bk_operation *o, const json_t *line)
     if (json_is_array(json_object_get(line, "snapshots")) && o->ledger != NULL) {
         bk_set(o->ledger, "backups", bk_share(line, "snapshots"));
     }
+    if (action == BK_COMPARE && !bk_is(line, "stamp", bk_text(o->record, "stamp"))) {
+        fail_action(o, "something has written to its new volumes");
+        return;
+    }
     if (action == BK_COPY_FROZEN) {
         o->machine.pause_ms = (uint64_t)bk_number(line, "pauseMs");
     } else if (action == BK_UPLOAD || action == BK_DOWNLOAD) {
@@ -438,6 +465,7 @@ static void take_results(struct bk_operation *o, const json_t *line)
             return;
         }
         bk_set(o->facts, "kept", bk_share(line, "kept"));
+        bk_set(o->record, "stamp", bk_share(line, "stamp"));
     }
     if (action == BK_UPLOAD) {
         take_upload(o, line);
@@ -495,8 +523,12 @@ static json_t *order_of_step(const struct bk_operation *o, enum bk_action action
                          bk_is(r, "backup", "") ? "latest" : bk_text(r, "backup"));
     }
     if (action == BK_ADOPT) {
-        return json_pack("{s:s,s:s,s:s}", "step", "adopt", "app", bk_text(r, "app"),
-                         "home", bk_text(r, "instance"));
+        return json_pack("{s:s,s:b,s:s,s:s}", "step", "adopt", "stamps",
+                         o->machine.plan == BK_MOVE, "app", bk_text(r, "app"), "home",
+                         bk_text(r, "instance"));
+    }
+    if (action == BK_COMPARE) {
+        return json_pack("{s:s}", "step", "stamp");
     }
     if (action == BK_UPLOAD) {
         return json_pack("{s:s,s:o*}", "step", "upload", "accepted",
@@ -535,7 +567,8 @@ static void send_step(struct bk_operation *o, enum bk_action action)
         bk_number(json_object_get(fact(o, "policy"), "verify"), "timeLimitSeconds");
     bk_set(order, "work", bk_share(r, "work"));
     bk_set(order, "volumes",
-           bk_share(o->facts, bk_is(order, "step", "carry") ? "carried" : "volumes"));
+           bk_share(action == BK_COMPARE ? o->start.home : o->facts,
+                    bk_is(order, "step", "carry") ? "carried" : "volumes"));
     bk_set(order, "keepSeconds",
            json_integer(2 * BK_PATIENCE_MS / 1000 + (plan == BK_TRIAL ? check_s : 0)));
     if ((action == BK_UPLOAD || action == BK_PRUNE || action == BK_DOWNLOAD) &&
@@ -612,6 +645,12 @@ void bk_action_do(struct bk_operation *o, enum bk_action action, const json_t *h
         begin_attempt(o, homes);
     } else if (action == BK_STORE) {
         store_operation(o, homes);
+    } else if (action == BK_CALL_OFF) {
+        call_off(o, homes);
+    } else if (action == BK_COMPARE &&
+               json_array_size(json_object_get(o->start.home, "volumes")) == 0) {
+        /* The new home has found no room, so no task can have seen the data. */
+        answer_with(o, BK_SUCCEEDED);
     } else if (action == BK_CHECK) {
         run_check(o);
     } else if (action == BK_SWITCH && o->machine.plan == BK_RESTORE) {

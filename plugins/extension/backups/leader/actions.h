@@ -3,6 +3,7 @@
 #define BACKUPS_LEADER_ACTIONS_H
 
 #include "leader/records.h"
+#include "leader/start.h"
 #include "machine/operation.h"
 
 struct bk_operation {
@@ -19,6 +20,7 @@ struct bk_operation {
      * the `volumes` of the steps, a move's `ticket`, and the steps' results. */
     json_t *facts;
     json_t *ledger; /* NULL: the app has no backups */
+    struct bk_start start;
     /* The action that is under way has one of these. */
     struct plug_channel *channel;
     struct bk_trial *trial;

@@ -105,6 +105,39 @@ void bk_coverage_remark_gaps(const struct bk_env *env, json_t *record)
     }
 }
 
+/* ---- moves ---- */
+
+static void note_unmoved(void *arg, const struct plug_gap *gap)
+{
+    if (gap->kind == PLUG_GAP_HOST_PATH || gap->kind == PLUG_GAP_DOCKER_VOLUME) {
+        bk_remark(arg, "'%s' is no persistent volume, so its files were not copied",
+                  gap->path);
+    }
+}
+
+int bk_coverage_check_move(const struct bk_env *env,
+                           json_t *record,
+                           const json_t *volumes,
+                           struct mu_error *err)
+{
+    for (size_t i = 0; !bk_flag(record, "force") && i < json_array_size(volumes); i++) {
+        const json_t *v = json_array_get(volumes, i);
+        if (is_pin_volume(v)) {
+            return mu_fail(err, MU_E_CONFLICT,
+                           "'%s' stands for a path of the host, which no move copies. "
+                           "Bring its files to the new host, and run 'muster volume move "
+                           "%s --to=HOST --force'",
+                           bk_text(v, "name"), bk_text(record, "app"));
+        }
+    }
+    struct mu_app *app = bk_app(env, bk_text(record, "app"));
+    if (app != NULL) {
+        plug_gaps_each(app, "", note_unmoved, record);
+    }
+    mu_app_unref(app);
+    return 0;
+}
+
 /* ---- restores ---- */
 
 static bool may_have_data(const json_t *home)

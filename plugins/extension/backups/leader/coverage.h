@@ -17,6 +17,13 @@ void bk_remark(json_t *record, const char *fmt, ...) MU_PRINTF(2, 3);
 /* Name the gaps of the record's app in its remark. */
 void bk_coverage_remark_gaps(const struct bk_env *env, json_t *record);
 
+/* Remark on the mounts that a move leaves behind. Without `force`, fail for a pin,
+ * because its service would start without its data. */
+int bk_coverage_check_move(const struct bk_env *env,
+                           json_t *record,
+                           const json_t *volumes,
+                           struct mu_error *err);
+
 struct bk_restore {
     json_t *record;
     const json_t *home;     /* as it is now. NULL: the app has never run */

@@ -24,7 +24,7 @@ static const char *const state_names[BK_END + 1] = {
     [BK_COPY_STOPPED] = "final copy", [BK_UPLOAD] = "uploading",
     [BK_PRUNE] = "pruning",           [BK_DOWNLOAD] = "downloading",
     [BK_CHECK] = "checking",          [BK_SWITCH] = "switching",
-    [BK_AWAIT_START] = "starting",
+    [BK_AWAIT_START] = "starting",    [BK_CALL_OFF] = "going back",
 };
 
 static const char *fault_text(const struct bk_operation *o)
@@ -48,11 +48,26 @@ static const char *fault_text(const struct bk_operation *o)
         return "a host lost its connection to the master";
     case BK_TOO_OFTEN:
         return "changes of the leader interrupted it four times";
+    case BK_WENT_BACK:
+        return "the instance has not started on the new host, and has gone back";
     case BK_NOT_STARTED:
         return "the instance has its new data, but has not started with it. It does not "
                "go back by itself. See 'muster app why'";
     }
     return NULL;
+}
+
+/* Like fault_text(), with the details that a notice must not have. */
+static char *full_reason(const struct bk_operation *o)
+{
+    if (o->machine.fault == BK_NOT_STARTED && o->start.home != NULL) {
+        return bk_start_stranded(&o->start, o->record, bk_text(o->facts, "reason"));
+    }
+    if (o->machine.fault == BK_WENT_BACK) {
+        return mu_xasprintf("%s. The instance has gone back to its volumes on %s",
+                            bk_text(o->record, "cancelled"), bk_text(o->record, "from"));
+    }
+    return mu_xstrdup(fault_text(o));
 }
 
 json_t *
@@ -153,12 +168,14 @@ static struct bk_view view_of(const struct bk_operation *o, const json_t *homes)
     const json_t *at_first = json_object_get(o->facts, "home");
     bool is_homeless = bk_is(r, "instance", "");
     bool needs_source = o->machine.plan != BK_TRIAL && !bk_flag(home, "lost");
+    const char *source = next != NULL ? bk_text(r, "source") : bk_text(home, "agent");
     return (struct bk_view){
         .now_ms = o->env->host->now_ms(o->env->host),
-        .quiet = is_homeless ? 1 : (uint64_t)bk_number(home, "quiet"),
+        .quiet =
+            is_homeless ? 1 : (uint64_t)bk_number(next != NULL ? next : home, "quiet"),
         .has_turn = *o->machine.at == BK_AWAIT_TURN && has_turn(o),
         .is_cancelled = !bk_is(r, "cancelled", ""),
-        .is_host_away = (needs_source && is_away(o->env, bk_text(home, "agent"))) ||
+        .is_host_away = (needs_source && is_away(o->env, source)) ||
                         is_away(o->env, bk_text(r, "target")),
         .is_home_changed =
             is_homeless
@@ -167,6 +184,9 @@ static struct bk_view view_of(const struct bk_operation *o, const json_t *homes)
                                    !has_same_volumes(home, at_first)),
         .is_switched = next != NULL,
         .is_started = bk_flag(next, "made") && !bk_flag(next, "restoring"),
+        .failed_launches = o->start.failures,
+        .is_launching = !bk_is(next, "task", ""),
+        .can_return = next != NULL && o->start.obstacle == NULL,
         .is_proven = bk_flag(json_object_get(o->ledger, "trial"), "ok") &&
                      !bk_sizes_have_shrunk(o->ledger),
     };
@@ -272,18 +292,20 @@ static void free_operation(struct bk_operation *o)
     json_decref(o->end);
     json_decref(o->facts);
     json_decref(o->ledger);
+    bk_start_release(&o->start);
     free(o);
 }
 
 static void end_operation(struct bk_operation *o, const json_t *homes)
 {
     const struct mu_host *host = o->env->host;
-    const char *reason = fault_text(o);
+    mu_auto_free char *reason = full_reason(o);
     json_t *r = o->end = json_copy(o->record);
     bk_set(o->record, "ending", json_true());
     bk_set(r, "state", json_string(reason == NULL ? "done" : "failed"));
-    bk_set(r, "reason", json_string(reason));
+    bk_set(r, "reason", reason != NULL ? bk_string(reason) : NULL);
     bk_set(r, "note", reason == NULL ? bk_share(r, "remark") : NULL);
+    bk_set(r, "down", o->machine.fault == BK_NOT_STARTED ? json_true() : NULL);
     bk_set(r, "ended", json_integer(host->wall_ms(host)));
     bk_set(r, "pauseMs",
            o->machine.pause_ms > 0 ? json_integer((json_int_t)o->machine.pause_ms)
@@ -326,15 +348,17 @@ static void show_state(struct bk_operation *o)
     const struct mu_host *host = o->env->host;
     enum bk_action at = *o->machine.at;
     const char *state = bk_flag(o->facts, "paused") ? "paused" : state_names[at];
+    mu_auto_free char *start = bk_start_note(&o->start, o->record);
     const char *wait = at == BK_AWAIT_HOSTS
                            ? "it waits for its hosts to connect to the master"
                        : at == BK_AWAIT_QUIET
                            ? "it waits for the tasks and jobs that use the volumes to end"
-                       : at == BK_AWAIT_START ? "it waits for the instance to start"
+                       : at == BK_AWAIT_START ? start
                                               : NULL;
     json_t *r = o->record;
-    bk_set(r, "note", wait != NULL ? json_string(wait) : bk_share(o->facts, "note"));
+    bk_set(r, "note", wait != NULL ? bk_string(wait) : bk_share(o->facts, "note"));
     if (state != NULL && !bk_is(r, "state", state) &&
+        (at != BK_HOLD || !o->machine.is_returning) &&
         (at != BK_PLACE || bk_is(r, "state", "waiting"))) {
         bk_set(r, "state", json_string(state));
         host->log(host, MU_INFO, "an operation on volumes goes on",
@@ -359,6 +383,12 @@ static bool step_operation(struct bk_operation *o)
         json_is_false(json_object_get(bk_home_of(o, homes), "lost"))) {
         bk_set(o->record, "cancelled",
                json_string("the lost volumes are back, and the instance keeps them"));
+    }
+    const json_t *next = successor_of(o, homes);
+    if (next != NULL) {
+        bk_start_look(&o->start, o->env, o->record, next);
+    } else if (!o->machine.is_ending) {
+        bk_start_release(&o->start);
     }
     const struct bk_view view = view_of(o, homes);
     enum bk_action action = bk_machine_next(&o->machine, &view);

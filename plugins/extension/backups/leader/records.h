@@ -10,6 +10,7 @@
  * switch. It also has the backup that a person has `named`, and whether the instance of a
  * restore was `lost` at the request. It is `ending` while its result is being stored.
  * `acceptSize` and `emptyRest` are those of the request.
+ * A move has the `stamp` of the data that its target has adopted.
  * Loop thread. */
 #ifndef BACKUPS_LEADER_RECORDS_H
 #define BACKUPS_LEADER_RECORDS_H

@@ -77,8 +77,9 @@ static json_t *time_text(int64_t ms)
 static json_t *public_part(const json_t *record)
 {
     static const char *const plain[] = {
-        "id", "kind",   "app",    "instance", "from",    "to",      "state", "note",
-        "ok", "reason", "backup", "bytes",    "pauseMs", "pruning", "host",  "checked"};
+        "id",      "kind",    "app",  "instance", "from",   "to",
+        "state",   "note",    "ok",   "reason",   "backup", "bytes",
+        "pauseMs", "pruning", "host", "checked",  "down"};
     static const char *const times[] = {"time", "began", "ended"};
     json_t *out = record != NULL ? json_object() : NULL;
     for (size_t i = 0; i < MU_COUNT_OF(plain); i++) {

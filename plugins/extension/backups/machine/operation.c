@@ -21,6 +21,10 @@ static const enum bk_action plans[][13] = {
 static const enum bk_action carrying[] = {
     BK_COPY, BK_HOLD, BK_AWAIT_QUIET, BK_COPY_STOPPED, BK_ADOPT, BK_STORE, BK_SWITCH};
 static const enum bk_action starting[] = {BK_AWAIT_START, BK_NOTHING};
+/* A launch that counts as failed may have had a process, so the disk has the last word.
+ */
+static const enum bk_action returning[] = {BK_CALL_OFF, BK_HOLD, BK_AWAIT_QUIET,
+                                           BK_COMPARE, BK_RETURN};
 static const enum bk_action ending[] = {BK_RELEASE, BK_CLEAN_SOURCE, BK_CLEAN_TARGET,
                                         BK_END};
 
@@ -59,16 +63,35 @@ static enum bk_fault fault_of_hold(const struct bk_machine *m, const struct bk_v
     return v->is_host_away ? BK_HOST_AWAY : BK_NO_FAULT;
 }
 
+static bool must_return(const struct bk_machine *m, const struct bk_view *v)
+{
+    if (m->plan != BK_MOVE || *m->at != BK_AWAIT_START || v->is_started ||
+        !v->can_return || v->is_host_away) {
+        return false;
+    }
+    uint64_t waited_ms = v->now_ms - m->since_ms;
+    return v->is_cancelled || waited_ms > BK_PATIENCE_MS ||
+           v->failed_launches >= BK_LAUNCHES_MAX ||
+           (v->failed_launches > 0 && !v->is_launching && waited_ms > BK_RELAUNCH_MS);
+}
+
 static enum bk_fault find_fault(const struct bk_machine *m, const struct bk_view *v)
 {
     enum bk_action at = *m->at;
     /* Nothing can call a switch back, so only its answer counts. */
-    if (m->is_ending || (at == BK_SWITCH && m->is_busy)) {
+    if (m->is_ending || ((at == BK_SWITCH || at == BK_RETURN) && m->is_busy)) {
         return BK_NO_FAULT;
     }
-    /* The new instance may have written, so the old copy never comes back by itself. */
+    if (m->is_returning) {
+        bool is_barred =
+            !v->can_return || (m->holds && fault_of_hold(m, v) != BK_NO_FAULT);
+        return is_barred ? BK_NOT_STARTED : BK_NO_FAULT;
+    }
     if (at == BK_AWAIT_START) {
-        bool is_over = v->is_cancelled || !v->is_switched ||
+        /* After a failover, the way back opens only when the agents have come. */
+        bool awaits_hosts = m->plan == BK_MOVE && !m->is_fresh && v->is_host_away &&
+                            v->now_ms - m->since_ms <= BK_HOSTS_MS;
+        bool is_over = (v->is_cancelled && !awaits_hosts) || !v->is_switched ||
                        v->now_ms - m->since_ms > BK_PATIENCE_MS;
         return is_over && !v->is_started ? BK_NOT_STARTED : BK_NO_FAULT;
     }
@@ -125,7 +148,14 @@ enum bk_action bk_machine_next(struct bk_machine *m, const struct bk_view *v)
     for (;;) {
         m->since_ms = m->since_ms != 0 ? m->since_ms : v->now_ms;
         enum bk_fault fault = find_fault(m, v);
-        if (fault != BK_NO_FAULT) {
+        if (must_return(m, v)) {
+            m->is_returning = true;
+            m->quiet = 0;
+            go_to(m, returning);
+        } else if (fault == BK_NOT_STARTED && v->is_started) {
+            /* The last launch has succeeded after all. */
+            go_to(m, ending);
+        } else if (fault != BK_NO_FAULT) {
             /* While old backups are pruned, the new one is complete. */
             give_up(m, *m->at == BK_PRUNE ? BK_NO_FAULT : fault);
         } else if (!m->is_busy && may_pass(m, v)) {
@@ -156,7 +186,9 @@ void bk_machine_answer(struct bk_machine *m, enum bk_answer answer)
         /* The leadership is ending. The next view tells what has happened. */
         bk_machine_init(m, m->plan, m->attempts);
     } else if (answer == BK_FAILED && !is_optional) {
-        give_up(m, BK_STEP_FAILED);
+        give_up(m, m->is_returning ? BK_NOT_STARTED : BK_STEP_FAILED);
+    } else if (at == BK_RETURN) {
+        give_up(m, BK_WENT_BACK);
     } else if (at == BK_DOWNLOAD && m->carries) {
         go_to(m, carrying);
     } else if (at == BK_SWITCH) {

@@ -4,8 +4,8 @@
  * answer, does the action, and reports its end with bk_machine_answer(). A new action
  * abandons the one that is under way, except BK_RENEW, which has no answer.
  *
- * Only BK_SWITCH changes which copy is the true one. So a new leader needs one fact to go
- * on: whether the switch has happened. docs/design/backups.md has the reasons. */
+ * Only BK_SWITCH and BK_RETURN change which copy is the true one. So a new leader needs
+ * one fact to go on: whether the switch holds. docs/design/backups.md has the reasons. */
 #ifndef BACKUPS_MACHINE_OPERATION_H
 #define BACKUPS_MACHINE_OPERATION_H
 
@@ -28,15 +28,17 @@ enum bk_action {
     BK_AWAIT_HOSTS,
     BK_AWAIT_QUIET,
     BK_AWAIT_START,
-    BK_BEGIN, /* check the app, and draw the id of a new scratch directory */
-    BK_STORE, /* write the operation's record */
-    BK_CHECK, /* run the app's own check */
+    BK_BEGIN,    /* check the app, and draw the id of a new scratch directory */
+    BK_STORE,    /* write the operation's record */
+    BK_CALL_OFF, /* write it as cancelled, so that no leader repeats the move */
+    BK_CHECK,    /* run the app's own check */
     /* Commands for the app scheduler. */
     BK_PLACE,
     BK_FETCH, /* the new host gets the app's image and downloads */
     BK_HOLD,
     BK_RENEW,
     BK_RELEASE,
+    BK_RETURN, /* undo the switch of a move */
     BK_SWITCH,
     /* Steps on the instance's host. */
     BK_COPY,
@@ -51,6 +53,7 @@ enum bk_action {
     BK_RECEIVE,
     BK_DOWNLOAD,
     BK_ADOPT,
+    BK_COMPARE, /* fails unless the volumes are as BK_ADOPT has left them */
     BK_CLEAN_TARGET,
     BK_END, /* the operation is over, and `fault` says how */
 };
@@ -65,6 +68,7 @@ enum bk_fault {
     BK_NEVER_QUIET,
     BK_HOST_AWAY,
     BK_TOO_OFTEN,
+    BK_WENT_BACK,
     BK_NOT_STARTED, /* the switch has happened */
 };
 
@@ -76,6 +80,9 @@ enum {
     BK_HOSTS_MS = 60 * 1000,
     BK_PATIENCE_MS = 15 * 60 * 1000, /* for the end of a task, and for its start */
     BK_ATTEMPTS_MAX = 4,
+    /* A move goes back after this many failed launches, or after one and this time. */
+    BK_LAUNCHES_MAX = 3,
+    BK_RELAUNCH_MS = 10 * 1000,
 };
 
 /* What the leader knows at this moment. */
@@ -86,6 +93,9 @@ struct bk_view {
     bool is_host_away;    /* an agent that the operation needs is not connected */
     bool is_home_changed; /* it is gone, or has other volumes than at BK_BEGIN */
     bool is_switched, is_started;
+    /* The next three describe the time between the switch and the start. */
+    uint32_t failed_launches;
+    bool is_launching, can_return;
     bool is_proven; /* the last trial has succeeded, and the backup has not shrunk */
 };
 
@@ -98,7 +108,7 @@ struct bk_machine {
     bool is_fresh;     /* a person has just asked, and wants to hear of a missing host */
     const enum bk_action *at;
     enum bk_fault fault;
-    bool is_busy, is_ending, holds;
+    bool is_busy, is_ending, is_returning, holds;
     uint64_t quiet; /* what the switch must present */
     uint64_t since_ms, held_ms, renewed_ms, pause_ms;
 };

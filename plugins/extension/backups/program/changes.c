@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
+#include <inttypes.h>
 #include <linux/magic.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -26,6 +27,7 @@ struct walk {
     struct hashes known;
     bool may_settle;
     uint64_t disk_bytes;
+    uint64_t stamp;
 };
 
 static int compare_hashes(const void *a, const void *b)
@@ -165,6 +167,45 @@ void changes_release(struct changes *c)
 {
     free(c->same.v);
     free(c->settled.v);
+}
+
+/* ---- stamps ---- */
+
+static bool visit_stamped(struct walk *w, const FTSENT *e, const char *below)
+{
+    /* The root of a MOUNT disk brings its own. */
+    if (strcmp(below, "/lost+found") == 0) {
+        return true;
+    }
+    errno = e->fts_errno;
+    if (errno != 0) {
+        return false;
+    }
+    uint64_t hash = mu_hash64(0, below, strlen(below));
+    if (e->fts_info != FTS_D && e->fts_info != FTS_DP) {
+        const struct stat *st = e->fts_statp;
+        const int64_t facts[] = {(int64_t)st->st_ino, st->st_size, st->st_mtim.tv_sec,
+                                 st->st_mtim.tv_nsec};
+        hash = mu_hash64(hash, facts, sizeof(facts));
+    }
+    w->stamp += hash; /* the order of the entries does not count */
+    return true;
+}
+
+int changes_stamp(const json_t *order, json_t *result, struct mu_error *err)
+{
+    json_t *all = json_object_get(order, "directories");
+    struct walk w = {0};
+    int rc = 0;
+    for (void *at = json_object_iter(all); rc == 0 && at != NULL;
+         at = json_object_iter_next(all, at)) {
+        rc = walk_tree(json_string_value(json_object_iter_value(at)), visit_stamped, &w,
+                       err);
+    }
+    if (rc == 0) {
+        (void)json_object_set_new(result, "stamp", json_sprintf("%016" PRIx64, w.stamp));
+    }
+    return rc;
 }
 
 /* ---- the copy ---- */

@@ -32,6 +32,10 @@ int changes_prepare(const struct changes *c,
                     int peer,
                     const char *to,
                     struct mu_error *err);
+/* Set the result's `stamp` to a hash of the order's `directories`. It changes when an
+ * entry comes, goes or is written. It stays when the agent moves them or gives them an
+ * owner. */
+int changes_stamp(const json_t *order, json_t *result, struct mu_error *err);
 void changes_release(struct changes *c);
 
 #endif

@@ -12,6 +12,7 @@
 
 #include "common/alloc.h"
 #include "parts.h"
+#include "program/changes.h"
 #include "program/child.h"
 #include "program/copy.h"
 #include "program/dump.h"
@@ -50,7 +51,15 @@ static int dispatch(const json_t *order, json_t *result, struct mu_error *err)
     if (strcmp(step, "clean") == 0) {
         return scratch_remove(scratch, err);
     }
+    if (strcmp(step, "stamp") == 0) {
+        return changes_stamp(order, result, err);
+    }
     int rc = scratch_make(order, err);
+    /* A move must get away from a full disk. Its source keeps only hints in the scratch.
+     */
+    if (strcmp(step, "copy") == 0 && json_object_get(order, "peer") != NULL) {
+        return copy_step(order, result, err);
+    }
     if (rc < 0 || strcmp(step, "receive") == 0 || strcmp(step, "thaw") == 0) {
         return rc;
     }
@@ -64,6 +73,10 @@ static int dispatch(const json_t *order, json_t *result, struct mu_error *err)
         return dump_graft(json_object_get(order, "graft"), err);
     }
     if (strcmp(step, "adopt") == 0) {
+        if (json_is_true(json_object_get(order, "stamps"))) {
+            /* Without a stamp, the move only lacks its way back. */
+            (void)changes_stamp(order, result, err);
+        }
         return check_arrivals(order, true, result, err);
     }
     rc = restic_step(order, result, err);

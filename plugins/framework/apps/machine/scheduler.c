@@ -28,6 +28,7 @@
 #include "machine/homes/homes.h"
 #include "machine/homes/missing.h"
 #include "machine/homes/pauses.h"
+#include "machine/homes/rehearsal.h"
 #include "machine/homes/settle.h"
 #include "machine/launch/demand.h"
 #include "machine/launch/launches.h"
@@ -460,6 +461,7 @@ static void on_message(struct scheduler *s, const struct mu_msg *m)
     } else if (m->type == MU_MSG_PREPARED) {
         if (!resolving_on_message(s, m)) {
             ahead_on_message(s, m);
+            rehearsal_on_message(s, m);
         }
     } else if (m->type == MU_MSG_UPDATE) {
         on_task_updates(s, m);

@@ -11,6 +11,7 @@
 #include "base/alloc.h"
 #include "common/home_keys.h"
 #include "common/job_view.h"
+#include "common/moves.h"
 #include "common/task_key.h"
 #include "domain/app/verdict.h"
 #include "launch/matcher.h"
@@ -27,6 +28,7 @@
 #include "machine/homes/pauses.h"
 #include "machine/homes/rows.h"
 #include "machine/homes/sites.h"
+#include "machine/homes/way_back.h"
 #include "machine/launch/backoff.h"
 #include "machine/launch/needs.h"
 #include "machine/launch/queue.h"
@@ -637,6 +639,10 @@ is_home_meant(const struct scheduler *s, const struct sched_home *h, const char 
 static int
 query_homes(const struct scheduler *s, const char *key, mu_row_cb cb, void *arg)
 {
+    size_t len = strlen(PLUG_HOMES_STARTING);
+    if (key != NULL && strncmp(key, PLUG_HOMES_STARTING, len) == 0) {
+        return way_back_query(s, key + len, cb, arg);
+    }
     int rows = 0;
     mu_omap_foreach (e, &s->homes.all) {
         const struct sched_home *h = e->value;

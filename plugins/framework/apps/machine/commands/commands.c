@@ -25,6 +25,7 @@
 #include "machine/emit.h"
 #include "machine/homes/homes.h"
 #include "machine/homes/pauses.h"
+#include "machine/homes/rehearsal.h"
 #include "machine/homes/rows.h"
 #include "machine/homes/sites.h"
 #include "machine/machine.h"
@@ -426,6 +427,17 @@ static void run_hold(struct scheduler *s, struct queued_command *c)
     queued_command_free(c);
 }
 
+static int prepare_new_host(struct scheduler *s,
+                            struct sched_home *old,
+                            const struct known_host *host,
+                            struct mu_buf *why)
+{
+    int rc = old->task != NULL && !rehearsal_is_open(s, old, host)
+                 ? ahead_fetch_for_move(s, old->task, host, why)
+                 : 0;
+    return rc < 0 ? rc : rehearsal_ask(s, old, host, why);
+}
+
 static void run_place(struct scheduler *s, struct queued_command *c)
 {
     if (c->ids.count != 3) {
@@ -434,14 +446,14 @@ static void run_place(struct scheduler *s, struct queued_command *c)
     } else {
         const struct site_request in = {c->ids.v[0], c->ids.v[1],    c->ids.v[2],
                                         NULL,        c->create_only, c->force};
-        const struct sched_home *old = home_of_row(s, in.app_id, in.replaced);
+        struct sched_home *old = home_of_row(s, in.app_id, in.replaced);
         struct scheduler_reply r = {0};
         MU_AUTO_BUF(why, 8192);
         r.status = sites_choose(s, &in, &r, &why);
-        if (r.status == 0 && c->hold_ms > 0 && old != NULL && old->task != NULL) {
+        if (r.status == 0 && c->hold_ms > 0 && old != NULL) {
             mu_buf_clear(&why);
-            r.status = ahead_fetch_for_move(s, old->task,
-                                            mu_omap_get(&s->hosts.all, r.agent_id), &why);
+            r.status =
+                prepare_new_host(s, old, mu_omap_get(&s->hosts.all, r.agent_id), &why);
         }
         r.text = r.status < 0 ? mu_xstrdup(mu_buf_str(&why)) : NULL;
         *reply_begin(s, c->token, 0) = r;

@@ -13,7 +13,9 @@
 #include "machine/homes/pauses.h"
 #include "machine/homes/settle.h"
 #include "machine/homes/sites.h"
+#include "machine/homes/way_back.h"
 #include "machine/machine.h"
+#include "machine/store/batch.h"
 #include "machine/store/commits.h"
 #include "machine/store/records.h"
 #include "machine/tasks/tasks.h"
@@ -197,9 +199,75 @@ static int propose_switch(struct scheduler *s,
     return 0;
 }
 
+/* ---- the way back ---- */
+
+static bool goes_back(const struct proposal *p)
+{
+    return p->command->ids.count == AT_VOLUMES + 1 && p->command->quiet != 0;
+}
+
+/* Add the record that the former home had before the switch. */
+static void record_former(const struct scheduler *s,
+                          const struct proposal *p,
+                          struct record_list *out)
+{
+    const struct sched_home *h = home_get(s, p->given_up.v[0]);
+    record_home(out, way_back_former(s, h, p->command->ids.v[AT_VOLUMES]));
+    struct scheduler_home_record *r = out->v[out->count - 1].home;
+    r->is_given_up = r->keeps_data = false;
+    r->is_kept = !h->is_wanted;
+}
+
+static int propose_way_back(struct scheduler *s, struct proposal *p, struct mu_error *err)
+{
+    const struct mu_strings *ids = &p->command->ids;
+    const struct sched_home *h = home_of_row(s, ids->v[AT_APP], ids->v[AT_REPLACED]);
+    if (h == NULL || app_definition(s, h->app_id) == NULL) {
+        return mu_fail(err, MU_E_NOT_FOUND, "the instance was removed");
+    }
+    const struct sched_home *former = way_back_former(s, h, ids->v[AT_VOLUMES]);
+    const char *obstacle = way_back_obstacle(s, h, former);
+    if (obstacle != NULL) {
+        return mu_fail(err, MU_E_CONFLICT, "%s", obstacle);
+    }
+    if (pauses_quiet(s, h) != p->command->quiet) {
+        return mu_fail(err, MU_E_CONFLICT, "the instance did not stay stopped");
+    }
+    /* The late answer to that write would allow the clearing of a home that is in use. */
+    if (!former->may_clear) {
+        return mu_fail(err, MU_E_UNAVAILABLE, "the switch is still being stored");
+    }
+    struct record_list one = {0};
+    mu_strings_add(&p->given_up, h->key);
+    record_former(s, p, &one);
+    p->restored = one.v[0];
+    free(one.v);
+    return 0;
+}
+
+static void apply_way_back(struct scheduler *s, const struct scheduler_home_record *r)
+{
+    emit_log(s, MU_WARN, "an instance goes back to its former volumes: app=%s host=%s",
+             r->app_id, r->host);
+    /* A given-up home has no way to another state, so it is loaded anew. */
+    struct sched_home *former = home_find(s, r->app_id, &r->id);
+    if (former != NULL) {
+        home_free(s, former);
+    }
+    homes_load(s, r);
+    /* The loss of its agent may have removed the record during the commit. */
+    store_home(s, home_find(s, r->app_id, &r->id));
+}
+
+/* ---- the command ---- */
+
 void restore_propose(struct scheduler *s, struct proposal *p, struct outcome *o)
 {
     const struct mu_strings *ids = &p->command->ids;
+    if (goes_back(p)) {
+        o->status = propose_way_back(s, p, &o->err);
+        return;
+    }
     if (ids->count <= AT_VOLUMES || (ids->count - AT_VOLUMES) % VOLUME_IDS != 0) {
         o->status = mu_fail(&o->err, MU_E_INVALID, "the command names no whole volume");
         return;
@@ -232,6 +300,10 @@ void restore_record(const struct scheduler *s,
     const struct scheduler_home_record *r = p->restored.home;
     /* The next leader must not find more homes than the app has instances. */
     store_record_ended_homes(s, r->app_id, out);
+    if (goes_back(p)) {
+        record_former(s, p, out);
+        return;
+    }
     /* This home borrows from r, and only serves to copy the record. */
     const struct sched_home h = {.id = r->id,
                                  .number = ids_number(r->id.s),
@@ -249,13 +321,17 @@ void restore_record(const struct scheduler *s,
 void restore_apply(struct scheduler *s, const struct proposal *p)
 {
     const struct scheduler_home_record *r = p->restored.home;
-    emit_log(s, MU_INFO, "a kept volume will be restored: app=%s host=%s volume=%s",
-             r->app_id, r->host, r->restore.v[0].value);
-    homes_load(s, r);
+    if (goes_back(p)) {
+        apply_way_back(s, r);
+    } else {
+        emit_log(s, MU_INFO, "a kept volume will be restored: app=%s host=%s volume=%s",
+                 r->app_id, r->host, r->restore.v[0].value);
+        homes_load(s, r);
+    }
     homes_set_timer(s);
     app_mark_dirty(s, app_make(s, r->app_id));
     /* The replaced data or its host may have been the reason for a launch delay. */
-    if (r->is_switched) {
+    if (r->is_switched || goes_back(p)) {
         queue_reset(s, app_get(s, r->app_id));
     }
     s->demand.new_work = true;

@@ -1,5 +1,6 @@
 /* The command MU_CMD_VOLUME_RESTORE. It adds a home for kept volumes, and gives up the
  * home that the new one replaces, in one commit. homes/restore.h describes what follows.
+ * With a home in place of the volumes, it undoes a switch (homes/way_back.h).
  */
 #ifndef MU_APPS_MACHINE_COMMANDS_RESTORE_VOLUMES_H
 #define MU_APPS_MACHINE_COMMANDS_RESTORE_VOLUMES_H

@@ -119,6 +119,8 @@ void home_free(struct scheduler *s, struct sched_home *h)
     timer_set(s, &h->pause.timer, MU_NEVER_MS);
     free(h->pause.token);
     free(h->pause.phrase);
+    free(h->rehearsal);
+    free(h->start_failure);
     mu_strings_release(&h->added);
     mu_strings_release(&h->doomed);
     free(h->resize.why);

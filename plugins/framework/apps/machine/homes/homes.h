@@ -53,6 +53,14 @@ struct home_pause {
     struct sched_timer timer;
 };
 
+/* The part of a home that belongs to rehearsal.h. */
+struct home_rehearsal {
+    struct mu_task_id id;
+    struct mu_agent_id agent_id;
+    uint64_t asked_ms;            /* monotonic */
+    struct mu_task_status answer; /* only its state and its message */
+};
+
 struct sched_home {
     char *key; /* "<id of the app> <id>", so an app's homes sort together */
     struct mu_uuid id;
@@ -105,6 +113,11 @@ struct sched_home {
     uint32_t abilities; /* of the agent, in the last offer that the app looked at */
     struct home_resize resize;
     struct home_pause pause;
+    struct home_rehearsal *rehearsal; /* NULL: none */
+    /* See way_back.h. The launches that have failed since the switch, and the message of
+     * the last one. */
+    uint32_t start_failures;
+    char *start_failure;
     /* Its app only holds volumes, or borrows some. An older master cannot read that app,
      * and might take it for deleted. So the record hides the home from such a master. */
     bool is_hidden;
@@ -123,6 +136,7 @@ struct homes {
     struct mu_omap probed;  /* the homes that single_on_report() looks at */
     struct mu_omap guarded; /* the homes that are lost, or have backups: missing.h */
     uint64_t last_quiet;    /* see pauses.h */
+    uint64_t rehearsed_ms;  /* the latest asked_ms of all rehearsals */
     size_t given_up;
     bool may_restore;         /* false: no home is being restored */
     struct sched_timer timer; /* see homes_on_timer() */

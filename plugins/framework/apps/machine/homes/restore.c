@@ -131,6 +131,7 @@ void restore_end(struct scheduler *s, struct sched_home *h)
     if (h != NULL && h->restore.count > 0) {
         mu_pairs_release(&h->restore);
         mu_pairs_release(&h->restore_roots);
+        s->demand.new_work |= h->is_switched; /* the replaced home can go */
         h->is_switched = false;
         store_home(s, h);
     }

@@ -28,6 +28,7 @@
 #include "machine/homes/restore.h"
 #include "machine/homes/settle.h"
 #include "machine/homes/single.h"
+#include "machine/homes/way_back.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"
 #include "machine/orphans/delete.h"
@@ -222,6 +223,9 @@ static void on_terminal(struct scheduler *s,
     t->never_ran = t->started_ms == 0 && is_unstarted(state, st->reason);
     if (is_guess(state, st)) {
         ended_add(s, t->id);
+    }
+    if (!asked_for) {
+        way_back_note_failure(home, st->message);
     }
     note_crash(t, state, st);
     replacements_take_end(s, t, st);

@@ -1,0 +1,227 @@
+"""Moves that meet trouble: a new host that cannot launch the instance, and an old host with a full disk. Also the warning before more instances."""
+import contextlib
+import json
+import os
+import subprocess
+
+import cluster
+from cluster import check, main, request, wait
+from ha_backups import DISK, begin, end, open_gate, until_it_stops, writer
+
+SECRETS = {"p": {"source": "password"}}
+VARIABLE = {"P": {"secret": "p"}}
+
+
+class Hosts(cluster.Cluster):
+    """The agent `old` runs from the beginning, and `new` after join(). Both have the secret."""
+
+    def __init__(self, docker=""):
+        super().__init__(docker=docker, two_processes=True)
+        shared = [word for word in self.processes.pop().args if word.startswith(("--master", "--ip", "--resources", "--containerizers", "--docker"))]
+        self.hosts = {}
+        for name, port in zip(("old", "new"), cluster.free_ports(2)):
+            self.secret(name).parent.mkdir()
+            self.secret(name).write_text("text")
+            own = [f"--port={port}", f"--hostname={name}", f"--work_dir={self.dir}/{name}", f"--cgroups_root={self.dir.name}-{name}"]
+            self.hosts[name] = cluster.Process(["agent", *shared, *own, f"--secrets_dir={self.secret(name).parent}"], self.dir / f"{name}.log")
+        self.processes.append(self.hosts["old"])
+
+    def secret(self, host):
+        return self.dir / f"secrets-{host}" / "password"
+
+    def wait_hosts(self):
+        def are_there():
+            with contextlib.suppress(OSError):
+                return self.ask("GET", "/muster/backups")[0] == 200 and request(self.port, "GET", "/state")[2].get("activated_slaves") == 2
+        wait(are_there, "both agents take tasks")
+
+    def join(self):
+        self.wait_quiet()
+        self.processes.append(self.hosts["new"])
+        self.hosts["new"].start()
+        self.wait_hosts()
+
+    def run(self, *words, code=0):
+        done = subprocess.run([cluster.MUSTER, *words, f"--url=127.0.0.1:{self.api}"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120)
+        check(code in (None, done.returncode), f"{words} ends with {code}", done.returncode, done.stdout)
+        return " ".join(done.stdout.split())
+
+    def wait_rows(self, host):
+        """Wait until /db runs on that host with all rows that it has ever written. Return their file."""
+        def has_all():
+            with contextlib.suppress(FileNotFoundError):
+                rows = (self.dir / "db.rows").read_text()
+                if any(t["host"] == host and rows.endswith(f"start {t['id']}\n") for t in self.running("db")):
+                    return [p for p in self.dir.glob(f"{host}/volumes/roles/*/db*/rows") if p.read_text() == rows]
+        return wait(has_all, f"db runs on {host} with all its rows")[0]
+
+
+def database(c, **more):
+    return {**writer(c, "db"), "container": DISK, "secrets": SECRETS, "env": VARIABLE, **more}
+
+
+def pod(**more):
+    container = {"name": "c", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": "exec sleep 1000"}}, "volumeMounts": [{"name": "data", "mountPath": "data"}]}
+    return {"id": "/pod", "containers": [container], "volumes": [{"name": "data", "persistent": {"size": 10}}], **more}
+
+
+def task_ids(c):
+    return {t["id"] for t in request(c.port, "GET", "/tasks")[2]["tasks"] if t["state"] == "TASK_RUNNING"}
+
+
+def nothing_stops_for_a_host_that_cannot_launch():
+    with Hosts() as c:
+        folder = c.dir / "folder"
+        folder.mkdir()
+        mount = {"containerPath": "outside", "hostPath": str(folder), "mode": "RO"}
+        c.accepted("POST", "/v2/apps", database(c, container={**DISK, "volumes": [*DISK["volumes"], mount]}))
+        c.accepted("POST", "/v2/pods", pod(secrets=SECRETS, environment=VARIABLE))
+        c.accepted("POST", "/v2/apps", {"id": "/files", "holdsOnly": True, "container": DISK})
+        c.accepted("POST", "/v2/apps", {**writer(c, "web"), "secrets": SECRETS, "borrows": [{"containerPath": "data", "app": "/files", "volume": "data"}],
+                                        "container": {"type": "MESOS", "volumes": [{"containerPath": "key", "secret": "p"}]}})
+        c.secret("new").unlink()
+        c.join()
+        before = task_ids(c)
+        for words in ("volume", "move", "db"), ("volume", "move", "pod"), ("volume", "move", "files"), ("node", "drain", "old", "--move-volumes"):
+            said = c.run(*words, code=1)
+            check("new cannot launch" in said and "password" in said, "the command names the cause", said)
+        c.secret("new").write_text("text")
+        folder.rename(c.dir / "away")
+        check(str(folder) in c.run("volume", "move", "db", code=1), "a missing host path is found")
+        check(len(before) == 3 and task_ids(c) == before, "no task has stopped")
+        folder.mkdir()
+        pin = {"containerPath": "host-srv-0a1b2c3d", "mode": "RW", "persistent": {"size": 2}}  # as for a Compose service that writes to /srv
+        c.accepted("POST", "/v2/apps", {**writer(c, "pinned"), "container": {**DISK, "volumes": [pin]}})
+        c.wait_quiet()
+        check("a path of the host" in c.run("volume", "move", "pinned", code=1), "no service leaves its files behind unasked")
+        c.run("volume", "move", "pinned", "--force")
+        c.accepted("DELETE", "/v2/apps/pinned")
+        c.wait_quiet()
+        c.run("node", "drain", "old", "--move-volumes")
+        c.wait_rows("new")
+
+
+def docker_creates_a_container_and_starts_none():
+    with Hosts(docker=None) as c:
+        folder = c.dir / "folder"
+        folder.mkdir()
+        docker = {"image": "busybox", "parameters": [{"key": "mount", "value": f"type=bind,source={folder},target=/out"}]}
+        c.accepted("POST", "/v2/apps", database(c, cmd="echo start >>/out/starts; exec sleep 1000", taskKillGracePeriodSeconds=0,
+                                                container={**DISK, "type": "DOCKER", "docker": docker}))
+        c.join()
+        before = task_ids(c)
+        folder.rename(c.dir / "away")
+        said = wait(lambda: "no place" not in (text := c.run("volume", "move", "db", code=1)) and text, "the new agent has found its engine")
+        check("new cannot launch" in said and str(folder) in said and task_ids(c) == before, "the engine's refusal comes before the stop", said)
+        (c.dir / "away").rename(folder)
+        c.run("volume", "move", "db")
+        wait(lambda: (folder / "starts").read_text() == "start\n" * 2, "only the two tasks have started")
+        c.accepted("DELETE", "/v2/apps/db")
+        wait(lambda: c.dir.name not in json.dumps(cluster.docker_containers(False)), "no container is left")
+
+
+def move_without_secret(c, meanwhile=lambda: None):
+    """The new host loses the secret after it has been asked."""
+    c.secret("new").write_text("text")
+    path = until_it_stops(c, "move")
+    c.secret("new").unlink()
+    meanwhile()
+    open_gate(c)
+    return path
+
+
+def an_instance_that_never_started_goes_back():
+    def operate(verb):
+        node = next(a["id"] for a in request(c.port, "GET", "/state")[2]["slaves"] if a["hostname"] == "old")
+        c.accepted("POST", "/muster/operator", {"type": f"{verb.upper()}_AGENT", f"{verb}_agent": {"agent_id": {"value": node}}})
+
+    def stuck_move():
+        path = move_without_secret(c, lambda: operate("deactivate"))
+        wait(lambda: all(part in c.get(path).get("note", "") for part in ("password", "takes no tasks")), "the note has the failure and the obstacle")
+        return path
+
+    with Hosts() as c:
+        c.accepted("POST", "/v2/apps", database(c, backoffFactor=1))
+        c.join()
+        rows = c.wait_rows("old")
+        check("password" in end(c, move_without_secret(c), "has gone back")["reason"], "the result has the launch's failure")
+        check(c.wait_rows("old") == rows, "it has its former volume")
+
+        path = stuck_move()
+        c.processes[0].kill()
+        c.processes[0].start()
+        wait(lambda: c.is_ready(), "the master is back")
+        operate("reactivate")
+        end(c, path, "has gone back")
+        c.wait_rows("old")
+
+        path = stuck_move()
+        wait(lambda: len(found := list(c.dir.glob("new/volumes/roles/*/db*"))) == 1 and found, "the new host has one volume")[0].joinpath("late").touch()
+        operate("reactivate")
+        advice = end(c, path, "something has written")["reason"]
+        c.run(*advice.split(": muster ")[-1].split())
+        check(c.wait_rows("old").with_name("late").exists(), "the advised command brings the newer data")
+
+        stuck_move()
+        said = c.run("volume", "cancel", "db", code=1)
+        check("is down" in said and "--to=old" in said, "a cancel that cannot help says so", said)
+
+
+def a_cancel_brings_a_pod_back():
+    with Hosts() as c:
+        definition = pod(id="/db", secrets=SECRETS, environment=VARIABLE, scheduling={"backoff": {"backoff": 300}})
+        definition["containers"][0].update(exec={"command": {"shell": writer(c, "db")["cmd"]}}, lifecycle={"killGracePeriodSeconds": 600})
+        c.accepted("POST", "/v2/pods", definition)
+        c.join()
+        wait((c.dir / "db.rows").exists, "the pod runs")
+        path = move_without_secret(c)
+        wait(lambda: "password" in json.dumps(c.get(path)), "the launch fails")
+        said = c.run("volume", "cancel", "db", code=None)
+        # On a slow machine, the move may have gone back by itself.
+        check("has gone back" in said or "password" in c.get(path)["reason"], "the command says where the instance is", said)
+        wait(lambda: [p.read_text().count("start") for p in c.dir.glob("old/volumes/roles/*/*/rows")] == [2], "the pod runs in its old volume")
+
+
+def a_volume_leaves_a_full_disk():
+    c = Hosts()
+    disk = c.dir / "old"
+    disk.mkdir()
+    c.hosts["old"].prefix = ("unshare", "--mount", "sh", "-c", f'mount -t tmpfs -o size=4m,nr_inodes=300 none {disk} && exec "$@"', "sh")
+    c.hosts["old"].args.append("--disk_watch_interval=1secs")
+    with c:
+        c.accepted("POST", "/v2/apps", database(c))
+        c.join()
+        wait(lambda: (c.dir / "db.rows").exists() and (c.dir / "db.rows").read_text(), "the first row is written")
+        inside = f"/proc/{c.hosts['old'].popen.pid}/root{disk}"
+        subprocess.run(["sh", "-c", f"cd {inside} && {{ head -c 5M /dev/zero >filler; touch $(seq 300); }}"], capture_output=True)
+        check(os.statvfs(inside).f_bavail + os.statvfs(inside).f_favail == 0, "no block and no inode is free")
+        wait(lambda: any(not a["resources"].get("cpus") for a in request(c.port, "GET", "/state")[2]["slaves"]), "the agent has withdrawn its resources")
+        end(c, begin(c, "move"))
+        c.wait_rows("new")
+
+
+def more_instances_are_announced():
+    with Hosts() as c:
+        def file(definition):
+            (c.dir / "app.json").write_text(json.dumps(definition))
+            return str(c.dir / "app.json")
+
+        def warns(*words):
+            return "new, empty volumes" in c.run(*words, "--force", "--detach")
+        app = {"id": "/shop/db", "cmd": "true", "cpus": 100, "mem": 32, "container": DISK}  # it fits nowhere, so nothing starts
+        c.accepted("POST", "/v2/apps", {**app, "instances": 0})
+        c.accepted("POST", "/v2/apps", {"id": "/web", "cmd": "true", "cpus": 100})
+        c.accepted("POST", "/v2/pods", pod())
+        check(not warns("app", "scale", "shop/db", "1") and not warns("app", "scale", "web", "2"), "these split nothing")
+        check(warns("app", "scale", "shop/db", "2") and warns("app", "scale", "pod", "2"), "app scale")
+        check(warns("app", "set", "shop/db", "instances=3"), "app set")
+        check(warns("app", "create", "--replace", file({**app, "instances": "4"})), "app create")
+        check(warns("app", "create", "--replace", file([{**app, "instances": 5}])), "an import")
+        check(warns("apply", "-f", file({**app, "instances": 6})), "apply")
+        check(warns("apply", "-f", file(pod(scaling={"instances": 3}))), "apply of a pod")
+        check(not warns("app", "scale", "shop/db", "5"), "fewer instances")
+
+
+if __name__ == "__main__":
+    main(nothing_stops_for_a_host_that_cannot_launch, *cluster.if_docker(docker_creates_a_container_and_starts_none), an_instance_that_never_started_goes_back,
+         a_cancel_brings_a_pod_back, a_volume_leaves_a_full_disk, more_instances_are_announced)
