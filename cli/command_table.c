@@ -671,7 +671,8 @@ static const struct cli_command table[] = {
     {.name = "volume cancel",
      .arguments = "APP|ID",
      .summary = "stop a running backup, trial restore, restore or move",
-     .text = "The instance goes on with the data that it had.",
+     .text = "The instance goes on with the data that it had. If it is too late for "
+             "that and the instance is down, the command fails and names the way back.",
      .least = 1,
      .most = 1,
      .first = CLI_APP,

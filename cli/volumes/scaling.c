@@ -1,9 +1,8 @@
 /* See scaling.h. */
 #include "cli/volumes/scaling.h"
 
-#include <stdlib.h>
-
 #include "base/alloc.h"
+#include "base/parse.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/connection/views.h"
@@ -16,8 +15,11 @@ static double wanted_instances(const json_t *change)
     const json_t *scaling = json_object_get(change, "scaling"); /* of a pod */
     const json_t *count =
         json_object_get(scaling != NULL ? scaling : change, "instances");
-    return json_is_string(count) ? strtod(json_string_value(count), NULL)
-                                 : json_number_value(count);
+    uint64_t parsed;
+    return json_is_string(count) &&
+                   mu_parse_u64(json_string_value(count), &parsed, NULL) == 0
+               ? (double)parsed
+               : json_number_value(count);
 }
 
 static bool has_own_volumes(const json_t *definition)

@@ -17,7 +17,7 @@ static inline bool plug_is_rehearsal(const struct mu_task_info *task)
 
 /* This text and the id of a home that a switch has replaced form a key of MU_Q_HOMES. The
  * view then has a struct plug_start_row for each switched home where no task has run. */
-#define PLUG_HOMES_STARTING "starting after "
+#define PLUG_HOMES_STARTING "starting:"
 struct plug_start_row {
     struct mu_home_row home;
     uint32_t failures;   /* of launches there, under this leader */

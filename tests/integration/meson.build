@@ -169,6 +169,7 @@ scripts = [
     ['volume_copies', 300, 'root'],
     ['volume_files', 300, 'root docker'],
     ['volume_freezes', 300, 'root docker'],
+    ['volume_moves', 600, 'root docker'],
     ['volume_story', 900, 'root docker'],
     ['volumes', 300, 'root docker'],
     ['watching_story', 600, 'root zookeeper'],
