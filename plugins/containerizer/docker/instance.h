@@ -36,6 +36,8 @@ struct dkr_instance {
     struct dkr_image_gc *image_gc;
     struct dkr_ahead *aheads;       /* images/ahead.c */
     struct dkr_question *questions; /* images/facts.c */
+    struct mu_strings dirs;         /* images/dirs.c */
+    bool has_asked_dirs;
 
     const struct mu_containerizer_events *events;
     void *events_arg;

@@ -42,6 +42,7 @@ dkr_driver_sources = dkr_log_files + files(
     'exec/terminal.c',
     'exec/tree.c',
     'images/ahead.c',
+    'images/dirs.c',
     'images/facts.c',
     'images/image_gc.c',
     'images/pulls.c',

@@ -28,6 +28,7 @@
 #include "engine/engine.h"
 #include "exec/driver.h"
 #include "images/ahead.h"
+#include "images/dirs.h"
 #include "images/facts.h"
 #include "images/image_gc.h"
 #include "images/pulls.h"
@@ -82,6 +83,7 @@ static void on_engine_change(void *arg, bool is_ready, const char *text)
                         is_ready ? 1 : 0);
     /* The engine may have restarted with another configuration of its logs. */
     in->engine_log = DKR_LOG_UNKNOWN;
+    in->has_asked_dirs = false;
     dkr_image_gc_on_engine_change(in->image_gc);
     if (is_ready) {
         /* While the engine was unavailable, a call may have been reported as failed
@@ -229,6 +231,7 @@ static void dkr_destroy(void *instance)
         free(in->agent_label);
         free(in->socket);
         free(in->images_dir);
+        mu_strings_release(&in->dirs);
         free(in->docker_config);
         free(in->dns);
         free(in->sandbox_directory);
@@ -237,8 +240,10 @@ static void dkr_destroy(void *instance)
 }
 
 static const struct plug_facts_calls facts_calls = {sizeof(facts_calls), dkr_facts_ask};
-static const struct mu_interface dkr_offers[] = {{PLUG_FACTS_INTERFACE, &facts_calls},
-                                                 {0}};
+static const struct plug_engine_dirs_calls dirs_calls = {sizeof(dirs_calls),
+                                                         dkr_dirs_each};
+static const struct mu_interface dkr_offers[] = {
+    {PLUG_ENGINE_DIRS_INTERFACE, &dirs_calls}, {PLUG_FACTS_INTERFACE, &facts_calls}, {0}};
 
 MU_PLUGIN_DEFINE(containerizer_docker) = {
     MU_PLUGIN_HEAD,
