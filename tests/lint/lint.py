@@ -24,7 +24,7 @@ import sys
 PLAIN_HEADERS = {"lib/base/alloc.h", "lib/base/base64.h", "lib/base/parse.h", "lib/base/utf8.h"}
 SERVICES_HEADERS = {"lib/base/hash.h", "lib/base/list.h", "lib/base/map.h"}  # lib/services brings a copy of these, too
 # These headers of lib/common only hold names: the parameters of a container or an executor, a mark of results, the release of Mesos, a directory, the secrets and ports of an app,
-# and a view. older/words.h and rights/harmless.h are pure. Each user of lib/domain may include them.
+# and a view. older/words.h, rights/harmless.h and rollback/protection.h are pure. Each user of lib/domain may include them.
 PARAMETER_HEADERS = {"lib/common/app_executor.h", "lib/common/check_left_out.h", "lib/common/docker_options.h", "lib/common/linux_info.h", "lib/common/mesos_release.h", "lib/common/nest.h",
                      "lib/common/app_borrows.h", "lib/common/app_network.h", "lib/common/app_of_task.h", "lib/common/app_ports.h", "lib/common/app_secrets.h", "lib/common/job_view.h",
                      "lib/common/home_keys.h", "lib/common/local_volume.h", "lib/common/may_finish.h", "lib/common/rlimits.h", "lib/common/traffic/evidence.h",
