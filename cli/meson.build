@@ -94,6 +94,7 @@ cli_sources = files(
     'images/commands.c',
     'images/images.c',
     'images/members.c',
+    'images/old_builds.c',
     'images/upload.c',
     'jobs/changes.c',
     'jobs/foreign.c',

@@ -15,6 +15,8 @@
 #include "cli/fields.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
+#include "common/images/built.h"
+#include "system/clock.h"
 
 enum { BUILDER_LINES = 20, BUILDER_LINE_SIZE = 320, BUILDER_POLL_MS = 500 };
 
@@ -26,11 +28,40 @@ struct builder_run {
     /* A ring of the last messages. The line `count` is not complete. */
     char lines[BUILDER_LINES + 1][BUILDER_LINE_SIZE];
     size_t count;
+    bool is_quiet;                 /* about a failure */
+    json_t *stages;                /* NULL: it is no build */
+    bool is_at_base;               /* the step is FROM, whose image is not the build's */
+    char stage[PLUG_SHORT_ID + 1]; /* the last image of the present stage; "": none */
 };
 
 static char *builder_line(struct builder_run *r, size_t number)
 {
     return r->lines[number % MU_COUNT_OF(r->lines)];
+}
+
+static void end_stage(struct builder_run *r)
+{
+    if (r->stage[0] != '\0') {
+        (void)json_array_append_new(r->stages, json_string(r->stage));
+    }
+    r->stage[0] = '\0';
+}
+
+/* The classic builder names its stages nowhere but in its messages. */
+static void note_stage(struct builder_run *r, const char *line)
+{
+    static const char arrow[] = " ---> ";
+    const char *step = strncmp(line, "Step ", 5) == 0 ? strstr(line, " : ") : NULL;
+    const char *id = strncmp(line, arrow, strlen(arrow)) == 0 ? line + strlen(arrow) : "";
+    if (step != NULL) {
+        r->is_at_base = strncasecmp(step, " : FROM", 7) == 0;
+    }
+    if (r->is_at_base) {
+        end_stage(r);
+    } else if (strspn(id, "0123456789abcdef") == PLUG_SHORT_ID &&
+               id[PLUG_SHORT_ID] == '\0') {
+        memcpy(r->stage, id, sizeof(r->stage));
+    }
 }
 
 static void note_messages(struct builder_run *r, const char *bytes, size_t len)
@@ -39,6 +70,9 @@ static void note_messages(struct builder_run *r, const char *bytes, size_t len)
         char *line = builder_line(r, r->count);
         size_t used = strlen(line);
         bool ends = bytes[i] == '\n' || bytes[i] == '\r';
+        if (ends && r->stages != NULL) {
+            note_stage(r, line);
+        }
         if (ends && used > 0) {
             builder_line(r, ++r->count)[0] = '\0';
         } else if (!ends && used + 1 < BUILDER_LINE_SIZE) {
@@ -119,6 +153,9 @@ static int run_builder(struct cli_session *s, struct builder_run *r)
         (void)waitpid(pid, &status, 0); /* a failure leaves -1 */
     }
     (void)close(ends[0]);
+    if (r->is_quiet) {
+        return status == 0 ? CLI_DONE : CLI_FAILED;
+    }
     if (rc == ENOENT) {
         cli_error(s, "%s needs 'docker' or 'podman' on this machine.", r->doing);
         cli_hint(s, "Install the package docker.io or podman.");
@@ -135,24 +172,29 @@ static int run_builder(struct cli_session *s, struct builder_run *r)
     return status == 0 ? CLI_DONE : CLI_FAILED;
 }
 
-int cli_builder_build(struct cli_session *s,
-                      const json_t *order,
-                      const char *platform,
-                      const char *tag)
+/* Close the file, and return its text, or NULL. Accepts -1. */
+static char *take_file_text(int fd)
 {
-    mu_auto_free char *doing = mu_xasprintf("Building %s", tag);
-    json_auto_t *words = json_pack("[sssss]", "build", "--platform", platform, "-t", tag);
+    if (fd < 0) {
+        return NULL;
+    }
+    off_t size = lseek(fd, 0, SEEK_END);
+    mu_auto_free char *text = size >= 0 ? mu_xcalloc((size_t)size + 1, 1) : NULL;
+    bool is_read = text != NULL && pread(fd, text, (size_t)size, 0) == size;
+    (void)close(fd); /* it was only read */
+    return is_read ? mu_steal(&text) : NULL;
+}
+
+char *cli_builder_try(struct cli_session *s, const char *doing, json_t *words)
+{
     struct builder_run r = {.doing = doing,
                             .words = words,
-                            .input = json_string_value(json_object_get(order, "inline")),
-                            .out_fd = -1};
-    json_auto_t *end = json_pack("[ss]", "--", cli_text(order, "context"));
-    (void)json_array_extend(words, json_object_get(order, "options"));
-    if (r.input != NULL) {
-        (void)json_array_append_new(words, json_string("--file=-"));
-    }
-    (void)json_array_extend(words, end);
-    return run_builder(s, &r);
+                            .out_fd = memfd_create("answer", MFD_CLOEXEC),
+                            .is_quiet = true};
+    int status = run_builder(s, &r);
+    mu_auto_free char *text = take_file_text(r.out_fd);
+    json_decref(words);
+    return status == CLI_DONE ? mu_steal(&text) : NULL;
 }
 
 static json_t *keys_of_config(json_t *config, const char *member)
@@ -165,13 +207,16 @@ static json_t *keys_of_config(json_t *config, const char *member)
     return keys;
 }
 
-int cli_builder_inspect(struct cli_session *s, const char *image, json_t **out)
+static int
+inspect_image(struct cli_session *s, const char *image, bool is_quiet, json_t **out)
 {
     mu_auto_free char *doing = mu_xasprintf("Reading the image %s", image);
     json_auto_t *words =
         json_pack("[ssso]", "image", "inspect", "--", json_string_nocheck(image));
-    struct builder_run r = {
-        .doing = doing, .words = words, .out_fd = memfd_create("answer", MFD_CLOEXEC)};
+    struct builder_run r = {.doing = doing,
+                            .words = words,
+                            .out_fd = memfd_create("answer", MFD_CLOEXEC),
+                            .is_quiet = is_quiet};
     int status = run_builder(s, &r);
     json_auto_t *answer =
         lseek(r.out_fd, 0, SEEK_SET) == 0 ? json_loadfd(r.out_fd, 0, NULL) : NULL;
@@ -194,7 +239,121 @@ int cli_builder_inspect(struct cli_session *s, const char *image, json_t **out)
                      check != NULL ? check : json_object_get(one, "Healthcheck"),
                      "exposed_ports", keys_of_config(config, "ExposedPorts"), "user",
                      cli_text(config, "User"));
+    (void)json_object_set(*out, "tags", json_object_get(one, "RepoTags"));
     return CLI_DONE;
+}
+
+int cli_builder_inspect(struct cli_session *s, const char *image, json_t **out)
+{
+    return inspect_image(s, image, false, out);
+}
+
+/* A builder outside the engine keeps its result, unless it gets --load. The classic
+ * builder refuses that option. */
+static bool can_load(struct cli_session *s)
+{
+    /* NOLINTBEGIN(concurrency-mt-unsafe): the command has one thread */
+    const char *buildkit = getenv("DOCKER_BUILDKIT");
+    if (buildkit != NULL && strcmp(buildkit, "0") == 0 &&
+        getenv("BUILDX_BUILDER") == NULL) {
+        return false;
+    }
+    /* NOLINTEND(concurrency-mt-unsafe) */
+    mu_auto_free char *help =
+        cli_builder_try(s, "Asking the builder", json_pack("[ss]", "build", "--help"));
+    return help != NULL && strstr(help, " --load") != NULL;
+}
+
+static void add_name_mark(json_t *words, const struct cli_build *build, const char *name)
+{
+    mu_auto_free char *mark = plug_mark_of_name(name);
+    (void)json_array_append_new(words, json_sprintf("--tag=%s%s", build->marks, mark));
+}
+
+/* `option` and `value` ask for the result. */
+static int run_build(struct cli_session *s,
+                     const struct cli_build *build,
+                     const char *option,
+                     const char *value)
+{
+    mu_auto_free char *doing = mu_xasprintf("Building %s", build->tag);
+    json_auto_t *words = json_pack("[ssssso]", "build", "--platform", build->platform,
+                                   "--force-rm", option, json_string_nocheck(value));
+    json_auto_t *end =
+        json_pack("[ssss]", "-t", build->tag, "--", cli_text(build->order, "context"));
+    json_t *options = json_object_get(build->order, "options");
+    struct builder_run r = {
+        .doing = doing,
+        .words = words,
+        .input = json_string_value(json_object_get(build->order, "inline")),
+        .out_fd = -1,
+        .stages = build->stages};
+    if (can_load(s)) {
+        (void)json_array_append_new(words, json_string("--load"));
+    }
+    add_name_mark(words, build, build->tag);
+    for (size_t i = 0; i < json_array_size(options); i++) {
+        const char *word = json_string_value(json_array_get(options, i));
+        if (strncmp(word, "--tag=", 6) == 0) {
+            add_name_mark(words, build, word + 6);
+        }
+    }
+    (void)json_array_extend(words, options);
+    if (r.input != NULL) {
+        (void)json_array_append_new(words, json_string("--file=-"));
+    }
+    (void)json_array_extend(words, end);
+    int status = run_builder(s, &r);
+    if (status != CLI_DONE) {
+        end_stage(&r);
+    }
+    return status;
+}
+
+/* *out_id is NULL if the builder has named no id. */
+static int
+build_for_id(struct cli_session *s, const struct cli_build *build, char **out_id)
+{
+    /* Builders remove the file and make it anew, so it needs a private folder. */
+    char folder[] = "/tmp/muster-build-XXXXXX";
+    if (mkdtemp(folder) == NULL) {
+        return CLI_DONE;
+    }
+    mu_auto_free char *file = mu_xasprintf("%s/id", folder);
+    int status = run_build(s, build, "--iidfile", file);
+    *out_id = take_file_text(open(file, O_RDONLY | O_CLOEXEC));
+    (void)unlink(file); /* a failed build leaves none */
+    (void)rmdir(folder);
+    return status;
+}
+
+/* The usual tag proves nothing. It may be of an earlier build, or of another pipeline. */
+int cli_builder_build(struct cli_session *s, const struct cli_build *build, json_t **out)
+{
+    mu_auto_free char *id = NULL;
+    int status = build_for_id(s, build, &id);
+    if (id != NULL) {
+        id[strcspn(id, "\n")] = '\0';
+    }
+    if (status != CLI_DONE ||
+        (id != NULL && inspect_image(s, id, true, out) == CLI_DONE)) {
+        return status;
+    }
+    /* A builder may name the digest of the configuration, by which containerd's store
+     * finds no image. A tag that no other build has tells the result as well. */
+    mu_auto_free char *once = mu_xasprintf("%s:once-%" PRId64 "-%d", build->marks,
+                                           rt_clock_wall_ms(), (int)getpid());
+    status = run_build(s, build, "--tag", once);
+    if (status == CLI_DONE && inspect_image(s, once, true, out) != CLI_DONE) {
+        cli_error(s,
+                  "The build of %s has ended, but its image has not reached the engine.",
+                  build->tag);
+        cli_hint(s, "Choose a builder that can load images, for example with "
+                    "BUILDX_BUILDER=default.");
+        return CLI_FAILED;
+    }
+    free(cli_builder_try(s, "Removing a tag", json_pack("[ss]", "rmi", once)));
+    return status;
 }
 
 int cli_builder_save(struct cli_session *s, const char *id, int fd)

@@ -8,13 +8,22 @@
 struct cli_session;
 
 /* `order` has the "context", the "options" of `docker build`, and perhaps the text of a
- * Dockerfile as "inline". Its "platform" is for the caller. The image gets the name
- * `tag`. */
-int cli_builder_build(struct cli_session *s,
-                      const json_t *order,
-                      const char *platform,
-                      const char *tag);
-/* *out gets the image's "id", "platform" and "facts". The caller owns it. */
+ * Dockerfile as "inline". Its "platform" is for the caller. */
+struct cli_build {
+    const json_t *order;
+    const char *platform;
+    const char *tag;   /* the image gets this name */
+    const char *marks; /* the repository of common/images/built.h */
+    /* A list that gets the short ids of the stages, also after a failure. Only Docker's
+     * classic builder leaves stages as images. */
+    json_t *stages;
+};
+/* *out is as for cli_builder_inspect(). */
+int cli_builder_build(struct cli_session *s, const struct cli_build *build, json_t **out);
+/* Run the program with these arguments, and take them. Returns its standard output, which
+ * the caller frees, or NULL after a failure. It prints no error. */
+char *cli_builder_try(struct cli_session *s, const char *doing, json_t *words);
+/* *out gets the image's "id", "platform", "tags" and "facts". The caller owns it. */
 int cli_builder_inspect(struct cli_session *s, const char *image, json_t **out);
 /* Write the image's archive to the file. */
 int cli_builder_save(struct cli_session *s, const char *id, int fd);

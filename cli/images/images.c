@@ -14,9 +14,11 @@
 #include "cli/fields.h"
 #include "cli/images/archive.h"
 #include "cli/images/builder.h"
+#include "cli/images/old_builds.h"
 #include "cli/images/upload.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
+#include "common/images/built.h"
 #include "common/images/pushed.h"
 
 int cli_images_list(struct cli_session *s, json_t **out)
@@ -78,6 +80,30 @@ static int keep_stored_image(struct cli_session *s, const json_t *wish, json_t *
     return status;
 }
 
+/* *out also gets the "marks" and "stages" for old_builds.h. */
+static int
+build_image(struct cli_session *s, const json_t *wish, const char *platform, json_t **out)
+{
+    const char *container = cli_text(wish, "container");
+    mu_auto_free char *marks =
+        mu_xasprintf(PLUG_PUSHED_HOST "%s" PLUG_BUILT_SUFFIX "%s%s",
+                     cli_text(wish, "path"), container[0] != '\0' ? "-" : "", container);
+    json_auto_t *stages = json_array();
+    const struct cli_build build = {.order = json_object_get(wish, "build"),
+                                    .platform = platform,
+                                    .tag = cli_text(wish, "tag"),
+                                    .marks = marks,
+                                    .stages = stages};
+    int status = cli_builder_build(s, &build, out);
+    if (status == CLI_DONE) {
+        (void)json_object_set_new(*out, "marks", json_string(marks));
+        (void)json_object_set(*out, "stages", stages);
+    } else {
+        cli_old_builds_note_failure(s, marks, stages);
+    }
+    return status;
+}
+
 /* *out is an answer of cli_builder_inspect() in all->local. Wishes with the same source
  * get the same one. */
 static int find_local_image(struct cli_session *s,
@@ -97,11 +123,9 @@ static int find_local_image(struct cli_session *s,
     if (*out != NULL) {
         return CLI_DONE;
     }
-    int status =
-        order != NULL
-            ? cli_builder_build(s, order, platform != NULL ? platform : "linux", tag)
-            : CLI_DONE;
-    status = status != CLI_DONE ? status : cli_builder_inspect(s, tag, out);
+    int status = order != NULL
+                     ? build_image(s, wish, platform != NULL ? platform : "linux", out)
+                     : cli_builder_inspect(s, tag, out);
     if (status != CLI_DONE) {
         return status;
     }
@@ -197,6 +221,11 @@ int cli_images_get(struct cli_session *s,
         find_kept_image(all, repository, "image_id", cli_text(local, "id"));
     if (status == CLI_DONE && kept == NULL && json_object_get(local, "blobs") == NULL) {
         status = save_local_image(s, local);
+    }
+    /* This follows the saving, because another command may remove a marked build. */
+    if (json_object_get(local, "marks") != NULL) {
+        cli_old_builds_replace(s, local, json_object_get(all->cluster, "images"));
+        (void)json_object_del(local, "marks");
     }
     if (status != CLI_DONE) {
         return status;

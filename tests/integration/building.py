@@ -5,12 +5,14 @@ import pathlib
 import shutil
 import subprocess
 import tempfile
+from unittest import mock
 
 import cluster
 import howto
 from cluster import Cluster, check, wait
 from ha_images import Masters
 from ha_passwords import MASTERS
+from registry import Registry
 
 MUSTER = os.path.abspath(cluster.MUSTER)
 SLEEPS = 'CMD ["sleep", "1000"]\n'
@@ -132,6 +134,67 @@ def one_master():
         a_stopped_server_has_not_finished(c)
 
 
+# As buildx with a builder outside the engine. BUILDX_BUILDER chooses its fault.
+OUTSIDE = """#!/bin/bash
+[ "$1" = build ] || exec DOCKER "$@"
+[ "$2" != --help ] || { echo "      --load"; exit; }
+words=()
+for word; do
+    [ "$word" = --load ] || words+=("$word")
+    [ "$last" != --iidfile ] || file=$word
+    last=$word
+done
+[ ${#words[@]} != $# ] && [ "$BUILDX_BUILDER" != keeps ] || exit 0
+fault=$BUILDX_BUILDER
+BUILDX_BUILDER= DOCKER "${words[@]}" || exit
+[ "$fault" != other-id ] || [ -z "$file" ] || echo sha256:0123456789abcdef >"$file"
+[ "$fault" != race ] || DOCKER tag busybox shop-site
+"""
+
+
+def the_image_comes_from_the_build():
+    with Cluster() as c:
+        s = Shop(c)
+        put(s.dir / "bin/docker", OUTSIDE.replace("DOCKER", shutil.which("docker")))
+        put(s.dir / "app.json", {"id": "/shop/site", "build": "site", "instances": 0})
+        for fault in "race", "other-id", "keeps":
+            put(s.dir / "site/Dockerfile", f"FROM scratch\nCOPY Dockerfile /\nLABEL fault={fault}\n")
+            with mock.patch.dict(os.environ, BUILDX_BUILDER=fault):
+                s.run("apply -f app.json", *((1, "has not reached the engine") if fault == "keeps" else ()))
+            running = [i["image_id"] for i in c.get("/muster/images")["images"] if i["name"] == s.image("site")]
+            check(running == [docker("images", "-q", "--no-trunc", f"--filter=label=fault={fault.replace('keeps', 'other-id')}").split()[0]], "the app has the last real build", fault)
+
+
+def builds_on_a_host():
+    def left():
+        return set(docker("images", "-aq", "--no-trunc").split())
+    gc = {"image_disk_headroom": 1, "image_disk_watch_interval": {"nanoseconds": 200_000_000}}
+    with Cluster() as c, Registry(has_password=False) as empty:
+        s, made, name = Shop(c), [], f"{empty.host}/site:1"
+        site = {"build": {"context": "site", "tags": [name]}}
+        foreign = left()
+        for n, command in enumerate(["diff", "diff", "apply", "apply"]):
+            before = left()
+            put(s.dir / "site/Dockerfile", f"FROM busybox\nLABEL stage={n}\nFROM busybox\nCMD [\"sleep\", \"100{n}\"]\n")
+            s.compose(command, {"site": site, "copy": site}, 7 if command == "diff" else 0)
+            made.append(left() - before)
+            if n == 0:
+                docker("tag", name, "mine:1")
+                foreign.add(docker("images", "-q", "--no-trunc", "mine:1"))
+        check(all(len(ids) == 2 for ids in made) and left() == foreign | made[2] | made[3], "the command keeps two builds with their stages, and the user's image", made)
+
+        for group in "blog", "shop":
+            c.accepted("POST", "/v2/apps", {"id": f"/{group}/reader", "cpus": 0.1, "mem": 32, "backoffSeconds": 600, "container": {"type": "DOCKER", "docker": {"image": name}}})
+        c.wait_running("shop/reader", 1)
+        wait(lambda: "built for another group" in str(c.app("blog/reader").get("lastTaskFailure")), "another group does not get the build", every=0.1)
+
+        c.processes[0].stop()
+        c.processes[0].args.append(f"--image_gc_config={json.dumps(gc)}")
+        c.processes[0].start()
+        wait(lambda: "no image that Muster pulled can be removed" in c.processes[0].log.read_text() and not left() & made[2], "a full disk takes the old build", every=0.3)
+        check(left() == foreign | made[3], "all other images stay")
+
+
 def a_push_outlives_its_leader():
     root = pathlib.Path(tempfile.mkdtemp(prefix="muster-building-"))
     s = Masters(root)
@@ -162,4 +225,6 @@ def a_push_outlives_its_leader():
 
 if __name__ == "__main__":
     os.environ.update(MUSTER_IMAGES_DISK_RESERVE="1MB", MUSTER_ZK_SESSION_TIMEOUT="4secs", DOCKER_BUILDKIT="0")
-    cluster.main(*cluster.if_docker(one_master), *cluster.if_docker(a_push_outlives_its_leader))
+    # The first test compares all images of the engine.
+    cluster.main(*cluster.if_docker(builds_on_a_host), *cluster.if_docker(the_image_comes_from_the_build), *cluster.if_docker(one_master),
+                 *cluster.if_docker(a_push_outlives_its_leader))

@@ -1,0 +1,120 @@
+/* See old_builds.h. */
+#include "cli/images/old_builds.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "cli/fields.h"
+#include "cli/images/builder.h"
+#include "common/images/built.h"
+
+#define TIDYING "Removing old builds"
+
+static char *mark_of_build(const char *marks, const char *id)
+{
+    const char *colon = strchr(id, ':');
+    return mu_xasprintf("%s" PLUG_BUILD_MARK "%.*s", marks, PLUG_SHORT_ID,
+                        colon != NULL ? colon + 1 : id);
+}
+
+static bool lists_text(const json_t *list, const char *text)
+{
+    json_auto_t *wanted = json_string(text);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (json_equal(json_array_get(list, i), wanted)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void mark_stages(struct cli_session *s, const char *mark, const json_t *stages)
+{
+    for (size_t i = 0; i < json_array_size(stages); i++) {
+        const char *stage = json_string_value(json_array_get(stages, i));
+        free(cli_builder_try(s, TIDYING,
+                             json_pack("[sss++]", "tag", stage, mark, "-", stage)));
+    }
+}
+
+void cli_old_builds_note_failure(struct cli_session *s,
+                                 const char *marks,
+                                 const json_t *stages)
+{
+    mu_auto_free char *mark = mark_of_build(marks, "000000000000");
+    mark_stages(s, mark, stages);
+}
+
+/* Without its cache, the same source would give a new image, and restart the app. So the
+ * builds stay that run, and the newest other one, which may run in another cluster. */
+static json_t *builds_to_keep(const char *marks,
+                              const char *own,
+                              const json_t *names,
+                              const json_t *pushed)
+{
+    size_t i;
+    json_t *one, *kept = json_array();
+    json_array_foreach (names, i, one) {
+        if (json_array_size(kept) == 0 && json_string_length(one) == strlen(own) &&
+            strcmp(json_string_value(one), own) != 0) {
+            (void)json_array_append(kept, one);
+        }
+    }
+    json_array_foreach (pushed, i, one) {
+        if (json_is_true(json_object_get(one, "runs"))) {
+            mu_auto_free char *mark = mark_of_build(marks, cli_text(one, "image_id"));
+            (void)json_array_append_new(kept, json_string(mark));
+        }
+    }
+    return kept;
+}
+
+/* The newest image comes first. */
+static json_t *list_build_marks(struct cli_session *s, const char *marks)
+{
+    mu_auto_free char *start = mark_of_build(marks, "");
+    mu_auto_free char *text = cli_builder_try(
+        s, TIDYING,
+        json_pack("[sss]", "images", "--format={{.Repository}}:{{.Tag}}", marks));
+    json_t *names = json_array();
+    for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
+        if (strncmp(line, start, strlen(start)) == 0 &&
+            strlen(line) >= strlen(start) + PLUG_SHORT_ID) {
+            (void)json_array_append_new(names, json_string(line));
+        }
+    }
+    return names;
+}
+
+void cli_old_builds_replace(struct cli_session *s,
+                            const json_t *built,
+                            const json_t *pushed)
+{
+    const char *marks = cli_text(built, "marks"), *id = cli_text(built, "id");
+    const json_t *stages = json_object_get(built, "stages");
+    mu_auto_free char *own = mark_of_build(marks, id);
+    if (!lists_text(json_object_get(built, "tags"), own)) {
+        free(cli_builder_try(s, TIDYING, json_pack("[sss]", "tag", id, own)));
+    } else if (json_array_size(stages) == 0) {
+        return; /* the build has made nothing new */
+    }
+    mark_stages(s, own, stages);
+    json_auto_t *names = list_build_marks(s, marks);
+    json_auto_t *kept = builds_to_keep(marks, own, names, pushed);
+    json_auto_t *words = json_pack("[s]", "rmi");
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        const char *name = json_string_value(json_array_get(names, i));
+        const char *stage = name + strlen(own);
+        mu_auto_free char *build = mu_xasprintf("%.*s", (int)strlen(own), name);
+        /* A stage may change without changing the result. */
+        bool stays = strcmp(build, own) == 0
+                         ? stage[0] == '\0' || lists_text(stages, stage + 1)
+                         : lists_text(kept, build);
+        if (!stays) {
+            (void)json_array_append_new(words, json_string(name));
+        }
+    }
+    if (json_array_size(words) > 1) {
+        free(cli_builder_try(s, TIDYING, json_incref(words)));
+    }
+}

@@ -1,0 +1,22 @@
+/* Keeps the builder's engine from filling up. Each build and its stages get the marks of
+ * common/images/built.h, and the earlier builds of the same app lose theirs. The engine
+ * removes an image with its last name, so an image stays that somebody else has named or
+ * uses. A failure here stops no release, and the next build tries again. */
+#ifndef MU_CLI_IMAGES_OLD_BUILDS_H
+#define MU_CLI_IMAGES_OLD_BUILDS_H
+
+#include <jansson.h>
+
+struct cli_session;
+
+/* `built` has the "id", "tags", "marks" and "stages" of builder.h. `pushed` is the
+ * masters' list of images. */
+void cli_old_builds_replace(struct cli_session *s,
+                            const json_t *built,
+                            const json_t *pushed);
+/* The stages of a failed build are the cache of the next one, and go after that. */
+void cli_old_builds_note_failure(struct cli_session *s,
+                                 const char *marks,
+                                 const json_t *stages);
+
+#endif
