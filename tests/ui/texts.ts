@@ -83,8 +83,8 @@ export const texts: [string, () => void][] = [
     assert.deepEqual(found.map((d) => d.member), ["env.B", "container.docker.image"]);
     assert.equal(inBrief(found), "It adds env.B and sets the image to a:2.");
     const docker = (value: string) => ({ container: { docker: { parameters: [{ key: "env", value }] } } });
-    const pod = { containers: [{ name: "c", resources: {}, environment: { A: "hunter2" } }] };
-    for (const [one, other] of [[{}, docker("A=hunter2")], [docker("A=1"), docker("A=hunter2")], [{}, pod], [{ env: { A: { secret: "s" } } }, { env: { A: "hunter2" } }]]) {
+    const inPod = { containers: [{ name: "c", resources: {}, environment: { A: "hunter2" } }] };
+    for (const [one, other] of [[{}, docker("A=hunter2")], [docker("A=1"), docker("A=hunter2")], [{}, inPod], [{ env: { A: { secret: "s" } } }, { env: { A: "hunter2" } }]]) {
       const [{ values, ...seen }] = differences(one, other);
       assert.doesNotMatch(JSON.stringify(seen), /hunter2/);
       assert.match(values?.after ?? "", /hunter2/);
