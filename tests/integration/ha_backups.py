@@ -240,6 +240,7 @@ def rights_and_refusals():
                 ("ops", {"kind": "restore", "backup": "--help"}, 400, "latest"), ("ops", {"kind": "move", "node": "x"}, 409, "'x'"),
                 ("ops", {"kind": "move", "app": "/x"}, 404, "/x"), ("ops", {"kind": "move", "instance": "x"}, 404, "no such volume"),
                 ("dev", {"kind": "backup", "force": True}, 400, "'force'"),
+                ("dev", {"kind": "backup", "acceptSize": True}, 403, "restore_volumes"), ("ops", {"kind": "move", "emptyRest": True}, 400, "'emptyRest'"),
                 ("dev", {"kind": "backup"}, 202, "waiting"), ("ops", {"kind": "move"}, 202, "waiting")]:
             status, answer = ask(who, "POST", OPERATIONS, {"app": "db", **wish})
             check(status == wanted and text in json.dumps(answer), f"{who} gets {wanted} for {wish}", status, answer)

@@ -84,6 +84,9 @@ void bk_remark(json_t *record, const char *fmt, ...)
     va_start(args, fmt);
     json_auto_t *text = json_vsprintf(fmt, args);
     va_end(args);
+    if (text != NULL && strstr(before, json_string_value(text)) != NULL) {
+        return;
+    }
     bk_set(record, "remark",
            json_sprintf("%s%s%s", before, len > 0 ? "; " : "",
                         is_full || text == NULL ? cut : json_string_value(text)));
@@ -155,8 +158,9 @@ static void note_outside(void *arg, const struct plug_gap *gap)
 {
     struct outside *o = arg;
     if (gap->kind == PLUG_GAP_BORROWED) {
-        bk_remark(o->record, "'%s' belongs to %s, and is restored only with that app",
-                  gap->path, gap->lender);
+        bk_remark(o->record,
+                  "the volumes that it borrows from %s are restored only with that app",
+                  gap->lender);
     } else {
         bk_remark(o->record, "the backup lacks '%s', which is not restored", gap->path);
     }

@@ -256,18 +256,38 @@ on_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_request
 
 /* ---- new operations ---- */
 
+/* Return a member of the wish that this valid kind does not take, or NULL. */
+static const char *useless_member(const json_t *wish, const char *kind)
+{
+    static const struct {
+        const char *key, *kinds;
+    } members[] = {{"backup", "verify restore"},
+                   {"node", "verify restore move"},
+                   {"force", "restore move"},
+                   {"acceptSize", "backup"},
+                   {"emptyRest", "restore"}};
+    for (size_t i = 0; i < MU_COUNT_OF(members); i++) {
+        const json_t *value = json_object_get(wish, members[i].key);
+        if (value != NULL && !json_is_false(value) &&
+            strstr(members[i].kinds, kind) == NULL) {
+            return members[i].key;
+        }
+    }
+    return NULL;
+}
+
 static int check_wish(json_t *wish, struct mu_error *err)
 {
     const char *kind = "", *other, *backup = NULL, *node = NULL;
-    int force = 0, accepts = 0, empties = 0;
+    int flag;
     json_error_t why;
     if (wish == NULL) {
         return mu_fail(err, MU_E_INVALID, "The body must be JSON of at most 8 KiB");
     }
     if (json_unpack_ex(wish, &why, JSON_STRICT, "{s:s,s:s,s?s,s?s,s?s,s?b,s?b,s?b}",
                        "kind", &kind, "app", &other, "instance", &other, "backup",
-                       &backup, "node", &node, "force", &force, "acceptSize", &accepts,
-                       "emptyRest", &empties) < 0) {
+                       &backup, "node", &node, "force", &flag, "acceptSize", &flag,
+                       "emptyRest", &flag) < 0) {
         return mu_fail(
             err, MU_E_INVALID,
             "The body needs the texts 'kind' and 'app', and may have the texts "
@@ -281,12 +301,7 @@ static int check_wish(json_t *wish, struct mu_error *err)
         return mu_fail(err, MU_E_INVALID,
                        "'kind' must be backup, verify, restore or move");
     }
-    const char *useless = backup != NULL && !reads                          ? "backup"
-                          : node != NULL && saves                           ? "node"
-                          : force && (saves || strcmp(kind, "verify") == 0) ? "force"
-                          : accepts && !saves                               ? "acceptSize"
-                          : empties && strcmp(kind, "restore") != 0         ? "emptyRest"
-                                                                            : NULL;
+    const char *useless = useless_member(wish, kind);
     if (useless != NULL) {
         return mu_fail(err, MU_E_INVALID, "A %s takes no '%s'", kind, useless);
     }
