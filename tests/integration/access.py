@@ -20,6 +20,7 @@ TICKET = "/api/v1/secrets-ticket"  # only the answer to the agent's own question
 # No person may use these. The second and the last are for the agent's own master, and the third for an agent with the ticket of a move.
 FOR_NO_PERSON = {TICKET, "/muster/volume-steps", "/muster/volume-data", "/muster/log-search"}
 FOR_NO_PERSON |= {"/muster/people/welcome", "/muster/people/approve"}  # these need an invitation, or a user of `muster user add`
+FOR_NO_PERSON |= {"/muster/supplies/agent"}  # only the leader asks
 STRICTER = {*FOR_NO_PERSON, "/muster/rebalance", "/muster/tokens", "/muster/tokens/no-such-thing"}  # their handlers ask for more than the action of the route
 USERS = "agent a-secret\nops o-secret\nreader r-secret\n"
 NOBODY = {"principals": {"type": "NONE"}}
@@ -132,6 +133,7 @@ def an_app_runs_and_the_audit_log_names_the_principal():
             status, _, value = request(c.api, "GET", f"/muster/tasks/{task}/output?stream=stdout")
             return status == 200 and "hello" in str(value)
         wait(output, "the output of the task comes through the master")
+        wait(lambda: c.get("/muster/nodes")["nodes"][0]["disks"], "so does the use of the disks")
         status, _, value = request(c.api, "DELETE", "/v2/apps/a", headers=basic("reader", "r-secret"))
         check(status == 403 and "change_apps" in str(value), "a reader cannot delete the app", status, value)
         log = c.processes[0].log.read_text(errors="replace")

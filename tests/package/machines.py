@@ -49,8 +49,7 @@ while [ $status = 133 ]; do
     (
         for group; do mkdir -p "$group" && echo $BASHPID >"$group/cgroup.procs" || exit; done
         SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 SYSTEMD_SECCOMP=0 exec systemd-nspawn --quiet --boot --directory=root --machine="$0" --register=no --keep-unit \\
-            --network-bridge=br0 --capability=all --resolv-conf=off --timezone=off --link-journal=no --console=read-only \\
-            systemd.setenv=MUSTER_SUPPLIES_DISK_PERCENT=100 # the hosts share this machine's disk, which may be nearly full
+            --network-bridge=br0 --capability=all --resolv-conf=off --timezone=off --link-journal=no --console=read-only
     )
     status=$?
     ip link delete "vb-$0" 2>/dev/null

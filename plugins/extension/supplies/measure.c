@@ -181,23 +181,16 @@ void sup_meter_measure(struct sup_meter *m)
     plug_jobs_work(m->jobs, run_measurement, on_measurement_done, m);
 }
 
-/* This file changes only when the master joins, which is before it starts. */
-static void on_secure_dir(void *arg, const void *row)
-{
-    struct sup_meter *m = arg;
-    const struct mu_flag_row *f = row;
-    if (strcmp(f->name, "secure_dir") == 0 && f->value != NULL && f->value[0] != '\0') {
-        mu_auto_free char *path = plug_format("%s/masters/identity.pem", f->value);
-        if (access(path, R_OK) == 0) { /* otherwise OpenSSL need not be loaded */
-            m->zookeeper = tls_span_of_file(path);
-        }
-    }
-}
-
 void sup_meter_start(struct sup_meter *m)
 {
-    if ((m->roles & MU_ROLE_MASTER) != 0) {
-        (void)m->core->query(m->core, MU_Q_FLAGS, NULL, on_secure_dir, m);
+    const char *dir = mu_core_flag(m->core, "secure_dir").text;
+    if ((m->roles & MU_ROLE_MASTER) == 0 || dir == NULL || dir[0] == '\0') {
+        return;
+    }
+    /* This file changes only when the master joins, which is before it starts. */
+    mu_auto_free char *path = plug_format("%s/masters/identity.pem", dir);
+    if (access(path, R_OK) == 0) { /* otherwise OpenSSL need not be loaded */
+        m->zookeeper = tls_span_of_file(path);
     }
 }
 

@@ -137,7 +137,7 @@ static void ask_agent(struct sup_member *m, const char *id)
     const struct sup_meter *meter = m->all->meter;
     json_auto_t *body = json_object();
     const struct plug_order order = {.agent_id = id,
-                                     .path = SUP_REPORT_PATH,
+                                     .path = SUP_AGENT_PATH,
                                      .body = body,
                                      .unsupported = "the agent makes no reports",
                                      .silence_ms = ANSWER_MS};
@@ -167,7 +167,7 @@ static void ask_standby(struct sup_member *m, const struct mu_member *at)
     const char *ip = at->ip != NULL ? at->ip : m->subject.host;
     mu_auto_free char *url =
         plug_format(strchr(ip, ':') != NULL ? "http://[%s]:%u%s" : "http://%s:%u%s", ip,
-                    at->port, SUP_REPORT_PATH);
+                    at->port, SUP_MASTER_PATH);
     const struct mu_http_ask ask = {.struct_size = sizeof(ask),
                                     .method = "GET",
                                     .url = url,

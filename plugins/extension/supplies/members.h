@@ -9,7 +9,8 @@
 #include "measure.h"
 #include "verdict.h"
 
-#define SUP_REPORT_PATH "/muster/supplies/report"
+#define SUP_AGENT_PATH "/muster/supplies/agent"
+#define SUP_MASTER_PATH "/muster/supplies/master"
 
 struct sup_members {
     /* The owner sets these two members of a zeroed struct. */

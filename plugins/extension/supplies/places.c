@@ -44,26 +44,12 @@ static void on_engine_dir(void *out, const char *dir)
     add_place(out, dir, "Docker");
 }
 
-static void on_directory_flag(void *out, const void *row)
+static void add_flag_dirs(struct mu_pairs *out, const struct mu_core *core)
 {
     static const char *const flags[] = {"--log_dir", "--secure_dir", "--docker_store_dir",
                                         "--fetcher_cache_dir"};
-    const struct mu_flag_row *f = row;
     for (size_t i = 0; i < PLUG_COUNT_OF(flags); i++) {
-        if (strcmp(f->name, flags[i] + strlen("--")) == 0) {
-            add_place(out, f->value, flags[i]);
-        }
-    }
-}
-
-/* ZooKeeper does not tell its clients where it writes. These are the directories of
- * Muster's own server and of Debian's. */
-static void on_master_flag(void *out, const void *row)
-{
-    const struct mu_flag_row *f = row;
-    if (strcmp(f->name, "zk") == 0 && f->value != NULL && f->value[0] != '\0') {
-        add_place(out, "/var/lib/muster-zookeeper", "ZooKeeper");
-        add_place(out, "/var/lib/zookeeper", "ZooKeeper");
+        add_place(out, mu_core_flag(core, flags[i] + strlen("--")).text, flags[i]);
     }
 }
 
@@ -93,9 +79,12 @@ void sup_places_find(const struct mu_host *host,
     if (engine != NULL) {
         engine->each(instance, on_engine_dir, out);
     }
-    if ((roles & MU_ROLE_MASTER) != 0) {
-        (void)core->query(core, MU_Q_FLAGS, NULL, on_master_flag, out);
+    /* ZooKeeper does not tell its clients where it writes. These are the directories of
+     * Muster's own server and of Debian's. */
+    if ((roles & MU_ROLE_MASTER) != 0 && mu_core_flag(core, "zk").is_set) {
+        add_place(out, "/var/lib/muster-zookeeper", "ZooKeeper");
+        add_place(out, "/var/lib/zookeeper", "ZooKeeper");
     }
-    (void)core->query(core, MU_Q_FLAGS, NULL, on_directory_flag, out);
+    add_flag_dirs(out, core);
     (void)core->query(core, MU_Q_LOCAL_TASKS, NULL, on_own_task, out);
 }

@@ -160,14 +160,14 @@ static int supplies_start(void *instance, struct mu_error *err)
                                            .action = MU_ACTION_READ,
                                            .listener = "agent",
                                            .method = "POST",
-                                           .pattern = SUP_REPORT_PATH,
+                                           .pattern = SUP_AGENT_PATH,
                                            .handler = on_question_to_agent,
                                            .arg = s};
     const struct mu_http_route of_master = {.struct_size = sizeof(of_master),
                                             .action = MU_ACTION_REGISTER_MASTERS,
                                             .listener = "master",
                                             .method = "GET",
-                                            .pattern = SUP_REPORT_PATH,
+                                            .pattern = SUP_MASTER_PATH,
                                             .handler = on_question,
                                             .arg = s};
     int rc = 0;
