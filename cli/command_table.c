@@ -123,7 +123,9 @@ static const struct cli_command table[] = {
          "-f names a file, a folder, or - for standard input. The files define apps, "
          "pods, jobs and groups completely: a member that they lack gets its default. "
          "One "
-         "deployment makes all changes, and the exit status is 0 only if it succeeds.\n"
+         "deployment makes all changes, and the exit status is 0 only if it succeeds. "
+         "With --timeout, the command first waits for a deployment that is in the way. "
+         "It never undoes an apply that has begun later.\n"
          "\n"
          "  muster apply -f shop.yaml\n"
          "  muster apply -f deploy/ --prune --timeout=10m",

@@ -7,6 +7,7 @@ cli_sources = files(
     'apply/job_list.c',
     'apply/losses.c',
     'apply/sources.c',
+    'apply/turn.c',
     'arguments.c',
     'collection.c',
     'command_table.c',
@@ -129,6 +130,7 @@ cli_sources = files(
     'volumes/ends.c',
     'volumes/folders.c',
     'volumes/operations.c',
+    'volumes/replaced.c',
     'volumes/scaling.c',
     'volumes/scan.c',
 )

@@ -3,7 +3,10 @@
  *
  * Jobs have a route and a store of their own. Both dry runs must pass before anything is
  * stored. The jobs are stored before the apps, whose releases may run them. They are
- * deleted after the deployment, because its rollback would need them again. */
+ * deleted after the deployment, because its rollback would need them again.
+ *
+ * All writes happen in the command's turn (turn.h). If the cluster changes before they
+ * are done, the command starts over with the images that it has built. */
 #include "cli/apply/apply.h"
 
 #include <errno.h>
@@ -18,6 +21,7 @@
 #include "cli/apply/gateways.h"
 #include "cli/apply/losses.h"
 #include "cli/apply/sources.h"
+#include "cli/apply/turn.h"
 #include "cli/command.h"
 #include "cli/commands/progress.h"
 #include "cli/connection/addresses.h"
@@ -30,14 +34,20 @@
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
 #include "cli/volumes/folders.h"
+#include "cli/volumes/replaced.h"
 
 #define APPLY_PATH_MAX ((size_t)64 * 1024)
 #define STALE_HINT                                                                       \
     "No app is changed. 'muster diff' shows what the files would overwrite."
 
+enum { STALE_TRIES = 10 };
+
 struct applying {
     struct cli_session *s;
     struct cli_sources sources;
+    struct cli_turn turn;
+    unsigned stale_count;
+    bool has_sent_secrets, has_sent_jobs, has_sent_files;
     json_t *request;
     bool is_diff;
     json_t *diff;     /* the answer to the dry run */
@@ -81,6 +91,13 @@ static bool lacks_route(const struct cli_reply *r)
     return cli_reply_has_no_route(r) || r->status == 405;
 }
 
+/* The next turn tells a mere scaling from a change that must not be overwritten. */
+static bool may_start_over(struct applying *a)
+{
+    return a->turn.state == CLI_TURN_HELD && !cli_has(&a->s->args, CLI_EXPECT) &&
+           a->stale_count++ < STALE_TRIES;
+}
+
 static int explain_refusal(struct applying *a)
 {
     struct cli_session *s = a->s;
@@ -102,6 +119,14 @@ static int explain_refusal(struct applying *a)
     }
     bool is_stale =
         a->reply.status == 409 && json_object_get(a->reply.json, "deployments") == NULL;
+    const json_t *obstacle =
+        json_array_get(json_object_get(a->reply.json, "deployments"), 0);
+    if (obstacle != NULL && !a->is_diff) {
+        return cli_turn_await(&a->turn, cli_text(obstacle, "id"));
+    }
+    if (is_stale && may_start_over(a)) {
+        return CLI_START_OVER;
+    }
     bool is_too_large = a->reply.status == 413;
     int status = cli_follow_change(s, &a->reply, CLI_OTHER_GOAL, NULL);
     if (is_stale) {
@@ -119,11 +144,15 @@ post_change(struct applying *a, const char *path, const json_t *request, bool is
 {
     struct cli_session *s = a->s;
     struct cli_status_line line;
+    int status = is_dry ? CLI_DONE : cli_turn_confirm(&a->turn);
+    if (status != CLI_DONE) {
+        return status;
+    }
     mu_auto_free char *body = json_dumps(request, JSON_COMPACT);
     a->path = path;
     a->body = body;
     cli_status_line_begin(&line, s, "The change");
-    int status = cli_wait(&line, send_definitions, a);
+    status = cli_wait(&line, send_definitions, a);
     cli_status_line_clear(&line);
     cli_status_line_release(&line);
     a->path = a->body = NULL;
@@ -294,6 +323,10 @@ static int put_secrets(struct applying *a, bool is_dry)
     json_t *value;
     int status = CLI_DONE;
     json_object_foreach (a->sources.stack.secrets, name, value) {
+        status = is_dry ? CLI_DONE : cli_turn_confirm(&a->turn);
+        if (status != CLI_DONE) {
+            break;
+        }
         MU_AUTO_BUF(bytes, json_string_length(value) + 1);
         struct cli_reply r;
         mu_auto_free char *encoded = cli_encode_app(name);
@@ -331,7 +364,8 @@ static int begin_applying(struct applying *a)
         cli_error(a->s, "Give --build or --no-build, not both.");
         return CLI_USAGE;
     }
-    int status = cli_sources_read(a->s, &a->sources);
+    int status = a->sources.definitions == NULL ? cli_sources_read(a->s, &a->sources)
+                                                : cli_sources_renew(a->s, &a->sources);
     if (status != CLI_DONE) {
         return status;
     }
@@ -373,16 +407,22 @@ static int begin_applying(struct applying *a)
     return status != CLI_DONE ? status : job_status;
 }
 
+static void forget_dry_runs(struct applying *a)
+{
+    cli_reply_release(&a->reply);
+    json_decref(mu_steal(&a->diff));
+    json_decref(mu_steal(&a->job_diff));
+    free(mu_steal(&a->token));
+    free(mu_steal(&a->job_token));
+    json_decref(mu_steal(&a->secrets));
+    json_decref(mu_steal(&a->request));
+}
+
 static void end_applying(struct applying *a)
 {
+    forget_dry_runs(a);
     cli_sources_release(&a->sources);
-    cli_reply_release(&a->reply);
-    json_decref(a->diff);
-    json_decref(a->job_diff);
-    free(a->token);
-    free(a->job_token);
-    json_decref(a->secrets);
-    json_decref(a->request);
+    cli_turn_release(&a->turn);
 }
 
 /* ---- results ---- */
@@ -395,7 +435,7 @@ static bool has_changes(const struct applying *a)
 
 /* Secrets and jobs are stored before the apps' change is sent. So look for the reasons
  * for which the master would refuse that change, although it has accepted the dry run. */
-static int check_before_storing(const struct applying *a)
+static int check_before_storing(struct applying *a)
 {
     size_t i;
     json_t *app;
@@ -411,7 +451,7 @@ static int check_before_storing(const struct applying *a)
             !cli_is(app, "action", "none") && !cli_is(app, "action", "unlisted");
         if (changes && json_object_get(app, "deployment") != NULL &&
             !cli_has(&a->s->args, CLI_FORCE)) {
-            return cli_refuse_locked(a->s);
+            return cli_turn_await(&a->turn, cli_text(app, "deployment"));
         }
     }
     json_t *job;
@@ -429,28 +469,29 @@ static int check_before_storing(const struct applying *a)
 
 static int send_change(struct applying *a)
 {
-    bool has_secrets = json_array_size(a->secrets) > 0;
-    bool has_jobs = has_job_action(a, "create") || has_job_action(a, "update");
-    int status =
-        has_secrets || is_changed(a->job_diff) ? check_before_storing(a) : CLI_DONE;
-    status = status != CLI_DONE ? status : put_secrets(a, false);
+    int status = put_secrets(a, false);
     if (status != CLI_DONE) {
         return status;
     }
-    status = has_jobs ? send_jobs(a, false) : CLI_DONE;
-    if (status == CLI_DONE) {
-        status = ask_to_apply(a, false,
-                              a->token != NULL ? a->token : cli_text(a->diff, "token"));
-        if (status != CLI_DONE && has_jobs) {
-            cli_hint(a->s,
-                     "The jobs are stored, although the change of the apps has failed.");
-        }
+    a->has_sent_secrets |= json_array_size(a->secrets) > 0;
+    if (has_job_action(a, "create") || has_job_action(a, "update")) {
+        status = send_jobs(a, false);
+        a->has_sent_jobs |= status == CLI_DONE;
     }
-    if (status != CLI_DONE && has_secrets) {
+    const char *token = a->token != NULL ? a->token : cli_text(a->diff, "token");
+    return status != CLI_DONE ? status : ask_to_apply(a, false, token);
+}
+
+static void report_partial_change(const struct applying *a)
+{
+    if (a->has_sent_jobs) {
+        cli_hint(a->s,
+                 "The jobs are stored, although the change of the apps has failed.");
+    }
+    if (a->has_sent_secrets) {
         cli_hint(a->s, "The new values of the secrets are stored. The apps get them with "
                        "the next 'muster apply'.");
     }
-    return status;
 }
 
 static void print_changes(const struct applying *a, bool is_brief)
@@ -581,6 +622,57 @@ static int check_pruned(struct cli_session *s, const json_t *answer)
     return status;
 }
 
+static bool is_only_scaled(const json_t *app)
+{
+    const json_t *changes = json_object_get(app, "changes");
+    return cli_is(app, "action", "update") && json_array_size(changes) == 1 &&
+           cli_find(changes, "member", "instances") != NULL;
+}
+
+/* A deployment locks only the apps that it changes, and a new leader may not know how it
+ * has ended. So compare the cluster with the files once more. */
+static int check_not_replaced(struct applying *a, const json_t *answer)
+{
+    size_t i;
+    const json_t *app;
+    if (cli_has(&a->s->args, CLI_DETACH)) {
+        return CLI_DONE;
+    }
+    int status = ask_to_apply(a, true, NULL);
+    if (status != CLI_DONE) {
+        cli_hint(a->s, "The deployment is over, but its result could not be confirmed.");
+        return status;
+    }
+    json_array_foreach (json_object_get(a->reply.json, "apps"), i, app) {
+        const char *id = cli_text(app, "id");
+        bool differs = cli_is(app, "action", "create") ||
+                       (cli_is(app, "action", "update") && !is_only_scaled(app));
+        if (differs &&
+            strcmp(
+                cli_text(cli_find(json_object_get(answer, "apps"), "id", id), "version"),
+                cli_text(app, "version")) != 0) {
+            cli_error(a->s,
+                      "%s does not have the definition of these files, because somebody "
+                      "has changed or deleted it meanwhile.",
+                      id);
+            status = CLI_FAILED;
+        }
+    }
+    return status;
+}
+
+static int prune_jobs(struct applying *a)
+{
+    int status = cli_turn_resume(&a->turn);
+    if (a->turn.state == CLI_TURN_DENIED) {
+        cli_hint(a->s, "No job is deleted, because a later 'muster apply' may need it.");
+        return status;
+    }
+    status = status != CLI_DONE ? status : send_jobs(a, true);
+    cli_turn_end(&a->turn);
+    return status;
+}
+
 /* The jobs go when the deployments have succeeded. */
 static int follow_and_prune(struct applying *a,
                             const json_t *answer,
@@ -589,20 +681,20 @@ static int follow_and_prune(struct applying *a,
 {
     struct cli_session *s = a->s;
     bool prunes = has_job_action(a, "delete");
-    /* The deletion can still fail, so the JSON result of the deployment waits in a file.
-     */
+    /* Later steps can fail, so the JSON result of the deployment waits in a file. */
     const int out = s->out.fd;
-    int held = prunes && s->wants_json ? memfd_create("result", MFD_CLOEXEC) : -1;
+    int held = s->wants_json ? memfd_create("result", MFD_CLOEXEC) : -1;
     s->out.fd = held >= 0 ? held : out;
     int status = follow_all(s, deployments, has_failed);
     s->out.fd = out;
     bool is_deployed = status == CLI_DONE;
     status = status != CLI_DONE ? status : check_pruned(s, answer);
+    status = status != CLI_DONE ? status : check_not_replaced(a, answer);
     if (prunes && (status != CLI_DONE || cli_has(&s->args, CLI_DETACH))) {
         cli_hint(s, "No job is deleted yet, because a rollback may need it. Repeat "
                     "the command when the deployment has succeeded.");
     } else if (prunes) {
-        status = send_jobs(a, true);
+        status = prune_jobs(a);
     }
     if (held >= 0) {
         json_t *result = lseek(held, 0, SEEK_SET) == 0
@@ -623,8 +715,7 @@ static int finish_applying(struct applying *a)
     json_auto_t *answer = json_incref(has_changes(a) ? a->reply.json : a->diff);
     json_auto_t *deployments = deployments_of(answer);
     bool has_failed = report_failed_apps(a, answer), prunes = has_job_action(a, "delete");
-    int status =
-        prunes && json_object_size(deployments) == 0 ? send_jobs(a, true) : CLI_DONE;
+    int status = prunes && json_object_size(deployments) == 0 ? prune_jobs(a) : CLI_DONE;
     if (status != CLI_DONE) {
         return status;
     }
@@ -748,6 +839,9 @@ static int renew_dry_run(struct applying *a, const json_t *holders)
         const json_t *before = cli_find(json_object_get(a->diff, "apps"), "id", id);
         if (status == CLI_DONE && cli_find(holders, "id", id) == NULL &&
             strcmp(cli_text(before, "version"), cli_text(app, "version")) != 0) {
+            if (may_start_over(a)) {
+                return CLI_START_OVER;
+            }
             cli_error(a->s, "Somebody has changed %s in the meantime.", id);
             cli_hint(a->s, STALE_HINT);
             status = CLI_CONFLICT;
@@ -786,6 +880,9 @@ static int make_holders(struct applying *a)
     int status = post_change(
         a, cli_has(&s->args, CLI_FORCE) ? "/muster/apply?force=true" : "/muster/apply",
         request, false);
+    if (status == CLI_DONE && a->reply.status == 409) {
+        return explain_refusal(a);
+    }
     if (status != CLI_DONE || !cli_reply_is_good(&a->reply)) {
         return status != CLI_DONE ? status
                                   : cli_follow_change(s, &a->reply, CLI_OTHER_GOAL, NULL);
@@ -818,44 +915,76 @@ static int make_holders(struct applying *a)
 static int push_images(struct applying *a)
 {
     /* A release that the masters will refuse must not bring files or holders either. */
-    bool sends = json_array_size(a->sources.images.unsent) > 0 ||
+    bool sends = json_array_size(a->secrets) > 0 || is_changed(a->job_diff) ||
+                 json_array_size(a->sources.images.unsent) > 0 ||
                  json_array_size(folders_of(a)) > 0 ||
                  json_object_size(json_object_get(a->sources.stack.storage, "hosts")) > 0;
     int status = sends ? check_before_storing(a) : CLI_DONE;
     return status != CLI_DONE ? status : cli_images_push(a->s, &a->sources.images);
 }
 
+/* Show the plan, and look for reasons against it. */
+static int review_change(struct applying *a)
+{
+    struct cli_session *s = a->s;
+    if (!s->wants_json) {
+        print_changes(a, true);
+    }
+    print_unlisted(a);
+    int status = cli_gateways_check(s, a->sources.stack.group);
+    if (status == CLI_DONE && has_changes(a)) {
+        status = cli_has(&s->args, CLI_FORCE) ? CLI_DONE : check_secrets_exist(a);
+        status =
+            status != CLI_DONE ? status : cli_losses_check(s, &a->sources.stack, a->diff);
+    }
+    return status;
+}
+
+/* Returns an exit status, or CLI_START_OVER. */
+static int attempt_change(struct applying *a)
+{
+    struct cli_session *s = a->s;
+    bool files_differ = false;
+    int status = begin_applying(a);
+    status = status != CLI_DONE ? status : cli_turn_look(&a->turn, a->diff, a->job_diff);
+    status = status != CLI_DONE || !has_changes(a) ? status : cli_turn_confirm(&a->turn);
+    status = status != CLI_DONE ? status : review_change(a);
+    status =
+        status != CLI_DONE ? status : cli_folders_check(s, folders_of(a), &files_differ);
+    status = status != CLI_DONE ? status : push_images(a);
+    if (status != CLI_DONE || (a->turn.state == CLI_TURN_DENIED && !files_differ)) {
+        return status;
+    }
+    /* Also without a change: these files may take back a commit that is still building.
+     */
+    status = cli_turn_take(&a->turn);
+    status = status != CLI_DONE ? status : cli_turn_confirm(&a->turn);
+    status = status != CLI_DONE || !has_changes(a) ? status : make_holders(a);
+    if (status == CLI_DONE) {
+        a->has_sent_files |= files_differ;
+        status = cli_folders_bring(s, folders_of(a),
+                                   (struct cli_permit){cli_turn_confirm, &a->turn});
+    }
+    return status != CLI_DONE || !has_changes(a) ? status : send_change(a);
+}
+
 int cli_apply(struct cli_session *s)
 {
     struct applying a = {.s = s};
-    int status = begin_applying(&a);
-    if (status == CLI_DONE) {
-        if (!s->wants_json) {
-            print_changes(&a, true);
-        }
-        print_unlisted(&a);
-        status = cli_gateways_check(s, a.sources.stack.group);
+    int status;
+    cli_turn_init(&a.turn, s);
+    while ((status = attempt_change(&a)) == CLI_START_OVER) {
+        forget_dry_runs(&a);
     }
-    if (status == CLI_DONE && has_changes(&a)) {
-        status = cli_has(&s->args, CLI_FORCE) ? CLI_DONE : check_secrets_exist(&a);
-        status =
-            status != CLI_DONE ? status : cli_losses_check(s, &a.sources.stack, a.diff);
+    cli_turn_end(&a.turn);
+    if (status != CLI_DONE) {
+        report_partial_change(&a);
     }
-    bool files_differ = false;
-    status =
-        status != CLI_DONE ? status : cli_folders_check(s, folders_of(&a), &files_differ);
-    status = status != CLI_DONE ? status : push_images(&a);
-    status = status != CLI_DONE || !has_changes(&a) ? status : make_holders(&a);
-    status = status != CLI_DONE ? status : cli_folders_bring(s, folders_of(&a));
-    bool has_brought = status == CLI_DONE && files_differ;
-    status = status != CLI_DONE || !has_changes(&a) ? status : send_change(&a);
     status = status != CLI_DONE ? status : finish_applying(&a);
     if (status == CLI_DONE) {
         cli_backups_check_targets(s, json_object_get(a.diff, "apps"));
-    } else if (has_brought) {
-        cli_hint(s,
-                 "The new files of the project's folders stay in their volumes, also "
-                 "after a rollback. To get the old ones back, apply the older checkout.");
+    } else if (a.has_sent_files && status != CLI_UNREACHABLE) {
+        cli_replaced_report(s, folders_of(&a));
     }
     status = status != CLI_DONE ? status : cli_gateways_confirm(s, a.sources.stack.group);
     if (status == CLI_DONE && a.sources.stack.group == NULL) {

@@ -377,7 +377,8 @@ static int add_stack(struct gathering *g, const char *const *paths, size_t count
         }
         return CLI_DONE;
     }
-    int status = cli_compose_read(g->s, paths, count, &g->out->images, &g->out->stack);
+    int status = cli_compose_read(g->s, paths, count, &g->out->images, g->out->inputs,
+                                  &g->out->stack);
     if (status == CLI_DONE) {
         cli_job_list_take(&g->out->jobs, g->out->stack.group, NULL);
         (void)json_array_append(g->out->definitions, g->out->stack.group);
@@ -386,18 +387,14 @@ static int add_stack(struct gathering *g, const char *const *paths, size_t count
     return status;
 }
 
-int cli_sources_read(struct cli_session *s, struct cli_sources *out)
+static int
+gather_definitions(struct cli_session *s, struct cli_sources *out, bool has_failed)
 {
     json_auto_t *wishes = json_array();
-    struct gathering g = {.s = s, .out = out, .wishes = wishes};
+    struct gathering g = {.s = s, .out = out, .wishes = wishes, .has_failed = has_failed};
     MU_VEC(const char *) stack = {0};
-    *out = (struct cli_sources){.definitions = json_array()};
+    out->definitions = json_array();
     cli_job_list_init(&out->jobs);
-    for (size_t i = 0; i < s->args.values.count; i++) {
-        if (s->args.values.v[i].option == CLI_SOURCE) {
-            add_argument(&g, s->args.values.v[i].text);
-        }
-    }
     for (size_t i = 0; i < out->files.count; i++) {
         visit_definitions(&g, out->files.v[i], mark_all_included);
     }
@@ -424,6 +421,35 @@ int cli_sources_read(struct cli_session *s, struct cli_sources *out)
     return status;
 }
 
+int cli_sources_read(struct cli_session *s, struct cli_sources *out)
+{
+    struct gathering g = {.s = s, .out = out};
+    *out = (struct cli_sources){.inputs = json_object()};
+    for (size_t i = 0; i < s->args.values.count; i++) {
+        if (s->args.values.v[i].option == CLI_SOURCE) {
+            add_argument(&g, s->args.values.v[i].text);
+        }
+    }
+    return gather_definitions(s, out, g.has_failed);
+}
+
+static void forget_definitions(struct cli_sources *all)
+{
+    MU_VEC_RELEASE(&all->nodes);
+    cli_job_list_release(&all->jobs);
+    cli_stack_release(&all->stack);
+    json_decref(all->definitions);
+}
+
+int cli_sources_renew(struct cli_session *s, struct cli_sources *all)
+{
+    forget_definitions(all);
+    /* The masters may have got or dropped images meanwhile. */
+    json_decref(mu_steal(&all->images.cluster));
+    (void)json_array_clear(all->images.unsent); /* it may be absent */
+    return gather_definitions(s, all, false);
+}
+
 void cli_sources_release(struct cli_sources *all)
 {
     for (size_t i = 0; i < all->files.count; i++) {
@@ -433,9 +459,7 @@ void cli_sources_release(struct cli_sources *all)
         free(all->files.v[i]);
     }
     MU_VEC_RELEASE(&all->files);
-    MU_VEC_RELEASE(&all->nodes);
-    cli_job_list_release(&all->jobs);
-    cli_stack_release(&all->stack);
+    forget_definitions(all);
     cli_images_release(&all->images);
-    json_decref(all->definitions);
+    json_decref(all->inputs);
 }

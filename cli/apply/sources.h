@@ -21,12 +21,16 @@ struct cli_sources { /* zeroed: none */
     struct cli_job_list jobs;
     struct cli_stack stack; /* zeroed: no Compose file */
     struct cli_images images;
+    json_t *inputs; /* for cli_compose_read() */
     MU_VEC(struct cli_source_file *) files;
 };
 
 /* Prints all errors, and returns the exit status. The caller releases `out` in any case.
  */
 int cli_sources_read(struct cli_session *s, struct cli_sources *out);
+/* Make the definitions again, because they depend on what the cluster stores. No image is
+ * built twice. */
+int cli_sources_renew(struct cli_session *s, struct cli_sources *all);
 void cli_sources_release(struct cli_sources *all);
 
 #endif

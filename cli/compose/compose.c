@@ -44,12 +44,25 @@ static int
 read_local_path(void *arg, const char *path, struct mu_buf *out, bool *out_is_folder)
 {
     struct stat st;
-    (void)arg;
+    json_t *inputs = arg;
+    const json_t *known = json_object_get(inputs, path);
     *out_is_folder =
         strcmp(path, "-") != 0 && stat(path, &st) == 0 && S_ISDIR(st.st_mode);
-    return *out_is_folder
-               ? list_folder(path, out)
-               : cli_read_bytes(strcmp(path, "-") == 0 ? "/dev/stdin" : path, out);
+    if (*out_is_folder) {
+        return list_folder(path, out);
+    }
+    if (known != NULL) {
+        (void)mu_buf_append(out, json_string_value(known), json_string_length(known));
+        return mu_buf_ok(out) ? 0 : -EFBIG;
+    }
+    size_t start = out->len;
+    int rc = cli_read_bytes(strcmp(path, "-") == 0 ? "/dev/stdin" : path, out);
+    if (rc == 0 && inputs != NULL) {
+        (void)json_object_set_new_nocheck(
+            inputs, path,
+            json_stringn_nocheck(mu_buf_str(out) + start, out->len - start));
+    }
+    return rc;
 }
 
 static unsigned find_local_path(void *arg, const char *path, struct mu_buf *out)
@@ -97,6 +110,7 @@ static int read_stack(struct cli_session *s,
                       const char *const *paths,
                       size_t count,
                       struct cli_images *images,
+                      json_t *inputs,
                       struct cli_stack *out)
 {
     const char *form = cli_value(&s->args, CLI_NETWORK);
@@ -105,7 +119,7 @@ static int read_stack(struct cli_session *s,
         return CLI_USAGE;
     }
     mu_auto_free char *folder = getcwd(NULL, 0);
-    const struct cmp_world world = {NULL,
+    const struct cmp_world world = {inputs,
                                     read_local_path,
                                     find_local_path,
                                     (const char *const *)environ,
@@ -170,9 +184,10 @@ int cli_compose_read(struct cli_session *s,
                      const char *const *paths,
                      size_t count,
                      struct cli_images *images,
+                     json_t *inputs,
                      struct cli_stack *out)
 {
-    return read_stack(s, paths, count, images, out);
+    return read_stack(s, paths, count, images, inputs, out);
 }
 
 void cli_stack_release(struct cli_stack *stack)
@@ -214,7 +229,7 @@ int cli_convert(struct cli_session *s)
         }
     }
     struct cli_stack stack;
-    int status = read_stack(s, paths.v, paths.count, NULL, &stack);
+    int status = read_stack(s, paths.v, paths.count, NULL, NULL, &stack);
     MU_VEC_RELEASE(&paths);
     if (status != CLI_DONE) {
         return status;

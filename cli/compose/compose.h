@@ -24,11 +24,13 @@ bool cli_is_compose(const json_t *document);
 /* Read the files as one project, with the session's --name, --env-file, --profile
  * and --network. It asks the masters for the project's form, and builds into `images`.
  * Prints warnings and errors, and returns the exit status. On success, the caller
- * releases `out`. */
+ * releases `out`. The object `inputs` remembers the files for a further call, because a
+ * pipe can be read only once. */
 int cli_compose_read(struct cli_session *s,
                      const char *const *paths,
                      size_t count,
                      struct cli_images *images,
+                     json_t *inputs,
                      struct cli_stack *out);
 void cli_stack_release(struct cli_stack *stack);
 

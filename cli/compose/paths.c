@@ -10,6 +10,7 @@
 #include "base/alloc.h"
 #include "cli/compose/stores.h"
 #include "cli/fields.h"
+#include "common/applying/folders.h"
 
 /* The limits of `files`, with room for configs, secrets and Base64. */
 enum { COPIES_MAX = 224, COPIED_BYTES_MAX = 320 * 1024, PATHS_MAX = 1000 };
@@ -412,8 +413,24 @@ static void write_store(struct path_plan *p, struct local_path *path)
     store->needs_holder = true;
     store->folder = path->order;
     cmp_json_set(path->order, "volume", json_string(store->name));
+    cmp_json_set(path->order, "labels", json_object());
+    cmp_json_set(path->order, "before", json_object());
     cmp_json_set(path->order, "readOnly", json_boolean(path->kind == PATH_FILES));
     cmp_json_add(p->all->storage, "folders", json_incref(path->order));
+}
+
+/* The label restarts the service with new files, and names the files of each version. */
+static void
+label_files(struct path_plan *p, struct cmp_app *a, const struct local_path *path)
+{
+    const char *label = path_label(p, PLUG_LABEL_FILES, path);
+    const json_t *stored = cli_find(json_object_get(p->all->stored, "apps"), "id", a->id);
+    json_t *hash = json_string(cli_text(path->scan, "hash"));
+    /* A folder that gets no files lacks both objects, and a new service has no label. */
+    (void)json_object_set(json_object_get(path->root->order, "labels"), label, hash);
+    (void)json_object_set(json_object_get(path->root->order, "before"), label,
+                          json_object_get(json_object_get(stored, "labels"), label));
+    cmp_json_set(json_object_get(a->json, "labels"), label, hash);
 }
 
 static void mount_path(struct path_plan *p,
@@ -433,8 +450,7 @@ static void mount_path(struct path_plan *p,
                         : path->is_file  ? strrchr(path->local, '/') + 1
                                          : ".");
         if (path->kind != PATH_DATA) {
-            cmp_json_set(labels, path_label(p, "MUSTER_COMPOSE_FILES_", path),
-                         json_string(cli_text(path->scan, "hash")));
+            label_files(p, a, path);
         }
     } else if (!path->is_file) {
         size_t i;

@@ -5,7 +5,8 @@
  *
  * `muster apply` gets these members of all->storage. Each may be absent:
  *   "folders"    [{"app", "volume", "folder": a local path, "only": the one file of it,
- *                "skip": [paths below it], "sendsIgnored", "readOnly", "services": [id]}]
+ *                "skip": [paths below it], "sendsIgnored", "readOnly", "services": [id],
+ *                "labels": the services' hashes of its files, "before": the stored ones}]
  *   "hosts"      the id of a new holder -> the host on which its home must be made
  *   "twins"      the id of an app that has left the file -> its volume or path that a
  *                new service uses too

@@ -40,7 +40,10 @@ static int post_orders(struct cli_end *e)
         if (i > 0) {
             (void)poll(NULL, 0, BUSY_PAUSE_MS);
         }
-        status = cli_exchange_bytes(e->s, path, &e->orders, &r, &e->answer);
+        status = e->permit.check != NULL ? e->permit.check(e->permit.arg) : CLI_DONE;
+        status = status != CLI_DONE
+                     ? status
+                     : cli_exchange_bytes(e->s, path, &e->orders, &r, &e->answer);
     }
     if (status == CLI_DONE && r.status == 423 && e->only_warns) {
         cli_hint(e->s, "Warning: %s The copy of a running database may be unusable.",

@@ -8,12 +8,19 @@
 
 #include "base/arena.h"
 #include "base/vec.h"
+#include "common/applying/folders.h"
 #include "common/os/volume_files.h"
 
 /* The record of the files that `apply` has sent (folders.h). */
-#define CLI_SENT ".muster-sent"
+#define CLI_SENT PLUG_SENT
 
 struct cli_session;
+
+/* Asked before each request to a volume. It returns an exit status. */
+struct cli_permit {
+    int (*check)(void *arg); /* may be NULL */
+    void *arg;
+};
 
 struct cli_end {
     struct cli_session *s; /* NULL: a local end keeps its error in `err` */
@@ -22,6 +29,7 @@ struct cli_end {
     bool must_be_idle;     /* no task may use the volume */
     bool only_warns;       /* if one does */
     bool is_in_use, has_lost_owners;
+    struct cli_permit permit;
     int status;
     struct mu_error err;
     struct mu_buf orders, answer;

@@ -10,6 +10,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
+#include "cli/volumes/replaced.h"
 #include "cli/volumes/scan.h"
 
 enum { NAMED_MAX = 10, STATS_MAX = 256 };
@@ -244,11 +245,14 @@ static void give_top(struct folder_sync *y)
 
 static int carry_out_plan(struct folder_sync *y)
 {
-    int status = CLI_DONE;
     if (y->moves.count > 0) {
         give_top(y);
         (void)cli_end_tidy(&y->remote);
-        status = write_record(y, false);
+    }
+    /* Also without moves, because the agent must know the labels of these files. */
+    int status = write_record(y, false);
+    if (status == CLI_DONE) {
+        status = cli_replaced_keep(y->s, y->folder, y->remote.volume, y->moves.count > 0);
     }
     /* Backwards, so that a directory goes after its files. */
     for (size_t i = y->moves.count; status == CLI_DONE && i-- > 0;) {
@@ -274,7 +278,7 @@ static int carry_out_plan(struct folder_sync *y)
 /* `volume` is NULL if it does not exist yet. Without out_differ, the files travel. */
 static int sync_volume(struct folder_sync y, const json_t *volume, bool *out_differ)
 {
-    y.remote = (struct cli_end){.s = y.s, .volume = volume};
+    y.remote.volume = volume;
     y.record.max = VF_ANSWER_MAX;
     int status = make_plan(&y);
     if (status == CLI_DONE && out_differ != NULL) {
@@ -295,12 +299,14 @@ static int sync_volume(struct folder_sync y, const json_t *volume, bool *out_dif
 static int sync_folder(struct cli_session *s,
                        const json_t *folder,
                        const json_t *volumes,
+                       struct cli_permit permit,
                        bool *out_differ)
 {
     struct cli_scan scan;
     cli_scan_read(folder, &scan);
     scan.end.s = s;
-    const struct folder_sync y = {.s = s, .folder = folder, .scan = &scan};
+    const struct folder_sync y = {
+        .s = s, .folder = folder, .scan = &scan, .remote = {.s = s, .permit = permit}};
     int status = scan.error != NULL ? CLI_FAILED : CLI_DONE;
     /* A missing or empty folder deletes nothing. */
     bool has_files = scan.file_count > 0, is_found = false;
@@ -326,21 +332,31 @@ static int sync_folder(struct cli_session *s,
     return status;
 }
 
-int cli_folders_check(struct cli_session *s, const json_t *folders, bool *out_differ)
+static int sync_folders(struct cli_session *s,
+                        const json_t *folders,
+                        struct cli_permit permit,
+                        bool *out_differ)
 {
     json_auto_t *answer = NULL;
     int status =
         json_array_size(folders) > 0 ? cli_get(s, "/muster/volumes", &answer) : CLI_DONE;
     for (size_t i = 0; status == CLI_DONE && i < json_array_size(folders); i++) {
         status = sync_folder(s, json_array_get(folders, i),
-                             json_object_get(answer, "volumes"), out_differ);
+                             json_object_get(answer, "volumes"), permit, out_differ);
     }
     return status;
 }
 
-int cli_folders_bring(struct cli_session *s, const json_t *folders)
+int cli_folders_check(struct cli_session *s, const json_t *folders, bool *out_differ)
 {
-    int status = cli_folders_check(s, folders, NULL);
+    return sync_folders(s, folders, (struct cli_permit){0}, out_differ);
+}
+
+int cli_folders_bring(struct cli_session *s,
+                      const json_t *folders,
+                      struct cli_permit permit)
+{
+    int status = sync_folders(s, folders, permit, NULL);
     if (status != CLI_DONE) {
         cli_hint(s, "No service is changed, but some files may have arrived. It is safe "
                     "to repeat the command.");

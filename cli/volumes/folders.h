@@ -12,11 +12,13 @@
 
 #include <jansson.h>
 
-struct cli_session;
+#include "cli/volumes/ends.h"
 
 /* Say what would travel, and name the conflicts. Changes nothing. */
 int cli_folders_check(struct cli_session *s, const json_t *folders, bool *out_differ);
 /* The volumes must exist. */
-int cli_folders_bring(struct cli_session *s, const json_t *folders);
+int cli_folders_bring(struct cli_session *s,
+                      const json_t *folders,
+                      struct cli_permit permit);
 
 #endif

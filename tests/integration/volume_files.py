@@ -134,9 +134,9 @@ def apply_brings_a_folder_and_keeps_the_changes_of_the_service():
         put(site, {"theirs": "3"})
         put(volume, {"theirs": "1"})
         subprocess.run(["mount", "--bind", volume / "theirs", volume / "theirs"], check=True)
-        run(code=1)
+        check("version again" in run(code=1), "the command says that the files are back")
         subprocess.run(["umount", volume / "theirs"], check=True)
-        check(texts(volume)["index"] == "3", "the apply has ended half way")
+        check(texts(volume)["index"] == "2", "an apply that has ended half way is taken back")
         put(site, {"index": "2"})
         run()
         third = {"index": "2", "gone/upload": "service", "theirs": "3", "kind": "3"}
@@ -149,8 +149,7 @@ def apply_brings_a_folder_and_keeps_the_changes_of_the_service():
         c.wait_quiet()
         failing = {**service, "deploy": {}, "x-muster": {"cpus": 1000, "release": {"deadlineSeconds": 1}}}
         put(site.parent, {"compose.yaml": json.dumps({"services": {"web": failing}})})
-        third["index"] = "4"
-        check("stay in their volumes" in run(code=1) and texts(volume) == third, "a failed release says that its files stay", texts(volume))
+        check("version again" in run(code=1) and texts(volume) == third, "a failed release takes its files back", texts(volume))
         c.wait_quiet()
         put(site.parent, {"compose.yaml": json.dumps({"services": {"web": service}})})
 

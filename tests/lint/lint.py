@@ -115,6 +115,7 @@ ARROWS = {
     "plugins/extension/backups": "base common cron uv.h jansson.h openssl/",
     "plugins/extension/certificates/program": "base common system curl/ ldns/ openssl/",
     "plugins/extension/certificates": "base common uv.h jansson.h",
+    "plugins/extension/folders": "base common jansson.h",
     "plugins/extension/history": "common definitions jansson.h sqlite3.h",
     "plugins/extension/images": "base common uv.h openssl/",
     "plugins/extension/join_server": "base join jansson.h",
@@ -122,6 +123,7 @@ ARROWS = {
     "plugins/extension/logs": "base common jansson.h",
     "plugins/extension/masters": "base common join zk",
     "plugins/extension/people": "base common credentials",
+    "plugins/extension/turns": "base common",
     "plugins/extension/store": "locked base backup common",
     "plugins/extension/supplies": "base common tls jansson.h",
 

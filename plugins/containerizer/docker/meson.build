@@ -30,6 +30,7 @@ dkr_driver_sources = dkr_log_files + files(
     'container/container.c',
     'container/driver.c',
     'container/engine_calls.c',
+    'container/folders.c',
     'container/groups.c',
     'container/orphans.c',
     'container/owner.c',

@@ -185,7 +185,7 @@ static const struct wording {
     {"GET", "/ui/exec/*", "A terminal in ", " was asked for", OF_TASK},
     {.method = "*", .path = "/v[12]/@(apps|groups|pods|jobs)*"},
     {.method = "*", .path = "/@(v0/scheduled-jobs|ui/|muster/jobs|muster/images/)*"},
-    {.method = "*", .path = "/muster/@(apply|image-facts|network/check)"},
+    {.method = "*", .path = "/muster/@(apply|turns|folders|image-facts|network/check)"},
     {.method = "*", .path = "/muster/@(users|tokens|people/)*"},
     {.method = "@(GET|OPTIONS)", .path = "*"},
 };

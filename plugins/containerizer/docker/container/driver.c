@@ -17,6 +17,7 @@
 #include "engine/engine.h"
 #include "engine_calls.h"
 #include "exec/terminal.h"
+#include "folders.h"
 #include "images/image_gc.h"
 #include "images/pulls.h"
 #include "machine.h"
@@ -152,6 +153,7 @@ static void cancel_call(struct dkr_container *c)
     dkr_engine_cancel(c->call);
     c->call = NULL;
     c->is_waiting_for_log = false;
+    dkr_folders_cancel(c);
     dkr_private_cancel(c);
     dkr_owner_cancel(c);
     dkr_submounts_cancel(c);
@@ -234,6 +236,11 @@ static void create_container(struct dkr_container *c)
     c->call = dkr_engine_ask(c->in->engine, &ask, on_network_seen, c);
 }
 
+static void prepare_container(struct dkr_container *c)
+{
+    dkr_private_prepare(c, create_container);
+}
+
 /* Carry out one effect. The callbacks of calls and timers run later, never inside this
  * function. */
 static void apply(struct dkr_container *c, const struct dkr_effect *fx)
@@ -243,7 +250,7 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         have_image(c, fx->force);
         break;
     case DKR_FX_CREATE:
-        dkr_private_prepare(c, create_container);
+        dkr_folders_await(c, prepare_container);
         break;
     case DKR_FX_INSPECT_NAME:
     case DKR_FX_INSPECT:

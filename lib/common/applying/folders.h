@@ -1,0 +1,31 @@
+/* What the extension `folders` shares with `muster apply` and with containerizers. See
+ * docs/design/applying.md. Loop thread only. */
+#ifndef PLUG_APPLYING_FOLDERS_H
+#define PLUG_APPLYING_FOLDERS_H
+
+#include <string.h>
+
+#include <muster/host.h>
+#include <muster/task.h>
+
+#define PLUG_FOLDERS_INTERFACE "folders"
+/* The record of the files that `apply` has sent to a volume (cli/volumes/folders.h). */
+#define PLUG_SENT ".muster-sent"
+/* Begins a label whose value is the hash of the project's files at one mounted path. */
+#define PLUG_LABEL_FILES "MUSTER_COMPOSE_FILES_"
+
+/* A path without files has the hash 0, and asks nothing of its volume. */
+static inline bool plug_is_files_label(const struct mu_pair *label)
+{
+    return strncmp(label->key, PLUG_LABEL_FILES, strlen(PLUG_LABEL_FILES)) == 0 &&
+           label->value != NULL && label->value[strspn(label->value, "0")] != '\0';
+}
+
+struct plug_folder_calls {
+    uint32_t struct_size;
+    /* Give the folders of a task that is being launched the files of its version. Returns
+     * false if there is nothing to wait for. Otherwise cb runs once, later. */
+    bool (*prepare)(void *instance, const struct mu_task_info *task, mu_cb cb, void *arg);
+};
+
+#endif

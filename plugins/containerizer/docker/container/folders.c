@@ -1,0 +1,44 @@
+/* See folders.h. */
+#include "folders.h"
+
+#include "common/alloc.h"
+#include "common/applying/folders.h"
+#include "container.h"
+
+struct dkr_folder_wait {
+    struct dkr_container *c; /* NULL: cancelled */
+    void (*next)(struct dkr_container *c);
+};
+
+static void on_folders_ready(void *arg)
+{
+    mu_auto_free struct dkr_folder_wait *wait = arg;
+    if (wait->c != NULL) {
+        wait->c->folder_wait = NULL;
+        wait->next(wait->c);
+    }
+}
+
+void dkr_folders_await(struct dkr_container *c, void (*next)(struct dkr_container *c))
+{
+    const struct mu_host *host = c->in->host;
+    void *instance = NULL;
+    const struct plug_folder_calls *calls =
+        MU_HAS(struct mu_host, host, find_interface) && host->find_interface != NULL
+            ? host->find_interface(host, PLUG_FOLDERS_INTERFACE, &instance)
+            : NULL;
+    c->folder_wait = PLUG_NEW(struct dkr_folder_wait);
+    *c->folder_wait = (struct dkr_folder_wait){c, next};
+    if (calls == NULL ||
+        !calls->prepare(instance, c->task, on_folders_ready, c->folder_wait)) {
+        on_folders_ready(c->folder_wait);
+    }
+}
+
+void dkr_folders_cancel(struct dkr_container *c)
+{
+    if (c->folder_wait != NULL) {
+        c->folder_wait->c = NULL;
+        c->folder_wait = NULL;
+    }
+}

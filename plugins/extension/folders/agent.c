@@ -1,0 +1,253 @@
+/* See agent.h. */
+#include "agent.h"
+
+#include <errno.h>
+
+#include <muster/time.h>
+
+#include "codec.h"
+#include "common/app_of_task.h"
+#include "common/hops.h"
+#include "common/local_volume.h"
+#include "exchange.h"
+
+#define MASTER_PEER "master "
+
+enum { SWEEP_MS = 10 * 60 * 1000, ORDERS_WAITING_MAX = 256 };
+enum work_kind { WORK_KEEP, WORK_FOLLOW, WORK_LAUNCH, WORK_SWEEP };
+
+struct fld_work {
+    struct fld_agent *agent;
+    enum work_kind kind;
+    struct mu_strings directories;
+    struct mu_pairs labels, before;
+    struct fld_wishes wishes;
+    struct mu_http_exchange *x; /* NULL: no master waits */
+    mu_cb launch_cb;
+    void *launch_arg;
+    /* The results. */
+    int outcome; /* enum fld_outcome, or an error */
+    struct mu_error err;
+    struct fld_shelf shelf;
+    bool has_news;
+};
+
+/* ---- the worker ---- */
+
+static int follow_wishes(struct fld_work *w)
+{
+    struct fld_state *state = &w->shelf.state;
+    bool is_order = w->kind == WORK_FOLLOW;
+    if (state->digest == 0) {
+        return FLD_UNKNOWN;
+    }
+    bool has_changed = fld_note_wishes(state, &w->wishes, is_order);
+    /* Only the leader knows whether an `apply` is still sending files. */
+    bool acts = is_order || has_changed || state->digest_before != 0;
+    int outcome = acts ? fld_follow(&w->shelf, &w->err) : FLD_MATCHES;
+    if (outcome < 0) {
+        return outcome;
+    }
+    w->has_news = state->has_news || (has_changed && outcome == FLD_LACKS);
+    state->has_news = w->has_news && !is_order;
+    int rc = fld_shelf_save(&w->shelf, &w->err);
+    return rc < 0 ? rc : outcome;
+}
+
+static void do_work(void *arg)
+{
+    struct fld_work *w = arg;
+    if (w->kind == WORK_SWEEP) {
+        fld_shelves_sweep(w->agent->root);
+    }
+    for (size_t i = 0; i < w->directories.count; i++) {
+        fld_shelf_close(&w->shelf);
+        int rc = fld_shelf_open(&w->shelf, w->agent->root, w->directories.v[i], &w->err);
+        if (rc == 0) {
+            rc = w->kind == WORK_KEEP
+                     ? fld_keep(&w->shelf, &w->labels, &w->before, &w->err)
+                     : follow_wishes(w);
+        }
+        w->outcome = w->outcome < 0 ? w->outcome : rc;
+    }
+}
+
+/* ---- the queue ---- */
+
+static json_t *encode_outcome(const struct fld_work *w)
+{
+    static const char *const names[] = {
+        [FLD_MATCHES] = "matches", [FLD_LACKS] = "lacks", [FLD_UNKNOWN] = "unknown"};
+    const struct fld_state *state = &w->shelf.state;
+    if (w->outcome < 0) {
+        return json_pack("{s:b, s:o, s:b}", "ok", false, "reason",
+                         plug_string(w->err.text), "too_large", w->outcome == -EFBIG);
+    }
+    return json_pack("{s:b, s:s, s:o, s:o, s:I, s:b}", "ok", true, "state",
+                     names[w->outcome], "labels", fld_labels_encode(&state->current),
+                     "left", fld_texts_encode(&state->left), "left_count",
+                     (json_int_t)state->left_count, "news", w->has_news);
+}
+
+static void destroy_work(struct fld_work *w)
+{
+    mu_strings_release(&w->directories);
+    mu_pairs_release(&w->labels);
+    mu_pairs_release(&w->before);
+    fld_wishes_release(&w->wishes);
+    fld_shelf_close(&w->shelf);
+    free(w);
+}
+
+static void on_work_done(void *arg)
+{
+    struct fld_work *w = arg;
+    struct fld_agent *a = w->agent;
+    MU_ASSERT(a->queue.v[0] == w);
+    MU_VEC_REMOVE(&a->queue, 0);
+    if (a->queue.count > 0) {
+        plug_jobs_work(&a->jobs, do_work, on_work_done, a->queue.v[0]);
+    }
+    if (w->outcome < 0) {
+        a->host->log(a->host, MU_WARN, "cannot keep or restore the files of a folder",
+                     "volume=%s error=%s", w->shelf.state.directory, w->err.text);
+    }
+    if (w->x != NULL) {
+        json_auto_t *answer = encode_outcome(w);
+        mu_auto_free char *text = json_dumps(answer, JSON_COMPACT);
+        mu_auto_free char *line = mu_xasprintf("%s\n", text);
+        a->host->http_reply(w->x, 200, NULL, 0, line, strlen(line));
+    }
+    if (w->launch_cb != NULL) {
+        w->launch_cb(w->launch_arg);
+    }
+    destroy_work(w);
+}
+
+static void queue_work(struct fld_agent *a, struct fld_work *w, enum work_kind kind)
+{
+    w->agent = a;
+    w->kind = kind;
+    MU_VEC_PUSH(&a->queue, w);
+    if (a->queue.count == 1) {
+        plug_jobs_work(&a->jobs, do_work, on_work_done, w);
+    }
+}
+
+/* ---- the sources of work ---- */
+
+bool fld_agent_prepare(struct fld_agent *a,
+                       const struct mu_task_info *task,
+                       mu_cb cb,
+                       void *arg)
+{
+    struct plug_app_id app;
+    struct fld_wishes wishes = {0};
+    int64_t version_ms;
+    const char *version = mu_pairs_get(&task->command.env, "MARATHON_APP_VERSION");
+    /* A job keeps its new definition after a rollback, so it has no say. */
+    if (a->root == NULL || a->is_stopping || version == NULL ||
+        mu_time_parse(version, &version_ms, NULL) < 0 ||
+        plug_is_task_of_run(task->id.s) || !plug_app_of_task(task->id.s, &app)) {
+        return false;
+    }
+    fld_wishes_add(&wishes, app.s, &task->labels, version_ms);
+    if (wishes.count == 0) {
+        return false;
+    }
+    struct fld_work *w = MU_NEW(struct fld_work);
+    *w = (struct fld_work){.wishes = wishes, .launch_cb = cb, .launch_arg = arg};
+    mu_strings_copy(&w->directories, &task->own_volumes);
+    queue_work(a, w, WORK_LAUNCH);
+    return true;
+}
+
+static void add_directory(void *arg, const void *row)
+{
+    mu_strings_add(arg, row);
+}
+
+static void on_master_left(void *arg)
+{
+    ((struct fld_work *)arg)->x = NULL;
+}
+
+static void
+on_order(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct fld_agent *a = arg;
+    /* A person's request has the same peer, if the master has passed it on. */
+    if (strncmp(req->peer, MASTER_PEER, strlen(MASTER_PEER)) != 0 ||
+        plug_hops_was_passed(req)) {
+        plug_refuse(a->host, x, 403,
+                    "Only the leading master sends these orders. Use 'muster apply'.");
+        return;
+    }
+    if (a->is_stopping || a->queue.count >= ORDERS_WAITING_MAX) {
+        plug_refuse(a->host, x, 503, "The agent stops, or is busy. Try again.");
+        return;
+    }
+    json_auto_t *order = json_loadb(req->body, req->body_len, 0, NULL);
+    struct fld_work *w = MU_NEW(struct fld_work);
+    (void)a->core->query(a->core, PLUG_Q_LOCAL_VOLUME, plug_text(order, "volume"),
+                         add_directory, &w->directories);
+    if (w->directories.count != 1) {
+        plug_refuse(a->host, x, 424,
+                    "The agent does not have this volume, or its disk is not mounted.");
+        destroy_work(w);
+        return;
+    }
+    fld_labels_decode(json_object_get(order, "labels"), &w->labels);
+    fld_labels_decode(json_object_get(order, "before"), &w->before);
+    fld_wishes_decode(json_object_get(order, "wishes"), &w->wishes);
+    w->x = x;
+    a->host->http_on_close(x, on_master_left, w);
+    queue_work(a, w, json_object_get(order, "wishes") != NULL ? WORK_FOLLOW : WORK_KEEP);
+}
+
+static void on_sweep_due(void *arg)
+{
+    struct fld_agent *a = arg;
+    a->sweeper = a->host->timer_start(a->host, SWEEP_MS, on_sweep_due, a);
+    queue_work(a, MU_NEW(struct fld_work), WORK_SWEEP);
+}
+
+static void note_root(void *arg, const void *row)
+{
+    ((struct fld_agent *)arg)->root =
+        mu_xasprintf("%s/replaced-files", ((const struct mu_agent_row *)row)->work_dir);
+}
+
+int fld_agent_start(struct fld_agent *a, struct mu_error *err)
+{
+    const struct mu_http_route route = {.struct_size = sizeof(route),
+                                        .action = MU_ACTION_CHANGE,
+                                        .listener = "agent",
+                                        .method = "POST",
+                                        .pattern = FLD_ORDER_PATH,
+                                        .handler = on_order,
+                                        .arg = a};
+    (void)a->core->query(a->core, MU_Q_LOCAL_AGENT, NULL, note_root, a);
+    if (a->root == NULL) {
+        return 0;
+    }
+    int rc = a->host->http_serve(a->host, &route, err);
+    if (rc == 0) {
+        a->sweeper = a->host->timer_start(a->host, SWEEP_MS, on_sweep_due, a);
+    }
+    return rc;
+}
+
+void fld_agent_stop(struct fld_agent *a, mu_cb stopped_cb, void *arg)
+{
+    a->is_stopping = true;
+    a->host->timer_cancel(a->host, a->sweeper);
+    plug_jobs_wait(&a->jobs, stopped_cb, arg);
+}
+
+void fld_agent_release(struct fld_agent *a)
+{
+    MU_ASSERT(a->queue.count == 0);
+    MU_VEC_RELEASE(&a->queue);
+    free(a->root);
+}

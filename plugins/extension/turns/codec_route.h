@@ -1,0 +1,22 @@
+/* GET and POST /muster/turns, which docs/reference/muster-api.md describes. Loop thread.
+ */
+#ifndef TRN_CODEC_ROUTE_H
+#define TRN_CODEC_ROUTE_H
+
+#include "common/to_leader.h"
+#include "records.h"
+
+struct trn {
+    const struct mu_host *host;
+    const struct mu_core *core;
+    struct plug_to_leader to_leader;
+    struct trn_records records;
+    int64_t last_ticket;
+    /* The store shows a turn only after its commit, so there is one at a time. */
+    bool is_committing;
+    struct mu_http_exchange *committer; /* NULL: its client has left */
+};
+
+int trn_routes_add(struct trn *t, struct mu_error *err);
+
+#endif

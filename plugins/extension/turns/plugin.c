@@ -1,0 +1,97 @@
+/* The extension `turns`: an older `muster apply` never undoes a newer one. See README.md.
+ */
+#include <muster/kind/extension.h>
+
+#include "codec_route.h"
+#include "common/alloc.h"
+#include "common/applying/turns.h"
+
+static int is_turn_taken(void *instance, const char *app_id)
+{
+    const struct trn *t = instance;
+    const struct trn_name name = trn_name_of(app_id);
+    struct trn_turns all = {0};
+    int64_t now_ms = t->host->wall_ms(t->host);
+    int rc = trn_records_read(&t->records, &all, NULL);
+    bool is_taken = false;
+    for (size_t i = 0; i < all.count; i++) {
+        is_taken |= trn_is_open(&all.v[i], now_ms) && trn_has_name(&all.v[i], &name);
+    }
+    free(all.v);
+    return rc < 0 ? rc : is_taken;
+}
+
+/* Each request reads the store, so there is nothing to load or to forget. */
+static void on_turns_loaded(void *arg, bool is_restored)
+{
+    (void)arg;
+    (void)is_restored;
+}
+
+static void on_turns_lost(void *arg)
+{
+    (void)arg;
+}
+
+static int turns_create(const struct mu_host *host,
+                        const struct mu_flags *values,
+                        void **out_instance,
+                        struct mu_error *err)
+{
+    (void)values;
+    (void)err;
+    struct trn *t = PLUG_NEW(struct trn);
+    t->host = host;
+    *out_instance = t;
+    return 0;
+}
+
+static void turns_attach(void *instance, uint32_t roles, const struct mu_core *core)
+{
+    (void)roles;
+    ((struct trn *)instance)->core = core;
+}
+
+static int turns_start(void *instance, struct mu_error *err)
+{
+    struct trn *t = instance;
+    const struct mu_store_user user = {sizeof(user), TRN_STORED_BYTES_MAX,
+                                       on_turns_loaded, on_turns_lost, t};
+    void *offerer;
+    int rc = trn_routes_add(t, err);
+    t->records.store = t->host->find_interface(t->host, MU_STORE_INTERFACE, &offerer);
+    if (rc < 0 || t->records.store == NULL) {
+        return rc;
+    }
+    return t->records.store->open(offerer, t->host, &user, &t->records.part, err);
+}
+
+static void turns_stop(void *instance, mu_cb stopped_cb, void *arg)
+{
+    struct trn *t = instance;
+    plug_to_leader_stop(&t->to_leader);
+    if (t->records.part != NULL) {
+        t->records.store->close(mu_steal(&t->records.part));
+    }
+    (void)t->host->timer_start(t->host, 0, stopped_cb, arg);
+}
+
+static const struct mu_api_ops turns_ops = {sizeof(turns_ops), turns_attach};
+static const struct plug_turn_calls turn_calls = {sizeof(turn_calls), is_turn_taken};
+static const struct mu_interface turns_offers[] = {{PLUG_TURNS_INTERFACE, &turn_calls},
+                                                   {0}};
+
+MU_PLUGIN_DEFINE(extension_turns) = {
+    MU_PLUGIN_HEAD,
+    .kind = MU_KIND_EXTENSION,
+    .name = "turns",
+    .version = MU_PLUGIN_VERSION,
+    .summary = "keeps an older 'muster apply' from undoing a newer one",
+    .ops = &turns_ops,
+    .create = turns_create,
+    .start = turns_start,
+    .stop = turns_stop,
+    .destroy = free,
+    .interfaces = turns_offers,
+    .roles = MU_ROLE_MASTER,
+};
