@@ -29,7 +29,7 @@ FETCH = each([[{"uri": "/no/such/file"}], [{"uri": "http://files.example/a"}]], 
 SECRETS = [*(({"s": {"source": name}}, "the secret") for name in ("blog/key", "/blog/key", "shopping/key", "key")), ({"s": {"source": "shop/key"}}, OK)]
 FILES = [([{"path": "a", "secret": "blog/key"}], "the secret"), ([{"path": "/etc/a", "secret": "shop/key"}], OK)]
 BORROWS = [([{"containerPath": "b", "app": app, "volume": "data"}], refusal) for app, refusal in (("/blog/web", "may not change"), ("/shop/mighty", "administrator"), ("/shop/web", OK))]
-VOLUMES = [*each([mount("/no/such/folder"), mount("data/inner")], "'hostPath'"), (mount("data"), OK)]
+VOLUMES = [*each([mount("/no/such/folder"), mount("data/inner"), mount("/."), mount("data/./inner")], "'hostPath'"), (mount("data"), OK), (mount("data/."), OK)]
 LINUX = [*each([{"effectiveCapabilities": ["SYS_ADMIN"]}, {"seccomp": {"unconfined": True}}, {"seccomp": {"profileName": "a.json"}}, {"ipcInfo": {"mode": "SHARE_PARENT"}}], "'linuxInfo'"),
          ({"boundingCapabilities": ["KILL"], "ipcInfo": {"mode": "PRIVATE", "shmSize": 8}}, OK)]
 PARAMETERS = [*options("""volume=/a:/b v=theirs:/b --volume=/a:/b mount=type=bind,source=/a,target=/b mount=type=volume,target=/b,source=theirs volumes-from=a volume-driver=a

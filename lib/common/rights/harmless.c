@@ -209,11 +209,13 @@ static bool judge_parameters(const struct mu_app *app, struct mu_buf *out)
 /* ---- volumes ---- */
 
 /* A path inside a volume is no plain name: another task could replace a folder with a
- * link, between the agent's check and the mount. */
+ * link, between the agent's check and the mount. "NAME/." is the whole volume, as Compose
+ * mounts a folder. */
 static bool judge_source(const char *member, const char *path, struct mu_buf *out)
 {
-    return (path != NULL && strchr(path, '/') == NULL &&
-            path[strspn(path, ".")] != '\0') ||
+    size_t len = path != NULL ? strcspn(path, "/") : 0;
+    return (len > 0 && strspn(path, ".") < len &&
+            (path[len] == '\0' || strcmp(path + len, "/.") == 0)) ||
            has_harm(out, member, path,
                     "Mount a whole persistent volume by its name, or use 'files'.");
 }
