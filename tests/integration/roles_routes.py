@@ -117,6 +117,9 @@ POST /muster/people/welcome =400,403
 """, "viewer of all": """
 GET /muster/nodes/{id}/agent/metrics/prometheus /muster/nodes/%node/agent/metrics/prometheus
 """, "deployer": """
+GET /muster/turns
+POST /muster/turns =400
+POST /muster/folders =400
 GET /muster/tasks/{task}/file /muster/tasks/$task/file?path=copy
 POST /v2/apps <app
 PUT,PATCH /v2/apps /v2/apps?force=true <apps
