@@ -241,7 +241,7 @@ def release(c, image):
     """No task runs, so the release is cheap. Returns its version."""
     change = {**image.push(c.ask).app(f"/{image.repository}"), "instances": 0}
     version = expect(cluster.when_unlocked(lambda: c.ask("PUT", "/v2/apps", [change])), 200)["version"]
-    wait(lambda: c.ask("GET", "/v2/deployments")[2] in ([], "[]"), "the release ends")
+    wait(lambda: not c.get(f"/v2/apps/{image.repository}")["app"]["deployments"], "the release ends")
     return version
 
 
@@ -260,9 +260,12 @@ def old_images_give_way():
             if image is of_run:
                 c.accepted("POST", "/muster/jobs/shop.job/runs")
         unused.push(c.ask)
+        of_deleted = of_size("wiki/gone", 0.01)
+        release(c, of_deleted)
+        c.accepted("PUT", "/v2/groups/wiki", {"id": "/wiki", "apps": [{"id": "/wiki/stuck", "cmd": "true", "cpus": 99}]})
         images = [of_size("shop/web", 0.2) for _ in range(7)]
         versions = [release(c, image) for image in images]
-        staying = {i.name for i in (of_run, of_job, unused, *images[3:])}
+        staying = {i.name for i in (of_run, of_job, unused, of_deleted, *images[3:])}
         expect(of_size("blog/web", 0.6).ask_missing(c.ask), 413, "the last good versions")
         check({i["name"] for i in c.get("/muster/images")["images"]} == staying, "the oldest images have gone, and none for a refused push", c.get("/muster/images"))
         check(sum(f.stat().st_size for f in c.dir.glob("work/pushed_images/*") if not f.suffix) <= 1 << 20, "their files have gone too")
@@ -407,4 +410,4 @@ def three_masters(story=copies):
 
 if __name__ == "__main__":
     os.environ["MUSTER_IMAGES_DISK_RESERVE"] = "1MB"
-    main(one_master, three_masters, old_images_give_way, old_images_give_way_on_small_disks)
+    main(one_master, three_masters, old_images_give_way, *cluster.if_long(old_images_give_way_on_small_disks))

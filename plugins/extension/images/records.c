@@ -410,7 +410,8 @@ static void note_deployment(void *arg, const void *data)
     for (size_t i = 0; i < row->affected_count; i++) {
         const char *path = row->affected[i] + 1;
         if (mu_map_get_len(&w->groups, path, img_group_len(path)) == NULL ||
-            plug_is_listed(&w->deploying, row->affected[i])) {
+            plug_is_listed(&w->ids[0], row->affected[i]) ||
+            plug_is_listed(&w->ids[1], row->affected[i])) {
             continue;
         }
         mu_map_foreach (e, &w->r->by_name) {

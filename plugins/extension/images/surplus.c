@@ -24,9 +24,10 @@ void img_judge_versions(struct img_version *v, size_t count, bool is_deploying)
             seeks_other = false;
         }
     }
-    /* After a rollback, the next one goes on from the version that was restored. */
-    if (before != NULL) {
-        before->need = IMG_WAY_BACK;
+    /* After a rollback, the next one goes on from the version that was restored. But its
+     * image must not block the release that mends the fault. */
+    if (before != NULL && before->need == IMG_OLD) {
+        before->need = IMG_PREVIEWED;
     }
 }
 

@@ -14,7 +14,7 @@ enum { IMG_RECORDS_BYTES_MAX = 4 * 1024 * 1024 };
 enum img_need {
     IMG_SPARE,     /* no good version names it */
     IMG_OLD,       /* an old good version does */
-    IMG_PREVIEWED, /* a dry run has named it, so a change may follow */
+    IMG_PREVIEWED, /* a dry run has named it, or a second rollback would */
     /* The rest never gives way. */
     IMG_AWAITED, /* a push or an accepted change has named it, and it has not run yet */
     IMG_WAY_BACK,

@@ -125,7 +125,7 @@ static void the_last_good_versions_are_the_way_back(void **state)
     } rows[] = {
         {"4321", false, "wwoo"},       {"333321", false, "wwwwwo"},
         {"3b3a321", false, "wswswwo"}, {"ba321", false, "sswwo"},
-        {"cb3a21", true, "wwwswo"},    {"354321", false, "wwowwo"},
+        {"cb3a21", true, "wwwswo"},    {"354321", false, "wwowpo"},
     };
     (void)state;
     for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {

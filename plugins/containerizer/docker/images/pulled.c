@@ -70,8 +70,9 @@ void dkr_pulled_add(struct dkr_pulled_list *l,
     memcpy(image.id, id, len + 1);
     for (size_t i = 0; i < l->count; i++) {
         if (is_same(l->v[i].id, id) && dkr_equal(l->v[i].ref, ref)) {
-            release(&l->v[i]);
-            l->v[i] = image;
+            mu_text_set(&l->v[i].tag, tag);
+            l->v[i].used_ms = used_ms;
+            release(&image);
             return;
         }
     }
