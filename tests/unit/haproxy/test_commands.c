@@ -325,9 +325,38 @@ static void a_cut_list_of_workers_is_refused(void **state)
     (void)state;
     for (size_t len = 0; len < sizeof(whole); len++) {
         mu_auto_free char *text = plug_copy(whole, len);
-        assert_int_equal(hap_read_processes(text, &p), len == sizeof(whole) - 1);
+        assert_int_equal(hap_read_processes(text, &(bool){false}, &p),
+                         len == sizeof(whole) - 1);
     }
     assert_true(p.reloads == 3 && p.worker == 30 && p.old_count == 2 && p.old[0] == 20);
+}
+
+static void a_worker_of_haproxy_3_1_counts_only_when_it_answers(void **state)
+{
+    static const struct {
+        const char *version, *info, *workers;
+        int worker; /* 0: ask again */
+        size_t old_count;
+    } rows[] = {
+        {"2.6.12-1", "", "30 worker 0\n", 30, 2},
+        {"3.0.11-1", "", "30 worker 0\n", 30, 2},
+        {"3.1.0", "", "30 worker 0\n", 0, 0},
+        {"3.2.26-1", "Name: HAProxy\nPid: 20\n\n", "30 worker 0\n", 0, 0},
+        {"3.2.26-1", "Name: HAProxy\nPid: 30\n\n", "30 worker 0\n", 30, 2},
+        {"3.2.26-1", "Name: HAProxy\nPid: 20\n\n", "", 20, 1}, /* a reload has failed */
+    };
+    (void)state;
+    for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
+        mu_auto_free char *text =
+            plug_format("%s7 master 3 [failed: 0] 0d %s \n# workers\n%s"
+                        "# old workers\n10 worker 3\n20 worker 1\n\n",
+                        rows[i].info, rows[i].version, rows[i].workers);
+        struct hap_processes p = {0};
+        bool lists_early = false;
+        assert_int_equal(hap_read_processes(text, &lists_early, &p), rows[i].worker != 0);
+        assert_int_equal(p.worker, rows[i].worker);
+        assert_int_equal(p.old_count, rows[i].old_count);
+    }
 }
 
 #define BENCH(test) cmocka_unit_test_setup_teardown(test, open_bench, close_bench)
@@ -364,6 +393,7 @@ int main(void)
         BENCH(an_address_stays_while_any_instance_has_it),
         BENCH(only_proof_from_all_workers_ends_a_drain),
         BENCH(requests_hang_only_if_other_instances_answer),
+        cmocka_unit_test(a_worker_of_haproxy_3_1_counts_only_when_it_answers),
         BENCH(a_failure_counts_once_however_often_eresp_rises),
         BENCH(a_wrong_or_missing_answer_is_an_error),
         BENCH(a_backend_serves_only_one_service_ever),

@@ -75,8 +75,15 @@ static int by_reloads(const void *a, const void *b)
     return (x->reloads > y->reloads) - (x->reloads < y->reloads);
 }
 
-bool hap_read_processes(char *text, struct hap_processes *out)
+const char *hap_processes_command(bool lists_early)
 {
+    return lists_early ? "@1 show info;show proc" : "show proc";
+}
+
+bool hap_read_processes(char *text, bool *lists_early, struct hap_processes *out)
+{
+    const char *pid = strstr(text, "\nPid: ");
+    int answering = pid != NULL ? (int)hap_number(pid + strlen("\nPid: ")) : 0;
     struct hap_processes found = {0};
     struct old_worker old[PLUG_COUNT_OF(found.old)];
     size_t len = strlen(text);
@@ -85,14 +92,18 @@ bool hap_read_processes(char *text, struct hap_processes *out)
         return false;
     }
     for (char *line; (line = hap_next_line(&text)) != NULL;) {
-        char *f[3];
+        char *f[7]; /* the longest line is "7 master 3 [failed: 1] 0d00h00m01s 3.2.1" */
+        size_t count = line[0] != '#' ? hap_split(line, ' ', f, PLUG_COUNT_OF(f)) : 0;
         if (line[0] == '#') {
             is_old = strcmp(line, "# old workers") == 0;
-        } else if (hap_split(line, ' ', f, 3) < 3) {
+        } else if (count < 3) {
             continue;
         } else if (strcmp(f[1], "master") == 0) {
             found.reloads = hap_number(f[2]);
-        } else if (strcmp(f[1], "worker") == 0 && !is_old) {
+            *lists_early = strverscmp(f[count - 1], "3.1") >= 0;
+        } else if (strcmp(f[1], "worker") == 0 &&
+                   (!is_old ||
+                    (found.worker == 0 && (int)hap_number(f[0]) == answering))) {
             found.worker = (int)hap_number(f[0]);
         } else if (is_old && found.old_count < PLUG_COUNT_OF(old) &&
                    (int)hap_number(f[0]) > 1) {
@@ -100,7 +111,7 @@ bool hap_read_processes(char *text, struct hap_processes *out)
                 (struct old_worker){(int)hap_number(f[0]), hap_number(f[2])};
         }
     }
-    if (found.worker <= 1) {
+    if (found.worker <= 1 || (*lists_early && found.worker != answering)) {
         return false;
     }
     qsort(old, found.old_count, sizeof(*old), by_reloads);

@@ -27,8 +27,13 @@ struct hap_processes {
     int old[2 * HAP_OLD_WORKERS_MAX]; /* the youngest first */
     size_t old_count;
 };
-/* Read the answer to "show proc". Returns false if it is cut off, or names no worker. */
-bool hap_read_processes(char *text, struct hap_processes *out);
+/* Since 3.1, the master lists a new worker before that has read its configuration. If it
+ * fails, the worker that serves stays among the old ones. So such a master is also asked
+ * which worker answers. */
+const char *hap_processes_command(bool lists_early);
+/* Read the answer. Returns false if it is cut off, or names no worker that is ready.
+ * Even then, *lists_early is updated if the answer has the master's version. */
+bool hap_read_processes(char *text, bool *lists_early, struct hap_processes *out);
 
 /* For the answer of an old worker. */
 bool hap_is_gone(const char *answer);

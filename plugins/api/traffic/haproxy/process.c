@@ -99,6 +99,7 @@ struct hap_process {
 
     bool must_compare; /* the frame with that of the worker */
     bool is_blamed;    /* a certificate is the cause of this load's failure */
+    bool lists_early;  /* see hap_processes_command() */
     uint64_t reloads_before, reload_ms, gap_ms;
 
     uint64_t mark, round_mark;
@@ -387,7 +388,7 @@ static void take_new_worker(struct hap_process *h, const struct hap_processes *f
 static bool take_processes(struct hap_process *h, char *answer)
 {
     struct hap_processes found;
-    if (!hap_read_processes(answer, &found)) {
+    if (!hap_read_processes(answer, &h->lists_early, &found)) {
         return false;
     }
     if (found.worker != h->processes.worker) {
@@ -688,7 +689,7 @@ static void run_stage(struct hap_process *h)
     switch ((enum hap_stage)h->stage) {
     case STAGE_FIND:
         if (h->must_find || h->is_tick) {
-            ask_master(h, "show proc");
+            ask_master(h, hap_processes_command(h->lists_early));
         }
         break;
     case STAGE_HANDOVER:
