@@ -37,7 +37,9 @@ class Registry:
 
 
 def tags():
-    return {tag for image in docker("GET", "/images/json")[1] for tag in image["RepoTags"] or ()}
+    # With containerd's store, the list can fail while an image is being removed.
+    _, images = wait(lambda: (answer := docker("GET", "/images/json"))[0] == 200 and answer, "the engine lists its images")
+    return {tag for image in images for tag in image["RepoTags"] or ()}
 
 
 def post(c, name, image, cmd="sleep 1000"):
