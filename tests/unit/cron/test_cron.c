@@ -221,7 +221,7 @@ static void clock_changes_neither_drop_nor_double_a_time(void **state)
         /* UTC never moves. */
         {"30 2 * * *", "UTC", "2026-03-28T02:30 2026-03-29T02:30 2026-03-30T02:30"},
         /* This line follows the clock, which skips its only time in each year. */
-        {"0 */24 * 3 SUN#2", "America/Havana", "2026-01-01T00:00 -"},
+        {"0 */24 * 3 SUN#2", "America/Havana", "2040-01-01T00:00 -"},
         /* No file lists these years. */
         {"30 2 * * *", "Europe/Berlin",
          "2090-03-25T01:30 2090-03-26T01:00 2090-03-27T00:30"},
