@@ -589,3 +589,13 @@ void hap_model_review(struct hap_model *m,
         }
     }
 }
+
+bool hap_model_has_server(const struct hap_model *m, const char *address)
+{
+    mu_map_foreach (e, &m->pools) {
+        if (mu_map_get(&((const struct hap_pool *)e->value)->servers, address) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}

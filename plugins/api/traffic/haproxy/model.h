@@ -184,4 +184,6 @@ struct hap_word hap_backend_name(uint32_t number);
  * ":secure". The caller frees it. */
 char *hap_door_value(const struct hap_claim *c, uint32_t number, uint32_t kind);
 
+bool hap_model_has_server(const struct hap_model *m, const char *address);
+
 #endif

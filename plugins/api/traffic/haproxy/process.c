@@ -839,13 +839,7 @@ static void watch_silence(struct hap_process *h)
 
 static bool is_server(void *arg, const char *peer)
 {
-    const struct hap_model *m = arg;
-    mu_map_foreach (e, &m->pools) {
-        if (mu_map_get(&((const struct hap_pool *)e->value)->servers, peer) != NULL) {
-            return true;
-        }
-    }
-    return false;
+    return hap_model_has_server(arg, peer);
 }
 
 /* TCP sends no keep-alives while it repeats data, and repeats them for 15 minutes.
