@@ -19,7 +19,7 @@ endif
 mypy = find_program('mypy', required: false)
 if mypy.found()
     test('python_types', mypy, suite: 'lint', timeout: 120, args: ['--strict', '--cache-dir=/dev/null', test_source_root / 'scripts' / 'batch-sources',
-        files('../runner/passes.py', '../runner/phase.py', '../runner/summary.py')])
+        files('../runner/passes.py', '../runner/phase.py', '../runner/summary.py', '../swaps/swaps.py')])
 endif
 shellcheck = find_program('shellcheck', required: false)
 if shellcheck.found()
