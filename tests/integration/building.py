@@ -181,7 +181,9 @@ def builds_on_a_host():
             if n == 0:
                 docker("tag", name, "mine:1")
                 foreign.add(docker("images", "-q", "--no-trunc", "mine:1"))
-        check(all(len(ids) == 2 for ids in made) and left() == foreign | made[2] | made[3], "the command keeps two builds with their stages, and the user's image", made)
+        # With containerd's store, the copy that the agent pulls has an id of its own.
+        check([len(ids) for ids in made] in ([2, 2, 2, 2], [2, 2, 3, 3]) and left() == foreign | made[2] | made[3],
+              "the command keeps two builds with their stages, and the user's image", made)
 
         for group in "blog", "shop":
             c.accepted("POST", "/v2/apps", {"id": f"/{group}/reader", "cpus": 0.1, "mem": 32, "backoffSeconds": 600, "container": {"type": "DOCKER", "docker": {"image": name}}})
