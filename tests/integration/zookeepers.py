@@ -18,8 +18,7 @@ import time
 
 PORT = int(os.environ.get("MUSTER_TEST_ZK_PORT", 2180))  # plus the server's number, like the next two
 PEER_PORT, ELECTION_PORT = PORT + 700, PORT + 1700
-SERVER = "/usr/share/zookeeper/bin/zkServer.sh"
-MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain"  # the class that this script starts, after a dozen other programs
+MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain"  # the class that zkServer.sh starts, after a dozen other programs
 CONNECT_MS = 5000
 # Little memory, and little work for the compiler. MUSTER_TEST_ZK_JVMFLAGS overrides this and the tuning.
 JVM_FLAGS = "-Xmx192m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10"

@@ -3,12 +3,14 @@
 
 #include <dirent.h>
 #include <ftw.h>
+#include <linux/capability.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -26,6 +28,11 @@ const char *__lsan_default_suppressions(void); /* NOLINT: the sanitizer's name *
 const char *__lsan_default_suppressions(void)  /* NOLINT: the sanitizer's name */
 {
     return "leak:libzookeeper_mt.so\n";
+}
+
+bool test_is_full_root(void)
+{
+    return geteuid() == 0 && prctl(PR_CAPBSET_READ, CAP_SYS_ADMIN) == 1;
 }
 
 int test_fd_count(void)

@@ -50,6 +50,8 @@ void test_host_close(struct test_host *th);
 
 /* Return the number of open file descriptors of this process. */
 int test_fd_count(void);
+/* Whether this process may make namespaces. Root in an ordinary container may not. */
+bool test_is_full_root(void);
 /* Print the open file descriptors and their targets to stderr. */
 void test_fd_print(void);
 /* Remove a directory and its contents. Symbolic links are not followed. */

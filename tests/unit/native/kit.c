@@ -497,7 +497,7 @@ void kit_assert_nothing_left(const struct kit *k, const char *id)
 
 bool kit_is_root(void)
 {
-    return geteuid() == 0;
+    return test_is_full_root();
 }
 
 bool kit_has_memory_cgroup(void)

@@ -14,7 +14,7 @@ if dep_cmocka.found() and 'containerizer_mesos' in plugin_targets
     foreach name : ['native', 'exec', 'groups', 'images', 'process', 'recovery', 'stop']
         exe = executable('test_' + name, 'test_@0@.c'.format(name), include_directories: native_inc,
             link_with: [native_kit, native_lib], c_args: '-DBUILD_ROOT="@0@"'.format(meson.project_build_root()), dependencies: test_dep)
-        test('native_kernel_' + name, exe, depends: muster_container, suite: ['unit', 'threads'], timeout: 120)
+        test('native_kernel_' + name, exe, depends: muster_container, suite: ['unit', 'threads'] + (name == 'groups' ? ['root'] : []), timeout: 120)
     endforeach
     exe = executable('test_in_image', 'test_in_image.c', 'fake_images.c', include_directories: native_inc,
         link_with: [native_kit, native_lib], c_args: '-DBUILD_ROOT="@0@"'.format(meson.project_build_root()), dependencies: test_dep)

@@ -217,7 +217,7 @@ static void the_program_gets_all_fields_of_the_volume_as_json(void **state)
 static void a_mounted_volume_is_attached(void **state)
 {
     (void)state;
-    if (geteuid() != 0) {
+    if (!test_is_full_root()) {
         skip();
     }
     open_attacher(LONG_MS);
@@ -303,8 +303,9 @@ int main(void)
         TEST(a_restarted_agent_waits_for_a_volume_program_that_still_runs),
         TEST(a_stopping_agent_starts_no_program),
     };
-    if (geteuid() == 0 && (unshare(CLONE_NEWNS) < 0 ||
-                           mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL) < 0)) {
+    if (test_is_full_root() &&
+        (unshare(CLONE_NEWNS) < 0 ||
+         mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL) < 0)) {
         perror("a mount namespace for this test");
         return 77;
     }
