@@ -150,7 +150,7 @@ def an_instance_that_never_started_goes_back():
         path = stuck_move()
         c.processes[0].kill()
         c.processes[0].start()
-        wait(lambda: c.is_ready(), "the master is back")
+        c.wait_hosts()
         operate("reactivate")
         end(c, path, "has gone back")
         c.wait_rows("old")
