@@ -14,6 +14,7 @@ scripts = [
     ['app_executors', 300, 'root'],
     ['applying', 300, 'root'],
     ['backup', 600, 'root zookeeper'],
+    ['backup_contents', 900, 'root docker'],
     ['building', 600, 'root docker zookeeper docker_28'],
     ['callbacks_tls', 300, 'root'],
     ['certificate_orders', 300, 'root debian_13'],

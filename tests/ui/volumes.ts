@@ -88,12 +88,12 @@ export const volumeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     const [{ instance = "" }] = await volumes(cluster);
     const time = new Date(Date.now() - 3 * 86_400_000).toISOString();
     const json: BackupList = {
-      instances: [{ instance, to: "offsite", overdue: true, backups: [{ id: "0a1b2c3d", time }], last: { ok: false, reason: "the <b>target</b> is full" }, trial: { ok: true, time, host: "host2", checked: true } }],
+      instances: [{ instance, to: "offsite", overdue: true, shrunk: "it has 0 bytes", backups: [{ id: "0a1b2c3d", time }], last: { ok: false, reason: "the <b>target</b> is full" }, trial: { ok: true, time, host: "host2", checked: true } }],
       operations: [{ id: "1", kind: "move", instance, to: "host3", state: "copying", note: "pass 2" }, { id: "2", kind: "restore", instance, state: "done" }],
     };
     await page.route(/muster\/backups/, (route) => route.fulfill({ json }));
     await page.reload();
-    assert.match(await row(page, "Backup overdue").innerText(), /Backup 3.* ago, checked 3.* ago on host2\s+Backup failed\s+The <b>target<\/b> is full\.\s+Backup overdue\s+Moving\s+To host3: copying, pass 2\./);
+    assert.match(await row(page, "Backup overdue").innerText(), /Backup 3.* ago, checked 3.* ago on host2\s+Backup failed\s+The <b>target<\/b> is full\.\s+Backup nearly empty\s+It has 0 bytes\.\s+Backup overdue\s+Moving\s+To host3: copying, pass 2\./);
     assert.equal(await row(page, "Restoring").count(), 0);
     await page.unrouteAll();
   }],
