@@ -433,6 +433,21 @@ static bool has_changes(const struct applying *a)
            json_array_size(a->secrets) > 0;
 }
 
+/* A paused release gives way to a fix, but only the master knows whether this is one.
+ * After a refusal, images do no harm and files go back. Secrets and jobs would stay. */
+static bool may_try_fix(const struct applying *a, const char *deployment)
+{
+    size_t i;
+    const json_t *app;
+    bool is_paused = false;
+    json_array_foreach (json_object_get(a->diff, "apps"), i, app) {
+        is_paused |=
+            cli_is(app, "deployment", deployment) && cli_is(app, "release", "paused");
+    }
+    return is_paused && a->turn.state != CLI_TURN_ABSENT &&
+           json_array_size(a->secrets) == 0 && !is_changed(a->job_diff);
+}
+
 /* Secrets and jobs are stored before the apps' change is sent. So look for the reasons
  * for which the master would refuse that change, although it has accepted the dry run. */
 static int check_before_storing(struct applying *a)
@@ -450,7 +465,8 @@ static int check_before_storing(struct applying *a)
         bool changes =
             !cli_is(app, "action", "none") && !cli_is(app, "action", "unlisted");
         if (changes && json_object_get(app, "deployment") != NULL &&
-            !cli_has(&a->s->args, CLI_FORCE)) {
+            !cli_has(&a->s->args, CLI_FORCE) &&
+            !may_try_fix(a, cli_text(app, "deployment"))) {
             return cli_turn_await(&a->turn, cli_text(app, "deployment"));
         }
     }

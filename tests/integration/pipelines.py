@@ -151,12 +151,12 @@ def a_folder_goes_back_with_its_service():
         app, beside = r.dir / "app", c.dir / "beside"
         web = {"image": "busybox", "command": ["sh", "/app/run"], "volumes": ["./app:/app"], "network_mode": "none", "stop_signal": "SIGKILL"}
 
-        def apply(files, code, *expected, watch=0):
+        def apply(files, code, *expected, **release):
             shutil.rmtree(app, ignore_errors=True)
             put(app, files)
             (app / "link").symlink_to(f"nowhere{len(files)}")
             (app / "tool").chmod(0o755 if code == 0 else 0o644)
-            r.write("compose.yaml", json.dumps({"services": {"web": {**web, "x-muster": {"release": {"watchSeconds": watch}}}}}))
+            r.write("compose.yaml", json.dumps({"services": {"web": {**web, "x-muster": {"release": {"watchSeconds": 0, **release}}}}}))
             r.run("apply -f compose.yaml --network=private", code, *expected)
 
         def has_started(versions):
@@ -169,7 +169,7 @@ def a_folder_goes_back_with_its_service():
         apply(good, 0)
         volume = directory(c, "dir-")
         has_started("1")
-        apply(bad, 1, "It is rolled back", "theirs stays", "led/file stays", watch=100)
+        apply(bad, 1, "It is rolled back", "theirs stays", "led/file stays", watchSeconds=100)
         has_started("11")
         check((volume / "led").is_symlink() and texts(beside) == {"file": "2"}, "the service's link stays, and is not followed")
         (volume / "led").unlink()
@@ -188,13 +188,32 @@ def a_folder_goes_back_with_its_service():
         people_kit.expect(403, c.api, "POST", "/muster/folders", {"step": "keep", "app": "/shop/volumes"}, stranger)
         people_kit.expect(422, c.api, "POST", "/muster/folders", {"step": "keep", "app": "/other/a", "volume": c.get("/muster/volumes")["volumes"][0]["id"]}, stranger)
         people_kit.expect(403, c.api, "POST", "/muster/turns", {"step": "take", "ticket": 1, "paths": ["/shop/web"]}, stranger)
-        r.run("app scale shop/web 0", 0)
         labels = c.app("shop/web")["labels"]
+        apply({**good, "run": "exit 1"}, 1, "It is paused", watchSeconds=100, onFailure="pause")
         web["scale"] = 0
-        apply({**good, "kind": "4"}, 0)
+        apply({**good, "kind": "4"}, 0)  # A fix needs no --force.
         c.accepted("PUT", "/v2/apps/shop/web", {"labels": labels})
         wait(lambda: (volume / "kind").read_text() == "1", "the files go back without a command and without a launch", every=0.1)
 
 
+def the_files_of_a_killed_command_go_back():
+    with Cluster(two_processes=True) as c:
+        r, line = Repository(c, "shop"), "apply -f compose.yaml --network=private"
+        r.write("compose.yaml", json.dumps({"services": {"web": {"image": "busybox", "scale": 0, "volumes": ["./app:/app"]}}}))
+        r.write("app/a", "1")
+        r.run(line, 0)
+        volume, version = directory(c, "dir-"), c.app("shop/web")["version"]
+        put(r.dir / "app", {"a": "2", **{f"new/{i}": "2" for i in range(1000)}})
+        process = r.start(*line.split())
+        wait(lambda: (volume / "new").exists(), "the first files have arrived", every=0.005)
+        process.kill()
+        process.communicate()
+        restart_master(c)
+        check(c.app("shop/web")["version"] == version, "the command has died before its release")
+        wait(lambda: not (volume / "new").exists() and (volume / "a").read_text() == "1", "the old files are back")
+        r.run(line, 0)
+        check(texts(volume) == texts(r.dir / "app"), "the next command brings all files")
+
+
 if __name__ == "__main__":
-    cluster.main(commands_take_turns, *cluster.if_docker(a_folder_goes_back_with_its_service))
+    cluster.main(commands_take_turns, *cluster.if_docker(a_folder_goes_back_with_its_service), *cluster.if_long(*cluster.if_docker(the_files_of_a_killed_command_go_back)))
