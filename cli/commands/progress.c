@@ -399,8 +399,8 @@ static void follow_rollback(const struct follow *failed, const char *id)
     } else if (cli_is(f.outcome, "result", "cancelled")) {
         cli_hint(s, "Another change has replaced the rollback.");
     } else {
-        cli_hint(s, "It is rolled back.");
         explain_undone(&f);
+        cli_hint(s, "It is rolled back.");
     }
     json_decref(f.outcome);
     cli_status_line_release(&f.status);
