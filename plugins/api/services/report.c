@@ -1,6 +1,8 @@
 /* See report.h. */
 #include "report.h"
 
+#include <assert.h>
+
 #include "claims.h"
 #include "common/alloc.h"
 #include "common/app_of_task.h"
@@ -105,6 +107,7 @@ tell_reader(struct report *r, const char *service, const char *host, const char 
         return;
     }
     const char *subject = service != NULL ? service : host;
+    assert(subject != NULL);
     mu_auto_free char *key =
         plug_format(PLUG_KEY_SERVICES "%s/%s", service != NULL ? "of" : "on",
                     subject + (subject[0] == '/'));

@@ -89,6 +89,7 @@ static struct sup_amount count_files(void)
         files.used = errno == EMFILE ? files.all : 0;
         return files;
     }
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread has this stream */
     for (const struct dirent *e; (e = readdir(dir)) != NULL;) {
         files.used += e->d_name[0] != '.';
     }
