@@ -246,6 +246,7 @@ GET /muster/images/masters/have
 GET /muster/images/masters/wanted
 POST /muster/masters
 GET /muster/masters/roster
+GET /muster/supplies/master
 PUT /muster/secrets-key
 GET /muster/services/feed
 """}

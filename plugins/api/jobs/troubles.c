@@ -45,7 +45,7 @@ tell_trouble(struct trouble_search *s, struct trouble_kind *kind, const char *te
 
 static void judge_last_run(struct trouble_search *s, const struct job_run_row *run)
 {
-    if (run->state == JOB_RUN_SUCCESS || run->is_stopped_by_user) {
+    if (run->state == JOB_RUN_SUCCESS) {
         return;
     }
     bool is_missed = run->state == JOB_RUN_MISSED;
