@@ -1,4 +1,5 @@
 """`build` in Compose files and definitions, and `muster image`. Run it under with-dockerd and with-zookeeper."""
+import base64
 import json
 import os
 import pathlib
@@ -165,6 +166,29 @@ def the_image_comes_from_the_build():
             check(running == [docker("images", "-q", "--no-trunc", f"--filter=label=fault={fault.replace('keeps', 'other-id')}").split()[0]], "the app has the last real build", fault)
 
 
+def builds_and_other_groups(c, image):
+    local, password = c.processes[0], c.dir / "password"
+    usual = list(local.args)
+    put(password, "ann secret\n")
+    closed = [f"--credentials={password}", "--authenticate_agents", "--authenticate_http_readonly", "--authenticate_http_readwrite"]
+    rows = [([], "open", True), ([f"--credential={password}"], "member", False), (closed, "closed", False), (closed, "shop", True),
+            ([*closed, "--docker_share_builds"], "shared", True)]
+    with mock.patch.dict(cluster.HEADERS, Authorization="Basic " + base64.b64encode(b"ann:secret").decode()):
+        for flags, group, runs in rows:
+            if local.args != usual + flags:
+                local.stop()
+                local.args = usual + flags
+                local.start()
+                c.wait_ready()
+            c.accepted("POST", "/v2/apps", {"id": f"/{group}/reader", "cpus": 0.1, "mem": 32, "backoffSeconds": 600, "container": {"type": "DOCKER", "docker": {"image": image}}})
+            if runs:
+                c.wait_running(f"{group}/reader", 1)
+            else:
+                wait(lambda: "built for another group" in str(c.app(f"{group}/reader").get("lastTaskFailure")), f"/{group} does not get the build", every=0.1)
+                c.accepted("DELETE", f"/v2/apps/{group}/reader?force=true")
+    local.args = usual
+
+
 def builds_on_a_host():
     def left():
         return set(docker("images", "-aq", "--no-trunc").split())
@@ -185,10 +209,7 @@ def builds_on_a_host():
         check([len(ids) for ids in made] in ([2, 2, 2, 2], [2, 2, 3, 3]) and left() == foreign | made[2] | made[3],
               "the command keeps two builds with their stages, and the user's image", made)
 
-        for group in "blog", "shop":
-            c.accepted("POST", "/v2/apps", {"id": f"/{group}/reader", "cpus": 0.1, "mem": 32, "backoffSeconds": 600, "container": {"type": "DOCKER", "docker": {"image": name}}})
-        c.wait_running("shop/reader", 1)
-        wait(lambda: "built for another group" in str(c.app("blog/reader").get("lastTaskFailure")), "another group does not get the build", every=0.1)
+        builds_and_other_groups(c, name)
 
         c.processes[0].stop()
         c.processes[0].args.append(f"--image_gc_config={json.dumps(gc)}")

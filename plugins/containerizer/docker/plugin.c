@@ -4,6 +4,7 @@
  * This file has the flags, the start and the stop. containerizer.c answers the agent.
  * README.md says which folder does what.
  */
+#include <muster/authenticator.h>
 #include <muster/kind/containerizer.h>
 #include <muster/plugin.h>
 
@@ -60,6 +61,12 @@ static const struct mu_flag flags[] = {
      .help = "A directory on the disk with the images of the Docker engine. The agent "
              "removes unused images when this disk fills. By default, the agent finds "
              "the directory of the engine or of containerd itself."},
+    {.name = "docker_share_builds",
+     .type = MU_FLAG_BOOL,
+     .bits = MU_FLAG_GLOBAL_NAME,
+     .default_text = "false",
+     .help = "Let all groups run the images that 'muster apply' builds on this host, by "
+             "names such as shop-web. An open cluster always allows that."},
     PLUG_FLAG_DOCKER_CONFIG,
     PLUG_FLAG_SANDBOX_DIRECTORY,
     PLUG_FLAG_ENABLE_CFS,
@@ -160,6 +167,7 @@ static int dkr_create(const struct mu_host *host,
     in->sandbox_directory = plug_strdup(sandbox_directory);
     in->output_max = output_max;
     in->rlimits = rlimits;
+    in->guards_builds = !mu_flags_bool(values, "docker_share_builds");
     in->limits_swap = mu_flags_bool(values, "cgroups_limit_swap");
     in->has_own_prefix = dkr_equal(prefix, DKR_OWN_PREFIX);
     in->enable_cfs = mu_flags_bool(values, "cgroups_enable_cfs");
@@ -176,10 +184,22 @@ static int dkr_create(const struct mu_host *host,
     return 0;
 }
 
+/* Roles exist only where agents must sign in. The agent of `muster local` needs no
+ * credential for that, but its process has the closed gate. */
+static bool may_have_roles(const struct mu_host *host)
+{
+    void *unused;
+    return (host->member_authorization != NULL &&
+            host->member_authorization(host) != NULL) ||
+           (host->find_interface != NULL &&
+            host->find_interface(host, MU_GATE_INTERFACE, &unused) != NULL);
+}
+
 static int dkr_start(void *instance, struct mu_error *err)
 {
     struct dkr_instance *in = instance;
     (void)err;
+    in->guards_builds = in->guards_builds && may_have_roles(in->host);
     /* The engine may be unavailable. That is not an error: the agent refuses Docker tasks
      * until the engine answers. */
     dkr_engine_start(in->engine);

@@ -125,7 +125,8 @@ static void a_built_name_is_only_for_its_group(void **state)
         {{MARKS ":build-1-2"}, MARKS ":build-1-2", "/shop/a", true},
         {{"web:1", WEB_MARK, "shared:1"}, "shared:1", "/shop/a", false},
         {{"web:1", WEB_MARK, PUSHED("shop/a")}, PUSHED("shop/a"), "/shop/a", false},
-        {{"blog-site:latest", PUSHED("blog/site")}, "blog-site:latest", "/shop/a", true},
+        /* An upgrade must not stop an app that runs a build of 0.3.0. */
+        {{"blog-site:latest", PUSHED("blog/site")}, "blog-site:latest", "/shop/a", false},
         {{"redis:latest", PUSHED("redis"), PUSHED("blog/a")},
          "redis:latest",
          "/shop/a",

@@ -182,7 +182,8 @@ static void on_credentials(void *arg, const struct plug_credentials *found)
                                       .force = c->must_pull,
                                       .credentials = found->login.header,
                                       .credentials_origin = found->origin,
-                                      .task_id = c->task->id.s};
+                                      .task_id =
+                                          c->in->guards_builds ? c->task->id.s : NULL};
     c->credentials_search = NULL;
     c->image_wait = dkr_images_ensure(c->in->images, &ask, on_image, c);
 }

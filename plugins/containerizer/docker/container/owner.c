@@ -360,7 +360,8 @@ static bool is_image_of_other_group(const struct dkr_container *c,
 {
     struct dkr_image_seen seen = {0};
     struct plug_app_id app;
-    bool is = c->machine.image_tries == 0 && plug_app_of_task(c->task->id.s, &app) &&
+    bool is = c->in->guards_builds && c->machine.image_tries == 0 &&
+              plug_app_of_task(c->task->id.s, &app) &&
               dkr_decode_image(reply->body, reply->len, &seen, NULL) == 0 &&
               dkr_name_is_foreign(&seen.names, c->image, app.s);
     dkr_seen_release(&seen);

@@ -128,7 +128,8 @@ static void ahead_begin_step(struct dkr_ahead *a, enum ahead_step step)
                                           .force = a->force || a->resolved != NULL,
                                           .credentials = a->login,
                                           .credentials_origin = a->origin,
-                                          .task_id = a->task_id.s};
+                                          .task_id =
+                                              a->in->guards_builds ? a->task_id.s : NULL};
         a->wait = dkr_images_ensure(a->in->images, &ask, on_ahead_image, a);
         return;
     }

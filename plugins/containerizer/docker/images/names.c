@@ -59,16 +59,6 @@ bool dkr_name_is_built(const struct mu_strings *names, const char *name)
     return false;
 }
 
-/* The command of 0.3.0 sets no marks. But it calls the build of /shop/web shop-web. */
-static bool is_usual_name_of(const char *app, const char *ref)
-{
-    mu_auto_free char *usual = plug_strdup(app + 1);
-    for (char *at = usual; (at = strchr(at, '/')) != NULL;) {
-        *at = '-';
-    }
-    return strchr(app + 1, '/') != NULL && leads_to_tag(ref, usual);
-}
-
 static bool have_same_group(const char *a, const char *b)
 {
     size_t len = (size_t)(strrchr(a, '/') - a) + 1;
@@ -82,19 +72,19 @@ bool dkr_name_is_foreign(const struct mu_strings *names,
     bool has_owner = false;
     for (size_t i = 0; i < names->count; i++) {
         const char *name = names->v[i];
-        if (!plug_image_is_pushed(name)) {
+        if (!marks_name(names, name, ref)) {
             continue;
         }
         const char *from = name + strlen(PLUG_PUSHED_HOST);
         const char *suffix = strstr(from + 1, PLUG_BUILT_SUFFIX);
-        mu_auto_free char *app = plug_copy(from, suffix != NULL ? (size_t)(suffix - from)
-                                                                : strcspn(from, ":@"));
-        if (suffix != NULL ? marks_name(names, name, ref) : is_usual_name_of(app, ref)) {
-            if (have_same_group(app, path)) {
-                return false;
-            }
-            has_owner = true;
+        if (suffix == NULL) {
+            continue; /* the mark names no app */
         }
+        mu_auto_free char *app = plug_copy(from, (size_t)(suffix - from));
+        if (have_same_group(app, path)) {
+            return false;
+        }
+        has_owner = true;
     }
     return has_owner;
 }

@@ -140,7 +140,7 @@ static void image_refused(struct image *image, const char *why)
                                 : "";
     if (image->is_foreign) {
         advice = "(the host's image of this name was built for another group, so build "
-                 "or push your own) ";
+                 "or push your own, or give the agent --docker_share_builds) ";
     }
     (void)snprintf(text, /* may be cut */
                    sizeof(text), "image '%.256s' cannot be %s: %s%s%s%s%s", image->ref,

@@ -32,7 +32,7 @@ struct dkr_image_ask {
     const char *credentials; /* the value of X-Registry-Auth; NULL: none */
     /* Where the credentials are from, for the log and for errors. NULL or "": none. */
     const char *credentials_origin;
-    const char *task_id; /* NULL: no task will run the image */
+    const char *task_id; /* NULL: the build of any group will do */
 };
 
 /* Make sure that the engine has the image. Pull it if it is missing or if ask->force is
