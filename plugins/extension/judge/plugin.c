@@ -451,6 +451,7 @@ static void judge_stop(void *instance, mu_cb stopped_cb, void *arg)
     }
     j->host->timer_cancel(j->host, j->timer);
     forget_trials(j);
+    mu_map_release(&j->trials);
     plug_jobs_wait(&j->commands, stopped_cb, arg);
 }
 
