@@ -29,7 +29,7 @@ muster_daemon = executable('muster', daemon_sources, sanitizer_hooks, include_di
     c_args: ['-DMUSTER_PLUGINDIR="@0@"'.format(plugindir), '-DMUSTER_PLUGINDIR_FROM_DAEMON="@0@"'.format(ways['to_plugins'])],
     link_with: [mu_runtime, static_plugin_libs], dependencies: [dep_ltdl, dep_uv], install: true, install_dir: libexecdir)
 # The daemon reads this file when it starts (process/version.h). No program depends on it, so a new commit compiles and links nothing.
-custom_target('build_name', output: 'build-name', command: find_program('../scripts/build-name'), capture: true,
+build_name = custom_target('build_name', output: 'build-name', command: find_program('../scripts/build-name'), capture: true,
     build_always_stale: true, build_by_default: true, install: true, install_dir: libexecdir)
 # Plugins of all versions look for muster-container beside the daemon.
 alert_link = custom_target('alert_link', output: 'muster-alert', command: ['ln', '-sf', '../muster-alert', '@OUTPUT@'], depends: muster_alert)

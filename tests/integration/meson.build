@@ -218,7 +218,7 @@ all_plugins = [extension_skeleton]
 foreach name, target : plugin_targets
     all_plugins += target
 endforeach
-script_needs = [muster, muster_container, muster_names, muster_volume, all_plugins]
+script_needs = [muster, build_name, muster_container, muster_names, muster_volume, all_plugins]
 
 # The parts of api/traffic that drive HAProxy and write the rules of the private network, as programs.
 if dep_cmocka.found() and 'api_traffic' in plugin_parts
