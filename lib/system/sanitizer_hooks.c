@@ -18,7 +18,10 @@ void __sanitizer_on_print(const char *text);
 
 const char *__asan_default_options(void)
 {
-    return "print_suppressions=0:quarantine_size_mb=64";
+    /* The last option keeps malloc() from reading the clock, which would deadlock under
+     * libfaketime. */
+    return "print_suppressions=0:quarantine_size_mb=64:"
+           "allocator_release_to_os_interval_ms=-1";
 }
 
 const char *__ubsan_default_options(void)
