@@ -45,21 +45,38 @@ void cli_old_builds_note_failure(struct cli_session *s,
     mark_stages(s, mark, stages);
 }
 
-/* Without its cache, the same source would give a new image, and restart the app. So the
- * builds stay that run, and the newest other one, which may run in another cluster. */
-static json_t *builds_to_keep(const char *marks,
-                              const char *own,
-                              const json_t *names,
-                              const json_t *pushed)
+/* The engine sorts its list by whole seconds, so this function asks for the exact times.
+ * Returns NULL if there is no other build. */
+static json_t *
+newest_other_build(struct cli_session *s, const char *own, const json_t *names)
 {
     size_t i;
-    json_t *one, *kept = json_array();
+    json_t *one, *newest = NULL;
+    mu_auto_free char *newest_time = NULL;
     json_array_foreach (names, i, one) {
-        if (json_array_size(kept) == 0 && json_string_length(one) == strlen(own) &&
-            strcmp(json_string_value(one), own) != 0) {
-            (void)json_array_append(kept, one);
+        if (json_string_length(one) != strlen(own) ||
+            strcmp(json_string_value(one), own) == 0) {
+            continue;
+        }
+        mu_auto_free char *created = cli_builder_try(
+            s, TIDYING,
+            json_pack("[sssO]", "image", "inspect", "--format={{.Created}}", one));
+        if (created != NULL &&
+            (newest_time == NULL || strcmp(created, newest_time) > 0)) {
+            free(newest_time);
+            newest_time = mu_steal(&created);
+            newest = one;
         }
     }
+    return newest;
+}
+
+/* Without its cache, the same source would give a new image, and restart the app. So the
+ * builds stay that run, and the newest other one, which may run in another cluster. */
+static json_t *builds_to_keep(const char *marks, json_t *newest, const json_t *pushed)
+{
+    size_t i;
+    json_t *one, *kept = json_pack("[O*]", newest);
     json_array_foreach (pushed, i, one) {
         if (json_is_true(json_object_get(one, "runs"))) {
             mu_auto_free char *mark = mark_of_build(marks, cli_text(one, "image_id"));
@@ -69,7 +86,6 @@ static json_t *builds_to_keep(const char *marks,
     return kept;
 }
 
-/* The newest image comes first. */
 static json_t *list_build_marks(struct cli_session *s, const char *marks)
 {
     mu_auto_free char *start = mark_of_build(marks, "");
@@ -100,7 +116,7 @@ void cli_old_builds_replace(struct cli_session *s,
     }
     mark_stages(s, own, stages);
     json_auto_t *names = list_build_marks(s, marks);
-    json_auto_t *kept = builds_to_keep(marks, own, names, pushed);
+    json_auto_t *kept = builds_to_keep(marks, newest_other_build(s, own, names), pushed);
     json_auto_t *words = json_pack("[s]", "rmi");
     for (size_t i = 0; i < json_array_size(names); i++) {
         const char *name = json_string_value(json_array_get(names, i));

@@ -196,6 +196,8 @@ def builds_on_a_host():
     with Cluster() as c, Registry(has_password=False) as empty:
         s, made, name = Shop(c), [], f"{empty.host}/site:1"
         site = {"build": {"context": "site", "tags": [name]}}
+        # The engine lists the images of one second in any order.
+        put(s.dir / "bin/docker", f'#!/bin/sh\nPATH="{os.environ["PATH"]}"\n[ "$1" = images ] || exec docker "$@"\ndocker "$@" | tac\n')
         foreign = left()
         for n, command in enumerate(["diff", "diff", "apply", "apply"]):
             before = left()
