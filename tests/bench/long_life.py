@@ -8,6 +8,7 @@ import cluster
 from cluster import Cluster, check, wait
 
 STAGES, RUNS_AT_ONCE, RARELY = 10, 10, "0 0 29 2 *"
+ROUNDS_AT_ONCE = 5  # a release waits a second for its task
 FLAGS = ["--gc_delay=5secs"]  # the agent remembers each sandbox until it removes it
 SMALL = {"cpus": 0.01, "mem": 32}
 
@@ -27,20 +28,26 @@ def run_jobs(c, names):
         wait(lambda: c.get(path)["status"].lower() in ("success", "succeeded"), f"{path} succeeds", every=0.05)
 
 
-def one_round(c, number, jobs):
-    """A release, a run of each job, and the life of a project whose names are new."""
-    project = f"preview{number}"
-    c.accepted("PUT", "/v2/apps/shop/web", app("/shop/web", env={"RELEASE": str(number)}))
+def begin_round(c, number, jobs):
+    """A release, a run of each job, and the start of a project whose names are new."""
+    project, web = f"preview{number}", f"/shop/web{number % ROUNDS_AT_ONCE}"
+    c.accepted("PUT", f"/v2/apps{web}", app(web, env={"RELEASE": str(number)}))
     c.accepted("PUT", f"/muster/secrets/{project}/key", b"value")
     c.accepted("POST", "/v2/apps", app(f"/{project}/web", secrets={"key": {"source": f"{project}/key"}}, env={"KEY": {"secret": "key"}}))
     c.accepted("PUT", f"/muster/jobs/{project}.migrate", {"id": f"{project}.migrate", "run": {"cmd": "true", **SMALL}})
     run_jobs(c, [*jobs, f"{project}.migrate"])
+    return project
+
+
+def end_rounds(c, projects):
     c.wait_quiet()
-    c.accepted("DELETE", f"/muster/jobs/{project}.migrate", want=(200, 204))
-    c.accepted("DELETE", f"/v2/groups/{project}")
+    for project in projects:
+        c.accepted("DELETE", f"/muster/jobs/{project}.migrate", want=(200, 204))
+        c.accepted("DELETE", f"/v2/groups/{project}")
     c.wait_quiet()
-    c.accepted("DELETE", f"/muster/secrets/{project}/key", want=(200, 204))
-    c.get("/muster/status")
+    for project in projects:
+        c.accepted("DELETE", f"/muster/secrets/{project}/key", want=(200, 204))
+        c.get("/muster/status")
 
 
 def own_kb(pid):
@@ -59,8 +66,8 @@ def live(c, table, rounds, backups):
     c.wait_quiet()
     table.row("memory at the start", f"{own_kb(pid)} kB")
     for stage in range(1, STAGES + 1):
-        for number in range((stage - 1) * rounds, stage * rounds):
-            one_round(c, number, jobs)
+        for first in range((stage - 1) * rounds, stage * rounds, ROUNDS_AT_ONCE):
+            end_rounds(c, [begin_round(c, first + n, jobs) for n in range(ROUNDS_AT_ONCE)])
         for _ in range(backups):
             command(c, "volume", "backup", "/shop/db")
         sizes.append(own_kb(pid))
@@ -73,7 +80,7 @@ def run(table, quick):
     """The log of the plugins' store takes longest to reach its limit."""
     cluster.use_cheaper_programs()
     with Cluster(flags=FLAGS, docker="") as c:
-        live(c, table, 85 if quick else 400, 2)
+        live(c, table, 85 if quick else 350, 2)
 
 
 def with_short_lists(table, quick):
