@@ -4,6 +4,8 @@
 #ifndef PLUG_COMMON_MOVES_H
 #define PLUG_COMMON_MOVES_H
 
+#include <string.h>
+
 #include <muster/kind/api.h>
 
 /* For a task with this label, a containerizer's prepare() gets no image. It goes as far
@@ -13,6 +15,14 @@
 static inline bool plug_is_rehearsal(const struct mu_task_info *task)
 {
     return mu_pairs_get(&task->labels, PLUG_LABEL_REHEARSAL) != NULL;
+}
+
+/* Is the borrower in another top-level group than the lender? Then the person who moves
+ * the volumes may not be allowed to see it. */
+static inline bool plug_is_stranger(const char *borrower, const char *lender)
+{
+    return strchr(borrower + 1, '/') != NULL &&
+           strncmp(borrower, lender, strcspn(lender + 1, "/") + 2) != 0;
 }
 
 /* This text and the id of a home that a switch has replaced form a key of MU_Q_HOMES. The

@@ -392,6 +392,49 @@ static void a_switch_is_undone_wherever_the_leader_dies(void **state)
     }
 }
 
+static void a_host_that_is_lost_during_the_way_back_costs_no_volume(void **state)
+{
+    (void)state;
+    for (size_t is_old = 0; is_old < 2; is_old++) {
+        struct world w;
+        size_t at = begin(&w, POD);
+        const struct seen old = home(&w);
+        uint64_t quiet = quieten(&w);
+        w.fails_restores = true;
+        assert_ok(&w, switch_to(&w, 1 - at, quiet));
+        quiet = quieten(&w);
+        w.hold_commits = true;
+        (void)go_back(&w, old.id, quiet);
+        struct fake_agent *lost = &w.agents[is_old ? at : 1 - at];
+        lost->is_gone = true;
+        world_advance(&w, 20 * MINUTE_MS);
+        lost->is_gone = !is_old;
+        w.hold_commits = false;
+        world_advance(&w, 20 * MINUTE_MS);
+        assert_string_equal(home(&w).id, old.id);
+        assert_int_equal(count_on(&w, at), 2);
+        assert_int_equal(w.volumes_kept, 0);
+        world_close(&w);
+    }
+}
+
+/* Only a kept volume can undo a restore. */
+static void a_restore_that_does_not_start_releases_the_old_home(void **state)
+{
+    (void)state;
+    struct world w;
+    const struct fake_agent *to = &w.agents[1 - begin(&w, APP)];
+    const struct seen old = home(&w);
+    const char *ids[] = {"/db", to->id.s, to->host, old.id, "data", "k1", ""};
+    const struct mu_command_request restore = {
+        .type = MU_CMD_VOLUME_RESTORE, .ids = ids, .id_count = 7, .quiet = quieten(&w)};
+    w.auto_run = false;
+    assert_ok(&w, submit(&w, restore));
+    world_advance(&w, MINUTE_MS / 2);
+    assert_int_equal(w.volumes_kept, 1);
+    world_close(&w);
+}
+
 static void a_switch_stays_once_a_task_may_have_run(void **state)
 {
     (void)state;
@@ -636,6 +679,8 @@ int main(void)
         cmocka_unit_test(a_moved_home_goes_with_its_old_host_and_is_no_loss),
         cmocka_unit_test(the_old_home_stays_until_the_new_one_has_room),
         cmocka_unit_test(a_switch_is_undone_wherever_the_leader_dies),
+        cmocka_unit_test(a_host_that_is_lost_during_the_way_back_costs_no_volume),
+        cmocka_unit_test(a_restore_that_does_not_start_releases_the_old_home),
         cmocka_unit_test(a_switch_stays_once_a_task_may_have_run),
         cmocka_unit_test(nothing_starts_while_a_switch_is_being_stored),
         cmocka_unit_test(a_home_with_backups_gets_a_number_and_keeps_it),

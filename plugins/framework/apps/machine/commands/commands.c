@@ -276,6 +276,12 @@ static void mark_given_up(struct scheduler *s, const struct proposal *p, bool is
             h->is_being_given_up = is_storing;
         }
     }
+    /* Only the way back (homes/way_back.h) restores a home that exists. */
+    const struct scheduler_home_record *r = p->restored.home;
+    struct sched_home *former = r != NULL ? home_find(s, r->app_id, &r->id) : NULL;
+    if (former != NULL) {
+        former->is_being_taken_back = is_storing;
+    }
 }
 
 /* Count the tasks that the command names and kills. With scale=true, these tasks are the

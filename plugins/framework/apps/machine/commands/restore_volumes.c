@@ -327,6 +327,8 @@ void restore_apply(struct scheduler *s, const struct proposal *p)
         emit_log(s, MU_INFO, "a kept volume will be restored: app=%s host=%s volume=%s",
                  r->app_id, r->host, r->restore.v[0].value);
         homes_load(s, r);
+        home_find(s, r->app_id, &r->id)->is_from_backup =
+            r->is_switched && !p->command->create_only;
     }
     homes_set_timer(s);
     app_mark_dirty(s, app_make(s, r->app_id));

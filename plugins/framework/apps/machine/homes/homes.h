@@ -118,6 +118,9 @@ struct sched_home {
      * the last one. */
     uint32_t start_failures;
     char *start_failure;
+    bool
+        is_from_backup; /* this leader has switched it in for a restore, not for a move */
+    bool is_being_taken_back; /* the registry is writing the way back to this home */
     /* Its app only holds volumes, or borrows some. An older master cannot read that app,
      * and might take it for deleted. So the record hides the home from such a master. */
     bool is_hidden;

@@ -131,7 +131,6 @@ static bool add_users_of_home(const struct scheduler *s,
                               const struct known_host *host,
                               struct mu_msg *m)
 {
-    size_t group_len = strcspn(h->app_id + 1, "/") + 2;
     bool has_stranger = false;
     if (h->is_wanted) {
         /* For a home with a task, deployments/ahead.h has done the fetching. */
@@ -141,8 +140,7 @@ static bool add_users_of_home(const struct scheduler *s,
         const struct mu_app *def = app_definition(s, e->key);
         if (plug_borrows_from(def, h->app_id, NULL)) {
             add_user_of_home(s, def, host, true, m);
-            has_stranger = has_stranger || (strchr(def->id + 1, '/') != NULL &&
-                                            strncmp(def->id, h->app_id, group_len) != 0);
+            has_stranger = has_stranger || plug_is_stranger(def->id, h->app_id);
         }
     }
     return has_stranger;

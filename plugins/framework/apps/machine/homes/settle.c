@@ -364,14 +364,15 @@ follow_agent(const struct scheduler *s, struct sched_home *h, const struct mu_of
 }
 
 /* The data of a switched home without room is a kept volume, which can expire. So the
- * replaced home must not become one too. It also stays until a task may have run in its
- * successor (way_back.h). On the same agent, it must make the room. */
+ * replaced home must not become one too. In a move, it also stays until a task may have
+ * run in its successor (way_back.h). On the same agent, it must make the room. */
 static bool awaits_successor(const struct scheduler *s, const struct sched_home *old)
 {
     for (const struct sched_home *h = homes_first(s, old->app_id);
          h != NULL && s->homes.may_restore; h = homes_next(s, h)) {
         if (h->is_switched && h->number == old->number && h->state != HOME_GIVEN_UP &&
-            !h->is_lost && (mu_resources_empty(&h->resources) || !h->has_data) &&
+            !h->is_lost &&
+            (mu_resources_empty(&h->resources) || (!h->has_data && !h->is_from_backup)) &&
             strcmp(h->agent_id.s, old->agent_id.s) != 0) {
             return true;
         }
@@ -389,7 +390,7 @@ bool homes_clear_offer(struct scheduler *s, const struct mu_offer *o)
     mu_omap_foreach_safe (e, &s->homes.all) {
         struct sched_home *h = e->value;
         uint64_t age_ms = s->now.mono_ms - h->asked_ms;
-        if (!h->may_clear || h->task != NULL) {
+        if (!h->may_clear || h->task != NULL || h->is_being_taken_back) {
             continue;
         }
         follow_agent(s, h, o);

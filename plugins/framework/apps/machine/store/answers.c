@@ -40,7 +40,8 @@ static void home_stored(struct scheduler *s, const struct store_item *i)
         h->stored_dooms = i->dooms;
         s->demand.new_work = true;
     }
-    if (i->gives_up && h != NULL && !h->may_clear) {
+    /* The instance may have gone back to the home since (homes/way_back.h). */
+    if (i->gives_up && h != NULL && h->state == HOME_GIVEN_UP && !h->may_clear) {
         h->may_clear = true;
         s->demand.new_work = true; /* the volumes may be in offers that were declined */
         missing_drop(s, h);
