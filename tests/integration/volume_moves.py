@@ -182,6 +182,27 @@ def a_cancel_brings_a_pod_back():
         wait(lambda: [p.read_text().count("start") for p in c.dir.glob("old/volumes/roles/*/*/rows")] == [2], "the pod runs in its old volume")
 
 
+def a_move_is_not_done_while_its_borrower_fails():
+    with Hosts() as c:
+        borrows = [{"containerPath": "data", "app": "/files", "volume": "data"}]
+        c.accepted("POST", "/v2/apps", {"id": "/files", "holdsOnly": True, "container": DISK})
+        c.accepted("POST", "/v2/apps", {**writer(c, "db"), "secrets": SECRETS, "env": VARIABLE, "borrows": borrows, "backoffFactor": 1})
+        c.join()
+        wait((c.dir / "db.rows").exists, "the borrower runs")
+        (c.dir / "gate").touch()
+        path = begin(c, "move", "/files")
+        wait((c.dir / "stopping").exists, "the borrower is told to stop")
+        c.secret("new").unlink()
+        open_gate(c)
+        result = end(c, path, "password")
+        check(result["down"] and "/db" in result["reason"], "the result names the borrower", result)
+        c.run(*result["reason"].split(": muster ")[-1].split())
+        wait(lambda: [t["host"] for t in c.running("db")] == ["old"], "the advised command brings it back")
+        c.secret("new").write_text("text")
+        end(c, begin(c, "move", "/files"))
+        check([t["host"] for t in c.running("db")] == ["new"], "the borrower runs when the move is done")
+
+
 def a_volume_leaves_a_full_disk():
     c = Hosts()
     disk = c.dir / "old"
@@ -224,4 +245,4 @@ def more_instances_are_announced():
 
 if __name__ == "__main__":
     main(nothing_stops_for_a_host_that_cannot_launch, *cluster.if_docker(docker_creates_a_container_and_starts_none), an_instance_that_never_started_goes_back,
-         a_cancel_brings_a_pod_back, a_volume_leaves_a_full_disk, more_instances_are_announced)
+         a_cancel_brings_a_pod_back, a_move_is_not_done_while_its_borrower_fails, a_volume_leaves_a_full_disk, more_instances_are_announced)

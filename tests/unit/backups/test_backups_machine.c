@@ -327,6 +327,32 @@ static void each_part_dies_on_the_way_back(void **state)
     }
 }
 
+static void a_move_waits_for_its_borrowers(void **state)
+{
+    (void)state;
+    static const struct {
+        enum bk_borrowers borrowers;
+        enum bk_fault fault;
+        uint64_t wait_ms;
+    } rows[] = {{BK_BORROWER_WAITS, BK_NO_FAULT, BK_RELAUNCH_MS},
+                {BK_BORROWER_LAUNCHES, BK_BORROWER_DOWN, BK_PATIENCE_MS},
+                {BK_BORROWER_FAILS, BK_BORROWER_DOWN, BK_RELAUNCH_MS}};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct bk_machine m;
+        struct bk_view v = {.now_ms = 1,
+                            .is_switched = true,
+                            .is_started = true,
+                            .borrowers = rows[i].borrowers};
+        bk_machine_init(&m, BK_MOVE, 1);
+        assert_int_equal(bk_machine_next(&m, &v), BK_NOTHING);
+        v.now_ms += rows[i].wait_ms;
+        assert_int_equal(bk_machine_next(&m, &v), BK_NOTHING);
+        v.now_ms++;
+        assert_int_equal(bk_machine_next(&m, &v), BK_CLEAN_SOURCE);
+        assert_int_equal(m.fault, rows[i].fault);
+    }
+}
+
 static void an_operation_that_ends_each_leader_is_given_up(void **state)
 {
     (void)state;
@@ -341,6 +367,7 @@ int main(void)
         cmocka_unit_test(each_part_dies_at_each_moment),
         cmocka_unit_test(several_parts_die),
         cmocka_unit_test(each_part_dies_on_the_way_back),
+        cmocka_unit_test(a_move_waits_for_its_borrowers),
         cmocka_unit_test(an_operation_that_ends_each_leader_is_given_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

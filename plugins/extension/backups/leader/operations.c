@@ -4,6 +4,8 @@
 #include <muster/notices.h>
 
 #include "common/alloc.h"
+#include "leader/borrowers.h"
+#include "leader/coverage.h"
 #include "leader/sizes.h"
 #include "targets/targets.h"
 
@@ -17,14 +19,23 @@ enum {
 
 /* An action without a name leaves the state as it is. */
 static const char *const state_names[BK_END + 1] = {
-    [BK_AWAIT_TURN] = "waiting",      [BK_AWAIT_HOSTS] = "waiting",
-    [BK_PLACE] = "reserving",         [BK_COPY] = "copying",
-    [BK_COPY_FROZEN] = "copying",     [BK_DUMP] = "dumping",
-    [BK_COPY_DUMP] = "copying",       [BK_HOLD] = "stopping",
-    [BK_COPY_STOPPED] = "final copy", [BK_UPLOAD] = "uploading",
-    [BK_PRUNE] = "pruning",           [BK_DOWNLOAD] = "downloading",
-    [BK_CHECK] = "checking",          [BK_SWITCH] = "switching",
-    [BK_AWAIT_START] = "starting",    [BK_CALL_OFF] = "going back",
+    [BK_AWAIT_TURN] = "waiting",
+    [BK_AWAIT_HOSTS] = "waiting",
+    [BK_PLACE] = "reserving",
+    [BK_COPY] = "copying",
+    [BK_COPY_FROZEN] = "copying",
+    [BK_DUMP] = "dumping",
+    [BK_COPY_DUMP] = "copying",
+    [BK_HOLD] = "stopping",
+    [BK_COPY_STOPPED] = "final copy",
+    [BK_UPLOAD] = "uploading",
+    [BK_PRUNE] = "pruning",
+    [BK_DOWNLOAD] = "downloading",
+    [BK_CHECK] = "checking",
+    [BK_SWITCH] = "switching",
+    [BK_AWAIT_START] = "starting",
+    [BK_CALL_OFF] = "going back",
+    [BK_AWAIT_BORROWERS] = "starting",
 };
 
 static const char *fault_text(const struct bk_operation *o)
@@ -50,6 +61,8 @@ static const char *fault_text(const struct bk_operation *o)
         return "changes of the leader interrupted it four times";
     case BK_WENT_BACK:
         return "the instance has not started on the new host, and has gone back";
+    case BK_BORROWER_DOWN:
+        return "the volumes have moved, but an app that borrows them has not started";
     case BK_NOT_STARTED:
         return "the instance has its new data, but has not started with it. It does not "
                "go back by itself. See 'muster app why'";
@@ -62,6 +75,9 @@ static char *full_reason(const struct bk_operation *o)
 {
     if (o->machine.fault == BK_NOT_STARTED && o->start.home != NULL) {
         return bk_start_stranded(&o->start, o->record, bk_text(o->facts, "reason"));
+    }
+    if (o->machine.fault == BK_BORROWER_DOWN) {
+        return bk_start_borrower_down(&o->start, o->record);
     }
     if (o->machine.fault == BK_WENT_BACK) {
         return mu_xasprintf("%s. The instance has gone back to its volumes on %s",
@@ -250,7 +266,8 @@ static void note_result(struct bk_operation *o, const json_t *homes)
         if (is_ok && !bk_sizes_have_shrunk(o->ledger)) {
             bk_set(o->ledger, "proven", bk_share(r, "backup"));
         }
-    } else if (o->machine.plan == BK_MOVE && is_ok) {
+    } else if (o->machine.plan == BK_MOVE &&
+               (is_ok || o->machine.fault == BK_BORROWER_DOWN)) {
         /* The data is the same, so its schedule and its proof still hold. */
         bk_set(o->ledger, "instance", bk_share(successor_of(o, homes), "id"));
     }
@@ -300,12 +317,15 @@ static void end_operation(struct bk_operation *o, const json_t *homes)
 {
     const struct mu_host *host = o->env->host;
     mu_auto_free char *reason = full_reason(o);
+    if (o->start.borrower != NULL) {
+        bk_remark(o->record, "%s", o->start.borrower);
+    }
     json_t *r = o->end = json_copy(o->record);
     bk_set(o->record, "ending", json_true());
     bk_set(r, "state", json_string(reason == NULL ? "done" : "failed"));
     bk_set(r, "reason", reason != NULL ? bk_string(reason) : NULL);
     bk_set(r, "note", reason == NULL ? bk_share(r, "remark") : NULL);
-    bk_set(r, "down", o->machine.fault == BK_NOT_STARTED ? json_true() : NULL);
+    bk_set(r, "down", o->machine.fault >= BK_NOT_STARTED ? json_true() : NULL);
     bk_set(r, "ended", json_integer(host->wall_ms(host)));
     bk_set(r, "pauseMs",
            o->machine.pause_ms > 0 ? json_integer((json_int_t)o->machine.pause_ms)
@@ -353,8 +373,9 @@ static void show_state(struct bk_operation *o)
                            ? "it waits for its hosts to connect to the master"
                        : at == BK_AWAIT_QUIET
                            ? "it waits for the tasks and jobs that use the volumes to end"
-                       : at == BK_AWAIT_START ? start
-                                              : NULL;
+                       : at == BK_AWAIT_START     ? start
+                       : at == BK_AWAIT_BORROWERS ? o->start.borrower
+                                                  : NULL;
     json_t *r = o->record;
     bk_set(r, "note", wait != NULL ? bk_string(wait) : bk_share(o->facts, "note"));
     if (state != NULL && !bk_is(r, "state", state) &&
@@ -390,11 +411,18 @@ static bool step_operation(struct bk_operation *o)
     } else if (!o->machine.is_ending) {
         bk_start_release(&o->start);
     }
-    const struct bk_view view = view_of(o, homes);
+    struct bk_view view = view_of(o, homes);
+    if (view.is_started && !o->machine.is_ending) {
+        mu_text_set(&o->start.borrower, NULL);
+        view.borrowers = bk_borrowers_look(o->env, o->record, &o->start.borrower);
+    }
     enum bk_action action = bk_machine_next(&o->machine, &view);
     if (action == BK_END) {
         end_operation(o, homes);
         return false;
+    }
+    if (action == BK_HOLD && o->machine.plan == BK_MOVE && !o->machine.is_returning) {
+        bk_borrowers_note(o->env, o->record);
     }
     if (action != BK_NOTHING) {
         bk_action_do(o, action, homes);

@@ -40,6 +40,7 @@ void bk_start_release(struct bk_start *start)
     json_decref(start->home);
     free(start->failure);
     free(start->obstacle);
+    free(start->borrower);
     *start = (struct bk_start){0};
 }
 
@@ -62,6 +63,20 @@ char *bk_start_note(const struct bk_start *start, const json_t *record)
                : mu_steal(&cause);
 }
 
+static char *advise_move_back(const struct bk_start *start, const json_t *record)
+{
+    return mu_xasprintf("To copy its data back: muster volume move %s --to=%s%s",
+                        bk_text(start->home, "id"), bk_text(record, "from"),
+                        bk_flag(record, "force") ? " --force" : "");
+}
+
+char *bk_start_borrower_down(const struct bk_start *start, const json_t *record)
+{
+    mu_auto_free char *advice = advise_move_back(start, record);
+    return mu_xasprintf("%s. The instance stays on the new host. %s", start->borrower,
+                        advice);
+}
+
 char *
 bk_start_stranded(const struct bk_start *start, const json_t *record, const char *refusal)
 {
@@ -77,9 +92,10 @@ bk_start_stranded(const struct bk_start *start, const json_t *record, const char
     const char *obstacle = refusal[0] != '\0'        ? refusal
                            : start->obstacle != NULL ? start->obstacle
                                                      : "it did not stay stopped";
+    mu_auto_free char *advice = advise_move_back(start, record);
     return mu_xasprintf(
         "%s. The instance is down until it starts there, and does not go back by itself: "
         "%s. See "
-        "'muster app why %s'. To copy its data back: muster volume move %s --to=%s",
-        cause, obstacle, app, bk_text(start->home, "id"), bk_text(record, "from"));
+        "'muster app why %s'. %s",
+        cause, obstacle, app, advice);
 }

@@ -12,6 +12,7 @@ struct bk_start { /* zeroed: there was no switch */
     uint32_t failures;
     char *failure;  /* of the last launch; NULL: none */
     char *obstacle; /* to the way back; NULL: none */
+    char *borrower; /* the sentence of bk_borrowers_look(); NULL: all run */
 };
 
 /* Bring `start` up to date. `record` is the operation's. */
@@ -28,5 +29,7 @@ char *bk_start_cause(const struct bk_start *start, const json_t *record);
 char *bk_start_stranded(const struct bk_start *start,
                         const json_t *record,
                         const char *refusal);
+/* The reason for BK_BORROWER_DOWN. */
+char *bk_start_borrower_down(const struct bk_start *start, const json_t *record);
 
 #endif

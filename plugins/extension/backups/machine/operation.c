@@ -20,7 +20,7 @@ static const enum bk_action plans[][13] = {
 /* After the download, a restore copies what the backup lacks, as a move would. */
 static const enum bk_action carrying[] = {
     BK_COPY, BK_HOLD, BK_AWAIT_QUIET, BK_COPY_STOPPED, BK_ADOPT, BK_STORE, BK_SWITCH};
-static const enum bk_action starting[] = {BK_AWAIT_START, BK_NOTHING};
+static const enum bk_action starting[] = {BK_AWAIT_START, BK_AWAIT_BORROWERS, BK_NOTHING};
 /* A launch that counts as failed may have had a process, so the disk has the last word.
  */
 static const enum bk_action returning[] = {BK_CALL_OFF, BK_HOLD, BK_AWAIT_QUIET,
@@ -87,6 +87,13 @@ static enum bk_fault find_fault(const struct bk_machine *m, const struct bk_view
             !v->can_return || (m->holds && fault_of_hold(m, v) != BK_NO_FAULT);
         return is_barred ? BK_NOT_STARTED : BK_NO_FAULT;
     }
+    if (at == BK_AWAIT_BORROWERS) {
+        uint64_t limit_ms =
+            v->borrowers == BK_BORROWER_FAILS ? BK_RELAUNCH_MS : BK_PATIENCE_MS;
+        bool is_over = v->is_cancelled || v->now_ms - m->since_ms > limit_ms;
+        return is_over && v->borrowers > BK_BORROWER_WAITS ? BK_BORROWER_DOWN
+                                                           : BK_NO_FAULT;
+    }
     if (at == BK_AWAIT_START) {
         /* After a failover, the way back opens only when the agents have come. */
         bool awaits_hosts = m->plan == BK_MOVE && !m->is_fresh && v->is_host_away &&
@@ -115,6 +122,12 @@ static bool may_pass(struct bk_machine *m, const struct bk_view *v)
     if (at == BK_AWAIT_QUIET) {
         m->quiet = v->quiet;
         return m->quiet != 0;
+    }
+    /* A borrower may wait for an app that only the next move lets start. */
+    if (at == BK_AWAIT_BORROWERS) {
+        return v->borrowers == BK_BORROWERS_RUN ||
+               (v->borrowers == BK_BORROWER_WAITS &&
+                v->now_ms - m->since_ms > BK_RELAUNCH_MS);
     }
     /* After a failover, the agents need a moment to find the new leader. */
     if (at == BK_AWAIT_HOSTS) {

@@ -27,6 +27,7 @@ enum bk_action {
     BK_AWAIT_TURN,
     BK_AWAIT_HOSTS,
     BK_AWAIT_QUIET,
+    BK_AWAIT_BORROWERS,
     BK_AWAIT_START,
     BK_BEGIN,    /* check the app, and draw the id of a new scratch directory */
     BK_STORE,    /* write the operation's record */
@@ -69,7 +70,16 @@ enum bk_fault {
     BK_HOST_AWAY,
     BK_TOO_OFTEN,
     BK_WENT_BACK,
-    BK_NOT_STARTED, /* the switch has happened */
+    BK_NOT_STARTED,   /* the switch has happened */
+    BK_BORROWER_DOWN, /* likewise */
+};
+
+/* Of several borrowers, the highest value counts. */
+enum bk_borrowers {
+    BK_BORROWERS_RUN,
+    BK_BORROWER_WAITS, /* for room, or for another app */
+    BK_BORROWER_LAUNCHES,
+    BK_BORROWER_FAILS,
 };
 
 /* After BK_NOT_YET, the machine returns the same action again. */
@@ -96,6 +106,7 @@ struct bk_view {
     /* The next three describe the time between the switch and the start. */
     uint32_t failed_launches;
     bool is_launching, can_return;
+    enum bk_borrowers borrowers; /* once is_started */
     bool is_proven; /* the last trial has succeeded, and the backup has not shrunk */
 };
 
