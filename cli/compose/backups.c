@@ -157,9 +157,13 @@ static bool cover_loan(struct cmp_apps *all,
         if (json_object_get(
                 cli_find(json_object_get(all->stored, "apps"), "id", store->owner),
                 "backup") == NULL) {
-            cmp_note(all, json_sprintf("%s has '%s' for '%s', so it gets a backup of all "
-                                       "its volumes. Name that app to restore them.",
-                                       store->owner, store->shown, a->service->key));
+            cmp_note(all,
+                     json_sprintf("%s has '%s' for '%s', so it gets a backup of all "
+                                  "its volumes, which %s all services that use them. "
+                                  "Name that app to restore them.",
+                                  store->owner, store->shown, a->service->key,
+                                  cli_is(wanted, "method", "stop") ? "stops"
+                                                                   : "briefly freezes"));
         }
     }
     const json_t *backup = json_object_get(owner, "backup");

@@ -1,8 +1,11 @@
 """What a backup holds and lacks, what a restore leaves alone, and backups that shrink. Run under with-dockerd."""
 import json
 import os
+import pathlib
 import shutil
 import subprocess
+import tempfile
+from unittest import mock
 
 import cluster
 from alert_kit import QUICK, Webhook
@@ -159,6 +162,29 @@ def a_restore_empties_nothing():
         check("'out', which would stay behind" in said, "a path of the host does not come along", said)
 
 
+def a_dump_without_its_tag_empties_nothing_in_silence():
+    def wrap(program, line):
+        pathlib.Path(programs, program).write_text(f'#!/bin/bash\nPATH=${{PATH#*{programs}:}}\n{line}\n')
+        pathlib.Path(programs, program).chmod(0o755)
+
+    dump = {**BACKUP, "method": "command", "cmd": "printf rows >data/dump", "path": "data/dump"}
+    restore = "volume", "restore", "db", "--backup=latest"
+    with tempfile.TemporaryDirectory() as programs, mock.patch.dict(os.environ, PATH=f"{programs}:{os.environ['PATH']}"), cluster.Cluster(docker="") as c:
+        wrap("restic", 'exec restic "${@/--tag=depth/--tag=other}"')  # version 0.3.0 writes no such tag
+        add_target(c)
+        define(c, ["data"], dump)
+        muster(c, "volume", "backup", "db")
+        (folder(c, "data") / "live").write_text("new")
+        said = muster(c, *restore)
+        check(files(c, "data") == {"data/dump": "rows", "data/live": "new"} and "starts with its present data" in said, "the app's path shows that it is a dump", said)
+        wrap("rsync", "exit 11")
+        check("--empty-rest restores without it" in muster(c, *restore, code=1), "a failed copy names the way out")
+        define(c, ["data"], {**dump, "path": "data/other"})
+        check("a dump of another 'path'" in muster(c, *restore, code=1) and "data/live" in files(c, "data"), "another path is refused")
+        define(c, ["data"], BACKUP)
+        check("the rest of that volume is empty" in muster(c, *restore), "another method gets a note")
+
+
 def a_backup_that_shrinks_stops_pruning():
     def problems():
         return [text for text in c.get("/muster/status")["problems"] if "has shrunk" in text]
@@ -218,4 +244,5 @@ def data_without_a_backup_is_named():
 
 if __name__ == "__main__":
     cluster.use_cheaper_programs()
-    cluster.main(each_mount_with_each_method, a_restore_empties_nothing, a_backup_that_shrinks_stops_pruning, data_without_a_backup_is_named)
+    cluster.main(each_mount_with_each_method, a_restore_empties_nothing, a_dump_without_its_tag_empties_nothing_in_silence,
+                 a_backup_that_shrinks_stops_pruning, data_without_a_backup_is_named)

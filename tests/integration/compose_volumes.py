@@ -268,6 +268,9 @@ def a_backup_goes_to_the_app_that_has_the_volume():
             check([name for name, app in p.sent.items() if "backup" in app] == saved and ("lacks /pg," in p.said) == (own == ["/srv/pg:/pg"]), "the holder is saved", p.sent, p.said)
         p.run("diff", a={"volumes": ["w:/w"], **plain}, b={"volumes": ["w:/w"], "x-muster": {"backup": {"to": "near"}}})
         check("do not apply to 'w'" in p.said and p.sent["volumes"]["backup"] == {"to": "far"}, "the second backup of a holder is named", p.said)
+        for method, word in ("stop", "stops"), ("freeze", "freezes"):
+            p.run("diff", a={"volumes": ["w:/w", "/x"], "x-muster": {"backup": {"to": "far", "method": method}}}, b=["w:/w"])
+            check(p.sent["volumes"]["backup"].get("method") == method and f"{word} all services" in p.said, "no other service stops unannounced", p.said, p.sent)
         p.run("diff", a={"volumes": ["w:/w"], "restart": "no", **plain}, b={"depends_on": {"a": {"condition": "service_completed_successfully"}}})
         check("backup" in p.sent["volumes"] and p.jobs and "backup" not in json.dumps(p.jobs), "the volume of a job is saved", p.said, p.sent, p.jobs)
         p.release(a=["v:/db"], b=["v:/db"])

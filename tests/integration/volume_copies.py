@@ -154,6 +154,17 @@ def an_agent_without_root_copies_its_own_files():
             check(w.begin("clean").result()["ok"] and not w.scratch.exists(), "the scratch is removed")
 
 
+def a_compressed_empty_dump_fails():
+    with tempfile.TemporaryDirectory() as top:
+        w = Work(top)
+        for program in filter(shutil.which, ("gzip", "bzip2", "xz", "zstd", "lz4")):
+            shell(w.volume, f"false | {program} >dump")
+            w.copy("first program of the pipe", last=True, path="data/dump")
+            for line in "head -c $(wc -c <dump) /dev/zero", f"echo | {program}":
+                shell(w.volume, f"{line} >good")
+                w.copy(last=True, path="data/good")
+
+
 def no_link_leads_out():
     with tempfile.TemporaryDirectory() as top:
         w = Work(top)
@@ -273,5 +284,5 @@ if __name__ == "__main__":
     if os.geteuid() != 0:
         print("skipped: this test needs root")
         sys.exit(77)
-    cluster.main(the_last_pass_is_exact, a_stalled_write_is_not_missed, an_agent_without_root_copies_its_own_files, no_link_leads_out, a_failure_has_a_reason,
+    cluster.main(the_last_pass_is_exact, a_stalled_write_is_not_missed, an_agent_without_root_copies_its_own_files, a_compressed_empty_dump_fails, no_link_leads_out, a_failure_has_a_reason,
                  copies_under_way_share_the_room, every_freeze_ends)

@@ -488,6 +488,12 @@ static void on_step_line(void *arg, const json_t *line, bool is_last)
     struct bk_operation *o = arg;
     if (is_last && bk_flag(line, "ok")) {
         take_results(o, line);
+    } else if (is_last && o->machine.carries && *o->machine.at < BK_RECEIVE) {
+        /* A damaged volume, a full disk or an older agent must not bar every restore. */
+        fail_action(o,
+                    "%s cannot copy the data that the backup lacks (--empty-rest "
+                    "restores without it): %s",
+                    bk_text(o->record, "from"), bk_text(line, "reason"));
     } else if (is_last) {
         fail_action(o, "%s: %s",
                     bk_text(o->record, *o->machine.at >= BK_RECEIVE ? "to" : "from"),

@@ -215,10 +215,41 @@ static bool plan_volume(const struct bk_restore *r, const char *name, bool has_f
         bk_remark(r->record,
                   "only the dump '%s' is restored, and the app must load it. The rest of "
                   "its volume %s",
-                  r->dump, has_files ? "stays as it is" : "is empty");
+                  r->dump,
+                  has_files
+                      ? "stays as it is, so the app starts with its present data. If it "
+                        "loads a dump only into an empty volume, remove its files, or "
+                        "restore with --empty-rest, which empties all else"
+                      : "is empty");
         return has_files;
     }
     return false;
+}
+
+/* A backup of 0.3.0 does not tell its method. If it is a whole volume, newer files that
+ * stay beside it can corrupt a database. So the restore must not guess that it is a dump.
+ */
+static int check_unknown_method(const struct bk_env *env,
+                                const struct bk_restore *r,
+                                struct mu_error *err)
+{
+    const char *only = bk_text(r->download, "maybeDump");
+    if (only[0] == '\0') {
+        return 0;
+    }
+    json_auto_t *policy = bk_policy(env, bk_text(r->record, "app"));
+    if (bk_is(policy, "method", "command")) {
+        return mu_fail(
+            err, MU_E_CONFLICT,
+            "this backup has only '%s', and may be a dump of another 'path'. Give "
+            "'backup' the method and path of that time, or add --empty-rest",
+            only);
+    }
+    bk_remark(r->record,
+              "this backup has only '%s', so the rest of that volume is empty. 'muster "
+              "volume list' shows the replaced data",
+              only);
+    return 0;
 }
 
 json_t *bk_coverage_plan_restore(const struct bk_env *env,
@@ -227,6 +258,9 @@ json_t *bk_coverage_plan_restore(const struct bk_env *env,
 {
     bool keeps = may_have_data(r->home) && !bk_flag(r->record, "emptyRest");
     bool is_waiting = bk_flag(r->home, "restoring");
+    if (keeps && check_unknown_method(env, r, err) < 0) {
+        return NULL;
+    }
     json_auto_t *carried = json_array();
     size_t i;
     const json_t *volume;

@@ -105,6 +105,34 @@ static bool settle_file(const FTSENT *e)
     return is_clean;
 }
 
+/* If the first program of `dump | gzip` fails, the status is 0 and the file has a size.
+ */
+static bool is_compressed_nothing(const FTSENT *e)
+{
+    static const struct {
+        const char *magic;
+        off_t size;
+    } empties[] = {
+        {"\x1f\x8b\x08", 20}, /* gzip */
+        {"BZh", 14},          /* bzip2 */
+        {"\xfd\x37\x7a", 32}, /* xz */
+        {"\x28\xb5\x2f", 13}, /* zstd */
+        {"\x04\x22\x4d", 15}, /* lz4 */
+    };
+    bool is_empty = false;
+    for (size_t i = 0; i < MU_COUNT_OF(empties); i++) {
+        if (e->fts_statp->st_size == empties[i].size) {
+            char magic[3];
+            int fd = open(e->fts_path, OPEN_SOURCE);
+            is_empty |=
+                plug_read_fd(fd, magic, sizeof(magic)) == (ssize_t)sizeof(magic) &&
+                memcmp(magic, empties[i].magic, sizeof(magic)) == 0;
+            plug_close(fd);
+        }
+    }
+    return is_empty;
+}
+
 static bool visit_source(struct walk *w, const FTSENT *e, const char *below)
 {
     if (e->fts_info != FTS_F) {
@@ -122,7 +150,9 @@ static bool visit_source(struct walk *w, const FTSENT *e, const char *below)
     if (is_same || (w->may_settle && settle_file(e))) {
         add_hash(&w->found->settled, state);
     }
-    w->found->has_data |= st->st_size > 0;
+    if (!w->found->has_data) {
+        w->found->has_data = st->st_size > 0 && !is_compressed_nothing(e);
+    }
     return true;
 }
 

@@ -264,7 +264,8 @@ static int copy_volume(const json_t *order, size_t index, struct mu_error *err)
     if (rc == 0 && path[0] != '\0' && !c.has_data) {
         rc = mu_fail(err, -ENOENT,
                      "the path '%s' is missing, empty or a link. The command must write "
-                     "its dump there",
+                     "its dump there. If it compresses the dump, check the first program "
+                     "of the pipe",
                      path);
     }
     if (rc == 0 && !is_last) {

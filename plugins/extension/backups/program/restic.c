@@ -500,7 +500,7 @@ static int forget(struct step *s)
 }
 
 /* A snapshot of 0.3.0 lacks the tag. It counts as a dump if it has nothing but the path
- * that the app dumps to now. */
+ * that the app dumps to now. Another single entry may be a dump or a whole volume. */
 static int report_dump(struct step *s, const json_t *snapshot)
 {
     const char *expected = bk_text(s->order, "dump");
@@ -515,6 +515,12 @@ static int report_dump(struct step *s, const json_t *snapshot)
                        bk_text(snapshot, "short_id"));
     }
     bool is_dump = found != NULL && (has_tag || strcmp(found, expected) == 0);
+    if (!has_tag && !is_dump &&
+        json_object_size(json_object_get(s->result, "volumes")) == 1) {
+        mu_auto_free char *only = dump_find(json_object_get(s->result, "directories"), 2);
+        (void)json_object_set_new(s->result, "maybeDump",
+                                  bk_string(only != NULL ? only : ""));
+    }
     return json_object_set_new(s->result, "dump", bk_string(is_dump ? found : ""));
 }
 
