@@ -343,19 +343,47 @@ void ppl_resume(struct ppl_call *c)
                       mu_xstrdup("Users and tokens were resumed."));
 }
 
+static const char tokens_remedy[] =
+    "Revoke some with 'muster token revoke'. Each counts for a week after its end";
+
+static void tell_of_own_tokens(const struct mu_problem_reader *reader,
+                               const char *name,
+                               int64_t count)
+{
+    mu_auto_free char *key = mu_xasprintf("limit/tokens/%s", name);
+    mu_auto_free char *things = mu_xasprintf("tokens of the user %s", name);
+    const struct plug_limit own = {key, things, tokens_remedy};
+    plug_tell_if_scarce(reader, &own, (uint64_t)count, OWN_TOKENS_MAX);
+}
+
 void ppl_tell_of_limits(const struct people *p, const struct mu_problem_reader *reader)
 {
     static const struct plug_limit users = {"limit/users", "users",
                                             "Remove some with 'muster user remove'"};
-    static const struct plug_limit tokens = {"limit/tokens", "tokens",
-                                             "Revoke some with 'muster token revoke'"};
+    static const struct plug_limit tokens = {"limit/tokens", "tokens", tokens_remedy};
+    bool sees_all = reader->is_survey || ppl_is_admin(p, reader->principal);
+    const json_t *asker =
+        reader->principal != NULL ? ppl_user_of(&p->book, reader->principal) : NULL;
+    json_auto_t *counts = json_object(); /* by the id of the owner */
     size_t count = 0;
-    const char *id;
-    const json_t *t;
+    const char *id, *name;
+    const json_t *t, *user;
     json_object_foreach (p->book.shelves[PPL_TOKENS], id, t) {
-        count += ppl_is_pipeline(t);
+        if (ppl_is_pipeline(t)) {
+            const char *owner = plug_text(t, "owner");
+            (void)json_object_set_new(counts, owner,
+                                      json_integer(plug_number(counts, owner) + 1));
+            count++;
+        }
     }
-    plug_tell_if_scarce(reader, &users, json_object_size(p->book.shelves[PPL_USERS]),
-                        USERS_MAX);
-    plug_tell_if_scarce(reader, &tokens, count, TOKENS_MAX);
+    json_object_foreach (p->book.shelves[PPL_USERS], name, user) {
+        if ((sees_all || user == asker) && !ppl_has(user, "role", "admin")) {
+            tell_of_own_tokens(reader, name, plug_number(counts, plug_text(user, "id")));
+        }
+    }
+    if (sees_all) {
+        plug_tell_if_scarce(reader, &users, json_object_size(p->book.shelves[PPL_USERS]),
+                            USERS_MAX);
+        plug_tell_if_scarce(reader, &tokens, count, TOKENS_MAX);
+    }
 }

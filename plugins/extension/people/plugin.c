@@ -136,9 +136,7 @@ static void each_problem(void *instance, const struct mu_problem_reader *reader)
                      NULL);
     }
     bool sees_all = reader->is_survey || ppl_is_admin(p, reader->principal);
-    if (sees_all) {
-        ppl_tell_of_limits(p, reader);
-    }
+    ppl_tell_of_limits(p, reader);
     size_t count = 0;
     const char *id;
     const json_t *t;
