@@ -12,6 +12,8 @@ import time
 
 import cluster
 import ha_clock
+import people_kit
+from access import closed_cluster
 from alert_kit import QUICK, Webhook
 from authority import Authority
 from cluster import Cluster, check, wait
@@ -133,6 +135,30 @@ def certificates_of_hosts_and_their_ca_are_announced():
             cluster.TLS = None
 
 
+def the_limits_of_people_are_announced_to_those_who_can_act():
+    with closed_cluster(WATCHING) as c:
+        people_kit.wait_loaded(c.api)
+        wait(lambda: c.get("/muster/nodes")["nodes"][0]["disks"], "an agent that asks for passwords reports too")
+        ann, bob = (people_kit.user(c.api, name, "deployer", apps="/shop") for name in ("ann", "bob"))
+        for n in range(89):
+            people_kit.token(c.api, f"t{n}", "deployer", by=ann, apps="/shop")
+        check(problems(c, "tokens") == [], "89 tokens are no problem")
+        people_kit.token(c.api, "last", "deployer", by=ann, apps="/shop")
+        seen = [len(problems(c, "90 of at most 100 tokens of the user ann", headers=who)) for who in (cluster.HEADERS, ann, bob)]
+        check(seen == [1, 1, 0], "administrators and the owner hear of it", seen)
+        for n in range(898):
+            c.accepted("POST", "/muster/users", {"name": f"u{n}", "role": "viewer", "apps": "/"})
+        wait_for(c, "900 of at most 1000 users")
+        check(problems(c, "users", headers=ann) == [], "a deployer does not learn the number of users")
+
+
+def the_room_for_secrets_is_announced():
+    with alerting_cluster(docker="") as c:
+        for n in range(175):
+            c.accepted("PUT", f"/muster/secrets/s{n}", bytes(256 * 1024))
+        wait_for(c, "bytes for secrets")
+
+
 @contextlib.contextmanager
 def cluster_with_clock():
     """Yield the cluster, and a function that sets its wall clock so many seconds ahead."""
@@ -167,6 +193,8 @@ def the_leader_makes_the_problems_of_jobs_and_services():
             wait(lambda: text in str(hook.texts()), f"an alert says '{text}'")
         check(json.loads(muster(c, "status", "--json"))["problems"] == problems(c, ""), "the command adds nothing")
         check(all(problems(c, text, headers={"User-Agent": "muster/0.3.0"}) == [] for text in shared), "an older command does not get what it adds by itself")
+        muster(c, "job", "stop", "large")
+        wait(lambda: "job large has failed. A user has stopped it." in str(hook.texts()), "the alert tells a stop from a crash")
         set_clock(0)
         muster(c, "job", "create", "--name=wakes", "--", "true")
         wait_for(c, "schedule of the job hangs starts no runs")
@@ -186,4 +214,5 @@ def a_clock_that_was_ahead_misdates_no_later_change():
 if __name__ == "__main__":
     check(ha_clock.LIBRARY, "the package faketime is installed")
     cluster.main(an_agents_disks_files_and_ports_are_announced, a_standbys_disk_is_announced_also_when_it_leads, certificates_of_hosts_and_their_ca_are_announced,
-                 the_leader_makes_the_problems_of_jobs_and_services, a_clock_that_was_ahead_misdates_no_later_change)
+                 the_leader_makes_the_problems_of_jobs_and_services, a_clock_that_was_ahead_misdates_no_later_change,
+                 the_limits_of_people_are_announced_to_those_who_can_act, *cluster.if_long(the_room_for_secrets_is_announced))

@@ -161,6 +161,7 @@ def blocks_are_stored_until_their_host_is_removed():
         private = {"cmd": "true", "networks": [{"mode": "container", "name": "muster"}], "container": {"type": "MESOS"}}
         c.accepted("POST", "/v2/apps", {"id": "/shop/db", "instances": 0, **private})
         blocks = wait(lambda: host.table.get(peer), "the host gets a block")["blocks"]
+        check("1 of at most 1 blocks" in str(c.get("/muster/status")["problems"]), "the status says that the blocks run out")
         check(request(c.port, "POST", "/muster/network/check")[2]["pairs"] == [], "one host has no pairs")
 
         own = {"cmd": "true", "cpus": 0.1, "mem": 32, "disk": 0, "networks": private["networks"]}

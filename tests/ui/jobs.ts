@@ -46,6 +46,20 @@ export const jobTests: [string, (w: { cluster: Cluster; page: Page }) => Promise
     await cluster.ask("DELETE", "/v2/apps/migrated?force=true");
   }],
 
+  ["the problem of a job is shown once, also after many other problems", async ({ cluster, page }) => {
+    const status = (await cluster.ask("GET", "/muster/status")) as { problems: string[] };
+    const problems = [...Array.from({ length: 12 }, (_, n) => `the disk ${n} is full`), ...status.problems];
+    await page.route("**/muster/status", (route) => route.fulfill({ json: { ...status, problems } }));
+    try {
+      await page.goto(`${cluster.url}/ui/cluster`);
+      await page.getByText("The last run of the job migrate has failed.").waitFor();
+    } finally {
+      await page.unroute("**/muster/status");
+    }
+    await page.goto(`${cluster.url}/ui/jobs`);
+    await page.getByRole("button", { name: "Needs attention 1" }).waitFor();
+  }],
+
   ["the list of 10,000 jobs draws few rows, and stays while the leader loads the jobs", async ({ page }) => {
     /* The event spares the wait for the next poll. */
     const answer = async (status: number, json: object) => {

@@ -59,6 +59,8 @@ static void judge_last_run(struct trouble_search *s, const struct job_run_row *r
         (void)mu_buf_printf(&text, " %s", reason);
     } else if (is_missed) {
         (void)mu_buf_printf(&text, " %s", run->reason);
+    } else if (run->is_stopped_by_user) {
+        (void)mu_buf_puts(&text, " A user has stopped it.");
     }
     if (is_missed && s->row->active_count > 0) {
         (void)mu_buf_printf(&text,

@@ -207,7 +207,7 @@ export function Cluster() {
       </div>
       {problems.length > 0 && (
         <Notice title={problems.length === 1 ? "One thing needs attention." : `${problems.length} things need attention.`}>
-          <ul>{problems.slice(0, 12).map((parts, row) => <li key={row}>{parts.map((part, n) => (n % 2 === 0 ? part : <Link key={n} to={toApp(part)}>{part}</Link>))}</li>)}</ul>
+          <ul>{problems.map((parts, row) => <li key={row}>{parts.map((part, n) => (n % 2 === 0 ? part : <Link key={n} to={toApp(part)}>{part}</Link>))}</li>)}</ul>
         </Notice>
       )}
       {status !== undefined && leader && (
