@@ -105,6 +105,43 @@ static bool check_for_changes(const struct turn_request *q)
     return true;
 }
 
+/* ---- requests that wait for a commit ---- */
+
+struct trn_waiter {
+    struct trn *t;
+    struct mu_http_exchange *x;
+};
+
+static void
+on_turn(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req);
+
+static void drop_turn_waiter(void *arg)
+{
+    mu_auto_free struct trn_waiter *w = arg;
+    size_t at = 0;
+    while (w->t->waiters.v[at] != w) {
+        at++;
+    }
+    MU_VEC_REMOVE(&w->t->waiters, at);
+}
+
+/* With the answer `busy`, one client's stream of requests could starve all others. */
+static void add_turn_waiter(struct trn *t, struct mu_http_exchange *x)
+{
+    struct trn_waiter *w = PLUG_NEW(struct trn_waiter);
+    *w = (struct trn_waiter){t, x};
+    MU_VEC_PUSH(&t->waiters, w);
+    t->host->http_on_close(x, drop_turn_waiter, w);
+}
+
+static struct mu_http_exchange *next_turn_waiter(struct trn *t)
+{
+    struct mu_http_exchange *x = t->waiters.v[0]->x;
+    t->host->http_on_close(x, NULL, NULL);
+    drop_turn_waiter(t->waiters.v[0]);
+    return x;
+}
+
 /* ---- the steps ---- */
 
 static void on_committer_left(void *arg)
@@ -122,6 +159,10 @@ static void on_turn_stored(void *arg, int status, const char *text)
     } else if (x != NULL) {
         reply_state(t, x, "free", NULL);
     }
+    while (!t->is_committing && t->waiters.count > 0) {
+        x = next_turn_waiter(t);
+        on_turn(t, x, t->host->http_request_of(x));
+    }
 }
 
 static void store_turn(struct turn_request *q)
@@ -135,7 +176,8 @@ static void store_turn(struct turn_request *q)
     t->host->http_on_close(q->x, on_committer_left, t);
     int rc = trn_records_write(&t->records, &q->turn, on_turn_stored, t, &err);
     if (rc < 0) {
-        on_turn_stored(t, rc, err.text);
+        t->is_committing = false;
+        refuse_for_store(t, mu_steal(&t->committer), rc, err.text);
     }
 }
 
@@ -154,9 +196,7 @@ static void take_step(struct turn_request *q)
     }
     bool has_begun = q->step == STEP_RENEW || q->step == STEP_END;
     enum trn_verdict verdict =
-        q->t->is_committing
-            ? TRN_BUSY
-            : trn_judge(&all, &q->turn, has_begun ? q->now_ms : q->seen_ms, q->now_ms);
+        trn_judge(&all, &q->turn, has_begun ? q->now_ms : q->seen_ms, q->now_ms);
     q->turn.since_ms = q->now_ms;
     for (size_t i = 0; has_begun && i < all.count; i++) {
         if (all.v[i].ticket == q->turn.ticket) {
@@ -227,6 +267,10 @@ on_turn(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     if (!plug_to_leader(&t->to_leader, x, on_turn, arg)) {
         return;
     }
+    if (t->is_committing) {
+        add_turn_waiter(t, x);
+        return;
+    }
     json_auto_t *body = json_loadb(req->body, req->body_len, 0, NULL);
     struct turn_request q = {.t = t,
                              .x = x,
@@ -285,4 +329,13 @@ int trn_routes_add(struct trn *t, struct mu_error *err)
     return rc < 0 ? rc
                   : plug_serve(t->host, "POST", "/muster/turns", MU_ACTION_CHANGE_APPS,
                                on_turn, t, err);
+}
+
+void trn_routes_stop(struct trn *t)
+{
+    plug_to_leader_stop(&t->to_leader);
+    while (t->waiters.count > 0) {
+        refuse_for_store(t, next_turn_waiter(t), MU_E_NOT_LEADER, "the master stops");
+    }
+    MU_VEC_RELEASE(&t->waiters);
 }

@@ -3,6 +3,7 @@
 #ifndef TRN_CODEC_ROUTE_H
 #define TRN_CODEC_ROUTE_H
 
+#include "base/vec.h"
 #include "common/to_leader.h"
 #include "records.h"
 
@@ -14,9 +15,11 @@ struct trn {
     int64_t last_ticket;
     /* The store shows a turn only after its commit, so there is one at a time. */
     bool is_committing;
-    struct mu_http_exchange *committer; /* NULL: its client has left */
+    struct mu_http_exchange *committer;  /* NULL: its client has left */
+    MU_VEC(struct trn_waiter *) waiters; /* for that commit, the oldest first */
 };
 
 int trn_routes_add(struct trn *t, struct mu_error *err);
+void trn_routes_stop(struct trn *t);
 
 #endif

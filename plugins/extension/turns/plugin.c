@@ -69,7 +69,7 @@ static int turns_start(void *instance, struct mu_error *err)
 static void turns_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct trn *t = instance;
-    plug_to_leader_stop(&t->to_leader);
+    trn_routes_stop(t);
     if (t->records.part != NULL) {
         t->records.store->close(mu_steal(&t->records.part));
     }
