@@ -21,11 +21,17 @@ static inline bool plug_is_files_label(const struct mu_pair *label)
            label->value != NULL && label->value[strspn(label->value, "0")] != '\0';
 }
 
+/* `failure` says why the task must not start. NULL: it may. */
+typedef void (*plug_folders_cb)(void *arg, const char *failure);
+
 struct plug_folder_calls {
     uint32_t struct_size;
     /* Give the folders of a task that is being launched the files of its version. Returns
      * false if there is nothing to wait for. Otherwise cb runs once, later. */
-    bool (*prepare)(void *instance, const struct mu_task_info *task, mu_cb cb, void *arg);
+    bool (*prepare)(void *instance,
+                    const struct mu_task_info *task,
+                    plug_folders_cb cb,
+                    void *arg);
 };
 
 #endif

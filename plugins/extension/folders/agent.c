@@ -23,13 +23,14 @@ struct fld_work {
     struct mu_pairs labels, before;
     struct fld_wishes wishes;
     struct mu_http_exchange *x; /* NULL: no master waits */
-    mu_cb launch_cb;
+    plug_folders_cb launch_cb;
     void *launch_arg;
     /* The results. */
     int outcome; /* enum fld_outcome, or an error */
     struct mu_error err;
     struct fld_shelf shelf;
     bool has_news;
+    bool has_wrong_files; /* an exchange has failed; other errors stop no launch */
 };
 
 /* ---- the worker ---- */
@@ -46,6 +47,7 @@ static int follow_wishes(struct fld_work *w)
     bool acts = is_order || has_changed || state->digest_before != 0;
     int outcome = acts ? fld_follow(&w->shelf, &w->err) : FLD_MATCHES;
     if (outcome < 0) {
+        w->has_wrong_files = true;
         return outcome;
     }
     w->has_news = state->has_news || (has_changed && outcome == FLD_LACKS);
@@ -60,7 +62,7 @@ static void do_work(void *arg)
     if (w->kind == WORK_SWEEP) {
         fld_shelves_sweep(w->agent->root);
     }
-    for (size_t i = 0; i < w->directories.count; i++) {
+    for (size_t i = 0; i < w->directories.count && !w->has_wrong_files; i++) {
         fld_shelf_close(&w->shelf);
         int rc = fld_shelf_open(&w->shelf, w->agent->root, w->directories.v[i], &w->err);
         if (rc == 0) {
@@ -119,7 +121,7 @@ static void on_work_done(void *arg)
         a->host->http_reply(w->x, 200, NULL, 0, line, strlen(line));
     }
     if (w->launch_cb != NULL) {
-        w->launch_cb(w->launch_arg);
+        w->launch_cb(w->launch_arg, w->has_wrong_files ? w->err.text : NULL);
     }
     destroy_work(w);
 }
@@ -138,7 +140,7 @@ static void queue_work(struct fld_agent *a, struct fld_work *w, enum work_kind k
 
 bool fld_agent_prepare(struct fld_agent *a,
                        const struct mu_task_info *task,
-                       mu_cb cb,
+                       plug_folders_cb cb,
                        void *arg)
 {
     struct plug_app_id app;

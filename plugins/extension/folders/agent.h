@@ -6,6 +6,7 @@
 #include <muster/kind/api.h>
 
 #include "base/vec.h"
+#include "common/applying/folders.h"
 #include "common/jobs.h"
 
 struct fld_agent {
@@ -23,7 +24,7 @@ int fld_agent_start(struct fld_agent *a, struct mu_error *err);
 /* As `prepare` of struct plug_folder_calls. */
 bool fld_agent_prepare(struct fld_agent *a,
                        const struct mu_task_info *task,
-                       mu_cb cb,
+                       plug_folders_cb cb,
                        void *arg);
 void fld_agent_stop(struct fld_agent *a, mu_cb stopped_cb, void *arg);
 void fld_agent_release(struct fld_agent *a);

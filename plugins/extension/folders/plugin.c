@@ -12,8 +12,10 @@ struct folders {
     struct fld_agent agent;
 };
 
-static bool
-prepare_folders(void *instance, const struct mu_task_info *task, mu_cb cb, void *arg)
+static bool prepare_folders(void *instance,
+                            const struct mu_task_info *task,
+                            plug_folders_cb cb,
+                            void *arg)
 {
     return fld_agent_prepare(&((struct folders *)instance)->agent, task, cb, arg);
 }

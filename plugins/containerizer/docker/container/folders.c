@@ -10,13 +10,21 @@ struct dkr_folder_wait {
     void (*next)(struct dkr_container *c);
 };
 
-static void on_folders_ready(void *arg)
+static void on_folders_ready(void *arg, const char *failure)
 {
     mu_auto_free struct dkr_folder_wait *wait = arg;
-    if (wait->c != NULL) {
-        wait->c->folder_wait = NULL;
-        wait->next(wait->c);
+    struct dkr_container *c = wait->c;
+    if (c == NULL) {
+        return;
     }
+    c->folder_wait = NULL;
+    if (failure == NULL) {
+        wait->next(c);
+        return;
+    }
+    mu_auto_free char *text = plug_format("restore the files of a folder: %s", failure);
+    c->handle(c, &(struct dkr_event){
+                     .type = DKR_EV_ANSWER, .outcome = DKR_REFUSED, .text = text});
 }
 
 void dkr_folders_await(struct dkr_container *c, void (*next)(struct dkr_container *c))
@@ -31,7 +39,7 @@ void dkr_folders_await(struct dkr_container *c, void (*next)(struct dkr_containe
     *c->folder_wait = (struct dkr_folder_wait){c, next};
     if (calls == NULL ||
         !calls->prepare(instance, c->task, on_folders_ready, c->folder_wait)) {
-        on_folders_ready(c->folder_wait);
+        on_folders_ready(c->folder_wait, NULL);
     }
 }
 

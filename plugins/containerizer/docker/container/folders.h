@@ -6,7 +6,8 @@
 
 struct dkr_container;
 
-/* `next` may run inside this call. It does not run after dkr_folders_cancel(). */
+/* `next` may run inside this call. It does not run after dkr_folders_cancel(), or if
+ * the files cannot be restored, which fails the launch. */
 void dkr_folders_await(struct dkr_container *c, void (*next)(struct dkr_container *c));
 void dkr_folders_cancel(struct dkr_container *c);
 
