@@ -735,6 +735,10 @@ static int finish_applying(struct applying *a)
     if (status != CLI_DONE) {
         return status;
     }
+    if (a->has_sent_files && !has_changes(a)) {
+        cli_hint(s, "Warning: Files have changed, but no definition has, so no service "
+                    "restarts. If one has read the old files: muster app restart APP");
+    }
     if (json_object_size(deployments) > 0) {
         if (!has_changes(a) && !s->wants_json) {
             cli_say(s, "These definitions are being deployed already.");

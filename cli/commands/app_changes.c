@@ -590,9 +590,13 @@ static int check_deployment(struct cli_session *s, const char *id, bool *out_for
 
 /* Keep the present number of instances, so that a rollback does not scale down an app
  * that is under load. */
-static int deploy_old(
-    struct cli_session *s, const char *id, json_t *old, json_t *instances, bool forces)
+static int deploy_old(struct cli_session *s,
+                      const char *id,
+                      json_t *old,
+                      const json_t *current,
+                      bool forces)
 {
+    json_t *instances = json_object_get(current, "instances");
     struct cli_reply r;
     int status;
     /* A definition does not say which values of stored secrets it had. */
@@ -616,7 +620,7 @@ static int deploy_old(
         cli_reply_release(&r);
         return status;
     }
-    return cli_follow_change(s, &r, CLI_APP_RUNS, id);
+    return cli_follow_way_back(s, &r, id, json_object_get(current, "definition"), old);
 }
 
 int cli_app_rollback(struct cli_session *s)
@@ -629,7 +633,7 @@ int cli_app_rollback(struct cli_session *s)
     status = status == CLI_DONE ? check_deployment(s, id, &forces) : status;
     status = status == CLI_DONE ? choose_version(s, id, &old) : status;
     if (status == CLI_DONE) {
-        status = deploy_old(s, id, old, json_object_get(current, "instances"), forces);
+        status = deploy_old(s, id, old, current, forces);
     }
     json_decref(old);
     json_decref(current);

@@ -19,6 +19,7 @@
 #include "cli/output/rollback_text.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
+#include "cli/volumes/replaced.h"
 #include "common/app_of_task.h"
 #include "system/clock.h"
 
@@ -34,6 +35,7 @@ struct follow {
     struct cli_session *s;
     const char *deployment, *version, *app;
     enum cli_goal goal;
+    const json_t *before, *after; /* of cli_follow_way_back(), else NULL */
     bool has_ended; /* an instance of a new app has ended without a failure */
     struct cli_status_line status;
     json_t *outcome;    /* the answer of GET /muster/deployments/ID; NULL: none */
@@ -323,6 +325,11 @@ static int report_app(struct follow *f)
         }
     } else if (failure != NULL || f->has_ended) {
         status = report_failure(f, failure);
+    } else if (!cli_replaced_confirm(f->s, f->before, f->after)) {
+        status = CLI_FAILED;
+        if (f->s->wants_json) {
+            print_result(f, "incomplete");
+        }
     } else {
         status = report_end(f, app);
     }
@@ -534,11 +541,9 @@ static int refuse(struct cli_session *s, const struct cli_reply *reply)
                                          : cli_reply_explain(s, reply);
 }
 
-int cli_follow_change(struct cli_session *s,
-                      struct cli_reply *reply,
-                      enum cli_goal goal,
-                      const char *app)
+static int follow_reply(struct follow f, struct cli_reply *reply)
 {
+    struct cli_session *s = f.s;
     /* Ctrl-C stops waiting, and then the command says how to go on. Other signals end the
      * process as usual. */
     static const int signals[] = {SIGINT, 0};
@@ -548,11 +553,8 @@ int cli_follow_change(struct cli_session *s,
         cli_reply_release(reply);
         return status;
     }
-    struct follow f = {.s = s,
-                       .deployment = deployment_of(reply->json),
-                       .version = cli_text(reply->json, "version"),
-                       .app = app,
-                       .goal = goal};
+    f.deployment = deployment_of(reply->json);
+    f.version = cli_text(reply->json, "version");
     cli_status_line_begin(&f.status, s, "The deployment");
     if (cli_has(&s->args, CLI_DETACH)) {
         status = CLI_DONE;
@@ -571,7 +573,7 @@ int cli_follow_change(struct cli_session *s,
         if (!s->wants_json) {
             report_traffic(&f);
         }
-        if (is_over && goal != CLI_APP_STAYS) {
+        if (is_over && f.goal != CLI_APP_STAYS) {
             cli_warn_of_hosts_behind(s);
         }
         cli_interrupt_close(&s->interrupt);
@@ -580,6 +582,25 @@ int cli_follow_change(struct cli_session *s,
     cli_status_line_release(&f.status);
     cli_reply_release(reply);
     return status;
+}
+
+int cli_follow_change(struct cli_session *s,
+                      struct cli_reply *reply,
+                      enum cli_goal goal,
+                      const char *app)
+{
+    return follow_reply((struct follow){.s = s, .app = app, .goal = goal}, reply);
+}
+
+int cli_follow_way_back(struct cli_session *s,
+                        struct cli_reply *reply,
+                        const char *app,
+                        const json_t *before,
+                        const json_t *after)
+{
+    const struct follow f = {
+        .s = s, .app = app, .goal = CLI_APP_RUNS, .before = before, .after = after};
+    return follow_reply(f, reply);
 }
 
 static bool has_id(const json_t *ids, const char *id)

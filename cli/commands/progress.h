@@ -25,6 +25,13 @@ int cli_follow_change(struct cli_session *s,
                       struct cli_reply *reply,
                       enum cli_goal goal,
                       const char *app);
+/* The same for an app that goes from the definition `before` back to `after`. It fails if
+ * the files of a mounted folder have not gone back. */
+int cli_follow_way_back(struct cli_session *s,
+                        struct cli_reply *reply,
+                        const char *app,
+                        const json_t *before,
+                        const json_t *after);
 
 /* Print the member `output` of a release's failure, if it has any. */
 void cli_say_release_output(struct cli_session *s, const json_t *failure);

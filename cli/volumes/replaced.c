@@ -1,11 +1,13 @@
 /* See replaced.h. */
 #include "cli/volumes/replaced.h"
 
+#include "base/alloc.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
 #include "cli/volumes/ends.h"
+#include "common/applying/folders.h"
 
 static int send_folder_step(struct cli_session *s,
                             const char *step,
@@ -51,11 +53,24 @@ int cli_replaced_keep(struct cli_session *s,
     return status;
 }
 
+static void name_left_files(struct cli_session *s, const struct cli_reply *r)
+{
+    const json_t *left = json_object_get(r->json, "left");
+    for (size_t i = 0; json_is_string(json_array_get(left, i)); i++) {
+        cli_hint(s, "  %s stays: a service has changed it, or no copy is kept",
+                 json_string_value(json_array_get(left, i)));
+    }
+    long long more =
+        cli_integer(r->json, "left_count") - (long long)json_array_size(left);
+    if (more > 0) {
+        cli_hint(s, "  and %lld more", more);
+    }
+}
+
 static void
 report_folder(struct cli_session *s, const json_t *folder, const struct cli_reply *r)
 {
     const char *name = cli_text(folder, "folder");
-    const json_t *left = json_object_get(r->json, "left");
     if (!cli_reply_is_good(r) && !keeps_no_files(r)) {
         cli_hint(s, "It is not known which files of %s the services have. %s", name,
                  cli_text(r->json, "message"));
@@ -70,15 +85,7 @@ report_folder(struct cli_session *s, const json_t *folder, const struct cli_repl
     } else {
         cli_hint(s, "The volume of %s has the files of the services' version again.",
                  name);
-        for (size_t i = 0; json_is_string(json_array_get(left, i)); i++) {
-            cli_hint(s, "  %s stays: a service has changed it, or no copy is kept",
-                     json_string_value(json_array_get(left, i)));
-        }
-        long long more =
-            cli_integer(r->json, "left_count") - (long long)json_array_size(left);
-        if (more > 0) {
-            cli_hint(s, "  and %lld more", more);
-        }
+        name_left_files(s, r);
     }
 }
 
@@ -99,4 +106,84 @@ void cli_replaced_report(struct cli_session *s, const json_t *folders)
             cli_reply_release(&r);
         }
     }
+}
+
+/* ---- after `muster app rollback` ---- */
+
+static json_t *changed_files_labels(const json_t *before, const json_t *after)
+{
+    const char *key;
+    json_t *hash, *changed = json_object();
+    json_object_foreach (json_object_get(after, "labels"), key, hash) {
+        mu_auto_free char *name = mu_xstrdup(key);
+        mu_auto_free char *value = mu_xstrdup(json_string_value(hash));
+        if (plug_is_files_label(&(struct mu_pair){name, value}) &&
+            !cli_is(json_object_get(before, "labels"), key, value)) {
+            (void)json_object_set(changed, key, hash);
+        }
+    }
+    return changed;
+}
+
+static bool is_mounted_by(const json_t *volume, const json_t *app)
+{
+    size_t i;
+    const json_t *borrow;
+    bool is = cli_is_volume(volume, cli_text(app, "id"), cli_text(volume, "path"));
+    json_array_foreach (json_object_get(app, "borrows"), i, borrow) {
+        is |= cli_is_volume(volume, cli_text(borrow, "app"), cli_text(borrow, "volume"));
+    }
+    return is;
+}
+
+/* Remove the labels whose files the volume has from `missing`. */
+static void confirm_volume(struct cli_session *s, const json_t *volume, json_t *missing)
+{
+    struct cli_reply r = {0};
+    const char *key;
+    const json_t *hash;
+    size_t count = json_object_size(missing);
+    if (send_folder_step(s, "follow", NULL, volume, &r) == CLI_DONE &&
+        !cli_reply_is_good(&r) && !keeps_no_files(&r)) {
+        cli_hint(s, "%s: %s", cli_text(volume, "path"), cli_text(r.json, "message"));
+    }
+    json_object_foreach (json_object_get(r.json, "labels"), key, hash) {
+        if (cli_is(r.json, "state", "matches") &&
+            json_equal(json_object_get(missing, key), hash)) {
+            (void)json_object_del(missing, key);
+        }
+    }
+    if (json_object_size(missing) < count) {
+        cli_hint(s, "The volume %s has the files of that version again.",
+                 cli_text(volume, "path"));
+        name_left_files(s, &r);
+    }
+    cli_reply_release(&r);
+}
+
+bool cli_replaced_confirm(struct cli_session *s,
+                          const json_t *before,
+                          const json_t *after)
+{
+    size_t i;
+    const json_t *volume;
+    json_auto_t *answer = NULL;
+    json_auto_t *missing = changed_files_labels(before, after);
+    if (json_object_size(missing) > 0) {
+        (void)cli_get(s, "/muster/volumes", &answer); /* it prints its error */
+    }
+    json_array_foreach (json_object_get(answer, "volumes"), i, volume) {
+        if (json_object_size(missing) > 0 && is_mounted_by(volume, after)) {
+            confirm_volume(s, volume, missing);
+        }
+    }
+    if (json_object_size(missing) > 0) {
+        cli_error(s, "The definition is back, but a mounted folder may still have the "
+                     "files of another version.");
+        cli_hint(s,
+                 "Apply the checkout of the version that you want. Then: muster app "
+                 "restart %s",
+                 cli_text(after, "id"));
+    }
+    return json_object_size(missing) == 0;
 }

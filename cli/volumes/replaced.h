@@ -18,5 +18,10 @@ int cli_replaced_keep(struct cli_session *s,
 /* After a failure, wait until the folders match the stored definitions, and say which
  * files they have. */
 void cli_replaced_report(struct cli_session *s, const json_t *folders);
+/* An app has gone from the definition `before` to `after`. Returns whether its folders
+ * have followed, and says so if not. */
+bool cli_replaced_confirm(struct cli_session *s,
+                          const json_t *before,
+                          const json_t *after);
 
 #endif

@@ -1,4 +1,5 @@
 """Runs of `muster apply` that overlap, and mounted folders that go back with their services. Run under with-dockerd."""
+import concurrent.futures
 import contextlib
 import json
 import os
@@ -129,10 +130,20 @@ def a_command_waits_for_a_release(c):
         r.finish(process, code, result)
 
 
+def other_apps_are_never_in_the_way(c):
+    def take(number):
+        with turn(c, f"/group{number}/web"):
+            pass
+
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        list(pool.map(take, range(32)))
+
+
 def commands_take_turns():
     with tempfile.NamedTemporaryFile("w") as key, Cluster([f"--secrets_key={key.name}"], docker="") as c:
         print("ab" * 32, file=key, flush=True)
         the_later_command_wins(c)
+        other_apps_are_never_in_the_way(c)
         a_command_waits_for_a_release(c)
 
 
@@ -181,8 +192,9 @@ def a_folder_goes_back_with_its_service():
         restart_master(c)
         people_kit.wait_loaded(c.api)
         with turn(c, "/shop/volumes"):  # The leader holds its order back, so the launch must restore the files.
-            r.run("app rollback shop/web", 0)
+            r.run("app rollback shop/web --detach", 0)
             has_started("1131")
+        wait(lambda: not c.get("/v2/deployments"), "the rollback is over", every=0.1)
 
         stranger = people_kit.bearer(people_kit.token(c.api, "other", "deployer", apps="/other"))
         people_kit.expect(403, c.api, "POST", "/muster/folders", {"step": "keep", "app": "/shop/volumes"}, stranger)
@@ -194,6 +206,31 @@ def a_folder_goes_back_with_its_service():
         apply({**good, "kind": "4"}, 0)  # A fix needs no --force.
         c.accepted("PUT", "/v2/apps/shop/web", {"labels": labels})
         wait(lambda: (volume / "kind").read_text() == "1", "the files go back without a command and without a launch", every=0.1)
+
+
+def a_rollback_without_its_files_fails():
+    with Cluster() as c:
+        r = Repository(c, "shop")
+        web = {"image": "busybox", "command": ["sh", "-c", IDLE], "volumes": ["./app:/app"], "network_mode": "none", "stop_signal": "SIGKILL",
+               "x-muster": {"release": {"watchSeconds": 0, "onFailure": "pause"}}}
+        r.write("compose.yaml", json.dumps({"services": {"web": web}}))
+        for commit in "12":
+            r.write("app/a", commit)
+            r.run("apply -f compose.yaml --network=private", 0)
+        file, (kept,) = directory(c, "dir-") / "a", cluster.paths(c.dir, "*/replaced-files/*/list-*")
+        kept.rename(c.dir / "away")
+        r.run("app rollback shop/web 1 --detach", 0)
+        wait(lambda: "restore the files" in json.dumps(c.get("/muster/apps/shop/web")["failures"]), "the launch fails", every=0.1)
+        (c.dir / "away").rename(kept)
+        wait(lambda: file.read_text() == "1", "a later attempt restores the files", every=0.1)
+        r.run("app scale shop/web 0 --force", 0)
+        r.run("app rollback shop/web 2", 0, "has the files of that version")
+        check(file.read_text() == "2", "the command has waited for the files")
+        kept.parent.rename(c.dir / "away")  # as after a move to another host
+        r.run("app rollback shop/web 1 --json", 1, '"incomplete"', "Apply the checkout")
+        r.write("app/a", "1")
+        r.write("compose.yaml", json.dumps({"services": {"web": {**web, "scale": 0}}}))
+        r.run("apply -f compose.yaml --network=private", 0, "no service restarts")
 
 
 def the_files_of_a_killed_command_go_back():
@@ -216,4 +253,5 @@ def the_files_of_a_killed_command_go_back():
 
 
 if __name__ == "__main__":
-    cluster.main(commands_take_turns, *cluster.if_docker(a_folder_goes_back_with_its_service), *cluster.if_long(*cluster.if_docker(the_files_of_a_killed_command_go_back)))
+    cluster.main(commands_take_turns, *cluster.if_docker(a_folder_goes_back_with_its_service), *cluster.if_docker(a_rollback_without_its_files_fails),
+                 *cluster.if_long(*cluster.if_docker(the_files_of_a_killed_command_go_back)))
