@@ -128,7 +128,8 @@ int bk_coverage_check_move(const struct bk_env *env,
         if (is_pin_volume(v)) {
             return mu_fail(err, MU_E_CONFLICT,
                            "'%s' stands for a path of the host, which no move copies. "
-                           "Bring its files to the new host, and run 'muster volume move "
+                           "Once the new host has the files that the service needs, run "
+                           "'muster volume move "
                            "%s --to=HOST --force'",
                            bk_text(v, "name"), bk_text(record, "app"));
         }
