@@ -3,6 +3,7 @@
 The daemon stays small, and works without its extensions."""
 import collections
 import json
+import os
 import pathlib
 import re
 import socket
@@ -39,6 +40,9 @@ def symbols(path, *options):
 
 def the_daemon_has_no_code_of_plugins_or_commands():
     places = {"mesos__": "lib/mesos/libmuster-mesos.so", "v0_": "plugins/api_mesos_v0.so", "scheduler_step": "plugins/framework_apps.so", "cli_": "muster"}
+    options = {option["name"]: option["value"] for option in json.loads((BUILD / "meson-info/intro-buildoptions.json").read_text())}
+    if options["fuzz"]:  # such a build links that library statically
+        places["mesos__"] = "plugins/api_mesos_v1.so"
     in_daemon = symbols(BUILD / "core/muster")
     check("master_step" in in_daemon, "nm shows the daemon's own functions")
     for prefix, home in places.items():
@@ -153,6 +157,7 @@ def a_host_that_joins_learns_where_the_masters_are():
 def build_few_plugins():
     """Build beside the main build. The folder stays, so the next run need not compile again."""
     build = BUILD / "few-plugins"
+    os.environ.pop("LD_LIBRARY_PATH", None)  # Meson names the libraries of the main build there
     if not (build / "build.ninja").exists():
         output("meson", "setup", build, ROOT, "-Dtests=false", "-Doptimization=0", "-Ddebug=false", "-Dplugins=" + ",".join(FEW))
     output("ninja", "-C", build)
