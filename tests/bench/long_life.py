@@ -80,7 +80,7 @@ def run(table, quick):
     """The log of the plugins' store takes longest to reach its limit."""
     cluster.use_cheaper_programs()
     with Cluster(flags=FLAGS, docker="") as c:
-        live(c, table, 85 if quick else 350, 2)
+        live(c, table, 85 if quick else 600, 2)
 
 
 def with_short_lists(table, quick):
