@@ -182,6 +182,12 @@ enum mu_host_state {
     MU_HOST_TAKES_TASKS = 1u << 1,
     /* The agent must be left, and other frameworks still have tasks on it. */
     MU_HOST_HAS_OTHERS = 1u << 2,
+    /* core/master/machine/agents/silence.h explains the next three. */
+    MU_HOST_IS_SILENT = 1u << 3,
+    MU_HOST_SEEMS_DEAD = 1u << 4,
+    MU_HOST_IS_OVERDUE = 1u << 5,
+    /* The agent has not registered with this leader. Only the registry knows it. */
+    MU_HOST_IS_AWAITED = 1u << 6,
 };
 
 /* `latest_state` of a PREPARE that asks for the digest of an image. */

@@ -329,6 +329,8 @@ struct mu_app_row {
     const char *author; /* since 0.10: the principal of this version; NULL: not known */
     /* Since 0.10, of the same release as release_failure would be; NULL: none. */
     const struct mu_evidence *evidence;
+    /* Since 0.11: how many of `running`, `healthy` and `unhealthy` have is_unknown. */
+    uint32_t unknown, unknown_healthy, unknown_unhealthy;
 };
 /* Since 0.6: a container of an instance of a pod. */
 struct mu_container_row {
@@ -411,6 +413,14 @@ enum mu_wait {
     MU_WAIT_LAUNCH,      /* the launch of more instances of an app */
     MU_WAIT_JOB          /* a job that runs before an app's release */
 };
+
+/* Since 0.11. Why the leader has not heard from an agent for some seconds. */
+enum mu_silence {
+    MU_SILENCE_NONE,
+    MU_SILENCE_NO_ANSWER,    /* it has stopped answering, as after a loss of power */
+    MU_SILENCE_DISCONNECTED, /* it has closed its link, as at a restart of the agent */
+    MU_SILENCE_AWAITED       /* it has not reported to this leader */
+};
 struct mu_app_task_row {
     const char *id, *app_id, *agent_id, *host, *ip;
     uint32_t state;
@@ -431,6 +441,11 @@ struct mu_app_task_row {
     bool is_canary;                 /* since 0.9 */
     const struct mu_named *named;   /* since 0.10, of waiting_for; NULL: nobody */
     uint32_t wait;                  /* since 0.10: enum mu_wait */
+    /* Since 0.11. `state` and the health are only the last news: the task's host is
+     * silent, or has not reported the task to this leader. */
+    bool is_unknown;
+    /* Since 0.11. The app does not count the task, and starts another in its place. */
+    bool is_replaced;
 };
 /* Since 0.9. A task of the app scheduler, or the volumes of one instance, that the
  * registry has never known and that no app has adopted. */
@@ -584,6 +599,12 @@ struct mu_agent_row {
     size_t capability_count;
     bool routes_traffic; /* since 0.9: see route_traffic() in <muster/traffic.h> */
     const struct mu_named *named; /* since 0.10, of waiting_for; NULL: nobody */
+    /* The next members exist since 0.11, in MU_Q_AGENTS only. */
+    uint32_t silence; /* enum mu_silence */
+    /* The silence lasts so long that instances get stand-ins, if their apps allow it. */
+    bool seems_dead;
+    /* Wall clock; 0: not silent. The agent's last message, or else the election. */
+    int64_t silent_since_ms;
 };
 struct mu_framework_row {
     const char *id, *name, *user, *role, *hostname, *principal, *webui_url;
