@@ -390,7 +390,7 @@ static bool same_policy(const struct mu_app *a, const struct mu_app *b)
            x->expunge_after_ms == y->expunge_after_ms &&
            a->kill_oldest_first == b->kill_oldest_first &&
            a->every_host == b->every_host && a->may_end_at_start == b->may_end_at_start &&
-           same_release(&a->release, &b->release) &&
+           a->never_twice == b->never_twice && same_release(&a->release, &b->release) &&
            a->traffic_action == b->traffic_action &&
            a->traffic_min_requests == b->traffic_min_requests &&
            a->traffic_slow_ms == b->traffic_slow_ms &&
@@ -430,5 +430,13 @@ bool mu_app_same_config(const struct mu_app *a, const struct mu_app *b)
            a->has_reachable_from == b->has_reachable_from &&
            mu_strings_equal(&a->reachable_from, &b->reachable_from) &&
            mu_strings_equal(&a->aliases, &b->aliases) &&
-           texts_equal(a->backup_json, b->backup_json);
+           texts_equal(a->backup_json, b->backup_json) &&
+           a->quick_failover == b->quick_failover;
+}
+
+bool app_wants_stand_ins(const struct mu_app *a)
+{
+    return a->quick_failover && !app_is_tied(a) && a->borrows.count == 0 &&
+           !a->every_host && !a->unreachable.disabled &&
+           a->unreachable.inactive_after_ms == 0;
 }

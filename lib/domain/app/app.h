@@ -12,8 +12,8 @@
 bool app_same_task(const struct mu_app *a, const struct mu_app *b);
 /* Like app_same_task(), but the tags of the images may stand for different digests. */
 bool app_same_task_by_tag(const struct mu_app *a, const struct mu_app *b);
-/* Like mu_app_same_config(), but ignore `expose`, `reachableFrom` and `aliases`, which
- * the scheduler only stores. */
+/* Like mu_app_same_config(), but ignore `expose`, `reachableFrom`, `aliases`, `backup`
+ * and `quickFailover`, whose change needs no release. */
 bool app_same_scheduling(const struct mu_app *a, const struct mu_app *b);
 /* Copy the entries of `expose` from src to dst, which must not have any yet. */
 void app_exposed_copy(struct mu_app *dst, const struct mu_app *src);
@@ -34,9 +34,12 @@ bool app_same_disks(const struct mu_app *a, const struct mu_app *b);
 /* Do the two volumes choose their disks in the same way? */
 bool app_same_disk_choice(const struct mu_persistent_volume *x,
                           const struct mu_persistent_volume *y);
-/* Does the app have volumes that only one task may use at a time? Then a new task must
- * not start before the old one has ended. */
+/* Does the app have volumes that only one task may use at a time, or `neverTwice`?
+ * Then a new task must not start before the old one has ended. */
 bool app_is_tied(const struct mu_app *a);
+/* May a stand-in start as soon as the host of an instance is silent? That needs
+ * `quickFailover`, and no member that forbids or delays a replacement. */
+bool app_wants_stand_ins(const struct mu_app *a);
 /* The name of the protocol in health checks and readiness checks, such as "MESOS_HTTP"
  * for a check with HTTP from inside the container. */
 const char *app_check_protocol_name(const struct mu_check *c);

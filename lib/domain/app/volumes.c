@@ -142,7 +142,7 @@ bool mu_external_volumes_equal(const struct mu_external_volumes *a,
 
 bool app_is_tied(const struct mu_app *a)
 {
-    bool tied = a->disk_count > 0;
+    bool tied = a->disk_count > 0 || a->never_twice;
     for (size_t i = 0; i < a->externals.count; i++) {
         tied = tied || !a->externals.v[i].is_shared;
     }

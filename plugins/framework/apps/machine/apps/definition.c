@@ -46,12 +46,13 @@ void app_define(struct scheduler *s, struct sched_app *a, const struct mu_app *d
     if (is_other) {
         queue_reset(s, a);
     }
+    bool has_other_rules = is_other || before->quick_failover != def->quick_failover;
     if (before != NULL) {
         mu_app_unref(before); /* the reference that s->tree held */
     }
     mu_app_unref(before);
     /* Decide again which tasks are outdated. Scaling does not change that. */
-    if (is_other) {
+    if (has_other_rules) {
         task_judge_all(s, a);
     } else {
         queue_places_changed(s, a);
