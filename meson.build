@@ -101,7 +101,7 @@ foreach name, ends : {'to_daemon': [get_option('prefix') / get_option('bindir'),
 endforeach
 inc_public = include_directories('core/include')
 inc_lib = include_directories('lib')
-inc_core = [include_directories('core'), inc_lib]
+inc_core = [include_directories('core', 'modes'), inc_lib]
 
 # If the web page is not built, the default of --api does not contain "ui".
 esbuild = find_program('esbuild', required: get_option('ui'))
@@ -143,6 +143,7 @@ muster_alert = executable('muster-alert', 'plugins/extension/alerts/program/main
 # The steps of the extension `certificates`.
 muster_certificate = executable('muster-certificate', certificate_sources, sanitizer_hooks, include_directories: inc_plugins,
     link_with: mu_system, dependencies: [loaded_deps, dep_json_routes, dep_ssl, dep_ldns], install: true, install_dir: libexecdir)
+subdir('modes')
 subdir('core')
 
 # The command line. Because of link_depends, everything that needs it also gets the daemon.

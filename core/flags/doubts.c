@@ -8,8 +8,8 @@
 
 #include "base/alloc.h"
 #include "base/nearest.h"
+#include "codec/resources_json.h"
 #include "flags/flags.h"
-#include "flags/resources_json.h"
 
 static const char *const standard[] = {"cpus", "mem", "disk", "ports", "gpus"};
 

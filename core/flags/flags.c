@@ -20,6 +20,7 @@
 #include "flags/options.h"
 #include "system/file.h"
 #include "system/log_sinks.h"
+#include "zk/zk_url.h"
 
 #define NAME_MAX_LEN 96u
 #define VALUE_FILE_MAX (1024u * 1024)
@@ -633,24 +634,6 @@ int flags_parse(struct flags *f,
 
 /* ---- showing ---- */
 
-/* Hide the user and the secret in zk://USER:SECRET@HOST:PORT,.../PATH. The secret may
- * contain any character except '/', even '@'. So the secret ends at the last '@' before
- * the path. */
-static void hide_zk_secret(struct mu_buf *shown)
-{
-    char *scheme = shown->data == NULL ? NULL : strstr(shown->data, "zk://");
-    if (scheme == NULL) {
-        return;
-    }
-    char *start = scheme + strlen("zk://");
-    const char *at = memrchr(start, '@', strcspn(start, "/"));
-    if (at != NULL) {
-        mu_auto_free char *rest = mu_xstrdup(at);
-        shown->len = (size_t)(start - shown->data);
-        (void)mu_buf_printf(shown, "***%s", rest);
-    }
-}
-
 void flags_each(const struct flags *f,
                 void (*cb)(void *arg, const char *full_name, const char *value),
                 void *arg)
@@ -669,7 +652,7 @@ void flags_each(const struct flags *f,
             cb(arg, e->full_name, "***");
         } else {
             (void)mu_buf_puts(&shown, text);
-            hide_zk_secret(&shown);
+            zk_url_hide_secret(&shown);
             rt_hide_credentials(&shown);
             cb(arg, e->full_name, mu_buf_str(&shown));
         }

@@ -6,9 +6,7 @@ runtime_sources += files(
     'foreign_flags.c',
     'options.c',
     'options_table.c',
-    'resources_json.c',
     'task_variables.c',
-    'zk_url.c',
 )
 
 # The defaults of the flags that choose plugins name only plugins that are built.

@@ -1,8 +1,6 @@
 /* See options.h; the tables are in options_table.c. */
 #include "flags/options.h"
 
-#include <net/if.h>
-#include <net/route.h>
 #include <netinet/in.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -19,12 +17,14 @@
 
 #include "base/alloc.h"
 #include "base/parse.h"
+#include "codec/resources_json.h"
 #include "domain/role_weights.h"
 #include "flags/built_plugins.h"
-#include "flags/resources_json.h"
-#include "flags/zk_url.h"
+#include "system/default_dir.h"
 #include "system/file.h"
+#include "system/host_address.h"
 #include "system/log_sinks.h"
+#include "zk/zk_url.h"
 
 /* The subcommands, and the roles that each of them starts. */
 static const struct {
@@ -748,172 +748,4 @@ void options_release(struct options *o)
     free(o->advertise_ip);
     free(o->hostname);
     *o = (struct options){0};
-}
-
-/* ---- the default --work_dir ---- */
-
-static bool is_absolute(const char *path)
-{
-    return path != NULL && path[0] == '/';
-}
-
-struct default_dir_env default_dir_env(void)
-{
-    /* NOLINTBEGIN(concurrency-mt-unsafe): no threads yet */
-    return (struct default_dir_env){.uid = getuid(),
-                                    .system = "/var/lib",
-                                    .state_home = getenv("XDG_STATE_HOME"),
-                                    .home = getenv("HOME"),
-                                    .tmp = getenv("TMPDIR")};
-    /* NOLINTEND(concurrency-mt-unsafe) */
-}
-
-/* Check the directory's owner, because any other user could have created the directory in
- * /tmp. */
-static bool is_own_dir(const char *path, uid_t uid)
-{
-    struct stat st;
-    return lstat(path, &st) == 0 && S_ISDIR(st.st_mode) && st.st_uid == uid;
-}
-
-static bool has_journal(const char *dir)
-{
-    mu_auto_free char *path = mu_xasprintf("%s/meta/agent.journal", dir);
-    return access(path, F_OK) == 0;
-}
-
-/* Return a directory that is not cleaned automatically, or NULL if this user has none. */
-static char *lasting_dir(const struct default_dir_env *env)
-{
-    if (env->uid == 0) {
-        return mu_xasprintf("%s/muster/agent", env->system);
-    }
-    if (is_absolute(env->state_home)) {
-        return mu_xasprintf("%s/muster", env->state_home);
-    }
-    return is_absolute(env->home) ? mu_xasprintf("%s/.local/state/muster", env->home)
-                                  : NULL;
-}
-
-char *default_dir_prepare(const struct default_dir_env *env, struct mu_error *err)
-{
-    mu_auto_free char *temporary = mu_xasprintf(
-        "%s/muster-%u", is_absolute(env->tmp) ? env->tmp : "/tmp", (unsigned)env->uid);
-    if (is_own_dir(temporary, env->uid) && has_journal(temporary)) {
-        return mu_steal(&temporary); /* an agent used it, and its tasks may still run */
-    }
-    mu_auto_free char *lasting = lasting_dir(env);
-    if (lasting != NULL && file_prepare_dir(lasting, err) == 0) {
-        if (env->uid != 0) { /* root's tasks may run as users who need access */
-            (void)chmod(lasting, 0700); /* if this fails, the mode stays as it is */
-        }
-        return mu_steal(&lasting);
-    }
-    (void)mkdir(temporary, 0700); /* the next line checks the result */
-    if (!is_own_dir(temporary, env->uid)) {
-        (void)mu_fail(err, MU_E_INVALID,
-                      "the default work_dir '%s' is not a directory of this user; give "
-                      "--work_dir",
-                      temporary);
-        return NULL;
-    }
-    return mu_steal(&temporary);
-}
-
-/* ---- this host's address ---- */
-
-#define ROUTES_MAX (1024u * 1024)
-
-/* Find the interface of the default route. Of several such routes, the kernel prefers the
- * one with the lowest metric. The columns are: Iface Destination Gateway Flags RefCnt Use
- * Metric Mask ... */
-static bool default_interface(const char *routes, char out_name[IF_NAMESIZE])
-{
-    unsigned best = 0;
-    bool is_found = false;
-    for (const char *line = routes; *line != '\0';) {
-        char name[IF_NAMESIZE];
-        unsigned destination, flags, metric, mask;
-        /* The kernel writes this file, so every number fits.
-         * NOLINTNEXTLINE(cert-err34-c) */
-        int read = sscanf(line, "%15s %x %*x %x %*d %*u %u %x", name, &destination,
-                          &flags, &metric, &mask);
-        bool is_default = read == 5 && destination == 0 && mask == 0 &&
-                          (flags & RTF_UP) != 0 && (flags & RTF_REJECT) == 0;
-        if (is_default && (!is_found || metric < best)) {
-            memcpy(out_name, name, sizeof(name));
-            best = metric;
-            is_found = true;
-        }
-        line += strcspn(line, "\n");
-        line += *line == '\n';
-    }
-    return is_found;
-}
-
-/* Docker, Podman, libvirt, LXC and Kubernetes give such names to the interfaces of their
- * networks. Other hosts cannot reach the addresses in these networks. */
-static bool is_inner_network(const char *name)
-{
-    static const char *const prefixes[] = {"docker", "br-",    "podman", "virbr",
-                                           "lxc",    "lxdbr",  "veth",   "cni",
-                                           "cali",   "flannel"};
-    for (size_t i = 0; i < MU_COUNT_OF(prefixes); i++) {
-        if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-const char *host_address_pick(const char *routes,
-                              const struct host_interface *interfaces,
-                              size_t count)
-{
-    char name[IF_NAMESIZE];
-    if (default_interface(routes, name)) {
-        for (size_t i = 0; i < count; i++) {
-            if (strcmp(interfaces[i].name, name) == 0) {
-                return interfaces[i].ip;
-            }
-        }
-    }
-    for (size_t i = 0; i < count; i++) {
-        if (!is_inner_network(interfaces[i].name)) {
-            return interfaces[i].ip;
-        }
-    }
-    /* All addresses belong to inner networks, but one of them is better than none. */
-    return count > 0 ? interfaces[0].ip : NULL;
-}
-
-char *host_address_find(void)
-{
-    uv_interface_address_t *list = NULL;
-    int count = 0;
-    if (uv_interface_addresses(&list, &count) != 0) {
-        return mu_xstrdup("127.0.0.1");
-    }
-    struct host_interface *interfaces =
-        mu_xcalloc((size_t)count + 1, sizeof(*interfaces));
-    char(*ips)[INET_ADDRSTRLEN] = mu_xcalloc((size_t)count + 1, sizeof(*ips));
-    size_t used = 0;
-    for (int i = 0; i < count; i++) {
-        const uv_interface_address_t *a = &list[i];
-        if (!a->is_internal && a->address.address4.sin_family == AF_INET &&
-            uv_ip4_name(&a->address.address4, ips[used], sizeof(ips[used])) == 0) {
-            interfaces[used] = (struct host_interface){a->name, ips[used]};
-            used++;
-        }
-    }
-    mu_auto_free char *routes = NULL;
-    /* If the file cannot be read, assume that there is no default route. */
-    struct mu_error err;
-    int status = file_read_text("/proc/net/route", ROUTES_MAX, &routes, &err);
-    const char *ip = host_address_pick(status < 0 ? "" : routes, interfaces, used);
-    char *out = mu_xstrdup(ip != NULL ? ip : "127.0.0.1");
-    uv_free_interface_addresses(list, count);
-    free(interfaces);
-    free(ips);
-    return out;
 }

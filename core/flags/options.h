@@ -124,49 +124,4 @@ MU_NODISCARD int options_resolve(uint32_t command,
                                  struct mu_buf *errors);
 void options_release(struct options *o);
 
-/* ---- the default --work_dir ---- */
-
-/* Chooses the directory for an agent's files when --work_dir is not given. Call these
- * functions only during start-up, before other threads exist. */
-
-/* The choice of the directory depends on these values. The strings may be NULL. */
-struct default_dir_env {
-    uid_t uid;
-    const char *system;     /* for root: /var/lib */
-    const char *state_home; /* XDG_STATE_HOME */
-    const char *home;       /* HOME */
-    const char *tmp;        /* TMPDIR */
-};
-
-/* Return the values of this process. The strings are borrowed from its environment. */
-struct default_dir_env default_dir_env(void);
-/* Choose the directory and create it if it is missing. The caller frees the result. If no
- * directory is usable, the result is NULL and err holds the reason. Programs such as
- * systemd-tmpfiles delete old files in temporary directories. So a temporary directory is
- * used only if an agent already has its journal there, or if no other place can be
- * written to. */
-char *default_dir_prepare(const struct default_dir_env *env, struct mu_error *err);
-
-/* ---- this host's address ---- */
-
-/* Finds the address at which other hosts reach this host. Muster calls this module only
- * during start-up, and only if no flag sets the address. */
-
-/* An interface with its IPv4 address. It is never a loopback address. */
-struct host_interface {
-    const char *name, *ip;
-};
-
-/* Return the address of the interface that the default route uses. Without such a route,
- * return the first address that does not belong to a network of containers or virtual
- * machines. If all addresses belong to such networks, return the first address. Return
- * NULL if the list is empty. routes is the content of /proc/net/route. This function has
- * no side effects. */
-const char *host_address_pick(const char *routes,
-                              const struct host_interface *interfaces,
-                              size_t count);
-/* Apply host_address_pick() to the routes and interfaces of this host. Return "127.0.0.1"
- * if the host has no other address. The caller frees the result. */
-char *host_address_find(void);
-
 #endif

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
-#include "process/find_leader.h"
-#include "process/log_tool.h"
+#include "leader/find_leader.h"
+#include "log/log_tool.h"
 #include "process/process.h"
 #include "process/startup.h"
 #include "system/crash.h"

@@ -16,12 +16,12 @@
 #include "base/vec.h"
 #include "flags/doubts.h"
 #include "flags/flags.h"
-#include "flags/zk_url.h"
 #include "join/secrets_key.h"
 #include "loader/loader.h"
 #include "process/host_names.h"
 #include "process/startup_help.h"
 #include "system/file.h"
+#include "zk/zk_url.h"
 
 #define TEXT_MAX (4u * 1024 * 1024)
 

@@ -7,7 +7,7 @@
 
 #include <muster/buf.h>
 
-#include "process/log_tool.h"
+#include "log/log_tool.h"
 #include "process/plugin_life.h"
 
 struct flags;

@@ -12,7 +12,7 @@
 #include "flags/foreign_flags.h"
 #include "flags/options.h"
 #include "loader/loader.h"
-#include "process/log_tool.h"
+#include "log/log_tool.h"
 #include "process/man_text.h"
 #include "process/version.h"
 

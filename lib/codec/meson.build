@@ -5,6 +5,7 @@ codec_sources = files(
     'kept_json.c',
     'message_json.c',
     'recordio.c',
+    'resources_json.c',
     'task_json.c',
     'volume_json.c',
 )

@@ -1,5 +1,6 @@
 # Sessions with ZooKeeper through libzookeeper_mt, for three plugins. This is not a plugin.
 zk_url_source = files('flags.c', 'url.c') # tests link these two alone
+mu_zk_url = static_library('mu_zk_url', 'zk_url.c', kwargs: lib_kwargs, link_with: mu_base) # for the daemon
 needs_zookeeper = false
 foreach name : ['all', 'election_zk', 'registry_zk', 'registry_replicated_log']
     needs_zookeeper = needs_zookeeper or name in get_option('plugins')

@@ -16,7 +16,7 @@ from cluster import Cluster, Process, check, request, wait
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(cluster.MUSTER).resolve().parent
 FEW = ["api_mesos", "containerizer_mesos", "election_in_memory", "framework_skeleton", "registry_in_memory"]
-# Lines of C in core/ and in the files of lib/ that the daemon links. This is the count of version 0.2.0. Do not raise it: a new feature is a plugin.
+# Lines of C in core/, modes/ and the files of lib/ that the daemon links. This is the count of version 0.2.0. Do not raise it: a new feature is a plugin.
 MAX_DAEMON_LINES = 99212
 # A build without tests compiles these folders in groups (lib/meson.build), so the daemon that users get links all their files.
 LINKED_WHOLE = ("base", "codec", "domain")
@@ -70,7 +70,7 @@ def count_daemon(root, build):
     """The lines of each folder."""
     linked = linked_files(root, build)
     lines = collections.Counter()
-    for path in {*(root / "core").rglob("*.[ch]"), *linked, *(source.with_suffix(".h") for source in linked)}:
+    for path in {*(root / "core").rglob("*.[ch]"), *(root / "modes").rglob("*.[ch]"), *linked, *(source.with_suffix(".h") for source in linked)}:
         top, folder = path.relative_to(root).parts[:2]
         if path.exists():
             lines[top if top == "core" else f"{top}/{folder}"] += path.read_bytes().count(b"\n")
@@ -92,10 +92,10 @@ def the_core_and_the_libraries_compile_only_their_own_files():
         top = pathlib.Path(target["defined_in"]).relative_to(ROOT).parts[0]
         sources = [pathlib.Path(path) for part in target["target_sources"] for path in part.get("sources", []) if not path.endswith("/sanitizer_hooks.c")]
         folders = {path.relative_to(ROOT).parts[0] for path in sources if not path.is_relative_to(BUILD) and path.is_relative_to(ROOT)}
-        if top in ("core", "lib", "cli", "plugins"):
+        if top in ("core", "modes", "lib", "cli", "plugins"):
             seen |= folders
             check(folders <= {top}, f"{target['name']} of {top}/ has sources of other folders", folders)
-    check(seen == {"core", "lib", "cli", "plugins"}, "each folder has targets", seen)
+    check(seen == {"core", "modes", "lib", "cli", "plugins"}, "each folder has targets", seen)
 
 
 def each_plugin_exports_one_symbol_and_only_few_are_locked():

@@ -36,7 +36,7 @@ LIBRARIES = {"uv.h", "ltdl.h", "jansson.h", "zlib.h", "llhttp.h", "zookeeper/zoo
              "cmocka.h", "seccomp.h", "sqlite3.h", "yaml.h"}
 LIBRARY_PREFIXES = ("curl/", "zookeeper/", "openssl/", "wslay/", "protobuf-c/", "ldns/")
 
-# For each folder: what it may include besides itself, <muster/...> and the C library. A word is a folder of core/ or lib/ with its
+# For each folder: what it may include besides itself, <muster/...> and the C library. A word is a folder of core/, modes/ or lib/ with its
 # subfolders, or a library's header. "locked" stands for <muster/locked/...>. The longest folder that matches a file counts.
 PURE = "base domain"
 ARROWS = {
@@ -78,16 +78,19 @@ ARROWS = {
     "core/agent/codec": f"{PURE} codec agent/machine jansson.h",
     "core/agent": f"locked {PURE} checks probe codec common system http flags link uv.h",
 
-    "core/remote": f"locked {PURE} common election link",
     "core/link": f"{PURE} codec common",
     "core/http": "base system tls uv.h curl/ llhttp.h zlib.h",
     "core/access": "base codec tls credentials http jansson.h",
     "core/journal": "base system uv.h",
     "core/host": "base system tls http journal uv.h",
-    "core/flags": f"{PURE} codec system uv.h jansson.h",
+    "core/flags": f"{PURE} codec system zk uv.h jansson.h",
     "core/loader": "locked base flags ltdl.h",
     "core/process": f"locked {PURE} store system tls credentials join access http journal host flags loader election/driver master/driver "
-                    "agent/driver remote uv.h",
+                    "agent/driver remote log leader zk uv.h",
+
+    "modes/remote": f"locked {PURE} common election link",
+    "modes/log": "base system journal uv.h",
+    "modes/leader": "base system zk flags host loader uv.h",
 
     "cli": "base common system credentials join backup definitions/json curl/ jansson.h yaml.h",
 
@@ -254,7 +257,7 @@ def is_let_off(lines, number, rule):
 def folder_of(path):
     """The longest folder of ARROWS that holds the file, or else the file's plugin. None for tests."""
     named = [folder for folder in ARROWS if path.startswith(folder + "/")]
-    match = re.match(r"(plugins/\w+/\w+|core/\w+|lib/\w+)/", path)
+    match = re.match(r"(plugins/\w+/\w+|core/\w+|modes/\w+|lib/\w+)/", path)
     return max(named, key=len) if named else match and match.group(1)
 
 
@@ -264,7 +267,7 @@ def resolve(root, path, name):
     name = name.replace("flags/built_plugins.h", "flags/meson.build")  # likewise
     name = name.replace("process/man_text.h", "process/muster.8.in")  # likewise
     plugin = "/".join(path.split("/")[:3])
-    for base in (posixpath.dirname(path), plugin, "core", "lib", "."):
+    for base in (posixpath.dirname(path), plugin, "core", "modes", "lib", "."):
         target = posixpath.normpath(posixpath.join(base, name))
         if (root / target).is_file():
             return target
@@ -295,7 +298,7 @@ def include_error(root, path, folder, name, is_system):
         return None
     if target in PARAMETER_HEADERS and "domain" in allowed + [folder.removeprefix("lib/")]:
         return None
-    places = [folder] + [f"{top}/{word}" for word in allowed for top in ("core", "lib")]
+    places = [folder] + [f"{top}/{word}" for word in allowed for top in ("core", "modes", "lib")]
     if any(target.startswith(place + "/") for place in places):
         return None
     return f"{folder} may include {', '.join(allowed) or 'its own headers'} only"

@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "codec/resources_json.h"
 #include "domain/reservation.h"
 #include "domain/resources_text.h"
-#include "flags/resources_json.h"
 #include "system/file.h"
 
 #define MIB ((uint64_t)1024 * 1024)

@@ -11,8 +11,8 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
-#include "flags/options.h"
 #include "lib/test_host.h"
+#include "system/default_dir.h"
 
 struct fixture {
     char root[64];

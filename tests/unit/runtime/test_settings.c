@@ -15,11 +15,12 @@
 
 #include "base/alloc.h"
 #include "base/flag_values.h"
+#include "codec/resources_json.h"
 #include "flags/flags.h"
 #include "flags/foreign_flags.h"
 #include "flags/options.h"
-#include "flags/resources_json.h"
-#include "flags/zk_url.h"
+#include "system/host_address.h"
+#include "zk/zk_url.h"
 
 #define MAX_WORDS 8
 

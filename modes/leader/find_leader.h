@@ -1,7 +1,7 @@
 /* Asks ZooKeeper once which master leads, for the command line (system/programs.h). The
  * plugin election_zk does the work, in an event loop of its own. Main thread. */
-#ifndef MU_PROCESS_FIND_LEADER_H
-#define MU_PROCESS_FIND_LEADER_H
+#ifndef MU_LEADER_FIND_LEADER_H
+#define MU_LEADER_FIND_LEADER_H
 
 #include "loader/loader.h"
 

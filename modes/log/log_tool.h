@@ -2,8 +2,8 @@
  * while no master uses these files. The plugin knows the format. The core gives the
  * plugin functions to read and replace journals, and prints the answer. Runs on the main
  * thread without a loop. */
-#ifndef MU_PROCESS_LOG_TOOL_H
-#define MU_PROCESS_LOG_TOOL_H
+#ifndef MU_LOG_LOG_TOOL_H
+#define MU_LOG_LOG_TOOL_H
 
 #include <muster/buf.h>
 #include <muster/flag.h>

@@ -1,5 +1,5 @@
 /* See log_tool.h. */
-#include "process/log_tool.h"
+#include "log/log_tool.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* See resources_json.h. */
-#include "flags/resources_json.h"
+#include "codec/resources_json.h"
 
 #include <errno.h>
 #include <string.h>

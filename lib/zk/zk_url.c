@@ -1,5 +1,5 @@
 /* See zk_url.h. */
-#include "flags/zk_url.h"
+#include "zk/zk_url.h"
 
 #include <string.h>
 #include <strings.h>
@@ -126,4 +126,19 @@ int zk_url_normalise(const char *text, char **out_url, struct mu_error *err)
     }
     mu_buf_release(&p.servers);
     return status;
+}
+
+void zk_url_hide_secret(struct mu_buf *shown)
+{
+    char *scheme = shown->data == NULL ? NULL : strstr(shown->data, "zk://");
+    if (scheme == NULL) {
+        return;
+    }
+    char *start = scheme + strlen("zk://");
+    const char *at = memrchr(start, '@', strcspn(start, "/"));
+    if (at != NULL) {
+        mu_auto_free char *rest = mu_xstrdup(at);
+        shown->len = (size_t)(start - shown->data);
+        (void)mu_buf_printf(shown, "***%s", rest);
+    }
 }

@@ -1,5 +1,5 @@
 /* See find_leader.h. */
-#include "process/find_leader.h"
+#include "leader/find_leader.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -12,9 +12,9 @@
 
 #include "base/alloc.h"
 #include "flags/flags.h"
-#include "flags/zk_url.h"
 #include "host/host.h"
 #include "system/programs.h"
+#include "zk/zk_url.h"
 
 enum { URL_MAX = 128 * 1024 };
 

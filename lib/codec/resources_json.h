@@ -1,7 +1,7 @@
 /* Converts the JSON form of --resources, which Mesos also accepts, to the text form. The
  * functions have no side effects, and any thread may call them. */
-#ifndef MU_FLAGS_RESOURCES_JSON_H
-#define MU_FLAGS_RESOURCES_JSON_H
+#ifndef MU_CODEC_RESOURCES_JSON_H
+#define MU_CODEC_RESOURCES_JSON_H
 
 #include <muster/resources.h>
 

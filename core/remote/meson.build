@@ -1,4 +1,0 @@
-runtime_sources += files(
-    'remote_master.c',
-    'scheduler_client.c',
-)

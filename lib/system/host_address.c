@@ -1,0 +1,110 @@
+/* See host_address.h. */
+#include "system/host_address.h"
+
+#include <net/if.h>
+#include <net/route.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <uv.h>
+
+#include "base/alloc.h"
+#include "system/file.h"
+
+#define ROUTES_MAX (1024u * 1024)
+
+/* Find the interface of the default route. Of several such routes, the kernel prefers the
+ * one with the lowest metric. The columns are: Iface Destination Gateway Flags RefCnt Use
+ * Metric Mask ... */
+static bool default_interface(const char *routes, char out_name[IF_NAMESIZE])
+{
+    unsigned best = 0;
+    bool is_found = false;
+    for (const char *line = routes; *line != '\0';) {
+        char name[IF_NAMESIZE];
+        unsigned destination, flags, metric, mask;
+        /* The kernel writes this file, so every number fits.
+         * NOLINTNEXTLINE(cert-err34-c) */
+        int read = sscanf(line, "%15s %x %*x %x %*d %*u %u %x", name, &destination,
+                          &flags, &metric, &mask);
+        bool is_default = read == 5 && destination == 0 && mask == 0 &&
+                          (flags & RTF_UP) != 0 && (flags & RTF_REJECT) == 0;
+        if (is_default && (!is_found || metric < best)) {
+            memcpy(out_name, name, sizeof(name));
+            best = metric;
+            is_found = true;
+        }
+        line += strcspn(line, "\n");
+        line += *line == '\n';
+    }
+    return is_found;
+}
+
+/* Docker, Podman, libvirt, LXC and Kubernetes give such names to the interfaces of their
+ * networks. Other hosts cannot reach the addresses in these networks. */
+static bool is_inner_network(const char *name)
+{
+    static const char *const prefixes[] = {"docker", "br-",    "podman", "virbr",
+                                           "lxc",    "lxdbr",  "veth",   "cni",
+                                           "cali",   "flannel"};
+    for (size_t i = 0; i < MU_COUNT_OF(prefixes); i++) {
+        if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const char *host_address_pick(const char *routes,
+                              const struct host_interface *interfaces,
+                              size_t count)
+{
+    char name[IF_NAMESIZE];
+    if (default_interface(routes, name)) {
+        for (size_t i = 0; i < count; i++) {
+            if (strcmp(interfaces[i].name, name) == 0) {
+                return interfaces[i].ip;
+            }
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (!is_inner_network(interfaces[i].name)) {
+            return interfaces[i].ip;
+        }
+    }
+    /* All addresses belong to inner networks, but one of them is better than none. */
+    return count > 0 ? interfaces[0].ip : NULL;
+}
+
+char *host_address_find(void)
+{
+    uv_interface_address_t *list = NULL;
+    int count = 0;
+    if (uv_interface_addresses(&list, &count) != 0) {
+        return mu_xstrdup("127.0.0.1");
+    }
+    struct host_interface *interfaces =
+        mu_xcalloc((size_t)count + 1, sizeof(*interfaces));
+    char(*ips)[INET_ADDRSTRLEN] = mu_xcalloc((size_t)count + 1, sizeof(*ips));
+    size_t used = 0;
+    for (int i = 0; i < count; i++) {
+        const uv_interface_address_t *a = &list[i];
+        if (!a->is_internal && a->address.address4.sin_family == AF_INET &&
+            uv_ip4_name(&a->address.address4, ips[used], sizeof(ips[used])) == 0) {
+            interfaces[used] = (struct host_interface){a->name, ips[used]};
+            used++;
+        }
+    }
+    mu_auto_free char *routes = NULL;
+    /* If the file cannot be read, assume that there is no default route. */
+    struct mu_error err;
+    int status = file_read_text("/proc/net/route", ROUTES_MAX, &routes, &err);
+    const char *ip = host_address_pick(status < 0 ? "" : routes, interfaces, used);
+    char *out = mu_xstrdup(ip != NULL ? ip : "127.0.0.1");
+    uv_free_interface_addresses(list, count);
+    free(interfaces);
+    free(ips);
+    return out;
+}
