@@ -40,6 +40,28 @@ struct mu_interface {
     const void *table;
 };
 
+/* Since 0.11. What the core must know of a plugin before the plugin exists as an
+ * instance. */
+enum mu_plugin_traits {
+    /* An election that knows only its own process, so that each master would lead. */
+    MU_TRAIT_ALONE = 1u << 0,
+    /* A containerizer that takes only tasks with a container of the type DOCKER. */
+    MU_TRAIT_ONE_TYPE = 1u << 1,
+    /* A containerizer that applies a task's linux_info and mounts files into the task. */
+    MU_TRAIT_CONFINES = 1u << 2,
+};
+
+/* Since 0.11. The process in which a plugin is about to run, for check_flags(). */
+struct mu_setup {
+    uint32_t struct_size;
+    bool is_master;
+    bool has_work_dir; /* --work_dir is given */
+    /* The process has an election without MU_TRAIT_ALONE. */
+    bool has_shared_election;
+};
+
+struct mu_buf;
+
 struct mu_plugin {
     uint32_t magic;
     uint16_t abi_major, abi_minor; /* of the plugin's headers */
@@ -63,6 +85,18 @@ struct mu_plugin {
     /* Only for extensions: enum mu_roles. A process loads the extension if it has one of
      * these roles. */
     uint32_t roles;
+    /* The members below exist since 0.11. */
+    /* Optional (NULL). Check the flags before any plugin is created, without I/O. Append
+     * one line to `errors` for each mistake. The process then does not start, and the
+     * user sees these lines together with all other mistakes of the command line. */
+    void (*check_flags)(const struct mu_flags *values,
+                        const struct mu_setup *setup,
+                        struct mu_buf *errors);
+    /* Only for elections, optional (NULL). The full name of the flag that says where the
+     * election takes place, such as "etcd_url". A process that finds no leader names it.
+     */
+    const char *address_flag;
+    uint32_t traits; /* enum mu_plugin_traits */
 };
 
 #ifdef MU_STATIC_PLUGINS /* libltdl looks for <module>_LTX_<symbol> first */

@@ -146,7 +146,15 @@ struct mu_registry_ops {
                    struct mu_error *err);
     /* Apply all of `ops` or none of them. The plugin copies `ops`. If this returns an
      * error, cb never runs: -E2BIG (a key or value is too long; the error text names the
-     * key), MU_E_INVALID (recover has not succeeded yet). */
+     * key), MU_E_INVALID (recover has not succeeded yet).
+     *
+     * A key may occur several times in `ops`. The operations apply in their order, so the
+     * last one wins.
+     *
+     * The owner never splits a commit, and `count` has no limit: a release of 70 apps has
+     * about 140 keys. If the back end limits its transactions, stage the operations, and
+     * make them valid with one last write. A plugin that has a largest commit refuses a
+     * larger one with -E2BIG, changes nothing, and names the limit in the error text. */
     int (*commit)(struct mu_registry_store *s,
                   const struct mu_registry_op *ops,
                   size_t count,
