@@ -303,8 +303,9 @@ struct mu_app {
     /* Since 0.10. The members of entries of `expose` that struct mu_exposed has no room
      * for. The key is the entry's index in decimal, and the value a JSON object. */
     struct mu_pairs exposed_options;
-    /* Since 0.11. A change of these two restarts no instance. */
+    /* Since 0.11. A change of these three restarts no instance. */
     bool quick_failover; /* an instance on a silent host is replaced within seconds */
+    bool keeps_spread;   /* a surplus ends on the hosts with the most instances */
     /* A successor starts only after the instance is known to have ended. `unreachable`
      * is then disabled, and `upgrade` allows no extra instance. */
     bool never_twice;

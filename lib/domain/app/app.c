@@ -431,7 +431,7 @@ bool mu_app_same_config(const struct mu_app *a, const struct mu_app *b)
            mu_strings_equal(&a->reachable_from, &b->reachable_from) &&
            mu_strings_equal(&a->aliases, &b->aliases) &&
            texts_equal(a->backup_json, b->backup_json) &&
-           a->quick_failover == b->quick_failover;
+           a->quick_failover == b->quick_failover && a->keeps_spread == b->keeps_spread;
 }
 
 bool app_wants_stand_ins(const struct mu_app *a)

@@ -12,8 +12,8 @@
 bool app_same_task(const struct mu_app *a, const struct mu_app *b);
 /* Like app_same_task(), but the tags of the images may stand for different digests. */
 bool app_same_task_by_tag(const struct mu_app *a, const struct mu_app *b);
-/* Like mu_app_same_config(), but ignore `expose`, `reachableFrom`, `aliases`, `backup`
- * and `quickFailover`, whose change needs no release. */
+/* Like mu_app_same_config(), but ignore `expose`, `reachableFrom`, `aliases`, `backup`,
+ * `quickFailover` and `keepSpread`, whose change needs no release. */
 bool app_same_scheduling(const struct mu_app *a, const struct mu_app *b);
 /* Copy the entries of `expose` from src to dst, which must not have any yet. */
 void app_exposed_copy(struct mu_app *dst, const struct mu_app *src);
