@@ -15,12 +15,12 @@
 #include "base/flag_values.h"
 #include "base/nearest.h"
 #include "base/vec.h"
+#include "flags/defaults.h"
 #include "flags/environment.h"
 #include "flags/foreign_flags.h"
 #include "flags/options.h"
 #include "system/file.h"
 #include "system/log_sinks.h"
-#include "zk/zk_url.h"
 
 #define NAME_MAX_LEN 96u
 #define VALUE_FILE_MAX (1024u * 1024)
@@ -532,14 +532,15 @@ static bool is_outvoted(const struct parse *p,
                         const struct entry *e,
                         uint32_t source)
 {
-    bool is_zk = strcmp(e->full_name, "zk") == 0;
+    bool is_zk = strcmp(e->full_name, plugin_defaults.service.flag) == 0;
     /* `muster scheduler` needs both flags: --zk for its own election, and --master to
      * find the masters. */
     if ((!is_zk && strcmp(e->full_name, "master") != 0) ||
         p->f->command == OPTIONS_SCHEDULER) {
         return false;
     }
-    const struct entry *other = find(p->f, is_zk ? "master" : "zk");
+    const struct entry *other =
+        find(p->f, is_zk ? "master" : plugin_defaults.service.flag);
     bool is_agent = p->f->command == OPTIONS_AGENT;
     if (other == NULL || (is_zk && !is_agent)) {
         return false; /* a master uses --zk for the election in any case */
@@ -652,7 +653,7 @@ void flags_each(const struct flags *f,
             cb(arg, e->full_name, "***");
         } else {
             (void)mu_buf_puts(&shown, text);
-            zk_url_hide_secret(&shown);
+            plugin_defaults.service.hide_secret(&shown);
             rt_hide_credentials(&shown);
             cb(arg, e->full_name, mu_buf_str(&shown));
         }

@@ -1,4 +1,5 @@
 runtime_sources += files(
+    'defaults.c',
     'doubts.c',
     'environment.c',
     'flags.c',

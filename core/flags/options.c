@@ -20,11 +20,13 @@
 #include "codec/resources_json.h"
 #include "domain/role_weights.h"
 #include "flags/built_plugins.h"
+#include "flags/defaults.h"
 #include "system/default_dir.h"
 #include "system/file.h"
 #include "system/host_address.h"
 #include "system/log_sinks.h"
-#include "zk/zk_url.h"
+
+static const struct default_service *const service = &plugin_defaults.service;
 
 /* The subcommands, and the roles that each of them starts. */
 static const struct {
@@ -187,48 +189,45 @@ select_list(struct check *c, const char *flag, const char *out[OPTIONS_PLUGINS_M
 const char *options_master_url(const struct mu_flags *flags)
 {
     const char *master = mu_flags_string(flags, "master");
-    return zk_url_is(master) ? master : NULL;
+    return service->is_url(master) ? master : NULL;
 }
 
-static bool wants_zk(const struct mu_flags *flags)
+static bool wants_service(const struct mu_flags *flags)
 {
-    return mu_flags_string(flags, "zk") != NULL || options_master_url(flags) != NULL;
+    return mu_flags_string(flags, service->flag) != NULL ||
+           options_master_url(flags) != NULL;
 }
 
-static bool is_zk(const char *plugin)
+static bool is_service_election(const char *plugin)
 {
-    return plugin != NULL && strcmp(plugin, "zk") == 0;
+    return plugin != NULL && strcmp(plugin, service->election) == 0;
 }
 
 /* `muster scheduler` uses --zk for the election among app schedulers, and --master to
  * find the masters. */
 static void select_for_scheduler(struct check *c, struct options_selection *out)
 {
-    bool has_zk = mu_flags_string(c->flags, "zk") != NULL;
-    bool has_dir = mu_flags_string(c->flags, "work_dir") != NULL;
+    bool has_url = mu_flags_string(c->flags, service->flag) != NULL;
     if (out->election == NULL) {
-        out->election = has_zk ? "zk" : "in_memory";
+        out->election = has_url ? service->election : plugin_defaults.lone_election;
     }
-    out->master_election = options_master_url(c->flags) != NULL ? "zk" : NULL;
+    out->master_election =
+        options_master_url(c->flags) != NULL ? service->election : NULL;
     out->app_registry = mu_flags_string(c->flags, "app_registry");
     if (out->app_registry == NULL) {
-        out->app_registry = has_zk ? "zk" : "replicated_log";
-    }
-    if (strcmp(out->app_registry, "replicated_log") == 0 && !has_dir) {
-        complain(c, "muster scheduler needs a place for its apps: "
-                    "--zk=zk://HOST:PORT,.../marathon, or --work_dir=DIR if it runs on "
-                    "one host only");
+        out->app_registry = has_url ? service->registry : plugin_defaults.disk_registry;
     }
 }
 
 static const char *default_registry(const struct mu_flags *flags, const char *election)
 {
-    if (is_zk(election)) {
-        return "zk"; /* other masters cannot read this master's disk */
+    if (is_service_election(election)) {
+        return service->registry; /* other masters cannot read this master's disk */
     }
     /* The replicated log needs a directory. Without --work_dir, the master keeps its
      * records in memory only. */
-    return mu_flags_string(flags, "work_dir") != NULL ? "replicated_log" : "in_memory";
+    return mu_flags_string(flags, "work_dir") != NULL ? plugin_defaults.disk_registry
+                                                      : plugin_defaults.memory_registry;
 }
 
 static void select_registries(const struct mu_flags *flags, struct options_selection *out)
@@ -237,16 +236,16 @@ static void select_registries(const struct mu_flags *flags, struct options_selec
     if (out->registry == NULL) {
         out->registry = default_registry(flags, out->election);
     }
-    if (strcmp(out->registry, "log_storage") == 0) {
-        out->registry = "replicated_log"; /* Mesos accepts both names */
-    }
+    out->registry = defaults_registry_name(out->registry);
     out->app_registry = mu_flags_string(flags, "app_registry");
     if (out->app_registry == NULL) {
         /* The registry holds the only copy of the apps, so that copy must outlive the
          * master. If the master's registry is in memory and the masters share a
          * ZooKeeper, store the apps in ZooKeeper. */
-        bool is_lost = strcmp(out->registry, "in_memory") == 0;
-        out->app_registry = is_lost && is_zk(out->election) ? "zk" : out->registry;
+        bool is_lost = strcmp(out->registry, plugin_defaults.memory_registry) == 0;
+        out->app_registry = is_lost && is_service_election(out->election)
+                                ? service->registry
+                                : out->registry;
     }
 }
 
@@ -279,10 +278,11 @@ int options_select(uint32_t command,
     out->election = mu_flags_string(flags, "election");
     if (command == OPTIONS_SCHEDULER) {
         select_for_scheduler(&c, out);
-    } else if (out->election == NULL && wants_zk(flags)) {
-        out->election = "zk";
+    } else if (out->election == NULL && wants_service(flags)) {
+        out->election = service->election;
     } else if (out->election == NULL && is_master(command)) {
-        out->election = "in_memory"; /* an agent with a fixed master needs no election */
+        /* An agent with a fixed master needs no election. */
+        out->election = plugin_defaults.lone_election;
     }
     if (is_master(command)) {
         select_registries(flags, out);
@@ -307,32 +307,33 @@ int options_select(uint32_t command,
 
 /* Return the normalized URL, which the caller frees. Return NULL if the flag is missing
  * or its value is invalid. */
-static char *check_zk_url(struct check *c, const char *flag)
+static char *check_service_url(struct check *c, const char *flag)
 {
     const char *url = mu_flags_string(c->flags, flag);
     char *out = NULL;
     struct mu_error err;
-    if (url != NULL && zk_url_normalise(url, &out, &err) < 0) {
+    if (url != NULL && service->normalise(url, &out, &err) < 0) {
         complain(c, "--%s: %s", flag, err.text);
     }
     return out;
 }
 
 /* Check --zk, and --master if it is a zk:// URL. */
-static void check_zk_urls(struct check *c)
+static void check_service_urls(struct check *c)
 {
-    mu_auto_free char *zk = check_zk_url(c, "zk");
+    mu_auto_free char *zk = check_service_url(c, service->flag);
     mu_auto_free char *master =
-        options_master_url(c->flags) == NULL ? NULL : check_zk_url(c, "master");
+        options_master_url(c->flags) == NULL ? NULL : check_service_url(c, "master");
     /* Both URLs are normalized, so they can be compared as strings. */
     bool is_same = zk == NULL || master == NULL || strcmp(zk, master) == 0;
     if (is_same && zk != NULL && master != NULL && c->command == OPTIONS_SCHEDULER) {
         complain(c,
-                 "--master and --zk have the same path; the app schedulers need one of "
-                 "their own, such as /marathon");
+                 "--master and --%s have the same path; the app schedulers need one of "
+                 "their own, such as /marathon",
+                 service->flag);
     } else if (!is_same && c->command != OPTIONS_SCHEDULER) {
-        complain(c,
-                 "--master and --zk name different servers or paths; give one of them");
+        complain(c, "--master and --%s name different servers or paths; give one of them",
+                 service->flag);
     }
 }
 
@@ -413,51 +414,6 @@ static void check_weights(struct check *c)
     }
 }
 
-static void check_zk(struct check *c, const struct options_selection *plugins)
-{
-    check_zk_urls(c);
-    bool has_url = c->command == OPTIONS_SCHEDULER
-                       ? mu_flags_string(c->flags, "zk") != NULL
-                       : wants_zk(c->flags);
-    if (is_zk(plugins->election) && !has_url) {
-        complain(c, "--election=zk needs the servers: --zk=zk://HOST:PORT,.../PATH");
-    }
-}
-
-/* The masters can share a replicated log only if all of them use the right quorum. Only
- * the user knows how many masters there are, so --quorum is required. */
-static void check_log_is_shared(struct check *c)
-{
-    if (!mu_flags_is_set(c->flags, "quorum")) {
-        complain(c, "registry replicated_log with an election between masters needs "
-                    "--quorum: 1 for one master alone, 2 for three, 3 for five (or use "
-                    "--registry=zk, the default, which needs none)");
-    }
-}
-
-static void check_registries(struct check *c, const struct options_selection *plugins)
-{
-    bool has_log =
-        (plugins->registry != NULL && strcmp(plugins->registry, "replicated_log") == 0) ||
-        (plugins->app_registry != NULL &&
-         strcmp(plugins->app_registry, "replicated_log") == 0);
-    /* With the election in_memory there is only one master, so --quorum may be left
-     * out. */
-    if (has_log && plugins->election != NULL &&
-        strcmp(plugins->election, "in_memory") != 0) {
-        check_log_is_shared(c);
-    } else if (has_log && mu_flags_int(c->flags, "quorum") > 1) {
-        complain(c, "--quorum above 1 is for several masters, but they have no election, "
-                    "so each of them would lead and depose the others. --log_peers only "
-                    "says where the replicas are. Give all masters "
-                    "--zk=zk://HOST:PORT,.../PATH, and do not use --election=in_memory");
-    }
-    if (has_log && plugins->registry != NULL &&
-        mu_flags_string(c->flags, "work_dir") == NULL) {
-        complain(c, "--work_dir needed for replicated log based registry");
-    }
-}
-
 static void check_agent(struct check *c)
 {
     const char *text = mu_flags_string(c->flags, "resources");
@@ -515,19 +471,20 @@ static char *resolve_fixed_master(struct check *c,
     bool is_scheduler = c->command == OPTIONS_SCHEDULER;
     /* Only agents and schedulers have fixed masters. The default of an agent's --master
      * is used only if no election is chosen. */
-    if ((c->command != OPTIONS_AGENT && !is_scheduler) || zk_url_is(master) ||
+    if ((c->command != OPTIONS_AGENT && !is_scheduler) || service->is_url(master) ||
         (!is_scheduler && plugins->election != NULL && !is_given)) {
         return NULL;
     }
-    if (!is_scheduler && mu_flags_string(c->flags, "zk") != NULL) {
-        complain(c, "--master names one master and --zk an election; give one of them");
+    if (!is_scheduler && mu_flags_string(c->flags, service->flag) != NULL) {
+        complain(c, "--master names one master and --%s an election; give one of them",
+                 service->flag);
     }
     char *masters = read_masters(master);
     if (masters == NULL) {
         /* The value may be a mistyped zk:// URL, which can contain a secret. */
         bool may_be_secret = strchr(master, '@') != NULL;
-        complain(c, "--master: '%s' is neither HOST:PORT,... nor zk://HOST:PORT,.../PATH",
-                 may_be_secret ? "***" : master);
+        complain(c, "--master: '%s' is neither HOST:PORT,... nor %s",
+                 may_be_secret ? "***" : master, service->form);
     }
     return masters;
 }
@@ -719,14 +676,11 @@ int options_resolve(uint32_t command,
     c.failed = options_select(command, flags, &out->plugins, errors) < 0;
     out->roles = out->plugins.roles;
     c.failed = !options_check_ranges(command, flags, errors) || c.failed;
-    check_zk(&c, &out->plugins);
+    check_service_urls(&c);
     check_security(&c);
     if (is_master(command)) {
         check_removals(&c);
         check_weights(&c);
-    }
-    if (has_scheduler(command)) {
-        check_registries(&c, &out->plugins);
     }
     if (is_agent(command)) {
         check_agent(&c);

@@ -152,7 +152,7 @@ static const char *const private_domains[] = {
     "lan",
     "intranet",
     /* The domains of the cluster's own name server. */
-    "mesos",
+    "mesos", /* NOLINT(back-end): a domain */
     "muster",
 };
 

@@ -17,6 +17,7 @@
 #include "flags/flags.h"
 #include "flags/task_variables.h"
 #include "host/host.h"
+#include "loader/declared.h"
 #include "process/executor_tokens.h"
 #include "process/plugin_life.h"
 #include "process/version.h"
@@ -43,14 +44,13 @@ bool agent_role_needs_detector(const struct roles *r)
 
 void agent_role_create_detector(struct roles *r)
 {
-    const struct mu_flags *f = r->runtime->options->flags;
-    /* The election's URL can come from --master=zk://... or from --zk. */
-    const char *url = options_master_url(f);
+    const char *flag = declared_address_flag(r->runtime->election->plugin);
     const struct leader_detector_config cfg = {
         .host = r->host,
         .ops = r->runtime->election->plugin->ops,
         .instance = r->runtime->election->instance,
-        .where = url != NULL ? url : mu_flags_string(f, "zk"),
+        .flag = flag,
+        .where = flag != NULL ? flags_text(r->runtime->flags, flag) : NULL,
         .found = agent_role_set_leader,
         .arg = r,
     };
@@ -64,17 +64,19 @@ static void on_shutdown(void *arg, const char *text)
     r->runtime->request_stop(r->runtime, 0, text);
 }
 
-/* The first containerizer other than `docker` gets all tasks that are not Docker's. */
-static uint32_t confinement_abilities(const struct options *o)
+/* The first containerizer without MU_TRAIT_ONE_TYPE gets all tasks of the other types. */
+static uint32_t confinement_abilities(const struct runtime *rt)
 {
-    const char *name = "";
-    for (size_t i = o->plugins.containerizer_count; i-- > 0;) {
-        name = strcmp(o->plugins.containerizers[i], "docker") != 0
-                   ? o->plugins.containerizers[i]
-                   : name;
+    bool can_confine = false;
+    for (size_t i = 0; i < rt->options->plugins.containerizer_count; i++) {
+        const struct mu_plugin *p = rt->containerizers[i]->plugin;
+        if (!declared_trait(p, MU_TRAIT_ONE_TYPE)) {
+            can_confine = declared_trait(p, MU_TRAIT_CONFINES);
+            break;
+        }
     }
     return MU_CAN_LINUX_INFO | (geteuid() != 0 ? MU_LACKS_ROOT : 0u) |
-           (strcmp(name, "mesos") != 0 ? MU_LACKS_CONFINEMENT : 0u);
+           (can_confine ? 0u : MU_LACKS_CONFINEMENT);
 }
 
 static int agent_info_fill(struct roles *r, struct mu_error *err)
@@ -93,7 +95,7 @@ static int agent_info_fill(struct roles *r, struct mu_error *err)
      * `muster local`. */
     bool is_mapped = o->advertise_port != 0 && r->drivers.master == NULL;
     a->port = is_mapped ? o->advertise_port : r->runtime->agent_port;
-    a->abilities = AGENT_ABILITIES | confinement_abilities(o);
+    a->abilities = AGENT_ABILITIES | confinement_abilities(r->runtime);
     a->abilities |= mu_flags_duration_ms(o->flags, "volume_retention") ? MU_CAN_KEEP : 0;
     a->abilities |= r->calls.traffic != NULL ? MU_ROUTES_TRAFFIC : 0;
     a->abilities |= r->calls.secret_source != NULL ? MU_GETS_SECRETS : 0;

@@ -10,6 +10,7 @@
 #include "base/alloc.h"
 #include "election/driver/candidate.h"
 #include "election/driver/roster.h"
+#include "flags/defaults.h"
 #include "flags/flags.h"
 #include "journal/journal_file.h"
 #include "loader/loader.h"
@@ -18,18 +19,13 @@
 #include "process/roles.h"
 #include "store/warden.h"
 
-/* The registries whose place follows from the core's flags, and that flag. */
-static const struct {
-    const char *name, *flag;
-} others[] = {{"replicated_log", "work_dir"}, {"zk", "zk"}};
-
 struct backup_setup {
     struct runtime *rt;
     const struct role_drivers *drivers;
     struct warden *warden;
     /* The search that is running: */
     const char *store;
-    size_t other; /* index into `others` */
+    size_t other; /* index into `plugin_defaults.placed` */
     const struct mu_registry_ops *ops;
     void *search; /* NULL: the plugin owes no answer */
     bool has_state;
@@ -57,7 +53,8 @@ static bool report(struct backup_setup *b, int status, const char *text)
     if (!b->has_state && status >= 0) {
         return false;
     }
-    const char *name = others[b->other].name, *flag = others[b->other].flag;
+    const char *name = plugin_defaults.placed[b->other].name,
+               *flag = plugin_defaults.placed[b->other].flag;
     const char *what = is_for_master(b) ? "quotas or other settings" : b->store;
     mu_auto_free char *found =
         b->has_state
@@ -71,8 +68,9 @@ static bool report(struct backup_setup *b, int status, const char *text)
 /* NULL if that registry is the store's own, has no place, or is not installed. */
 static const struct mu_registry_ops *load_other(const struct backup_setup *b)
 {
-    const char *name = others[b->other].name;
-    const char *place = mu_flags_string(b->rt->options->flags, others[b->other].flag);
+    const char *name = plugin_defaults.placed[b->other].name;
+    const char *place =
+        mu_flags_string(b->rt->options->flags, plugin_defaults.placed[b->other].flag);
     const struct mu_plugin *plugin = NULL;
     const struct runtime_plugin *own =
         is_for_master(b) ? b->rt->registry : b->rt->app_registry;
@@ -95,7 +93,7 @@ static void search_on(struct backup_setup *b)
         .struct_size = sizeof(what),
         .host = b->rt->host,
         .store = b->store,
-        .zk_url = mu_flags_string(b->rt->options->flags, "zk"),
+        .zk_url = mu_flags_string(b->rt->options->flags, plugin_defaults.service.flag),
         .arg = b,
         .on_key = on_key,
         .done = on_search_done,
@@ -103,7 +101,7 @@ static void search_on(struct backup_setup *b)
         .zk_tls = flags_text(b->rt->flags, "zk_tls"),
         .zk_sasl = flags_text(b->rt->flags, "zk_sasl"),
     };
-    for (; b->other < MU_COUNT_OF(others); b->other++) {
+    for (; b->other < MU_COUNT_OF(plugin_defaults.placed); b->other++) {
         struct mu_error err = {0};
         b->ops = load_other(b);
         int rc = b->ops != NULL ? b->ops->search(&what, &b->search, &err) : 0;

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "flags/defaults.h"
 #include "http/http_server.h"
 #include "system/file.h"
 
@@ -41,7 +42,7 @@ static bool mark_if_new(const struct options *o, struct mu_buf *warnings)
     if (work_dir_has(o, NAMES_MARK)) {
         return true;
     }
-    if (work_dir_has(o, "meta") || work_dir_has(o, "replicated_log")) {
+    if (work_dir_has(o, "meta") || work_dir_has(o, plugin_defaults.disk_registry)) {
         return false;
     }
     struct mu_error err;

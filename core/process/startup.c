@@ -14,14 +14,15 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/vec.h"
+#include "flags/defaults.h"
 #include "flags/doubts.h"
 #include "flags/flags.h"
 #include "join/secrets_key.h"
+#include "loader/declared.h"
 #include "loader/loader.h"
 #include "process/host_names.h"
 #include "process/startup_help.h"
 #include "system/file.h"
-#include "zk/zk_url.h"
 
 #define TEXT_MAX (4u * 1024 * 1024)
 
@@ -290,19 +291,20 @@ static int select_and_load(struct startup *s,
 
 /* Plugins read ZooKeeper's address from --zk, so store the normalized URL there, even if
  * the user gave it with --master. An invalid URL is left unchanged, and options_resolve
- * reports the mistake. */
-static void hand_on_zk_url(struct startup *s)
+ * reports the mistake. Returns false for such a URL. */
+static bool hand_on_zk_url(struct startup *s)
 {
-    const char *url = mu_flags_string(s->core, "zk");
+    const char *url = mu_flags_string(s->core, plugin_defaults.service.flag);
     if (url == NULL && s->command != OPTIONS_SCHEDULER) {
         url = options_master_url(s->core);
     }
     mu_auto_free char *plain = NULL;
     struct mu_error err;
-    if (url != NULL && zk_url_normalise(url, &plain, &err) == 0) {
-        int status = flags_assign(s->flags, "zk", plain, &err);
+    if (url != NULL && plugin_defaults.service.normalise(url, &plain, &err) == 0) {
+        int status = flags_assign(s->flags, plugin_defaults.service.flag, plain, &err);
         MU_ASSERT(status == 0); /* the flag accepts any text */
     }
+    return url == NULL || plain != NULL;
 }
 
 /* `muster scheduler` follows the election of the masters at --master, and is a candidate
@@ -317,7 +319,8 @@ static int choose_master_election(struct startup *s,
     mu_auto_free char *url = NULL;
     struct mu_error err;
     /* A wrong URL has been reported already. */
-    if (name == NULL || zk_url_normalise(options_master_url(s->core), &url, &err) < 0) {
+    if (name == NULL ||
+        plugin_defaults.service.normalise(options_master_url(s->core), &url, &err) < 0) {
         return 0;
     }
     struct plugin_choice *choice = &s->choices[s->choice_count];
@@ -339,7 +342,7 @@ static int choose_master_election(struct startup *s,
         }
     }
     if (status == 0) {
-        status = flags_assign(s->master_flags, "zk", url, &err);
+        status = flags_assign(s->master_flags, plugin_defaults.service.flag, url, &err);
     }
     if (status < 0) {
         (void)mu_buf_printf(&s->errors, "--master: %s\n", err.text);
@@ -350,21 +353,29 @@ static int choose_master_election(struct startup *s,
     return 0;
 }
 
-/* options_resolve() refuses a --quorum above 1 without an election. It cannot see
- * --log_peers, which is a flag of the plugin. */
-static int check_peers_have_election(struct startup *s)
+/* Let each plugin check its own flags. */
+static int check_plugins(struct startup *s)
 {
-    const char *election = s->options.plugins.election;
-    const char *peers = flags_text(s->flags, "log_peers");
-    bool has_peers = peers != NULL && strchr(peers, ',') != NULL;
-    if (!has_peers || election == NULL || strcmp(election, "in_memory") != 0) {
-        return 0;
+    struct mu_setup setup = {
+        .struct_size = sizeof(setup),
+        .is_master = (s->options.roles & MU_ROLE_MASTER) != 0,
+        .has_work_dir = mu_flags_string(s->core, "work_dir") != NULL,
+        .has_shared_election = s->options.plugins.election != NULL,
+    };
+    for (size_t i = 0; i < s->choice_count; i++) {
+        const struct mu_plugin *p = s->choices[i].plugin;
+        if (p->kind == MU_KIND_ELECTION && declared_trait(p, MU_TRAIT_ALONE)) {
+            setup.has_shared_election = false;
+        }
     }
-    (void)mu_buf_puts(&s->errors,
-                      "--log_peers names several masters, but they have no election, so "
-                      "each of them would lead. Give all masters "
-                      "--zk=zk://HOST:PORT,.../PATH and the right --quorum\n");
-    return MU_E_INVALID;
+    int status = 0;
+    for (size_t i = 0; i < s->choice_count; i++) {
+        const struct plugin_choice *c = &s->choices[i];
+        if (!declared_check_flags(c->plugin, c->values, &setup, &s->errors)) {
+            status = MU_E_INVALID;
+        }
+    }
+    return status;
 }
 
 /* `muster scheduler` needs a plugin that speaks the protocol of its master. */
@@ -439,9 +450,12 @@ prepare_run(struct startup *s, const struct startup_input *in, const struct argu
     options_doubt(s->command, s->core, &s->warnings);
     parsed = check_frameworks(s) < 0 ? MU_E_INVALID : parsed;
     parsed = host_names_check(s->core, &s->errors) < 0 ? MU_E_INVALID : parsed;
-    hand_on_zk_url(s);
+    bool is_url_valid = hand_on_zk_url(s);
     int resolved = options_resolve(s->command, s->core, &s->options, &s->errors);
-    resolved = resolved < 0 ? resolved : check_peers_have_election(s);
+    /* A plugin would report an invalid URL a second time, as a missing one. */
+    if (is_url_valid && check_plugins(s) < 0) {
+        resolved = MU_E_INVALID;
+    }
     resolved = resolved < 0 ? resolved : choose_master_election(s, in, a);
     loaded = loaded < 0 ? loaded : find_dialect(s);
     if (loaded < 0 || parsed < 0 || resolved < 0) {

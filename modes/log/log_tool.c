@@ -14,6 +14,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/nearest.h"
+#include "flags/defaults.h"
 #include "journal/journal_file.h"
 #include "system/file.h"
 
@@ -120,11 +121,8 @@ int log_tool_prepare(const char *action,
         .question = parse_action(action, errors),
         .work_dir = mu_flags_string(flags, "work_dir"),
         .store = mu_flags_string(flags, "log"),
-        .registry = mu_flags_string(flags, "registry"),
+        .registry = defaults_registry_name(mu_flags_string(flags, "registry")),
     };
-    if (strcmp(out->registry, "log_storage") == 0) {
-        out->registry = "replicated_log"; /* Mesos accepts both names */
-    }
     /* Check everything, so that the user sees all mistakes at once. */
     int dir = check_work_dir(out->work_dir, errors);
     int bits = out->question == 0 ? MU_E_INVALID : check_bits(out, flags, errors);

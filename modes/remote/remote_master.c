@@ -9,6 +9,7 @@
 #include "election/driver/candidate.h"
 #include "election/driver/leader_detector.h"
 #include "election/driver/member.h"
+#include "flags/defaults.h"
 #include "remote/scheduler_client.h"
 
 struct remote_link {
@@ -170,6 +171,7 @@ static void make_detector(struct remote_master *r)
                                                .ops = r->cfg.master_election,
                                                .instance =
                                                    r->cfg.master_election_instance,
+                                               .flag = plugin_defaults.service.flag,
                                                .where = r->cfg.master_url,
                                                .found = on_master,
                                                .arg = r};

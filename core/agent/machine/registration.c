@@ -213,7 +213,7 @@ static bool obey_or_reject(struct agent *a, const struct mu_msg *m)
         agent_log(
             a, MU_WARN,
             "the agent follows a master with an older epoch, because the newest one is "
-            "silent (was ZooKeeper emptied?): epoch=%llu newest_epoch=%llu",
+            "silent (has the election lost its data?): epoch=%llu newest_epoch=%llu",
             (unsigned long long)m->epoch, (unsigned long long)a->master.epoch);
         obey(a, m->epoch);
         return true;

@@ -25,9 +25,14 @@ static void on_missing(void *arg)
     struct leader_detector *d = arg;
     const struct mu_host *host = d->cfg.host;
     d->timer = NULL;
-    host->log(host, MU_WARN,
-              "no master leads: do the masters have the same address in --zk?",
-              "zk=%s for_secs=%" PRIu64, d->cfg.where,
+    mu_auto_free char *message =
+        d->cfg.flag != NULL
+            ? mu_xasprintf(
+                  "no master leads: do the masters have the same address in --%s?",
+                  d->cfg.flag)
+            : mu_xstrdup("no master leads: do the masters have the same election?");
+    host->log(host, MU_WARN, message, "address=%s for_secs=%" PRIu64,
+              d->cfg.where != NULL ? d->cfg.where : "",
               (host->now_ms(host) - d->missed_since_ms) / 1000);
     /* Repeat the warning, because the first one may be in a log file that was rotated
      * away. */

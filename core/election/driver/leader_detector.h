@@ -17,6 +17,8 @@ struct leader_detector_config {
     const struct mu_host *host;
     const struct mu_election_ops *ops;
     void *instance;
+    /* The masters' flag for `where`. Both may be NULL. */
+    const char *flag;
     const char *where; /* the URL of the election, borrowed; its secrets are not logged */
     /* Called for each new leader. `leader` is never NULL. */
     void (*found)(void *arg, const struct mu_member *leader);

@@ -172,7 +172,7 @@ static void rest(struct leader_watch *w, const char *why)
         log_member(w, MU_INFO,
                    w->is_known ? "the leading master does not answer, but may still run"
                                : "the leading master cannot be watched from here, so "
-                                 "ZooKeeper alone will tell when it is gone",
+                                 "the election alone will tell when it is gone",
                    why);
     }
     /* The short pauses at the beginning find a process that is just ending. The long

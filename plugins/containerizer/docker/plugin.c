@@ -278,4 +278,5 @@ MU_PLUGIN_DEFINE(containerizer_docker) = {
     .stop = dkr_stop,
     .destroy = dkr_destroy,
     .interfaces = dkr_offers,
+    .traits = MU_TRAIT_ONE_TYPE,
 };

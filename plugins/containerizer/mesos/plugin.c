@@ -338,4 +338,5 @@ MU_PLUGIN_DEFINE(containerizer_mesos) = {
     .start = start,
     .stop = stop,
     .destroy = destroy,
+    .traits = MU_TRAIT_CONFINES,
 };

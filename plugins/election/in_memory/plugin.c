@@ -255,4 +255,5 @@ MU_PLUGIN_DEFINE(election_in_memory) = {
     .start = plug_start_nothing,
     .stop = eim_stop,
     .destroy = eim_destroy,
+    .traits = MU_TRAIT_ALONE,
 };

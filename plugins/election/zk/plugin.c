@@ -1,4 +1,5 @@
 /* The election through ZooKeeper. driver.c does the work. */
+#include <muster/buf.h>
 #include <muster/plugin.h>
 
 #include <errno.h>
@@ -61,6 +62,17 @@ static const struct mu_flag zke_flags[] = {
 static const struct mu_interface zke_interfaces[] = {
     {MU_PROBLEMS_INTERFACE, &zke_problems}, {0}};
 
+static void zke_check_flags(const struct mu_flags *values,
+                            const struct mu_setup *setup,
+                            struct mu_buf *errors)
+{
+    (void)setup;
+    if (mu_flags_string(values, "zk") == NULL) {
+        (void)mu_buf_puts(
+            errors, "--election=zk needs the servers: --zk=zk://HOST:PORT,.../PATH\n");
+    }
+}
+
 MU_PLUGIN_DEFINE(election_zk) = {
     MU_PLUGIN_HEAD,
     .kind = MU_KIND_ELECTION,
@@ -74,4 +86,6 @@ MU_PLUGIN_DEFINE(election_zk) = {
     .stop = zke_stop,
     .destroy = zke_destroy,
     .interfaces = zke_interfaces,
+    .check_flags = zke_check_flags,
+    .address_flag = "zk",
 };

@@ -4,6 +4,7 @@
  * This file contains the plugin's descriptor and its instance, which opens and closes the
  * logs. If a second process uses the same work_dir, it cannot open a store, because the
  * journal is locked. */
+#include <muster/buf.h>
 #include <muster/kind/registry.h>
 #include <muster/plugin.h>
 
@@ -603,6 +604,52 @@ static const struct mu_registry_ops rlog_ops = {
     .salvage = rlog_salvage,
 };
 
+/* Return what is wrong between the number of masters and their election, or NULL. */
+static const char *election_mistake(const struct mu_flags *values,
+                                    const struct mu_setup *setup)
+{
+    /* The masters can share a replicated log only if all of them use the right quorum.
+     * Only the user knows how many masters there are, so --quorum is required. */
+    if (setup->has_shared_election) {
+        return mu_flags_is_set(values, "quorum")
+                   ? NULL
+                   : "registry replicated_log with an election between masters needs "
+                     "--quorum: 1 for one master alone, 2 for three, 3 for five (or use "
+                     "--registry=zk, the default, which needs none)";
+    }
+    if (mu_flags_int(values, "quorum") > 1) {
+        return "--quorum above 1 is for several masters, but they have no election, "
+               "so each of them would lead and depose the others. --log_peers only "
+               "says where the replicas are. Give all masters "
+               "--zk=zk://HOST:PORT,.../PATH, and do not use --election=in_memory";
+    }
+    const char *const *peers = NULL;
+    if (mu_flags_list(values, "log_peers", &peers) > 1) {
+        return "--log_peers names several masters, but they have no election, so "
+               "each of them would lead. Give all masters "
+               "--zk=zk://HOST:PORT,.../PATH and the right --quorum";
+    }
+    return NULL;
+}
+
+static void rlog_check_flags(const struct mu_flags *values,
+                             const struct mu_setup *setup,
+                             struct mu_buf *errors)
+{
+    const char *mistake = election_mistake(values, setup);
+    if (mistake != NULL) {
+        (void)mu_buf_printf(errors, "%s\n", mistake);
+    }
+    if (!setup->has_work_dir && setup->is_master) {
+        (void)mu_buf_puts(errors,
+                          "--work_dir needed for replicated log based registry\n");
+    } else if (!setup->has_work_dir) {
+        (void)mu_buf_puts(errors, "muster scheduler needs a place for its apps: "
+                                  "--zk=zk://HOST:PORT,.../marathon, or --work_dir=DIR "
+                                  "if it runs on one host only\n");
+    }
+}
+
 MU_PLUGIN_DEFINE(registry_replicated_log) = {
     MU_PLUGIN_HEAD,
     .kind = MU_KIND_REGISTRY,
@@ -615,4 +662,5 @@ MU_PLUGIN_DEFINE(registry_replicated_log) = {
     .start = rlog_start,
     .stop = rlog_stop,
     .destroy = rlog_destroy,
+    .check_flags = rlog_check_flags,
 };

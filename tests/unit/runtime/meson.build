@@ -85,6 +85,11 @@ if 'api_skeleton' in plugin_targets and 'election_zk' in plugin_targets
     test('process', import('python').find_installation('python3'), suite: ['runtime', 'threads'], timeout: 120,
         args: [files('process.py'), muster] + (sanitizing ? ['sanitized'] : []),
         depends: process_plugins)
+    if dep_cmocka.found()
+        test('declared', executable('test_declared', 'test_declared.c', dependencies: [test_dep, dep_ltdl],
+                c_args: '-DPLUGIN_DIR="@0@"'.format(meson.project_build_root() / 'plugins')),
+            suite: 'runtime', timeout: 60, depends: process_plugins)
+    endif
     subdir('plugins')
     test('extensions', import('python').find_installation('python3'), suite: ['runtime', 'threads'], timeout: 120,
         args: ['-B', files('extensions.py'), muster, test_extensions_dir], depends: [process_plugins, test_extensions])

@@ -56,6 +56,7 @@ static MU_PRINTF(4, 5) void told(
 {
     struct world *x = world_of(h);
     if (level == MU_WARN && strstr(message, "no master leads") != NULL) {
+        assert_non_null(strstr(message, "the same address in --etcd_url?"));
         x->warnings++;
         va_list ap;
         va_start(ap, fmt);
@@ -110,7 +111,8 @@ static void begin(struct world *x)
     const struct leader_detector_config cfg = {.host = &x->host,
                                                .ops = &ops,
                                                .instance = x,
-                                               .where = "zk://h:2181/wrong",
+                                               .flag = "etcd_url",
+                                               .where = "http://wrong",
                                                .found = on_found,
                                                .arg = x};
     x->detector = leader_detector_create(&cfg);
@@ -141,7 +143,7 @@ static void a_missing_leader_is_logged_after_30_s_and_then_hourly(void **state)
     assert_int_equal(x.warnings, 0);
     pass(&x, 2000);
     assert_int_equal(x.warnings, 1);
-    assert_string_equal(x.told, "zk=zk://h:2181/wrong for_secs=30");
+    assert_string_equal(x.told, "address=http://wrong for_secs=30");
     pass(&x, 3500000);
     assert_int_equal(x.warnings, 1);
     pass(&x, 200000);

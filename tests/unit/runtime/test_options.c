@@ -232,8 +232,6 @@ static void the_error_for_an_invalid_value_names_the_flag(void **state)
         {OPTIONS_LOCAL, "--frameworks=apps,apps", "--frameworks: 'apps' is given twice"},
         {OPTIONS_LOCAL, "--work_dir=/proc/nowhere", "--work_dir: "},
         {OPTIONS_LOCAL, "--hostname=", "--hostname: is empty"},
-        {OPTIONS_MASTER, "--registry=replicated_log",
-         "--work_dir needed for replicated log based registry"},
         {OPTIONS_MASTER, "--zk=h:2181/mesos", "Error parsing ZooKeeper URL: "},
         {OPTIONS_MASTER, "--zk=zk://h:2181/", "Expecting a (chroot) path for ZooKeeper"},
         {OPTIONS_MASTER, "--zk=zk:///mesos", "Error parsing ZooKeeper URL: "},
@@ -248,10 +246,8 @@ static void the_error_for_an_invalid_value_names_the_flag(void **state)
         {OPTIONS_MASTER, "--weights=prod", "--weights: 'prod' does not have the form"},
         {OPTIONS_MASTER, "--registry_max_agent_count=0",
          "--registry_max_agent_count: 0 is not between 1"},
-        {OPTIONS_MASTER, "--election=zk", "--election=zk needs the servers: --zk="},
         {OPTIONS_MASTER, "--zk_session_timeout=10ms", "--zk_session_timeout: 10 ms"},
         {OPTIONS_AGENT, "--master=nowhere", "--master: 'nowhere' is neither"},
-        {OPTIONS_SCHEDULER, "--master=a:5050", "muster scheduler needs a place for its"},
         {OPTIONS_AGENT, "--master=h:99999", "--master: 'h:99999' is neither"},
         {OPTIONS_AGENT, "--master=zk:/u:secret@h:2181/m", "--master: '***' is neither"},
         {OPTIONS_AGENT, "--master=https://h:5050",
@@ -281,28 +277,6 @@ static void the_error_for_an_invalid_value_names_the_flag(void **state)
         }
         end(&x);
     }
-}
-
-static void a_log_of_several_masters_is_refused_without_an_election(void **state)
-{
-    (void)state;
-    struct fixture cases[] = {
-        RESOLVE(OPTIONS_MASTER, "--work_dir=%D", "--quorum=2"),
-        RESOLVE(OPTIONS_LOCAL, "--work_dir=%D", "--quorum=3"),
-        RESOLVE(OPTIONS_MASTER, "--work_dir=%D", "--quorum=2", "--zk=zk://h:2181/m",
-                "--registry=replicated_log", "--election=in_memory"),
-        RESOLVE(OPTIONS_MASTER, "--work_dir=%D", "--quorum=2", "--registry=in_memory",
-                "--app_registry=replicated_log"),
-    };
-    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
-        assert_int_equal(cases[i].status, MU_E_INVALID);
-        assert_non_null(strstr(mu_buf_str(&cases[i].errors), "each of them would lead"));
-        end(&cases[i]);
-    }
-    /* Only the replicated log uses the quorum. */
-    struct fixture x = RESOLVE(OPTIONS_MASTER, "--quorum=2", "--registry=in_memory");
-    assert_string_equal(mu_buf_str(&x.errors), "");
-    end(&x);
 }
 
 static void a_secure_host_starts_open_only_if_a_flag_says_so(void **state)
@@ -345,36 +319,6 @@ static void a_secure_host_starts_open_only_if_a_flag_says_so(void **state)
         }
         end(&cases[i].x);
     }
-}
-
-static void a_replicated_log_with_zk_needs_quorum_and_work_dir(void **state)
-{
-    (void)state;
-    struct fixture x = RESOLVE(OPTIONS_MASTER, "--zk=zk://h:2181/m", "--work_dir=%D",
-                               "--registry=replicated_log", "--quorum=2");
-    assert_string_equal(mu_buf_str(&x.errors), "");
-    end(&x);
-    /* --quorum=1 means that there is only one master. */
-    x = RESOLVE(OPTIONS_MASTER, "--zk=zk://h:2181/m", "--work_dir=%D",
-                "--registry=replicated_log", "--quorum=1");
-    assert_string_equal(mu_buf_str(&x.errors), "");
-    end(&x);
-    x = RESOLVE(OPTIONS_MASTER, "--zk=zk://h:2181/m", "--work_dir=%D",
-                "--registry=in_memory", "--app_registry=replicated_log");
-    assert_int_equal(x.status, MU_E_INVALID);
-    assert_non_null(
-        strstr(mu_buf_str(&x.errors), "--quorum: 1 for one master alone, 2 for three"));
-    assert_non_null(strstr(mu_buf_str(&x.errors), "--registry=zk"));
-    end(&x);
-    x = RESOLVE(OPTIONS_MASTER, "--zk=zk://h:2181/m", "--registry=replicated_log",
-                "--quorum=2");
-    assert_int_equal(x.status, MU_E_INVALID);
-    assert_non_null(strstr(mu_buf_str(&x.errors), "--work_dir"));
-    end(&x);
-    x = RESOLVE(OPTIONS_MASTER, "--zk=zk://h:2181/m", "--work_dir=%D",
-                "--registry=replicated_log", "--election=in_memory");
-    assert_string_equal(mu_buf_str(&x.errors), "");
-    end(&x);
 }
 
 static void zk_is_the_registry_of_several_masters_by_default(void **state)
@@ -639,9 +583,7 @@ int main(void)
         cmocka_unit_test(a_zk_url_in_the_master_flag_selects_the_election_of_a_master),
         cmocka_unit_test(the_error_for_an_invalid_value_names_the_flag),
         cmocka_unit_test(a_secure_host_starts_open_only_if_a_flag_says_so),
-        cmocka_unit_test(a_log_of_several_masters_is_refused_without_an_election),
         cmocka_unit_test(values_that_their_author_cannot_have_meant_get_a_warning),
-        cmocka_unit_test(a_replicated_log_with_zk_needs_quorum_and_work_dir),
         cmocka_unit_test(zk_is_the_registry_of_several_masters_by_default),
         cmocka_unit_test(an_agent_refuses_zk_and_master_flags_that_disagree),
         cmocka_unit_test(without_hostname_lookup_the_hostname_is_the_advertised_ip),

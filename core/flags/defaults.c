@@ -1,0 +1,35 @@
+/* See defaults.h. */
+#include "flags/defaults.h"
+
+#include <string.h>
+
+#include "zk/zk_url.h"
+
+const struct plugin_defaults plugin_defaults = {
+    .service = {.flag = "zk",
+                .form = "zk://HOST:PORT,.../PATH",
+                .is_url = zk_url_is,
+                .normalise = zk_url_normalise,
+                .hide_secret = zk_url_hide_secret,
+                .election = "zk",
+                .registry = "zk"},
+    .lone_election = "in_memory",
+    .memory_registry = "in_memory",
+    .disk_registry = "replicated_log",
+    .disk_registry_alias = "log_storage", /* Mesos accepts both names */
+    .placed = {{"replicated_log", "work_dir"}, {"zk", "zk"}},
+    .older =
+        {
+            {MU_KIND_ELECTION, .name = "in_memory", .traits = MU_TRAIT_ALONE},
+            {MU_KIND_ELECTION, .name = "zk", .address_flag = "zk"},
+            {MU_KIND_REGISTRY, .name = "replicated_log", .peers_flag = "log_peers"},
+            {MU_KIND_CONTAINERIZER, .name = "docker", .traits = MU_TRAIT_ONE_TYPE},
+            {MU_KIND_CONTAINERIZER, .name = "mesos", .traits = MU_TRAIT_CONFINES},
+        },
+};
+
+const char *defaults_registry_name(const char *given)
+{
+    bool is_alias = strcmp(given, plugin_defaults.disk_registry_alias) == 0;
+    return is_alias ? plugin_defaults.disk_registry : given;
+}
