@@ -2,6 +2,7 @@
 import fcntl
 import pathlib
 import sys
+import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "package"))
 import machines  # noqa: E402
@@ -21,3 +22,21 @@ def cached_folder(name, fill):
             fill(part)
             part.rename(path)
     return path
+
+
+def download(packages, folder):
+    """apt keeps the host's settings, but gets lists of its own. Nothing is installed."""
+    with tempfile.TemporaryDirectory() as name:
+        work = pathlib.Path(name)
+        (work / "lists/partial").mkdir(parents=True)
+        (work / "sources.list").write_text(f"deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] {machines.mirror()} forky main\n")
+        apt = ["apt-get", f"-oDir::Etc::SourceList={work}/sources.list", "-oDir::Etc::SourceParts=-", f"-oDir::State::Lists={work}/lists", f"-oDir::Cache={work}"]
+        machines.call(*apt, "update", "--error-on=any")
+        machines.call(*apt, "download", *packages, cwd=work)
+        for package in work.glob("*.deb"):
+            machines.call("dpkg-deb", "--extract", package, folder)
+
+
+def from_debian_14(name, packages):
+    """The path of a folder in the cache that has the files of these packages."""
+    return cached_folder(name, lambda folder: download(packages, folder))

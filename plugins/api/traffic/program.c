@@ -164,7 +164,7 @@ int trf_program_spawn(const char *const *argv, const char *dir, int in_fd, int o
 }
 
 /* A kernel without pidfds sets no limit. */
-static int wait_for_program(pid_t pid, int limit_ms, int *out_status)
+int trf_program_wait(int pid, int limit_ms, int *out_status)
 {
     struct pollfd end = {.fd = (int)syscall(SYS_pidfd_open, pid, 0), .events = POLLIN};
     bool is_late = end.fd >= 0 && TEMP_FAILURE_RETRY(poll(&end, 1, limit_ms)) == 0;
@@ -201,7 +201,7 @@ int trf_program_run(const char *const *argv,
     int pid = rc < 0 ? rc : spawn_program(path, argv, "/", fds[0], fds[1], fds[2]);
     rc = pid < 0
              ? pid
-             : wait_for_program(
+             : trf_program_wait(
                    pid, strcmp(argv[0], "wg") == 0 ? WG_LIMIT_MS : RUN_LIMIT_MS, &status);
     char text[4096] = "";
     if (rc < 0) {

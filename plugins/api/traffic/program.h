@@ -71,6 +71,9 @@ bool trf_program_exists(const char *name);
 /* Start a process in a session of its own, with in_fd (-1: nothing) as its input and
  * out_fd as both outputs. Returns its pid, or a negative errno. Any thread. */
 int trf_program_spawn(const char *const *argv, const char *dir, int in_fd, int out_fd);
+/* Wait for the end of such a process. At the limit it is killed, and the result is
+ * -ETIMEDOUT. Any thread. */
+int trf_program_wait(int pid, int limit_ms, int *out_status);
 /* Run the program with the name argv[0] on this input, and wait for its end. Its output
  * is appended to `out`, unless that is NULL. The error is a phrase with a remedy:
  * MU_E_NOT_FOUND, MU_E_UNAVAILABLE (it has failed), -ETIMEDOUT (it was killed), or

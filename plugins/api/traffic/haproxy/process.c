@@ -5,19 +5,19 @@
 
 #include <inttypes.h>
 #include <signal.h>
-#include <unistd.h>
 
 #include "access_log.h"
 #include "answers.h"
 #include "base/hash.h"
 #include "common/alloc.h"
+#include "dead_peers.h"
 #include "metrics.h"
-#include "netlink.h"
 #include "own_answers.h"
 #include "program.h"
 #include "requests.h"
 #include "setup.h"
 #include "socket.h"
+#include "trial.h"
 
 #define BATCH_BYTES_MAX ((size_t)1024 * 1024 * 1024)
 #define PROBLEM_BYTES_MAX 1000
@@ -74,6 +74,7 @@ struct hap_process {
 
     /* The program. Neither runs nor is down until program.c has looked for it. */
     bool runs, is_down, is_loading;
+    bool has_loaded;         /* or has failed to, as the output of 3.1 and later says */
     bool omits_certificates; /* at a start after one that failed */
     struct hap_processes processes;
     struct hap_facts facts;
@@ -101,6 +102,8 @@ struct hap_process {
     bool is_blamed;    /* a certificate is the cause of this load's failure */
     bool lists_early;  /* see hap_processes_command() */
     uint64_t reloads_before, reload_ms, gap_ms;
+    struct hap_trial trial;
+    bool awaits_trial; /* not if the program has ended meanwhile */
 
     uint64_t mark, round_mark;
     bool has_mark, has_round_mark, must_repeat;
@@ -111,9 +114,8 @@ struct hap_process {
     uint64_t timer_ms, ticks;
     unsigned silent_ticks, old_silent_ticks;
     int silent_old_worker;
-    size_t progress;                  /* of the call at the last tick */
-    struct trf_unanswered unanswered; /* a worker owns it while is_searching is set */
-    bool is_searching, skips_search;
+    size_t progress; /* of the call at the last tick */
+    struct hap_dead_peers dead_peers;
 
     bool is_closing;
     mu_cb closed_cb;
@@ -277,14 +279,16 @@ static bool may_need_reload(const struct hap_process *h)
 
 static uint64_t wait_for_reload_ms(const struct hap_process *h)
 {
-    uint64_t due_ms =
-        h->late_call != NULL ? time_of(h) + HAP_TICK_MS : h->reload_ms + h->gap_ms;
+    uint64_t due_ms = h->late_call != NULL || h->trial.is_running
+                          ? time_of(h) + HAP_TICK_MS
+                          : h->reload_ms + h->gap_ms;
     return due_ms > time_of(h) ? due_ms - time_of(h) : 0;
 }
 
 static void begin_loading(struct hap_process *h)
 {
     h->is_loading = true;
+    h->has_loaded = false;
     h->is_blamed = false;
     h->must_find = true;
     h->silent_ticks = 0;
@@ -341,7 +345,10 @@ static void reload_if_needed(struct hap_process *h)
         hap_setup_link_gateway(&h->setup);
     }
     begin_loading(h);
-    (void)trf_program_signal(h->program, SIGUSR2); /* otherwise ended() follows */
+    h->awaits_trial = h->lists_early && hap_trial_begin(&h->trial, h->host);
+    if (!h->awaits_trial) {
+        (void)trf_program_signal(h->program, SIGUSR2); /* otherwise ended() follows */
+    }
 }
 
 static void end_old_worker(struct hap_process *h, int pid, const char *why)
@@ -689,7 +696,12 @@ static void run_stage(struct hap_process *h)
     switch ((enum hap_stage)h->stage) {
     case STAGE_FIND:
         if (h->must_find || h->is_tick) {
-            ask_master(h, hap_processes_command(h->lists_early));
+            /* A question to a worker that still starts would garble its word to the
+             * master, and both would wait for ever. A full pipe can lose the line of its
+             * success. */
+            bool is_starting =
+                h->is_loading && !h->has_loaded && h->silent_ticks < HAP_DEAD_TICKS;
+            ask_master(h, hap_processes_command(h->lists_early && !is_starting));
         }
         break;
     case STAGE_HANDOVER:
@@ -837,43 +849,9 @@ static void watch_silence(struct hap_process *h)
     }
 }
 
-static bool is_server(void *arg, const char *peer)
-{
-    return hap_model_has_server(arg, peer);
-}
-
-/* TCP sends no keep-alives while it repeats data, and repeats them for 15 minutes.
- * HAProxy's tcp-ut is no remedy: "add server" refuses it, and it also cuts a living
- * instance that reads nothing for that long. */
-static void abort_unanswered(struct hap_process *h)
-{
-    int count = trf_unanswered_abort(&h->unanswered, is_server, &h->model);
-    h->skips_search = count < 0;
-    if (count < 0) {
-        h->host->log(h->host, MU_WARN,
-                     "connections to dead hosts cannot be ended early, which needs root "
-                     "and a kernel with CONFIG_INET_DIAG_DESTROY",
-                     "error=%s", mu_strerror(count));
-    } else if (count > 0) {
-        h->host->log(h->host, MU_INFO,
-                     "connections to hosts that do not answer are ended", "count=%d",
-                     count);
-    }
-}
-
-static void find_unanswered(void *arg)
-{
-    trf_unanswered_find(&((struct hap_process *)arg)->unanswered);
-}
-
-static void on_unanswered_found(void *arg)
+static void on_peers_searched(void *arg)
 {
     struct hap_process *h = arg;
-    h->is_searching = false;
-    if (!h->is_closing) {
-        abort_unanswered(h);
-    }
-    trf_unanswered_release(&h->unanswered);
     if (h->is_closing) {
         maybe_hap_closed(h);
     }
@@ -907,12 +885,8 @@ static void on_hap_tick(void *arg)
     if (h->runs) {
         watch_silence(h);
     }
-    if (h->ticks % HAP_UNANSWERED_TICKS == 0 && h->model.pools.count > 0 &&
-        !h->skips_search && !h->is_searching) {
-        h->unanswered.uid = h->setup.frame.uid != 0 ? h->setup.frame.uid : geteuid();
-        /* If the host has no thread, a later tick tries again. */
-        h->is_searching =
-            h->host->work(h->host, find_unanswered, on_unanswered_found, h) == 0;
+    if (h->ticks % HAP_UNANSWERED_TICKS == 0) {
+        hap_dead_peers_search(&h->dead_peers, h->setup.frame.uid);
     }
     advance(h);
 }
@@ -975,6 +949,7 @@ static void on_haproxy_ended(void *arg, const char *why)
     mu_map_release(&h->facts.listeners);
     h->runs = false;
     h->is_down = true;
+    h->awaits_trial = false;
     h->is_loading = false;
     h->is_full = false;
     h->silent_ticks = h->old_silent_ticks = 0;
@@ -990,6 +965,8 @@ static void on_haproxy_output(void *arg, const char *line)
         return;
     }
     const char *text = strstr(line, ") : ");
+    h->has_loaded |= strstr(line, ") : Loading success") != NULL ||
+                     strstr(line, ") : Failed to load worker") != NULL;
     bool is_alert = hap_is_real_alert(line);
     bool is_of_health = strstr(line, " is DOWN, reason") != NULL ||
                         strstr(line, " is UP, reason") != NULL;
@@ -1010,6 +987,23 @@ static void on_haproxy_output(void *arg, const char *line)
         h->gap_ms = 0;
         set_failure(h, NULL, NULL);
         wake_in(h, 0);
+    }
+}
+
+static void on_files_tried(void *arg, char *refusal)
+{
+    struct hap_process *h = arg;
+    if (h->is_closing) {
+        maybe_hap_closed(h);
+    } else if (h->awaits_trial && refusal == NULL) {
+        (void)trf_program_signal(h->program, SIGUSR2); /* otherwise ended() follows */
+    } else if (h->awaits_trial) {
+        for (char *line; (line = hap_next_line(&refusal)) != NULL;) {
+            on_haproxy_output(h, line);
+        }
+        reload_failed(h, h->alert != NULL ? h->alert : "it refuses its files");
+        h->is_loading = false;
+        h->silent_ticks = 0;
     }
 }
 
@@ -1063,7 +1057,15 @@ int hap_process_open(const struct mu_host *host,
     h->setup.https.wake_arg = h;
     h->setup.frame.is_apart = place != HAP_MAIN;
     /* The search finds the sockets of both, and each model has all instances. */
-    h->skips_search = place == HAP_BESIDE_MAIN;
+    h->dead_peers = (struct hap_dead_peers){.host = host,
+                                            .model = &h->model,
+                                            .searched_cb = on_peers_searched,
+                                            .arg = h,
+                                            .is_off = place == HAP_BESIDE_MAIN};
+    h->trial = (struct hap_trial){.program = h->setup.options.program,
+                                  .dir = h->setup.options.dir,
+                                  .cb = on_files_tried,
+                                  .arg = h};
     h->title = h->model.has_inner ? "HAProxy" : "The gateway's HAProxy";
     h->model.groups = plug_strdup(options->groups);
     *out = h;
@@ -1153,7 +1155,7 @@ void hap_process_retract_problems(struct hap_process *h)
 static void maybe_hap_closed(struct hap_process *h)
 {
     if (h->call != NULL || h->late_call != NULL || h->program != NULL ||
-        h->is_searching) {
+        h->dead_peers.is_searching || h->trial.is_running) {
         return;
     }
     mu_cb cb = h->closed_cb;
@@ -1182,6 +1184,7 @@ static void on_haproxy_closed(void *arg)
 void hap_process_close(struct hap_process *h, bool must_end, mu_cb closed_cb, void *arg)
 {
     h->is_closing = true;
+    h->dead_peers.is_off = true;
     h->closed_cb = closed_cb;
     h->closed_arg = arg;
     h->host->timer_cancel(h->host, h->timer);
