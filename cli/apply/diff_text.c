@@ -152,6 +152,33 @@ static void print_app_diff(struct cli_session *s, const json_t *app, bool is_bri
     }
 }
 
+/* Users who have changed nothing in their files must learn what this default means. */
+static void explain_quick_failover(struct cli_session *s, const json_t *diff)
+{
+    json_auto_t *ids = json_array();
+    size_t i, k;
+    json_t *app, *change;
+    json_array_foreach (json_object_get(diff, "apps"), i, app) {
+        json_array_foreach (json_object_get(app, "changes"), k, change) {
+            if (cli_is(app, "action", "update") &&
+                cli_is(change, "member", "quickFailover") &&
+                json_is_true(json_object_get(change, "after"))) {
+                (void)json_array_append(ids, json_object_get(app, "id"));
+            }
+        }
+    }
+    if (json_array_size(ids) == 0) {
+        return;
+    }
+    MU_AUTO_BUF(names, DIFF_LINE_MAX);
+    append_names(&names, ids);
+    cli_say(s,
+            "With quickFailover, instances of %s are replaced within seconds when their "
+            "host is silent. If an app must never run twice, give it 'neverTwice: true' "
+            "(in a Compose file, below 'x-muster').",
+            mu_buf_str(&names));
+}
+
 void cli_diff_print(struct cli_session *s, const json_t *diff, bool is_brief)
 {
     size_t i;
@@ -170,6 +197,7 @@ void cli_diff_print(struct cli_session *s, const json_t *diff, bool is_brief)
             print_obstacles(s, one);
         }
     }
+    explain_quick_failover(s, diff);
 }
 
 const json_t *cli_diff_app_with_job(const json_t *apps, const char *id)

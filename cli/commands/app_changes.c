@@ -179,7 +179,8 @@ int cli_run_app(struct cli_session *s)
         return status;
     }
     mu_auto_free char *name = mu_xstrdup(cli_text(app, "id"));
-    mu_auto_free char *path = mu_xasprintf("/v2/apps?%s", query_of(s));
+    mu_auto_free char *path =
+        mu_xasprintf("/v2/apps?musterDefaults=true&%s", query_of(s));
     mu_auto_free char *id = cli_app_id(name);
     /* An id that the user has chosen must not change. */
     bool is_chosen = cli_has(&s->args, CLI_NAME);

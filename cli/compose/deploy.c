@@ -190,8 +190,14 @@ write_upgrade(struct cmp_run *r, struct cmp_app *a, const struct cmp_node *updat
             r, order,
             "'start-first' has no effect. An instance with a volume must stop first.");
     }
-    bool stops_first =
-        a->has_persistent_volume || (order != NULL ? !starts_first : a->must_stop_first);
+    bool is_never_twice = cmp_is(a->service, "x-muster.neverTwice", "true");
+    if (starts_first && is_never_twice) {
+        cmp_error(r, order,
+                  "'start-first' would run the service twice, which 'neverTwice' "
+                  "forbids. Remove one of them.");
+    }
+    bool stops_first = a->has_persistent_volume || is_never_twice ||
+                       (order != NULL ? !starts_first : a->must_stop_first);
     if (!stops_first && (is_global || (order == NULL && parallelism == NULL))) {
         return;
     }

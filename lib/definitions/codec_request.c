@@ -133,6 +133,12 @@ struct mu_app *mrt_request_app(const struct mrt_body *b,
     return mrt_definition_decode(&at, element(b, index), source, false);
 }
 
+struct mrt_defaults mrt_request_defaults(const struct mrt_body *b,
+                                         const struct mu_app *app)
+{
+    return mrt_failover_defaults(element(b, MRT_WHOLE), app);
+}
+
 struct mu_app *mrt_request_pod(const struct mrt_body *b,
                                const struct mrt_app_source *source,
                                struct mrt_problems *problems)

@@ -11,6 +11,7 @@
 
 #include "definitions/codec_app.h"
 #include "definitions/json/problems.h"
+#include "definitions/own/codec_failover.h"
 
 struct mrt_body; /* opaque */
 
@@ -29,6 +30,9 @@ struct mu_app *mrt_request_app(const struct mrt_body *b,
                                size_t index,
                                const struct mrt_app_source *source,
                                struct mrt_problems *problems);
+/* `app` is the result of mrt_request_app() for the whole body. */
+struct mrt_defaults mrt_request_defaults(const struct mrt_body *b,
+                                         const struct mu_app *app);
 /* Decode the body as a pod, see mrt_pod_decode(). source->base is not used. */
 struct mu_app *mrt_request_pod(const struct mrt_body *b,
                                const struct mrt_app_source *source,

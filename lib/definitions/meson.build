@@ -40,6 +40,7 @@ definitions_sources = files(
     'own/codec_ends.c',
     'own/codec_every_host.c',
     'own/codec_expose.c',
+    'own/codec_failover.c',
     'own/codec_files.c',
     'own/codec_lending.c',
     'own/codec_own.c',

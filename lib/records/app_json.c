@@ -435,6 +435,9 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     mu_jw_opt_true(w, "fills_volumes", a->fills_volumes);
     mu_jw_opt_true(w, "may_finish", a->may_finish);
     mu_jw_opt_true(w, "may_end_at_start", a->may_end_at_start);
+    mu_jw_opt_true(w, "quick_failover", a->quick_failover);
+    mu_jw_opt_true(w, "keeps_spread", a->keeps_spread);
+    mu_jw_opt_true(w, "never_twice", a->never_twice);
     mu_jw_opt_text(w, "backup", a->backup_json);
     mu_jw_opt_true(w, "every_host", a->every_host);
     list_encode(w, "secret_versions", &a->secret_versions);
@@ -510,6 +513,9 @@ struct mu_app *app_decode(struct mu_jr *r, const struct mu_jv *o)
     a->fills_volumes = mu_jr_bool(r, o, "fills_volumes");
     a->may_finish = mu_jr_bool(r, o, "may_finish");
     a->may_end_at_start = mu_jr_bool(r, o, "may_end_at_start");
+    a->quick_failover = mu_jr_bool(r, o, "quick_failover");
+    a->keeps_spread = mu_jr_bool(r, o, "keeps_spread");
+    a->never_twice = mu_jr_bool(r, o, "never_twice");
     a->backup_json = mu_jr_strdup(r, o, "backup");
     a->every_host = mu_jr_bool(r, o, "every_host");
     mu_pairs_decode(r, o, "secret_versions", &a->secret_versions);

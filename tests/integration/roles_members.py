@@ -166,7 +166,7 @@ job.run.ucr.image: pullConfig
 # These act only inside the container or the group, have no effect, or only hold other members. The command line resolves `build`, `from` and `jobs`.
 # `version` brings a stored definition back, which is judged like a new one.
 HARMLESS = """
-app: cmd args instances cpus mem disk gpus resourceLimits acceptedResourceRoles everyHost holdsOnly mayFinish mayEndAtStart fillVolumes backup
+app: cmd args instances cpus mem disk gpus resourceLimits acceptedResourceRoles quickFailover keepSpread neverTwice everyHost holdsOnly mayFinish mayEndAtStart fillVolumes backup
 app: reachableFrom segments aliases build requirePorts readinessChecks check constraints upgradeStrategy backoffSeconds backoffFactor maxLaunchDelaySeconds
 app: taskKillGracePeriodSeconds killSelection unreachableStrategy executorResources version versionInfo deployments tasks tasksStaged tasksRunning
 app: tasksHealthy tasksUnhealthy taskStats tasksStats lastTaskFailure readinessCheckResults tty storeUrls taskRateLimit residency $schema
@@ -199,7 +199,7 @@ app.unreachableStrategy: inactiveAfterSeconds expungeAfterSeconds
 app.ipAddress: labels groups discovery
 app.ipAddress.discovery: ports
 app.ipAddress.discovery.ports: number name protocol
-pod: scaling executorResources scheduling everyHost reachableFrom segments aliases containers acceptedResourceRoles version legacySharedCgroups $schema
+pod: scaling executorResources scheduling quickFailover keepSpread neverTwice everyHost reachableFrom segments aliases containers acceptedResourceRoles version legacySharedCgroups $schema
 pod.scaling: instances kind maxInstances
 pod.volumes: name persistent
 pod.executorResources: cpus mem disk

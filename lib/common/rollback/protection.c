@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "common/app_borrows.h"
+#include "common/app_failover.h"
 #include "common/app_ports.h"
 #include "common/texts.h"
 #include "common/traffic/networks.h"
@@ -265,6 +266,33 @@ static void keep_guarded_route(struct mu_app *next,
     }
 }
 
+/* ---- the loss of a host ---- */
+
+static bool same_failover(const struct mu_app *a, const struct mu_app *b)
+{
+    return a->never_twice == b->never_twice && a->quick_failover == b->quick_failover &&
+           a->keeps_spread == b->keeps_spread;
+}
+
+static void keep_failover(struct mu_app *next, const struct mu_app *present)
+{
+    if (present->never_twice && !next->never_twice && !next->every_host) {
+        next->never_twice = true;
+        next->quick_failover = false;
+        next->unreachable = present->unreachable;
+        next->upgrade = present->upgrade;
+        next->release.canaries = 0;
+        next->release.promotes_by_hand = false;
+    }
+    /* Either value protects the app: against an outage, or against a second instance. */
+    if (plug_quick_suits(present) && plug_quick_suits(next)) {
+        next->quick_failover = present->quick_failover;
+    }
+    if (present->keeps_spread && plug_can_keep_spread(next)) {
+        next->keeps_spread = true;
+    }
+}
+
 /* ---- the whole ---- */
 
 const struct mu_app *plug_protected_version(const struct mu_app *old,
@@ -273,7 +301,8 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
                                             const void *arg)
 {
     if (present->backup_json == NULL && !present->has_reachable_from &&
-        present->exposed_options.count == 0 && present->loopback_ports.count == 0) {
+        present->exposed_options.count == 0 && present->loopback_ports.count == 0 &&
+        same_failover(old, present)) {
         return mu_app_ref(old);
     }
     struct mu_app *next = mu_app_clone(old);
@@ -284,6 +313,7 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
         next->has_reachable_from = true;
         mu_strings_copy(&next->reachable_from, &present->reachable_from);
     }
+    keep_failover(next, present);
     keep_entries(next, old, present);
     for (size_t i = 0; i < present->exposed_count; i++) {
         const struct mu_exposed *p = &present->exposed[i];
@@ -332,6 +362,10 @@ void plug_protection_lost(const struct mu_app *present,
     if (present->backup_json != NULL && next->backup_json == NULL) {
         mu_strings_add(out, "Its backups end. Set a 'backup' that fits the volumes of "
                             "this version.");
+    }
+    if (present->unreachable.disabled && !next->unreachable.disabled) {
+        mu_strings_add(out, "An instance whose host is away gets a replacement again, so "
+                            "it may run twice.");
     }
     if (present->is_private && !next->is_private) {
         mu_strings_add(out, "It leaves the private network, so 'reachableFrom' and "

@@ -1,4 +1,5 @@
 /* The settings that a rollback keeps, because they protect an app: `backup`,
+ * `neverTwice` with its strategies, `quickFailover`, `keepSpread`,
  * `reachableFrom`, and `allowFrom`, `loopback` and the redirect to HTTPS in `expose`.
  * None of them is a part of a task, so the instances of the old version can stay.
  *

@@ -159,8 +159,9 @@ static struct mu_app *read_definition(void *arg,
         mu_pairs_add(&app->secret_versions, r->wishes.v[i].key, r->wishes.v[i].value);
     }
     b->apps = plug_grow(b->apps, b->app_count, &b->app_cap, sizeof(*b->apps));
-    b->apps[b->app_count++] = (struct mrt_batch_app){mu_app_ref(app), path,
-                                                     find_unwritten_delays(body, is_pod)};
+    b->apps[b->app_count++] =
+        (struct mrt_batch_app){mu_app_ref(app), path, find_unwritten_delays(body, is_pod),
+                               mrt_failover_defaults(body, app)};
     return app;
 }
 

@@ -6,6 +6,7 @@
 #define MRT_CODEC_BATCH_H
 
 #include "definitions/codec_request.h"
+#include "definitions/own/codec_failover.h"
 
 enum { MRT_BATCH_DELAYS = 64 };
 
@@ -15,6 +16,7 @@ struct mrt_batch_app {
     char *path;
     /* Bit n: health check n of an app, or that of container n, lacks `delaySeconds`. */
     uint64_t unwritten_delays;
+    struct mrt_defaults defaults; /* `app` does not have them yet */
 };
 struct mrt_batch_group {
     char *id, *path; /* path: of the outermost group around it */

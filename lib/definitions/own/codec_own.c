@@ -8,6 +8,7 @@
 #include "definitions/own/codec_ends.h"
 #include "definitions/own/codec_every_host.h"
 #include "definitions/own/codec_expose.h"
+#include "definitions/own/codec_failover.h"
 #include "definitions/own/codec_files.h"
 #include "definitions/own/codec_lending.h"
 #include "definitions/own/codec_reach.h"
@@ -34,6 +35,9 @@ static const struct own_member {
      mrt_segments_write},
     {"aliases", mrt_aliases_decode, mrt_aliases_keep, mrt_aliases_settle,
      mrt_aliases_write},
+    {"quickFailover", mrt_quick_decode, mrt_quick_keep, NULL, mrt_quick_write},
+    {"keepSpread", mrt_spread_decode, mrt_spread_keep, NULL, mrt_spread_write},
+    {"neverTwice", mrt_once_decode, mrt_once_keep, NULL, mrt_once_write},
     /* These come last, because their checks read other members. */
     {"release", mrt_release_decode, mrt_release_keep, mrt_release_settle,
      mrt_release_write},
@@ -87,6 +91,9 @@ void mrt_own_decode(const struct mrt_at *at,
         if (m->settle != NULL && !mrt_problems_shape(at->problems)) {
             m->settle(at, app, !is_named);
         }
+    }
+    if (!mrt_problems_shape(at->problems)) {
+        mrt_failover_settle(at, body, app);
     }
     if (app->pod == NULL) {
         mrt_refuse_build(at, body);

@@ -29,6 +29,7 @@ marathon_sources = files(
     'requests/leader.c',
     'requests/name_rights.c',
     'requests/pages.c',
+    'requests/defaults.c',
     'requests/permission.c',
     'requests/standby.c',
     'requests/task_users.c',

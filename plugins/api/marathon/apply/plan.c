@@ -11,6 +11,7 @@
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_shown.h"
 #include "endpoints/lookup.h"
+#include "requests/defaults.h"
 
 static struct mrt_item *add_item(struct mrt_plan *p, const char *id, enum mrt_fate fate)
 {
@@ -30,6 +31,7 @@ static int find_given(struct mrt_plan *p, const struct plug_viewer *v)
     /* Only `muster scheduler` lacks this view. */
     bool has_own_master =
         v->core->query(v->core, MU_Q_RETENTION, "", skip_row, NULL) != MU_E_UNSUPPORTED;
+    bool has_defaults = mrt_defaults_are_possible(v->core);
     int rc = 0;
     for (size_t i = 0; i < p->batch.app_count && rc == 0; i++) {
         const struct mu_app *app = p->batch.apps[i].app;
@@ -38,6 +40,8 @@ static int find_given(struct mrt_plan *p, const struct plug_viewer *v)
         if (rc == 0 && item->stored == NULL) {
             rc = mrt_find_pod(v, app->id, &item->stored);
         }
+        mrt_defaults_add(p->batch.apps[i].defaults, has_defaults, item->stored,
+                         p->batch.apps[i].app);
         /* Mesos makes no early attempts. Its second one would come an interval later. */
         if (has_own_master) {
             mrt_delays_choose(&p->batch.apps[i], item->stored);

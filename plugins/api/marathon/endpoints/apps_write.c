@@ -19,6 +19,7 @@
 #include "requests/answer.h"
 #include "requests/arguments.h"
 #include "requests/calls.h"
+#include "requests/defaults.h"
 #include "rows/app_row.h"
 
 /* Maximum number of apps in one request, and of changes of one app. Each change copies
@@ -90,6 +91,11 @@ void mrt_submit_new_app(struct mrt_call *c,
         return;
     }
     struct mu_app *app = mrt_request_app(b, MRT_WHOLE, &source, &problems);
+    if (!mrt_problems_any(&problems) &&
+        mrt_query_flag(c->rq.http, "musterDefaults", false)) {
+        mrt_defaults_add(mrt_request_defaults(b, app),
+                         mrt_defaults_are_possible(c->rq.viewer.core), NULL, app);
+    }
     mrt_body_free(b);
     if (mrt_problems_any(&problems)) {
         mrt_call_problems(c, &problems);

@@ -151,6 +151,23 @@ static int check_exposed(const struct scheduler *s,
         o->path + 1);
 }
 
+/* Only the master of this process reports silent hosts. */
+static int check_quick_failover(const struct scheduler *s,
+                                const struct mu_app *old,
+                                const struct mu_app *app,
+                                struct outcome *o)
+{
+    if (!s->cfg.has_remote_master || !app->quick_failover ||
+        (old != NULL && old->quick_failover)) {
+        return 0;
+    }
+    o->path = "/quickFailover";
+    return mu_fail(
+        &o->err, MU_E_INVALID,
+        "'quickFailover' cannot work here, because this app scheduler runs apart from "
+        "the master and does not learn that a host is silent. Leave it out.");
+}
+
 /* Turn the `instances` of an app with `everyHost` into the stored 0 or 1. A definition
  * that is sent back has the number of hosts, which may be 0. */
 static int settle_every_host(const struct scheduler *s,
@@ -226,6 +243,7 @@ static int check_given(struct scheduler *s,
     rc = rc == 0 ? launch_network_check(s->cfg.network, old, given, &o->path, &o->err)
                  : rc;
     rc = rc == 0 ? check_exposed(s, old, given, o) : rc;
+    rc = rc == 0 ? check_quick_failover(s, old, given, o) : rc;
     rc = rc == 0 ? check_volumes(s, old, given, o) : rc;
     rc = rc == 0 ? check_runners(s, old, given, o) : rc;
     rc = rc == 0 ? check_remote_files(s, given, o) : rc;

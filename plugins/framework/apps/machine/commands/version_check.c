@@ -141,6 +141,21 @@ static bool uses_backup(const struct mu_app *a)
     return a->backup_json != NULL;
 }
 
+static bool uses_quick_failover(const struct mu_app *a)
+{
+    return a->quick_failover;
+}
+
+static bool uses_keeps_spread(const struct mu_app *a)
+{
+    return a->keeps_spread;
+}
+
+static bool uses_never_twice(const struct mu_app *a)
+{
+    return a->never_twice;
+}
+
 static const struct {
     bool (*is_used)(const struct mu_app *a);
     const char *since, *name, *path;
@@ -170,6 +185,9 @@ static const struct {
     {uses_end_rules, "0.3.0", "definitions with 'mayFinish' or 'mayEndAtStart'", "/"},
     {uses_aliases, "0.3.0", "definitions with 'aliases'", "/aliases"},
     {uses_backup, "0.3.0", "definitions with 'backup'", "/backup"},
+    {uses_quick_failover, "0.4.0", "definitions with 'quickFailover'", "/quickFailover"},
+    {uses_keeps_spread, "0.4.0", "definitions with 'keepSpread'", "/keepSpread"},
+    {uses_never_twice, "0.4.0", "definitions with 'neverTwice'", "/neverTwice"},
 };
 
 int version_check(const struct scheduler *s,

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/prng.h"
 #include "base/vec.h"
+#include "common/app_failover.h"
 #include "launch/matcher.h"
 #include "machine/deployments/rolling.h"
 
@@ -48,42 +49,12 @@ struct choice {
 
 /* ---- which apps ---- */
 
-static bool is_written(const struct mu_pod *pod, const struct mu_pod_volume *v)
-{
-    bool yes = false;
-    for (size_t i = 0; i < pod->container_count && v->host_path != NULL; i++) {
-        for (size_t k = 0; k < pod->containers[i].mount_count; k++) {
-            const struct mu_pod_mount *m = &pod->containers[i].mounts[k];
-            yes = yes || (!m->read_only && strcmp(m->volume, v->name) == 0);
-        }
-    }
-    return yes;
-}
-
-static bool writes_to_host(const struct mu_app *def)
-{
-    bool yes = false;
-    for (size_t i = 0; i < def->volumes.count; i++) {
-        const struct mu_volume *v = &def->volumes.v[i];
-        yes = yes || (v->host_path != NULL && !v->read_only);
-    }
-    for (size_t i = 0; def->pod != NULL && i < def->pod->volume_count; i++) {
-        yes = yes || is_written(def->pod, &def->pod->volumes[i]);
-    }
-    for (size_t i = 0; i < def->parameters.count; i++) {
-        const char *key = def->parameters.v[i].key;
-        yes = yes || strcmp(key, "volume") == 0 || strcmp(key, "v") == 0 ||
-              strcmp(key, "mount") == 0 || strcmp(key, "volumes-from") == 0;
-    }
-    return yes;
-}
-
 bool balance_may_move(const struct mu_app *def)
 {
     struct rolling_limits l;
     rolling_limits(def->instances, &def->upgrade, false, 0, &l);
     return !def->every_host && def->disk_count == 0 && def->borrows.count == 0 &&
-           def->externals.count == 0 && !writes_to_host(def) &&
+           def->externals.count == 0 && !plug_writes_to_host(def) &&
            l.min_healthy < l.max_capacity;
 }
 

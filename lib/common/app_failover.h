@@ -1,0 +1,96 @@
+/* Which definitions can have the members `quickFailover`, `keepSpread` and `neverTwice`.
+ * The decoder, the defaults of `muster apply` and rollbacks share these rules. The
+ * functions are pure. */
+#ifndef PLUG_APP_FAILOVER_H
+#define PLUG_APP_FAILOVER_H
+
+#include <string.h>
+
+#include <muster/app.h>
+
+static inline bool plug_pod_writes_to(const struct mu_pod *pod,
+                                      const struct mu_pod_volume *v)
+{
+    bool yes = false;
+    for (size_t i = 0; i < pod->container_count && v->host_path != NULL; i++) {
+        for (size_t k = 0; k < pod->containers[i].mount_count; k++) {
+            const struct mu_pod_mount *m = &pod->containers[i].mounts[k];
+            yes = yes || (!m->read_only && strcmp(m->volume, v->name) == 0);
+        }
+    }
+    return yes;
+}
+
+static inline bool plug_writes_to_host(const struct mu_app *def)
+{
+    bool yes = false;
+    for (size_t i = 0; i < def->volumes.count; i++) {
+        const struct mu_volume *v = &def->volumes.v[i];
+        yes = yes || (v->host_path != NULL && !v->read_only);
+    }
+    for (size_t i = 0; def->pod != NULL && i < def->pod->volume_count; i++) {
+        yes = yes || plug_pod_writes_to(def->pod, &def->pod->volumes[i]);
+    }
+    for (size_t i = 0; i < def->parameters.count; i++) {
+        const char *key = def->parameters.v[i].key;
+        yes = yes || strcmp(key, "volume") == 0 || strcmp(key, "v") == 0 ||
+              strcmp(key, "mount") == 0 || strcmp(key, "volumes-from") == 0;
+    }
+    return yes;
+}
+
+/* May the scheduler choose the host at each launch? */
+static inline bool plug_has_free_place(const struct mu_app *app)
+{
+    return app->disk_count == 0 && app->borrows.count == 0 && !app->every_host;
+}
+
+/* Return the warning for a `quickFailover` that cannot work, or NULL. */
+static inline const char *plug_quick_obstacle(const struct mu_app *app)
+{
+    bool has_volume = app->disk_count > 0 || app->borrows.count > 0;
+    for (size_t i = 0; i < app->externals.count; i++) {
+        has_volume = has_volume || !app->externals.v[i].is_shared;
+    }
+    if (has_volume) {
+        return "has no effect, because only one host at a time can use the volumes.";
+    }
+    if (app->every_host) {
+        return "has no effect with 'everyHost', because no host stands in for another.";
+    }
+    if (app->never_twice) {
+        return "has no effect, because 'neverTwice' forbids a stand-in.";
+    }
+    if (app->unreachable.disabled || app->unreachable.inactive_after_ms > 0) {
+        return "has no effect, because 'unreachableStrategy' delays or forbids a "
+               "replacement.";
+    }
+    return NULL;
+}
+
+/* Is a stand-in harmless, as far as the definition shows? After a false alarm, the data
+ * that a stand-in has written to its host would stay behind there. */
+static inline bool plug_quick_suits(const struct mu_app *app)
+{
+    const char *single = mu_pairs_get(&app->labels, "MARATHON_SINGLE_INSTANCE_APP");
+    return plug_quick_obstacle(app) == NULL && app->externals.count == 0 &&
+           !plug_writes_to_host(app) && (single == NULL || strcmp(single, "true") != 0);
+}
+
+static inline bool plug_can_keep_spread(const struct mu_app *app)
+{
+    return plug_has_free_place(app) && !app->kill_oldest_first;
+}
+
+/* Give the app the strategies that `neverTwice` needs. */
+static inline void plug_forbid_overlap(struct mu_app *app)
+{
+    app->unreachable = (struct mu_unreachable_strategy){.disabled = true};
+    if (app->upgrade.max_over_ppm > 0) {
+        /* With any minimum above 0, a drain could not move an only instance. */
+        app->upgrade = (struct mu_upgrade_strategy){.min_health_ppm =
+                                                        app->instances > 1 ? 500000 : 0};
+    }
+}
+
+#endif

@@ -1,0 +1,19 @@
+/* Gives a definition from `muster apply` or `muster run` the members that these commands
+ * have by default. The master adds them, because only it knows whether the cluster can
+ * keep them. A default must never be the reason for a refusal. */
+#ifndef MRT_DEFAULTS_H
+#define MRT_DEFAULTS_H
+
+#include <muster/kind/api.h>
+
+#include "definitions/own/codec_failover.h"
+
+/* Does the app scheduler run in a master, and do all masters know the members? */
+bool mrt_defaults_are_possible(const struct mu_core *core);
+/* If they are not possible, the app gets only those that `stored` has. It may be NULL. */
+void mrt_defaults_add(struct mrt_defaults wanted,
+                      bool are_possible,
+                      const struct mu_app *stored,
+                      struct mu_app *app);
+
+#endif
