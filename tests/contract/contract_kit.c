@@ -15,6 +15,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/flag_values.h"
+#include "loader/declared.h"
 #include "loader/loader.h"
 
 #define WALL_MS INT64_C(1400000000000)
@@ -278,9 +279,28 @@ void kit_host_open(struct kit *k)
     }
 }
 
+/* As in the daemon, create() gets only flags that the plugin has accepted. */
+static void check_flags(const struct kit *k)
+{
+    struct mu_setup setup = {
+        .struct_size = sizeof(setup), .is_master = true, .has_work_dir = true};
+    MU_AUTO_BUF(errors, 65536);
+    if (declared_check_flags(k->plugin, k->flags, &setup, &errors)) {
+        return;
+    }
+    /* The suites have no election around the plugin, so either kind will do. */
+    setup.has_shared_election = true;
+    mu_buf_clear(&errors);
+    if (!declared_check_flags(k->plugin, k->flags, &setup, &errors)) {
+        fputs(mu_buf_str(&errors), stderr);
+        fail_load("these flags are refused by the plugin", k->plugin->name);
+    }
+}
+
 void kit_create(struct kit *k)
 {
     struct mu_error err;
+    check_flags(k);
     if (k->plugin->create(k->host, k->flags, &k->instance, &err) < 0) {
         fail_msg("create: %s", err.text);
     }

@@ -1,5 +1,5 @@
 /* The contract of election plugins (core/include/muster/kind/election.h), for one
- * instance. main.c explains how to run the suite. */
+ * instance and for a contest of two. main.c explains how to run the suite. */
 #include <errno.h>
 #include <inttypes.h>
 #include <setjmp.h>
@@ -21,6 +21,10 @@
  * such as "elected,leader a,lost,". */
 struct subject {
     const struct mu_election_ops *ops;
+    /* In a contest: the other candidate, and this one's instance. */
+    struct subject *rival;
+    void *instance;
+    bool has_led_beside_rival;
     struct mu_buf heard;
     uint64_t epoch, epoch_before;
     size_t elected, lost, leaders;
@@ -41,6 +45,7 @@ static void heard_elected(void *arg, uint64_t epoch)
     mu_buf_puts(&s->heard, "elected,");
     assert_false(s->is_leading); /* `lost` must come before the next `elected` */
     assert_true(epoch > s->epoch);
+    s->has_led_beside_rival |= s->rival != NULL && s->rival->is_leading;
     s->epoch_before = s->epoch;
     s->epoch = epoch;
     s->is_leading = true;
@@ -163,9 +168,30 @@ static int setup(void **state)
     return 0;
 }
 
+/* Direct the following calls to this candidate of a contest. */
+static struct subject *as(struct subject *s)
+{
+    kit.instance = s->instance;
+    return s;
+}
+
+static void stop_rival(struct subject *s)
+{
+    if (as(s->rival)->instance != NULL) {
+        kit_destroy(&kit, true);
+        s->rival->instance = NULL;
+    }
+    as(s);
+}
+
 static int teardown(void **state)
 {
     struct subject *s = *state;
+    if (s->rival != NULL) {
+        stop_rival(s);
+        mu_buf_release(&s->rival->heard);
+        free(mu_steal(&s->rival));
+    }
     kit_destroy(&kit, true);
     assert_false(s->is_leading); /* stop() gives up the leadership and reports `lost` */
     kit_host_close(&kit);
@@ -431,6 +457,105 @@ static void stop_answers_a_withdrawal_under_way(void **state)
     kit_start(&kit);
 }
 
+/* ---- a contest of two candidates ---- */
+
+/* Start a second instance with the same flags. Both instances report the leader. */
+static struct subject *add_rival(struct subject *s)
+{
+    /* An older plugin cannot say whether it is for several masters. */
+    if (!MU_HAS(struct mu_plugin, kit.plugin, traits) ||
+        (kit.plugin->traits & MU_TRAIT_ALONE) != 0) {
+        skip();
+    }
+    s->instance = kit.instance;
+    kit_create(&kit);
+    s->rival = MU_NEW(struct subject);
+    *s->rival = (struct subject){.ops = s->ops, .rival = s, .instance = kit.instance};
+    mu_buf_init(&s->rival->heard, 4096);
+    s->ops->listen(kit.instance, &events, s->rival);
+    kit_start(&kit);
+    assert_int_equal(s->ops->detect(s->instance, NULL), 0);
+    assert_int_equal(s->ops->detect(s->rival->instance, NULL), 0);
+    return s->rival;
+}
+
+static void refuse_two_leaders(const struct subject *s)
+{
+    if (s->has_led_beside_rival || s->rival->has_led_beside_rival) {
+        fail_msg("%s", "Two candidates have led at once. An election for only one master "
+                       "declares MU_TRAIT_ALONE.");
+    }
+}
+
+static void wait_reported(struct subject *s, const char *id)
+{
+    while (strcmp(s->leader, id) != 0) {
+        refuse_two_leaders(s);
+        s->knows_leader = false;
+        assert_true(kit_run_until(&kit, &s->knows_leader));
+    }
+}
+
+/* Wait until s leads, and each running candidate says so. */
+static void wait_leading(struct subject *s, const char *id)
+{
+    assert_true(kit_run_until(&kit, &s->is_leading));
+    wait_reported(s, id);
+    if (s->rival->instance != NULL) {
+        wait_reported(s->rival, id);
+    }
+    kit_turn(&kit);
+    refuse_two_leaders(s);
+    assert_true(s->epoch > s->rival->epoch);
+}
+
+static void contest_elects_one_of_two_and_the_other_after_its_withdrawal(void **state)
+{
+    static const char *const ids[] = {"a", "b"};
+    struct subject *both[] = {*state, add_rival(*state)};
+    contend_ok(as(both[0]), ids[0]);
+    contend_ok(as(both[1]), ids[1]);
+    assert_true(kit_run_until(&kit, &both[0]->knows_leader));
+    size_t winner = strcmp(both[0]->leader, ids[0]) == 0 ? 0 : 1;
+    wait_leading(both[winner], ids[winner]);
+    for (int i = 0; i < 3; i++) {
+        size_t other = 1 - winner;
+        withdraw(as(both[winner]));
+        wait_leading(both[other], ids[other]);
+        contend_ok(as(both[winner]), ids[winner]);
+        winner = other;
+    }
+    assert_int_equal(both[0]->elected + both[1]->elected, 4);
+}
+
+static void contest_goes_to_the_standby_when_the_leader_stops(void **state)
+{
+    struct subject *standby = *state, *leader = add_rival(standby);
+    contend_ok(as(leader), "a");
+    wait_elected(leader);
+    contend_ok(as(standby), "b");
+    wait_leading(leader, "a");
+    stop_rival(standby);
+    wait_leading(standby, "b");
+}
+
+static void contest_keeps_its_leader_when_the_standby_leaves(void **state)
+{
+    struct subject *leader = *state, *standby = add_rival(leader);
+    contend_ok(as(leader), "a");
+    wait_elected(leader);
+    contend_ok(as(standby), "b");
+    wait_leading(leader, "a");
+    withdraw(as(standby));
+    wait_leading(leader, "a");
+    assert_int_equal(leader->lost, 0);
+    /* Nothing of the standby may be left that could win. */
+    standby->knows_none = false;
+    withdraw(as(leader));
+    assert_true(kit_run_until(&kit, &standby->knows_none));
+    assert_int_equal(standby->elected, 0);
+}
+
 int election_suite(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -452,6 +577,9 @@ int election_suite(void)
         TEST(epoch_grows_even_when_the_wall_clock_is_set_back),
         TEST(the_next_epoch_is_above_a_raised_one),
         TEST(stop_answers_a_withdrawal_under_way),
+        TEST(contest_elects_one_of_two_and_the_other_after_its_withdrawal),
+        TEST(contest_goes_to_the_standby_when_the_leader_stops),
+        TEST(contest_keeps_its_leader_when_the_standby_leaves),
     };
     return kit_run(&kit, tests, MU_COUNT_OF(tests));
 }

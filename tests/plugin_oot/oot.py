@@ -235,6 +235,7 @@ def check_contracts(tmp, env):
         expect(status == 0 and int(re.search(r"PASSED  \] (\d+)", output)[1]) >= 14, f"{kind}_x passes its suite", output)
     for kind, text, damaged, test in [
             ("election", "if (e->is_candidate) {", "if (false) {", "second_candidacy_of_a_candidate_is_refused"),
+            ("election", ".traits = MU_TRAIT_ALONE", ".traits = 0", "contest_elects_one_of_two_and_the_other_after_its_withdrawal"),
             ("registry", "epoch < s->map->epoch", "false", "lower_epoch_is_fenced_and_the_same_one_is_not"),
             ("containerizer", 'variable("MESOS_SANDBOX", spec->sandbox)', 'variable("MESOS_SANDBOX", "/dev/null")', "mesos_sandbox_variable_points")]:
         bad = build([kind], tmp / "bad", env, lambda source: source.replace(text, damaged))
