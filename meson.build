@@ -7,6 +7,28 @@ project('muster', 'c',
 cc = meson.get_compiler('c')
 fs = import('fs')
 
+# The small system of docs/how-to/install.md.
+minimal_plugins = [
+    'election_zk', 'election_in_memory', 'registry_replicated_log', 'registry_in_memory', 'containerizer_docker', 'containerizer_mesos',
+    'api_mesos', 'api_mesos_v0', 'api_mesos_v1', 'api_marathon', 'framework_apps',
+    'registry_zk', # keeps the apps of masters with --zk
+    'api_muster', 'api_ui', # the commands and the web page
+    'extension_fetcher', 'extension_file_access', 'extension_usage', # `uris`, /files and /monitor/statistics of those APIs
+]
+chosen_plugins = get_option('plugins')
+is_minimal = 'minimal' in chosen_plugins and 'all' not in chosen_plugins
+if is_minimal
+    # Most further plugins keep their records in the extension `store`.
+    chosen_plugins += minimal_plugins + (chosen_plugins.length() > 1 ? ['extension_store'] : [])
+    message('-Dplugins=minimal builds no tests, because they need all plugins.')
+endif
+has_tests = get_option('tests') and not is_minimal
+# A library or a helper program that only one plugin needs is left out with that plugin. The tests use the parts of all plugins.
+needs_parts_of = {}
+foreach name : ['api_traffic', 'extension_alerts', 'extension_backups', 'extension_certificates', 'extension_history', 'extension_people']
+    needs_parts_of += {name: name in chosen_plugins or 'all' in chosen_plugins or has_tests or get_option('fuzz')}
+endforeach
+
 warnings = [
     '-Wshadow', '-Wconversion', '-Wno-sign-conversion', '-Wstrict-prototypes', '-Wmissing-prototypes',
     '-Wold-style-definition', '-Wundef', '-Wpointer-arith', '-Wcast-qual', '-Wcast-align', '-Wwrite-strings',
@@ -37,7 +59,7 @@ if get_option('fuzz')
     add_project_link_arguments('-fsanitize=fuzzer-no-link', language: 'c')
 endif
 # Without tests, which link single object files, the longer lists of sources are compiled in groups. That takes much less time.
-is_batched = not get_option('tests') and not get_option('fuzz')
+is_batched = not has_tests and not get_option('fuzz')
 batch = [import('python').find_installation(), '-IS', files('scripts/batch-sources'), meson.project_build_root() / 'batches']
 if is_batched
     add_project_arguments('-pipe', '-iquote', meson.project_source_root(), '-fmacro-prefix-map=' + meson.project_source_root() + '/=', language: 'c')
@@ -61,7 +83,9 @@ dep_jansson = dependency('jansson', version: '>= 2.14')
 dep_yaml = dependency('yaml-0.1', version: '>= 0.2.5') # for the command line
 dep_curl = dependency('libcurl', version: '>= 7.84')
 dep_ssl = dependency('openssl', version: '>= 3.0')
-dep_ldns = dependency('ldns', version: '>= 1.8') # for muster-names
+if needs_parts_of['api_traffic'] or needs_parts_of['extension_certificates']
+    dep_ldns = dependency('ldns', version: '>= 1.8') # for muster-names and muster-certificate
+endif
 dep_zlib = dependency('zlib')
 dep_seccomp = dependency('libseccomp', version: '>= 2.5', required: false) # for --seccomp_profile_name
 dep_threads = dependency('threads')
@@ -114,9 +138,9 @@ if get_option('ui').enabled() and not has_react
     error('React, xterm.js or Chart.js is missing: install the packages node-react, node-react-dom, node-xterm and node-chart.js, or use -Dui=disabled')
 endif
 has_ui = esbuild.found() and has_react and dep_wslay.found() and (
-    'all' in get_option('plugins') or 'api_ui' in get_option('plugins'))
-has_v0 = 'all' in get_option('plugins') or 'api_mesos_v0' in get_option('plugins')
-has_v1 = 'all' in get_option('plugins') or 'api_mesos_v1' in get_option('plugins') # the default of --mesos_v1
+    'all' in chosen_plugins or 'api_ui' in chosen_plugins)
+has_v0 = 'all' in chosen_plugins or 'api_mesos_v0' in chosen_plugins
+has_v1 = 'all' in chosen_plugins or 'api_mesos_v1' in chosen_plugins # the default of --mesos_v1
 
 subdir('lib')
 subdir('core/include')
@@ -128,27 +152,40 @@ muster_container = executable('muster-container', muster_container_sources, sani
 # The fetcher of a task's files, for all containerizers. It is installed beside the daemon too.
 muster_fetcher = executable('muster-fetcher', muster_fetcher_sources, sanitizer_hooks, include_directories: inc_plugins, link_with: mu_system,
     dependencies: [loaded_deps, dep_threads], install: true, install_dir: libexecdir)
+helper_programs = {'container': muster_container, 'fetcher': muster_fetcher}
 # The name server of a host, which the plugin api/traffic starts.
-subdir('plugins/api/traffic/names')
-dep_names = declare_dependency(link_with: [static_library('names_pure', names_pure_sources, include_directories: inc_plugins, dependencies: dep_ldns), mu_system],
-    dependencies: [dep_services, dep_ldns])
-muster_names = executable('muster-names', names_io_sources, sanitizer_hooks, include_directories: inc_plugins, dependencies: [dep_names, dep_uv], install: true, install_dir: libexecdir)
+if needs_parts_of['api_traffic']
+    subdir('plugins/api/traffic/names')
+    dep_names = declare_dependency(link_with: [static_library('names_pure', names_pure_sources, include_directories: inc_plugins, dependencies: dep_ldns), mu_system],
+        dependencies: [dep_services, dep_ldns])
+    muster_names = executable('muster-names', names_io_sources, sanitizer_hooks, include_directories: inc_plugins, dependencies: [dep_names, dep_uv], install: true, install_dir: libexecdir)
+    helper_programs += {'names': muster_names}
+endif
 # The steps of backups and moves, which the extension `backups` starts.
-subdir('plugins/extension/backups/program')
-muster_volume = executable('muster-volume', volume_sources, sanitizer_hooks, include_directories: [inc_plugins, include_directories('plugins/extension/backups')],
-    link_with: mu_system, dependencies: [dep_json_routes, dep_jansson], install: true, install_dir: libexecdir)
+if needs_parts_of['extension_backups']
+    subdir('plugins/extension/backups/program')
+    muster_volume = executable('muster-volume', volume_sources, sanitizer_hooks, include_directories: [inc_plugins, include_directories('plugins/extension/backups')],
+        link_with: mu_system, dependencies: [dep_json_routes, dep_jansson], install: true, install_dir: libexecdir)
+    helper_programs += {'volume': muster_volume}
+endif
 # It sends one message of the extension `alerts`.
-muster_alert = executable('muster-alert', 'plugins/extension/alerts/program/main.c', sanitizer_hooks, include_directories: inc_plugins,
-    link_with: mu_system, dependencies: [loaded_deps, dep_jansson], install: true, install_dir: libexecdir)
+if needs_parts_of['extension_alerts']
+    muster_alert = executable('muster-alert', 'plugins/extension/alerts/program/main.c', sanitizer_hooks, include_directories: inc_plugins,
+        link_with: mu_system, dependencies: [loaded_deps, dep_jansson], install: true, install_dir: libexecdir)
+    helper_programs += {'alert': muster_alert}
+endif
 # The steps of the extension `certificates`.
-muster_certificate = executable('muster-certificate', certificate_sources, sanitizer_hooks, include_directories: inc_plugins,
-    link_with: mu_system, dependencies: [loaded_deps, dep_json_routes, dep_ssl, dep_ldns], install: true, install_dir: libexecdir)
+if needs_parts_of['extension_certificates']
+    muster_certificate = executable('muster-certificate', certificate_sources, sanitizer_hooks, include_directories: inc_plugins,
+        link_with: mu_system, dependencies: [loaded_deps, dep_json_routes, dep_ssl, dep_ldns], install: true, install_dir: libexecdir)
+    helper_programs += {'certificate': muster_certificate}
+endif
 subdir('modes')
 subdir('core')
 
 # The command line. Because of link_depends, everything that needs it also gets the daemon.
-muster = executable('muster', 'cli/main.c', sanitizer_hooks, include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: [muster_daemon, container_link, fetcher_link, names_link, volume_link, alert_link, certificate_link], install: true)
-if get_option('tests') or get_option('fuzz') or get_option('contract')
+muster = executable('muster', 'cli/main.c', sanitizer_hooks, include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: [muster_daemon, helper_links], install: true)
+if has_tests or get_option('fuzz') or get_option('contract')
     subdir('tests')
 endif
 subdir('docs')

@@ -32,9 +32,7 @@ muster_daemon = executable('muster', daemon_sources, sanitizer_hooks, include_di
 build_name = custom_target('build_name', output: 'build-name', command: find_program('../scripts/build-name'), capture: true,
     build_always_stale: true, build_by_default: true, install: true, install_dir: libexecdir)
 # Plugins of all versions look for muster-container beside the daemon.
-alert_link = custom_target('alert_link', output: 'muster-alert', command: ['ln', '-sf', '../muster-alert', '@OUTPUT@'], depends: muster_alert)
-certificate_link = custom_target('certificate_link', output: 'muster-certificate', command: ['ln', '-sf', '../muster-certificate', '@OUTPUT@'], depends: muster_certificate)
-container_link = custom_target('container_link', output: 'muster-container', command: ['ln', '-sf', '../muster-container', '@OUTPUT@'], depends: muster_container)
-fetcher_link = custom_target('fetcher_link', output: 'muster-fetcher', command: ['ln', '-sf', '../muster-fetcher', '@OUTPUT@'], depends: muster_fetcher)
-names_link = custom_target('names_link', output: 'muster-names', command: ['ln', '-sf', '../muster-names', '@OUTPUT@'], depends: muster_names)
-volume_link = custom_target('volume_link', output: 'muster-volume', command: ['ln', '-sf', '../muster-volume', '@OUTPUT@'], depends: muster_volume)
+helper_links = []
+foreach name, program : helper_programs
+    helper_links += custom_target(name + '_link', output: 'muster-' + name, command: ['ln', '-sf', '../muster-' + name, '@OUTPUT@'], depends: program)
+endforeach

@@ -1,7 +1,7 @@
 # One shared module per plugin, named <kind>_<name>.so, all in one directory so that the executable in the build tree finds them.
 # Each folder adds: plugin_list += {'kind_name': {'sources': files(...), 'deps': [...]}}
 # A plugin links only libmuster and the libraries in its 'deps'. With 'locked': true, it links lib/base and lib/domain statically instead.
-# With 'always': true, it is built whatever -Dplugins says, because every master or agent is expected to have its feature.
+# With 'always': true, it is built unless -Dplugins says minimal, because every master or agent is expected to have its feature.
 plugin_list = {}
 subdir('election')
 subdir('registry')
@@ -9,6 +9,12 @@ subdir('containerizer')
 subdir('api')
 subdir('framework')
 subdir('extension')
+foreach name : chosen_plugins
+    # The last two are missing from the list if their libraries are.
+    if name not in plugin_list and name not in ['all', 'minimal', 'api_ui', 'extension_masters']
+        error('-Dplugins: there is no plugin "@0@". Give all, minimal, or KIND_NAME for a folder plugins/KIND/NAME.'.format(name))
+    endif
+endforeach
 
 # -Dstatic_plugins=true links the plugins into the executable instead. Each gets an entry in the table of core/loader/static_plugins.h.
 # plugin_parts has a static library for each plugin, for tests that call the plugin's functions.
@@ -29,9 +35,9 @@ foreach name, p : plugin_list
     if is_skeleton
         install_data(p['sources'], rename: name + '.c', install_dir: examplesdir)
     endif
-    is_installed = name in get_option('plugins') or ('all' in get_option('plugins') and not is_skeleton) or p.get('always', false)
+    is_installed = name in chosen_plugins or ('all' in chosen_plugins and not is_skeleton) or (p.get('always', false) and not is_minimal)
     # The daemon of the build tree would load the skeleton of extensions by itself.
-    is_wanted = is_installed or ('all' in get_option('plugins') and name != 'extension_skeleton')
+    is_wanted = is_installed or ('all' in chosen_plugins and name != 'extension_skeleton')
     if get_option('static_plugins') or not is_wanted
         plugin_parts += {name: static_library('parts_' + name, p['sources'], include_directories: inc_plugins,
             dependencies: plugin_deps, c_args: plugin_args, build_by_default: false)}

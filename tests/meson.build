@@ -1,12 +1,12 @@
 # README.md lists the folders and the suites that their tests belong to.
-dep_cmocka = dependency('cmocka', required: get_option('tests') or get_option('contract'))
+dep_cmocka = dependency('cmocka', required: has_tests or get_option('contract'))
 test_inc = [inc_public, inc_core, include_directories('.'), include_directories('../plugins'), inc_cli, inc_apps, inc_mesos_v1, inc_mesos_v0]
 busy_args = ['-Wno-conversion', '-Wno-missing-prototypes', '-Wno-float-conversion']
 test_args = busy_args + ['-O0'] # most tests take longer to compile than to run
 test_source_root = meson.project_source_root()
 subdir('lib')
 subdir('contract')
-if not get_option('tests') and not get_option('fuzz')
+if not has_tests and not get_option('fuzz')
     subdir_done()
 endif
 subdir('lint')

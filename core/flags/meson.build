@@ -25,12 +25,12 @@ foreach macro, wanted : {
     names = []
     foreach name : wanted[1]
         file = wanted[0] + '_' + name
-        if file in plugin_list and ('all' in get_option('plugins') or file in get_option('plugins'))
+        if file in plugin_list and ('all' in chosen_plugins or file in chosen_plugins)
             names += name
         endif
     endforeach
     built_plugins.set_quoted('MUSTER_' + macro, ','.join(names))
 endforeach
 # `muster local` has the plugins of a master, and this one of an agent.
-built_plugins.set_quoted('MUSTER_LOCAL_APIS', 'all' in get_option('plugins') or 'api_traffic' in get_option('plugins') ? ',traffic' : '')
+built_plugins.set_quoted('MUSTER_LOCAL_APIS', 'all' in chosen_plugins or 'api_traffic' in chosen_plugins ? ',traffic' : '')
 configure_file(output: 'built_plugins.h', configuration: built_plugins)

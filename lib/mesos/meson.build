@@ -1,5 +1,5 @@
 # Only the plugins mesos_v1 and mesos_v0 and the tests need this library. A build without them needs no protobuf-c.
-if not (has_v1 or has_v0 or get_option('tests') or get_option('fuzz'))
+if not (has_v1 or has_v0 or has_tests or get_option('fuzz'))
     mu_mesos = []
     dep_mesos = []
     subdir_done()

@@ -3,7 +3,7 @@ zk_url_source = files('flags.c', 'url.c') # tests link these two alone
 mu_zk_url = static_library('mu_zk_url', 'zk_url.c', kwargs: lib_kwargs, link_with: mu_base) # for the daemon
 needs_zookeeper = false
 foreach name : ['all', 'election_zk', 'registry_zk', 'registry_replicated_log']
-    needs_zookeeper = needs_zookeeper or name in get_option('plugins')
+    needs_zookeeper = needs_zookeeper or name in chosen_plugins
 endforeach
 lib_zookeeper = cc.find_library('zookeeper_mt', has_headers: 'zookeeper/zookeeper.h', required: false)
 has_zookeeper = lib_zookeeper.found() and cc.has_function('zoo_set_servers_resolution_delay', dependencies: lib_zookeeper)

@@ -6,13 +6,17 @@ subdir('certificates')
 subdir('fetcher')
 subdir('file_access')
 subdir('folders')
-subdir('history')
+if needs_parts_of['extension_history']
+    subdir('history')
+endif
 subdir('images')
 subdir('join_server')
 subdir('judge')
 subdir('logs')
 subdir('masters')
-subdir('people')
+if needs_parts_of['extension_people']
+    subdir('people')
+endif
 subdir('skeleton')
 subdir('store')
 subdir('supplies')

@@ -5,7 +5,7 @@ if dep_cmocka.found()
     contract = executable('muster-contract', 'main.c', 'election.c', 'registry.c', 'stores.c', 'containerizer.c', 'containerizer_exec.c',
         'containerizer_terminal.c', link_with: contract_world, dependencies: [test_dep, dep_dl], install: true)
 endif
-if dep_cmocka.found() and get_option('tests')
+if dep_cmocka.found() and has_tests
     # [kind, plugin, name of the run, arguments]
     contract_runs = [
         ['election', 'in_memory', '', []],
