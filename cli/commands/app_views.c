@@ -42,6 +42,10 @@ static void add_state(struct cli_table *t, const json_t *row)
         {"creating", "is being created", CLI_YELLOW},
     };
     const char *state = cli_text(row, "state");
+    if (json_is_true(json_object_get(row, "hostAway"))) {
+        cli_table_add(t, CLI_RED, "its host is away");
+        return;
+    }
     for (size_t i = 0; i < MU_COUNT_OF(states); i++) {
         if (strcmp(states[i].state, state) == 0) {
             cli_table_add(t, states[i].colour, states[i].text);
@@ -137,6 +141,9 @@ static bool holds_only(const json_t *row)
  * by which people recognise the app. */
 static const char *status_word(const json_t *row)
 {
+    if (json_object_get(row, "outage") != NULL) {
+        return cli_text(row, "outage");
+    }
     return cli_text(row, cli_text(row, "symptom")[0] != '\0' ? "symptom" : "status");
 }
 
@@ -147,7 +154,8 @@ static void add_app(struct cli_table *t, const json_t *row)
     const char *why = cli_text(row, "why");
     int unhealthy = (int)cli_integer(row, "unhealthy");
     cli_table_add(t, CLI_BOLD, cli_text(row, "id"));
-    cli_table_add(t, colour_of(status), status_word(row));
+    cli_table_add(t, cli_is(row, "outage", "down") ? CLI_RED : colour_of(status),
+                  status_word(row));
     if (holds_only(row)) {
         cli_table_add(t, CLI_DIM, "volumes");
     } else {
@@ -513,7 +521,9 @@ int cli_app_why(struct cli_session *s)
     } else {
         int running = (int)cli_integer(row, "running");
         int wanted = (int)cli_integer(row, "instances");
-        if (holds_only(row)) {
+        if (json_object_get(row, "outage_why") != NULL) {
+            cli_say(s, "%s.", cli_text(row, "outage_why"));
+        } else if (holds_only(row)) {
             cli_say(s, "%s is %s.", id, state);
         } else if (running > wanted) {
             cli_say(s, "%s is %s. It runs %d instead of %d instances.", id, state,

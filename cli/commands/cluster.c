@@ -71,13 +71,28 @@ static void say_masters(struct cli_session *s,
     }
 }
 
+/* Return a text such as ", and 2 unknown", or "" if the member is 0. The caller frees it.
+ */
+static char *format_rest(const json_t *counts, const char *member)
+{
+    int count = (int)cli_integer(counts, member);
+    return count > 0 ? mu_xasprintf(", and %d %s", count, member) : mu_xstrdup("");
+}
+
 static void say_status(struct cli_session *s, const json_t *status)
 {
     const json_t *leader = json_object_get(status, "leader");
     const json_t *agents = json_object_get(status, "agents");
     const json_t *instances = json_object_get(status, "instances");
-    int lost = (int)cli_integer(agents, "unreachable");
+    mu_auto_free char *away = format_rest(agents, "away");
+    mu_auto_free char *lost = format_rest(agents, "unreachable");
+    mu_auto_free char *unknown = format_rest(instances, "unknown");
     int deployments = (int)cli_integer(status, "deployments");
+    /* An app that is down is the first thing that a reader must see. */
+    bool has_outages = cli_integer(status, "outages") > 0;
+    if (has_outages) {
+        say_remarks(s, "Problems", json_object_get(status, "problems"));
+    }
     /* This form of the address has no password. */
     cli_say(s, "%-12s %s", "Master", cli_client_shown_url(s->client));
     if (json_is_object(leader)) {
@@ -90,19 +105,19 @@ static void say_status(struct cli_session *s, const json_t *status)
     say_masters(s, status, "away", "Away");
     mu_auto_free char *version = format_version(status);
     cli_say(s, "%-12s %s", "Version", version);
-    if (lost > 0) {
-        cli_say(s, "%-12s %d, and %d unreachable", "Agents",
-                (int)cli_integer(agents, "active"), lost);
-    } else if (agents != NULL) { /* Marathon's API reports no agents */
-        cli_say(s, "%-12s %d", "Agents", (int)cli_integer(agents, "active"));
+    if (agents != NULL) { /* Marathon's API reports no agents */
+        cli_say(s, "%-12s %d%s%s", "Agents", (int)cli_integer(agents, "active"), away,
+                lost);
     }
-    cli_say(s, "%-12s %d, with %d of %d instances running", "Apps",
+    cli_say(s, "%-12s %d, with %d of %d instances running%s", "Apps",
             (int)cli_integer(status, "apps"), (int)cli_integer(instances, "running"),
-            (int)cli_integer(instances, "wanted"));
+            (int)cli_integer(instances, "wanted"), unknown);
     if (deployments > 0) {
         cli_say(s, "%-12s %d running", "Deployments", deployments);
     }
-    say_remarks(s, "Problems", json_object_get(status, "problems"));
+    if (!has_outages) {
+        say_remarks(s, "Problems", json_object_get(status, "problems"));
+    }
     say_remarks(s, "Advice", json_object_get(status, "advice"));
 }
 

@@ -44,6 +44,11 @@ static void add_state(struct cli_table *t, const json_t *row)
     }
     bool is_known = i < MU_COUNT_OF(states);
     cli_table_add(t, is_known ? states[i].colour : CLI_PLAIN, cli_text(row, "state"));
+    if (cli_is(row, "state", "waiting") &&
+        json_is_true(json_object_get(row, "hostAway"))) {
+        cli_table_add(t, CLI_RED, "its host is away");
+        return;
+    }
     struct plug_task_name name;
     const char *detail = is_known ? cli_text(row, states[i].member) : "";
     cli_table_addf(t, CLI_PLAIN, "%s%s%s", is_known ? states[i].text : "",

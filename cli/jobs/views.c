@@ -39,6 +39,9 @@ static const struct outcome {
 
 static struct outcome outcome_of(const json_t *run)
 {
+    if (json_is_true(json_object_get(run, "unknown"))) {
+        return (struct outcome){.word = "unknown", .colour = CLI_RED};
+    }
     for (size_t i = 0; i < MU_COUNT_OF(outcomes); i++) {
         if (cli_is(run, "status", outcomes[i].status)) {
             return outcomes[i];

@@ -8,6 +8,7 @@
 #include <muster/time.h>
 
 #include "base/alloc.h"
+#include "common/absence.h"
 #include "common/json_members.h"
 #include "cron/cron.h"
 #include "definitions/jobs/codec_job.h"
@@ -60,13 +61,44 @@ static void write_exit_status(struct mu_jw *w, const struct job_task_row *t)
     }
 }
 
-static void write_attempt(struct mu_jw *w, const struct job_task_row *t)
+static bool is_unknown_attempt(const struct jap_request *rq, const struct job_task_row *t)
 {
+    return !mu_task_state_is_terminal(t->state) &&
+           plug_agent_is_away(rq->viewer.core, t->agent_id);
+}
+
+/* If the host of the run gives no news, write that into the open object and return true.
+ */
+static bool write_unknown(struct mu_jw *w,
+                          const struct jap_request *rq,
+                          const struct job_run_row *run)
+{
+    const struct job_task_row *t =
+        run->task_count > 0 ? &run->tasks[run->task_count - 1] : NULL;
+    if (!jap_is_active(run) || t == NULL || !is_unknown_attempt(rq, t)) {
+        return false;
+    }
+    mu_auto_free char *text = mu_xasprintf(
+        "The run waits for news from %s. Its task may still run there.", t->host);
+    mu_jw_kv_bool(w, "unknown", true);
+    write_sentence(w, rq, run, "waitsFor",
+                   run->waits_for != NULL ? run->waits_for : text);
+    write_wait_kind(w, text,
+                    run->wait == JOB_WAITS_STOP ? JOB_WAITS_STOP : JOB_WAITS_OTHER);
+    return true;
+}
+
+static void
+write_attempt(struct mu_jw *w, const struct jap_request *rq, const struct job_task_row *t)
+{
+    bool is_unknown =
+        t->state == MU_TASK_RUNNING && t->finished_ms == 0 && is_unknown_attempt(rq, t);
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "id", t->id);
     mu_jw_kv_string(w, "agentId", t->agent_id);
     mu_jw_kv_string(w, "host", t->host);
-    mu_jw_kv_string(w, "state", mu_task_state_name(t->state));
+    mu_jw_kv_string(w, "state",
+                    mu_task_state_name(is_unknown ? MU_TASK_UNKNOWN : t->state));
     write_moment(w, "launchedAt", t->launched_ms);
     write_moment(w, "startedAt", t->started_ms);
     write_moment(w, "finishedAt", t->finished_ms);
@@ -95,8 +127,10 @@ void jap_write_run(struct mu_jw *w,
     bool has_end = !jap_is_active(run) && run->task_count > 0;
     write_exit_status(w, has_end ? &run->tasks[run->task_count - 1] : NULL);
     write_sentence(w, rq, run, "reason", run->reason);
-    write_sentence(w, rq, run, "waitsFor", run->waits_for);
-    write_wait_kind(w, run->waits_for, run->wait);
+    if (!write_unknown(w, rq, run)) {
+        write_sentence(w, rq, run, "waitsFor", run->waits_for);
+        write_wait_kind(w, run->waits_for, run->wait);
+    }
     mu_jw_kv_bool(w, "stoppedByUser", run->is_stopped_by_user);
     if (run->detail_at > 0) {
         write_sentence(w, rq, run, "detail", run->reason + run->detail_at);
@@ -104,7 +138,7 @@ void jap_write_run(struct mu_jw *w,
     plug_kv_uint(w, "attempts", run->attempts);
     plug_kv_array(w, "tasks");
     for (size_t i = 0; i < run->task_count; i++) {
-        write_attempt(w, &run->tasks[i]);
+        write_attempt(w, rq, &run->tasks[i]);
     }
     mu_jw_array_end(w);
 }
@@ -273,10 +307,12 @@ static void on_brief_run(void *arg, const struct job_run_row *run)
     mu_jw_kv_string(s->w, "status", own_run_states[run->state]);
     write_moment(s->w, is_active ? "createdAt" : "finishedAt",
                  is_active ? run->created_ms : run->finished_ms);
-    if (text != NULL) {
-        write_sentence(s->w, s->rq, run, is_active ? "waitsFor" : "reason", text);
+    if (!write_unknown(s->w, s->rq, run)) {
+        if (text != NULL) {
+            write_sentence(s->w, s->rq, run, is_active ? "waitsFor" : "reason", text);
+        }
+        write_wait_kind(s->w, run->waits_for, run->wait);
     }
-    write_wait_kind(s->w, run->waits_for, run->wait);
     if (run->is_stopped_by_user) {
         mu_jw_kv_bool(s->w, "stoppedByUser", true);
     }

@@ -1,5 +1,5 @@
 # These files need neither a host nor a core.
-muster_api_pure = files('agent/exec_frames.c', 'agent/output_file.c', 'master/ledger.c', 'verdict/app_verdict.c', 'verdict/rollback.c', 'verdict/room.c', 'verdict/symptoms.c', 'verdict/words.c')
+muster_api_pure = files('agent/exec_frames.c', 'agent/output_file.c', 'master/ledger.c', 'verdict/app_verdict.c', 'verdict/outage.c', 'verdict/rollback.c', 'verdict/room.c', 'verdict/symptoms.c', 'verdict/words.c')
 muster_api_sources = muster_api_pure + files(
     'agent/exec.c',
     'agent/files.c',
@@ -25,6 +25,7 @@ muster_api_sources = muster_api_pure + files(
     'master/nodes.c',
     'master/operator.c',
     'master/orphans.c',
+    'master/outages.c',
     'master/rebalance.c',
     'master/scheduler_id.c',
     'master/status.c',

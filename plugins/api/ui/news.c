@@ -7,6 +7,7 @@
 #include <muster/buf.h>
 #include <muster/json_writer.h>
 
+#include "common/absence.h"
 #include "common/alloc.h"
 #include "common/json_members.h"
 #include "common/list.h"
@@ -20,6 +21,8 @@ enum {
      * time. */
     PACE_MS = 1000,
     PING_MS = 30 * 1000,
+    /* A host that falls silent makes no event, so look for such hosts this often. */
+    ABSENCE_MS = 2000,
     PAGES_MAX = 1000,
     /* A message names at most this many apps. If more have changed, it names no apps, and
      * the page reads all apps again. */
@@ -40,13 +43,15 @@ struct news {
     const struct mu_host *host;
     const struct mu_core *core;
     struct mu_watch *watch; /* NULL: no page is open */
-    struct mu_timer *collecting, *ping;
+    struct mu_timer *collecting, *ping, *looking;
+    uint64_t absence; /* the last plug_absence_stamp() */
     struct reader *readers;
     size_t reader_count;
     uint64_t sent_ms; /* the time of the last message */
     /* The changes since the last message. */
     struct mu_strings apps;
     bool has_deployments;
+    bool has_hosts; /* a host has gone or returned, which may change every answer */
 };
 
 static void free_reader(struct reader *r)
@@ -77,7 +82,7 @@ write_news(const struct news *n, const struct plug_viewer *v, struct mu_buf *out
     mu_jw_object_begin(&w);
     plug_kv_object(&w, "changed");
     /* If the message lists no apps, the page must assume that all have changed. */
-    if (n->apps.count > 0 && n->apps.count <= APPS_MAX) {
+    if (!n->has_hosts && n->apps.count > 0 && n->apps.count <= APPS_MAX) {
         plug_kv_array(&w, "apps");
         for (size_t i = 0; i < n->apps.count; i++) {
             if (v->sees_apps || plug_may(v, MU_ACTION_VIEW_APPS, n->apps.v[i])) {
@@ -87,10 +92,10 @@ write_news(const struct news *n, const struct plug_viewer *v, struct mu_buf *out
         }
         mu_jw_array_end(&w);
     }
-    mu_jw_kv_bool(&w, "deployments", n->has_deployments);
+    mu_jw_kv_bool(&w, "deployments", n->has_deployments || n->has_hosts);
     mu_jw_object_end(&w);
     mu_jw_object_end(&w);
-    return v->sees_apps || visible > 0 || n->apps.count > APPS_MAX;
+    return v->sees_apps || visible > 0 || n->has_hosts || n->apps.count > APPS_MAX;
 }
 
 static void send_to_all(const struct news *n)
@@ -122,7 +127,7 @@ static void on_collected(void *arg)
     n->sent_ms = n->host->now_ms(n->host);
     send_to_all(n);
     mu_strings_release(&n->apps);
-    n->has_deployments = false;
+    n->has_deployments = n->has_hosts = false;
 }
 
 static void note_app(struct news *n, const char *id)
@@ -147,7 +152,8 @@ static void stop_watching(struct news *n)
     }
     n->host->timer_cancel(n->host, n->collecting);
     n->host->timer_cancel(n->host, n->ping);
-    n->collecting = n->ping = NULL;
+    n->host->timer_cancel(n->host, n->looking);
+    n->collecting = n->ping = n->looking = NULL;
     mu_strings_release(&n->apps);
 }
 
@@ -195,6 +201,18 @@ static void on_ping(void *arg)
     n->ping = n->host->timer_start(n->host, PING_MS, on_ping, n);
 }
 
+static void look_for_absence(void *arg)
+{
+    struct news *n = arg;
+    uint64_t absence = plug_absence_stamp(n->core);
+    n->has_hosts = n->has_hosts || absence != n->absence;
+    n->absence = absence;
+    if (n->has_hosts && n->collecting == NULL) {
+        n->collecting = n->host->timer_start(n->host, COLLECT_MS, on_collected, n);
+    }
+    n->looking = n->host->timer_start(n->host, ABSENCE_MS, look_for_absence, n);
+}
+
 static bool start_watching(struct news *n)
 {
     if (n->watch == NULL) {
@@ -202,6 +220,7 @@ static bool start_watching(struct news *n)
     }
     if (n->watch != NULL && n->ping == NULL) {
         n->ping = n->host->timer_start(n->host, PING_MS, on_ping, n);
+        n->looking = n->host->timer_start(n->host, ABSENCE_MS, look_for_absence, n);
     }
     return n->watch != NULL;
 }

@@ -266,6 +266,10 @@ static void on_surveyed(void *arg, int status)
     struct alerts *a = arg;
     a->is_surveying = false;
     al_surveyed(al_book_now(a), status >= 0);
+    /* A new leader's first survey may come before its apps are loaded. */
+    if (status < 0 || al_awaits_outage(&a->book)) {
+        a->survey_ms = 0;
+    }
     al_settle(a);
 }
 
@@ -311,9 +315,12 @@ void al_settle(struct alerts *a)
         has_work = has_work || b->receivers[slot].name != NULL;
         if (leads && al_begin_message(b, slot)) {
             json_t *news = json_array();
+            size_t outages = 0; /* they come first */
             for (size_t i = 0; i < b->news.count; i++) {
-                if (al_is_in_message(b, slot, b->news.v[i])) {
-                    (void)json_array_append_new(news, al_item_json(b->news.v[i]));
+                const struct al_item *n = b->news.v[i];
+                if (al_is_in_message(b, slot, n)) {
+                    size_t at = al_is_outage(n) ? outages++ : json_array_size(news);
+                    (void)json_array_insert_new(news, at, al_item_json(n));
                 }
             }
             begin_sending(a, slot, news, NULL);

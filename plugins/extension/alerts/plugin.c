@@ -10,6 +10,8 @@ static const struct mu_flag alerts_flags[] = {
      "How often the leader looks for problems, if alerts have a receiver."},
     {"pending", MU_FLAG_DURATION, 0, "2mins", NULL,
      "A problem becomes an alert when it has lasted this long."},
+    {"outage", MU_FLAG_DURATION, 0, "12secs", NULL,
+     "An app that is down, or fails all requests, becomes an alert after this time."},
     {"resolve", MU_FLAG_DURATION, 0, "5mins", NULL,
      "An alert ends when its problem has been gone for this long."},
     {"batch", MU_FLAG_DURATION, 0, "30secs", NULL,
@@ -101,6 +103,7 @@ static int alerts_create(const struct mu_host *host,
                           .retry_ms = mu_flags_duration_ms(values, "retry"),
                           .heartbeat_ms = mu_flags_duration_ms(values, "heartbeat"),
                           .per_hour = (uint64_t)mu_flags_int(values, "per_hour"),
+                          .outage_ms = mu_flags_duration_ms(values, "outage"),
                           .record = record,
                           .arg = a};
     a->book.rules = &a->rules;

@@ -83,10 +83,12 @@ on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
                       al_time_json(line->sent_wall_ms), "problem", line->failure);
         (void)json_array_append_new(receivers, row);
     }
+    size_t outages = 0; /* they come first */
     mu_map_foreach (e, &b->alerts) {
         const struct al_item *item = e->value;
         if (item->is_present || item->state == AL_FIRING) {
-            (void)json_array_append_new(alerts, al_item_json(item));
+            size_t at = al_is_outage(item) ? outages++ : json_array_size(alerts);
+            (void)json_array_insert_new(alerts, at, al_item_json(item));
         }
     }
     for (size_t i = 0; i < b->mutes.count; i++) {

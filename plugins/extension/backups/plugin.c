@@ -3,6 +3,7 @@
 
 #include "agent/works.h"
 #include "common/alloc.h"
+#include "common/last_backup.h"
 #include "leader/advice.h"
 #include "leader/leader.h"
 #include "leader/schedule.h"
@@ -47,6 +48,14 @@ static void on_loaded(void *arg, bool is_restored)
             b->started[i]->loaded(&b->env, is_restored);
         }
     }
+}
+
+static int64_t newest_backup_ms(void *instance, const char *app_id, uint32_t number)
+{
+    struct backups *b = instance;
+    return b->env.is_loaded && b->env.leader != NULL
+               ? bk_newest_backup_ms(&b->env, app_id, number)
+               : PLUG_BACKUP_UNKNOWN;
 }
 
 static void each_problem(void *instance, const struct mu_problem_reader *reader)
@@ -141,10 +150,12 @@ static void backups_destroy(void *instance)
 static const struct mu_api_ops backups_ops = {sizeof(backups_ops), backups_attach};
 static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
                                                       each_problem};
-/* A table without functions, which tells the status that somebody makes backups. */
-static const uint32_t presence = sizeof(presence);
+static const struct plug_backups_calls status_calls = {sizeof(status_calls),
+                                                       newest_backup_ms};
 static const struct mu_interface backups_offers[] = {
-    {MU_PROBLEMS_INTERFACE, &problem_calls}, {"backups", &presence}, {0}};
+    {MU_PROBLEMS_INTERFACE, &problem_calls},
+    {PLUG_BACKUPS_INTERFACE, &status_calls},
+    {0}};
 
 MU_PLUGIN_DEFINE(extension_backups) = {
     MU_PLUGIN_HEAD,

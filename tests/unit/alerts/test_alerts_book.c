@@ -17,8 +17,8 @@
 enum { TICK_MS = 5000, MINUTE = 12, PROBLEMS = 51, EVENTS = 100 };
 enum { ALL, SHOP, OTHER, PULSE, EARS };
 
-static const struct al_rules rules = {120000, 300000, 30000, 10000,
-                                      60000,  10,     NULL,  NULL};
+static const struct al_rules rules = {120000, 300000, 30000, 10000, 60000,
+                                      10,     NULL,   NULL,  12000};
 
 struct ear {
     bool knows[PROBLEMS], has_event[EVENTS];

@@ -17,6 +17,7 @@
 #include "master/app_row.h"
 #include "master/apps.h"
 #include "master/leader.h"
+#include "master/outages.h"
 #include "master/scheduler_id.h"
 #include "master/task_row.h"
 #include "master/tasks.h"
@@ -55,8 +56,9 @@ struct writer {
 };
 
 /* An app can have thousands of tasks, so clients read them in pages. */
-static void write_task(struct writer *wr, const struct mst_task_view *v)
+static void write_task(struct writer *wr, struct mst_task_view *v)
 {
+    v->is_unknown = v->is_unknown || mst_cluster_is_away(&wr->survey.cluster, v->node);
     if (mst_page_has(&wr->page, &wr->task_count)) {
         mu_jw_object_begin(&wr->tasks.w);
         mst_write_task_members(&wr->tasks.w, v);
@@ -328,6 +330,16 @@ static void on_warning(void *arg, const struct mrt_warning *warning)
     free(text);
 }
 
+static void write_outage(struct writer *wr, const struct mst_app_facts *f)
+{
+    struct mst_outages outages = {0};
+    if (mst_is_cut_off(f)) {
+        plug_kv_optional(&wr->o.w, "outage_why",
+                         mst_outages_judge(&outages, &wr->survey.cluster, f, NULL));
+    }
+    mst_outages_release(&outages);
+}
+
 static void on_app(void *arg, const void *row)
 {
     struct writer *wr = arg;
@@ -336,6 +348,7 @@ static void on_app(void *arg, const void *row)
     struct mst_app_facts facts;
     mst_cluster_facts(&wr->survey.cluster, r, &facts);
     (void)mst_write_app_members(w, &facts);
+    write_outage(wr, &facts);
     mu_jw_kv_int(w, "version_number", r->number);
     mst_write_may_change(w, &wr->survey.cluster.viewer, r->app->id);
     plug_kv_object(w, "definition");

@@ -96,6 +96,13 @@ enum mst_status mst_write_app_members(struct mu_jw *w, const struct mst_app_fact
     mu_jw_kv_int(w, "healthy", row->healthy);
     mu_jw_kv_int(w, "unhealthy", row->unhealthy);
     mu_jw_kv_int(w, "staged", row->staged);
+    if (mst_unknown_count(f) > 0) {
+        mu_jw_kv_int(w, "unknown", mst_unknown_count(f));
+    }
+    if (mst_is_cut_off(f)) {
+        mu_jw_kv_string(w, "outage",
+                        mst_absence_of(f) == MST_UNHEARD ? "unknown" : "down");
+    }
     write_resources(w, f->crowd);
     mrt_pairs_write(w, "labels", &app->labels);
     plug_kv_optional(w, "image", app->image);

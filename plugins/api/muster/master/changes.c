@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/parse.h"
+#include "common/absence.h"
 #include "common/alloc.h"
 #include "master/app_row.h"
 #include "master/ledger.h"
@@ -44,6 +45,7 @@ struct mst_changes {
     uint64_t events, looked_events; /* so far, and when the last snapshot began */
     const struct look *looking;     /* the request that takes a snapshot; NULL: none */
     bool is_moving;                 /* an app is neither running nor suspended */
+    uint64_t absence, absence_ms;   /* the last plug_absence_stamp(), and its time */
 };
 
 static void stop_looking(struct mst_changes *c)
@@ -85,6 +87,18 @@ static void on_nobody(void *arg)
     drop(m);
 }
 
+/* A host that falls silent changes its apps without an event. */
+static void count_absence(struct mst_changes *c)
+{
+    uint64_t now_ms = c->m->host->now_ms(c->m->host);
+    if (now_ms - c->absence_ms >= SHARED_MS) {
+        uint64_t absence = plug_absence_stamp(c->m->core);
+        c->events += absence != c->absence;
+        c->absence = absence;
+        c->absence_ms = now_ms;
+    }
+}
+
 static struct mst_changes *open_changes(struct mst *m)
 {
     if (m->changes == NULL) {
@@ -95,6 +109,7 @@ static struct mst_changes *open_changes(struct mst *m)
     }
     m->host->timer_cancel(m->host, m->changes->forget);
     m->changes->forget = m->host->timer_start(m->host, FORGET_MS, on_nobody, m);
+    count_absence(m->changes);
     return m->changes;
 }
 

@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/absence.h"
 #include "common/alloc.h"
+#include "common/app_borrows.h"
 #include "common/list.h"
 #include "common/task_key.h"
 #include "master/tallies.h"
@@ -56,6 +58,16 @@ static const char *keep(struct mst_cluster *c, const char *text)
 
 /* ---- the views ---- */
 
+static enum mst_absence absence_of_agent(const struct mu_agent_row *a)
+{
+    if (a->unwell != NULL) {
+        return MST_SHUT_DOWN;
+    }
+    return a->unreachable_ms != 0 || a->seems_dead || a->silence == MU_SILENCE_NO_ANSWER
+               ? MST_SILENT
+               : MST_UNHEARD;
+}
+
 static void on_lost_agent(void *arg, const void *row)
 {
     struct mst_cluster *c = arg;
@@ -65,8 +77,14 @@ static void on_lost_agent(void *arg, const void *row)
                                 .host = keep(c, a->hostname),
                                 .ip = keep(c, a->ip),
                                 .unreachable_ms = a->unreachable_ms,
+                                .absence = absence_of_agent(a),
                                 .cpus_milli = mu_resources_scalar(a->total, "cpus"),
                                 .mem_milli = mu_resources_scalar(a->total, "mem")};
+}
+
+const char *mst_node_waiting_for(const struct mu_agent_row *a)
+{
+    return a->connected && plug_is_away(a) ? "its host to answer" : a->waiting_for;
 }
 
 static void on_agent(void *arg, const void *row)
@@ -78,20 +96,24 @@ static void on_agent(void *arg, const void *row)
     n->host = keep(c, a->hostname);
     n->is_draining = a->connected && a->drain == MU_DRAINING;
     c->has_drains = c->has_drains || n->is_draining;
-    if (a->waiting_for != NULL) {
+    c->has_shutdowns = c->has_shutdowns || a->unwell != NULL;
+    bool is_away = plug_is_away(a);
+    const char *waiting_for = mst_node_waiting_for(a);
+    if (waiting_for != NULL) {
         *(struct mst_node_trouble *)index_add(
             &c->troubles, sizeof(struct mst_node_trouble)) = (struct mst_node_trouble){
-            n->host, keep(c, a->waiting_for),
-            (!a->active && !a->connected) || a->drain == MU_DRAINING, !a->connected};
+            n->host, keep(c, waiting_for), is_away || a->drain == MU_DRAINING, is_away};
     }
-    if (!a->connected) {
+    if (is_away) {
         on_lost_agent(c, a);
+        c->away_count++;
+        c->silent_count += a->connected;
     }
     /* The core's count includes tasks that are hidden from the user, so use it only if
      * the viewer sees all tasks. */
     n->tasks = c->viewer.sees_all ? (uint32_t)a->task_count : 0;
     /* An active agent that waits for something accepts no new tasks. */
-    if (a->active && a->waiting_for == NULL) {
+    if (a->active && waiting_for == NULL) {
         mst_room_add(&c->room, a->hostname, a->total, a->used);
     }
 }
@@ -131,6 +153,9 @@ static void on_usage(void *arg, const void *row)
      * a whole host, which would count the host's tasks twice. */
     if (u->sample_count == 0 || u->task_id == NULL) {
         return;
+    }
+    if (mst_cluster_is_away(c, u->agent_id)) {
+        return; /* the last sample says nothing about the present */
     }
     const struct mu_usage_sample *last = &u->samples[u->sample_count - 1];
     if (n != NULL) {
@@ -190,10 +215,35 @@ static void exemplify(struct mst_cluster *c,
     }
 }
 
+static void count_unknown(struct mst_cluster *c,
+                          struct mst_crowd *crowd,
+                          const struct mu_app_task_row *t)
+{
+    if (crowd->away.count == 0) {
+        const struct mst_lost_node *lost =
+            t->agent_id != NULL ? index_find(&c->lost, t->agent_id) : NULL;
+        crowd->absence = lost != NULL                      ? lost->absence
+                         : t->state == MU_TASK_UNREACHABLE ? MST_SILENT
+                                                           : MST_UNHEARD;
+    }
+    exemplify(c, &crowd->away, t, NULL);
+    crowd->doubted.staged += t->state == MU_TASK_STAGING || t->state == MU_TASK_STARTING;
+    if (t->state == MU_TASK_RUNNING) {
+        crowd->doubted.running++;
+        crowd->doubted.healthy += t->has_healthy && t->healthy;
+        crowd->doubted.unhealthy += t->has_healthy && !t->healthy;
+    }
+}
+
 static void count_task(struct mst_cluster *c,
                        struct mst_crowd *crowd,
                        const struct mu_app_task_row *t)
 {
+    if (mst_can_be_unknown(t->state) &&
+        (t->is_unknown || mst_cluster_is_away(c, t->agent_id))) {
+        count_unknown(c, crowd, t);
+        return;
+    }
     switch (t->state) {
     case MU_TASK_STAGING:
     case MU_TASK_STARTING:
@@ -202,12 +252,13 @@ static void count_task(struct mst_cluster *c,
     case MU_TASK_UNREACHABLE:
         /* The verdict about an app names one of these tasks and its host, and the number
          * of the others. */
-        exemplify(c, &crowd->away, t, NULL);
+        count_unknown(c, crowd, t);
         break;
     case MU_TASK_KILLING:
         crowd->ending++;
         break;
     case MU_TASK_RUNNING:
+        crowd->running++;
         if (mst_failed_check(t) != NULL) {
             exemplify(c, &crowd->sick, t, mst_failed_check(t));
         } else if (mst_first_check(t) != NULL) {
@@ -355,6 +406,26 @@ void mst_cluster_plan_crowds(struct mst_cluster *c, const char *app_id)
     mst_cluster_plan(c, MU_Q_POD_INSTANCES, app_id, on_app_task, c);
 }
 
+static void note_missing_agents(void *are_missing, const void *row)
+{
+    const struct mu_master_row *r = row;
+    *(bool *)are_missing =
+        r->waiting_for != NULL || r->agents_inactive + r->agents_unreachable > 0;
+}
+
+void mst_cluster_plan_unreported(struct mst_cluster *c,
+                                 const char *app_id,
+                                 mu_row_cb cb,
+                                 void *arg)
+{
+    bool are_missing = false;
+    (void)plug_view(&c->viewer, MU_Q_MASTER, NULL, note_missing_agents, &are_missing);
+    if (are_missing) {
+        mst_cluster_plan(c, MU_Q_APP_TASKS, app_id, cb, arg);
+        mst_cluster_plan(c, MU_Q_POD_INSTANCES, app_id, cb, arg);
+    }
+}
+
 void mst_cluster_plan_usage(struct mst_cluster *c)
 {
     mst_cluster_plan(c, MU_Q_USAGE, NULL, on_usage, c);
@@ -473,6 +544,11 @@ const char *mst_cluster_host(const struct mst_cluster *c, const char *agent_id)
     return n != NULL ? n->host : NULL;
 }
 
+bool mst_cluster_is_away(const struct mst_cluster *c, const char *agent_id)
+{
+    return agent_id != NULL && index_find(&c->lost, agent_id) != NULL;
+}
+
 static void take_newest_count(void *arg, const void *row)
 {
     int64_t *count = arg;
@@ -491,12 +567,69 @@ static bool lacks_hosts(const struct mst_cluster *c, const struct mu_app *app)
     return count > 0;
 }
 
+struct home_search {
+    struct mst_cluster *c;
+    struct mst_stranded found;
+};
+
+static void note_stranded(void *arg, const void *row)
+{
+    struct home_search *s = arg;
+    const struct mu_home_row *h = row;
+    const struct mst_lost_node *lost = index_find(&s->c->lost, h->agent_id);
+    bool is_present =
+        lost == NULL && !h->is_lost &&
+        (s->c->room.is_unknown || index_find(&s->c->nodes, h->agent_id) != NULL);
+    if (s->found.host != NULL || is_present || !h->is_wanted || h->volume_count == 0) {
+        return;
+    }
+    s->found =
+        (struct mst_stranded){.host = keep(s->c, h->host),
+                              .owner = keep(s->c, h->app_id),
+                              .volume_id = keep(s->c, h->volumes[0].persistence_id),
+                              .number = h->number,
+                              .absence = h->is_lost     ? MST_REMOVED
+                                         : lost != NULL ? lost->absence
+                                                        : MST_SILENT};
+}
+
+static struct mst_stranded find_stranded(struct mst_cluster *c, const struct mu_app *app)
+{
+    struct home_search s = {.c = c};
+    int homes = app->disk_count > 0
+                    ? plug_view(&c->viewer, MU_Q_HOMES, app->id, note_stranded, &s)
+                    : 0;
+    for (size_t i = 0; i < app->borrows.count && s.found.host == NULL; i++) {
+        const struct plug_borrow borrow = plug_borrow_at(app, i);
+        homes = plug_view(&c->viewer, MU_Q_HOMES, borrow.lender, note_stranded, &s);
+    }
+    if (homes == 1) {
+        s.found.volume_id = NULL;
+    }
+    return s.found;
+}
+
+/* The crowd was read some turns before the row, so it may have more tasks. */
+static void take_off(uint32_t *count, uint32_t doubted)
+{
+    *count -= doubted < *count ? doubted : *count;
+}
+
+static void leave_out_unknown(struct mu_app_row *row, const struct mst_crowd *crowd)
+{
+    take_off(&row->staged, crowd->doubted.staged);
+    take_off(&row->running, crowd->doubted.running);
+    take_off(&row->healthy, crowd->doubted.healthy);
+    take_off(&row->unhealthy, crowd->doubted.unhealthy);
+}
+
 void mst_cluster_facts(struct mst_cluster *c,
                        const struct mu_app_row *row,
                        struct mst_app_facts *out)
 {
     *out = (struct mst_app_facts){
-        .row = row,
+        .row = &out->own_row,
+        .own_row = *row,
         .queued = mst_index_find(&c->queued, row->app->id),
         .crowd = mst_index_find(&c->crowds, row->app->id),
         /* At most one deployment at a time changes an app. */
@@ -507,5 +640,11 @@ void mst_cluster_facts(struct mst_cluster *c,
         .lacks_hosts = lacks_hosts(c, row->app),
         .now_ms = c->now_ms,
     };
+    if (out->crowd != NULL) {
+        leave_out_unknown(&out->own_row, out->crowd);
+    }
+    if (out->row->running == 0 && row->app->instances > 0) {
+        out->stranded = find_stranded(c, row->app);
+    }
     mst_tallies_judge(c->tallies, out);
 }

@@ -44,10 +44,11 @@ struct mst_node_trouble {
     bool is_lost;
 };
 
-/* An agent that is disconnected or unreachable. */
+/* An agent that is silent, disconnected or unreachable. */
 struct mst_lost_node {
     const char *id, *host, *ip;
     int64_t unreachable_ms, cpus_milli, mem_milli; /* 0: not known */
+    enum mst_absence absence;
 };
 
 struct mst_cluster {
@@ -67,9 +68,16 @@ struct mst_cluster {
     struct mst_index passes;      /* the planned views, in their order */
     size_t next_pass, next_node;  /* next_node: whose usage is read next */
     bool has_drains;
+    bool has_shutdowns; /* a host is shutting down in order, or has done so */
+    /* The nodes that are in `lost`, and those of them that the master counts as active.
+     */
+    uint32_t away_count, silent_count;
     struct plug_reader *reader; /* of that pass; NULL: not begun */
     int status;                 /* the first error of the app scheduler's views */
 };
+
+/* Return the row's waiting_for, or a like text for a silent agent whose link is open. */
+const char *mst_node_waiting_for(const struct mu_agent_row *a);
 
 /* c must not move afterwards. The caller releases it. */
 void mst_cluster_init(struct mst_cluster *c, const struct plug_viewer *v);
@@ -82,6 +90,12 @@ void mst_cluster_plan(
     struct mst_cluster *c, uint32_t type, const char *key, mu_row_cb cb, void *arg);
 /* Plan to sum up the tasks of one app, or of each app if app_id is NULL. */
 void mst_cluster_plan_crowds(struct mst_cluster *c, const char *app_id);
+/* Plan to pass the app scheduler's tasks and pod instances to cb, if the master may lack
+ * some of them. app_id may be NULL. */
+void mst_cluster_plan_unreported(struct mst_cluster *c,
+                                 const char *app_id,
+                                 mu_row_cb cb,
+                                 void *arg);
 /* Plan to add the measured usage to the nodes, and to the crowds that are planned. */
 void mst_cluster_plan_usage(struct mst_cluster *c);
 /* Plan to count the visible tasks of the nodes and frameworks. framework_id selects the
@@ -100,6 +114,8 @@ size_t mst_cluster_tasks_of(const struct mst_cluster *c,
 void mst_cluster_release(struct mst_cluster *c);
 /* Return the name of the agent's host, or NULL if the agent is not known. */
 const char *mst_cluster_host(const struct mst_cluster *c, const char *agent_id);
+/* After the nodes: does the leader lack news from this agent? */
+bool mst_cluster_is_away(const struct mst_cluster *c, const char *agent_id);
 /* Collect what is known about one app. */
 void mst_cluster_facts(struct mst_cluster *c,
                        const struct mu_app_row *row,

@@ -7,6 +7,7 @@
 
 #include <stdlib.h>
 
+#include "common/absence.h"
 #include "common/alloc.h"
 #include "common/leadership.h"
 #include "common/pieces.h"
@@ -25,6 +26,7 @@ enum {
     APP_STAGED,
     APP_HEALTHY,
     APP_UNHEALTHY,
+    APP_UNKNOWN,
     APP_CPUS,
     APP_MEM,
     APP_SYMPTOMS, /* in the order of enum mst_symptom */
@@ -40,6 +42,7 @@ static const struct gauge of_apps[APP_GAUGES] = {
     [APP_STAGED] = {"muster_app_tasks_staged", "Tasks that are about to start."},
     [APP_HEALTHY] = {"muster_app_tasks_healthy", "Tasks whose health checks pass."},
     [APP_UNHEALTHY] = {"muster_app_tasks_unhealthy", "Tasks whose health checks fail."},
+    [APP_UNKNOWN] = {"muster_app_tasks_unknown", "Tasks whose host gives no news."},
     [APP_CPUS] = {"muster_app_cpus_reserved", "Cores reserved for the app's tasks."},
     [APP_MEM] = {"muster_app_mem_reserved_bytes", "Memory reserved for its tasks."},
     [APP_SYMPTOMS] = {"muster_app_out_of_memory",
@@ -119,12 +122,16 @@ static void on_app(void *arg, const void *data)
                         app->running + app->staged == 0;
     row->values[APP_INSTANCES] =
         app->app->holds_only || has_finished ? 0 : app->app->instances;
-    row->values[APP_RUNNING] = app->running;
-    row->values[APP_STAGED] = app->staged;
-    row->values[APP_HEALTHY] = app->healthy;
-    row->values[APP_UNHEALTHY] = app->unhealthy;
+    row->values[APP_RUNNING] = facts.row->running;
+    row->values[APP_STAGED] = facts.row->staged;
+    row->values[APP_HEALTHY] = facts.row->healthy;
+    row->values[APP_UNHEALTHY] = facts.row->unhealthy;
+    row->values[APP_UNKNOWN] = mst_unknown_count(&facts);
     for (size_t i = 0; i < MST_SYMPTOMS; i++) {
         row->values[APP_SYMPTOMS + i] = !has_finished && facts.symptoms.counts[i] > 0;
+    }
+    if (facts.symptoms.streak > 0) {
+        row->values[APP_SYMPTOMS + MST_FAILING_REQUESTS] = 1;
     }
     if (crowd != NULL) {
         row->values[APP_CPUS] = (double)crowd->cpus_milli / 1000;
@@ -144,7 +151,7 @@ static void on_agent(void *arg, const void *data)
      * host. */
     row->host = plug_strdup(agent->hostname);
     row->count = node != NULL && node->is_measured ? AGENT_GAUGES : AGENT_MEASURED;
-    row->values[AGENT_ACTIVE] = agent->active;
+    row->values[AGENT_ACTIVE] = agent->active && !plug_is_away(agent);
     row->values[AGENT_CPUS] = (double)mu_resources_scalar(agent->total, "cpus") / 1000;
     row->values[AGENT_MEM] = bytes_of(mu_resources_scalar(agent->total, "mem"));
     row->values[AGENT_CPUS_RESERVED] =

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/absence.h"
 #include "common/json_members.h"
 #include "common/refusal.h"
 #include "common/supplies.h"
@@ -27,13 +28,13 @@ static const char *status_of(const struct mu_agent_row *a)
     /* An operator can drain an agent that is away. The drain then happens when the agent
      * returns. Until then, the status is "away", and only the member `deactivated` shows
      * the operator's request. */
-    return a->unreachable_ms != 0        ? "unreachable"
-           : !a->active && !a->connected ? "away"
-           : a->drain == MU_DRAINING     ? "draining"
-           : a->drain == MU_DRAINED      ? "drained"
-           : a->deactivated              ? "deactivated"
-           : a->waiting_for != NULL      ? "unwell"
-                                         : "active";
+    return a->unreachable_ms != 0    ? "unreachable"
+           : plug_is_away(a)         ? "away"
+           : a->drain == MU_DRAINING ? "draining"
+           : a->drain == MU_DRAINED  ? "drained"
+           : a->deactivated          ? "deactivated"
+           : a->waiting_for != NULL  ? "unwell"
+                                     : "active";
 }
 
 static void
@@ -51,15 +52,17 @@ write_status(struct mu_jw *w, const struct mu_agent_row *a, const struct mst_nod
         mu_jw_kv_bool(w, "planned_stop", true);
     }
     mst_write_time(w, "unreachable_since", a->unreachable_ms);
-    if (a->waiting_for == NULL) {
+    mst_write_time(w, "silent_since", a->silent_since_ms);
+    const char *waiting_for = mst_node_waiting_for(a);
+    if (waiting_for == NULL) {
         return;
     }
     /* While the agent is away or draining, waiting_for names what has to happen, so it
      * needs the prefix "waits for". Otherwise waiting_for describes what is wrong with
      * the agent. */
-    bool is_thing = !a->connected || strcmp(status, "draining") == 0;
+    bool is_thing = plug_is_away(a) || strcmp(status, "draining") == 0;
     mu_buf_init(&why, 8192);
-    (void)mu_buf_printf(&why, "%s%s", is_thing ? "waits for " : "", a->waiting_for);
+    (void)mu_buf_printf(&why, "%s%s", is_thing ? "waits for " : "", waiting_for);
     if (n != NULL && n->staying_app != NULL) {
         (void)mu_buf_printf(&why, ". %s waits for %s", n->staying_app, n->staying_why);
     }

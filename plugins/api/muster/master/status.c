@@ -18,12 +18,14 @@
 #include "common/alloc.h"
 #include "common/home_keys.h"
 #include "common/json_members.h"
+#include "common/last_backup.h"
 #include "common/problem_keys.h"
 #include "common/seats.h"
 #include "common/supplies.h"
 #include "master/exempt.h"
 #include "master/leader.h"
 #include "master/orphans.h"
+#include "master/outages.h"
 #include "master/survey.h"
 #include "requests/answers.h"
 #include "verdict/exposure.h"
@@ -65,6 +67,7 @@ struct status_survey {
     uint64_t used[LIMITS], allowed[LIMITS];
     struct mst_exempt *exempt;
     int read_status; /* negative: the apps could not be read */
+    struct mst_outages outages;
     /* Only for a survey of findings: */
     struct mst_findings findings;
     struct mu_strings app_ids;
@@ -78,11 +81,12 @@ struct status_survey {
 
 struct summary {
     struct plug_viewer viewer;
-    struct mu_jw w; /* writes the problems, unless there are `findings` */
+    struct mu_strings problems; /* unless there are `findings` */
+    struct mst_outages *outages;
     struct mst_findings *findings;
     struct mu_strings *postponed; /* gets the ids of the apps; NULL: judge them at once */
     struct mst_cluster *cluster;
-    uint32_t apps, wanted, running, deployments, tasks;
+    uint32_t apps, wanted, running, unknown, deployments, tasks;
     struct trouble by_status[MST_SUSPENDED + 1];
     bool has_backups;            /* an app has the member `backup` */
     struct mst_array named_apps; /* the apps that the problems name */
@@ -97,7 +101,7 @@ static void report(struct summary *s, const struct mu_finding *f, enum mst_loss 
     if (s->findings != NULL) {
         mst_findings_add(s->findings, f, loss);
     } else {
-        mu_jw_string(&s->w, f->text);
+        mu_strings_add(&s->problems, f->text);
     }
 }
 
@@ -209,6 +213,11 @@ static void on_app(void *arg, const void *row)
     enum mst_status status = mst_app_verdict(&facts, &why);
     bool is_bad =
         status == MST_FAILING || status == MST_WAITING || status == MST_UNHEALTHY;
+    /* The scheduler may have forgotten the tasks of an unreachable host. */
+    const char *missed_host = status == MST_WAITING && facts.deployment == NULL
+                                  ? host_to_blame(s->cluster, &facts, status)
+                                  : NULL;
+    (void)mst_outages_judge(s->outages, s->cluster, &facts, missed_host);
     if (is_bad && s->findings != NULL) {
         app_finding(s, &facts, status, &why);
     } else if (is_bad) {
@@ -223,7 +232,8 @@ static void on_app(void *arg, const void *row)
     mu_buf_release(&why);
     s->apps++;
     s->wanted += r->app->holds_only || status == MST_FINISHED ? 0 : r->app->instances;
-    s->running += r->running;
+    s->running += facts.row->running;
+    s->unknown += mst_unknown_count(&facts);
 }
 
 static void app_problems(struct summary *s)
@@ -242,7 +252,7 @@ static void app_problems(struct summary *s)
                             t->count == 1 ? "app is" : "apps are",
                             mst_status_name(bad[i]), mu_buf_str(&t->names),
                             t->count > NAMES_MAX ? ", ..." : "");
-        mu_jw_string(&s->w, mu_buf_str(&text));
+        mu_strings_add(&s->problems, mu_buf_str(&text));
         mu_buf_release(&text);
     }
 }
@@ -317,7 +327,17 @@ static void on_plugin_finding(void *arg, const struct mu_finding *f, const char 
 static void on_scheduler(void *arg, const void *row)
 {
     const struct mu_scheduler_row *r = row;
-    problem(arg, ABOUT("scheduler", .text = "the app scheduler waits for "),
+    const struct mst_cluster *c = ((const struct summary *)arg)->cluster;
+    const struct mst_node_trouble *all = c->troubles.v;
+    mu_auto_free char *cause =
+        NULL; /* it waits for the tasks of the agents that are away */
+    for (size_t i = 0; i < c->troubles.count && cause == NULL; i++) {
+        if (all[i].is_lost && r->connected && r->recovered) {
+            cause = plug_format("host/%s", all[i].host);
+        }
+    }
+    problem(arg,
+            ABOUT("scheduler", .text = "the app scheduler waits for ", .cause = cause),
             r->waiting_for);
 }
 
@@ -371,7 +391,7 @@ static void on_master(void *arg, const void *row)
             "host that will not come back",
             r->agents_unreachable, r->agents_unreachable == 1 ? "agent" : "agents",
             mu_buf_str(&hosts.names), hosts.count > NAMES_MAX ? ", ..." : "");
-        mu_jw_string(&s->w, mu_buf_str(&text));
+        mu_strings_add(&s->problems, mu_buf_str(&text));
         mu_buf_release(&hosts.names);
         mu_buf_release(&text);
     }
@@ -482,9 +502,15 @@ static void write_listed(void *arg, const void *row)
     mu_jw_object_end(w);
 }
 
+struct leadership_writer {
+    struct mu_jw *w;
+    const struct mst_cluster *cluster;
+};
+
 static void write_leadership(void *arg, const void *row)
 {
-    struct mu_jw *w = arg;
+    const struct leadership_writer *writer = arg;
+    struct mu_jw *w = writer->w;
     const struct mu_master_row *r = row;
     if (r->leader != NULL) {
         plug_kv_object(w, "leader");
@@ -502,8 +528,13 @@ static void write_leadership(void *arg, const void *row)
     mst_write_time(w, "started", r->start_ms);
     mu_jw_object_end(w);
     plug_kv_object(w, "agents");
-    mu_jw_kv_int(w, "active", r->agents_active);
-    mu_jw_kv_int(w, "inactive", r->agents_inactive);
+    uint32_t silent = writer->cluster->silent_count;
+    silent = silent < r->agents_active ? silent : r->agents_active;
+    mu_jw_kv_int(w, "active", r->agents_active - silent);
+    mu_jw_kv_int(w, "inactive", r->agents_inactive + silent);
+    if (writer->cluster->away_count > 0) {
+        mu_jw_kv_int(w, "away", writer->cluster->away_count);
+    }
     mu_jw_kv_int(w, "unreachable", r->agents_unreachable);
     mu_jw_object_end(w);
 }
@@ -567,8 +598,8 @@ static int read_summary(struct summary *s, const struct status_survey *metrics)
     if (rc >= 0) {
         (void)plug_view(v, MU_Q_PODS, NULL, on_app, s);
         if (s->has_backups &&
-            (store == NULL ||
-             v->host->find_interface(v->host, "backups", &instance) == NULL)) {
+            (store == NULL || v->host->find_interface(v->host, PLUG_BACKUPS_INTERFACE,
+                                                      &instance) == NULL)) {
             problem(s, ABOUT("backups"),
                     "apps have the member 'backup', but the leader makes no backups: "
                     "start it without --no-backups and --no-store");
@@ -607,12 +638,14 @@ static enum mst_progress judge_next_app(struct mst_survey *survey)
 {
     struct status_survey *s = (struct status_survey *)survey;
     if (s->next_app == s->app_ids.count) {
+        mst_outages_report(&s->outages, &s->findings);
         s->next = s->findings.by_key.first;
         survey->answer = pass_finding;
         return MST_GOES_ON;
     }
     const struct plug_viewer *v = &survey->cluster.viewer;
-    struct summary one = {.cluster = &survey->cluster, .findings = &s->findings};
+    struct summary one = {
+        .cluster = &survey->cluster, .findings = &s->findings, .outages = &s->outages};
     const char *id = s->app_ids.v[s->next_app++];
     int rc = plug_view(v, MU_Q_APPS, id, on_app, &one);
     rc = rc != 0 ? rc : plug_view(v, MU_Q_PODS, id, on_app, &one);
@@ -656,27 +689,33 @@ static enum mst_progress answer(struct mst_survey *survey)
 {
     struct mst *m = survey->m;
     struct mu_http_exchange *x = survey->x;
-    struct summary s = {.viewer = survey->cluster.viewer, .cluster = &survey->cluster};
+    struct summary s = {.viewer = survey->cluster.viewer,
+                        .cluster = &survey->cluster,
+                        .outages = &((struct status_survey *)survey)->outages};
     struct mu_buf problems;
+    struct mu_jw list;
     struct mst_object o;
     mu_buf_init(&problems, (size_t)16 * 1024 * 1024);
-    mu_jw_init(&s.w, &problems);
+    mu_jw_init(&list, &problems);
     mst_array_begin(&s.named_apps);
     for (size_t i = 0; i < sizeof(s.by_status) / sizeof(s.by_status[0]); i++) {
         mu_buf_init(&s.by_status[i].names, 4096);
     }
     /* This pass counts and collects the problems at the same time. The problems go to a
      * buffer of their own, because the counts come first in the answer. */
-    mu_jw_array_begin(&s.w);
+    mu_jw_array_begin(&list);
     (void)read_summary(&s, (const struct status_survey *)survey); /* a problem says why */
+    size_t outages = mst_outages_write(s.outages, &list, &s.named_apps.w);
+    write_sentences(&list, &s.problems);
     bool is_complete = !is_older_command(m->host->http_request_of(x));
     if (is_complete) {
-        write_sentences(&s.w, &s.late);
+        write_sentences(&list, &s.late);
     }
-    mu_jw_array_end(&s.w);
+    mu_jw_array_end(&list);
     mst_object_begin(&o);
     (void)plug_view(&s.viewer, MU_Q_PROCESS, NULL, on_process, &o.w);
-    (void)plug_view(&s.viewer, MU_Q_MASTER, NULL, write_leadership, &o.w);
+    (void)plug_view(&s.viewer, MU_Q_MASTER, NULL, write_leadership,
+                    &(struct leadership_writer){&o.w, s.cluster});
     plug_kv_array(&o.w, "masters");
     (void)plug_view(&s.viewer, MU_Q_MASTERS, NULL, write_listed, &o.w);
     mu_jw_array_end(&o.w);
@@ -687,6 +726,9 @@ static enum mst_progress answer(struct mst_survey *survey)
     plug_kv_object(&o.w, "instances");
     mu_jw_kv_int(&o.w, "running", s.running);
     mu_jw_kv_int(&o.w, "wanted", s.wanted);
+    if (s.unknown > 0) {
+        mu_jw_kv_int(&o.w, "unknown", s.unknown);
+    }
     mu_jw_object_end(&o.w);
     mu_jw_kv_int(&o.w, "tasks", s.tasks);
     mu_jw_kv_int(&o.w, "deployments", s.deployments);
@@ -699,6 +741,7 @@ static enum mst_progress answer(struct mst_survey *survey)
         write_sentences(&o.w, &s.advice);
         mu_jw_array_end(&o.w);
     }
+    plug_kv_uint(&o.w, "outages", outages);
     mu_jw_kv_bool(&o.w, "problems_complete", is_complete);
     mu_jw_key(&o.w, "problems");
     mu_jw_raw(&o.w, problems.data, problems.len);
@@ -714,6 +757,7 @@ static enum mst_progress answer(struct mst_survey *survey)
     }
     mu_buf_release(&problems);
     mu_strings_release(&s.advice);
+    mu_strings_release(&s.problems);
     mu_strings_release(&s.late);
     return MST_ANSWERED;
 }
@@ -739,6 +783,7 @@ static void release_status(struct mst_survey *survey)
 {
     struct status_survey *s = (struct status_survey *)survey;
     mst_exempt_destroy(s->exempt);
+    mst_outages_release(&s->outages);
     mst_findings_release(&s->findings);
     mu_strings_release(&s->app_ids);
     if (s->done != NULL) {
@@ -762,9 +807,7 @@ static struct status_survey *plan_status(struct mst *m, struct mu_http_exchange 
     s->exempt = mst_exempt_create(&c->viewer);
     s->survey.answer = find_exempt;
     s->survey.release = release_status;
-    if (x == NULL) {
-        mst_cluster_plan_unreachable(c);
-    }
+    mst_cluster_plan_unreachable(c);
     mst_cluster_plan_nodes(c);
     mst_cluster_plan_crowds(c, NULL);
     mst_cluster_plan_counts(c, NULL);

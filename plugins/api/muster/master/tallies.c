@@ -97,6 +97,11 @@ static void count_requests(void *arg, const struct mu_request_count *c)
         struct kept_tally *k = find_tally(t, c->app_id, config_ms, true);
         mst_tally_requests(&k->tally, k->used_ms, c->requests, c->bad);
     }
+    struct kept_tally *refused =
+        c->requests > c->bad ? find_tally(t, c->app_id, REFUSED, false) : NULL;
+    if (refused != NULL) {
+        refused->tally.streak = 0;
+    }
 }
 
 static void take_app_config(void *arg, const void *row)
@@ -117,6 +122,37 @@ static void recall_crash(void *arg, const char *id, int64_t at_ms, bool lacked_m
         at_ms > config_ms) {
         mst_tally_crash(&find_tally(t, id, config_ms, true)->tally, at_ms, lacked_memory);
     }
+}
+
+static const struct mst_tally *
+tally_of(struct mst_tallies *t, const struct mu_app *app, int64_t config_ms)
+{
+    const struct kept_tally *k = find_tally(t, app->id, config_ms, false);
+    return k != NULL ? &k->tally : NULL;
+}
+
+/* Return how many requests have failed in a row, if the app as a whole serves none. */
+static uint64_t streak_of_app(struct mst_tallies *t, const struct mst_app_facts *f)
+{
+    const struct mu_app *app = f->row->app;
+    const struct mst_crowd *crowd = f->crowd;
+    const struct mst_tally *refused = tally_of(t, app, REFUSED);
+    /* A first release has never served anybody, so it takes nothing away. */
+    bool is_new = f->deployment != NULL && f->row->number <= 1;
+    if (!is_new && mst_streak_of(refused, f->now_ms) > 0 &&
+        (crowd == NULL || f->row->running == f->row->unhealthy ||
+         f->symptoms.counts[MST_CRASHING] > 0 ||
+         refused->bad.last_ms > crowd->started_ms + REPORTED_MS)) {
+        return refused->streak;
+    }
+    /* During a release, the old and the new instances must both fail. */
+    const struct mst_tally *newest = tally_of(t, app, app->last_config_ms);
+    const struct mst_tally *oldest = crowd != NULL && crowd->oldest_config_ms != 0
+                                         ? tally_of(t, app, crowd->oldest_config_ms)
+                                         : newest;
+    bool serves = newest != NULL && oldest != NULL &&
+                  newest->good.last_ms > oldest->streak_began_ms;
+    return serves ? 0 : mst_streak_of(oldest, f->now_ms);
 }
 
 void mst_tallies_judge(struct mst_tallies *t, struct mst_app_facts *f)
@@ -145,6 +181,7 @@ void mst_tallies_judge(struct mst_tallies *t, struct mst_app_facts *f)
                                       refuses && i == 1 ? &refused->tally : NULL,
                                       app->instances, f->now_ms);
     }
+    f->symptoms.streak = streak_of_app(t, f);
 }
 
 static void listen_to_counts(struct mst *m, mu_request_count_cb cb)

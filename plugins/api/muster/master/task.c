@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/absence.h"
 #include "common/app_of_task.h"
 #include "common/check_left_out.h"
 #include "common/json_members.h"
@@ -27,6 +28,7 @@ struct writer {
     struct mst_scheduler_id scheduler;
     const char *id;
     bool found;
+    bool is_unknown; /* so the results of its checks are out of date */
     /* The task from the master's view, to which add_known() adds the app scheduler's
      * members. NULL after add_known() has written the task. */
     struct mst_task_view *view;
@@ -95,7 +97,7 @@ static void on_app_task(void *arg, const void *row)
     mst_view_app_task(t, &known);
     add_known(wr, &known);
     write_checks(wr->w, t->app != NULL ? &t->app->checks : &none, t->checks,
-                 t->check_count);
+                 wr->is_unknown ? 0 : t->check_count);
 }
 
 /* Add what the app scheduler knows about a container of a pod. */
@@ -111,7 +113,8 @@ static void on_instance(void *arg, const void *row)
         }
         mst_view_container(t, i, &known);
         add_known(wr, &known);
-        write_checks(wr->w, &c->definition->checks, c->checks, c->check_count);
+        write_checks(wr->w, &c->definition->checks, c->checks,
+                     wr->is_unknown ? 0 : c->check_count);
     }
 }
 
@@ -168,6 +171,7 @@ static void on_task(void *arg, const void *row)
     /* A task has only the id of its agent. People look for the name of the host. */
     (void)plug_view(&wr->viewer, MU_Q_AGENTS, v.node, take_host, &wr->host);
     v.host = wr->host;
+    v.is_unknown = wr->is_unknown = plug_agent_is_away(wr->viewer.core, v.node);
     wr->view = &v;
     if (mst_scheduler_has(&wr->viewer, &wr->scheduler, v.framework) &&
         plug_app_of_task(v.id, &app)) {
@@ -188,6 +192,28 @@ static void on_task(void *arg, const void *row)
     mst_write_limits(wr->w, t->info);
 }
 
+/* A new leader's master does not know the tasks of a host that has not returned. */
+static void on_unreported(void *arg, const void *row)
+{
+    struct writer *wr = arg;
+    const struct mu_app_task_row *t = row;
+    struct mst_task_view v;
+    mst_view_app_task(t, &v);
+    for (size_t i = 0; i < t->container_count && strcmp(v.id, wr->id) != 0; i++) {
+        mst_view_container(t, i, &v);
+    }
+    if (wr->found || strcmp(v.id, wr->id) != 0 ||
+        (!t->is_unknown && t->state != MU_TASK_UNREACHABLE)) {
+        return;
+    }
+    wr->found = true;
+    v.framework = wr->scheduler.s;
+    mst_write_task_members(wr->w, &v);
+    mst_write_may_change(wr->w, &wr->viewer, t->app_id);
+    write_statuses(wr->w, &(struct mu_task_row){0});
+    write_warnings(wr->w, NULL);
+}
+
 static void answer(struct mst *m, struct mu_http_exchange *x, const char *task_id)
 {
     const struct mu_http_request *req = m->host->http_request_of(x);
@@ -198,6 +224,10 @@ static void answer(struct mst *m, struct mu_http_exchange *x, const char *task_i
     mst_scheduler_id_read(&wr.viewer, &wr.scheduler);
     (void)plug_view(&wr.viewer, MU_Q_TASKS, plug_task_key(task_id, &wr.key), on_task,
                     &wr);
+    if (!wr.found) {
+        (void)plug_view(&wr.viewer, MU_Q_APP_TASKS, wr.key.s, on_unreported, &wr);
+        (void)plug_view(&wr.viewer, MU_Q_POD_INSTANCES, wr.key.s, on_unreported, &wr);
+    }
     if (wr.found) {
         mst_object_reply(&o, m, x);
     } else {

@@ -54,6 +54,12 @@ const struct mst_why_words mst_why_words[] = {
     [MST_WHY_CHECK] = {"check", "a health check fails: "},
 };
 
+bool mst_can_be_unknown(uint32_t state)
+{
+    return state == MU_TASK_STAGING || state == MU_TASK_STARTING ||
+           state == MU_TASK_RUNNING;
+}
+
 void mst_view_app_task(const struct mu_app_task_row *t, struct mst_task_view *out)
 {
     const char *cause = mst_failed_check(t);
@@ -67,6 +73,7 @@ void mst_view_app_task(const struct mu_app_task_row *t, struct mst_task_view *ou
         .has_healthy = t->has_healthy,
         .healthy = t->healthy,
         .is_canary = t->is_canary,
+        .is_unknown = t->is_unknown,
         .staged_ms = t->staged_ms,
         .started_ms = t->started_ms,
         .version_ms = t->version_ms,
@@ -251,7 +258,13 @@ static void write_ports(struct mu_jw *w, const struct mst_task_view *v)
 
 static void write_why(struct mu_jw *w, const struct mst_task_view *v)
 {
+    static const struct mst_task_view unheard = {.why = "news from its host",
+                                                 .why_kind = MST_WHY_WAIT};
     struct mu_buf text;
+    if (v->is_unknown && mst_can_be_unknown(v->state) &&
+        (v->why == NULL || v->why_kind != MST_WHY_WAIT)) {
+        v = &unheard;
+    }
     if (v->why == NULL || v->why[0] == '\0') {
         return;
     }
@@ -262,12 +275,25 @@ static void write_why(struct mu_jw *w, const struct mst_task_view *v)
     mu_buf_release(&text);
 }
 
-void mst_write_task_members(struct mu_jw *w, const struct mst_task_view *v)
+static void write_state(struct mu_jw *w, const struct mst_task_view *v)
 {
     char state[32];
+    mst_state_name(v->state, state);
+    if (v->is_unknown && mst_can_be_unknown(v->state)) {
+        mu_jw_kv_string(w, "state", "unknown");
+        mu_jw_kv_string(w, "last_state", state);
+        return;
+    }
+    mu_jw_kv_string(w, "state", state);
+    if (v->has_healthy && !v->is_unknown && v->state != MU_TASK_UNREACHABLE) {
+        mu_jw_kv_bool(w, "healthy", v->healthy);
+    }
+}
+
+void mst_write_task_members(struct mu_jw *w, const struct mst_task_view *v)
+{
     struct plug_task_name name;
     struct plug_app_id job;
-    mst_state_name(v->state, state);
     mu_jw_kv_string(w, "id", v->id);
     mu_jw_kv_string(w, "name", plug_task_name(v->id, &name));
     plug_kv_nonempty(w, "app", v->app_id);
@@ -285,10 +311,7 @@ void mst_write_task_members(struct mu_jw *w, const struct mst_task_view *v)
     plug_kv_nonempty(w, "host", v->host);
     plug_kv_nonempty(w, "ip", v->ip);
     plug_kv_nonempty(w, "framework", v->framework);
-    mu_jw_kv_string(w, "state", state);
-    if (v->has_healthy) {
-        mu_jw_kv_bool(w, "healthy", v->healthy);
-    }
+    write_state(w, v);
     mst_write_time(w, "staged", v->staged_ms);
     mst_write_time(w, "started", v->started_ms);
     mst_write_time(w, "ended", v->ended_ms);

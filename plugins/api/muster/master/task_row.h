@@ -18,6 +18,7 @@ struct mst_task_view {
     const char *container; /* its name, if the task is a container of a pod */
     uint32_t state;
     bool has_healthy, healthy, is_canary;
+    bool is_unknown; /* `state` and the health are only the last news from its host */
     int64_t staged_ms, started_ms, ended_ms, version_ms;
     int64_t cpus_milli, mem_milli;
     const uint16_t *ports;
@@ -39,6 +40,8 @@ const char *mst_failed_check(const struct mu_app_task_row *t);
 const char *mst_first_check(const struct mu_app_task_row *t);
 /* Return what the agent does to start the task, such as "pulling image 'x'", or NULL. */
 const char *mst_start_activity(const struct mu_app_task_row *t);
+/* Does this state claim that the task starts or runs? */
+bool mst_can_be_unknown(uint32_t state);
 void mst_view_app_task(const struct mu_app_task_row *t, struct mst_task_view *out);
 /* Fill `out` for the container with this index in the pod instance t. */
 void mst_view_container(const struct mu_app_task_row *t,

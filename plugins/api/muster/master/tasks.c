@@ -8,6 +8,7 @@
 #include "common/alloc.h"
 #include "common/app_of_task.h"
 #include "common/json_members.h"
+#include "common/no_work.h"
 #include "common/task_key.h"
 #include "master/leader.h"
 #include "master/task_row.h"
@@ -78,6 +79,7 @@ static void on_task(void *arg, const void *row)
     mst_view_task(t, &e.view);
     e.view.app_id = app.s;
     e.view.host = mst_cluster_host(l->cluster, t->info->agent_id.s);
+    e.view.is_unknown = mst_cluster_is_away(l->cluster, e.view.node);
     mu_jw_object_begin(e.w);
     /* These queries fail while the app scheduler loads its state. The answer then lacks
      * the members that only the app scheduler knows. */
@@ -92,12 +94,51 @@ static void on_task(void *arg, const void *row)
     mu_jw_object_end(e.w);
 }
 
+static void add_unreported(struct mst_task_list *l, struct mst_task_view *v)
+{
+    const struct mu_core *core = l->cluster->viewer.core;
+    struct plug_task_key key;
+    bool has_ended = mu_task_state_is_terminal((enum mu_task_state)v->state);
+    if (!has_ended &&
+        core->query(core, MU_Q_TASKS, plug_task_key(v->id, &key), plug_ignore_row,
+                    NULL) == 0 &&
+        mst_page_has(&l->page, &l->count)) {
+        v->framework = l->scheduler.s;
+        mu_jw_object_begin(&l->json.w);
+        mst_write_task_members(&l->json.w, v);
+        mu_jw_object_end(&l->json.w);
+    }
+}
+
+/* A new leader's master does not know the tasks of a host that has not returned. */
+static void on_stored_task(void *arg, const void *row)
+{
+    struct mst_task_list *l = arg;
+    const struct mu_app_task_row *t = row;
+    struct mst_task_view v;
+    if ((!t->is_unknown && t->state != MU_TASK_UNREACHABLE) ||
+        (l->filter.node != NULL && strcmp(l->filter.node, t->agent_id) != 0)) {
+        return;
+    }
+    for (size_t i = 0; i < t->container_count; i++) {
+        mst_view_container(t, i, &v);
+        add_unreported(l, &v);
+    }
+    if (t->container_count == 0) {
+        mst_view_app_task(t, &v);
+        add_unreported(l, &v);
+    }
+}
+
 void mst_task_list_plan(struct mst_task_list *l, struct mst_cluster *c)
 {
     l->cluster = c;
     mst_array_begin(&l->json);
     mst_scheduler_id_read(&c->viewer, &l->scheduler);
     mst_cluster_plan(c, MU_Q_TASKS, l->filter.framework, on_task, l);
+    if (l->filter.framework == NULL || strcmp(l->filter.framework, l->scheduler.s) == 0) {
+        mst_cluster_plan_unreported(c, l->filter.app_id, on_stored_task, l);
+    }
 }
 
 /* ---- the request ---- */

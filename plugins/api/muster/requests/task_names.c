@@ -29,11 +29,9 @@ static const char *id_of_row(enum mu_query_type view, const void *row)
                                   : ((const struct mu_local_task_row *)row)->info->id.s;
 }
 
-static void compare_name(void *arg, const void *row)
+static void compare_id(struct name_search *s, const char *id)
 {
-    struct name_search *s = arg;
     struct plug_task_name name;
-    const char *id = id_of_row(s->view, row);
     s->is_id = s->is_id || strcmp(id, s->name) == 0;
     bool is_new =
         s->count < CANDIDATES_MAX && strcmp(plug_task_name(id, &name), s->name) == 0;
@@ -43,6 +41,23 @@ static void compare_name(void *arg, const void *row)
     }
     if (is_new) {
         (void)snprintf(s->found[s->count++].s, sizeof(s->found[0].s), "%s", id);
+    }
+}
+
+static void compare_name(void *arg, const void *row)
+{
+    struct name_search *s = arg;
+    compare_id(s, id_of_row(s->view, row));
+}
+
+static void compare_stored_name(void *arg, const void *row)
+{
+    const struct mu_app_task_row *t = row;
+    for (size_t i = 0; i < t->container_count; i++) {
+        compare_id(arg, t->containers[i].task_id);
+    }
+    if (t->container_count == 0) {
+        compare_id(arg, t->id);
     }
 }
 
@@ -144,6 +159,8 @@ void mst_find_task(struct mst *m,
         if (!s->names.is_id) {
             mst_cluster_plan(&s->survey.cluster, MU_Q_TASKS, NULL, compare_name,
                              &s->names);
+            mst_cluster_plan_unreported(&s->survey.cluster, NULL, compare_stored_name,
+                                        &s->names);
         }
     }
     mst_survey_run(&s->survey);

@@ -37,6 +37,25 @@ const char *mst_status_name(enum mst_status s)
     return "running";
 }
 
+uint32_t mst_unknown_count(const struct mst_app_facts *f)
+{
+    return f->crowd != NULL ? f->crowd->away.count : 0;
+}
+
+bool mst_is_cut_off(const struct mst_app_facts *f)
+{
+    /* An instance that has finished waits for no host. */
+    bool needs_volumes =
+        f->stranded.host != NULL && (!f->row->app->may_finish || f->queued != NULL);
+    return f->row->app->instances > 0 && f->row->running == 0 &&
+           (mst_unknown_count(f) > 0 || needs_volumes);
+}
+
+enum mst_absence mst_absence_of(const struct mst_app_facts *f)
+{
+    return mst_unknown_count(f) > 0 ? f->crowd->absence : f->stranded.absence;
+}
+
 /* Return true if d->waiting_for is about this app. The scheduler's text names only one
  * app of the step, as in "/a: 1 of 4 healthy, 2 not yet". */
 static bool is_about(const struct mst_deployment *d, const char *app_id)
@@ -282,8 +301,10 @@ static void why_deploying(const struct mst_app_facts *f, struct mu_buf *out)
 static enum mst_status zero_wanted(const struct mst_app_facts *f, struct mu_buf *why)
 {
     /* The app is suspended only when its last instance has ended. */
-    uint32_t left =
-        f->row->running + f->row->staged + (f->crowd != NULL ? f->crowd->ending : 0);
+    uint32_t left = f->row->running + f->row->staged +
+                    (f->crowd != NULL ? f->crowd->ending + f->crowd->doubted.running +
+                                            f->crowd->doubted.staged
+                                      : 0);
     if (left == 0 && f->lacks_hosts) {
         (void)mu_buf_puts(
             why, "no host that takes tasks meets its constraints and can run it");
@@ -308,6 +329,16 @@ static bool owes_jobs(const struct mst_app_facts *f)
     return row->app->jobs_before.count > 0 && f->queued == NULL &&
            row->running + row->staged == 0 &&
            (row->release == MU_RELEASE_FAILED || row->release == MU_RELEASE_CANCELLED);
+}
+
+static enum mst_status judge_holder(const struct mst_app_facts *f, struct mu_buf *why)
+{
+    if (f->stranded.host != NULL) {
+        (void)mu_buf_printf(why, "its volumes on %s cannot be reached", f->stranded.host);
+        return MST_WAITING;
+    }
+    (void)mu_buf_puts(why, "it only holds volumes, and has no task");
+    return MST_RUNNING;
 }
 
 enum mst_status mst_verdict_now(const struct mst_app_facts *f, struct mu_buf *why)
@@ -340,7 +371,7 @@ enum mst_status mst_verdict_now(const struct mst_app_facts *f, struct mu_buf *wh
         why_unhealthy(f, why);
         return MST_UNHEALTHY;
     }
-    if (f->crowd != NULL && f->crowd->away.count > 0) {
+    if (mst_unknown_count(f) > 0 && row->running < row->app->instances) {
         why_away(f, why);
         return MST_WAITING;
     }
@@ -352,8 +383,7 @@ enum mst_status mst_verdict_now(const struct mst_app_facts *f, struct mu_buf *wh
         return MST_FAILING;
     }
     if (row->app->holds_only) {
-        (void)mu_buf_puts(why, "it only holds volumes, and has no task");
-        return MST_RUNNING;
+        return judge_holder(f, why);
     }
     /* The scheduler would queue or stage a successor of any other instance. */
     if (row->app->may_finish && row->last_failure != NULL && row->staged == 0 &&
@@ -372,6 +402,11 @@ enum mst_status mst_verdict_now(const struct mst_app_facts *f, struct mu_buf *wh
     if (row->release_failure != NULL && row->release_failure->rollback_id != NULL) {
         (void)mu_buf_printf(why, "the last release was rolled back. %s",
                             row->release_failure->reason);
+        return MST_RUNNING;
+    }
+    if (mst_unknown_count(f) > 0) {
+        (void)mu_buf_printf(why, "others stand in for its instances on %s, which is away",
+                            f->crowd->away.host);
         return MST_RUNNING;
     }
     mention_failure(f, "", why);

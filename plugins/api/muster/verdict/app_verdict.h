@@ -37,6 +37,23 @@ struct mst_example {
     const char *text; /* NULL: nothing is known */
 };
 
+/* What is known about a host without news. */
+enum mst_absence {
+    MST_UNHEARD, /* its agent may only be restarting, or looking for a new leader */
+    MST_SILENT,
+    MST_SHUT_DOWN, /* in order */
+    MST_REMOVED    /* for good, or the host has lost the volumes */
+};
+
+/* The volumes of an instance, on a host without news. */
+struct mst_stranded {
+    const char *host;      /* NULL: there are none */
+    const char *owner;     /* the app itself, or its lender */
+    const char *volume_id; /* NULL: the owner has only this instance */
+    uint32_t number;       /* as in struct mu_home_row */
+    enum mst_absence absence;
+};
+
 /* The tasks of an app, summed up. */
 struct mst_crowd {
     const char *app_id;
@@ -48,6 +65,12 @@ struct mst_crowd {
     const char *lost_host;         /* of a task; NULL: all their agents are connected */
     int64_t oldest_config_ms, started_ms; /* started_ms: of the youngest task */
     uint32_t ending;
+    enum mst_absence absence; /* of away.host */
+    /* The tasks of `away` that the scheduler still counts in its row. */
+    struct {
+        uint32_t staged, running, healthy, unhealthy;
+    } doubted;
+    uint32_t running; /* without those */
     /* measured */
     bool is_measured;
     int64_t used_cpus_milli;
@@ -65,7 +88,9 @@ struct mst_deployment {
 };
 
 struct mst_app_facts {
-    const struct mu_app_row *row;
+    const struct mu_app_row *row; /* its numbers leave unknown instances out */
+    struct mu_app_row own_row;    /* room for `row`, so the facts must not move */
+    struct mst_stranded stranded;
     /* NULL: there is none. */
     const struct mst_queued *queued;
     const struct mst_crowd *crowd;
@@ -75,6 +100,13 @@ struct mst_app_facts {
     bool lacks_hosts; /* the app has `everyHost` and is not suspended, but has no host */
     int64_t now_ms;   /* wall-clock time */
 };
+
+/* Return the number of instances whose host gives no news. */
+uint32_t mst_unknown_count(const struct mst_app_facts *f);
+/* Is a host without news the reason why no instance is known to run? */
+bool mst_is_cut_off(const struct mst_app_facts *f);
+/* For such an app: what is known about that host. */
+enum mst_absence mst_absence_of(const struct mst_app_facts *f);
 
 /* Return the status of the app, and append the reason to `why`. Nothing is appended if
  * the status needs no explanation. */

@@ -4,12 +4,16 @@
 #include <string.h>
 
 #include "common/alloc.h"
+#include "common/problem_keys.h"
 
 #define JOINED_MAX 1000
+#define VICTIMS_MAX 3
 
 struct kept_finding {
     struct mu_finding f;
     bool is_loss;
+    const char *own_text, *victims;
+    size_t victim_count;
 };
 
 static const char *keep_text(struct mst_findings *l, const char *text)
@@ -41,10 +45,32 @@ void mst_findings_add(struct mst_findings *l,
     l->lost_master = loss == MST_LOST_MASTER ? k->f.key : l->lost_master;
 }
 
+void mst_findings_name_victim(struct mst_findings *l, const char *key, const char *app_id)
+{
+    struct kept_finding *k = mu_map_get(&l->by_key, key);
+    if (k == NULL || k->victim_count > VICTIMS_MAX) {
+        return;
+    }
+    if (k->victim_count++ == 0) {
+        k->own_text = k->f.text;
+        k->victims = keep_text(l, app_id);
+    } else {
+        mu_auto_free char *longer = plug_format(
+            "%s, %s", k->victims, k->victim_count > VICTIMS_MAX ? "and more" : app_id);
+        k->victims = keep_text(l, longer);
+    }
+    mu_auto_free char *text = plug_format(
+        "%s %s down: %s", k->victims, k->victim_count == 1 ? "is" : "are", k->own_text);
+    k->f.text = keep_text(l, text);
+}
+
 struct mu_finding mst_findings_get(const struct mst_findings *l,
                                    const struct mu_map_entry *e)
 {
     struct mu_finding f = ((const struct kept_finding *)e->value)->f;
+    if (f.cause != NULL && strcmp(f.cause, PLUG_CAUSE_EXPECTED) == 0) {
+        return f;
+    }
     if (f.cause != NULL && strcmp(f.cause, MU_A_LOST_MASTER) == 0) {
         f.cause = l->lost_master;
     }

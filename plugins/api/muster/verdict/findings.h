@@ -19,6 +19,11 @@ enum mst_loss { MST_NO_LOSS, MST_LOST_AGENT, MST_LOST_MASTER };
 void mst_findings_add(struct mst_findings *l,
                       const struct mu_finding *f,
                       enum mst_loss loss);
+/* Let the finding with this key, if there is one, begin with an app that it takes down.
+ * Call this after the last mst_findings_add() of that key. */
+void mst_findings_name_victim(struct mst_findings *l,
+                              const char *key,
+                              const char *app_id);
 /* Return the finding of an entry of by_key. */
 struct mu_finding mst_findings_get(const struct mst_findings *l,
                                    const struct mu_map_entry *e);

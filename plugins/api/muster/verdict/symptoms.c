@@ -9,6 +9,9 @@ enum {
     REQUEST_PERIOD_MS = 5 * MINUTE_MS / MST_PERIODS,
     TOGETHER_MS = 2000,
     TWO_REPORTS_MS = 10 * 1000,
+    STREAK_MIN = 10,
+    STREAK_QUIET_MS = 6500, /* a little more than the time between two reports */
+    STREAK_GAP_MS = 2 * MINUTE_MS,
 };
 
 const char *const mst_symptom_names[MST_SYMPTOMS] = {"out of memory", "crashing",
@@ -56,8 +59,27 @@ void mst_tally_crash(struct mst_tally *t, int64_t at_ms, bool lacked_memory)
 
 void mst_tally_requests(struct mst_tally *t, int64_t at_ms, uint64_t all, uint64_t bad)
 {
+    if (t->streak == 0 || imaxabs(at_ms - t->bad.last_ms) > STREAK_GAP_MS) {
+        t->streak = 0;
+        t->streak_began_ms = at_ms;
+    }
+    t->streak = all > bad ? 0 : t->streak + bad;
     window_add(&t->good, REQUEST_PERIOD_MS, at_ms, all > bad ? all - bad : 0);
     window_add(&t->bad, REQUEST_PERIOD_MS, at_ms, bad);
+}
+
+uint64_t mst_streak_of(const struct mst_tally *t, int64_t now_ms)
+{
+    if (t == NULL || t->streak < STREAK_MIN) {
+        return 0;
+    }
+    /* One burst from a broken client ends before it becomes an alert. A streak that has
+     * lasted long survives the pauses between rare visitors. */
+    int64_t quiet_ms = imaxabs(now_ms - t->bad.last_ms);
+    int64_t lasted_ms = t->bad.last_ms - t->streak_began_ms;
+    bool goes_on = quiet_ms < STREAK_QUIET_MS ||
+                   (quiet_ms < lasted_ms / 2 && quiet_ms < STREAK_GAP_MS);
+    return goes_on ? t->streak : 0;
 }
 
 struct mst_symptoms mst_symptoms_of(const struct mst_tally *t,
@@ -104,7 +126,7 @@ const char *mst_symptom(const struct mst_symptoms *s)
             return mst_symptom_names[i];
         }
     }
-    return NULL;
+    return s->streak > 0 ? mst_symptom_names[MST_FAILING_REQUESTS] : NULL;
 }
 
 void mst_put_symptoms(const struct mst_symptoms *s, struct mu_buf *out)
@@ -123,5 +145,8 @@ void mst_put_symptoms(const struct mst_symptoms *s, struct mu_buf *out)
         (void)mu_buf_printf(
             out, "%s%" PRIu64 " of %" PRIu64 " requests failed in the last 5 min",
             out->len > 0 ? "; " : "", s->counts[MST_FAILING_REQUESTS], s->requests);
+    } else if (s->streak > 0) {
+        (void)mu_buf_printf(out, "%sthe last %" PRIu64 " requests failed",
+                            out->len > 0 ? "; " : "", s->streak);
     }
 }

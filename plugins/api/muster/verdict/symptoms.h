@@ -17,11 +17,14 @@ struct mst_window {
 /* What the instances of one definition have done. It begins zeroed. */
 struct mst_tally {
     struct mst_window crashes, kills, good, bad;
-    int64_t gap_ms; /* the longest of the recent times between two crashes */
+    int64_t gap_ms;  /* the longest of the recent times between two crashes */
+    uint64_t streak; /* bad requests since the last good one */
+    int64_t streak_began_ms;
 };
 struct mst_symptoms {
     uint64_t counts[MST_SYMPTOMS]; /* 0: the app does not have this symptom */
     uint64_t requests;
+    uint64_t streak; /* not 0: the app fails all requests, and so many in a row */
 };
 
 void mst_tally_crash(struct mst_tally *t, int64_t at_ms, bool lacked_memory);
@@ -31,6 +34,8 @@ struct mst_symptoms mst_symptoms_of(const struct mst_tally *t,
                                     const struct mst_tally *refused,
                                     uint32_t instances,
                                     int64_t now_ms);
+/* Return the tally's streak if it is long and goes on, or else 0. t may be NULL. */
+uint64_t mst_streak_of(const struct mst_tally *t, int64_t now_ms);
 /* The name of the first symptom, or NULL. */
 const char *mst_symptom(const struct mst_symptoms *s);
 /* Append the evidence, each part behind "; " unless `out` is empty. */

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/absence.h"
 #include "common/alloc.h"
 #include "common/app_borrows.h"
 #include "common/home_keys.h"
@@ -51,6 +52,18 @@ state_of(const struct mu_home_row *h, const struct mu_app *app, const char *path
                                            : "waiting";
 }
 
+/* A task on a host without news is not known to use the volume. */
+static void
+write_volume_state(const struct writer *wr, const char *state, const char *agent_id)
+{
+    bool is_away = plug_agent_is_away(wr->viewer->core, agent_id);
+    mu_jw_kv_string(wr->w, "state",
+                    is_away && strcmp(state, "used") == 0 ? "waiting" : state);
+    if (is_away) {
+        mu_jw_kv_bool(wr->w, "hostAway", true);
+    }
+}
+
 static void on_home(void *arg, const void *row)
 {
     const struct writer *wr = arg;
@@ -60,7 +73,8 @@ static void on_home(void *arg, const void *row)
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "path", h->volumes[i].container_path);
         mst_write_bytes(w, "size", h->volumes[i].size_milli);
-        mu_jw_kv_string(w, "state", state_of(h, wr->app, h->volumes[i].container_path));
+        write_volume_state(wr, state_of(h, wr->app, h->volumes[i].container_path),
+                           h->agent_id);
         plug_kv_optional(w, "task", h->task_id);
         mu_jw_kv_string(w, "node", h->agent_id);
         mu_jw_kv_string(w, "host", h->host);
@@ -128,7 +142,7 @@ static void write_volume(const struct writer *wr, const struct mst_volume *v)
     struct mu_jw *w = wr->w;
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "id", v->id);
-    mu_jw_kv_string(w, "state", states[v->state]);
+    write_volume_state(wr, states[v->state], v->agent_id);
     plug_kv_optional(w, "app", v->app_id);
     plug_kv_optional(w, "instance", v->app_id != NULL ? v->home_id : NULL);
     mu_jw_kv_string(w, "path", v->path);

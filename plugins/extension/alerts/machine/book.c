@@ -3,6 +3,7 @@
 
 #include "base/hash.h"
 #include "base/utf8.h"
+#include "common/problem_keys.h"
 
 enum {
     TEXT_MAX = 600,
@@ -10,6 +11,9 @@ enum {
     ITEM_BYTES = 120, /* besides its texts */
     /* Many apps must leave room for the host that explains them. */
     APPS_BYTES_MAX = AL_BYTES_MAX * 3 / 4,
+    OUTAGES_BYTES_MAX = AL_BYTES_MAX * 7 / 8,
+    /* An outage ends early, so that the next one is news again. */
+    OUTAGE_RESOLVE_MS = 60 * 1000,
     MUTES_MAX = 100,
     TOLD_MAX = 1000,
     DOUBLINGS_MAX = 5,
@@ -41,6 +45,21 @@ static char *one_line(const char *text, size_t max)
         }
     }
     return line;
+}
+
+static bool is_outage_key(const char *key)
+{
+    return strncmp(key, PLUG_KEY_OUTAGE, strlen(PLUG_KEY_OUTAGE)) == 0;
+}
+
+bool al_is_outage(const struct al_item *a)
+{
+    return is_outage_key(a->key);
+}
+
+static bool is_urgent(const struct al_item *news)
+{
+    return news->state == AL_FIRING && al_is_outage(news);
 }
 
 static size_t bytes_of(const struct al_item *a)
@@ -104,7 +123,7 @@ post(struct al_book *b, const struct mu_finding *f, enum al_state state, uint32_
     n->state = state;
     n->receivers = to;
     n->version = ++b->version;
-    n->due_ms = b->now_ms + b->rules->batch_ms;
+    n->due_ms = b->now_ms + (is_urgent(n) ? 0 : b->rules->batch_ms);
     return n;
 }
 
@@ -242,14 +261,22 @@ void al_found(struct al_book *b, const struct mu_finding *f)
 {
     mu_auto_free char *key = one_line(f->key, ID_MAX);
     struct al_item *a = mu_map_get(&b->alerts, key);
-    if (a == NULL &&
-        b->alert_bytes >= (f->app_id != NULL ? APPS_BYTES_MAX : AL_BYTES_MAX)) {
+    size_t bytes_max = is_outage_key(key)  ? OUTAGES_BYTES_MAX
+                       : f->app_id != NULL ? APPS_BYTES_MAX
+                                           : AL_BYTES_MAX;
+    if (a == NULL && b->alert_bytes >= bytes_max) {
         f = &too_many;
         a = mu_map_get(&b->alerts, f->key);
     }
     a = a != NULL ? a : al_book_add(b, f, false);
     a->is_found = true;
     reword(b, &a->text, f->text, TEXT_MAX);
+    if (al_is_outage(a)) {
+        /* An app needs some time after its host has booted, so the mark stays. */
+        a->is_expected = (a->is_expected && a->is_present) ||
+                         (f->cause != NULL && strcmp(f->cause, PLUG_CAUSE_EXPECTED) == 0);
+        return;
+    }
     a->has_lost_cause = f->cause == NULL && a->cause[0] != '\0';
     if (f->cause != NULL && a->cause[0] == '\0' && b->alert_bytes < AL_BYTES_MAX) {
         b->version++;
@@ -270,7 +297,10 @@ static void age(struct al_book *b, struct al_item *a, uint64_t passed_ms)
     if (a->state == AL_PENDING) {
         uint64_t before_ms = a->bad_ms, part_ms = b->rules->pending_ms / 4 + 1;
         a->bad_ms += a->is_present ? passed_ms : 0;
-        a->state = a->bad_ms >= b->rules->pending_ms ? AL_FIRING : AL_PENDING;
+        a->down_ms = a->is_present ? a->down_ms + passed_ms : 0;
+        bool is_down =
+            al_is_outage(a) && !a->is_expected && a->down_ms >= b->rules->outage_ms;
+        a->state = is_down || a->bad_ms >= b->rules->pending_ms ? AL_FIRING : AL_PENDING;
         /* The progress is stored, or frequent failovers would keep all alerts pending. */
         b->version += a->state == AL_FIRING || a->bad_ms / part_ms != before_ms / part_ms;
     }
@@ -281,7 +311,7 @@ static void fire(struct al_book *b, struct al_item *a)
     const struct al_item *cause = mu_map_get(&b->alerts, a->cause);
     uint32_t to = audience(b, strcmp(a->key, too_many.key) != 0 ? a->app : NULL);
     /* A cause hides the alert only from the receivers that hear of that cause. */
-    if (cause != NULL && cause->cause[0] == '\0') {
+    if (cause != NULL && !al_is_outage(a) && cause->cause[0] == '\0') {
         to &= ~(cause->is_present ? audience(b, cause->app) : cause->receivers);
     }
     if ((to & ~a->receivers) != 0) {
@@ -302,7 +332,9 @@ void al_surveyed(struct al_book *b, bool is_complete)
         }
         age(b, a, passed_ms);
         a->is_present = a->is_found;
-        if (!a->is_present && a->good_ms >= b->rules->resolve_ms) {
+        bool is_over = a->good_ms >= b->rules->resolve_ms ||
+                       (al_is_outage(a) && a->good_ms >= OUTAGE_RESOLVE_MS);
+        if (!a->is_present && is_over) {
             b->version += a->state == AL_FIRING || a->bad_ms > 0;
             a->state = AL_RESOLVED;
             if (a->receivers != 0) {
@@ -334,6 +366,18 @@ void al_surveyed(struct al_book *b, bool is_complete)
         a->is_found = false;
     }
     trim_news(b);
+}
+
+bool al_awaits_outage(const struct al_book *b)
+{
+    mu_map_foreach (e, &b->alerts) {
+        const struct al_item *a = e->value;
+        if (a->is_present && a->state == AL_PENDING && !a->is_expected &&
+            al_is_outage(a)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* ---- events ---- */
@@ -391,10 +435,27 @@ bool al_is_in_message(const struct al_book *b, unsigned slot, const struct al_it
            news->version <= b->receivers[slot].sending;
 }
 
+/* Outages have a second hour of credit, so that lesser alerts cannot hold them up. */
+static bool may_overdraw(const struct al_book *b, unsigned slot)
+{
+    const struct al_receiver *r = &b->receivers[slot];
+    if (r->failures > 0 || b->now_ms + HOUR_MS < r->due_ms) {
+        return false;
+    }
+    for (size_t i = 0; i < b->news.count; i++) {
+        const struct al_item *n = b->news.v[i];
+        if ((n->receivers >> slot & 1) != 0 && n->version <= b->stored && is_urgent(n)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool al_begin_message(struct al_book *b, unsigned slot)
 {
     struct al_receiver *r = &b->receivers[slot];
-    if (r->name == NULL || r->sending != 0 || b->now_ms < r->due_ms) {
+    if (r->name == NULL || r->sending != 0 ||
+        (b->now_ms < r->due_ms && !may_overdraw(b, slot))) {
         return false;
     }
     /* A heartbeat proves that the cluster can still store a change. */

@@ -33,6 +33,10 @@ struct al_item {
     bool is_present, is_found; /* in the last survey, and in the running one */
     bool has_lost_cause;       /* the last finding did not name `cause` */
     uint64_t good_ms, version, due_ms;
+    /* An outage: how long it has lasted without a break, and whether a finding of that
+     * time had PLUG_CAUSE_EXPECTED. */
+    uint64_t down_ms;
+    bool is_expected;
 };
 
 struct al_receiver {
@@ -63,6 +67,7 @@ struct al_rules {
     /* Gets each alert when it is first sent, and when it ends. May be NULL. */
     void (*record)(void *arg, const struct al_item *news);
     void *arg;
+    uint64_t outage_ms; /* in place of pending_ms, for an outage that nobody expects */
 };
 
 struct al_book { /* a zeroed one with `rules` is empty */
@@ -88,6 +93,10 @@ struct al_item *al_book_add(struct al_book *b, const struct mu_finding *f, bool 
 /* Report each problem of a survey, and then its end. */
 void al_found(struct al_book *b, const struct mu_finding *f);
 void al_surveyed(struct al_book *b, bool is_complete);
+/* Is this about an app that is down (PLUG_KEY_OUTAGE)? */
+bool al_is_outage(const struct al_item *a);
+/* Is an outage about to fire? The next survey should then come soon. */
+bool al_awaits_outage(const struct al_book *b);
 void al_event(struct al_book *b, const struct mu_finding *f);
 /* An event that is reported again and again. Its key and since_ms identify it. */
 void al_event_once(struct al_book *b, const struct mu_finding *f);

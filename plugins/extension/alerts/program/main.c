@@ -13,6 +13,7 @@
 #include "base/base64.h"
 #include "common/alloc.h"
 #include "common/json/codec_routes.h"
+#include "common/problem_keys.h"
 #include "system/curl_library.h"
 
 enum {
@@ -64,11 +65,42 @@ static void put_alert(struct mu_buf *out, const json_t *alert)
     (void)mu_buf_printf(out, "\nMore: %s\n\n", plug_text(alert, "command"));
 }
 
-/* A long text loses its beginning, so that it never shows a problem without its end. */
+static bool is_open_outage(const json_t *alerts, size_t index)
+{
+    const json_t *alert = json_array_get(alerts, index);
+    const char *key = plug_text(alert, "key");
+    bool is_open = strncmp(key, PLUG_KEY_OUTAGE, strlen(PLUG_KEY_OUTAGE)) == 0 &&
+                   strcmp(plug_text(alert, "state"), "firing") == 0;
+    for (size_t i = index + 1; is_open && i < json_array_size(alerts); i++) {
+        is_open = strcmp(plug_text(json_array_get(alerts, i), "key"), key) != 0;
+    }
+    return is_open;
+}
+
+/* Append the open outages before the index `end`, as far as they fit. Returns how many.
+ */
+static size_t
+put_outages(struct mu_buf *out, const json_t *alerts, size_t end, size_t max)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < end; i++) {
+        MU_AUTO_BUF(one, BODY_MAX);
+        put_alert(&one, json_array_get(alerts, i));
+        if (out->len + one.len <= max && is_open_outage(alerts, i)) {
+            (void)mu_buf_puts(out, mu_buf_str(&one));
+            count++;
+        }
+    }
+    return count;
+}
+
+/* A long text loses its beginning, so that it never shows a problem without its end. But
+ * it keeps room for the outages that go on. */
 static void write_text(struct mu_buf *out, const json_t *message, size_t max)
 {
     const json_t *alerts = json_object_get(message, "alerts");
     size_t first = json_array_size(alerts);
+    (void)put_outages(out, alerts, first, max);
     for (; first > 0; first--) {
         put_alert(out, json_array_get(alerts, first - 1));
         if (out->len > max) {
@@ -76,10 +108,11 @@ static void write_text(struct mu_buf *out, const json_t *message, size_t max)
         }
     }
     mu_buf_clear(out);
+    size_t kept = put_outages(out, alerts, first, max);
     for (size_t i = first; i < json_array_size(alerts); i++) {
         put_alert(out, json_array_get(alerts, i));
     }
-    size_t missing = first + (size_t)plug_number(message, "dropped");
+    size_t missing = first - kept + (size_t)plug_number(message, "dropped");
     if (missing > 0) {
         (void)mu_buf_printf(
             out, "Earlier alerts that are left out: %zu\nMore: muster history\n",

@@ -129,6 +129,20 @@ bool bk_instances_each(struct bk_env *env, bk_instance_cb cb, void *arg)
     return rc >= 0;
 }
 
+int64_t bk_newest_backup_ms(struct bk_env *env, const char *app_id, uint32_t number)
+{
+    json_auto_t *policies = json_object();
+    (void)env->core->query(env->core, MU_Q_APPS, app_id, add_policy, policies);
+    const json_t *policy = json_object_get(policies, app_id);
+    if (policy == NULL || number == UINT32_MAX) {
+        return 0;
+    }
+    json_auto_t *home =
+        json_pack("{s:s,s:I}", "app", app_id, "number", (json_int_t)number);
+    const json_t *ledger = bk_ledger(env, bk_text(policy, "to"), home);
+    return bk_number(json_array_get(json_object_get(ledger, "backups"), 0), "time");
+}
+
 /* ---- beginning what is due ---- */
 
 struct round {

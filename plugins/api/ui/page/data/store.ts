@@ -83,7 +83,7 @@ async function readData(path: string, e: Entry): Promise<unknown> {
 /* Return true if the master sends news (see feed.ts) for every important change of this
  * answer. The page can poll such an answer rarely. */
 function isCalm(path: string, data: unknown): boolean {
-  return path === APPS ? areCalm(data as AppList) : path === "/muster/status" || path === ME;
+  return path === APPS ? areCalm(data as AppList) : path === "/muster/status" ? !(data as { outages?: number }).outages : path === ME;
 }
 
 async function read(path: string, e: Entry): Promise<Outcome> {

@@ -15,6 +15,8 @@ export interface Status {
   tasks: number;
   problems: string[];
   problem_apps?: string[];
+  /* So many of the first problems are about apps that are down. */
+  outages?: number;
   problems_complete?: boolean;
 }
 
@@ -53,6 +55,9 @@ export interface AppRow extends Wait {
   /* Why the status is "failing", such as "crashing", and the status without that symptom. */
   symptom?: string;
   status_now?: AppStatus;
+  /* No instance is known to run, because a host is away. Only the answer about one app has the sentence. */
+  outage?: "down" | "unknown";
+  outage_why?: string;
   instances: number;
   holdsOnly?: boolean;
   running: number;

@@ -21,7 +21,8 @@ export function wordOf(status: string): string {
   return WORDS[status as AppStatus]?.[1] ?? status;
 }
 
-export function AppStatusMark({ app: { status, symptom } }: { app: AppRow }) {
+export function AppStatusMark({ app: { status, symptom, outage } }: { app: AppRow }) {
+  if (outage) return <Status tone={outage === "down" ? "bad" : "busy"}>{capital(outage)}</Status>;
   const [tone, word] = WORDS[status] ?? ["off", status];
   return <Status tone={tone}>{symptom ? capital(symptom) : word}</Status>;
 }

@@ -7,6 +7,7 @@ import type { Amounts, Master, Node, NodeList, ServiceList, Status as ClusterSta
 import { Age, Empty, Loading, Meter, Notice, Status, type Tone } from "../parts/basics";
 import { Certificates } from "../parts/certificates";
 import { ChangeDialog, TypeToConfirm } from "../parts/dialog";
+import { Outages } from "../parts/outages";
 import { For } from "../parts/role";
 import { Link, toApp, toNode } from "../router";
 import { count, cpusText, number, sentence, size, sizeOf } from "../text/format";
@@ -190,7 +191,7 @@ export function Cluster() {
     return error === undefined ? <Loading /> : <Notice tone="bad" title="The cluster cannot be shown."><p>{error.message}</p></Notice>;
   }
   const leader = status?.leader;
-  const problems = [...(status?.problems ?? []).map((text) => splitAtApps(sentence(text), status?.problem_apps)), ...trafficProblems(services)];
+  const problems = [...(status?.problems ?? []).slice(status?.outages ?? 0).map((text) => splitAtApps(sentence(text), status?.problem_apps)), ...trafficProblems(services)];
   return (
     <>
       <div className="top">
@@ -205,6 +206,7 @@ export function Cluster() {
           <For least="admin"><Link className="button" to="/frameworks">Frameworks</Link></For>
         </div>
       </div>
+      <Outages />
       {problems.length > 0 && (
         <Notice title={problems.length === 1 ? "One thing needs attention." : `${problems.length} things need attention.`}>
           <ul>{problems.map((parts, row) => <li key={row}>{parts.map((part, n) => (n % 2 === 0 ? part : <Link key={n} to={toApp(part)}>{part}</Link>))}</li>)}</ul>

@@ -22,6 +22,7 @@ import { Link } from "../../router";
 import { count, groupOf, nameOf, sentence, shortTask } from "../../text/format";
 import { failureText, phaseText } from "../../text/releases";
 import { detailsOf, waitOf, withoutStep } from "../../text/sentences";
+import { OutageText } from "../../parts/outages";
 import { Actions, isSuspended } from "./actions";
 import { Addresses, isServed, ServiceProblems, useServices } from "./Addresses";
 import { Facts } from "./Facts";
@@ -45,6 +46,14 @@ function Why({ app }: { app: AppPage }) {
   const traffic = useOutcome(deployment?.id ?? null).data?.traffic?.find((one) => one.app === app.id);
   if (title === undefined) return null;
   const buttons = deployment && <div className="together"><DeploymentButtons deployment={deployment} isDisabled={app.may_change === false} /></div>;
+  if (app.outage_why !== undefined) {
+    return (
+      <Notice tone="bad" title="This app is not available." action={buttons}>
+        <OutageText text={app.outage_why} />
+        {app.why && app.volumes === undefined && <p><WithRuns text={sentence(withoutStep(app))} /></p>}
+      </Notice>
+    );
+  }
   if (deployment?.phase === "paused" && failure !== undefined) {
     return <Notice tone="bad" title={phase} action={buttons}><p><WithRuns text={sentence(failure.reason)} /></p><FailedInstance failure={failure} /></Notice>;
   }

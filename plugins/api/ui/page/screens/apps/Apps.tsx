@@ -5,6 +5,7 @@ import { useAnswer } from "../../data/store";
 import type { AppList, AppRow, Node } from "../../data/types";
 import { Empty, Loading, Notice } from "../../parts/basics";
 import { wordOf } from "../../parts/instances";
+import { Outages } from "../../parts/outages";
 import { For } from "../../parts/role";
 import { onArrow, useMedia, usePart } from "../../parts/window";
 import { go, Link, toNode, usePlace } from "../../router";

@@ -1,0 +1,192 @@
+/* See outages.h. */
+#include "master/outages.h"
+
+#include <string.h>
+
+#include "common/alloc.h"
+#include "common/last_backup.h"
+#include "common/problem_keys.h"
+
+enum {
+    OUTAGE_TEXT_MAX = 8192,
+    OUTAGES_SHOWN = 10,
+    /* If more agents are on their way back, the leader is probably busy with them. */
+    RETURNING_MAX = 10,
+};
+
+static void note_site(void *arg, const void *row)
+{
+    struct mu_map *sites = arg;
+    const struct mu_app *app = ((const struct mu_app_row *)row)->app;
+    MU_AUTO_BUF(name, OUTAGE_TEXT_MAX);
+    if (app->dependencies.count == 0 || app->instances == 0 ||
+        !mst_put_site(app, &name)) {
+        return;
+    }
+    for (size_t i = 0; i < app->dependencies.count; i++) {
+        if (mu_map_get(sites, app->dependencies.v[i]) == NULL) {
+            (void)mu_map_add(sites, app->dependencies.v[i],
+                             plug_strdup(mu_buf_str(&name)));
+        }
+    }
+}
+
+static const char *
+dependent_site(struct mst_outages *l, const struct mst_cluster *c, const char *id)
+{
+    if (!l->has_read_sites) {
+        l->has_read_sites = true;
+        (void)plug_view(&c->viewer, MU_Q_APPS, NULL, note_site, &l->sites);
+    }
+    return mu_map_get(&l->sites, id);
+}
+
+/* Only visible apps have a crowd. */
+static void find_needed_app(const struct mst_cluster *c, struct mst_outage_facts *o)
+{
+    const struct mu_strings *needed = &o->app->row->app->dependencies;
+    for (size_t i = 0; i < needed->count && o->needed_app == NULL; i++) {
+        const struct mst_crowd *crowd = mst_index_find(&c->crowds, needed->v[i]);
+        if (crowd != NULL && crowd->running == 0 && crowd->away.count > 0) {
+            o->needed_app = crowd->app_id;
+            o->needed_host = crowd->away.host;
+        }
+    }
+}
+
+static void note_backup_member(void *has_it, const void *row)
+{
+    *(bool *)has_it = ((const struct mu_app_row *)row)->app->backup_json != NULL;
+}
+
+static int64_t last_backup_ms(const struct plug_viewer *v, const struct mst_stranded *s)
+{
+    bool wants_backups = false;
+    (void)plug_view(v, MU_Q_APPS, s->owner, note_backup_member, &wants_backups);
+    if (!wants_backups) {
+        return 0;
+    }
+    void *instance;
+    const struct plug_backups_calls *backups =
+        v->host->find_interface(v->host, PLUG_BACKUPS_INTERFACE, &instance);
+    return backups != NULL ? backups->newest_ms(instance, s->owner, s->number)
+                           : PLUG_BACKUP_UNKNOWN;
+}
+
+/* A host that shuts down ends its tasks first, and a host that dies leaves them unknown.
+ * This also holds for a new leader, which has not heard of the shutdown. */
+static bool was_stopped_in_order(const struct mst_app_facts *f)
+{
+    return mst_unknown_count(f) == 0 || mst_absence_of(f) == MST_SHUT_DOWN;
+}
+
+static bool is_expected(const struct mst_cluster *c,
+                        const struct mst_app_facts *f,
+                        enum mst_outage kind)
+{
+    if (kind == MST_FAILS_ALL) {
+        /* A release may stop the old instance before it starts the new one. */
+        bool is_replacing = f->deployment != NULL && f->row->running == 0 &&
+                            f->symptoms.counts[MST_CRASHING] == 0;
+        return is_replacing || c->has_shutdowns;
+    }
+    return was_stopped_in_order(f) ||
+           (mst_absence_of(f) == MST_UNHEARD && c->away_count > RETURNING_MAX);
+}
+
+const char *mst_outages_judge(struct mst_outages *l,
+                              const struct mst_cluster *c,
+                              const struct mst_app_facts *f,
+                              const char *missed_host)
+{
+    struct mst_outage_facts o = {.app = f, .missed_host = missed_host};
+    enum mst_outage kind = mst_outage_of(&o);
+    if (kind == MST_NO_OUTAGE) {
+        return NULL;
+    }
+    o.dependent_site = dependent_site(l, c, f->row->app->id);
+    find_needed_app(c, &o);
+    if (kind == MST_DATA_DOWN) {
+        o.backup_ms = last_backup_ms(&c->viewer, &f->stranded);
+        l->has_planned_stop |=
+            was_stopped_in_order(f) && f->stranded.absence != MST_REMOVED;
+    }
+    MU_AUTO_BUF(text, OUTAGE_TEXT_MAX);
+    mst_put_outage(&o, &text);
+    const struct mst_down_app down = {.id = plug_strdup(f->row->app->id),
+                                      .text = plug_strdup(mu_buf_str(&text)),
+                                      .host = plug_strdup(mst_outage_host(&o)),
+                                      .is_expected = is_expected(c, f, kind)};
+    MU_VEC_PUSH(&l->by_kind[kind], down);
+    l->count++;
+    return down.text;
+}
+
+static const struct mst_down_app *outage_at(const struct mst_outages *l, size_t index)
+{
+    size_t kind = 0;
+    while (index >= l->by_kind[kind].count) {
+        index -= l->by_kind[kind++].count;
+    }
+    return &l->by_kind[kind].v[index];
+}
+
+size_t mst_outages_write(const struct mst_outages *l,
+                         struct mu_jw *sentences,
+                         struct mu_jw *apps)
+{
+    size_t shown = 0;
+    /* Each kind has its own limit, so that many databases hide no site. */
+    for (size_t kind = 0; kind < MST_NO_OUTAGE; kind++) {
+        for (size_t i = 0; i < l->by_kind[kind].count && i < OUTAGES_SHOWN; i++) {
+            mu_jw_string(sentences, l->by_kind[kind].v[i].text);
+            mu_jw_string(apps, l->by_kind[kind].v[i].id);
+            shown++;
+        }
+    }
+    if (shown == l->count) {
+        return shown;
+    }
+    mu_auto_free char *rest =
+        plug_format("%zu apps are down in all: 'muster app list' shows them", l->count);
+    mu_jw_string(sentences, rest);
+    return shown + 1;
+}
+
+void mst_outages_report(const struct mst_outages *l, struct mst_findings *out)
+{
+    for (size_t i = 0; i < l->count; i++) {
+        const struct mst_down_app *down = outage_at(l, i);
+        mu_auto_free char *key = plug_format(PLUG_KEY_OUTAGE "%s", down->id + 1);
+        mu_auto_free char *command = plug_format("muster app why %s", down->id);
+        /* A site fails its requests while the host of its database reboots. */
+        bool waits = down->is_expected || (down->host == NULL && l->has_planned_stop);
+        const struct mu_finding f = {.key = key,
+                                     .text = down->text,
+                                     .command = command,
+                                     .app_id = down->id,
+                                     .cause = waits ? PLUG_CAUSE_EXPECTED : NULL};
+        mst_findings_add(out, &f, MST_NO_LOSS);
+        if (down->host != NULL) {
+            mu_auto_free char *host_key = plug_format("host/%s", down->host);
+            mst_findings_name_victim(out, host_key, down->id);
+        }
+    }
+}
+
+void mst_outages_release(struct mst_outages *l)
+{
+    for (size_t i = 0; i < l->count; i++) {
+        const struct mst_down_app *down = outage_at(l, i);
+        free(down->id);
+        free(down->text);
+        free(down->host);
+    }
+    for (size_t kind = 0; kind < MST_NO_OUTAGE; kind++) {
+        free(l->by_kind[kind].v);
+    }
+    mu_map_foreach (e, &l->sites) {
+        free(e->value);
+    }
+    mu_map_release(&l->sites);
+}

@@ -1,0 +1,168 @@
+/* See outage.h. */
+#include "verdict/outage.h"
+
+#include <inttypes.h>
+
+#include "common/last_backup.h"
+#include "verdict/words.h"
+
+/* Visitors know a name better than a port. */
+static const struct mu_exposed *public_entry(const struct mu_app *app)
+{
+    const struct mu_exposed *found = NULL;
+    for (size_t i = 0; i < app->exposed_count; i++) {
+        const struct mu_exposed *e = &app->exposed[i];
+        if (e->host != NULL) {
+            return e;
+        }
+        if (found == NULL && e->public_port != 0) {
+            found = e;
+        }
+    }
+    return found;
+}
+
+bool mst_put_site(const struct mu_app *app, struct mu_buf *out)
+{
+    const struct mu_exposed *e = public_entry(app);
+    (void)mu_buf_puts(out, app->id);
+    if (e != NULL && e->host != NULL) {
+        (void)mu_buf_printf(out, " (%s)", e->host);
+    } else if (e != NULL) {
+        (void)mu_buf_printf(out, " (port %u)", e->public_port);
+    }
+    return e != NULL;
+}
+
+const char *mst_outage_host(const struct mst_outage_facts *o)
+{
+    const struct mst_app_facts *f = o->app;
+    /* The apps that borrow a holder's volumes report the outage. */
+    if (f->row->app->holds_only || f->row->app->instances == 0 || f->row->running > 0) {
+        return NULL;
+    }
+    if (!mst_is_cut_off(f)) {
+        return o->missed_host;
+    }
+    return f->stranded.host != NULL ? f->stranded.host : f->crowd->away.host;
+}
+
+enum mst_outage mst_outage_of(const struct mst_outage_facts *o)
+{
+    if (mst_outage_host(o) == NULL) {
+        return o->app->symptoms.streak > 0 ? MST_FAILS_ALL : MST_NO_OUTAGE;
+    }
+    if (o->app->stranded.host != NULL) {
+        return MST_DATA_DOWN;
+    }
+    return public_entry(o->app->row->app) != NULL ? MST_SITE_DOWN : MST_APP_DOWN;
+}
+
+static void put_lost_host(const struct mst_outage_facts *o, struct mu_buf *out)
+{
+    const char *host = mst_outage_host(o);
+    switch (mst_is_cut_off(o->app) ? mst_absence_of(o->app) : MST_SILENT) {
+    case MST_UNHEARD:
+        (void)mu_buf_printf(out, " may be down, because the agent on %s is away", host);
+        break;
+    case MST_SILENT:
+        (void)mu_buf_printf(out, " is down, because %s does not answer", host);
+        break;
+    case MST_SHUT_DOWN:
+        (void)mu_buf_printf(out, " is down, because %s has been shut down", host);
+        break;
+    case MST_REMOVED:
+        (void)mu_buf_printf(out, " is down, because its volumes on %s are lost", host);
+        break;
+    }
+}
+
+static void put_backup_age(const struct mst_outage_facts *o, struct mu_buf *out)
+{
+    int64_t age_ms = o->app->now_ms - o->backup_ms;
+    if (o->backup_ms == PLUG_BACKUP_UNKNOWN) {
+        (void)mu_buf_puts(out, ". The time of its last backup is not known");
+    } else if (o->backup_ms == 0) {
+        (void)mu_buf_puts(out, ". It has no backup");
+    } else {
+        (void)mu_buf_puts(out, ". Its last backup is ");
+        mst_put_age(out, age_ms > 0 ? (uint64_t)age_ms : 0); /* by another host's clock */
+        (void)mu_buf_puts(out, " old");
+    }
+}
+
+static void put_ways_to_data(const struct mst_outage_facts *o, struct mu_buf *out)
+{
+    const struct mst_stranded *s = &o->app->stranded;
+    bool is_removed = s->absence == MST_REMOVED;
+    if (!is_removed) {
+        (void)mu_buf_printf(out,
+                            ". Bring %s back, which has its volumes. If that host is "
+                            "lost for good, run 'muster node remove %s'",
+                            s->host, s->host);
+    }
+    if (o->backup_ms != 0) {
+        (void)mu_buf_printf(out, "%s 'muster volume restore %s --backup=latest'",
+                            is_removed ? ". Run" : " and",
+                            s->volume_id != NULL ? s->volume_id : s->owner);
+    } else if (!is_removed) {
+        (void)mu_buf_puts(out, ", which gives up the data");
+    } else {
+        (void)mu_buf_printf(out, ". 'muster app why %s' says how to go on", s->owner);
+    }
+}
+
+static void put_ways_to_instance(const struct mst_outage_facts *o, struct mu_buf *out)
+{
+    const struct mst_app_facts *f = o->app;
+    const char *host = mst_outage_host(o), *id = f->row->app->id;
+    if (f->crowd != NULL && f->crowd->starting.count > 0) {
+        (void)mu_buf_printf(
+            out, ". A replacement starts on %s: 'muster app why %s' shows how far it is",
+            f->crowd->starting.host, id);
+    } else if (f->queued != NULL && f->queued->count > 0) {
+        (void)mu_buf_printf(out,
+                            ". No replacement has started: 'muster app why %s' says why. "
+                            "Bring %s back, or make room on another host",
+                            id, host);
+    } else {
+        (void)mu_buf_printf(out,
+                            ". Bring %s back. If that host is lost for good, 'muster "
+                            "node remove %s' lets the app start elsewhere at once",
+                            host, host);
+    }
+}
+
+static void put_failed_requests(const struct mst_outage_facts *o, struct mu_buf *out)
+{
+    (void)mu_buf_printf(out, " is down: it fails all requests, %" PRIu64 " in a row",
+                        o->app->symptoms.streak);
+    if (o->needed_app != NULL) {
+        (void)mu_buf_printf(out, ". It depends on %s, whose host %s is away",
+                            o->needed_app, o->needed_host);
+    } else {
+        const char *id = o->app->row->app->id;
+        (void)mu_buf_printf(out, ". See 'muster app why %s' and 'muster app logs %s'", id,
+                            id);
+    }
+}
+
+void mst_put_outage(const struct mst_outage_facts *o, struct mu_buf *out)
+{
+    enum mst_outage kind = mst_outage_of(o);
+    (void)mst_put_site(o->app->row->app, out);
+    if (kind == MST_FAILS_ALL) {
+        put_failed_requests(o, out);
+        return;
+    }
+    put_lost_host(o, out);
+    if (o->dependent_site != NULL) {
+        (void)mu_buf_printf(out, ". The site %s depends on it", o->dependent_site);
+    }
+    if (kind == MST_DATA_DOWN) {
+        put_backup_age(o, out);
+        put_ways_to_data(o, out);
+    } else {
+        put_ways_to_instance(o, out);
+    }
+}

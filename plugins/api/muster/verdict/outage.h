@@ -1,0 +1,35 @@
+/* Decides whether an app is down, and writes the sentence with which the status and the
+ * alerts begin: the effect, its cause, the last backup and what to do. The sentence
+ * quotes no task. The functions are pure, and all strings are borrowed. */
+#ifndef MST_OUTAGE_H
+#define MST_OUTAGE_H
+
+#include "verdict/app_verdict.h"
+
+/* In the order of the status. */
+enum mst_outage {
+    MST_DATA_DOWN, /* no instance can start without the lost host */
+    MST_SITE_DOWN,
+    MST_FAILS_ALL, /* requests */
+    MST_APP_DOWN,
+    MST_NO_OUTAGE
+};
+
+struct mst_outage_facts {
+    const struct mst_app_facts *app;
+    /* A lost host without which the app finds no room. NULL: none. */
+    const char *missed_host;
+    /* The other members are only for the sentence. */
+    int64_t backup_ms;          /* of app->stranded, as in common/last_backup.h */
+    const char *dependent_site; /* NULL: none */
+    const char *needed_app, *needed_host; /* a dependency that is down; NULL: none */
+};
+
+enum mst_outage mst_outage_of(const struct mst_outage_facts *o);
+/* Return the host that has taken the app down, or NULL. */
+const char *mst_outage_host(const struct mst_outage_facts *o);
+void mst_put_outage(const struct mst_outage_facts *o, struct mu_buf *out);
+/* Append the app's id, with its public address. Returns false if it has no address. */
+bool mst_put_site(const struct mu_app *app, struct mu_buf *out);
+
+#endif

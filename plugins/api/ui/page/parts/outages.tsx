@@ -1,0 +1,29 @@
+/* The apps that are down, with the cause and the ways on. The server writes the sentences. */
+import { useAnswer } from "../data/store";
+import type { ClusterStatus } from "../data/types";
+import { Link, toApp } from "../router";
+import { sentence } from "../text/format";
+import { Notice } from "./basics";
+
+/* A sentence begins with its app, and has its commands in single quotes. */
+export function OutageText({ text }: { text: string }) {
+  const id = /^\/\S+/.exec(text)?.[0] ?? "";
+  const parts = sentence(text).slice(id.length).split(/'(muster [^']+)'/);
+  return (
+    <p>
+      {id !== "" && <Link to={toApp(id)}>{id}</Link>}
+      {parts.map((part, n) => (n % 2 === 0 ? part : <code key={n}>{part}</code>))}
+    </p>
+  );
+}
+
+export function Outages() {
+  const { data: status } = useAnswer<ClusterStatus>("/muster/status");
+  const texts = status?.problems.slice(0, status.outages ?? 0) ?? [];
+  if (texts.length === 0) return null;
+  return (
+    <Notice tone="bad" title={texts.length === 1 ? "An app is not available." : "Some apps are not available."}>
+      {texts.map((text, n) => <OutageText key={n} text={text} />)}
+    </Notice>
+  );
+}
