@@ -725,6 +725,34 @@ static int follow_and_prune(struct applying *a,
     return status;
 }
 
+/* "Nothing to change" is about the definitions, and must not pass for "all is well". Warn
+ * of the file's apps that lack instances because a host is away, and return their ids. */
+static json_t *warn_of_lost_hosts(struct cli_session *s, const json_t *answer)
+{
+    json_t *ids = NULL, *row;
+    struct cli_reply r;
+    size_t i;
+    (void)cli_ask(s, "GET", "/muster/apps", NULL, &r); /* it only adds a warning */
+    json_array_foreach (json_object_get(r.json, "apps"), i, row) {
+        const char *id = cli_text(row, "id");
+        int running = (int)cli_integer(row, "running");
+        int wanted = (int)cli_integer(row, "instances");
+        bool is_away =
+            cli_integer(row, "unknown") > 0 || json_object_get(row, "outage") != NULL;
+        if (is_away && running < wanted &&
+            cli_find(json_object_get(answer, "apps"), "id", id) != NULL) {
+            cli_hint(s,
+                     "Warning: %d of %d instances of %s are known to run, because a host "
+                     "is away. 'muster app why %s' says more.",
+                     running, wanted, id, id + 1);
+            ids = ids != NULL ? ids : json_array();
+            (void)json_array_append_new(ids, json_string(id));
+        }
+    }
+    cli_reply_release(&r);
+    return ids;
+}
+
 static int finish_applying(struct applying *a)
 {
     struct cli_session *s = a->s;
@@ -739,13 +767,14 @@ static int finish_applying(struct applying *a)
         cli_hint(s, "Warning: Files have changed, but no definition has, so no service "
                     "restarts. If one has read the old files: muster app restart APP");
     }
+    json_auto_t *doubted = warn_of_lost_hosts(s, answer);
     if (json_object_size(deployments) > 0) {
         if (!has_changes(a) && !s->wants_json) {
             cli_say(s, "These definitions are being deployed already.");
         }
         status = follow_and_prune(a, answer, deployments, has_failed);
     } else if (s->wants_json) {
-        cli_print_json(s, json_pack("{s:s}", "result",
+        cli_print_json(s, json_pack("{s:O*, s:s}", "unknown", doubted, "result",
                                     has_failed       ? "failed"
                                     : has_changes(a) ? "done"
                                                      : "unchanged"));

@@ -27,6 +27,9 @@ enum {
     /* How long watch_start() polls a new app, and the pause between two polls. */
     START_MS = 1000,
     START_PAUSE_MS = 100,
+    /* How long it waits for agents that restart, or look for a new leader. */
+    UNKNOWN_MS = 10 * 1000,
+    UNKNOWN_PAUSE_MS = 500,
     /* How long the command waits for the last output of a failed release. */
     OUTPUT_MS = 3000
 };
@@ -258,11 +261,37 @@ static int report_failure(struct follow *f, const json_t *failure)
     return CLI_FAILED;
 }
 
+/* Marathon's API counts an instance on a silent host as running. Return how many are
+ * known to run. */
+static int count_running(struct follow *f, const json_t *app)
+{
+    int running = (int)cli_integer(app, "tasksRunning");
+    mu_auto_free char *encoded = cli_encode_app(f->app);
+    mu_auto_free char *path = mu_xasprintf("/muster/apps%s?limit=1", encoded);
+    uint64_t until_ms = rt_clock_now_ms() + UNKNOWN_MS;
+    bool asks = cli_integer(app, "instances") > 0, has_doubted = false;
+    while (asks) {
+        struct cli_reply r;
+        bool has_row =
+            cli_ask(f->s, "GET", path, NULL, &r) == CLI_DONE && cli_reply_is_good(&r);
+        bool has_unknown = has_row && cli_integer(r.json, "unknown") > 0;
+        has_doubted = has_doubted || has_unknown;
+        if (has_row && has_doubted) {
+            running = (int)cli_integer(r.json, "running");
+        }
+        cli_reply_release(&r);
+        asks = has_unknown && running < cli_integer(app, "instances") &&
+               rt_clock_now_ms() < until_ms &&
+               !cli_interrupt_wait(&f->s->interrupt, UNKNOWN_PAUSE_MS);
+    }
+    return running;
+}
+
 /* Print the result, and return the exit status. Fewer instances than wanted are a
  * failure: another client may have cancelled the deployment halfway. */
 static int report_end(struct follow *f, const json_t *app)
 {
-    int running = (int)cli_integer(app, "tasksRunning");
+    int running = count_running(f, app);
     int wanted = (int)cli_integer(app, "instances");
     const char *plural = running == 1 ? "" : "s";
     bool holds_only = json_is_true(json_object_get(app, "holdsOnly"));

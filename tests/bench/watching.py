@@ -101,7 +101,7 @@ def dead_host(table):
     with tempfile.TemporaryDirectory(prefix="muster-it-") as folder, Webhook() as hook, cluster.Cluster([*flags, key_flag(folder)], docker="", two_processes=True) as c:
         def is_all_sent(states):
             book = c.get("/muster/alerts")
-            return [a["state"] for a in book["alerts"]] == states and book["receivers"][0]["waiting"] == 0
+            return [a["state"] for a in book["alerts"] if not a["key"].startswith("outage/")] == states and book["receivers"][0]["waiting"] == 0
 
         def all_run():
             return million.running(c.api) == APPS_OF_HOST and not c.get("/muster/status")["problems"]

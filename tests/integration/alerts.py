@@ -103,6 +103,9 @@ def texts_stay_text():
             check("Bcc" not in head and "_?utf-8" in head[name] and head[name].endswith("(and 99 more)"), "the title is one plain header", head.items())
         check("&lt;!channel&gt; &amp; *grüße*" in slack.texts()[0] and json.loads(slack.taken[0][1])["mrkdwn"] is False, "Slack gets no markup", slack.taken)
         check(len(ntfy.texts()[0].encode()) < 4096 and "left out: " in ntfy.texts()[0], "ntfy gets a short text", ntfy.texts())
+        alerts[0].update(key="outage/shop", text="/shop is down")
+        subprocess.run([pathlib.Path(cluster.MUSTER).with_name("muster-alert"), "ntfy"], input=json.dumps(order), text=True, check=True, timeout=120, stdout=subprocess.DEVNULL)
+        check(ntfy.texts()[1].startswith("Problem: /shop is down") and len(ntfy.texts()[1].encode()) < 4096, "a short text keeps its outage", ntfy.texts())
 
 
 if __name__ == "__main__":

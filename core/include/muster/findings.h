@@ -9,6 +9,13 @@ MU_EXTERN_C_BEGIN
 
 #define MU_FINDINGS_INTERFACE "findings"
 
+/* Since 0.11. A key with this prefix says that an app is down, or fails all requests.
+ * Its alert comes first, waits only seconds, and is hidden by no cause. */
+#define MU_KEY_OUTAGE "outage/"
+/* Since 0.11, as the cause of an outage: it may be part of planned work, such as a
+ * reboot. So its alert waits as long as that of any other problem. */
+#define MU_CAUSE_EXPECTED "expected"
+
 struct mu_finding { /* valid during the callback */
     /* The same as long as the problem lasts, also on the next leader and while the text
      * changes: "app/shop/web", "host/node2". */

@@ -12,6 +12,7 @@ enum {
     PENDING_MS = 400,
     RESOLVE_MS = 1000,
     BATCH_MS = 30,
+    OUTAGE_MS = 50,
     RETRY_MS = 10,
     HOUR_MS = 3600 * 1000
 };
@@ -20,6 +21,10 @@ static const struct mu_finding host = {.key = "host", .text = "is gone"};
 static const struct mu_finding app = {.key = "app", .app_id = "/shop/web"};
 static const struct mu_finding app_of_host = {
     .key = "app", .app_id = "/shop/web", .cause = "host"};
+static const struct mu_finding outage = {
+    .key = "outage/shop/web", .app_id = "/shop/web", .cause = "host"};
+static const struct mu_finding reboot = {
+    .key = "outage/shop/web", .app_id = "/shop/web", .cause = MU_CAUSE_EXPECTED};
 static struct al_book b;
 static int records;
 
@@ -57,6 +62,7 @@ static void reset(void **state)
                                           .batch_ms = BATCH_MS,
                                           .retry_ms = RETRY_MS,
                                           .heartbeat_ms = 500,
+                                          .outage_ms = OUTAGE_MS,
                                           .per_hour = 2,
                                           .record = on_record};
     release(state);
@@ -269,9 +275,61 @@ static void messages_wait_for_the_batch_the_retry_and_the_credit(void **state)
     expect_message_after(0, HOUR_MS / 2 - BATCH_MS);
 }
 
+static void an_outage_is_sent_at_once_together_with_its_host(void **state)
+{
+    reset(state);
+    survey(1, &host, &outage);
+    survey(OUTAGE_MS - 1, &host, &outage);
+    assert_true(al_awaits_outage(&b));
+    assert_int_equal(b.news.count, 0);
+    survey(1, &host, &outage);
+    assert_false(al_awaits_outage(&b));
+    assert_int_equal(b.news.count, 2);
+    pass(0);
+    assert_true(al_begin_message(&b, 0));
+}
+
+static void short_and_expected_outages_wait_like_other_problems(void **state)
+{
+    reset(state);
+    for (int restart = 0; restart < 3; restart++) {
+        survey(1, &outage, NULL);
+        survey(OUTAGE_MS - 1, &outage, NULL);
+        survey(1, NULL, NULL);
+    }
+    survey(1, &reboot, NULL);
+    survey(OUTAGE_MS, &reboot, NULL);
+    survey(OUTAGE_MS, &outage, NULL);
+    assert_int_equal(b.news.count, 0);
+    survey(PENDING_MS, &reboot, NULL);
+    assert_int_equal(b.news.count, 1);
+}
+
+static void earlier_messages_do_not_hold_up_an_outage(void **state)
+{
+    reset(state);
+    for (int i = 0; i < 2; i++) {
+        al_event(&b, &host);
+        expect_message_after(0, BATCH_MS);
+        al_sent(&b, 0, true);
+    }
+    survey(1, &host, NULL);
+    survey(PENDING_MS, &host, &outage);
+    pass(BATCH_MS);
+    assert_false(al_begin_message(&b, 0));
+    survey(OUTAGE_MS, &host, &outage);
+    pass(0);
+    assert_true(al_begin_message(&b, 0));
+    al_sent(&b, 0, false);
+    expect_message_after(0, RETRY_MS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_outage_is_sent_at_once_together_with_its_host),
+        cmocka_unit_test(short_and_expected_outages_wait_like_other_problems),
+        cmocka_unit_test(earlier_messages_do_not_hold_up_an_outage),
         cmocka_unit_test(a_text_becomes_one_line_of_at_most_600_bytes),
         cmocka_unit_test(an_alert_fires_and_ends_on_time_and_is_recorded_once),
         cmocka_unit_test(the_end_of_a_pending_alert_is_stored_only_after_progress),

@@ -995,12 +995,12 @@ static void findings_name_the_lost_host_as_the_cause_of_its_echoes(void **state)
     (void)state;
     enum event { DISCONNECTED, UNREACHABLE, CHANGED_LATER, ONLY_MASTER, ELECTION, STOP };
     const char *const all = "host/h1< registry<host/h1 orphans< app/team-a/web<host/h1 "
-                            "app/team-b/web<host/h1 done";
+                            "app/team-b/web<host/h1 outage/team-a/web<host/h1 done";
     const char *const cases[] = {
         [DISCONNECTED] = all,
         [UNREACHABLE] = all,
         [CHANGED_LATER] = "host/h1< registry<host/h1 orphans< app/team-a/web<host/h1 "
-                          "app/team-b/web< done",
+                          "app/team-b/web< outage/team-a/web<host/h1 done",
         [ONLY_MASTER] =
             "host/m1< registry<host/m1 orphans< app/team-a/web< app/team-b/web< done",
         [ELECTION] = "cut",

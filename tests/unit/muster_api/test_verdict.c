@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "verdict/app_verdict.h"
+#include "verdict/outage.h"
 
 #define NOW INT64_C(1000000000)
 #define GB ((int64_t)1024 * 1000) /* in thousandths of a MiB */
@@ -351,9 +352,72 @@ static void symptoms_come_and_go_with_their_evidence(void **state)
     }
 }
 
+static void an_outage_names_the_host_the_backup_and_the_way_on(void **state)
+{
+    static const struct {
+        enum mst_absence absence;
+        int64_t backup_ms;
+        const char *start, *end;
+    } cases[] = {
+        {MST_SILENT, NOW - 200000,
+         "/a is down, because h3 does not answer. Its last backup is 3 min old",
+         "'muster node remove h3' and 'muster volume restore /owner --backup=latest'"},
+        {MST_UNHEARD, 0,
+         "/a may be down, because the agent on h3 is away. It has no backup",
+         "'muster node remove h3', which gives up the data"},
+        {MST_REMOVED, -1, "/a is down, because its volumes on h3 are lost",
+         "not known. Run 'muster volume restore /owner --backup=latest'"},
+    };
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        struct world w;
+        MU_AUTO_BUF(text, 4096);
+        healthy_world(&w);
+        w.facts.stranded = (struct mst_stranded){"h3", "/owner", 0, cases[i].absence};
+        const struct mst_outage_facts o = {.app = &w.facts,
+                                           .backup_ms = cases[i].backup_ms};
+        assert_int_equal(mst_outage_of(&o), MST_NO_OUTAGE);
+        w.row.running = 0;
+        mst_put_outage(&o, &text);
+        assert_ptr_equal(strstr(mu_buf_str(&text), cases[i].start), text.data);
+        assert_string_equal(text.data + text.len - strlen(cases[i].end), cases[i].end);
+        w.app->holds_only = true;
+        expect(&w, MST_WAITING, "its volumes on h3 cannot be reached");
+    }
+}
+
+static void an_app_with_stand_ins_runs(void **state)
+{
+    struct world w;
+    (void)state;
+    healthy_world(&w);
+    w.crowd.away = (struct mst_example){1, "h3", NULL};
+    w.facts.crowd = &w.crowd;
+    expect(&w, MST_RUNNING, "others stand in for its instances on h3, which is away");
+}
+
+static void a_streak_of_failures_ends_with_one_success_or_a_pause(void **state)
+{
+    struct mst_tally t = {0};
+    (void)state;
+    mst_tally_requests(&t, NOW - 5000, 100000, 0);
+    mst_tally_requests(&t, NOW, 9, 9);
+    assert_int_equal(mst_streak_of(&t, NOW), 0);
+    mst_tally_requests(&t, NOW, 1, 1);
+    assert_int_equal(mst_streak_of(&t, NOW + 5000), 10);
+    assert_int_equal(mst_streak_of(&t, NOW + 10000), 0);
+    mst_tally_requests(&t, NOW + 60000, 1, 1);
+    assert_int_equal(mst_streak_of(&t, NOW + 80000), 11);
+    mst_tally_requests(&t, NOW + 80000, 50, 49);
+    assert_int_equal(mst_streak_of(&t, NOW + 80000), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_outage_names_the_host_the_backup_and_the_way_on),
+        cmocka_unit_test(an_app_with_stand_ins_runs),
+        cmocka_unit_test(a_streak_of_failures_ends_with_one_success_or_a_pause),
         cmocka_unit_test(symptoms_come_and_go_with_their_evidence),
         cmocka_unit_test(an_app_with_all_instances_runs),
         cmocka_unit_test(a_running_app_mentions_a_failure_for_some_minutes),

@@ -583,28 +583,23 @@ static void note_stranded(void *arg, const void *row)
     if (s->found.host != NULL || is_present || !h->is_wanted || h->volume_count == 0) {
         return;
     }
-    s->found =
-        (struct mst_stranded){.host = keep(s->c, h->host),
-                              .owner = keep(s->c, h->app_id),
-                              .volume_id = keep(s->c, h->volumes[0].persistence_id),
-                              .number = h->number,
-                              .absence = h->is_lost     ? MST_REMOVED
-                                         : lost != NULL ? lost->absence
-                                                        : MST_SILENT};
+    s->found = (struct mst_stranded){.host = keep(s->c, h->host),
+                                     .owner = keep(s->c, h->app_id),
+                                     .number = h->number,
+                                     .absence = h->is_lost     ? MST_REMOVED
+                                                : lost != NULL ? lost->absence
+                                                               : MST_SILENT};
 }
 
 static struct mst_stranded find_stranded(struct mst_cluster *c, const struct mu_app *app)
 {
     struct home_search s = {.c = c};
-    int homes = app->disk_count > 0
-                    ? plug_view(&c->viewer, MU_Q_HOMES, app->id, note_stranded, &s)
-                    : 0;
+    if (app->disk_count > 0) {
+        (void)plug_view(&c->viewer, MU_Q_HOMES, app->id, note_stranded, &s);
+    }
     for (size_t i = 0; i < app->borrows.count && s.found.host == NULL; i++) {
         const struct plug_borrow borrow = plug_borrow_at(app, i);
-        homes = plug_view(&c->viewer, MU_Q_HOMES, borrow.lender, note_stranded, &s);
-    }
-    if (homes == 1) {
-        s.found.volume_id = NULL;
+        (void)plug_view(&c->viewer, MU_Q_HOMES, borrow.lender, note_stranded, &s);
     }
     return s.found;
 }

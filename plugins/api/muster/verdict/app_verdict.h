@@ -47,10 +47,9 @@ enum mst_absence {
 
 /* The volumes of an instance, on a host without news. */
 struct mst_stranded {
-    const char *host;      /* NULL: there are none */
-    const char *owner;     /* the app itself, or its lender */
-    const char *volume_id; /* NULL: the owner has only this instance */
-    uint32_t number;       /* as in struct mu_home_row */
+    const char *host;  /* NULL: there are none */
+    const char *owner; /* the app itself, or its lender */
+    uint32_t number;   /* as in struct mu_home_row */
     enum mst_absence absence;
 };
 

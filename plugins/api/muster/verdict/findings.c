@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "common/alloc.h"
-#include "common/problem_keys.h"
 
 #define JOINED_MAX 1000
 #define VICTIMS_MAX 3
@@ -68,7 +67,7 @@ struct mu_finding mst_findings_get(const struct mst_findings *l,
                                    const struct mu_map_entry *e)
 {
     struct mu_finding f = ((const struct kept_finding *)e->value)->f;
-    if (f.cause != NULL && strcmp(f.cause, PLUG_CAUSE_EXPECTED) == 0) {
+    if (f.cause != NULL && strcmp(f.cause, MU_CAUSE_EXPECTED) == 0) {
         return f;
     }
     if (f.cause != NULL && strcmp(f.cause, MU_A_LOST_MASTER) == 0) {

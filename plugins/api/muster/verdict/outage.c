@@ -103,8 +103,7 @@ static void put_ways_to_data(const struct mst_outage_facts *o, struct mu_buf *ou
     }
     if (o->backup_ms != 0) {
         (void)mu_buf_printf(out, "%s 'muster volume restore %s --backup=latest'",
-                            is_removed ? ". Run" : " and",
-                            s->volume_id != NULL ? s->volume_id : s->owner);
+                            is_removed ? ". Run" : " and", s->owner);
     } else if (!is_removed) {
         (void)mu_buf_puts(out, ", which gives up the data");
     } else {

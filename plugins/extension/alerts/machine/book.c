@@ -3,7 +3,6 @@
 
 #include "base/hash.h"
 #include "base/utf8.h"
-#include "common/problem_keys.h"
 
 enum {
     TEXT_MAX = 600,
@@ -12,8 +11,6 @@ enum {
     /* Many apps must leave room for the host that explains them. */
     APPS_BYTES_MAX = AL_BYTES_MAX * 3 / 4,
     OUTAGES_BYTES_MAX = AL_BYTES_MAX * 7 / 8,
-    /* An outage ends early, so that the next one is news again. */
-    OUTAGE_RESOLVE_MS = 60 * 1000,
     MUTES_MAX = 100,
     TOLD_MAX = 1000,
     DOUBLINGS_MAX = 5,
@@ -49,7 +46,7 @@ static char *one_line(const char *text, size_t max)
 
 static bool is_outage_key(const char *key)
 {
-    return strncmp(key, PLUG_KEY_OUTAGE, strlen(PLUG_KEY_OUTAGE)) == 0;
+    return strncmp(key, MU_KEY_OUTAGE, strlen(MU_KEY_OUTAGE)) == 0;
 }
 
 bool al_is_outage(const struct al_item *a)
@@ -274,7 +271,8 @@ void al_found(struct al_book *b, const struct mu_finding *f)
     if (al_is_outage(a)) {
         /* An app needs some time after its host has booted, so the mark stays. */
         a->is_expected = (a->is_expected && a->is_present) ||
-                         (f->cause != NULL && strcmp(f->cause, PLUG_CAUSE_EXPECTED) == 0);
+                         (f->cause != NULL && strcmp(f->cause, MU_CAUSE_EXPECTED) == 0);
+        reword(b, &a->cause, f->cause != NULL ? f->cause : "", ID_MAX);
         return;
     }
     a->has_lost_cause = f->cause == NULL && a->cause[0] != '\0';
@@ -320,6 +318,17 @@ static void fire(struct al_book *b, struct al_item *a)
     }
 }
 
+/* The lost host goes into the message of its outage, which saves a second one. */
+static void
+bring_along(struct al_book *b, const struct al_item *outage, struct al_item *cause)
+{
+    if (outage->is_found && outage->state == AL_FIRING && !al_is_muted(b, outage->app) &&
+        cause->is_found && cause->state == AL_PENDING) {
+        cause->state = AL_FIRING;
+        b->version++;
+    }
+}
+
 void al_surveyed(struct al_book *b, bool is_complete)
 {
     uint64_t passed_ms = b->surveyed_ms != 0 ? b->now_ms - b->surveyed_ms : 0;
@@ -332,9 +341,7 @@ void al_surveyed(struct al_book *b, bool is_complete)
         }
         age(b, a, passed_ms);
         a->is_present = a->is_found;
-        bool is_over = a->good_ms >= b->rules->resolve_ms ||
-                       (al_is_outage(a) && a->good_ms >= OUTAGE_RESOLVE_MS);
-        if (!a->is_present && is_over) {
+        if (!a->is_present && a->good_ms >= b->rules->resolve_ms) {
             b->version += a->state == AL_FIRING || a->bad_ms > 0;
             a->state = AL_RESOLVED;
             if (a->receivers != 0) {
@@ -354,6 +361,8 @@ void al_surveyed(struct al_book *b, bool is_complete)
             a->state = AL_PENDING;
             a->bad_ms = 0;
             b->version++;
+        } else if (cause != NULL && al_is_outage(a)) {
+            bring_along(b, a, cause);
         } else if (cause != NULL) {
             cause->explained += a->is_present && a->app[0] != '\0';
         }

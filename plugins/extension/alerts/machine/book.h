@@ -34,7 +34,7 @@ struct al_item {
     bool has_lost_cause;       /* the last finding did not name `cause` */
     uint64_t good_ms, version, due_ms;
     /* An outage: how long it has lasted without a break, and whether a finding of that
-     * time had PLUG_CAUSE_EXPECTED. */
+     * time had MU_CAUSE_EXPECTED. */
     uint64_t down_ms;
     bool is_expected;
 };
@@ -93,7 +93,7 @@ struct al_item *al_book_add(struct al_book *b, const struct mu_finding *f, bool 
 /* Report each problem of a survey, and then its end. */
 void al_found(struct al_book *b, const struct mu_finding *f);
 void al_surveyed(struct al_book *b, bool is_complete);
-/* Is this about an app that is down (PLUG_KEY_OUTAGE)? */
+/* Is this about an app that is down (MU_KEY_OUTAGE)? */
 bool al_is_outage(const struct al_item *a);
 /* Is an outage about to fire? The next survey should then come soon. */
 bool al_awaits_outage(const struct al_book *b);

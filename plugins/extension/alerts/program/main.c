@@ -10,10 +10,11 @@
 
 #include <curl/curl.h>
 
+#include <muster/findings.h>
+
 #include "base/base64.h"
 #include "common/alloc.h"
 #include "common/json/codec_routes.h"
-#include "common/problem_keys.h"
 #include "system/curl_library.h"
 
 enum {
@@ -69,7 +70,7 @@ static bool is_open_outage(const json_t *alerts, size_t index)
 {
     const json_t *alert = json_array_get(alerts, index);
     const char *key = plug_text(alert, "key");
-    bool is_open = strncmp(key, PLUG_KEY_OUTAGE, strlen(PLUG_KEY_OUTAGE)) == 0 &&
+    bool is_open = strncmp(key, MU_KEY_OUTAGE, strlen(MU_KEY_OUTAGE)) == 0 &&
                    strcmp(plug_text(alert, "state"), "firing") == 0;
     for (size_t i = index + 1; is_open && i < json_array_size(alerts); i++) {
         is_open = strcmp(plug_text(json_array_get(alerts, i), "key"), key) != 0;

@@ -164,6 +164,7 @@ export function Apps() {
         {filter.group !== "" && <For least="deployer" group={filter.group}><GroupActions group={filter.group} apps={inGroup} /></For>}
         {apps.length > 0 && <For least="deployer"><Link className="button first" to={filter.group === "" ? "/create" : `/create?id=${encodeURIComponent(`${filter.group}/`)}`}>Create app</Link></For>}
       </div>
+      <Outages />
       {apps.length > 0 && <Chips apps={inGroup} filter={filter} />}
       <FoundHosts words={words} />
       {apps.length === 0 && <NoApps />}

@@ -14,7 +14,7 @@
 struct mst_down_app {
     char *id, *text;
     char *host;       /* NULL: no host is to blame */
-    bool is_expected; /* see PLUG_CAUSE_EXPECTED */
+    bool is_expected; /* see MU_CAUSE_EXPECTED */
 };
 
 struct mst_outages {

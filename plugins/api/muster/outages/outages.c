@@ -1,17 +1,18 @@
 /* See outages.h. */
-#include "master/outages.h"
+#include "outages/outages.h"
 
 #include <string.h>
 
 #include "common/alloc.h"
 #include "common/last_backup.h"
-#include "common/problem_keys.h"
 
 enum {
     OUTAGE_TEXT_MAX = 8192,
     OUTAGES_SHOWN = 10,
     /* If more agents are on their way back, the leader is probably busy with them. */
     RETURNING_MAX = 10,
+    /* A host that is off for longer does not excuse the failures of other apps. */
+    REBOOT_MS = 10 * 60 * 1000,
 };
 
 static void note_site(void *arg, const void *row)
@@ -108,8 +109,9 @@ const char *mst_outages_judge(struct mst_outages *l,
     find_needed_app(c, &o);
     if (kind == MST_DATA_DOWN) {
         o.backup_ms = last_backup_ms(&c->viewer, &f->stranded);
-        l->has_planned_stop |=
-            was_stopped_in_order(f) && f->stranded.absence != MST_REMOVED;
+        l->has_planned_stop |= was_stopped_in_order(f) &&
+                               f->stranded.absence != MST_REMOVED && f->queued != NULL &&
+                               f->now_ms - f->queued->since_ms < REBOOT_MS;
     }
     MU_AUTO_BUF(text, OUTAGE_TEXT_MAX);
     mst_put_outage(&o, &text);
@@ -157,18 +159,19 @@ void mst_outages_report(const struct mst_outages *l, struct mst_findings *out)
 {
     for (size_t i = 0; i < l->count; i++) {
         const struct mst_down_app *down = outage_at(l, i);
-        mu_auto_free char *key = plug_format(PLUG_KEY_OUTAGE "%s", down->id + 1);
+        mu_auto_free char *key = plug_format(MU_KEY_OUTAGE "%s", down->id + 1);
         mu_auto_free char *command = plug_format("muster app why %s", down->id);
+        mu_auto_free char *host_key =
+            down->host != NULL ? plug_format("host/%s", down->host) : NULL;
         /* A site fails its requests while the host of its database reboots. */
         bool waits = down->is_expected || (down->host == NULL && l->has_planned_stop);
         const struct mu_finding f = {.key = key,
                                      .text = down->text,
                                      .command = command,
                                      .app_id = down->id,
-                                     .cause = waits ? PLUG_CAUSE_EXPECTED : NULL};
+                                     .cause = waits ? MU_CAUSE_EXPECTED : host_key};
         mst_findings_add(out, &f, MST_NO_LOSS);
         if (down->host != NULL) {
-            mu_auto_free char *host_key = plug_format("host/%s", down->host);
             mst_findings_name_victim(out, host_key, down->id);
         }
     }
