@@ -12,6 +12,7 @@ master_sources = files(
     'machine/agents/removal.c',
     'machine/agents/reported_tasks.c',
     'machine/agents/reports.c',
+    'machine/agents/silence.c',
     'machine/agents/timeouts.c',
     'machine/agents/unreachable.c',
     'machine/counts.c',

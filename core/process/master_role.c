@@ -44,6 +44,10 @@ static void read_flags(const struct mu_flags *f, struct master_config *m)
     m->agent_ping_timeout_ms = mu_flags_duration_ms(f, "agent_ping_timeout");
     m->max_agent_ping_timeouts = (uint32_t)mu_flags_int(f, "max_agent_ping_timeouts");
     m->agent_reregister_timeout_ms = mu_flags_duration_ms(f, "agent_reregister_timeout");
+    m->notices_silence = true;
+    m->has_ping_flags = mu_flags_is_set(f, "agent_ping_timeout") ||
+                        mu_flags_is_set(f, "max_agent_ping_timeouts");
+    m->has_reregister_flag = mu_flags_is_set(f, "agent_reregister_timeout");
     m->drain_deadline_ms = mu_flags_duration_ms(f, "drain_deadline");
     m->allocation_interval_ms = mu_flags_duration_ms(f, "allocation_interval");
     m->weights = roles_text_flag(f, "weights");

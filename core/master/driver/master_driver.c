@@ -866,6 +866,20 @@ void master_driver_destroy(struct master_driver *r)
     free(r);
 }
 
+struct silence_check {
+    int status;
+    struct mu_error *err;
+};
+
+static void check_silence(void *arg, const void *row)
+{
+    struct silence_check *c = arg;
+    const struct mu_agent_row *a = row;
+    if (a->silence == MU_SILENCE_NO_ANSWER) {
+        c->status = mu_fail(c->err, MU_E_UNAVAILABLE, "%.100s does not answer the leading master. Check its power and its network", a->hostname);
+    }
+}
+
 int master_driver_agent_connect(struct master_driver *r,
                                 const char *agent_id,
                                 const struct mu_stream_events *events,
@@ -875,6 +889,12 @@ int master_driver_agent_connect(struct master_driver *r,
 {
     if (!candidate_may_act(r->candidate)) {
         return mu_fail(err, MU_E_NOT_LEADER, "this master does not lead");
+    }
+    /* Otherwise each caller would wait for the channel's time-out. */
+    struct silence_check c = {.err = err};
+    (void)master_query(r->machine, MU_Q_AGENTS, agent_id, check_silence, &c);
+    if (c.status < 0) {
+        return c.status;
     }
     return channels_connect(r->channels, agent_id, events, arg, out, err);
 }

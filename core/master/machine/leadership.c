@@ -16,6 +16,7 @@
 #include "master/machine/agents/failover_progress.h"
 #include "master/machine/agents/leaving.h"
 #include "master/machine/agents/old_records.h"
+#include "master/machine/agents/silence.h"
 #include "master/machine/effects.h"
 #include "master/machine/frameworks/frameworks.h"
 #include "master/machine/maintenance/machines.h"
@@ -56,6 +57,7 @@ static void begin(struct master *m, uint64_t epoch)
     mu_list_init(&l->old_records.gone);
     master_timer_init(&l->unreachable_queue.timer, l);
     master_timer_init(&l->failover.timer, l);
+    master_timer_init(&l->silence.timer, l);
     master_timer_init(&l->old_records.timer, l);
     master_timer_init(&l->slow.timer, l);
     allocator_init(&l->allocator, &l->names, m->cfg.allocation_interval_ms);
@@ -232,6 +234,7 @@ void master_on_recovered(struct master *m, const struct master_event *ev)
     l->may_lack_agents =
         m->cfg.registry_is_private || ev->is_restored || l->agents.count == 0;
     master_failover_begin(m);
+    master_silence_begin(m);
     master_old_records_begin(m);
     if (ev->is_restored) {
         master_drains_on_restored(m);

@@ -17,6 +17,7 @@
 #include "master/machine/agents/leaving.h"
 #include "master/machine/agents/old_records.h"
 #include "master/machine/agents/reports.h"
+#include "master/machine/agents/silence.h"
 #include "master/machine/agents/timeouts.h"
 #include "master/machine/agents/unreachable.h"
 #include "master/machine/frameworks/frameworks.h"
@@ -84,6 +85,13 @@ void master_destroy(struct master *m)
     free(m);
 }
 
+/* Apps and jobs do not wait for agents that seem dead. Other frameworks do, as in Mesos:
+ * see suits() in offers/make_offers.c. */
+static bool are_offers_held(const struct master *m)
+{
+    return master_quotas_wait(m) && !m->leadership->failover.has_verdict;
+}
+
 /* ---- timers ---- */
 
 static void fire(struct master *m, const struct master_timer *t, uint64_t late_ms)
@@ -115,6 +123,9 @@ static void fire(struct master *m, const struct master_timer *t, uint64_t late_m
         break;
     case TIMER_UNREACHABLE_TURN:
         master_unreachable_run(m);
+        break;
+    case TIMER_SILENCE:
+        master_silence_on_round(m, late_ms);
         break;
     case TIMER_OLD_RECORDS:
         master_old_records_delete(m);
@@ -164,7 +175,7 @@ uint64_t master_deadline_ms(const struct master *m)
     const struct mu_heap_node *top = mu_heap_top(&m->leadership->timers);
     /* The allocator does not run while quotas hold back offers. Its deadline would stay
      * in the past, so ignore it. */
-    uint64_t filters = master_quotas_wait(m)
+    uint64_t filters = are_offers_held(m)
                            ? MU_NEVER_MS
                            : allocator_deadline_ms(&m->leadership->allocator);
     return top != NULL && top->key < filters ? top->key : filters;
@@ -245,7 +256,7 @@ static void make_offers(struct master *m, uint64_t step_us)
     const struct allocator *al = &m->leadership->allocator;
     uint64_t runs = al->runs;
     uint64_t began_us = m->cfg.clock_us != NULL ? m->cfg.clock_us() : 0;
-    master_make_offers(m);
+    master_make_offers(m, master_quotas_wait(m));
     if (al->runs != runs && m->cfg.clock_us != NULL) {
         m->run_ms = (double)(m->cfg.clock_us() - began_us) / 1000;
         samples_add(&m->runs, m->now.mono_ms, HOUR_MS, m->run_ms);
@@ -278,7 +289,7 @@ void master_step(struct master *m,
         master_frameworks_settle(m);
         master_drains_settle(m);
         master_agents_recount(m);
-        if (!master_quotas_wait(m)) {
+        if (!are_offers_held(m)) {
             make_offers(m, step_us);
         }
     }

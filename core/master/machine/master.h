@@ -36,6 +36,9 @@ struct master_config {
     uint64_t agent_ping_timeout_ms;
     uint32_t max_agent_ping_timeouts;
     uint64_t agent_reregister_timeout_ms;
+    bool notices_silence; /* agents/silence.h */
+    /* The operator has chosen the time-outs above, so no quicker verdict applies. */
+    bool has_ping_flags, has_reregister_flag;
     /* A framework's refusal of resources lasts at least this long, and ends at a multiple
      * of this interval. Other free resources are offered at once. */
     uint64_t allocation_interval_ms;

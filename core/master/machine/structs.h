@@ -32,6 +32,7 @@ enum master_timer_kind {
     /* Leadership: the deadline for agents to return after a failover has passed. */
     TIMER_MISSING_AGENTS,
     TIMER_UNREACHABLE_TURN, /* leadership: the rate limit allows the next removal */
+    TIMER_SILENCE,          /* leadership: the next round of agents/silence.h */
     TIMER_OLD_RECORDS,      /* leadership: look for old records */
     TIMER_REGISTRY_SLOW,    /* leadership: check whether the registry has answered */
     TIMER_DRAIN,            /* agent: the deadline of its drain has come */
@@ -76,6 +77,14 @@ struct master_holding {
     struct mu_resources resources; /* empty in an agent's only holding: see its `used` */
 };
 
+/* See agents/silence.h. */
+struct master_silence {
+    uint32_t rounds; /* that have begun while the agent owed a message */
+    uint32_t kind;   /* enum mu_silence */
+    bool seems_dead, is_overdue;
+    int64_t heard_ms; /* wall clock */
+};
+
 struct master_agent {
     struct master_peer peer;
     struct mu_agent_info info; /* after admission: as stored in the registry */
@@ -107,6 +116,7 @@ struct master_agent {
     struct master_timer timer; /* ACTIVE: TIMER_PING; otherwise TIMER_AGENT_GRACE */
     bool pong_missing;         /* no message since the last ping */
     uint32_t missed_pongs;
+    struct master_silence silence;
     struct mu_msg waiting; /* in READMITTING: the REREGISTER message */
     /* The state that the agent had before its current write to the registry. The value
      * AGENT_READMITTING means that this master did not know the agent before. */
@@ -394,8 +404,16 @@ struct leadership {
     struct {
         uint32_t known, back, unnamed;
         bool is_over, is_held, has_changed, has_withheld;
+        bool has_verdict;     /* an awaited agent has seemed dead, or been overdue */
+        bool has_held_offers; /* see master_quotas_wait() */
         struct master_timer timer;
     } failover;
+    struct { /* agents/silence.h */
+        uint32_t round;
+        uint32_t begun;        /* agents whose count began in the last round */
+        uint32_t doubt_rounds; /* no verdict is given until this is 0 */
+        struct master_timer timer;
+    } silence;
     struct { /* agents that wait to report: timeouts.h and reports.h */
         uint64_t patient_until_ms;
         bool exists, is_reported;

@@ -233,6 +233,7 @@ static int agent_row(const struct sink *s, struct master_agent *a)
     MU_AUTO_BUF(waiting, WAITING_MAX);
     struct mu_named named = {.without = "its tasks to end or to move away"};
     const char *waiting_for = agent_waits_for(s->m, a, &waiting, &named);
+    bool is_silent = !is_unreachable && a->silence.kind != MU_SILENCE_NONE;
     const struct mu_agent_row row = {
         .id = a->info.id.s,
         .hostname = a->info.hostname,
@@ -268,6 +269,9 @@ static int agent_row(const struct sink *s, struct master_agent *a)
         .unreachable_ms = is_unreachable ? a->since_ms : 0,
         .configured = resources_configured(&a->info.resources, &base),
         .routes_traffic = (a->info.abilities & MU_ROUTES_TRAFFIC) != 0,
+        .silence = is_silent ? a->silence.kind : MU_SILENCE_NONE,
+        .seems_dead = is_silent && a->silence.seems_dead,
+        .silent_since_ms = is_silent ? a->silence.heard_ms : 0,
         .capabilities = names.v,
         .capability_count = agent_capabilities(a->info.abilities, &names),
     };

@@ -16,6 +16,7 @@
 #include "master/machine/agents/removal.h"
 #include "master/machine/agents/reported_tasks.h"
 #include "master/machine/agents/reports.h"
+#include "master/machine/agents/silence.h"
 #include "master/machine/agents/timeouts.h"
 #include "master/machine/agents/unreachable.h"
 #include "master/machine/effects.h"
@@ -109,6 +110,7 @@ static void open_for_work(struct master *m, struct master_agent *a)
     master_unreachable_queue_cancel(m, a);
     mu_list_remove(&a->by_age);
     a->is_stale = false;
+    master_silence_reset(m, a);
     master_agent_move(m, a, a->peer.link != 0 ? AGENT_ACTIVE : AGENT_DISCONNECTED);
     /* An agent that was only disconnected has stayed in the allocator. */
     if (!a->in_allocator) {
@@ -185,6 +187,7 @@ static void answer_again(struct master *m, struct master_agent *a, uint64_t link
     if (a->state == AGENT_DISCONNECTED) {
         open_for_work(m, a);
     }
+    master_silence_end(m, a);
     send_registered(m, a);
 }
 
@@ -291,6 +294,7 @@ static void complete_return(struct master *m,
     struct mu_msg reply;
     mu_msg_init(&reply, MU_MSG_REREGISTERED);
     make_answer(m, a, &reply);
+    master_silence_reset(m, a);
     a->reregistered_ms = m->now.wall_ms;
     note_process(m, a, msg);
     master_address_confirm(m, a);

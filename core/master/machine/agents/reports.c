@@ -86,9 +86,23 @@ static bool has_other_tasks(const struct master *m, const struct master_agent *a
     return false;
 }
 
+static uint32_t presence_of(const struct master_agent *a)
+{
+    if (a->silence.kind == MU_SILENCE_NONE) {
+        return (a->state == AGENT_ACTIVE ? MU_HOST_IS_CONNECTED : 0u) |
+               (master_agent_may_be_offered(a) ? MU_HOST_TAKES_TASKS : 0u);
+    }
+    return MU_HOST_IS_SILENT | (a->silence.seems_dead ? MU_HOST_SEEMS_DEAD : 0u) |
+           (a->silence.is_overdue ? MU_HOST_IS_OVERDUE : 0u) |
+           (a->state == AGENT_RECOVERED ? MU_HOST_IS_AWAITED : 0u);
+}
+
 void master_report_host(struct master *m, const struct master_agent *a)
 {
-    if (own_link(m) == 0 || !master_agent_is_registered(a)) {
+    /* The scheduler takes the tasks of an awaited agent for unknown in any case. */
+    bool has_verdict =
+        a->state == AGENT_RECOVERED && (a->silence.seems_dead || a->silence.is_overdue);
+    if (own_link(m) == 0 || !(master_agent_is_registered(a) || has_verdict)) {
         return;
     }
     bool must_be_left = master_agent_is_draining(a) || a->unavailable.is_set;
@@ -101,8 +115,7 @@ void master_report_host(struct master *m, const struct master_agent *a)
                                               .resources = a->info.resources,
                                               .attributes = a->info.attributes,
                                               .unavailable = a->unavailable});
-    msg.latest_state = (a->state == AGENT_ACTIVE ? MU_HOST_IS_CONNECTED : 0u) |
-                       (master_agent_may_be_offered(a) ? MU_HOST_TAKES_TASKS : 0u) |
+    msg.latest_state = presence_of(a) |
                        (must_be_left && has_other_tasks(m, a) ? MU_HOST_HAS_OTHERS : 0u);
     master_send(m, own_link(m), &msg);
 }
@@ -177,6 +190,8 @@ void master_report_on_connect(struct master *m, const struct master_framework *f
         const struct master_agent *a = e->value;
         if (master_agent_is_registered(a) && is_own) {
             report_late(m, a);
+            master_report_host(m, a);
+        } else if (is_own) {
             master_report_host(m, a);
         } else if (master_agent_is_registered(a) && has_reserved(f, a)) {
             report(m, a, false);

@@ -20,7 +20,7 @@
 /* Agent a has registered, or its resources have changed. is_unlisted: the agent has
  * brought an id that the registry did not list. */
 void master_report_agent(struct master *m, struct master_agent *a, bool is_unlisted);
-/* Send HOST_STATE, if a is registered. */
+/* Send HOST_STATE, if a is registered, or is awaited and has a verdict (silence.h). */
 void master_report_host(struct master *m, const struct master_agent *a);
 /* Some of a's reservations have been released. */
 void master_report_release(struct master *m, struct master_agent *a);

@@ -11,6 +11,7 @@
 #include "master/machine/agents/disconnect.h"
 #include "master/machine/agents/leaving.h"
 #include "master/machine/agents/removal.h"
+#include "master/machine/agents/silence.h"
 #include "master/machine/agents/unreachable.h"
 #include "master/machine/effects.h"
 #include "master/machine/structs.h"
@@ -30,6 +31,9 @@ void master_agent_note_life(struct master *m, struct master_agent *a)
     a->pong_missing = false;
     a->missed_pongs = 0;
     master_address_confirm(m, a);
+    if (a->state == AGENT_ACTIVE) {
+        master_silence_end(m, a);
+    }
 }
 
 void master_agent_on_ping_timer(struct master *m,

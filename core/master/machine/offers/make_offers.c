@@ -3,6 +3,7 @@
 
 #include "base/alloc.h"
 #include "base/vec.h"
+#include "master/machine/agents/silence.h"
 #include "master/machine/effects.h"
 #include "master/machine/executors/executors.h"
 #include "master/machine/frameworks/frameworks.h"
@@ -26,10 +27,14 @@ static const struct mu_resources *free_of(void *arg, struct alloc_agent *alloc)
 static bool
 suits(void *arg, const struct alloc_seat *seat, const struct alloc_agent *alloc)
 {
-    (void)arg;
+    const struct master *m = arg;
     const struct master_agent *a = mu_container_of(alloc, struct master_agent, alloc);
     const struct master_framework *f =
         mu_container_of(allocator_seat_framework(seat), struct master_framework, alloc);
+    /* A launch on a dead host would have to wait for the verdict about that host. */
+    if (f->is_own ? master_agent_is_late(a) : m->leadership->failover.has_held_offers) {
+        return false;
+    }
     if (!master_framework_knows_gpus(f) &&
         mu_resources_scalar(&a->info.resources, "gpus") > 0) {
         return false;
@@ -106,9 +111,24 @@ static bool master_others_want(struct master *m, const struct master_offer *o)
                                  &o->agent->alloc, &o->resources, &calls, m);
 }
 
-void master_make_offers(struct master *m)
+/* The allocator looks at an agent again only after a change. */
+static void touch_all_agents(struct leadership *l)
+{
+    mu_map_foreach (e, &l->agents) {
+        struct master_agent *a = e->value;
+        if (a->in_allocator && a->alloc.is_active) {
+            allocator_touch(&l->allocator, &a->alloc);
+        }
+    }
+}
+
+void master_make_offers(struct master *m, bool is_for_own_only)
 {
     struct leadership *l = m->leadership;
+    if (l->failover.has_held_offers && !is_for_own_only) {
+        touch_all_agents(l);
+    }
+    l->failover.has_held_offers = is_for_own_only;
     uint32_t few = m->cfg.own_offers_at_once;
     l->allocator.checks_per_run = few > 0 ? few : CHECKS_PER_STEP;
     allocator_run(&l->allocator, m->now.mono_ms, &calls, m);

@@ -65,11 +65,12 @@ static bool judge(const struct master *m,
                       (MU_ID_EMPTY(*agent_id) && somebody_may_come_back(m));
         return !silent;
     }
-    if (may_come_back(a)) {
+    bool is_overdue = f->is_own && a->silence.is_overdue && may_come_back(a);
+    if (may_come_back(a) && !is_overdue) {
         return false;
     }
     bool unreachable =
-        a->state == AGENT_UNREACHABLE || a->state == AGENT_READMITTING ||
+        is_overdue || a->state == AGENT_UNREACHABLE || a->state == AGENT_READMITTING ||
         (a->state == AGENT_MARKING_GONE && a->came_from == AGENT_UNREACHABLE);
     if (unreachable) {
         *out =
