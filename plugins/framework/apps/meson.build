@@ -105,6 +105,7 @@ scheduler_sources = files(
     'machine/store/commits.c',
     'machine/store/load.c',
     'machine/store/records.c',
+    'machine/tasks/absence.c',
     'machine/tasks/agents.c',
     'machine/tasks/ahead_info.c',
     'machine/tasks/containers.c',

@@ -37,6 +37,7 @@ static int check_tallies(const struct sched_app *a, struct mu_error *err)
             t.n[wanted_is_old(task) || task->is_leaving][c]++;
             t.leaving[c] += task->is_leaving;
             t.shown[tally_shown_as(task)]++;
+            t.unknown[tally_shown_as(task)] += tally_is_unknown(task);
         }
     }
     if (memcmp(&t, &a->tally, sizeof(t)) != 0) {

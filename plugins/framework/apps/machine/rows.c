@@ -69,6 +69,9 @@ static const char *task_waiting_for(const struct sched_task *t)
     if (t->kill != KILL_NONE) {
         return "its agent to confirm that it has ended";
     }
+    if (absence_is_silent(t->absence) && t->state != MU_TASK_UNREACHABLE) {
+        return "its host, which is silent";
+    }
     if (!t->confirmed) {
         return "its agent to report its state after the failover";
     }
@@ -94,6 +97,8 @@ void row_of_task(const struct sched_task *t, struct mu_app_task_row *out)
     const char *why = task_waiting_for(t);
     *out = (struct mu_app_task_row){
         .is_canary = release != NULL && release_canaries(release) > 0 && !t->is_old,
+        .is_unknown = tally_is_unknown(t),
+        .is_replaced = t->inactive,
         .id = t->id,
         .app_id = t->app->id,
         .agent_id = t->agent->id.s,

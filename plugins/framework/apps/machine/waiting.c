@@ -47,7 +47,8 @@ struct late {
 
 struct lates {
     struct late starting, unreachable, ending;
-    struct late held; /* tasks whose kills the master holds */
+    struct late held;             /* tasks whose kills the master holds */
+    struct late silent, returned; /* tasks/absence.h */
 };
 
 static void note_late(struct late *late, const struct sched_task *t, uint64_t since_ms)
@@ -60,8 +61,8 @@ static void note_late(struct late *late, const struct sched_task *t, uint64_t si
     }
 }
 
-/* An app may have very many tasks, so one loop finds all that the texts need. `ending`
- * and `held` are complete only with wants_ending. */
+/* An app may have very many tasks, so one loop finds all that the texts need. `ending`,
+ * `held`, `silent` and `returned` are complete only with wants_ending. */
 static struct lates find_lates(const struct sched_app *a, bool wants_ending)
 {
     struct lates l = {0};
@@ -83,6 +84,9 @@ static struct lates find_lates(const struct sched_app *a, bool wants_ending)
             note_late(&l.starting, t, t->launched_ms);
         } else if (class == CLASS_UNREACHABLE) {
             note_late(&l.unreachable, t, task_rare(t)->unreachable_ms);
+        } else if ((class == CLASS_UNSURE || class == CLASS_SILENT) &&
+                   t->absence != ABSENCE_NONE) {
+            note_late(t->absence == ABSENCE_RETURNED ? &l.returned : &l.silent, t, 0);
         } else if (class == CLASS_KILLING) {
             note_late(&l.ending, t, t->launched_ms);
         }
@@ -433,6 +437,14 @@ static void put_ending(uint32_t ending, const struct lates *lates, struct mu_buf
     }
 }
 
+static void put_absent(struct late late, const char *what, struct mu_buf *out)
+{
+    if (late.count > 0) {
+        (void)mu_buf_printf(out, ", %" PRIu32 " unknown (%s %s)", late.count,
+                            late.first->host->name, what);
+    }
+}
+
 void waiting_put_app(const struct scheduler *s,
                      const struct sched_app *a,
                      uint64_t now_ms,
@@ -455,10 +467,11 @@ void waiting_put_app(const struct scheduler *s,
     struct goal g;
     goal_of(a, &g);
     uint32_t ending = tally_both(&a->tally, CLASS_KILLING);
-    uint32_t unsure = tally_both(&a->tally, CLASS_UNSURE);
+    uint32_t unsure =
+        tally_both(&a->tally, CLASS_UNSURE) + tally_both(&a->tally, CLASS_SILENT);
     /* The tasks that are being killed are listed as `ending`. */
     uint32_t old = tally_present(&a->tally, 1) - a->tally.n[1][CLASS_KILLING];
-    struct lates lates = find_lates(a, ending > 0);
+    struct lates lates = find_lates(a, ending + unsure > 0);
     put_progress(a, &g, out);
     put_watch(a, now_ms, out);
     if (failure_tolerated(a) != NULL && a->failure->message != NULL) {
@@ -477,6 +490,9 @@ void waiting_put_app(const struct scheduler *s,
     if (ending > 0) {
         put_ending(ending, &lates, out);
     }
+    put_absent(lates.silent, "is silent", out);
+    put_absent(lates.returned, "has just returned", out);
+    unsure -= lates.silent.count + lates.returned.count;
     if (unsure > 0) {
         (void)mu_buf_printf(out, ", %" PRIu32 " with no status since the last failover",
                             unsure);

@@ -48,6 +48,9 @@ struct sched_app {
      * kill. 0: never. */
     uint64_t walked_ms;
     uint64_t kills_resume_ms; /* see kills_have_room() */
+    /* Monotonic. A silent host has returned, and its stand-ins stay until then. 0: the
+     * app has no such surplus. */
+    uint64_t stand_ins_until_ms;
     struct sched_timer walk_timer;
     struct sched_timer release_timer;
     int64_t held_version_ms; /* with holdsOnly: the version that its home satisfies */

@@ -98,6 +98,22 @@ static void select_task(struct selection *sel, struct sched_task *t, bool listed
     MU_VEC_PUSH(sel, item);
 }
 
+/* Instances on hosts that seem dead end first, even if that leaves the others uneven. */
+static void list_silent(struct selection *sel, uint32_t keep)
+{
+    size_t left = 0;
+    for (size_t i = 0; i < sel->count; i++) {
+        left += !sel->v[i].listed;
+    }
+    for (size_t i = 0; i < sel->count && left > keep; i++) {
+        const struct sched_task *t = sel->v[i].task;
+        if (!sel->v[i].listed && t->counted_class == CLASS_SILENT) {
+            sel->v[i].listed = true;
+            left--;
+        }
+    }
+}
+
 /* Kill instances until only `keep` are left. The app's tasks in `named` are always
  * killed. `named` may be NULL. */
 static void kill_surplus(struct scheduler *s,
@@ -123,6 +139,9 @@ static void kill_surplus(struct scheduler *s,
     }
     /* A kill marks the app as dirty, so the rest of the surplus follows later. */
     uint32_t spared = missing((uint32_t)sel.count, has_room ? s->kills_left : 0);
+    if (tally_both(&a->tally, CLASS_SILENT) > 0) {
+        list_silent(&sel, keep > spared ? keep : spared);
+    }
     size_t victims = selection_pick(def, sel.v, sel.count, keep > spared ? keep : spared);
     MU_ASSERT(victims <= sel.count);
     for (size_t i = 0; i < victims; i++) {
@@ -251,6 +270,37 @@ static uint32_t allowed(const struct sched_app *a, const struct goal *g)
     return g->count + p.extra;
 }
 
+/* Must the stand-ins of a host that has returned stay? If so, look again later. */
+static bool keeps_stand_ins(struct scheduler *s, struct sched_app *a)
+{
+    const struct mu_heap_node *next = &a->walk_timer.node;
+    bool keeps = s->now.mono_ms < a->stand_ins_until_ms;
+    if (keeps && (!mu_heap_has(next) || next->key > a->stand_ins_until_ms)) {
+        timer_set(s, &a->walk_timer, a->stand_ins_until_ms);
+    }
+    return keeps;
+}
+
+/* A release can wait for its promotion for days, and kills no surplus meanwhile. So end
+ * the stand-ins of both versions here, once the version is up without them. */
+static void
+end_held_stand_ins(struct scheduler *s, struct sched_app *a, const struct goal *g)
+{
+    if (a->stand_ins_until_ms == 0 || g->canaries == 0 || keeps_stand_ins(s, a) ||
+        s->leaving.tasks > 0 || s->link != LINK_SUBSCRIBED) {
+        return;
+    }
+    const uint32_t wanted[] = {g->canaries, g->def->instances};
+    for (int old = 0; old <= 1; old++) {
+        if (running(a, old, true) >= wanted[old]) {
+            kill_class(s, a, old, CLASS_STARTING);
+            (void)kill_running(s, a, g->def, old, false, UINT32_MAX);
+            (void)kill_running(s, a, g->def, old, true,
+                               running(a, old, true) - wanted[old]);
+        }
+    }
+}
+
 /* With GOAL_KEEP, no user has asked for fewer instances. So the scheduler kills surplus
  * instances only when it is certain that there are too many: the master is connected, the
  * state of all tasks is confirmed, and the time for agents to report after a start
@@ -261,8 +311,12 @@ static void converge_keep(struct scheduler *s, struct sched_app *a, const struct
                 s->link == LINK_SUBSCRIBED;
     if (sure && g->def == NULL) {
         kill_all(s, a); /* the app was deleted */
-    } else if (sure && tally_alive(&a->tally) > allowed(a, g)) {
-        kill_surplus(s, a, g->def, allowed(a, g), NULL);
+    } else if (sure && tally_both(&a->tally, CLASS_SILENT) == 0 &&
+               !keeps_stand_ins(s, a)) {
+        a->stand_ins_until_ms = 0;
+        if (tally_alive(&a->tally) > allowed(a, g)) {
+            kill_surplus(s, a, g->def, allowed(a, g), NULL);
+        }
     }
     moves_settle(s, a, g);
 }
@@ -272,7 +326,7 @@ static void converge_scale(struct scheduler *s, struct sched_app *a, const struc
     /* A task whose state is not confirmed may have ended already, and then the app may
      * have no surplus. So until all tasks are confirmed, kill only the tasks that users
      * named. */
-    bool sure = tally_both(&a->tally, CLASS_UNSURE) == 0;
+    bool sure = tally_both(&a->tally, CLASS_UNSURE) == 0 || g->count == 0;
     uint32_t keep = sure ? allowed(a, g) : UINT32_MAX;
     const struct mu_strings *victims = take_victims(a);
     if (tally_alive(&a->tally) > keep || victims->count > 0) {
@@ -310,7 +364,9 @@ limits_of(const struct sched_app *a, const struct goal *g, struct rolling_limits
  * deployment has replaced a deployment that asked for more instances. */
 static uint32_t new_surplus(const struct sched_app *a, const struct goal *g)
 {
-    uint32_t there = tally_present(&a->tally, 0) - a->tally.n[0][CLASS_KILLING];
+    const uint32_t *n = a->tally.n[0];
+    /* An unsure instance may be dead, and the seeming surplus its stand-in. */
+    uint32_t there = tally_present(&a->tally, 0) - n[CLASS_KILLING] - n[CLASS_UNSURE];
     return missing(there, g->count);
 }
 
@@ -322,7 +378,7 @@ static void kill_new_surplus(struct scheduler *s,
                              const struct goal *g,
                              uint32_t up_budget)
 {
-    static const uint32_t absent[] = {CLASS_STARTING, CLASS_UNREACHABLE};
+    static const uint32_t absent[] = {CLASS_SILENT, CLASS_STARTING, CLASS_UNREACHABLE};
     uint32_t surplus = new_surplus(a, g);
     for (size_t i = 0; i < sizeof(absent) / sizeof(absent[0]); i++) {
         uint32_t there = a->tally.n[0][absent[i]];
@@ -342,11 +398,16 @@ static void kill_new_surplus(struct scheduler *s,
  * up, so it stays. */
 static void restart_kills(struct scheduler *s, struct sched_app *a, const struct goal *g)
 {
-    static const uint32_t absent[] = {CLASS_STARTING, CLASS_UNREACHABLE, CLASS_INACTIVE};
+    static const uint32_t absent[] = {CLASS_STARTING, CLASS_UNREACHABLE};
     struct rolling_limits l;
     limits_of(a, g, &l);
     for (size_t i = 0; i < sizeof(absent) / sizeof(absent[0]); i++) {
         kill_class(s, a, 1, absent[i]);
+    }
+    /* An instance on a silent host may still serve users, so it ends last. */
+    if (tally_unknown_running(&a->tally) == 0 || running(a, 0, true) >= g->count) {
+        kill_class(s, a, 1, CLASS_INACTIVE);
+        kill_class(s, a, 1, CLASS_SILENT);
     }
     uint32_t old = running(a, 1, true) + running(a, 1, false);
     bool has_victims = (l.kill_now > 0 && old > 0) || new_surplus(a, g) > 0;
@@ -393,7 +454,8 @@ converge_restart(struct scheduler *s, struct sched_app *a, const struct goal *g)
     struct rolling_limits l;
     limits_of(a, g, &l);
     uint32_t of_new = missing(g->count, tally_present(&a->tally, 0));
-    uint32_t room = missing(l.max_capacity, tally_all_present(&a->tally));
+    uint32_t room = missing(l.max_capacity,
+                            tally_all_present(&a->tally) - a->tally.n[1][CLASS_SILENT]);
     queue_want(s, a, g->def, of_new < room ? of_new : room);
     a->launch.only_checks_room = false;
 }
@@ -421,6 +483,7 @@ static void pursue_goal(struct scheduler *s, struct sched_app *a, const struct g
         converge_keep(s, a, g);
         break;
     case GOAL_HOLD:
+        end_held_stand_ins(s, a, g);
         hold_settle(s, a, g);
         break;
     case GOAL_SCALE:

@@ -121,7 +121,8 @@ static uint32_t count_earlier(const struct sched_app *a)
     TASK_WALK(walk, a);
     for (const struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
         bool is_one = t->is_counted && (t->counted_class == CLASS_SETTLING ||
-                                        t->counted_class == CLASS_UNREACHABLE);
+                                        t->counted_class == CLASS_UNREACHABLE ||
+                                        t->counted_class == CLASS_SILENT);
         n += is_one && t->staged_ms < a->deployment->version_ms;
     }
     return n;
@@ -153,7 +154,8 @@ static bool scale_is_done(const struct sched_app *a, const struct goal *g)
     bool asks_for_more = c->from == NULL || c->to->instances > c->from->instances;
     /* count_earlier() scans all tasks, so ask it only if its answer can be enough. */
     uint32_t most = counted + tally_both(&a->tally, CLASS_SETTLING) +
-                    tally_both(&a->tally, CLASS_UNREACHABLE);
+                    tally_both(&a->tally, CLASS_UNREACHABLE) +
+                    tally_both(&a->tally, CLASS_SILENT);
     return counted >= g->count ||
            (!asks_for_more && most >= g->count && counted + count_earlier(a) >= g->count);
 }

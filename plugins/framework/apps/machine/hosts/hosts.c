@@ -7,12 +7,35 @@
 #include "machine/apps/apps.h"
 #include "machine/hosts/slots.h"
 #include "machine/machine.h"
+#include "machine/tasks/reconcile.h"
+#include "machine/tasks/tasks.h"
 
 static void tell_apps(struct scheduler *s, const char *id, const struct known_host *h)
 {
     mu_omap_foreach (e, &s->hosts.apps) {
         slots_take_host(s, e->value, id, h);
         app_mark_dirty(s, e->value);
+    }
+}
+
+static void tell_tasks(struct scheduler *s, const struct mu_agent_id *id, uint32_t state)
+{
+    struct sched_agent *agent = agents_get(s, id);
+    if (agent == NULL) {
+        return;
+    }
+    uint32_t changed = agent->state ^ state;
+    agent->state = state;
+    if ((changed & (MU_HOST_IS_SILENT | MU_HOST_SEEMS_DEAD)) != 0) {
+        mu_list_each (struct sched_task, t, &agent->tasks, on_agent) {
+            task_touch(s, t);
+        }
+    }
+    /* The master does not know the tasks of an awaited agent, so it only answers
+     * questions: that they are unreachable, or that the agent has returned without them.
+     */
+    if ((changed & (MU_HOST_IS_OVERDUE | MU_HOST_IS_AWAITED)) != 0) {
+        reconcile_agent(s, agent);
     }
 }
 
@@ -26,6 +49,10 @@ void hosts_on_message(struct scheduler *s, const struct mu_msg *m)
         }
     }
     if (m->offer_count != 1 || o->hostname == NULL) {
+        return;
+    }
+    tell_tasks(s, &o->agent_id, m->latest_state);
+    if ((m->latest_state & MU_HOST_IS_AWAITED) != 0) {
         return;
     }
     struct known_host *h = mu_omap_get(&s->hosts.all, o->agent_id.s);

@@ -17,7 +17,8 @@
 static bool is_idle(const struct sched_task *t)
 {
     return t->counted_class == CLASS_STARTING || t->counted_class == CLASS_SETTLING ||
-           t->counted_class == CLASS_SICK || t->counted_class == CLASS_UNREACHABLE;
+           t->counted_class == CLASS_SICK || t->counted_class == CLASS_UNREACHABLE ||
+           t->counted_class == CLASS_SILENT;
 }
 
 static void kill(struct scheduler *s, struct sched_app *a, uint32_t idle, uint32_t up)

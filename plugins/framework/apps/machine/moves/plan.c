@@ -27,7 +27,8 @@ static uint32_t staying(const struct tally *t, enum task_class c)
 static uint32_t idle(const struct tally *t)
 {
     return t->leaving[CLASS_STARTING] + t->leaving[CLASS_SETTLING] +
-           t->leaving[CLASS_SICK] + t->leaving[CLASS_UNREACHABLE];
+           t->leaving[CLASS_SICK] + t->leaving[CLASS_UNREACHABLE] +
+           t->leaving[CLASS_SILENT];
 }
 
 /* rolling_limits() exceeds the strategy by one instance if a restart could not begin

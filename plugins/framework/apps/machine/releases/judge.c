@@ -29,7 +29,8 @@ static bool is_blind(struct scheduler *s, const struct sched_app *a)
     bool misses_hosts = slots_are_wanted(a->def)
                             ? every_host_awaits_agents(s, a)
                             : tally_both(&a->tally, CLASS_UNSURE) > 0 ||
-                                  a->tally.n[0][CLASS_UNREACHABLE] > 0;
+                                  a->tally.n[0][CLASS_UNREACHABLE] > 0 ||
+                                  a->tally.n[0][CLASS_SILENT] > 0;
     return s->link != LINK_SUBSCRIBED || misses_hosts || orphans_hold_launches(s) ||
            store_slow_ms(s, s->now.mono_ms) > 0;
 }

@@ -46,6 +46,8 @@ void agents_add_task(struct scheduler *s,
     if (a == NULL) {
         a = MU_NEW(struct sched_agent);
         a->id = *id;
+        const struct known_host *known = mu_omap_get(&s->hosts.all, id->s);
+        a->state = known != NULL ? known->state : 0;
         mu_list_init(&a->tasks);
         mu_map_put(&s->agents, id->s, a);
     }

@@ -20,6 +20,7 @@ struct sched_host {
 
 struct sched_agent {
     struct mu_agent_id id;
+    uint32_t state;       /* enum mu_host_state, as last reported */
     struct mu_list tasks; /* struct sched_task.on_agent, oldest first */
     /* Newest first. An agent has several entries if it has registered again with other
      * attributes. */

@@ -146,6 +146,20 @@ void reconcile_begin(struct scheduler *s)
     }
 }
 
+void reconcile_agent(struct scheduler *s, const struct sched_agent *agent)
+{
+    struct mu_msg m;
+    mu_msg_init(&m, MU_MSG_RECONCILE);
+    mu_list_each (const struct sched_task, t, &agent->tasks, on_agent) {
+        if (t->phase == TASK_LAUNCHED) {
+            ask_about(&m, t);
+        }
+    }
+    if (m.status_count > 0) {
+        emit_send(s, &m);
+    }
+}
+
 void reconcile_soon(struct scheduler *s)
 {
     uint64_t at_ms = later_ms(s->now.mono_ms, SOON_MS);

@@ -6,6 +6,7 @@
 
 #include <muster/task.h>
 
+#include "machine/tasks/agents.h"
 #include "machine/timers.h"
 
 /* First pause before the master is asked again about tasks whose state is not confirmed.
@@ -31,6 +32,8 @@ void reconcile_unsure(struct scheduler *s);
 void reconcile_on_news(struct scheduler *s, const struct mu_task_status *st);
 /* Schedule reconcile_all() to run within a few seconds. */
 void reconcile_soon(struct scheduler *s);
+/* Ask about the tasks of one agent now. The scheduler must be subscribed. */
+void reconcile_agent(struct scheduler *s, const struct sched_agent *agent);
 /* If the agent has guarded homes (homes/missing.h), ask at once whether it is gone. */
 void reconcile_guarded(struct scheduler *s, const struct mu_agent_id *agent_id);
 

@@ -28,6 +28,14 @@ enum task_class tally_class_of(const struct sched_task *t)
     if (t->kill != KILL_NONE) {
         return CLASS_KILLING;
     }
+    if (t->absence == ABSENCE_REPLACED) {
+        return CLASS_INACTIVE;
+    }
+    /* Once the master reports the task as unreachable, unreachableStrategy applies. */
+    if (t->absence != ABSENCE_NONE &&
+        !(t->confirmed && t->state == MU_TASK_UNREACHABLE)) {
+        return t->absence == ABSENCE_PASSED_OVER ? CLASS_SILENT : CLASS_UNSURE;
+    }
     if (t->phase == TASK_LAUNCHED && !t->confirmed) {
         return CLASS_UNSURE;
     }
@@ -53,6 +61,17 @@ enum task_class tally_class_of(const struct sched_task *t)
         break;
     }
     return CLASS_STARTING;
+}
+
+bool tally_is_unknown(const struct sched_task *t)
+{
+    return t->phase == TASK_LAUNCHED && (!t->confirmed || absence_is_silent(t->absence));
+}
+
+uint32_t tally_unknown_running(const struct tally *t)
+{
+    return t->unknown[SHOWN_RUNNING] + t->unknown[SHOWN_HEALTHY] +
+           t->unknown[SHOWN_UNHEALTHY];
 }
 
 uint32_t tally_shown_state(const struct sched_task *t)

@@ -3,6 +3,7 @@
 #ifndef MU_APPS_MACHINE_TASKS_TALLY_H
 #define MU_APPS_MACHINE_TASKS_TALLY_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct sched_task;
@@ -24,11 +25,13 @@ enum task_class {
     /* The task runs and has been healthy, but it is not healthy at this moment. */
     CLASS_SICK,
     /* No update has reported the task's state since the records were loaded, or the
-     * master does not know the task. */
+     * master does not know the task, or its host is silent (absence.h). */
     CLASS_UNSURE,
+    /* The task's host seems dead. The task still counts as an instance. */
+    CLASS_SILENT,
     /* The task's agent is unreachable. The task still counts as an instance. */
     CLASS_UNREACHABLE,
-    /* The agent has been unreachable for so long that the task is replaced. */
+    /* The agent has been unreachable or silent for so long that the task is replaced. */
     CLASS_INACTIVE,
     /* The task is being killed. */
     CLASS_KILLING,
@@ -54,10 +57,15 @@ struct tally {
     uint32_t n[2][CLASS_COUNT];
     uint32_t leaving[CLASS_COUNT]; /* tasks that must leave their agents */
     uint32_t shown[SHOWN_COUNT];
+    uint32_t unknown[SHOWN_COUNT]; /* those of `shown` with tally_is_unknown() */
 };
 
 enum task_class tally_class_of(const struct sched_task *t);
 enum task_shown tally_shown_as(const struct sched_task *t);
+/* Is the state of t only the last news, because its host has not reported since? */
+bool tally_is_unknown(const struct sched_task *t);
+/* Count the tasks that ran when their host last reported, and are unknown now. */
+uint32_t tally_unknown_running(const struct tally *t);
 /* The state that users see in lists of tasks (enum mu_task_state). */
 uint32_t tally_shown_state(const struct sched_task *t);
 

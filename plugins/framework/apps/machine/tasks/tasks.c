@@ -97,6 +97,7 @@ static void uncount(struct scheduler *s, struct sched_task *t)
     t->app->tally.n[t->counted_old][t->counted_class]--;
     t->app->tally.leaving[t->counted_class] -= t->counted_leaving;
     t->app->tally.shown[t->counted_shown]--;
+    t->app->tally.unknown[t->counted_shown] -= t->counted_unknown;
     s->leaving.tasks -= t->counted_leaving;
     s->unsure_count -= t->counted_class == CLASS_UNSURE;
     t->is_counted = false;
@@ -189,10 +190,12 @@ static void recount(struct scheduler *s, struct sched_task *t)
     t->counted_leaving = t->is_leaving;
     t->counted_class = (uint8_t)tally_class_of(t);
     t->counted_shown = (uint8_t)tally_shown_as(t);
+    t->counted_unknown = tally_is_unknown(t);
     t->is_counted = true;
     t->app->tally.n[t->counted_old][t->counted_class]++;
     t->app->tally.leaving[t->counted_class] += t->counted_leaving;
     t->app->tally.shown[t->counted_shown]++;
+    t->app->tally.unknown[t->counted_shown] += t->counted_unknown;
     s->leaving.tasks += t->counted_leaving;
     s->unsure_count += t->counted_class == CLASS_UNSURE;
     replacement_counts_update(t);
@@ -212,7 +215,9 @@ bool task_must_be_awaited(const struct sched_task *t)
 {
     /* A user who wipes an instance has given up its data. */
     bool is_given_up = t->home != NULL && t->home->state == HOME_GIVEN_UP;
-    return (app_is_tied(t->def) || t->def->borrows.count > 0) &&
+    /* `neverTwice` restarts nothing, so the task's own version may lack it. */
+    bool is_single = t->app->def != NULL && t->app->def->never_twice;
+    return (is_single || app_is_tied(t->def) || t->def->borrows.count > 0) &&
            strategy_of(t)->disabled && !is_given_up;
 }
 
@@ -226,7 +231,8 @@ static uint64_t unreachable_deadline(const struct sched_task *t)
     if (slots_are_wanted(t->app->def) && after_ms < SLOTS_KEEP_LOST_MS) {
         after_ms = SLOTS_KEEP_LOST_MS;
     }
-    return later_ms(task_rare(t)->unreachable_ms, after_ms);
+    uint64_t at_ms = later_ms(task_rare(t)->unreachable_ms, after_ms);
+    return at_ms > task_rare(t)->spared_until_ms ? at_ms : task_rare(t)->spared_until_ms;
 }
 
 static uint64_t settle_deadline(const struct sched_task *t)
@@ -247,13 +253,18 @@ static uint64_t deadline(const struct scheduler *s, const struct sched_task *t)
         at = later_ms(task_rare(t)->unknown_ms, TASK_UNKNOWN_TIMEOUT_MS);
     }
     uint64_t other = MU_NEVER_MS;
-    if (t->kill != KILL_NONE) {
+    if (absence_excuses_end(s, t)) {
+        other = s->now.mono_ms;
+    } else if (t->kill != KILL_NONE) {
         /* Repeat KILL until the task has ended, because a message may get lost. */
         other = t->kill == KILL_STORED
                     ? later_ms(task_kill_leaves_ms(t), s->cfg.kill_retry_ms)
                     : MU_NEVER_MS;
     } else if (t->confirmed && t->state == MU_TASK_UNREACHABLE) {
         other = unreachable_deadline(t);
+    } else if (t->absence != ABSENCE_NONE) {
+        /* A launch on a silent host does not fail, because the app is not to blame. */
+        other = t->absence == ABSENCE_RETURNED ? task_rare(t)->trusted_ms : MU_NEVER_MS;
     } else if (t->confirmed && t->state == MU_TASK_RUNNING) {
         other = settle_deadline(t);
     } else if (t->confirmed) {
@@ -265,6 +276,7 @@ static uint64_t deadline(const struct scheduler *s, const struct sched_task *t)
 void task_touch(struct scheduler *s, struct sched_task *t)
 {
     t->app->has_had_pods = t->app->has_had_pods || t->containers.count > 0;
+    absence_judge(s, t);
     recount(s, t);
     timer_set(s, &t->timer, deadline(s, t));
     app_mark_dirty(s, t->app);
@@ -316,7 +328,8 @@ void task_judge_all(struct scheduler *s, struct sched_app *a)
         bool was_old = t->is_old;
         t->is_old = wanted_judge(&memo, t);
         /* The timer of a task that runs does not depend on the app. */
-        if (t->is_old != was_old || t->state != MU_TASK_RUNNING || !t->is_counted) {
+        if (t->is_old != was_old || t->state != MU_TASK_RUNNING || !t->is_counted ||
+            t->absence != ABSENCE_NONE) {
             task_touch(s, t);
         }
     }

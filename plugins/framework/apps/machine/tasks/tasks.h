@@ -11,6 +11,7 @@
 #include "base/list.h"
 #include "domain/app/verdict.h"
 #include "machine/scheduler.h"
+#include "machine/tasks/absence.h"
 #include "machine/tasks/agents.h"
 #include "machine/tasks/tally.h"
 #include "machine/timers.h"
@@ -36,6 +37,9 @@ struct task_rare {
      * NULL: the kill is not held. */
     char *held_for;
     uint64_t held_until_ms;
+    /* See absence.c. Monotonic: the end of ABSENCE_RETURNED, and of absence_spare(). */
+    uint64_t trusted_ms, spared_until_ms;
+    uint64_t surplus_ms; /* how long the stand-in has stayed after the last return */
     /* The agent sends its next report about the launch within this time. */
     uint64_t next_report_ms;
     /* A text for users that says what the agent is doing to start the task. NULL: not
@@ -63,7 +67,8 @@ struct sched_task {
     struct task_rare *rare;  /* NULL: all its members are zero. Use task_rare() */
     uint8_t state;           /* enum mu_task_state */
     uint8_t phase;           /* enum task_phase */
-    uint8_t kill; /* enum kill_state: has the scheduler decided to kill the task? */
+    uint8_t kill;    /* enum kill_state: has the scheduler decided to kill the task? */
+    uint8_t absence; /* enum absence */
     /* A user killed the task with scale=true, and the app was scaled down by one for
      * it. */
     bool is_scaled : 1;
@@ -76,14 +81,14 @@ struct sched_task {
      * loaded. */
     bool confirmed : 1;
     bool settled : 1;  /* it has run for SCHED_SETTLE_MS */
-    bool inactive : 1; /* unreachable for longer than inactiveAfterSeconds */
+    bool inactive : 1; /* past inactiveAfterSeconds, or ABSENCE_REPLACED */
     /* See health/replacement_counts.h. */
     bool is_replacement : 1, is_failing : 1;
     bool is_announced : 1; /* it counts in app->checked */
     bool is_unchecked : 1; /* it runs, and its agent does not run its checks */
     bool has_crashed : 1, lacked_memory : 1; /* for the event of its end */
     /* Where app->tally counts the task. */
-    bool is_counted : 1, counted_old : 1, counted_leaving : 1;
+    bool is_counted : 1, counted_old : 1, counted_leaving : 1, counted_unknown : 1;
     uint8_t counted_class, counted_shown;
     uint32_t in_batch; /* index + 1 in scheduler.store.batch; 0: not there */
     uint32_t port_count;

@@ -65,7 +65,11 @@ static void on_unreachable_timer(struct scheduler *s, struct sched_task *t)
         task_touch(s, t);
         return;
     }
-    task_forget(s, t);
+    if (absence_spare(s, t)) {
+        task_touch(s, t);
+    } else {
+        task_forget(s, t);
+    }
 }
 
 void task_on_timer(struct scheduler *s, struct sched_task *t)
@@ -75,17 +79,20 @@ void task_on_timer(struct scheduler *s, struct sched_task *t)
      * timer. */
     if (task_rare(t)->unknown_ms != 0 && unknown_at <= s->now.mono_ms) {
         give_up_unknown(s, t);
+    } else if (absence_excuses_end(s, t)) {
+        task_send_kill(s, t);
+        task_forget(s, t);
     } else if (t->kill != KILL_NONE) {
         task_send_kill(s, t);
         task_touch(s, t);
-    } else if (t->state == MU_TASK_UNREACHABLE) {
+    } else if (t->confirmed && t->state == MU_TASK_UNREACHABLE) {
         on_unreachable_timer(s, t);
-    } else if (t->state == MU_TASK_RUNNING) {
+    } else if (t->absence == ABSENCE_NONE && t->state == MU_TASK_RUNNING) {
         t->settled = true;
         task_touch(s, t);
-    } else if (launch_time_end(s, t) > s->now.mono_ms) {
-        /* The launch has made progress since the timer was set, so set the timer
-         * again. */
+    } else if (t->absence != ABSENCE_NONE || launch_time_end(s, t) > s->now.mono_ms) {
+        /* ABSENCE_RETURNED is over, or the launch has made progress since the timer was
+         * set. So set the timer again. */
         task_touch(s, t);
     } else {
         give_up_launch(s, t);
