@@ -46,7 +46,7 @@ static void check_forgotten(struct sim *s, size_t k, const char *task)
     bool is_there = n->conn.open && n->conn.master == k && n->silent_until == 0 &&
                     !sim_apart(s, k, SIM_AGENT(i)) &&
                     s->now.mono_ms - n->conn.opened_at >= SETTLED_MS;
-    if (is_there || (s->faults.partition == 0 && s->faults.pair_cut == 0)) {
+    if (is_there || (s->faults.partition == 0 && s->faults.pair_cut == 0 && !sim_has_drills(s))) {
         sim_fail(s, "master %zu deletes the record of task %s, which runs on agent %zu",
                  k, task, i);
     }
@@ -235,6 +235,10 @@ void sim_check_room(struct sim *s, size_t i)
 void sim_check_start(struct sim *s, size_t agent, const struct container *c)
 {
     sim_check_room(s, agent);
+    if (sim_has_drills(s)) {
+        sim_silence_note_start(s, c);
+        return;
+    }
     struct mu_task_id instance;
     bool is_pod = sim_instance_of(c->task.s, &instance);
     const char *dot = is_pod ? strstr(c->task.s, ".instance-") : strrchr(c->task.s, '.');

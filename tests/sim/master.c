@@ -431,6 +431,7 @@ void sim_master_start(struct sim *s, size_t k)
         .max_agent_ping_timeouts = 5,
         /* With jobs, it must also pass while the faults go on. */
         .agent_reregister_timeout_ms = s->jobs != NULL ? 60000 : SIM_REREGISTER_MS,
+        .notices_silence = sim_notices_silence(s),
         .allocation_interval_ms = 1000,
         .framework_heartbeat_ms = 15000,
         /* The frameworks of rivals.c keep offers for up to a minute. */

@@ -1,4 +1,4 @@
-sim_exe = executable('sim', 'agent.c', 'ahead.c', 'checks.c', 'decliner.c', 'disaster.c', 'disks.c', 'election.c', 'health.c', 'job_disaster.c', 'job_driver.c', 'job_rules.c', 'job_user.c', 'launches.c', 'links.c', 'master.c', 'moves.c', 'operator.c', 'permits.c', 'placement.c', 'pods.c', 'probes.c', 'programs.c', 'releases.c', 'residents.c', 'rivals.c', 'sim.c', 'store.c', 'traffic.c', 'user.c', 'waiting.c', 'wire.c', '../lib/fake_jobs.c',
+sim_exe = executable('sim', 'agent.c', 'ahead.c', 'checks.c', 'decliner.c', 'disaster.c', 'disks.c', 'election.c', 'health.c', 'job_disaster.c', 'job_driver.c', 'job_rules.c', 'job_user.c', 'launches.c', 'links.c', 'master.c', 'moves.c', 'operator.c', 'permits.c', 'placement.c', 'pods.c', 'probes.c', 'programs.c', 'releases.c', 'residents.c', 'rivals.c', 'silence.c', 'sim.c', 'store.c', 'traffic.c', 'user.c', 'waiting.c', 'wire.c', '../lib/fake_jobs.c',
     include_directories: [inc_jobs, test_inc, inc_withdrawal], c_args: busy_args,
     link_with: [test_invariants, withdrawal_machine, mu_election, mu_codec, mu_master, mu_agent, mu_scheduler, mu_job_machine, mu_runtime, mu_base], dependencies: dep_jansson)
 test('sim', sim_exe, args: ['--seeds', '21..200', '--once'], suite: 'sim', timeout: 900)
@@ -31,6 +31,10 @@ test('sim_slow_load_jobs', sim_exe, args: ['--seeds', '4007001..4007020', '--onc
 # These seeds run the real link, so agents knock. The second range has jobs.
 test('sim_links', sim_exe, args: ['--seeds', '8001..8008', '--once'], suite: 'sim', timeout: 900)
 test('sim_links_jobs', sim_exe, args: ['--seeds', '4008001..4008004'], suite: 'sim', timeout: 900)
+# In these seeds the leader notices silent hosts: in drills, among random faults, with releases, drains and volumes, and with jobs.
+foreach name, seeds : {'drills': '6500..6519', 'faults': '6001..6006', 'releases': '2546001..2546003', 'jobs': '4006001..4006006'}
+    test('sim_silence_' + name, sim_exe, args: ['--seeds', seeds, '--once'], suite: 'sim', timeout: 900)
+endforeach
 # Seeds from 4000000 on have jobs.
 test('sim_jobs', sim_exe, args: ['--seeds', '4000005..4000250', '--once'], suite: 'sim', timeout: 900)
 test('sim_jobs_twice', sim_exe, args: ['--seeds', '4000001..4000004'], suite: 'sim', timeout: 900)

@@ -474,6 +474,12 @@ static void run_seed(struct sim *s, uint64_t seed, bool trace)
     sim_init(s, seed);
     s->trace = trace;
     s->agent_count = sim_rand(s, 1, AGENTS_MAX);
+    if (sim_has_drills(s)) {
+        s->master_count = MASTERS_MAX;
+        start_nodes(s);
+        sim_run_drills(s);
+        return;
+    }
     s->app_count = sim_rand(s, 1, APPS_MAX);
     s->master_count = sim_rand(s, 1, MASTERS_MAX);
     s->own_master_store = sim_rand(s, 0, 1) == 0;

@@ -38,6 +38,7 @@
  *   waiting.c   the rule that an instance starts as soon as it fits on an agent
  *   health.c    the rules for the health of instances
  *   traffic.c   hosts that send traffic to tasks, and the rules for held kills
+ *   silence.c   drills for dead hosts and false alarms
  *   job_*.c     the seeds for jobs: see jobs.h
  */
 #ifndef SIM_H
@@ -84,6 +85,8 @@
 #define SIM_SLOW_LOAD_THOUSAND 7u
 /* Seeds with this digit load slowly too, and run the real link (links.c). */
 #define SIM_LINK_THOUSAND 8u
+/* In seeds with this digit, the leader notices silent hosts (silence.c). */
+#define SIM_SILENCE_THOUSAND 6u
 /* The masters' --agent_reregister_timeout. */
 #define SIM_REREGISTER_MS 600000u
 /* Faults and the user's commands end at this time. */
@@ -226,6 +229,7 @@ struct app_truth {
     char replaced[MU_ID_MAX]; /* the task that was replaced */
     /* staged_ms of the app's newest task at the time of that replacement */
     int64_t replaced_newest_ms;
+    size_t starts; /* of containers; only silence.c counts them */
 };
 
 /* The times at which instances began to wait, oldest first. This covers only instances
@@ -609,6 +613,13 @@ bool sim_ahead_hear(struct sim *s, size_t i, const struct mu_msg *m, struct mu_m
  */
 void sim_check_fetched(struct sim *s, size_t k, const struct scheduler_task_record *task);
 void sim_ahead_release(struct sim *s);
+
+/* silence.c */
+bool sim_notices_silence(const struct sim *s);
+bool sim_has_drills(const struct sim *s);
+/* The nodes have been started. */
+void sim_run_drills(struct sim *s);
+void sim_silence_note_start(struct sim *s, const struct container *c);
 
 /* disaster.c */
 void sim_disaster(struct sim *s);
