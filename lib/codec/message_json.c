@@ -499,7 +499,9 @@ int message_decode(const void *data, size_t len, struct mu_msg *out, struct mu_e
     m.is_unlisted = mu_jr_bool(r, o, "unlisted");
     /* Refuse a number above the last task state, so that no `switch` sees an unknown
      * value. HOST_STATE has bits in this member. */
-    m.latest_state = (uint32_t)mu_jr_uint(r, o, "latest", m.type == MU_MSG_HOST_STATE ? UINT32_MAX : MU_TASK_STATE_COUNT - 1);
+    m.latest_state = (uint32_t)mu_jr_uint(
+        r, o, "latest",
+        m.type == MU_MSG_HOST_STATE ? UINT32_MAX : MU_TASK_STATE_COUNT - 1);
     m.text = mu_jr_strdup(r, o, "text");
     offer_ids_decode(r, o, &m);
     tasks_decode(r, o, &m);

@@ -46,7 +46,8 @@ static void check_forgotten(struct sim *s, size_t k, const char *task)
     bool is_there = n->conn.open && n->conn.master == k && n->silent_until == 0 &&
                     !sim_apart(s, k, SIM_AGENT(i)) &&
                     s->now.mono_ms - n->conn.opened_at >= SETTLED_MS;
-    if (is_there || (s->faults.partition == 0 && s->faults.pair_cut == 0 && !sim_has_drills(s))) {
+    if (is_there ||
+        (s->faults.partition == 0 && s->faults.pair_cut == 0 && !sim_has_drills(s))) {
         sim_fail(s, "master %zu deletes the record of task %s, which runs on agent %zu",
                  k, task, i);
     }

@@ -20,8 +20,8 @@ static const char *const names[KINDS] = {"/quick", "/plain", "/single"};
 struct drill {
     struct sim *s;
     const char *name;
-    size_t victim;  /* the agent that gets the trouble */
-    unsigned version; /* of the last release */
+    size_t victim;        /* the agent that gets the trouble */
+    unsigned version;     /* of the last release */
     size_t starts[KINDS]; /* before the drill */
 };
 
@@ -312,7 +312,8 @@ void sim_run_drills(struct sim *s)
     }
     calm_down(&d);
     for (size_t n = 0; n < DRILLS && !s->failed; n++) {
-        size_t i = n == 0 ? s->seed % MU_COUNT_OF(drills) : sim_rand(s, 0, MU_COUNT_OF(drills) - 1);
+        size_t i = n == 0 ? s->seed % MU_COUNT_OF(drills)
+                          : sim_rand(s, 0, MU_COUNT_OF(drills) - 1);
         if (drills[i].needs_other_host && s->agent_count == 1) {
             continue;
         }

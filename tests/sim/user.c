@@ -291,7 +291,8 @@ static void create(struct sim *s, struct app_truth *t)
     if (sim_is_resident(t->id)) {
         sim_make_resident(s, app);
     }
-    app->quick_failover = sim_notices_silence(s) && !sim_is_resident(t->id) && sim_rand(s, 0, 3) > 0;
+    app->quick_failover =
+        sim_notices_silence(s) && !sim_is_resident(t->id) && sim_rand(s, 0, 3) > 0;
     sim_add_release(s, app);
     put(s, t, app);
     mu_app_unref(app);

@@ -412,6 +412,7 @@ struct leadership {
         uint32_t round;
         uint32_t begun;        /* agents whose count began in the last round */
         uint32_t doubt_rounds; /* no verdict is given until this is 0 */
+        bool has_late;         /* an agent was late in the last round */
         struct master_timer timer;
     } silence;
     struct { /* agents that wait to report: timeouts.h and reports.h */

@@ -263,7 +263,7 @@ void fake_offers(struct world *w)
     for (size_t i = 0; i < WORLD_AGENTS; i++) {
         struct fake_agent *a = &w->agents[i];
         if (w->offer_nothing || !w->subscribed || w->suppressed || !a->is_up ||
-            !a->is_known || a->is_offered || a->is_drained) {
+            !a->is_known || a->is_offered || a->is_drained || a->silence != 0) {
             continue;
         }
         struct mu_offer o = {.agent_id = a->id,
@@ -315,6 +315,7 @@ void fake_host_state(struct world *w, size_t agent)
                               .unavailable = a->unavailable});
     m->latest_state = MU_HOST_IS_CONNECTED | (a->is_drained ? 0u : MU_HOST_TAKES_TASKS) |
                       (a->has_others ? MU_HOST_HAS_OTHERS : 0u);
+    m->latest_state = a->silence != 0 ? a->silence : m->latest_state;
 }
 
 /* Send an inverse offer, which asks the scheduler to move its tasks off the agent. */
@@ -500,7 +501,7 @@ static void on_kill(struct world *w, const struct mu_msg *m)
     struct fake_task *t = fake_task(w, m->task_id.s);
     size_t agent = agent_of(w, &m->agent_id);
     w->kills++;
-    if (w->ignore_kills) {
+    if (w->ignore_kills || (t != NULL && w->agents[t->agent].silence != 0)) {
         return;
     }
     if (t != NULL && w->agents[t->agent].is_up && w->agents[t->agent].is_known) {

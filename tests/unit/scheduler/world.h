@@ -31,6 +31,7 @@ struct fake_agent {
     bool is_old; /* the agent has an older version, which runs no checks */
     bool lacks_fetcher;
     bool is_drained;
+    uint32_t silence; /* bits of enum mu_host_state. Such an agent gets no KILL */
     bool has_others;  /* other frameworks have tasks there */
     bool is_unlisted; /* its next report says that the master's registry lacked it */
     bool is_gone;     /* an operator has marked it as gone */

@@ -199,6 +199,7 @@ void master_silence_on_round(struct master *m, uint64_t late_ms)
         return; /* answers may have arrived that this master has not read yet */
     }
     const struct census c = take_census(m);
+    l->silence.has_late = c.late > 0;
     update_doubt(m, &c);
     if (c.silent == 0 || l->silence.doubt_rounds > 0) {
         return;

@@ -129,6 +129,7 @@ void master_make_offers(struct master *m, bool is_for_own_only)
         touch_all_agents(l);
     }
     l->failover.has_held_offers = is_for_own_only;
+    l->allocator.all_are_choosy = is_for_own_only || l->silence.has_late;
     uint32_t few = m->cfg.own_offers_at_once;
     l->allocator.checks_per_run = few > 0 ? few : CHECKS_PER_STEP;
     allocator_run(&l->allocator, m->now.mono_ms, &calls, m);

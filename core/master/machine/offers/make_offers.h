@@ -5,7 +5,8 @@
 
 #include "master/machine/structs.h"
 
-/* Run the allocator and send its offers to the frameworks. With is_for_own_only, only those of this process get offers. */
+/* Run the allocator and send its offers to the frameworks. With is_for_own_only, only
+ * those of this process get offers. */
 void master_make_offers(struct master *m, bool is_for_own_only);
 
 /* ---- offers that are kept too long ---- */

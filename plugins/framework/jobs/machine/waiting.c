@@ -14,11 +14,11 @@
 static void note_host_state(void *arg, const void *row)
 {
     const struct mu_agent_row *a = row;
-    *(const char **)arg = !a->connected               ? "its agent is away"
+    *(const char **)arg = !a->connected                   ? "its agent is away"
                           : a->silence != MU_SILENCE_NONE ? "it does not answer"
-                          : a->drain != MU_DRAIN_NONE ? "it is drained"
-                          : a->deactivated            ? "it is deactivated"
-                                                      : NULL;
+                          : a->drain != MU_DRAIN_NONE     ? "it is drained"
+                          : a->deactivated                ? "it is deactivated"
+                                                          : NULL;
 }
 
 /* Return why the only host of a run makes no offers, or NULL. */

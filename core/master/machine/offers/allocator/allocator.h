@@ -91,6 +91,7 @@ struct allocator {
     struct quantities delta, unreserved; /* used during one charge */
     /* Used as scratch space while a run checks one agent. */
     struct mu_resources common, plain, usable, cut, exclusive;
+    bool all_are_choosy; /* ask suits() for each framework. The master sets this */
 };
 
 /* interval_ms: how often the allocator tries again to offer resources that a quota has
@@ -199,7 +200,7 @@ struct allocator_calls {
     /* Return all free resources of agent a. */
     const struct mu_resources *(*free_of)(void *arg, struct alloc_agent *a);
     /* Return whether agent a may be offered to this seat. Called only for frameworks with
-     * is_choosy. */
+     * is_choosy, or with all_are_choosy. */
     bool (*suits)(void *arg, const struct alloc_seat *s, const struct alloc_agent *a);
     /* Offer r, a part of what free_of() returned. This must call allocator_charge(), and
      * free_of() must leave r out from then on. */

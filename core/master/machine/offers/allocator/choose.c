@@ -126,7 +126,8 @@ static bool wants(const struct search *s,
     if (has_filters && offer != s->free && filters_cover(s->agent, seat, offer)) {
         return false;
     }
-    return !seat->framework->is_choosy || s->calls->suits(s->arg, seat, s->agent);
+    bool is_choosy = seat->framework->is_choosy || s->al->all_are_choosy;
+    return !is_choosy || s->calls->suits(s->arg, seat, s->agent);
 }
 
 /* Find the highest-ranked framework in this role that wants resources of the agent. Child

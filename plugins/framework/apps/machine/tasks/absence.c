@@ -36,9 +36,17 @@ static enum absence absence_on_dead_host(const struct sched_task *t)
     if (app_wants_stand_ins(def)) {
         return ABSENCE_REPLACED;
     }
+    if (def->every_host) {
+        return ABSENCE_PASSED_OVER;
+    }
     /* A deployment that goes on starts a successor while t may still run. */
-    return def->upgrade.max_over_ppm > 0 || def->every_host ? ABSENCE_PASSED_OVER
-                                                            : ABSENCE_AWAITED;
+    if (def->upgrade.max_over_ppm == 0) {
+        return ABSENCE_AWAITED;
+    }
+    /* The host was probably dead before this launch, so there is nothing to wait for. */
+    bool is_lost_launch = t->state == MU_TASK_STAGING && !def->unreachable.disabled &&
+                          def->unreachable.inactive_after_ms == 0;
+    return is_lost_launch ? ABSENCE_REPLACED : ABSENCE_PASSED_OVER;
 }
 
 static enum absence absence_now(const struct scheduler *s, const struct sched_task *t)
