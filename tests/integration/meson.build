@@ -30,6 +30,7 @@ scripts = [
     ['crashes', 900, 'root docker'],
     ['dashboards', 120, 'root docker'],
     ['dead_hosts', 300, 'root'],
+    ['silent_hosts', 300, 'root'],
     ['definitions', 600, 'root docker'],
     ['deletions', 300, ''],
     ['deletions_older', 1200, 'root long', {'script': 'deletions', 'release': 'ddc266ff'}],

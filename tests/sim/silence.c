@@ -10,7 +10,7 @@
 #define QUICK_MS 7000u
 #define QUICK_AFTER_FAILOVER_MS 18000u
 #define PLAIN_FROM_MS 70000u
-#define PLAIN_MS 100000u
+#define PLAIN_MS 110000u /* the pings of Mesos are 15 s apart */
 #define DRILLS 6u
 #define INSTANCES 4u /* so that each host has one */
 

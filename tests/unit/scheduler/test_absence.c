@@ -29,12 +29,23 @@ static size_t count_on(struct world *w, size_t agent)
     return n;
 }
 
+/* This agent makes no offers meanwhile. */
+static void deploy_beside(struct world *w, size_t agent, struct mu_app *a)
+{
+    w->agents[agent].is_drained = true;
+    deploy(w, a);
+    world_advance(w, 20000);
+    w->agents[agent].is_drained = false;
+}
+
 /* Each of the two hosts gets one instance. */
 static void open_with(struct world *w, struct mu_app *a)
 {
     world_open(w);
-    deploy(w, a);
-    world_advance(w, 20000);
+    struct mu_app *first = mu_app_clone(a);
+    first->instances = 1;
+    deploy_beside(w, 1, first);
+    deploy_beside(w, 0, a);
     assert_int_equal(count_on(w, 0), 1);
     assert_int_equal(count_on(w, 1), 1);
 }
@@ -183,9 +194,8 @@ static void a_launch_that_a_dead_host_never_confirmed_is_repeated(void **state)
     struct world w;
     world_open(&w);
     w.auto_run = false;
-    deploy(&w, app_of("old", 2, false));
-    world_advance(&w, 2000);
-    assert_int_equal(count_on(&w, 1), 1);
+    deploy_beside(&w, 1, app_of("old", 2, false));
+    assert_int_equal(count_on(&w, 0), 2);
     set_silence(&w, DEAD);
     world_advance(&w, 2000);
     assert_int_equal(count_on(&w, 1), 2);
