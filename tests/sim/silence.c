@@ -126,6 +126,7 @@ static void deploy(struct drill *d, enum kind kind)
     app->cpus_milli = 50;
     app->mem_milli = 32000;
     app->quick_failover = kind == QUICK;
+    sim_add_download(s, app);
     if (kind == NEVER_TWICE) {
         app->never_twice = app->unreachable.disabled = true;
         app->upgrade = (struct mu_upgrade_strategy){0};
@@ -306,6 +307,7 @@ void sim_run_drills(struct sim *s)
 {
     struct drill d = {.s = s, .name = "start"};
     s->app_count = KINDS;
+    s->faults_over = true; /* so downloads are quick, and succeed */
     pass(s, 5000);
     for (enum kind kind = 0; kind < KINDS; kind++) {
         deploy(&d, kind);
