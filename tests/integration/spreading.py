@@ -3,7 +3,8 @@ import json
 
 import cluster
 from applying import Repository, task_ids
-from cluster import Cluster, check, wait
+from cluster import Cluster, check, free_ports, wait
+from operators import agent
 
 IDLE = {"cmd": "exec sleep 1000", "cpus": 0.1, "mem": 32, "instances": 0}
 POD = {"scaling": {"kind": "fixed", "instances": 0},
@@ -79,8 +80,20 @@ def a_rollback_keeps_the_choice(c, r):
                                           ("c", {QUICK: False, SPREAD: False}, {}, {QUICK, SPREAD})):
         apply(r, {"id": name, **IDLE, **before})
         apply(r, {"id": name, **IDLE, **after, "cmd": "new"})
-        print(r.run(f"app rollback {name} 1", 0))
+        r.run(f"app rollback {name} 1", 0, "What stays")
         check(c.app(name)["cmd"] == IDLE["cmd"] and members(c, name) == expected, f"{name} is back, with {expected}", members(c, name))
+
+
+def the_advice_about_one_host_can_be_followed():
+    with Cluster(docker="") as c:
+        r = Repository(c, "files")
+        apply(r, {"id": "web", **IDLE, "instances": 2})
+        check("rebalance" not in r.run("status", 0), "with one host, there is nothing to advise")
+        c.processes.append(agent(c, "second", free_ports(1)[0], "--resources=cpus:0.2;mem:512").start())
+        wait(lambda: c.get("/muster/status").get("advice"), "the status gives advice")
+        r.run("status", 0, "2 instances of /web run on 127.0.0.1", "muster rebalance")
+        r.run("rebalance", 0)
+        check(len({t["slaveId"] for t in c.wait_running("web", 2)}) == 2 and not c.get("/muster/status").get("advice"), "the command has helped")
 
 
 def definitions_say_how_to_fail_over():
@@ -91,4 +104,4 @@ def definitions_say_how_to_fail_over():
 
 
 if __name__ == "__main__":
-    cluster.main(definitions_say_how_to_fail_over)
+    cluster.main(definitions_say_how_to_fail_over, the_advice_about_one_host_can_be_followed)

@@ -29,6 +29,7 @@ PARAMETER_HEADERS = {"lib/common/app_executor.h", "lib/common/check_left_out.h",
                      "lib/common/app_borrows.h", "lib/common/app_network.h", "lib/common/app_of_task.h", "lib/common/app_ports.h", "lib/common/app_secrets.h", "lib/common/job_view.h",
                      "lib/common/home_keys.h", "lib/common/local_volume.h", "lib/common/may_finish.h", "lib/common/moves.h", "lib/common/rlimits.h", "lib/common/traffic/evidence.h",
                      "lib/common/traffic/site.h", "lib/common/active_runs.h", "lib/common/rights/harmless.h", "lib/common/rollback/protection.h", "lib/common/app_failover.h",
+                     "lib/common/backups/pins.h", "lib/common/problem_keys.h",
                      "lib/common/secret_names.h", "lib/common/older/words.h", "lib/common/task_key.h", "lib/common/images/pins.h", "lib/common/rights/principal_view.h"}
 C_HEADERS = {"stdbool.h", "stddef.h", "stdint.h"}
 # Headers of third-party libraries; every other <...> without muster/ is the C library's.

@@ -63,6 +63,7 @@ scheduler_sources = files(
     'machine/homes/single.c',
     'machine/hosts/every_host.c',
     'machine/hosts/hosts.c',
+    'machine/hosts/room.c',
     'machine/hosts/slots.c',
     'machine/invariants.c',
     'machine/launch/backoff.c',
@@ -73,8 +74,10 @@ scheduler_sources = files(
     'machine/launch/placement.c',
     'machine/launch/queue.c',
     'machine/launch/residents.c',
+    'machine/launch/spread.c',
     'machine/link.c',
     'machine/moves/balance.c',
+    'machine/moves/crowding.c',
     'machine/moves/leaving.c',
     'machine/moves/moves.c',
     'machine/moves/plan.c',
@@ -131,5 +134,5 @@ foreach list : is_batched ? ['scheduler_sources'] : []
 endforeach
 mu_scheduler = static_library('mu_scheduler', scheduler_sources, include_directories: [inc_plugins, inc_apps], pic: true,
     gnu_symbol_visibility: 'hidden', link_with: [plug_protection, mu_launch, mu_records, plug_older_words], dependencies: dep_jansson, build_by_default: false)
-plugin_list += {'framework_apps': {'sources': files('plugin.c', 'remote_checks.c', 'task_loader.c', 'scheduler_driver.c'), 'locked': true,
+plugin_list += {'framework_apps': {'sources': files('advice.c', 'plugin.c', 'remote_checks.c', 'task_loader.c', 'scheduler_driver.c'), 'locked': true,
     'deps': [declare_dependency(link_with: [mu_scheduler, mu_checks, mu_probe], include_directories: inc_apps), dep_jansson, dep_uv]}}

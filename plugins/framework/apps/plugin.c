@@ -229,6 +229,11 @@ static const struct mu_framework_ops ops = {
     .late_prefix = SCHED_TASK_KEYS,
 };
 
+static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
+                                                      scheduler_driver_advise};
+static const struct mu_interface apps_offers[] = {{MU_PROBLEMS_INTERFACE, &problem_calls},
+                                                  {0}};
+
 MU_PLUGIN_DEFINE(framework_apps) = {
     MU_LOCKED_HEAD,
     .kind = MU_KIND_FRAMEWORK,
@@ -241,4 +246,5 @@ MU_PLUGIN_DEFINE(framework_apps) = {
     .start = apps_start,
     .stop = scheduler_driver_stop,
     .destroy = scheduler_driver_destroy,
+    .interfaces = apps_offers,
 };

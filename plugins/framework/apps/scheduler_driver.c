@@ -15,6 +15,7 @@
 #include <muster/locked/api.h>
 #include <muster/time.h>
 
+#include "advice.h"
 #include "base/alloc.h"
 #include "base/arena.h"
 #include "base/check.h"
@@ -906,6 +907,14 @@ query_machine(void *instance, uint32_t type, const char *key, mu_row_cb cb, void
     }
     struct mu_now t = now(r);
     return scheduler_query(r->machine, &t, type, key, cb, arg);
+}
+
+void scheduler_driver_advise(void *instance, const struct mu_problem_reader *reader)
+{
+    const struct scheduler_driver *r = instance;
+    if (r->leading) {
+        apps_advice_tell(r->machine, r->core->host, reader);
+    }
 }
 
 static int read_tasks(void *instance,

@@ -8,6 +8,7 @@
 #define MU_APPS_SCHEDULER_DRIVER_H
 
 #include <muster/locked/framework.h>
+#include <muster/problems.h>
 
 #include "machine/scheduler.h"
 
@@ -36,6 +37,7 @@ void scheduler_driver_committed(void *instance,
                                 const char *text);
 void scheduler_driver_fenced(void *instance);
 void scheduler_driver_metrics(void *instance, mu_metric_cb cb, void *arg);
+void scheduler_driver_advise(void *instance, const struct mu_problem_reader *reader);
 void scheduler_driver_stop(void *instance, mu_cb cb, void *arg);
 void scheduler_driver_destroy(void *instance);
 extern const struct mu_app_calls scheduler_driver_calls;

@@ -1,8 +1,11 @@
-/* Apps that run on every host, the rebalancing of other apps, and the reasons about fixed
- * ports. */
+/* Apps that run on every host, the spreading and rebalancing of other apps, and the
+ * reasons about fixed ports. */
 #include "world.h"
 
+#include "common/app_failover.h"
+#include "machine/launch/spread.h"
 #include "machine/moves/balance.h"
+#include "machine/moves/crowding.h"
 
 #define MINUTE_MS 60000u
 
@@ -723,6 +726,263 @@ static void a_missing_port_is_explained(void **state)
     world_close(&w);
 }
 
+/* ---- spreading. The fake master sends each offer in a message of its own. ---- */
+
+static struct mu_app *web_of(const char *cmd, uint32_t instances)
+{
+    struct mu_app *a = make_app("/web", instances);
+    a->cpus_milli = 100;
+    a->mem_milli = 32000;
+    set_text(&a->cmd, cmd);
+    return a;
+}
+
+static struct mu_app *with_volume(struct mu_app *a)
+{
+    *mu_app_add_disk(a) = (struct mu_persistent_volume){
+        .container_path = mu_xstrdup("d"), .disk = MU_DISK_ROOT, .size_milli = 10000};
+    a->upgrade = (struct mu_upgrade_strategy){0};
+    a->unreachable.disabled = true;
+    return a;
+}
+
+static struct mu_app *with_rule(struct mu_app *a, uint32_t op, const char *value)
+{
+    *mu_app_add_constraint(a) =
+        (struct mu_constraint){mu_xstrdup("hostname"), op, mu_xstrdup(value)};
+    return a;
+}
+
+static void fail_task_on(struct world *w, size_t agent)
+{
+    mu_map_foreach (e, &w->tasks) {
+        const struct fake_task *t = e->value;
+        if (t->agent == agent && !mu_task_state_is_terminal(t->state)) {
+            fake_update(w, e->key, MU_TASK_FAILED);
+            return;
+        }
+    }
+}
+
+/* Run the app on the first host, and then let the others join. */
+static void open_on_one_host(struct world *w, struct mu_app *a)
+{
+    open_with(w, 1);
+    put_and_wait(w, a);
+    join(w, 1);
+    join(w, 2);
+}
+
+static void scaling_crashes_and_drains_fill_the_emptiest_hosts(void **state)
+{
+    struct world w;
+    (void)state;
+    open_on_one_host(&w, web_of("v1", 4));
+    put_and_wait(&w, web_of("v1", 6));
+    assert_string_equal(spread(&w, "v1"), "411");
+    put_and_wait(&w, web_of("v1", 12));
+    assert_string_equal(spread(&w, "v1"), "444");
+    fail_task_on(&w, 2);
+    world_advance(&w, 10000);
+    assert_string_equal(spread(&w, "v1"), "444");
+    fake_drain(&w, 1);
+    world_advance(&w, 10000);
+    assert_string_equal(spread(&w, "v1"), "606");
+    world_close(&w);
+}
+
+static void each_kind_of_release_spreads(void **state)
+{
+    static const struct {
+        struct mu_upgrade_strategy upgrade;
+        uint32_t canaries;
+        bool fetches;
+    } rows[] = {
+        {.upgrade = {1000000, 1000000}},
+        {.upgrade = {1000000, 1000000}, .canaries = 1},
+        {.upgrade = {500000, 0}},
+        {.upgrade = {500000, 0}, .fetches = true},
+        {.upgrade = {0, 0}, .fetches = true},
+    };
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        struct world w;
+        open_on_one_host(&w, web_of("v1", 3));
+        struct mu_app *next = web_of("v2", 3);
+        next->upgrade = rows[i].upgrade;
+        next->release = (struct mu_release_policy){
+            .is_set = true, .canaries = rows[i].canaries, .deadline_ms = MINUTE_MS};
+        if (rows[i].fetches) {
+            (void)mu_uris_add(&next->fetch, "http://files/a");
+        }
+        w.prepared_state = MU_TASK_FINISHED;
+        put_and_wait(&w, next);
+        assert_string_equal(spread(&w, "v2"), "111");
+        world_close(&w);
+    }
+}
+
+static void new_volumes_spread(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 3);
+    put_and_wait(&w, with_volume(web_of("v1", 2)));
+    assert_string_equal(spread(&w, "v1"), "110");
+    put_and_wait(&w, with_volume(web_of("v1", 6)));
+    assert_string_equal(spread(&w, "v1"), "222");
+    world_close(&w);
+}
+
+static void no_launch_waits_for_a_host_that_is_full_or_forbidden(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 3);
+    set_resources(&w, 1, "cpus:0.05;mem:1000");
+    (void)world_put(&w, with_rule(web_of("v1", 3), MU_OP_UNLIKE, w.agents[2].host));
+    world_run(&w);
+    assert_string_equal(spread(&w, "v1"), "300");
+    world_close(&w);
+}
+
+static void the_wait_for_an_offer_is_short_and_explained(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 2);
+    w.agents[1].is_offered = true; /* to another framework */
+    (void)world_put(&w, web_of("v1", 6));
+    world_run(&w);
+    assert_string_equal(spread(&w, "v1"), "300");
+    assert_has(view_queue(&w, "/web").waiting_for, "a host with fewer instances");
+    world_advance(&w, SPREAD_WAIT_MS + 100);
+    assert_string_equal(spread(&w, "v1"), "600");
+    world_close(&w);
+}
+
+static void a_host_where_starts_fail_loses_its_preference(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 2);
+    put_and_wait(&w, web_of("v1", 2));
+    for (int i = 0; i < 100; i++) {
+        fail_task_on(&w, 0);
+        world_advance(&w, 200);
+    }
+    assert_string_equal(spread(&w, "v1"), "020");
+    world_close(&w);
+}
+
+static void scaling_down_spares_the_youngest_only_with_keep_spread(void **state)
+{
+    static const uint32_t sizes[] = {5, 3};
+    (void)state;
+    for (int keeps = 0; keeps < 2; keeps++) {
+        struct world w;
+        open_on_one_host(&w, web_of("v1", 3));
+        for (size_t i = 0; i < MU_COUNT_OF(sizes); i++) {
+            struct mu_app *a = web_of("v1", sizes[i]);
+            a->keeps_spread = keeps;
+            put_and_wait(&w, a);
+        }
+        assert_string_equal(spread(&w, "v1"), keeps ? "111" : "300");
+        /* Instances that were launched together are equally young. */
+        put_and_wait(&w, web_of("v2", 9));
+        put_and_wait(&w, web_of("v2", 3));
+        assert_string_equal(spread(&w, "v2"), "111");
+        world_close(&w);
+    }
+}
+
+static void note_remedy(void *out, const struct crowded_app *app)
+{
+    *(enum crowding_remedy *)out = app->remedy;
+}
+
+static enum crowding_remedy advised(struct world *w)
+{
+    enum crowding_remedy remedy = CROWDING_STAYS;
+    crowding_each(w->s, note_remedy, &remedy);
+    return remedy;
+}
+
+static void advice_is_given_only_if_its_command_helps(void **state)
+{
+    struct mu_app *rigid = web_of("v1", 2);
+    rigid->upgrade.max_over_ppm = 0;
+    const struct {
+        struct mu_app *app;
+        enum crowding_remedy remedy;
+    } rows[] = {
+        {web_of("v1", 1), CROWDING_STAYS},
+        {with_rule(web_of("v1", 2), MU_OP_CLUSTER, NULL), CROWDING_STAYS},
+        {web_of("v1", 2), CROWDING_REBALANCE},
+        {rigid, CROWDING_RESTART},
+        {with_volume(web_of("v1", 2)), CROWDING_MOVE_VOLUME},
+    };
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        struct world w;
+        open_on_one_host(&w, rows[i].app);
+        /* A move to one of these hosts makes the loads less even. */
+        for (size_t k = 1; k < WORLD_AGENTS; k++) {
+            set_resources(&w, k, "cpus:0.1;mem:100;disk:100;ports:[31000-31009]");
+            tell_host(&w, k);
+        }
+        assert_int_equal(advised(&w), rows[i].remedy);
+        if (rows[i].remedy == CROWDING_RESTART) {
+            (void)world_ids(&w, MU_CMD_APP_RESTART, "/web", false, false);
+        } else {
+            assert_int_equal(rebalance(&w, false), 0);
+        }
+        world_advance(&w, 10000);
+        if (rows[i].remedy == CROWDING_REBALANCE || rows[i].remedy == CROWDING_RESTART) {
+            assert_null(strchr(spread(&w, "v1"), '2'));
+            assert_int_equal(advised(&w), CROWDING_STAYS);
+        }
+        world_close(&w);
+    }
+}
+
+/* ---- neverTwice ---- */
+
+static struct mu_app *never_twice_of(const char *cmd)
+{
+    struct mu_app *a = web_of(cmd, 1);
+    a->never_twice = true;
+    plug_forbid_overlap(a);
+    return a;
+}
+
+static void assert_runs_once(struct world *w)
+{
+    assert_in_range(fake_count(w, "/web", false, NULL), 0, 1);
+}
+
+static void never_twice_holds_for_a_lost_host_a_release_and_a_drain(void **state)
+{
+    struct world w;
+    (void)state;
+    open_on_one_host(&w, web_of("v1", 1));
+    w.watch = assert_runs_once;
+    w.kill_takes_ms = 3000;
+    put_and_wait(&w, never_twice_of("v1"));
+    fake_unreachable(&w, 0);
+    world_advance(&w, MINUTE_MS);
+    put_and_wait(&w, never_twice_of("v2"));
+    world_advance(&w, 30 * MINUTE_MS);
+    assert_int_equal(w.launched, 1);
+    join(&w, 0);
+    world_advance(&w, MINUTE_MS);
+    assert_int_equal(fake_count(&w, "/web", true, "v2"), 1);
+    fake_drain(&w, fake_task(&w, fake_nth(&w, "/web", 0))->agent);
+    world_advance(&w, MINUTE_MS);
+    assert_int_equal(w.launched, 3);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -748,6 +1008,15 @@ int main(void)
         cmocka_unit_test(a_move_names_the_quota_that_holds_it_back),
         cmocka_unit_test(a_scheduler_apart_from_its_master_refuses_both),
         cmocka_unit_test(a_missing_port_is_explained),
+        cmocka_unit_test(scaling_crashes_and_drains_fill_the_emptiest_hosts),
+        cmocka_unit_test(each_kind_of_release_spreads),
+        cmocka_unit_test(new_volumes_spread),
+        cmocka_unit_test(no_launch_waits_for_a_host_that_is_full_or_forbidden),
+        cmocka_unit_test(the_wait_for_an_offer_is_short_and_explained),
+        cmocka_unit_test(a_host_where_starts_fail_loses_its_preference),
+        cmocka_unit_test(scaling_down_spares_the_youngest_only_with_keep_spread),
+        cmocka_unit_test(advice_is_given_only_if_its_command_helps),
+        cmocka_unit_test(never_twice_holds_for_a_lost_host_a_release_and_a_drain),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

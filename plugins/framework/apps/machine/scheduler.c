@@ -103,7 +103,7 @@ static void drop_some(struct scheduler *s, uint32_t most)
     struct sched_timer *const timers[] = {
         &s->reconcile.all_timer, &s->reconcile.unsure_timer, &s->scale_timer,
         &s->demand.timer,        &s->store.retry_timer,      &s->store.slow_timer,
-        &s->load_timer,          &s->unsent_kills.timer};
+        &s->load_timer,          &s->unsent_kills.timer,     &s->demand.spread_timer};
     /* app_free() requires an app without tasks, so free the tasks first. */
     for (uint32_t freed = 0; !mu_list_empty(&s->known); freed++) {
         if (freed == most && most > 0) {
@@ -195,6 +195,7 @@ struct scheduler *scheduler_create(const struct scheduler_config *cfg)
     s->scale_timer.kind = TIMER_SCALE;
     s->unsent_kills.timer.kind = TIMER_KILLS;
     s->demand.timer.kind = TIMER_REVIVE;
+    s->demand.spread_timer.kind = TIMER_SPREAD;
     s->store.retry_timer.kind = TIMER_STORE;
     s->store.slow_timer.kind = TIMER_STORE_SLOW;
     s->load_timer.kind = TIMER_LOAD;
@@ -330,6 +331,9 @@ static void run_timer(struct scheduler *s, struct sched_timer *t)
         queue_on_timer(s, mu_container_of(e, struct sched_app, launch));
         return;
     }
+    case TIMER_SPREAD:
+        s->demand.new_work = true;
+        return;
     case TIMER_WALK:
         app_mark_dirty(s, mu_container_of(t, struct sched_app, walk_timer));
         return;

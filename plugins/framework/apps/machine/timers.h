@@ -25,6 +25,7 @@ enum sched_timer_kind {
     TIMER_UNSURE,
     TIMER_SCALE,
     TIMER_REVIVE,
+    TIMER_SPREAD, /* launch/spread.h */
     TIMER_STORE,
     TIMER_STORE_SLOW,
     TIMER_LOAD,

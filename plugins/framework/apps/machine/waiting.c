@@ -23,6 +23,7 @@
 #include "machine/launch/backoff.h"
 #include "machine/launch/demand.h"
 #include "machine/launch/needs.h"
+#include "machine/launch/spread.h"
 #include "machine/machine.h"
 #include "machine/orphans/wait.h"
 #include "machine/releases/runs.h"
@@ -390,6 +391,9 @@ void waiting_put_launch(const struct scheduler *s,
     } else if ((may_name_others(s) && holdups_put_quota(s, a->launch.def, now_ms, out)) ||
                put_tie(s, a, out)) {
         return;
+    } else if (spread_is_waiting(a, now_ms)) {
+        (void)mu_buf_puts(out, "the launch waits up to 1 s for an offer of a host with "
+                               "fewer instances of the app");
     } else if (slots_find_vacant(a) != NULL) {
         put_vacancy(s, a, out);
     } else if (needs_refusal(&a->launch)[0] != '\0') {

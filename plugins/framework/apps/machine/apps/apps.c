@@ -109,6 +109,7 @@ void app_free(struct scheduler *s, struct sched_app *a)
     mu_app_unref(a->def);
     failure_release(a->failure);
     delay_release(a->launch.loaded);
+    mu_strings_release(&a->launch.failed_starts);
     mu_omap_release(&a->tasks);
     announce_release(a);
     free(a->id);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "common/app_failover.h"
 #include "common/images/pins.h"
 #include "domain/app/app.h"
 #include "launch/constraints.h"
@@ -16,6 +17,7 @@
 #include "machine/apps/apps.h"
 #include "machine/deployments/goals.h"
 #include "machine/emit.h"
+#include "machine/hosts/room.h"
 #include "machine/hosts/slots.h"
 #include "machine/machine.h"
 #include "machine/releases/faults.h"
@@ -42,7 +44,7 @@ enum preparation_state {
 
 struct preparation {
     struct mu_task_id id, old_id;
-    struct mu_agent_id agent_id;
+    struct mu_agent_id agent_id, old_agent_id;
     char *app_id, *host;
     enum preparation_state state;
     bool is_wanted; /* ahead_may_stop() has asked for it since the last timer */
@@ -123,6 +125,54 @@ static bool must_move(const struct scheduler *s,
            (old->is_leaving || (own != NULL && !can_run_on(s, own, def)));
 }
 
+/* The app's instances on this agent when all planned successors have started. */
+static int64_t count_planned(const struct scheduler *s,
+                             const struct sched_app *a,
+                             const struct mu_agent_id *id)
+{
+    const struct agent_share share = agents_share(s, id, a);
+    const struct prepared_places *places = mu_omap_get(&s->ahead.places, a->id);
+    const uint32_t *coming = places != NULL ? mu_omap_get(&places->agents, id->s) : NULL;
+    int64_t count = (int64_t)share.n[0] + share.n[1] + (coming != NULL ? *coming : 0);
+    mu_omap_foreach (e, &s->ahead.preparations) {
+        const struct preparation *p = e->value;
+        if (strcmp(p->app_id, a->id) == 0) {
+            count += strcmp(p->agent_id.s, id->s) == 0;
+            count -= strcmp(p->old_agent_id.s, id->s) == 0;
+        }
+    }
+    return count;
+}
+
+/* Return a host where the successor has fewer others beside it, or NULL. With
+ * is_moving, any suitable host is better than the old one. */
+static const struct known_host *find_emptier_host(const struct scheduler *s,
+                                                  const struct sched_task *old,
+                                                  const struct mu_app *def,
+                                                  bool is_moving)
+{
+    /* A wrong guess would cost a download while the instance is down. */
+    if (is_bound(def) || plug_writes_to_host(def) || room_depends_on_others(def) ||
+        ahead_info_needs_stored_secret(def) || s->ahead.preparations.count > MANY) {
+        return NULL;
+    }
+    const struct known_host *best = NULL;
+    int64_t fewest =
+        is_moving ? INT64_MAX : count_planned(s, old->app, &old->agent->id) - 1;
+    const struct mu_omap_entry *e = mu_omap_upper_bound(&s->hosts.all, old->agent->id.s);
+    for (size_t i = 0; i < s->hosts.all.count && i < ROOM_HOSTS_MAX && fewest > 0;
+         i++, e = e->next) {
+        e = e != NULL ? e : s->hosts.all.first;
+        const struct known_host *h = e->value;
+        int64_t count = count_planned(s, old->app, &h->all.agent_id);
+        if (count < fewest && room_is_on(s, h, def, NULL, 0)) {
+            best = h;
+            fewest = count;
+        }
+    }
+    return best;
+}
+
 /* ---- the places of the successors ---- */
 
 static void places_free(struct scheduler *s, struct prepared_places *p)
@@ -177,6 +227,15 @@ bool ahead_refuses(struct scheduler *s,
         timer_set(s, &p->timer, later_ms(s->now.mono_ms, AHEAD_HOLD_MS));
     }
     return true;
+}
+
+bool ahead_is_prepared(const struct scheduler *s,
+                       const struct sched_app *a,
+                       const struct mu_agent_id *agent)
+{
+    const struct prepared_places *p = mu_omap_get(&s->ahead.places, a->id);
+    return p != NULL && a->deployment != NULL &&
+           mu_omap_get(&p->agents, agent->s) != NULL;
 }
 
 void ahead_on_placed(struct scheduler *s, const struct sched_task *t)
@@ -242,8 +301,12 @@ static struct preparation *preparation_add(struct scheduler *s,
     struct preparation *p = MU_NEW(struct preparation);
     p->id = *id;
     p->old_id = task_id_of(old);
-    const struct known_host *other =
-        must_move(s, old, g->def) ? find_other_host(s, g->def) : NULL;
+    p->old_agent_id = old->agent->id;
+    bool is_moving = must_move(s, old, g->def);
+    const struct known_host *other = find_emptier_host(s, old, g->def, is_moving);
+    if (other == NULL && is_moving) {
+        other = find_other_host(s, g->def);
+    }
     /* If no agent can run the successor, its own still finds out whether the image
      * exists. */
     p->agent_id = other != NULL ? other->all.agent_id : old->agent->id;

@@ -3,10 +3,10 @@
  *
  * If a successor runs or starts beside the old instance, its launch does the fetching.
  * Otherwise the scheduler sends PREPARE to the old instance's agent, or to another agent
- * if the successor cannot run there. It repeats that message while it waits, and then
- * places the successor on that agent. Nothing is stored. A new leader asks with the same
- * id, so the agent's work goes on.
- * plugins/extension/fetcher/ahead.h describes the messages. */
+ * if the successor cannot run there or would spread better. It repeats that message while
+ * it waits, and then places the successor on that agent. Nothing is stored. A new leader
+ * asks with the same id, so the agent's work goes on. plugins/extension/fetcher/ahead.h
+ * describes the messages. */
 #ifndef MU_APPS_MACHINE_DEPLOYMENTS_AHEAD_H
 #define MU_APPS_MACHINE_DEPLOYMENTS_AHEAD_H
 
@@ -67,6 +67,10 @@ void ahead_clear(struct scheduler *s);
 bool ahead_refuses(struct scheduler *s,
                    const struct sched_app *a,
                    const struct mu_agent_id *agent);
+/* Does a successor of the app belong on this agent? */
+bool ahead_is_prepared(const struct scheduler *s,
+                       const struct sched_app *a,
+                       const struct mu_agent_id *agent);
 /* The new task t has got its place. */
 void ahead_on_placed(struct scheduler *s, const struct sched_task *t);
 

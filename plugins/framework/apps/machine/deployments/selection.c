@@ -9,6 +9,9 @@
 #include "base/map.h"
 #include "launch/constraints.h"
 
+/* Above this many instances, sorting them all would block the master for too long. */
+#define SORTED_MAX 1000u
+
 uint32_t selection_rank(uint32_t task_state)
 {
     static const uint32_t order[] = {MU_TASK_UNREACHABLE, MU_TASK_STAGING,
@@ -49,6 +52,11 @@ compare(const struct selection_item *x, const struct selection_item *y, bool old
     }
     if (x->home_number != y->home_number) {
         return x->home_number > y->home_number ? -1 : 1;
+    }
+    bool is_as_old =
+        x->staged_ms == y->staged_ms && (x->started_ms != 0) == (y->started_ms != 0);
+    if (x->crowd != y->crowd && (x->keeps_spread || is_as_old)) {
+        return x->crowd > y->crowd ? -1 : 1;
     }
     int age = compare_age(x, y);
     if (age != 0) {
@@ -232,6 +240,25 @@ find_first(struct selection_item *items, size_t count, size_t first, bool oldest
     }
 }
 
+/* Number the instances of each host, beginning with the one that would stay longest. In a
+ * large app, the order of the list stands for that. */
+static void
+count_crowds(const struct mu_app *app, struct selection_item *items, size_t count)
+{
+    bool is_sorted = count <= SORTED_MAX;
+    if (is_sorted) {
+        qsort(items, count, sizeof(*items),
+              app->kill_oldest_first ? compare_oldest : compare_youngest);
+    }
+    struct mu_map latest = {0}; /* host -> struct selection_item */
+    for (size_t i = 0; i < count; i++) {
+        struct selection_item *item = &items[is_sorted ? count - 1 - i : i];
+        const struct selection_item *before = mu_map_put(&latest, item->host, item);
+        item->crowd = before != NULL ? before->crowd + 1 : 0;
+    }
+    mu_map_release(&latest);
+}
+
 size_t selection_pick(const struct mu_app *app,
                       struct selection_item *items,
                       size_t count,
@@ -243,11 +270,16 @@ size_t selection_pick(const struct mu_app *app,
     size_t listed = 0;
     for (size_t i = 0; i < count; i++) {
         listed += items[i].listed;
+        items[i].crowd = 0;
+        items[i].keeps_spread = app->keeps_spread;
     }
     size_t victims = count > keep ? count - keep : 0;
     /* Users asked for the listed instances to be killed, even if fewer victims would be
      * enough. */
     victims = victims > listed ? victims : listed;
+    if (victims < count && (app->keeps_spread || count <= SORTED_MAX)) {
+        count_crowds(app, items, count);
+    }
     /* Without groups, only the order of the victims matters. */
     size_t sorted = has_group_by(app) ? count : victims;
     find_first(items, count, sorted, app->kill_oldest_first);

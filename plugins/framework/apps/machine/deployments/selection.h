@@ -5,7 +5,10 @@
  * suitable, the instance with the lowest rank is killed first. If the ranks are equal,
  * the app's killSelection decides whether the youngest or the oldest instance is killed
  * first. In the private network, instances with volumes go from the highest number down
- * instead, so that the names of the others have no gap. */
+ * instead, so that the names of the others have no gap.
+ *
+ * With keepSpread, the host with the most instances comes before the age. Without it, the
+ * host decides only between instances that were launched together. */
 #ifndef MU_APPS_MACHINE_DEPLOYMENTS_SELECTION_H
 #define MU_APPS_MACHINE_DEPLOYMENTS_SELECTION_H
 
@@ -21,7 +24,10 @@ struct selection_item {
     int64_t started_ms, staged_ms;
     const char *host;
     const struct mu_pairs *attributes;
-    size_t number; /* set by selection_pick() */
+    /* Set by selection_pick(). crowd: the instances on its host that would outlast it. */
+    size_t number;
+    uint32_t crowd;
+    bool keeps_spread;
 };
 
 /* The rank of a task by its state, from low to high: unreachable, staging, starting,

@@ -18,6 +18,8 @@ struct demand {
     uint64_t declines;   /* offers declined since the last REVIVE */
     uint64_t offered_ms; /* mono time of the last offer; 0: none */
     struct sched_timer timer;
+    /* When apps that have passed over offers ask for them again: spread.h. */
+    struct sched_timer spread_timer;
 };
 
 /* The scheduler is about to answer a round of offers. If it needs no further offers, send

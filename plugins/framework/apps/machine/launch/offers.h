@@ -28,6 +28,7 @@ struct sched_offers {
     size_t in_round;     /* the first offers form the open round; 0: none is open */
     size_t answered;     /* the first offers of the round are used or declined */
     struct round *round; /* while instances are being placed */
+    uint64_t passes;     /* the number of the current pass over the offers, from 1 */
     int64_t work_left;   /* in this step, in units of about 10 ns */
     /* The round has planned or changed homes (homes/homes.h). It must end in this step,
      * because a home must not change between that decision and its commit. */

@@ -1,6 +1,6 @@
 /* All offers of a round are matched together, in several passes. In each pass an offer
- * takes at most one instance of each waiting app, so that the instances spread over the
- * agents. Apps that need the same resources wait in one list, called a need
+ * takes at most one instance of each waiting app, unless the app prefers emptier hosts
+ * (launch/spread.h). Apps that need the same resources wait in one list, called a need
  * (launch/needs.h). If the first app of a need does not fit into an offer, no other app
  * of that need fits. */
 #include "machine/launch/placement.h"
@@ -32,6 +32,7 @@
 #include "machine/launch/offers.h"
 #include "machine/launch/queue.h"
 #include "machine/launch/residents.h"
+#include "machine/launch/spread.h"
 #include "machine/machine.h"
 #include "machine/moves/moves.h"
 #include "machine/orphans/wait.h"
@@ -60,6 +61,7 @@ struct candidate { /* apps with the same needs */
         size_t count, cap;
     } placed;        /* where the app's instances are; only for an app with constraints */
     bool has_placed; /* `placed` borrows from tasks, so it is valid only in one step */
+    struct spread_need spread;
 };
 
 /* An instance that was placed. */
@@ -81,7 +83,10 @@ struct round {
     } uses;
     size_t next_cell;  /* of the current pass */
     bool has_progress; /* in the current pass */
+    struct spread_round spread;
 };
+
+enum attempt { ATTEMPT_PLACED, ATTEMPT_REFUSED, ATTEMPT_PASSED_OVER };
 
 static struct launch_entry *next_in_line(const struct need *n)
 {
@@ -102,17 +107,6 @@ static void find_homes(const struct scheduler *s, struct candidate *c, const cha
     }
 }
 
-/* Does a constraint of the app depend on where its other instances are? */
-static bool counts_places(const struct mu_app *app)
-{
-    bool yes = false;
-    for (size_t i = 0; i < app->constraint_count; i++) {
-        uint32_t op = app->constraints[i].op;
-        yes = yes || (op != MU_OP_LIKE && op != MU_OP_UNLIKE && op != MU_OP_IS);
-    }
-    return yes && !app->every_host;
-}
-
 /* Collect the instances that the app's constraints are evaluated against. These instances
  * run the current configuration, have not ended, are not inactive, and need not leave
  * their agents. */
@@ -122,7 +116,7 @@ static void find_placed(const struct scheduler *s, struct candidate *c)
     const struct sched_app *a = mu_container_of(entry, const struct sched_app, launch);
     MU_VEC_CLEAR(&c->placed);
     c->has_placed = true;
-    if (!counts_places(entry->def)) {
+    if (!room_depends_on_others(entry->def)) {
         return;
     }
     if (entry->def->disk_count > 0) {
@@ -146,6 +140,7 @@ struct round *placement_begin(struct scheduler *s)
 {
     struct round *r = MU_NEW(struct round);
     r->s = s;
+    s->offers.passes++;
     mu_omap_foreach (e, &s->needs) {
         struct candidate c = {.need = e->value};
         /* A need is normally freed when its last app leaves. Hold the need, because the
@@ -344,7 +339,7 @@ static void place_instance(struct round *r,
                                .operation = describe(s, e, &place, &m->resources)};
     MU_VEC_PUSH(&o->launch->items, item);
     /* For a resident app, try_place() counts the homes instead of the tasks. */
-    if (counts_places(t->def) && home == NULL) {
+    if (room_depends_on_others(t->def) && home == NULL) {
         struct constraint_place where = {t->host->name, &t->host->attributes};
         MU_VEC_PUSH(&c->placed, where);
     }
@@ -411,13 +406,32 @@ static bool match_lenders(const struct scheduler *s,
            match_borrowing(in, m);
 }
 
-/* Try to place an instance of the first app in the need's list. Returns true on
- * success. */
-static bool try_place(struct round *r, size_t offer, size_t candidate)
+static bool prefers_other_host(struct round *r,
+                               struct candidate *c,
+                               struct sched_app *a,
+                               size_t offer,
+                               const struct match_request *in)
+{
+    const struct launch_entry *e = &a->launch;
+    const struct sched_offer *o = &r->s->offers.v[offer];
+    bool is_chosen = e->def->every_host || e->def->borrows.count > 0 || is_target(e, o) ||
+                     ahead_is_prepared(r->s, a, &o->offer.agent_id);
+    return !is_chosen && !e->only_checks_room &&
+           spread_passes_over(r->s, &r->spread, &c->spread, a, offer, in);
+}
+
+struct compared {
+    struct match_result match;
+    enum resident_answer answer;
+    struct sched_home *home;
+};
+
+/* Compare the offer with the first app in the need's list. Returns false if the app
+ * passes over the offer. */
+static bool
+compare_offer(struct round *r, size_t offer, struct candidate *c, struct compared *out)
 {
     struct sched_offer *o = &r->s->offers.v[offer];
-    struct candidate *c = &r->candidates.v[candidate];
-    struct cell *cell = &r->cells[offer * r->candidates.count + candidate];
     struct launch_entry *e = next_in_line(c->need);
     struct sched_app *a = mu_container_of(e, struct sched_app, launch);
     prepare_match(r->s, c);
@@ -433,32 +447,56 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
         .agent_id = o->offer.agent_id.s,
         .network = r->s->cfg.network,
     };
-    struct match_result m = {0};
-    struct sched_home *home = NULL;
-    enum resident_answer answer = RESIDENT_REFUSED;
-    if (!match_master(e->def, r->s->master_lacks, &m) || !match_lenders(r->s, &in, &m)) {
+    struct match_result *m = &out->match;
+    if (!match_master(e->def, r->s->master_lacks, m) || !match_lenders(r->s, &in, m)) {
         /* m has the reason. */
     } else if (plug_images_are_pending(e->def)) {
-        refuse_pending(r->s, &in, &m);
+        refuse_pending(r->s, &in, m);
     } else if (e->def->disk_count > 0) {
-        answer = resident_match(r->s, a, o, &in, &m, &home);
+        out->answer = resident_match(r->s, a, o, &in, m, &out->home);
+        if (out->answer == RESIDENT_HOMELESS) {
+            if (prefers_other_host(r, c, a, offer, &in)) {
+                return false;
+            }
+            out->answer = resident_make_new(r->s, a, o, &in, m);
+        }
         /* Collect the app's homes again. Either the app has a new home, or take_home()
          * has replaced the host name of a home. In the second case, c->placed still
          * points to the old name, which has been freed. */
-        if (answer != RESIDENT_REFUSED && e->def->constraint_count > 0) {
+        if (out->answer != RESIDENT_REFUSED && e->def->constraint_count > 0) {
             find_homes(r->s, c, a->id);
         }
     } else if (!roles_may_use(r->s, c->need->role, roles_of_offer(r->s, &o->offer))) {
         /* The master also offers this agent for the app's role. Leave the text empty, so
          * that users still see why that offer was refused. */
-        m = (struct match_result){.reason = MATCH_ROLE};
+        *m = (struct match_result){.reason = MATCH_ROLE};
     } else if (wants_other_host(a, o)) {
-        m = (struct match_result){.reason = MATCH_CONSTRAINT};
+        *m = (struct match_result){.reason = MATCH_CONSTRAINT};
     } else if (orphans_hold_volumes(r->s, e->def)) {
-        m = (struct match_result){.reason = MATCH_RESERVATION};
+        *m = (struct match_result){.reason = MATCH_RESERVATION};
+    } else if (prefers_other_host(r, c, a, offer, &in)) {
+        return false;
     } else {
-        match_offer(&in, &r->s->prng, &m);
+        match_offer(&in, &r->s->prng, m);
     }
+    return true;
+}
+
+/* Try to place an instance of the first app in the need's list. */
+static enum attempt try_place(struct round *r, size_t offer, size_t candidate)
+{
+    struct sched_offer *o = &r->s->offers.v[offer];
+    struct candidate *c = &r->candidates.v[candidate];
+    struct cell *cell = &r->cells[offer * r->candidates.count + candidate];
+    struct launch_entry *e = next_in_line(c->need);
+    struct sched_app *a = mu_container_of(e, struct sched_app, launch);
+    struct compared result = {.answer = RESIDENT_REFUSED};
+    if (!compare_offer(r, offer, c, &result)) {
+        return ATTEMPT_PASSED_OVER;
+    }
+    struct match_result m = result.match;
+    struct sched_home *home = result.home;
+    enum resident_answer answer = result.answer;
     r->s->offers.has_homes = r->s->offers.has_homes || answer != RESIDENT_REFUSED;
     slots_note_offer(a, o->offer.agent_id.s, &m);
     bool matched = m.matched;
@@ -491,7 +529,12 @@ static bool try_place(struct round *r, size_t offer, size_t candidate)
         note_refusal(r->s, c->need, o, &m);
     }
     match_result_release(&m);
-    return matched;
+    if (!matched) {
+        r->has_progress = spread_on_refused(r->s, &c->spread, offer) || r->has_progress;
+        return ATTEMPT_REFUSED;
+    }
+    spread_on_placed(r->s, &c->spread, a, offer);
+    return ATTEMPT_PLACED;
 }
 
 /* Place one instance of each app of the need, for as long as the instances fit into the
@@ -512,10 +555,17 @@ static bool try_all(struct round *r, size_t offer, size_t candidate)
             continue;
         }
         size_t taken = o->launch != NULL ? o->launch->items.count : 0;
-        if (taken >= r->s->cfg.max_tasks_per_offer || !try_place(r, offer, candidate)) {
+        enum attempt attempt = taken < r->s->cfg.max_tasks_per_offer
+                                   ? try_place(r, offer, candidate)
+                                   : ATTEMPT_REFUSED;
+        if (attempt == ATTEMPT_REFUSED) {
             break;
         }
-        progress = true;
+        if (attempt == ATTEMPT_PASSED_OVER) {
+            mu_list_remove(&e->in_need);
+            mu_list_append(&n->apps, &e->in_need);
+        }
+        progress = progress || attempt == ATTEMPT_PLACED;
     }
     return progress;
 }
@@ -563,10 +613,12 @@ void placement_end(struct round *r)
                 needs_refuse(c->need, reason - 1u, r->s->now.wall_ms);
             }
         }
+        spread_end_need(r->s, &c->spread, c->need);
         needs_release(r->s, c->need);
         MU_VEC_RELEASE(&c->placed);
     }
     MU_VEC_RELEASE(&r->candidates);
+    spread_end_round(&r->spread);
     free(r->cells);
     free(r);
 }
@@ -587,6 +639,7 @@ bool placement_continue(struct round *r)
         size_t at = r->next_cell++;
         r->has_progress = try_all(r, at / needs, at % needs) || r->has_progress;
         if (r->next_cell == cells && r->has_progress) {
+            all->passes++;
             r->next_cell = 0;
             r->has_progress = false;
         }

@@ -17,6 +17,8 @@
 #include "machine/tasks/tasks.h"
 #include "machine/timers.h"
 
+#define FAILED_STARTS_KEPT 16u
+
 bool queue_is_delayed(const struct scheduler *s, const struct sched_app *a)
 {
     return backoff_left(&a->launch.backoff, s->now.mono_ms) > 0;
@@ -33,6 +35,7 @@ static void place(struct scheduler *s, struct sched_app *a)
     needs_leave(s, e);
     e->is_ready = false;
     if (e->want == 0) {
+        e->spread = (struct launch_spread){0};
         (void)mu_omap_remove(&s->queue.waiting, a->id);
         timer_set(s, &e->timer, MU_NEVER_MS);
         return;
@@ -65,6 +68,7 @@ static void set_def(struct launch_entry *e, const struct mu_app *def)
 
 static void unrecord(struct scheduler *s, struct sched_app *a)
 {
+    mu_strings_release(&a->launch.failed_starts);
     if (a->launch.is_recorded) {
         a->launch.is_recorded = false;
         store_delay(s, a->id);
@@ -153,6 +157,12 @@ void queue_failed(struct scheduler *s, struct sched_app *a, const struct sched_t
      * time. */
     if (t->running_ms == 0) {
         backoff_advance(&e->backoff, s->now.mono_ms);
+    }
+    bool is_at_start =
+        t->running_ms == 0 || s->now.mono_ms - t->running_ms < SCHED_SETTLE_MS;
+    if (is_at_start && a->tally.n[t->is_old][CLASS_UP] > 0 &&
+        e->failed_starts.count < FAILED_STARTS_KEPT) {
+        mu_strings_add(&e->failed_starts, t->agent->id.s);
     }
     backoff_fail(&e->backoff, params, s->now.mono_ms);
     e->failed_ms = s->now.mono_ms;

@@ -20,6 +20,15 @@ struct launch_model {
     bool enforces_role;
 };
 
+/* What spread.h knows about an app while it wants instances. */
+struct launch_spread {
+    uint64_t wait_ends_ms; /* monotonic; 0: the app has not begun to wait */
+    /* Two answers, each valid in one pass (sched_offers.passes). Hosts with passed_level
+     * instances or more get none. Hosts with up to allowed_level get `allowed` more. */
+    uint64_t passed_in, allowed_in;
+    uint32_t passed_level, allowed_level, allowed;
+};
+
 /* An app's place in the launch queue: how many instances it still wants, and why they are
  * not launched yet. */
 struct launch_entry {
@@ -33,6 +42,10 @@ struct launch_entry {
     struct backoff backoff;
     uint64_t failed_ms;     /* mono time of the last failure that counted; 0: none */
     int64_t failed_wall_ms; /* wall time of that failure */
+    /* The agents of the failures behind `backoff` at which an instance has ended at its
+     * start, although another one was up. */
+    struct mu_strings failed_starts;
+    struct launch_spread spread;
     /* The registry has a record of the delay, or will get one. */
     bool is_recorded;
     /* The record of the delay, as loaded from the registry. queue_restore() uses and

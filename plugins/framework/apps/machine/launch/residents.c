@@ -136,11 +136,11 @@ void resident_serve_switched(struct scheduler *s, struct sched_offer *o)
     }
 }
 
-static enum resident_answer make_new(struct scheduler *s,
-                                     const struct sched_app *a,
-                                     struct sched_offer *o,
-                                     const struct match_request *in,
-                                     struct match_result *out)
+enum resident_answer resident_make_new(struct scheduler *s,
+                                       const struct sched_app *a,
+                                       struct sched_offer *o,
+                                       const struct match_request *in,
+                                       struct match_result *out)
 {
     const char *role = roles_of_app(s, in->app);
     if (strcmp(role, roles_of_offer(s, &o->offer)) != 0) {
@@ -236,5 +236,5 @@ enum resident_answer resident_match(struct scheduler *s,
         out->reason = MATCH_RESERVATION;
         return RESIDENT_REFUSED;
     }
-    return make_new(s, a, o, in, out);
+    return RESIDENT_HOMELESS;
 }

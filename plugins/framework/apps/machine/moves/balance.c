@@ -353,6 +353,51 @@ static bool run_pass(struct balancer *p)
     return has_moved;
 }
 
+/* One host has all instances of an app, which begin at `first`. Move one to the emptiest
+ * other host. */
+static bool part_instances(struct balancer *p, size_t first)
+{
+    const struct balance_instance *one = &p->b->instances[first];
+    struct bin *from = &p->bins[one->to];
+    struct choice c = {.instance = first};
+    struct places others = {0};
+    find_others(p, first, &others);
+    for (size_t i = 0; i < p->open_count && c.to == NULL && p->work < WORK_MAX; i++) {
+        struct bin *to = p->order[i];
+        if (to != from && fits_into(p, one->def, to, &to->host->free, &others, NULL)) {
+            c.to = to;
+        }
+    }
+    MU_VEC_RELEASE(&others);
+    p->b->is_partial =
+        p->work >= WORK_MAX || (c.to != NULL && p->b->move_count == BALANCE_MOVES_MAX);
+    if (c.to == NULL || p->b->is_partial) {
+        return false;
+    }
+    make_move(p, from, &c);
+    return true;
+}
+
+/* Give each app a second host, whatever the loads are. Returns true if an instance has
+ * moved. */
+static bool part_apps(struct balancer *p)
+{
+    const struct balance_instance *all = p->b->instances;
+    size_t count = p->b->instance_count, end;
+    bool has_moved = false;
+    for (size_t first = 0; first < count && !p->b->is_partial; first = end) {
+        bool is_together = p->b->hosts[all[first].to].is_open;
+        for (end = first + 1; end < count && all[end].def == all[first].def; end++) {
+            is_together = is_together && all[end].to == all[first].to;
+        }
+        if (is_together && end > first + 1 && part_instances(p, first)) {
+            has_moved = true;
+        }
+    }
+    p->work += count;
+    return has_moved;
+}
+
 static void fill_bin(struct bin *h, struct balance_host *host, size_t index)
 {
     static const char *const names[KINDS] = {"cpus", "mem"};
@@ -384,7 +429,7 @@ void balance_plan(struct balance *b)
     b->is_partial = false;
     qsort(p.order, p.open_count, sizeof(*p.order), by_load);
     /* A move may make room for an instance of a host that was stuck. */
-    while (run_pass(&p)) {
+    while (part_apps(&p) || run_pass(&p)) {
     }
     for (size_t i = 0; i < b->host_count; i++) {
         MU_VEC_RELEASE(&p.bins[i].instances);

@@ -3,7 +3,10 @@
  * The load of a host is the share of its CPUs or of its memory that tasks have reserved,
  * whichever is larger. The planner relieves the fullest host first, with the move that
  * helps most. Each move lowers the higher load of its two hosts, so the planning ends. It
- * ends where no move is worth making, so a second plan is empty. */
+ * ends where no move is worth making, so a second plan is empty.
+ *
+ * Before that, an app whose instances share one host gets a second host. No later move
+ * gathers them again. */
 #ifndef MU_APPS_MACHINE_MOVES_BALANCE_H
 #define MU_APPS_MACHINE_MOVES_BALANCE_H
 

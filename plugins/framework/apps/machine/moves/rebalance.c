@@ -18,8 +18,7 @@
 #define ROOM_WAIT_MS 60000u   /* until the successor is launched */
 #define START_WAIT_MS 600000u /* until it is up; this includes the pull of its image */
 
-/* Are exactly the wanted instances there, all up and all of the current version? */
-static bool is_steady(const struct sched_app *a)
+bool rebalance_is_steady(const struct sched_app *a)
 {
     return a != NULL && a->def != NULL && a->deployment == NULL && a->launch.want == 0 &&
            a->tally.n[0][CLASS_UP] == a->def->instances &&
@@ -148,7 +147,7 @@ int rebalance_begin(struct scheduler *s,
     rc = s->cfg.query_master(s->cfg.explain_arg, MU_Q_AGENTS, NULL, gather_host, &g);
     mu_omap_foreach (e, &s->with_tasks) {
         const struct sched_app *a = e->value;
-        if (is_steady(a) && balance_may_move(a->def)) {
+        if (rebalance_is_steady(a) && balance_may_move(a->def)) {
             gather_app(&g, a);
         }
     }
@@ -289,7 +288,7 @@ static void begin_move(struct scheduler *s, struct planned_move *m)
     struct sched_app *a = app_get(s, m->row.app_id);
     struct sched_task *old = live_task(s, m->row.task_id);
     char *why = find_hindrance(s, m);
-    if (why == NULL && (old == NULL || !is_steady(a))) {
+    if (why == NULL && (old == NULL || !rebalance_is_steady(a))) {
         why = mu_xstrdup(old == NULL ? "the instance has ended"
                                      : "not all instances of the app are up");
     }

@@ -15,6 +15,7 @@
 
 #include "machine/timers.h"
 
+struct sched_app;
 struct scheduler;
 
 struct planned_move {
@@ -42,5 +43,7 @@ int rebalance_begin(struct scheduler *s,
 void rebalance_settle(struct scheduler *s);
 /* No launch entry may refer to a move. */
 void rebalance_clear(struct scheduler *s);
+/* Are exactly the wanted instances there, all up and all of the current version? */
+bool rebalance_is_steady(const struct sched_app *a);
 
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "domain/texts.h"
 #include "machine/apps/apps.h"
 #include "machine/machine.h"
@@ -72,7 +73,60 @@ void agents_remove_task(struct scheduler *s, struct sched_task *t)
         free(h);
     }
     (void)mu_map_remove(&s->agents, a->id.s);
+    MU_ASSERT(a->shares.count == 0);
+    MU_VEC_RELEASE(&a->shares);
     free(a);
+}
+
+/* Returns false if the app has no share. Then *out_at is the place for it. */
+static bool
+find_share(const struct sched_agent *a, const struct sched_app *app, size_t *out_at)
+{
+    size_t low = 0, high = a->shares.count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if ((uintptr_t)a->shares.v[middle].app < (uintptr_t)app) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    *out_at = low;
+    return low < a->shares.count && a->shares.v[low].app == app;
+}
+
+void agents_count_task(const struct sched_task *t, bool is_added)
+{
+    if (t->counted_leaving || t->counted_class == CLASS_KILLING ||
+        t->counted_class == CLASS_INACTIVE) {
+        return;
+    }
+    struct sched_agent *a = t->agent;
+    size_t at;
+    if (!find_share(a, t->app, &at)) {
+        const struct agent_share empty = {.app = t->app};
+        MU_VEC_INSERT(&a->shares, at, empty);
+    }
+    uint32_t *n = a->shares.v[at].n;
+    if (is_added) {
+        n[t->counted_old]++;
+        return;
+    }
+    MU_ASSERT(n[t->counted_old] > 0);
+    n[t->counted_old]--;
+    if (n[0] + n[1] == 0) {
+        MU_VEC_REMOVE(&a->shares, at);
+    }
+}
+
+struct agent_share agents_share(const struct scheduler *s,
+                                const struct mu_agent_id *id,
+                                const struct sched_app *app)
+{
+    const struct sched_agent *a = agents_get(s, id);
+    size_t at;
+    return a != NULL && find_share(a, app, &at) ? a->shares.v[at]
+                                                : (struct agent_share){.app = app};
 }
 
 static bool is_bound_to_agent(const struct sched_task *t)

@@ -6,8 +6,10 @@
 #include <muster/task.h>
 
 #include "base/list.h"
+#include "base/vec.h"
 
 struct scheduler;
+struct sched_app;
 struct sched_task;
 
 /* The host of an agent, as it was when a task was placed there. It never changes. */
@@ -18,6 +20,13 @@ struct sched_host {
     struct sched_host *older; /* NULL: none */
 };
 
+/* The instances of one app on one agent, without those that are being killed, must leave
+ * or have a replacement. */
+struct agent_share {
+    const struct sched_app *app;
+    uint32_t n[2]; /* 0: of the wanted configuration; 1: outdated */
+};
+
 struct sched_agent {
     struct mu_agent_id id;
     uint32_t state;       /* enum mu_host_state, as last reported */
@@ -25,6 +34,8 @@ struct sched_agent {
     /* Newest first. An agent has several entries if it has registered again with other
      * attributes. */
     struct sched_host *hosts;
+    MU_VEC(struct agent_share)
+    shares; /* sorted by the address of the app; none is empty */
 };
 
 /* NULL: the agent has no tasks. */
@@ -37,6 +48,11 @@ void agents_add_task(struct scheduler *s,
                      const char *ip,
                      const struct mu_pairs *attributes);
 void agents_remove_task(struct scheduler *s, struct sched_task *t);
+/* Add t to its share as the tally has counted it, or take it out. */
+void agents_count_task(const struct sched_task *t, bool is_added);
+struct agent_share agents_share(const struct scheduler *s,
+                                const struct mu_agent_id *id,
+                                const struct sched_app *app);
 
 /* A task with persistent volumes leaves its agent after the tasks that can move. Their
  * replacements may need it to start, and it stays down until the agent takes tasks. */

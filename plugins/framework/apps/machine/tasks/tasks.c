@@ -101,6 +101,7 @@ static void uncount(struct scheduler *s, struct sched_task *t)
     s->leaving.tasks -= t->counted_leaving;
     s->unsure_count -= t->counted_class == CLASS_UNSURE;
     t->is_counted = false;
+    agents_count_task(t, false);
 }
 
 static void set_unheard(struct scheduler *s, struct sched_task *t, bool unheard)
@@ -199,6 +200,7 @@ static void recount(struct scheduler *s, struct sched_task *t)
     s->leaving.tasks += t->counted_leaving;
     s->unsure_count += t->counted_class == CLASS_UNSURE;
     replacement_counts_update(t);
+    agents_count_task(t, true);
 }
 
 /* ---- time ---- */

@@ -1,0 +1,75 @@
+/* See advice.h. */
+#include "advice.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "base/alloc.h"
+#include "common/problem_keys.h"
+#include "machine/moves/crowding.h"
+
+enum { CROWDED_APPS_MAX = 5 };
+
+struct adviser {
+    const struct mu_host *host;
+    const struct mu_problem_reader *reader;
+    size_t count;
+};
+
+static void give_advice(const struct adviser *a, const char *text)
+{
+    a->reader->tell(a->reader->arg,
+                    &(struct mu_finding){.key = PLUG_KEY_ADVICE "one-host", .text = text},
+                    NULL);
+}
+
+/* The caller frees the text. NULL: this cluster lacks the command. */
+static char *remedy_text(const struct adviser *a, const struct crowded_app *app)
+{
+    void *unused;
+    switch (app->remedy) {
+    case CROWDING_REBALANCE:
+        return mu_xstrdup("'muster rebalance' spreads them");
+    case CROWDING_RESTART:
+        return mu_xasprintf("'muster app restart %s' spreads them", app->def->id + 1);
+    case CROWDING_MOVE_VOLUME:
+        return a->host->find_interface(a->host, "backups", &unused) == NULL
+                   ? NULL
+                   : mu_xasprintf("'muster volume move VOLUME --to=%s' moves one, and "
+                                  "'muster volume list' names its volume",
+                                  app->other_host);
+    case CROWDING_STAYS:
+        break;
+    }
+    return NULL;
+}
+
+static void on_crowded(void *arg, const struct crowded_app *app)
+{
+    struct adviser *a = arg;
+    mu_auto_free char *remedy = remedy_text(a, app);
+    if (remedy == NULL ||
+        !a->host->may(a->host, a->reader->principal, MU_ACTION_VIEW_APPS, app->def->id)) {
+        return;
+    }
+    if (++a->count <= CROWDED_APPS_MAX) {
+        mu_auto_free char *text = mu_xasprintf(
+            "all %" PRIu32
+            " instances of %s run on %s, so the app is down if that host fails. %s",
+            app->def->instances, app->def->id, app->host, remedy);
+        give_advice(a, text);
+    }
+}
+
+void apps_advice_tell(const struct scheduler *s,
+                      const struct mu_host *host,
+                      const struct mu_problem_reader *reader)
+{
+    struct adviser a = {host, reader, 0};
+    if (!reader->is_survey) {
+        crowding_each(s, on_crowded, &a);
+    }
+    if (a.count > CROWDED_APPS_MAX) {
+        give_advice(&a, "more apps have all their instances on one host");
+    }
+}
