@@ -391,7 +391,7 @@ void waiting_put_launch(const struct scheduler *s,
     } else if ((may_name_others(s) && holdups_put_quota(s, a->launch.def, now_ms, out)) ||
                put_tie(s, a, out)) {
         return;
-    } else if (spread_is_waiting(a, now_ms)) {
+    } else if (a->launch.spread.passed_in > 0 && spread_is_waiting(a, now_ms)) {
         (void)mu_buf_puts(out, "the launch waits up to 1 s for an offer of a host with "
                                "fewer instances of the app");
     } else if (slots_find_vacant(a) != NULL) {

@@ -550,6 +550,7 @@ static bool try_all(struct round *r, size_t offer, size_t candidate)
         /* The offer may still suit the other apps of the need. */
         if (ahead_refuses(r->s, mu_container_of(e, struct sched_app, launch),
                           &o->offer.agent_id)) {
+            spread_begin_wait(r->s, e);
             mu_list_remove(&e->in_need);
             mu_list_append(&n->apps, &e->in_need);
             continue;

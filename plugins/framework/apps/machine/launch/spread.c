@@ -18,6 +18,7 @@
 #define ASK_AGAIN_MS 50u
 /* After this many failed starts, the hosts where they have failed are not preferred. */
 #define FAILED_STARTS_MAX 3u
+#define LARGE_LAUNCH 100u /* instances */
 /* See sched_offers.work_left. */
 #define WORK_PER_COUNT 8
 #define WORK_PER_ESTIMATE 500
@@ -255,8 +256,8 @@ void spread_on_placed(struct scheduler *s,
                       struct sched_app *a,
                       size_t offer)
 {
-    /* A wait that has run out is not repeated for each further instance. */
-    if (may_wait(a, s->now.mono_ms)) {
+    /* A large launch takes longer than one wait, so its progress renews the wait. */
+    if (a->launch.want >= LARGE_LAUNCH && may_wait(a, s->now.mono_ms)) {
         a->launch.spread.wait_ends_ms = 0;
     }
     if (need->of_offer != NULL) {
@@ -284,9 +285,7 @@ void spread_end_need(struct scheduler *s, struct spread_need *need, const struct
         if (e->spread.passed_in != s->offers.passes) {
             continue;
         }
-        if (e->spread.wait_ends_ms == 0) {
-            e->spread.wait_ends_ms = later_ms(s->now.mono_ms, SPREAD_WAIT_MS);
-        }
+        spread_begin_wait(s, e);
         if (!mu_heap_has(&s->demand.spread_timer.node)) {
             timer_set(s, &s->demand.spread_timer, later_ms(s->now.mono_ms, ASK_AGAIN_MS));
         }
@@ -296,6 +295,13 @@ void spread_end_need(struct scheduler *s, struct spread_need *need, const struct
 void spread_end_round(struct spread_round *round)
 {
     free(round->sample);
+}
+
+void spread_begin_wait(const struct scheduler *s, struct launch_entry *e)
+{
+    if (e->spread.wait_ends_ms == 0) {
+        e->spread.wait_ends_ms = later_ms(s->now.mono_ms, SPREAD_WAIT_MS);
+    }
 }
 
 bool spread_is_waiting(const struct sched_app *a, uint64_t now_ms)

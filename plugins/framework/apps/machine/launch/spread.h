@@ -14,10 +14,12 @@
 #include "launch/matcher.h"
 #include "machine/hosts/room.h"
 
+struct launch_entry;
 struct need;
 struct sched_app;
 
-#define SPREAD_WAIT_MS 1000u
+/* An instance that has room starts within a second (tests/sim/waiting.c). */
+#define SPREAD_WAIT_MS 700u
 
 /* Both structs live for one round of offers, and begin zeroed. */
 struct spread_round {
@@ -51,6 +53,8 @@ bool spread_on_refused(struct scheduler *s, struct spread_need *need, size_t off
  */
 void spread_end_need(struct scheduler *s, struct spread_need *need, const struct need *n);
 void spread_end_round(struct spread_round *round);
+/* The wait for a prepared agent (deployments/ahead.h) counts towards the same limit. */
+void spread_begin_wait(const struct scheduler *s, struct launch_entry *e);
 bool spread_is_waiting(const struct sched_app *a, uint64_t now_ms);
 
 #endif
