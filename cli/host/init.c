@@ -324,13 +324,14 @@ static void name_absent_agents(const struct cli_local *h)
             continue;
         }
         if (is_first) {
-            cli_hint(
-                h->s,
-                "These agents are not connected. An agent from before 'muster init' "
-                "has no password, and must join. Its tasks keep running, but the "
-                "master replaces them after %s. Run this here now, and the printed "
-                "commands there:",
-                cli_local_flag(h, CLI_MASTER, "agent_reregister_timeout", "10 minutes"));
+            cli_hint(h->s,
+                     "These agents are not connected. An agent from before 'muster init' "
+                     "has no password, and must join. Its tasks keep running, but the "
+                     "master replaces them after %s. Run this here now, and the printed "
+                     "commands there:",
+                     cli_local_flag(h, CLI_MASTER, "agent_reregister_timeout",
+                                    "10 minutes, or within 75 seconds once half of the "
+                                    "agents are connected"));
         }
         is_first = false;
         cli_hint(h->s, "  muster agent token %s", host);

@@ -334,18 +334,21 @@ static const struct option option_table[] = {
                        "Display name of the cluster."}},
     {MASTERS,
      {"agent_ping_timeout", MU_FLAG_DURATION, 0, "15secs", NULL,
-      "Time for an agent to answer a ping: 1secs to 15mins."},
+      "Time for an agent to answer a ping: 1secs to 15mins. If you set this, "
+      "quickFailover has no effect."},
      SECOND,
      15 * MINUTE},
     {MASTERS,
      {"max_agent_ping_timeouts", MU_FLAG_INT, 0, "5", NULL,
-      "Pings in a row that an agent may miss before it is unreachable."},
+      "Pings in a row that an agent may miss before it is unreachable. If you set this, "
+      "quickFailover has no effect."},
      1,
      1000000},
     {MASTERS,
      {"agent_reregister_timeout", MU_FLAG_DURATION, 0, "10mins", NULL,
       "Time for known agents to come back after a failover before they are "
-      "unreachable."},
+      "unreachable. Apps and jobs wait that long only if you set this, or most agents "
+      "are missing."},
      SECOND,
      YEAR},
     {MASTERS,
