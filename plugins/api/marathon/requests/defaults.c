@@ -44,3 +44,9 @@ void mrt_defaults_add(struct mrt_defaults wanted,
         app->keeps_spread = are_possible || (stored != NULL && stored->keeps_spread);
     }
 }
+
+void mrt_defaults_ignore(struct mu_app *copy, const struct mu_app *stored)
+{
+    copy->quick_failover = stored->quick_failover;
+    copy->keeps_spread = stored->keeps_spread;
+}

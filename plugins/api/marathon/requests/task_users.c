@@ -9,6 +9,7 @@
 #include "common/rights/walls.h"
 #include "common/texts.h"
 #include "definitions/changes/codec_differences.h"
+#include "requests/defaults.h"
 
 /* ---- stored versions ---- */
 
@@ -49,6 +50,7 @@ static void on_stored_version(void *arg, const void *row)
     }
     struct mu_app *app = mu_app_clone(s->given);
     complete_like(app, stored);
+    mrt_defaults_ignore(app, stored);
     struct json_t *x = mrt_comparable_create(app), *y = mrt_comparable_create(stored);
     s->is_found = mrt_configuration_equal(x, y);
     mrt_configuration_destroy(x);

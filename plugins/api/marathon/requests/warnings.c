@@ -12,6 +12,7 @@
 #include "common/traffic/protocol.h"
 #include "definitions/codec_warnings.h"
 #include "requests/arguments.h"
+#include "requests/defaults.h"
 
 /* By default, nginx passes on at most 4 KiB of headers. HEADERS_BYTES is for all warnings
  * of an answer, and FRAME_BYTES is what a header adds to the text of a warning. */
@@ -44,6 +45,7 @@ static void compare_with_stored(void *arg, const void *row)
     }
     /* Older versions did not store the order among the kinds of volumes. */
     mu_text_set(&app->volume_order, stored->volume_order);
+    mrt_defaults_ignore(app, stored);
     l->is_stored = mu_app_same_config(app, stored);
     mu_app_unref(app);
 }
