@@ -46,6 +46,7 @@ RESIDENT_POD = {"id": "/journal", "volumes": [{"name": "data", "persistent": {"s
      "volumeMounts": [{"name": "data", "mountPath": "data"}], "endpoints": [{"name": "web", "hostPort": 0, "protocol": ["http"]}]}]}
 EXPOSED = {"id": "/exposed", "cmd": "true", "instances": 0, "portDefinitions": [{"name": "http"}, {}],
            "expose": [{"port": "http", "as": 80, "public": 8000, "host": "shop.example.org", "path": "/api"}, {"port": 1, "protocol": "tcp"}]}
+FAILOVER = [{"id": "/quick", "cmd": "true", "instances": 0, "quickFailover": True, "keepSpread": True}, {"id": "/once", "cmd": "true", "instances": 0, "neverTwice": True}]
 FILED = {"id": "/filed", "cmd": "exec ./start", "cpus": 0.1, "mem": 32, "backoffSeconds": 3600,
          "files": [{"path": "start", "mode": "0755", "text": "#!/bin/sh\n# Grüße, in a text that is too long for a report\nexec sleep 100000\n"}, {"path": "a/b", "base64": "AP8K"}]}
 RECEIVER_PORT = 8099

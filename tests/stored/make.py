@@ -2,12 +2,13 @@
 """Let one version of Muster store data, and keep it as a set for the tests:
 
     tests/stored/make.py MUSTER DIRECTORY [--newer] [--volumes] [--files] [--linux] [--roles] [--shared] [--releases] [--nested] [--expose] [--texts] [--secrets]
-        [--paused] [--before] [--jobs] [--digests] [--watched]
+        [--paused] [--before] [--jobs] [--digests] [--watched] [--failover]
 
 MUSTER is an executable that was built from the commit that DIRECTORY is named after. --newer: also use features that commit 9420823 lacks.
 --volumes: also a pod, persistent volumes and the settings of operators, which commit 5b289aa lacks.
 --digests: with --files, also an app with the digest of its image and with `host` beside the protocol tcp, which commit 22b7807b lacks.
 --watched: with --secrets, also authors, `release.traffic` with evidence, a receiver with a waiting alert, and a mute, which commit 9e3874f1 lacks.
+--failover: with --files, also apps with `quickFailover`, `keepSpread` and `neverTwice`, which commit 4e893318 lacks.
 --paused: with --releases, also a release that has failed and is paused, which commit 4861f558 lacks.
 --jobs: with --files, also jobs with a schedule and a history, and an active run that borrows a volume, which commit ec4d940d lacks.
 --before: with --releases, also a release that waits for its second job, and a version that owes its job, which commit ec4d940d lacks.
@@ -43,7 +44,7 @@ from access import basic  # noqa: E402
 from cluster import Process, wait  # noqa: E402
 from contents import (AGENT_FLAGS, BROKEN, CHECKED, CLOCK, CONFINED, CONFINED_POD, EMPTY_GROUP, EXPOSED, FILED, JOBS, KEYED, LEDGER, MASTER_PORTS, POD, RESIDENT_POD,  # noqa: E402
                       RECEIVER_PORT, SECRETIVE, SECRETS_KEY, SETTINGS, SHOP, SUBSCRIBER, TEAM, TOO_BIG, VAULT, accepted, agents, containers, get, is_up, jobs, pods_and_settings, read,
-                      releases, pinned, shared_volumes, watched)
+                      releases, pinned, shared_volumes, watched, FAILOVER)
 from zookeepers import ZooKeepers  # noqa: E402
 
 HOME = pathlib.Path("/srv/muster")  # in a mount namespace of our own
@@ -98,6 +99,8 @@ def fill(api, newer):
         accepted(api, "POST", "/v2/pods", CONFINED_POD)
     if "--expose" in sys.argv:
         accepted(api, "POST", "/v2/apps", EXPOSED)
+    for app in FAILOVER if "--failover" in sys.argv else ():
+        accepted(api, "POST", "/v2/apps", app)
     if "--texts" in sys.argv:
         accepted(api, "POST", "/v2/apps", FILED)
     if HAS_ROLES:
