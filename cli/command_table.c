@@ -37,6 +37,7 @@
 #include "cli/masters/targets.h"
 #include "cli/people/accounts.h"
 #include "cli/people/clusters.h"
+#include "cli/people/credentials.h"
 #include "cli/people/login.h"
 #include "cli/volumes/backups.h"
 #include "cli/volumes/copy.h"
@@ -496,7 +497,8 @@ static const struct cli_command table[] = {
      .text = "Make sure that the host is switched off. Its instances start on other "
              "hosts, and those with persistent volumes begin with empty volumes. An "
              "instance with backups waits for 'muster volume restore' instead. In a "
-             "terminal, the command asks first. To remove a host that still runs, use "
+             "terminal, the command asks first. The host's credential is revoked. To "
+             "remove a host that still runs, use "
              "'muster node drain --gone'.",
      .options = CLI_BIT(CLI_YES),
      .least = 1,

@@ -122,6 +122,7 @@ cli_sources = files(
     'output/yaml_text.c',
     'people/accounts.c',
     'people/clusters.c',
+    'people/credentials.c',
     'people/login.c',
     'session.c',
     'user_files.c',

@@ -18,6 +18,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/status_line.h"
+#include "cli/people/credentials.h"
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
 #include "cli/volumes/operations.h"
@@ -267,6 +268,8 @@ static int report(struct drain *d, int status)
         }
         if (!cli_has(&s->args, CLI_GONE)) {
             cli_hint(s, "To use it again: muster node undrain %s", d->host);
+        } else {
+            cli_credential_tell_removal(s, d->id, d->host);
         }
     } else if (status == CLI_FAILED && d->is_unknown) {
         cli_error(s, "%s is unreachable, or was removed from the cluster.", d->host);
@@ -398,6 +401,7 @@ static int remove_node(struct cli_session *s, const json_t *node)
                                     "result", "removed"));
     } else if (status == CLI_DONE) {
         cli_say(s, "%s is removed from the cluster.", host);
+        cli_credential_tell_removal(s, id, host);
     }
     return status;
 }

@@ -7,7 +7,8 @@
  *   4. Masters: set an old log aside, get a row in the roster, and store the roster.
  *   5. Delete `joining`, start the services, and wait.
  *
- * A second run repeats all steps, or only the last one if `joining` is gone. */
+ * A second run repeats all steps, or only the last one if `joining` is gone. A member
+ * whose credential the masters refuse uses its new token only for another one. */
 #include "cli/host/join.h"
 
 #include <errno.h>
@@ -28,6 +29,7 @@
 #include "cli/host/local.h"
 #include "cli/host/systemctl.h"
 #include "cli/host/units.h"
+#include "cli/people/credentials.h"
 #include "cli/session.h"
 #include "join/as_owner.h"
 #include "join/authority.h"
@@ -115,6 +117,59 @@ static int sign_all_names(const struct join *j,
     return status;
 }
 
+static int
+post_token(struct join *j, const char *public_key, json_t **out, struct mu_error *err)
+{
+    return cli_join_post(&j->server,
+                         json_pack("{s:s, s:s, s:s*, s:b}", "token", j->token, "key",
+                                   public_key, "claim", j->claim, "identities", true),
+                         out, err);
+}
+
+/* Ask whether the token is good, and whether this member needs it. */
+static bool needs_credential(struct join *j)
+{
+    mu_auto_free char *secret = NULL;
+    json_auto_t *offer = NULL;
+    struct mu_error err;
+    char name[256] = "";
+    bool is_master = cli_local_has(j->h, "ca.key");
+    int status = secure_dir_agent_secret(j->h->secure, &secret, &err);
+    /* The credential of a master admits its agent in any case. */
+    if (status == MU_E_UNSUPPORTED ||
+        (is_master && (status != 0 || !secure_dir_is_own(secret)))) {
+        return false;
+    }
+    (void)gethostname(name, sizeof(name) - 1); /* "" is no host's name */
+    json_t *question = json_pack("{s:s, s:b, s:s, s:s}", "token", j->token, "check", true,
+                                 "secret", status == 0 ? secret : "", "hostname",
+                                 cli_local_flag(j->h, CLI_AGENT, "hostname", name));
+    return cli_join_post(&j->server, question, &offer, &err) == 0 &&
+           json_is_true(json_object_get(offer, "needs_credential")) &&
+           (is_master || !json_is_true(json_object_get(offer, "is_master")));
+}
+
+/* The certificate, the flags and the tasks of the host stay as they are. */
+static int renew_credential(struct join *j, struct mu_error *err)
+{
+    mu_auto_free char *key = NULL;
+    mu_auto_free char *public_key = NULL;
+    json_auto_t *answer = NULL;
+    int status = authority_make_key(&key, &public_key, err);
+    status = status < 0 ? status : join_token_make_claim(&j->claim, err);
+    status = status < 0 ? status : post_token(j, public_key, &answer, err);
+    status = status < 0 ? status
+                        : secure_dir_set_agent_secret(j->h->secure,
+                                                      text_of(answer, "secret"), err);
+    if (status == 0) {
+        cli_hint(
+            j->h->s,
+            "This host has a new credential. If it was removed, its agent also needs a "
+            "new id: stop it, and delete meta/agent.journal in its work_dir.");
+    }
+    return status;
+}
+
 /* Use the token, and store the answer. */
 static int use_token(struct join *j, struct mu_error *err)
 {
@@ -123,11 +178,7 @@ static int use_token(struct join *j, struct mu_error *err)
     mu_auto_free char *public_key = NULL;
     json_auto_t *answer = NULL;
     int status = authority_make_key(&key, &public_key, err);
-    status = status < 0 ? status
-                        : cli_join_post(&j->server,
-                                        json_pack("{s:s, s:s, s:s*}", "token", j->token,
-                                                  "key", public_key, "claim", j->claim),
-                                        &answer, err);
+    status = status < 0 ? status : post_token(j, public_key, &answer, err);
     if (status < 0) {
         return status;
     }
@@ -180,7 +231,11 @@ static int join_by_hand(struct join *j)
     }
     /* The request uses up the token, so check first that the answer can be stored. */
     int status = secure_dir_check(j->h->secure, &err);
-    status = status < 0 ? status : use_token(j, &err);
+    if (status == 0) {
+        status = use_token(j, &err);
+    } else if (needs_credential(j)) {
+        status = renew_credential(j, &err);
+    }
     if (status == MU_E_EXISTS) {
         (void)mu_wrap(&err, status, "the join needs a new token");
     }
@@ -513,7 +568,13 @@ static int join_and_start(struct join *j)
     bool has_entered = j->claim == NULL && cli_local_has(h, "host.pem") &&
                        (!j->is_master || (own != NULL && own->seat != ROSTER_LEAVING &&
                                           cli_local_has(h, "masters/settings")));
-    if (has_entered) {
+    if (has_entered && status == 0 && needs_credential(j)) {
+        status = renew_credential(j, &err);
+        if (status < 0) {
+            return cli_local_report(h->s, status, &err);
+        }
+        check_late_replace(j, own);
+    } else if (has_entered) {
         cli_hint(h->s, "This host has joined already, and needs no token.");
         check_late_replace(j, own);
     } else if (status < 0) {
@@ -532,6 +593,9 @@ static int join_and_start(struct join *j)
     result = result != CLI_DONE ? result : cli_units_start(h, CLI_AGENT, true);
     if (result == CLI_DONE && j->is_master) {
         result = cli_units_wait(h, CLI_MASTER, look_at_masters, j);
+    }
+    if (result == CLI_DONE && j->replaced != NULL) {
+        cli_credential_warn_of_master(h->s, j->replaced);
     }
     if (result != CLI_DONE || say_role(j)) {
         return result;

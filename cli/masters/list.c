@@ -11,6 +11,7 @@
 #include "cli/fields.h"
 #include "cli/host/units.h"
 #include "cli/output/status_line.h"
+#include "cli/people/credentials.h"
 #include "cli/session.h"
 
 json_t *cli_master_peek(const struct cli_local *h, const json_t *row, const char *path)
@@ -244,6 +245,9 @@ static int remove_row(struct cli_session *s, json_t *list, const json_t *row)
                 "and the cluster's keys and passwords in /etc/muster.");
     } else if (status == CLI_TIMED_OUT || status == CLI_UNREACHABLE) {
         cli_error(s, "%s is not removed yet. Repeat the command to go on waiting.", host);
+    }
+    if (status == CLI_DONE) {
+        cli_credential_warn_of_master(s, host);
     }
     json_decref(r.list);
     return status;

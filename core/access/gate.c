@@ -9,6 +9,7 @@
  *      handler then checks the permission for each object.
  *
  * An authenticator (authenticator.h) answers 2 and 4 for its own tokens.
+ * The extension `identities` answers 2 for hosts, which may only act as agents.
  *
  * Two kinds of requests skip these steps: requests of custom executors, and requests that
  * the leading master sends on a channel (see `leader` below). */
@@ -31,6 +32,7 @@
 #include "base/base64.h"
 #include "base/check.h"
 #include "base/vec.h"
+#include "common/rights/identities.h"
 #include "credentials/credentials.h"
 #include "credentials/digest.h"
 #include "http/http_share.h"
@@ -73,6 +75,7 @@ struct access_gate {
     struct throttle *throttle;
     const struct mu_authenticator_calls *people; /* see people_of() */
     void *people_instance;
+    struct plug_identities hosts; /* see hosts_of() */
     MU_VEC(struct form *) forms;
     struct mu_buf principal; /* of the request that is being checked */
     char text[320];
@@ -112,6 +115,9 @@ static bool is_of_people(const char *principal)
 
 static const char *name_in_rules(const char *principal)
 {
+    if (plug_is_host(principal)) {
+        return PLUG_SHARED_NAME;
+    }
     return begins(principal, OF_JWT) ? principal + strlen(OF_JWT) : principal;
 }
 
@@ -130,6 +136,21 @@ static const struct mu_authenticator_calls *people_of(struct access_gate *g)
         g->people = h->find_interface(h, MU_AUTHENTICATOR_INTERFACE, &g->people_instance);
     }
     return g->people;
+}
+
+static const struct plug_identity_calls *hosts_of(struct access_gate *g)
+{
+    if (g->hosts.calls == NULL) {
+        g->hosts = plug_identities_find(g->cfg.host);
+    }
+    return g->hosts.calls;
+}
+
+/* Return why a host's credential, or the shared one, is not valid any more, or NULL. */
+static const char *revocation_of(struct access_gate *g, const char *principal)
+{
+    return hosts_of(g) != NULL ? g->hosts.calls->revocation(g->hosts.instance, principal)
+                               : NULL;
 }
 
 static uint64_t ticket_of(const struct digest *d)
@@ -312,8 +333,8 @@ static int check_token(struct access_gate *g, const char *peer, const struct sen
                        "the token has no principal (claim 'sub')");
     } else if (s->form == SENDER_TOKEN ? check_bearer(g, &t, &is_forged)
                                        : check_session(g, &t, &is_forged)) {
-        bool is_taken =
-            is_of_people(name) || begins(name, OF_JWT) || begins(name, leader);
+        bool is_taken = is_of_people(name) || plug_is_host(name) ||
+                        begins(name, OF_JWT) || begins(name, leader);
         (void)mu_buf_printf(&g->principal, "%s%s", is_taken ? OF_JWT : "", name);
         status = 0;
     } else {
@@ -412,6 +433,30 @@ identify(struct access_gate *g, const struct mu_http_request *r, const struct se
     return 401;
 }
 
+/* Returns whether the sender has a host's secret, and fills g->principal. As with tokens,
+ * a right one never waits. */
+static bool is_from_host(struct access_gate *g, const struct sender *s)
+{
+    if (s->form != SENDER_PASSWORD || strcmp(s->text.data, PLUG_SHARED_NAME) != 0 ||
+        hosts_of(g) == NULL) {
+        return false;
+    }
+    const char *principal = g->hosts.calls->identify(g->hosts.instance, s->password);
+    return principal != NULL && mu_buf_puts(&g->principal, principal) == 0;
+}
+
+/* Returns 0 or the HTTP status. */
+static int check_revocation(struct access_gate *g, const struct mu_http_request *r)
+{
+    const char *why = revocation_of(g, mu_buf_str(&g->principal));
+    /* link/link_guard.c refuses there, and lets a removed agent learn that it is gone. */
+    if (why == NULL || strcmp(r->path, "/api/v1/agent-link") == 0) {
+        return 0;
+    }
+    (void)snprintf(g->text, sizeof(g->text), "%s", why);
+    return 401;
+}
+
 static void sender_release(struct sender *s)
 {
     if (s->text.data != NULL) {
@@ -428,6 +473,9 @@ static int authenticate(struct access_gate *g,
     __attribute__((cleanup(sender_release))) struct sender s;
     int status = 401;
     sender_read(r, &s);
+    if (is_from_host(g, &s)) {
+        return check_revocation(g, r);
+    }
     if (own_token(g, &s) != NULL && strcmp(r->listener, "agent") != 0) {
         status = identify(g, r, &s);
         if (status != 503 || holdable == NULL) {
@@ -453,7 +501,7 @@ static int authenticate(struct access_gate *g,
         status = check_token(g, access_peer_of(g, r).s, &s);
         break;
     }
-    return status;
+    return status != 0 ? status : check_revocation(g, r);
 }
 
 /* ---- the answers ---- */
@@ -529,6 +577,12 @@ static bool is_allowed(struct access_gate *g, const struct http_visit *v, const 
                        "you may not do this: the role of %.100s does not allow it. See "
                        "'muster whoami'",
                        who);
+        return false;
+    }
+    if (plug_is_host(who) && v->action != MU_ACTION_REGISTER_AGENTS) {
+        (void)snprintf(
+            g->text, sizeof(g->text),
+            "you may not do this: the credential of a host is only for its agent");
         return false;
     }
     who = name_in_rules(who);
@@ -765,9 +819,10 @@ void access_gate_change(struct access_gate *g,
 
 static bool has_lost_token(void *arg, const struct http_admission *a)
 {
-    const struct access_gate *g = arg;
-    return is_of_people(a->principal) &&
-           !g->people->is_valid(g->people_instance, a->ticket);
+    struct access_gate *g = arg;
+    return is_of_people(a->principal)
+               ? !g->people->is_valid(g->people_instance, a->ticket)
+               : revocation_of(g, a->principal) != NULL;
 }
 
 static void recheck(void *arg)
@@ -836,6 +891,9 @@ bool access_gate_may(void *arg,
     /* The rules of --acls give no permissions to an executor. An executor may use only
      * its own container, and the operator API enforces this restriction. */
     if (begins(principal, MU_PRINCIPAL_EXECUTOR)) {
+        return false;
+    }
+    if (plug_is_host(principal) && action != MU_ACTION_REGISTER_AGENTS) {
         return false;
     }
     if (is_of_people(principal)) {

@@ -15,6 +15,7 @@
 #include "base/vec.h"
 #include "codec/message_json.h"
 #include "codec/recordio.h"
+#include "link/link_guard.h"
 
 #define PATH "/api/v1/agent-link"
 
@@ -33,6 +34,7 @@ struct link {
     struct mu_http_exchange *exchange; /* the stream to the agent */
     uint64_t number;
     struct mu_uuid stream;
+    struct link_holder holder;
     size_t burst_bytes;    /* written since the stream was last known to be empty */
     struct mu_buf waiting; /* whole frames */
 };
@@ -41,6 +43,7 @@ struct link_server {
     const struct mu_host *host;
     const struct link_server_events *events;
     void *arg;
+    struct link_guard guard;
     uint64_t last_number;
     struct mu_buf body, frame;          /* of the message that is being sent */
     struct mu_map by_stream, by_number; /* struct link */
@@ -78,6 +81,7 @@ static void link_free(struct link *l)
     mu_map_remove(&l->server->by_number, key);
     mu_map_remove(&l->server->by_stream, l->stream.s);
     mu_buf_release(&l->waiting);
+    free(l->holder.principal);
     free(l);
 }
 
@@ -167,11 +171,13 @@ static void on_agent_gone(void *arg)
     s->events->closed(s->arg, number);
 }
 
-static struct link *link_open(struct link_server *s, struct mu_http_exchange *x)
+static struct link *
+link_open(struct link_server *s, struct mu_http_exchange *x, const char *principal)
 {
     struct link *l = MU_NEW(struct link);
     l->server = s;
     l->exchange = x;
+    link_guard_on_call(&s->guard, &l->holder, principal);
     l->number = ++s->last_number;
     mu_uuid_make(s->host->random(s->host), s->host->random(s->host), &l->stream);
     char key[MU_DECIMAL_TEXT];
@@ -278,8 +284,11 @@ deliver(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         return;
     }
     struct batch b = {0};
-    if (batch_decode(&b, req) < 0) {
-        host_reply_text(s->host, x, 400, b.err.text);
+    bool is_whole = batch_decode(&b, req) == 0;
+    int refusal =
+        link_guard_check(&s->guard, req->principal, b.msgs.v, b.msgs.count, &b.err);
+    if (refusal != 0 || !is_whole) {
+        host_reply_text(s->host, x, refusal != 0 ? refusal : 400, b.err.text);
         batch_release(&b);
         return;
     }
@@ -293,9 +302,10 @@ deliver(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         return;
     }
     if (l == NULL) {
-        l = link_open(s, x); /* the HTTP server frees the body of req */
+        l = link_open(s, x, req->principal); /* the HTTP server frees the body of req */
         invite(s);
     } else {
+        link_guard_on_call(&s->guard, &l->holder, req->principal);
         /* 202 only says that the messages have arrived. Their results go through the
          * stream. */
         s->host->http_reply(x, 202, NULL, 0, NULL, 0);
@@ -340,6 +350,11 @@ struct link_server *link_server_create(const struct mu_host *host,
     link_queue_init(&s->calls, host, deliver, s);
     link_queue_init(&s->knocks, host, NULL, NULL);
     return s;
+}
+
+void link_server_set_guard(struct link_server *s, const struct link_guard *guard)
+{
+    s->guard = *guard;
 }
 
 int link_server_start(struct link_server *s, struct mu_error *err)
@@ -396,6 +411,7 @@ void link_server_send(struct link_server *s, uint64_t link, const struct mu_msg 
     if (l == NULL) {
         return;
     }
+    link_guard_on_send(&s->guard, &l->holder, msg);
     struct mu_buf *body = &s->body, *frame = &s->frame;
     message_encode(body, msg);
     recordio_encode(frame, mu_buf_str(body), body->len);

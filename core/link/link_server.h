@@ -18,6 +18,7 @@
 #include "base/list.h"
 #include "domain/message.h"
 
+struct link_guard;
 struct link_server;
 
 struct link_server_events {
@@ -38,6 +39,8 @@ struct link_server_events {
 struct link_server *link_server_create(const struct mu_host *host,
                                        const struct link_server_events *events,
                                        void *arg);
+/* The guard is copied. */
+void link_server_set_guard(struct link_server *s, const struct link_guard *guard);
 /* Register the HTTP route. */
 int link_server_start(struct link_server *s, struct mu_error *err);
 /* Call this after the HTTP server has stopped or all links are closed. */

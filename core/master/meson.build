@@ -13,6 +13,7 @@ master_sources = files(
     'machine/agents/reported_tasks.c',
     'machine/agents/reports.c',
     'machine/agents/silence.c',
+    'machine/agents/standing.c',
     'machine/agents/timeouts.c',
     'machine/agents/unreachable.c',
     'machine/counts.c',

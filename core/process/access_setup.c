@@ -14,10 +14,12 @@
 #include "access/sessions.h"
 #include "base/alloc.h"
 #include "base/vec.h"
+#include "common/rights/identities.h"
 #include "credentials/credentials.h"
 #include "credentials/digest.h"
 #include "flags/options.h"
 #include "host/host.h"
+#include "join/secure_dir.h"
 #include "system/file.h"
 
 #define FILE_MAX (4u * 1024 * 1024)
@@ -58,6 +60,7 @@ struct access_setup {
     const struct options *options;
     struct http_server *http;
     struct settings now;
+    char *host_file; /* see watch_host_file(); NULL: none */
     MU_VEC(struct watched_file) files;
     struct mu_timer *timer;
     /* The values of the header Authorization. Plugins may have kept an old value, so all
@@ -107,12 +110,12 @@ static int read_secrets(const struct access_setup *s,
     return 0;
 }
 
-static int read_credentials(const struct access_setup *s,
-                            const char *flag,
-                            struct credentials **out,
-                            struct mu_error *err)
+static int read_credentials_at(const struct access_setup *s,
+                               const char *flag,
+                               const char *path,
+                               struct credentials **out,
+                               struct mu_error *err)
 {
-    const char *path = text_flag(s, flag);
     char *text = NULL;
     if (path == NULL) {
         return 0;
@@ -125,6 +128,14 @@ static int read_credentials(const struct access_setup *s,
     explicit_bzero(text, strlen(text));
     free(text);
     return status < 0 ? mu_wrap(err, status, "--%s: file '%s'", flag, path) : 0;
+}
+
+static int read_credentials(const struct access_setup *s,
+                            const char *flag,
+                            struct credentials **out,
+                            struct mu_error *err)
+{
+    return read_credentials_at(s, flag, text_flag(s, flag), out, err);
 }
 
 /* In Mesos, --http_credentials names a file. In Marathon, its value is
@@ -268,6 +279,12 @@ read_own(const struct access_setup *s, struct settings *out, struct mu_error *er
         status = mu_fail(err, MU_E_INVALID,
                          "--credential: file '%s': more than one credential",
                          text_flag(s, "credential"));
+    }
+    struct stat info;
+    if (status == 0 && s->host_file != NULL && stat(s->host_file, &info) == 0 &&
+        strcmp(credentials_principal(out->own, 0), PLUG_MASTERS_NAME) == 0) {
+        credentials_destroy(mu_steal(&out->own));
+        status = read_credentials_at(s, "credential", s->host_file, &out->own, err);
     }
     return status;
 }
@@ -619,6 +636,21 @@ read_first(struct access_setup *s, const char *flag, read_cb read, struct mu_err
     return read(s, &s->now, err);
 }
 
+/* On a master's host, the master and the agent have the same --credential. The agent
+ * prefers the credential of its host, which may appear beside that file at any time. */
+static void watch_host_file(struct access_setup *s)
+{
+    const char *path = text_flag(s, "credential");
+    const char *slash = path != NULL ? strrchr(path, '/') : NULL;
+    if (can_lead(s) || slash == NULL || strcmp(slash + 1, SECURE_DIR_MEMBER) != 0) {
+        return;
+    }
+    s->host_file = mu_xasprintf("%.*s/" SECURE_DIR_HOST, (int)(slash - path), path);
+    struct stat info = look_at(s->host_file);
+    MU_VEC_PUSH(&s->files, ((struct watched_file){"credential", s->host_file, read_own,
+                                                  info, info, false}));
+}
+
 static int read_all(struct access_setup *s, struct mu_error *err)
 {
     bool has_marathons =
@@ -650,6 +682,7 @@ int access_setup_open(struct rt_host *services,
                                .services = services,
                                .options = options,
                                .http = http};
+    watch_host_file(s);
     int status = read_all(s, err);
     status = status == 0 ? set_gate(s, err) : status;
     status = status == 0 ? start_sessions(s, err) : status;
@@ -680,6 +713,7 @@ void access_setup_close(struct access_setup *s)
     access_gate_destroy(s->gate);
     settings_release(&s->now);
     MU_VEC_RELEASE(&s->files);
+    free(s->host_file);
     for (size_t i = 0; i < s->authorizations.count; i++) {
         explicit_bzero(s->authorizations.v[i], strlen(s->authorizations.v[i]));
     }

@@ -298,7 +298,9 @@ bool backup_is_setting(const char *store, const char *key)
 {
     enum backup_store place = place_of(store);
     if (place == BACKUP_STORES) {
+        /* Like its agents, a new cluster has the records of their credentials. */
         return key[0] != BACKUP_OWN_KEY && strcmp(key, "framework") != 0 &&
+               !begins_with(key, "extension_identities/") &&
                !backup_leaves_out(store, key);
     }
     if (place == BACKUP_MASTER) {

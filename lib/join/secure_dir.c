@@ -78,6 +78,15 @@ static int write_one(const char *dir,
     return file_write_text(path, text, mode, err);
 }
 
+/* The leader then gives the agent a new one. */
+static int remove_host_file(const char *dir, struct mu_error *err)
+{
+    mu_auto_free char *path = mu_xasprintf("%s/" SECURE_DIR_HOST, dir);
+    return unlink(path) < 0 && errno != ENOENT
+               ? mu_fail(err, -errno, "file '%s': %s", path, mu_strerror(-errno))
+               : 0;
+}
+
 /* host.pem is written last. A folder without host.pem is left over from an interrupted
  * attempt, and may be used again. */
 int secure_dir_check(const char *dir, struct mu_error *err)
@@ -273,6 +282,10 @@ int secure_dir_create(const char *dir,
     status = status < 0 ? status : write_authority(dir, err);
     status = status < 0 ? status : write_all_credentials(dir, password, err);
     status = status < 0 ? status : write_acls(dir, err);
+    status = status < 0 ? status
+                        : write_one(dir, SECURE_DIR_HOSTS, SECURE_DIR_NO_HOSTS,
+                                    MODE_PRIVATE, err);
+    status = status < 0 ? status : remove_host_file(dir, err);
     status = status < 0 ? status : authority_make_key(&key, &open_key, err);
     status = status < 0 ? status
                         : secure_dir_sign(dir, open_key, names, name_count, &cert, err);
@@ -390,6 +403,7 @@ int secure_dir_import(const char *dir,
 {
     int status = make_dir(dir, err);
     status = status < 0 ? status : take_key(dir, files, err);
+    status = status < 0 ? status : remove_host_file(dir, err);
     if (status == 0 && json_object_get(files, "ca.key") != NULL) {
         status = make_tokens_dir(dir, err);
     }
@@ -438,6 +452,78 @@ int secure_dir_write_profile(const char *dir,
     mu_auto_free char *text = json_dumps(file, JSON_INDENT(1));
     json_decref(file);
     return write_one(config_dir, "client.json", text, MODE_PRIVATE, err);
+}
+
+/* ---- the agent's credential ---- */
+
+bool secure_dir_is_own(const char *secret)
+{
+    return strncmp(secret, SECURE_DIR_OWN_PREFIX, strlen(SECURE_DIR_OWN_PREFIX)) == 0;
+}
+
+char *secure_dir_format_agent(const char *secret)
+{
+    const char *const pair[][2] = {{"muster-agent", secret}};
+    return format_credentials(pair, 1);
+}
+
+int secure_dir_shared_secret(const char *dir, char **out, struct mu_error *err)
+{
+    mu_auto_free char *text = NULL;
+    struct credentials *one = NULL;
+    int status = read_current(dir, "agent.json", &text, err);
+    status = status < 0 ? status : credentials_parse(text, &one, err);
+    if (status == 0) {
+        *out = mu_xstrdup(credentials_secret(one, 0));
+    }
+    credentials_destroy(one);
+    return status;
+}
+
+/* Returns 1 if member.json is that of a master, and 0 if it is that of an agent. */
+static int has_masters_credential(const char *dir, struct mu_error *err)
+{
+    mu_auto_free char *name = NULL;
+    mu_auto_free char *secret = NULL;
+    int status = secure_dir_member(dir, &name, &secret, err);
+    if (status != 0 || strcmp(name, "muster-agent") == 0) {
+        return status;
+    }
+    return strcmp(name, "muster-master") == 0
+               ? 1
+               : mu_fail(err, MU_E_UNSUPPORTED, "'%s/member.json' was made by hand", dir);
+}
+
+int secure_dir_agent_secret(const char *dir, char **out, struct mu_error *err)
+{
+    struct credentials *one = NULL;
+    int is_master = has_masters_credential(dir, err);
+    if (is_master < 0) {
+        return is_master;
+    }
+    AS_OWNER_OF(dir);
+    int status = is_master ? read_credentials(dir, SECURE_DIR_HOST, &one, err) : -ENOENT;
+    if (status < 0) {
+        status = read_credentials(dir, SECURE_DIR_MEMBER, &one, err);
+    }
+    if (status == 0) {
+        *out = mu_xstrdup(credentials_secret(one, 0));
+    }
+    credentials_destroy(one);
+    return status;
+}
+
+int secure_dir_set_agent_secret(const char *dir, const char *secret, struct mu_error *err)
+{
+    /* A lost or damaged member.json of an agent is replaced too. */
+    bool is_master = has_masters_credential(dir, err) == 1;
+    mu_auto_free char *text = secure_dir_format_agent(secret);
+    mu_auto_free char *path =
+        mu_xasprintf("%s/%s", dir, is_master ? SECURE_DIR_HOST : SECURE_DIR_MEMBER);
+    int status = is_master && !secure_dir_is_own(secret)
+                     ? remove_host_file(dir, err)
+                     : file_write_text(path, text, MODE_PRIVATE, err);
+    return status < 0 ? status : file_sync_parent(path, err);
 }
 
 /* ---- flags ---- */

@@ -12,7 +12,9 @@
  *   credentials.json     the principals that may sign in, with their secrets
  *   acls.json            what each principal may do (agents have their own version)
  *   ca.key               the private key of the authority
- *   agent.json           the name that new agents get, with its password
+ *   agent.json           the credential that agents share if they have none of their own
+ *   host.json            the credential of this host's agent
+ *   hosts.jsonl          the list of the hosts' credentials (extension identities)
  *   secrets.key          the key of the stored secrets, see secrets_key.h
  *   tokens/              invitations, see join_tokens.h
  *
@@ -25,6 +27,11 @@
 struct json_t;
 
 #define SECURE_DIR_JOINING "joining"
+#define SECURE_DIR_MEMBER "member.json"
+#define SECURE_DIR_HOST "host.json"
+#define SECURE_DIR_HOSTS "hosts.jsonl"
+#define SECURE_DIR_NO_HOSTS "{\"new\":true}" /* that file in a new cluster */
+#define SECURE_DIR_OWN_PREFIX "mh_"          /* of a secret that belongs to one host */
 
 /* Check that dir may be set up. Returns -EEXIST if it belongs to a secure cluster
  * already. */
@@ -44,6 +51,20 @@ MU_NODISCARD int secure_dir_member(const char *dir,
                                    char **out_name,
                                    char **out_secret,
                                    struct mu_error *err);
+bool secure_dir_is_own(const char *secret);
+/* Return the text of a file with this secret for an agent. The caller frees it. */
+char *secure_dir_format_agent(const char *secret);
+/* On a master: read the secret that agents share. The caller frees it. */
+MU_NODISCARD int
+secure_dir_shared_secret(const char *dir, char **out, struct mu_error *err);
+/* Read the secret with which this host's agent signs in. The caller frees it.
+ * MU_E_UNSUPPORTED: an administrator has given the agent another name. */
+MU_NODISCARD int
+secure_dir_agent_secret(const char *dir, char **out, struct mu_error *err);
+/* Replace that secret, durably and in one step. Unless the secret is the host's own, the
+ * agent of a master's host goes back to member.json. */
+MU_NODISCARD int
+secure_dir_set_agent_secret(const char *dir, const char *secret, struct mu_error *err);
 /* Sign a certificate for another host, see authority_issue(). */
 MU_NODISCARD int secure_dir_sign(const char *dir,
                                  const char *public_key,

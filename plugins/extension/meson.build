@@ -9,6 +9,7 @@ subdir('folders')
 if needs_parts_of['extension_history']
     subdir('history')
 endif
+subdir('identities')
 subdir('images')
 subdir('join_server')
 subdir('judge')

@@ -96,13 +96,14 @@ def change_everything(s):
     s.start("a1")
     wait(lambda: s.ask("/v2/apps/web?force=true", "PUT", {"cmd": "echo hello; sleep 1000", "cpus": 0.1, "mem": 16}), "the app is accepted")
     task = wait(s.tasks, "the app runs")[0]
-    old = [s.credential("m1", "client.json"), s.credential("m1"), s.credential("a1")]
+    old = [s.credential("m1", "client.json"), s.credential("m1"), s.credential("m1", "secure/agent.json")]
+    own = s.credential("a1")
     old_ca = shutil.copy(s.ca, s.root / "old.pem")
     links = sum(s.count(m, "agent registered") + s.count(m, "agent disconnected") for m in MASTERS)
 
     password = s.step("change admin", FILE, 1).strip()
     PAGE.run("client.json", STAND_INS + PAGE.block("MASTERS=\""), ROOT=str(s.root), NEW=password)
-    for step in (("'.other_secret = env.NEW'", FILE, 1), ("put muster-agent agent.json", FILE, 2, 2), ("del(.other_secret)", FILE, 1),
+    for step in (("'.other_secret = env.NEW'", FILE, 1), ("put muster-agent agent.json", FILE, 2), ("del(.other_secret)", FILE, 1),
                  ("openssl req", TLS, 1, 1), ("signed.pem", TLS, 1, 1), ("put new.key", TLS, 1, 1)):
         s.step(*step)
         s.works(task)
@@ -111,6 +112,9 @@ def change_everything(s):
         for line in "sign-in refused", "cannot be used", "a rule of --acls", "lacks the password":
             check(s.count(name, line) == 0, f"{name} has not logged {line!r}")
 
+    wait(lambda: s.count("a1", FILE) == 2, "the agent uses a credential of the new CA")
+    s.works(task)
+    wait(lambda: secure.ask(s.ports[0], "/state", s.ca, own)[0] == 401, "its old credential is refused", every=0.2)
     for user in old:
         check(secure.ask(s.ports[0], "/state", s.ca, user)[0] == 401, f"the old password of {user[0]} is refused")
     for port in s.ports[:7]:

@@ -244,6 +244,7 @@ GET /muster/images/agents/blobs/{hex}
 GET /muster/images/masters/blobs/{hex}
 GET /muster/images/masters/have
 GET /muster/images/masters/wanted
+GET /muster/images/masters/readers/{principal}/{hex}
 POST /muster/masters
 GET /muster/masters/roster
 GET /muster/supplies/master

@@ -29,7 +29,7 @@ PARAMETER_HEADERS = {"lib/common/app_executor.h", "lib/common/check_left_out.h",
                      "lib/common/app_borrows.h", "lib/common/app_network.h", "lib/common/app_of_task.h", "lib/common/app_ports.h", "lib/common/app_secrets.h", "lib/common/job_view.h",
                      "lib/common/home_keys.h", "lib/common/local_volume.h", "lib/common/may_finish.h", "lib/common/moves.h", "lib/common/rlimits.h", "lib/common/traffic/evidence.h",
                      "lib/common/traffic/site.h", "lib/common/active_runs.h", "lib/common/rights/harmless.h", "lib/common/rollback/protection.h", "lib/common/app_failover.h",
-                     "lib/common/backups/pins.h", "lib/common/problem_keys.h",
+                     "lib/common/backups/pins.h", "lib/common/problem_keys.h", "lib/common/rights/identities.h",
                      "lib/common/secret_names.h", "lib/common/older/words.h", "lib/common/task_key.h", "lib/common/images/pins.h", "lib/common/rights/principal_view.h"}
 C_HEADERS = {"stdbool.h", "stddef.h", "stdint.h"}
 # Headers of third-party libraries; every other <...> without muster/ is the C library's.
@@ -81,7 +81,7 @@ ARROWS = {
 
     "core/link": f"{PURE} codec common",
     "core/http": "base system tls uv.h curl/ llhttp.h zlib.h",
-    "core/access": "base codec tls credentials http jansson.h",
+    "core/access": "base codec common/rights tls credentials http jansson.h",
     "core/journal": "base system uv.h",
     "core/host": "base system tls http journal uv.h",
     "core/flags": f"{PURE} codec system zk uv.h jansson.h",
@@ -121,8 +121,9 @@ ARROWS = {
     "plugins/extension/certificates": "base common uv.h jansson.h",
     "plugins/extension/folders": "base common jansson.h",
     "plugins/extension/history": "common definitions jansson.h sqlite3.h",
+    "plugins/extension/identities": "base common credentials join system",
     "plugins/extension/images": "base common uv.h openssl/",
-    "plugins/extension/join_server": "base join jansson.h",
+    "plugins/extension/join_server": "base common/rights join jansson.h",
     "plugins/extension/judge": "base common",
     "plugins/extension/logs": "base common jansson.h",
     "plugins/extension/masters": "base common join zk",

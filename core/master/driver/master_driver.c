@@ -17,11 +17,13 @@
 #include "base/log_fields.h"
 #include "base/vec.h"
 #include "election/driver/candidate.h"
+#include "link/link_guard.h"
 #include "link/link_server.h"
 #include "master/codec/master_json.h"
 #include "master/driver/channels.h"
 #include "master/driver/usage_reports.h"
 #include "master/driver/volume_views.h"
+#include "master/machine/agents/standing.h"
 #include "store/registry_store.h"
 
 /* If the calls of agents wait longer, frameworks get only one step in each turn. Their
@@ -796,8 +798,20 @@ struct master_driver *master_driver_create(const struct master_driver_config *cf
     return r;
 }
 
+static void guard_links(struct master_driver *r)
+{
+    const struct plug_identities ids = plug_identities_find(r->host);
+    if (ids.calls != NULL) {
+        ids.calls->attach(ids.instance,
+                          (struct plug_agent_finder){master_agent_standing, r->machine});
+    }
+    link_server_set_guard(r->links,
+                          &(struct link_guard){ids, master_agent_claim, r->machine});
+}
+
 int master_driver_start(struct master_driver *r, struct mu_error *err)
 {
+    guard_links(r);
     int rc = link_server_start(r->links, err);
     for (size_t i = 0; i < r->transports.count && rc == 0; i++) {
         const struct transport *t = &r->transports.v[i];

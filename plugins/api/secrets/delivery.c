@@ -8,6 +8,7 @@
 #include "common/app_of_task.h"
 #include "common/http_wire.h"
 #include "common/json_members.h"
+#include "common/rights/identities.h"
 #include "common/secret_names.h"
 #include "common/traffic/gateway_keys.h"
 #include "jobs.h"
@@ -337,6 +338,12 @@ answer_ask(struct sec_delivery *d, struct mu_http_exchange *x, struct sec_messag
     struct ticket *t = d->is_stopping ? NULL : ticket_of(d, ask->agent);
     if (t == NULL) {
         sec_refuse(d->host, x, 503, "The agent is not registered with this master.");
+        return;
+    }
+    if (!plug_speaks_for(plug_identities_find(d->host),
+                         d->host->http_request_of(x)->principal, ask->agent)) {
+        /* An agent that is just changing its credential asks again. */
+        sec_refuse(d->host, x, 503, "The agent is registered with another credential.");
         return;
     }
     if (!sec_same_bytes(t->text, SEC_TOKEN_DIGITS, ask->ticket, strlen(ask->ticket))) {

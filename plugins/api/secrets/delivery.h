@@ -1,6 +1,6 @@
 /* The leader's side of a launch with stored secrets.
  *
- * All agents share one credential, and a cluster may have none. So an agent proves who it
+ * Agents may share one credential, and a cluster may have none. So an agent proves who it
  * is with a ticket, which the leader sends only through that agent's own channel:
  *
  * 1. The agent asks for the values of a task, with its id and a random nonce.

@@ -3,6 +3,7 @@
 
 #include "common/alloc.h"
 #include "common/list.h"
+#include "common/rights/identities.h"
 #include "services/copy.h"
 
 enum {
@@ -40,6 +41,7 @@ struct feed_link {
     bool is_queued; /* a link that is cut meanwhile is freed when its turn comes */
     struct svl_feed *feed;
     struct mu_stream *stream;
+    char *principal; /* NULL: it has not signed in */
     struct svc_splitter splitter;
     enum link_state state;
     uint64_t sent;         /* the position in the log, at the end of a line */
@@ -61,6 +63,7 @@ struct svl_feed {
     const struct svl_feed_events *events;
     void *arg;
     bool is_open;
+    struct plug_identities identities;
 
     struct mu_map lines;      /* a letter for the kind, and the id -> struct stored */
     struct stored head, *end; /* the list that a snapshot walks */
@@ -305,6 +308,7 @@ static void end_link(struct feed_link *l)
     }
     mu_map_release(&l->peer.sites);
     svc_splitter_release(&l->splitter);
+    free(l->principal);
     free(l->peer.agent_id);
     free(l->peer.groups);
     free(l->peer.gateway_ip);
@@ -541,6 +545,9 @@ static void tick_link(struct feed_link *l, uint64_t now)
     l->had_room_ms = has_room(l) ? now : l->had_room_ms;
     if (now - l->heard_ms >= (l->state == LINK_NEW ? HELLO_MS : SVC_SILENCE_MS)) {
         cut_link(l, "it is silent");
+    } else if (l->state != LINK_NEW &&
+               !plug_speaks_for(f->identities, l->principal, l->peer.agent_id)) {
+        cut_link(l, "it was removed, or has another credential now");
     } else if (now - l->had_room_ms >= SVC_SILENCE_MS) {
         cut_link(l, "it does not read");
     } else if (l->is_asked && now - l->asked_ms >= SVC_SILENCE_MS) {
@@ -656,6 +663,10 @@ static const char *take_line(struct feed_link *l, const struct svc_line *line)
     if ((line->type == SVC_LINE_HELLO) != (l->state == LINK_NEW)) {
         return "it must say hello first, and only once";
     }
+    if (line->type == SVC_LINE_HELLO &&
+        !plug_speaks_for(l->feed->identities, l->principal, line->id)) {
+        return "its credential is not that of the agent that it names";
+    }
     if (line->type == SVC_LINE_HELLO) {
         take_hello(l, line);
     } else if (line->type == SVC_LINE_APPLIED) {
@@ -747,6 +758,7 @@ void svl_feed_accept(struct svl_feed *f, struct mu_http_exchange *x)
     (void)snprintf(l->peer.ip, sizeof(l->peer.ip), "%.*s",
                    colon != NULL ? (int)(colon - peer) - 2 * bracket : 0, peer + bracket);
     l->feed = f;
+    l->principal = plug_strdup(f->host->http_request_of(x)->principal);
     l->heard_ms = l->written_ms = l->had_room_ms = feed_now(f);
     l->stream = f->host->http_take(x, &events, l);
     PLUG_DLIST_ADD(&f->links, l);
@@ -779,6 +791,7 @@ struct svl_feed *svl_feed_create(const struct mu_host *host,
     *f = (struct svl_feed){
         .host = host, .events = events, .arg = arg, .number = 1, .change = 1};
     f->end = &f->head;
+    f->identities = plug_identities_find(host);
     /* The table limits a line, and trim_log() limits the log. */
     mu_buf_init(&f->line, SIZE_MAX / 4);
     mu_buf_init(&f->piece, SIZE_MAX / 4);

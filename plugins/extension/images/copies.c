@@ -128,6 +128,14 @@ static void roll_release(struct roll *r)
     mu_strings_release(&r->leader);
 }
 
+void img_copies_find_leader(struct img_copies *c, struct mu_strings *out)
+{
+    struct roll r;
+    roll_call(c, false, &r);
+    mu_strings_copy(out, &r.leader);
+    roll_release(&r);
+}
+
 /* ---- fetching ---- */
 
 static void fetch_piece(struct img_copies *c);
@@ -623,8 +631,9 @@ static void on_piece_read(void *arg, int status, struct mu_slice data)
     free(reading);
 }
 
-static void
-on_read(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+void img_copies_on_read(void *arg,
+                        struct mu_http_exchange *x,
+                        const struct mu_http_request *req)
 {
     struct img_copies *c = arg;
     const char *hex = req->params[0];
@@ -655,8 +664,7 @@ int img_copies_serve(struct img_copies *c, struct mu_error *err)
         enum mu_action action;
         mu_http_handler_cb handler;
     } routes[] = {
-        {IMG_FOR_AGENTS "{hex}", MU_ACTION_REGISTER_AGENTS, on_read},
-        {IMG_FOR_MASTERS "{hex}", MU_ACTION_REGISTER_MASTERS, on_read},
+        {IMG_FOR_MASTERS "{hex}", MU_ACTION_REGISTER_MASTERS, img_copies_on_read},
         {HAVE_PATH, MU_ACTION_REGISTER_MASTERS, on_have},
         {WANTED_PATH, MU_ACTION_REGISTER_MASTERS, on_wanted},
     };

@@ -56,6 +56,12 @@ bool img_copies_need(const struct img_copies *c,
 void img_copies_explain(const struct img_copies *c,
                         const struct img_image *image,
                         struct mu_buf *out);
+/* `out` gets the leader's address, unless this master leads or knows no leader. */
+void img_copies_find_leader(struct img_copies *c, struct mu_strings *out);
+/* Answer with a piece of a blob. arg is the struct img_copies. */
+void img_copies_on_read(void *arg,
+                        struct mu_http_exchange *x,
+                        const struct mu_http_request *req);
 int img_copies_serve(struct img_copies *c, struct mu_error *err);
 
 #endif

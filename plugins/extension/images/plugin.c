@@ -3,6 +3,7 @@
 
 #include "common/alloc.h"
 #include "common/images/pushed.h"
+#include "readers.h"
 #include "registry.h"
 #include "room.h"
 #include "routes.h"
@@ -159,6 +160,7 @@ static int images_start(void *instance, struct mu_error *err)
     img_shelf_init(&m->shelf, &m->env);
     int rc = img_routes_add(&m->routes, m->roles, err);
     rc = rc < 0 ? rc : img_copies_serve(&m->copies, err);
+    rc = rc < 0 ? rc : img_readers_serve(&m->records, err);
     rc = rc < 0 ? rc : img_records_open(&m->records, err);
     if (rc == 0) {
         step_now(m);

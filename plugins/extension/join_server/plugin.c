@@ -12,6 +12,10 @@
  * In a managed cluster (roster_dir.h), GET also answers "managed": true, and POST takes a
  * "claim" (join_tokens.h). A POST with {"token", "check": true} leaves the token as it
  * is. It gets {"host", "is_master", "address": the sender's, "roster" if there is one}.
+ *
+ * A command that knows the credentials of hosts sends "identities": true. With "check",
+ * a member sends its "secret" and its "hostname", and gets "needs_credential". An agent's
+ * answer has its new "secret", which is also in the file member.json.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -21,6 +25,7 @@
 #include <muster/kind/extension.h>
 
 #include "base/alloc.h"
+#include "common/rights/identities.h"
 #include "join/join_tokens.h"
 #include "join/roster_dir.h"
 #include "join/secure_dir.h"
@@ -105,6 +110,43 @@ static int sign(struct join_server *s,
     return status;
 }
 
+/* Replace the shared credential in the answer for an agent with one of its own. */
+static void give_secret(const struct join_server *s,
+                        const char *token,
+                        const char *host,
+                        json_t *reply)
+{
+    const struct plug_identities ids = plug_identities_find(s->host);
+    mu_auto_free char *token_id = mu_xstrndup(token, strcspn(token, "."));
+    mu_auto_free char *secret =
+        ids.calls != NULL ? ids.calls->issue(ids.instance, token_id, host) : NULL;
+    struct mu_error err;
+    if (secret != NULL) {
+        mu_auto_free char *text = secure_dir_format_agent(secret);
+        json_object_set_new(json_object_get(reply, "files"), SECURE_DIR_MEMBER,
+                            json_string(text));
+    }
+    if (secret != NULL || secure_dir_shared_secret(s->dir, &secret, &err) == 0) {
+        json_object_set_new(reply, "secret", json_string(secret));
+    }
+}
+
+static bool needs_credential(const struct join_server *s, const json_t *body)
+{
+    const struct plug_identities ids = plug_identities_find(s->host);
+    const char *secret = json_string_value(json_object_get(body, "secret"));
+    const char *hostname = json_string_value(json_object_get(body, "hostname"));
+    return ids.calls != NULL && secret != NULL && hostname != NULL &&
+           ids.calls->needs_another(ids.instance, secret, hostname);
+}
+
+static bool would_refuse_hosts(const struct join_server *s, const json_t *body)
+{
+    const struct plug_identities ids = plug_identities_find(s->host);
+    return !json_is_true(json_object_get(body, "identities")) && ids.calls != NULL &&
+           ids.calls->is_required(ids.instance);
+}
+
 static json_t *
 describe(const struct join_server *s, const struct join_invitation *who, const char *peer)
 {
@@ -144,8 +186,9 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     int status = join_token_claim(s->tokens, token, claim, true, now, &who, &err);
     /* A command that sends no claim would set up a master that knows no other one. */
     bool is_too_old = who.is_master && claim == NULL && roster_dir_is_managed(s->dir);
+    bool locks_out = who.is_master && would_refuse_hosts(s, body);
     /* A join that fails must leave its token for the next try. */
-    int signing = status == 0 && !is_check && !is_too_old
+    int signing = status == 0 && !is_check && !is_too_old && !locks_out
                       ? sign(s, &who, req->peer, key, &reply, &err)
                       : 0;
     if (reply != NULL) {
@@ -157,11 +200,18 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
                req->peer, err.text);
         refuse(s, x, status == MU_E_NOT_FOUND ? 403 : 500, err.text);
     } else if (is_check) {
-        answer(s, x, 200, describe(s, &who, req->peer));
+        json_t *offer = describe(s, &who, req->peer);
+        json_object_set_new(offer, "needs_credential",
+                            json_boolean(needs_credential(s, body)));
+        answer(s, x, 200, offer);
     } else if (is_too_old) {
         refuse(s, x, 409,
                "this host's Muster is too old to be a master of a cluster that 'muster "
                "init --start' has made; upgrade it, and use the same token again");
+    } else if (locks_out) {
+        refuse(s, x, 409,
+               "this host's Muster is too old to check the credentials of hosts; upgrade "
+               "it, or run 'muster credential share', and use the same token again");
     } else if (signing < 0) {
         h->log(h, MU_ERROR, "a host could not join", "host=%s peer=%s error=%s", who.host,
                req->peer, err.text);
@@ -169,6 +219,9 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     } else {
         h->log(h, MU_INFO, "a host has joined the cluster", "host=%s role=%s peer=%s",
                who.host, who.is_master ? "master" : "agent", req->peer);
+        if (!who.is_master) {
+            give_secret(s, token, who.host, reply);
+        }
         answer(s, x, 200, mu_steal(&reply));
     }
     free(who.host);

@@ -10,6 +10,7 @@
 #include "common/images/facts.h"
 #include "common/images/pushed.h"
 #include "common/refusal.h"
+#include "common/rights/identities.h"
 #include "common/rights/walls.h"
 #include "definitions/app_id.h"
 #include "master/agents.h"
@@ -104,6 +105,10 @@ void mst_on_image_facts(void *arg,
         /* Hosts may have different images under one tag. With a fixed order, the same
          * host answers each time. */
         qsort((void *)agents.v, agents.count, sizeof(*agents.v), compare_agent_ids);
+        const struct plug_identities ids = plug_identities_find(m->host);
+        if (ids.calls != NULL) {
+            ids.calls->grant_image(ids.instance, agents.v[wish.host], wish.image);
+        }
         mst_pass_to_agent(m, x, agents.v[wish.host], NULL);
     }
     mu_strings_release(&agents);

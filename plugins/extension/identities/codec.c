@@ -1,0 +1,127 @@
+/* See codec.h. */
+#include "codec.h"
+
+#include "common/json/codec_routes.h"
+
+void idn_place_release(struct idn_place *p)
+{
+    free(p->agent_id);
+    free(p->hostname);
+}
+
+void idn_record_destroy(struct idn_record *r)
+{
+    if (r == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < r->places.count; i++) {
+        idn_place_release(&r->places.v[i]);
+    }
+    MU_VEC_RELEASE(&r->places);
+    free(r->name);
+    free(r->line);
+    free(r);
+}
+
+char *idn_record_encode(const struct idn_record *r)
+{
+    json_t *places = json_array();
+    for (size_t i = 0; i < r->places.count; i++) {
+        const struct idn_place *p = &r->places.v[i];
+        json_array_append_new(
+            places, json_pack("{s:o, s:o, s:I, s:b}", "agent", plug_string(p->agent_id),
+                              "hostname", plug_string(p->hostname), "port",
+                              (json_int_t)p->port, "proven", p->is_proven));
+    }
+    json_auto_t *j =
+        json_pack("{s:s, s:o, s:s, s:s, s:o, s:b, s:b, s:b, s:I}", "id", r->id, "name",
+                  plug_string(r->name), "hash", r->hash.s, "next", r->next.s, "places",
+                  places, "bound", r->is_bound, "master", r->is_of_master, "revoked",
+                  r->is_revoked, "stamp", (json_int_t)r->stamp);
+    return json_dumps(j, JSON_COMPACT);
+}
+
+static bool copy_digits(const char *text, size_t digits, char *out)
+{
+    if (strlen(text) != digits || strspn(text, "0123456789abcdef") != digits) {
+        return false;
+    }
+    memcpy(out, text, digits + 1);
+    return true;
+}
+
+/* A stamp must have room to grow. */
+static bool is_stamp(json_int_t stamp)
+{
+    return stamp >= 0 && stamp < INT64_MAX / 2;
+}
+
+static bool decode_place(json_t *j, struct idn_record *r)
+{
+    const char *agent_id, *hostname;
+    json_int_t port;
+    int is_proven;
+    if (json_unpack(j, "{s:s, s:s, s:I, s:b}", "agent", &agent_id, "hostname", &hostname,
+                    "port", &port, "proven", &is_proven) != 0) {
+        return false;
+    }
+    const struct idn_place place = {mu_xstrdup(agent_id), mu_xstrdup(hostname),
+                                    (uint32_t)port, is_proven != 0};
+    MU_VEC_PUSH(&r->places, place);
+    return true;
+}
+
+struct idn_record *idn_record_decode(const char *line, size_t len)
+{
+    json_auto_t *j = json_loadb(line, len, 0, NULL);
+    const char *id, *name, *hash, *next;
+    json_t *places;
+    int is_bound, is_of_master, is_revoked;
+    json_int_t stamp;
+    if (json_unpack(j, "{s:s, s:s, s:s, s:s, s:o, s:b, s:b, s:b, s:I}", "id", &id, "name",
+                    &name, "hash", &hash, "next", &next, "places", &places, "bound",
+                    &is_bound, "master", &is_of_master, "revoked", &is_revoked, "stamp",
+                    &stamp) != 0) {
+        return NULL;
+    }
+    struct idn_record *r = MU_NEW(struct idn_record);
+    r->name = mu_xstrdup(name);
+    r->is_bound = is_bound != 0;
+    r->is_revoked = is_revoked != 0;
+    r->is_of_master = is_of_master != 0;
+    r->stamp = stamp;
+    bool is_good = is_stamp(stamp) && json_is_array(places) &&
+                   copy_digits(id, IDN_ID_DIGITS, r->id) &&
+                   copy_digits(hash, IDN_HASH_DIGITS, r->hash.s) &&
+                   (next[0] == '\0' || copy_digits(next, IDN_HASH_DIGITS, r->next.s));
+    for (size_t i = 0; is_good && i < json_array_size(places); i++) {
+        is_good = decode_place(json_array_get(places, i), r);
+    }
+    if (!is_good) {
+        idn_record_destroy(mu_steal(&r));
+    }
+    return r;
+}
+
+char *idn_policy_encode(const struct idn_policy *p)
+{
+    json_auto_t *j = json_pack("{s:[i, I], s:[i, I]}", "masters", p->masters.value,
+                               (json_int_t)p->masters.stamp, "shared", p->shared.value,
+                               (json_int_t)p->shared.stamp);
+    return json_dumps(j, JSON_COMPACT);
+}
+
+static bool decode_fact(json_t *j, int max, struct idn_fact *out)
+{
+    json_int_t stamp = 0;
+    bool is_pair = json_unpack(j, "[i, I]", &out->value, &stamp) == 0;
+    out->stamp = stamp;
+    return is_pair && is_stamp(stamp) && out->value >= 0 && out->value <= max;
+}
+
+bool idn_policy_decode(const char *line, size_t len, struct idn_policy *out)
+{
+    json_auto_t *j = json_loadb(line, len, 0, NULL);
+    return decode_fact(json_object_get(j, "masters"), IDN_MASTERS_MIXED, &out->masters) &&
+           decode_fact(json_object_get(j, "shared"), IDN_SHARED_WANTED, &out->shared);
+}
