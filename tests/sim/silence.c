@@ -307,7 +307,6 @@ void sim_run_drills(struct sim *s)
 {
     struct drill d = {.s = s, .name = "start"};
     s->app_count = KINDS;
-    s->faults_over = true; /* so downloads are quick, and succeed */
     pass(s, 5000);
     for (enum kind kind = 0; kind < KINDS; kind++) {
         deploy(&d, kind);

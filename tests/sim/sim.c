@@ -32,7 +32,7 @@ uint64_t sim_rand(struct sim *s, uint64_t low, uint64_t high)
 
 bool sim_chance(struct sim *s, uint32_t ppm)
 {
-    return mu_prng_chance(&s->prng, ppm) && !s->faults_over;
+    return mu_prng_chance(&s->prng, ppm) && !s->faults_over && !sim_has_drills(s);
 }
 
 struct event *sim_later(struct sim *s,

@@ -391,8 +391,8 @@ struct sim {
 #define SIM_AGENT(i) (MASTERS_MAX + (i))
 bool sim_apart(const struct sim *s, size_t master, size_t part);
 uint64_t sim_rand(struct sim *s, uint64_t low, uint64_t high);
-/* Return true with a chance of ppm in a million, but always return false after the faults
- * are over. */
+/* Return true with a chance of ppm in a million, but always return false in drills and
+ * after the faults are over. */
 bool sim_chance(struct sim *s, uint32_t ppm);
 struct event *sim_later(struct sim *s,
                         uint64_t delay_ms,
