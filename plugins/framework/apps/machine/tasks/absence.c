@@ -86,7 +86,7 @@ static void note_return(const struct scheduler *s, struct sched_task *t)
 void absence_judge(struct scheduler *s, struct sched_task *t)
 {
     enum absence was = t->absence, is = absence_now(s, t);
-    t->absence = (uint8_t)is;
+    t->absence = is;
     if (is == ABSENCE_REPLACED || was == ABSENCE_REPLACED) {
         t->inactive = is == ABSENCE_REPLACED;
     }

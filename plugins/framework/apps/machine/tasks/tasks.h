@@ -67,8 +67,8 @@ struct sched_task {
     struct task_rare *rare;  /* NULL: all its members are zero. Use task_rare() */
     uint8_t state;           /* enum mu_task_state */
     uint8_t phase;           /* enum task_phase */
-    uint8_t kill;    /* enum kill_state: has the scheduler decided to kill the task? */
-    uint8_t absence; /* enum absence */
+    uint8_t kill; /* enum kill_state: has the scheduler decided to kill the task? */
+    unsigned absence : 3; /* enum absence */
     /* A user killed the task with scale=true, and the app was scaled down by one for
      * it. */
     bool is_scaled : 1;
