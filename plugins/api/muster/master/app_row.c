@@ -100,8 +100,7 @@ enum mst_status mst_write_app_members(struct mu_jw *w, const struct mst_app_fact
         mu_jw_kv_int(w, "unknown", mst_unknown_count(f));
     }
     if (mst_is_cut_off(f)) {
-        mu_jw_kv_string(w, "outage",
-                        mst_absence_of(f) == MST_UNHEARD ? "unknown" : "down");
+        mu_jw_kv_string(w, "outage", mst_absence_of(f) < MST_SILENT ? "unknown" : "down");
     }
     write_resources(w, f->crowd);
     mrt_pairs_write(w, "labels", &app->labels);

@@ -63,6 +63,10 @@ static enum mst_absence absence_of_agent(const struct mu_agent_row *a)
     if (a->unwell != NULL) {
         return MST_SHUT_DOWN;
     }
+    if (a->registered_ms != 0 && a->unreachable_ms == 0 &&
+        a->silence == MU_SILENCE_NONE) {
+        return MST_JUST_LEFT;
+    }
     return a->unreachable_ms != 0 || a->seems_dead || a->silence == MU_SILENCE_NO_ANSWER
                ? MST_SILENT
                : MST_UNHEARD;

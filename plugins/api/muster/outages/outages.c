@@ -118,6 +118,8 @@ const char *mst_outages_judge(struct mst_outages *l,
     const struct mst_down_app down = {.id = plug_strdup(f->row->app->id),
                                       .text = plug_strdup(mu_buf_str(&text)),
                                       .host = plug_strdup(mst_outage_host(&o)),
+                                      .is_early = mst_is_cut_off(f) &&
+                                                  mst_absence_of(f) == MST_JUST_LEFT,
                                       .is_expected = is_expected(c, f, kind)};
     MU_VEC_PUSH(&l->by_kind[kind], down);
     l->count++;
@@ -159,6 +161,9 @@ void mst_outages_report(const struct mst_outages *l, struct mst_findings *out)
 {
     for (size_t i = 0; i < l->count; i++) {
         const struct mst_down_app *down = outage_at(l, i);
+        if (down->is_early) {
+            continue;
+        }
         mu_auto_free char *key = plug_format(MU_KEY_OUTAGE "%s", down->id + 1);
         mu_auto_free char *command = plug_format("muster app why %s", down->id);
         mu_auto_free char *host_key =

@@ -15,6 +15,7 @@ struct mst_down_app {
     char *id, *text;
     char *host;       /* NULL: no host is to blame */
     bool is_expected; /* see MU_CAUSE_EXPECTED */
+    bool is_early;    /* no finding yet, which gives an agent more time for a restart */
 };
 
 struct mst_outages {

@@ -62,6 +62,7 @@ static void put_lost_host(const struct mst_outage_facts *o, struct mu_buf *out)
 {
     const char *host = mst_outage_host(o);
     switch (mst_is_cut_off(o->app) ? mst_absence_of(o->app) : MST_SILENT) {
+    case MST_JUST_LEFT:
     case MST_UNHEARD:
         (void)mu_buf_printf(out, " may be down, because the agent on %s is away", host);
         break;
