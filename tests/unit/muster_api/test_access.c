@@ -64,7 +64,9 @@ struct world {
     bool is_for_metrics;
     int64_t elected_ms;
     uint32_t lost_view; /* the view that has the agent h1, which is away */
-    size_t walks;       /* over the tasks of all apps */
+    const char *lost_unwell;
+    int64_t lost_registered_ms;
+    size_t walks; /* over the tasks of all apps */
     enum home_state home;
 };
 
@@ -960,6 +962,8 @@ static int query_with_lost_host(
                                        .hostname = "h1",
                                        .ip = "10.0.0.1",
                                        .total = &none,
+                                       .unwell = w->lost_unwell,
+                                       .registered_ms = w->lost_registered_ms,
                                        .waiting_for = "the agent to reconnect"});
     } else if (type == MU_Q_MASTERS) {
         const struct mu_member member = {.hostname = "m1", .ip = "10.0.0.1"};
@@ -993,7 +997,16 @@ static void on_surveyed(void *arg, int status)
 static void findings_name_the_lost_host_as_the_cause_of_its_echoes(void **state)
 {
     (void)state;
-    enum event { DISCONNECTED, UNREACHABLE, CHANGED_LATER, ONLY_MASTER, ELECTION, STOP };
+    enum event {
+        DISCONNECTED,
+        UNREACHABLE,
+        CHANGED_LATER,
+        ONLY_MASTER,
+        ELECTION,
+        STOP,
+        REBOOT,
+        RESTART
+    };
     const char *const all = "host/h1< registry<host/h1 orphans< app/team-a/web<host/h1 "
                             "app/team-b/web<host/h1 outage/team-a/web<host/h1 done";
     const char *const cases[] = {
@@ -1003,6 +1016,10 @@ static void findings_name_the_lost_host_as_the_cause_of_its_echoes(void **state)
                           "app/team-b/web< outage/team-a/web<host/h1 done",
         [ONLY_MASTER] =
             "host/m1< registry<host/m1 orphans< app/team-a/web< app/team-b/web< done",
+        [REBOOT] = "host/h1< registry<host/h1 orphans< app/team-a/web<host/h1 "
+                   "app/team-b/web<host/h1 outage/team-a/web<expected done",
+        [RESTART] = "host/h1< registry<host/h1 orphans< app/team-a/web<host/h1 "
+                    "app/team-b/web<host/h1 done",
         [ELECTION] = "cut",
         [STOP] = "cut"};
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
@@ -1010,8 +1027,10 @@ static void findings_name_the_lost_host_as_the_cause_of_its_echoes(void **state)
         struct mu_buf seen;
         mu_buf_init(&seen, 4096);
         w->core.query = query_with_lost_host;
-        w->lost_view = i == DISCONNECTED  ? MU_Q_AGENTS
-                       : i == ONLY_MASTER ? 0
+        w->lost_unwell = i == REBOOT ? "the host is shutting down" : NULL;
+        w->lost_registered_ms = i == RESTART;
+        w->lost_view = i == DISCONNECTED || i == REBOOT || i == RESTART ? MU_Q_AGENTS
+                       : i == ONLY_MASTER                               ? 0
                                           : MU_Q_UNREACHABLE_AGENTS;
         for (size_t k = 0; k < 2; k++) {
             w->apps[k]->instances = 1;

@@ -14,6 +14,7 @@ struct rig {
     struct mu_http_exchange pages[2];
     mu_event_cb on_event;
     void *arg;
+    uint32_t silence; /* of the only agent */
 };
 
 static struct mu_watch *watch(const struct mu_core *c, mu_event_cb cb, void *arg)
@@ -27,6 +28,16 @@ static struct mu_watch *watch(const struct mu_core *c, mu_event_cb cb, void *arg
 static void unwatch(struct mu_watch *w)
 {
     ((struct rig *)w)->on_event = NULL;
+}
+
+static int
+query(const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, void *arg)
+{
+    const struct rig *r = c->impl;
+    (void)key;
+    assert_int_equal(type, MU_Q_AGENTS);
+    cb(arg, &(struct mu_agent_row){.id = "S0", .connected = true, .silence = r->silence});
+    return 1;
 }
 
 static void open_page(struct rig *r, size_t i, const char *principal)
@@ -72,8 +83,11 @@ static void a_page_is_notified_only_about_apps_that_its_user_may_see(void **stat
     (void)state;
     struct rig r = {0};
     relay_kit_open(&r.kit);
-    r.core = (struct mu_core){
-        .struct_size = sizeof(r.core), .impl = &r, .watch = watch, .unwatch = unwatch};
+    r.core = (struct mu_core){.struct_size = sizeof(r.core),
+                              .impl = &r,
+                              .query = query,
+                              .watch = watch,
+                              .unwatch = unwatch};
     r.news = news_create(&r.kit.host);
     news_attach(r.news, &r.core);
     open_page(&r, 0, "ops");
@@ -87,6 +101,11 @@ static void a_page_is_notified_only_about_apps_that_its_user_may_see(void **stat
     assert_non_null(strstr(hear(&r, 0), "/team-b/web"));
     assert_string_equal(
         hear(&r, 1), "{\"changed\":{\"apps\":[\"/team-a/web\"],\"deployments\":false}}");
+    /* A silent host makes every page read again, and names no app. */
+    r.silence = MU_SILENCE_NO_ANSWER;
+    relay_kit_advance(&r.kit, 2000);
+    relay_kit_advance(&r.kit, 200);
+    assert_string_equal(hear(&r, 1), "{\"changed\":{\"deployments\":true}}");
     news_stop(r.news);
     news_destroy(r.news);
     for (size_t i = 0; i < 2; i++) {

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/absence.h"
 #include "common/json_members.h"
 #include "master/leader.h"
 #include "requests/answers.h"
@@ -14,9 +15,15 @@
 
 /* ---- the list ---- */
 
+struct orphan_writer {
+    struct mu_jw *w;
+    const struct mu_core *core;
+};
+
 static void write_orphan(void *arg, const void *row)
 {
-    struct mu_jw *w = arg;
+    const struct orphan_writer *writer = arg;
+    struct mu_jw *w = writer->w;
     const struct mu_orphan_row *o = row;
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "id", o->id);
@@ -25,7 +32,10 @@ static void write_orphan(void *arg, const void *row)
     mu_jw_kv_string(w, "node", o->agent_id);
     mu_jw_kv_string(w, "host", o->host);
     if (o->is_task) {
-        mu_jw_kv_string(w, "state", mu_task_state_name(o->state));
+        bool is_unknown =
+            o->state == MU_TASK_RUNNING && plug_agent_is_away(writer->core, o->agent_id);
+        mu_jw_kv_string(w, "state",
+                        mu_task_state_name(is_unknown ? MU_TASK_UNKNOWN : o->state));
         mst_write_time(w, "staged", o->staged_ms);
     }
     plug_kv_array(w, "volumes");
@@ -54,7 +64,8 @@ void mst_on_orphans(void *arg,
     mst_viewer_init(m, req, &viewer);
     mst_object_begin(&o);
     plug_kv_array(&o.w, "orphans");
-    int rc = plug_view(&viewer, MU_Q_ORPHANS, NULL, write_orphan, &o.w);
+    int rc = plug_view(&viewer, MU_Q_ORPHANS, NULL, write_orphan,
+                       &(struct orphan_writer){&o.w, m->core});
     mu_jw_array_end(&o.w);
     if (rc < 0) {
         mst_object_drop(&o);

@@ -112,6 +112,12 @@ static void put_ways_to_data(const struct mst_outage_facts *o, struct mu_buf *ou
     }
 }
 
+static bool is_replaceable(const struct mu_app *app)
+{
+    return !app->unreachable.disabled && !app->every_host &&
+           app->disk_count + app->borrows.count + app->externals.count == 0;
+}
+
 static void put_ways_to_instance(const struct mst_outage_facts *o, struct mu_buf *out)
 {
     const struct mst_app_facts *f = o->app;
@@ -125,10 +131,15 @@ static void put_ways_to_instance(const struct mst_outage_facts *o, struct mu_buf
                             ". No replacement has started: 'muster app why %s' says why. "
                             "Bring %s back, or make room on another host",
                             id, host);
+    } else if (is_replaceable(f->row->app)) {
+        (void)mu_buf_printf(out,
+                            ". If %s stays away, Muster replaces the instances. 'muster "
+                            "app why %s' says what it waits for",
+                            host, id);
     } else {
         (void)mu_buf_printf(out,
                             ". Bring %s back. If that host is lost for good, 'muster "
-                            "node remove %s' lets the app start elsewhere at once",
+                            "node remove %s' lets the app start elsewhere",
                             host, host);
     }
 }

@@ -1,6 +1,6 @@
 /* The apps that are down, with the cause and the ways on. The server writes the sentences. */
 import { useAnswer } from "../data/store";
-import type { ClusterStatus } from "../data/types";
+import type { Status as ClusterStatus } from "../data/types";
 import { Link, toApp } from "../router";
 import { sentence } from "../text/format";
 import { Notice } from "./basics";

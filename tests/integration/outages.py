@@ -1,0 +1,119 @@
+"""What people see, and what a receiver gets, when the host of a database stops answering. The network must be the test's own, for the gateway."""
+import contextlib
+import json
+import os
+import re
+import signal
+
+import cluster
+from access import basic, files, only, signed_in
+from alert_kit import Webhook
+from cluster import Cluster, Process, check, free_ports, wait
+from command_line import User
+from services_kit import PATIENT, SMALL
+
+# Only an outage is sent while the test runs.
+WAITS = ["--alerts_interval=500ms", "--alerts_outage=2secs", "--alerts_pending=1hrs", "--alerts_batch=1hrs"]
+RULES = {"view_apps": [{**only("blogger"), "apps": {"values": ["/blog/%"]}}, {**only("blogger"), "apps": {"type": "NONE"}}]}
+FAILS = """echo "daemon off; master_process off; pid nginx.pid; events {} http { access_log off; server { listen $PORT0; return 500; } }" > nginx.conf
+exec /usr/sbin/nginx -e stderr -p "$PWD" -c nginx.conf"""
+DB = {**SMALL, "id": "/shop/db", "cmd": "echo $MESOS_TASK_ID >> data/log; exec sleep 1000",
+      "healthChecks": [{"protocol": "COMMAND", "command": {"value": "true"}, **PATIENT, "delaySeconds": 0}],
+      "container": {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}]}}
+WEB = {**SMALL, "id": "/shop/web", "cmd": FAILS, "dependencies": ["/shop/db"], "portDefinitions": [{"name": "http"}], "constraints": [["hostname", "IS", "host2"]]}
+POD = {"id": "/shop/pod", "containers": [{"name": "one", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": "exec sleep 1000"}}}],
+       "scheduling": {"placement": {"constraints": [{"fieldName": "hostname", "operator": "IS", "value": "127.0.0.1"}]}}}
+
+
+@contextlib.contextmanager
+def shop(db):
+    """The first host has the database, a pod and the run of a job. host2 has the site and the gateway."""
+    with files(users="ops secret\nblogger secret\n", acls=json.dumps(RULES), key=os.urandom(32).hex()) as f, signed_in("ops", "secret"), Webhook() as hook, \
+            Cluster([*WAITS, f"--credentials={f['users']}", f"--acls={f['acls']}", f"--secrets_key={f['key']}", "--authenticate_http_readonly",
+                     "--authenticate_http_readwrite"], docker="", two_processes=True) as c:
+        user = User(c)
+        user.env["MUSTER_URL"] = f"http://ops:secret@127.0.0.1:{c.api}"
+        user.run("apply", "-f", "-", stdin=json.dumps(db))
+        c.accepted("POST", "/v2/pods", POD)
+        c.accepted("POST", "/v1/jobs", {"id": "shop.report", "run": {"cmd": "exec sleep 1000", "cpus": 0.1, "mem": 32, "disk": 0}})
+        c.accepted("POST", "/v1/jobs/shop.report/runs", {})
+        wait(lambda: c.get("/v1/jobs/shop.report/runs")[0]["status"] == "ACTIVE", "the job runs", every=0.2)
+        port, c.public = free_ports(2)
+        c.processes.append(Process(["agent", "--ip=127.0.0.1", "--hostname=host2", f"--port={port}", f"--master=127.0.0.1:{c.port}", f"--work_dir={c.dir}/host2", "--gateway",
+                                    "--containerizers=mesos", f"--cgroups_root={c.dir.name}-2", "--resources=cpus:1;mem:512;disk:100"], c.dir / "host2.log").start())
+        c.accepted("POST", "/v2/apps", {**WEB, "expose": [{"port": "http", "public": c.public, "protocol": "http"}]})
+        c.wait_quiet()
+        user.run("alert", "add", "hook", *hook.options(c.dir))
+        try:
+            yield c, user, hook
+        finally:
+            c.processes[1].popen.send_signal(signal.SIGCONT)
+
+
+def problems(c):
+    try:
+        status, _, answer = c.ask("GET", "/muster/status")
+    except OSError:
+        return ""
+    return "\n".join(answer["problems"]) if status == 200 else ""
+
+
+def visit(c):
+    with contextlib.suppress(OSError):
+        return cluster.request(c.public, "GET", "/")[0]
+
+
+def nothing_on_the_host_is_shown_as_running(c, user):
+    wait(lambda: re.match("/shop/db (is|may be) down", problems(c)) and c.get("/muster/status")["instances"] == {"running": 1, "wanted": 3, "unknown": 2},
+         "the status begins with the database, and counts only the site", every=0.3)
+    first = user.out("status").splitlines()[0]
+    check(all(part in first for part in ("/shop/db", f"site /shop/web (port {c.public})", "no backup", "muster node remove 127.0.0.1")), "the first line says it all", first)
+    tasks = [t for t in c.get("/muster/tasks")["tasks"] if t.get("app") in ("/shop/db", "/shop/pod")]
+    tasks += [c.get(f"/muster/tasks/{t['name']}") for t in tasks] + c.get("/muster/apps/shop/db")["tasks"] + c.get("/muster/apps/shop/pod")["tasks"]
+    check([(t["state"], t.get("healthy")) for t in tasks] == [("unknown", None)] * 6, "each view has the tasks as unknown", tasks)
+    for words, pattern in (("app list", r"/shop/db +(down|unknown) +0/1.*\n/shop/pod +(down|unknown) +0/1"), ("app show shop/db", "0 of 1 running, 0 healthy"),
+                           ("app why shop/db", "no backup"), ("node list", r"127.0.0.1 +away"), ("volume list", "its host is away"), ("job list", "unknown")):
+        said = user.out(*words.split())
+        check(re.search(pattern, said), f"'muster {words}' says {pattern}", said)
+    check("Warning: 0 of 1 instances of /shop/db" in user.error("apply", "-f", "-", stdin=json.dumps(DB)), "apply warns")
+    metrics = c.get("/metrics/prometheus")
+    check(all(f'muster_app_tasks_{name}{{app="/shop/db"}} {n}' in metrics for name, n in (("running", 0), ("healthy", 0), ("unknown", 1))), "the metrics agree")
+    seen = [c.ask("GET", f"/muster/{view}", headers=basic("blogger", "secret"))[2] for view in ("status", "tasks", "nodes")]
+    check("shop" not in str(seen) and seen[0]["outages"] == 0, "others learn nothing of the shop", seen)
+
+
+def a_silent_host_is_told_by_its_effect():
+    with shop(DB) as (c, user, hook):
+        master, host = c.processes[:2]
+        host.popen.send_signal(signal.SIGSTOP)
+        nothing_on_the_host_is_shown_as_running(c, user)
+        check(c.app("shop/db")["tasksRunning"] == 1, "Marathon's API keeps the last state")
+        wait(lambda: any(text.startswith("Problem: /shop/db is down, because 127.0.0.1") for text in hook.texts()), "a message begins with the database", every=0.2)
+        check(any(a["key"] == "host/127.0.0.1" and a["text"].startswith("/shop/db") for a in hook.alerts()), "the host's alert names the database", hook.alerts())
+        wait(lambda: visit(c) and re.search(r"/shop/web .* fails all requests.* depends on /shop/db", str(hook.texts())), "the host does not hide the site", every=0.2)
+        master.kill()
+        master.start()
+        nothing_on_the_host_is_shown_as_running(c, user)
+        host.popen.send_signal(signal.SIGCONT)
+        wait(lambda: c.get("/muster/apps/shop/db")["healthy"] == 1 and "/shop/db is down" not in problems(c), "the database is back", every=0.3)
+
+
+def the_commands_of_the_status_bring_the_data_back():
+    cluster.use_cheaper_programs()
+    with shop({**DB, "backup": {"to": "safe", "schedule": "0 0 29 2 *"}}) as (c, user, _):
+        (c.dir / "safe").mkdir()
+        user.run("backup", "target", "add", "safe", c.dir / "safe")
+        user.run("volume", "backup", "shop/db")
+        first = c.running("shop/db")[0]["id"]
+        c.processes[1].popen.send_signal(signal.SIGSTOP)
+        line = wait(lambda: re.match(r"/shop/db is down.* last backup is \d+ (s|min) old.*", problems(c)), "the status has the age of the backup", every=0.3)[0]
+        remove, restore = re.findall(r"'muster (.*?)'", line)
+        user.run(*remove.split())
+        wait(lambda: re.match(f"/shop/db is down.* are lost.*{restore}", problems(c)), "the outage lasts until the restore", every=0.3)
+        user.run(*restore.split())
+        check(any(first in path.read_text() for path in cluster.paths(c.dir, "host2/volumes/roles/*/*/log")), "host2 has the data")
+        wait(lambda: "/shop/db is down" not in problems(c), "the outage ends", every=0.3)
+
+
+if __name__ == "__main__":
+    cluster.main(a_silent_host_is_told_by_its_effect, *cluster.if_long(the_commands_of_the_status_bring_the_data_back))
