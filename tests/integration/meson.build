@@ -81,6 +81,7 @@ scripts = [
     ['ha_tls', 600, 'root zookeeper'],
     ['ha_v0_drivers', 600, 'root zookeeper'],
     ['host_credentials', 600, 'root zookeeper'],
+    ['host_credentials_older', 1200, 'root zookeeper long', {'script': 'host_credentials', 'args': ['hosts_change_over_by_themselves'], 'release': '4e893318'}],
     ['https_story', 600, 'root zookeeper debian_13'],
     ['host_names', 300, ''],
     ['image_store', 300, 'root'],
