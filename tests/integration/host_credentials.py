@@ -141,6 +141,9 @@ def a_credential_opens_only_what_its_host_needs(s):
     answers = [secure.ask(s.port("m1"), "/api/v1/task-secrets", s.ca, s.login(host), "POST", question)[0] for host in ("a1", "a2")]
     check(answers == [202, 503], "only the agent's own host may ask for its secrets", answers)
     check(s.feed(s.login("a2"), s.node("a1")).read() == b"", "a host gets no feed in another's name")
+    call = json.dumps({"type": "SUBSCRIBE", "framework": {"name": "f", "user": "root"}})
+    answer = secure.ask(s.port("m1"), "/api/v1/agent-link", s.ca, s.login("a2"), "POST", f"{len(call)}\n{call}")
+    check(answer[0] == 403, "the link of agents takes no framework", answer)
     logs(s.agent("a2", "misnamed", name="a1"), "is not valid for this agent")
     s.processes["misnamed"].stop()
 
@@ -189,6 +192,23 @@ def a_removed_host_stays_out():
         wait(lambda: s.status_for(removed, "m2") == 401, "the old credential stays revoked")
 
 
+def a_hand_made_credential_still_works(s):
+    mine = {"principal": "mine", "secret": "by hand"}
+    for master in "m1", "m2":
+        users, rules = (s.root / master / "config/secure" / name for name in ("credentials.json", "acls.json"))
+        users.write_text(json.dumps({"credentials": [*json.loads(users.read_text())["credentials"], mine]}))
+        rules.write_text(rules.read_text().replace('"muster-agent"', '"muster-agent", "mine"'))
+    for master in "m1", "m2":
+        for flag in "credentials", "acls":
+            logs(s.processes[master], f"is in use flag=--{flag}")
+    file = s.root / "a2/config/secure/member.json"
+    own = file.read_text()
+    file.write_text(json.dumps(mine))
+    s.agent("a2")
+    s.wait_for(a2="hand-made")
+    file.write_text(own)
+
+
 def hosts_change_over_by_themselves():
     with Site() as s:
         with as_older():
@@ -219,6 +239,7 @@ def hosts_change_over_by_themselves():
         PAGE.run("end-shared", **s.shell())
         wait(lambda: [s.status_for(shared, m) for m in ("m1", "m2")] == [401, 401], "all masters refuse the shared credential")
 
+        a_hand_made_credential_still_works(s)
         PAGE.run("credential revoke", HOST="a1", **s.shell())
         logs(s.processes["a1agent"], "credential is revoked")
         s.join("agent", "a1")

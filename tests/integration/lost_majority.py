@@ -173,6 +173,7 @@ def a_managed_cluster_recovers_and_grows_again():
 
         # The leader removes itself.
         said = h1.run(Page("several-masters.md").block("muster master remove").replace("host3", "host1"))
+        check("has held the CA's key" in said, "the removal of a master warns", said)
         check("1 master may fail" in said and "host1 is no longer a master" in said and "No master may fail" in said, "the list, and the removal", said)
         check(states(h2) == {"host2": "voting", "host3": "voting"}, "two masters are left")
         h2.run("muster master remove host1", code=4)

@@ -87,12 +87,16 @@ missing_secret(struct identities *s, const char *agent_id, const struct idn_seat
 static bool serve_seat(struct identities *s, const char *agent_id, struct idn_seat *seat)
 {
     const struct idn_world w = idn_world_of(s);
-    const struct idn_record *owner = mu_map_get(&s->book.owners, agent_id);
+    struct idn_record *owner = mu_map_get(&s->book.owners, agent_id);
     mu_auto_free char *secret = NULL;
     struct mu_error err;
     if (seat->kind == IDN_HAND_MADE ||
         idn_standing(&w, agent_id).presence != PLUG_AGENT_CONNECTED) {
         return true;
+    }
+    /* An agent that goes back may next register when the policy has changed again. */
+    if (seat->kind == IDN_OWN && owner != NULL && !owner->is_revoked) {
+        idn_bind(&w, owner, agent_id, !idn_wants_shared(&s->book));
     }
     if (!idn_wants_shared(&s->book)) {
         secret = missing_secret(s, agent_id, seat);

@@ -58,7 +58,8 @@ static void count_agent(void *arg, const void *data)
     const char *why = !a->connected  ? "its agent is not connected"
                       : seat != NULL ? seat->trouble
                                      : NULL;
-    if (r != NULL && idn_place_of(r, a->id)->is_proven) {
+    if (r != NULL &&
+        (idn_place_of(r, a->id)->is_proven || (seat != NULL && seat->kind == IDN_OWN))) {
         c->own += !r->is_revoked;
         add_row(c->rows, a->hostname, a->id, r->is_revoked ? "revoked" : "own", r, why);
         return;

@@ -226,6 +226,20 @@ static void forget_replaced_agents(const struct idn_world *w, struct idn_record 
     }
 }
 
+/* A host was installed again, and the master has dropped its former agent. */
+static void
+revoke_predecessors(const struct idn_world *w, const char *name, uint32_t port)
+{
+    mu_map_foreach (e, &w->book->owners) {
+        struct idn_record *old = e->value;
+        const struct idn_place *p = idn_place_of(old, e->key);
+        if (p->port == port && is_same_name(p->hostname, name) &&
+            count_members(w, old) == 0) {
+            idn_book_revoke(w->book, old, w->wall_ms);
+        }
+    }
+}
+
 void idn_bind(const struct idn_world *w,
               struct idn_record *r,
               const char *agent_id,
@@ -240,6 +254,9 @@ void idn_bind(const struct idn_world *w,
         if (!r->is_bound && count_members(w, owner) == 0) {
             idn_book_revoke(w->book, owner, w->wall_ms);
         }
+    }
+    if (is_proven && !r->is_bound && is_same_name(r->name, agent.hostname)) {
+        revoke_predecessors(w, r->name, agent.port);
     }
     if (owner != r) {
         forget_replaced_agents(w, r);

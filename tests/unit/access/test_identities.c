@@ -134,6 +134,9 @@ static void a_new_join_revokes_the_credential_that_it_replaces(void **state)
     struct scene *s = *state;
     arrive(s, invite(s, "3", "two"), "2");
     assert_true(s->two->is_revoked);
+    s->agents[1].presence = PLUG_AGENT_UNKNOWN;
+    arrive(s, invite(s, "4", "one"), "4");
+    assert_true(s->one->is_revoked);
 }
 
 static void a_returning_agent_costs_no_write(void **state)
