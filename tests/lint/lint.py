@@ -7,6 +7,7 @@ Usage: lint.py ROOT            all rules
 The rules: a folder includes only certain other folders, and a .c file includes its own header
 first. Some functions are banned, and functions, files and the core have a maximum size. There are no
 sleeps, disabled asserts, notes about unfinished work, or paths of one machine. No program matches Muster's own sentences. If a document names a file, that file must exist.
+The core names no back end.
 
 A comment `NOLINT(rule): reason` on a line, or on the line above, exempts that line. For the size
 of a function, this is the line where the function begins.
@@ -87,10 +88,10 @@ ARROWS = {
     "core/flags": f"{PURE} codec system zk uv.h jansson.h",
     "core/loader": "locked base flags ltdl.h",
     "core/process": f"locked {PURE} store system tls credentials join access http journal host flags loader election/driver master/driver "
-                    "agent/driver remote log leader zk uv.h",
+                    "agent/driver remote log leader uv.h",
 
-    "modes/remote": f"locked {PURE} common election link",
-    "modes/log": "base system journal uv.h",
+    "modes/remote": f"locked {PURE} common election link flags",
+    "modes/log": "base system flags journal uv.h",
     "modes/leader": "base system zk flags host loader uv.h",
 
     "cli": "base common system credentials join backup definitions/json curl/ jansson.h yaml.h",
@@ -199,6 +200,13 @@ MAY_MATCH_WORDS = {
 MATCHERS = {"strstr": {1}, "strcasestr": {1}, "memmem": {2}, "sscanf": {1}, "strncmp": {0, 1}, "strncasecmp": {0, 1}}
 LITERAL = r'"(?:\\.|[^"\\\n])*"'
 
+# The core treats all back ends alike. One table names those that a process gets by default.
+DEFAULTS_TABLE = "core/flags/defaults.c"
+# These files list the flags of Mesos and Marathon with their help. Their rows may name a back end, and their functions may not.
+FLAG_TABLES = ("core/flags/options_table.c", "core/flags/foreign_flags.c")
+# "Docker" with a capital is a type of container in Mesos' API. "mesos" and "external" are also plain words, so they count only alone.
+BACK_END = re.compile(r'\b(zk|(?i:zookeeper)|etcd|in_memory|replicated[_ ]log|log_storage|log_peers|docker)\b|^"(mesos|external)"$')
+
 TEXT_RULES = [
     ("unfinished", re.compile(r"\b(TODO|FIXME|XXX|HACK)\b"),
      "unfinished: finish it, or file an issue"),
@@ -214,7 +222,7 @@ DISABLED_ASSERT = re.compile(r"(//|/\*)\s*(assert\w*|MU_ASSERT|MU_PRE|MU_POST)\s
 
 MAX_FILE_LINES, MAX_FUNCTION_LINES = 1200, 80
 MAX_FILE_BYTES = 512 * 1024
-MAX_CORE_LINES = 72000  # of C in core/. Do not raise it: a new feature is a plugin
+MAX_CORE_LINES = 71000  # of C in core/. Do not raise it: a new feature is a plugin
 
 
 class Lint:
@@ -413,6 +421,18 @@ def check_words(lint, sources):
             lint.say(path, 1, "words", "it matches no sentence: take it out of MAY_MATCH_WORDS")
 
 
+def check_back_ends(lint, path, text, lines):
+    if not path.startswith("core/") or path == DEFAULTS_TABLE:
+        return
+    for match in re.finditer(rf"//[^\n]*|/\*.*?\*/|'(?:\\.|[^'\\])'|({LITERAL})", text, re.S):
+        if not BACK_END.search(match.group(1) or ""):
+            continue
+        number = text.count("\n", 0, match.start()) + 1
+        is_in_function = text.rfind("\n{", 0, match.start()) > text.rfind("\n}", 0, match.start())
+        if (is_in_function or path not in FLAG_TABLES) and not is_let_off(lines, number, "back-end"):
+            lint.say(path, number, "back-end", f"{match.group(1)} names a back end: let the plugin declare this, or use {DEFAULTS_TABLE}")
+
+
 def check_sizes(lint, path, code, lines):
     if len(lines) > MAX_FILE_LINES and not is_let_off(lines, 1, "file-size"):
         lint.say(path, 1, "file-size", f"{len(lines)} lines, {MAX_FILE_LINES} are allowed")
@@ -537,6 +557,7 @@ def main(argv):
             code = without_comments(text)
             check_includes(lint, path, lines)
             check_calls(lint, path, code, lines)
+            check_back_ends(lint, path, text, lines)
             check_sizes(lint, path, code, lines)
             if not path.startswith("tests/"):
                 product[path] = (text, code)
