@@ -183,8 +183,14 @@ endif
 subdir('modes')
 subdir('core')
 
+# `muster init` and the joins write flags of these plugins.
+setup_lacks = []
+foreach name : is_minimal ? ['api_secrets', 'api_services', 'api_traffic', 'extension_join_server', 'extension_masters'] : []
+    setup_lacks += name in chosen_plugins ? [] : [name]
+endforeach
 # The command line. Because of link_depends, everything that needs it also gets the daemon.
-muster = executable('muster', 'cli/main.c', sanitizer_hooks, include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: [muster_daemon, helper_links], install: true)
+muster = executable('muster', 'cli/main.c', sanitizer_hooks, include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: [muster_daemon, helper_links], install: true,
+    c_args: is_minimal ? '-DMUSTER_SETUP_LACKS="@0@"'.format(','.join(setup_lacks)) : [])
 if has_tests or get_option('fuzz') or get_option('contract')
     subdir('tests')
 endif

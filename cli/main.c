@@ -13,8 +13,15 @@
 #include "cli/connection/connect.h"
 #include "cli/daemon.h"
 #include "cli/exit_status.h"
+#include "cli/external.h"
 #include "cli/help.h"
+#include "cli/needs.h"
 #include "cli/session.h"
+
+/* The plugins of a secure cluster that this build leaves out (meson.build). */
+#ifndef MUSTER_SETUP_LACKS
+#define MUSTER_SETUP_LACKS ""
+#endif
 
 #define HELP_MAX ((size_t)1024 * 1024)
 
@@ -208,6 +215,19 @@ static int run_help(struct cli_session *s, const char *const *words, size_t coun
 
 /* ---- the command itself ---- */
 
+static void name_missing_plugin(struct cli_session *s, int status)
+{
+    const char *plugin = cli_needed_plugin(s->command->name);
+    bool has_failed =
+        status != CLI_DONE && status != CLI_INTERRUPTED && status != CLI_NOT_FOUND;
+    if (has_failed && s->lacks_route && plugin != NULL) {
+        cli_hint(s,
+                 "This needs the plugin %s. 'muster --list_plugins' on the master shows "
+                 "whether its build has it.",
+                 plugin);
+    }
+}
+
 static int run_command(struct cli_session *s, int argc, const char *const *argv)
 {
     struct mu_error err;
@@ -232,13 +252,23 @@ static int run_command(struct cli_session *s, int argc, const char *const *argv)
     if (is_completion) {
         return cli_completion_run(s);
     }
+    if (MUSTER_SETUP_LACKS[0] != '\0' && cli_sets_up_host(s->command->name)) {
+        cli_error(
+            s,
+            "'muster %s' needs plugins that this build lacks. Add them to -Dplugins: %s",
+            s->command->name, MUSTER_SETUP_LACKS);
+        return CLI_FAILED;
+    }
     if (s->command->is_local) {
-        return s->command->run(s);
+        int status = s->command->run(s);
+        name_missing_plugin(s, status);
+        return status;
     }
     int status =
         cli_connect(s, cli_value(&s->args, CLI_URL), cli_value(&s->args, CLI_CA));
     if (status == CLI_DONE) {
         status = s->command->run(s);
+        name_missing_plugin(s, status);
         cli_disconnect(s, status);
     }
     return status;
@@ -292,8 +322,24 @@ static int run(int argc, const char *const *argv)
     return status;
 }
 
+/* The program for a word that is none of Muster's own commands, or NULL. */
+static char *find_external(const char *word)
+{
+    bool is_own = cli_command_find(word) != NULL || cli_command_is_group(word) ||
+                  cli_daemon_has_command(word);
+    return is_own ? NULL : cli_external_find(word);
+}
+
 int main(int argc, char **argv)
 {
+    bool is_help = argc == 3 && strcmp(argv[1], "help") == 0;
+    int at = is_help ? 2 : find_word(argc, (const char *const *)argv);
+    mu_auto_free char *program = at < argc ? find_external(argv[at]) : NULL;
+    if (program != NULL) {
+        char option[] = "--help";
+        char *for_help[] = {argv[0], option, argv[at], NULL};
+        return cli_external_run(program, is_help ? for_help : argv, at);
+    }
     return is_for_users(argc, (const char *const *)argv)
                ? run(argc, (const char *const *)argv)
                : cli_daemon_run(argc, argv);

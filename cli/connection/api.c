@@ -38,6 +38,7 @@ static int ask(struct cli_session *s,
                struct mu_buf *out_bytes)
 {
     *out = (struct cli_reply){0};
+    s->lacks_route = false;
     struct cli_answer answer = {0};
     struct mu_error err;
     int status = cli_client_send(s->client, method, path, body, &answer, &err);
@@ -57,6 +58,7 @@ static int ask(struct cli_session *s,
                                JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
         out->refusal = answer.refusal;
         cli_refusal_complete(&out->refusal, out->status, cli_text(out->json, "message"));
+        s->lacks_route = cli_reply_has_no_route(out);
     } else if (status == -ECANCELED) {
         result = CLI_INTERRUPTED;
     } else if (status == MU_E_UNKNOWN_OUTCOME) {

@@ -27,7 +27,8 @@ int cli_images_list(struct cli_session *s, json_t **out)
     int status = cli_ask(s, "GET", "/muster/images", NULL, &r);
     if (status == CLI_DONE && cli_reply_has_no_route(&r)) {
         cli_error(s, "%s keeps no images.", cli_client_shown_url(s->client));
-        cli_hint(s, "It is an older master, or has --no-images. Upgrade it, or name an "
+        cli_hint(s, "It is an older master, or has --no-images, or lacks that plugin. "
+                    "Upgrade it, or name an "
                     "image of a registry.");
         status = CLI_FAILED;
     } else if (status == CLI_DONE && !cli_reply_is_good(&r)) {

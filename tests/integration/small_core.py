@@ -1,21 +1,27 @@
 #!/usr/bin/env python3
 """The boundaries between the daemon, the command line and the plugins are real: in the default build, and in one with five plugins.
-The daemon stays small, and works without its extensions."""
+The daemon stays small, and works without its extensions. The build with -Dplugins=minimal runs the story of 2014."""
 import collections
+import contextlib
+import fcntl
 import json
 import os
 import pathlib
 import re
+import shlex
 import socket
 import subprocess
 import tempfile
 
 import cluster
+import story_of_2014 as story
 from cluster import Cluster, Process, check, request, wait
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(cluster.MUSTER).resolve().parent
 FEW = ["api_mesos", "containerizer_mesos", "election_in_memory", "framework_skeleton", "registry_in_memory"]
+MINIMAL = set("""election_zk election_in_memory registry_zk registry_replicated_log registry_in_memory containerizer_docker containerizer_mesos framework_apps
+    api_marathon api_mesos api_mesos_v0 api_mesos_v1 api_muster api_ui extension_fetcher extension_file_access extension_usage""".split())
 # Lines of C in core/, modes/ and the files of lib/ that the daemon links. This is the count of version 0.2.0. Do not raise it: a new feature is a plugin.
 MAX_DAEMON_LINES = 99212
 # A build without tests compiles these folders in groups (lib/meson.build), so the daemon that users get links all their files.
@@ -154,14 +160,24 @@ def a_host_that_joins_learns_where_the_masters_are():
                 master.kill()
 
 
-def build_few_plugins():
-    """Build beside the main build. The folder stays, so the next run need not compile again."""
+@contextlib.contextmanager
+def built_with(*options):
+    """Build beside the main build, and use that program. All choices of plugins share one folder, which stays, so little is compiled twice."""
     build = BUILD / "few-plugins"
     os.environ.pop("LD_LIBRARY_PATH", None)  # Meson names the libraries of the main build there
-    if not (build / "build.ninja").exists():
-        output("meson", "setup", build, ROOT, "-Dtests=false", "-Doptimization=0", "-Ddebug=false", "-Dplugins=" + ",".join(FEW))
-    output("ninja", "-C", build)
-    return build
+    with open(BUILD / "few-plugins.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        for path in *build.glob("plugins/*.so"), *build.glob("muster-*"):
+            if path.is_file():
+                path.unlink()
+        again = ["--reconfigure"] if (build / "build.ninja").exists() else []
+        said = output("meson", "setup", *again, build, ROOT, "-Doptimization=0", "-Ddebug=false", *options)
+        output("ninja", "-C", build)
+        default, cluster.MUSTER = cluster.MUSTER, str(build / "muster")
+        try:
+            yield build, set(re.findall(r"^(?:Program|(?:Run-time d|D)ependency) (\S+) found", said, re.M))
+        finally:
+            cluster.MUSTER = default
 
 
 def always_built():
@@ -170,12 +186,16 @@ def always_built():
 
 
 def five_plugins_run_a_task():
-    build = build_few_plugins()
+    with built_with("-Dtests=false", "-Dplugins=" + ",".join(FEW)) as (build, sought):
+        run_five_plugins(build, sought)
+
+
+def run_five_plugins(build, sought):
     built = sorted(path.stem for path in build.glob("plugins/*.so"))
     check(built == sorted(FEW + always_built()), "only the chosen plugins are built, and those that every build has", built)
-    check(not [path for path in build.rglob("*.o") if re.search("pb-c|mesos_v[01]|scheduler|apps", path.name)], "no code of the other plugins is compiled")
-    sought = re.findall(r"^(?:Program|(?:Run-time d|D)ependency) (\S+) found", (build / "meson-logs/meson-log.txt").read_text(), re.M)
-    check("libuv" in sought and not {"protoc-c", "libprotobuf-c"} & set(sought), "the build does not look for protobuf-c", sought)
+    objects = re.findall(r" -o \S*/(\S+\.o) -c ", output("ninja", "-C", build, "-t", "commands"))
+    check(objects and not [name for name in objects if re.search("pb-c|mesos_v[01]|scheduler(?!_client)|apps", name)], "no code of the other plugins is compiled")
+    check("libuv" in sought and not {"protoc-c", "libprotobuf-c"} & sought, "the build does not look for protobuf-c", sought)
     c = Cluster(two_processes=True, docker="")
     master, agent = c.processes
     master.args = [arg for arg in master.args if not arg.startswith("--marathon_port")]
@@ -188,23 +208,67 @@ def five_plugins_run_a_task():
             return {}
         return value if status == 200 else {}
     c.is_ready = lambda: state().get("activated_slaves") == 1
-    default, cluster.MUSTER = cluster.MUSTER, str(build / "muster")
-    try:
-        with c:
-            ended = wait(lambda: [task for f in state()["frameworks"] for task in f["completed_tasks"]], "the skeleton's task ends")
-            check([task["state"] for task in ended] == ["TASK_FINISHED"], "the task has finished", ended)
-            check((c.dir / "said").read_text() == "hello\n", "the command has run")
-            for port, path in ((c.port, "/api/v1"), (c.port, "/api/v1/scheduler"), (c.agent_port, "/api/v1"), (c.agent_port, "/api/v1/executor")):
-                status = request(port, "POST", path, {"type": "GET_HEALTH"})[0]
-                check(status == 404, f"{path} does not exist", port, status)
-            ports = {int(line.split()[3].rsplit(":", 1)[1]) for line in output("ss", "-Hltnp").splitlines() if f"pid={master.popen.pid}," in line}
-            check(ports == {c.port}, "the master has no Marathon port", ports)
-            check((agent.stop(), master.stop()) == (0, 0), "both stop in order")
-    finally:
-        cluster.MUSTER = default
+    with c:
+        ended = wait(lambda: [task for f in state()["frameworks"] for task in f["completed_tasks"]], "the skeleton's task ends")
+        check([task["state"] for task in ended] == ["TASK_FINISHED"], "the task has finished", ended)
+        check((c.dir / "said").read_text() == "hello\n", "the command has run")
+        for port, path in ((c.port, "/api/v1"), (c.port, "/api/v1/scheduler"), (c.agent_port, "/api/v1"), (c.agent_port, "/api/v1/executor")):
+            status = request(port, "POST", path, {"type": "GET_HEALTH"})[0]
+            check(status == 404, f"{path} does not exist", port, status)
+        ports = {int(line.split()[3].rsplit(":", 1)[1]) for line in output("ss", "-Hltnp").splitlines() if f"pid={master.popen.pid}," in line}
+        check(ports == {c.port}, "the master has no Marathon port", ports)
+        check((agent.stop(), master.stop()) == (0, 0), "both stop in order")
+
+
+def commands_name_their_missing_plugin(folder):
+    for command, plugin in {"alert list": "extension_alerts", "app logs ubuntu --grep=x": "extension_logs", "app stats ubuntu": "extension_history",
+                            "backup target list": "extension_backups", "certificate list": "extension_certificates", "history": "extension_history",
+                            "image list": "extension_images", "job list": "api_jobs", "master remove other": "extension_masters", "network show": "api_services",
+                            "secret list": "api_secrets", "service list": "api_services", "user list": "extension_people", "volume backups": "extension_backups",
+                            f"init localhost --dir={folder}/init": "extension_join_server"}.items():
+        said = story.shell(f"muster {command}", code=1)
+        check(plugin in said, f"'{command}' names {plugin}", said)
+    check("plugin" not in story.shell("muster app logs nothing", code=4), "an unknown app is no missing plugin")
+
+
+def run_story(folder, stack):
+    """story_of_2014.py has the package's services and three ZooKeeper servers."""
+    def started(name, command):
+        program = story.Program(name, command).start()
+        stack.callback(program.kill)
+        return program
+    zk = f"zk://{os.environ['MUSTER_TEST_ZK']}/mesos"
+    master = started("master", f"muster master --zk={zk} --quorum=1 --work_dir={folder}/work")
+    wait(lambda: story.get(8080, "/v2/apps"), "the first master leads")
+    started("agent", f"muster agent --master={zk} --work_dir={folder}/tasks --containerizers=docker --docker_socket={cluster.DOCKER_SOCKET}")
+    second = started("second", f"muster master --zk={zk} --port=5054 --quorum=1 --registry=in_memory --work_dir={folder}/work")
+    story.shell("curl -fsS -X POST -H 'Content-Type: application/json' localhost:8080/v2/apps -d " + shlex.quote(story.DEFINITION))
+    story.wait_instances(1)
+    first = story.containers()
+    wait(lambda: story.is_candidate(5054), "the second master stands by")
+    check(master.stop() == 0, "the first master stops")
+    second.wait_logged("elected as the leading master")
+    story.everything_works(first)
+    check("/ubuntu" in story.shell("muster app list"), "the commands work")
+
+
+def the_minimal_build_runs_the_story_of_2014():
+    with built_with("-Dtests=true", "-Dplugins=minimal") as (build, sought), contextlib.ExitStack() as stack:  # tests are on by default
+        check("libuv" in sought and not {"ldns", "sqlite3"} & sought, "the build looks for neither ldns nor SQLite", sought)
+        headers = output("ninja", "-C", build, "-t", "deps")
+        check("/uv.h" in headers and not re.search("/ldns/|/sqlite3.h", headers), "nothing includes their headers")
+        built = {path.stem for path in build.glob("plugins/*.so")}
+        check(built == MINIMAL, "the plugins of the small system are built", built ^ MINIMAL)
+        helpers = {path.name for path in build.glob("muster-*") if path.is_file()}
+        check(helpers == {"muster-container", "muster-fetcher"}, "only their helper programs are built", helpers)
+        folder = story.LOGS = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="muster-minimal-")))
+        story.ENVIRONMENT.update(PATH=f"{build}:{story.ENVIRONMENT['PATH']}", MUSTER_URL="http://127.0.0.1:8080")
+        run_story(folder, stack)
+        commands_name_their_missing_plugin(folder)
 
 
 if __name__ == "__main__":
+    with_servers = [the_minimal_build_runs_the_story_of_2014] if "MUSTER_TEST_ZK" in os.environ else []  # the test small_system
     cluster.main(the_daemon_has_no_code_of_plugins_or_commands, the_whole_daemon_does_not_grow, the_core_and_the_libraries_compile_only_their_own_files,
                  each_plugin_exports_one_symbol_and_only_few_are_locked, files_and_the_review_of_rules_can_be_switched_off,
-                 a_host_that_joins_learns_where_the_masters_are, five_plugins_run_a_task)
+                 a_host_that_joins_learns_where_the_masters_are, five_plugins_run_a_task, *with_servers)

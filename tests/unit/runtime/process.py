@@ -235,6 +235,26 @@ def run(*command, **more):
     return done.returncode, done.stdout, done.stderr
 
 
+def an_unknown_command_runs_the_program_of_that_name(muster):
+    with tempfile.TemporaryDirectory() as tmp:
+        for name, mode in {"a/muster-hi": 0o644, "b/muster-hi": 0o755, "b/muster-app": 0o755, "b/muster-local": 0o755, "b/muster-plain": 0o644,
+                           "b/muster-x/y": 0o755, "muster-here": 0o755}.items():
+            path = pathlib.Path(tmp, name)
+            path.parent.mkdir(exist_ok=True)
+            path.write_text('#!/bin/sh\nprintf "[%s]" "$MUSTER_TOKEN" "$@"\nexit 42\n')
+            path.chmod(mode)
+        for args, status, text in (
+                (["hi", "a b", "", "--version"], 42, "[t][a b][][--version]"),
+                (["--url", "m1", "--json", "hi", "x"], 42, "[t][--url][m1][--json][x]"),
+                (["help", "hi"], 42, "[t][--help]"),
+                (["app"], 0, "Usage: muster app"),
+                (["local", "--help"], 0, "Usage: muster local"),
+                (["plain"], 1, "muster-plain' cannot be started: Permission denied"),
+                *(([name], 2, "no command") for name in ("x", "x/y", "here"))):
+            code, out, err = run(os.path.abspath(muster), *args, cwd=tmp, env={**os.environ, "PATH": f":{tmp}/a::{tmp}/b:", "MUSTER_TOKEN": "t"})
+            assert code == status and text in out + err, (args, code, out, err)
+
+
 def help_has_the_texts_of_both_programs(muster):
     for args, status, *texts in (
             (["--help"], 0, "Usage: muster COMMAND", "  scheduler ", "app list", "--list_plugins"),
@@ -308,7 +328,7 @@ def main():
              sighup_reopens_the_log_file_and_does_not_stop_the_master,
              serves_more_clients_than_the_usual_limit_of_descriptors,
              unfinished_stop_ends_with_the_second_signal, work_dir_is_created_and_version_and_help_are_printed,
-             help_has_the_texts_of_both_programs, the_daemon_keeps_the_id_name_and_arguments_behind_a_symbolic_link,
+             help_has_the_texts_of_both_programs, an_unknown_command_runs_the_program_of_that_name, the_daemon_keeps_the_id_name_and_arguments_behind_a_symbolic_link,
              the_daemon_gets_the_signals_limits_files_and_environment_of_the_caller, a_missing_or_broken_daemon_is_named]
     if not is_sanitized:  # the sanitizer reports fatal signals itself
         cases.append(fatal_signal_is_reported_with_the_plugins)
