@@ -155,6 +155,7 @@ static void put_instance(struct world *w,
 {
     struct svc_instance *i = MU_NEW(struct svc_instance);
     i->id = mu_xasprintf("%u", id);
+    i->agent_id = mu_xasprintf("agent%u", id);
     i->service = mu_xstrdup(apps[app]);
     i->member = mu_xasprintf("%s %s", apps[app], way);
     i->container_ip = mu_xstrdup(trf_ip_format(address).s);
@@ -328,6 +329,29 @@ static void known_ports_fall_back_only_after_the_gap(void **state)
     close_world(&w);
 }
 
+static void a_name_avoids_a_mute_host_if_it_can(void **state)
+{
+    static const struct {
+        const char *agent;
+        bool is_mute;
+        uint32_t chosen;
+    } steps[] = {{"agent7", true, 0}, {"agent0", true, 1}, {"agent0", false, 1},
+                 {"agent0", true, 1}, {"agent1", true, 1}, {"agent0", false, 0}};
+    (void)state;
+    struct world w;
+    open_world(&w);
+    svc_table_put_service(&w.table, new_service(0, "open"));
+    put_instance(&w, 0, FIRST_TASK, 0, "open", SVC_UP);
+    put_instance(&w, 1, FIRST_TASK + 1, 0, "open", SVC_UP);
+    for (size_t i = 0; i < MU_COUNT_OF(steps); i++) {
+        assert_true(prv_rules_mute(w.rules, steps[i].agent, steps[i].is_mute));
+        (void)apply(&w, 0, false, &w.kernel);
+        assert_string_equal(look(&w, "any_port", trf_ip_format(FIRST_SERVICE).s, NULL),
+                            trf_ip_format(FIRST_TASK + steps[i].chosen).s);
+    }
+    close_world(&w);
+}
+
 static void only_another_member_ends_the_flows_of_a_remote_address(void **state)
 {
     (void)state;
@@ -365,6 +389,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(differences_lead_to_the_sets_of_the_whole_table),
         cmocka_unit_test(known_ports_fall_back_only_after_the_gap),
+        cmocka_unit_test(a_name_avoids_a_mute_host_if_it_can),
         cmocka_unit_test(only_another_member_ends_the_flows_of_a_remote_address),
         cmocka_unit_test(a_new_instance_changes_two_elements_among_thousands)};
     return cmocka_run_group_tests(tests, NULL, NULL);

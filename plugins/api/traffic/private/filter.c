@@ -376,6 +376,13 @@ void prv_filter_set_lease(struct prv_filter *f, uint32_t address, const char *me
     note_change(f);
 }
 
+void prv_filter_set_mute(struct prv_filter *f, const char *agent_id, bool is_mute)
+{
+    if (f->rules != NULL && prv_rules_mute(f->rules, agent_id, is_mute)) {
+        note_change(f);
+    }
+}
+
 void prv_filter_service(struct prv_filter *f,
                         const struct svc_service *before,
                         const struct svc_service *after)

@@ -15,6 +15,8 @@ enum {
     STEP_MS = 500,
     STEPS = 7,
     BAD_ROUNDS = 3,
+    BEAT_MS = 500,
+    MUTE_BEATS = 4,
     SMALL_BYTES = 64,
     SIZES_OF_STEP = 8,
     SESSION_S = 180, /* WireGuard's REJECT_AFTER_TIME */
@@ -32,6 +34,8 @@ struct path {
     uint32_t passed, stride;
     uint64_t round_trip_us;
     unsigned bad_rounds;
+    unsigned open_beats; /* sent since the last answer */
+    bool is_mute;
     /* Since the peer has stopped answering. */
     bool has_session;
     struct prv_session session;
@@ -48,8 +52,8 @@ struct prv_paths {
     uint32_t mtu;
     int fd; /* -1: none yet */
     uv_poll_t poll;
-    struct mu_timer *timer;
-    uint16_t echo_id, round;
+    struct mu_timer *timer, *beat_timer;
+    uint16_t echo_id, beat_id, round;
     unsigned step; /* 0: between two rounds */
     uint64_t began_ms;
     uint64_t probes[PROBES_MAX];
@@ -71,9 +75,10 @@ static uint64_t now_ns(void)
     return uv_hrtime(); /* NOLINT(banned): a round trip is shorter than a millisecond */
 }
 
-static void send_echo(const struct prv_paths *p, const struct path *to, uint32_t size)
+static void
+send_packet(const struct prv_paths *p, const struct path *to, uint32_t size, uint16_t id)
 {
-    struct echo echo = {.head = {.type = ICMP_ECHO, .un.echo = {p->echo_id, p->round}},
+    struct echo echo = {.head = {.type = ICMP_ECHO, .un.echo = {id, p->round}},
                         .sent_ns = now_ns()};
     /* RFC 1071. The zeros behind the struct add nothing to the sum. */
     uint16_t words[sizeof(echo) / 2];
@@ -93,6 +98,11 @@ static void send_echo(const struct prv_paths *p, const struct path *to, uint32_t
                  (const struct sockaddr *)&at, sizeof(at));
 }
 
+static void send_echo(const struct prv_paths *p, const struct path *to, uint32_t size)
+{
+    send_packet(p, to, size, p->echo_id);
+}
+
 static void on_echoes(uv_poll_t *poll, int status, int events)
 {
     struct prv_paths *p = poll->data;
@@ -109,6 +119,9 @@ static void on_echoes(uv_poll_t *poll, int status, int events)
         memcpy(&ip, data, sizeof(ip));
         memcpy(&echo, data + sizeof(ip), sizeof(echo));
         struct path *from = mu_map_get(&p->paths, trf_ip_format(ntohl(ip.saddr)).s);
+        if (from != NULL && echo.head.un.echo.id == p->beat_id) {
+            from->open_beats = 0;
+        }
         if (from != NULL && echo.head.type == ICMP_ECHOREPLY &&
             echo.head.un.echo.id == p->echo_id &&
             echo.head.un.echo.sequence == p->round) {
@@ -259,6 +272,38 @@ static void on_step(void *arg)
     }
 }
 
+/* ---- beats ---- */
+
+static void set_mute(const struct prv_paths *p, struct path *path, bool is_mute)
+{
+    if (is_mute || path->is_mute) {
+        path->is_mute = is_mute;
+        p->events->mute(p->arg, path->id + strlen(SVC_PEER_PREFIX), is_mute);
+    }
+}
+
+/* Counts beats and not time, because the agent itself may have been stopped. */
+static void on_beat(void *arg)
+{
+    struct prv_paths *p = arg;
+    uint64_t pause_ms = PEER_MS * p->paths.count;
+    p->beat_timer = NULL;
+    if (p->paths.count == 0) {
+        return;
+    }
+    p->beat_timer = p->host->timer_start(p->host, pause_ms > BEAT_MS ? pause_ms : BEAT_MS,
+                                         on_beat, p);
+    if (p->fd < 0) {
+        return;
+    }
+    mu_map_foreach (e, &p->paths) {
+        struct path *path = e->value;
+        set_mute(p, path, path->open_beats >= MUTE_BEATS);
+        path->open_beats++;
+        send_packet(p, path, SMALL_BYTES, p->beat_id);
+    }
+}
+
 /* ---- the owner's calls ---- */
 
 struct prv_paths *prv_paths_create(const struct mu_host *host,
@@ -271,6 +316,7 @@ struct prv_paths *prv_paths_create(const struct mu_host *host,
                             .arg = arg,
                             .fd = -1,
                             .echo_id = (uint16_t)host->random(host)};
+    p->beat_id = (uint16_t)(p->echo_id + 1);
     return p;
 }
 
@@ -299,8 +345,14 @@ void prv_paths_follow(struct prv_paths *p, const struct prv_plan *plan, uint32_t
         (void)mu_map_put(&p->ids, peer->id, path);
         (void)mu_map_put(&p->paths, trf_ip_format(path->address).s, path);
     }
+    mu_map_foreach (e, &old) {
+        set_mute(p, e->value, false);
+    }
     release_paths(&old);
     p->mtu = mtu;
+    if (p->beat_timer == NULL) {
+        on_beat(p);
+    }
     if (p->timer == NULL && p->paths.count > 0) {
         plan_step(p, STEP_MS);
     }
@@ -382,6 +434,7 @@ void prv_paths_close(struct prv_paths *p, mu_cb closed_cb, void *arg)
     p->closed_cb = closed_cb;
     p->closed_arg = arg;
     p->host->timer_cancel(p->host, p->timer);
+    p->host->timer_cancel(p->host, p->beat_timer);
     if (p->fd >= 0) {
         uv_close((uv_handle_t *)&p->poll, on_poll_closed);
     } else {

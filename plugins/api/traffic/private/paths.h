@@ -2,7 +2,10 @@
  *
  * A round begins every few seconds, or for the leader's probe. It repeats unanswered
  * packets, and searches for the largest size that passes. The leader learns of a bad path
- * after three such rounds, and of a good one at once. Loop thread only. */
+ * after three such rounds, and of a good one at once.
+ *
+ * Beside the rounds, each peer gets a small echo twice a second: a beat. A peer that
+ * misses several in a row is mute. Loop thread only. */
 #ifndef PRV_PATHS_H
 #define PRV_PATHS_H
 
@@ -17,6 +20,8 @@ struct prv_paths_events {
     void (*send)(void *arg, const struct svc_line *line);
     /* A peer does not answer. Call prv_paths_take_sessions() soon. */
     void (*wants_sessions)(void *arg);
+    /* Called at each beat of a mute peer, and once when it answers or is no peer. */
+    void (*mute)(void *arg, const char *agent_id, bool is_mute);
 };
 
 struct prv_paths *prv_paths_create(const struct mu_host *host,

@@ -605,6 +605,14 @@ static void on_sessions_wanted(void *arg)
     plan_tick(n, 0);
 }
 
+static void on_peer_mute(void *arg, const char *agent_id, bool is_mute)
+{
+    struct prv_network *n = arg;
+    if (n->filter != NULL) {
+        prv_filter_set_mute(n->filter, agent_id, is_mute);
+    }
+}
+
 static void on_service_changed(void *arg,
                                const struct svc_service *before,
                                const struct svc_service *after)
@@ -696,7 +704,8 @@ struct prv_network *prv_network_open(struct trf_table *table,
                                      const struct mu_core *core,
                                      const struct prv_options *options)
 {
-    static const struct prv_paths_events path_events = {on_path_line, on_sessions_wanted};
+    static const struct prv_paths_events path_events = {on_path_line, on_sessions_wanted,
+                                                        on_peer_mute};
     static const struct trf_table_follower follower = {
         {on_service_changed, on_instance_changed, on_node_changed},
         on_feed_opened,

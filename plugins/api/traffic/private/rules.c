@@ -70,6 +70,7 @@ struct prv_rules {
     struct mu_map sets[PRV_SET_COUNT], touched[PRV_SET_COUNT]; /* key -> element */
     struct mu_map policies, members, scopes, apps, addresses;
     struct mu_map changed_apps, changed_addresses, apps_in_gap, ended;
+    struct mu_map mute_agents; /* a set of ids */
     uint32_t last_number;
     bool has_seen_udp;
 };
@@ -395,19 +396,28 @@ static bool fits(const struct prv_rules *r, const struct svc_instance *i, struct
     return a != NULL && a->member != NULL && strcmp(a->member->text, i->member) == 0;
 }
 
-/* The chosen instance stays for as long as it fits. */
+static bool is_on_mute_host(const struct prv_rules *r, const struct svc_instance *i)
+{
+    return i->agent_id != NULL && mu_map_get(&r->mute_agents, i->agent_id) != NULL;
+}
+
+/* The chosen instance stays for as long as it fits. On a mute host, it stays only while
+ * all others that fit are on mute hosts too. */
 static const struct svc_instance *
 choose(const struct prv_rules *r, const struct app *a, struct wish w)
 {
-    const struct svc_instance *i =
+    const struct svc_instance *best =
         a->chosen != NULL ? mu_map_get(&a->instances, a->chosen) : NULL;
-    for (const struct mu_map_entry *e = a->instances.first; !fits(r, i, w); e = e->next) {
-        if (e == NULL) {
-            return NULL;
+    best = fits(r, best, w) ? best : NULL;
+    mu_map_foreach (e, &a->instances) {
+        if (best != NULL && !is_on_mute_host(r, best)) {
+            break;
         }
-        i = e->value;
+        if (fits(r, e->value, w) && (best == NULL || !is_on_mute_host(r, e->value))) {
+            best = e->value;
+        }
     }
-    return i;
+    return best;
 }
 
 static void lead_udp_port(struct prv_rules *r,
@@ -640,6 +650,24 @@ void prv_rules_lease(struct prv_rules *r, uint32_t address, const char *member)
     }
 }
 
+bool prv_rules_mute(struct prv_rules *r, const char *agent_id, bool is_mute)
+{
+    bool is_news = is_mute ? mu_map_put(&r->mute_agents, agent_id, r) == NULL
+                           : mu_map_remove(&r->mute_agents, agent_id) != NULL;
+    if (!is_news) {
+        return false;
+    }
+    mu_map_foreach (e, &r->apps) {
+        const struct app *a = e->value;
+        const struct svc_instance *i =
+            a->chosen != NULL ? mu_map_get(&a->instances, a->chosen) : NULL;
+        if (i != NULL && is_on_mute_host(r, i)) {
+            (void)touch_app(r, a->id);
+        }
+    }
+    return true;
+}
+
 bool prv_rules_are_needed(struct prv_rules *r, uint64_t now_ms)
 {
     settle(r, now_ms);
@@ -823,5 +851,6 @@ void prv_rules_destroy(struct prv_rules *r)
     for (size_t i = 0; i < PLUG_COUNT_OF(maps); i++) {
         mu_map_release(maps[i]);
     }
+    mu_map_release(&r->mute_agents);
     free(r);
 }

@@ -51,6 +51,9 @@ void prv_rules_instance(struct prv_rules *r,
                         const struct svc_instance *after);
 /* member NULL: the lease has ended. */
 void prv_rules_lease(struct prv_rules *r, uint32_t address, const char *member);
+/* A host answers nothing, or answers again. Its instances are chosen only if no other
+ * fits. Returns whether that is news. */
+bool prv_rules_mute(struct prv_rules *r, const char *agent_id, bool is_mute);
 /* False: the host has no place, and no service has a UDP port. */
 bool prv_rules_are_needed(struct prv_rules *r, uint64_t now_ms);
 /* Write a script that replaces the whole table, or one with the changes since the last
