@@ -327,6 +327,14 @@ static void cut_link(struct feed_link *l, const char *why)
     end_link(l);
 }
 
+void svl_feed_cut(struct svl_feed *f, const char *agent_id, const char *why)
+{
+    struct feed_link *l = mu_map_get(&f->peers, agent_id);
+    if (l != NULL) {
+        cut_link(l, why);
+    }
+}
+
 /* ---- writing ---- */
 
 static uint64_t log_end(const struct svl_feed *f)

@@ -79,6 +79,8 @@ uint64_t svl_feed_change(const struct svl_feed *f);
 
 /* Take over the request's connection. */
 void svl_feed_accept(struct svl_feed *f, struct mu_http_exchange *x);
+/* End the link of this agent, if it has one. A living host dials again. */
+void svl_feed_cut(struct svl_feed *f, const char *agent_id, const char *why);
 /* Write a limited amount. has_work follows if more is left. */
 void svl_feed_send(struct svl_feed *f);
 /* Call it once a second. It pings, and cuts dead links and those above links_max. */

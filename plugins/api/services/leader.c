@@ -65,6 +65,9 @@ static void review_agent(struct svl_leader *l, const struct svl_agent *a)
     } else if (!is_expected && mu_map_remove(&l->expected, a->id) != NULL) {
         svcw_host_gone(l->withdrawal, a->id);
     }
+    if (is_expected && a->seems_dead) {
+        svcw_host_dead(l->withdrawal, a->id, leader_now(l));
+    }
     step_soon(l);
 }
 
@@ -229,6 +232,10 @@ static void on_agent_changed(void *arg, const struct svl_agent *a)
     }
     if (a->routes_traffic) {
         note_hosts(l);
+    }
+    /* Releases, certificates and checks of the network wait for all hosts with a feed. */
+    if (a->seems_dead) {
+        svl_feed_cut(l->feed, a->id, "its host seems dead");
     }
     review_agent(l, a);
 }

@@ -78,6 +78,8 @@ static void on_agent_row(void *arg, const void *data)
     (void)replace_text(&a->hostname, row->hostname);
     a->routes_traffic = row->routes_traffic;
     a->is_connected = row->connected;
+    a->is_silent = row->silence != MU_SILENCE_NONE;
+    a->seems_dead = row->seems_dead;
     a->is_awaited = row->registered_ms == 0 && !row->connected;
 }
 
@@ -85,6 +87,7 @@ bool svl_agent_read(struct svl_catalog *c, struct svl_agent *a)
 {
     struct agent_reader r = {.a = a};
     a->is_awaited = a->routes_traffic = a->is_connected = false;
+    a->is_silent = a->seems_dead = false;
     a->is_listed = c->core->query(c->core, MU_Q_AGENTS, a->id, on_agent_row, &r) > 0;
     set_node(c, plug_format("agent:%s", a->id), SVC_AGENT, NULL,
              a->is_listed ? a->ip : NULL, r.port);

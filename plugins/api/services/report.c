@@ -661,6 +661,10 @@ static void write_instance(struct listing *l, const struct svl_task *t)
     const char *why = why_idle(l, t, endpoints);
     uint32_t state =
         i == NULL || (i->state == SVC_UP && why != NULL) ? SVC_DOWN : i->state;
+    if (state == SVC_UP && (t->agent->is_silent || !t->agent->is_connected)) {
+        state = SVC_UNKNOWN;
+        why = "Its agent does not answer. Hosts use the instance while they reach it.";
+    }
     /* Each kind has its own limit, so that many good instances hide no bad one. */
     size_t place = state == SVC_UP ? l->up++ : l->others++;
     if (l->r->is_brief && place >= BRIEF_INSTANCES) {

@@ -35,6 +35,9 @@ static bool has_heard_all(const struct svl_catalog *c, const struct svl_feed *f)
 {
     mu_map_foreach (e, &c->agents) {
         const struct svl_agent *a = e->value;
+        if (a->seems_dead) {
+            continue;
+        }
         if (a->is_awaited || (a->is_connected && a->routes_traffic &&
                               mu_map_get(svl_feed_peers(f), a->id) == NULL)) {
             return false;

@@ -18,6 +18,7 @@ struct svl_agent {
     bool is_listed;  /* MU_Q_AGENTS has it. Otherwise it stays only for its tasks */
     bool is_awaited; /* it has not returned to this leader yet */
     bool routes_traffic, is_connected;
+    bool is_silent, seems_dead;      /* see struct mu_agent_row */
     size_t task_count, member_count; /* all tasks, and those with a member */
     struct mu_list tasks;            /* svl_task.on_agent */
 };

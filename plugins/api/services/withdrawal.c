@@ -31,6 +31,7 @@ struct host {
     /* Until then, kills wait so that it keeps an instance. 0: none has waited yet. */
     uint64_t spared_until_ms;
     enum standing standing;
+    bool is_dead;
     bool had_more_time;        /* for a new feed, since it last applied a change */
     struct mu_list link;       /* in svcw.standings */
     struct mu_heap_node place; /* in svcw.by_applied, unless it is silent */
@@ -192,6 +193,17 @@ void svcw_host_connected(struct svcw *w,
     set_applied(w, h, 0, now_ms);
 }
 
+void svcw_host_dead(struct svcw *w, const char *host, uint64_t now_ms)
+{
+    struct host *h = mu_map_get(&w->hosts, host);
+    if (h != NULL) {
+        (void)drop_reports(w, h);
+        stop_awaiting(w, h);
+        set_standing(w, h, HOST_SILENT, now_ms);
+        h->is_dead = true;
+    }
+}
+
 void svcw_host_gone(struct svcw *w, const char *host)
 {
     struct host *h = mu_map_remove(&w->hosts, host);
@@ -210,7 +222,7 @@ void svcw_applied(struct svcw *w, const char *host, uint64_t change, uint64_t no
     struct host *h = mu_map_get(&w->hosts, host);
     /* A host that repeats its number may be stuck, so only progress ends a silence. */
     if (h != NULL && change > h->applied) {
-        h->had_more_time = false;
+        h->had_more_time = h->is_dead = false;
         h->known = change;
         h->spared_until_ms = 0;
         set_standing(w, h, HOST_CURRENT, now_ms);
@@ -236,7 +248,8 @@ spared_host(struct svcw *w, const struct leaver *l, uint64_t now_ms)
         return NULL;
     }
     mu_list_each (struct host, h, &w->standings[HOST_SILENT], link) {
-        if (h->known >= l->succession.since && h->known < l->succession.heir) {
+        if (!h->is_dead && h->known >= l->succession.since &&
+            h->known < l->succession.heir) {
             h->spared_until_ms =
                 h->spared_until_ms != 0 ? h->spared_until_ms : l->limit_at_ms;
             found = found == NULL && now_ms < h->spared_until_ms ? h : found;
@@ -475,7 +488,8 @@ const char *svcw_check(const struct svcw *w)
             (is_awaited && h->place.key != h->applied)) {
             return "a host has the wrong place among the awaited hosts";
         }
-        if ((h->standing == HOST_CURRENT) != (h->applied >= w->last_change)) {
+        if (!h->is_dead &&
+            (h->standing == HOST_CURRENT) != (h->applied >= w->last_change)) {
             return "the standing of a host contradicts what it has applied";
         }
         reports += h->reports.count;

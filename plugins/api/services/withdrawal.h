@@ -62,6 +62,9 @@ void svcw_host_connected(struct svcw *w,
                          const char *host,
                          const char *name,
                          uint64_t now_ms);
+/* The host seems dead. It is silent, and no kill waits for it, until it applies a change.
+ */
+void svcw_host_dead(struct svcw *w, const char *host, uint64_t now_ms);
 /* The host has no feed, and none is expected. */
 void svcw_host_gone(struct svcw *w, const char *host);
 /* The host has carried out all changes up to this one. A snapshot has the number of the

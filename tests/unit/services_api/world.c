@@ -311,6 +311,7 @@ static int rows_of_agents(const char *key, mu_row_cb cb, void *arg)
         (void)snprintf(name, sizeof(name), "host%d", n);
         (void)snprintf(ip, sizeof(ip), n > 0 ? "10.0.0.%d" : "0.0.0.%d", n);
         bool is_back = w.agents[n] >= AGENT_PLAIN;
+        bool is_dead = w.agents[n] == AGENT_DEAD;
         if (w.agents[n] != AGENT_ABSENT && (key == NULL || strcmp(key, id) == 0)) {
             cb(arg,
                &(struct mu_agent_row){.id = id,
@@ -319,7 +320,9 @@ static int rows_of_agents(const char *key, mu_row_cb cb, void *arg)
                                       .version = w.version,
                                       .connected = is_back,
                                       .registered_ms = is_back,
-                                      .routes_traffic = w.agents[n] == AGENT_ROUTING});
+                                      .silence = is_dead ? MU_SILENCE_NO_ANSWER : 0,
+                                      .seems_dead = is_dead,
+                                      .routes_traffic = w.agents[n] >= AGENT_ROUTING});
             rows++;
         }
     }

@@ -9,7 +9,7 @@
 
 enum { WORLD_AGENTS = 10, WORLD_HOSTS = 67, WORLD_VERSIONS = 64 };
 
-enum world_agent { AGENT_ABSENT, AGENT_AWAITED, AGENT_PLAIN, AGENT_ROUTING };
+enum world_agent { AGENT_ABSENT, AGENT_AWAITED, AGENT_PLAIN, AGENT_ROUTING, AGENT_DEAD };
 
 /* A fake host, and its end of the feed. */
 struct mu_stream {
