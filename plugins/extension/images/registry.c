@@ -189,6 +189,7 @@ on_master_answer(void *arg, const char *from, const struct mu_http_answer *answe
     struct mu_error err;
     bool has_news = others != NULL && !plug_same_text(others, g->other_masters);
     mu_text_set(&g->good_master, answer->status == 200 ? from : NULL);
+    g->answered_ms = g->env->host->now_ms(g->env->host);
     if (has_news) {
         mu_text_set(&g->other_masters, others);
     }
@@ -232,8 +233,14 @@ static void ask_masters(struct pull *p, const char *hex, uint64_t offset)
 {
     struct img_registry *g = p->g;
     struct mu_strings masters = {0};
-    add_master(&masters, g->good_master);
+    /* The master of an earlier pull may have died since, and its death may be the reason
+     * for this pull. The agent knows a living leader. */
+    enum { GOOD_FOR_MS = 2000 };
+    if (g->env->host->now_ms(g->env->host) - g->answered_ms < GOOD_FOR_MS) {
+        add_master(&masters, g->good_master);
+    }
     (void)g->env->core->query(g->env->core, MU_Q_LOCAL_AGENT, NULL, add_leader, &masters);
+    add_master(&masters, g->good_master);
     for (const char *at = g->other_masters; at != NULL && *at != '\0';
          at += strspn(at, " ")) {
         mu_auto_free char *address = plug_copy(at, strcspn(at, " "));

@@ -20,6 +20,7 @@ struct img_registry {
     struct mu_list pulls;
     size_t pull_count;
     char *good_master, *other_masters; /* from the last answers */
+    uint64_t answered_ms;
 };
 
 /* See common/images/pushed.h. */

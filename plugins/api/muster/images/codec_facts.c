@@ -74,7 +74,7 @@ read_facts_wish(struct mst *m, struct mu_http_exchange *x, struct facts_wish *ou
 static void add_usable_agent(void *arg, const void *row)
 {
     const struct mu_agent_row *a = row;
-    if (a->connected && a->active) {
+    if (a->connected && a->active && a->silence == MU_SILENCE_NONE) {
         mu_strings_add(arg, a->id);
     }
 }

@@ -61,7 +61,8 @@ static void add_agent(void *arg, const void *row)
     json_array_append_new(
         arg, json_pack("{s:s,s:s,s:o,s:s*,s:b,s:I}", "id", a->id, "host", a->hostname,
                        "peer", peer, "version", a->version, "open",
-                       a->active && !a->deactivated && a->drain == MU_DRAIN_NONE,
+                       a->active && !a->deactivated && a->drain == MU_DRAIN_NONE &&
+                           a->silence == MU_SILENCE_NONE,
                        "freeMilli", free_milli));
 }
 
