@@ -481,6 +481,39 @@ def only_connections_to_a_dead_host_are_ended():
         check(len(receiver.makefile("rb").read(len(content))) == len(content) and upload.result() is None, "so is an instance that reads nothing for long")
 
 
+def no_request_gets_an_idle_connection_to_a_dead_host():
+    dead, alive = Server(), Server()
+    with Proxy(service("/web", route("web.test"), {"kind": "inner", "port": 7000}), instance("/web", dead)) as p:
+        clients = [http.client.HTTPConnection(*at, timeout=60) for at in (PLAIN, INNER)]
+
+        def is_used(folder):
+            with socket.socket(socket.AF_UNIX) as s:
+                s.connect(f"/proc/{p.master(folder)}/cwd/admin.sock")
+                s.sendall(b"show servers state\n")
+                return bool(re.search(rf":{dead.server_port} \S+ \d 0 ", s.makefile().read()))
+
+        def wait_for_use(goal, what):
+            wait(lambda: [is_used("."), is_used("gateway")] == [goal] * 2, what)
+
+        def answers():
+            return {ask(None, "web.test", method="POST", connection=client).port for client in clients * 4}
+
+        with tunnel(INNER):  # HAProxy may close its idle connections at any time, but not this one
+            check(answers() == {dead.server_port}, "both proxies have connections")
+            p.apply(instance("/web", alive))
+            subprocess.run(["nft", f"table ip dead {{ chain in {{ type filter hook input priority 0; tcp dport {dead.server_port} drop; }}; }}"], check=True)
+            try:
+                wait_for_use(False, "the instance is taken out, although no request has failed")
+                check(answers() == {alive.server_port}, "the other instance gets all requests")
+                p.apply(instance("/web", alive, "down"))
+                wait_for_use(True, "the last instance is never left out")
+                p.apply(instance("/web", alive))
+                wait_for_use(False, "a stand-in takes its place")
+            finally:
+                subprocess.run(["nft", "delete table ip dead"], check=True)
+            wait_for_use(True, "the instance is used again when it answers")
+
+
 def make_certificate(name, chain, key):
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=" + name, "-out", chain, "-keyout", key],
                    check=True, capture_output=True)
@@ -698,6 +731,7 @@ if __name__ == "__main__":
         sys.exit(77)
     cluster.main(requests_find_their_app_without_a_reload, a_path_is_routed_as_the_instance_will_read_it, an_instance_is_drained_in_old_workers_too,
                  no_request_is_lost_in_replacements_and_reloads, a_crash_and_a_gap_are_bridged, a_request_is_repeated_once_but_refusals_do_not_count,
+                 no_request_gets_an_idle_connection_to_a_dead_host,
                  only_connections_to_a_dead_host_are_ended, a_valid_certificate_wins_and_an_end_is_announced, a_bad_certificate_or_a_taken_port_stops_nothing_else,
                  visitors_do_not_block_inner_traffic, no_change_cuts_a_connection_to_a_database, the_gateway_moves_to_its_own_process_without_a_loss,
                  a_stalled_old_worker_keeps_its_connections_and_holds_up_no_change, each_request_is_counted_once_for_its_instance, haproxy_outlives_the_agent_and_is_watched)

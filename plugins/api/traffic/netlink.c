@@ -26,6 +26,10 @@ enum {
     ANSWER_BYTES = 64 * 1024,
     /* TCP's pauses begin at 0.2 seconds and double, so these take about 13 seconds. */
     UNANSWERED_TRIES = 6,
+    /* A connection for HTTP sends a keep-alive after one second without a packet. */
+    QUIET_MS = 1100,
+    /* Others wait longer, so their first keep-alive may just be on its way. */
+    LONG_QUIET_MS = 3000,
     /* VPNs replace the default route with a few routes of shorter prefixes. */
     NARROWEST_DEFAULT_BITS = 7
 };
@@ -602,6 +606,9 @@ int trf_flows_forget(bool (*is_stale)(void *arg, const struct trf_flow *flow), v
 struct trf_connection {
     uint8_t family;
     struct inet_diag_sockid id; /* its cookie tells the socket from a later one */
+    uint8_t tries;              /* of data or keep-alives, without an answer */
+    bool is_idle;               /* they are keep-alives */
+    uint32_t quiet_ms;          /* since the peer's last packet */
 };
 
 static struct kernel_request
@@ -609,6 +616,7 @@ request_for_sockets(uint16_t type, uint16_t flags, struct trf_connection which)
 {
     const struct inet_diag_req_v2 m = {.sdiag_family = which.family,
                                        .sdiag_protocol = IPPROTO_TCP,
+                                       .idiag_ext = 1u << (INET_DIAG_INFO - 1),
                                        .idiag_states =
                                            1u << TCP_ESTABLISHED | 1u << TCP_FIN_WAIT1,
                                        .id = which.id};
@@ -619,11 +627,50 @@ static void on_tcp_socket(void *arg, struct kernel_bytes payload)
 {
     struct trf_unanswered *u = arg;
     struct inet_diag_msg m;
-    (void)take_fixed(payload, &m, sizeof(m)); /* the attributes are of no use */
-    /* A peer that only reads nothing answers the probes, which resets this count. */
-    if (m.idiag_retrans >= UNANSWERED_TRIES && m.idiag_uid == u->uid) {
-        u->v = plug_grow(u->v, u->count, &u->cap, sizeof(*u->v));
-        u->v[u->count++] = (struct trf_connection){m.idiag_family, m.id};
+    struct tcp_info info;
+    enum { KEEPALIVE_TIMER = 2 }; /* sock_diag(7) */
+    struct kernel_bytes attributes = take_fixed(payload, &m, sizeof(m));
+    u->read_count++;
+    if (m.idiag_uid != u->uid) {
+        return;
+    }
+    /* The struct has grown over time, so read only its beginning. Absent: 0. */
+    (void)take_fixed(find_attribute(attributes, INET_DIAG_INFO), &info,
+                     offsetof(struct tcp_info, tcpi_pmtu));
+    u->v = plug_grow(u->v, u->count, &u->cap, sizeof(*u->v));
+    /* A peer that only reads nothing answers the probes, which resets the tries. */
+    u->v[u->count++] = (struct trf_connection){
+        .family = m.idiag_family,
+        .id = m.id,
+        .tries = m.idiag_retrans,
+        .is_idle = m.idiag_timer == KEEPALIVE_TIMER,
+        .quiet_ms = info.tcpi_last_ack_recv < info.tcpi_last_data_recv
+                        ? info.tcpi_last_ack_recv
+                        : info.tcpi_last_data_recv};
+}
+
+static char *format_peer(const struct trf_connection *c)
+{
+    char ip[INET6_ADDRSTRLEN] = "";
+    (void)inet_ntop(c->family, c->id.idiag_dst, ip, sizeof(ip)); /* it has room */
+    return plug_format("%s:%u", ip, ntohs(c->id.idiag_dport));
+}
+
+static void find_quiet_peers(struct trf_unanswered *u)
+{
+    for (size_t i = 0; i < u->count; i++) {
+        const struct trf_connection *c = &u->v[i];
+        if (c->quiet_ms >= QUIET_MS &&
+            c->tries >= (c->quiet_ms < LONG_QUIET_MS ? 1 : 2)) {
+            mu_auto_free char *peer = format_peer(c);
+            (void)mu_map_put(&u->quiet_peers, peer, u);
+        }
+    }
+    for (size_t i = 0; i < u->count && u->quiet_peers.count > 0; i++) {
+        if (u->v[i].quiet_ms < QUIET_MS) {
+            mu_auto_free char *peer = format_peer(&u->v[i]);
+            (void)mu_map_remove(&u->quiet_peers, peer);
+        }
     }
 }
 
@@ -637,6 +684,7 @@ void trf_unanswered_find(struct trf_unanswered *u)
         /* A kernel may lack IPv6. */
         (void)ask_kernel(NETLINK_SOCK_DIAG, &r, on_tcp_socket, u);
     }
+    find_quiet_peers(u);
 }
 
 int trf_unanswered_abort(const struct trf_unanswered *u,
@@ -646,11 +694,11 @@ int trf_unanswered_abort(const struct trf_unanswered *u,
     int result = 0;
     for (size_t i = 0; i < u->count; i++) {
         const struct trf_connection *c = &u->v[i];
-        char ip[INET6_ADDRSTRLEN];
-        if (inet_ntop(c->family, c->id.idiag_dst, ip, sizeof(ip)) == NULL) {
+        /* The kernel itself ends a connection whose keep-alives get no answer. */
+        if (c->tries < UNANSWERED_TRIES || c->is_idle) {
             continue;
         }
-        mu_auto_free char *peer = plug_format("%s:%u", ip, ntohs(c->id.idiag_dport));
+        mu_auto_free char *peer = format_peer(c);
         if (!is_ours(arg, peer)) {
             continue;
         }
@@ -665,6 +713,7 @@ int trf_unanswered_abort(const struct trf_unanswered *u,
 
 void trf_unanswered_release(struct trf_unanswered *u)
 {
+    mu_map_release(&u->quiet_peers);
     free(u->v);
     *u = (struct trf_unanswered){0};
 }

@@ -10,6 +10,8 @@
 
 #include <muster/buf.h>
 
+#include "base/map.h"
+
 struct trf_range {
     uint32_t first;
     uint32_t prefix_bits; /* 0: no range */
@@ -93,17 +95,21 @@ struct trf_flow {
  * packet then meets the rules again. This reads all flows of the host. */
 int trf_flows_forget(bool (*is_stale)(void *arg, const struct trf_flow *flow), void *arg);
 
-/* The TCP connections of a user whose data the peer has not acknowledged for about 13
- * seconds. */
+/* The TCP connections of a user, and how their peers answer. */
 struct trf_unanswered {
     uint32_t uid; /* the caller sets it */
     struct trf_connection *v;
     size_t count, cap;
+    size_t read_count; /* of the sockets of all users */
+    /* A set of "IP:PORT". An answer of each is overdue, and none of its connections has
+     * had a packet for more than a second. */
+    struct mu_map quiet_peers;
 };
 
 /* This reads all sockets of the host, which takes about 1 ms for each 1,000. */
 void trf_unanswered_find(struct trf_unanswered *u);
-/* Abort each of these connections if is_ours() agrees. `peer` is "IP:PORT", also for
+/* Abort each connection whose data the peer has not acknowledged for about 13 seconds,
+ * if is_ours() agrees. `peer` is "IP:PORT", also for
  * IPv6. Only root may do this. Returns the number of aborted connections, or the first
  * error. */
 int trf_unanswered_abort(const struct trf_unanswered *u,

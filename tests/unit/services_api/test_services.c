@@ -574,7 +574,6 @@ static void no_release_waits_for_a_host_that_seems_dead(void **state)
     world_run(300);
     assert_has(mu_buf_str(&w.said), "2: go; ");
     assert_int_equal(svl_feed_peers(w.leader.feed)->count, 0);
-    assert_null(svcw_check(w.leader.withdrawal));
 }
 
 static void a_silent_hosts_instance_is_shown_as_unknown_but_stays_up(void **state)

@@ -229,11 +229,17 @@ void hap_write_changes(struct hap_model *m, bool is_sweep, struct hap_batch *b)
         mu_list_remove(&p->changed);
         write_pool_change(m, p, b);
     }
+    /* Whether a mute server is wanted depends on the others of its pool. */
+    if (!mu_list_empty(&m->changed_servers)) {
+        mu_list_each (struct hap_server, s, &m->mute_servers, mute) {
+            (void)hap_touch_server(m, s->pool, s->name);
+        }
+    }
     if (is_sweep) {
         write_sweep(m, b);
     }
     mu_list_each (struct hap_server, s, &m->changed_servers, changed) {
-        if (s->pool->is_fed && s->up_count > 0 && s->presence != HAP_ON) {
+        if (s->pool->is_fed && hap_server_is_wanted(s) && s->presence != HAP_ON) {
             switch_on(m, s, b);
         }
     }

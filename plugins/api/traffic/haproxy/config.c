@@ -83,6 +83,9 @@ static const char common_defaults[] =
 static const char http_defaults[] =
     "    mode http\n"
     "    balance roundrobin\n"
+    /* An idle connection gets the next request, so a dead host must show soon
+     * (dead_peers.h). The connection itself still lasts for 15 seconds. */
+    "    srvtcpka-idle 1s\n    srvtcpka-intvl 1s\n    srvtcpka-cnt 14\n"
     "    option forwardfor\n"
     "    retry-on conn-failure empty-response\n"
     "    http-request disable-l7-retry unless { method GET HEAD OPTIONS }\n";

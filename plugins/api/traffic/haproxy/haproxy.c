@@ -103,6 +103,14 @@ static void on_part_requests(void *arg, const struct svc_line *line)
     h->events.requests(h->arg, line);
 }
 
+static void on_part_mute(void *arg, const char *address, bool is_mute)
+{
+    struct hap *h = ((struct hap_part *)arg)->owner;
+    for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {
+        hap_process_set_mute(p->process, address, is_mute);
+    }
+}
+
 static void on_part_gauge(void *arg, const char *name, uint64_t value)
 {
     struct hap_part *part = arg;
@@ -240,9 +248,9 @@ static int open_part(struct hap *h,
                      enum hap_place place,
                      struct mu_error *err)
 {
-    static const struct hap_process_events events = {on_part_applied, on_part_connections,
-                                                     on_part_problem, on_part_gauge,
-                                                     on_part_settled, on_part_requests};
+    static const struct hap_process_events events = {
+        on_part_applied, on_part_connections, on_part_problem, on_part_gauge,
+        on_part_settled, on_part_requests,    on_part_mute};
     struct hap_part *part = &h->parts[index];
     part->owner = h;
     return hap_process_open(h->host, options, place, &events, part, &part->process, err);

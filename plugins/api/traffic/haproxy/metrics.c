@@ -98,6 +98,13 @@ void hap_metrics_rewind(struct hap_metrics *x)
     }
 }
 
+void hap_metrics_forget_worker(struct hap_model *model)
+{
+    mu_map_foreach (e, &model->pools) {
+        ((struct hap_pool *)e->value)->counted = (struct hap_totals){0};
+    }
+}
+
 void hap_metrics_release(struct hap_metrics *x)
 {
     mu_map_foreach (e, &x->open) {

@@ -28,6 +28,8 @@ void hap_metrics_publish(struct hap_metrics *x,
                          void *arg);
 /* Forget what was taken since the last publishing. */
 void hap_metrics_rewind(struct hap_metrics *x);
+/* A new worker's counters begin at zero. */
+void hap_metrics_forget_worker(struct hap_model *model);
 void hap_metrics_release(struct hap_metrics *x);
 
 #endif

@@ -34,6 +34,7 @@ void hap_model_init(struct hap_model *m, uint64_t seed)
     mu_list_init(&m->changed_servers);
     mu_list_init(&m->swept);
     mu_list_init(&m->draining);
+    mu_list_init(&m->mute_servers);
 }
 
 static void free_service(struct hap_service *s)
@@ -134,6 +135,7 @@ hap_touch_server(struct hap_model *m, struct hap_pool *p, const char *name)
         s = PLUG_NEW(struct hap_server);
         s->name = mu_map_add(&p->servers, name, s);
         s->pool = p;
+        mu_list_init(&s->mute);
         mu_list_init(&s->changed);
         mu_list_init(&s->swept);
     }
@@ -157,6 +159,7 @@ void hap_drop_unused_server(struct hap_model *m, struct hap_server *s)
     if (s->up_count == 0 && s->leaving_count == 0 && s->presence == HAP_ABSENT) {
         mu_list_remove(&s->changed);
         mu_list_remove(&s->swept);
+        mu_list_remove(&s->mute);
         (void)mu_map_remove(&p->servers, s->name);
         free_server(s);
         if (p->service == NULL) {
@@ -174,9 +177,22 @@ void hap_drop_pool(struct hap_model *m, struct hap_pool *p)
     free(p);
 }
 
+static bool has_answering_server(const struct hap_pool *p)
+{
+    mu_map_foreach (e, &p->servers) {
+        const struct hap_server *s = e->value;
+        if (s->up_count > 0 && !mu_list_linked(&s->mute)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Only the agent brings a mute server back, and it may die. So the last ones stay. */
 bool hap_server_is_wanted(const struct hap_server *s)
 {
-    return s->up_count > 0 && s->pool->service != NULL;
+    return s->up_count > 0 && s->pool->service != NULL &&
+           !(mu_list_linked(&s->mute) && has_answering_server(s->pool));
 }
 
 const struct hap_claim *hap_door_winner(const struct hap_door *d)
@@ -587,6 +603,22 @@ void hap_model_review(struct hap_model *m,
             (void)mu_map_remove(&m->services, s->id);
             free_service(s);
         }
+    }
+}
+
+void hap_model_set_mute(struct hap_model *m, const char *address, bool is_mute)
+{
+    mu_map_foreach (e, &m->pools) {
+        struct hap_pool *p = e->value;
+        struct hap_server *s = mu_map_get(&p->servers, address);
+        if (s == NULL || mu_list_linked(&s->mute) == is_mute) {
+            continue;
+        }
+        mu_list_remove(&s->mute);
+        if (is_mute) {
+            mu_list_append(&m->mute_servers, &s->mute);
+        }
+        enlist(&m->changed_servers, &s->changed);
     }
 }
 

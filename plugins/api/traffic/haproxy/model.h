@@ -78,6 +78,7 @@ struct hap_server {
     uint32_t used, used_in_old;       /* connections; kept only for leaving instances */
     uint32_t sweeps_left;             /* until its health check is enabled */
     struct mu_list changed, swept;
+    struct mu_list mute;          /* linked while it answers no packet */
     uint32_t number;              /* its id in the worker's backend */
     char *instance_id, *agent_id; /* of the last instance here; NULL: not known */
     struct hap_server_tally tally;
@@ -129,6 +130,7 @@ struct hap_model {
     struct mu_list changed_services, changed_pools, changed_doors, changed_servers;
     struct mu_list swept; /* servers that are off, or wait for their health check */
     struct mu_list draining;
+    struct mu_list mute_servers;
     size_t route_count;
     bool are_ports_changed;
     bool lacks_backends; /* only a reload can give a pool the backend that it needs */
@@ -185,5 +187,7 @@ struct hap_word hap_backend_name(uint32_t number);
 char *hap_door_value(const struct hap_claim *c, uint32_t number, uint32_t kind);
 
 bool hap_model_has_server(const struct hap_model *m, const char *address);
+/* A mute server is not wanted while its pool has another that is up and not mute. */
+void hap_model_set_mute(struct hap_model *m, const char *address, bool is_mute);
 
 #endif

@@ -34,7 +34,6 @@ enum hap_times {
     HAP_MARK_WAITS_MS = 500, /* for a reload that is this near */
     HAP_STATS_TICKS = 5,
     HAP_STALE_COUNTS_MS = 30000,
-    HAP_UNANSWERED_TICKS = 2,
     HAP_SILENT_TICKS = 3, /* until it is reported */
     HAP_OLD_DEAD_TICKS = 5,
     HAP_OLD_INNER_DEAD_TICKS = 60, /* it may be swapped out, and serve a database */
@@ -372,9 +371,7 @@ static void take_new_worker(struct hap_process *h, const struct hap_processes *f
          i++) {
         end_old_worker(h, found->old[i], "too many old workers have connections");
     }
-    mu_map_foreach (e, &h->model.pools) {
-        ((struct hap_pool *)e->value)->counted = (struct hap_totals){0};
-    }
+    hap_metrics_forget_worker(&h->model);
     h->own_answers = (struct hap_answer_counts){0};
     hap_requests_reset(&h->model);
     hap_https_forget_worker(&h->setup.https, false);
@@ -885,9 +882,6 @@ static void on_hap_tick(void *arg)
     if (h->runs) {
         watch_silence(h);
     }
-    if (h->ticks % HAP_UNANSWERED_TICKS == 0) {
-        hap_dead_peers_search(&h->dead_peers, h->setup.frame.uid);
-    }
     advance(h);
 }
 
@@ -1059,6 +1053,8 @@ int hap_process_open(const struct mu_host *host,
     /* The search finds the sockets of both, and each model has all instances. */
     h->dead_peers = (struct hap_dead_peers){.host = host,
                                             .model = &h->model,
+                                            .mute_cb = events->mute,
+                                            .mute_arg = arg,
                                             .searched_cb = on_peers_searched,
                                             .arg = h,
                                             .is_off = place == HAP_BESIDE_MAIN};
@@ -1078,6 +1074,7 @@ void hap_process_begin(struct hap_process *h)
     h->host->counter_add(h->host, "traffic/haproxy/reloads_total", 0);
     scan_certificates(h);
     h->ticker = h->host->timer_start(h->host, HAP_TICK_MS, on_hap_tick, h);
+    hap_dead_peers_begin(&h->dead_peers, h->setup.frame.uid);
     open_program(h, true);
 }
 
@@ -1110,6 +1107,12 @@ void hap_process_node_changed(struct hap_process *h,
 void hap_process_keepers_changed(struct hap_process *h)
 {
     h->model.are_ports_changed = true;
+    wake_in(h, 0);
+}
+
+void hap_process_set_mute(struct hap_process *h, const char *address, bool is_mute)
+{
+    hap_model_set_mute(&h->model, address, is_mute);
     wake_in(h, 0);
 }
 
@@ -1184,7 +1187,7 @@ static void on_haproxy_closed(void *arg)
 void hap_process_close(struct hap_process *h, bool must_end, mu_cb closed_cb, void *arg)
 {
     h->is_closing = true;
-    h->dead_peers.is_off = true;
+    hap_dead_peers_stop(&h->dead_peers);
     h->closed_cb = closed_cb;
     h->closed_arg = arg;
     h->host->timer_cancel(h->host, h->timer);

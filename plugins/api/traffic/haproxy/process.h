@@ -19,6 +19,8 @@ struct hap_process_events {
     /* The worker was found to need no reload. */
     void (*settled)(void *arg);
     void (*requests)(void *arg, const struct svc_line *line);
+    /* See dead_peers.h. Pass it on to each HAProxy with hap_process_set_mute(). */
+    void (*mute)(void *arg, const char *address, bool is_mute);
 };
 
 enum hap_place {
@@ -47,6 +49,7 @@ void hap_process_node_changed(struct hap_process *h,
                               const struct svc_node *before,
                               const struct svc_node *after);
 void hap_process_keepers_changed(struct hap_process *h);
+void hap_process_set_mute(struct hap_process *h, const char *address, bool is_mute);
 void hap_process_mark(struct hap_process *h, uint64_t mark);
 void hap_process_report_again(struct hap_process *h);
 void hap_process_begin(struct hap_process *h);
