@@ -88,15 +88,19 @@ void plug_relay_refuse(struct plug_relay *r, int status, const char *text)
     free(copy);
 }
 
+void plug_relay_abort(struct plug_relay *r, const char *text)
+{
+    if (r->x != NULL) {
+        plug_relay_refuse(r, r->is_connected ? 502 : 503, text);
+    } else {
+        end(r);
+    }
+}
+
 void plug_relays_stop(struct plug_relays *all)
 {
     while (all->first != NULL) {
-        if (all->first->x != NULL) {
-            plug_relay_refuse(all->first, all->first->is_connected ? 502 : 503,
-                              "this process is stopping");
-        } else {
-            end(all->first);
-        }
+        plug_relay_abort(all->first, "this process is stopping");
     }
 }
 

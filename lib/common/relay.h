@@ -73,6 +73,9 @@ void plug_relay_send(struct plug_relay *r,
                      const char *query);
 /* End a relay for which there is no target. refused() runs inside this call. */
 void plug_relay_refuse(struct plug_relay *r, int status, const char *text);
+/* End a relay in any state. refused() with 502 or 503, or over(), runs inside this call.
+ */
+void plug_relay_abort(struct plug_relay *r, const char *text);
 /* End all relays, because the plugin stops. For each request that has no answer yet,
  * refused() is called with 502 or 503. */
 void plug_relays_stop(struct plug_relays *all);

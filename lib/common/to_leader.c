@@ -2,7 +2,8 @@
  *
  * A passage is one request on its way to the leader. It waits until a leader is known,
  * and then gets a relay (relay.h). If the leader cannot be reached, the passage waits
- * again. */
+ * again. A host without power ends no connection, so relays to a former leader are ended
+ * here. */
 #include "common/to_leader.h"
 
 #include <stdio.h>
@@ -13,6 +14,12 @@
 
 #define POLL_MS 50u
 #define CONNECT_MS 3000u
+/* The election after a loss of power takes longer than others, because ZooKeeper's own
+ * leader may be lost too. */
+#define SLOW_ELECTION_MS 9000u
+/* A former leader that lives has answered before the last of these reviews. */
+#define REVIEW_MS 1000u
+#define REVIEWS_MAX 3u
 /* With this many passages, further requests get 503. Each passage holds a connection and
  * a request body. */
 #define PASSAGES_MAX 4096u
@@ -30,6 +37,12 @@ struct plug_passage {
     bool is_marathon; /* the request came to the port of Marathon's API */
     bool is_waiting;  /* otherwise it has a relay */
     char why[256];    /* why it last had to wait */
+    bool has_met_silence;
+    /* While it has a relay: */
+    struct plug_relay *relay;
+    char address[320];
+    uint64_t passed_ms;
+    unsigned late_reviews; /* in a row, which have found another leader */
 };
 
 /* ---- where the leader is ---- */
@@ -132,7 +145,19 @@ static void
 on_refused(void *arg, struct mu_http_exchange *x, int status, const char *text)
 {
     struct plug_passage *p = arg;
-    (void)x; /* p->x */
+    const struct mu_host *host = p->t->host;
+    const struct mu_http_request *req = host->http_request_of(x);
+    bool only_reads =
+        strcmp(req->method, "GET") == 0 &&
+        mu_http_header_get(req->headers, req->header_count, "Upgrade") == NULL;
+    /* Clients repeat a read that gets 503, perhaps at a better master, but no change. */
+    if (only_reads && p->late_reviews >= REVIEWS_MAX) {
+        status = 503;
+    } else if (!only_reads && !p->has_met_silence &&
+               host->now_ms(host) - p->passed_ms >= CONNECT_MS / 2) {
+        p->has_met_silence = true;
+        p->wait_until_ms += SLOW_ELECTION_MS;
+    }
     /* 503 means that the leader has not received the request. The leader may be dead, so
      * wait for the next leader and try again. */
     if (status == 503) {
@@ -149,6 +174,26 @@ static void on_over(void *arg)
 
 static const struct plug_relay_end relay_end = {.refused = on_refused, .over = on_over};
 
+static void on_review(void *arg)
+{
+    struct plug_to_leader *t = arg;
+    struct leader leaders[2];
+    find_leader(t, false, &leaders[0]);
+    find_leader(t, true, &leaders[1]);
+    for (struct plug_passage *p = t->first, *next; p != NULL; p = next) {
+        const struct leader *l = &leaders[p->is_marathon];
+        next = p->next;
+        bool is_late =
+            !p->is_waiting && l->place != NOWHERE && strcmp(l->address, p->address) != 0;
+        p->late_reviews = is_late ? p->late_reviews + 1 : 0;
+        if (p->late_reviews >= REVIEWS_MAX) {
+            plug_relay_abort(p->relay, "another master has taken over meanwhile");
+        }
+    }
+    t->review_timer =
+        t->first != NULL ? t->host->timer_start(t->host, REVIEW_MS, on_review, t) : NULL;
+}
+
 static void pass(struct plug_passage *p, const char *address)
 {
     struct plug_to_leader *t = p->t;
@@ -156,6 +201,13 @@ static void pass(struct plug_passage *p, const char *address)
     struct mu_stream *target;
     p->is_waiting = false;
     struct plug_relay *r = plug_relay_begin(&t->relays, p->x, &relay_end, p);
+    p->relay = r;
+    (void)snprintf(p->address, sizeof(p->address), "%s", address);
+    p->passed_ms = t->host->now_ms(t->host);
+    p->late_reviews = 0;
+    if (t->review_timer == NULL) {
+        t->review_timer = t->host->timer_start(t->host, REVIEW_MS, on_review, t);
+    }
     int rc = t->host->stream_connect(t->host, address, CONNECT_MS, &plug_relay_target, r,
                                      &target, &err);
     if (rc < 0) {
@@ -267,4 +319,6 @@ void plug_to_leader_stop(struct plug_to_leader *t)
     }
     t->host->timer_cancel(t->host, t->timer);
     t->timer = NULL;
+    t->host->timer_cancel(t->host, t->review_timer);
+    t->review_timer = NULL;
 }

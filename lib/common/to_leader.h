@@ -34,7 +34,7 @@ struct plug_to_leader {
     struct plug_relays relays;
     struct plug_passage *first, *last;
     size_t count; /* requests that wait or are being passed on */
-    struct mu_timer *timer;
+    struct mu_timer *timer, *review_timer;
     bool is_stopping;
 };
 

@@ -202,6 +202,44 @@ static void a_request_that_may_have_arrived_is_not_repeated(void **state)
     close_rig(&r);
 }
 
+static void a_change_outlasts_the_election_after_a_loss_of_power(void **state)
+{
+    (void)state;
+    struct rig r;
+    open_rig(&r);
+    r.leader_ip = "10.0.0.2";
+    r.x.request.method = "POST";
+    on_request(&r, &r.x, &r.x.request);
+    relay_kit_advance(&r.kit, 3000);
+    relay_kit_end_stream(&r.kit.targets[0], -ETIMEDOUT, "too long");
+    r.leader_ip = NULL;
+    relay_kit_advance(&r.kit, 5000);
+    r.leads = r.recovered = true;
+    relay_kit_advance(&r.kit, 200);
+    assert_int_equal(r.answered_here, 1);
+    close_rig(&r);
+}
+
+static void no_request_waits_for_a_former_leader(void **state)
+{
+    (void)state;
+    for (int is_change = 0; is_change < 2; is_change++) {
+        struct rig r;
+        open_rig(&r);
+        r.leader_ip = "10.0.0.2";
+        r.x.request.method = is_change ? "POST" : "GET";
+        on_request(&r, &r.x, &r.x.request);
+        relay_kit_open_stream(&r.kit.targets[0]);
+        for (int second = 0; second < 13; second++) {
+            assert_false(r.x.is_answered);
+            r.leader_ip = second < 5 ? "10.0.0.2" : second < 10 ? NULL : "10.0.0.3";
+            relay_kit_advance(&r.kit, 1000);
+        }
+        assert_int_equal(r.x.status, is_change ? 502 : 503);
+        close_rig(&r);
+    }
+}
+
 static void two_standbys_do_not_pass_a_request_back_and_forth(void **state)
 {
     (void)state;
@@ -252,6 +290,8 @@ int main(void)
         cmocka_unit_test(waiting_requests_are_answered_in_order_and_in_batches),
         cmocka_unit_test(a_request_gets_503_if_no_master_leads_in_time),
         cmocka_unit_test(a_request_that_may_have_arrived_is_not_repeated),
+        cmocka_unit_test(a_change_outlasts_the_election_after_a_loss_of_power),
+        cmocka_unit_test(no_request_waits_for_a_former_leader),
         cmocka_unit_test(two_standbys_do_not_pass_a_request_back_and_forth),
         cmocka_unit_test(a_waiting_client_may_leave),
         cmocka_unit_test(stop_answers_all_waiting_requests_with_503),
