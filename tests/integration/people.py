@@ -74,6 +74,18 @@ def a_master_without_the_extension_stops_additions(c, leader, standby):
     expect(409, standby.api, "POST", "/muster/people/login", {"secret": "s" * 32}, STRANGER)
 
 
+def a_silent_master_stops_no_addition(c, leader, standby):
+    standby.stop()
+    standby.start()  # under a new id, which the leader has not asked yet
+    wait(lambda: c.named_leader(standby) and "away" not in str(c.get("/muster/status", master=leader)["masters"]), "the leader lists the standby")
+    standby.freeze()
+    try:
+        answer = request(leader.api, "POST", "/muster/tokens", {"name": "x"})
+        check("'role' must" in str(answer), "the request gets past the question to the masters", answer)
+    finally:
+        standby.resume()
+
+
 def bad_input_is_named(c, leader, standby):
     good = {"name": "x", "role": "deployer", **SHOP}
     for member, value in (("name", ""), ("name", "a:b"), ("name", "x" * 64), ("role", "root"), ("apps", ""), ("apps", "shop"), ("apps", "/shop/"), ("apps", ",/a"),
@@ -266,7 +278,7 @@ def users_and_tokens():
         flags = [*CLOSED, LONG_SESSION, f"--credentials={f['users']}", f"--acls={f['acls']}", f"--jwt_secret_key={f['key']}", f"--plugin_dir={plugins}"]
         with HaCluster(docker="", registry=("zk", 1), flags=flags, agent_flags=[f"--credential={f['agent']}"]) as c:
             c.files, c.addresses = f, 0
-            for step in (a_master_without_the_extension_stops_additions, bad_input_is_named, a_link_works_once, a_code_signs_one_command_in,
+            for step in (a_master_without_the_extension_stops_additions, a_silent_master_stops_no_addition, bad_input_is_named, a_link_works_once, a_code_signs_one_command_in,
                          a_token_never_exceeds_its_maker, a_revocation_ends_streams_and_shells, guesses_lock_nobody_out, tokens_outlast_a_failover,
                          a_restore_brings_no_right_back, a_token_ends_with_the_rights_of_its_maker_in_the_files):
                 leader = c.wait_ready()

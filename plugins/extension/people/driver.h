@@ -61,7 +61,7 @@ struct people {
     MU_VEC(struct ppl_question *) questions;
     size_t token_questions; /* so many of them are about guests */
     bool has_backlog;       /* an unknown guest waits for its question */
-    json_t *able_masters;
+    json_t *able_masters;   /* an id -> true, or the time at which to ask it again */
     struct mu_timer *retry;
     struct ppl_route *routes; /* routes.c */
 };

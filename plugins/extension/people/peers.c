@@ -13,7 +13,8 @@ enum {
     /* After this time, another master may lead. A password can wait in a queue. */
     TOKEN_TIMEOUT_MS = 2000,
     TIMEOUT_MS = 20 * 1000,
-    QUESTIONS_MAX = 256, /* about tokens, and as many others */
+    EXCUSE_MS = 30 * 1000, /* for a master that has not answered */
+    QUESTIONS_MAX = 256,   /* about tokens, and as many others */
     GUEST_QUESTIONS_MAX = 32,
     GUESTS_MAX = 4096,
     WAITERS_MAX = 1024,
@@ -71,6 +72,7 @@ ask(struct people *p, const char *url, json_t *question, mu_session_cb cb, void 
     struct ppl_question *q = MU_NEW(struct ppl_question);
     *q = (struct ppl_question){.p = p, .cb = cb, .arg = arg};
     q->is_about_token = ppl_has(question, "ask", "token");
+    bool is_quick = q->is_about_token || ppl_has(question, "ask", "hello");
     /* Strangers can sign in and out, and must not use up the questions about tokens. */
     size_t alike =
         q->is_about_token ? p->token_questions : p->questions.count - p->token_questions;
@@ -81,8 +83,8 @@ ask(struct people *p, const char *url, json_t *question, mu_session_cb cb, void 
                                         .header_count = 1,
                                         .body = body,
                                         .body_len = body != NULL ? strlen(body) : 0,
-                                        .timeout_ms = q->is_about_token ? TOKEN_TIMEOUT_MS
-                                                                        : TIMEOUT_MS,
+                                        .timeout_ms =
+                                            is_quick ? TOKEN_TIMEOUT_MS : TIMEOUT_MS,
                                         .on_done = on_answer,
                                         .arg = q,
                                         .bits = MU_HTTP_TO_MEMBER | MU_HTTP_AS_MEMBER};
@@ -128,7 +130,15 @@ struct probe {
     mu_cb cb;
     char *url;
     char id[64], name[300];
+    bool is_new_enough;
 };
+
+static bool must_ask_master(const struct people *p, const char *id)
+{
+    const json_t *known = json_object_get(p->able_masters, id);
+    return !json_is_true(known) &&
+           p->host->now_ms(p->host) >= (uint64_t)json_integer_value(known);
+}
 
 static void on_member(void *arg, const void *row)
 {
@@ -140,8 +150,8 @@ static void on_member(void *arg, const void *row)
     }
     (void)snprintf(probe->id, sizeof(probe->id), "%s", m->id);
     (void)snprintf(probe->name, sizeof(probe->name), "%s:%u", m->hostname, m->port);
-    probe->url =
-        json_object_get(probe->c->p->able_masters, probe->id) == NULL ? url_of(m) : NULL;
+    probe->is_new_enough = m->version != NULL && strverscmp(m->version, "0.3.0") >= 0;
+    probe->url = must_ask_master(probe->c->p, probe->id) ? url_of(m) : NULL;
 }
 
 static void on_probed(void *arg, int status, const char *text)
@@ -155,6 +165,14 @@ static void on_probed(void *arg, int status, const char *text)
         ppl_answer_no(probe->c, 409,
                       "Users and tokens need all masters. The master %s %s.", probe->name,
                       text);
+    } else if (probe->is_new_enough && probe->c->p->store != NULL) {
+        /* The election lists a dead master for some seconds more. It counts as one that
+         * is away, and nobody asks those. */
+        const struct mu_host *host = probe->c->p->host;
+        (void)json_object_set_new_nocheck(
+            probe->c->p->able_masters, probe->id,
+            json_integer((json_int_t)host->now_ms(host) + EXCUSE_MS));
+        ppl_check_masters(probe->c, probe->cb);
     } else {
         ppl_answer_no(probe->c, 503,
                       "The master %s does not say whether it knows users and tokens: %s. "
