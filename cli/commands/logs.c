@@ -359,6 +359,11 @@ static bool has_task(const struct cli_logs *l, const char *task)
     return false;
 }
 
+static bool is_on_lost_host(const json_t *task)
+{
+    return cli_is(task, "state", "unknown") || cli_is(task, "state", "unreachable");
+}
+
 /* Add the new tasks of one page of the app's list, which begins at `offset`. Returns
  * where the next page begins, or 0 if there is none. */
 static size_t look_at_page(struct cli_logs *l, const char *app, size_t offset)
@@ -375,7 +380,7 @@ static size_t look_at_page(struct cli_logs *l, const char *app, size_t offset)
         json_array_foreach (json_object_get(json, "tasks"), i, one) {
             /* Sources stay in the list after their end, so the output of a task is never
              * printed twice. */
-            if (!has_task(l, cli_text(one, "id"))) {
+            if (!has_task(l, cli_text(one, "id")) && !is_on_lost_host(one)) {
                 add_task(l, cli_text(one, "id"), true);
             }
         }
@@ -523,8 +528,21 @@ int cli_app_logs(struct cli_session *s)
     /* With --follow, more tasks may be added later, so each line must name its task from
      * the start. */
     bool has_prefix = count > 1 || l.follows;
+    /* Without other tasks, waiting for the agent holds nothing up. */
+    bool may_skip = l.follows;
     for (size_t i = 0; i < count; i++) {
-        add_task(&l, cli_text(json_array_get(tasks, i), "id"), has_prefix);
+        may_skip = may_skip || !is_on_lost_host(json_array_get(tasks, i));
+    }
+    for (size_t i = 0; i < count; i++) {
+        const json_t *task = json_array_get(tasks, i);
+        struct plug_task_name name;
+        if (may_skip && is_on_lost_host(task)) {
+            cli_hint(s,
+                     "Warning: The output of %s is missing, because %s does not answer.",
+                     plug_task_name(cli_text(task, "id"), &name), cli_text(task, "host"));
+        } else {
+            add_task(&l, cli_text(task, "id"), has_prefix);
+        }
     }
     l.app = id;
     if (count == 0 && !l.follows && json_array_size(failures) > 0) {

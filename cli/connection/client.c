@@ -316,6 +316,9 @@ static void set_haste(struct cli_client *c, bool only_reads)
     } else if (c->addresses.items.count > 1) {
         CLI_SET_OPTION(c->easy, CURLOPT_FRESH_CONNECT, 1L);
         CLI_SET_OPTION(c->easy, CURLOPT_FORBID_REUSE, 1L);
+        /* If the host dies before its answer, nine lost probes end the wait. */
+        CLI_SET_OPTION(c->easy, CURLOPT_TCP_KEEPIDLE, 5L);
+        CLI_SET_OPTION(c->easy, CURLOPT_TCP_KEEPINTVL, 2L);
     }
 }
 

@@ -141,6 +141,9 @@ void cli_streams_open(struct cli_streams *ss,
     /* There is no time limit for the whole answer, because a stream can go on for days.
      */
     cli_client_prepare(ss->client, st->easy, path);
+    /* With libcurl's defaults, a master's loss of power would show after ten minutes. */
+    CLI_SET_OPTION(st->easy, CURLOPT_TCP_KEEPIDLE, 5L);
+    CLI_SET_OPTION(st->easy, CURLOPT_TCP_KEEPINTVL, 1L);
     CLI_SET_OPTION(st->easy, CURLOPT_HTTPHEADER, st->headers);
     /* A standby redirects /v2/events to the leader (docs/reference/marathon-api.md). */
     CLI_SET_OPTION(st->easy, CURLOPT_FOLLOWLOCATION, 1L);
