@@ -558,37 +558,6 @@ static void a_release_waits_for_a_host_that_knows_only_old_instances(void **stat
     assert_string_equal(w.text.data, "{\"behind\":[\"host1\"]}");
 }
 
-static void no_release_waits_for_a_host_that_seems_dead(void **state)
-{
-    (void)state;
-    run_web(2);
-    connect_and_run(1);
-    w.hosts[1].is_mute = true;
-    (void)world_task("F", WEB(3), 1, HTTP, MU_UNFIT);
-    (void)world_task("F", WEB(3), 1, HTTP, MU_FIT);
-    assert_true(world_task("F", WEB(1), 1, HTTP, MU_DOOMED));
-    assert_true(world_task("F", WEB(2), 1, HTTP, MU_DOOMED));
-    world_run(5000);
-    assert_null(strstr(mu_buf_str(&w.said), "2: go; "));
-    world_agent(1, AGENT_DEAD);
-    world_run(300);
-    assert_has(mu_buf_str(&w.said), "2: go; ");
-    assert_int_equal(svl_feed_peers(w.leader.feed)->count, 0);
-}
-
-static void a_silent_hosts_instance_is_shown_as_unknown_but_stays_up(void **state)
-{
-    (void)state;
-    run_web(1);
-    connect_and_run(1);
-    world_agent(1, AGENT_DEAD);
-    assert_has(world_report(""), "Its agent does not answer");
-    const struct svc_instance *i = w.leader.catalog.table.instances.first->value;
-    assert_int_equal(i->state, SVC_UP);
-    world_agent(1, AGENT_ROUTING);
-    assert_null(strstr(world_report(""), "Its agent does not answer"));
-}
-
 /* ---- failovers ---- */
 
 static void hosts_lose_nothing_that_a_new_leader_does_not_know(void **state)
@@ -1199,8 +1168,6 @@ int main(void)
         WORLD_TEST(a_deleted_app_leaves_traefik_with_its_last_instance),
         WORLD_TEST(a_host_without_a_feed_delays_one_kill),
         WORLD_TEST(a_release_waits_for_a_host_that_knows_only_old_instances),
-        WORLD_TEST(no_release_waits_for_a_host_that_seems_dead),
-        WORLD_TEST(a_silent_hosts_instance_is_shown_as_unknown_but_stays_up),
         WORLD_TEST(hosts_lose_nothing_that_a_new_leader_does_not_know),
         WORLD_TEST(a_leader_without_a_list_of_agents_asks_the_scheduler),
         WORLD_TEST(no_snapshot_waits_for_the_answers_of_other_hosts),

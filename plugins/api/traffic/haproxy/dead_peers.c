@@ -182,7 +182,9 @@ static void on_unanswered_found(void *arg)
         abort_unanswered(d);
     }
     trf_unanswered_release(&d->unanswered);
-    d->searched_cb(d->arg);
+    if (d->is_off) {
+        d->stopped_cb(d->arg);
+    }
 }
 
 static void on_search_due(void *arg)

@@ -19,7 +19,7 @@ struct hap_dead_peers {
     /* The owner sets these. */
     const struct mu_host *host;
     struct hap_model *model;
-    mu_cb searched_cb;
+    mu_cb stopped_cb; /* a search has ended after hap_dead_peers_stop() */
     void *arg;
     /* Called each second for a mute server, and once at the end of that. */
     void (*mute_cb)(void *arg, const char *address, bool is_mute);

@@ -846,12 +846,9 @@ static void watch_silence(struct hap_process *h)
     }
 }
 
-static void on_peers_searched(void *arg)
+static void on_search_stopped(void *arg)
 {
-    struct hap_process *h = arg;
-    if (h->is_closing) {
-        maybe_hap_closed(h);
-    }
+    maybe_hap_closed(arg);
 }
 
 static void scan_certificates(struct hap_process *h)
@@ -1055,7 +1052,7 @@ int hap_process_open(const struct mu_host *host,
                                             .model = &h->model,
                                             .mute_cb = events->mute,
                                             .mute_arg = arg,
-                                            .searched_cb = on_peers_searched,
+                                            .stopped_cb = on_search_stopped,
                                             .arg = h,
                                             .is_off = place == HAP_BESIDE_MAIN};
     h->trial = (struct hap_trial){.program = h->setup.options.program,
