@@ -265,6 +265,22 @@ def reboot_each(hosts, laptop):
                 break
 
 
+def lose_power(victim, others):
+    """The short form of power_cuts.py."""
+    def places():
+        return [task["host"] for task in (ask(others[0], "task list private") or {}).get("tasks", []) if task.get("healthy")]
+    victim.run("muster app set private quickFailover=true")
+    if victim.name not in places():
+        victim.run("muster app scale private 4")
+    before = places()
+    check(victim.name in before, f"{victim} has an instance", before)
+    victim.cut_power()
+    wait(lambda: sum(name != victim.name for name in places()) == len(before), "stand-ins are healthy", 120, every=1)
+    check("unreachable" not in others[0].run("muster node list"), "the stand-ins have not waited until the host is given up")
+    with no_request_fails(others, f"the absence of {victim}", has_private=True):
+        others[0].run("muster app restart private")
+
+
 def report_memory(hosts):
     sizes = [int(host.run("ps -o rss= -p $(systemctl show -P MainPID muster-zookeeper)")) // 1024 for host in hosts]
     print(f"NUMBER memory of ZooKeeper on each host: {sizes} MB", flush=True)
@@ -303,8 +319,9 @@ def three_hosts_survive_reboots_a_power_cut_and_a_lost_master():
         wait_until_whole(laptop, hosts)
         check("kept-at-a-reboot" in redis(laptop, "get word"), "the database has its data")
 
-    with step("the first master dies, and a new host replaces it"):
-        host1.cut_power()
+    with step("the first master dies, and the others take its instance over"):
+        lose_power(host1, [host2, host3])
+    with step("a new host replaces it"):
         laptop.run("muster master list")
         new_hosts("host1", package=PACKAGE)
         commands = Page("several-masters.md").block("--replace=").replace("host3", "host1")

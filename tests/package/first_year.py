@@ -34,13 +34,17 @@ TARGET = f"sftp://root@{VISITOR}:2222/{WORLD}/sftp/store"
 APPLY = "muster apply -f shop/compose.yaml --name shop"
 
 
-@contextlib.contextmanager
-def registry():
-    """It has PostgreSQL and Python, from this machine's packages."""
+def python_image():
     home = os.path.realpath("/usr/bin/python3").replace("/bin/", "/lib/")
     modules = [path for folder in "collections ctypes email encodings html http importlib re urllib .".split() for path in glob.glob(f"{home}/{folder}/*.py")]
     loaded = *glob.glob(f"{home}/lib-dynload/_ctypes.*"), *glob.glob("/lib/*/libpq.so.5")
-    images = {"postgres": postgres_image(), "python": image("/usr/bin/python3", *loaded, more=files(*modules))}
+    return image("/usr/bin/python3", *loaded, more=files(*modules))
+
+
+@contextlib.contextmanager
+def registry():
+    """It has PostgreSQL and Python, from this machine's packages."""
+    images = {"postgres": postgres_image(), "python": python_image()}
     (WORLD / "registry.yml").write_text(json.dumps({"version": "0.1", "storage": {"filesystem": {"rootdirectory": f"{WORLD}/images"}}, "http": {"addr": f"{VISITOR}:80"}}))
     with subprocess.Popen(["docker-registry", "serve", WORLD / "registry.yml"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
         try:

@@ -1,0 +1,3 @@
+FROM python
+COPY server.py version /
+CMD ["python3", "/server.py"]
