@@ -21,8 +21,10 @@ SECTIONS = ("journal", "log", "native", "allocator", "checks", "engine", "failov
 LARGE = {"compose": "compose_builds", "volumes": "volume_times", "scale": "scale", "many_tasks": "scale.many_tasks", "more_agents": "scale.more_agents", "large_failover": "large_failover",
          "gateway": "services.gateway", "job_turns": "jobs.turns", "idle": "native.idle_memory",
          "million_failover": "large_failover.with_a_million", "tunnel": "network.between_hosts", "watching": "watching", "https": "https",
-         "tokens": "tokens", "waits": "waits", "shop": "waits.shop", "long_life": "long_life", "leaks": "long_life.with_short_lists"}
-SECOND_PARTS = {"services": ["large_table"], "network": ["network.between_hosts", "network.one_change"]}  # they need another wrapper
+         "tokens": "tokens", "waits": "waits", "shop": "waits.shop", "long_life": "long_life", "leaks": "long_life.with_short_lists",
+         "dead_host": "dead_host", "idle_agents": "idle_agents",
+         **{f"dead_host_{part}": f"dead_host.only_{part}" for part in ("cuts", "swarm", "upgrade", "saturated", "busy")}}
+SECOND_PARTS = {"services": ["large_table"], "network": ["network.between_hosts", "network.one_change"], "dead_host": ["idle_agents"]}  # they need another wrapper
 WRAPPERS = {  # sections that need a server: the wrapper that starts the server, and the message to print if the wrapper fails
     "engine": (["with-dockerd"], "no Docker engine can be started here (needs root and docker.io)"),
     "failover": (["with-zookeeper", "3"], "no ZooKeeper servers can be started here (needs root and zookeeper)"),
@@ -34,6 +36,7 @@ WRAPPERS["network"] = (["with-dockerd", INTEGRATION / "with-zookeeper", "1"], "n
 WRAPPERS["https"] = WRAPPERS["waits.shop"] = WRAPPERS["network.between_hosts"] = WRAPPERS["services"]
 WRAPPERS["compose_builds"] = WRAPPERS["waits"] = WRAPPERS["engine"]
 WRAPPERS["large_failover"] = WRAPPERS["failover"]
+WRAPPERS["idle_agents"] = WRAPPERS["large_table"]
 WRAPPERS["tokens"] = WRAPPERS["jobs"]
 WRAPPERS["long_life"] = WRAPPERS["nomad"] = WRAPPERS["watching"] = WRAPPERS["volume_times"] = WRAPPERS["network.one_change"] = WRAPPERS["scale.many_tasks"] = WRAPPERS["large_table"]
 INSIDE, BESIDE = "--inside=", "--beside="
