@@ -185,7 +185,7 @@ subdir('core')
 
 # `muster init` and the joins write flags of these plugins.
 setup_lacks = []
-foreach name : is_minimal ? ['api_secrets', 'api_services', 'api_traffic', 'extension_join_server', 'extension_masters'] : []
+foreach name : is_minimal ? ['api_secrets', 'api_services', 'api_traffic', 'extension_identities', 'extension_join_server', 'extension_masters'] : []
     setup_lacks += name in chosen_plugins ? [] : [name]
 endforeach
 # The command line. Because of link_depends, everything that needs it also gets the daemon.

@@ -18,6 +18,7 @@ const char *cli_needed_plugin(const char *command)
         {"backup recover", "extension_backups"},
         {"backup target", "extension_backups"},
         {"certificate", "extension_certificates"},
+        {"credential", "extension_identities"},
         {"history", "extension_history"},
         {"https", "extension_certificates"},
         {"image", "extension_images"},
