@@ -156,6 +156,7 @@ scripts = [
     ['sites', 300, 'root debian_13'],
     ['small_core', 600, 'root'],
     ['small_system', 600, 'root docker zookeeper', {'script': 'small_core', 'args': ['the_minimal_build_runs_the_story_of_2014']}],
+    ['spreading', 300, 'root'],
     ['story', 600, 'root docker docker_28'],
     ['story_of_2014', 1200, 'root package'],
     ['task_containers', 300, 'root docker docker_28'],
