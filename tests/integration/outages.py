@@ -76,6 +76,7 @@ def nothing_on_the_host_is_shown_as_running(c, user):
         said = user.out(*words.split())
         check(re.search(pattern, said), f"'muster {words}' says {pattern}", said)
     check("Warning: 0 of 1 instances of /shop/db" in user.error("apply", "-f", "-", stdin=json.dumps(DB)), "apply warns")
+    check(not any(s["up"] for s in c.get("/muster/services?app=/shop/db")["services"]), "the service has no instance up")
     metrics = c.get("/metrics/prometheus")
     check(all(f'muster_app_tasks_{name}{{app="/shop/db"}} {n}' in metrics for name, n in (("running", 0), ("healthy", 0), ("unknown", 1))), "the metrics agree")
     seen = [c.ask("GET", f"/muster/{view}", headers=basic("blogger", "secret"))[2] for view in ("status", "tasks", "nodes")]

@@ -44,6 +44,9 @@ static void write_changes(struct mrt_plan *p, const struct mrt_item *item)
 static void write_replaced(void *w, const void *row)
 {
     const struct mu_app_task_row *t = row;
+    if (t->is_replaced) {
+        return; /* its stand-in is in the list */
+    }
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "id", t->id);
     mu_jw_kv_string(w, "host", t->host);
