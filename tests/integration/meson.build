@@ -115,6 +115,7 @@ scripts = [
     ['operator_api', 300, 'root'],
     ['operator_events', 300, 'root'],
     ['operators', 300, 'root docker'],
+    ['outages', 400, 'root'],
     ['own_zookeeper', 900, 'root package', {'script': '../package/own_zookeeper'}],
     ['people', 600, 'root zookeeper'],
     ['pipelines', 600, 'root docker docker_28'],
