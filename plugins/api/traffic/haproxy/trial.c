@@ -5,7 +5,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/check.h"
 #include "common/alloc.h"
 #include "config.h"
 #include "program.h"
@@ -50,7 +49,6 @@ static void on_trial_done(void *arg)
 
 bool hap_trial_begin(struct hap_trial *t, const struct mu_host *host)
 {
-    MU_ASSERT(!t->is_running);
     t->is_running = host->work(host, run_trial, on_trial_done, t) == 0;
     return t->is_running;
 }

@@ -21,7 +21,8 @@ struct hap_trial {
     char *refusal; /* a worker owns it while is_running is set */
 };
 
-/* Returns false if the host has no thread. Otherwise the callback follows. */
+/* No trial may be running. Returns false if the host has no thread, and otherwise the
+ * callback follows. */
 bool hap_trial_begin(struct hap_trial *t, const struct mu_host *host);
 
 #endif
