@@ -11,8 +11,6 @@ from ha_log_kit import Writes, begin, log_cluster, logged, make_master
 from ha_log_size import have_size, start_again
 
 OLD = os.environ["MUSTER_TEST_OLD_BINARY"]
-# `meson test` puts this build's libraries into LD_LIBRARY_PATH, and the old executable would load those libraries instead of its own.
-os.environ.pop("LD_LIBRARY_PATH", None)
 
 
 def run_old(node, quorum):

@@ -257,7 +257,8 @@ foreach row : scripts
     endif
     command = [python.full_path(), meson.current_source_dir() / options.get('script', row[0]) + '.py', options.get('args', [])]
     if 'release' in options
-        command = ['sh', '-c', 'MUSTER_TEST_OLD_BINARY=$("$0" "$1" "$2") && export MUSTER_TEST_OLD_BINARY && shift 2 && exec "$@"',
+        # Meson names this build's libraries in LD_LIBRARY_PATH, and the older programs would load them instead of their own.
+        command = ['sh', '-c', 'unset LD_LIBRARY_PATH && MUSTER_TEST_OLD_BINARY=$("$0" "$1" "$2") && export MUSTER_TEST_OLD_BINARY && shift 2 && exec "$@"',
             files('released'), meson.project_build_root(), options['release'], command]
     endif
     if 'zookeeper' in suites

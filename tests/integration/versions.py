@@ -12,8 +12,6 @@ from cluster import Process, check, free_ports, request, wait
 from v0_scheduler import Driver
 
 OLD = os.environ["MUSTER_TEST_OLD_BINARY"]
-# `meson test` names the current libraries here, and the old executable would load them instead of its own.
-os.environ.pop("LD_LIBRARY_PATH", None)
 PLAIN = {"id": "plain", "cmd": "while sleep 1; do :; done", "cpus": 0.1, "mem": 16}
 CHECKED = {"id": "checked", "cmd": "touch well; while sleep 1; do :; done", "cpus": 0.1, "mem": 16,
            "healthChecks": [{"protocol": "COMMAND", "command": {"value": "test -e well"}, "intervalSeconds": 1, "delaySeconds": 0,
