@@ -57,6 +57,9 @@ void cli_help_list(const char *group, struct mu_buf *out)
     for (const struct cli_command *c = cli_command_table(); c->name != NULL; c++) {
         if (is_in_group(c, group)) {
             (void)mu_buf_printf(out, "  %-*s", COMMAND_WIDTH - 2, c->name);
+            if (strlen(c->name) >= COMMAND_WIDTH - 2) {
+                (void)mu_buf_printf(out, "\n%*s", COMMAND_WIDTH, "");
+            }
             wrap(out, c->summary, COMMAND_WIDTH);
         }
     }
