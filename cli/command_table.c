@@ -500,7 +500,7 @@ static const struct cli_command table[] = {
              "terminal, the command asks first. The host's credential is revoked. To "
              "remove a host that still runs, use "
              "'muster node drain --gone'.",
-     .options = CLI_BIT(CLI_YES),
+     .options = CLI_BIT(CLI_YES) | CLI_BIT(CLI_FORCE),
      .least = 1,
      .most = 1,
      .first = CLI_NODE,

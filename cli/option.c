@@ -27,7 +27,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_FORCE] = {"force", 0, NULL, CLI_NOTHING,
                    "Cancel running deployments that are in the way of the change. For a "
                    "drain: stop all tasks of the host now, as with --deadline=0s. For a "
-                   "reboot: do not wait for healthy apps and gateways. For "
+                   "reboot: do not wait for healthy apps and gateways. For a "
+                   "removal: do not wait until a silent host is unreachable. For "
                    "credentials: accept that hosts may be locked out."},
     [CLI_FORCE_RUNS] = {"force", 0, NULL, CLI_NOTHING,
                         "End the job's active runs, even if their hosts do not answer."},

@@ -110,10 +110,16 @@ static int operate(struct cli_session *s, json_t *call)
     return status;
 }
 
+/* The host does not answer, but the leader has not given up its link. */
+static bool may_be_stalled(const json_t *node)
+{
+    return json_is_true(json_object_get(node, "connected"));
+}
+
 bool cli_node_is_live(const json_t *answer, const char *id)
 {
     const json_t *node = cli_find(json_object_get(answer, "nodes"), "id", id);
-    return node != NULL && is_connected(node);
+    return node != NULL && (is_connected(node) || may_be_stalled(node));
 }
 
 int cli_node_mark_gone(struct cli_session *s, const char *id)
@@ -388,6 +394,48 @@ static bool is_confirmed(struct cli_session *s, const char *host, const char *qu
     return true;
 }
 
+static int look_for_life(void *arg)
+{
+    struct drain *d = arg;
+    json_auto_t *all = NULL;
+    int status = cli_get(d->s, "/muster/nodes", &all);
+    const json_t *node = cli_find(json_object_get(all, "nodes"), "id", d->id);
+    if (status != CLI_DONE || node == NULL) {
+        return status;
+    }
+    if (is_connected(node)) {
+        cli_error(d->s, "%s answers again.", d->host);
+        return CLI_FAILED;
+    }
+    return may_be_stalled(node) && !cli_has(&d->s->args, CLI_FORCE) ? CLI_LOOK_AGAIN
+                                                                    : CLI_DONE;
+}
+
+/* A removal gives up the host's volumes, so seconds of silence are not enough for it. The
+ * host may also have returned while the command asked its question. */
+static int await_death(struct cli_session *s, const json_t *node)
+{
+    static const int signals[] = {SIGINT, 0};
+    struct drain d = {
+        .s = s, .id = cli_text(node, "id"), .host = cli_text(node, "hostname")};
+    int status = look_for_life(&d);
+    if (status == CLI_LOOK_AGAIN) {
+        cli_hint(s,
+                 "%s may only be stalled. Waiting until it is unreachable, by default "
+                 "after 75 seconds of silence. If you know that it is off, use --force.",
+                 d.host);
+        cli_status_line_begin(&d.line, s, "The removal");
+        cli_interrupt_open(&s->interrupt, signals);
+        status = cli_wait(&d.line, look_for_life, &d);
+        cli_interrupt_close(&s->interrupt);
+        cli_status_line_release(&d.line);
+    }
+    if (status != CLI_DONE) {
+        cli_error(s, "%s was not removed.", d.host);
+    }
+    return status;
+}
+
 static int remove_node(struct cli_session *s, const json_t *node)
 {
     const char *id = cli_text(node, "id"), *host = cli_text(node, "hostname");
@@ -395,7 +443,8 @@ static int remove_node(struct cli_session *s, const json_t *node)
     if (!is_confirmed(s, host, "Is the host switched off for good?")) {
         return CLI_FAILED;
     }
-    int status = cli_node_mark_gone(s, id);
+    int status = await_death(s, node);
+    status = status != CLI_DONE ? status : cli_node_mark_gone(s, id);
     if (status == CLI_DONE && s->wants_json) {
         cli_print_json(s, json_pack("{s:s, s:s, s:s}", "node", id, "hostname", host,
                                     "result", "removed"));
@@ -491,10 +540,9 @@ int cli_node_remove(struct cli_session *s)
     if (is_connected(node)) {
         cli_error(s, "%s does not count as dead: its agent is connected.",
                   cli_text(node, "hostname"));
-        cli_hint(
-            s,
-            "If it has just lost its power or network, the leader still waits for "
-            "its answer to pings, by default for 75 seconds. Repeat the command then.");
+        cli_hint(s,
+                 "If it has just lost its power or network, the leader still waits for "
+                 "its answer to pings, for some seconds. Repeat the command then.");
         cli_hint(
             s,
             "If it runs, move its tasks away and remove it: muster node drain %s --gone",
