@@ -8,5 +8,8 @@
 /* Commands before 0.4.0 make these two kinds by themselves, so they do not get them. */
 #define PLUG_KEY_LAST_RUN "last-run/"
 #define PLUG_KEY_SERVICES "services/"
+/* No gateway serves the app, and the status makes an outage of that. The text is only the
+ * name of the lost host. The cause is MU_CAUSE_EXPECTED or NULL. */
+#define PLUG_KEY_NO_GATEWAY "no-gateway/"
 
 #endif

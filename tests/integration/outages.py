@@ -4,6 +4,7 @@ import json
 import os
 import re
 import signal
+import time
 
 import cluster
 from access import basic, files, only, signed_in
@@ -14,6 +15,7 @@ from services_kit import PATIENT, SMALL
 
 # Only an outage is sent while the test runs.
 WAITS = ["--alerts_interval=500ms", "--alerts_outage=2secs", "--alerts_pending=1hrs", "--alerts_batch=1hrs"]
+NO_GATEWAY = r"/blog/web \(port \d+\) is down, because no gateway serves it while host2"
 RULES = {"view_apps": [{**only("blogger"), "apps": {"values": ["/blog/%"]}}, {**only("blogger"), "apps": {"type": "NONE"}}]}
 FAILS = """echo "daemon off; master_process off; pid nginx.pid; events {} http { access_log off; server { listen $PORT0; return 500; } }" > nginx.conf
 exec /usr/sbin/nginx -e stderr -p "$PWD" -c nginx.conf"""
@@ -26,10 +28,10 @@ POD = {"id": "/shop/pod", "containers": [{"name": "one", "resources": {"cpus": 0
 
 
 @contextlib.contextmanager
-def shop(db):
+def shop(db, waits=WAITS):
     """The first host has the database, a pod and the run of a job. host2 has the site and the gateway."""
     with files(users="ops secret\nblogger secret\n", acls=json.dumps(RULES), key=os.urandom(32).hex()) as f, signed_in("ops", "secret"), Webhook() as hook, \
-            Cluster([*WAITS, f"--credentials={f['users']}", f"--acls={f['acls']}", f"--secrets_key={f['key']}", "--authenticate_http_readonly",
+            Cluster([*waits, f"--credentials={f['users']}", f"--acls={f['acls']}", f"--secrets_key={f['key']}", "--authenticate_http_readonly",
                      "--authenticate_http_readwrite"], docker="", two_processes=True) as c:
         user = User(c)
         user.env["MUSTER_URL"] = f"http://ops:secret@127.0.0.1:{c.api}"
@@ -47,7 +49,8 @@ def shop(db):
         try:
             yield c, user, hook
         finally:
-            c.processes[1].popen.send_signal(signal.SIGCONT)
+            for host in c.processes[1:]:
+                host.popen.send_signal(signal.SIGCONT)
 
 
 def problems(c):
@@ -99,6 +102,38 @@ def a_silent_host_is_told_by_its_effect():
         wait(lambda: c.get("/muster/apps/shop/db")["healthy"] == 1 and "/shop/db is down" not in problems(c), "the database is back", every=0.3)
 
 
+def lose_the_gateway(c):
+    c.accepted("POST", "/v2/apps", {**WEB, "id": "/blog/web", "dependencies": [], "constraints": [["hostname", "IS", "127.0.0.1"]],
+                                    "expose": [{"port": "http", "public": free_ports(1)[0]}]})
+    c.wait_quiet()
+    c.processes[2].popen.send_signal(signal.SIGSTOP)
+    wait(lambda: re.search(NO_GATEWAY, problems(c)), "the status names the site", every=0.3)
+
+
+def a_stalled_gateway_is_an_outage_but_is_not_removed():
+    with shop(DB) as (c, user, hook):
+        lose_the_gateway(c)
+        wait(lambda: re.search(NO_GATEWAY, str(hook.texts())), "a message names the site", every=0.2)
+        nodes = c.ask("GET", "/muster/nodes", headers={**basic("ops", "secret"), "User-Agent": "muster/0.3.0"})[2]["nodes"]
+        check([n["status"] for n in nodes if n["hostname"] == "host2"] == ["unwell"], "an older command does not take the host for dead", nodes)
+        with user.terminal("node", "remove", "host2", "--yes", columns=200) as t:
+            t.expect("may only be stalled")
+            c.processes[2].popen.send_signal(signal.SIGCONT)
+            t.expect("host2 was not removed")
+        wait(lambda: c.get("/muster/status")["outages"] == 0, "the outage ends", every=0.3)
+
+
+def a_given_pending_time_holds_and_a_new_leader_misses_the_gateway():
+    with shop(DB, ["--alerts_interval=500ms", "--alerts_pending=1hrs"]) as (c, _, hook):
+        lose_the_gateway(c)
+        c.processes[0].kill()
+        c.processes[0].start()
+        wait(lambda: re.search(NO_GATEWAY, problems(c)), "the new leader names the site", every=0.3)
+        end = time.monotonic() + 15  # more than the default of --alerts_outage
+        wait(lambda: hook.texts() or time.monotonic() > end, "an alert would have come", every=0.5)
+        check(not hook.texts(), "the outage waits for --alerts_pending", hook.texts())
+
+
 def the_commands_of_the_status_bring_the_data_back():
     cluster.use_cheaper_programs()
     with shop({**DB, "backup": {"to": "safe", "schedule": "0 0 29 2 *"}}) as (c, user, _):
@@ -109,7 +144,7 @@ def the_commands_of_the_status_bring_the_data_back():
         c.processes[1].popen.send_signal(signal.SIGSTOP)
         line = wait(lambda: re.match(r"/shop/db is down.* last backup is \d+ (s|min) old.*", problems(c)), "the status has the age of the backup", every=0.3)[0]
         remove, restore = re.findall(r"'muster (.*?)'", line)
-        user.run(*remove.split())
+        user.run(*remove.split(), "--force")
         wait(lambda: re.match(f"/shop/db is down.* are lost.*{restore}", problems(c)), "the outage lasts until the restore", every=0.3)
         user.run(*restore.split())
         check(any(first in path.read_text() for path in cluster.paths(c.dir, "host2/volumes/roles/*/*/log")), "host2 has the data")
@@ -117,4 +152,5 @@ def the_commands_of_the_status_bring_the_data_back():
 
 
 if __name__ == "__main__":
-    cluster.main(a_silent_host_is_told_by_its_effect, *cluster.if_long(the_commands_of_the_status_bring_the_data_back))
+    cluster.main(a_silent_host_is_told_by_its_effect, a_stalled_gateway_is_an_outage_but_is_not_removed,
+                 *cluster.if_long(the_commands_of_the_status_bring_the_data_back, a_given_pending_time_holds_and_a_new_leader_misses_the_gateway))

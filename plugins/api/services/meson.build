@@ -8,6 +8,7 @@ services_api_sources = files(
     'instances.c',
     'kept.c',
     'leader.c',
+    'lost_gateway.c',
     'nodes.c',
     'plugin.c',
     'private/answers.c',

@@ -14,6 +14,7 @@
 #include "common/traffic/names.h"
 #include "common/viewer.h"
 #include "doors.h"
+#include "lost_gateway.h"
 #include "withdrawal.h"
 
 enum { INSTANCES_AT_ONCE = 64, ANSWERS_MAX = 64, ANSWER_PIECE_MAX = 256 * 1024 * 1024 };
@@ -69,6 +70,7 @@ struct report {
     /* Not NULL: the problems go to this reader, and nothing is written. */
     const struct mu_problem_reader *reader;
     size_t told;
+    struct svl_lost_gateway lost_gateway;
 };
 
 void svl_refuse(const struct mu_host *host,
@@ -756,7 +758,10 @@ static void write_problems(struct report *r,
     if (v != NULL && v->refusal != NULL) {
         write_problem(r, v->refusal, NULL);
     }
-    if (unserved != NULL) {
+    bool is_outage = unserved != NULL && r->reader != NULL && a != NULL &&
+                     r->gateway_count == 0 &&
+                     svl_lost_gateway_tell(&r->lost_gateway, r->leader, r->reader, id);
+    if (unserved != NULL && !is_outage) {
         char *door = svl_door_text(unserved);
         const char *advice =
             unserved->groups.count > 0 ? "Name a gateway's group in HAPROXY_GROUP, or "
@@ -976,6 +981,7 @@ static void release_report(struct report *r)
         free(r->gateways[i].groups);
     }
     free(r->gateways);
+    free(r->lost_gateway.host);
     free(r->listing.wait);
     free(r->listing.next_id);
     mu_buf_release(&r->listing.of_vip);

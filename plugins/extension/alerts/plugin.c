@@ -11,7 +11,8 @@ static const struct mu_flag alerts_flags[] = {
     {"pending", MU_FLAG_DURATION, 0, "2mins", NULL,
      "A problem becomes an alert when it has lasted this long."},
     {"outage", MU_FLAG_DURATION, 0, "12secs", NULL,
-     "An app that is down, or fails all requests, becomes an alert after this time."},
+     "An app that is down, or fails all requests, becomes an alert after this time. If "
+     "only --alerts_pending is given, that holds."},
     {"resolve", MU_FLAG_DURATION, 0, "5mins", NULL,
      "An alert ends when its problem has been gone for this long."},
     {"batch", MU_FLAG_DURATION, 0, "30secs", NULL,
@@ -106,6 +107,9 @@ static int alerts_create(const struct mu_host *host,
                           .outage_ms = mu_flags_duration_ms(values, "outage"),
                           .record = record,
                           .arg = a};
+    if (mu_flags_is_set(values, "pending") && !mu_flags_is_set(values, "outage")) {
+        a->rules.outage_ms = a->rules.pending_ms;
+    }
     a->book.rules = &a->rules;
     return 0;
 }

@@ -412,9 +412,42 @@ static void a_streak_of_failures_ends_with_one_success_or_a_pause(void **state)
     assert_int_equal(mst_streak_of(&t, NOW + 80000), 0);
 }
 
+static void a_release_hides_no_streak_once_both_definitions_fail(void **state)
+{
+    struct mst_tally oldest = {0}, newest = {0};
+    (void)state;
+    mst_tally_requests(&oldest, NOW, 20, 20);
+    mst_tally_requests(&newest, NOW + 1000, 20, 19);
+    assert_int_equal(mst_streak_of_both(&oldest, &newest, NOW + 1000), 0);
+    mst_tally_requests(&newest, NOW + 6000, 20, 20);
+    assert_int_equal(mst_streak_of_both(&oldest, &newest, NOW + 6000), 20);
+}
+
+static void a_site_whose_instances_all_crash_is_down_without_visitors(void **state)
+{
+    struct world w;
+    (void)state;
+    healthy_world(&w);
+    const struct mst_outage_facts o = {.app = &w.facts};
+    w.facts.crowd = &w.crowd;
+    w.facts.symptoms.counts[MST_CRASHING] = 3;
+    w.crowd.just_started = 3;
+    assert_int_equal(mst_outage_of(&o), MST_NO_OUTAGE);
+    w.app->exposed = MU_NEW(struct mu_exposed);
+    w.app->exposed->public_port = 80;
+    w.app->exposed_count = 1;
+    assert_int_equal(mst_outage_of(&o), MST_FAILS_ALL);
+    w.crowd.just_started = 2;
+    assert_int_equal(mst_outage_of(&o), MST_NO_OUTAGE);
+    w.facts.symptoms.counts[MST_CRASHING] = 0;
+    expect(&w, MST_RUNNING, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_release_hides_no_streak_once_both_definitions_fail),
+        cmocka_unit_test(a_site_whose_instances_all_crash_is_down_without_visitors),
         cmocka_unit_test(an_outage_names_the_host_the_backup_and_the_way_on),
         cmocka_unit_test(an_app_with_stand_ins_runs),
         cmocka_unit_test(a_streak_of_failures_ends_with_one_success_or_a_pause),

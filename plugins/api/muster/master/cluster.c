@@ -263,6 +263,7 @@ static void count_task(struct mst_cluster *c,
         break;
     case MU_TASK_RUNNING:
         crowd->running++;
+        crowd->just_started += c->now_ms - t->started_ms < MST_JUST_STARTED_MS;
         if (mst_failed_check(t) != NULL) {
             exemplify(c, &crowd->sick, t, mst_failed_check(t));
         } else if (mst_first_check(t) != NULL) {
@@ -296,7 +297,7 @@ static void on_app_task(void *arg, const void *row)
          * the resources from each task's own definition. */
         crowd->cpus_milli += t->app->cpus_milli;
         crowd->mem_milli += t->app->mem_milli;
-        if (t->state == MU_TASK_RUNNING &&
+        if (t->state == MU_TASK_RUNNING && !t->is_unknown &&
             (crowd->oldest_config_ms == 0 ||
              t->app->last_config_ms < crowd->oldest_config_ms)) {
             crowd->oldest_config_ms = t->app->last_config_ms;

@@ -310,6 +310,8 @@ static void on_plugin_finding(void *arg, const struct mu_finding *f, const char 
         if (s->findings == NULL) {
             mu_strings_add(&s->advice, f->text);
         }
+    } else if (key_begins(f, PLUG_KEY_NO_GATEWAY)) {
+        mst_outages_note_gateway(s->outages, f);
     } else if (s->findings == NULL &&
                (is_of_service || key_begins(f, PLUG_KEY_LAST_RUN))) {
         mu_strings_add(&s->late, f->text);
@@ -659,23 +661,11 @@ static enum mst_progress collect_findings(struct mst_survey *survey)
     struct summary all = {.viewer = survey->cluster.viewer,
                           .cluster = &survey->cluster,
                           .findings = &s->findings,
+                          .outages = &s->outages,
                           .postponed = &s->app_ids};
     s->read_status = read_summary(&all, s);
     survey->answer = judge_next_app;
     return MST_GOES_ON;
-}
-
-/* A command before 0.4.0 adds the problems of services and jobs by itself. */
-static bool is_older_command(const struct mu_http_request *req)
-{
-    static const char start[] = "muster/0.";
-    const char *client =
-        mu_http_header_get(req->headers, req->header_count, "User-Agent");
-    if (client == NULL || strncmp(client, start, strlen(start)) != 0) {
-        return false;
-    }
-    const char *minor = client + strlen(start);
-    return minor[0] >= '0' && minor[0] <= '3' && minor[1] == '.';
 }
 
 static void write_sentences(struct mu_jw *w, const struct mu_strings *texts)
@@ -707,7 +697,8 @@ static enum mst_progress answer(struct mst_survey *survey)
     (void)read_summary(&s, (const struct status_survey *)survey); /* a problem says why */
     size_t outages = mst_outages_write(s.outages, &list, &s.named_apps.w);
     write_sentences(&list, &s.problems);
-    bool is_complete = !is_older_command(m->host->http_request_of(x));
+    /* A command before 0.4.0 adds the problems of services and jobs by itself. */
+    bool is_complete = !mst_is_older_command(m->host->http_request_of(x));
     if (is_complete) {
         write_sentences(&list, &s.late);
     }

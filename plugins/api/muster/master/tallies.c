@@ -150,9 +150,7 @@ static uint64_t streak_of_app(struct mst_tallies *t, const struct mst_app_facts 
     const struct mst_tally *oldest = crowd != NULL && crowd->oldest_config_ms != 0
                                          ? tally_of(t, app, crowd->oldest_config_ms)
                                          : newest;
-    bool serves = newest != NULL && oldest != NULL &&
-                  newest->good.last_ms > oldest->streak_began_ms;
-    return serves ? 0 : mst_streak_of(oldest, f->now_ms);
+    return mst_streak_of_both(oldest, newest, f->now_ms);
 }
 
 void mst_tallies_judge(struct mst_tallies *t, struct mst_app_facts *f)

@@ -81,10 +81,14 @@ static bool was_stopped_in_order(const struct mst_app_facts *f)
     return mst_unknown_count(f) == 0 || mst_absence_of(f) == MST_SHUT_DOWN;
 }
 
-static bool is_expected(const struct mst_cluster *c,
+static bool is_expected(const struct mst_outages *l,
+                        const struct mst_cluster *c,
                         const struct mst_app_facts *f,
                         enum mst_outage kind)
 {
+    if (kind == MST_NO_GATEWAY) {
+        return l->has_stopped_gateway;
+    }
     if (kind == MST_FAILS_ALL) {
         /* A release may stop the old instance before it starts the new one. */
         bool is_replacing = f->deployment != NULL && f->row->running == 0 &&
@@ -95,12 +99,23 @@ static bool is_expected(const struct mst_cluster *c,
            (mst_absence_of(f) == MST_UNHEARD && c->away_count > RETURNING_MAX);
 }
 
+void mst_outages_note_gateway(struct mst_outages *l, const struct mu_finding *f)
+{
+    if (f->app_id != NULL) {
+        free(mu_map_put(&l->gateways, f->app_id, plug_strdup(f->text)));
+        l->has_stopped_gateway = f->cause != NULL;
+    }
+}
+
 const char *mst_outages_judge(struct mst_outages *l,
                               const struct mst_cluster *c,
                               const struct mst_app_facts *f,
                               const char *missed_host)
 {
-    struct mst_outage_facts o = {.app = f, .missed_host = missed_host};
+    struct mst_outage_facts o = {.app = f,
+                                 .missed_host = missed_host,
+                                 .gateway_host =
+                                     mu_map_get(&l->gateways, f->row->app->id)};
     enum mst_outage kind = mst_outage_of(&o);
     if (kind == MST_NO_OUTAGE) {
         return NULL;
@@ -115,12 +130,13 @@ const char *mst_outages_judge(struct mst_outages *l,
     }
     MU_AUTO_BUF(text, OUTAGE_TEXT_MAX);
     mst_put_outage(&o, &text);
+    const char *host = kind == MST_NO_GATEWAY ? o.gateway_host : mst_outage_host(&o);
     const struct mst_down_app down = {.id = plug_strdup(f->row->app->id),
                                       .text = plug_strdup(mu_buf_str(&text)),
-                                      .host = plug_strdup(mst_outage_host(&o)),
+                                      .host = plug_strdup(host),
                                       .is_early = mst_is_cut_off(f) &&
                                                   mst_absence_of(f) == MST_JUST_LEFT,
-                                      .is_expected = is_expected(c, f, kind)};
+                                      .is_expected = is_expected(l, c, f, kind)};
     MU_VEC_PUSH(&l->by_kind[kind], down);
     l->count++;
     return down.text;
@@ -197,4 +213,8 @@ void mst_outages_release(struct mst_outages *l)
         free(e->value);
     }
     mu_map_release(&l->sites);
+    mu_map_foreach (e, &l->gateways) {
+        free(e->value);
+    }
+    mu_map_release(&l->gateways);
 }

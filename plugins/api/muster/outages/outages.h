@@ -23,8 +23,13 @@ struct mst_outages {
     size_t count;
     bool has_planned_stop; /* an app is down because its host was shut down */
     bool has_read_sites;
-    struct mu_map sites; /* the id of an app -> a site that depends on it */
+    struct mu_map sites;      /* the id of an app -> a site that depends on it */
+    struct mu_map gateways;   /* the id of an app without a gateway -> a lost host */
+    bool has_stopped_gateway; /* that host was shut down */
 };
+
+/* Take a finding with PLUG_KEY_NO_GATEWAY, before its app is judged. */
+void mst_outages_note_gateway(struct mst_outages *l, const struct mu_finding *f);
 
 /* Add the app if it is down, and return its sentence or NULL. missed_host is as in struct
  * mst_outage_facts. */

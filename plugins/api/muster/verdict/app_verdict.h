@@ -54,6 +54,9 @@ struct mst_stranded {
     enum mst_absence absence;
 };
 
+/* An instance that crashes at its start counts as running for a moment. */
+#define MST_JUST_STARTED_MS 3000
+
 /* The tasks of an app, summed up. */
 struct mst_crowd {
     const char *app_id;
@@ -70,7 +73,8 @@ struct mst_crowd {
     struct {
         uint32_t staged, running, healthy, unhealthy;
     } doubted;
-    uint32_t running; /* without those */
+    uint32_t running;      /* without those */
+    uint32_t just_started; /* of `running` */
     /* measured */
     bool is_measured;
     int64_t used_cpus_milli;

@@ -47,10 +47,25 @@ const char *mst_outage_host(const struct mst_outage_facts *o)
     return f->stranded.host != NULL ? f->stranded.host : f->crowd->away.host;
 }
 
+/* This needs no visitors. A first release has never served any. */
+static bool is_crashed_site(const struct mst_app_facts *f)
+{
+    const struct mu_app *app = f->row->app;
+    bool is_new = f->deployment != NULL && f->row->number <= 1;
+    bool has_finished = app->may_finish && f->queued == NULL && f->crowd == NULL;
+    return f->symptoms.counts[MST_CRASHING] > 0 && !is_new && !has_finished &&
+           public_entry(app) != NULL &&
+           f->row->running <= (f->crowd != NULL ? f->crowd->just_started : 0);
+}
+
 enum mst_outage mst_outage_of(const struct mst_outage_facts *o)
 {
     if (mst_outage_host(o) == NULL) {
-        return o->app->symptoms.streak > 0 ? MST_FAILS_ALL : MST_NO_OUTAGE;
+        if (o->gateway_host != NULL && o->app->row->app->instances > 0) {
+            return MST_NO_GATEWAY;
+        }
+        return o->app->symptoms.streak > 0 || is_crashed_site(o->app) ? MST_FAILS_ALL
+                                                                      : MST_NO_OUTAGE;
     }
     if (o->app->stranded.host != NULL) {
         return MST_DATA_DOWN;
@@ -99,7 +114,7 @@ static void put_ways_to_data(const struct mst_outage_facts *o, struct mu_buf *ou
     if (!is_removed) {
         (void)mu_buf_printf(out,
                             ". Bring %s back, which has its volumes. If that host is "
-                            "lost for good, run 'muster node remove %s'",
+                            "off for good, run 'muster node remove %s'",
                             s->host, s->host);
     }
     if (o->backup_ms != 0) {
@@ -138,7 +153,7 @@ static void put_ways_to_instance(const struct mst_outage_facts *o, struct mu_buf
                             host, id);
     } else {
         (void)mu_buf_printf(out,
-                            ". Bring %s back. If that host is lost for good, 'muster "
+                            ". Bring %s back. If that host is off for good, 'muster "
                             "node remove %s' lets the app start elsewhere",
                             host, host);
     }
@@ -146,8 +161,12 @@ static void put_ways_to_instance(const struct mst_outage_facts *o, struct mu_buf
 
 static void put_failed_requests(const struct mst_outage_facts *o, struct mu_buf *out)
 {
-    (void)mu_buf_printf(out, " is down: it fails all requests, %" PRIu64 " in a row",
-                        o->app->symptoms.streak);
+    if (o->app->symptoms.streak == 0) {
+        (void)mu_buf_puts(out, " is down: its instances keep crashing");
+    } else {
+        (void)mu_buf_printf(out, " is down: it fails all requests, %" PRIu64 " in a row",
+                            o->app->symptoms.streak);
+    }
     if (o->needed_app != NULL) {
         (void)mu_buf_printf(out, ". It depends on %s, whose host %s is away",
                             o->needed_app, o->needed_host);
@@ -164,6 +183,14 @@ void mst_put_outage(const struct mst_outage_facts *o, struct mu_buf *out)
     (void)mst_put_site(o->app->row->app, out);
     if (kind == MST_FAILS_ALL) {
         put_failed_requests(o, out);
+        return;
+    }
+    if (kind == MST_NO_GATEWAY) {
+        (void)mu_buf_printf(
+            out,
+            " is down, because no gateway serves it while %s is away. Bring that host "
+            "back, or start another agent with --gateway and send the visitors there",
+            o->gateway_host);
         return;
     }
     put_lost_host(o, out);

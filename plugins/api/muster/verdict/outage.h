@@ -10,7 +10,8 @@
 enum mst_outage {
     MST_DATA_DOWN, /* no instance can start without the lost host */
     MST_SITE_DOWN,
-    MST_FAILS_ALL, /* requests */
+    MST_NO_GATEWAY,
+    MST_FAILS_ALL, /* requests; or all instances of a site crash */
     MST_APP_DOWN,
     MST_NO_OUTAGE
 };
@@ -19,6 +20,8 @@ struct mst_outage_facts {
     const struct mst_app_facts *app;
     /* A lost host without which the app finds no room. NULL: none. */
     const char *missed_host;
+    /* A lost host, if no gateway serves the app. NULL: none. */
+    const char *gateway_host;
     /* The other members are only for the sentence. */
     int64_t backup_ms;          /* of app->stranded, as in common/last_backup.h */
     const char *dependent_site; /* NULL: none */

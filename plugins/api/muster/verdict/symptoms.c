@@ -82,6 +82,15 @@ uint64_t mst_streak_of(const struct mst_tally *t, int64_t now_ms)
     return goes_on ? t->streak : 0;
 }
 
+uint64_t mst_streak_of_both(const struct mst_tally *oldest,
+                            const struct mst_tally *newest,
+                            int64_t now_ms)
+{
+    bool serves = newest != NULL && oldest != NULL && newest->streak < STREAK_MIN &&
+                  newest->good.last_ms >= oldest->streak_began_ms;
+    return serves ? 0 : mst_streak_of(oldest, now_ms);
+}
+
 struct mst_symptoms mst_symptoms_of(const struct mst_tally *t,
                                     const struct mst_tally *refused,
                                     uint32_t instances,

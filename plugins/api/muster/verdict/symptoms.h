@@ -36,6 +36,10 @@ struct mst_symptoms mst_symptoms_of(const struct mst_tally *t,
                                     int64_t now_ms);
 /* Return the tally's streak if it is long and goes on, or else 0. t may be NULL. */
 uint64_t mst_streak_of(const struct mst_tally *t, int64_t now_ms);
+/* The same for the old definition of a release, unless the new one serves requests. */
+uint64_t mst_streak_of_both(const struct mst_tally *oldest,
+                            const struct mst_tally *newest,
+                            int64_t now_ms);
 /* The name of the first symptom, or NULL. */
 const char *mst_symptom(const struct mst_symptoms *s);
 /* Append the evidence, each part behind "; " unless `out` is empty. */

@@ -11,6 +11,7 @@ enum {
     /* Many apps must leave room for the host that explains them. */
     APPS_BYTES_MAX = AL_BYTES_MAX * 3 / 4,
     OUTAGES_BYTES_MAX = AL_BYTES_MAX * 7 / 8,
+    SOON_MS = 15 * 1000,
     MUTES_MAX = 100,
     TOLD_MAX = 1000,
     DOUBLINGS_MAX = 5,
@@ -382,7 +383,7 @@ bool al_awaits_outage(const struct al_book *b)
     mu_map_foreach (e, &b->alerts) {
         const struct al_item *a = e->value;
         if (a->is_present && a->state == AL_PENDING && !a->is_expected &&
-            al_is_outage(a)) {
+            al_is_outage(a) && a->down_ms + SOON_MS >= b->rules->outage_ms) {
             return true;
         }
     }
