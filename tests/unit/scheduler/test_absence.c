@@ -19,6 +19,13 @@ static struct mu_app *app_of(const char *cmd, uint32_t instances, bool is_quick)
     return a;
 }
 
+static struct mu_app *never_twice(struct mu_app *a)
+{
+    a->never_twice = a->unreachable.disabled = true;
+    a->upgrade = (struct mu_upgrade_strategy){0};
+    return a;
+}
+
 static size_t count_on(struct world *w, size_t agent)
 {
     size_t n = 0;
@@ -220,6 +227,70 @@ static void an_unreachable_instance_without_a_stand_in_is_kept(void **state)
     world_close(&w);
 }
 
+static void an_app_that_drops_never_twice_gets_stand_ins(void **state)
+{
+    (void)state;
+    struct world w;
+    open_with(&w, never_twice(app_of("old", 2, false)));
+    set_silence(&w, DEAD);
+    deploy(&w, app_of("old", 2, true));
+    world_advance(&w, 2000);
+    assert_int_equal(count_on(&w, 1), 2);
+    world_close(&w);
+}
+
+static void never_twice_outlasts_a_deletion_also_if_the_task_is_older(void **state)
+{
+    (void)state;
+    for (int has_failover = 0; has_failover <= 1; has_failover++) {
+        struct world w;
+        open_with(&w, app_of("old", 2, true));
+        deploy(&w, never_twice(app_of("old", 2, false)));
+        set_silence(&w, DEAD);
+        (void)world_ids(&w, MU_CMD_APP_DELETE, "/a", false, false);
+        world_advance(&w, 5000);
+        if (has_failover) {
+            world_crash(&w);
+            world_advance(&w, 5000);
+        }
+        fake_unreachable(&w, 0);
+        world_advance(&w, 5000);
+        (void)world_put_forced(&w, never_twice(app_of("new", 1, false)));
+        world_advance(&w, 60000);
+        assert_int_equal(count(&w, "new"), 0);
+        w.agents[0].silence = 0;
+        fake_reachable(&w, 0);
+        world_advance(&w, 60000);
+        assert_int_equal(count(&w, "old"), 0);
+        assert_int_equal(count(&w, "new"), 1);
+        world_close(&w);
+    }
+}
+
+static void never_twice_waits_for_a_host_that_the_master_has_forgotten(void **state)
+{
+    (void)state;
+    for (int is_reinstalled = 0; is_reinstalled <= 1; is_reinstalled++) {
+        struct world w;
+        open_with(&w, never_twice(app_of("old", 2, false)));
+        w.forgetful = true;
+        w.agents[0].is_up = w.agents[0].is_known = false;
+        world_crash(&w);
+        world_advance(&w, 200000);
+        assert_int_equal(w.launched, 2);
+        if (is_reinstalled) {
+            w.agents[2].is_up = w.agents[2].is_known = true;
+            memcpy(w.agents[2].host, w.agents[0].host, sizeof(w.agents[2].host));
+            fake_host_state(&w, 2);
+        } else {
+            deploy(&w, app_of("old", 2, false));
+        }
+        world_advance(&w, 20000);
+        assert_int_equal(w.launched, 3);
+        world_close(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -231,6 +302,9 @@ int main(void)
         cmocka_unit_test(the_surplus_ends_while_a_canary_awaits_its_promotion),
         cmocka_unit_test(a_launch_that_a_dead_host_never_confirmed_is_repeated),
         cmocka_unit_test(an_unreachable_instance_without_a_stand_in_is_kept),
+        cmocka_unit_test(an_app_that_drops_never_twice_gets_stand_ins),
+        cmocka_unit_test(never_twice_outlasts_a_deletion_also_if_the_task_is_older),
+        cmocka_unit_test(never_twice_waits_for_a_host_that_the_master_has_forgotten),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -72,6 +72,10 @@ static const char *task_waiting_for(const struct sched_task *t)
     if (absence_is_silent(t->absence) && t->state != MU_TASK_UNREACHABLE) {
         return "its host, which is silent";
     }
+    if (task_rare(t)->unknown_ms != 0 && t->app->is_never_twice) {
+        return "its host, which the master does not know. If that host is down for good, "
+               "remove neverTwice until the instance is replaced";
+    }
     if (!t->confirmed) {
         return "its agent to report its state after the failover";
     }

@@ -30,6 +30,9 @@ struct sched_app {
     struct mu_omap tasks; /* id -> struct sched_task */
     struct tally tally;
     bool has_had_pods; /* false: none of `tasks` is an instance of a pod */
+    /* Of the current definition, or of the last one if the app is deleted. A change of
+     * `neverTwice` restarts nothing, so the versions of the tasks do not tell. */
+    bool is_never_twice;
     struct replacements replacements;
     struct moving moving;
     struct slots slots;

@@ -31,6 +31,7 @@ void app_define(struct scheduler *s, struct sched_app *a, const struct mu_app *d
         service_ports_count(s, def, s->ports.uses, 1);
         mu_omap_put(&s->tree, a->id, mu_app_ref(def));
         app_add_version(a, def);
+        a->is_never_twice = def->never_twice;
     } else {
         /* The deployment that deletes the app keeps a reference to its last version. */
         app_versions_release(&a->versions);

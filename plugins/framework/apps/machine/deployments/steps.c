@@ -107,6 +107,10 @@ void deployment_install(struct scheduler *s, struct deployment *d)
         MU_ASSERT(a->deployment == NULL);
         a->deployment = d;
         a->change = i;
+        /* A new leader finds the last version of a deleted app only here. */
+        if (a->def == NULL && d->changes[i].from != NULL) {
+            a->is_never_twice |= d->changes[i].from->never_twice;
+        }
         set_restart(s, a, changes_restart_ms(&d->changes[i]));
         app_mark_dirty(s, a);
         /* An earlier leader has paused the deployment. */

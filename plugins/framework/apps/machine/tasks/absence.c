@@ -1,6 +1,8 @@
 /* See absence.h. */
 #include "machine/tasks/absence.h"
 
+#include <string.h>
+
 #include <muster/log.h>
 
 #include "domain/app/app.h"
@@ -20,9 +22,13 @@
 #define CALM_MS 900000u
 #define SPARE_MS 5000u
 
-static bool needs_certainty(const struct mu_app *def)
+static bool has_unshared_data(const struct mu_app *def)
 {
-    return app_is_tied(def) || def->borrows.count > 0;
+    bool has = def->disk_count > 0 || def->borrows.count > 0;
+    for (size_t i = 0; i < def->externals.count; i++) {
+        has = has || !def->externals.v[i].is_shared;
+    }
+    return has;
 }
 
 static enum absence absence_on_dead_host(const struct sched_task *t)
@@ -30,7 +36,8 @@ static enum absence absence_on_dead_host(const struct sched_task *t)
     /* The current definition counts, because a change of it restarts nothing. But an
      * older version may have volumes that the current one has dropped. */
     const struct mu_app *def = t->app->def != NULL ? t->app->def : t->def;
-    if (needs_certainty(def) || needs_certainty(t->def)) {
+    if (t->app->is_never_twice || def->never_twice || has_unshared_data(def) ||
+        has_unshared_data(t->def)) {
         return ABSENCE_AWAITED;
     }
     if (app_wants_stand_ins(def)) {
@@ -121,4 +128,30 @@ bool absence_spare(const struct scheduler *s, struct sched_task *t)
     }
     task_edit_rare(t)->spared_until_ms = later_ms(s->now.mono_ms, SPARE_MS);
     return true;
+}
+
+static bool has_agent_on(const struct scheduler *s, const char *hostname)
+{
+    mu_omap_foreach (e, &s->hosts.all) {
+        const struct known_host *h = e->value;
+        if ((h->state & MU_HOST_IS_CONNECTED) != 0 &&
+            strcmp(h->all.hostname, hostname) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t absence_unknown_end_ms(const struct scheduler *s, const struct sched_task *t)
+{
+    if (task_rare(t)->unknown_ms == 0) {
+        return MU_NEVER_MS;
+    }
+    /* A registry can forget a host that is only cut off. `muster node remove` cannot name
+     * such a host, so the user ends the wait by dropping `neverTwice` or the app. The
+     * master repeats its answer, and each repetition leads here. */
+    bool must_wait = t->app->def != NULL && t->app->is_never_twice && t->home == NULL &&
+                     !has_agent_on(s, t->host->name);
+    return must_wait ? MU_NEVER_MS
+                     : later_ms(task_rare(t)->unknown_ms, TASK_UNKNOWN_TIMEOUT_MS);
 }

@@ -33,6 +33,9 @@ bool absence_excuses_end(const struct scheduler *s, const struct sched_task *t);
 /* The unreachable task t is due to be forgotten, and would then be killed at its return.
  * Put that off and return true, if stand-ins have not taken over its work. */
 bool absence_spare(const struct scheduler *s, struct sched_task *t);
+/* When does the scheduler give t up, because the master knows neither it nor its agent?
+ * Monotonic, or MU_NEVER_MS. */
+uint64_t absence_unknown_end_ms(const struct scheduler *s, const struct sched_task *t);
 
 static inline bool absence_is_silent(uint32_t absence)
 {

@@ -210,6 +210,10 @@ static void recount(struct scheduler *s, struct sched_task *t)
  * task's definition in that case. */
 static const struct mu_unreachable_strategy *strategy_of(const struct sched_task *t)
 {
+    static const struct mu_unreachable_strategy disabled = {.disabled = true};
+    if (t->app->is_never_twice) {
+        return &disabled;
+    }
     return t->app->def != NULL ? &t->app->def->unreachable : &t->def->unreachable;
 }
 
@@ -217,9 +221,7 @@ bool task_must_be_awaited(const struct sched_task *t)
 {
     /* A user who wipes an instance has given up its data. */
     bool is_given_up = t->home != NULL && t->home->state == HOME_GIVEN_UP;
-    /* `neverTwice` restarts nothing, so the task's own version may lack it. */
-    bool is_single = t->app->def != NULL && t->app->def->never_twice;
-    return (is_single || app_is_tied(t->def) || t->def->borrows.count > 0) &&
+    return (t->app->is_never_twice || app_is_tied(t->def) || t->def->borrows.count > 0) &&
            strategy_of(t)->disabled && !is_given_up;
 }
 
@@ -250,10 +252,7 @@ static uint64_t deadline(const struct scheduler *s, const struct sched_task *t)
     if (t->phase != TASK_LAUNCHED) {
         return MU_NEVER_MS;
     }
-    uint64_t at = MU_NEVER_MS;
-    if (task_rare(t)->unknown_ms != 0) {
-        at = later_ms(task_rare(t)->unknown_ms, TASK_UNKNOWN_TIMEOUT_MS);
-    }
+    uint64_t at = absence_unknown_end_ms(s, t);
     uint64_t other = MU_NEVER_MS;
     if (absence_excuses_end(s, t)) {
         other = s->now.mono_ms;

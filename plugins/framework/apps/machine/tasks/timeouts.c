@@ -74,10 +74,9 @@ static void on_unreachable_timer(struct scheduler *s, struct sched_task *t)
 
 void task_on_timer(struct scheduler *s, struct sched_task *t)
 {
-    uint64_t unknown_at = later_ms(task_rare(t)->unknown_ms, TASK_UNKNOWN_TIMEOUT_MS);
     /* The branches have the same order as in deadline() in tasks.c, which set the
      * timer. */
-    if (task_rare(t)->unknown_ms != 0 && unknown_at <= s->now.mono_ms) {
+    if (absence_unknown_end_ms(s, t) <= s->now.mono_ms) {
         give_up_unknown(s, t);
     } else if (absence_excuses_end(s, t)) {
         task_send_kill(s, t);
@@ -87,12 +86,14 @@ void task_on_timer(struct scheduler *s, struct sched_task *t)
         task_touch(s, t);
     } else if (t->confirmed && t->state == MU_TASK_UNREACHABLE) {
         on_unreachable_timer(s, t);
-    } else if (t->absence == ABSENCE_NONE && t->state == MU_TASK_RUNNING) {
+    } else if (t->confirmed && t->absence == ABSENCE_NONE &&
+               t->state == MU_TASK_RUNNING) {
         t->settled = true;
         task_touch(s, t);
-    } else if (t->absence != ABSENCE_NONE || launch_time_end(s, t) > s->now.mono_ms) {
-        /* ABSENCE_RETURNED is over, or the launch has made progress since the timer was
-         * set. So set the timer again. */
+    } else if (!t->confirmed || t->absence != ABSENCE_NONE ||
+               launch_time_end(s, t) > s->now.mono_ms) {
+        /* ABSENCE_RETURNED is over, or since the timer was set, the launch has made
+         * progress or the app has got `neverTwice`. So set the timer again. */
         task_touch(s, t);
     } else {
         give_up_launch(s, t);
