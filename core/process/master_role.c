@@ -99,6 +99,12 @@ static void make_roster(struct roles *r)
     r->drivers.roster = roster_create(&cfg);
 }
 
+static bool has_master_on(void *arg, const char *hostname)
+{
+    const struct roles *r = arg;
+    return roster_has_host(r->drivers.roster, hostname);
+}
+
 void master_role_create(struct roles *r)
 {
     struct runtime *rt = r->runtime;
@@ -113,6 +119,8 @@ void master_role_create(struct roles *r)
         .seed = r->host->random(r->host),
         .explain_registry = registry_explain_master,
         .explain_arg = rt,
+        .has_master_on = has_master_on,
+        .masters_arg = r,
         .watchers = &r->calls.watchers,
         .clock_us = rt_clock_now_us,
     };

@@ -22,6 +22,8 @@ def a_silent_host_gets_stand_ins_and_the_surplus_ends():
         agent.send_signal(signal.SIGSTOP)
         try:
             wait(lambda: ids(c, "quick") - quick, "a stand-in runs")
+            status, _, text = c.ask("GET", f"/muster/tasks/{min(plain)}/usage")
+            check(status == 503 and "Check its power" in str(text), "a request to the silent host is refused without a try", status, text)
             c.accepted("DELETE", "/v2/apps/deleted")
             c.wait_quiet()
             check(ids(c, "plain") == plain and quick < ids(c, "quick"), "silence ends no task, and a plain app gets no stand-in")

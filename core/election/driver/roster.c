@@ -188,6 +188,16 @@ int roster_query(struct roster *r,
     return rows;
 }
 
+bool roster_has_host(const struct roster *r, const char *hostname)
+{
+    for (const struct seat *s = r->seats; s != NULL; s = s->next) {
+        if (!s->is_away && strcmp(s->member.hostname, hostname) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void roster_metrics(struct roster *r, mu_metric_cb cb, void *arg)
 {
     size_t present = 0;

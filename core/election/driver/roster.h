@@ -39,6 +39,8 @@ int roster_query(struct roster *r,
                  const struct mu_member *leader,
                  mu_row_cb cb,
                  void *arg);
+/* Is a master with this hostname present? */
+bool roster_has_host(const struct roster *r, const char *hostname);
 /* Call cb for two metrics: how many masters are present, and how many are away. */
 void roster_metrics(struct roster *r, mu_metric_cb cb, void *arg);
 /* Call this after the election plugin has stopped. r may be NULL. */

@@ -39,6 +39,10 @@ struct master_config {
     bool notices_silence; /* agents/silence.h */
     /* The operator has chosen the time-outs above, so no quicker verdict applies. */
     bool has_ping_flags, has_reregister_flag;
+    /* Does a master on this host stand for election? Called during a step. May be NULL.
+     */
+    bool (*has_master_on)(void *arg, const char *hostname);
+    void *masters_arg;
     /* A framework's refusal of resources lasts at least this long, and ends at a multiple
      * of this interval. Other free resources are offered at once. */
     uint64_t allocation_interval_ms;

@@ -3,7 +3,7 @@
 #include "master_kit.h"
 
 #define S0 OLD_MASTER_ID "-S0"
-#define HOSTS_MAX 260u
+#define HOSTS_MAX 260u /* further agents never answer */
 
 struct hosts {
     struct kit k;
@@ -22,6 +22,14 @@ static void configure(struct master_config *cfg)
     cfg->recovery_returns_needed_ppm = flags.recovery_returns_needed_ppm;
     cfg->agent_removal_permits = flags.agent_removal_permits;
     cfg->agent_removal_per_ms = 1000;
+    cfg->has_master_on = flags.has_master_on;
+    cfg->registry_is_private = flags.registry_is_private;
+}
+
+static bool is_host0(void *arg, const char *hostname)
+{
+    (void)arg;
+    return strcmp(hostname, "host0") == 0;
 }
 
 static struct mu_agent_id id_of(size_t i)
@@ -35,7 +43,10 @@ static void come_back(struct hosts *h, size_t i)
 {
     char host[32];
     (void)snprintf(host, sizeof(host), "host%zu", i);
-    h->links[i] = kit_reregister(&h->k, id_of(i).s, host);
+    uint64_t link = kit_reregister(&h->k, id_of(i).s, host);
+    if (i < HOSTS_MAX) {
+        h->links[i] = link;
+    }
 }
 
 /* A new leader knows `count` agents. The first `missing` of them do not return. */
@@ -128,6 +139,8 @@ static void the_verdict_depends_on_the_kind_of_silence_and_on_flags(void **state
         {MU_SILENCE_NO_ANSWER, 1, 0, {.seed = 0}},
         {MU_SILENCE_DISCONNECTED, 3, 30, {.seed = 0}},
         {MU_SILENCE_AWAITED, 3, 10, {.seed = 0}},
+        {MU_SILENCE_AWAITED, 3, 30, {.has_master_on = is_host0}},
+        {MU_SILENCE_NO_ANSWER, 3, 5, {.has_master_on = is_host0}},
         {MU_SILENCE_NO_ANSWER, 3, 0, {.has_ping_flags = true}},
         {MU_SILENCE_NO_ANSWER, 3, 0, {.agent_removal_permits = 1}},
         {MU_SILENCE_NO_ANSWER, 3, 5, {.has_reregister_flag = true}},
@@ -268,6 +281,58 @@ static void an_overdue_agent_is_unreachable_only_for_own_frameworks(void **state
     kit_destroy(&h.k);
 }
 
+static void an_agent_that_a_private_registry_lacks_becomes_overdue(void **state)
+{
+    (void)state;
+    enum { OVERDUE, ALONE, WITH_FLAG, STATE_LOST, KINDS };
+    for (int kind = 0; kind < KINDS; kind++) {
+        struct hosts h;
+        flags.registry_is_private = kind != STATE_LOST;
+        flags.has_reregister_flag = kind == WITH_FLAG;
+        lead(&h, 0, 0);
+        if (kind != ALONE) {
+            h.count = 2;
+            come_back(&h, 1);
+        }
+        uint64_t own = subscribe(&h, true), other = subscribe(&h, false);
+        (void)pass_seconds(&h, 74);
+        assert_false(is_told_unreachable(&h, own));
+        (void)pass_seconds(&h, 1);
+        assert_int_equal(is_told_unreachable(&h, own), kind == OVERDUE);
+        assert_false(is_told_unreachable(&h, other));
+        kit_destroy(&h.k);
+    }
+}
+
+static void a_link_that_breaks_in_silence_does_not_restart_the_time_out(void **state)
+{
+    (void)state;
+    struct hosts h;
+    lead(&h, 3, 0);
+    uint64_t link = h.links[0], other = subscribe(&h, false);
+    h.links[0] = 0;
+    (void)pass_seconds(&h, 60);
+    kit_close(&h.k, link);
+    (void)pass_seconds(&h, 29);
+    assert_false(is_told_unreachable(&h, other));
+    (void)pass_seconds(&h, 1);
+    assert_true(is_told_unreachable(&h, other));
+    kit_destroy(&h.k);
+}
+
+/* The first agents are silent before the leader has asked half of the others. */
+static void a_cut_off_leader_of_a_large_cluster_gives_no_verdict(void **state)
+{
+    (void)state;
+    struct hosts h;
+    lead(&h, 2000, 0);
+    h.count = 0;
+    (void)pass_seconds(&h, 14);
+    assert_int_equal(look(&h).silent, 2000);
+    assert_int_equal(look(&h).dead, 0);
+    kit_destroy(&h.k);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -278,6 +343,9 @@ int main(void)
         cmocka_unit_test(only_other_frameworks_get_offers_of_a_late_host),
         cmocka_unit_test(with_a_quota_only_other_frameworks_wait_for_a_dead_host),
         cmocka_unit_test(an_overdue_agent_is_unreachable_only_for_own_frameworks),
+        cmocka_unit_test(an_agent_that_a_private_registry_lacks_becomes_overdue),
+        cmocka_unit_test(a_link_that_breaks_in_silence_does_not_restart_the_time_out),
+        cmocka_unit_test(a_cut_off_leader_of_a_large_cluster_gives_no_verdict),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -150,15 +150,35 @@ static void update_doubt(struct master *m, const struct census *c)
 }
 
 /* An operator who has chosen a time-out or a limit wants no quicker reaction. */
-static bool may_judge(const struct master *m, const struct master_agent *a)
+static bool may_judge(const struct master *m, uint32_t state)
 {
     const struct master_config *cfg = &m->cfg;
     bool keeps_recovery =
         cfg->has_reregister_flag || cfg->recovery_returns_needed_ppm > 0;
-    bool may_be_queued = a->state != AGENT_ACTIVE &&
-                         m->now.mono_ms < m->leadership->queue.patient_until_ms;
+    bool may_be_queued =
+        state != AGENT_ACTIVE && m->now.mono_ms < m->leadership->queue.patient_until_ms;
     return cfg->agent_removal_permits == 0 && !may_be_queued &&
-           !(a->state == AGENT_RECOVERED && keeps_recovery);
+           !(state == AGENT_RECOVERED && keeps_recovery);
+}
+
+bool master_silence_are_unlisted_overdue(const struct master *m)
+{
+    const struct leadership *l = m->leadership;
+    /* Without any agent, this master may be the one that is cut off. */
+    return m->cfg.registry_is_private && l->silence.round >= AWAITED_ROUNDS &&
+           (uint64_t)l->silence.round * ROUND_MS >= master_agent_timeout_ms(m) &&
+           l->agents_in[AGENT_ACTIVE] > 0 && l->silence.doubt_rounds == 0 &&
+           may_judge(m, AGENT_RECOVERED);
+}
+
+/* An upgrade restarts the leader together with the agent beside it, so the next leader
+ * sees no link close. But a master that stands for election shows that its host has
+ * power. */
+static bool may_restart(const struct master *m, const struct master_agent *a)
+{
+    return a->state == AGENT_RECOVERED && a->silence.rounds < DISCONNECTED_ROUNDS &&
+           m->cfg.has_master_on != NULL &&
+           m->cfg.has_master_on(m->cfg.masters_arg, a->info.hostname);
 }
 
 /* Returns true if there is a new verdict. */
@@ -169,10 +189,10 @@ static bool judge_silence(struct master *m, struct master_agent *a)
                                         [MU_SILENCE_AWAITED] = AWAITED_ROUNDS};
     struct master_silence *s = &a->silence;
     MU_PRE(s->kind != MU_SILENCE_NONE);
-    if (s->rounds < patience[s->kind] || !may_judge(m, a)) {
+    if (s->rounds < patience[s->kind] || !may_judge(m, a->state)) {
         return false;
     }
-    if (!s->seems_dead && !m->cfg.has_ping_flags) {
+    if (!s->seems_dead && !m->cfg.has_ping_flags && !may_restart(m, a)) {
         s->seems_dead = true;
         master_log(m, MU_WARN, "a host seems dead: agent=%s host=%s silent_s=%" PRIu32,
                    a->info.id.s, a->info.hostname, s->rounds);

@@ -24,6 +24,8 @@ void master_silence_on_round(struct master *m, uint64_t late_ms);
 void master_silence_reset(struct master *m, struct master_agent *a);
 /* The active agent a has sent a message. */
 void master_silence_end(struct master *m, struct master_agent *a);
+/* A private registry lists no agents of earlier leaders. Are those overdue by now? */
+bool master_silence_are_unlisted_overdue(const struct master *m);
 
 /* Has a whole round passed without an answer? */
 static inline bool master_agent_is_late(const struct master_agent *a)

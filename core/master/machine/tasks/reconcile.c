@@ -2,6 +2,7 @@
 #include "master/machine/tasks/reconcile.h"
 
 #include "master/machine/agents/agents.h"
+#include "master/machine/agents/silence.h"
 #include "master/machine/frameworks/former.h"
 #include "master/machine/offers/allocator/allocator.h"
 #include "master/machine/structs.h"
@@ -43,6 +44,9 @@ struct verdict {
     const char *message;
 };
 
+static const struct verdict unreachable_task = {MU_TASK_UNREACHABLE,
+                                                "Reconciliation: Task is unreachable"};
+
 /* Decide what to answer about a task that the master does not know. The answer depends on
  * the agent that the framework names, as in Mesos:
  *
@@ -63,6 +67,10 @@ static bool judge(const struct master *m,
     if (a == NULL) {
         bool silent = may_run_unknown_tasks(m, f) ||
                       (MU_ID_EMPTY(*agent_id) && somebody_may_come_back(m));
+        if (silent && f->is_own && master_silence_are_unlisted_overdue(m)) {
+            *out = unreachable_task;
+            return true;
+        }
         return !silent;
     }
     bool is_overdue = f->is_own && a->silence.is_overdue && may_come_back(a);
@@ -73,8 +81,7 @@ static bool judge(const struct master *m,
         is_overdue || a->state == AGENT_UNREACHABLE || a->state == AGENT_READMITTING ||
         (a->state == AGENT_MARKING_GONE && a->came_from == AGENT_UNREACHABLE);
     if (unreachable) {
-        *out =
-            (struct verdict){MU_TASK_UNREACHABLE, "Reconciliation: Task is unreachable"};
+        *out = unreachable_task;
     } else if (a->state == AGENT_GONE) {
         *out = (struct verdict){MU_TASK_GONE_BY_OPERATOR, "Reconciliation: Task is gone"};
     } else if (a->state != AGENT_ADMITTING) {
