@@ -280,6 +280,13 @@ static void an_unreachable_agent_means_waiting(void **state)
            "1 of 3 instances cannot be reached, because the agent on h3 is away with its "
            "volumes. If it will never come back, run 'muster node remove h3', and "
            "restore a backup");
+    healthy_world(&w);
+    w.app->backup_json = mu_xstrdup("{}");
+    w.row.running = 2;
+    w.crowd = (struct mst_crowd){.away = {1, "h3", NULL}, .doubted.running = 1};
+    w.facts.crowd = &w.crowd;
+    expect(&w, MST_WAITING,
+           "1 of 3 instances cannot be reached, because the agent on h3 is away");
 }
 
 static void a_starting_replacement_names_its_host_and_activity(void **state)

@@ -239,6 +239,9 @@ static void why_away(const struct mst_app_facts *f, struct mu_buf *out)
     put_share(f, e->count, out);
     (void)mu_buf_printf(out, " cannot be reached, because the agent on %s is away",
                         e->host);
+    if (f->crowd->doubted.running + f->crowd->doubted.staged > 0) {
+        return; /* too early to advise giving up data: the agent may only be restarting */
+    }
     if (f->row->app->backup_json != NULL) {
         (void)mu_buf_printf(out,
                             " with its volumes. If it will never come back, run 'muster "
