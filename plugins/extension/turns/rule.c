@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "common/alloc.h"
 #include "common/applying/turns.h"
+#include "common/rollback/protection.h"
 
 struct trn_name trn_name_of(const char *path)
 {
@@ -82,12 +83,16 @@ int64_t trn_known_until(const struct trn_turns *all, int64_t ticket, const char 
 }
 
 /* Only the app that has failed knows its rollback. The other apps of that deployment
- * just return to an earlier configuration. */
+ * just return to an earlier configuration, and may keep what protects them. */
 static bool takes_release_back(const struct trn_version *versions, size_t count)
 {
     bool does = versions[0].is_rollback;
     for (size_t i = 2; !does && i < count && versions[1].was_given_up; i++) {
-        does = mu_app_same_config(versions[0].app, versions[i].app);
+        const struct mu_app *back =
+            plug_protected_version(versions[i].app, versions[1].app, NULL, NULL);
+        does = mu_app_same_config(versions[0].app, versions[i].app) ||
+               mu_app_same_config(versions[0].app, back);
+        mu_app_unref(back);
     }
     return does;
 }

@@ -1,4 +1,6 @@
 /* Which run of `muster apply` may write. */
+#include <ctype.h>
+
 #include "cm.h"
 
 #include "common/alloc.h"
@@ -30,7 +32,7 @@ static void only_turns_for_the_same_apps_count(void **state)
 
 static void scalings_and_rollbacks_of_older_releases_are_no_change(void **state)
 {
-    /* The commands of the versions 3, 2 and 1. */
+    /* The commands of the versions 3, 2 and 1. A capital has quickFailover. */
     static const struct {
         const char *commands;
         int64_t known_ms, now_ms;
@@ -40,6 +42,7 @@ static void scalings_and_rollbacks_of_older_releases_are_no_change(void **state)
         {"bba", 2, 3, false, false}, {"aba", 2, 3, true, false},
         {"aba", 2, 3, false, true},  {"cba", 2, 3, true, true},
         {"aba", 1, 3, true, true},   {"baa", 1, 2, false, false},
+        {"ABa", 2, 3, true, false},  {"Aba", 2, 3, true, true},
     };
     (void)state;
     for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
@@ -47,6 +50,9 @@ static void scalings_and_rollbacks_of_older_releases_are_no_change(void **state)
         for (uint32_t k = 0; k < 3; k++) {
             struct mu_app *app = mu_app_create();
             app->cmd = mu_xstrndup(rows[i].commands + k, 1);
+            app->quick_failover = isupper(app->cmd[0]);
+            app->cmd[0] = (char)tolower(app->cmd[0]);
+            app->upgrade.max_over_ppm = 1000000;
             app->instances = k;
             app->version_ms = 3 - k;
             versions[k].app = app;
