@@ -4,12 +4,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <muster/store.h>
+
 #include "common/alloc.h"
 #include "common/app_ports.h"
 #include "common/backups/gaps.h"
 #include "common/json_members.h"
+#include "common/last_backup.h"
 #include "common/traffic/evidence.h"
+#include "common/traffic/https.h"
 #include "common/traffic/protocol.h"
+#include "common/traffic/site.h"
 #include "definitions/codec_warnings.h"
 #include "requests/arguments.h"
 #include "requests/defaults.h"
@@ -114,6 +119,22 @@ static void note_unsaved_loan(void *arg, const struct plug_gap *gap)
     }
 }
 
+static bool has_interface(const struct mu_host *host, const char *name)
+{
+    void *unused;
+    return host->find_interface != NULL &&
+           host->find_interface(host, name, &unused) != NULL;
+}
+
+static bool redirects_to_https(const struct mu_app *app)
+{
+    bool does = false;
+    for (size_t i = 0; i < app->exposed_count; i++) {
+        does = does || plug_site_https(app, i) == PLUG_HTTPS_REDIRECT;
+    }
+    return does;
+}
+
 void mrt_note_warnings(const struct mu_host *host,
                        const struct mu_core *core,
                        const struct mu_app *const *apps,
@@ -126,10 +147,16 @@ void mrt_note_warnings(const struct mu_host *host,
             struct loan_search s = {core, apps, count, {notes, apps[i]->id}};
             plug_gaps_each(apps[i], "", note_unsaved_loan, &s);
         }
-        void *judge;
+        if (apps[i]->backup_json != NULL &&
+            !(has_interface(host, PLUG_BACKUPS_INTERFACE) &&
+              has_interface(host, MU_STORE_INTERFACE))) {
+            mrt_notes_add(
+                notes, MRT_STORED, apps[i]->id, "backup",
+                "has no effect, so nothing is saved. It needs masters with the extension "
+                "'backups', and without --no-backups and --no-store.");
+        }
         if (plug_has_traffic_rule(apps[i]) && apps[i]->traffic_action != MU_TRAFFIC_OFF &&
-            (host->find_interface == NULL ||
-             host->find_interface(host, PLUG_JUDGE_INTERFACE, &judge) == NULL)) {
+            !has_interface(host, PLUG_JUDGE_INTERFACE)) {
             mrt_notes_add(notes, MRT_STORED, apps[i]->id, "release.traffic",
                           "has no effect, because the extension 'judge' is off. It needs "
                           "a master without --no-judge.");
@@ -138,6 +165,12 @@ void mrt_note_warnings(const struct mu_host *host,
             mrt_notes_add(
                 notes, MRT_STORED, apps[i]->id, "expose",
                 "has no effect until you add 'services' to the masters' --api.");
+        } else if (redirects_to_https(apps[i]) &&
+                   !has_interface(host, PLUG_HTTPS_INTERFACE)) {
+            mrt_notes_add(notes, MRT_STORED, apps[i]->id, "expose",
+                          "asks for HTTPS, but this cluster orders no certificates. That "
+                          "needs masters with the extension 'certificates', and without "
+                          "--no-certificates.");
         }
     }
 }
