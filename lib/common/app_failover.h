@@ -68,13 +68,36 @@ static inline const char *plug_quick_obstacle(const struct mu_app *app)
     return NULL;
 }
 
+/* Is this a Compose service that stops first because two instances do not fit on one
+ * host? Each service has the label. See must_stop_first in cli/compose. */
+static inline bool plug_stops_for_room(const struct mu_app *app)
+{
+    bool yes = app->network_mode == MU_APP_NET_HOST;
+    for (size_t i = 0; i < app->mapping_count; i++) {
+        yes = yes || app->mappings[i].host_port != 0;
+    }
+    for (size_t i = 0; i < app->constraint_count; i++) {
+        yes = yes || app->constraints[i].op == MU_OP_MAX_PER;
+    }
+    return yes && app->container_type == MU_CONTAINER_DOCKER &&
+           mu_pairs_get(&app->labels, "MUSTER_PORT_VARIABLES") != NULL;
+}
+
+/* These are the two ways in which Marathon's users say "never two". */
+static inline bool plug_asks_for_one(const struct mu_app *app)
+{
+    const char *single = mu_pairs_get(&app->labels, "MARATHON_SINGLE_INSTANCE_APP");
+    return (single != NULL && strcmp(single, "true") == 0) ||
+           (app->instances <= 1 && app->upgrade.max_over_ppm == 0 &&
+            !plug_stops_for_room(app));
+}
+
 /* Is a stand-in harmless, as far as the definition shows? After a false alarm, the data
  * that a stand-in has written to its host would stay behind there. */
 static inline bool plug_quick_suits(const struct mu_app *app)
 {
-    const char *single = mu_pairs_get(&app->labels, "MARATHON_SINGLE_INSTANCE_APP");
     return plug_quick_obstacle(app) == NULL && app->externals.count == 0 &&
-           !plug_writes_to_host(app) && (single == NULL || strcmp(single, "true") != 0);
+           !plug_writes_to_host(app) && !plug_asks_for_one(app);
 }
 
 static inline bool plug_can_keep_spread(const struct mu_app *app)

@@ -43,7 +43,8 @@ struct mu_app *mrt_definition_decode(const struct mrt_at *at,
     /* A pod without containers has been refused, and is not yet marked as a pod. */
     if (json_is_object(body) && is_pod == (app->pod != NULL)) {
         bool has_base = !is_pod && source->base != NULL;
-        mrt_own_decode(at, body, has_base ? NULL : &source->stored, app);
+        mrt_own_decode(at, body, has_base ? source->base : NULL,
+                       has_base ? NULL : &source->stored, app);
     }
     subject.id = app->id;
     mrt_notes_assign(&at->problems->notes, first_note, at->path, app);

@@ -10,6 +10,7 @@ IDLE = {"cmd": "exec sleep 1000", "cpus": 0.1, "mem": 32, "instances": 0}
 POD = {"scaling": {"kind": "fixed", "instances": 0},
        "containers": [{"name": "c", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": "a"}}}]}
 QUICK, SPREAD, ONCE = "quickFailover", "keepSpread", "neverTwice"
+STOPS_FIRST = {"upgradeStrategy": {"minimumHealthCapacity": 0, "maximumOverCapacity": 0}}
 
 
 def members(c, name):
@@ -33,6 +34,8 @@ def defaults_give_way_to_what_is_written(c, r):
             "once": ({ONCE: True}, {ONCE, SPREAD}),
             "daemon": ({"everyHost": True, "instances": 1}, set()),
             "single": ({"labels": {"MARATHON_SINGLE_INSTANCE_APP": "true"}}, {SPREAD}),
+            "only": (STOPS_FIRST, {SPREAD}),
+            "pair": ({**STOPS_FIRST, "instances": 2}, {QUICK, SPREAD}),
             "data": ({**volume(persistent={"size": 1}), QUICK: True}, set()),
             "reader": (volume(hostPath="/srv", mode="RO"), {QUICK, SPREAD}),
             "writer": (volume(hostPath="/srv"), {SPREAD}),
@@ -41,10 +44,14 @@ def defaults_give_way_to_what_is_written(c, r):
             "pod-once": ({ONCE: True}, {ONCE, SPREAD}),
             "pod-written": ({"scheduling": {"unreachableStrategy": {"inactiveAfterSeconds": 0}}}, {SPREAD})}
     services = {"web": ({"deploy": {"placement": {"max_replicas_per_node": 1}}}, {QUICK, SPREAD}),
+                "on-host": ({"network_mode": "host"}, {QUICK, SPREAD}),
+                "ordered": ({"deploy": {"update_config": {"order": "stop-first"}}}, {SPREAD}),
+                "mounts": ({"volumes": ["./site:/site:ro", "/etc/localtime:/etc/localtime:ro"]}, {QUICK, SPREAD}),
                 "beat": ({"x-muster": {ONCE: True}, "deploy": {"update_config": {"parallelism": 1}}}, {ONCE, SPREAD})}
     apply(r, {"id": "/g", "apps": [{"id": name, **IDLE, **more} for name, (more, _) in apps.items()],
               "pods": [{"id": name, **POD, **more} for name, (more, _) in pods.items()]}, "only one host at a time")
     r.run("diff -f d.json", 0)
+    r.write("site/index.html", "text")
     apply(r, {"name": "g", "services": {name: {"image": "a", "scale": 0, **more} for name, (more, _) in services.items()}})
     r.run("diff -f d.json", 0)
     for name, (_, expected) in {**apps, **pods, **services}.items():
@@ -74,9 +81,28 @@ def an_existing_app_gets_the_defaults_and_keeps_its_tasks(c, r):
     check(put("", {ONCE: True, "release": None}) == {ONCE} and task_ids(c, "old") == tasks, "nothing has restarted")
 
 
+def a_change_that_forbids_a_second_instance_ends_the_default(c, r):
+    rows = (({}, volume(hostPath="/srv"), False),
+            ({}, volume(persistent={"size": 1}), False),
+            ({}, STOPS_FIRST, False),
+            ({}, {**STOPS_FIRST, QUICK: True}, True),
+            ({**volume(hostPath="/srv"), QUICK: True}, {"cmd": "new"}, True),
+            ({**STOPS_FIRST, "instances": 2}, {"instances": 1}, True))
+    apply(r, {"id": "/later", "apps": [{"id": f"a{i}", **IDLE, **row[0]} for i, row in enumerate(rows)]})
+    for i, (_, change, stays) in enumerate(rows):
+        c.accepted("PUT", f"/v2/apps/later/a{i}", change)
+        check((QUICK in members(c, f"later/a{i}")) == stays, f"after {change}, {QUICK} is {stays}")
+
+
+def members_without_their_extension_get_a_warning(c, r):
+    apply(r, {"id": "saved", **IDLE, **volume(persistent={"size": 1}), "backup": {"to": "away"}}, "extension 'backups'")
+    apply(r, {"id": "site", **IDLE, "expose": [{"port": 0, "host": "a.test", "https": "redirect"}]}, "extension 'certificates'")
+
+
 def a_rollback_keeps_the_choice(c, r):
     for name, before, after, expected in (("a", {"release": {"canary": 1}}, {ONCE: True}, {ONCE, SPREAD}),
                                           ("b", {}, {QUICK: False}, {SPREAD}),
+                                          ("e", {**STOPS_FIRST, QUICK: True}, {**STOPS_FIRST, QUICK: False}, {SPREAD}),
                                           ("c", {QUICK: False, SPREAD: False}, {}, {QUICK, SPREAD})):
         apply(r, {"id": name, **IDLE, **before})
         apply(r, {"id": name, **IDLE, **after, "cmd": "new"})
@@ -97,9 +123,10 @@ def the_advice_about_one_host_can_be_followed():
 
 
 def definitions_say_how_to_fail_over():
-    with Cluster([], docker="") as c:
+    with Cluster(["--no-backups", "--no-certificates"], docker="") as c:
         r = Repository(c, "files")
-        for part in defaults_give_way_to_what_is_written, an_existing_app_gets_the_defaults_and_keeps_its_tasks, a_rollback_keeps_the_choice:
+        for part in (defaults_give_way_to_what_is_written, an_existing_app_gets_the_defaults_and_keeps_its_tasks, a_rollback_keeps_the_choice,
+                     a_change_that_forbids_a_second_instance_ends_the_default, members_without_their_extension_get_a_warning):
             part(c, r)
 
 

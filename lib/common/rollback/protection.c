@@ -287,6 +287,8 @@ static void keep_failover(struct mu_app *next, const struct mu_app *present)
     /* Either value protects the app: against an outage, or against a second instance. */
     if (plug_quick_suits(present) && plug_quick_suits(next)) {
         next->quick_failover = present->quick_failover;
+    } else if (!plug_quick_suits(next) && plug_quick_obstacle(present) == NULL) {
+        next->quick_failover = next->quick_failover && present->quick_failover;
     }
     if (present->keeps_spread && plug_can_keep_spread(next)) {
         next->keeps_spread = true;

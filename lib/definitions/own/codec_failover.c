@@ -104,7 +104,18 @@ settle_never_twice(const struct mrt_at *at, const json_t *body, struct mu_app *a
     plug_forbid_overlap(app);
 }
 
-void mrt_failover_settle(const struct mrt_at *at, const json_t *body, struct mu_app *app)
+/* Scaling alone must not change the configuration, so both get the new number. */
+static bool has_ceased_to_suit(const struct mu_app *stored, const struct mu_app *app)
+{
+    struct mu_app scaled = *stored;
+    scaled.instances = app->instances;
+    return plug_quick_suits(&scaled) && !plug_quick_suits(app);
+}
+
+void mrt_failover_settle(const struct mrt_at *at,
+                         const json_t *body,
+                         const struct mu_app *stored,
+                         struct mu_app *app)
 {
     if (app->never_twice) {
         settle_never_twice(at, body, app);
@@ -115,6 +126,11 @@ void mrt_failover_settle(const struct mrt_at *at, const json_t *body, struct mu_
     if (app->quick_failover && obstacle != NULL) {
         app->quick_failover = false;
         mrt_drop(at, body, "quickFailover", obstacle);
+    }
+    /* Marathon's clients do not see the member, so they cannot remove it. */
+    if (stored != NULL && json_object_get(body, "quickFailover") == NULL &&
+        !mrt_problems_any(at->problems) && has_ceased_to_suit(stored, app)) {
+        app->quick_failover = false;
     }
     if (app->keeps_spread && !plug_can_keep_spread(app)) {
         app->keeps_spread = false;

@@ -26,9 +26,11 @@ void mrt_once_decode(const struct mrt_at *at,
 void mrt_once_keep(struct mu_app *app, const struct mu_app *stored);
 void mrt_once_write(struct mu_jw *w, const struct mu_app *app);
 
-/* Make the three agree with all other members, which must have been read. */
+/* Make the three agree with all other members, which must have been read. `stored` is the
+ * definition whose members were kept, or NULL. */
 void mrt_failover_settle(const struct mrt_at *at,
                          const struct json_t *body,
+                         const struct mu_app *stored,
                          struct mu_app *app);
 
 /* The members that `muster apply` and `muster run` add, because they suit the app and the

@@ -63,6 +63,7 @@ void mrt_refuse_build(const struct mrt_at *at, const json_t *body)
 
 void mrt_own_decode(const struct mrt_at *at,
                     const json_t *body,
+                    const struct mu_app *base,
                     const struct mrt_stored *stored,
                     struct mu_app *app)
 {
@@ -93,7 +94,7 @@ void mrt_own_decode(const struct mrt_at *at,
         }
     }
     if (!mrt_problems_shape(at->problems)) {
-        mrt_failover_settle(at, body, app);
+        mrt_failover_settle(at, body, base != NULL ? base : old, app);
     }
     if (app->pod == NULL) {
         mrt_refuse_build(at, body);

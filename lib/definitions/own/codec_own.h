@@ -21,9 +21,11 @@ struct mrt_stored {
 };
 
 /* Read and check these members, after all others. stored is NULL if `app` is a copy of
- * the stored definition, which has the values already. */
+ * the stored definition, which has the values already.
+ * `base` is the app that a partial update has begun with, or NULL. */
 void mrt_own_decode(const struct mrt_at *at,
                     const struct json_t *body,
+                    const struct mu_app *base,
                     const struct mrt_stored *stored,
                     struct mu_app *app);
 /* Refuse the member `build`, which only the command line reads. */

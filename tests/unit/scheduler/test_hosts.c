@@ -822,6 +822,25 @@ static void each_kind_of_release_spreads(void **state)
     }
 }
 
+static void stand_ins_spread_and_their_surplus_keeps_the_spread(void **state)
+{
+    struct world w;
+    (void)state;
+    open_with(&w, 3);
+    struct mu_app *a = web_of("v1", 6);
+    a->quick_failover = a->keeps_spread = true;
+    put_and_wait(&w, a);
+    w.agents[0].silence = MU_HOST_IS_SILENT | MU_HOST_SEEMS_DEAD;
+    fake_host_state(&w, 0);
+    world_advance(&w, 10000);
+    assert_string_equal(spread(&w, "v1"), "233");
+    w.agents[0].silence = 0;
+    fake_host_state(&w, 0);
+    world_advance(&w, MINUTE_MS);
+    assert_string_equal(spread(&w, "v1"), "222");
+    world_close(&w);
+}
+
 static void new_volumes_spread(void **state)
 {
     struct world w;
@@ -1010,6 +1029,7 @@ int main(void)
         cmocka_unit_test(a_missing_port_is_explained),
         cmocka_unit_test(scaling_crashes_and_drains_fill_the_emptiest_hosts),
         cmocka_unit_test(each_kind_of_release_spreads),
+        cmocka_unit_test(stand_ins_spread_and_their_surplus_keeps_the_spread),
         cmocka_unit_test(new_volumes_spread),
         cmocka_unit_test(no_launch_waits_for_a_host_that_is_full_or_forbidden),
         cmocka_unit_test(the_wait_for_an_offer_is_short_and_explained),

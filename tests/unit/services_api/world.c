@@ -545,7 +545,8 @@ void world_put(const char *json)
     struct mrt_problems problems = {0};
     struct mu_app *app = (is_pod ? mrt_pod_decode : mrt_app_decode)(
         &(struct mrt_at){&problems, ""}, body, &(struct mrt_app_source){0});
-    mrt_own_decode(&(struct mrt_at){&problems, ""}, body, &(struct mrt_stored){0}, app);
+    mrt_own_decode(&(struct mrt_at){&problems, ""}, body, NULL, &(struct mrt_stored){0},
+                   app);
     if (mrt_problems_any(&problems)) {
         fail_msg("%s: %s %s", json, problems.v[0].path, problems.v[0].text);
     }
