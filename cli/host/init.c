@@ -43,7 +43,10 @@ static int make_token(const struct cli_local *h,
     mu_auto_free char *name = mu_xstrdup(host);
     mu_auto_free char *tokens = mu_xasprintf("%s/tokens", h->secure);
     mu_auto_free char *ca = NULL;
-    const struct join_invitation invitation = {.host = name, .is_master = is_master};
+    const struct join_invitation invitation = {.host = name,
+                                               .is_master = is_master,
+                                               .is_no_gateway =
+                                                   cli_has(&h->s->args, CLI_NO_GATEWAY)};
     int status = secure_dir_read(h->secure, "ca.pem", &ca, err);
     status = status < 0 ? status : authority_fingerprint(ca, fingerprint, err);
     AS_OWNER_OF(h->secure);

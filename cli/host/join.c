@@ -149,7 +149,17 @@ static bool needs_credential(struct join *j)
            (is_master || !json_is_true(json_object_get(offer, "is_master")));
 }
 
-/* The certificate, the flags and the tasks of the host stay as they are. */
+static int follow_limit(const struct join *j, const json_t *answer, struct mu_error *err)
+{
+    if (!json_is_true(json_object_get(answer, "no_gateway"))) {
+        return 0;
+    }
+    cli_hint(j->h->s,
+             "The token allows no gateway. If this host runs one, restart its agent.");
+    return secure_dir_end_gateway(j->h->config, err);
+}
+
+/* The certificate and the tasks of the host stay as they are. */
 static int renew_credential(struct join *j, struct mu_error *err)
 {
     mu_auto_free char *key = NULL;
@@ -167,7 +177,7 @@ static int renew_credential(struct join *j, struct mu_error *err)
             "This host has a new credential. If it was removed, its agent also needs a "
             "new id: stop it, and delete meta/agent.journal in its work_dir.");
     }
-    return status;
+    return status < 0 ? status : follow_limit(j, answer, err);
 }
 
 /* Use the token, and store the answer. */
@@ -198,6 +208,7 @@ static int use_token(struct join *j, struct mu_error *err)
     }
     /* Write the flags before the files, for the reason given in init.c. */
     status = secure_dir_configure(h->secure, h->config, j->is_master, masters, err);
+    status = status < 0 ? status : follow_limit(j, answer, err);
     status = status < 0 ? status : secure_dir_import(h->secure, key, cert, files, err);
     if (status < 0 || !j->is_master) {
         return status;

@@ -16,7 +16,7 @@ static int check_one(const struct link_guard *g,
         (msg->type != MU_MSG_REGISTER && msg->type != MU_MSG_REREGISTER)) {
         return 0;
     }
-    const struct plug_claim claim = g->claim_of(g->master, msg);
+    const struct plug_agent_claim claim = g->claim_of(g->master, msg);
     return g->ids.calls->admit(g->ids.instance, principal, &claim, err);
 }
 
@@ -39,7 +39,7 @@ int link_guard_check(const struct link_guard *g,
     }
     for (size_t i = 0; i < count; i++) {
         if (check_one(g, principal, &msgs[i], err) < 0) {
-            return revocation != NULL ? 401 : 403;
+            return err->code == MU_E_UNAVAILABLE ? 503 : revocation != NULL ? 401 : 403;
         }
     }
     return 0;

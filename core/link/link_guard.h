@@ -11,7 +11,7 @@
 
 struct link_guard {
     struct plug_identities ids;
-    struct plug_claim (*claim_of)(const void *master, const struct mu_msg *msg);
+    struct plug_agent_claim (*claim_of)(const void *master, const struct mu_msg *msg);
     const void *master;
 };
 

@@ -18,6 +18,9 @@
  * bits. */
 enum { ID_LEN = 12, SECRET_LEN = 40, FINGERPRINT_LEN = 64, FILE_MAX = 1024 };
 
+/* It precedes the digest, so that an older master refuses the token. */
+#define NO_GATEWAY "no-gateway:"
+
 static const char digits[] = "0123456789abcdef";
 
 static int make_digits(char *out, size_t len, struct mu_error *err)
@@ -58,9 +61,10 @@ int join_token_make(const char *dir,
     }
     digest_text(secret, hidden);
     mu_auto_free char *path = mu_xasprintf("%s/%s", dir, id);
-    mu_auto_free char *text =
-        mu_xasprintf("%s %" PRId64 " %s %s\n", hidden, now + JOIN_TOKEN_VALID_S,
-                     invitation->is_master ? "master" : "agent", invitation->host);
+    mu_auto_free char *text = mu_xasprintf(
+        "%s%s %" PRId64 " %s %s\n", invitation->is_no_gateway ? NO_GATEWAY : "", hidden,
+        now + JOIN_TOKEN_VALID_S, invitation->is_master ? "master" : "agent",
+        invitation->host);
     status = file_write_text(path, text, 0600, err);
     status = status < 0 ? status : file_sync_parent(path, err);
     if (status == 0) {
@@ -138,7 +142,8 @@ int join_token_claim(const char *dir,
     }
     /* The record is "DIGEST EXPIRY ROLE HOST". Only digests are compared, so the duration
      * of the comparison reveals nothing about the secret. */
-    char *rest = record;
+    bool is_no_gateway = strncmp(record, NO_GATEWAY, strlen(NO_GATEWAY)) == 0;
+    char *rest = record + (is_no_gateway ? strlen(NO_GATEWAY) : 0);
     const char *digest = strsep(&rest, " ");
     const char *expiry_text = strsep(&rest, " ");
     const char *role = strsep(&rest, " ");
@@ -163,6 +168,7 @@ int join_token_claim(const char *dir,
     *out = (struct join_invitation){
         .host = mu_xstrdup(rest),
         .is_master = strcmp(role, "master") == 0,
+        .is_no_gateway = is_no_gateway,
     };
     free(record);
     return 0;

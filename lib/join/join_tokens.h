@@ -20,6 +20,7 @@ enum { JOIN_TOKEN_VALID_S = 24 * 3600, JOIN_TOKEN_TEXT_SIZE = 160 };
 struct join_invitation {
     char *host; /* the name of the new host */
     bool is_master;
+    bool is_no_gateway; /* an agent that gets no keys of sites */
 };
 
 /* Create a token for the invited host. out receives ID.SECRET.FINGERPRINT. The last part

@@ -649,3 +649,14 @@ int secure_dir_configure(const char *dir,
     mu_buf_release(&flags);
     return status;
 }
+
+int secure_dir_end_gateway(const char *config_dir, struct mu_error *err)
+{
+    mu_auto_free char *path = mu_xasprintf("%s/agent.conf", config_dir);
+    mu_auto_free char *text = NULL;
+    int status = file_read_text(path, FILE_MAX, &text, err);
+    if (status == 0 && has_key(text, "gateway", strlen("gateway"))) {
+        return add_flags(path, "gateway=false\n", false, err);
+    }
+    return status == -ENOENT ? 0 : status;
+}

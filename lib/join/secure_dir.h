@@ -106,5 +106,7 @@ MU_NODISCARD int secure_dir_configure(const char *dir,
                                       bool is_master,
                                       const char *master,
                                       struct mu_error *err);
+/* Switch that --gateway off. */
+MU_NODISCARD int secure_dir_end_gateway(const char *config_dir, struct mu_error *err);
 
 #endif

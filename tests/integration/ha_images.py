@@ -362,6 +362,23 @@ def copies(s):
     wait(lambda: has_files(s.work_dir(first), web), "a master that was away fetches the image")
     wait(lambda: s.count(first, "is damaged") and has_files(s.work_dir(first), web), "it replaces a damaged blob")
     check(damaged.read_bytes() == web.layers[0], "with the right bytes")
+    if cluster.DOCKER_SOCKET:
+        docker_pulls_with_the_credential_of_its_host(s)
+
+
+def docker_pulls_with_the_credential_of_its_host(s):
+    s.processes["a1"].stop()
+    s.start("a1", ["--containerizers=docker,mesos", f"--docker_socket={cluster.DOCKER_SOCKET}"])
+    asked, *versions = (Image("shop/own", os.urandom(100)).push(s.ask) for _ in range(3))
+    # The agent fetches the second version ahead, because the first one must end before it starts.
+    for image in versions:
+        app = {**image.app("/shop/own", "DOCKER"), "taskKillGracePeriodSeconds": 0, "upgradeStrategy": {"minimumHealthCapacity": 0, "maximumOverCapacity": 0}}
+        check(s.ask("PUT", "/v2/apps/shop/own", app)[0] in (200, 201), "the app is accepted")
+        wait(lambda: s.ask("GET", "/v2/deployments")[2] == "[]", "Docker runs the image", every=0.3)
+    wait(lambda: s.ask("POST", "/muster/image-facts", {"app": "/shop/own", "image": asked.name, "pull": True})[0] == 200, "the agent reads the facts of an image", every=0.3)
+    check(s.count("a1", "have not sent an image") == 0, "no pull was refused")
+    s.ask("DELETE", "/v2/apps/shop/own")
+    wait(lambda: s.ask("GET", "/v2/deployments")[2] == "[]", "the container ends", every=0.3)
 
 
 def small_disks(s):

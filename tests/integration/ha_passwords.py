@@ -34,13 +34,13 @@ class Site:
         token = self.hosts["m1"].configure(role, "token", name).split()[-1]
         self.hosts[name].configure(role, "join", f"https://127.0.0.1:{self.ports[0]}", token)
 
-    def start(self, name):
+    def start(self, name, engine=("--containerizers=mesos",)):
         i = int(name[1]) - 1
         if name[0] == "m":
             flags = ["master", f"--zk=zk://{os.environ['MUSTER_TEST_ZK']}/{self.root.name}", "--quorum=2", "--registry=replicated_log",
                      f"--port={self.ports[i]}", f"--marathon_port={self.ports[3 + i]}"]
         else:
-            flags = ["agent", f"--port={self.ports[6 + i]}", "--resources=cpus:1;mem:256;disk:100", f"--cgroups_root={self.root.name}{name}", "--containerizers=mesos"]
+            flags = ["agent", f"--port={self.ports[6 + i]}", "--resources=cpus:1;mem:256;disk:100", f"--cgroups_root={self.root.name}{name}", *engine]
         self.processes[name] = self.hosts[name].process(*flags, "--ip=127.0.0.1", "--hostname=localhost")
 
     def count(self, name, text):

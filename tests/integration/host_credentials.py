@@ -9,6 +9,7 @@ import pathlib
 import shutil
 import socket
 import ssl
+import subprocess
 import tempfile
 import unittest.mock
 
@@ -70,8 +71,16 @@ class Site:
         return self.launch(key, host, "agent", [f"--master={self.zk}", f"--hostname={name or host}", "--resources=cpus:1;mem:256;disk:100", "--containerizers=mesos",
                                                 f"--cgroups_root={self.root.name}{key}"], is_old)
 
-    def join(self, role, host):
-        token = self.hosts["m1"].configure(role, "token", host).split()[-1]
+    def token(self, role, host, *options):
+        return self.hosts["m1"].configure(role, "token", host, *options).split()[-1]
+
+    def post_token(self, token, **more):
+        """Send what the join command of 0.3.0 sends."""
+        key = subprocess.check_output(["openssl", "pkey", "-pubout", "-in", self.root / "m1/config/secure/host.key"], text=True)
+        return secure.ask(self.port("m1"), "/muster/join", self.ca, None, "POST", json.dumps({"token": token, "key": key, **more}))
+
+    def join(self, role, host, *options):
+        token = self.token(role, host, *options)
         return self.hosts[host].configure(role, "join", f"https://127.0.0.1:{self.port('m1')}", token)
 
     def login(self, host, file="member.json"):
@@ -113,14 +122,14 @@ class Site:
         wait(lambda: self.ask("PUT", f"/v2/apps/{app['id']}?force=true", {**app, "constraints": [["hostname", "IS", host]]})[0] < 300, "the app is accepted", every=0.2)
         return wait(self.tasks, "the app runs", every=0.3)
 
-    def feed(self, login, agent_id):
+    def feed(self, login, agent_id, **more):
         """Open the table of services at m1, as an agent does. Return the lines that follow the head of the answer."""
         link = ssl.create_default_context(cafile=self.ca).wrap_socket(socket.create_connection(("127.0.0.1", self.port("m1")), 60), server_hostname="localhost")
         link.sendall(b"GET /muster/services/feed HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: muster-services\r\nAuthorization: Basic %s\r\n\r\n"
                      % base64.b64encode(":".join(login).encode()))
         lines = link.makefile("rb")
         check(b" 101 " in list(iter(lines.readline, b"\r\n"))[0], "the feed opens")
-        link.sendall(json.dumps({"type": "hello", "id": agent_id}).encode() + b"\n")
+        link.sendall(json.dumps({"type": "hello", "id": agent_id, **more}).encode() + b"\n")
         return lines
 
 
@@ -192,6 +201,52 @@ def a_removed_host_stays_out():
         wait(lambda: s.status_for(removed, "m2") == 401, "the old credential stays revoked")
 
 
+def the_token_decides_who_is_a_gateway(s):
+    def is_gateway():
+        with s.feed(s.login("a1"), wait(lambda: s.node("a1"), "the host is active"), gateway=True) as feed:
+            check(feed.readline() != b"", "the host gets the table")
+            (host,) = s.get("/muster/services", "hosts")
+            check(host["gateway"] != ("--no-gateway" in str(host)), "the leader says why a host is no gateway", host)
+            return host["gateway"]
+
+    check("gateway=false" in (s.root / "a1/config/agent.conf").read_text(), "the join switches the gateway off")
+    check(not is_gateway(), "the leader does not believe the host")
+    limited = s.login("a1")
+    s.join("agent", "a1")
+    wait(lambda: s.status_for(limited, "m1") == 401, "another token replaces the credential")
+    check(is_gateway(), "a plain token allows a gateway")
+
+
+def a_new_cluster_takes_an_older_master():
+    with Site() as s:
+        s.hosts["m1"].configure("init")
+        s.master("m1")
+        s.join("agent", "a1", "--no-gateway")
+        s.agent("a1")
+        s.wait_for(a1="own")
+        the_token_decides_who_is_a_gateway(s)
+        used = {"token": s.token("agent", "a2"), "claim": "0" * 40}
+        secret = json.loads(s.post_token(**used)[1])["secret"]
+        s.run("credential", "revoke", "a2")
+
+        if not OLD:
+            check(s.post_token(s.token("master", "m2"))[0] == 200, "an older master may join")
+        with as_older():
+            s.join("master", "m2")
+        s.wait_for(a1="shared")
+        check(json.loads(s.post_token(**used)[1])["secret"] == secret, "a revoked host that repeats its join does not get the shared credential")
+        check(s.post_token(s.token("agent", "a2", "--no-gateway"))[0] == 409, "a limit that cannot hold is refused")
+        s.master("m2", is_old=True)
+        wait(lambda: "lacks --secure_dir" in str(s.get("/muster/credentials", "obstacle")), "the leader sees the older master", every=0.3)
+        s.processes["m1"].stop()
+        wait(lambda: s.node("a1"), "the older master leads, and has the host", every=0.3)
+        s.master("m1")
+        s.master("m2")
+        s.wait_for(a1="own")
+        s.run("credential", "end-shared")
+        check(s.post_token(s.token("master", "m3"))[0] == 409, "no older master undoes the end of the shared credential")
+
+
 def a_hand_made_credential_still_works(s):
     mine = {"principal": "mine", "secret": "by hand"}
     for master in "m1", "m2":
@@ -253,4 +308,4 @@ def hosts_change_over_by_themselves():
 
 
 if __name__ == "__main__":
-    cluster.main(a_removed_host_stays_out, hosts_change_over_by_themselves)
+    cluster.main(a_removed_host_stays_out, a_new_cluster_takes_an_older_master, hosts_change_over_by_themselves)

@@ -14,6 +14,9 @@
 #define PLUG_SHARED_NAME "muster-agent"
 #define PLUG_MASTERS_NAME "muster-master"
 #define PLUG_PRINCIPAL_HOST "host:" /* and the id of the credential */
+/* The id of a host that may be no gateway begins so. An id is signed and never changes,
+ * so no loss of records lifts the limit. */
+#define PLUG_ID_NO_GATEWAY "0000"
 
 enum plug_presence {
     PLUG_AGENT_UNKNOWN,
@@ -35,7 +38,7 @@ struct plug_agent_finder {
 };
 
 /* What an agent asks for when it registers. */
-struct plug_claim {
+struct plug_agent_claim {
     /* With is_new, the agent that has its address, and that it would replace, or "". */
     const char *agent_id;
     const char *hostname;
@@ -52,10 +55,10 @@ struct plug_identity_calls {
 
     /* The master calls this once, before the plugin starts. */
     void (*attach)(void *instance, struct plug_agent_finder finder);
-    /* May the principal register so? Errors: -EACCES. */
+    /* May the principal register so? Errors: -EACCES, MU_E_UNAVAILABLE (not yet). */
     int (*admit)(void *instance,
                  const char *principal,
-                 const struct plug_claim *claim,
+                 const struct plug_agent_claim *claim,
                  struct mu_error *err);
     /* The agent has registered, or its open link has changed to this principal. */
     void (*seat)(void *instance,
@@ -64,6 +67,8 @@ struct plug_identity_calls {
                  bool has_registered);
     /* On the leader: may a request of this principal name that agent as its sender? */
     bool (*speaks_for)(void *instance, const char *principal, const char *agent_id);
+    /* On the leader: does a revocation keep this agent away? The registry may list it. */
+    bool (*is_locked_out)(void *instance, const char *agent_id);
 
     /* On the leader: the agent is told to use this image. `image` may be NULL. */
     void (*grant_image)(void *instance, const char *agent_id, const char *image);
@@ -75,11 +80,19 @@ struct plug_identity_calls {
 
     /* Return the secret for a host that joins. One token always gives the same secret.
      * The caller frees it. NULL: the host gets the shared credential. */
-    char *(*issue)(void *instance, const char *token_id, const char *name);
+    char *(*issue)(void *instance,
+                   const char *token_id,
+                   const char *name,
+                   bool is_no_gateway);
     /* Would a new join help the host that has this secret and this name? */
-    bool (*needs_another)(void *instance, const char *secret, const char *hostname);
-    /* Would a master without this plugin lock hosts out? */
-    bool (*is_required)(void *instance);
+    bool (*needs_another)(void *instance,
+                          const char *secret,
+                          const char *hostname,
+                          bool is_no_gateway);
+    /* Would issue() return a secret? */
+    bool (*can_issue)(void *instance);
+    /* A master without this plugin has joined, so hosts need the shared credential. */
+    void (*await_older_master)(void *instance);
 };
 
 struct plug_identities {
@@ -101,6 +114,12 @@ static inline bool plug_is_host(const char *principal)
 {
     return principal != NULL &&
            strncmp(principal, PLUG_PRINCIPAL_HOST, strlen(PLUG_PRINCIPAL_HOST)) == 0;
+}
+
+static inline bool plug_is_no_gateway(const char *principal)
+{
+    static const char prefix[] = PLUG_PRINCIPAL_HOST PLUG_ID_NO_GATEWAY;
+    return principal != NULL && strncmp(principal, prefix, strlen(prefix)) == 0;
 }
 
 static inline bool

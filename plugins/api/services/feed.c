@@ -595,7 +595,15 @@ static void take_hello(struct feed_link *l, const struct svc_line *line)
     struct svl_peer *p = &l->peer;
     p->agent_id = plug_strdup(line->id);
     p->has_names = line->has_names;
-    p->is_gateway = line->is_gateway;
+    /* A gateway gets the keys of the sites and the console. */
+    p->is_gateway = line->is_gateway && !plug_is_no_gateway(l->principal);
+    if (p->is_gateway != line->is_gateway) {
+        struct svl_host_problem *problem = PLUG_NEW(struct svl_host_problem);
+        problem->text =
+            plug_strdup("Its token had --no-gateway, so it gets no keys of sites. Start "
+                        "its agent without --gateway, or join it with another token.");
+        (void)mu_map_add(&p->problems, "no-gateway", problem);
+    }
     p->takes_sites = line->takes_sites;
     p->groups = plug_strdup(line->text);
     p->gateway_ip = plug_strdup(line->gateway_ip);

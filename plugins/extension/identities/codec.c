@@ -122,6 +122,7 @@ static bool decode_fact(json_t *j, int max, struct idn_fact *out)
 bool idn_policy_decode(const char *line, size_t len, struct idn_policy *out)
 {
     json_auto_t *j = json_loadb(line, len, 0, NULL);
-    return decode_fact(json_object_get(j, "masters"), IDN_MASTERS_MIXED, &out->masters) &&
+    return decode_fact(json_object_get(j, "masters"), IDN_MASTERS_AWAITED,
+                       &out->masters) &&
            decode_fact(json_object_get(j, "shared"), IDN_SHARED_WANTED, &out->shared);
 }

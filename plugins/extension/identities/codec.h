@@ -40,7 +40,12 @@ struct idn_record {
 };
 
 /* The numbers of both enums are stored. */
-enum idn_masters { IDN_MASTERS_UNKNOWN, IDN_MASTERS_ABLE, IDN_MASTERS_MIXED };
+enum idn_masters {
+    IDN_MASTERS_UNKNOWN,
+    IDN_MASTERS_ABLE,
+    IDN_MASTERS_MIXED,
+    IDN_MASTERS_AWAITED, /* an older master has joined, and no leader has seen it */
+};
 enum idn_shared {
     IDN_SHARED_GIVEN,  /* hosts may know the shared credential */
     IDN_SHARED_UNUSED, /* it has never left the masters */

@@ -108,6 +108,9 @@ static bool serve_seat(struct identities *s, const char *agent_id, struct idn_se
     if (secret == NULL) {
         return true;
     }
+    if (idn_wants_shared(&s->book)) {
+        idn_note_sharing(s);
+    }
     seat->due_ms = idn_now(s) + ((uint64_t)AGAIN_MS << seat->tries);
     seat->tries += seat->tries < DOUBLINGS_MAX;
     send_secret(s, agent_id, secret);

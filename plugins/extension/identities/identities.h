@@ -53,6 +53,7 @@ struct identities {
     struct mu_map peers;      /* peers.c: by the id of the master's process */
     struct mu_error obstacle; /* why not all masters are known to be able; code 0: none */
     bool has_doubtful_peer;   /* one that stands by has not shown that it is able */
+    bool has_followed;        /* as in struct idn_world */
 
     struct mu_map seats;     /* seats.c: an agent's id -> struct idn_seat */
     struct mu_map unsettled; /* the seats that handout.c must look at */
@@ -69,7 +70,12 @@ static inline uint64_t idn_now(const struct identities *s)
 
 static inline struct idn_world idn_world_of(struct identities *s)
 {
-    return (struct idn_world){&s->book, s->agents, s->host->wall_ms(s->host)};
+    /* A damaged store never loads. */
+    enum { STORE_WAIT_MS = 3000 };
+    bool awaits_store = s->store != NULL && !s->is_loaded &&
+                        idn_now(s) - s->leads_since_ms < STORE_WAIT_MS;
+    return (struct idn_world){&s->book, s->agents, s->host->wall_ms(s->host),
+                              awaits_store, s->has_followed};
 }
 
 static inline void idn_wake(struct identities *s)

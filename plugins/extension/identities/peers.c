@@ -13,6 +13,8 @@ enum {
     ROLL_CALL_MS = 1000,
     /* A master that is starting may lack the route for a moment. */
     REFUSALS_MIN = 2,
+    /* From the join of an older master to its start. */
+    AWAIT_MS = 10 * 60 * 1000,
 };
 
 struct peer {
@@ -60,6 +62,7 @@ on_question(void *arg, struct mu_http_exchange *x, const struct mu_http_request 
     } else if (!take_changes(s, question)) {
         plug_refuse(s->host, x, 400, "This master cannot read the records.");
     } else {
+        s->has_followed = true;
         plug_reply(s->host, x, 200,
                    changes_since(&s->book, (uint64_t)plug_number(question, "since")));
     }
@@ -187,6 +190,10 @@ static void judge_masters(const struct roll *roll)
     int64_t count = count_masters(roll);
     if (roll->has_unable) {
         idn_book_set(&s->book, masters, IDN_MASTERS_MIXED, s->host->wall_ms(s->host));
+    } else if (masters->value == IDN_MASTERS_AWAITED &&
+               s->host->wall_ms(s->host) - masters->stamp < AWAIT_MS) {
+        (void)mu_fail(&s->obstacle, MU_E_UNAVAILABLE,
+                      "a master that is older than 0.4.0 has just joined");
     } else if (roll->able < count) {
         (void)mu_fail(&s->obstacle, MU_E_UNAVAILABLE, "only %d of %d masters answer",
                       (int)roll->able, (int)count);

@@ -18,6 +18,9 @@ enum { TICK_MS = 1000 };
 static void settle_removals(struct identities *s)
 {
     const struct idn_world w = idn_world_of(s);
+    if (w.awaits_store) {
+        return;
+    }
     const struct mu_map_entry *e =
         s->leads ? idn_book_since(&s->book, s->settled_serial) : NULL;
     while (e != NULL) {
@@ -121,7 +124,7 @@ static void attach_master(void *instance, struct plug_agent_finder finder)
 
 static int admit(void *instance,
                  const char *principal,
-                 const struct plug_claim *claim,
+                 const struct plug_agent_claim *claim,
                  struct mu_error *err)
 {
     const struct idn_world w = idn_world_of(instance);
@@ -140,32 +143,60 @@ static bool speaks_for(void *instance, const char *principal, const char *agent_
     return s->dir == NULL || idn_speaks_for(&w, principal, agent_id);
 }
 
-static char *issue(void *instance, const char *token_id, const char *name)
+static bool is_locked_out(void *instance, const char *agent_id)
+{
+    const struct idn_world w = idn_world_of(instance);
+    return idn_is_locked_out(&w, agent_id);
+}
+
+static bool can_issue(void *instance)
+{
+    const struct identities *s = instance;
+    return s->key.is_set && idn_wants_own(&s->book);
+}
+
+static char *
+issue(void *instance, const char *token_id, const char *name, bool is_no_gateway)
 {
     struct identities *s = instance;
+    struct idn_id id = idn_id_derive("token", token_id);
+    if (is_no_gateway) {
+        memset(id.s, PLUG_ID_NO_GATEWAY[0], strlen(PLUG_ID_NO_GATEWAY));
+    }
     idn_wake(s);
-    if (!s->key.is_set || !idn_wants_own(&s->book)) {
+    /* A host can repeat its join for a day. A removed one must get nothing new. */
+    const struct idn_record *r = mu_map_get(&s->book.records, id.s);
+    if (!can_issue(s) && !(s->key.is_set && r != NULL && r->is_revoked)) {
         idn_note_sharing(s);
         return NULL;
     }
-    const struct idn_record *r =
-        idn_secret_record(&s->book, &s->key, idn_id_derive("token", token_id).s, name);
+    r = idn_secret_record(&s->book, &s->key, id.s, name);
     return idn_secret_make(&s->key, r->id, r->name);
 }
 
-static bool needs_another(void *instance, const char *secret, const char *hostname)
+static bool needs_another(void *instance,
+                          const char *secret,
+                          const char *hostname,
+                          bool is_no_gateway)
 {
     struct identities *s = instance;
     if (!secure_dir_is_own(secret)) {
-        return idn_wants_own(&s->book);
+        return idn_wants_own(&s->book) || is_no_gateway;
     }
     const struct idn_record *r = idn_book_of(&s->book, identify(s, secret));
-    return r == NULL || r->is_revoked || !r->is_bound || !idn_has_name(r, hostname);
+    return r == NULL || r->is_revoked || !r->is_bound || !idn_has_name(r, hostname) ||
+           plug_is_no_gateway(r->principal) != is_no_gateway;
 }
 
-static bool is_required(void *instance)
+/* That master may win its first election, so the hosts go back before it starts. */
+static void await_older_master(void *instance)
 {
-    return idn_wants_own(&((struct identities *)instance)->book);
+    struct identities *s = instance;
+    if (idn_wants_own(&s->book)) {
+        idn_book_set(&s->book, &s->book.policy.masters, IDN_MASTERS_AWAITED,
+                     s->host->wall_ms(s->host));
+        idn_wake(s);
+    }
 }
 
 /* ---- life ---- */
@@ -256,11 +287,13 @@ static const struct plug_identity_calls identity_calls = {
     .admit = admit,
     .seat = idn_seat,
     .speaks_for = speaks_for,
+    .is_locked_out = is_locked_out,
     .grant_image = idn_grant_image,
     .each_image = idn_each_image,
     .issue = issue,
     .needs_another = needs_another,
-    .is_required = is_required,
+    .can_issue = can_issue,
+    .await_older_master = await_older_master,
 };
 static const struct mu_problem_calls problem_calls = {
     .struct_size = sizeof(problem_calls), .each_for = idn_tell_problems};

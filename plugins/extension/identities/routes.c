@@ -284,11 +284,14 @@ on_revoke(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
                                   : "several credentials");
         return;
     }
+    int shared = s->book.policy.shared.value;
+    bool is_known = shared == IDN_SHARED_GIVEN || shared == IDN_SHARED_WANTED;
     idn_book_revoke(&s->book, found, s->host->wall_ms(s->host));
     answer_later(s, x,
                  mu_xasprintf("The credential %s of %s is revoked. The host needs a new "
-                              "token to come back.",
-                              found->id, found->name));
+                              "token to come back%s.",
+                              found->id, found->name,
+                              is_known ? ", unless it knows the shared credential" : ""));
 }
 
 int idn_routes_add(struct identities *s, struct mu_error *err)
@@ -329,8 +332,12 @@ static char *advise(struct identities *s)
     }
     if (!idn_wants_own(&s->book)) {
         return mu_xasprintf("hosts get credentials of their own when all masters can "
-                            "check them: %s",
-                            s->obstacle.code < 0 ? s->obstacle.text : "the leader asks");
+                            "check them: %s%s",
+                            s->obstacle.code < 0 ? s->obstacle.text : "the leader asks",
+                            s->obstacle.code == MU_E_UNAVAILABLE
+                                ? ". If no older master will come back, run 'muster "
+                                  "credential separate --force'"
+                                : "");
     }
     CENSUS(c, s, NULL);
     if (c.dependent > 0) {
@@ -354,7 +361,8 @@ void idn_tell_problems(void *instance, const struct mu_problem_reader *reader)
         if (c.own > 0) {
             tell(reader, "credentials/masters",
                  mu_xasprintf("%s. As the leader, it would refuse the hosts that have "
-                              "credentials of their own: upgrade it, or run 'muster "
+                              "credentials of their own, and accept the shared one: "
+                              "upgrade it, or run 'muster "
                               "credential share'",
                               s->obstacle.text));
         }

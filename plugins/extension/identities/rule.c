@@ -30,10 +30,11 @@ bool idn_is_shared(const char *principal)
 
 bool idn_wants_shared(const struct idn_book *b)
 {
-    /* An older master may become the leader. Hosts have known the credential anyway. */
+    /* An older master may become the leader. */
     return b->policy.shared.value == IDN_SHARED_WANTED ||
-           (b->policy.shared.value == IDN_SHARED_GIVEN &&
-            b->policy.masters.value == IDN_MASTERS_MIXED);
+           (b->policy.shared.value != IDN_SHARED_ENDED &&
+            (b->policy.masters.value == IDN_MASTERS_MIXED ||
+             b->policy.masters.value == IDN_MASTERS_AWAITED));
 }
 
 bool idn_wants_own(const struct idn_book *b)
@@ -87,7 +88,7 @@ static bool is_closed_to_shared(const struct idn_book *b,
     return p != NULL && !idn_wants_shared(b) && (p->is_proven || r->is_revoked);
 }
 
-static bool may_share(const struct idn_world *w, const struct plug_claim *c)
+static bool may_share(const struct idn_world *w, const struct plug_agent_claim *c)
 {
     const struct idn_record *owner = mu_map_get(&w->book->owners, c->agent_id);
     if (is_closed_to_shared(w->book, owner, idn_place_of(owner, c->agent_id))) {
@@ -108,7 +109,7 @@ static bool may_share(const struct idn_world *w, const struct plug_claim *c)
 
 static bool may_take_place(const struct idn_world *w,
                            const struct idn_record *r,
-                           const struct plug_claim *c)
+                           const struct plug_agent_claim *c)
 {
     const struct idn_record *owner = mu_map_get(&w->book->owners, c->agent_id);
     const struct plug_standing agent = idn_standing(w, c->agent_id);
@@ -132,7 +133,7 @@ static bool may_take_place(const struct idn_world *w,
 /* Constraints send tasks to a name, and secrets follow the tasks. */
 static bool may_take_name(const struct idn_world *w,
                           const struct idn_record *r,
-                          const struct plug_claim *c)
+                          const struct plug_agent_claim *c)
 {
     if (idn_has_name(r, c->hostname)) {
         return true;
@@ -161,7 +162,7 @@ static bool may_take_name(const struct idn_world *w,
 
 int idn_admit(const struct idn_world *w,
               const char *principal,
-              const struct plug_claim *claim,
+              const struct plug_agent_claim *claim,
               struct mu_error *err)
 {
     const struct idn_record *r = idn_book_of(w->book, principal);
@@ -171,6 +172,13 @@ int idn_admit(const struct idn_world *w,
     }
     if (revocation != NULL) {
         return mu_fail(err, -EACCES, "%s", revocation);
+    }
+    /* This master may have missed a revocation. Members do not wait after an ordinary
+     * failover. */
+    if (w->awaits_store && (r != NULL || idn_is_shared(principal)) &&
+        (!w->has_followed || !is_member(idn_standing(w, claim->agent_id).presence))) {
+        return mu_fail(err, MU_E_UNAVAILABLE,
+                       "the leader is loading the credentials of hosts");
     }
     if (idn_is_shared(principal) && !may_share(w, claim)) {
         return mu_fail(err, -EACCES,
@@ -182,11 +190,12 @@ int idn_admit(const struct idn_world *w,
         return 0;
     }
     if (!may_take_place(w, r, claim) || !may_take_name(w, r, claim)) {
-        return mu_fail(
-            err, -EACCES,
-            "the credential of %.64s is not valid for this agent. Run 'muster "
-            "agent token %.64s' on a master, and its join command on this host",
-            r->name, claim->hostname);
+        return mu_fail(err, -EACCES,
+                       "the credential of %.64s is not valid for this agent. If another "
+                       "host has its name, give it another --hostname. "
+                       "Otherwise run 'muster agent token %.64s' on a master, and its "
+                       "join command on this host",
+                       r->name, claim->hostname);
     }
     if (idn_place_of(r, claim->agent_id) == NULL &&
         count_members(w, r) >= IDN_PLACES_MAX) {
@@ -215,6 +224,15 @@ bool idn_speaks_for(const struct idn_world *w,
     }
     return !idn_is_shared(principal) ||
            !is_closed_to_shared(w->book, owner, idn_place_of(owner, agent_id));
+}
+
+bool idn_is_locked_out(const struct idn_world *w, const char *agent_id)
+{
+    const struct idn_record *owner = mu_map_get(&w->book->owners, agent_id);
+    return owner != NULL && owner->is_revoked &&
+           idn_place_of(owner, agent_id)->is_proven && !w->awaits_store &&
+           !idn_wants_shared(w->book) &&
+           idn_standing(w, agent_id).presence != PLUG_AGENT_CONNECTED;
 }
 
 static void forget_replaced_agents(const struct idn_world *w, struct idn_record *r)
@@ -282,10 +300,9 @@ static bool lives_on(const struct idn_world *w, const struct idn_record *r, size
     for (size_t i = 0; i < r->places.count; i++) {
         const struct idn_place *p = &r->places.v[i];
         enum plug_presence presence = presence_of(w, p);
-        /* After a restore, the leader may not know the newer id yet. */
+        /* An id that the leader does not know must not count. Nobody could remove it. */
         if (presence == PLUG_AGENT_CONNECTED ||
-            (i > gone && presence != PLUG_AGENT_GONE) ||
-            (presence == PLUG_AGENT_AWAY && p->port != old->port)) {
+            (presence == PLUG_AGENT_AWAY && (i > gone || p->port != old->port))) {
             return true;
         }
     }
@@ -294,6 +311,10 @@ static bool lives_on(const struct idn_world *w, const struct idn_record *r, size
 
 void idn_settle_record(const struct idn_world *w, struct idn_record *r)
 {
+    /* A stale record may lack the host's newer id, and a revocation is for good. */
+    if (w->awaits_store) {
+        return;
+    }
     for (size_t i = r->places.count; i-- > 0 && !r->is_revoked;) {
         if (presence_of(w, &r->places.v[i]) != PLUG_AGENT_GONE) {
             continue;
@@ -311,16 +332,18 @@ void idn_on_gone(const struct idn_world *w, const char *agent_id)
 {
     struct idn_record *owner = mu_map_get(&w->book->owners, agent_id);
     const char *hostname = idn_standing(w, agent_id).hostname;
-    if (owner == NULL || owner->is_revoked) {
+    if (owner == NULL || owner->is_revoked || w->awaits_store) {
         return;
     }
     int64_t stamp = owner->stamp;
     idn_settle_record(w, owner);
     /* Earlier installations of the host had credentials too. A newer or unused one stays,
-     * because it is for the host that replaces this one. */
+     * because it is for the host that replaces this one. Two hosts may have one name, and
+     * differ only in the names of their tokens. */
     mu_map_foreach_safe (e, &w->book->records) {
         struct idn_record *r = e->value;
         if (r->is_bound && r->stamp < stamp && idn_has_name(r, hostname) &&
+            (is_same_name(r->name, hostname) || is_same_name(r->name, owner->name)) &&
             count_members(w, r) == 0) {
             idn_book_revoke(w->book, r, w->wall_ms);
         }

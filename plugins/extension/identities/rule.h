@@ -11,6 +11,8 @@ struct idn_world {
     struct idn_book *book;
     struct plug_agent_finder agents;
     int64_t wall_ms;
+    bool awaits_store; /* the book may lack changes of the last leader */
+    bool has_followed; /* since its start, this master has got a leader's changes */
 };
 
 struct plug_standing idn_standing(const struct idn_world *w, const char *agent_id);
@@ -22,15 +24,16 @@ bool idn_wants_own(const struct idn_book *b);
 /* Is this the name of the record, or of one of its agents? */
 bool idn_has_name(const struct idn_record *r, const char *name);
 
-/* These three are the calls of common/rights/identities.h. */
+/* These four are the calls of common/rights/identities.h. */
 const char *idn_revocation(const struct idn_book *b, const char *principal);
 int idn_admit(const struct idn_world *w,
               const char *principal,
-              const struct plug_claim *claim,
+              const struct plug_agent_claim *claim,
               struct mu_error *err);
 bool idn_speaks_for(const struct idn_world *w,
                     const char *principal,
                     const char *agent_id);
+bool idn_is_locked_out(const struct idn_world *w, const char *agent_id);
 
 /* Give the agent, which the leader knows, to this record. */
 void idn_bind(const struct idn_world *w,

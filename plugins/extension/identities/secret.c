@@ -40,6 +40,9 @@ struct idn_id idn_id_derive(const char *kind, const char *seed)
     mu_auto_free char *text = mu_xasprintf("%s/%s", kind, seed);
     struct idn_id id = {0};
     memcpy(id.s, idn_hash_of(text).s, IDN_ID_DIGITS);
+    if (strncmp(id.s, PLUG_ID_NO_GATEWAY, strlen(PLUG_ID_NO_GATEWAY)) == 0) {
+        id.s[0] = '1';
+    }
     return id;
 }
 

@@ -19,6 +19,7 @@ struct idn_id {
 
 struct idn_key idn_key_derive(const char *ca_key);
 struct idn_hash idn_hash_of(const char *text);
+/* The id never begins with PLUG_ID_NO_GATEWAY. */
 struct idn_id idn_id_derive(const char *kind, const char *seed);
 /* Returns false if the text has not the form of a host's secret. */
 bool idn_secret_id(const char *secret, struct idn_id *out);

@@ -15,7 +15,7 @@
  *
  * A command that knows the credentials of hosts sends "identities": true. With "check",
  * a member sends its "secret" and its "hostname", and gets "needs_credential". An agent's
- * answer has its new "secret", which is also in the file member.json.
+ * answer has "no_gateway", and its new "secret", which is also in member.json.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -113,14 +113,17 @@ static int sign(struct join_server *s,
 /* Replace the shared credential in the answer for an agent with one of its own. */
 static void give_secret(const struct join_server *s,
                         const char *token,
-                        const char *host,
+                        const struct join_invitation *who,
                         json_t *reply)
 {
     const struct plug_identities ids = plug_identities_find(s->host);
     mu_auto_free char *token_id = mu_xstrndup(token, strcspn(token, "."));
     mu_auto_free char *secret =
-        ids.calls != NULL ? ids.calls->issue(ids.instance, token_id, host) : NULL;
+        ids.calls != NULL
+            ? ids.calls->issue(ids.instance, token_id, who->host, who->is_no_gateway)
+            : NULL;
     struct mu_error err;
+    json_object_set_new(reply, "no_gateway", json_boolean(who->is_no_gateway));
     if (secret != NULL) {
         mu_auto_free char *text = secure_dir_format_agent(secret);
         json_object_set_new(json_object_get(reply, "files"), SECURE_DIR_MEMBER,
@@ -131,20 +134,39 @@ static void give_secret(const struct join_server *s,
     }
 }
 
-static bool needs_credential(const struct join_server *s, const json_t *body)
+static bool needs_credential(const struct join_server *s,
+                             const struct join_invitation *who,
+                             const json_t *body)
 {
     const struct plug_identities ids = plug_identities_find(s->host);
     const char *secret = json_string_value(json_object_get(body, "secret"));
     const char *hostname = json_string_value(json_object_get(body, "hostname"));
     return ids.calls != NULL && secret != NULL && hostname != NULL &&
-           ids.calls->needs_another(ids.instance, secret, hostname);
+           ids.calls->needs_another(ids.instance, secret, hostname, who->is_no_gateway);
 }
 
-static bool would_refuse_hosts(const struct join_server *s, const json_t *body)
+static bool is_older_master(const struct join_invitation *who, const json_t *body)
 {
-    const struct plug_identities ids = plug_identities_find(s->host);
-    return !json_is_true(json_object_get(body, "identities")) && ids.calls != NULL &&
-           ids.calls->is_required(ids.instance);
+    return who->is_master && !json_is_true(json_object_get(body, "identities"));
+}
+
+/* Return why the credentials of hosts forbid this join, or NULL. */
+static const char *find_conflict(struct plug_identities ids,
+                                 const struct join_invitation *who,
+                                 const json_t *body)
+{
+    if (is_older_master(who, body) && ids.calls != NULL &&
+        ids.calls->revocation(ids.instance, PLUG_SHARED_NAME) != NULL) {
+        return "this host's Muster is too old to refuse the shared credential, which is "
+               "ended; upgrade it, or run 'muster credential share', and use the same "
+               "token again";
+    }
+    if (who->is_no_gateway &&
+        (ids.calls == NULL || !ids.calls->can_issue(ids.instance))) {
+        return "the token has --no-gateway, but hosts share one credential, which opens "
+               "the keys of the sites; see 'muster credential list'";
+    }
+    return NULL;
 }
 
 static json_t *
@@ -186,9 +208,10 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     int status = join_token_claim(s->tokens, token, claim, true, now, &who, &err);
     /* A command that sends no claim would set up a master that knows no other one. */
     bool is_too_old = who.is_master && claim == NULL && roster_dir_is_managed(s->dir);
-    bool locks_out = who.is_master && would_refuse_hosts(s, body);
+    const struct plug_identities ids = plug_identities_find(h);
+    const char *conflict = find_conflict(ids, &who, body);
     /* A join that fails must leave its token for the next try. */
-    int signing = status == 0 && !is_check && !is_too_old && !locks_out
+    int signing = status == 0 && !is_check && !is_too_old && conflict == NULL
                       ? sign(s, &who, req->peer, key, &reply, &err)
                       : 0;
     if (reply != NULL) {
@@ -202,16 +225,14 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     } else if (is_check) {
         json_t *offer = describe(s, &who, req->peer);
         json_object_set_new(offer, "needs_credential",
-                            json_boolean(needs_credential(s, body)));
+                            json_boolean(needs_credential(s, &who, body)));
         answer(s, x, 200, offer);
     } else if (is_too_old) {
         refuse(s, x, 409,
                "this host's Muster is too old to be a master of a cluster that 'muster "
                "init --start' has made; upgrade it, and use the same token again");
-    } else if (locks_out) {
-        refuse(s, x, 409,
-               "this host's Muster is too old to check the credentials of hosts; upgrade "
-               "it, or run 'muster credential share', and use the same token again");
+    } else if (conflict != NULL) {
+        refuse(s, x, 409, conflict);
     } else if (signing < 0) {
         h->log(h, MU_ERROR, "a host could not join", "host=%s peer=%s error=%s", who.host,
                req->peer, err.text);
@@ -220,7 +241,9 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         h->log(h, MU_INFO, "a host has joined the cluster", "host=%s role=%s peer=%s",
                who.host, who.is_master ? "master" : "agent", req->peer);
         if (!who.is_master) {
-            give_secret(s, token, who.host, reply);
+            give_secret(s, token, &who, reply);
+        } else if (is_older_master(&who, body) && ids.calls != NULL) {
+            ids.calls->await_older_master(ids.instance);
         }
         answer(s, x, 200, mu_steal(&reply));
     }

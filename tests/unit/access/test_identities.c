@@ -46,7 +46,7 @@ static int set_up(void **state)
     struct mu_error err;
     assert_int_equal(digest_start(&err), 0);
     s->key = idn_key_derive("key");
-    s->w = (struct idn_world){&s->book, {find_agent, s}, 0};
+    s->w = (struct idn_world){&s->book, {find_agent, s}, .wall_ms = 0};
     s->one = invite(s, "1", "one");
     s->two = invite(s, "2", "two");
     arrive(s, s->one, "1");
@@ -71,7 +71,7 @@ static void a_credential_is_only_for_its_host(void **state)
     const char *two_again = invite(s, "4", "two")->principal;
     const struct {
         const char *principal;
-        struct plug_claim claim;
+        struct plug_agent_claim claim;
         bool may;
     } rows[] = {
         {one, {"1", "one", 5051, false}, true},
@@ -139,6 +139,50 @@ static void a_new_join_revokes_the_credential_that_it_replaces(void **state)
     assert_true(s->one->is_revoked);
 }
 
+static void an_agent_that_has_left_saves_no_credential(void **state)
+{
+    struct scene *s = *state;
+    arrive(s, s->two, "4");
+    s->agents[4].presence = PLUG_AGENT_UNKNOWN;
+    assert_false(idn_is_locked_out(&s->w, "2"));
+    mark_gone(s, "2");
+    assert_true(s->two->is_revoked);
+    s->agents[2].presence = PLUG_AGENT_AWAY; /* after a restore */
+    assert_true(idn_is_locked_out(&s->w, "2"));
+}
+
+static void a_removal_spares_another_host_of_the_same_name(void **state)
+{
+    struct scene *s = *state;
+    s->agents[1].hostname = s->agents[2].hostname = "debian";
+    idn_bind(&s->w, s->one, "1", true);
+    idn_bind(&s->w, s->two, "2", true);
+    s->agents[1].presence = PLUG_AGENT_UNKNOWN;
+    mark_gone(s, "2");
+    assert_true(s->two->is_revoked);
+    assert_false(s->one->is_revoked);
+}
+
+static void a_leader_that_was_off_waits_for_the_store(void **state)
+{
+    struct scene *s = *state;
+    const struct plug_agent_claim member = {"2", "two", 5051, false};
+    const struct plug_agent_claim newcomer = {"", "two", 5051, true};
+    const char *two = s->two->principal;
+    struct mu_error err;
+    s->w.awaits_store = true;
+    assert_int_equal(idn_admit(&s->w, two, &member, &err), MU_E_UNAVAILABLE);
+    s->w.has_followed = true;
+    assert_int_equal(idn_admit(&s->w, two, &member, &err), 0);
+    assert_int_equal(idn_admit(&s->w, two, &newcomer, &err), MU_E_UNAVAILABLE);
+    mark_gone(s, "2");
+    idn_settle_record(&s->w, s->two);
+    assert_false(s->two->is_revoked);
+    s->w.awaits_store = false;
+    idn_settle_record(&s->w, s->two);
+    assert_true(s->two->is_revoked);
+}
+
 static void a_returning_agent_costs_no_write(void **state)
 {
     struct scene *s = *state;
@@ -191,6 +235,9 @@ int main(void)
         IN_SCENE(only_the_removal_of_the_last_id_revokes),
         IN_SCENE(a_removal_covers_earlier_installations_and_no_later_ones),
         IN_SCENE(a_new_join_revokes_the_credential_that_it_replaces),
+        IN_SCENE(an_agent_that_has_left_saves_no_credential),
+        IN_SCENE(a_removal_spares_another_host_of_the_same_name),
+        IN_SCENE(a_leader_that_was_off_waits_for_the_store),
         IN_SCENE(a_returning_agent_costs_no_write),
         IN_SCENE(a_revocation_wins_against_a_newer_copy),
         IN_SCENE(a_secret_needs_the_key_or_its_record),

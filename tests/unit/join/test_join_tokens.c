@@ -33,7 +33,7 @@ static struct kit *kit_open(void)
     snprintf(k->dir, sizeof(k->dir), "/tmp/muster-test-XXXXXX");
     assert_non_null(mkdtemp(k->dir));
     char worker_name[] = "worker1";
-    const struct join_invitation worker = {worker_name, false};
+    const struct join_invitation worker = {worker_name, false, false};
     assert_int_equal(join_token_make(k->dir, &worker, PRINT, NOW, k->token, &k->err), 0);
     return k;
 }
@@ -69,7 +69,7 @@ static void the_token_file_belongs_to_the_owner_of_the_folder(void **state)
     (void)state;
     struct kit *k = kit_open();
     char worker_name[] = "worker2";
-    const struct join_invitation worker = {worker_name, false};
+    const struct join_invitation worker = {worker_name, false, false};
     char token[JOIN_TOKEN_TEXT_SIZE];
     struct stat st;
     bool is_root = geteuid() == 0;
@@ -89,7 +89,7 @@ static void a_token_records_whether_it_invites_a_master_or_an_agent(void **state
     (void)state;
     struct kit *k = kit_open();
     char master_name[] = "m2";
-    const struct join_invitation master = {master_name, true};
+    const struct join_invitation master = {master_name, true, false};
     char token[JOIN_TOKEN_TEXT_SIZE];
     assert_int_equal(take(k, k->token, NOW), 0);
     assert_false(k->got.is_master);

@@ -9,6 +9,7 @@
 
 #include "base/prng.h"
 #include "common/alloc.h"
+#include "common/rights/identities.h"
 #include "common/texts.h"
 #include "private/answers.h"
 #include "private/why.h"
@@ -235,6 +236,29 @@ static void only_a_removed_host_gives_its_block_up(void **state)
     join(5);
     run(1000);
     assert_has(obstacle(5), "host4 has had its addresses");
+}
+
+static bool is_second_agent(void *instance, const char *agent_id)
+{
+    (void)instance;
+    return strcmp(agent_id, "a2") == 0;
+}
+
+static void a_revoked_host_is_no_peer_until_it_joins_again(void **state)
+{
+    static const struct plug_identity_calls calls = {.is_locked_out = is_second_agent};
+    (void)state;
+    start("10.56.0.0/13", 2);
+    uint32_t block = own[2].blocks[0].first;
+    w.unreachable = "a2";
+    leave(2, AGENT_ABSENT);
+    w.identities = &calls;
+    run(2000);
+    assert_null(peer_in(COPY, 2));
+    w.identities = NULL;
+    join(2);
+    run(2000);
+    assert_int_equal(peer_in(COPY, 2)->blocks[0].first, block);
 }
 
 static void a_host_that_switches_the_network_off_is_no_peer(void **state)
@@ -768,6 +792,7 @@ int main(void)
         WORLD_TEST(the_network_sleeps_until_needed_and_stores_blocks_first),
         WORLD_TEST(a_report_speaks_only_for_its_own_agent),
         WORLD_TEST(only_a_removed_host_gives_its_block_up),
+        WORLD_TEST(a_revoked_host_is_no_peer_until_it_joins_again),
         WORLD_TEST(a_host_that_switches_the_network_off_is_no_peer),
         WORLD_TEST(a_key_has_one_host),
         WORLD_TEST(a_lost_registry_takes_no_block_and_no_peer),

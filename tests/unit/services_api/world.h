@@ -49,6 +49,7 @@ struct world {
     bool is_unsubscribed;    /* the app scheduler */
     const char *orphans;     /* the ids of the tasks of which it has no record */
     const char *unreachable; /* the ids of such agents */
+    const void *identities;  /* the calls of that interface */
     const char *stranger;    /* the agent of a task in its view */
     int empty_agent_parts;   /* that the reader of agents gets before its rows */
     bool is_busy;            /* each slice has one step */

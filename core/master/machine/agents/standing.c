@@ -21,10 +21,10 @@ struct plug_standing master_agent_standing(const void *master, const char *agent
     };
 }
 
-struct plug_claim master_agent_claim(const void *master, const struct mu_msg *msg)
+struct plug_agent_claim master_agent_claim(const void *master, const struct mu_msg *msg)
 {
     const struct master *m = master;
-    struct plug_claim claim = {"", "", 0, msg->type == MU_MSG_REGISTER};
+    struct plug_agent_claim claim = {"", "", 0, msg->type == MU_MSG_REGISTER};
     if (msg->agent == NULL || msg->agent->hostname == NULL || m->leadership == NULL) {
         return claim; /* the machine refuses the message */
     }

@@ -10,6 +10,6 @@
 /* `master` is the struct master. */
 struct plug_standing master_agent_standing(const void *master, const char *agent_id);
 /* msg is a REGISTER or a REREGISTER. The result points into it, and into the master. */
-struct plug_claim master_agent_claim(const void *master, const struct mu_msg *msg);
+struct plug_agent_claim master_agent_claim(const void *master, const struct mu_msg *msg);
 
 #endif

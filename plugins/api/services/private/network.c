@@ -9,6 +9,7 @@
 #include "../vips.h"
 #include "common/alloc.h"
 #include "common/no_work.h"
+#include "common/rights/identities.h"
 #include "common/texts.h"
 
 /* The keys in the store. That of a holder is the id of its node. */
@@ -57,6 +58,16 @@ static bool is_in_registry(const struct prl_network *n, const char *id)
            core->query(core, MU_Q_UNREACHABLE_AGENTS, id, plug_ignore_row, NULL) != 0;
 }
 
+/* A restore brings a removed host back into the registry, and its key into the store. */
+static bool is_locked_out(const struct prl_network *n, const char *id)
+{
+    if (mu_map_get(&n->hosts, id) != NULL) {
+        return false; /* a revocation ends the feed */
+    }
+    const struct plug_identities ids = plug_identities_find(n->host);
+    return ids.calls != NULL && ids.calls->is_locked_out(ids.instance, id);
+}
+
 /* Without its feed, only the address tells a copy of a host from the host itself. */
 static bool is_alive(void *arg, const char *id, const char *ip)
 {
@@ -77,7 +88,9 @@ review_holder(struct prl_network *n, struct prl_holder *h, enum prl_state absent
     }
     int64_t now = network_wall(n);
     bool is_known = is_in_registry(n, h->id);
-    if (h->state == PRL_TOLD && (is_known || now - h->since_ms >= PRL_TOLD_MS)) {
+    if (is_locked_out(n, h->id)) {
+        prl_blocks_move(&n->blocks, h, PRL_REMOVED, now);
+    } else if (h->state == PRL_TOLD && (is_known || now - h->since_ms >= PRL_TOLD_MS)) {
         prl_blocks_move(&n->blocks, h, is_known ? PRL_PEERED : PRL_REMOVED, now);
     } else if (h->state != PRL_TOLD && !is_known) {
         /* From PRL_TOLD, a barred host would become a peer. */
