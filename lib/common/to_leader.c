@@ -313,9 +313,10 @@ void plug_to_leader_stop(struct plug_to_leader *t)
 {
     t->is_stopping = true;
     plug_relays_stop(&t->relays); /* this ends their passages too */
-    while (t->first != NULL) {
-        t->host->http_on_close(t->first->x, NULL, NULL);
-        refuse(t->first, 503, "this master is stopping");
+    for (struct plug_passage *p = t->first, *next; p != NULL; p = next) {
+        next = p->next;
+        t->host->http_on_close(p->x, NULL, NULL);
+        refuse(p, 503, "this master is stopping");
     }
     t->host->timer_cancel(t->host, t->timer);
     t->timer = NULL;
