@@ -26,7 +26,7 @@ from visitors import SOLO, WEB, Visitors, visit  # noqa: E402
 
 PARTS = "cuts", "upgrade", "saturated", "busy", "swarm"
 WHOSE = "another host", "the leader's host"
-RATE = 60  # requests per second
+RATE = 40  # requests per second
 
 
 def seconds(values):
