@@ -301,6 +301,7 @@ query_self(struct fake *f, uint32_t type, const char *key, mu_row_cb cb, void *a
         return 1;
     }
     case MU_Q_FLAG_VALUE:
+    case MU_Q_MASTERS:
     case MU_Q_RETENTION:
     case MU_Q_HOMES: /* no app of these tests has persistent volumes */
         return 0;

@@ -14,6 +14,7 @@
 #include "api/secrets/delivery.h"
 #include "api/secrets/peers.h"
 #include "common/alloc.h"
+#include "common/rights/identities.h"
 #include "common/traffic/gateway_keys.h"
 
 #define KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"
@@ -179,16 +180,38 @@ static int fake_key(void *instance,
                : mu_fail(err, MU_E_NOT_FOUND, "%s %s", name, version);
 }
 
+static const char *signed_in = PLUG_SHARED_NAME;
+
+static const struct mu_http_request *fake_request(const struct mu_http_exchange *x)
+{
+    static struct mu_http_request request;
+    (void)x;
+    request.principal = signed_in;
+    return &request;
+}
+
+static bool fake_speaks_for(void *instance, const char *principal, const char *agent_id)
+{
+    (void)instance;
+    return !plug_is_host(principal) ||
+           strcmp(principal + strlen(PLUG_PRINCIPAL_HOST), agent_id) == 0;
+}
+
 static const void *
 fake_interface(const struct mu_host *h, const char *name, void **out_instance)
 {
     static const struct mu_jobs_interface jobs = {.struct_size = sizeof(jobs),
                                                   .find_task = fake_run};
     static const struct plug_key_keeper_calls keeper = {sizeof(keeper), fake_key};
+    static const struct plug_identity_calls identities = {
+        .struct_size = sizeof(identities), .speaks_for = fake_speaks_for};
     (void)h;
     *out_instance = NULL;
     if (strcmp(name, PLUG_KEY_KEEPER_INTERFACE) == 0) {
         return &keeper;
+    }
+    if (strcmp(name, PLUG_IDENTITIES_INTERFACE) == 0) {
+        return &identities;
     }
     assert_string_equal(name, "jobs");
     return leader.lacks_jobs ? NULL : &jobs;
@@ -297,6 +320,8 @@ static void an_agent_gets_only_the_values_of_its_own_tasks(void **state)
                                  .stream_close = fake_close,
                                  .now_ms = fake_now,
                                  .log = fake_log,
+                                 .http_request_of = fake_request,
+                                 .struct_size = sizeof(host),
                                  .find_interface = fake_interface};
     const struct mu_core core = {.query = fake_query, .agent_connect = fake_connect};
     struct sec_delivery d = {.host = &host, .core = &core, .key_path = key_path};
@@ -317,6 +342,12 @@ static void an_agent_gets_only_the_values_of_its_own_tasks(void **state)
             ask(&d, cases[i].agent, cases[i].ticket, cases[i].task, cases[i].versions),
             cases[i].status);
     }
+    /* Even the right ticket is of no use to another host. */
+    signed_in = "host:a2";
+    assert_int_equal(ask(&d, "a1", leader.ticket[0], "web." UUID "1", db), 503);
+    signed_in = "host:a1";
+    assert_int_equal(ask(&d, "a1", leader.ticket[0], "web." UUID "1", db), 200);
+    signed_in = PLUG_SHARED_NAME;
     leader.resolver_id = "a3";
     assert_int_equal(ask(&d, "a2", leader.ticket[1], "web." UUID "3", pull), 409);
     leader.resolver_id = "a2";
