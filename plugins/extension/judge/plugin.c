@@ -1,5 +1,7 @@
 /* The extension `judge`: keeps a trial for each app whose instances are replaced, and
  * gives the verdicts of rule.h to the scheduler. See README.md. */
+#include <stdio.h>
+
 #include <muster/kind/extension.h>
 #include <muster/notices.h>
 #include <muster/request_counts.h>
@@ -27,6 +29,7 @@ enum {
 struct instance {
     bool is_new;
     uint64_t first_ms, faults;
+    char agent_id[MU_ID_MAX]; /* of a new one */
 };
 
 struct trial {
@@ -82,6 +85,46 @@ static void drop_trial(struct trial *t)
         free(t->author);
         free(t);
     }
+}
+
+/* ---- silent hosts ---- */
+
+/* An agent that has closed its link probably restarts, and its instances serve on. */
+static void on_instance_host(void *arg, const void *row)
+{
+    const struct mu_agent_row *a = row;
+    bool is_awaited = a->registered_ms == 0 && !a->connected;
+    *(bool *)arg = a->silence == MU_SILENCE_NO_ANSWER || a->seems_dead || is_awaited;
+}
+
+static bool may_be_dead(const struct judge *j, const char *agent_id)
+{
+    bool may = false;
+    (void)j->core->query(j->core, MU_Q_AGENTS, agent_id, on_instance_host, &may);
+    return may;
+}
+
+/* Requests fail for some seconds before the leader notices a silence. The score cannot
+ * tell whose they were, so its test begins again. */
+static void excuse_dead_hosts(struct trial *t, uint64_t now_ms)
+{
+    bool has_excuse = false;
+    mu_map_foreach (e, &t->instances) {
+        const struct instance *i = e->value;
+        has_excuse = has_excuse || (i->faults > 0 && may_be_dead(t->judge, i->agent_id));
+    }
+    if (!has_excuse) {
+        return;
+    }
+    mu_map_foreach (e, &t->instances) {
+        ((struct instance *)e->value)->faults = 0;
+    }
+    const struct jdg_score before = t->score;
+    jdg_score_init(&t->score, t->app, NULL);
+    jdg_score_add_old(&t->score, &before.all.old, now_ms);
+    t->score.is_pooled = before.is_pooled;
+    t->score.doubt_ms = before.doubt_ms;
+    t->has_news = true;
 }
 
 /* ---- verdicts ---- */
@@ -167,6 +210,7 @@ static void send_verdict(struct trial *t, uint64_t hold_ms)
 static void settle_trial(struct trial *t, uint64_t now_ms)
 {
     if (t->evidence.verdict != MU_VERDICT_WORSE) {
+        excuse_dead_hosts(t, now_ms);
         t->evidence = jdg_score_judge(&t->score);
     }
     bool is_over = t->end_ms != 0 && now_ms >= t->end_ms;
@@ -229,7 +273,8 @@ static struct instance *instance_of(struct trial *t, const char *task_id, uint64
         core->query(core, t->app->pod != NULL ? MU_Q_POD_INSTANCES : MU_Q_APP_TASKS,
                     plug_task_key(task_id, &key), on_task_version, &version_ms) > 0) {
         i = PLUG_NEW(struct instance);
-        *i = (struct instance){version_ms >= t->app->last_config_ms, now_ms, 0};
+        *i = (struct instance){.is_new = version_ms >= t->app->last_config_ms,
+                               .first_ms = now_ms};
         (void)mu_map_put(&t->instances, task_id, i);
     }
     return i;
@@ -240,7 +285,9 @@ static void on_request_count(void *arg, const struct mu_request_count *count)
     struct judge *j = arg;
     const struct jdg_counts c = {count->requests, {count->bad, count->slow}};
     uint64_t now_ms = j->host->now_ms(j->host);
-    if (count->task_id == NULL) {
+    /* The faults of a dead host neither blame nor excuse a release. */
+    if (count->task_id == NULL ||
+        (count->bad + count->slow > 0 && may_be_dead(j, count->agent_id))) {
         return;
     }
     age_recent(j, now_ms);
@@ -268,6 +315,7 @@ static void on_request_count(void *arg, const struct mu_request_count *count)
         t->resume_ms = now_ms + t->score.watch_ms;
     }
     t->has_heard = true;
+    (void)snprintf(i->agent_id, sizeof(i->agent_id), "%s", count->agent_id);
     i->faults += count->bad + (t->score.judges_speed ? count->slow : 0);
     jdg_score_add_new(&t->score, &c, i->first_ms, now_ms);
 }
