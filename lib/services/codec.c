@@ -572,6 +572,7 @@ void svc_encode_instance(struct mu_buf *out,
     plug_kv_optional(&w, "container_ip", i->container_ip);
     plug_kv_optional(&w, "member", i->member);
     put_flag(&w, "running", i->is_running);
+    put_flag(&w, "seems_dead", i->seems_dead);
     if (i->has_number) {
         plug_kv_uint(&w, "number", i->number);
     }
@@ -599,6 +600,7 @@ static struct svc_instance *decode_instance(const json_t *o, const char **bad)
             i->member == NULL ||
                 (i->container_ip != NULL && svc_is_virtual_ip(i->container_ip)));
     i->is_running = get_flag(o, "running", bad);
+    i->seems_dead = get_flag(o, "seems_dead", bad);
     i->has_number = get_member(o, "number") != NULL;
     i->number = (uint32_t)as_number(get_member(o, "number"), "number", UINT32_MAX, bad);
     decode_ports(o, i, bad);
@@ -712,6 +714,7 @@ void svc_encode_line(struct mu_buf *out, const struct svc_line *line)
     plug_kv_optional(&w, "version", line->version);
     put_flag(&w, "remembers", line->remembers);
     put_flag(&w, "all", line->wants_all);
+    put_flag(&w, "seems_dead", line->seems_dead);
     plug_kv_optional(&w, "gateway_ip", line->gateway_ip);
     put_number(&w, "http_port", line->http_port);
     put_number(&w, "https_port", line->https_port);
@@ -740,6 +743,7 @@ static void decode_plain(const json_t *o, struct svc_line *line, const char **ba
     line->version = get_text(o, "version", svc_is_word, bad);
     line->remembers = get_flag(o, "remembers", bad);
     line->wants_all = get_flag(o, "all", bad);
+    line->seems_dead = get_flag(o, "seems_dead", bad);
     line->gateway_ip = get_text(o, "gateway_ip", svc_is_ip, bad);
     line->http_port = get_port(o, "http_port", bad);
     line->https_port = get_port(o, "https_port", bad);

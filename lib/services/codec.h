@@ -96,6 +96,9 @@ struct svc_line {
     bool takes_sites; /* SVC_LINE_HELLO: the host knows SVC_SITE */
     bool remembers;   /* SVC_LINE_HELLO: the host has a table, and answers SVC_LINE_ASK */
     bool wants_all;   /* SVC_LINE_ASK: also all instances on awaited agents */
+    /* SVC_LINE_AWAITED, which may then also follow END: the copy sets this member of the
+     * agent's instances, which the leader does not know. */
+    bool seems_dead;
     /* SVC_LINE_HELLO of a gateway. NULL or 0: all addresses, no such port. */
     const char *gateway_ip;
     uint16_t http_port, https_port;

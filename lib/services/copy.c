@@ -57,6 +57,30 @@ static void mention_instance(struct svc_copy *c, const char *id)
     }
 }
 
+static void mark_dead_instances(struct svc_copy *c, const char *agent_id)
+{
+    const struct mu_map *ids = mu_map_get(&c->old_instances, agent_id);
+    if (ids == NULL) {
+        return;
+    }
+    mu_map_foreach (e, ids) {
+        const struct svc_instance *i = mu_map_get(&c->table.instances, e->key);
+        if (i == NULL || i->service == NULL || i->has_number) {
+            continue;
+        }
+        /* The table's events need a second entry, and the codec makes a deep copy. */
+        MU_AUTO_BUF(text, SVC_LINE_MAX);
+        struct svc_line line;
+        svc_encode_instance(&text, i, 0);
+        if (svc_decode_line(mu_buf_str(&text), text.len, &line, NULL) == 0 &&
+            line.instance != NULL) {
+            line.instance->seems_dead = true;
+            svc_table_put_instance(&c->table, mu_steal(&line.instance));
+        }
+        svc_line_release(&line);
+    }
+}
+
 static void sweep_agent(struct svc_copy *c, const char *agent_id)
 {
     struct mu_map *ids = mu_map_remove(&c->old_instances, agent_id);
@@ -220,6 +244,9 @@ void svc_copy_apply(struct svc_copy *c, struct svc_line *line)
     case SVC_LINE_AWAITED:
         if (c->is_receiving) {
             mu_map_put(&c->awaited, line->id, c);
+        }
+        if (line->seems_dead) {
+            mark_dead_instances(c, line->id);
         }
         break;
     case SVC_LINE_END:

@@ -182,20 +182,20 @@ void svc_make_label(char out[SVC_LABEL_MAX + 1], const char *text, size_t len)
 
 static bool same_instance(const struct svc_instance *a, const struct svc_instance *b)
 {
-    bool is_same = a->state == b->state && a->lacks_label == b->lacks_label &&
-                   plug_same_text(a->agent_id, b->agent_id) &&
-                   plug_same_text(a->agent_ip, b->agent_ip) &&
-                   plug_same_text(a->service, b->service) &&
-                   plug_same_text(a->task_id, b->task_id) &&
-                   plug_same_text(a->task_name, b->task_name) &&
-                   plug_same_text(a->discovery_name, b->discovery_name) &&
-                   plug_same_text(a->framework_name, b->framework_name) &&
-                   plug_same_text(a->container_ip, b->container_ip) &&
-                   plug_same_text(a->member, b->member) &&
-                   a->is_running == b->is_running && a->has_number == b->has_number &&
-                   a->number == b->number && a->endpoint_count == b->endpoint_count &&
-                   a->listed_count == b->listed_count &&
-                   a->host_port_count == b->host_port_count;
+    bool is_same =
+        a->state == b->state && a->lacks_label == b->lacks_label &&
+        a->seems_dead == b->seems_dead && plug_same_text(a->agent_id, b->agent_id) &&
+        plug_same_text(a->agent_ip, b->agent_ip) &&
+        plug_same_text(a->service, b->service) &&
+        plug_same_text(a->task_id, b->task_id) &&
+        plug_same_text(a->task_name, b->task_name) &&
+        plug_same_text(a->discovery_name, b->discovery_name) &&
+        plug_same_text(a->framework_name, b->framework_name) &&
+        plug_same_text(a->container_ip, b->container_ip) &&
+        plug_same_text(a->member, b->member) && a->is_running == b->is_running &&
+        a->has_number == b->has_number && a->number == b->number &&
+        a->endpoint_count == b->endpoint_count && a->listed_count == b->listed_count &&
+        a->host_port_count == b->host_port_count;
     for (size_t k = 0; is_same && k < a->endpoint_count; k++) {
         const struct svc_endpoint *x = &a->endpoints[k], *y = &b->endpoints[k];
         is_same = plug_same_text(x->service, y->service) &&

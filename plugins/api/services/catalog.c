@@ -135,8 +135,9 @@ static void publish_tasks_of(struct svl_catalog *c, const struct svl_framework *
 void svl_catalog_agent(struct svl_catalog *c, const char *id)
 {
     struct svl_agent *a = svl_agent_make(c, id);
-    bool was_listed = a->is_listed;
-    if (svl_agent_read(c, a) || a->is_listed != was_listed) {
+    bool was_listed = a->is_listed, seemed_dead = a->seems_dead;
+    if (svl_agent_read(c, a) || a->is_listed != was_listed ||
+        a->seems_dead != seemed_dead) {
         mu_list_each (struct svl_task, t, &a->tasks, on_agent) {
             svl_instance_publish(c, t);
         }

@@ -236,6 +236,14 @@ void svl_feed_await(struct svl_feed *f, const char *agent_id, bool is_awaited)
     record(f, 'a', agent_id, false);
 }
 
+void svl_feed_await_dead(struct svl_feed *f, const char *agent_id)
+{
+    const struct svc_line line = {
+        .type = SVC_LINE_AWAITED, .id = agent_id, .seems_dead = true};
+    svc_encode_line(&f->line, &line);
+    record(f, 'a', agent_id, false);
+}
+
 void svl_feed_announce(struct svl_feed *f, const struct svc_line *line)
 {
     svc_encode_line(&f->line, line);

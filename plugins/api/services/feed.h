@@ -70,6 +70,8 @@ bool svl_feed_destroy_some(struct svl_feed *f);
 extern const struct svc_table_events svl_feed_table_events;
 /* The agent has not returned to this leader yet, or the wait for it is over. */
 void svl_feed_await(struct svl_feed *f, const char *agent_id, bool is_awaited);
+/* The host of this awaited agent seems dead. */
+void svl_feed_await_dead(struct svl_feed *f, const char *agent_id);
 /* Send a line to the hosts that get changes at the moment. */
 void svl_feed_announce(struct svl_feed *f, const struct svc_line *line);
 /* The table may replace what the hosts have. Until then they get only pings. */

@@ -346,6 +346,8 @@ static void put_entry(struct svl_catalog *c, struct svl_task *t)
     i->number = t->number;
     i->is_running = t->has_run && t->agent->is_listed && t->fitness != MU_DOOMED &&
                     place != SVL_ASTRAY;
+    /* Instances with volumes and tasks of other frameworks get no stand-ins. */
+    i->seems_dead = t->agent->seems_dead && t->app != NULL && !t->has_number;
     add_listing(i, t);
     if (place == SVL_ASTRAY) {
         free(mu_steal(&i->container_ip));

@@ -230,6 +230,9 @@ static void on_agent_changed(void *arg, const struct svl_agent *a)
     if (mu_map_get(&l->strangers, a->id) == NULL && mu_map_get(&l->told, a->id) == NULL) {
         set_awaited(l, a->id, a->is_awaited);
     }
+    if (a->is_awaited && a->seems_dead) {
+        svl_feed_await_dead(l->feed, a->id);
+    }
     if (a->routes_traffic) {
         note_hosts(l);
     }

@@ -603,12 +603,30 @@ static void resolv_conf_gives_up_to_three_other_servers(void **state)
     }
 }
 
+#define IDLE_ON(n, more)                                                                 \
+    "{'type':'instance','id':'" #n "','state':'up','service':'/idle','agent':'x',"       \
+    "'agent_ip':'10.0.0." #n "'" more "}"
+
+static void a_dead_host_is_listed_only_for_want_of_others(void **state)
+{
+    struct zone *z = *state;
+    apply(z, IDLE_ON(4, ",'seems_dead':true"));
+    expect(z, "tasks.idle.muster", "A", "10.0.0.4");
+    apply(z, IDLE_ON(6, ""));
+    expect(z, "tasks.idle.muster", "A", "10.0.0.6");
+    apply(z, "{'type':'service','id':'/idle','name':'new.muster'}");
+    expect(z, "tasks.new.muster", "A", "10.0.0.6");
+    apply(z, IDLE_ON(4, ""));
+    expect(z, "tasks.new.muster", "A", "10.0.0.4 10.0.0.6");
+}
+
 int main(void)
 {
 #define WITH_ZONE(test) cmocka_unit_test_setup_teardown(test, load, unload)
     const struct CMUnitTest tests[] = {
         WITH_ZONE(each_name_has_its_records),
         WITH_ZONE(records_follow_the_table),
+        WITH_ZONE(a_dead_host_is_listed_only_for_want_of_others),
         WITH_ZONE(the_loser_of_a_label_keeps_only_its_dotted_name),
         WITH_ZONE(a_name_below_tasks_has_one_owner),
         WITH_ZONE(the_answer_depends_on_the_asker),

@@ -314,7 +314,7 @@ static int rows_of_agents(const char *key, mu_row_cb cb, void *arg)
         (void)snprintf(name, sizeof(name), "host%d", n);
         (void)snprintf(ip, sizeof(ip), n > 0 ? "10.0.0.%d" : "0.0.0.%d", n);
         bool is_back = w.agents[n] >= AGENT_PLAIN;
-        bool is_dead = w.agents[n] == AGENT_DEAD;
+        bool is_dead = w.agents[n] == AGENT_DEAD || (!is_back && w.are_awaited_dead);
         if (w.agents[n] != AGENT_ABSENT && (key == NULL || strcmp(key, id) == 0)) {
             cb(arg,
                &(struct mu_agent_row){.id = id,

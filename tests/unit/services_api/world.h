@@ -44,6 +44,7 @@ struct world {
     void (*between_steps)(void);     /* runs once, where a long answer could pause */
     struct mu_stream hosts[WORLD_HOSTS];
     enum world_agent agents[WORLD_AGENTS];
+    bool are_awaited_dead;   /* the hosts of awaited agents seem dead */
     bool has_releases;       /* all apps, until world_end_release() */
     bool is_loading;         /* the app scheduler */
     bool is_unsubscribed;    /* the app scheduler */

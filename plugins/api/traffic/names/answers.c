@@ -241,9 +241,17 @@ static bool push_target(struct answer *a, const char *target)
 
 static void push_set(struct answer *a, struct zone_set *set, enum zone_type type)
 {
+    /* The alarm about a host may be false, so a name keeps its last records. */
+    bool has_living = false;
+    for (size_t k = 0; k < set->count && !has_living; k++) {
+        has_living = !zone_seems_dead(set->v[k]);
+    }
     for (size_t k = 0; k < set->count; k++) {
-        if (!push_record(a, LDNS_SECTION_ANSWER,
-                         to_record(a, NULL, type, zone_draw(a->zone, set, k)))) {
+        const struct zone_record *r = zone_draw(a->zone, set, k);
+        if (has_living && zone_seems_dead(r)) {
+            continue;
+        }
+        if (!push_record(a, LDNS_SECTION_ANSWER, to_record(a, NULL, type, r))) {
             ldns_pkt_set_tc(a->pkt, true);
             return;
         }
@@ -251,6 +259,9 @@ static void push_set(struct answer *a, struct zone_set *set, enum zone_type type
     struct mu_map seen = {0};
     for (size_t k = 0; type == ZONE_SRV && k < set->count; k++) {
         const char *target = set->v[k]->value;
+        if (has_living && zone_seems_dead(set->v[k])) {
+            continue;
+        }
         if (mu_map_put(&seen, target, set) == NULL && !push_target(a, target)) {
             break;
         }

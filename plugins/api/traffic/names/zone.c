@@ -102,6 +102,42 @@ static void drop_record(void *arg, const char *name, const char *value, uint16_t
     }
 }
 
+static struct zone_record *
+find_record(const struct zone *z, const char *name, const char *value, uint16_t port)
+{
+    char key[KEY_ROOM];
+    format_key(key, name, value, port);
+    struct zone_record *r = mu_map_get(&z->records, key);
+    MU_ASSERT(r != NULL);
+    return r;
+}
+
+static void add_dead_record(void *arg, const char *name, const char *value, uint16_t port)
+{
+    add_record(arg, name, value, port);
+    find_record(arg, name, value, port)->dead_users++;
+}
+
+static void
+drop_dead_record(void *arg, const char *name, const char *value, uint16_t port)
+{
+    find_record(arg, name, value, port)->dead_users--;
+    drop_record(arg, name, value, port);
+}
+
+static struct records_sink sink_for(struct records_sink to, const struct svc_instance *i)
+{
+    if (i->seems_dead) {
+        to.put = to.put == add_record ? add_dead_record : drop_dead_record;
+    }
+    return to;
+}
+
+bool zone_seems_dead(const struct zone_record *r)
+{
+    return r->dead_users == r->users;
+}
+
 const struct zone_record *zone_draw(struct zone *z, struct zone_set *set, size_t place)
 {
     swap_records(set, place, place + mu_prng_below(&z->prng, set->count - place));
@@ -113,11 +149,12 @@ put_instance(struct zone *z, const struct records_sink *to, const struct svc_ins
 {
     const struct svc_service *s =
         i->service != NULL ? mu_map_get(&z->copy.table.services, i->service) : NULL;
+    const struct records_sink own = sink_for(*to, i);
     if (s != NULL && s->name != NULL) {
-        records_of_member(to, i, s);
+        records_of_member(&own, i, s);
     }
     if (i->state == SVC_UP) {
-        records_of_task(to, i);
+        records_of_task(&own, i);
     }
 }
 
@@ -175,7 +212,9 @@ static void put_service(struct zone *z,
     const struct mu_map *ids = mu_map_get(&z->members, s->id);
     if (with_members && ids != NULL) {
         mu_map_foreach (e, ids) {
-            records_of_member(to, mu_map_get(&z->copy.table.instances, e->key), s);
+            const struct svc_instance *i = mu_map_get(&z->copy.table.instances, e->key);
+            const struct records_sink own = sink_for(*to, i);
+            records_of_member(&own, i, s);
         }
     }
 }

@@ -13,8 +13,9 @@ enum zone_type { ZONE_A, ZONE_AAAA, ZONE_SRV, ZONE_TYPES };
 struct zone_record {
     const char *value; /* an address, or the target of an SRV record */
     uint16_t port;
-    uint32_t users; /* several instances may have the same record */
-    uint32_t place; /* in its set */
+    uint32_t users;      /* several instances may have the same record */
+    uint32_t dead_users; /* those of them that seem dead */
+    uint32_t place;      /* in its set */
 };
 struct zone_set {
     struct zone_record **v;
@@ -47,6 +48,8 @@ void zone_init(struct zone *z, const char *address, uint64_t seed);
 void zone_release(struct zone *z);
 /* `name` is in lower case, without the last dot. NULL: it does not exist. */
 struct zone_name *zone_get(const struct zone *z, const char *name);
+/* Are all instances with this record on hosts that seem dead? */
+bool zone_seems_dead(const struct zone_record *r);
 /* Move a random record from the places `place` and up to `place`, and return it. Calls
  * with 0, 1, 2, ... give a shuffled set. */
 const struct zone_record *zone_draw(struct zone *z, struct zone_set *set, size_t place);
