@@ -283,6 +283,19 @@ static int ask(struct sec_delivery *d,
     return leader.status;
 }
 
+static void define_versions(void)
+{
+    leader.old = mu_app_create();
+    mu_pairs_add(&leader.old->secret_versions, "shop/db", "1");
+    leader.run = mu_app_create();
+    mu_pairs_add(&leader.run->secret_versions, "shop/db", "removed");
+    leader.present = mu_app_create();
+    mu_pairs_add(&leader.present->secret_versions, "shop/db", "2");
+    mu_pairs_add(&leader.present->secret_versions, "shop/./db", "2");
+    mu_pairs_add(&leader.present->secrets, "registry", "/shop/./db");
+    mu_pairs_add(&leader.present->pull_secrets, "", "registry");
+}
+
 static void an_agent_gets_only_the_values_of_its_own_tasks(void **state)
 {
     static const char db[] = "\"shop/db\":\"1\"", pull[] = "\"shop/./db\":\"2\"";
@@ -328,15 +341,7 @@ static void an_agent_gets_only_the_values_of_its_own_tasks(void **state)
     struct sec_key key;
     (void)state;
     assert_int_equal(read_key_from(KEY, &key), 0);
-    leader.old = mu_app_create();
-    mu_pairs_add(&leader.old->secret_versions, "shop/db", "1");
-    leader.run = mu_app_create();
-    mu_pairs_add(&leader.run->secret_versions, "shop/db", "removed");
-    leader.present = mu_app_create();
-    mu_pairs_add(&leader.present->secret_versions, "shop/db", "2");
-    mu_pairs_add(&leader.present->secret_versions, "shop/./db", "2");
-    mu_pairs_add(&leader.present->secrets, "registry", "/shop/./db");
-    mu_pairs_add(&leader.present->pull_secrets, "", "registry");
+    define_versions();
     for (size_t i = 0; i < PLUG_COUNT_OF(cases); i++) {
         assert_int_equal(
             ask(&d, cases[i].agent, cases[i].ticket, cases[i].task, cases[i].versions),
