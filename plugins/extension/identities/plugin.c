@@ -159,6 +159,9 @@ static char *
 issue(void *instance, const char *token_id, const char *name, bool is_no_gateway)
 {
     struct identities *s = instance;
+    if (s->dir == NULL) {
+        return NULL; /* agents do not sign in here, so the plugin has not started */
+    }
     struct idn_id id = idn_id_derive("token", token_id);
     if (is_no_gateway) {
         memset(id.s, PLUG_ID_NO_GATEWAY[0], strlen(PLUG_ID_NO_GATEWAY));
