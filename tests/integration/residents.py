@@ -135,8 +135,9 @@ class Story:
             check(not self.volumes.wiped & set(used), "no instance has a wiped volume", used)
             before = dict(self.volumes.seen)
             wait(lambda: self.volumes.look() or all(self.volumes.seen.get(v, 0) > before.get(v, 0) for v in used), "each instance keeps appending to its file")
-        shown = self.muster("app", "show", "db")
-        check(all(f"used by db.{t['id'][-6:]}" in shown for t in self.c.tasks("db")), "app show names the task that uses each volume", shown)
+        # The tasks of an agent that has just restarted are unknown until it is back.
+        wait(lambda: (shown := self.muster("app", "show", "db")) and all(f"used by db.{t['id'][-6:]}" in shown for t in self.c.tasks("db")),
+             "app show names the task that uses each volume")
         self.ends()
 
     def ends(self):
