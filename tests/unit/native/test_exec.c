@@ -78,9 +78,8 @@ static int open_kit(void **state)
     return 0;
 }
 
-static int close_kit(void **state)
+static void destroy_and_close(struct kit *k)
 {
-    struct kit *k = *state;
     assert_int_equal(kit_destroy(k, "c1"), 0);
     kit_assert_nothing_left(k, "c1");
     /* The plugin waits for its own children, so no zombie may be left. */
@@ -92,6 +91,11 @@ static int close_kit(void **state)
     siginfo_t info;
     assert_int_equal(waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT), -1);
     assert_int_equal(errno, ECHILD);
+}
+
+static int close_kit(void **state)
+{
+    destroy_and_close(*state);
     return 0;
 }
 
@@ -197,9 +201,7 @@ static void program_is_in_the_containers_v2_cgroup(void **state)
     kit_launch(k, "c1", IDLE);
     kit_wait_output(k, "c1", "up");
     assert_same_groups(k);
-    assert_int_equal(kit_destroy(k, "c1"), 0);
-    kit_assert_nothing_left(k, "c1");
-    kit_close(k);
+    destroy_and_close(k);
 }
 
 /* Send a signal to every helper of c1's programs. Returns their number. Other tests may
@@ -300,9 +302,7 @@ static void death_of_the_agent_ends_the_program_and_not_the_container(void **sta
     }
     kit_recover(k, c1, 1, true);
     assert_true(kit_find_recovered(k, "c1")->is_running);
-    assert_int_equal(kit_destroy(k, "c1"), 0);
-    kit_assert_nothing_left(k, "c1");
-    kit_close(k);
+    destroy_and_close(k);
     test_remove_tree(dir);
 }
 
