@@ -182,7 +182,7 @@ const tests: Tests<Cluster> = [
 
   ["the search finds an app, and the URL keeps the search text after a reload", async ({ cluster, page }) => {
     await page.goto(`${cluster.url}/ui/`);
-    await page.getByRole("link", { name: "clock" }).waitFor();
+    await page.getByRole("link", { name: "clock", exact: true }).waitFor();
     await page.keyboard.press("/");
     await page.keyboard.type("clo date");
     await page.getByRole("link", { name: "broken" }).waitFor({ state: "detached" });
@@ -376,7 +376,7 @@ const tests: Tests<Cluster> = [
         await cluster.ask("PUT", "/v2/apps/news", { cmd: "true", instances: 0, labels: { at: String(Date.now()) } });
         return hasNews;
       });
-      await page.getByRole("link", { name: "clock" }).click();
+      await page.getByRole("link", { name: "clock", exact: true }).click();
       assert.equal(page.url(), `${url}/ui/apps/shop/clock`);
       await page.reload();
       await page.getByRole("log").getByText("good morning").waitFor();
@@ -404,7 +404,7 @@ const tests: Tests<Cluster> = [
     await page.getByText("Looking for volumes").waitFor({ state: "detached" });
     await page.keyboard.press("Enter");
     await page.getByRole("heading", { name: "Apps" }).waitFor();
-    await page.getByRole("link", { name: "clock" }).waitFor({ state: "detached" });
+    await page.getByRole("link", { name: "clock", exact: true }).waitFor({ state: "detached" });
   }],
 ];
 
@@ -477,7 +477,7 @@ async function testFailover(): Promise<number> {
     await page.goto(`${masters.standbyUrl}/ui/`);
     await signIn(page, "admin", PASSWORD);
     await page.getByText("master-1 leads").waitFor();
-    await page.getByRole("link", { name: "clock" }).click();
+    await page.getByRole("link", { name: "clock", exact: true }).click();
     await useTerminal(page);
     console.log("ok    a terminal works through a standby");
     await page.getByRole("link", { name: "Cluster" }).click();
@@ -493,7 +493,7 @@ async function testFailover(): Promise<number> {
     await card("master-1", /^away for/).waitFor();
     await page.getByText(/[Mm]aster master-1:\d+ has been away for/).waitFor();
     await page.getByRole("link", { name: "Apps", exact: true }).click();
-    await page.getByRole("link", { name: "clock" }).click();
+    await page.getByRole("link", { name: "clock", exact: true }).click();
     await page.getByRole("log").getByText("good morning").waitFor();
     console.log("ok    the page shows all masters, and uses the new leader without a new sign-in");
     await orphan.locator(".masters .card", { hasText: "master-1" }).getByText("does not answer").waitFor();
