@@ -230,7 +230,9 @@ def jobs_keep_their_runs_and_a_retry_borrows_the_volume_again(stored):
         h.copy("agent")
         h.master()
         wait(lambda: is_up(api) and request(api, "GET", "/muster/jobs")[0] == 200, "the jobs are loaded")
-        wrong = list(differences(json.loads((h.stored / "jobs.json").read_text()), jobs(api)))
+        wait(lambda: agents(MASTER_PORTS[0][0]), "the master has read its agents")
+        # The agent is not back yet, so a task that is stored as running is shown as unknown.
+        wrong = list(differences(json.loads((h.stored / "jobs.json").read_text().replace("TASK_RUNNING", "TASK_UNKNOWN")), jobs(api)))
         check(not wrong, "the master reports all data of jobs.json unchanged", *wrong[:20])
         h.agent()
         task = wait(lambda: jobs(api)["kept.dump"]["runs"][0]["tasks"][1:], "the agent reports the end of the first attempt")[0]["id"]
