@@ -789,6 +789,26 @@ static const json_t *folders_of(const struct applying *a)
     return json_object_get(a->sources.stack.storage, "folders");
 }
 
+/* Scripts run `diff` to learn whether the cluster matches the files. A default that an
+ * upgrade has brought is shown, but it is no such difference. */
+static bool differs_from_files(const struct applying *a)
+{
+    bool differs = is_changed(a->job_diff) || json_array_size(a->secrets) > 0 ||
+                   json_array_size(json_object_get(a->diff, "groups")) > 0;
+    bool has_defaults = false;
+    size_t i;
+    json_t *app;
+    json_array_foreach (json_object_get(a->diff, "apps"), i, app) {
+        if (json_is_true(json_object_get(app, "onlyDefaults")) &&
+            !json_is_true(json_object_get(app, "runsJobs"))) {
+            has_defaults = true;
+        } else if (!cli_is(app, "action", "none") && !cli_is(app, "action", "unlisted")) {
+            differs = true;
+        }
+    }
+    return has_defaults ? differs : has_changes(a);
+}
+
 int cli_diff(struct cli_session *s)
 {
     struct applying a = {.s = s, .is_diff = true};
@@ -807,7 +827,7 @@ int cli_diff(struct cli_session *s)
         (void)json_object_del(a.diff, "knowsJobs");
         (void)json_object_set(a.diff, "secrets", a.secrets);
         (void)json_object_set_new(a.diff, "changed",
-                                  json_boolean(has_changes(&a) || files_differ));
+                                  json_boolean(differs_from_files(&a) || files_differ));
         cli_print_json(s, json_incref(a.diff));
     } else if (status == CLI_DONE) {
         print_changes(&a, false);
@@ -825,8 +845,9 @@ int cli_diff(struct cli_session *s)
         (void)cli_gateways_check(s, a.sources.stack.group);
     }
     status = status != CLI_DONE ? status : files_status;
-    status =
-        status == CLI_DONE && (has_changes(&a) || files_differ) ? CLI_DIFFERENT : status;
+    status = status == CLI_DONE && (differs_from_files(&a) || files_differ)
+                 ? CLI_DIFFERENT
+                 : status;
     end_applying(&a);
     return status;
 }

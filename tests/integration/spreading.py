@@ -71,8 +71,11 @@ def an_existing_app_gets_the_defaults_and_keeps_its_tasks(c, r):
     app = {"id": "old", **IDLE, "instances": 1, "release": {"canary": 1, "promote": "manual"}}
     check(put("", app) == set(), "a plain Marathon app has no such default")
     tasks = task_ids(c, "old")
+    for written in {QUICK: True}, {"instances": 2}:
+        r.write("d.json", json.dumps({**app, **written}))
+        r.run("diff -f d.json", 7)
     r.write("d.json", json.dumps(app))
-    r.run("diff -f d.json", 7, "within seconds", "Restarts no instance.")
+    r.run("diff -f d.json", 0, "within seconds", "Restarts no instance.")
     apply(r, app, "instances of /old are replaced within seconds", ONCE)
     apply(r, app, "Nothing to change.")
     echo = {key: value for key, value in c.app("old").items() if key != "version"}

@@ -150,9 +150,11 @@ static void find_served(void *arg, const void *row)
 {
     struct report *r = arg;
     const struct mu_app_row *a = row;
+    const struct mu_app *next =
+        r->item->gains_only_defaults ? r->item->stored : r->item->settled;
     r->has_served =
         r->has_served || (a->release == MU_RELEASE_SUCCEEDED && a->app->instances > 0 &&
-                          mu_app_same_config(a->app, r->item->settled));
+                          mu_app_same_config(a->app, next));
 }
 
 /* A forecast of the scheduler's releases/before.c: the jobs run before a new
@@ -185,6 +187,9 @@ static void write_item(struct report *r)
     mu_jw_kv_string(&r->w, "kind", is_pod ? "pod" : "app");
     mu_jw_kv_string(&r->w, "action", actions[item->fate]);
     mu_jw_kv_int(&r->w, "instances", app->instances);
+    if (item->gains_only_defaults) {
+        mu_jw_kv_bool(&r->w, "onlyDefaults", true);
+    }
     if (app->disk_count > 0) {
         mu_jw_kv_bool(&r->w, "hasVolumes", true);
     }

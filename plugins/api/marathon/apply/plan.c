@@ -42,6 +42,9 @@ static int find_given(struct mrt_plan *p, const struct plug_viewer *v)
         }
         mrt_defaults_add(p->batch.apps[i].defaults, has_defaults, item->stored,
                          p->batch.apps[i].app);
+        item->gains_defaults = item->stored != NULL &&
+                               mrt_defaults_are_new(p->batch.apps[i].defaults,
+                                                    item->stored, p->batch.apps[i].app);
         /* Mesos makes no early attempts. Its second one would come an interval later. */
         if (has_own_master) {
             mrt_delays_choose(&p->batch.apps[i], item->stored);
@@ -255,6 +258,12 @@ void mrt_item_confirm(struct mrt_item *item)
 {
     if (item->fate == MRT_UPDATED && looks_the_same(item->stored, item->settled)) {
         item->fate = MRT_STAYS;
+    }
+    if (item->fate == MRT_UPDATED && item->gains_defaults && item->replaced.len == 0) {
+        struct mu_app *copy = mu_app_clone(item->settled);
+        mrt_defaults_ignore(copy, item->stored);
+        item->gains_only_defaults = looks_the_same(item->stored, copy);
+        mu_app_unref(copy);
     }
 }
 

@@ -30,6 +30,9 @@ struct mrt_item {
     struct mu_buf details;  /* a JSON object with some members of the answer, or empty */
     char *misfit;           /* NULL: none */
     uint32_t misfit_kind;   /* enum mu_misfit */
+    /* The defaults of `apply` are new to the stored app. mrt_item_confirm() finds out
+     * whether nothing else changes. */
+    bool gains_defaults, gains_only_defaults;
 };
 
 enum { MRT_TOKEN_TEXT = 40, MRT_DETAILS_MAX = 64 * 1024 * 1024 };

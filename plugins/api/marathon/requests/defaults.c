@@ -45,6 +45,17 @@ void mrt_defaults_add(struct mrt_defaults wanted,
     }
 }
 
+bool mrt_defaults_are_new(struct mrt_defaults wanted,
+                          const struct mu_app *stored,
+                          const struct mu_app *app)
+{
+    bool failover_differs = app->quick_failover != stored->quick_failover;
+    bool spread_differs = app->keeps_spread != stored->keeps_spread;
+    bool is_written = (failover_differs && !wanted.quick_failover) ||
+                      (spread_differs && !wanted.keeps_spread);
+    return (failover_differs || spread_differs) && !is_written;
+}
+
 void mrt_defaults_ignore(struct mu_app *copy, const struct mu_app *stored)
 {
     copy->quick_failover = stored->quick_failover;

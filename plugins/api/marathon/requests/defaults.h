@@ -16,6 +16,11 @@ void mrt_defaults_add(struct mrt_defaults wanted,
                       const struct mu_app *stored,
                       struct mu_app *app);
 
+/* Does `app` differ from `stored` in these members, and only through its defaults? */
+bool mrt_defaults_are_new(struct mrt_defaults wanted,
+                          const struct mu_app *stored,
+                          const struct mu_app *app);
+
 /* A stored definition is exempt from some rules. Call this before you compare a copy of a
  * definition with it, so that the same file stays exempt with or without the defaults. */
 void mrt_defaults_ignore(struct mu_app *copy, const struct mu_app *stored);
