@@ -125,7 +125,7 @@ foreach name, ends : {'to_daemon': [get_option('prefix') / get_option('bindir'),
 endforeach
 inc_public = include_directories('core/include')
 inc_lib = include_directories('lib')
-inc_core = [include_directories('core', 'modes'), inc_lib]
+inc_core = [include_directories('core', 'cli/modes'), inc_lib]
 
 # If the web page is not built, the default of --api does not contain "ui".
 esbuild = find_program('esbuild', required: get_option('ui'))
@@ -180,7 +180,7 @@ if needs_parts_of['extension_certificates']
         link_with: mu_system, dependencies: [loaded_deps, dep_json_routes, dep_ssl, dep_ldns], install: true, install_dir: libexecdir)
     helper_programs += {'certificate': muster_certificate}
 endif
-subdir('modes')
+subdir('cli/modes')
 subdir('core')
 
 # `muster init` and the joins write flags of these plugins.

@@ -14,7 +14,7 @@
 #include "cli/connection/host_config.h"
 #include "cli/exit_status.h"
 #include "cli/help.h"
-#include "common/texts.h"
+#include "kit/texts.h"
 #include "system/programs.h"
 
 #define HELP_MAX ((size_t)1024 * 1024)

@@ -6,7 +6,7 @@
 #include <muster/buf.h>
 
 #include "base/alloc.h"
-#include "common/older/words.h"
+#include "peers/older/words.h"
 
 const char *cli_text(const json_t *object, const char *name)
 {

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "common/texts.h"
+#include "kit/texts.h"
 
 const char *cli_needed_plugin(const char *command)
 {

@@ -29,8 +29,17 @@ mu_store = static_library('mu_store', store_sources, kwargs: lib_kwargs, link_wi
 mu_checks = static_library('mu_checks', checks_sources, kwargs: lib_kwargs, link_with: mu_base)
 mu_probe = static_library('mu_probe', probe_sources, kwargs: lib_kwargs, link_with: mu_system, dependencies: [loaded_deps, dep_uv])
 
-subdir('common')
-subdir('common/rollback')
+# What the plugins of this tree share beside the kit. It is one archive, from which a plugin links only the files that it calls.
+common_sources = []
+foreach folder : ['kit', 'apps', 'containers', 'peers', 'rights', 'services/traffic', 'views']
+    subdir(folder)
+endforeach
+plug_common = static_library('plug_common', common_sources, kwargs: lib_kwargs, link_with: plug_kit)
+dep_common = declare_dependency(link_with: [plug_common, plug_older_words], dependencies: dep_kit)
+dep_images = declare_dependency(link_with: plug_images, dependencies: [dep_common, dep_jansson])
+dep_json_routes = declare_dependency(link_with: plug_json_routes, dependencies: [dep_common, dep_jansson, dep_http_wire])
+dep_program_run = declare_dependency(link_with: plug_program_run, dependencies: [dep_common, dep_uv])
+
 subdir('mesos')
 subdir('launch')
 subdir('records')

@@ -3,11 +3,11 @@
 
 #include <string.h>
 
+#include "apps/app_of_task.h"
 #include "base/alloc.h"
 #include "cli/fields.h"
 #include "cli/session.h"
-#include "common/app_of_task.h"
-#include "common/older/words.h"
+#include "peers/older/words.h"
 
 enum { DIFF_NAMES_MAX = 8, DIFF_LINE_MAX = 16 * 1024 };
 

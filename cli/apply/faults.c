@@ -8,7 +8,7 @@
 #include "cli/documents/document.h"
 #include "cli/fields.h"
 #include "cli/session.h"
-#include "common/older/words.h"
+#include "peers/older/words.h"
 
 /* If *path begins with "/KEY(N)", skip that and return N. Otherwise return SIZE_MAX. */
 static size_t skip_index(const char **path, const char *key)

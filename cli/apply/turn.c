@@ -4,13 +4,13 @@
 #include <errno.h>
 #include <string.h>
 
+#include "apps/applying/turns.h"
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
-#include "common/applying/turns.h"
 #include "system/clock.h"
 
 enum {

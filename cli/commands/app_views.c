@@ -8,6 +8,7 @@
 
 #include <jansson.h>
 
+#include "apps/app_of_task.h"
 #include "base/alloc.h"
 #include "cli/commands/logs.h"
 #include "cli/commands/progress.h"
@@ -21,8 +22,7 @@
 #include "cli/output/amounts.h"
 #include "cli/output/definition_text.h"
 #include "cli/session.h"
-#include "common/app_of_task.h"
-#include "common/texts.h"
+#include "kit/texts.h"
 #include "system/clock.h"
 
 #define MEGABYTE (1024.0 * 1024.0)

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "apps/app_of_task.h"
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "cli/commands/app_views.h"
@@ -21,7 +22,6 @@
 #include "cli/jobs/views.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
-#include "common/app_of_task.h"
 #include "system/clock.h"
 
 /* ---- muster status ---- */

@@ -14,7 +14,7 @@
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
-#include "common/texts.h"
+#include "kit/texts.h"
 
 struct facts {
     struct cli_session *s;

@@ -1,6 +1,7 @@
 /* See log_search.h. */
 #include "cli/commands/log_search.h"
 
+#include "apps/app_of_task.h"
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
@@ -8,7 +9,6 @@
 #include "cli/fields.h"
 #include "cli/output/plain_text.h"
 #include "cli/session.h"
-#include "common/app_of_task.h"
 
 static bool is_set_in(const json_t *object, const char *name)
 {

@@ -16,6 +16,7 @@
 
 #include <muster/time.h>
 
+#include "apps/app_of_task.h"
 #include "base/alloc.h"
 #include "cli/commands/log_search.h"
 #include "cli/connection/addresses.h"
@@ -28,8 +29,7 @@
 #include "cli/fields.h"
 #include "cli/output/plain_text.h"
 #include "cli/session.h"
-#include "common/app_of_task.h"
-#include "common/refusal.h"
+#include "peers/refusal.h"
 #include "system/clock.h"
 
 enum {

@@ -3,13 +3,13 @@
 
 #include <string.h>
 
+#include "apps/app_of_task.h"
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
-#include "common/app_of_task.h"
 
 static bool is_task(const json_t *orphan)
 {

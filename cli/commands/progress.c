@@ -8,6 +8,7 @@
 
 #include <muster/time.h>
 
+#include "apps/app_of_task.h"
 #include "base/check.h"
 #include "cli/commands/logs.h"
 #include "cli/commands/services.h"
@@ -20,7 +21,6 @@
 #include "cli/output/status_line.h"
 #include "cli/session.h"
 #include "cli/volumes/replaced.h"
-#include "common/app_of_task.h"
 #include "system/clock.h"
 
 enum {

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "apps/app_of_task.h"
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
 #include "cli/connection/api.h"
@@ -12,7 +13,6 @@
 #include "cli/fields.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
-#include "common/app_of_task.h"
 
 struct rebalancing {
     struct cli_session *s;

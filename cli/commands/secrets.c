@@ -9,6 +9,7 @@
 
 #include <muster/text.h>
 
+#include "apps/secret_names.h"
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
 #include "cli/connection/api.h"
@@ -17,7 +18,6 @@
 #include "cli/output/amounts.h"
 #include "cli/session.h"
 #include "cli/user_files.h"
-#include "common/secret_names.h"
 #include "system/clock.h"
 
 enum {

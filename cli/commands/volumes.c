@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "apps/app_of_task.h"
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
@@ -14,7 +15,6 @@
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
 #include "cli/volumes/operations.h"
-#include "common/app_of_task.h"
 
 /* ---- list ---- */
 

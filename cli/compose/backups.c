@@ -3,11 +3,11 @@
 
 #include <string.h>
 
+#include "apps/backups/pins.h"
 #include "base/alloc.h"
 #include "cli/compose/holders.h"
 #include "cli/compose/stores.h"
 #include "cli/fields.h"
-#include "common/backups/pins.h"
 
 static json_t *persistent_of(const json_t *app, const char *name)
 {

@@ -10,7 +10,7 @@
 #include "cli/fields.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
-#include "common/refusal.h"
+#include "peers/refusal.h"
 #include "system/clock.h"
 
 /* A search asks the first hosts for their copy, and then lets one host pull. If that

@@ -4,11 +4,11 @@
 #include <math.h>
 #include <string.h>
 
+#include "apps/early_commands.h"
 #include "base/alloc.h"
 #include "cli/compose/ports.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
-#include "common/early_commands.h"
 
 /* The image's HEALTHCHECK, or NULL. The bridge form ignores it, also for built images. */
 static const json_t *image_check(const struct cmp_apps *all, const struct cmp_app *a)

@@ -4,10 +4,10 @@
 #include <math.h>
 #include <string.h>
 
+#include "apps/local_volume.h"
 #include "base/parse.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
-#include "common/local_volume.h"
 
 static const struct cmp_node *restart_rule_of(const struct cmp_app *a)
 {

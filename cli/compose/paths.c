@@ -7,10 +7,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "apps/applying/folders.h"
 #include "base/alloc.h"
 #include "cli/compose/stores.h"
 #include "cli/fields.h"
-#include "common/applying/folders.h"
 
 /* The limits of `files`, with room for configs, secrets and Base64. */
 enum { COPIES_MAX = 224, COPIED_BYTES_MAX = 320 * 1024, PATHS_MAX = 1000 };

@@ -3,13 +3,13 @@
 
 #include <string.h>
 
+#include "apps/backups/pins.h"
 #include "base/alloc.h"
 #include "cli/compose/holders.h"
 #include "cli/compose/paths.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
-#include "common/backups/pins.h"
 
 /* ---- the entries of a service ---- */
 

@@ -13,8 +13,8 @@
 #include "cli/connection/addresses.h"
 #include "cli/connection/interrupt.h"
 #include "cli/connection/profile.h"
-#include "common/older/words.h"
-#include "common/refusal.h"
+#include "peers/older/words.h"
+#include "peers/refusal.h"
 #include "system/clock.h"
 #include "system/curl_library.h"
 

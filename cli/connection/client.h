@@ -33,7 +33,7 @@ MU_NODISCARD int cli_client_create(const char *urls,
                                    struct mu_error *err);
 void cli_client_destroy(struct cli_client *c);
 
-/* The code of a refusal (common/refusal.h). "": the answer has none. */
+/* The code of a refusal (peers/refusal.h). "": the answer has none. */
 struct cli_refusal {
     char s[32];
 };

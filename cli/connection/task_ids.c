@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "apps/app_of_task.h"
 #include "base/alloc.h"
 #include "base/nearest.h"
 #include "cli/connection/addresses.h"
@@ -11,7 +12,6 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
-#include "common/app_of_task.h"
 
 /* An app can have thousands of tasks, and the error message must stay readable. */
 enum { UUID_LEN = 36, NAME_DIGITS = 6, SHOWN_MAX = 5 };

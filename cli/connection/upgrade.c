@@ -18,7 +18,7 @@
 #include "base/check.h"
 #include "cli/connection/client.h"
 #include "cli/fields.h"
-#include "common/http_wire.h"
+#include "kit/http_wire.h"
 #include "system/clock.h"
 #include "system/tcp_peer.h"
 

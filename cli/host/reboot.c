@@ -16,7 +16,7 @@
 #include "cli/fields.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
-#include "common/refusal.h"
+#include "peers/refusal.h"
 #include "system/clock.h"
 
 enum {

@@ -15,7 +15,7 @@
 #include "cli/fields.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
-#include "common/images/built.h"
+#include "containers/images/built.h"
 #include "system/clock.h"
 
 enum { BUILDER_LINES = 20, BUILDER_LINE_SIZE = 320, BUILDER_POLL_MS = 500 };

@@ -13,7 +13,7 @@ struct cli_build {
     const json_t *order;
     const char *platform;
     const char *tag;   /* the image gets this name */
-    const char *marks; /* the repository of common/images/built.h */
+    const char *marks; /* the repository of containers/images/built.h */
     /* A list that gets the short ids of the stages, also after a failure. Only Docker's
      * classic builder leaves stages as images. */
     json_t *stages;

@@ -18,8 +18,8 @@
 #include "cli/images/upload.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
-#include "common/images/built.h"
-#include "common/images/pushed.h"
+#include "containers/images/built.h"
+#include "containers/images/pushed.h"
 
 int cli_images_list(struct cli_session *s, json_t **out)
 {

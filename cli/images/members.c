@@ -8,7 +8,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
-#include "common/images/local.h"
+#include "containers/images/local.h"
 
 struct member_search {
     struct cli_session *s;

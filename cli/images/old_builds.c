@@ -6,7 +6,7 @@
 #include "base/alloc.h"
 #include "cli/fields.h"
 #include "cli/images/builder.h"
-#include "common/images/built.h"
+#include "containers/images/built.h"
 
 #define TIDYING "Removing old builds"
 

@@ -1,7 +1,7 @@
 /* Keeps the builder's engine from filling up. Each build and its stages get the marks of
- * common/images/built.h, and the earlier builds of the same app lose theirs. The engine
- * removes an image with its last name, so an image stays that somebody else has named or
- * uses. A failure here stops no release, and the next build tries again. */
+ * containers/images/built.h, and the earlier builds of the same app lose theirs. The
+ * engine removes an image with its last name, so an image stays that somebody else has
+ * named or uses. A failure here stops no release, and the next build tries again. */
 #ifndef MU_CLI_IMAGES_OLD_BUILDS_H
 #define MU_CLI_IMAGES_OLD_BUILDS_H
 

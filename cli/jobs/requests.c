@@ -10,8 +10,8 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
-#include "common/older/words.h"
-#include "common/refusal.h"
+#include "peers/older/words.h"
+#include "peers/refusal.h"
 
 char *cli_job_path(const char *job, const char *run, const char *rest)
 {

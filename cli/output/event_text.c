@@ -3,10 +3,10 @@
 
 #include <string.h>
 
+#include "apps/app_of_task.h"
 #include "base/alloc.h"
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
-#include "common/app_of_task.h"
 
 /* Append ": TEXT", if there is one. */
 static void put_reason(const char *text, struct mu_buf *out)

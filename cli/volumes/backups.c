@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "apps/backups/pins.h"
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
@@ -10,7 +11,6 @@
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
-#include "common/backups/pins.h"
 #include "system/clock.h"
 
 int cli_backups_ask(struct cli_session *s,

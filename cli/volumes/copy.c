@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "apps/local_volume.h"
 #include "base/alloc.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
@@ -12,7 +13,6 @@
 #include "cli/output/amounts.h"
 #include "cli/session.h"
 #include "cli/volumes/ends.h"
-#include "common/local_volume.h"
 
 struct volume_copy {
     struct cli_session *s;

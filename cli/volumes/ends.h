@@ -1,15 +1,15 @@
 /* One end of a copy: a local folder, or a volume in the cluster. Both take the orders of
- * common/os/volume_files.h. Each function that returns an int returns an exit status.
+ * containers/volume_files.h. Each function that returns an int returns an exit status.
  * After a failure, an end does nothing more and keeps returning that status. */
 #ifndef MU_CLI_VOLUMES_ENDS_H
 #define MU_CLI_VOLUMES_ENDS_H
 
 #include <jansson.h>
 
+#include "apps/applying/folders.h"
 #include "base/arena.h"
 #include "base/vec.h"
-#include "common/applying/folders.h"
-#include "common/os/volume_files.h"
+#include "containers/volume_files.h"
 
 /* The record of the files that `apply` has sent (folders.h). */
 #define CLI_SENT PLUG_SENT

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "apps/backups/pins.h"
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
 #include "cli/connection/addresses.h"
@@ -14,7 +15,6 @@
 #include "cli/output/status_line.h"
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
-#include "common/backups/pins.h"
 
 /* ---- following ---- */
 

@@ -1,13 +1,13 @@
 /* See replaced.h. */
 #include "cli/volumes/replaced.h"
 
+#include "apps/applying/folders.h"
 #include "base/alloc.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
 #include "cli/volumes/ends.h"
-#include "common/applying/folders.h"
 
 static int send_folder_step(struct cli_session *s,
                             const char *step,

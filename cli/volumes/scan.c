@@ -10,11 +10,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "apps/local_volume.h"
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
-#include "common/local_volume.h"
 
 static bool is_path_in(const char *path, const char *folder)
 {

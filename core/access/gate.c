@@ -32,10 +32,10 @@
 #include "base/base64.h"
 #include "base/check.h"
 #include "base/vec.h"
-#include "common/rights/identities.h"
 #include "credentials/credentials.h"
 #include "credentials/digest.h"
 #include "http/http_share.h"
+#include "rights/identities.h"
 
 /* This goes before the `sub` of a JSON web token that looks like a principal of another
  * source. The rules of --acls apply to the name without it. */

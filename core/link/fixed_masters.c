@@ -9,7 +9,7 @@
 #include "base/alloc.h"
 #include "base/host_calls.h"
 #include "base/parse.h"
-#include "common/texts.h"
+#include "kit/texts.h"
 #include "link/link_client.h"
 #include "link/link_http.h"
 

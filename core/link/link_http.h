@@ -9,7 +9,7 @@
 
 #include <muster/host.h>
 
-#include "common/http_wire.h"
+#include "kit/http_wire.h"
 
 /* Only `done` is required. `head` and `data` may call link_http_close(). The other two
  * end the call, and may also send the next request or destroy the object. */
@@ -34,7 +34,7 @@ struct link_http;
 struct link_http *link_http_create(const struct mu_host *host,
                                    const struct link_http_events *events,
                                    void *arg);
-/* Send a request that was written with common/http_wire.h, and take over its buffer.
+/* Send a request that was written with kit/http_wire.h, and take over its buffer.
  * timeout_ms may be 0. A reused connection can break before the answer arrives, and the
  * request is then sent again; at_most_once prevents that. Errors: MU_E_INVALID (the
  * buffer has failed), and those of stream_connect(). No event follows an error. */

@@ -14,12 +14,12 @@
 #include "access/sessions.h"
 #include "base/alloc.h"
 #include "base/vec.h"
-#include "common/rights/identities.h"
 #include "credentials/credentials.h"
 #include "credentials/digest.h"
 #include "flags/options.h"
 #include "host/host.h"
 #include "join/secure_dir.h"
+#include "rights/identities.h"
 #include "system/file.h"
 
 #define FILE_MAX (4u * 1024 * 1024)

@@ -12,7 +12,6 @@
 #include "agent/driver/exec_calls.h"
 #include "base/alloc.h"
 #include "base/host_calls.h"
-#include "common/rights/principal_view.h"
 #include "election/driver/roster.h"
 #include "flags/flags.h"
 #include "host/host.h"
@@ -25,6 +24,7 @@
 #include "process/roles.h"
 #include "process/version.h"
 #include "remote/remote_master.h"
+#include "rights/principal_view.h"
 #include "store/registry_store.h"
 #include "store/warden.h"
 

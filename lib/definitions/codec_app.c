@@ -9,8 +9,7 @@
 
 #include <muster/json_writer.h>
 
-#include "common/app_executor.h"
-#include "common/json_members.h"
+#include "apps/app_executor.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_checks.h"
 #include "definitions/codec_constraints.h"
@@ -32,6 +31,7 @@
 #include "definitions/own/codec_lending.h"
 #include "definitions/volumes/codec_disks.h"
 #include "definitions/volumes/codec_external.h"
+#include "kit/json_members.h"
 
 /* ---- reading ---- */
 

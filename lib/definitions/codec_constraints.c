@@ -6,10 +6,10 @@
 
 #include <muster/json_writer.h>
 
-#include "common/json_members.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 #include "definitions/json/words.h"
+#include "kit/json_members.h"
 
 static bool is_whole_number(const char *s)
 {

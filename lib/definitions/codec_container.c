@@ -7,8 +7,6 @@
 
 #include <muster/json_writer.h>
 
-#include "common/alloc.h"
-#include "common/json_members.h"
 #include "definitions/codec_env.h"
 #include "definitions/codec_linux.h"
 #include "definitions/codec_ports.h"
@@ -17,6 +15,8 @@
 #include "definitions/network_forms.h"
 #include "definitions/volumes/codec_disks.h"
 #include "definitions/volumes/codec_external.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 
 /* ---- reading ---- */
 

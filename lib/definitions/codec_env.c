@@ -11,9 +11,9 @@
 
 #include <muster/json_writer.h>
 
-#include "common/json_members.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
+#include "kit/json_members.h"
 
 /* Marathon's form for a secret in `env` is {"NAME": {"secret": "key in secrets"}}. */
 static bool is_reference(const json_t *v)

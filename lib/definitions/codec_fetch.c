@@ -6,10 +6,10 @@
 
 #include <muster/json_writer.h>
 
-#include "common/json_members.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 #include "definitions/json/words.h"
+#include "kit/json_members.h"
 
 /* Return true if the URI ends like an archive. `uris` cannot say whether to unpack a
  * file, so Marathon unpacks the files with these endings. */

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_app.h"
 #include "definitions/codec_body.h"
@@ -16,6 +15,7 @@
 #include "definitions/json/codec_unknown.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
+#include "kit/alloc.h"
 
 /* What a group counts towards the request's limit of bytes, in addition to its id. */
 enum { GROUP_BYTES = 400 };

@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "base/parse.h"
-#include "common/alloc.h"
-#include "common/json_members.h"
-#include "common/linux_info.h"
+#include "containers/linux_info.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 
 /* The names of all capabilities together have about 500 characters. */
 enum { LIST_MAX = 2048 };

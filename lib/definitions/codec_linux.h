@@ -1,7 +1,7 @@
 /* `linuxInfo` of an app's container, of a pod, and of a pod's container: capabilities,
  * the seccomp profile and the IPC namespace. `seccomp` and `ipcInfo` have Marathon's
  * form. The other members are named after the fields of Mesos' LinuxInfo. The settings
- * are kept in the app's parameters (common/linux_info.h). */
+ * are kept in the app's parameters (containers/linux_info.h). */
 #ifndef MRT_CODEC_LINUX_H
 #define MRT_CODEC_LINUX_H
 

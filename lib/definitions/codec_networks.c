@@ -7,11 +7,11 @@
 
 #include <muster/json_writer.h>
 
-#include "common/app_network.h"
-#include "common/json_members.h"
+#include "apps/app_network.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 #include "definitions/network_forms.h"
+#include "kit/json_members.h"
 
 enum { NETWORKS_MAX = 32 };
 

@@ -5,7 +5,6 @@
 
 #include <muster/json_writer.h>
 
-#include "common/json_members.h"
 #include "definitions/codec_app.h"
 #include "definitions/codec_env.h"
 #include "definitions/codec_kept.h"
@@ -22,6 +21,7 @@
 #include "definitions/json/problems.h"
 #include "definitions/network_forms.h"
 #include "definitions/volumes/codec_disks.h"
+#include "kit/json_members.h"
 
 enum { CONTAINERS_MAX = 64 };
 

@@ -8,7 +8,6 @@
 
 #include <muster/json_writer.h>
 
-#include "common/json_members.h"
 #include "definitions/codec_env.h"
 #include "definitions/codec_fetch.h"
 #include "definitions/codec_kept.h"
@@ -20,6 +19,7 @@
 #include "definitions/json/members.h"
 #include "definitions/json/problems.h"
 #include "definitions/own/codec_own.h"
+#include "kit/json_members.h"
 
 /* ---- reading ---- */
 

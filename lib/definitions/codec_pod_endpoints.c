@@ -6,11 +6,11 @@
 
 #include <muster/json_writer.h>
 
-#include "common/json_members.h"
 #include "definitions/codec_checks.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/members.h"
 #include "definitions/json/problems.h"
+#include "kit/json_members.h"
 
 /* There is a limit because each endpoint is compared with all other endpoints of the
  * pod. */

@@ -5,7 +5,6 @@
 
 #include <muster/json_writer.h>
 
-#include "common/json_members.h"
 #include "definitions/codec_constraints.h"
 #include "definitions/codec_resources.h"
 #include "definitions/codec_roles.h"
@@ -14,6 +13,7 @@
 #include "definitions/json/members.h"
 #include "definitions/json/problems.h"
 #include "definitions/volumes/codec_disks.h"
+#include "kit/json_members.h"
 
 /* Return the object in the member key, and write the JSON path of that object to path. */
 static json_t *

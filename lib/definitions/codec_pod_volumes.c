@@ -6,11 +6,11 @@
 
 #include <muster/json_writer.h>
 
-#include "common/json_members.h"
 #include "definitions/codec_env.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 #include "definitions/volumes/codec_disks.h"
+#include "kit/json_members.h"
 
 /* There is a limit because each volume name is compared with all other names. */
 enum { VOLUMES_MAX = 256 };

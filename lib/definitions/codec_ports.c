@@ -10,11 +10,11 @@
 
 #include <muster/json_writer.h>
 
-#include "common/json_members.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/members.h"
 #include "definitions/json/problems.h"
 #include "definitions/network_forms.h"
+#include "kit/json_members.h"
 
 enum { PORTS_MAX = 256 };
 

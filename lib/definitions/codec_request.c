@@ -10,7 +10,6 @@
 
 #include <muster/text.h>
 
-#include "common/alloc.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_body.h"
 #include "definitions/codec_definition.h"
@@ -19,6 +18,7 @@
 #include "definitions/json/codec_value.h"
 #include "definitions/json/fault.h"
 #include "definitions/json/number_texts.h"
+#include "kit/alloc.h"
 
 /* Describe an error of jansson. This is the fallback if mrt_json_fault() finds no
  * error. */

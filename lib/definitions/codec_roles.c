@@ -6,10 +6,10 @@
 
 #include <muster/json_writer.h>
 
-#include "common/json_members.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/members.h"
 #include "definitions/json/problems.h"
+#include "kit/json_members.h"
 
 enum { DROPPED_ROLES_MAX = 512 }; /* bytes in a log line */
 

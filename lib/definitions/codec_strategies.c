@@ -6,9 +6,9 @@
 
 #include <muster/json_writer.h>
 
-#include "common/json_members.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
+#include "kit/json_members.h"
 
 static void
 decode_ppm(const struct mrt_at *at, const json_t *o, const char *key, uint32_t *out)

@@ -6,10 +6,10 @@
 
 #include <jansson.h>
 
-#include "common/app_executor.h"
-#include "common/app_network.h"
-#include "common/backups/gaps.h"
-#include "common/docker_options.h"
+#include "apps/app_executor.h"
+#include "apps/app_network.h"
+#include "apps/backups/gaps.h"
+#include "containers/docker_options.h"
 
 /* Marathon writes this delay into every health check, so it says nothing about what the
  * user wants. */

@@ -115,7 +115,7 @@ static const char *dot_before(const char *text, const char *end)
     return end > text ? end - 1 : NULL;
 }
 
-/* The task of a job's run may have the id PATH.RUN.UUID (common/app_of_task.h). Return
+/* The task of a job's run may have the id PATH.RUN.UUID (apps/app_of_task.h). Return
  * the length of the part before the uuid without ".RUN". */
 static size_t without_run(const char *task_id, size_t len)
 {

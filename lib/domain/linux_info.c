@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "common/linux_info.h"
+#include "containers/linux_info.h"
 #include "domain/message.h"
 
 enum {

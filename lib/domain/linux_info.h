@@ -1,5 +1,6 @@
-/* Decides whether an agent can enforce the settings of common/linux_info.h. The master
- * refuses a task with this answer, and the app scheduler refuses an offer. Pure. */
+/* Decides whether an agent can enforce the settings of containers/linux_info.h. The
+ * master refuses a task with this answer, and the app scheduler refuses an offer. Pure.
+ */
 #ifndef MU_DOMAIN_LINUX_INFO_H
 #define MU_DOMAIN_LINUX_INFO_H
 

@@ -287,7 +287,7 @@ enum mu_ability {
     /* Of a master: it takes an agent's abilities from each PONG. */
     MU_CAN_FOLLOW = 1u << 22,
     MU_CAN_TERMINAL = 1u << 29, /* knows `has_terminal` of a task */
-    /* Enforces all settings of common/linux_info.h, or refuses the task. */
+    /* Enforces all settings of containers/linux_info.h, or refuses the task. */
     MU_CAN_LINUX_INFO = 1u << 16,
     /* The agent is not root. Like the next bit, it is not part of MU_ABILITIES. */
     MU_LACKS_ROOT = 1u << 25,

@@ -9,11 +9,11 @@
 
 #include <muster/time.h>
 
+#include "apps/app_executor.h"
+#include "apps/app_secrets.h"
 #include "base/check.h"
 #include "base/decimal.h"
-#include "common/app_executor.h"
-#include "common/app_secrets.h"
-#include "common/images/pins.h"
+#include "containers/images/pins.h"
 #include "domain/linux_info.h"
 #include "domain/message.h"
 #include "launch/constraints.h"

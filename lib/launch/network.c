@@ -3,10 +3,10 @@
 
 #include <string.h>
 
+#include "apps/app_executor.h"
+#include "apps/app_network.h"
+#include "apps/app_ports.h"
 #include "base/alloc.h"
-#include "common/app_executor.h"
-#include "common/app_network.h"
-#include "common/app_ports.h"
 
 void launch_network_find(struct launch_network *out,
                          const struct mu_host *host,

@@ -10,8 +10,8 @@
 
 #include "base/alloc.h"
 #include "base/parse.h"
-#include "common/linux_info.h"
-#include "common/rlimits.h"
+#include "containers/linux_info.h"
+#include "containers/rlimits.h"
 #include "mesos/fields.h"
 
 #define CAPABILITY_NAMES (&mesos__v1__capability_info__capability__descriptor)

@@ -1,8 +1,9 @@
 /* Translates `linux_info` and `rlimit_info` of a ContainerInfo to the parameters of a
  * container, and back.
  *
- * A container of the type MESOS gets the keys of common/linux_info.h. A container of the
- * type DOCKER gets options of `docker run`, which agents of every version understand. */
+ * A container of the type MESOS gets the keys of containers/linux_info.h. A container of
+ * the type DOCKER gets options of `docker run`, which agents of every version understand.
+ */
 #ifndef MU_MESOS_LINUX_INFO_H
 #define MU_MESOS_LINUX_INFO_H
 

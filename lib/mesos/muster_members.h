@@ -11,7 +11,7 @@
  * - TaskInfo.muster: the checks and the external volumes of the task, and the variables
  *   with secrets, in JSON.
  * - TaskStatus.muster: the results of these checks, and the wait status, in JSON.
- * - muster_version, beside each `version` of a master or agent: common/mesos_release.h.
+ * - muster_version, beside each `version` of a master or agent: peers/mesos_release.h.
  *   Frameworks do not get it: some read JSON with a parser that refuses unknown members.
  * - DrainAgent.deadline: after this time, the master kills the tasks that are left.
  * - DrainAgent.lease: the drain is not stored, and ends by itself after this time.

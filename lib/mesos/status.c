@@ -7,12 +7,12 @@
 #include <sys/wait.h>
 
 #include "base/alloc.h"
-#include "common/older/words.h"
 #include "domain/task.h"
 #include "mesos/fields.h"
 #include "mesos/ids.h"
 #include "mesos/times.h"
 #include "mesos/wire.h"
+#include "peers/older/words.h"
 
 /* ---- names of reasons ---- */
 

@@ -7,7 +7,7 @@
 
 #include <muster/buf.h>
 
-#include "common/docker_options.h"
+#include "containers/docker_options.h"
 #include "domain/reservation.h"
 #include "mesos/cluster.pb-c.h"
 #include "mesos/container_read.h"

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/app_executor.h"
 #include "base/alloc.h"
 #include "base/map.h"
-#include "common/app_executor.h"
 #include "domain/app/app.h"
 #include "domain/texts.h"
 

@@ -5,9 +5,9 @@
 #include <jansson.h>
 
 #include "base/alloc.h"
-#include "common/json_members.h"
-#include "common/traffic/networks.h"
+#include "kit/json_members.h"
 #include "services/reach.h"
+#include "services/traffic/networks.h"
 
 static const char *const line_types[] = {
     [SVC_LINE_PING] = "ping",

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "common/texts.h"
+#include "kit/texts.h"
 
 /* The maps of ids are sets. Their values only have to differ from NULL. */
 

@@ -3,7 +3,7 @@
 #include <ctype.h>
 
 #include "base/alloc.h"
-#include "common/texts.h"
+#include "kit/texts.h"
 
 /* ---- services ---- */
 

@@ -1,5 +1,6 @@
 /* What the agent (plugins/extension/fetcher) and the program muster-fetcher
- * (plugins/containerizer/fetcher) agree on: two descriptors, and the memory they share.
+ * (plugins/extension/fetcher/program) agree on: two descriptors, and the memory they
+ * share.
  *
  * The agent writes the order (what to fetch, and as which user) before it starts the
  * fetcher, and does not change the order later. The fetcher writes the progress and the

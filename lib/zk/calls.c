@@ -1,7 +1,7 @@
 /* See calls.h. */
 #include "calls.h"
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 /* What the library writes when a transaction is answered. */
 struct zkc_results {

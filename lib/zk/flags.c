@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 /* The build defines these macros if libzookeeper_mt has the feature. */
 #ifdef HAVE_OPENSSL_H

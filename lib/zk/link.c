@@ -20,7 +20,7 @@
 
 #include <uv.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "servers.h"
 
 /* The pause before host names are looked up again, if none of them has an address. */

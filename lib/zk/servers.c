@@ -3,7 +3,7 @@
 
 #include <uv.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 /* If all servers are unreachable, they are tried several times per second. The names need
  * not be looked up each time. */

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "session_data.h"
 
 #define RETRY_MIN_MS 1000u

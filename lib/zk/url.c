@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 #define SCHEME "zk://"
 #define DEFAULT_PORT "2181"

@@ -1,5 +1,4 @@
 subdir('docker')
 subdir('external')
-subdir('fetcher')
 subdir('mesos')
 subdir('skeleton')

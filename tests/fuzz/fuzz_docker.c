@@ -14,7 +14,7 @@
 #include "../../plugins/containerizer/docker/settings/params.h"
 #include "base/alloc.h"
 #include "base/check.h"
-#include "common/images/codec_credentials.h"
+#include "containers/images/codec_credentials.h"
 
 struct bytes {
     char *text;

@@ -2,7 +2,7 @@
  * answer goes over a Unix socket. This makes the target slower than the others.
  *
  * The first byte chooses the method, whether the client streams or collects the answer,
- * and where the answer is cut in two. The reader of common/http_wire.h gets the same two
+ * and where the answer is cut in two. The reader of kit/http_wire.h gets the same two
  * pieces. */
 #include <assert.h>
 #include <errno.h>
@@ -16,8 +16,8 @@
 
 #include <uv.h>
 
-#include "common/http_wire.h"
 #include "http/http_client.h"
+#include "kit/http_wire.h"
 
 struct world {
     uv_loop_t loop;

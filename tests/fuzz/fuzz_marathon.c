@@ -13,7 +13,6 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "common/traffic/labels.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_group.h"
 #include "definitions/json/fault.h"
@@ -21,6 +20,7 @@
 #include "requests/arguments.h"
 #include "rows/app_row.h"
 #include "rows/pod_row.h"
+#include "services/traffic/labels.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

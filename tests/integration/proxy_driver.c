@@ -14,12 +14,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/traffic/gateway_keys.h"
 #include "haproxy/haproxy.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 #include "lib/test_host.h"
 #include "services/copy.h"
+#include "services/traffic/gateway_keys.h"
 
 struct driver {
     struct test_host *th;

@@ -122,7 +122,7 @@ def every_member_of_the_schema_is_classified():
     found = {member for kind, node in kinds.items() for member in schema_members(node, kind)} - set(kinds)
     lines = [line.split() for line in (members.HARMLESS + members.TRIED_WITH_THEIR_OBJECT).splitlines()]
     listed = {row[0] for row in members.TRIED} | {f"{words[0][:-1]}.{name}" for words in lines for name in words[1:]}
-    check(found == listed, "roles_members.py has exactly the schema's members. If a new one could reach a host, refuse it in lib/common/rights/harmless.c", found ^ listed)
+    check(found == listed, "roles_members.py has exactly the schema's members. If a new one could reach a host, refuse it in lib/rights/harmless.c", found ^ listed)
     print(f"     {len(found)} members")
 
 

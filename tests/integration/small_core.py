@@ -22,7 +22,7 @@ BUILD = pathlib.Path(cluster.MUSTER).resolve().parent
 FEW = ["api_mesos", "containerizer_mesos", "election_in_memory", "framework_skeleton", "registry_in_memory"]
 MINIMAL = set("""election_zk election_in_memory registry_zk registry_replicated_log registry_in_memory containerizer_docker containerizer_mesos framework_apps
     api_marathon api_mesos api_mesos_v0 api_mesos_v1 api_muster api_ui extension_fetcher extension_file_access extension_usage""".split())
-# Lines of C in core/, modes/ and the files of lib/ that the daemon links. This is the count of version 0.2.0. Do not raise it: a new feature is a plugin.
+# Lines of C in core/, cli/modes/ and the files of lib/ that the daemon links. This is the count of version 0.2.0. Do not raise it: a new feature is a plugin.
 MAX_DAEMON_LINES = 99212
 # A build without tests compiles these folders in groups (lib/meson.build), so the daemon that users get links all their files.
 LINKED_WHOLE = ("base", "codec", "domain")
@@ -76,7 +76,7 @@ def count_daemon(root, build):
     """The lines of each folder."""
     linked = linked_files(root, build)
     lines = collections.Counter()
-    for path in {*(root / "core").rglob("*.[ch]"), *(root / "modes").rglob("*.[ch]"), *linked, *(source.with_suffix(".h") for source in linked)}:
+    for path in {*(root / "core").rglob("*.[ch]"), *(root / "cli/modes").rglob("*.[ch]"), *linked, *(source.with_suffix(".h") for source in linked)}:
         top, folder = path.relative_to(root).parts[:2]
         if path.exists():
             lines[top if top == "core" else f"{top}/{folder}"] += path.read_bytes().count(b"\n")
@@ -98,10 +98,10 @@ def the_core_and_the_libraries_compile_only_their_own_files():
         top = pathlib.Path(target["defined_in"]).relative_to(ROOT).parts[0]
         sources = [pathlib.Path(path) for part in target["target_sources"] for path in part.get("sources", []) if not path.endswith("/sanitizer_hooks.c")]
         folders = {path.relative_to(ROOT).parts[0] for path in sources if not path.is_relative_to(BUILD) and path.is_relative_to(ROOT)}
-        if top in ("core", "modes", "lib", "cli", "plugins"):
+        if top in ("core", "lib", "cli", "plugins"):
             seen |= folders
             check(folders <= {top}, f"{target['name']} of {top}/ has sources of other folders", folders)
-    check(seen == {"core", "modes", "lib", "cli", "plugins"}, "each folder has targets", seen)
+    check(seen == {"core", "lib", "cli", "plugins"}, "each folder has targets", seen)
 
 
 def each_plugin_exports_one_symbol_and_only_few_are_locked():

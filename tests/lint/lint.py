@@ -21,26 +21,27 @@ import shutil
 import subprocess
 import sys
 
-# These parts of lib/base hold none of the core's types. Each user of lib/common may include them, and links its own copy (mu_plain).
+# These parts of lib/base hold none of the core's types. Each user of lib/kit may include them, and links its own copy (mu_plain).
 PLAIN_HEADERS = {"lib/base/alloc.h", "lib/base/base64.h", "lib/base/parse.h", "lib/base/utf8.h"}
 SERVICES_HEADERS = {"lib/base/hash.h", "lib/base/list.h", "lib/base/map.h"}  # lib/services brings a copy of these, too
-# These headers of lib/common only hold names: the parameters of a container or an executor, a mark of results, the release of Mesos, a directory, the secrets and ports of an app,
+# These headers only hold names: the parameters of a container or an executor, a mark of results, the release of Mesos, a directory, the secrets and ports of an app,
 # and a view. older/words.h, rights/harmless.h and rollback/protection.h are pure. Each user of lib/domain may include them.
-PARAMETER_HEADERS = {"lib/common/app_executor.h", "lib/common/check_left_out.h", "lib/common/docker_options.h", "lib/common/linux_info.h", "lib/common/mesos_release.h", "lib/common/nest.h",
-                     "lib/common/app_borrows.h", "lib/common/app_network.h", "lib/common/app_of_task.h", "lib/common/app_ports.h", "lib/common/app_secrets.h", "lib/common/job_view.h",
-                     "lib/common/home_keys.h", "lib/common/local_volume.h", "lib/common/may_finish.h", "lib/common/moves.h", "lib/common/rlimits.h", "lib/common/traffic/evidence.h",
-                     "lib/common/traffic/site.h", "lib/common/active_runs.h", "lib/common/rights/harmless.h", "lib/common/rollback/protection.h", "lib/common/app_failover.h",
-                     "lib/common/backups/pins.h", "lib/common/problem_keys.h", "lib/common/rights/identities.h",
-                     "lib/common/secret_names.h", "lib/common/older/words.h", "lib/common/task_key.h", "lib/common/images/pins.h", "lib/common/rights/principal_view.h"}
+PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "lib/containers/docker_options.h", "lib/containers/linux_info.h", "lib/peers/mesos_release.h", "lib/containers/nest.h",
+                     "lib/apps/app_borrows.h", "lib/apps/app_network.h", "lib/apps/app_of_task.h", "lib/apps/app_ports.h", "lib/apps/app_secrets.h", "lib/apps/job_view.h",
+                     "lib/apps/home_keys.h", "lib/apps/local_volume.h", "lib/containers/may_finish.h", "lib/apps/moves.h", "lib/containers/rlimits.h", "lib/services/traffic/evidence.h",
+                     "lib/services/traffic/site.h", "lib/apps/active_runs.h", "lib/rights/harmless.h", "lib/apps/rollback/protection.h", "lib/apps/app_failover.h",
+                     "lib/apps/backups/pins.h", "lib/views/problem_keys.h", "lib/rights/identities.h",
+                     "lib/apps/secret_names.h", "lib/peers/older/words.h", "lib/apps/task_key.h", "lib/containers/images/pins.h", "lib/rights/principal_view.h"}
 C_HEADERS = {"stdbool.h", "stddef.h", "stdint.h"}
 # Headers of third-party libraries; every other <...> without muster/ is the C library's.
 LIBRARIES = {"uv.h", "ltdl.h", "jansson.h", "zlib.h", "llhttp.h", "zookeeper/zookeeper.h",
              "cmocka.h", "seccomp.h", "sqlite3.h", "yaml.h"}
 LIBRARY_PREFIXES = ("curl/", "zookeeper/", "openssl/", "wslay/", "protobuf-c/", "ldns/")
 
-# For each folder: what it may include besides itself, <muster/...> and the C library. A word is a folder of core/, modes/ or lib/ with its
+# For each folder: what it may include besides itself, <muster/...> and the C library. A word is a folder of core/, cli/modes/ or lib/ with its
 # subfolders, or a library's header. "locked" stands for <muster/locked/...>. The longest folder that matches a file counts.
 PURE = "base domain"
+COMMON = "kit apps containers peers rights services/traffic views"  # what the word "common" stands for
 ARROWS = {
     "core/include/muster": "",
     "core/include/muster/locked": f"locked {PURE}",
@@ -62,15 +63,21 @@ ARROWS = {
     "lib/cron": "base",
     "lib/jobs": PURE,
 
-    "lib/common": "llhttp.h uv.h",
+    "lib/kit": "llhttp.h uv.h jansson.h",  # outside plugins get it, so it knows none of the others
+    "lib/peers": "kit",
+    "lib/containers": "kit apps",
+    "lib/apps": "kit containers services/traffic",
+    "lib/services/traffic": "kit apps containers",
+    "lib/rights": "kit apps containers services/traffic views",
+    "lib/views": "kit peers rights",
     "lib/definitions": "common",
     "lib/definitions/own": "common definitions cron",
     "lib/definitions/jobs": f"{PURE} common definitions cron jobs",
-    "lib/services": "base common jansson.h",
-    "lib/zk": "common uv.h zookeeper/",
+    "lib/services": "base kit apps jansson.h",
+    "lib/zk": "kit uv.h zookeeper/",
 
     "core/election/machine": "base",
-    "core/election": f"{PURE} common http",
+    "core/election": f"{PURE} kit peers http",
 
     "core/master/machine": f"locked {PURE}",
     "core/master/codec": f"{PURE} codec master/machine jansson.h",
@@ -82,7 +89,7 @@ ARROWS = {
 
     "core/link": f"{PURE} codec common",
     "core/http": "base system tls uv.h curl/ llhttp.h zlib.h",
-    "core/access": "base codec common/rights tls credentials http jansson.h",
+    "core/access": "base codec rights tls credentials http jansson.h",
     "core/journal": "base system uv.h",
     "core/host": "base system tls http journal uv.h",
     "core/flags": f"{PURE} codec system zk uv.h jansson.h",
@@ -90,20 +97,20 @@ ARROWS = {
     "core/process": f"locked {PURE} store system tls credentials join access http journal host flags loader election/driver master/driver "
                     "agent/driver remote log leader uv.h",
 
-    "modes/remote": f"locked {PURE} common election link flags",
-    "modes/log": "base system flags journal uv.h",
-    "modes/leader": "base system zk flags host loader uv.h",
+    "cli/modes/remote": f"locked {PURE} common election link flags",
+    "cli/modes/log": "base system flags journal uv.h",
+    "cli/modes/leader": "base system zk flags host loader uv.h",
 
     "cli": "base common system credentials join backup definitions/json curl/ jansson.h yaml.h",
 
     # Plugins on the stable ABI use only libraries that hold none of the core's types. A plugin that is not named here may include `common`.
-    "plugins/election/zk": "common zk",
-    "plugins/registry/zk": "common zk",
-    "plugins/registry/replicated_log": "common zk uv.h",
-    "plugins/containerizer/mesos": "common uv.h seccomp.h",
-    "plugins/containerizer/docker": "common uv.h",
-    "plugins/containerizer/external": "common uv.h",
-    "plugins/containerizer/fetcher": "base system curl/",  # a program, and no plugin
+    "plugins/election/zk": "kit peers zk",
+    "plugins/registry/zk": "kit zk",
+    "plugins/registry/replicated_log": "kit peers zk uv.h",
+    "plugins/containerizer/mesos": "kit apps containers services/traffic uv.h seccomp.h",
+    "plugins/containerizer/docker": "kit apps containers views uv.h",
+    "plugins/containerizer/external": "kit uv.h",
+    "plugins/extension/fetcher/program": "base system curl/",  # a program, and no plugin
     "plugins/api/marathon": "common definitions",
     "plugins/api/muster": "base common definitions",
     "plugins/api/secrets": "base common openssl/",
@@ -124,7 +131,7 @@ ARROWS = {
     "plugins/extension/history": "common definitions jansson.h sqlite3.h",
     "plugins/extension/identities": "base common credentials join system",
     "plugins/extension/images": "base common uv.h openssl/",
-    "plugins/extension/join_server": "base common/rights join jansson.h",
+    "plugins/extension/join_server": "base rights join jansson.h",
     "plugins/extension/judge": "base common",
     "plugins/extension/logs": "base common jansson.h",
     "plugins/extension/masters": "base common join zk",
@@ -168,7 +175,7 @@ CALL = re.compile(r"(?<![\w.>])(" + "|".join(sorted(BANNED, key=len, reverse=Tru
 
 # Programs read members, and people read sentences. Only these files may search a text for two words.
 MAY_MATCH_WORDS = {
-    "lib/common/older/words.c": "Muster 0.2.0 and older",
+    "lib/peers/older/words.c": "Muster 0.2.0 and older",
     # The others match the texts of other programs.
     "cli/compose/mounts.c": "the PEM header of a private key",
     "cli/documents/yaml_reader.c": "libyaml's errors",
@@ -190,7 +197,7 @@ MAY_MATCH_WORDS = {
     "plugins/containerizer/docker/exec/reason.c": "the errors of Docker and runc",
     "plugins/containerizer/docker/images/pulls.c": "Docker's progress of a pull",
     "plugins/containerizer/docker/output/logs.c": "Docker's errors",
-    "plugins/containerizer/fetcher/unpack.c": "the errors of tar, gzip and unzip",
+    "plugins/extension/fetcher/program/unpack.c": "the errors of tar, gzip and unzip",
     "plugins/containerizer/mesos/images/pull.c": "skopeo's errors",
     "plugins/framework/apps/machine/link.c": "Mesos' 'has been removed', which Muster's masters repeat",
     "plugins/framework/apps/machine/scheduler.c": "Mesos' 'marked gone', which Muster's masters repeat",
@@ -267,7 +274,7 @@ def is_let_off(lines, number, rule):
 def folder_of(path):
     """The longest folder of ARROWS that holds the file, or else the file's plugin. None for tests."""
     named = [folder for folder in ARROWS if path.startswith(folder + "/")]
-    match = re.match(r"(plugins/\w+/\w+|core/\w+|modes/\w+|lib/\w+)/", path)
+    match = re.match(r"(plugins/\w+/\w+|core/\w+|lib/\w+)/", path)
     return max(named, key=len) if named else match and match.group(1)
 
 
@@ -277,7 +284,7 @@ def resolve(root, path, name):
     name = name.replace("flags/built_plugins.h", "flags/meson.build")  # likewise
     name = name.replace("process/man_text.h", "process/muster.8.in")  # likewise
     plugin = "/".join(path.split("/")[:3])
-    for base in (posixpath.dirname(path), plugin, "core", "modes", "lib", "."):
+    for base in (posixpath.dirname(path), plugin, "core", "cli/modes", "lib", "."):
         target = posixpath.normpath(posixpath.join(base, name))
         if (root / target).is_file():
             return target
@@ -285,7 +292,7 @@ def resolve(root, path, name):
 
 
 def include_error(root, path, folder, name, is_system):
-    allowed = ARROWS.get(folder, "common" if folder.startswith("plugins/") else "").split()
+    allowed = ARROWS.get(folder, "common" if folder.startswith("plugins/") else "").replace("common", COMMON).split()
     if name.startswith("muster/"):
         if name.startswith("muster/locked/") and "locked" not in allowed:
             return f"{folder} may not use the locked interface"
@@ -296,19 +303,19 @@ def include_error(root, path, folder, name, is_system):
         is_library = name in LIBRARIES or name.startswith(LIBRARY_PREFIXES)
         if not is_library or name in allowed or any(a.endswith("/") and name.startswith(a) for a in allowed):
             return None
-        if name == "jansson.h" and folder.startswith(("plugins/", "lib/common", "lib/definitions")) and not folder.endswith("/machine"):
+        if name == "jansson.h" and folder.startswith(("plugins/", "lib/kit", "lib/containers", "lib/definitions")) and not folder.endswith("/machine"):
             return None if posixpath.basename(path).startswith("codec") else "jansson is for codec*.c"
         return f"{folder} may not use this library"
     target = resolve(root, path, name)
     if target is None:
         return "no such header"
-    if target in PLAIN_HEADERS and "common" in allowed + [folder.removeprefix("lib/")]:
+    if target in PLAIN_HEADERS and "kit" in allowed + [folder.removeprefix("lib/")]:
         return None
     if target in SERVICES_HEADERS and "services" in allowed:
         return None
     if target in PARAMETER_HEADERS and "domain" in allowed + [folder.removeprefix("lib/")]:
         return None
-    places = [folder] + [f"{top}/{word}" for word in allowed for top in ("core", "modes", "lib")]
+    places = [folder] + [f"{top}/{word}" for word in allowed for top in ("core", "cli/modes", "lib")]
     if any(target.startswith(place + "/") for place in places):
         return None
     return f"{folder} may include {', '.join(allowed) or 'its own headers'} only"

@@ -4,7 +4,7 @@
 Usage: modules.py ROOT [FOLDER...]    all folders, or only these (such as core/master/machine)
 
 - A folder has at most 25 .c files. Each subfolder is counted separately.
-- The .c files below core/NAME, modes/NAME, lib/NAME, cli and plugins/KIND/NAME form no dependency cycle.
+- The .c files below core/NAME, lib/NAME, cli and plugins/KIND/NAME form no dependency cycle.
   File A depends on file B if A names a function or variable that B defines. A call through a pointer is no
   dependency, so a lower file can report to a higher one through a callback.
 """
@@ -25,7 +25,7 @@ WORD = re.compile(r"\b[A-Za-z_]\w+\b")
 
 def unit_of(path: str) -> str | None:
     """Return the folder of the module that the file belongs to. Each module is checked for cycles separately."""
-    match = re.match(r"(core/\w+|modes/\w+|lib/\w+|cli|plugins/\w+/\w+)/", path)
+    match = re.match(r"(core/\w+|cli/modes|lib/\w+|cli|plugins/\w+/\w+)/", path)
     return match.group(1) if match else None
 
 

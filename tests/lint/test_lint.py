@@ -25,7 +25,7 @@ CASES = {
          "#ifndef A_H\n#define A_H\n#include <stdint.h>\n#endif\n"),
         ("plugins/api/x/a.c", '#include "base/vec.h"\n', "#include <muster/buf.h>\n"),
         ("plugins/api/x/a.c", '#include "base/vec.h"\n', '#include "base/utf8.h"\n'),
-        ("plugins/api/x/a.c", '#include "../y/b.h"\n', '#include "common/b.h"\n'),
+        ("plugins/api/x/a.c", '#include "../y/b.h"\n', '#include "kit/b.h"\n'),
         ("plugins/api/x/a.c", "#include <jansson.h>\n",
          "#include <uv.h> /* NOLINT(include): the test */\n"),
     ],
@@ -45,7 +45,7 @@ CASES = {
         ("cli/a.c", 'const char *const w[] = {"a", "no such"};\nstrstr(text, w[i]);\n', 'const char *const w[] = {"no", "such"};\nstrstr(text, w[i]);\n'),
         ("cli/a.c", BEGINS + 'begins(text, "no such");\n', BEGINS + 'begins("no such", word);\n'),
         ("cli/a.c", '#define HAS(t, w) strstr(t, w)\nHAS(text, "no such");\n', '#define HAS(t, w) strstr(t, w)\nHAS(text, "such");\n'),
-        ("lib/common/older/words.c", "int x;\n", 'strstr(text, "no such");\n'),
+        ("lib/peers/older/words.c", "int x;\n", 'strstr(text, "no such");\n'),
     ],
     "back-end": [
         ("core/host/a.c", 'strcmp(name, "mesos");\n', '/* such as "mesos" */\n'),
@@ -74,7 +74,7 @@ def complaints(lint, path, content):
         for name, text in (("lib/base/vec.h", "#ifndef V_H\n#define V_H\n#endif\n"),
                            ("lib/base/vec.c", '#include "base/vec.h"\n'),
                            ("lib/base/utf8.h", "#ifndef U_H\n#define U_H\n#endif\n"),
-                           ("lib/common/b.h", "#ifndef B_H\n#define B_H\n#endif\n"),
+                           ("lib/kit/b.h", "#ifndef B_H\n#define B_H\n#endif\n"),
                            ("plugins/api/y/b.h", "#ifndef B_H\n#define B_H\n#endif\n"),
                            ("core/master/driver/d.h", "#ifndef D_H\n#define D_H\n#endif\n"),
                            (path, content)):

@@ -23,7 +23,7 @@ import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-FOLDERS = tuple(ROOT / name for name in ("core", "modes", "plugins", "lib", "cli"))
+FOLDERS = tuple(ROOT / name for name in ("core", "plugins", "lib", "cli"))
 WITHOUT_ANALYSER = ["--checks=-clang-analyzer-*"]
 
 

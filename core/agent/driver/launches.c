@@ -10,10 +10,10 @@
 #include "agent/driver/mounts/paths.h"
 #include "agent/driver/mounts/plan.h"
 #include "agent/driver/secrets.h"
+#include "apps/app_borrows.h"
 #include "base/alloc.h"
 #include "base/map.h"
-#include "common/app_borrows.h"
-#include "common/images/pushed.h"
+#include "containers/images/pushed.h"
 #include "domain/resource_forms.h"
 #include "domain/task.h"
 

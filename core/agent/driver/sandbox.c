@@ -120,7 +120,7 @@ static void open_the_way(const struct sandbox_job *p, const struct plug_user *us
 }
 
 /* The tasks of a group share the volumes of their executor. So the first user keeps such
- * a volume, and the containerizer lets the others in (common/handover.h). A volume
+ * a volume, and the containerizer lets the others in (containers/handover.h). A volume
  * that was created as shared is left to the containerizer altogether. */
 static int give_volumes(const struct sandbox_job *p,
                         const struct plug_user *user,

@@ -8,7 +8,7 @@
 #include <muster/host.h>
 #include <muster/task.h>
 
-#include "common/users.h"
+#include "containers/users.h"
 
 typedef void (*sandbox_cb)(void *arg, int status, const char *text);
 

@@ -15,7 +15,7 @@
 #include "agent/machine/task_start.h"
 #include "agent/machine/timers.h"
 #include "agent/machine/updates.h"
-#include "common/app_of_task.h"
+#include "apps/app_of_task.h"
 
 #define DESTROY_RETRY_MS 10000u
 

@@ -8,11 +8,11 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/host_calls.h"
-#include "common/member.h"
 #include "election/driver/leader_watch.h"
 #include "election/driver/member.h"
 #include "election/driver/permit_client.h"
 #include "election/driver/permit_server.h"
+#include "peers/member.h"
 
 #define STAND_AGAIN_MS 500u   /* pause after a withdrawal, whose cause may persist */
 #define LOST_WAIT_MS 1000u    /* wait for `lost` after the lease expired */

@@ -20,9 +20,9 @@
 #include "base/host_calls.h"
 #include "base/list.h"
 #include "base/sm.h"
-#include "common/member.h"
 #include "election/driver/member.h"
 #include "http/http_client.h"
+#include "peers/member.h"
 
 #define PATH "/api/v1/leader-watch"
 /* The server sends a newline at this interval. A host that vanishes does not close its

@@ -1,4 +1,4 @@
-/* The address and the identity of a master. common/member.h copies such a struct. */
+/* The address and the identity of a master. peers/member.h copies such a struct. */
 #ifndef MU_ELECTION_DRIVER_MEMBER_H
 #define MU_ELECTION_DRIVER_MEMBER_H
 

@@ -10,9 +10,9 @@
 #include "base/check.h"
 #include "base/host_calls.h"
 #include "base/parse.h"
-#include "common/member.h"
 #include "election/driver/member.h"
 #include "election/machine/permits.h"
+#include "peers/member.h"
 
 /* The timeout of a request for a permit. */
 #define ANSWER_MS (2u * PERMIT_EVERY_MS)

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "common/member.h"
-#include "common/seats.h"
 #include "election/driver/member.h"
+#include "peers/member.h"
+#include "peers/seats.h"
 
 struct seat {
     struct seat *next; /* sorted by hostname, address and port */

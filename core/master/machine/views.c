@@ -5,8 +5,8 @@
  * all rows. Agents that have not come back since the failover have registered_ms 0, and
  * their row says what the master waits for. Unreachable agents have no row and are only
  * counted. */
+#include "apps/task_key.h"
 #include "base/alloc.h"
-#include "common/task_key.h"
 #include "domain/operator/rows.h"
 #include "domain/resource_forms.h"
 #include "master/machine/agents/agents.h"

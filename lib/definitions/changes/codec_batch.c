@@ -6,13 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/secret_names.h"
+#include "apps/secret_names.h"
 #include "definitions/codec_body.h"
 #include "definitions/codec_definition.h"
 #include "definitions/codec_group.h"
 #include "definitions/json/codec_unknown.h"
 #include "definitions/json/codec_value.h"
+#include "kit/alloc.h"
 
 enum { BATCH_APPS_MAX = 5000, BATCH_FAULTS_MAX = 200, BATCH_SECRETS_MAX = 256 };
 

@@ -8,9 +8,9 @@
 
 #include <muster/json_writer.h>
 
-#include "common/alloc.h"
 #include "definitions/codec_app.h"
 #include "definitions/codec_pod.h"
+#include "kit/alloc.h"
 
 #define DEFINITION_MAX ((size_t)16 * 1024 * 1024)
 

@@ -5,12 +5,12 @@
 
 #include <muster/json_writer.h>
 
-#include "common/alloc.h"
-#include "common/json_members.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/hiding.h"
 #include "definitions/changes/lines.h"
 #include "definitions/json/members.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 
 /* The steps that all line diffs of a request may take. They need some milliseconds. */
 #define LINES_BUDGET ((size_t)4 * 1000 * 1000)

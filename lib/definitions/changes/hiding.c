@@ -7,7 +7,7 @@
 
 #include <muster/buf.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 #define BLANKS " \t"
 

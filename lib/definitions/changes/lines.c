@@ -2,8 +2,8 @@
  * length of the longest common subsequence for each pair of remainders. */
 #include "definitions/changes/lines.h"
 
-#include "common/alloc.h"
 #include "definitions/changes/hiding.h"
+#include "kit/alloc.h"
 
 enum { SHOWN_LINES_MAX = 1000, SHOWN_LINE_BYTES = 1000 };
 

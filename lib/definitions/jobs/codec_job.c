@@ -4,9 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "apps/app_of_task.h"
 #include "base/alloc.h"
-#include "common/app_of_task.h"
-#include "common/json_members.h"
 #include "definitions/codec_body.h"
 #include "definitions/codec_labels.h"
 #include "definitions/jobs/codec_run.h"
@@ -14,6 +13,7 @@
 #include "definitions/jobs/codec_strict.h"
 #include "definitions/own/codec_release.h"
 #include "jobs/calls.h"
+#include "kit/json_members.h"
 
 enum {
     JOB_DESCRIPTION_MAX = 16 * 1024,

@@ -4,9 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "apps/app_secrets.h"
 #include "base/alloc.h"
-#include "common/app_secrets.h"
-#include "common/json_members.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_constraints.h"
 #include "definitions/codec_container.h"
@@ -22,6 +21,7 @@
 #include "definitions/own/codec_own.h"
 #include "definitions/own/codec_reach.h"
 #include "domain/pattern.h"
+#include "kit/json_members.h"
 
 enum {
     RUN_CPUS_MIN_MILLI = 10,

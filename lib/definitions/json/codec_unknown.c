@@ -9,8 +9,8 @@
 #include <muster/task.h>
 #include <muster/text.h>
 
-#include "common/alloc.h"
-#include "common/list.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 
 struct mrt_look_up {
     const json_t *object;

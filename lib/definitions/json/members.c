@@ -3,7 +3,7 @@
 
 #include <muster/time.h>
 
-#include "common/json_members.h"
+#include "kit/json_members.h"
 
 void mrt_strings_write(struct mu_jw *w, const char *key, const struct mu_strings *s)
 {

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/list.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 
 /* A few for each of the 5,000 apps that a request may have. */
 enum { NOTES_MAX = 20000 };

@@ -9,8 +9,8 @@
 #include <muster/json_writer.h>
 #include <muster/task.h>
 
-#include "common/alloc.h"
-#include "common/json_members.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 
 /* Further problems are dropped, because nobody reads that many. */
 #define PROBLEMS_MAX 100

@@ -3,10 +3,10 @@
 
 #include <string.h>
 
+#include "apps/app_borrows.h"
 #include "base/alloc.h"
-#include "common/app_borrows.h"
-#include "common/json_members.h"
 #include "cron/cron.h"
+#include "kit/json_members.h"
 
 enum { BACKUP_FREEZE, BACKUP_STOP, BACKUP_COMMAND };
 enum { BACKUP_TEXT_MAX = 1024, BACKUP_JSON_MAX = 64 * 1024, BACKUP_SECONDS_MAX = 86400 };

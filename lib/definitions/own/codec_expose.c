@@ -4,17 +4,17 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "apps/app_ports.h"
 #include "base/alloc.h"
-#include "common/app_ports.h"
-#include "common/json_members.h"
-#include "common/routes.h"
-#include "common/texts.h"
-#include "common/traffic/networks.h"
-#include "common/traffic/protocol.h"
-#include "common/traffic/public_ports.h"
-#include "common/traffic/site.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
+#include "kit/json_members.h"
+#include "kit/texts.h"
+#include "services/traffic/networks.h"
+#include "services/traffic/protocol.h"
+#include "services/traffic/public_ports.h"
+#include "services/traffic/routes.h"
+#include "services/traffic/site.h"
 
 /* There is a limit because each entry is compared with all others. */
 enum { EXPOSED_MAX = 256 };
@@ -150,7 +150,7 @@ copy_switch(const struct mrt_at *in, const json_t *o, const char *key, struct mu
     return is_on;
 }
 
-/* These members of the app's last entry get the form of common/traffic/site.h. */
+/* These members of the app's last entry get the form of services/traffic/site.h. */
 static void read_site(const struct mrt_at *in, const json_t *o, struct mu_app *app)
 {
     const struct mu_exposed *e = &app->exposed[app->exposed_count - 1];

@@ -5,7 +5,7 @@
 
 #include <muster/json_writer.h>
 
-#include "common/app_failover.h"
+#include "apps/app_failover.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 

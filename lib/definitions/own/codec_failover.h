@@ -1,5 +1,5 @@
 /* The members `quickFailover`, `keepSpread` and `neverTwice` of apps and pods. Each is
- * one row of the table in codec_own.c. common/app_failover.h has their rules. */
+ * one row of the table in codec_own.c. apps/app_failover.h has their rules. */
 #ifndef MRT_CODEC_FAILOVER_H
 #define MRT_CODEC_FAILOVER_H
 

@@ -6,14 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/app_executor.h"
+#include "apps/app_secrets.h"
 #include "base/alloc.h"
 #include "base/base64.h"
-#include "common/app_executor.h"
-#include "common/app_secrets.h"
-#include "common/json_members.h"
 #include "definitions/codec_env.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
+#include "kit/json_members.h"
 
 enum {
     FILES_MAX = 256, /* each path is compared with all others */

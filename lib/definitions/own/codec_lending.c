@@ -6,14 +6,14 @@
 
 #include <muster/json_writer.h>
 
+#include "apps/app_borrows.h"
+#include "apps/app_executor.h"
 #include "base/alloc.h"
-#include "common/app_borrows.h"
-#include "common/app_executor.h"
-#include "common/json_members.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_app.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
+#include "kit/json_members.h"
 
 /* The same limits as for an app's own persistent volumes. */
 enum { BORROWS_MAX = 256, VOLUME_NAME_MAX = 80 };

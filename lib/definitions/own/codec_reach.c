@@ -6,14 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/app_network.h"
-#include "common/app_ports.h"
-#include "common/json_members.h"
-#include "common/routes.h"
+#include "apps/app_network.h"
+#include "apps/app_ports.h"
 #include "definitions/app_id.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/members.h"
 #include "definitions/json/problems.h"
+#include "kit/json_members.h"
+#include "services/traffic/routes.h"
 
 /* Every host gets these lists. With the longest id, the segments still fit into the 4,096
  * bytes of a member (services/reach.h). */

@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/json_members.h"
-#include "common/traffic/evidence.h"
 #include "definitions/app_id.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
+#include "kit/json_members.h"
+#include "services/traffic/evidence.h"
 
 static const char *const release_promotions[] = {"auto", "manual", NULL};
 static const char *const release_reactions[] = {"rollback", "pause", NULL};

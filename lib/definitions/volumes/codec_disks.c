@@ -7,11 +7,11 @@
 
 #include <muster/json_writer.h>
 
-#include "common/json_members.h"
 #include "definitions/codec_strategies.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
 #include "definitions/json/words.h"
+#include "kit/json_members.h"
 
 static void
 read_constraint(const struct mrt_at *at, const json_t *e, struct mu_persistent_volume *v)

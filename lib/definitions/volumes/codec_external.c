@@ -8,11 +8,11 @@
 
 #include <muster/json_writer.h>
 
-#include "common/json_members.h"
 #include "definitions/codec_strategies.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/members.h"
 #include "definitions/json/problems.h"
+#include "kit/json_members.h"
 
 #define MILLI_PER_GIB 1024000 /* thousandths of a MiB in one GiB */
 #define SIZE_MAX_GIB 1000000000

@@ -1,7 +1,7 @@
 /* See verdict.h. */
 #include "domain/app/verdict.h"
 
-#include "common/check_left_out.h"
+#include "apps/check_left_out.h"
 
 static void add_health_check(const struct mu_check *c,
                              const struct mu_check_result *r,

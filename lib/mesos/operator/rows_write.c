@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "common/mesos_release.h"
 #include "mesos/agent.h"
 #include "mesos/fields.h"
 #include "mesos/ids.h"
@@ -16,6 +15,7 @@
 #include "mesos/task_write.h"
 #include "mesos/times.h"
 #include "mesos/wire.h"
+#include "peers/mesos_release.h"
 
 #define CREATE(name) mesos_message_create(&mesos__v1__##name##__descriptor)
 

@@ -4,8 +4,8 @@
 #include <arpa/inet.h>
 
 #include "base/alloc.h"
-#include "common/mesos_release.h"
 #include "mesos/fields.h"
+#include "peers/mesos_release.h"
 
 #define CREATE(name) mesos_message_create(&mesos__v1__##name##__descriptor)
 

@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/json_members.h"
-#include "common/refusal.h"
 #include "definitions/json/problems.h"
+#include "kit/json_members.h"
+#include "peers/refusal.h"
 
 enum { WARNING_HEADERS_MAX = 8, WARNING_BYTES = 400 };
 

@@ -2,8 +2,8 @@
 #ifndef JAP_ANSWERS_H
 #define JAP_ANSWERS_H
 
-#include "common/origins.h"
 #include "request.h"
+#include "rights/origins.h"
 
 struct mrt_problems;
 

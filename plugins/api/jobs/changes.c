@@ -9,9 +9,9 @@
 
 #include "answers.h"
 #include "base/alloc.h"
-#include "common/refusal.h"
 #include "definitions/codec_request.h"
 #include "definitions/jobs/codec_job.h"
+#include "peers/refusal.h"
 #include "rights.h"
 
 enum { REFUSAL_MAX = 2048, WARNINGS_MAX = 100 };

@@ -6,7 +6,7 @@
 
 #include "answers.h"
 #include "base/alloc.h"
-#include "common/json_members.h"
+#include "kit/json_members.h"
 
 void jap_info_ping(struct jap_request *rq)
 {

@@ -5,7 +5,7 @@
 
 #include "answers.h"
 #include "base/alloc.h"
-#include "common/pieces.h"
+#include "kit/pieces.h"
 #include "rights.h"
 
 struct job_listing {

@@ -6,9 +6,9 @@
 
 #include <muster/time.h>
 
-#include "common/json_members.h"
 #include "definitions/jobs/codec_job.h"
 #include "definitions/jobs/codec_schedule.h"
+#include "kit/json_members.h"
 #include "own_rows.h"
 #include "rights.h"
 

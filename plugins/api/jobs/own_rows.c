@@ -8,11 +8,11 @@
 #include <muster/time.h>
 
 #include "base/alloc.h"
-#include "common/absence.h"
-#include "common/json_members.h"
 #include "cron/cron.h"
 #include "definitions/jobs/codec_job.h"
+#include "kit/json_members.h"
 #include "rights.h"
+#include "views/absence.h"
 
 enum { NEXT_TIMES_MAX = 5 };
 

@@ -1,9 +1,9 @@
 /* The api plugin `jobs`: /muster/jobs and Metronome's API. See README.md. */
 #include <muster/locked/plugin.h>
 
-#include "common/alloc.h"
-#include "common/pieces.h"
 #include "cron/cron.h"
+#include "kit/alloc.h"
+#include "kit/pieces.h"
 #include "routes.h"
 #include "troubles.h"
 

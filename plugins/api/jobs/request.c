@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "answers.h"
-#include "common/alloc.h"
 #include "definitions/codec_request.h"
 #include "definitions/jobs/codec_job.h"
+#include "kit/alloc.h"
 #include "rights.h"
 
 enum { REPEAT_MS = 20 };

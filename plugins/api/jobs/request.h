@@ -7,10 +7,10 @@
 
 #include <muster/locked/api.h>
 
-#include "common/jobs.h"
-#include "common/to_leader.h"
-#include "common/viewer.h"
 #include "jobs/calls.h"
+#include "kit/jobs.h"
+#include "kit/to_leader.h"
+#include "rights/viewer.h"
 
 struct cron_zones;
 struct jap_binding;
@@ -48,7 +48,7 @@ struct jap_request {
     void (*begin)(struct jap_request *rq);
     void (*handle)(struct jap_request *rq);
     uint64_t patient_until_ms;
-    const char *refusal; /* for the answer: a code of common/refusal.h; NULL: none */
+    const char *refusal; /* for the answer: a code of peers/refusal.h; NULL: none */
 };
 
 /* Start the request again in a moment. Returns false, without an answer, if the request

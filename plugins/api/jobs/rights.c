@@ -6,12 +6,12 @@
 
 #include <string.h>
 
-#include "common/images/rights.h"
-#include "common/older/words.h"
-#include "common/rights/job_rights.h"
-#include "common/rights/walls.h"
-#include "common/texts.h"
+#include "containers/images/rights.h"
 #include "definitions/jobs/codec_job.h"
+#include "kit/texts.h"
+#include "peers/older/words.h"
+#include "rights/job_rights.h"
+#include "rights/walls.h"
 
 static bool may_change_path(const struct plug_viewer *v, const char *path)
 {

@@ -9,8 +9,8 @@
 #define JAP_RIGHTS_H
 
 #include "base/vec.h"
-#include "common/viewer.h"
 #include "jobs/calls.h"
+#include "rights/viewer.h"
 
 /* The apps with `release.before`, which all jobs of a request share. Begins zeroed. */
 struct jap_releases {

@@ -5,8 +5,8 @@
 
 #include "answers.h"
 #include "batch/batch.h"
-#include "common/alloc.h"
 #include "info.h"
+#include "kit/alloc.h"
 #include "metronome.h"
 #include "own.h"
 

@@ -1,10 +1,10 @@
 /* See troubles.h. */
 #include "troubles.h"
 
-#include "common/alloc.h"
-#include "common/problem_keys.h"
+#include "kit/alloc.h"
 #include "own_rows.h"
 #include "rights.h"
+#include "views/problem_keys.h"
 
 enum {
     TROUBLES_SHOWN = 5,

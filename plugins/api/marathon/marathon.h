@@ -11,8 +11,8 @@
 #include <muster/kind/api.h>
 #include <muster/plugin.h>
 
-#include "common/jobs.h"
-#include "common/viewer.h"
+#include "kit/jobs.h"
+#include "rights/viewer.h"
 
 struct mrt_call;
 struct plug_pieces;

@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/pieces.h"
 #include "events/callbacks.h"
 #include "events/streams.h"
+#include "kit/alloc.h"
+#include "kit/pieces.h"
 #include "marathon.h"
 #include "requests/answer.h"
 #include "requests/calls.h"

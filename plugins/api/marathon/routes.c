@@ -14,8 +14,6 @@
 #include <string.h>
 
 #include "apply/apply.h"
-#include "common/alloc.h"
-#include "common/refusal.h"
 #include "definitions/app_id.h"
 #include "endpoints/apps_read.h"
 #include "endpoints/apps_write.h"
@@ -29,6 +27,8 @@
 #include "endpoints/v1.h"
 #include "events/streams.h"
 #include "events/subscriptions.h"
+#include "kit/alloc.h"
+#include "peers/refusal.h"
 #include "requests/answer.h"
 #include "requests/calls.h"
 #include "requests/leader.h"

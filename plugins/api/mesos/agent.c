@@ -9,9 +9,9 @@
 #include <string.h>
 
 #include "answers.h"
-#include "common/alloc.h"
-#include "common/json_members.h"
 #include "frameworks.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "objects.h"
 #include "resources.h"
 #include "slaves.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/pieces.h"
+#include "kit/pieces.h"
 #include "query.h"
 
 void mso_reply_text(const struct mso *m,

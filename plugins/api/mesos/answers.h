@@ -37,7 +37,7 @@ void mso_reply_json(const struct mso *m,
                     const char *json,
                     size_t len);
 
-/* Send an answer that is written in pieces, with this content type (common/pieces.h). p
+/* Send an answer that is written in pieces, with this content type (kit/pieces.h). p
  * is destroyed when the answer ends. The type is that of struct mso_script. */
 struct plug_pieces;
 void mso_send_pieces(struct mso *m, struct plug_pieces *p, const char *type);

@@ -5,12 +5,12 @@
 #include <string.h>
 
 #include "answers.h"
-#include "common/alloc.h"
-#include "common/container_limits.h"
-#include "common/json_members.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "objects.h"
 #include "query.h"
 #include "task.h"
+#include "views/container_limits.h"
 
 /* The latest measurement of one task's resource usage. */
 struct reading {

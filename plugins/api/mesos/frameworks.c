@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "answers.h"
-#include "common/json_members.h"
+#include "kit/json_members.h"
 #include "objects.h"
 #include "resources.h"
 #include "task.h"

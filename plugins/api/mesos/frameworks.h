@@ -6,7 +6,7 @@
 
 #include <muster/json_writer.h>
 
-#include "common/allocations.h"
+#include "views/allocations.h"
 
 /* Unreachable and completed tasks have separate lists, after the list of live tasks.
  * These two lists are collected in memory, because the master keeps only a limited number

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "answers.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "objects.h"
 #include "query.h"
 

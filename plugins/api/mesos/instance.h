@@ -6,7 +6,7 @@
 #include <muster/kind/api.h>
 #include <muster/plugin.h>
 
-#include "common/viewer.h"
+#include "rights/viewer.h"
 
 struct plug_pieces;
 
@@ -25,7 +25,7 @@ struct mso_route {
 };
 
 /* Initialize `out` for the user who sent the request. The viewer hides the objects that
- * this user may not see (common/viewer.h). */
+ * this user may not see (rights/viewer.h). */
 static inline void mso_viewer_init(const struct mso_route *r,
                                    const struct mu_http_request *req,
                                    struct plug_viewer *out)

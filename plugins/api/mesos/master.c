@@ -7,14 +7,14 @@
 #include <muster/json_writer.h>
 
 #include "answers.h"
-#include "common/alloc.h"
-#include "common/json_members.h"
-#include "common/leadership.h"
-#include "common/mesos_release.h"
-#include "common/pieces.h"
 #include "frameworks.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
+#include "kit/leadership.h"
+#include "kit/pieces.h"
 #include "leader.h"
 #include "objects.h"
+#include "peers/mesos_release.h"
 #include "query.h"
 #include "resources.h"
 #include "slaves.h"
@@ -97,7 +97,7 @@ static void write_registry(const struct plug_viewer *v, struct mu_jw *w)
 }
 
 /* A master's answer that lists all agents, or all frameworks and their tasks. Such an
- * answer can have 100 MB, so it is written in pieces (common/pieces.h). The tasks may
+ * answer can have 100 MB, so it is written in pieces (kit/pieces.h). The tasks may
  * change between two pieces. Each task appears once, in the state that it has when it is
  * written. */
 

@@ -3,8 +3,9 @@
 
 #include <string.h>
 
-#include "common/json_members.h"
-#include "common/mesos_release.h"
+#include "kit/json_members.h"
+#include "peers/mesos_release.h"
+#include "views/version_member.h"
 
 void mso_write_time(struct mu_jw *w, const char *key, int64_t wall_ms)
 {

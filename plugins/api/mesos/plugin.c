@@ -4,7 +4,7 @@
 
 #include <muster/plugin.h>
 
-#include "common/pieces.h"
+#include "kit/pieces.h"
 #include "routes.h"
 
 struct instance {

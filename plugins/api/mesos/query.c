@@ -7,7 +7,7 @@
 #include <muster/time.h>
 
 #include "base/parse.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 /* Returns whether a parameter of this plugin begins at `text`. */
 static bool begins_parameter(const char *text)

@@ -2,15 +2,15 @@
  *
  * The member `role` of a resource holds the role and, after a space, the details of a
  * reservation or a volume. Resources with different details are different entries, which
- * the short form adds up. For the full form, common/resource_details.h parses the
+ * the short form adds up. For the full form, views/resource_details.h parses the
  * details. */
 #include "resources.h"
 
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/json_members.h"
-#include "common/resource_details.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
+#include "views/resource_details.h"
 
 #define TEXT_MAX ((size_t)1024 * 1024)
 

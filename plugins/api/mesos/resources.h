@@ -9,7 +9,7 @@
 #include <muster/json_writer.h>
 #include <muster/resources.h>
 
-#include "common/allocations.h"
+#include "views/allocations.h"
 
 /* Write the short form of the sum over all roles. */
 void mso_write_resources(struct mu_jw *w, const char *key, const struct mu_resources *r);

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "common/json_members.h"
+#include "kit/json_members.h"
 #include "objects.h"
 #include "resources.h"
 

@@ -5,7 +5,7 @@
  * tasks are read one framework after the other. So, to avoid duplicates in these lists,
  * it is enough to check the last framework that was recorded for the agent.
  *
- * The tasks are read in parts, so that other requests do not wait (common/pieces.h). The
+ * The tasks are read in parts, so that other requests do not wait (kit/pieces.h). The
  * answer is written after that, also in parts. */
 #include "summary.h"
 
@@ -13,11 +13,11 @@
 #include <string.h>
 
 #include "answers.h"
-#include "common/alloc.h"
-#include "common/json_members.h"
-#include "common/leadership.h"
-#include "common/pieces.h"
 #include "frameworks.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
+#include "kit/leadership.h"
+#include "kit/pieces.h"
 #include "leader.h"
 #include "objects.h"
 #include "slaves.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/json_members.h"
+#include "kit/json_members.h"
 #include "objects.h"
 #include "resources.h"
 

@@ -1,6 +1,6 @@
 /* See tasks.h.
  *
- * One pass reads the tasks in parts (common/pieces.h). A heap keeps the text of the first
+ * One pass reads the tasks in parts (kit/pieces.h). A heap keeps the text of the first
  * offset + limit tasks, and its root is the last of them. The page is then sorted and
  * sent, also in short steps. A second pass could not write the tasks, because they change
  * in between. */
@@ -11,9 +11,9 @@
 #include <strings.h>
 
 #include "answers.h"
-#include "common/alloc.h"
-#include "common/leadership.h"
-#include "common/pieces.h"
+#include "kit/alloc.h"
+#include "kit/leadership.h"
+#include "kit/pieces.h"
 #include "leader.h"
 #include "query.h"
 #include "task.h"

@@ -6,7 +6,7 @@
 #include <muster/locked/plugin.h>
 
 #include "base/alloc.h"
-#include "common/no_work.h"
+#include "kit/no_work.h"
 #include "mesos/scheduler_client_calls.h"
 #include "mesos/scheduler_client_events.h"
 #include "operator/agent/agent_api.h"

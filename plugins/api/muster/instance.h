@@ -5,10 +5,10 @@
 
 #include <muster/kind/api.h>
 
-#include "common/jobs.h"
-#include "common/pieces.h"
-#include "common/to_leader.h"
-#include "common/viewer.h"
+#include "kit/jobs.h"
+#include "kit/pieces.h"
+#include "kit/to_leader.h"
+#include "rights/viewer.h"
 
 struct mst {
     const struct mu_host *host;
@@ -39,7 +39,7 @@ struct mst {
 };
 
 /* Initialize `out` for the user who sent the request. The viewer hides the objects that
- * this user may not see (common/viewer.h). */
+ * this user may not see (rights/viewer.h). */
 static inline void mst_viewer_init(const struct mst *m,
                                    const struct mu_http_request *req,
                                    struct plug_viewer *out)

@@ -4,7 +4,7 @@
 #include <muster/http.h>
 
 #include "answers.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "sealing.h"
 
 enum {

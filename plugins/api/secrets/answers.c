@@ -4,7 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "common/json_members.h"
+#include "kit/json_members.h"
 #include "sealing.h"
 
 void sec_answer_begin(struct sec_answer *a)

@@ -7,7 +7,7 @@
 
 #include <muster/text.h>
 
-#include "common/json_members.h"
+#include "kit/json_members.h"
 
 void sec_encode(struct mu_buf *out, const struct sec_message *m)
 {

@@ -2,17 +2,17 @@
 #include "delivery.h"
 
 #include "answers.h"
+#include "apps/app_of_task.h"
+#include "apps/secret_names.h"
 #include "base/base64.h"
 #include "codec.h"
-#include "common/alloc.h"
-#include "common/app_of_task.h"
-#include "common/http_wire.h"
-#include "common/json_members.h"
-#include "common/rights/identities.h"
-#include "common/secret_names.h"
-#include "common/traffic/gateway_keys.h"
 #include "jobs.h"
+#include "kit/alloc.h"
+#include "kit/http_wire.h"
+#include "kit/json_members.h"
+#include "rights/identities.h"
 #include "ring.h"
+#include "services/traffic/gateway_keys.h"
 
 enum { CHANNEL_MS = 10 * 1000 };
 

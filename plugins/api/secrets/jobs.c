@@ -3,9 +3,9 @@
 
 #include <muster/jobs.h>
 
-#include "common/alloc.h"
-#include "common/app_secrets.h"
-#include "common/secret_names.h"
+#include "apps/app_secrets.h"
+#include "apps/secret_names.h"
+#include "kit/alloc.h"
 
 int sec_jobs_find_task(const struct mu_host *host,
                        const char *task_id,

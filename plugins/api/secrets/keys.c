@@ -1,8 +1,8 @@
 /* See keys.h. */
 #include "keys.h"
 
-#include "common/alloc.h"
-#include "common/texts.h"
+#include "kit/alloc.h"
+#include "kit/texts.h"
 #include "peers.h"
 
 struct known_master {

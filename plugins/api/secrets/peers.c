@@ -3,8 +3,8 @@
 
 #include "answers.h"
 #include "codec.h"
-#include "common/alloc.h"
-#include "common/json_members.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 
 enum { KEY_ASK_MS = 3000, KEY_GIVE_MS = 10 * 1000 };
 

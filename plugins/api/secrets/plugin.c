@@ -3,12 +3,12 @@
 
 #include "agent.h"
 #include "codec.h"
-#include "common/alloc.h"
-#include "common/sealing.h"
-#include "common/traffic/gateway_keys.h"
 #include "delivery.h"
+#include "kit/alloc.h"
+#include "kit/sealing.h"
 #include "ring.h"
 #include "rotation.h"
+#include "services/traffic/gateway_keys.h"
 
 enum { SECRETS_TICK_MS = 5000 };
 

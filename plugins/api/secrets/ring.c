@@ -5,8 +5,8 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 static bool is_key_id(const char *text)
 {

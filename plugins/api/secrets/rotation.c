@@ -3,12 +3,12 @@
 
 #include "answers.h"
 #include "base/vec.h"
-#include "common/alloc.h"
-#include "common/no_work.h"
-#include "common/seats.h"
-#include "common/texts.h"
-#include "common/viewer.h"
+#include "kit/alloc.h"
+#include "kit/no_work.h"
+#include "kit/texts.h"
 #include "peers.h"
+#include "peers/seats.h"
+#include "rights/viewer.h"
 
 /* A commit ends after this many values or bytes. */
 enum { RESEAL_VALUES = 200, RESEAL_BYTES = 256 * 1024 };

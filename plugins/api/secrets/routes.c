@@ -6,14 +6,14 @@
 #include <muster/time.h>
 
 #include "answers.h"
-#include "common/alloc.h"
-#include "common/hops.h"
-#include "common/json_members.h"
-#include "common/no_work.h"
-#include "common/rights/walls.h"
-#include "common/secret_names.h"
-#include "common/texts.h"
+#include "apps/secret_names.h"
 #include "jobs.h"
+#include "kit/alloc.h"
+#include "kit/hops.h"
+#include "kit/json_members.h"
+#include "kit/no_work.h"
+#include "kit/texts.h"
+#include "rights/walls.h"
 #include "ring.h"
 
 enum { LEADER_WAIT_MS = 10 * 1000, NAMED_JOBS_MAX = 5 };

@@ -3,9 +3,9 @@
 #ifndef SEC_ROUTES_H
 #define SEC_ROUTES_H
 
-#include "common/jobs.h"
-#include "common/to_leader.h"
 #include "keys.h"
+#include "kit/jobs.h"
+#include "kit/to_leader.h"
 
 struct sec_routes {
     const struct mu_host *host;

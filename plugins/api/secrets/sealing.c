@@ -9,8 +9,8 @@
 #include <openssl/evp.h>
 
 #include "base/base64.h"
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 enum { NONCE_BYTES = 12, TAG_BYTES = 16, KEY_FILE_MAX = 256 };
 

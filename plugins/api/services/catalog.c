@@ -5,11 +5,11 @@
 
 #include "apps.h"
 #include "base/parse.h"
-#include "common/alloc.h"
-#include "common/leadership.h"
 #include "counts.h"
 #include "instances.h"
 #include "kept.h"
+#include "kit/alloc.h"
+#include "kit/leadership.h"
 #include "nodes.h"
 #include "services/codec.h"
 #include "services/reach.h"

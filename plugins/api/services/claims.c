@@ -1,11 +1,11 @@
 /* See claims.h. */
 #include "claims.h"
 
-#include "common/alloc.h"
-#include "common/app_ports.h"
-#include "common/list.h"
-#include "common/traffic/labels.h"
+#include "apps/app_ports.h"
 #include "doors.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
+#include "services/traffic/labels.h"
 
 struct svl_claim {
     const char *text;

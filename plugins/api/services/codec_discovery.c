@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "services/codec.h"
 
 enum { VIPS_OF_PORT_MAX = 16 };

@@ -2,7 +2,7 @@
 #ifndef SVL_COUNTS_H
 #define SVL_COUNTS_H
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "services/table.h"
 
 static inline size_t svl_count_get(const struct mu_map *m, const char *key)

@@ -1,15 +1,15 @@
 /* See doors.h. */
 #include "doors.h"
 
-#include "common/alloc.h"
-#include "common/app_network.h"
-#include "common/app_ports.h"
-#include "common/files.h"
-#include "common/traffic/labels.h"
-#include "common/traffic/protocol.h"
-#include "common/traffic/public_ports.h"
-#include "common/traffic/site.h"
+#include "apps/app_network.h"
+#include "apps/app_ports.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 #include "services/codec.h"
+#include "services/traffic/labels.h"
+#include "services/traffic/protocol.h"
+#include "services/traffic/public_ports.h"
+#include "services/traffic/site.h"
 
 enum { PROBLEMS_MAX = 32 };
 

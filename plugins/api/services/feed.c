@@ -1,9 +1,9 @@
 /* See feed.h. */
 #include "feed.h"
 
-#include "common/alloc.h"
-#include "common/list.h"
-#include "common/rights/identities.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
+#include "rights/identities.h"
 #include "services/copy.h"
 
 enum {

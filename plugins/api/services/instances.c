@@ -3,13 +3,13 @@
 
 #include <muster/traffic.h>
 
-#include "common/alloc.h"
-#include "common/app_of_task.h"
-#include "common/app_ports.h"
-#include "common/traffic/names.h"
+#include "apps/app_of_task.h"
+#include "apps/app_ports.h"
 #include "counts.h"
 #include "doors.h"
+#include "kit/alloc.h"
 #include "services/codec.h"
+#include "services/traffic/names.h"
 #include "vips.h"
 
 /* ---- VIP labels ---- */

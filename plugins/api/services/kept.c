@@ -2,10 +2,10 @@
 #include "kept.h"
 
 #include "apps.h"
-#include "common/alloc.h"
-#include "common/app_of_task.h"
+#include "apps/app_of_task.h"
 #include "doors.h"
 #include "instances.h"
+#include "kit/alloc.h"
 #include "services/reach.h"
 
 /* ---- instances ---- */

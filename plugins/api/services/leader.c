@@ -3,11 +3,11 @@
 
 #include <sys/resource.h>
 
-#include "common/alloc.h"
-#include "common/leadership.h"
-#include "common/no_work.h"
 #include "instances.h"
 #include "kept.h"
+#include "kit/alloc.h"
+#include "kit/leadership.h"
+#include "kit/no_work.h"
 #include "nodes.h"
 #include "sites.h"
 #include "withdrawal.h"

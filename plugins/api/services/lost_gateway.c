@@ -3,8 +3,8 @@
 
 #include <muster/findings.h>
 
-#include "common/alloc.h"
-#include "common/problem_keys.h"
+#include "kit/alloc.h"
+#include "views/problem_keys.h"
 
 static void note_lost_router(void *arg, const void *row)
 {

@@ -1,8 +1,8 @@
 /* See nodes.h. */
 #include "nodes.h"
 
-#include "common/alloc.h"
 #include "counts.h"
+#include "kit/alloc.h"
 #include "services/codec.h"
 #include "vips.h"
 

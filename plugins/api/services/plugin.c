@@ -7,18 +7,18 @@
 #include <muster/problems.h>
 #include <muster/visitors.h>
 
-#include "common/alloc.h"
-#include "common/list.h"
-#include "common/supplies.h"
-#include "common/to_leader.h"
-#include "common/traffic/gateway_keys.h"
-#include "common/traffic/isolation.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
+#include "kit/to_leader.h"
 #include "leader.h"
 #include "private/answers.h"
 #include "private/why.h"
 #include "report.h"
+#include "services/traffic/gateway_keys.h"
+#include "services/traffic/isolation.h"
 #include "sites.h"
 #include "traefik/config.h"
+#include "views/supplies.h"
 
 enum {
     SERVICES_LEADER_WAIT_MS = 10 * 1000,

@@ -3,18 +3,18 @@
 
 #include <assert.h>
 
+#include "apps/app_of_task.h"
+#include "apps/task_key.h"
 #include "claims.h"
-#include "common/alloc.h"
-#include "common/app_of_task.h"
-#include "common/json_members.h"
-#include "common/leadership.h"
-#include "common/list.h"
-#include "common/problem_keys.h"
-#include "common/task_key.h"
-#include "common/traffic/names.h"
-#include "common/viewer.h"
 #include "doors.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
+#include "kit/leadership.h"
+#include "kit/list.h"
 #include "lost_gateway.h"
+#include "rights/viewer.h"
+#include "services/traffic/names.h"
+#include "views/problem_keys.h"
 #include "withdrawal.h"
 
 enum { INSTANCES_AT_ONCE = 64, ANSWERS_MAX = 64, ANSWER_PIECE_MAX = 256 * 1024 * 1024 };

@@ -6,7 +6,7 @@
 
 #include <muster/problems.h>
 
-#include "common/pieces.h"
+#include "kit/pieces.h"
 #include "leader.h"
 
 /* The leader must be awake. A long answer stays in *answers until it has been sent. */

@@ -1,8 +1,8 @@
 /* See requests.h. */
 #include "requests.h"
 
-#include "common/alloc.h"
-#include "common/app_of_task.h"
+#include "apps/app_of_task.h"
+#include "kit/alloc.h"
 
 struct svl_listener {
     struct svl_listener *next;

@@ -5,9 +5,9 @@
 #include <sys/random.h>
 
 #include "apps.h"
-#include "common/alloc.h"
-#include "common/texts.h"
-#include "common/traffic/console.h"
+#include "kit/alloc.h"
+#include "kit/texts.h"
+#include "services/traffic/console.h"
 
 struct site_reader {
     struct svl_catalog *c;

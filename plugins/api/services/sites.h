@@ -3,8 +3,8 @@
 #ifndef SVL_SITES_H
 #define SVL_SITES_H
 
-#include "common/traffic/https.h"
 #include "feed.h"
+#include "services/traffic/https.h"
 #include "structs.h"
 
 /* Changes nothing while the names are not known. svl_apps_settle() must follow. */

@@ -3,9 +3,9 @@
 
 #include <arpa/inet.h>
 
-#include "common/alloc.h"
 #include "counts.h"
 #include "doors.h"
+#include "kit/alloc.h"
 #include "services/codec.h"
 
 struct vip_id {

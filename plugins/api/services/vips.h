@@ -6,7 +6,7 @@
 #ifndef SVL_VIPS_H
 #define SVL_VIPS_H
 
-#include "common/traffic/labels.h"
+#include "services/traffic/labels.h"
 #include "structs.h"
 
 /* A VIP is open to everybody. So the tasks of such a member of the private network have

@@ -4,7 +4,7 @@
 
 #include "base/hash.h"
 #include "base/parse.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "services/codec.h"
 
 enum { RESTING_MAX = 4096 };

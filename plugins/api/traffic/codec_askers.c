@@ -5,9 +5,9 @@
 
 #include <muster/network.h>
 
-#include "common/alloc.h"
-#include "common/app_of_task.h"
-#include "common/json_members.h"
+#include "apps/app_of_task.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "names/protocol.h"
 
 struct task_list {

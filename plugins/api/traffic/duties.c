@@ -5,13 +5,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "apps/app_of_task.h"
 #include "claims.h"
-#include "common/alloc.h"
-#include "common/app_of_task.h"
-#include "common/files.h"
-#include "common/images/pushed.h"
-#include "common/os/task_dns.h"
-#include "common/os/tree.h"
+#include "containers/images/pushed.h"
+#include "containers/task_dns.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "kit/tree.h"
 #include "local_table.h"
 #include "names/protocol.h"
 #include "private/private.h"

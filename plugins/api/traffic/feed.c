@@ -2,8 +2,8 @@
 
 #include <errno.h>
 
-#include "common/alloc.h"
-#include "common/http_wire.h"
+#include "kit/alloc.h"
+#include "kit/http_wire.h"
 
 enum {
     /* The core has no event for the agent's link, so a timer looks at it. */

@@ -1,6 +1,6 @@
 #include "local_table.h"
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 #define LINES_MAX (SIZE_MAX / 2)
 

@@ -7,8 +7,8 @@
 
 #include "addresses.h"
 #include "codec_askers.h"
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 #include "network.h"
 #include "program.h"
 

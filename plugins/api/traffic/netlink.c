@@ -18,8 +18,8 @@
 #include <unistd.h>
 
 #include "base/map.h"
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 enum {
     OUR_PROTOCOL = 109, /* marks our route; no routing daemon has this number */

@@ -3,8 +3,8 @@
 #include <errno.h>
 
 #include "addresses.h"
-#include "common/alloc.h"
-#include "common/jobs.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
 #include "private/layout.h"
 #include "program.h"
 

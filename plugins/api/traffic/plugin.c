@@ -6,10 +6,10 @@
 #include <muster/traffic.h>
 
 #include "addresses.h"
-#include "common/alloc.h"
-#include "common/traffic/networks.h"
 #include "duties.h"
+#include "kit/alloc.h"
 #include "services/codec.h"
+#include "services/traffic/networks.h"
 #include "transit/guard.h"
 #include "transit/watch.h"
 

@@ -7,11 +7,11 @@
 #include <muster/buf.h>
 #include <muster/json_writer.h>
 
-#include "common/absence.h"
-#include "common/alloc.h"
-#include "common/json_members.h"
-#include "common/list.h"
-#include "common/viewer.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
+#include "kit/list.h"
+#include "rights/viewer.h"
+#include "views/absence.h"
 #include "websocket.h"
 
 enum {

@@ -10,8 +10,8 @@
 #include <muster/kind/api.h>
 #include <muster/plugin.h>
 
-#include "common/alloc.h"
-#include "common/to_leader.h"
+#include "kit/alloc.h"
+#include "kit/to_leader.h"
 #include "news.h"
 #include "page_files.h"
 #include "terminals.h"

@@ -8,10 +8,10 @@
 
 #include <muster/buf.h>
 
-#include "common/alloc.h"
-#include "common/http_wire.h"
-#include "common/list.h"
-#include "common/task_place.h"
+#include "kit/alloc.h"
+#include "kit/http_wire.h"
+#include "kit/list.h"
+#include "rights/task_place.h"
 #include "websocket.h"
 
 enum {

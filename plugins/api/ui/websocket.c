@@ -12,7 +12,7 @@
 #include <muster/buf.h>
 
 #include "base/base64.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 /* Limit for frames queued for a browser that does not read. The owner of a websocket
  * stops sending long before this limit. The limit is still needed, because each ping

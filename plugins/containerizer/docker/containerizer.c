@@ -4,9 +4,7 @@
 #include <signal.h>
 #include <stdlib.h>
 
-#include "common/alloc.h"
-#include "common/jobs.h"
-#include "common/moves.h"
+#include "apps/moves.h"
 #include "container/container.h"
 #include "container/driver.h"
 #include "container/orphans.h"
@@ -16,6 +14,8 @@
 #include "exec/terminal.h"
 #include "images/ahead.h"
 #include "images/image_gc.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
 #include "signals/stop.h"
 
 static void

@@ -4,9 +4,9 @@
 
 #include <muster/kind/containerizer.h>
 
-#include "common/jobs.h"
 #include "engine/engine.h"
 #include "images/pulls.h"
+#include "kit/jobs.h"
 #include "settings/spec.h"
 
 struct dkr_container; /* see container/container.h */

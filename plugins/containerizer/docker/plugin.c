@@ -14,18 +14,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/codec_dns.h"
-#include "common/codec_rlimits.h"
-#include "common/containerizer_flags.h"
-#include "common/images/credentials.h"
-#include "common/images/facts.h"
-#include "common/jobs.h"
 #include "container/container.h"
 #include "container/driver.h"
 #include "container/orphans.h"
 #include "container/owner.h"
 #include "containerizer.h"
+#include "containers/codec_dns.h"
+#include "containers/codec_rlimits.h"
+#include "containers/containerizer_flags.h"
+#include "containers/images/credentials.h"
+#include "containers/images/facts.h"
 #include "engine/engine.h"
 #include "exec/driver.h"
 #include "images/ahead.h"
@@ -33,6 +31,8 @@
 #include "images/facts.h"
 #include "images/image_gc.h"
 #include "images/pulls.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
 #include "signals/stop.h"
 #include "text.h"
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 static inline bool dkr_equal(const char *a, const char *b)
 {

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "apps/app_of_task.h"
 #include "cgroups/limits.h"
-#include "common/app_of_task.h"
 #include "rootfs/rootfs.h"
 
 /* Write the directories of a program that runs in an image: the path of the sandbox

@@ -7,8 +7,6 @@
 
 #include "cgroups/cgroups.h"
 #include "cgroups/limits.h"
-#include "common/alloc.h"
-#include "common/jobs.h"
 #include "container/container.h"
 #include "container/driver.h"
 #include "container/machine.h"
@@ -19,6 +17,8 @@
 #include "exec/exec.h"
 #include "images/ahead.h"
 #include "images/images.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
 #include "rootfs/rootfs.h"
 #include "tool.h"
 

@@ -16,9 +16,9 @@
 #include <muster/plugin.h>
 
 #include "cgroups/limits.h"
-#include "common/jobs.h"
 #include "confine/confine.h"
 #include "container/machine.h"
+#include "kit/jobs.h"
 #include "nursery_client.h"
 #include "user.h"
 

@@ -7,9 +7,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/jobs.h"
-#include "common/list.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
+#include "kit/list.h"
 
 struct nat_link {
     struct nat_link *next, *prev;

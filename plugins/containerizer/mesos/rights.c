@@ -5,18 +5,18 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/linux_info.h"
 #include "confine/capabilities.h"
+#include "containers/linux_info.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 static bool has_user(const struct mu_task_info *task)
 {
     return task->command.user != NULL && task->command.user[0] != '\0';
 }
 
-/* Applies the "wishes" of a task (common/linux_info.h). A task can ask for capabilities,
- * a seccomp profile or rlimits that differ from the agent's flags. */
+/* Applies the "wishes" of a task (containers/linux_info.h). A task can ask for
+ * capabilities, a seccomp profile or rlimits that differ from the agent's flags. */
 
 static const struct mu_container_info no_wishes;
 

@@ -15,9 +15,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
 #include "instance.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 #define NAMESPACES ((unsigned long)(CLONE_NEWPID | CLONE_NEWNS))
 #define FDS (3 + NAT_SPAWN_FDS)

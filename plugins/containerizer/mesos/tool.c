@@ -10,10 +10,10 @@
 #include <unistd.h>
 
 #include "codec.h"
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/jobs.h"
-#include "common/list.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "kit/jobs.h"
+#include "kit/list.h"
 #include "link.h"
 #include "spawn.h"
 

@@ -1,11 +1,11 @@
-/* Looks up the task's user (common/users.h). This happens on a worker thread, because the
- * lookup may wait for a server on the network. The helper, muster-container, cannot do
- * the lookup, because it is usually linked statically and then has no name service
+/* Looks up the task's user (containers/users.h). This happens on a worker thread, because
+ * the lookup may wait for a server on the network. The helper, muster-container, cannot
+ * do the lookup, because it is usually linked statically and then has no name service
  * (NSS). */
 #ifndef NAT_USER_H
 #define NAT_USER_H
 
-#include "common/users.h"
+#include "containers/users.h"
 
 /* Find the user of a task without an image. Fails if the agent cannot switch to this
  * user. Blocks. */

@@ -17,8 +17,8 @@
 
 #include <errno.h>
 
-#include "common/member.h"
-#include "common/no_work.h"
+#include "kit/no_work.h"
+#include "peers/member.h"
 
 /* Higher epochs are not times. They come from the election zk. */
 #define CLOCK_EPOCH_MAX (UINT64_C(1) << 62)

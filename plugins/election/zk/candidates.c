@@ -5,7 +5,7 @@
 
 #include "actions.h"
 #include "candidacy.h"
-#include "common/member.h"
+#include "peers/member.h"
 
 static void zke_leftovers_add(struct zke_leftovers *l, const char *name)
 {

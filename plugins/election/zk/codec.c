@@ -11,8 +11,8 @@
 
 #include <jansson.h>
 
-#include "common/member.h"
-#include "common/mesos_release.h"
+#include "peers/member.h"
+#include "peers/mesos_release.h"
 
 #define DATA_MAX (64u * 1024)
 #define ID_LEN_MAX 255

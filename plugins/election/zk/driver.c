@@ -7,11 +7,11 @@
 #include <stdio.h>
 
 #include "codec.h"
-#include "common/member.h"
 #include "ensemble.h"
 #include "epochs.h"
 #include "machine.h"
 #include "marathon_leader.h"
+#include "peers/member.h"
 
 #define INFO_MAX_BYTES (64u * 1024)
 #define PATH_SIZE 512 /* zks_url allows 255 bytes, and a name follows */

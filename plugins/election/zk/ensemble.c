@@ -3,7 +3,7 @@
 
 #include <muster/buf.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 #define SOON_MS 1000u     /* the first round, and one that found no znode to ask for */
 #define AGAIN_MS 10000u   /* a server was apart, or did not answer */

@@ -6,7 +6,7 @@
 #include "actions.h"
 #include "candidacy.h"
 #include "candidates.h"
-#include "common/member.h"
+#include "peers/member.h"
 
 static void on_ready(struct zke_machine *m, const struct zke_event *ev)
 {

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "zk/session.h"
 
 #define AGAIN_MS 5000

@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "actions.h"
-#include "common/member.h"
 #include "machine_data.h"
+#include "peers/member.h"
 
 /* The limit for unanswered reads. It is low because a step also emits other actions, and
  * all actions together must fit into ZKE_ACTIONS_MAX. */

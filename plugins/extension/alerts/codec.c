@@ -3,7 +3,7 @@
 
 #include <muster/time.h>
 
-#include "common/json_members.h"
+#include "kit/json_members.h"
 
 enum { FORMAT = 1 };
 #define ITEM "{s:i,s:s,s:s,s:s,s:s,s:s,s:I,s:I,s:I,s:I,s:I}"

@@ -2,7 +2,7 @@
 #ifndef ALERTS_CODEC_H
 #define ALERTS_CODEC_H
 
-#include "common/json/codec_routes.h"
+#include "kit/codec_routes.h"
 #include "machine/book.h"
 
 /* Backups have the settings, but not the state, so that a restore repeats no alert. */

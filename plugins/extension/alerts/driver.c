@@ -8,8 +8,8 @@
 
 #include <uv.h>
 
-#include "common/first_clause.h"
-#include "common/os/program_run.h"
+#include "kit/first_clause.h"
+#include "kit/program_run.h"
 
 enum {
     TICK_MS = 1000,

@@ -6,8 +6,8 @@
 #include <muster/store.h>
 
 #include "codec.h"
-#include "common/jobs.h"
-#include "common/sealing.h"
+#include "kit/jobs.h"
+#include "kit/sealing.h"
 
 struct al_answer { /* it waits until its change is stored */
     struct mu_http_exchange *x;

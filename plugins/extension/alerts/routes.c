@@ -1,9 +1,9 @@
 /* See routes.h. No answer repeats a value of a receiver's secret settings. */
 #include "routes.h"
 
-#include "common/no_work.h"
-#include "common/texts.h"
-#include "common/viewer.h"
+#include "kit/no_work.h"
+#include "kit/texts.h"
+#include "rights/viewer.h"
 
 #define SMALL "abcdefghijklmnopqrstuvwxyz0123456789-"
 #define LETTERS SMALL "ABCDEFGHIJKLMNOPQRSTUVWXYZ._"

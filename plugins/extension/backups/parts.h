@@ -8,8 +8,8 @@
 #include <muster/problems.h>
 #include <muster/store.h>
 
-#include "common/jobs.h"
-#include "common/json/codec_routes.h"
+#include "kit/codec_routes.h"
+#include "kit/jobs.h"
 
 #define BK_PATH "/muster/backups"
 

@@ -2,8 +2,8 @@
 #include <muster/kind/extension.h>
 
 #include "agent/works.h"
-#include "common/alloc.h"
-#include "common/last_backup.h"
+#include "apps/last_backup.h"
+#include "kit/alloc.h"
 #include "leader/advice.h"
 #include "leader/leader.h"
 #include "leader/schedule.h"

@@ -6,8 +6,8 @@
 
 #include <uv.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 enum { RUN_PIECE_BYTES = 65536, RUN_LINE_MAX = 64 << 20 };
 

@@ -1,8 +1,8 @@
 /* See book.h. Waits are multiples of retry_ms. The comments assume its default. */
 #include "book.h"
 
-#include "common/json/codec_routes.h"
-#include "common/texts.h"
+#include "kit/codec_routes.h"
+#include "kit/texts.h"
 
 /* Let's Encrypt allows 5 failures of a name in an hour, 5 equal certificates in a week,
  * and 300 orders in 3 hours. Each window here is 15 minutes longer, because the CA counts

@@ -10,7 +10,7 @@
 
 #include "base/map.h"
 #include "base/vec.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 enum { CRT_NAMES_MAX = 500, CRT_GATEWAYS_PATIENCE_MS = 30 * 1000 };
 

@@ -8,8 +8,8 @@
 #include <uv.h>
 
 #include "codec.h"
-#include "common/os/program_run.h"
-#include "common/traffic/site.h"
+#include "kit/program_run.h"
+#include "services/traffic/site.h"
 
 enum {
     TICK_MS = 500,

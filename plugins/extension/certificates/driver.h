@@ -5,10 +5,10 @@
 
 #include <muster/store.h>
 
-#include "common/jobs.h"
-#include "common/json/codec_routes.h"
-#include "common/sealing.h"
-#include "common/traffic/https.h"
+#include "kit/codec_routes.h"
+#include "kit/jobs.h"
+#include "kit/sealing.h"
+#include "services/traffic/https.h"
 #include "settings.h"
 
 enum { CRT_TEXT_MAX = 256 * 1024 };

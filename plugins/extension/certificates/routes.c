@@ -1,9 +1,9 @@
 /* See routes.h. No answer repeats a key or a credential. */
 #include "routes.h"
 
-#include "common/routes.h"
-#include "common/texts.h"
-#include "common/traffic/console.h"
+#include "kit/texts.h"
+#include "services/traffic/console.h"
+#include "services/traffic/routes.h"
 #include "views.h"
 
 enum { BODY_MAX = 16 * 1024, PEM_BODY_MAX = 64 * 1024, ZONES_MAX = 32, RUNS_MAX = 64 };

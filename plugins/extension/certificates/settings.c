@@ -2,7 +2,7 @@
 #include "settings.h"
 
 #include "base/hash.h"
-#include "common/json/codec_routes.h"
+#include "kit/codec_routes.h"
 
 #define DIGITS "0123456789"
 #define SMALL "abcdefghijklmnopqrstuvwxyz" DIGITS "-"

@@ -3,8 +3,8 @@
 
 #include <muster/time.h>
 
-#include "common/supplies.h"
-#include "common/viewer.h"
+#include "rights/viewer.h"
+#include "views/supplies.h"
 
 bool crt_is_administrator(const struct certificates *c, const char *principal)
 {

@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "apps/moves.h"
 #include "base/alloc.h"
 #include "base/host_calls.h"
-#include "common/moves.h"
 #include "domain/task.h"
 #include "domain/texts.h"
 #include "system/file.h"

@@ -18,7 +18,7 @@
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "base/utf8.h"
-#include "common/users.h"
+#include "containers/users.h"
 #include "system/fetch_board.h"
 #include "system/file.h"
 #include "system/log_sinks.h"

@@ -7,8 +7,8 @@
 #include <muster/kind/api.h>
 
 #include "base/alloc.h"
-#include "common/viewer.h"
 #include "reader.h"
+#include "rights/viewer.h"
 
 /* ---- places ---- */
 

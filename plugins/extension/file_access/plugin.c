@@ -3,8 +3,8 @@
 #include <muster/kind/extension.h>
 
 #include "base/alloc.h"
-#include "common/no_work.h"
 #include "files.h"
+#include "kit/no_work.h"
 
 static int access_create(const struct mu_host *host,
                          const struct mu_flags *values,

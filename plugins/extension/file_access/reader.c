@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
-#include "common/sandbox_file.h"
+#include "containers/sandbox_file.h"
 
 /* Bytes in one answer to MU_FILE_READ, as in Mesos. */
 #define READ_MAX 65536

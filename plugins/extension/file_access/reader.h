@@ -1,7 +1,7 @@
 /* Reads a file or a directory. This runs on a worker, because a disk can be slow. So
  * these functions call neither the core nor the host.
  *
- * lib/common/sandbox_file.h ensures that a path does not lead out of its sandbox. */
+ * lib/containers/sandbox_file.h ensures that a path does not lead out of its sandbox. */
 #ifndef MU_FILES_READER_H
 #define MU_FILES_READER_H
 

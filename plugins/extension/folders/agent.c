@@ -5,11 +5,11 @@
 
 #include <muster/time.h>
 
+#include "apps/app_of_task.h"
+#include "apps/local_volume.h"
 #include "codec.h"
-#include "common/app_of_task.h"
-#include "common/hops.h"
-#include "common/local_volume.h"
 #include "exchange.h"
+#include "kit/hops.h"
 
 #define MASTER_PEER "master "
 

@@ -5,9 +5,9 @@
 
 #include <muster/kind/api.h>
 
+#include "apps/applying/folders.h"
 #include "base/vec.h"
-#include "common/applying/folders.h"
-#include "common/jobs.h"
+#include "kit/jobs.h"
 
 struct fld_agent {
     const struct mu_host *host;

@@ -3,7 +3,7 @@
 #ifndef FLD_CODEC_H
 #define FLD_CODEC_H
 
-#include "common/json/codec_routes.h"
+#include "kit/codec_routes.h"
 #include "versions.h"
 
 /* The route of an agent for the leader's orders. */

@@ -3,13 +3,13 @@
 
 #include <muster/notices.h>
 
+#include "apps/app_borrows.h"
+#include "apps/applying/folders.h"
+#include "apps/applying/turns.h"
 #include "codec.h"
-#include "common/app_borrows.h"
-#include "common/applying/folders.h"
-#include "common/applying/turns.h"
-#include "common/json/codec_channel.h"
-#include "common/rights/walls.h"
-#include "common/viewer.h"
+#include "kit/codec_channel.h"
+#include "rights/viewer.h"
+#include "rights/walls.h"
 
 #define UNABLE_AGENT "the agent is older than 0.4.0, or has --no-folders"
 

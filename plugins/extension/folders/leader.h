@@ -6,7 +6,7 @@
 
 #include "base/map.h"
 #include "base/vec.h"
-#include "common/to_leader.h"
+#include "kit/to_leader.h"
 
 struct fld_leader {
     const struct mu_host *host;

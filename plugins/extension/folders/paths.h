@@ -1,12 +1,12 @@
 /* Single paths below a directory, and lists of them. A task may have made any of these
  * paths, and the record that names them. So every access is an order of
- * common/os/volume_files.h, which follows no link. The functions block. Any thread. */
+ * containers/volume_files.h, which follows no link. The functions block. Any thread. */
 #ifndef FLD_PATHS_H
 #define FLD_PATHS_H
 
 #include <muster/journal.h>
 
-#include "common/os/volume_files.h"
+#include "containers/volume_files.h"
 
 enum { FLD_LIST_BYTES_MAX = 32 << 20 };
 

@@ -3,7 +3,7 @@
 #include <muster/kind/extension.h>
 
 #include "agent.h"
-#include "common/applying/folders.h"
+#include "apps/applying/folders.h"
 #include "leader.h"
 
 struct folders {

@@ -8,11 +8,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "apps/app_secrets.h"
 #include "base/hash.h"
 #include "codec.h"
-#include "common/app_secrets.h"
-#include "common/files.h"
-#include "common/os/tree.h"
+#include "kit/files.h"
+#include "kit/tree.h"
 
 #define STATE_FILE "state"
 

@@ -1,8 +1,8 @@
 /* See versions.h. */
 #include "versions.h"
 
-#include "common/applying/folders.h"
-#include "common/texts.h"
+#include "apps/applying/folders.h"
+#include "kit/texts.h"
 
 static struct fld_wish
 make_wish(const char *app, const char *label, const char *hash, int64_t version_ms)

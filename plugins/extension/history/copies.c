@@ -5,9 +5,9 @@
 #include <inttypes.h>
 
 #include "base/parse.h"
-#include "common/alloc.h"
-#include "common/texts.h"
-#include "common/viewer.h"
+#include "kit/alloc.h"
+#include "kit/texts.h"
+#include "rights/viewer.h"
 
 #define ROWS_PATH "/muster/history-rows"
 #define TROUBLE_HEADER "X-Muster-History-Fault"

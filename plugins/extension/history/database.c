@@ -9,8 +9,8 @@
 
 #include <sqlite3.h>
 
-#include "common/alloc.h"
-#include "common/json/codec_routes.h"
+#include "kit/alloc.h"
+#include "kit/codec_routes.h"
 
 enum {
     MINUTE_MS = 60000,

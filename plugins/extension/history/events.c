@@ -4,11 +4,11 @@
 #include <fnmatch.h>
 #include <strings.h>
 
-#include "common/alloc.h"
-#include "common/app_executor.h"
-#include "common/app_of_task.h"
-#include "common/local_volume.h"
+#include "apps/app_executor.h"
+#include "apps/app_of_task.h"
+#include "apps/local_volume.h"
 #include "definitions/changes/hiding.h"
+#include "kit/alloc.h"
 
 enum { VALUE_MIN = 4, BODY_MAX = 16 * 1024 };
 

@@ -1,9 +1,9 @@
 /* The extension `history`: what has happened, and the data of graphs. See README.md. */
 #include <muster/kind/extension.h>
 
-#include "common/alloc.h"
 #include "copies.h"
 #include "events.h"
+#include "kit/alloc.h"
 #include "routes.h"
 #include "series.h"
 #include "versions.h"

@@ -6,9 +6,9 @@
 #include <muster/time.h>
 
 #include "base/parse.h"
-#include "common/alloc.h"
-#include "common/no_work.h"
-#include "common/viewer.h"
+#include "kit/alloc.h"
+#include "kit/no_work.h"
+#include "rights/viewer.h"
 #include "series.h"
 
 enum { LIMIT_DEFAULT = 100, LIMIT_MAX = 1000, FRESH_MS = 1000 };

@@ -1,8 +1,8 @@
 /* See series.h. */
 #include "series.h"
 
-#include "common/alloc.h"
-#include "common/app_of_task.h"
+#include "apps/app_of_task.h"
+#include "kit/alloc.h"
 
 enum {
     ROUND_MS = 20000, /* divides a minute */

@@ -3,10 +3,10 @@
 
 #include <inttypes.h>
 
-#include "common/alloc.h"
-#include "common/first_clause.h"
-#include "common/texts.h"
 #include "definitions/changes/codec_differences.h"
+#include "kit/alloc.h"
+#include "kit/first_clause.h"
+#include "kit/texts.h"
 
 enum { AGAIN_MS = 250, MEMBERS_SHOWN = 12 };
 

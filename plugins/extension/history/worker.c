@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 enum { GATHER_MS = 100, RETRY_MS = 2000, TEXT_MAX = 1000 };
 /* Quick changes get versions that are this far ahead of a right clock, at most. */

@@ -5,9 +5,9 @@
 #ifndef HST_WORKER_H
 #define HST_WORKER_H
 
-#include "common/jobs.h"
-#include "common/json/codec_routes.h"
 #include "database.h"
+#include "kit/codec_routes.h"
+#include "kit/jobs.h"
 
 enum { HST_JOBS_MAX = 64, HST_ENTRIES_MAX = 4000, HST_HANG_MS = 30000 };
 

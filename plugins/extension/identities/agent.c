@@ -11,7 +11,7 @@ struct storing {
     struct mu_error err;
 };
 
-/* The answer is the last line of common/json/codec_channel.h. */
+/* The answer is the last line of kit/codec_channel.h. */
 static void
 answer_leader(const struct identities *s, struct mu_http_exchange *x, const char *reason)
 {

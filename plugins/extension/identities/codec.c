@@ -1,7 +1,7 @@
 /* See codec.h. */
 #include "codec.h"
 
-#include "common/json/codec_routes.h"
+#include "kit/codec_routes.h"
 
 void idn_place_release(struct idn_place *p)
 {

@@ -7,7 +7,7 @@
 #include <muster/error.h>
 
 #include "base/vec.h"
-#include "common/rights/identities.h"
+#include "rights/identities.h"
 
 enum { IDN_ID_DIGITS = 16, IDN_HASH_DIGITS = 64, IDN_PLACES_MAX = 64 };
 

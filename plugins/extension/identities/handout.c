@@ -1,8 +1,8 @@
 /* See handout.h. */
 #include "handout.h"
 
-#include "common/json/codec_channel.h"
 #include "join/secure_dir.h"
+#include "kit/codec_channel.h"
 #include "seats.h"
 
 enum { HANDOUTS_MAX = 4, SILENCE_MS = 10 * 1000, AGAIN_MS = 5000, DOUBLINGS_MAX = 6 };

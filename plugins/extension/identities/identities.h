@@ -7,8 +7,8 @@
 #include <muster/store.h>
 #include <muster/traffic.h>
 
-#include "common/jobs.h"
-#include "common/json/codec_routes.h"
+#include "kit/codec_routes.h"
+#include "kit/jobs.h"
 #include "rule.h"
 #include "secret.h"
 

@@ -3,10 +3,10 @@
 
 #include <muster/buf.h>
 
-#include "common/problem_keys.h"
-#include "common/viewer.h"
 #include "peers.h"
+#include "rights/viewer.h"
 #include "seats.h"
+#include "views/problem_keys.h"
 
 enum { PATIENCE_MS = 10 * 1000, NAMES_MAX = 10, NAMES_BYTES = 2048 };
 

@@ -1,7 +1,7 @@
 /* See seats.h. */
 #include "seats.h"
 
-#include "common/images/pins.h"
+#include "containers/images/pins.h"
 
 enum { IMAGES_MAX = 256, RETURN_MS = 10 * 60 * 1000 };
 

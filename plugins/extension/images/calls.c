@@ -5,7 +5,7 @@
 
 #include <muster/json_writer.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 enum { CONNECT_MS = 3000, CALL_MS = 20000 };
 

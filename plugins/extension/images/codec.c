@@ -3,11 +3,11 @@
 
 #include <jansson.h>
 
-#include "common/alloc.h"
-#include "common/images/pins.h"
-#include "common/images/pushed.h"
-#include "common/json_members.h"
-#include "common/texts.h"
+#include "containers/images/pins.h"
+#include "containers/images/pushed.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
+#include "kit/texts.h"
 
 #define OCI "application/vnd.oci.image."
 #define DOCKER "application/vnd.docker."

@@ -1,8 +1,8 @@
 /* The extension `images`: pushed images on masters and agents. See README.md. */
 #include <muster/kind/extension.h>
 
-#include "common/alloc.h"
-#include "common/images/pushed.h"
+#include "containers/images/pushed.h"
+#include "kit/alloc.h"
 #include "readers.h"
 #include "registry.h"
 #include "room.h"

@@ -1,8 +1,8 @@
 /* See readers.h. */
 #include "readers.h"
 
-#include "common/alloc.h"
-#include "common/rights/identities.h"
+#include "kit/alloc.h"
+#include "rights/identities.h"
 
 #define READERS_PATH IMG_PATH "/masters/readers/"
 

@@ -5,12 +5,12 @@
 
 #include <muster/jobs.h>
 
+#include "apps/active_runs.h"
 #include "base/hash.h"
-#include "common/active_runs.h"
-#include "common/alloc.h"
-#include "common/images/pins.h"
-#include "common/images/pushed.h"
-#include "common/texts.h"
+#include "containers/images/pins.h"
+#include "containers/images/pushed.h"
+#include "kit/alloc.h"
+#include "kit/texts.h"
 
 #define HOLD_KEY "~hold"
 enum {

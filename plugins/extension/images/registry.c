@@ -5,9 +5,9 @@
 #include <strings.h>
 
 #include "codec.h"
-#include "common/alloc.h"
-#include "common/images/pushed.h"
-#include "common/texts.h"
+#include "containers/images/pushed.h"
+#include "kit/alloc.h"
+#include "kit/texts.h"
 
 enum {
     HEAD_MAX = 8192,

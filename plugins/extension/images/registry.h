@@ -23,7 +23,7 @@ struct img_registry {
     uint64_t answered_ms;
 };
 
-/* See common/images/pushed.h. */
+/* See containers/images/pushed.h. */
 void img_registry_hold(struct img_registry *g, const char *image);
 void img_registry_let_go(struct img_registry *g, const char *image);
 const char *img_registry_trouble(const struct img_registry *g, const char *image);

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 enum { EVICTIONS_MAX = 32, OUTLOOK_MS = 2000 };
 

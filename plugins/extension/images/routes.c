@@ -7,8 +7,8 @@
 
 #include <muster/time.h>
 
-#include "common/alloc.h"
-#include "common/json_members.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "room.h"
 
 enum {

@@ -3,7 +3,7 @@
 #ifndef IMAGES_ROUTES_H
 #define IMAGES_ROUTES_H
 
-#include "common/to_leader.h"
+#include "kit/to_leader.h"
 #include "records.h"
 
 struct img_routes {

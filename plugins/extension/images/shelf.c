@@ -10,9 +10,9 @@
 
 #include <openssl/evp.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/images/disk.h"
+#include "containers/images/disk.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 /* ---- hashing ---- */
 

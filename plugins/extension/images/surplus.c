@@ -2,7 +2,7 @@
 #include "surplus.h"
 
 #include "base/map.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 enum { RECORD_HEAD_BYTES = 450, RECORD_BLOB_BYTES = 106 };
 

@@ -25,10 +25,10 @@
 #include <muster/kind/extension.h>
 
 #include "base/alloc.h"
-#include "common/rights/identities.h"
 #include "join/join_tokens.h"
 #include "join/roster_dir.h"
 #include "join/secure_dir.h"
+#include "rights/identities.h"
 
 #define PATH "/muster/join"
 

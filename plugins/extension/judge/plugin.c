@@ -6,14 +6,14 @@
 #include <muster/notices.h>
 #include <muster/request_counts.h>
 
+#include "apps/app_ports.h"
+#include "apps/task_key.h"
 #include "base/map.h"
-#include "common/alloc.h"
-#include "common/app_ports.h"
-#include "common/jobs.h"
-#include "common/task_key.h"
-#include "common/traffic/evidence.h"
-#include "common/traffic/protocol.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
 #include "rule.h"
+#include "services/traffic/evidence.h"
+#include "services/traffic/protocol.h"
 
 enum {
     TICK_MS = 250,

@@ -11,8 +11,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 /* The user is not `nobody`, because tasks of that user could then read grep's input. */
 enum { GREP_USER = 65533, GREP_BYTES = 256 << 20, GREP_NICE = 10, NOT_STARTED = 127 };

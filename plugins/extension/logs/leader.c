@@ -3,12 +3,12 @@
 
 #include <muster/time.h>
 
+#include "apps/app_of_task.h"
 #include "base/parse.h"
-#include "common/alloc.h"
-#include "common/app_of_task.h"
-#include "common/json/codec_channel.h"
-#include "common/no_work.h"
-#include "common/task_place.h"
+#include "kit/alloc.h"
+#include "kit/codec_channel.h"
+#include "kit/no_work.h"
+#include "rights/task_place.h"
 #include "search.h"
 
 /* A standby waits a minute for the leader's answer. */

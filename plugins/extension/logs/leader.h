@@ -3,7 +3,7 @@
 #ifndef LOGS_LEADER_H
 #define LOGS_LEADER_H
 
-#include "common/to_leader.h"
+#include "kit/to_leader.h"
 
 #define LG_AGENT_PATH "/muster/log-search"
 

@@ -7,10 +7,10 @@
 
 #include <jansson.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/os/sandboxes.h"
-#include "common/sandbox_file.h"
+#include "containers/sandbox_file.h"
+#include "containers/sandboxes.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 #define MARKS_DIR "output-times"
 

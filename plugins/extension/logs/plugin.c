@@ -1,10 +1,10 @@
 /* The extension `logs`, and its work on an agent's loop. See README.md. */
 #include <muster/kind/extension.h>
 
-#include "common/alloc.h"
-#include "common/app_of_task.h"
-#include "common/hops.h"
-#include "common/jobs.h"
+#include "apps/app_of_task.h"
+#include "kit/alloc.h"
+#include "kit/hops.h"
+#include "kit/jobs.h"
 #include "leader.h"
 #include "marks.h"
 #include "search.h"

@@ -5,11 +5,11 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/app_of_task.h"
-#include "common/files.h"
-#include "common/os/sandboxes.h"
-#include "common/output_limit.h"
+#include "apps/app_of_task.h"
+#include "containers/output_limit.h"
+#include "containers/sandboxes.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 #include "marks.h"
 
 struct host_search {

@@ -5,8 +5,8 @@
 #define LOGS_SEARCH_H
 
 #include "base/vec.h"
-#include "common/json/codec_routes.h"
 #include "grep.h"
+#include "kit/codec_routes.h"
 
 enum { LG_ANSWER_BYTES = 32 << 20 };
 

@@ -6,9 +6,9 @@
 #include <muster/kind/api.h>
 #include <muster/store.h>
 
-#include "common/seats.h"
-#include "common/to_leader.h"
+#include "kit/to_leader.h"
 #include "membership.h"
+#include "peers/seats.h"
 #include "zk/session.h"
 
 #define MASTERS_PATH "/muster/masters"

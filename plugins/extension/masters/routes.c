@@ -5,11 +5,12 @@
 
 #include "base/alloc.h"
 #include "codec.h"
-#include "common/images/pushed.h"
-#include "common/json_members.h"
+#include "containers/images/pushed.h"
 #include "driver.h"
 #include "join/roster_dir.h"
+#include "kit/json_members.h"
 #include "survey.h"
+#include "views/version_member.h"
 
 enum { PATIENCE_MS = 10000, ANSWER_MAX = 64 * 1024 };
 

@@ -6,7 +6,7 @@
 #ifndef PEOPLE_BOOK_H
 #define PEOPLE_BOOK_H
 
-#include "common/json/codec_routes.h"
+#include "kit/codec_routes.h"
 #include "roles.h"
 
 enum { PPL_FORMAT = 1, PPL_ID_DIGITS = 8, PPL_NAME_MAX = 63 };

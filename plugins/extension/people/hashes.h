@@ -6,7 +6,7 @@
 #define PEOPLE_HASHES_H
 
 #include "base/vec.h"
-#include "common/jobs.h"
+#include "kit/jobs.h"
 
 enum { PPL_HEX_DIGITS = 64, PPL_PASSWORD_MIN = 12, PPL_PASSWORD_MAX = 256 };
 

@@ -1,8 +1,8 @@
 /* See manage.h. */
 #include "manage.h"
 
-#include "common/texts.h"
-#include "common/traffic/isolation.h"
+#include "kit/texts.h"
+#include "services/traffic/isolation.h"
 #include "sign_in.h"
 
 enum { USERS_MAX = 1000, TOKENS_MAX = 10000, OWN_TOKENS_MAX = 100, DAY_S = 24 * 3600 };

@@ -3,8 +3,8 @@
 #ifndef PEOPLE_MANAGE_H
 #define PEOPLE_MANAGE_H
 
-#include "common/supplies.h"
 #include "driver.h"
+#include "views/supplies.h"
 
 bool ppl_may_manage_users(const struct people *p, const char *principal);
 bool ppl_may_make_tokens(const struct people *p, const char *principal);

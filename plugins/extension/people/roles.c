@@ -3,10 +3,10 @@
 
 #include <strings.h>
 
+#include "apps/secret_names.h"
 #include "base/alloc.h"
 #include "base/parse.h"
-#include "common/routes.h"
-#include "common/secret_names.h"
+#include "services/traffic/routes.h"
 
 enum { LIST_MAX = 1000 };
 

@@ -8,10 +8,10 @@
 
 #include <muster/json_writer.h>
 
-#include "common/alloc.h"
-#include "common/to_leader.h"
-#include "common/viewer.h"
+#include "kit/alloc.h"
+#include "kit/to_leader.h"
 #include "parts.h"
+#include "rights/viewer.h"
 
 struct store {
     struct sto_parts parts; /* first, because it is the instance of the interfaces */

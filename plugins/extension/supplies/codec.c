@@ -1,9 +1,9 @@
 /* See codec.h. */
 #include "codec.h"
 
-#include "common/alloc.h"
-#include "common/json/codec_routes.h"
-#include "common/resource_details.h"
+#include "kit/alloc.h"
+#include "kit/codec_routes.h"
+#include "views/resource_details.h"
 
 static json_t *encode_amount(struct sup_amount a)
 {

@@ -6,7 +6,7 @@
 
 #include <muster/kind/api.h>
 
-#include "common/jobs.h"
+#include "kit/jobs.h"
 #include "report.h"
 #include "tls/tls_ends.h"
 

@@ -2,10 +2,10 @@
 #include "members.h"
 
 #include "codec.h"
-#include "common/alloc.h"
-#include "common/json/codec_channel.h"
-#include "common/leadership.h"
-#include "common/texts.h"
+#include "kit/alloc.h"
+#include "kit/codec_channel.h"
+#include "kit/leadership.h"
+#include "kit/texts.h"
 
 enum {
     TICK_MS = 1000,

@@ -2,8 +2,8 @@
 #include "places.h"
 
 #include "codec.h"
-#include "common/alloc.h"
-#include "common/supplies.h"
+#include "kit/alloc.h"
+#include "views/supplies.h"
 
 enum { PLACES_MAX = 256 };
 

@@ -2,11 +2,11 @@
 #include <muster/kind/extension.h>
 
 #include "codec.h"
-#include "common/alloc.h"
-#include "common/hops.h"
-#include "common/json/codec_routes.h"
-#include "common/supplies.h"
+#include "kit/alloc.h"
+#include "kit/codec_routes.h"
+#include "kit/hops.h"
 #include "members.h"
+#include "views/supplies.h"
 
 struct supplies {
     const struct mu_host *host;

@@ -1,7 +1,7 @@
 /* See report.h. */
 #include "report.h"
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 char *sup_text_copy(const char *text)
 {

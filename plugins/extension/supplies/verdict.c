@@ -3,8 +3,8 @@
 
 #include <muster/time.h>
 
-#include "common/alloc.h"
-#include "common/supplies.h"
+#include "kit/alloc.h"
+#include "views/supplies.h"
 
 #define DAY_MS (INT64_C(24) * 3600 * 1000)
 enum {

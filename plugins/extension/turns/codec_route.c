@@ -1,11 +1,11 @@
 /* See codec_route.h. */
 #include "codec_route.h"
 
+#include "apps/applying/turns.h"
 #include "base/vec.h"
-#include "common/alloc.h"
-#include "common/applying/turns.h"
-#include "common/json/codec_routes.h"
-#include "common/viewer.h"
+#include "kit/alloc.h"
+#include "kit/codec_routes.h"
+#include "rights/viewer.h"
 
 enum turn_step { STEP_LOOK, STEP_TAKE, STEP_RENEW, STEP_END, STEP_COUNT };
 

@@ -4,7 +4,7 @@
 #define TRN_CODEC_ROUTE_H
 
 #include "base/vec.h"
-#include "common/to_leader.h"
+#include "kit/to_leader.h"
 #include "records.h"
 
 struct trn {

@@ -2,9 +2,9 @@
  */
 #include <muster/kind/extension.h>
 
+#include "apps/applying/turns.h"
 #include "codec_route.h"
-#include "common/alloc.h"
-#include "common/applying/turns.h"
+#include "kit/alloc.h"
 
 static int is_turn_taken(void *instance, const char *app_id)
 {

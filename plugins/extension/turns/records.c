@@ -5,8 +5,8 @@
 #include <inttypes.h>
 
 #include "base/vec.h"
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 #define TURN_KEY_START "~1/"
 

@@ -3,10 +3,10 @@
 
 #include <inttypes.h>
 
+#include "apps/applying/turns.h"
+#include "apps/rollback/protection.h"
 #include "base/hash.h"
-#include "common/alloc.h"
-#include "common/applying/turns.h"
-#include "common/rollback/protection.h"
+#include "kit/alloc.h"
 
 struct trn_name trn_name_of(const char *path)
 {

@@ -3,8 +3,8 @@
 
 #include <jansson.h>
 
-#include "common/alloc.h"
-#include "common/json_members.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 
 void volume_order_encode(struct mu_buf *out, const struct mu_volume_order *o)
 {

@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #include "base/parse.h"
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 #define STAT_MAX 1024u
 /* The position of the start time in /proc/PID/stat, counted from the program's name. */

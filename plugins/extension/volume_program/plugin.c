@@ -8,10 +8,10 @@
 #include <muster/volumes.h>
 
 #include "codec.h"
-#include "common/alloc.h"
-#include "common/list.h"
-#include "common/os/program_run.h"
 #include "earlier_runs.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
+#include "kit/program_run.h"
 
 enum { LIMIT_MIN_MS = 1000, LIMIT_MAX_MS = 24 * 3600 * 1000 };
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
-#include "common/problem_keys.h"
 #include "machine/moves/crowding.h"
+#include "views/problem_keys.h"
 
 enum { CROWDED_APPS_MAX = 5 };
 

@@ -16,6 +16,8 @@
 #include <muster/time.h>
 
 #include "advice.h"
+#include "apps/job_view.h"
+#include "apps/task_key.h"
 #include "base/alloc.h"
 #include "base/arena.h"
 #include "base/check.h"
@@ -24,8 +26,6 @@
 #include "base/log_fields.h"
 #include "base/map.h"
 #include "base/vec.h"
-#include "common/job_view.h"
-#include "common/task_key.h"
 #include "jobs/calls.h"
 #include "launch/network.h"
 #include "machine/commands/forecast.h"

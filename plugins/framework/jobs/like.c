@@ -3,11 +3,11 @@
 
 #include <string.h>
 
+#include "apps/app_network.h"
 #include "base/alloc.h"
 #include "base/map.h"
-#include "common/app_network.h"
-#include "common/docker_options.h"
-#include "common/images/pins.h"
+#include "containers/docker_options.h"
+#include "containers/images/pins.h"
 #include "jobs/job.h"
 
 /* The job and the app may have the same name for different secrets. So the app's names

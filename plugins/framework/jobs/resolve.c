@@ -6,17 +6,17 @@
 
 #include <muster/kind/registry.h>
 
+#include "apps/app_borrows.h"
+#include "apps/app_secrets.h"
+#include "apps/home_keys.h"
+#include "apps/job_view.h"
+#include "apps/secret_names.h"
 #include "base/alloc.h"
-#include "common/app_borrows.h"
-#include "common/app_secrets.h"
-#include "common/home_keys.h"
-#include "common/images/pins.h"
-#include "common/job_view.h"
-#include "common/rights/harmless.h"
-#include "common/secret_names.h"
+#include "containers/images/pins.h"
 #include "domain/texts.h"
 #include "like.h"
 #include "records/job_json.h"
+#include "rights/harmless.h"
 
 struct resolution {
     const struct mu_core *core;

@@ -15,9 +15,9 @@
 #include <errno.h>
 #include <search.h>
 
-#include "common/alloc.h"
-#include "common/list.h"
-#include "common/no_work.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
+#include "kit/no_work.h"
 
 /* Small values often repeat the last part of their key, such as the id of a task. They
  * are stored without these bytes. */

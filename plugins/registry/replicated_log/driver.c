@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
 #include "health.h"
+#include "kit/alloc.h"
 #include "log_paths.h"
 #include "masters/outgoing.h"
 

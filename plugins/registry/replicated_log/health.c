@@ -7,7 +7,7 @@
 
 #include <muster/time.h>
 
-#include "common/json_members.h"
+#include "kit/json_members.h"
 #include "paxos/health.h"
 
 static void gauge(const struct rlog_driver *d, const char *what, double value)

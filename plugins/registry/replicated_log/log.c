@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/list.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 #include "map/codec.h"
 #include "paxos/paxos.h"
 

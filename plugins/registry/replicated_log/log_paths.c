@@ -11,8 +11,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 #include "map/map.h"
 
 #define NAME_MAX_BYTES 64u

@@ -13,9 +13,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/list.h"
 #include "health.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 #include "log.h"
 #include "log_paths.h"
 #include "log_tool/inspect.h"

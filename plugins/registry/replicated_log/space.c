@@ -8,7 +8,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "log_paths.h"
 #include "masters/outgoing.h"
 #include "paxos/types.h"

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 #define INLINE_MAX (ZKR_REQUEST_MAX / 7) /* bigger values are always stored in chunks */
 /* Smaller values are never stored in chunks, because that would save no space in the

@@ -1,7 +1,7 @@
 /* See privacy.h. */
 #include "privacy.h"
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "store.h"
 
 /* ZooKeeper answers a session in order, so a commit waits behind this many requests. */

@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 #define READS_MAX 256u /* reads that are sent and not answered yet */
 /* The number of names in the lists that are asked for and not answered yet. All answers

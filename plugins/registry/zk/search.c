@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "layout.h"
 #include "zk/flags.h"
 #include "zk/session.h"

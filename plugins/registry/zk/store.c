@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 #define TO(phase) (1u << ZKR_##phase)
 

@@ -3,8 +3,8 @@
 
 #include <errno.h>
 
-#include "common/alloc.h"
-#include "common/list.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 #include "privacy.h"
 #include "recovery.h"
 #include "search.h"

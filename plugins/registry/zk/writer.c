@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "series.h"
 
 /* The limits for batches that ZooKeeper has not acknowledged. If BATCHES_MAX or BYTES_MAX

@@ -6,8 +6,8 @@
 
 #include <muster/plugin.h>
 
-#include "common/alloc.h"
-#include "common/to_leader.h"
+#include "kit/alloc.h"
+#include "kit/to_leader.h"
 
 struct api {
     const struct mu_host *host;

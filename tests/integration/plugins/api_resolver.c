@@ -5,7 +5,7 @@
 #include <muster/plugin.h>
 #include <muster/traffic.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 struct api {
     const struct mu_host *host;

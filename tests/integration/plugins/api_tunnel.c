@@ -8,7 +8,7 @@
 #include <muster/kind/api.h>
 #include <muster/plugin.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 struct api {
     const struct mu_host *host;

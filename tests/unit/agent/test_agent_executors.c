@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "agent/machine/executors/executor_list.h"
-#include "common/app_executor.h"
+#include "apps/app_executor.h"
 #include "lib/stride.h"
 #include "world.h"
 

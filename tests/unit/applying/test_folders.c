@@ -8,10 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/applying/folders.h"
-#include "common/files.h"
-#include "common/os/tree.h"
+#include "apps/applying/folders.h"
 #include "extension/folders/exchange.h"
+#include "kit/files.h"
+#include "kit/tree.h"
 
 static const char *const names[] = {"a", "b", "c"};
 static int syncs_left = -1; /* negative: no limit */

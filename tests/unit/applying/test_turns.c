@@ -3,8 +3,8 @@
 
 #include "cm.h"
 
-#include "common/alloc.h"
 #include "extension/turns/rule.h"
+#include "kit/alloc.h"
 
 static void only_turns_for_the_same_apps_count(void **state)
 {

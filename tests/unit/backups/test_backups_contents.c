@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "common/alloc.h"
-#include "common/backups/gaps.h"
+#include "apps/backups/gaps.h"
+#include "kit/alloc.h"
 #include "leader/coverage.h"
 #include "leader/sizes.h"
 

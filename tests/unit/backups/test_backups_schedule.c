@@ -8,8 +8,8 @@
 
 #include <muster/jobs.h>
 
-#include "common/alloc.h"
 #include "cron/cron.h"
+#include "kit/alloc.h"
 #include "leader/operations.h"
 #include "leader/schedule.h"
 #include "leader/trial.h"

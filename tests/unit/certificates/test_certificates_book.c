@@ -10,7 +10,7 @@
 
 #include "base/prng.h"
 #include "codec.h"
-#include "common/json/codec_routes.h"
+#include "kit/codec_routes.h"
 #include "settings.h"
 
 #define MINUTE INT64_C(60000)

@@ -1,4 +1,4 @@
-# Tests of lib/common. relay_kit provides streams that exist only in memory.
+# Tests of the code that plugins share. relay_kit provides streams that exist only in memory.
 if dep_cmocka.found()
     relay_kit = static_library('relay_kit', 'relay_kit.c', include_directories: inc_plugins, dependencies: test_dep)
     foreach name : ['relay', 'to_leader', 'prometheus', 'directory_names', 'pieces', 'viewer', 'http_wire', 'users', 'traffic_labels']

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "common/sandbox_file.h"
+#include "containers/sandbox_file.h"
 
 static const char *const files[] = {"c", "a", ".hidden", "b"};
 static char directory[] = "/tmp/muster-names-XXXXXX";

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "common/http_wire.h"
+#include "kit/http_wire.h"
 
 #define OK "HTTP/1.1 200 OK\r\n"
 #define LONG "0123456789012345678901234567890123456789012345678901234567890123456789"

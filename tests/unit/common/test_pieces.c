@@ -9,7 +9,7 @@
 
 #include <muster/error.h>
 
-#include "common/pieces.h"
+#include "kit/pieces.h"
 
 /* The HTTP server disconnects a client that has more unsent bytes than this. */
 #define UNSENT_MAX ((size_t)4 * 1024 * 1024)

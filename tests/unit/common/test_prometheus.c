@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "common/prometheus.h"
+#include "views/prometheus.h"
 
 static bool
 may(const struct mu_host *h, const char *principal, enum mu_action a, const char *object)

@@ -4,7 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/prng.h"
-#include "common/relay.h"
+#include "kit/relay.h"
 #include "relay_kit.h"
 
 struct rig {

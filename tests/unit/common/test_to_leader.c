@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 
-#include "common/to_leader.h"
+#include "kit/to_leader.h"
 #include "relay_kit.h"
 
 struct rig {

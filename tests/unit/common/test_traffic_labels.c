@@ -6,9 +6,9 @@
 
 #include <cmocka.h>
 
-#include "common/alloc.h"
-#include "common/app_ports.h"
-#include "common/traffic/labels.h"
+#include "apps/app_ports.h"
+#include "kit/alloc.h"
+#include "services/traffic/labels.h"
 
 static void on_claim(void *arg, const struct plug_claim *c)
 {

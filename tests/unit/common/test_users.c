@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/handover.h"
+#include "containers/handover.h"
+#include "kit/alloc.h"
 
 static void describe(const struct plug_user *u, char *out, size_t size)
 {

@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "common/app_of_task.h"
-#include "common/viewer.h"
+#include "apps/app_of_task.h"
+#include "rights/viewer.h"
 #include "unit/common/team_rules.h"
 
 /* ---- deployments ---- */

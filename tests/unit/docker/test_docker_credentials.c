@@ -9,11 +9,11 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
-#include "common/alloc.h"
-#include "common/images/codec_credentials.h"
-#include "common/images/credentials.h"
+#include "containers/images/codec_credentials.h"
+#include "containers/images/credentials.h"
 #include "fake_host.h"
 #include "instance.h"
+#include "kit/alloc.h"
 #include "lib/test_host.h"
 
 /* base64 of "reader:secret" and of "reader:other" */

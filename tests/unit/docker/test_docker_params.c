@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
-#include "common/docker_options.h"
+#include "containers/docker_options.h"
 #include "settings/params.h"
 
 #define NET "mynet"
@@ -423,7 +423,7 @@ static void the_masters_know_what_becomes_of_each_option(void **state)
             if (plug_option_is_in(PLUG_OPTIONS_IGNORED, name) != is_ignored ||
                 plug_option_is_in(PLUG_OPTIONS_APPLIED, name) !=
                     (!is_ignored && !is_refused)) {
-                fail_msg("common/docker_options.h is wrong about '%s'", name);
+                fail_msg("containers/docker_options.h is wrong about '%s'", name);
             }
             listed_bytes += is_refused ? 0 : strlen(name) + 1;
             mu_strings_release(&target.ignored);

@@ -1,7 +1,7 @@
 /* Which pulled images may be removed, and the JSON that the decision needs. */
 #include "docker_kit.h"
 
-#include "common/images/codec_gc_config.h"
+#include "containers/images/codec_gc_config.h"
 #include "images/codec_images.h"
 #include "images/names.h"
 

@@ -5,7 +5,7 @@
 #include <signal.h>
 #include <stdio.h>
 
-#include "common/stop_plan.h"
+#include "containers/stop_plan.h"
 
 #define FIRST 100
 #define MAX 16

@@ -10,7 +10,7 @@
 #include "api/traffic/haproxy/commands.h"
 #include "api/traffic/haproxy/config.h"
 #include "api/traffic/haproxy/requests.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 #define PROMPT "\n> "
 /* A worker with /web at 10.0.0.1:80 on a.test, and one spare backend for HTTP. */

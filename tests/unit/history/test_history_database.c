@@ -11,7 +11,7 @@
 #include <cmocka.h>
 #include <sqlite3.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "lib/test_host.h"
 #include "worker.h"
 

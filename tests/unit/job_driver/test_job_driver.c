@@ -9,8 +9,8 @@
 
 #include <muster/network.h>
 
+#include "apps/home_keys.h"
 #include "base/alloc.h"
-#include "common/home_keys.h"
 #include "launch/task_info.h"
 #include "records/job_json.h"
 #include "resolve.h"

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "common/app_of_task.h"
+#include "apps/app_of_task.h"
 #include "launch/network.h"
 
 static void start_new(struct world *w, struct job *job)

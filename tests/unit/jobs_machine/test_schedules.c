@@ -1,6 +1,6 @@
 /* Due times, overlap, dependencies, and many jobs at once. The first due time of
  * job_every_minute() is 30 s after the world's beginning. */
-#include "common/older/words.h"
+#include "peers/older/words.h"
 #include "world.h"
 
 static void a_run_is_created_at_its_due_time(void **state)

@@ -10,8 +10,8 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
-#include "common/traffic/evidence.h"
 #include "rule.h"
+#include "services/traffic/evidence.h"
 
 struct release {
     double rate;            /* requests a second, to all instances */

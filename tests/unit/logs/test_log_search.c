@@ -10,10 +10,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/output_limit.h"
+#include "containers/output_limit.h"
 #include "extension/logs/marks.h"
 #include "extension/logs/search.h"
+#include "kit/alloc.h"
 
 #define POD "web.instance-2c4b4a5e-6f1d-4b0c-9d3c-0d6f5a3b7e11"
 #define SANDBOX "./slaves/S/frameworks/F/executors/" POD "/runs/R/tasks/" POD ".c"

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/job_view.h"
+#include "apps/task_key.h"
 #include "base/alloc.h"
-#include "common/job_view.h"
-#include "common/task_key.h"
 #include "lib/part_reader.h"
 
 void fake_core_init(struct fake *f);

@@ -1,6 +1,6 @@
 /* The endpoints of apps: status codes, headers and bodies, and the commands that they
  * send to the core. */
-#include "common/secret_names.h"
+#include "apps/secret_names.h"
 #include "fake.h"
 
 #include <stdio.h>

@@ -8,10 +8,10 @@
 
 #include <muster/json_writer.h>
 
-#include "common/hops.h"
 #include "definitions/changes/hiding.h"
 #include "definitions/changes/lines.h"
 #include "endpoints/selector.h"
+#include "kit/hops.h"
 #include "requests/arguments.h"
 #include "rows/endpoint_lines.h"
 #include "rows/task_stats.h"

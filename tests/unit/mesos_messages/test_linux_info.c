@@ -1,7 +1,7 @@
 /* linux_info and rlimit_info of a ContainerInfo, and which agents can enforce them. */
 #include "kit.h"
 
-#include "common/linux_info.h"
+#include "containers/linux_info.h"
 #include "domain/linux_info.h"
 #include "domain/message.h"
 #include "mesos/linux_info.h"

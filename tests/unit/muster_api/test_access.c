@@ -8,9 +8,9 @@
 
 #include <muster/kind/api.h>
 
+#include "apps/home_keys.h"
+#include "apps/task_key.h"
 #include "base/alloc.h"
-#include "common/home_keys.h"
-#include "common/task_key.h"
 #include "http/http_router.h"
 #include "lib/part_reader.h"
 #include "master/agents.h"

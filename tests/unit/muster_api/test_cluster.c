@@ -4,7 +4,7 @@
 
 #include <muster/kind/api.h>
 
-#include "common/task_key.h"
+#include "apps/task_key.h"
 #include "lib/part_reader.h"
 #include "master/cluster.h"
 

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "agent/output_file.h"
-#include "common/output_limit.h"
+#include "containers/output_limit.h"
 
 struct sandbox {
     char directory[64];

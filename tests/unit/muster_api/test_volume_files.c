@@ -7,9 +7,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/os/tree.h"
-#include "common/os/volume_files.h"
+#include "containers/volume_files.h"
+#include "kit/alloc.h"
+#include "kit/tree.h"
 
 static ino_t synced[16];
 static size_t synced_count;

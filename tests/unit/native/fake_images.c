@@ -6,8 +6,8 @@
 #include <sys/stat.h>
 
 #include "base/alloc.h"
-#include "common/jobs.h"
 #include "instance.h"
+#include "kit/jobs.h"
 
 struct fake_images fake_images;
 

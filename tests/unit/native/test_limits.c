@@ -17,8 +17,8 @@
 
 #include "base/alloc.h"
 #include "cgroups/cgroups.h"
-#include "common/files.h"
 #include "helper/procs.h"
+#include "kit/files.h"
 #include "lib/test_host.h"
 
 static const struct nat_layout v1 = {.has_cpu = true,

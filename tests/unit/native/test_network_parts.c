@@ -12,8 +12,8 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
-#include "common/codec_dns.h"
-#include "common/os/task_dns.h"
+#include "containers/codec_dns.h"
+#include "containers/task_dns.h"
 #include "lib/test_host.h"
 #include "network/codec_record.h"
 #include "network/config_dir.h"

@@ -15,8 +15,8 @@
 #include <cmocka.h>
 
 #include "base/alloc.h"
-#include "common/os/tree.h"
 #include "helper/inside.h"
+#include "kit/tree.h"
 #include "lib/test_host.h"
 #include "rootfs/passwd.h"
 #include "rootfs/rootfs.h"

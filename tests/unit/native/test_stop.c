@@ -1,5 +1,5 @@
 /* How a native container ends after a stop signal. The processes that
- * common/stop_plan.h chooses get the signal, and all have time to end until the agent
+ * containers/stop_plan.h chooses get the signal, and all have time to end until the agent
  * destroys the container. */
 #include "kit.h"
 

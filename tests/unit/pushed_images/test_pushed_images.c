@@ -6,9 +6,9 @@
 
 #include <cmocka.h>
 
-#include "common/alloc.h"
 #include "extension/images/codec.h"
 #include "extension/images/surplus.h"
+#include "kit/alloc.h"
 
 #define HEX(c) c "123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 #define SHA(c) "sha256:" HEX(c)

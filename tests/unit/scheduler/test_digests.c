@@ -2,7 +2,7 @@
  * w.digest is what the registry has under it. */
 #include "residents_kit.h"
 
-#include "common/secret_names.h"
+#include "apps/secret_names.h"
 
 #define HEX(c) c c c c c c c c c c c c c c c c
 #define A "sha256:" HEX("aaaa")

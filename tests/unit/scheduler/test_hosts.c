@@ -2,7 +2,7 @@
  * reasons about fixed ports. */
 #include "world.h"
 
-#include "common/app_failover.h"
+#include "apps/app_failover.h"
 #include "machine/launch/spread.h"
 #include "machine/moves/balance.h"
 #include "machine/moves/crowding.h"

@@ -2,8 +2,8 @@
  * masters of an older version. */
 #include "world.h"
 
-#include "common/check_left_out.h"
-#include "common/linux_info.h"
+#include "apps/check_left_out.h"
+#include "containers/linux_info.h"
 #include "machine/health/on_mesos.h"
 
 #define ATTEMPT "REASON_TASK_HEALTH_CHECK_STATUS_UPDATED"

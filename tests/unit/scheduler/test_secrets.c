@@ -2,7 +2,7 @@
  * texts here are plain words, because the scheduler does not look into them. */
 #include "world.h"
 
-#include "common/secret_names.h"
+#include "apps/secret_names.h"
 
 static struct mu_app *user_of(const char *id, const char *source)
 {

@@ -4,7 +4,7 @@
 
 #include <errno.h>
 
-#include "common/home_keys.h"
+#include "apps/home_keys.h"
 
 enum kind { APP, POD, HOLDER, IDLE, KINDS };
 enum { ANY = WORLD_AGENTS };

@@ -1,7 +1,7 @@
 /* The tasks of apps, read in parts while the apps change. */
 #include "world.h"
 
-#include "common/task_key.h"
+#include "apps/task_key.h"
 
 struct reading {
     struct world w;

@@ -1,7 +1,7 @@
 /* The versions that stay for a rollback, what a rollback keeps, and the version that the
  * runs of jobs get. */
-#include "common/job_view.h"
-#include "common/rollback/protection.h"
+#include "apps/job_view.h"
+#include "apps/rollback/protection.h"
 #include "releases_kit.h"
 
 static struct mu_app *plain(const char *cmd, uint32_t instances)

@@ -13,9 +13,9 @@
 #include "api/secrets/codec.h"
 #include "api/secrets/delivery.h"
 #include "api/secrets/peers.h"
-#include "common/alloc.h"
-#include "common/rights/identities.h"
-#include "common/traffic/gateway_keys.h"
+#include "kit/alloc.h"
+#include "rights/identities.h"
+#include "services/traffic/gateway_keys.h"
 
 #define KEY "000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f"
 /* "tiger" as shop/db, from Python's package `cryptography`. Stored values must open for

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "sites.h"
 #include "world.h"
 

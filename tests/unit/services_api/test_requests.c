@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "report.h"
 #include "world.h"
 

@@ -10,12 +10,12 @@
 #include <muster/network.h>
 
 #include "../../lib/test_flag_value.h"
-#include "common/alloc.h"
-#include "common/task_key.h"
+#include "apps/task_key.h"
 #include "definitions/codec_app.h"
 #include "definitions/codec_pod.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
+#include "kit/alloc.h"
 #include "report.h"
 
 struct world w;

@@ -9,7 +9,7 @@
 #include <muster/buf.h>
 
 #include "codec.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "verdict.h"
 
 #define DAY_MS (INT64_C(24) * 3600 * 1000)

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "addresses.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "lib/test_host.h"
 #include "private/leases.h"
 #include "private/links.h"

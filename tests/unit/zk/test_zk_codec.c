@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "common/member.h"
 #include "election/zk/codec.h"
+#include "peers/member.h"
 
 #define BEGIN "{\"address\":{\"hostname\":\"h\",\"ip\":\"127.0.0.1\",\"port\":5050},"
 #define APP_PORT "\"app_port\":8080,"

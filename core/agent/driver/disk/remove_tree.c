@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
-#include "common/os/tree.h"
+#include "kit/tree.h"
 
 int remove_tree(const char *path, const atomic_bool *is_cancelled, struct mu_error *err)
 {

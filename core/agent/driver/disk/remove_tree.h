@@ -1,4 +1,4 @@
-/* Removes a directory of the agent by its path, in the safe way of common/os/tree.h. The
+/* Removes a directory of the agent by its path, in the safe way of kit/tree.h. The
  * function blocks, and may be called on any thread. */
 #ifndef MU_AGENT_DRIVER_DISK_REMOVE_TREE_H
 #define MU_AGENT_DRIVER_DISK_REMOVE_TREE_H

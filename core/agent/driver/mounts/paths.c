@@ -12,8 +12,8 @@
 
 #include "agent/driver/mounts/plan.h"
 #include "agent/driver/sandbox.h"
+#include "apps/local_volume.h"
 #include "base/alloc.h"
-#include "common/local_volume.h"
 #include "system/file.h"
 
 enum making { MAKE_NOTHING, MAKE_DIRECTORY, MAKE_FILE };

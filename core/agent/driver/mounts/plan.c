@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "common/nest.h"
+#include "containers/nest.h"
 
 enum progress { UNRESOLVED, RESOLVING, RESOLVED };
 

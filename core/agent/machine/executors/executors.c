@@ -15,8 +15,8 @@
 #include "agent/machine/task_start.h"
 #include "agent/machine/timers.h"
 #include "agent/machine/updates.h"
-#include "common/app_executor.h"
-#include "common/nest.h"
+#include "apps/app_executor.h"
+#include "containers/nest.h"
 #include "domain/task.h"
 #include "domain/texts.h"
 

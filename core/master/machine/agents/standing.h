@@ -4,8 +4,8 @@
 #ifndef MU_MASTER_AGENTS_STANDING_H
 #define MU_MASTER_AGENTS_STANDING_H
 
-#include "common/rights/identities.h"
 #include "domain/message.h"
+#include "rights/identities.h"
 
 /* `master` is the struct master. */
 struct plug_standing master_agent_standing(const void *master, const char *agent_id);

@@ -5,7 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/parse.h"
-#include "common/docker_options.h"
+#include "containers/docker_options.h"
 #include "domain/linux_info.h"
 #include "domain/reservation.h"
 #include "domain/resource_words.h"

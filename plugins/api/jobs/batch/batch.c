@@ -6,14 +6,14 @@
 #include <string.h>
 
 #include "answers.h"
+#include "apps/app_secrets.h"
 #include "base/alloc.h"
 #include "base/map.h"
 #include "batch/codec_job_batch.h"
 #include "changes.h"
-#include "common/app_secrets.h"
-#include "common/rights/walls.h"
 #include "definitions/changes/codec_shown.h"
 #include "rights.h"
+#include "rights/walls.h"
 
 enum { BATCH_REFUSAL_MAX = 2048 };
 

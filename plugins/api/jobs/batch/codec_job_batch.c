@@ -5,16 +5,16 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "apps/app_secrets.h"
 #include "base/alloc.h"
 #include "changes.h"
-#include "common/app_secrets.h"
-#include "common/json_members.h"
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_shown.h"
 #include "definitions/codec_body.h"
 #include "definitions/jobs/codec_job.h"
 #include "definitions/jobs/codec_strict.h"
+#include "kit/json_members.h"
 #include "own_rows.h"
 
 enum { BATCH_JOBS_MAX = 5000 };

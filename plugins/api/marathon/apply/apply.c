@@ -6,9 +6,9 @@
 
 #include "apply/codec_report.h"
 #include "apply/plan.h"
-#include "common/alloc.h"
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_shown.h"
+#include "kit/alloc.h"
 #include "requests/arguments.h"
 #include "requests/calls.h"
 #include "requests/permission.h"

@@ -5,13 +5,13 @@
 
 #include <muster/json_writer.h>
 
-#include "common/alloc.h"
-#include "common/app_secrets.h"
-#include "common/json_members.h"
-#include "common/task_key.h"
+#include "apps/app_secrets.h"
+#include "apps/task_key.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_shown.h"
 #include "definitions/json/members.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 
 enum { TASKS_AT_ONCE = 64 };
 

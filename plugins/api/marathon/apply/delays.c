@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "common/early_commands.h"
+#include "apps/early_commands.h"
 
 static bool is_other_text(const char *a, const char *b)
 {

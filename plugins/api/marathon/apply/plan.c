@@ -4,13 +4,13 @@
 #include <inttypes.h>
 
 #include "apply/delays.h"
-#include "common/alloc.h"
-#include "common/app_secrets.h"
-#include "common/list.h"
+#include "apps/app_secrets.h"
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_shown.h"
 #include "endpoints/lookup.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 #include "requests/defaults.h"
 
 static struct mrt_item *add_item(struct mrt_plan *p, const char *id, enum mrt_fate fate)

@@ -6,9 +6,9 @@
 #include <muster/json_writer.h>
 #include <muster/kind/api.h>
 
-#include "common/viewer.h"
 #include "definitions/changes/codec_batch.h"
 #include "definitions/changes/codec_shown.h"
+#include "rights/viewer.h"
 
 enum mrt_fate {
     MRT_STAYS,

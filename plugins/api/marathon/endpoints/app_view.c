@@ -4,13 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/no_work.h"
-#include "common/rights/walls.h"
 #include "endpoints/lookup.h"
+#include "kit/alloc.h"
+#include "kit/no_work.h"
 #include "marathon.h"
 #include "requests/answer.h"
 #include "requests/arguments.h"
+#include "rights/walls.h"
 #include "rows/app_row.h"
 #include "rows/endpoint_lines.h"
 #include "rows/task_row.h"

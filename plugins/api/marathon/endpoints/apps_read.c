@@ -7,15 +7,15 @@
 #include <muster/json_writer.h>
 #include <muster/time.h>
 
-#include "common/json_members.h"
-#include "common/rights/walls.h"
 #include "endpoints/app_view.h"
 #include "endpoints/lookup.h"
 #include "endpoints/selector.h"
+#include "kit/json_members.h"
 #include "marathon.h"
 #include "requests/answer.h"
 #include "requests/arguments.h"
 #include "requests/pages.h"
+#include "rights/walls.h"
 #include "rows/app_row.h"
 
 enum { FILTER_MAX = 1024, ONE_APP_MAX = 256 * 1024 * 1024 };

@@ -9,13 +9,13 @@
 #include <muster/json_writer.h>
 #include <muster/time.h>
 
-#include "common/alloc.h"
-#include "common/json_members.h"
-#include "common/secret_names.h"
+#include "apps/secret_names.h"
 #include "definitions/codec_app.h"
 #include "definitions/codec_request.h"
 #include "definitions/json/problems.h"
 #include "endpoints/lookup.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "requests/answer.h"
 #include "requests/arguments.h"
 #include "requests/calls.h"

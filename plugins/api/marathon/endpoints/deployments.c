@@ -7,7 +7,7 @@
 #include <muster/json_writer.h>
 #include <muster/time.h>
 
-#include "common/rollback/protection.h"
+#include "apps/rollback/protection.h"
 #include "endpoints/app_view.h"
 #include "marathon.h"
 #include "requests/answer.h"

@@ -15,14 +15,14 @@
 #include <muster/json_writer.h>
 #include <muster/time.h>
 
-#include "common/alloc.h"
-#include "common/rights/walls.h"
 #include "endpoints/app_view.h"
 #include "endpoints/lookup.h"
+#include "kit/alloc.h"
 #include "marathon.h"
 #include "requests/answer.h"
 #include "requests/arguments.h"
 #include "requests/pages.h"
+#include "rights/walls.h"
 #include "rows/app_row.h"
 #include "rows/pod_row.h"
 

@@ -11,13 +11,13 @@
 
 #include <muster/json_writer.h>
 
-#include "common/alloc.h"
-#include "common/secret_names.h"
+#include "apps/secret_names.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_group.h"
 #include "definitions/codec_request.h"
 #include "definitions/json/problems.h"
 #include "endpoints/lookup.h"
+#include "kit/alloc.h"
 #include "marathon.h"
 #include "requests/answer.h"
 #include "requests/arguments.h"

@@ -8,15 +8,15 @@
 #include <muster/resources.h>
 #include <muster/time.h>
 
-#include "common/json_members.h"
-#include "common/prometheus.h"
 #include "definitions/json/members.h"
 #include "events/callbacks.h"
+#include "kit/json_members.h"
 #include "marathon.h"
 #include "requests/answer.h"
 #include "requests/calls.h"
 #include "requests/leader.h"
 #include "requests/pages.h"
+#include "views/prometheus.h"
 
 /* The version of Marathon whose API this plugin implements. /v2/info reports it as
  * `version`, because clients choose their behaviour by that member. Muster's own version

@@ -6,9 +6,9 @@
 
 #include <muster/time.h>
 
-#include "common/alloc.h"
-#include "common/secret_names.h"
+#include "apps/secret_names.h"
 #include "definitions/app_id.h"
+#include "kit/alloc.h"
 #include "requests/answer.h"
 #include "requests/arguments.h"
 #include "requests/calls.h"

@@ -8,7 +8,6 @@
 #include <muster/json_writer.h>
 #include <muster/time.h>
 
-#include "common/rights/walls.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_request.h"
 #include "definitions/json/problems.h"
@@ -18,6 +17,7 @@
 #include "requests/answer.h"
 #include "requests/arguments.h"
 #include "requests/calls.h"
+#include "rights/walls.h"
 #include "rows/pod_row.h"
 
 /* IDS_MAX limits the instance ids in one kill request, because each instance of the pod

@@ -4,13 +4,13 @@
 
 #include <muster/json_writer.h>
 
-#include "common/json_members.h"
-#include "common/rights/walls.h"
 #include "definitions/json/members.h"
+#include "kit/json_members.h"
 #include "marathon.h"
 #include "requests/answer.h"
 #include "requests/arguments.h"
 #include "requests/calls.h"
+#include "rights/walls.h"
 #include "rows/app_row.h"
 #include "rows/pod_row.h"
 

@@ -8,14 +8,14 @@
 
 #include <muster/json_writer.h>
 
-#include "common/alloc.h"
-#include "common/json_members.h"
-#include "common/task_key.h"
+#include "apps/task_key.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_request.h"
 #include "definitions/json/problems.h"
 #include "endpoints/app_view.h"
 #include "endpoints/lookup.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "marathon.h"
 #include "requests/answer.h"
 #include "requests/arguments.h"

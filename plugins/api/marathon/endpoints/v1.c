@@ -6,7 +6,6 @@
 
 #include <muster/json_writer.h>
 
-#include "common/rights/walls.h"
 #include "definitions/codec_request.h"
 #include "definitions/json/problems.h"
 #include "endpoints/app_view.h"
@@ -16,6 +15,7 @@
 #include "requests/answer.h"
 #include "requests/calls.h"
 #include "requests/pages.h"
+#include "rights/walls.h"
 #include "rows/app_row.h"
 
 /* ---- lists ---- */

@@ -12,8 +12,8 @@
 
 #include <muster/json_writer.h>
 
-#include "common/alloc.h"
 #include "events/event_json.h"
+#include "kit/alloc.h"
 
 enum {
     QUEUE_MAX = 1000,

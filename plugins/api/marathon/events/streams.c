@@ -22,13 +22,13 @@
 
 #include <muster/json_writer.h>
 
-#include "common/alloc.h"
-#include "common/list.h"
-#include "common/rights/walls.h"
 #include "events/event_json.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 #include "marathon.h"
 #include "requests/answer.h"
 #include "requests/arguments.h"
+#include "rights/walls.h"
 
 enum {
     HEARTBEAT_MS = 10000,

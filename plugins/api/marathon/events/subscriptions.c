@@ -5,16 +5,16 @@
 
 #include <muster/json_writer.h>
 
-#include "common/alloc.h"
-#include "common/hops.h"
-#include "common/json_members.h"
-#include "common/rights/walls.h"
 #include "definitions/json/members.h"
 #include "events/callbacks.h"
 #include "events/streams.h"
+#include "kit/alloc.h"
+#include "kit/hops.h"
+#include "kit/json_members.h"
 #include "marathon.h"
 #include "requests/answer.h"
 #include "requests/calls.h"
+#include "rights/walls.h"
 
 enum { BODY_MAX = 16 * 1024 * 1024, URL_MAX = 2048 };
 

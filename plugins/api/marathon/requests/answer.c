@@ -7,13 +7,13 @@
 
 #include <muster/time.h>
 
-#include "common/alloc.h"
-#include "common/hops.h"
-#include "common/json_members.h"
-#include "common/origins.h"
-#include "common/refusal.h"
-#include "common/viewer.h"
+#include "kit/alloc.h"
+#include "kit/hops.h"
+#include "kit/json_members.h"
+#include "peers/refusal.h"
 #include "requests/leader.h"
+#include "rights/origins.h"
+#include "rights/viewer.h"
 
 enum { ERROR_BODY_MAX = 256 * 1024 };
 
@@ -229,7 +229,7 @@ static void
 retry_later(struct mrt *m, struct mu_http_exchange *x, const char *text, bool not_taken)
 {
     /* The second header is for a master that has forwarded the request. It tells that
-     * master that it may send the request again (common/hops.h). */
+     * master that it may send the request again (kit/hops.h). */
     static const struct mu_http_header extra[] = {{"Retry-After", "1"},
                                                   {PLUG_NOT_TAKEN, "not the leader"}};
     struct mu_buf body;

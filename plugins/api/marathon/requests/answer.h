@@ -54,7 +54,7 @@ void mrt_answer_message(struct mrt *m,
                         int status,
                         const char *fmt,
                         ...) MU_PRINTF(4, 5);
-/* {"message": "LEAD: SUBJECT"}, with a code of common/refusal.h. */
+/* {"message": "LEAD: SUBJECT"}, with a code of peers/refusal.h. */
 void mrt_answer_refusal(struct mrt *m,
                         struct mu_http_exchange *x,
                         int status,
@@ -75,7 +75,7 @@ void mrt_answer_retry(struct mrt *m, struct mu_http_exchange *x, const char *tex
 void mrt_not_ready_text(struct mrt *m, int code, struct mu_buf *out);
 /* 503 for a negative code of mrt_refresh_leadership() or of a query. Nothing has been
  * done for the request. If another master has forwarded the request, a header tells that
- * master that it may send the request again (common/hops.h). */
+ * master that it may send the request again (kit/hops.h). */
 void mrt_answer_not_ready(struct mrt *m, struct mu_http_exchange *x, int code);
 /* The text of an invalid command, without what the client may not see. */
 const char *mrt_refusal_text(struct mrt *m,

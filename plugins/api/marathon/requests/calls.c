@@ -8,20 +8,20 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/hops.h"
-#include "common/list.h"
-#include "common/pieces.h"
-#include "common/refusal.h"
-#include "common/retention.h"
-#include "common/viewer.h"
+#include "apps/retention.h"
 #include "definitions/json/problems.h"
+#include "kit/alloc.h"
+#include "kit/hops.h"
+#include "kit/list.h"
+#include "kit/pieces.h"
 #include "marathon.h"
+#include "peers/refusal.h"
 #include "requests/arguments.h"
 #include "requests/leader.h"
 #include "requests/permission.h"
 #include "requests/standby.h"
 #include "requests/warnings.h"
+#include "rights/viewer.h"
 
 static void unlink_call(struct mrt_call *c)
 {
@@ -346,7 +346,7 @@ static bool check_permission(struct mrt_call *c, const struct mu_command_request
 }
 
 /* Finds the data that a change would destroy for good, because it deletes apps whose
- * agents keep nothing (common/retention.h). The answer to such a change has a warning. */
+ * agents keep nothing (apps/retention.h). The answer to such a change has a warning. */
 
 /* Proxies limit the size of all headers together. */
 #define NAMED_MAX 5u

@@ -1,13 +1,13 @@
 /* See claim_rights.h. */
 #include "requests/claim_rights.h"
 
-#include "common/alloc.h"
-#include "common/app_ports.h"
-#include "common/list.h"
-#include "common/rights/walls.h"
-#include "common/traffic/labels.h"
+#include "apps/app_ports.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 #include "requests/name_rights.h"
 #include "requests/task_users.h"
+#include "rights/walls.h"
+#include "services/traffic/labels.h"
 
 struct claim_check {
     const struct plug_viewer *v;

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/job_view.h"
-#include "common/no_work.h"
+#include "apps/job_view.h"
+#include "kit/no_work.h"
 
 struct readiness {
     struct mrt *m;

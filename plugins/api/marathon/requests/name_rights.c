@@ -1,9 +1,9 @@
 /* See name_rights.h. Of the ids that give one name, the plain one has no dots. */
 #include "requests/name_rights.h"
 
-#include "common/alloc.h"
-#include "common/traffic/names.h"
 #include "definitions/app_id.h"
+#include "kit/alloc.h"
+#include "services/traffic/names.h"
 
 /* The search for other spellings is quadratic, so it covers only so many parts. */
 enum { SPELLED_PARTS_MAX = 8 };

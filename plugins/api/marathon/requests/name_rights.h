@@ -7,7 +7,7 @@
 #ifndef MRT_NAME_RIGHTS_H
 #define MRT_NAME_RIGHTS_H
 
-#include "common/viewer.h"
+#include "rights/viewer.h"
 
 /* Return NULL if the person may give the app this alias, or with alias NULL the name of
  * its id. Otherwise return the id that the person lacks the right to. The caller frees

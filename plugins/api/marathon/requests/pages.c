@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "marathon.h"
 
 enum {

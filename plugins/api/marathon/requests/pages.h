@@ -11,7 +11,7 @@
 #ifndef MRT_PAGES_H
 #define MRT_PAGES_H
 
-#include "common/pieces.h"
+#include "kit/pieces.h"
 #include "requests/answer.h"
 #include "rows/endpoint_lines.h"
 #include "rows/pod_row.h"

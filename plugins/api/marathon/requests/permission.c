@@ -7,15 +7,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/app_of_task.h"
-#include "common/app_secrets.h"
-#include "common/images/rights.h"
-#include "common/rights/job_rights.h"
-#include "common/rights/walls.h"
+#include "apps/app_of_task.h"
+#include "apps/app_secrets.h"
+#include "containers/images/rights.h"
 #include "definitions/app_id.h"
+#include "kit/alloc.h"
 #include "requests/claim_rights.h"
 #include "requests/task_users.h"
+#include "rights/job_rights.h"
+#include "rights/walls.h"
 
 /* A change needs both the permission to see the app and the permission to change it. */
 static bool may_change(const struct plug_viewer *v, const char *id)

@@ -3,7 +3,7 @@
 #ifndef MRT_PERMISSION_H
 #define MRT_PERMISSION_H
 
-#include "common/viewer.h"
+#include "rights/viewer.h"
 
 /* Return 0 if the person may change everything that the command changes. Otherwise write
  * a sentence to out_text and return the HTTP status of the answer: 403, 404 for things

@@ -15,9 +15,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/hops.h"
-#include "common/list.h"
+#include "kit/alloc.h"
+#include "kit/hops.h"
+#include "kit/list.h"
 #include "requests/answer.h"
 #include "requests/leader.h"
 #include "requests/task_users.h"

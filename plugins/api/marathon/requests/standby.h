@@ -9,7 +9,7 @@
  *
  * A change that has reached a leader is never sent a second time, because it may have
  * been carried out. The exception is a change that the leader reports as not accepted
- * (PLUG_NOT_TAKEN in common/hops.h). Requests that only read may be repeated. Event
+ * (PLUG_NOT_TAKEN in kit/hops.h). Requests that only read may be repeated. Event
  * streams are redirected to the leader. */
 #ifndef MRT_STANDBY_H
 #define MRT_STANDBY_H

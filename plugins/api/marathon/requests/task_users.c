@@ -1,15 +1,15 @@
 /* See task_users.h. */
 #include "requests/task_users.h"
 
-#include "common/alloc.h"
-#include "common/app_ports.h"
-#include "common/docker_options.h"
-#include "common/rights/job_rights.h"
-#include "common/rights/user_rights.h"
-#include "common/rights/walls.h"
-#include "common/texts.h"
+#include "apps/app_ports.h"
+#include "containers/docker_options.h"
 #include "definitions/changes/codec_differences.h"
+#include "kit/alloc.h"
+#include "kit/texts.h"
 #include "requests/defaults.h"
+#include "rights/job_rights.h"
+#include "rights/user_rights.h"
+#include "rights/walls.h"
 
 /* ---- stored versions ---- */
 

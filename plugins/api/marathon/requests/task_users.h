@@ -1,9 +1,9 @@
-/* Applies the rule run_tasks (common/rights/user_rights.h) to the definitions of a
+/* Applies the rule run_tasks (rights/user_rights.h) to the definitions of a
  * change, and to the stored jobs that would be like them. */
 #ifndef MRT_TASK_USERS_H
 #define MRT_TASK_USERS_H
 
-#include "common/viewer.h"
+#include "rights/viewer.h"
 
 /* What a person can do about 503 while the leader has not loaded the jobs. */
 #define MRT_USER_WITHOUT_JOBS                                                            \
@@ -15,7 +15,7 @@ int mrt_users_refusal(const struct plug_viewer *v,
                       const struct mu_app *const *apps,
                       size_t count,
                       struct mu_buf *out);
-/* The same for a role's limits (common/rights/walls.h). Scaling an app, or sending it
+/* The same for a role's limits (rights/walls.h). Scaling an app, or sending it
  * unchanged, is exempt. */
 int mrt_wall_refusal(const struct plug_viewer *v,
                      const struct mu_app *app,

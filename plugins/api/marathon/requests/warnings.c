@@ -6,18 +6,18 @@
 
 #include <muster/store.h>
 
-#include "common/alloc.h"
-#include "common/app_ports.h"
-#include "common/backups/gaps.h"
-#include "common/json_members.h"
-#include "common/last_backup.h"
-#include "common/traffic/evidence.h"
-#include "common/traffic/https.h"
-#include "common/traffic/protocol.h"
-#include "common/traffic/site.h"
+#include "apps/app_ports.h"
+#include "apps/backups/gaps.h"
+#include "apps/last_backup.h"
 #include "definitions/codec_warnings.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "requests/arguments.h"
 #include "requests/defaults.h"
+#include "services/traffic/evidence.h"
+#include "services/traffic/https.h"
+#include "services/traffic/protocol.h"
+#include "services/traffic/site.h"
 
 /* By default, nginx passes on at most 4 KiB of headers. HEADERS_BYTES is for all warnings
  * of an answer, and FRAME_BYTES is what a header adds to the text of a warning. */

@@ -1,9 +1,9 @@
 /* See app_row.h. */
 #include "rows/app_row.h"
 
-#include "common/json_members.h"
 #include "definitions/codec_app.h"
 #include "definitions/json/members.h"
+#include "kit/json_members.h"
 
 static void
 failure_write(struct mu_jw *w, const char *app_id, const struct mu_task_failure *f)

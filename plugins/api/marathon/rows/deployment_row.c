@@ -5,8 +5,8 @@
 
 #include <muster/time.h>
 
-#include "common/json_members.h"
-#include "common/texts.h"
+#include "kit/json_members.h"
+#include "kit/texts.h"
 
 /* The ids of the pods among the apps of a deployment. */
 struct pods {

@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "common/alloc.h"
 #include "definitions/app_id.h"
+#include "kit/alloc.h"
 
 /* Limit for one line's addresses: enough for a million tasks with the longest host
  * names. */

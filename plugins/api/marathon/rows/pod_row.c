@@ -6,11 +6,11 @@
 
 #include <muster/time.h>
 
-#include "common/json_members.h"
 #include "definitions/codec_pod.h"
 #include "definitions/codec_pod_endpoints.h"
 #include "definitions/json/members.h"
 #include "definitions/own/codec_own.h"
+#include "kit/json_members.h"
 #include "rows/task_row.h"
 
 void mrt_pod_write(struct mu_jw *w, const struct mu_app *pod, bool own_members)

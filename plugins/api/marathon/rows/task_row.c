@@ -3,11 +3,11 @@
 
 #include <string.h>
 
-#include "common/check_left_out.h"
-#include "common/json_members.h"
+#include "apps/check_left_out.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_ports.h"
 #include "definitions/json/members.h"
+#include "kit/json_members.h"
 
 void mrt_task_ports_write(struct mu_jw *w, const struct mu_app_task_row *t)
 {

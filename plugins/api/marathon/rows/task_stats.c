@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "common/alloc.h"
-#include "common/json_members.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 
 static void count(struct mrt_stats *s, const struct mu_app_task_row *t, int64_t now_ms)
 {

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "answers.h"
-#include "common/alloc.h"
-#include "common/json_members.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "leader.h"
 
 /* An exchange that waits for the result of its call. */

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "answers.h"
-#include "common/alloc.h"
-#include "common/json_members.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "operator/calls.h"
 #include "operator/codec_body.h"
 #include "query.h"

@@ -8,8 +8,8 @@
 #include <muster/time.h>
 
 #include "answers.h"
-#include "common/alloc.h"
 #include "instance.h"
+#include "kit/alloc.h"
 #include "operator/calls.h"
 #include "operator/codec_body.h"
 #include "query.h"

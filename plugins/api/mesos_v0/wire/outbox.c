@@ -14,7 +14,7 @@
 
 #include "base/alloc.h"
 #include "base/list.h"
-#include "common/http_wire.h"
+#include "kit/http_wire.h"
 #include "mesos/wire.h"
 
 enum {

@@ -25,7 +25,7 @@ struct event_stream *event_stream_open(const struct mu_host *host,
                                        void (*closed)(void *arg),
                                        void *arg);
 /* An event that is too large to write at once. write() appends the next bytes of the
- * record, and returns the same as write() in common/pieces.h. */
+ * record, and returns the same as write() in kit/pieces.h. */
 struct event_source {
     int (*write)(void *arg, struct mu_buf *out);
     void (*destroy)(void *arg);

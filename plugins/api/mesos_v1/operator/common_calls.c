@@ -8,11 +8,11 @@
 #include "base/alloc.h"
 #include "base/host_calls.h"
 #include "base/vec.h"
-#include "common/mesos_release.h"
-#include "common/viewer.h"
 #include "mesos/fields.h"
 #include "mesos/operator.pb-c.h"
 #include "mesos/times.h"
+#include "peers/mesos_release.h"
+#include "rights/viewer.h"
 
 #define CREATE(name) mesos_message_create(&mesos__v1__##name##__descriptor)
 

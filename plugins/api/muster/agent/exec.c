@@ -15,8 +15,8 @@
 
 #include "agent/exec_frames.h"
 #include "agent/sandbox.h"
-#include "common/alloc.h"
-#include "common/list.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
 

@@ -15,10 +15,10 @@
 
 #include "agent/sandbox.h"
 #include "agent/transfer.h"
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/json_members.h"
-#include "common/sandbox_file.h"
+#include "containers/sandbox_file.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "kit/json_members.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
 

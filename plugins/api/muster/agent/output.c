@@ -14,8 +14,8 @@
 #include "agent/output_file.h"
 #include "agent/sandbox.h"
 #include "agent/transfer.h"
-#include "common/alloc.h"
-#include "common/refusal.h"
+#include "kit/alloc.h"
+#include "peers/refusal.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
 

@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/output_limit.h"
-#include "common/sandbox_file.h"
+#include "containers/output_limit.h"
+#include "containers/sandbox_file.h"
+#include "kit/alloc.h"
 
 #define STEP_BYTES ((size_t)64 * 1024)
 

@@ -2,8 +2,8 @@
  * being read.
  *
  * When a file exceeds --max_sandbox_log_size, its oldest part becomes a hole
- * (common/output_limit.h). The reader continues after the hole. These functions block.
- * Any thread may call them, but only one thread at a time for the same file. */
+ * (containers/output_limit.h). The reader continues after the hole. These functions
+ * block. Any thread may call them, but only one thread at a time for the same file. */
 #ifndef MST_OUTPUT_FILE_H
 #define MST_OUTPUT_FILE_H
 

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/os/program_run.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "kit/program_run.h"
 #include "requests/answers.h"
 
 struct reboot_order {

@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/app_of_task.h"
-#include "common/no_work.h"
-#include "common/os/sandboxes.h"
+#include "apps/app_of_task.h"
+#include "containers/sandboxes.h"
+#include "kit/alloc.h"
+#include "kit/no_work.h"
 #include "requests/answers.h"
 #include "requests/task_names.h"
 

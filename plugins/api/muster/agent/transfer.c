@@ -6,8 +6,8 @@
  * on_read() ends the transfer instead. */
 #include "agent/transfer.h"
 
-#include "common/alloc.h"
-#include "common/list.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 #include "requests/answers.h"
 
 struct mst_transfer {

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "agent/sandbox.h"
-#include "common/json_members.h"
-#include "common/prometheus.h"
+#include "kit/json_members.h"
 #include "requests/answers.h"
+#include "views/prometheus.h"
 
 static void write_sample(struct mu_jw *w, const struct mu_usage_sample *s)
 {

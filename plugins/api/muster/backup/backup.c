@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/leadership.h"
+#include "kit/alloc.h"
+#include "kit/leadership.h"
 #include "master/leader.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"

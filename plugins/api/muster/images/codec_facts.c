@@ -7,15 +7,15 @@
 
 #include <jansson.h>
 
-#include "common/images/facts.h"
-#include "common/images/pushed.h"
-#include "common/refusal.h"
-#include "common/rights/identities.h"
-#include "common/rights/walls.h"
+#include "containers/images/facts.h"
+#include "containers/images/pushed.h"
 #include "definitions/app_id.h"
 #include "master/agents.h"
 #include "master/leader.h"
+#include "peers/refusal.h"
 #include "requests/answers.h"
+#include "rights/identities.h"
+#include "rights/walls.h"
 
 enum { FACTS_IMAGE_MAX = 1024, FACTS_ANSWER_MAX = 1024 * 1024 };
 

@@ -5,13 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/app_of_task.h"
-#include "common/refusal.h"
-#include "common/rights/walls.h"
-#include "common/task_place.h"
+#include "apps/app_of_task.h"
 #include "master/leader.h"
+#include "peers/refusal.h"
 #include "requests/answers.h"
 #include "requests/task_names.h"
+#include "rights/task_place.h"
+#include "rights/walls.h"
 
 static void
 on_refused(void *arg, struct mu_http_exchange *x, int status, const char *text)

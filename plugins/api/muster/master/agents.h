@@ -5,8 +5,8 @@
 #ifndef MST_AGENTS_H
 #define MST_AGENTS_H
 
-#include "common/relay_veto.h"
 #include "instance.h"
+#include "kit/relay_veto.h"
 
 void mst_agents_init(struct mst *m);
 /* Pass the request on to the agent with this path. If `path` is NULL, the request keeps

@@ -8,12 +8,11 @@
 #include <muster/json_writer.h>
 #include <muster/time.h>
 
-#include "common/alloc.h"
-#include "common/app_of_task.h"
-#include "common/json_members.h"
-#include "common/rights/walls.h"
+#include "apps/app_of_task.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/codec_warnings.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "master/app_row.h"
 #include "master/apps.h"
 #include "master/leader.h"
@@ -25,6 +24,7 @@
 #include "releases/outcome.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
+#include "rights/walls.h"
 #include "volumes/list.h"
 
 /* The list "waiting" has entries for at most this many tasks. */

@@ -1,8 +1,8 @@
 /* See app_row.h. */
 #include "master/app_row.h"
 
-#include "common/json_members.h"
 #include "definitions/json/members.h"
+#include "kit/json_members.h"
 #include "requests/answers.h"
 
 #define WHY_MAX 16384

@@ -5,7 +5,7 @@
 
 #include <muster/json_writer.h>
 
-#include "common/viewer.h"
+#include "rights/viewer.h"
 #include "verdict/app_verdict.h"
 
 /* Write the members into the JSON object that is open in w. Returns the status of the

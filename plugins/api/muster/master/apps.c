@@ -7,9 +7,9 @@
 #include <muster/json_writer.h>
 #include <muster/task.h>
 
-#include "common/alloc.h"
-#include "common/json_members.h"
-#include "common/list.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
+#include "kit/list.h"
 #include "master/app_row.h"
 #include "master/changes.h"
 #include "master/leader.h"

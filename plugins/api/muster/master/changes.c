@@ -7,13 +7,13 @@
 #include <string.h>
 
 #include "base/parse.h"
-#include "common/absence.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "master/app_row.h"
 #include "master/ledger.h"
 #include "master/survey.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
+#include "views/absence.h"
 
 enum {
     /* After an event, a snapshot is reused until it is this old. A web page is notified

@@ -4,13 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/absence.h"
-#include "common/alloc.h"
-#include "common/app_borrows.h"
-#include "common/list.h"
-#include "common/task_key.h"
+#include "apps/app_borrows.h"
+#include "apps/task_key.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 #include "master/tallies.h"
 #include "master/task_row.h"
+#include "views/absence.h"
 
 /* The number of tasks in one step. */
 #define ROWS_AT_ONCE 32u

@@ -10,7 +10,7 @@
 #ifndef MST_CLUSTER_H
 #define MST_CLUSTER_H
 
-#include "common/viewer.h"
+#include "rights/viewer.h"
 #include "verdict/app_verdict.h"
 
 /* An array whose elements begin with a pointer to their id, sorted by that id. */

@@ -1,13 +1,13 @@
 /* See exempt.h. */
 #include "master/exempt.h"
 
-#include "common/alloc.h"
-#include "common/app_secrets.h"
-#include "common/json_members.h"
-#include "common/rights/job_rights.h"
-#include "common/rights/principal_view.h"
-#include "common/rights/user_rights.h"
+#include "apps/app_secrets.h"
 #include "definitions/json/members.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
+#include "rights/job_rights.h"
+#include "rights/principal_view.h"
+#include "rights/user_rights.h"
 
 enum { EXEMPT_NAMES_MAX = 10 }; /* in the sentence */
 

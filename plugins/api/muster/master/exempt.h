@@ -1,5 +1,5 @@
 /* Finds the stored apps and jobs that the rule run_tasks would refuse if they were new
- * (common/rights/user_rights.h), for /muster/status.
+ * (rights/user_rights.h), for /muster/status.
  *
  * A definition does not record its author. So it counts if the rule would refuse it to
  * any principal who may change it. That takes a check for each pair of a definition and
@@ -9,7 +9,7 @@
 
 #include <muster/json_writer.h>
 
-#include "common/viewer.h"
+#include "rights/viewer.h"
 
 struct mst_exempt;
 

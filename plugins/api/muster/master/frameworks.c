@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "common/json_members.h"
+#include "kit/json_members.h"
 #include "master/leader.h"
 #include "master/tasks.h"
 #include "requests/answers.h"

@@ -2,8 +2,8 @@
 #ifndef MST_FRAMEWORKS_H
 #define MST_FRAMEWORKS_H
 
-#include "common/viewer.h"
 #include "instance.h"
+#include "rights/viewer.h"
 
 void mst_on_frameworks(void *arg,
                        struct mu_http_exchange *x,

@@ -8,10 +8,10 @@
 
 #include <muster/store.h>
 
+#include "apps/app_of_task.h"
 #include "base/parse.h"
-#include "common/alloc.h"
-#include "common/app_of_task.h"
-#include "common/json_members.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "master/app_row.h"
 #include "master/leader.h"
 #include "master/task_row.h"

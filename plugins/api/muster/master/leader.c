@@ -3,7 +3,7 @@
 
 #include <muster/problems.h>
 
-#include "common/refusal.h"
+#include "peers/refusal.h"
 #include "requests/answers.h"
 
 /* Most elections end within this time. */

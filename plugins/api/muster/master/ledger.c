@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 /* The maximum number of entries for deleted apps. Above this limit, the ledger removes
  * all such entries. A page with an older change number then reads the whole list

@@ -2,17 +2,17 @@
  *
  * Prometheus wants all samples of one metric together. So the rows are read once, and
  * then written once for each metric. Reading and writing are done a little at a time
- * (common/pieces.h), because a cluster can have 100,000 tasks. */
+ * (kit/pieces.h), because a cluster can have 100,000 tasks. */
 #include "master/metrics.h"
 
 #include <stdlib.h>
 
-#include "common/absence.h"
-#include "common/alloc.h"
-#include "common/leadership.h"
-#include "common/pieces.h"
-#include "common/prometheus.h"
+#include "kit/alloc.h"
+#include "kit/leadership.h"
+#include "kit/pieces.h"
 #include "master/cluster.h"
+#include "views/absence.h"
+#include "views/prometheus.h"
 
 #define BODY_MAX ((size_t)256 * 1024 * 1024)
 

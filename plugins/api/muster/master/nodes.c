@@ -3,14 +3,15 @@
 
 #include <string.h>
 
-#include "common/absence.h"
-#include "common/json_members.h"
-#include "common/refusal.h"
-#include "common/supplies.h"
 #include "definitions/json/members.h"
+#include "kit/json_members.h"
 #include "master/leader.h"
 #include "master/tasks.h"
+#include "peers/refusal.h"
 #include "requests/answers.h"
+#include "views/absence.h"
+#include "views/supplies.h"
+#include "views/version_member.h"
 
 /* A cluster whose hosts come and go can remember 100000 unreachable agents. */
 #define UNREACHABLE_MAX 1000u

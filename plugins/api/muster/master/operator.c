@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "common/alloc.h"
-#include "common/json_members.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "master/leader.h"
 #include "requests/answers.h"
 

@@ -3,11 +3,11 @@
 
 #include <string.h>
 
-#include "common/absence.h"
-#include "common/json_members.h"
+#include "kit/json_members.h"
 #include "master/leader.h"
 #include "requests/answers.h"
 #include "requests/task_names.h"
+#include "views/absence.h"
 #include "volumes/inventory.h"
 
 /* The sentence in the status names at most this many apps. */

@@ -1,7 +1,7 @@
 /* See rebalance.h. */
 #include "master/rebalance.h"
 
-#include "common/json_members.h"
+#include "kit/json_members.h"
 #include "master/leader.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"

@@ -15,22 +15,23 @@
 #include <muster/problems.h>
 #include <muster/store.h>
 
-#include "common/alloc.h"
-#include "common/home_keys.h"
-#include "common/json_members.h"
-#include "common/last_backup.h"
-#include "common/problem_keys.h"
-#include "common/seats.h"
-#include "common/supplies.h"
+#include "apps/home_keys.h"
+#include "apps/last_backup.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "master/exempt.h"
 #include "master/leader.h"
 #include "master/orphans.h"
 #include "master/survey.h"
 #include "outages/outages.h"
+#include "peers/seats.h"
 #include "requests/answers.h"
 #include "verdict/exposure.h"
 #include "verdict/findings.h"
 #include "verdict/words.h"
+#include "views/problem_keys.h"
+#include "views/supplies.h"
+#include "views/version_member.h"
 #include "volumes/list.h"
 
 /* A sentence names at most this many apps. */

@@ -4,8 +4,8 @@
 
 #include <stdlib.h>
 
-#include "common/alloc.h"
-#include "common/list.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 #include "requests/answers.h"
 
 #define STOPPING "This master is stopping."

@@ -7,8 +7,8 @@
 #ifndef MST_SURVEY_H
 #define MST_SURVEY_H
 
-#include "common/leadership.h"
 #include "instance.h"
+#include "kit/leadership.h"
 #include "master/cluster.h"
 
 enum mst_progress {

@@ -5,9 +5,9 @@
 
 #include <muster/request_counts.h>
 
+#include "apps/task_key.h"
 #include "base/map.h"
-#include "common/alloc.h"
-#include "common/task_key.h"
+#include "kit/alloc.h"
 #include "master/history.h"
 
 /* In place of a definition's last_config_ms: the requests that found no instance. */

@@ -8,17 +8,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/absence.h"
-#include "common/app_of_task.h"
-#include "common/check_left_out.h"
-#include "common/json_members.h"
-#include "common/task_key.h"
+#include "apps/app_of_task.h"
+#include "apps/check_left_out.h"
+#include "apps/task_key.h"
+#include "kit/json_members.h"
 #include "master/app_row.h"
 #include "master/leader.h"
 #include "master/scheduler_id.h"
 #include "master/task_row.h"
 #include "requests/answers.h"
 #include "requests/task_names.h"
+#include "views/absence.h"
 
 struct writer {
     struct mu_jw *w;

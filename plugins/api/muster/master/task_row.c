@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/app_of_task.h"
-#include "common/check_left_out.h"
-#include "common/json_members.h"
+#include "apps/app_of_task.h"
+#include "apps/check_left_out.h"
+#include "kit/json_members.h"
 #include "requests/answers.h"
 
 void mst_state_name(uint32_t state, char out[32])

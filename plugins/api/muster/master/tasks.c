@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/app_of_task.h"
-#include "common/json_members.h"
-#include "common/no_work.h"
-#include "common/task_key.h"
+#include "apps/app_of_task.h"
+#include "apps/task_key.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
+#include "kit/no_work.h"
 #include "master/leader.h"
 #include "master/task_row.h"
 

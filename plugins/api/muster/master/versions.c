@@ -5,19 +5,19 @@
 
 #include <muster/time.h>
 
+#include "apps/rollback/protection.h"
 #include "base/parse.h"
-#include "common/alloc.h"
-#include "common/images/pins.h"
-#include "common/json_members.h"
-#include "common/no_work.h"
-#include "common/rights/walls.h"
-#include "common/rollback/protection.h"
+#include "containers/images/pins.h"
 #include "definitions/changes/codec_differences.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
+#include "kit/no_work.h"
 #include "master/leader.h"
 #include "releases/digests.h"
 #include "releases/outcome.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
+#include "rights/walls.h"
 #include "verdict/rollback.h"
 
 /* Both arrays begin with the oldest version. */

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/last_backup.h"
+#include "apps/last_backup.h"
+#include "kit/alloc.h"
 
 enum {
     OUTAGE_TEXT_MAX = 8192,

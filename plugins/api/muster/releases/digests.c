@@ -1,9 +1,9 @@
 /* See digests.h. */
 #include "releases/digests.h"
 
-#include "common/alloc.h"
-#include "common/images/pins.h"
-#include "common/json_members.h"
+#include "containers/images/pins.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 
 void mst_write_images(struct mu_jw *w, const struct mu_app *app)
 {

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/utf8.h"
-#include "common/alloc.h"
-#include "common/http_wire.h"
+#include "kit/alloc.h"
+#include "kit/http_wire.h"
 #include "releases/outcome.h"
 
 enum {

@@ -5,17 +5,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/app_of_task.h"
-#include "common/job_view.h"
-#include "common/json_members.h"
-#include "common/older/words.h"
-#include "common/traffic/evidence.h"
+#include "apps/app_of_task.h"
+#include "apps/job_view.h"
+#include "kit/json_members.h"
 #include "master/app_row.h"
 #include "master/history.h"
 #include "master/leader.h"
+#include "peers/older/words.h"
 #include "releases/digests.h"
 #include "requests/answers.h"
 #include "requests/task_names.h"
+#include "services/traffic/evidence.h"
 #include "volumes/inventory.h"
 #include "volumes/list.h"
 

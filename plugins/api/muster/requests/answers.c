@@ -7,9 +7,9 @@
 
 #include <muster/time.h>
 
-#include "common/alloc.h"
-#include "common/json_members.h"
-#include "common/refusal.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
+#include "peers/refusal.h"
 
 /* Limit for the body of an answer. Endpoints that can have longer lists are paged. */
 #define BODY_MAX ((size_t)256 * 1024 * 1024)

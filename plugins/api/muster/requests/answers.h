@@ -40,7 +40,7 @@ void mst_array_write(struct mst_array *a, struct mu_jw *w, const char *key);
 void mst_array_drop(struct mst_array *a);
 
 /* Answer with an error. The text is a sentence for people. `code` is one of
- * common/refusal.h, or NULL. */
+ * peers/refusal.h, or NULL. */
 void mst_refuse_as(struct mst *m,
                    struct mu_http_exchange *x,
                    int status,

@@ -4,13 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/app_of_task.h"
-#include "common/hops.h"
-#include "common/json_members.h"
-#include "common/task_key.h"
-#include "common/task_place.h"
+#include "apps/app_of_task.h"
+#include "apps/task_key.h"
+#include "kit/hops.h"
+#include "kit/json_members.h"
 #include "master/survey.h"
 #include "requests/answers.h"
+#include "rights/task_place.h"
 
 enum { CANDIDATES_MAX = 5 };
 

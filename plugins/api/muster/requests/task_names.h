@@ -1,4 +1,4 @@
-/* Finds the task that a request names by its short name (common/app_of_task.h). */
+/* Finds the task that a request names by its short name (apps/app_of_task.h). */
 #ifndef MST_TASK_NAMES_H
 #define MST_TASK_NAMES_H
 

@@ -3,7 +3,7 @@
 #ifndef MST_EXPOSURE_H
 #define MST_EXPOSURE_H
 
-#include "common/viewer.h"
+#include "rights/viewer.h"
 
 /* Append one text to `out`, or none. */
 void mst_exposure_advise(const struct plug_viewer *v, struct mu_strings *out);

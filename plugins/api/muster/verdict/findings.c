@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 #define JOINED_MAX 1000
 #define VICTIMS_MAX 3

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "common/last_backup.h"
+#include "apps/last_backup.h"
 #include "verdict/words.h"
 
 /* Visitors know a name better than a port. */

@@ -23,8 +23,8 @@ struct mst_outage_facts {
     /* A lost host, if no gateway serves the app. NULL: none. */
     const char *gateway_host;
     /* The other members are only for the sentence. */
-    int64_t backup_ms;          /* of app->stranded, as in common/last_backup.h */
-    const char *dependent_site; /* NULL: none */
+    int64_t backup_ms;                    /* of app->stranded, as in apps/last_backup.h */
+    const char *dependent_site;           /* NULL: none */
     const char *needed_app, *needed_host; /* a dependency that is down; NULL: none */
 };
 

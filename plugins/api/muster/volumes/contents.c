@@ -3,10 +3,10 @@
 
 #include <errno.h>
 
-#include "common/alloc.h"
-#include "common/home_keys.h"
-#include "common/local_volume.h"
-#include "common/os/volume_files.h"
+#include "apps/home_keys.h"
+#include "apps/local_volume.h"
+#include "containers/volume_files.h"
+#include "kit/alloc.h"
 #include "master/agents.h"
 #include "master/leader.h"
 #include "requests/arguments.h"

@@ -1,5 +1,5 @@
 /* POST /muster/volumes/ID/files: orders for the files of a persistent volume
- * (common/os/volume_files.h). The master checks the user's rights, and a worker of the
+ * (containers/volume_files.h). The master checks the user's rights, and a worker of the
  * volume's agent carries the orders out. */
 #ifndef MST_VOLUMES_CONTENTS_H
 #define MST_VOLUMES_CONTENTS_H

@@ -3,12 +3,12 @@
 
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/json_members.h"
-#include "common/resource_details.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "master/agents.h"
 #include "master/leader.h"
 #include "master/operator.h"
+#include "views/resource_details.h"
 #include "volumes/inventory.h"
 
 /* id names an instance, or one dropped volume. */

@@ -4,15 +4,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/app_borrows.h"
-#include "common/app_of_task.h"
-#include "common/no_work.h"
-#include "common/retention.h"
-#include "common/rights/walls.h"
+#include "apps/app_borrows.h"
+#include "apps/app_of_task.h"
+#include "apps/retention.h"
+#include "kit/alloc.h"
+#include "kit/no_work.h"
 #include "master/scheduler_id.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
+#include "rights/walls.h"
 
 struct reading {
     const struct plug_viewer *viewer;

@@ -3,17 +3,17 @@
 
 #include <string.h>
 
-#include "common/absence.h"
-#include "common/alloc.h"
-#include "common/app_borrows.h"
-#include "common/home_keys.h"
-#include "common/json_members.h"
-#include "common/no_work.h"
-#include "common/retention.h"
+#include "apps/app_borrows.h"
+#include "apps/home_keys.h"
+#include "apps/retention.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
+#include "kit/no_work.h"
 #include "master/leader.h"
 #include "master/survey.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
+#include "views/absence.h"
 #include "volumes/inventory.h"
 
 /* Write what a deletion of the app would do with the data on this agent. */

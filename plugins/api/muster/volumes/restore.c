@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/app_borrows.h"
-#include "common/json_members.h"
-#include "common/retention.h"
-#include "common/rights/walls.h"
+#include "apps/app_borrows.h"
+#include "apps/retention.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "master/leader.h"
 #include "requests/arguments.h"
+#include "rights/walls.h"
 #include "volumes/inventory.h"
 
 struct restore {

@@ -1,8 +1,8 @@
 /* See answers.h. */
 #include "answers.h"
 
-#include "common/alloc.h"
-#include "common/json_members.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "obstacles.h"
 
 enum { SENTENCE_MAX = 8 * SVC_TEXT_MAX, PAIRS_MAX = 10000 };

@@ -5,8 +5,8 @@
 
 #include "base/hash.h"
 #include "base/parse.h"
-#include "common/alloc.h"
-#include "common/texts.h"
+#include "kit/alloc.h"
+#include "kit/texts.h"
 #include "services/codec.h"
 
 enum { BLOCK_SHIFT = 32 - SVC_BLOCK_BITS, GRANTS_AT_ONCE = 256 };

@@ -1,7 +1,7 @@
 /* See obstacles.h. */
 #include "obstacles.h"
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 #define NETWORK_SINCE "0.3.0"
 

@@ -4,11 +4,11 @@
 #include <muster/jobs.h>
 
 #include "../doors.h"
+#include "apps/app_network.h"
+#include "apps/app_ports.h"
 #include "base/parse.h"
-#include "common/alloc.h"
-#include "common/app_network.h"
-#include "common/app_ports.h"
-#include "common/json_members.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
 #include "services/codec.h"
 #include "services/reach.h"
 

@@ -6,7 +6,7 @@
 #include <muster/json_writer.h>
 
 #include "../structs.h"
-#include "common/viewer.h"
+#include "rights/viewer.h"
 
 /* Write the members of an object, which are only `message` for a refusal. Returns the
  * status of the answer. */

@@ -8,10 +8,10 @@
 
 #include <muster/buf.h>
 
+#include "apps/app_ports.h"
 #include "base/alloc.h"
 #include "base/parse.h"
-#include "common/app_ports.h"
-#include "common/traffic/site.h"
+#include "services/traffic/site.h"
 
 #define LABEL_PREFIX "traefik."
 #define NAME_LIMIT 100

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/list.h"
+#include "kit/list.h"
 
 /* The buffers remember an overflow, which traefik_config_finish() reports. */
 

@@ -5,11 +5,11 @@
 #include <muster/traffic.h>
 
 #include "../doors.h"
-#include "common/alloc.h"
-#include "common/app_ports.h"
-#include "common/leadership.h"
-#include "common/viewer.h"
+#include "apps/app_ports.h"
 #include "config.h"
+#include "kit/alloc.h"
+#include "kit/leadership.h"
+#include "rights/viewer.h"
 #include "services/codec.h"
 
 enum {

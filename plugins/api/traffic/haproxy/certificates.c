@@ -12,8 +12,8 @@
 #include <muster/error.h>
 
 #include "base/hash.h"
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 #include "validity.h"
 
 #define COPY_PREFIX "certificate-"

@@ -4,8 +4,8 @@
 #include <inttypes.h>
 
 #include "answers.h"
-#include "common/alloc.h"
 #include "config.h"
+#include "kit/alloc.h"
 #include "requests.h"
 #include "site_value.h"
 

@@ -6,7 +6,7 @@
 #include <muster/request_counts.h>
 
 #include "base/hash.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "own_answers.h"
 #include "requests.h"
 #include "site_rules.h"

@@ -6,11 +6,11 @@
 #include <muster/visitors.h>
 
 #include "base/hash.h"
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/hops.h"
-#include "common/texts.h"
 #include "config.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "kit/hops.h"
+#include "kit/texts.h"
 #include "own_answers.h"
 
 #define CA_COPY "masters-ca.pem"

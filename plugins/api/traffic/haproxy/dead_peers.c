@@ -6,8 +6,8 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 enum {
     SEARCH_MS = 500,

@@ -17,9 +17,9 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/os/tree.h"
 #include "config.h"
+#include "kit/alloc.h"
+#include "kit/tree.h"
 #include "process.h"
 #include "program.h"
 

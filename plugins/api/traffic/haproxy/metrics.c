@@ -2,7 +2,7 @@
 #include "metrics.h"
 
 #include "answers.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "requests.h"
 
 /* management.txt, section 9.1. These columns never move. */

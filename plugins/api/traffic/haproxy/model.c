@@ -4,9 +4,9 @@
 #include <arpa/inet.h>
 #include <inttypes.h>
 
-#include "common/alloc.h"
-#include "common/routes.h"
-#include "common/texts.h"
+#include "kit/alloc.h"
+#include "kit/texts.h"
+#include "services/traffic/routes.h"
 #include "site_value.h"
 
 #define KEY_MAX 8192 /* half of the longest command that HAProxy reads */

@@ -2,7 +2,7 @@
 #include "own_answers.h"
 
 #include "answers.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "metrics.h"
 
 static const struct {

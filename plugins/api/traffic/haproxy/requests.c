@@ -2,7 +2,7 @@
 #include "requests.h"
 
 #include "answers.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 /* management.txt, section 9.1. These columns never move. */
 enum request_column {

@@ -13,8 +13,8 @@
 #include <uv.h>
 
 #include "base/hash.h"
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 #include "services/codec.h"
 #include "site_rules.h"
 

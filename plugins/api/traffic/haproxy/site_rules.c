@@ -1,7 +1,7 @@
 /* See site_rules.h. */
 #include "site_rules.h"
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "own_answers.h"
 #include "site_value.h"
 

@@ -5,8 +5,8 @@
 
 #include <muster/buf.h>
 
-#include "common/alloc.h"
-#include "common/traffic/networks.h"
+#include "kit/alloc.h"
+#include "services/traffic/networks.h"
 
 enum { SITE_VALUE_MAX = 12 * 1024 }; /* a network takes at most 8 times 34 bytes */
 

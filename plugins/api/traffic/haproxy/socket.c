@@ -3,8 +3,8 @@
 
 #include <uv.h>
 
-#include "common/alloc.h"
 #include "config.h"
+#include "kit/alloc.h"
 
 #define ANSWER_MAX ((size_t)256 * 1024 * 1024)
 #define READ_BYTES 16384u

@@ -5,8 +5,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
 #include "config.h"
+#include "kit/alloc.h"
 #include "program.h"
 
 #define TRIAL_LIMIT_MS 20000

@@ -9,7 +9,7 @@
 #include <openssl/x509v3.h>
 
 #include "base/map.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 enum {
     WARNING_S = 14 * 24 * 3600,

@@ -136,7 +136,7 @@ void records_of_service(const struct records_sink *to, const struct svc_service 
     bool is_winner = !is_vip && strncmp(s->name, NAMES_TASKS, strlen(NAMES_TASKS)) == 0;
     put_record(to, s->address, 0, "%s%s", s->name, is_winner ? NAMES_WINNER_END : "");
     /* The label VIP_0=/NAME.muster:PORT gives an app an alias. The access rules must find
-     * the same one: see plug_alias_length() in common/traffic/names.h. */
+     * the same one: see plug_alias_length() in services/traffic/names.h. */
     const char *domain = is_vip ? strstr(s->name, "." SVC_DOMAIN ".") : NULL;
     if (domain != NULL) {
         put_record(to, s->address, 0, "%.*s." SVC_DOMAIN NAMES_ALIAS_END,

@@ -1,7 +1,7 @@
 #include "private/chains.h"
 
 #include "addresses.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "network.h"
 #include "private/layout.h"
 

@@ -1,8 +1,8 @@
 #include "private/filter.h"
 
 #include "addresses.h"
-#include "common/alloc.h"
-#include "common/jobs.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
 #include "private/chains.h"
 #include "private/forwarding.h"
 #include "private/rules.h"

@@ -10,11 +10,11 @@
 #include <unistd.h>
 
 #include "addresses.h"
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/jobs.h"
-#include "common/list.h"
-#include "common/sandbox_file.h"
+#include "containers/sandbox_file.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "kit/jobs.h"
+#include "kit/list.h"
 #include "private/links.h"
 #include "services/reach.h"
 

@@ -13,8 +13,8 @@
 #include <sched.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 /* Unlike /sys, this directory shows the links of the calling thread's namespace. */
 #define LINK_SETTINGS "/proc/sys/net/ipv4/conf"

@@ -6,8 +6,8 @@
 #include <uv.h>
 
 #include "addresses.h"
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 enum {
     ROUND_MS = 5000,

@@ -1,7 +1,7 @@
 #include "private/plan.h"
 
 #include "addresses.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "services/codec.h"
 
 /* ---- blocks ---- */

@@ -6,9 +6,9 @@
 #include <sys/stat.h>
 
 #include "claims.h"
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/jobs.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "kit/jobs.h"
 #include "private/paths.h"
 #include "private/routes.h"
 #include "private/rules.h"

@@ -10,8 +10,8 @@
 #include <linux/rtnetlink.h>
 
 #include "addresses.h"
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 #include "private/links.h"
 #include "program.h"
 

@@ -1,7 +1,7 @@
 #include "private/rules.h"
 
 #include "addresses.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "private/chains.h"
 #include "services/reach.h"
 

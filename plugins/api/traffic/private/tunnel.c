@@ -11,8 +11,8 @@
 #include "addresses.h"
 #include "base/base64.h"
 #include "claims.h"
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 #include "program.h"
 #include "services/codec.h"
 

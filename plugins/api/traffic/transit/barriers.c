@@ -2,7 +2,7 @@
 
 #include <linux/fib_rules.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "network.h"
 #include "program.h"
 #include "transit/sides.h"

@@ -2,7 +2,7 @@
 
 #include <errno.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "private/layout.h"
 #include "transit/sysctl.h"
 

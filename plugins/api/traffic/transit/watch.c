@@ -1,6 +1,6 @@
 #include "transit/watch.h"
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "transit/guard.h"
 
 enum { WATCH_MS = 500, WATCH_IDLE_MS = 10000 };

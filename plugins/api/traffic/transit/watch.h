@@ -3,7 +3,7 @@
 #ifndef TRF_WATCH_H
 #define TRF_WATCH_H
 
-#include "common/jobs.h"
+#include "kit/jobs.h"
 
 struct trf_watch {
     struct plug_jobs jobs; /* the owner sets its host */

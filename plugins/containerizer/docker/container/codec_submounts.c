@@ -6,8 +6,8 @@
 
 #include <jansson.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 #include "text.h"
 
 enum { ENGINE_ID_LEN = 64 };

@@ -5,10 +5,10 @@
 #include <signal.h>
 #include <stdlib.h>
 
-#include "common/alloc.h"
-#include "common/images/pins.h"
-#include "common/list.h"
-#include "common/may_finish.h"
+#include "containers/images/pins.h"
+#include "containers/may_finish.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 #include "settings/spec.h"
 #include "text.h"
 

@@ -7,7 +7,7 @@
 #ifndef DKR_CONTAINER_H
 #define DKR_CONTAINER_H
 
-#include "common/images/credentials.h"
+#include "containers/images/credentials.h"
 #include "instance.h"
 #include "machine.h"
 #include "output/logs.h"

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/alloc.h"
 #include "engine/codec_answers.h"
 #include "engine/engine.h"
+#include "kit/alloc.h"
 #include "machine.h"
 #include "private.h"
 #include "text.h"

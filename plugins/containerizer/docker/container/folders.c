@@ -1,9 +1,9 @@
 /* See folders.h. */
 #include "folders.h"
 
-#include "common/alloc.h"
-#include "common/applying/folders.h"
+#include "apps/applying/folders.h"
 #include "container.h"
+#include "kit/alloc.h"
 
 struct dkr_folder_wait {
     struct dkr_container *c; /* NULL: cancelled */

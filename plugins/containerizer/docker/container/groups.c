@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/cgroup_usage.h"
+#include "containers/cgroup_usage.h"
 #include "signals/pid_signal.h"
 
 enum { GROUP_PATH_MAX = 1024, GROUPS_TEXT_MAX = 4096 };

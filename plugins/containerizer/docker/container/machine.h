@@ -116,7 +116,7 @@ struct dkr_effects {
 struct dkr_machine {
     enum dkr_state state;
     bool force_pull;
-    bool may_finish; /* see common/may_finish.h. The owner sets it after the init */
+    bool may_finish; /* see containers/may_finish.h. The owner sets it after the init */
     /* Likewise. The launch ends before a pull or a start, with the status DKR_REHEARSED.
      */
     bool is_rehearsal;

@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
 #include "container.h"
 #include "driver.h"
 #include "engine/codec_answers.h"
 #include "engine/codec_requests.h"
 #include "engine/engine.h"
+#include "kit/alloc.h"
 #include "settings/spec.h"
 #include "text.h"
 

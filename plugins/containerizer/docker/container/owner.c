@@ -5,15 +5,15 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "apps/app_of_task.h"
 #include "base/parse.h"
 #include "codec_submounts.h"
-#include "common/alloc.h"
-#include "common/app_of_task.h"
-#include "common/handover.h"
+#include "containers/handover.h"
 #include "engine/codec_user.h"
 #include "engine_calls.h"
 #include "images/codec_images.h"
 #include "images/names.h"
+#include "kit/alloc.h"
 #include "output/log_files.h"
 
 enum {

@@ -1,5 +1,5 @@
 /* Finds the user of a container before the container is created, and gives the task's
- * directories to that user (common/handover.h). Loop thread.
+ * directories to that user (containers/handover.h). Loop thread.
  *
  * The parameter `user` decides first, then the task's user, then the image. But if the
  * task's user is a name of this host, it has no effect, as in Mesos. Definitions rely on

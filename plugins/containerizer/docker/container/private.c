@@ -9,10 +9,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/os/task_network.h"
+#include "containers/task_network.h"
 #include "engine/codec_private.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 #include "signals/pid_signal.h"
 #include "text.h"
 

@@ -4,13 +4,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/alloc.h"
-#include "common/jobs.h"
 #include "container.h"
 #include "engine/codec_answers.h"
 #include "engine/codec_requests.h"
 #include "engine/engine.h"
 #include "groups.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
 #include "settings/spec.h"
 
 enum {

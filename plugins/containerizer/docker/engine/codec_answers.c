@@ -8,8 +8,8 @@
 
 #include <muster/time.h>
 
-#include "common/alloc.h"
-#include "common/stop_plan.h"
+#include "containers/stop_plan.h"
+#include "kit/alloc.h"
 #include "settings/spec.h"
 #include "settings/values.h"
 #include "text.h"

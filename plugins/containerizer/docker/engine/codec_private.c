@@ -2,7 +2,7 @@
 
 #include <jansson.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "settings/spec.h"
 #include "text.h"
 

@@ -2,7 +2,7 @@
 
 #include <jansson.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 /* The layout of a header in the format "ustar" (POSIX, pax). */
 enum {

@@ -5,7 +5,7 @@
 
 #include <muster/task.h>
 
-#include "common/users.h"
+#include "containers/users.h"
 
 /* Read the answer to an inspect call for an image. *out_user is "" if it names none.
  * The paths of the image's VOLUMEs are appended to out_volumes. */

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "codec_answers.h"
-#include "common/alloc.h"
-#include "common/list.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 
 enum {
     /* The newest API version that Muster is tested with. */

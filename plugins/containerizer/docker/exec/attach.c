@@ -8,9 +8,9 @@
 
 #include <muster/buf.h>
 
-#include "common/alloc.h"
-#include "common/http_wire.h"
 #include "engine/codec_answers.h"
+#include "kit/alloc.h"
+#include "kit/http_wire.h"
 
 enum {
     READ_SIZE = 64 * 1024,

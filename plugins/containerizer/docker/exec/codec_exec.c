@@ -6,8 +6,8 @@
 
 #include <jansson.h>
 
-#include "common/alloc.h"
 #include "engine/codec_requests.h"
+#include "kit/alloc.h"
 
 bool dkr_exec_has_terminal(const struct mu_exec_spec *spec)
 {

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "text.h"
 
 /* Return the length of one prefix that a layer of the engine put in front of the reason.

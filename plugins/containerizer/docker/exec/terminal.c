@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "attach.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 enum { RESIZE_TIMEOUT_MS = 15000 };
 

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/jobs.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "kit/jobs.h"
 #include "settings/values.h"
 #include "signals/pid_signal.h"
 

@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "codec_images.h"
-#include "common/alloc.h"
-#include "common/images/credentials.h"
-#include "common/list.h"
+#include "containers/images/credentials.h"
 #include "image_gc.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 #include "pulls.h"
 #include "text.h"
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/images/pins.h"
+#include "containers/images/pins.h"
+#include "kit/alloc.h"
 #include "text.h"
 
 /* Parse JSON with all numbers as doubles, because an engine may write numbers that do not

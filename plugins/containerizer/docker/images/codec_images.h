@@ -54,8 +54,8 @@ MU_NODISCARD int dkr_decode_used_images(const char *body,
                                         struct dkr_stock *stock,
                                         struct mu_error *err);
 
-/* Turn the answer of GET /images/NAME/json into that of common/images/facts.h. NULL: it
- * is not understood. The caller frees the text. */
+/* Turn the answer of GET /images/NAME/json into that of containers/images/facts.h. NULL:
+ * it is not understood. The caller frees the text. */
 char *dkr_recode_facts(const char *text, size_t len);
 
 /* The caller frees the text. */

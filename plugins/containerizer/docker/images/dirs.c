@@ -4,9 +4,9 @@
 #include <fcntl.h>
 
 #include "codec_images.h"
-#include "common/alloc.h"
-#include "common/files.h"
 #include "instance.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 enum { DIRS_TIMEOUT_MS = 60000 };
 

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 
 #include "codec_images.h"
-#include "common/alloc.h"
-#include "common/images/credentials.h"
-#include "common/images/pushed.h"
-#include "common/list.h"
+#include "containers/images/credentials.h"
+#include "containers/images/pushed.h"
 #include "image_gc.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 #include "text.h"
 
 enum { QUESTION_PATIENCE_MS = 30000, QUESTIONS_MAX = 512, QUESTION_PATH_MAX = 4096 };

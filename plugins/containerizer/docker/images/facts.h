@@ -1,4 +1,4 @@
-/* Implements common/images/facts.h. The callers poll, so a long pull keeps no request
+/* Implements containers/images/facts.h. The callers poll, so a long pull keeps no request
  * open, and survives a change of the leading master. Loop thread. */
 #ifndef DKR_IMAGES_FACTS_H
 #define DKR_IMAGES_FACTS_H

@@ -10,14 +10,14 @@
 #include <unistd.h>
 
 #include "codec_images.h"
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/images/codec_gc_config.h"
-#include "common/images/disk.h"
-#include "common/images/pins.h"
-#include "common/jobs.h"
 #include "container/container.h"
+#include "containers/images/codec_gc_config.h"
+#include "containers/images/disk.h"
+#include "containers/images/pins.h"
 #include "engine/engine.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "kit/jobs.h"
 #include "pulled.h"
 #include "text.h"
 

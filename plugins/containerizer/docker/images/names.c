@@ -1,8 +1,8 @@
 /* See names.h. */
 #include "names.h"
 
-#include "common/alloc.h"
-#include "common/images/built.h"
+#include "containers/images/built.h"
+#include "kit/alloc.h"
 #include "text.h"
 
 bool dkr_same_name(const char *a, const char *b)

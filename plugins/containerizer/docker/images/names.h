@@ -1,5 +1,5 @@
 /* What the names of an image on the engine say about its origin. `names` has all its tags
- * and digests. common/images/built.h describes the marks of builds. Pure. */
+ * and digests. containers/images/built.h describes the marks of builds. Pure. */
 #ifndef DKR_IMAGES_NAMES_H
 #define DKR_IMAGES_NAMES_H
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/images/built.h"
+#include "containers/images/built.h"
+#include "kit/alloc.h"
 #include "names.h"
 #include "text.h"
 

@@ -7,12 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/app_of_task.h"
 #include "codec_images.h"
-#include "common/alloc.h"
-#include "common/app_of_task.h"
-#include "common/images/pins.h"
-#include "common/list.h"
+#include "containers/images/pins.h"
 #include "engine/codec_answers.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 #include "names.h"
 #include "pull_stream.h"
 #include "text.h"

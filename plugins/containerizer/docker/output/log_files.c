@@ -11,9 +11,9 @@
 
 #include <muster/buf.h>
 
-#include "common/alloc.h"
-#include "common/output_limit.h"
-#include "common/sandbox_file.h"
+#include "containers/output_limit.h"
+#include "containers/sandbox_file.h"
+#include "kit/alloc.h"
 #include "settings/values.h"
 #include "text.h"
 

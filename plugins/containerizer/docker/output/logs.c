@@ -7,8 +7,8 @@
 
 #include <muster/time.h>
 
-#include "common/alloc.h"
 #include "demux.h"
+#include "kit/alloc.h"
 #include "log_files.h"
 
 enum {

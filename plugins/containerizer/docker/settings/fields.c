@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "text.h"
 
 static void release_one(struct dkr_field *field)

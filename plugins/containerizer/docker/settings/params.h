@@ -28,7 +28,7 @@ MU_NODISCARD int dkr_params_apply(const struct mu_pairs *list,
                                   struct mu_error *err);
 
 /* Return the names of one option, such as "env e", or NULL behind the last option. A test
- * compares them with common/docker_options.h. */
+ * compares them with containers/docker_options.h. */
 const char *dkr_params_names(size_t index);
 
 /* Return the network that the parameters `net` or `network` ask for. The first such

@@ -8,7 +8,7 @@
 
 #include <muster/resources.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "text.h"
 #include "values.h"
 

@@ -6,11 +6,11 @@
 
 #include <muster/buf.h>
 
-#include "common/alloc.h"
-#include "common/app_network.h"
-#include "common/codec_dns.h"
-#include "common/local_volume.h"
-#include "common/os/task_network.h"
+#include "apps/app_network.h"
+#include "apps/local_volume.h"
+#include "containers/codec_dns.h"
+#include "containers/task_network.h"
+#include "kit/alloc.h"
 #include "params.h"
 #include "params_special.h"
 #include "text.h"

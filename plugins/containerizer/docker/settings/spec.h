@@ -8,8 +8,8 @@
 
 #include <muster/kind/containerizer.h>
 
-#include "common/codec_dns.h"
-#include "common/rlimits.h"
+#include "containers/codec_dns.h"
+#include "containers/rlimits.h"
 #include "fields.h"
 
 #define DKR_LABEL_AGENT "muster.agent"
@@ -26,7 +26,7 @@
 struct dkr_spec_options {
     const char *sandbox_directory; /* where the container sees its sandbox */
     const char *dns;               /* --default_container_dns; NULL: none */
-    /* From the task's name_server (common/os/task_dns.h). NULL: it has none. */
+    /* From the task's name_server (containers/task_dns.h). NULL: it has none. */
     const struct plug_dns *task_dns;
     const char *network; /* replaces the task's network; NULL: nothing does */
     /* Make cpus a hard limit, too, not only a weight. */

@@ -7,7 +7,7 @@
 
 #include <muster/resources.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "text.h"
 
 /* Each port becomes several settings, so a larger range would make the request very

@@ -9,8 +9,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/jobs.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
 
 struct pid_kill {
     struct dkr_instance *in;

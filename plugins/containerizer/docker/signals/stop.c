@@ -7,13 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/jobs.h"
-#include "common/list.h"
-#include "common/stop_plan.h"
 #include "container/container.h"
 #include "container/driver.h"
+#include "containers/stop_plan.h"
 #include "exec/driver.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
+#include "kit/list.h"
 #include "pid_signal.h"
 #include "settings/values.h"
 #include "text.h"

@@ -1,11 +1,11 @@
 /* Delivers a stop signal to those processes of a container that can handle it.
  *
- * common/stop_plan.h says which processes these are. This file reads /proc on a worker
- * thread and signals them. It repeats this scan until the container has ended, because a
- * shell may start its next command. The agent cannot see or signal the processes if the
- * agent itself runs in a container, or does not run as root. In that case, if the task
- * has a shell command (`cmd`), the agent runs a script inside the container that signals
- * all processes at once. Loop thread. */
+ * containers/stop_plan.h says which processes these are. This file reads /proc on a
+ * worker thread and signals them. It repeats this scan until the container has ended,
+ * because a shell may start its next command. The agent cannot see or signal the
+ * processes if the agent itself runs in a container, or does not run as root. In that
+ * case, if the task has a shell command (`cmd`), the agent runs a script inside the
+ * container that signals all processes at once. Loop thread. */
 #ifndef DKR_SIGNALS_STOP_H
 #define DKR_SIGNALS_STOP_H
 

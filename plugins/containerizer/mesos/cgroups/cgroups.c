@@ -12,9 +12,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/cgroup_usage.h"
-#include "common/files.h"
+#include "containers/cgroup_usage.h"
 #include "helper/procs.h"
+#include "kit/files.h"
 
 /* Prefix of the group into which an agent puts a process as a trial. The agent's pid
  * follows. */

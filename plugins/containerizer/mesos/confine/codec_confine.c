@@ -7,7 +7,7 @@
 #include <jansson.h>
 
 #include "capabilities.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 /* ---- capabilities ---- */
 

@@ -11,10 +11,10 @@
 
 #include "capabilities.h"
 #include "codec_confine.h"
-#include "common/alloc.h"
-#include "common/codec_rlimits.h"
-#include "common/files.h"
-#include "common/texts.h"
+#include "containers/codec_rlimits.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "kit/texts.h"
 
 /* For comparison, the size of Docker's default profile is 20 KB. */
 #define PROFILE_MAX (1u << 20)

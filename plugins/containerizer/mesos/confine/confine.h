@@ -7,8 +7,8 @@
 #include <muster/flag.h>
 #include <muster/host.h>
 
-#include "common/rlimits.h"
 #include "confine/filter.h"
+#include "containers/rlimits.h"
 #include "helper/wire.h"
 
 struct nat_confine {

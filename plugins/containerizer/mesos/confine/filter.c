@@ -16,9 +16,9 @@
 #include <seccomp.h>
 
 #include "capabilities.h"
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/texts.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "kit/texts.h"
 
 static int
 find_action(const char *name, uint16_t errno_value, uint32_t *out, struct mu_error *err)

@@ -6,9 +6,9 @@
 #include <sys/stat.h>
 
 #include "cgroups/cgroups.h"
-#include "common/alloc.h"
-#include "common/list.h"
 #include "images/images.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 #include "network/networks.h"
 #include "rootfs/rootfs.h"
 

@@ -5,13 +5,13 @@
 #include <stdlib.h>
 
 #include "codec.h"
-#include "common/alloc.h"
-#include "common/handover.h"
-#include "common/images/credentials.h"
-#include "common/jobs.h"
 #include "container.h"
+#include "containers/handover.h"
+#include "containers/images/credentials.h"
 #include "helper/state_dir.h"
 #include "images/images.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
 #include "link.h"
 #include "machine.h"
 #include "network.h"

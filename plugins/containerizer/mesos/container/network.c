@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/jobs.h"
-#include "common/os/task_network.h"
+#include "containers/task_network.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
 #include "machine.h"
 #include "network/networks.h"
 #include "network/resolvers.h"

@@ -11,13 +11,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/jobs.h"
 #include "container.h"
 #include "driver.h"
 #include "helper/procs.h"
 #include "images/images.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "kit/jobs.h"
 #include "machine.h"
 #include "network.h"
 #include "network/networks.h"

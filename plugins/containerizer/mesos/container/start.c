@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/jobs.h"
 #include "helper/state_dir.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
 #include "rootfs/rootfs.h"
 #include "spawn.h"
 

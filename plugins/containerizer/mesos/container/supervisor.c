@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "codec.h"
-#include "common/alloc.h"
 #include "exec/exec.h"
 #include "helper/state_dir.h"
+#include "kit/alloc.h"
 #include "link.h"
 #include "machine.h"
 #include "network.h"

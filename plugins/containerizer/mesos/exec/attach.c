@@ -5,9 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/jobs.h"
 #include "helper/state_dir.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
 #include "link.h"
 
 struct mu_terminal {

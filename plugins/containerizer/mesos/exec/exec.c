@@ -11,10 +11,10 @@
 #include <unistd.h>
 
 #include "codec.h"
-#include "common/alloc.h"
-#include "common/jobs.h"
-#include "common/list.h"
 #include "exec_end.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
+#include "kit/list.h"
 #include "link.h"
 #include "pipes.h"
 #include "rights.h"

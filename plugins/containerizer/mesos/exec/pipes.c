@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/files.h"
 #include "helper/pty.h"
+#include "kit/files.h"
 
 /* Read at most this much in one loop iteration, so that a program with much output does
  * not block the agent. */

@@ -6,7 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/files.h"
+#include "kit/files.h"
 
 void nat_channel_init(struct nat_channel *c, int plugin_fd, int listen_fd)
 {

@@ -15,11 +15,11 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "common/files.h"
-#include "common/rlimits.h"
+#include "containers/rlimits.h"
 #include "fault.h"
 #include "groups.h"
 #include "inherited.h"
+#include "kit/files.h"
 #include "root.h"
 
 /* On 32-bit machines, the older calls take ids of 16 bits. */

@@ -17,9 +17,9 @@
 #include <unistd.h>
 
 #include "channel.h"
-#include "common/files.h"
 #include "fault.h"
 #include "groups.h"
+#include "kit/files.h"
 #include "procs.h"
 #include "spec.h"
 #include "state_dir.h"

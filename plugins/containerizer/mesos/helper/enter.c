@@ -8,8 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/files.h"
 #include "fault.h"
+#include "kit/files.h"
 #include "procs.h"
 #include "state_dir.h"
 

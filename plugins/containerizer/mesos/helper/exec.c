@@ -37,11 +37,11 @@
 
 #include "channel.h"
 #include "child.h"
-#include "common/files.h"
 #include "enter.h"
 #include "fault.h"
 #include "groups.h"
 #include "inherited.h"
+#include "kit/files.h"
 #include "procs.h"
 #include "spec.h"
 #include "state_dir.h"

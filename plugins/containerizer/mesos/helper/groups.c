@@ -14,8 +14,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "common/files.h"
 #include "fault.h"
+#include "kit/files.h"
 #include "procs.h"
 
 /* A task may create groups below its own. Deeper levels than this are not removed. */

@@ -8,8 +8,8 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
-#include "common/files.h"
 #include "fault.h"
+#include "kit/files.h"
 #include "procs.h"
 
 /* Each container has its own host name, so it needs its own UTS namespace. */

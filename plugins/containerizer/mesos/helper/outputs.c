@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/output_limit.h"
+#include "containers/output_limit.h"
 
 /* The time until the next check, after much output, some output, and none. */
 #define FLOOD_MS 100

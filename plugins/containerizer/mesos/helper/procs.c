@@ -10,7 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/files.h"
+#include "kit/files.h"
 
 /* Read at most this much of a process's environment. */
 #define ENVIRON_MAX (256u << 10)

@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/files.h"
 #include "fault.h"
+#include "kit/files.h"
 #include "procs.h"
 
 #define HOST_FILE "/etc/resolv.conf"

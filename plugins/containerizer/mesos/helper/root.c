@@ -12,9 +12,9 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "common/files.h"
 #include "fault.h"
 #include "inside.h"
+#include "kit/files.h"
 #include "network.h"
 #include "procs.h"
 #include "siblings.h"

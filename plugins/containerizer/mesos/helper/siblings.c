@@ -15,10 +15,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "common/files.h"
 #include "enter.h"
 #include "fault.h"
 #include "inside.h"
+#include "kit/files.h"
 #include "procs.h"
 
 #define SHM "/dev/shm"

@@ -10,8 +10,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "common/files.h"
-#include "common/os/tree.h"
+#include "kit/files.h"
+#include "kit/tree.h"
 #include "procs.h"
 
 #define STATE_FILE_MAX (1u << 20)

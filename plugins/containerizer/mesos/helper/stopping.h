@@ -1,11 +1,11 @@
-/* Delivers a stop signal to the processes that common/stop_plan.h chooses. The supervisor
- * repeats the search until the container has ended. */
+/* Delivers a stop signal to the processes that containers/stop_plan.h chooses. The
+ * supervisor repeats the search until the container has ended. */
 #ifndef NAT_HELPER_STOPPING_H
 #define NAT_HELPER_STOPPING_H
 
 #include <sys/types.h>
 
-#include "common/stop_plan.h"
+#include "containers/stop_plan.h"
 
 struct nat_stopping { /* zeroed: the container is not being stopped */
     struct plug_stop stop;

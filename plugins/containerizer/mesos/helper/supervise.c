@@ -33,11 +33,11 @@
 #include <unistd.h>
 
 #include "channel.h"
-#include "common/files.h"
 #include "enter.h"
 #include "fault.h"
 #include "groups.h"
 #include "inside.h"
+#include "kit/files.h"
 #include "network.h"
 #include "outputs.h"
 #include "procs.h"

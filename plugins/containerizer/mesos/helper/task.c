@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "child.h"
-#include "common/files.h"
 #include "fault.h"
 #include "groups.h"
+#include "kit/files.h"
 
 union outputs_control {
     struct cmsghdr align;

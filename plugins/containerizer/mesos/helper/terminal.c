@@ -6,7 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/files.h"
+#include "kit/files.h"
 #include "pty.h"
 
 int nat_terminal_open(struct nat_terminal *t,

@@ -11,10 +11,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "common/files.h"
-#include "common/nest.h"
+#include "containers/nest.h"
 #include "fault.h"
 #include "inside.h"
+#include "kit/files.h"
 
 /* These numbers are not in the headers of every libc. On all architectures, the number of
  * mount_setattr() is 14 above that of open_tree(). */

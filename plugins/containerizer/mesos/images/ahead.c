@@ -5,11 +5,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/images/credentials.h"
-#include "common/list.h"
-#include "common/moves.h"
+#include "apps/moves.h"
+#include "containers/images/credentials.h"
 #include "images.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 
 struct nat_ahead {
     struct nat_ahead *next;

@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 #define PREFIX "sha256:"
 

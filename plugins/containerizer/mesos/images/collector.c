@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/images/codec_gc_config.h"
-#include "common/images/disk.h"
-#include "common/images/pins.h"
-#include "common/jobs.h"
+#include "containers/images/codec_gc_config.h"
+#include "containers/images/disk.h"
+#include "containers/images/pins.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
 
 struct nat_collector {
     struct nat_store *s;

@@ -16,7 +16,7 @@
 #include <muster/ids.h>
 #include <muster/task.h>
 
-#include "common/containerizer_flags.h"
+#include "containers/containerizer_flags.h"
 
 struct nat_images;
 struct nat_image_wait;

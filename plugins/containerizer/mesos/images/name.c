@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/images/codec_credentials.h"
-#include "common/texts.h"
+#include "containers/images/codec_credentials.h"
+#include "kit/alloc.h"
+#include "kit/texts.h"
 
 #define HUB "docker.io"
 #define DIGEST "sha256:"

@@ -9,10 +9,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/images/disk.h"
-#include "common/jobs.h"
+#include "containers/images/disk.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "kit/jobs.h"
 #include "tool.h"
 
 enum {

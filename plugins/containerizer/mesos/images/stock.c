@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 static void set_digest(char out[static NAT_DIGEST_SIZE], const char *digest)
 {

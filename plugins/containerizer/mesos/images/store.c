@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/jobs.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
 #include "tool.h"
 
 /* One change of the directories. */

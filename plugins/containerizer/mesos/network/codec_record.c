@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 /* The members of the root: network, file, path, plugins, and result. */
 struct nat_record {

@@ -8,10 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/sandbox_file.h"
+#include "containers/sandbox_file.h"
 #include "helper/procs.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 enum { FILES_MAX = 1000, FILE_SIZE_MAX = 1024 * 1024 };
 

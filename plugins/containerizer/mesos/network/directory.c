@@ -15,9 +15,9 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
 #include "helper/procs.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 enum { RECORD_MAX = 4 * 1024 * 1024, NAMES_MAX = 64 * 1024 };
 

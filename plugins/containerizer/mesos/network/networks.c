@@ -9,15 +9,15 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/jobs.h"
-#include "common/list.h"
-#include "common/os/task_network.h"
-#include "common/sandbox_file.h"
-#include "common/traffic/transit.h"
 #include "config_dir.h"
+#include "containers/sandbox_file.h"
+#include "containers/task_network.h"
 #include "directory.h"
+#include "kit/alloc.h"
+#include "kit/jobs.h"
+#include "kit/list.h"
 #include "resolvers.h"
+#include "services/traffic/transit.h"
 #include "tool.h"
 
 enum {

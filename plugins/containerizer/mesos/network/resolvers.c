@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/codec_dns.h"
-#include "common/files.h"
-#include "common/os/task_dns.h"
+#include "containers/codec_dns.h"
+#include "containers/task_dns.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 enum { RESOLV_CONF_MAX = 32 * 1024 };
 

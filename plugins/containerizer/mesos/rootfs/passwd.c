@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
 #include "helper/inside.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 /* Read a file of the image. Returns NULL if the file is missing, is not a regular file,
  * or is too large. */

@@ -6,12 +6,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/stop_plan.h"
-#include "common/texts.h"
+#include "containers/stop_plan.h"
 #include "helper/spec.h"
 #include "helper/state_dir.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "kit/texts.h"
 
 bool nat_rootfs_is_needed(const struct mu_task_info *task)
 {

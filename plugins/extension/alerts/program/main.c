@@ -13,8 +13,8 @@
 #include <muster/findings.h>
 
 #include "base/base64.h"
-#include "common/alloc.h"
-#include "common/json/codec_routes.h"
+#include "kit/alloc.h"
+#include "kit/codec_routes.h"
 #include "system/curl_library.h"
 
 enum {

@@ -6,8 +6,8 @@
 #include <inttypes.h>
 #include <sys/wait.h>
 
-#include "common/alloc.h"
-#include "common/local_volume.h"
+#include "apps/local_volume.h"
+#include "kit/alloc.h"
 
 enum {
     DUMP_TAIL_BYTES = 170,

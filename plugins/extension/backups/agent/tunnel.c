@@ -5,8 +5,8 @@
 
 #include <uv.h>
 
-#include "common/alloc.h"
-#include "common/http_wire.h"
+#include "kit/alloc.h"
+#include "kit/http_wire.h"
 
 enum { TUNNEL_DIAL_MS = 10000, TUNNEL_HEAD_MAX = 8192 };
 

@@ -4,9 +4,9 @@
 #include <dirent.h>
 
 #include "agent/steps.h"
-#include "common/alloc.h"
-#include "common/hops.h"
-#include "common/list.h"
+#include "kit/alloc.h"
+#include "kit/hops.h"
+#include "kit/list.h"
 
 /* The peer of a request that comes through agent_connect() begins with this. */
 #define OWN_MASTER "master "

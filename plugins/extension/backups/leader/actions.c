@@ -3,9 +3,9 @@
 
 #include <errno.h>
 
-#include "common/alloc.h"
-#include "common/json/codec_channel.h"
-#include "common/retention.h"
+#include "apps/retention.h"
+#include "kit/alloc.h"
+#include "kit/codec_channel.h"
 #include "leader/coverage.h"
 #include "leader/sizes.h"
 #include "leader/trial.h"

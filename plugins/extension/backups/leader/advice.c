@@ -1,8 +1,8 @@
 /* See advice.h. */
 #include "leader/advice.h"
 
-#include "common/alloc.h"
-#include "common/backups/pins.h"
+#include "apps/backups/pins.h"
+#include "kit/alloc.h"
 #include "targets/targets.h"
 
 enum { ADVISED_APPS_MAX = 10 };

@@ -1,9 +1,9 @@
 /* See borrowers.h. */
 #include "leader/borrowers.h"
 
-#include "common/alloc.h"
-#include "common/app_borrows.h"
-#include "common/moves.h"
+#include "apps/app_borrows.h"
+#include "apps/moves.h"
+#include "kit/alloc.h"
 
 /* ---- before the move ---- */
 

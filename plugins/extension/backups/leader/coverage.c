@@ -1,9 +1,9 @@
 /* See coverage.h. */
 #include "leader/coverage.h"
 
-#include "common/alloc.h"
-#include "common/app_borrows.h"
-#include "common/backups/gaps.h"
+#include "apps/app_borrows.h"
+#include "apps/backups/gaps.h"
+#include "kit/alloc.h"
 
 enum { REMARK_BYTES_MAX = 2000 };
 

@@ -10,7 +10,7 @@ json_t *bk_coverage_gaps(const struct bk_env *env, const char *app_id);
 /* The apps with `backup` from which this app borrows, as keys. The value is true for an
  * app that runs no task of its own. */
 json_t *bk_coverage_lenders(const struct bk_env *env, const char *app_id);
-/* Is one of these volumes of a home more than a pin (common/backups/pins.h)? */
+/* Is one of these volumes of a home more than a pin (apps/backups/pins.h)? */
 bool bk_coverage_has_data(const json_t *volumes);
 /* Append a sentence to the `remark` of an operation's record, unless it is there. */
 void bk_remark(json_t *record, const char *fmt, ...) MU_PRINTF(2, 3);

@@ -1,8 +1,8 @@
 /* See leader.h. */
 #include "leader/leader.h"
 
-#include "common/alloc.h"
 #include "cron/cron.h"
+#include "kit/alloc.h"
 #include "leader/operations.h"
 #include "leader/routes.h"
 #include "leader/schedule.h"

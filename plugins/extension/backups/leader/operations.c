@@ -3,7 +3,7 @@
 
 #include <muster/notices.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "leader/borrowers.h"
 #include "leader/coverage.h"
 #include "leader/sizes.h"

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 static void log_failed_commit(void *arg, int status, const char *text)
 {

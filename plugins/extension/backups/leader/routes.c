@@ -3,12 +3,12 @@
 
 #include <muster/time.h>
 
-#include "common/alloc.h"
-#include "common/rights/walls.h"
+#include "kit/alloc.h"
 #include "leader/coverage.h"
 #include "leader/operations.h"
 #include "leader/schedule.h"
 #include "leader/sizes.h"
+#include "rights/walls.h"
 #include "targets/targets.h"
 
 enum { WISH_BYTES_MAX = 8192 };

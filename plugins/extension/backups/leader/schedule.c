@@ -3,8 +3,8 @@
 
 #include <muster/time.h>
 
-#include "common/alloc.h"
 #include "cron/cron.h"
+#include "kit/alloc.h"
 #include "leader/operations.h"
 #include "leader/sizes.h"
 #include "targets/targets.h"

@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 enum {
     SHRUNK_DIVISOR = 10,

@@ -1,8 +1,8 @@
 /* See start.h. */
 #include "leader/start.h"
 
-#include "common/alloc.h"
-#include "common/moves.h"
+#include "apps/moves.h"
+#include "kit/alloc.h"
 
 static void take_start(void *arg, const void *data)
 {

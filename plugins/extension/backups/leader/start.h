@@ -1,6 +1,6 @@
 /* What the leader knows and says about an instance between its switch and its start.
  *
- * The app scheduler reports the launches (common/moves.h), and machine/operation.c
+ * The app scheduler reports the launches (apps/moves.h), and machine/operation.c
  * decides whether the instance goes back. The caller frees the texts. Loop thread. */
 #ifndef BACKUPS_LEADER_START_H
 #define BACKUPS_LEADER_START_H

@@ -3,9 +3,9 @@
 
 #include <muster/jobs.h>
 
-#include "common/alloc.h"
-#include "common/app_borrows.h"
-#include "common/local_volume.h"
+#include "apps/app_borrows.h"
+#include "apps/local_volume.h"
+#include "kit/alloc.h"
 
 struct bk_trial {
     const struct mu_jobs_interface *jobs;

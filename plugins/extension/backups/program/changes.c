@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "base/hash.h"
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 #include "program/patch.h"
 #include "program/scratch.h"
 

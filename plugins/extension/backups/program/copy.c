@@ -14,8 +14,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 #include "parts.h"
 #include "program/changes.h"
 #include "program/freeze.h"

@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "parts.h"
 #include "program/changes.h"
 #include "program/child.h"

@@ -6,8 +6,8 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
 
 bool processes_read(int pid, struct process *out)
 {

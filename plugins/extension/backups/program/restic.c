@@ -18,9 +18,9 @@
 
 #include <muster/time.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/os/tree.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "kit/tree.h"
 #include "parts.h"
 #include "program/child.h"
 #include "program/dump.h"

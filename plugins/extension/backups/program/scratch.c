@@ -12,9 +12,9 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/os/tree.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "kit/tree.h"
 #include "parts.h"
 
 /* The process does one step. A master's step has no scratch. */

@@ -6,9 +6,9 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "common/alloc.h"
-#include "common/files.h"
-#include "common/os/tree.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "kit/tree.h"
 #include "run.h"
 
 #define STATE_FILE "muster/state/cluster.backup"

@@ -3,7 +3,7 @@
 
 #include <dlfcn.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 enum { SEALED_MAX = 256 * 1024, SHA256_BYTES = 32 };
 

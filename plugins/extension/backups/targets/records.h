@@ -6,7 +6,7 @@
 #ifndef BACKUPS_TARGETS_RECORDS_H
 #define BACKUPS_TARGETS_RECORDS_H
 
-#include "common/sealing.h"
+#include "kit/sealing.h"
 #include "parts.h"
 
 #define BK_TARGET_KEY "target/"

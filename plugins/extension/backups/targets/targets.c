@@ -5,8 +5,8 @@
 
 #include <muster/time.h>
 
-#include "common/alloc.h"
-#include "common/viewer.h"
+#include "kit/alloc.h"
+#include "rights/viewer.h"
 #include "targets/address.h"
 #include "targets/errands.h"
 

@@ -11,8 +11,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/files.h"
-#include "common/os/tree.h"
+#include "kit/files.h"
+#include "kit/tree.h"
 
 #define FOLDER "/dev/shm/muster-certificate-"
 

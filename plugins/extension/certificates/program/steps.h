@@ -3,8 +3,8 @@
 #ifndef CERTIFICATES_STEPS_H
 #define CERTIFICATES_STEPS_H
 
-#include "common/alloc.h"
-#include "common/json/codec_routes.h"
+#include "kit/alloc.h"
+#include "kit/codec_routes.h"
 
 #define CRT_FAILURE(...) json_pack("{s:o}", "failure", json_sprintf(__VA_ARGS__))
 

@@ -8,11 +8,11 @@
 #include <muster/buf.h>
 #include <muster/kind/api.h>
 
+#include "apps/home_keys.h"
+#include "apps/job_view.h"
+#include "apps/moves.h"
+#include "apps/task_key.h"
 #include "base/alloc.h"
-#include "common/home_keys.h"
-#include "common/job_view.h"
-#include "common/moves.h"
-#include "common/task_key.h"
 #include "domain/app/verdict.h"
 #include "launch/matcher.h"
 #include "machine/apps/apps.h"

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "common/images/pins.h"
+#include "containers/images/pins.h"
 #include "domain/app/verdict.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/ahead.h"

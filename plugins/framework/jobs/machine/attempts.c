@@ -12,13 +12,13 @@
 
 #include <muster/log.h>
 
-#include "common/app_of_task.h"
-#include "common/older/words.h"
+#include "apps/app_of_task.h"
 #include "machine/effects.h"
 #include "machine/queue.h"
 #include "machine/records.h"
 #include "machine/runs.h"
 #include "machine/store.h"
+#include "peers/older/words.h"
 
 /* The master reports all changes of a running task. The question is a safety net. */
 #define ASK_RUNNING_MS 600000u

@@ -263,7 +263,7 @@ const struct mu_app *jobs_view_task_definition(const struct jobs_machine *m,
                                                const char *task_id,
                                                const char *agent_id);
 bool jobs_view_uses_home(const struct jobs_machine *m, const char *uuid);
-/* See common/active_runs.h. */
+/* See apps/active_runs.h. */
 void jobs_view_active(const struct jobs_machine *m,
                       void (*cb)(void *arg, const char *path, const struct mu_app *task),
                       void *arg);

@@ -6,7 +6,7 @@
 
 #include <muster/time.h>
 
-#include "common/app_of_task.h"
+#include "apps/app_of_task.h"
 #include "launch/matcher.h"
 #include "launch/task_info.h"
 #include "machine/attempts.h"
@@ -70,7 +70,7 @@ static void set_like_label(const struct jobs_live *l, struct mu_pairs *labels)
     *labels = own;
 }
 
-/* See common/app_of_task.h. */
+/* See apps/app_of_task.h. */
 static void make_task_id(struct jobs_machine *m,
                          const struct jobs_run *r,
                          const struct mu_offer *o,

@@ -6,7 +6,7 @@
 
 #include <muster/log.h>
 
-#include "common/app_of_task.h"
+#include "apps/app_of_task.h"
 #include "machine/attempts.h"
 #include "machine/effects.h"
 #include "machine/runs.h"

@@ -13,10 +13,10 @@
 
 #include "../log_paths.h"
 #include "../paxos/replica/salvage.h"
-#include "common/alloc.h"
-#include "common/json_members.h"
-#include "common/list.h"
 #include "dump.h"
+#include "kit/alloc.h"
+#include "kit/json_members.h"
+#include "kit/list.h"
 #include "survey.h"
 
 #define TEXT_MAX (64u * 1024)

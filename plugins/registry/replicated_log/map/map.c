@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "codec.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 struct rlog_entry {
     size_t len;

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "codec.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 /* A copy starts a new record when the current one is longer than this. The
  * simulator sets a smaller value. */

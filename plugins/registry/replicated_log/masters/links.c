@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "common/alloc.h"
-#include "common/texts.h"
 #include "incoming.h"
+#include "kit/alloc.h"
+#include "kit/texts.h"
 #include "outgoing.h"
 
 #define BEAT_MS 1000u

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/parse.h"
-#include "common/alloc.h"
-#include "common/list.h"
+#include "kit/alloc.h"
+#include "kit/list.h"
 
 #define OUTGOING_MAX 64u
 /* The size limit of the queue for one other replica. An empty queue also accepts a single

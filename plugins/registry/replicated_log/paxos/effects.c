@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "machine.h"
 
 struct mu_buf *paxos_entries_add(struct paxos_entries *list)

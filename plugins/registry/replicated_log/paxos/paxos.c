@@ -9,9 +9,9 @@
 #include <muster/log.h>
 
 #include "../map/codec.h"
-#include "common/alloc.h"
 #include "coordinator/coordinator.h"
 #include "health.h"
+#include "kit/alloc.h"
 #include "learner.h"
 #include "machine.h"
 #include "messages/peer_status.h"

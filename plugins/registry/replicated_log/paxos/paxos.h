@@ -14,9 +14,9 @@
 #include <muster/kind/registry.h>
 
 #include "../map/store_state.h"
-#include "common/seats.h"
 #include "effects.h"
 #include "messages/wire.h"
+#include "peers/seats.h"
 #include "replica/replay.h"
 #include "ring.h"
 

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 void *paxos_ring_get(const struct paxos_ring *r, uint64_t position)
 {

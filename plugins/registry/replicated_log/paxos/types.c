@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "machine.h"
 
 static int compare(uint64_t a, uint64_t b)

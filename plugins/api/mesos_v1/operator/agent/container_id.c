@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "common/viewer.h"
 #include "mesos/fields.h"
 #include "mesos/ids.h"
+#include "rights/viewer.h"
 
 /* A container's name is also used as the name of a directory in the sandbox. */
 #define NAME_MAX_BYTES 200

@@ -6,8 +6,6 @@
 #include "base/alloc.h"
 #include "base/map.h"
 #include "base/vec.h"
-#include "common/container_limits.h"
-#include "common/viewer.h"
 #include "mesos/agent.pb-c.h"
 #include "mesos/fields.h"
 #include "mesos/ids.h"
@@ -20,6 +18,8 @@
 #include "mesos/times.h"
 #include "operator/agent/container_id.h"
 #include "operator/agent/nested.h"
+#include "rights/viewer.h"
+#include "views/container_limits.h"
 
 #define CREATE(name)                                                                     \
     mesos_message_create(&mesos__v1__agent__response__##name##__descriptor)

@@ -10,8 +10,8 @@
 
 #include "base/alloc.h"
 #include "base/parse.h"
-#include "common/files.h"
-#include "common/nest.h"
+#include "containers/nest.h"
+#include "kit/files.h"
 
 /* A launch removes the oldest ended container of an executor that has this many. */
 #define ENDED_MAX 100u

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
-#include "common/pieces.h"
 #include "frameworks/framework_server.h"
+#include "kit/pieces.h"
 #include "mesos/http/request.h"
 #include "mesos/master.pb-c.h"
 #include "mesos/operator/order_read.h"

@@ -6,8 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/vec.h"
-#include "common/mesos_release.h"
-#include "common/no_work.h"
+#include "kit/no_work.h"
 #include "mesos/fields.h"
 #include "mesos/ids.h"
 #include "mesos/operator/operation_write.h"
@@ -16,6 +15,7 @@
 #include "mesos/resources.h"
 #include "mesos/scheduler/master_info.h"
 #include "mesos/times.h"
+#include "peers/mesos_release.h"
 
 #define CREATE(name)                                                                     \
     mesos_message_create(&mesos__v1__master__response__##name##__descriptor)

@@ -6,10 +6,10 @@
 #include <muster/locked/api.h>
 #include <muster/locked/master.h>
 
-#include "common/allocations.h"
-#include "common/viewer.h"
 #include "mesos/master.pb-c.h"
 #include "operator/operator_call.h"
+#include "rights/viewer.h"
+#include "views/allocations.h"
 
 /* Queries the master on behalf of one principal, and hides the rows that the principal
  * may not see. The principal's name is borrowed. */

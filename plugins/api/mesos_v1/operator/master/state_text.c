@@ -15,7 +15,7 @@
 
 #include "base/alloc.h"
 #include "base/vec.h"
-#include "common/leadership.h"
+#include "kit/leadership.h"
 #include "mesos/fields.h"
 #include "mesos/json_write.h"
 #include "mesos/operator/rows_write.h"

@@ -5,7 +5,6 @@
 
 #include "base/alloc.h"
 #include "base/host_calls.h"
-#include "common/viewer.h"
 #include "frameworks/event_stream.h"
 #include "mesos/fields.h"
 #include "mesos/ids.h"
@@ -14,6 +13,7 @@
 #include "mesos/status.h"
 #include "operator/master/reads.h"
 #include "operator/master/state_text.h"
+#include "rights/viewer.h"
 
 #define TYPE(name) MESOS__V1__MASTER__EVENT__TYPE__##name
 

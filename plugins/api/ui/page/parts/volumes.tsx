@@ -61,7 +61,7 @@ function State({ volume: v }: { volume: Volume }) {
   );
 }
 
-/* An empty volume that stands for a path of the host (lib/common/backups/pins.h). */
+/* An empty volume that stands for a path of the host (lib/apps/backups/pins.h). */
 const PIN = /^host-(.*-)?[0-9a-f]{8}$/;
 
 function Backup({ volume: v, all }: { volume: Volume; all: BackupList }) {

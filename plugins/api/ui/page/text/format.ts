@@ -80,7 +80,7 @@ export const exactMoment = (iso: string): string => exact(new Date(iso));
 export const nameOf = (id: string): string => id.slice(id.lastIndexOf("/") + 1);
 export const groupOf = (id: string): string => id.slice(0, id.lastIndexOf("/")) || "/";
 
-/* The task of a job may have its run's id before the UUID (lib/common/app_of_task.h). */
+/* The task of a job may have its run's id before the UUID (lib/apps/app_of_task.h). */
 const RUN_IN_TASK_ID = /\.\w{19}(?=\.[0-9a-f]{8}-[0-9a-f]{4}-8[0-9a-f]{3}-c[0-9a-f]{3}-[0-9a-f]{12}$)/;
 
 /* The short name of a task, as the master and the command line have it: "cart.8f2c1a", and

@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "common/traffic/site.h"
 #include "domain/texts.h"
 #include "machine/deployments/changes.h"
 #include "machine/machine.h"
+#include "services/traffic/site.h"
 
 enum { CLAIM_MAX = 512 }; /* a host has at most 253 bytes, and a path 255 */
 

@@ -3,10 +3,10 @@
 
 #include <string.h>
 
+#include "apps/secret_names.h"
 #include "base/alloc.h"
 #include "base/parse.h"
-#include "common/images/pins.h"
-#include "common/secret_names.h"
+#include "containers/images/pins.h"
 #include "domain/app/app.h"
 #include "domain/texts.h"
 #include "machine/apps/apps.h"

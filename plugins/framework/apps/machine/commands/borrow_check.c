@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/app_borrows.h"
+#include "apps/app_borrows.h"
 #include "machine/deployments/changes.h"
 #include "machine/homes/lending.h"
 #include "machine/machine.h"

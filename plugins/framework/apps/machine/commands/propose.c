@@ -9,9 +9,9 @@
 
 #include <muster/time.h>
 
+#include "apps/rollback/protection.h"
 #include "base/check.h"
 #include "base/vec.h"
-#include "common/rollback/protection.h"
 #include "domain/app/app.h"
 #include "domain/uuid.h"
 #include "machine/apps/apps.h"

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/app_secrets.h"
 #include "base/alloc.h"
 #include "base/vec.h"
-#include "common/app_secrets.h"
 #include "domain/app/app.h"
 #include "domain/pattern.h"
 #include "launch/network.h"

@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "apps/app_borrows.h"
+#include "apps/rollback/protection.h"
 #include "base/alloc.h"
 #include "base/vec.h"
-#include "common/app_borrows.h"
-#include "common/rollback/protection.h"
 #include "domain/app/app.h"
 #include "domain/texts.h"
 #include "machine/apps/claims.h"

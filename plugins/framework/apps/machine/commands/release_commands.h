@@ -23,7 +23,7 @@ void release_prepare(const struct scheduler *s, struct proposal *p);
 /* Would an automatic rollback give this app another definition? It deletes no app. */
 bool release_restores(const struct deployment *d, const struct scheduler_change *c);
 /* The old version of c, which must have one, with the settings that protect the app
- * (common/rollback/protection.h). The caller owns the reference. */
+ * (apps/rollback/protection.h). The caller owns the reference. */
 const struct mu_app *release_protected_version(const struct deployment *d,
                                                const struct scheduler_change *c);
 /* The current version if its release has succeeded, or else the last good one. If the app

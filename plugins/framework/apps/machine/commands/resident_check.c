@@ -6,9 +6,9 @@
 
 #include <string.h>
 
+#include "apps/app_borrows.h"
 #include "base/alloc.h"
 #include "base/decimal.h"
-#include "common/app_borrows.h"
 #include "domain/app/app.h"
 #include "machine/apps/apps.h"
 #include "machine/commands/borrow_check.h"

@@ -3,13 +3,13 @@
 
 #include <string.h>
 
+#include "apps/app_executor.h"
+#include "apps/app_ports.h"
 #include "base/alloc.h"
-#include "common/app_executor.h"
-#include "common/app_ports.h"
-#include "common/linux_info.h"
-#include "common/traffic/evidence.h"
+#include "containers/linux_info.h"
 #include "domain/texts.h"
 #include "machine/machine.h"
+#include "services/traffic/evidence.h"
 
 static bool uses_secret_volumes(const struct mu_app *a)
 {

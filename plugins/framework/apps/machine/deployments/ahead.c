@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/app_failover.h"
 #include "base/alloc.h"
-#include "common/app_failover.h"
-#include "common/images/pins.h"
+#include "containers/images/pins.h"
 #include "domain/app/app.h"
 #include "launch/constraints.h"
 #include "launch/network.h"

@@ -2,7 +2,7 @@
 #include "machine/deployments/goals.h"
 
 #include "base/omap.h"
-#include "common/images/pins.h"
+#include "containers/images/pins.h"
 #include "domain/app/app.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/digests.h"

@@ -6,7 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/hash.h"
-#include "common/images/pins.h"
+#include "containers/images/pins.h"
 #include "domain/texts.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/digests.h"

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "common/check_left_out.h"
+#include "apps/check_left_out.h"
 #include "machine/apps/apps.h"
 #include "machine/tasks/tasks.h"
 #include "machine/tasks/walk.h"

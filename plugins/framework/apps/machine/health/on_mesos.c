@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/check_left_out.h"
 #include "base/alloc.h"
-#include "common/check_left_out.h"
 #include "domain/mesos_checks.h"
 
 /* ---- who runs a check ---- */

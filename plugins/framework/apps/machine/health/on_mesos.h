@@ -3,7 +3,7 @@
  *
  * Mesos runs at most two checks of a task (domain/mesos_checks.h). The scheduler's
  * process runs the others over the network (remote_checks.h). If that is not
- * possible, the check is left out (common/check_left_out.h). This module assigns each
+ * possible, the check is left out (apps/check_left_out.h). This module assigns each
  * check to its runner, and combines their reports into one list of results. */
 #ifndef MU_APPS_MACHINE_HEALTH_ON_MESOS_H
 #define MU_APPS_MACHINE_HEALTH_ON_MESOS_H

@@ -6,11 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/app_borrows.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/decimal.h"
 #include "base/vec.h"
-#include "common/app_borrows.h"
 #include "domain/reservation.h"
 #include "launch/ports.h"
 #include "machine/homes/resources.h"

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
+#include "apps/app_borrows.h"
 #include "base/check.h"
-#include "common/app_borrows.h"
 #include "domain/reservation.h"
 #include "machine/apps/apps.h"
 #include "machine/homes/fit.h"

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "common/app_borrows.h"
+#include "apps/app_borrows.h"
 #include "jobs/calls.h"
 #include "machine/emit.h"
 #include "machine/homes/lending.h"

@@ -4,13 +4,13 @@
 #include <errno.h>
 #include <string.h>
 
+#include "apps/app_borrows.h"
+#include "apps/app_executor.h"
+#include "apps/app_ports.h"
+#include "apps/moves.h"
 #include "base/alloc.h"
 #include "base/check.h"
-#include "common/app_borrows.h"
-#include "common/app_executor.h"
-#include "common/app_ports.h"
-#include "common/images/pins.h"
-#include "common/moves.h"
+#include "containers/images/pins.h"
 #include "domain/task.h"
 #include "launch/task_info.h"
 #include "machine/apps/apps.h"

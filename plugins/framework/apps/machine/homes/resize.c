@@ -6,7 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "common/images/pins.h"
+#include "containers/images/pins.h"
 #include "domain/reservation.h"
 #include "launch/ports.h"
 #include "machine/apps/apps.h"

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/app_borrows.h"
 #include "base/alloc.h"
 #include "base/check.h"
-#include "common/app_borrows.h"
 #include "machine/apps/apps.h"
 #include "machine/emit.h"
 #include "machine/homes/lending.h"

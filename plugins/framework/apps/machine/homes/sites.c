@@ -4,8 +4,8 @@
 
 #include <string.h>
 
+#include "apps/app_borrows.h"
 #include "base/vec.h"
-#include "common/app_borrows.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
 #include "machine/homes/fit.h"

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
+#include "apps/moves.h"
 #include "base/alloc.h"
-#include "common/moves.h"
 #include "machine/homes/rows.h"
 #include "machine/machine.h"
 

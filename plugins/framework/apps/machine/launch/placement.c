@@ -12,7 +12,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/vec.h"
-#include "common/images/pins.h"
+#include "containers/images/pins.h"
 #include "domain/task_patch.h"
 #include "launch/constraints.h"
 #include "launch/env.h"

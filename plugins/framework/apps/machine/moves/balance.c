@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/app_failover.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/prng.h"
 #include "base/vec.h"
-#include "common/app_failover.h"
 #include "launch/matcher.h"
 #include "machine/deployments/rolling.h"
 

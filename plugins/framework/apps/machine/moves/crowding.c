@@ -3,9 +3,9 @@
 
 #include <stdlib.h>
 
+#include "apps/app_failover.h"
+#include "apps/backups/pins.h"
 #include "base/alloc.h"
-#include "common/app_failover.h"
-#include "common/backups/pins.h"
 #include "machine/apps/apps.h"
 #include "machine/hosts/room.h"
 #include "machine/machine.h"

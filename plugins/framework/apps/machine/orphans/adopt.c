@@ -7,7 +7,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/vec.h"
-#include "common/images/pins.h"
+#include "containers/images/pins.h"
 #include "domain/reservation.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/wanted.h"

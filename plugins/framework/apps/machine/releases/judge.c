@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 #include "base/alloc.h"
-#include "common/images/pins.h"
+#include "containers/images/pins.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"

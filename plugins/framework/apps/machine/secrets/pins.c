@@ -1,10 +1,10 @@
 /* See pins.h. */
 #include "machine/secrets/pins.h"
 
+#include "apps/app_secrets.h"
+#include "apps/secret_names.h"
 #include "base/omap.h"
 #include "base/parse.h"
-#include "common/app_secrets.h"
-#include "common/secret_names.h"
 #include "machine/apps/apps.h"
 #include "machine/machine.h"
 #include "machine/secrets/values.h"

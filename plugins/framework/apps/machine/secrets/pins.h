@@ -8,7 +8,7 @@
 
 /* Replace the pins of `app`, which follows `old`. old is NULL for a new app. A source
  * that `old` has keeps its pin, or stays without one. A new source gets the newest value.
- * common/secret_names.h has the wishes that change this. Returns MU_E_NOT_FOUND if `app`
+ * apps/secret_names.h has the wishes that change this. Returns MU_E_NOT_FOUND if `app`
  * wishes for the pins of a version that does not exist, and MU_E_CONFLICT if one of its
  * values was deleted. */
 MU_NODISCARD int pins_choose(const struct scheduler *s,

@@ -1,9 +1,9 @@
 /* See setting.h. */
 #include "machine/secrets/setting.h"
 
+#include "apps/secret_names.h"
 #include "base/alloc.h"
 #include "base/vec.h"
-#include "common/secret_names.h"
 #include "machine/commands/version_check.h"
 #include "machine/deployments/deployments.h"
 #include "machine/machine.h"

@@ -3,9 +3,9 @@
 
 #include <stdlib.h>
 
+#include "apps/secret_names.h"
 #include "base/alloc.h"
 #include "base/vec.h"
-#include "common/secret_names.h"
 #include "machine/machine.h"
 #include "machine/store/records.h"
 

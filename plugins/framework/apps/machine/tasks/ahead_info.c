@@ -5,7 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/hash.h"
-#include "common/images/pins.h"
+#include "containers/images/pins.h"
 #include "domain/texts.h"
 #include "launch/task_info.h"
 #include "machine/apps/apps.h"

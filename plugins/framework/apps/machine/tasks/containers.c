@@ -8,8 +8,8 @@
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "base/vec.h"
-#include "common/older/words.h"
 #include "machine/tasks/tasks.h"
+#include "peers/older/words.h"
 
 void containers_create(struct scheduler_containers *out,
                        const struct mu_pod *pod,

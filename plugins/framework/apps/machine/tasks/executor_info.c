@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/app_executor.h"
 #include "base/alloc.h"
-#include "common/app_executor.h"
 #include "launch/task_info.h"
 #include "machine/tasks/pod_info.h"
 

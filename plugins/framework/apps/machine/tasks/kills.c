@@ -3,9 +3,9 @@
 
 #include <string.h>
 
+#include "apps/app_executor.h"
 #include "base/alloc.h"
 #include "base/sm.h"
-#include "common/app_executor.h"
 #include "machine/apps/apps.h"
 #include "machine/emit.h"
 #include "machine/machine.h"

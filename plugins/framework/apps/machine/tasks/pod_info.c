@@ -7,7 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "common/linux_info.h"
+#include "containers/linux_info.h"
 #include "domain/reservation.h"
 #include "domain/task.h"
 #include "domain/texts.h"

@@ -14,7 +14,7 @@
 #include "../messages/send.h"
 #include "../replica/fetch.h"
 #include "../types.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "members.h"
 #include "proposals.h"
 #include "rival_logs.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "../messages/send.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 #define RESEND_MAX 4096u /* values that are sent again to one replica in one step */
 

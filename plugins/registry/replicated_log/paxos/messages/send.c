@@ -4,7 +4,7 @@
 #include <muster/log.h>
 
 #include "../machine.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "peers.h"
 
 uint64_t paxos_own_log(const struct paxos *p)

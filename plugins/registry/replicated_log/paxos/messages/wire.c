@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "../../map/codec.h"
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 #define WIRE_VERSION 2u
 #define VALUE_MAX RLOG_BATCH_MAX           /* the journal refuses longer records */

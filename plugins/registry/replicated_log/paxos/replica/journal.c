@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 #include "snapshot.h"
 
 static struct paxos_pending *expect(struct paxos *p, enum paxos_pending_kind kind)

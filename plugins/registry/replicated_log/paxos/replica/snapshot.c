@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 
-#include "common/alloc.h"
+#include "kit/alloc.h"
 
 #define SWEEP_ENTRIES 1024u /* of a dropped map, in one step */
 

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 
 #include "../messages/send.h"
-#include "common/alloc.h"
 #include "fetch.h"
 #include "journal.h"
+#include "kit/alloc.h"
 
 /* ---- accepted values ---- */
 

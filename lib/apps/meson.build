@@ -1,0 +1,2 @@
+common_sources += files('backups/gaps.c', 'retention.c')
+subdir('rollback')

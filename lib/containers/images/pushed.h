@@ -1,0 +1,44 @@
+/* Images that were pushed to the masters: the interface "images" of
+ * plugins/extension/images. See docs/design/images.md. Loop thread only. */
+#ifndef PLUG_IMAGES_PUSHED_H
+#define PLUG_IMAGES_PUSHED_H
+
+#include <muster/buf.h>
+#include <muster/host.h>
+
+#include "containers/images/pins.h"
+
+#define PLUG_PUSHED_INTERFACE "images"
+#define PLUG_PUSHED_PORT 5052
+
+struct plug_pushed_calls {
+    uint32_t struct_size;
+    /* On an agent: serve the image from hold() to release(). Each hold() needs one
+     * release(). Both accept the name of any image, and NULL. */
+    void (*hold)(void *instance, const char *image);
+    void (*release)(void *instance, const char *image);
+    /* Return a phrase that says why a held image could not be served, or NULL. */
+    const char *(*trouble)(void *instance, const char *image);
+    /* On the leader: may the app, pod or job at `path` begin to use this image? Returns
+     * 0, or an HTTP status with a sentence in `out`. A dry run comes before the push, so
+     * its image need not exist. */
+    int (*refusal)(void *instance,
+                   const char *path,
+                   const char *image,
+                   bool is_dry_run,
+                   struct mu_buf *out);
+    /* On the leader: return the name of an image that would be lost with the master at
+     * this IP address and port, or NULL. The name is valid until the next call. */
+    const char *(*only_copy)(void *instance, const char *address);
+};
+
+/* Return NULL if this process has --no-images. */
+static inline const struct plug_pushed_calls *plug_pushed_find(const struct mu_host *host,
+                                                               void **out_instance)
+{
+    return MU_HAS(struct mu_host, host, find_interface) && host->find_interface != NULL
+               ? host->find_interface(host, PLUG_PUSHED_INTERFACE, out_instance)
+               : NULL;
+}
+
+#endif

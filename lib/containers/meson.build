@@ -1,0 +1,10 @@
+containers_libc_sources = files('output_limit.c', 'stop_plan.c')
+plug_libc_sources = kit_libc_sources + containers_libc_sources # muster-container compiles these files without the library
+common_sources += containers_libc_sources + files('cgroup_usage.c', 'handover.c', 'sandbox_file.c', 'sandboxes.c', 'users.c')
+
+# Code about images, networks and limits that the containerizers `docker` and `mesos` use. It needs jansson.
+plug_images = static_library('plug_images', 'codec_dns.c', 'codec_rlimits.c', 'images/codec_credentials.c', 'images/codec_gc_config.c', 'images/credentials.c', 'images/disk.c', 'task_dns.c',
+    kwargs: lib_kwargs, dependencies: dep_jansson)
+
+# The files of a volume. The command line links it too.
+plug_volume_files = static_library('plug_volume_files', 'volume_files.c', kwargs: lib_kwargs, link_with: plug_kit)

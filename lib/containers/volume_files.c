@@ -1,0 +1,495 @@
+/* See volume_files.h. */
+#include "containers/volume_files.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* NOLINT(include): both users of this file link a copy of the hash functions */
+#include "base/hash.h"
+#include "base/parse.h"
+#include "kit/alloc.h"
+#include "kit/tree.h"
+
+/* ---- the format ---- */
+
+void vf_set_hash(char out[VF_HASH_SIZE], const char *hash)
+{
+    (void)snprintf(out, VF_HASH_SIZE, "%s", hash);
+}
+
+void vf_encode(const struct vf_entry *e, struct mu_buf *out)
+{
+    (void)mu_buf_printf(out,
+                        "%c %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64
+                        " %" PRId64 " %zu %s %s",
+                        e->kind, e->mode, e->uid, e->gid, e->size, e->time_s, e->offset,
+                        e->len, e->hash[0] != '\0' ? e->hash : VF_ANY,
+                        e->was[0] != '\0' ? e->was : VF_ANY);
+    const char *const texts[] = {"", e->path, e->target};
+    for (size_t i = 0; i < PLUG_COUNT_OF(texts); i++) {
+        (void)mu_buf_puts(out, texts[i] != NULL ? texts[i] : "");
+        (void)mu_buf_append(out, "", 1);
+    }
+    (void)mu_buf_append(out, e->len > 0 ? e->data : "", e->len);
+}
+
+bool vf_decode(const char **io_at, const char *end, struct vf_entry *out)
+{
+    const char *at = *io_at, *texts[3];
+    for (size_t i = 0; i < PLUG_COUNT_OF(texts); i++) {
+        if (at >= end) {
+            return false;
+        }
+        texts[i] = at;
+        at += strlen(at) + 1;
+    }
+    struct vf_entry e = {
+        .kind = texts[0][0], .path = texts[1], .target = texts[2], .data = at};
+    int64_t len = 0;
+    int64_t *const numbers[] = {&e.mode,   &e.uid,    &e.gid, &e.size,
+                                &e.time_s, &e.offset, &len};
+    const char *word = texts[0] + (e.kind != '\0');
+    for (size_t i = 0; i < PLUG_COUNT_OF(numbers); i++) {
+        char number[24];
+        int used = 0;
+        if (sscanf(word, "%23s%n", number, &used) != 1 ||
+            mu_parse_i64(number, numbers[i], NULL) < 0) {
+            return false;
+        }
+        word += used;
+    }
+    if (sscanf(word, "%16s %16s", e.hash, e.was) != 2 || len < 0 || len > end - at) {
+        return false;
+    }
+    e.len = (size_t)len;
+    *out = e;
+    *io_at = at + len;
+    return true;
+}
+
+/* ---- finding and reading ---- */
+
+struct vf_place {
+    int top, dir;
+    char name[NAME_MAX + 1]; /* in `dir`. "." for the top directory */
+    struct mu_buf *out;
+    const atomic_bool *is_abandoned;
+};
+
+static void vf_close(const int *fd)
+{
+    if (*fd >= 0) {
+        (void)close(*fd); /* a writer has called fsync() */
+    }
+}
+#define VF_AUTO_FD __attribute__((cleanup(vf_close)))
+
+static int vf_result(long rc)
+{
+    return rc < 0 ? -errno : 0;
+}
+
+static int vf_open_directory(int dir, const char *name)
+{
+    struct stat above, st;
+    int fd = openat(dir, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0) {
+        return errno == ELOOP ? -ENOTDIR : -errno;
+    }
+    if (fstat(dir, &above) < 0 || fstat(fd, &st) < 0 || st.st_dev != above.st_dev) {
+        vf_close(&fd);
+        return -EXDEV;
+    }
+    return fd;
+}
+
+/* A hard link to another user's file may lead to a file of the host. */
+static int vf_open_file(int dir, const char *name, int flags, struct stat *out)
+{
+    struct stat above;
+    VF_AUTO_FD int fd = openat(dir, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0 || fstat(fd, out) < 0 || fstat(dir, &above) < 0) {
+        return -errno;
+    }
+    if (!S_ISREG(out->st_mode)) {
+        return -EINVAL;
+    }
+    if (out->st_nlink > 1 &&
+        (flags != O_RDONLY || (geteuid() == 0 && out->st_uid != above.st_uid))) {
+        return -EMLINK;
+    }
+    mu_auto_free char *path = plug_format("/proc/self/fd/%d", fd);
+    int opened = open(path, flags | O_NONBLOCK | O_CLOEXEC);
+    return opened < 0 ? -errno : opened;
+}
+
+static int vf_set_owner(struct vf_place *p, int fd, const char *name, struct vf_entry e)
+{
+    struct stat above;
+    if (fstat(p->dir, &above) < 0) {
+        return -errno;
+    }
+    if (fchownat(fd, name, e.uid < 0 ? above.st_uid : (uid_t)e.uid,
+                 e.gid < 0 ? above.st_gid : (gid_t)e.gid,
+                 AT_EMPTY_PATH | AT_SYMLINK_NOFOLLOW) < 0) {
+        vf_encode(&(struct vf_entry){.kind = VF_OWNER_LOST, .path = e.path}, p->out);
+    }
+    return 0;
+}
+
+static bool vf_is_part(const char *name)
+{
+    return strncmp(name, VF_PART, strlen(VF_PART)) == 0 && strchr(name, '/') == NULL;
+}
+
+/* Open the directory above the path. The caller closes p->dir in any case. */
+static int vf_walk(struct vf_place *p, const char *path, bool makes)
+{
+    p->dir = vf_open_directory(p->top, ".");
+    memcpy(p->name, ".", sizeof("."));
+    for (const char *at = path; p->dir >= 0 && path[0] != '\0'; at++) {
+        size_t len = strcspn(at, "/");
+        if (len > NAME_MAX || (len <= 2 && strspn(at, ".") == len)) {
+            return -EINVAL;
+        }
+        (void)snprintf(p->name, sizeof(p->name), "%.*s", (int)len, at);
+        at += len;
+        if (*at == '\0') {
+            break;
+        }
+        /* If another copy has removed a part, it must not come back without its files. */
+        bool is_new =
+            makes && !vf_is_part(p->name) && mkdirat(p->dir, p->name, 0700) == 0;
+        int next = vf_open_directory(p->dir, p->name);
+        if (is_new && next >= 0) {
+            (void)vf_set_owner(p, next, "", (struct vf_entry){.uid = -1, .gid = -1});
+            (void)fchmod(next, 0755); /* the directory is usable without it */
+            int rc = vf_result(fsync(p->dir));
+            if (rc < 0) {
+                vf_close(&next);
+                return rc;
+            }
+        }
+        vf_close(&p->dir);
+        p->dir = next;
+    }
+    return p->dir < 0 ? p->dir : 0;
+}
+
+static int
+vf_hash_file(const struct vf_place *p, int dir, const char *name, uint64_t *out)
+{
+    enum { BLOCK = 1 << 16 };
+    struct stat st;
+    VF_AUTO_FD int fd = vf_open_file(dir, name, O_RDONLY, &st);
+    mu_auto_free char *block = mu_xalloc(BLOCK);
+    ssize_t len = 0;
+    *out = VF_FILE;
+    while (fd >= 0 && (len = read(fd, block, BLOCK)) > 0) {
+        /* A file with terabytes of holes would keep all other users waiting for hours. */
+        if (p->is_abandoned != NULL && atomic_load(p->is_abandoned)) {
+            return -ECANCELED;
+        }
+        *out = mu_siphash(*out, 0, block, (size_t)len);
+    }
+    return fd < 0 ? fd : vf_result(len);
+}
+
+static struct vf_entry vf_entry_of(const struct stat *st)
+{
+    return (struct vf_entry){.kind = S_ISREG(st->st_mode)   ? VF_FILE
+                                     : S_ISDIR(st->st_mode) ? VF_DIRECTORY
+                                     : S_ISLNK(st->st_mode) ? VF_LINK
+                                                            : VF_OTHER,
+                             .mode = st->st_mode & 07777,
+                             .uid = st->st_uid,
+                             .gid = st->st_gid,
+                             .size = st->st_size,
+                             .time_s = st->st_mtime};
+}
+
+static int vf_look(const struct vf_place *p,
+                   int dir,
+                   const char *name,
+                   bool hashes,
+                   char *target,
+                   struct vf_entry *out)
+{
+    struct stat st;
+    uint64_t hash = 0;
+    *out = (struct vf_entry){.kind = VF_OTHER, .hash = VF_ABSENT};
+    if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0) {
+        return errno == ENOENT ? 0 : -errno;
+    }
+    *out = vf_entry_of(&st);
+    int rc = 0;
+    if (out->kind == VF_LINK) {
+        ssize_t len = readlinkat(dir, name, target, PATH_MAX - 1);
+        rc = vf_result(len);
+        target[len < 0 ? 0 : len] = '\0';
+        out->target = target;
+        hash = mu_siphash(VF_LINK, 1, target, strlen(target));
+    } else if (out->kind != VF_FILE) {
+        out->hash[0] = out->kind;
+        return 0;
+    } else if (!hashes) {
+        return 0;
+    } else {
+        rc = vf_hash_file(p, dir, name, &hash);
+    }
+    (void)snprintf(out->hash, sizeof(out->hash), "%016" PRIx64, hash);
+    return rc;
+}
+
+typedef int (*vf_name_cb)(struct vf_place *p, int dir, const char *name);
+
+static int vf_each(struct vf_place *p, int above, const char *name, vf_name_cb cb)
+{
+    int rc = 0, fd = vf_open_directory(above, name);
+    DIR *d = fd < 0 ? NULL : fdopendir(fd);
+    if (d == NULL) {
+        vf_close(&fd);
+        return fd < 0 ? fd : -ENOMEM;
+    }
+    while (rc == 0) {
+        errno = 0;
+        /* NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread has this stream */
+        const struct dirent *e = readdir(d);
+        if (e == NULL) {
+            rc = -errno;
+            break;
+        }
+        if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0) {
+            rc = cb(p, fd, e->d_name);
+        }
+    }
+    (void)closedir(d);
+    return rc;
+}
+
+static int vf_on_listed(struct vf_place *p, int dir, const char *name)
+{
+    char target[PATH_MAX];
+    struct vf_entry e;
+    int rc = vf_look(p, dir, name, false, target, &e);
+    e.path = name;
+    vf_encode(&e, p->out);
+    return rc;
+}
+
+static int vf_read(struct vf_place *p, const struct vf_entry *order)
+{
+    struct stat st;
+    VF_AUTO_FD int fd = vf_open_file(p->dir, p->name, O_RDONLY, &st);
+    mu_auto_free char *data = mu_xalloc(VF_PIECE_BYTES);
+    ssize_t len = fd < 0 ? 0 : pread(fd, data, VF_PIECE_BYTES, order->offset);
+    if (fd < 0 || len < 0 || fstat(fd, &st) < 0) {
+        return fd < 0 ? fd : -errno;
+    }
+    struct vf_entry e = vf_entry_of(&st);
+    e.data = data;
+    e.len = (size_t)len;
+    vf_encode(&e, p->out);
+    return 0;
+}
+
+/* ---- changing ---- */
+
+static int vf_check_was(const struct vf_place *p, const struct vf_entry *order)
+{
+    char target[PATH_MAX];
+    struct vf_entry now;
+    if (strcmp(order->was, VF_ANY) == 0) {
+        return 0;
+    }
+    int rc = vf_look(p, p->dir, p->name, true, target, &now);
+    return rc == 0 && strcmp(now.hash, order->was) != 0 ? -ESTALE : rc;
+}
+
+static int vf_write_piece(const struct vf_place *p, const struct vf_entry *e)
+{
+    struct stat st = {0};
+    if (!vf_is_part(e->path)) {
+        return -EINVAL;
+    }
+    if (e->offset == 0 && mknodat(p->top, e->path, S_IFREG | 0600, 0) < 0) {
+        return -errno;
+    }
+    VF_AUTO_FD int fd = vf_open_file(p->top, e->path, O_WRONLY | O_APPEND, &st);
+    if (fd < 0 || st.st_size != e->offset) {
+        return fd < 0 ? fd : -ESTALE;
+    }
+    for (size_t done = 0; done < e->len;) {
+        ssize_t len = write(fd, e->data + done, e->len - done);
+        if (len < 0) {
+            return -errno;
+        }
+        done += (size_t)len;
+    }
+    /* Otherwise the last order would wait for the whole of a large file. */
+    return (e->offset / VF_PIECE_BYTES) % 32 == 31 ? vf_result(fdatasync(fd)) : 0;
+}
+
+/* A file never gets the bits setuid and setgid, because the user chooses its owner. */
+static int vf_finish_file(struct vf_place *p, const struct vf_entry *e)
+{
+    struct stat st = {0};
+    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, {.tv_sec = e->time_s}};
+    VF_AUTO_FD int fd = vf_open_file(p->top, e->target, O_WRONLY, &st);
+    int rc = fd < 0 ? fd : st.st_size != e->size ? -ESTALE : vf_set_owner(p, fd, "", *e);
+    rc = rc < 0 ? rc : vf_result(fchmod(fd, (mode_t)e->mode & 0777));
+    rc = rc < 0 || e->time_s == 0 ? rc : vf_result(futimens(fd, times));
+    return rc < 0 ? rc : vf_result(fsync(fd));
+}
+
+/* Make a file or link under another name, and rename it. */
+static int vf_put(struct vf_place *p, const struct vf_entry *e)
+{
+    char link[64];
+    const char *part = e->target;
+    int rc;
+    if (e->kind == VF_LINK) {
+        (void)snprintf(link, sizeof(link), VF_PART "link-%d", (int)gettid());
+        part = link;
+        (void)unlinkat(p->top, part, 0); /* it is usually missing */
+        rc = vf_result(symlinkat(e->target, p->top, part));
+    } else if (!vf_is_part(part)) {
+        return -EINVAL;
+    } else {
+        rc = vf_finish_file(p, e);
+    }
+    /* Through a descriptor, because a task could put a hard link in the link's place. */
+    struct stat st;
+    VF_AUTO_FD int fd = openat(p->top, part, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+    if (rc == 0 && fd >= 0 && fstat(fd, &st) == 0 && S_ISLNK(st.st_mode)) {
+        rc = vf_set_owner(p, fd, "", *e);
+    }
+    rc = rc < 0 ? rc : vf_check_was(p, e);
+    rc = rc < 0 ? rc : vf_result(renameat(p->top, part, p->dir, p->name));
+    if (rc < 0) {
+        (void)unlinkat(p->top, part, 0); /* or the next copy removes it */
+    }
+    return rc < 0 ? rc : vf_result(fsync(p->dir));
+}
+
+static int vf_make_directory(struct vf_place *p, const struct vf_entry *e)
+{
+    if (mkdirat(p->dir, p->name, 0700) < 0 && errno != EEXIST) {
+        return -errno;
+    }
+    VF_AUTO_FD int fd = vf_open_directory(p->dir, p->name);
+    int rc = fd < 0 ? fd : vf_set_owner(p, fd, "", *e);
+    rc = rc < 0 ? rc : vf_result(fchmod(fd, (mode_t)e->mode & 07777));
+    rc = rc < 0 ? rc : vf_result(fsync(fd));
+    return rc < 0 ? rc : vf_result(fsync(p->dir));
+}
+
+/* A directory that still has files stays, except for a part. */
+static int vf_remove(const struct vf_place *p, const struct vf_entry *e)
+{
+    if (vf_is_part(e->path)) {
+        return plug_tree_remove(p->top, e->path, NULL, NULL);
+    }
+    int rc = vf_check_was(p, e);
+    rc = rc < 0 ? rc : vf_result(unlinkat(p->dir, p->name, 0));
+    rc = rc == -EISDIR ? vf_result(unlinkat(p->dir, p->name, AT_REMOVEDIR)) : rc;
+    rc = rc < 0 ? rc : vf_result(fsync(p->dir));
+    return rc == -ENOTEMPTY || rc == -ENOENT ? 0 : rc;
+}
+
+static int vf_on_old(struct vf_place *p, int dir, const char *name)
+{
+    return strcmp(name, p->name) == 0 ? 0 : plug_tree_remove(dir, name, NULL, NULL);
+}
+
+static int vf_on_staged(struct vf_place *p, int dir, const char *name)
+{
+    return vf_result(renameat(dir, name, p->top, name));
+}
+
+static int vf_swap(struct vf_place *p)
+{
+    /* Without new content, nothing is removed. */
+    VF_AUTO_FD int staged =
+        vf_is_part(p->name) ? vf_open_directory(p->top, p->name) : -EINVAL;
+    int rc = staged < 0 ? staged : vf_each(p, p->top, ".", vf_on_old);
+    rc = rc < 0 ? rc : vf_each(p, staged, ".", vf_on_staged);
+    rc = rc < 0 ? rc : vf_result(unlinkat(p->top, p->name, AT_REMOVEDIR));
+    return rc < 0 ? rc : vf_result(fsync(p->top));
+}
+
+static int vf_carry_out(struct vf_place *p, const struct vf_entry *order)
+{
+    char target[PATH_MAX];
+    bool makes =
+        order->kind == VF_FILE || order->kind == VF_DIRECTORY || order->kind == VF_LINK;
+    int rc = vf_walk(p, order->path, makes);
+    if (order->kind == VF_STAT) {
+        struct vf_entry e = {.kind = VF_OTHER};
+        vf_set_hash(e.hash, rc == -ENOTDIR ? VF_BLOCKED : VF_ABSENT);
+        rc = rc == 0 ? vf_look(p, p->dir, p->name, order->size == 0, target, &e) : rc;
+        e.path = order->path;
+        vf_encode(&e, p->out);
+        return rc == -ENOENT || rc == -ENOTDIR ? 0 : rc;
+    }
+    if (rc < 0) {
+        return rc;
+    }
+    switch (order->kind) {
+    case VF_LIST:
+        return vf_each(p, p->dir, p->name, vf_on_listed);
+    case VF_READ:
+        return vf_read(p, order);
+    case VF_PIECE:
+        return vf_write_piece(p, order);
+    case VF_REMOVE:
+        return vf_remove(p, order);
+    case VF_SWAP:
+        return vf_swap(p);
+    case VF_DIRECTORY:
+        return vf_make_directory(p, order);
+    default:
+        return makes ? vf_put(p, order) : -EINVAL;
+    }
+}
+
+static const char *vf_reason(int rc)
+{
+    return rc == -ESTALE    ? "somebody has just changed it"
+           : rc == -EMLINK  ? "it is a hard link to another user's file"
+           : rc == -EXDEV   ? "it lies in another file system"
+           : rc == -ENOTDIR ? "a link or a file is in a directory's place"
+                            : mu_strerror(rc);
+}
+
+int vf_run(const char *directory,
+           const char *orders,
+           size_t len,
+           const atomic_bool *is_abandoned,
+           struct mu_buf *out,
+           struct mu_error *err)
+{
+    VF_AUTO_FD int top = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (top < 0) {
+        int rc = -errno;
+        return mu_fail(err, rc, "%s", mu_strerror(rc));
+    }
+    for (const char *at = orders; at < orders + len;) {
+        struct vf_entry order;
+        struct vf_place p = {.top = top, .out = out, .is_abandoned = is_abandoned};
+        if (!vf_decode(&at, orders + len, &order)) {
+            return mu_fail(err, -EINVAL, "an order is malformed");
+        }
+        int rc = vf_carry_out(&p, &order);
+        vf_close(&p.dir);
+        rc = rc == 0 && !mu_buf_ok(out) ? -E2BIG : rc;
+        if (rc < 0) {
+            return mu_fail(err, rc, "'%.150s': %s", order.path, vf_reason(rc));
+        }
+    }
+    return 0;
+}

@@ -1,0 +1,129 @@
+/* See words.h. */
+#include "peers/older/words.h"
+
+#include <string.h>
+
+#include <muster/task.h>
+
+#include "peers/refusal.h"
+
+/* ---- exit statuses and hidden names ---- */
+
+/* If text begins with `words` and a number up to 255, return the rest of the text. */
+static const char *read_byte(const char *text, const char *words, uint16_t *out)
+{
+    if (text == NULL || strncmp(text, words, strlen(words)) != 0) {
+        return NULL;
+    }
+    const char *digits = text + strlen(words), *at = digits;
+    unsigned n = 0;
+    for (; *at >= '0' && *at <= '9' && n <= UINT8_MAX; at++) {
+        n = n * 10 + (unsigned)(*at - '0');
+    }
+    *out = (uint16_t)n;
+    return at > digits && n <= UINT8_MAX ? at : NULL;
+}
+
+#define EXITED "exited with status "
+#define SIGNALLED "ended by signal "
+#define TERMINATED "terminated by " /* and then "SIGKILL (9)" */
+
+bool plug_older_wait_status(const char *message, uint16_t *out)
+{
+    const char *text = message != NULL ? message : "", *named = strstr(text, TERMINATED);
+    uint16_t n = 0;
+    if (read_byte(strstr(text, EXITED), EXITED, &n) != NULL) {
+        *out = (uint16_t)(n << 8);
+    } else if (read_byte(strstr(text, SIGNALLED), SIGNALLED, &n) != NULL ||
+               (named != NULL && read_byte(strchr(named, '('), "(", &n) != NULL)) {
+        *out = n;
+    } else {
+        return false;
+    }
+    return true;
+}
+
+static bool is_rest(const char *rest, const char *text)
+{
+    return rest != NULL && strcmp(rest, text) == 0;
+}
+
+uint8_t plug_older_plain_end(const char *message, uint16_t *out)
+{
+    uint16_t n = 0;
+    const char *docker = read_byte(message, "Container " EXITED, &n);
+    bool is_of_command = is_rest(read_byte(message, EXITED, &n), "") ||
+                         is_rest(read_byte(message, SIGNALLED, &n), "") ||
+                         (strstr(message, TERMINATED) == message &&
+                          is_rest(read_byte(strchr(message, '('), "(", &n), ")"));
+    if ((!is_of_command && !is_rest(read_byte(docker, " (signal ", &n), ")")) ||
+        !plug_older_wait_status(message, out)) {
+        return MU_END_UNKNOWN;
+    }
+    return is_of_command ? MU_END_OF_COMMAND : MU_END_OF_CONTAINER;
+}
+
+size_t plug_older_length_without_quota(const char *reason)
+{
+    const char *quota = strstr(reason, " (role ");
+    return quota != NULL ? (size_t)(quota - reason) : strlen(reason);
+}
+
+/* ---- refusals, waits and releases ---- */
+
+static bool has_beginning(const char *text, const char *words)
+{
+    return strncmp(text, words, strlen(words)) == 0;
+}
+
+const char *plug_older_refusal(long status, const char *message)
+{
+    static const char *const rows[][2] = {
+        {"URI not found", PLUG_NO_ROUTE},    {"No agent", PLUG_NO_AGENT},
+        {"The task has no", PLUG_NO_OUTPUT}, {"Object is not valid", PLUG_NOT_VALID},
+        {"Invalid JSON", PLUG_NOT_READABLE}, {"Unknown member: ", PLUG_UNKNOWN_MEMBER},
+    };
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        if (has_beginning(message, rows[i][0])) {
+            return rows[i][1];
+        }
+    }
+    bool names_force = strstr(message, "delete the job with force=true") != NULL;
+    return status == 409 && names_force ? PLUG_ACTIVE_RUNS : "";
+}
+
+const char *plug_older_unknown_in(const char *fault)
+{
+    return strstr(fault, "apps have no such member") != NULL     ? "apps"
+           : strstr(fault, "groups have no such member") != NULL ? "groups"
+                                                                 : "";
+}
+
+const char *plug_older_why_kind(const char *why)
+{
+    return has_beginning(why, "waits for ")             ? "wait"
+           : has_beginning(why, "a health check fails") ? "check"
+                                                        : "";
+}
+
+const char *plug_older_run_detail(const char *reason)
+{
+    const char *colon = strstr(reason, ": ");
+    return colon != NULL && has_beginning(reason, "The task has failed on ") ? colon + 2
+                                                                             : NULL;
+}
+
+bool plug_older_lacks_secrets_dir(const char *misfit)
+{
+    return strstr(misfit, "--secrets_dir") != NULL;
+}
+
+bool plug_older_rollback_was_refused(const char *reason)
+{
+    return strstr(reason, "The rollback was refused") != NULL;
+}
+
+bool plug_is_marathon_pattern_fault(const char *fault)
+{
+    return has_beginning(fault, "must fully match");
+}
