@@ -1,6 +1,7 @@
 cli_sources = files(
     'alerts/alerts.c',
     'apply/apply.c',
+    'apply/corrected.c',
     'apply/diff_text.c',
     'apply/faults.c',
     'apply/gateways.c',
@@ -41,6 +42,7 @@ cli_sources = files(
     'compose/builds.c',
     'compose/choice.c',
     'compose/compose.c',
+    'compose/corrections.c',
     'compose/deploy.c',
     'compose/facts.c',
     'compose/forms.c',

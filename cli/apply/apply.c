@@ -16,6 +16,7 @@
 
 #include "base/alloc.h"
 #include "base/base64.h"
+#include "cli/apply/corrected.h"
 #include "cli/apply/diff_text.h"
 #include "cli/apply/faults.h"
 #include "cli/apply/gateways.h"
@@ -239,7 +240,7 @@ static int try_jobs(struct applying *a)
 {
     struct cli_session *s = a->s;
     size_t i;
-    json_t *app, *warning;
+    json_t *app;
     json_auto_t *needed = json_array();
     json_array_foreach (json_object_get(a->diff, "apps"), i, app) {
         (void)json_array_extend(needed, json_object_get(app, "before")); /* optional */
@@ -268,10 +269,6 @@ static int try_jobs(struct applying *a)
         return explain_refusal(a);
     }
     a->job_diff = json_incref(a->reply.json);
-    json_array_foreach (json_object_get(a->job_diff, "warnings"), i, warning) {
-        cli_hint(s, "Warning: %s: %s", cli_text(warning, "id"),
-                 cli_text(warning, "message"));
-    }
     return check_needed_jobs(a);
 }
 
@@ -354,7 +351,7 @@ static bool is_changed(const json_t *diff)
     return json_is_true(json_object_get(diff, "changed"));
 }
 
-static int begin_applying(struct applying *a)
+static int make_dry_runs(struct applying *a)
 {
     if (!cli_has(&a->s->args, CLI_SOURCE)) {
         cli_error(a->s, "muster %s needs -f FILE or -f FOLDER.", a->s->command->name);
@@ -416,6 +413,27 @@ static void forget_dry_runs(struct applying *a)
     free(mu_steal(&a->job_token));
     json_decref(mu_steal(&a->secrets));
     json_decref(mu_steal(&a->request));
+}
+
+static int begin_applying(struct applying *a)
+{
+    int status = make_dry_runs(a);
+    json_auto_t *restarting =
+        cli_corrected_restarting(&a->sources.stack, a->diff, a->job_diff);
+    if (status == CLI_DONE && restarting != NULL) {
+        forget_dry_runs(a);
+        a->sources.restarting = restarting;
+        status = make_dry_runs(a);
+        a->sources.restarting = NULL;
+    }
+    size_t i;
+    const json_t *warning;
+    json_array_foreach (json_object_get(a->job_diff, "warnings"), i, warning) {
+        cli_hint(a->s, "Warning: %s: %s", cli_text(warning, "id"),
+                 cli_text(warning, "message"));
+    }
+    cli_corrected_mark(&a->sources.stack, a->diff, a->job_diff);
+    return status;
 }
 
 static void end_applying(struct applying *a)
@@ -518,6 +536,7 @@ static void print_changes(const struct applying *a, bool is_brief)
     }
     cli_diff_print_jobs(a->s, a->job_diff, a->diff, is_brief);
     cli_diff_print(a->s, a->diff, is_brief);
+    cli_corrected_print(a->s, a->diff, a->job_diff);
 }
 
 static void print_unlisted(const struct applying *a)

@@ -378,7 +378,7 @@ static int add_stack(struct gathering *g, const char *const *paths, size_t count
         return CLI_DONE;
     }
     int status = cli_compose_read(g->s, paths, count, &g->out->images, g->out->inputs,
-                                  &g->out->stack);
+                                  g->out->restarting, &g->out->stack);
     if (status == CLI_DONE) {
         cli_job_list_take(&g->out->jobs, g->out->stack.group, NULL);
         (void)json_array_append(g->out->definitions, g->out->stack.group);

@@ -21,7 +21,8 @@ struct cli_sources { /* zeroed: none */
     struct cli_job_list jobs;
     struct cli_stack stack; /* zeroed: no Compose file */
     struct cli_images images;
-    json_t *inputs; /* for cli_compose_read() */
+    json_t *inputs;           /* for cli_compose_read() */
+    const json_t *restarting; /* the same; borrowed */
     MU_VEC(struct cli_source_file *) files;
 };
 

@@ -51,9 +51,11 @@ struct cmp_apps {
     json_t *secrets;                 /* see struct cmp_result */
     const char *folder;              /* the project's */
     const struct cmp_node *inactive; /* see struct cmp_project */
-    /* What the masters have: the project's "apps" with their tasks, and the rows of its
-     * "volumes". NULL: no cluster was asked. */
+    /* What the masters have: the project's "apps" with their tasks, its "jobs", the rows
+     * of its "volumes", and perhaps an "olderMaster" and an "olderAgent". NULL: no
+     * cluster was asked. */
     const json_t *stored;
+    const json_t *restarting; /* see struct cmp_request */
     json_t *storage;          /* see volumes.h */
     struct cmp_store *stores; /* see stores.h */
 };

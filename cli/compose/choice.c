@@ -139,6 +139,43 @@ static json_t *ask_for_list(struct cmp_choice *c,
     return list;
 }
 
+static json_t *read_stored_jobs(struct cmp_choice *c, const struct cmp_apps *all)
+{
+    json_t *jobs = json_array();
+    for (size_t i = 0; i < all->count; i++) {
+        if (all->v[i].is_job) {
+            struct cli_reply r;
+            mu_auto_free char *path = mu_xasprintf("/muster/jobs/%s", all->v[i].id);
+            ask_about_form(c, path, &r);
+            /* A new job has no definition. The dry run reports other failures. */
+            (void)json_array_append(jobs, json_object_get(r.json, "definition"));
+            cli_reply_release(&r);
+        }
+    }
+    return jobs;
+}
+
+/* Return a new reference to a host of the list that is older than 0.4.0, or NULL. If the
+ * list cannot be read, the masters still refuse what they cannot keep. */
+static json_t *find_older_host(struct cmp_choice *c, const char *path, const char *list)
+{
+    struct cli_reply r;
+    ask_about_form(c, path, &r);
+    size_t i;
+    json_t *host, *older = NULL;
+    json_array_foreach (json_object_get(r.json, list), i, host) {
+        const char *version = cli_text(host, "version");
+        /* The masters do not count one of them that has left, either. */
+        bool has_left = strcmp(list, "masters") == 0 && cli_is(host, "status", "away");
+        if (older == NULL && !has_left && version[0] != '\0' &&
+            strverscmp(version, "0.4.0") < 0) {
+            older = json_incref(host);
+        }
+    }
+    cli_reply_release(&r);
+    return older;
+}
+
 json_t *cmp_read_stored(void *arg, const struct cmp_apps *all)
 {
     mu_auto_free char *group = cli_encode_app(all->group);
@@ -155,10 +192,16 @@ json_t *cmp_read_stored(void *arg, const struct cmp_apps *all)
             (void)json_array_append(own, app);
         }
     }
-    return json_pack("{soso*sb}", "apps", own, "volumes",
-                     all->is_private ? ask_for_list(arg, all, volumes_path, "volumes")
-                                     : NULL,
-                     "isPrivate", all->is_private);
+    json_t *stored = json_pack("{sosb}", "apps", own, "isPrivate", all->is_private);
+    if (all->is_private) {
+        cmp_json_set(stored, "volumes", ask_for_list(arg, all, volumes_path, "volumes"));
+        cmp_json_set(stored, "jobs", read_stored_jobs(arg, all));
+        cmp_json_set(stored, "olderMaster",
+                     find_older_host(arg, "/muster/status", "masters"));
+        cmp_json_set(stored, "olderAgent",
+                     find_older_host(arg, "/muster/nodes", "nodes"));
+    }
+    return stored;
 }
 
 /* Return why not all agents can run tasks of the network, or NULL. The caller frees it.

@@ -105,12 +105,30 @@ static json_t *get_built_image(void *arg, const json_t *wish)
     return image;
 }
 
+static void print_notes(struct cli_session *s, const struct cmp_result *result)
+{
+    size_t i;
+    const char *what;
+    const json_t *note;
+    json_array_foreach (json_object_get(result->storage, "notes"), i, note) {
+        cli_hint(s, "Note: %s", json_string_value(note));
+    }
+    MU_AUTO_BUF(line, CMP_TEXT_MAX);
+    json_object_foreach (result->needless, what, note) {
+        (void)mu_buf_printf(&line, "%s'%s'", line.len > 0 ? ", " : "", what);
+    }
+    if (line.len > 0) {
+        cli_hint(s, "Note: Muster does not need %s.", mu_buf_str(&line));
+    }
+}
+
 /* `images` is NULL for `muster convert`, which builds nothing and reads no secrets. */
 static int read_stack(struct cli_session *s,
                       const char *const *paths,
                       size_t count,
                       struct cli_images *images,
                       json_t *inputs,
+                      const json_t *restarting,
                       struct cli_stack *out)
 {
     const char *form = cli_value(&s->args, CLI_NETWORK);
@@ -128,6 +146,7 @@ static int read_stack(struct cli_session *s,
     struct cmp_choice choice = {.s = s, .images = images, .status = CLI_DONE};
     struct cmp_request request = {
         .name = cli_value(&s->args, CLI_NAME),
+        .restarting = restarting,
         .choose_form = cmp_choose_form,
         .read_stored = s->command->is_local ? NULL : cmp_read_stored,
         .get_image = images != NULL ? get_built_image : NULL,
@@ -151,8 +170,9 @@ static int read_stack(struct cli_session *s,
     const char *message;
     const json_t *nothing;
     cmp_translate(&world, &request, images != NULL, &result);
-    if (choice.status != CLI_DONE) {
-        (void)json_object_clear(result.warnings); /* they may be of the wrong form */
+    if (choice.status != CLI_DONE || restarting != NULL) {
+        /* They may be of the wrong form, or the first call has printed them. */
+        (void)json_object_clear(result.warnings);
     }
     json_object_foreach (result.warnings, message, nothing) {
         cli_hint(s, "Warning: %s", message);
@@ -161,12 +181,11 @@ static int read_stack(struct cli_session *s,
         cli_error(s, "%s", message);
     }
     int status = result.group != NULL ? choice.status : CLI_FAILED;
-    if (status == CLI_DONE) {
-        size_t i;
-        json_array_foreach (json_object_get(result.storage, "notes"), i, nothing) {
-            cli_hint(s, "Note: %s", json_string_value(nothing));
-        }
+    if (status == CLI_DONE && restarting == NULL) {
+        print_notes(s, &result);
         cmp_choice_explain(&choice, result.group);
+    }
+    if (status == CLI_DONE) {
         *out = (struct cli_stack){mu_steal(&result.group), mu_steal(&result.secrets),
                                   mu_steal(&result.places), mu_steal(&result.inactive),
                                   mu_steal(&result.storage)};
@@ -185,9 +204,10 @@ int cli_compose_read(struct cli_session *s,
                      size_t count,
                      struct cli_images *images,
                      json_t *inputs,
+                     const json_t *restarting,
                      struct cli_stack *out)
 {
-    return read_stack(s, paths, count, images, inputs, out);
+    return read_stack(s, paths, count, images, inputs, restarting, out);
 }
 
 void cli_stack_release(struct cli_stack *stack)
@@ -229,7 +249,7 @@ int cli_convert(struct cli_session *s)
         }
     }
     struct cli_stack stack;
-    int status = read_stack(s, paths.v, paths.count, NULL, NULL, &stack);
+    int status = read_stack(s, paths.v, paths.count, NULL, NULL, NULL, &stack);
     MU_VEC_RELEASE(&paths);
     if (status != CLI_DONE) {
         return status;

@@ -25,12 +25,14 @@ bool cli_is_compose(const json_t *document);
  * and --network. It asks the masters for the project's form, and builds into `images`.
  * Prints warnings and errors, and returns the exit status. On success, the caller
  * releases `out`. The object `inputs` remembers the files for a further call, because a
- * pipe can be read only once. */
+ * pipe can be read only once. `restarting` is NULL, except in a second call for
+ * cli/apply/corrected.h, which prints only errors. */
 int cli_compose_read(struct cli_session *s,
                      const char *const *paths,
                      size_t count,
                      struct cli_images *images,
                      json_t *inputs,
+                     const json_t *restarting,
                      struct cli_stack *out);
 void cli_stack_release(struct cli_stack *stack);
 

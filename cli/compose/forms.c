@@ -524,7 +524,9 @@ judge_map(struct cmp_run *r, const struct cmp_key *row, const struct cmp_node *m
         if (n->kind == CLI_NODE_NULL || (own->form == CMP_FLAG && n->text[0] == 'f')) {
             continue;
         }
-        if (own->effect == CMP_WARNED) {
+        if (own->effect == CMP_NOTED) {
+            cmp_needless(r, key_label(own));
+        } else if (own->effect == CMP_WARNED) {
             cmp_warn(r, n, "'%s' has no effect. %s", key_label(own), own->text);
         } else if (own->effect == CMP_REFUSED) {
             cmp_error(r, n, "Muster cannot do '%s'. %s", key_label(own), own->text);

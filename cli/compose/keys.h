@@ -29,6 +29,7 @@ enum cmp_form {
 enum cmp_effect {
     CMP_TAKEN,     /* the translation reads it. `text`: NULL, or the allowed values */
     CMP_PARAMETER, /* `text` is the option of `docker run` that gets it */
+    CMP_NOTED,     /* has no effect, and the project behaves the same without it */
     CMP_WARNED,    /* `text` says what happens instead */
     CMP_REFUSED,   /* `text` is the way out */
 };

@@ -14,6 +14,8 @@ struct cmp_request {
     MU_VEC(const char *) env_files, profiles;
     MU_VEC(const char *) moved_ports; /* "8080=8081" */
     const char *name;                 /* NULL: as Compose chooses it */
+    /* The keys are the ids of services that restart anyway (corrections.h), or NULL. */
+    const json_t *restarting;
     /* Return true for the private form (networks.h). The apps have their ids. */
     bool (*choose_form)(void *arg, const struct cmp_apps *all);
     /* Return a new reference to `stored` of struct cmp_apps. The function may be NULL. */

@@ -404,13 +404,18 @@ void cmp_translate(const struct cmp_world *world,
                    bool reads_secrets,
                    struct cmp_result *out)
 {
-    *out = (struct cmp_result){NULL,          json_object(), json_object(), json_array(),
-                               json_object(), json_object(), json_object()};
-    struct cmp_run r = {.world = world, .errors = out->errors, .warnings = out->warnings};
+    *out =
+        (struct cmp_result){NULL,          json_object(), json_object(), json_array(),
+                            json_object(), json_object(), json_object(), json_object()};
+    struct cmp_run r = {.world = world,
+                        .errors = out->errors,
+                        .warnings = out->warnings,
+                        .needless = out->needless};
     struct cmp_project project;
     struct cmp_apps all = {.r = &r,
                            .reads_secrets = reads_secrets,
                            .secrets = out->secrets,
+                           .restarting = request->restarting,
                            .storage = out->storage};
     if (cmp_project_read(&r, request, &project) && name_group(&all, project.name)) {
         all.root = project.root;
@@ -442,5 +447,6 @@ void cmp_result_release(struct cmp_result *result)
     json_decref(result->storage);
     json_decref(result->errors);
     json_decref(result->warnings);
+    json_decref(result->needless);
     *result = (struct cmp_result){0};
 }

@@ -14,6 +14,7 @@ struct cmp_result {
     json_t *inactive;          /* the ids of the services whose profiles are off */
     json_t *storage;           /* see volumes.h */
     json_t *errors, *warnings; /* the keys are the messages */
+    json_t *needless;          /* the keys are from cmp_needless() */
 };
 
 /* The caller releases `out`. */

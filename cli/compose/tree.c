@@ -46,6 +46,13 @@ void cmp_warn(struct cmp_run *r, const struct cmp_node *at, const char *fmt, ...
     va_end(args);
 }
 
+void cmp_needless(struct cmp_run *r, const char *what)
+{
+    if (json_object_size(r->needless) < MESSAGES_MAX) {
+        (void)json_object_set_new(r->needless, what, json_null());
+    }
+}
+
 bool cmp_has_failed(const struct cmp_run *r)
 {
     return json_object_size(r->errors) > 0;

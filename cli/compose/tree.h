@@ -43,7 +43,7 @@ struct cmp_run {
     struct mu_arena arena;
     /* The keys are the messages, in their order. So a value that an anchor repeats gets
      * only one message. */
-    json_t *errors, *warnings;
+    json_t *errors, *warnings, *needless;
     /* Counts for CMP_MEMORY_MAX beside the arena: files that were read, and texts that
      * nodes share but the definition repeats. */
     size_t counted_bytes;
@@ -72,8 +72,12 @@ struct cmp_node {
 /* Add the sentence "FILE:LINE:COLUMN: ...". With NULL for `at`, it has no place. */
 void cmp_error(struct cmp_run *r, const struct cmp_node *at, const char *fmt, ...)
     MU_PRINTF(3, 4);
+/* Only for what makes the project behave differently than under Docker Compose. */
 void cmp_warn(struct cmp_run *r, const struct cmp_node *at, const char *fmt, ...)
     MU_PRINTF(3, 4);
+/* Name a key or value, such as "driver: bridge", that Muster skips without such a
+ * difference. They all share one line. */
+void cmp_needless(struct cmp_run *r, const char *what);
 bool cmp_has_failed(const struct cmp_run *r);
 /* Whether the project has reached CMP_MEMORY_MAX, which is then an error. Each step that
  * can multiply its input asks this. */

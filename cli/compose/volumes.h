@@ -13,6 +13,7 @@
  *   "moves"      the same for a handover that no release can put in order
  *   "temporary"  an app's id -> the paths whose data may end with a task
  *   "fresh"      the name that Docker Compose gives a volume -> the new volume's name
+ *   "corrections", "postponed"  see corrections.c
  *   "notes"      sentences that name the choices */
 #ifndef MU_CLI_COMPOSE_VOLUMES_H
 #define MU_CLI_COMPOSE_VOLUMES_H

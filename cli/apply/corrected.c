@@ -1,0 +1,114 @@
+/* See corrected.h. */
+#include "cli/apply/corrected.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "cli/compose/apps.h"
+#include "cli/fields.h"
+#include "cli/session.h"
+
+/* The row of the app or job if it is updated, or NULL. */
+static json_t *find_update(const json_t *diff, const json_t *job_diff, const char *id)
+{
+    json_t *row = cli_find(json_object_get(diff, "apps"), "id", id);
+    row = row != NULL ? row : cli_find(json_object_get(job_diff, "jobs"), "id", id);
+    return cli_is(row, "action", "update") ? row : NULL;
+}
+
+static bool replaces_instances(const json_t *row)
+{
+    return json_array_size(json_object_get(row, "replaces")) > 0;
+}
+
+json_t *cli_corrected_restarting(const struct cli_stack *stack,
+                                 const json_t *diff,
+                                 const json_t *job_diff)
+{
+    size_t i;
+    json_t *postponed, *ids = NULL;
+    json_array_foreach (json_object_get(stack->storage, "postponed"), i, postponed) {
+        const char *id = json_string_value(postponed);
+        if (replaces_instances(find_update(diff, NULL, id)) ||
+            find_update(NULL, job_diff, id) != NULL) {
+            ids = ids != NULL ? ids : json_object();
+            cmp_json_set(ids, id, json_true());
+        }
+    }
+    return ids;
+}
+
+static bool
+comes_from_upgrade(const struct cli_stack *stack, const char *id, const char *member)
+{
+    size_t i;
+    const json_t *correction;
+    json_array_foreach (json_object_get(stack->storage, "corrections"), i, correction) {
+        if (cli_is(correction, "id", id) && cli_is(correction, "member", member)) {
+            return true;
+        }
+    }
+    /* The masters add these two defaults. */
+    const json_t *app = cli_find(json_object_get(stack->group, "apps"), "id", id);
+    return (strcmp(member, "quickFailover") == 0 || strcmp(member, "keepSpread") == 0) &&
+           json_object_get(app, member) == NULL;
+}
+
+static bool differs_only_by_upgrade(const struct cli_stack *stack, const json_t *row)
+{
+    size_t i;
+    const json_t *change, *changes = json_object_get(row, "changes");
+    json_array_foreach (changes, i, change) {
+        if (!comes_from_upgrade(stack, cli_text(row, "id"), cli_text(change, "member"))) {
+            return false;
+        }
+    }
+    return json_array_size(changes) > 0 && !replaces_instances(row);
+}
+
+void cli_corrected_mark(const struct cli_stack *stack, json_t *diff, json_t *job_diff)
+{
+    size_t i;
+    const json_t *correction;
+    json_array_foreach (json_object_get(stack->storage, "corrections"), i, correction) {
+        const char *id = cli_text(correction, "id");
+        json_t *row = find_update(diff, job_diff, id);
+        if (row != NULL) {
+            cmp_json_add(row, "corrections", json_string(cli_text(correction, "text")));
+        }
+        if (differs_only_by_upgrade(stack, find_update(diff, NULL, id))) {
+            cmp_json_set(row, "onlyDefaults", json_true());
+        }
+    }
+}
+
+/* `ids_by_text` maps a sentence to the list of its services. */
+static void gather_corrections(json_t *ids_by_text, const json_t *rows)
+{
+    size_t i, k;
+    const json_t *row, *text;
+    json_array_foreach (rows, i, row) {
+        json_t *id = json_object_get(row, "id");
+        json_array_foreach (json_object_get(row, "corrections"), k, text) {
+            const json_t *ids = json_object_get(ids_by_text, json_string_value(text));
+            if (ids == NULL || json_array_get(ids, json_array_size(ids) - 1) != id) {
+                cmp_json_add(ids_by_text, json_string_value(text), json_incref(id));
+            }
+        }
+    }
+}
+
+void cli_corrected_print(struct cli_session *s,
+                         const json_t *diff,
+                         const json_t *job_diff)
+{
+    json_auto_t *ids_by_text = json_object();
+    gather_corrections(ids_by_text, json_object_get(job_diff, "jobs"));
+    gather_corrections(ids_by_text, json_object_get(diff, "apps"));
+    const char *text;
+    const json_t *ids;
+    json_object_foreach (ids_by_text, text, ids) {
+        mu_auto_free char *names = cli_joined(ids);
+        cli_say(s, "Correction of %s: %s", names, text);
+    }
+}

@@ -1,0 +1,22 @@
+/* Holds the corrections of a Compose project (cli/compose/corrections.h) against the
+ * masters' dry runs. `diff` is the answer for the apps, and `job_diff`, which may be
+ * NULL, that for the jobs. */
+#ifndef MU_CLI_APPLY_CORRECTED_H
+#define MU_CLI_APPLY_CORRECTED_H
+
+#include "cli/compose/compose.h"
+
+/* Return the services that restart while a change waits for that, as the keys of a new
+ * object, or NULL. The project must then be translated again. */
+json_t *cli_corrected_restarting(const struct cli_stack *stack,
+                                 const json_t *diff,
+                                 const json_t *job_diff);
+/* Give each app and job that changes the sentences of its "corrections". An app gets
+ * "onlyDefaults" if it restarts nothing, and differs only through the upgrade. */
+void cli_corrected_mark(const struct cli_stack *stack, json_t *diff, json_t *job_diff);
+/* Print each of those sentences once, with its services. */
+void cli_corrected_print(struct cli_session *s,
+                         const json_t *diff,
+                         const json_t *job_diff);
+
+#endif

@@ -1,0 +1,79 @@
+/* See corrections.h. */
+#include "cli/compose/corrections.h"
+
+#include <stdarg.h>
+
+#include "cli/fields.h"
+
+const json_t *cmp_stored(const struct cmp_apps *all, const struct cmp_app *a)
+{
+    return cli_find(json_object_get(all->stored, a->is_job ? "jobs" : "apps"), "id",
+                    a->id);
+}
+
+bool cmp_stored_has_parameter(const struct cmp_apps *all,
+                              const struct cmp_app *a,
+                              const char *key,
+                              const char *start)
+{
+    const json_t *task =
+        json_object_get(cmp_stored(all, a), a->is_job ? "run" : "container");
+    const json_t *parameter, *docker = json_object_get(task, "docker");
+    size_t i;
+    json_array_foreach (json_object_get(docker, "parameters"), i, parameter) {
+        if (cli_is(parameter, "key", key) &&
+            cmp_begins(cli_text(parameter, "value"), start)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void cmp_correct(struct cmp_apps *all,
+                 const struct cmp_app *a,
+                 const char *member,
+                 const char *fmt,
+                 ...)
+{
+    if (cmp_stored(all, a) == NULL) {
+        return;
+    }
+    va_list args;
+    va_start(args, fmt);
+    json_t *text = json_vsprintf(fmt, args);
+    va_end(args);
+    cmp_json_add(all->storage, "corrections",
+                 json_pack("{ssss*so*}", "id", a->id, "member", member, "text", text));
+}
+
+bool cmp_rides_along(struct cmp_apps *all, const struct cmp_app *a, bool is_stored)
+{
+    if (!all->is_private) {
+        return false;
+    }
+    if (is_stored || cmp_stored(all, a) == NULL ||
+        json_object_get(all->restarting, a->id) != NULL) {
+        return true;
+    }
+    /* Only the masters know what restarts. See cli/apply/corrected.h. */
+    cmp_json_add(all->storage, "postponed", json_string(a->id));
+    return false;
+}
+
+bool cmp_cluster_takes(const struct cmp_apps *all,
+                       enum cmp_hosts hosts,
+                       const struct cmp_node *at,
+                       const char *instead)
+{
+    const char *role = "master";
+    const json_t *older = json_object_get(all->stored, "olderMaster");
+    if (older == NULL && hosts == CMP_MASTERS_AND_AGENTS) {
+        role = "agent";
+        older = json_object_get(all->stored, "olderAgent");
+    }
+    if (older != NULL && instead != NULL) {
+        cmp_warn(all->r, at, "%s The %s %s has version %s. Upgrade it, and apply again.",
+                 instead, role, cli_text(older, "hostname"), cli_text(older, "version"));
+    }
+    return all->is_private && older == NULL;
+}
