@@ -4,7 +4,7 @@
 #define MU_CLI_COMPOSE_BUILDS_H
 
 #include "cli/compose/apps.h"
-#include "cli/compose/project.h"
+#include "cli/compose/reading/project.h"
 
 /* Give the built services, and those that name their images, the image and its facts. */
 void cmp_builds_write(struct cmp_apps *all, const struct cmp_request *request);

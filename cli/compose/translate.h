@@ -3,7 +3,7 @@
 #ifndef MU_CLI_COMPOSE_TRANSLATE_H
 #define MU_CLI_COMPOSE_TRANSLATE_H
 
-#include "cli/compose/project.h"
+#include "cli/compose/reading/project.h"
 
 struct cmp_result {
     json_t *group; /* NULL if there are errors */

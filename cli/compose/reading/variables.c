@@ -1,6 +1,6 @@
 /* See variables.h. The rules are those of the Compose specification, "Interpolation" and
  * "Env_file format". */
-#include "cli/compose/variables.h"
+#include "cli/compose/reading/variables.h"
 
 #include <string.h>
 

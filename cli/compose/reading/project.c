@@ -1,5 +1,5 @@
 /* See project.h. */
-#include "cli/compose/project.h"
+#include "cli/compose/reading/project.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -9,7 +9,7 @@
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "base/utf8.h"
-#include "cli/compose/forms.h"
+#include "cli/compose/reading/forms.h"
 
 enum { CHAIN_MAX = 10 }; /* of `extends` and of `include` */
 

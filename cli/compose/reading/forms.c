@@ -1,5 +1,5 @@
 /* See forms.h. */
-#include "cli/compose/forms.h"
+#include "cli/compose/reading/forms.h"
 
 #include <inttypes.h>
 #include <string.h>

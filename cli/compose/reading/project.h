@@ -4,7 +4,7 @@
 #define MU_CLI_COMPOSE_PROJECT_H
 
 #include "base/vec.h"
-#include "cli/compose/variables.h"
+#include "cli/compose/reading/variables.h"
 
 struct cmp_apps;
 
