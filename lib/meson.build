@@ -37,8 +37,8 @@ endforeach
 plug_common = static_library('plug_common', common_sources, kwargs: lib_kwargs, link_with: plug_kit)
 dep_common = declare_dependency(link_with: [plug_common, plug_older_words], dependencies: dep_kit)
 dep_images = declare_dependency(link_with: plug_images, dependencies: [dep_common, dep_jansson])
-dep_json_routes = declare_dependency(link_with: plug_json_routes, dependencies: [dep_common, dep_jansson, dep_http_wire])
-dep_program_run = declare_dependency(link_with: plug_program_run, dependencies: [dep_common, dep_uv])
+dep_json_routes = declare_dependency(dependencies: [dep_common, dep_jansson, dep_http_wire])
+dep_program_run = declare_dependency(dependencies: [dep_common, dep_uv])
 
 subdir('mesos')
 subdir('launch')

@@ -24,17 +24,24 @@ int plug_serve(const struct mu_host *host,
     return rc < 0 ? rc : host->http_serve(host, &route, err);
 }
 
+void plug_reply_text(const struct mu_host *host,
+                     struct mu_http_exchange *x,
+                     int status,
+                     const char *json)
+{
+    static const struct mu_http_header headers[] = {{"Content-Type", "application/json"},
+                                                    {"Cache-Control", "no-store"}};
+    host->http_reply(x, status, headers, MU_COUNT_OF(headers), json, strlen(json));
+}
+
 void plug_reply(const struct mu_host *host,
                 struct mu_http_exchange *x,
                 int status,
                 json_t *body)
 {
-    static const struct mu_http_header headers[] = {{"Content-Type", "application/json"},
-                                                    {"Cache-Control", "no-store"}};
     mu_auto_free char *text = json_dumps(body, JSON_COMPACT);
     json_decref(body);
-    host->http_reply(x, text != NULL ? status : 500, headers, MU_COUNT_OF(headers), text,
-                     text != NULL ? strlen(text) : 0);
+    plug_reply_text(host, x, text != NULL ? status : 500, text != NULL ? text : "");
 }
 
 void plug_refuse(const struct mu_host *host,
@@ -49,6 +56,14 @@ void plug_refuse(const struct mu_host *host,
     (void)vsnprintf(text, sizeof(text), fmt, args);
     va_end(args);
     plug_reply(host, x, status, json_pack("{s:o}", "message", plug_string(text)));
+}
+
+void plug_refuse_with_reason(void *host,
+                             struct mu_http_exchange *x,
+                             int status,
+                             const char *reason)
+{
+    plug_refuse(host, x, status, "%s", reason);
 }
 
 static void

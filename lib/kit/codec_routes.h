@@ -7,9 +7,9 @@
 
 #include <jansson.h>
 
-#include "kit/to_leader.h"
+#include "kit/route_table.h"
 
-/* Add a route on both ports of a master. */
+/* Add a route on both ports of a master. Prefer a table: route_table.h. */
 int plug_serve(const struct mu_host *host,
                const char *method,
                const char *pattern,
@@ -22,12 +22,6 @@ void plug_reply(const struct mu_host *host,
                 struct mu_http_exchange *x,
                 int status,
                 json_t *body);
-/* Answer with {"message": ...}. */
-void plug_refuse(const struct mu_host *host,
-                 struct mu_http_exchange *x,
-                 int status,
-                 const char *fmt,
-                 ...) MU_PRINTF(4, 5);
 /* Settings for plug_to_leader() that refuse with plug_refuse(). */
 struct plug_to_leader plug_to_leader_json(const struct mu_host *host,
                                           const struct mu_core *core);
