@@ -322,8 +322,15 @@ enum mu_file_kind {
      * the image. The task does not see it. In mu_container_spec, `path` is its absolute
      * path on the host. */
     MU_FILE_PULL_CONFIG = 2,
-    MU_FILE_TEXT = 3,  /* `source` is the content */
-    MU_FILE_BASE64 = 4 /* `source` is the content in Base64 */
+    MU_FILE_TEXT = 3,   /* `source` is the content */
+    MU_FILE_BASE64 = 4, /* `source` is the content in Base64 */
+    /* Since 0.11. A read-only directory that has only the later entries below its path.
+     * `source` is empty, and the `mode` 0 means 0755. */
+    MU_FILE_FOLDER = 5,
+    MU_FILE_LINK = 6, /* since 0.11: a symbolic link to `source`, in such a folder */
+    /* Since 0.11. No file: `source` is "UID:GID" of the entry before it, which has the
+     * same path. */
+    MU_FILE_OWNER = 7
 };
 struct mu_task_file {
     uint32_t kind; /* enum mu_file_kind; it says what `source` means */
