@@ -2,6 +2,7 @@ domain_sources = files(
     'app/app.c',
     'app/app_write.c',
     'app/exposed.c',
+    'app/fields.c',
     'app/pod.c',
     'app/verdict.c',
     'app/volumes.c',

@@ -188,6 +188,20 @@ enum mu_traffic_action {
     MU_TRAFFIC_OFF
 };
 
+/* Since 0.11. A member of a definition that a plugin owns (fields.h). All of this is
+ * stored, so it also holds on a master without the plugin. */
+enum mu_field_traits {
+    MU_FIELD_RESTARTS = 1u << 0,       /* a change replaces the app's tasks */
+    MU_FIELD_OWNS_INSTANCES = 1u << 1, /* `muster apply` leaves `instances` alone */
+    MU_FIELD_HARMLESS = 1u << 2,       /* deployers may use it: it gives them no right */
+    MU_FIELD_FOR_PODS = 1u << 3,       /* pods may have it too */
+};
+struct mu_app_field {
+    const char *name, *json; /* the value is compact, with sorted keys */
+    uint32_t traits;         /* enum mu_field_traits */
+    uint32_t min_instances, max_instances; /* with MU_FIELD_OWNS_INSTANCES */
+};
+
 struct mu_app {
     uint32_t refs;
     char *id;  /* absolute path "/a/b" */
@@ -309,6 +323,8 @@ struct mu_app {
     /* A successor starts only after the instance is known to have ended. `unreachable`
      * is then disabled, and `upgrade` allows no extra instance. */
     bool never_twice;
+    struct mu_app_field *fields; /* since 0.11 */
+    size_t field_count;
 };
 /* The tag is not resolved yet, so no task of this version starts. Afterwards the
  * scheduler replaces the definition with a copy that has the same version_ms. */
@@ -343,6 +359,11 @@ MU_API void mu_app_clear_disks(struct mu_app *a);
 /* Since 0.9. Append a zeroed entry and return it, or remove all entries. */
 MU_API struct mu_exposed *mu_app_add_exposed(struct mu_app *a);
 MU_API void mu_app_clear_exposed(struct mu_app *a);
+/* Since 0.11. Find a field (NULL: none), append a copy of a new one, or remove all. */
+MU_API const struct mu_app_field *mu_app_get_field(const struct mu_app *a,
+                                                   const char *name);
+MU_API void mu_app_add_field(struct mu_app *a, const struct mu_app_field *field);
+MU_API void mu_app_clear_fields(struct mu_app *a);
 /* Remove all port definitions and port mappings. */
 MU_API void mu_app_clear_ports(struct mu_app *a);
 MU_API void mu_app_clear_constraints(struct mu_app *a);

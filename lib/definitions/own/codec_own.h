@@ -18,6 +18,13 @@ struct mrt_at;
 struct mrt_stored {
     struct mu_app *(*find)(const void *arg, const char *id, bool is_pod);
     const void *arg;
+    /* Reads the fields that plugins own, after all other members. `kept` is the
+     * definition whose fields stay unless the body names them, or NULL. */
+    void (*decode_fields)(const void *arg,
+                          const struct mrt_at *at,
+                          const struct json_t *body,
+                          const struct mu_app *kept,
+                          struct mu_app *app);
 };
 
 /* Read and check these members, after all others. stored is NULL if `app` is a copy of

@@ -144,6 +144,7 @@ void mu_app_unref(const struct mu_app *a)
     mu_pairs_release(&own->endpoint_protocols);
     free(own->volume_order);
     mu_app_clear_exposed(own);
+    mu_app_clear_fields(own);
     mu_files_release(&own->files);
     mu_pairs_release(&own->secret_versions);
     mu_strings_release(&own->jobs_before);
@@ -158,6 +159,9 @@ void mu_app_unref(const struct mu_app *a)
 
 static void clone_lists(struct mu_app *dst, const struct mu_app *src)
 {
+    for (size_t i = 0; i < src->field_count; i++) {
+        mu_app_add_field(dst, &src->fields[i]);
+    }
     for (size_t i = 0; i < src->constraint_count; i++) {
         struct mu_constraint *c = mu_app_add_constraint(dst);
         c->field = mu_xstrdup(src->constraints[i].field);
@@ -214,6 +218,8 @@ static struct mu_app *clone_plain(const struct mu_app *src)
     a->volume_order = NULL;
     a->exposed = NULL;
     a->exposed_count = 0;
+    a->fields = NULL;
+    a->field_count = 0;
     a->files = (struct mu_files){0};
     a->secret_versions = a->image_digests = a->image_warnings = (struct mu_pairs){0};
     a->segments = a->borrows = a->exposed_options = (struct mu_pairs){0};
@@ -406,6 +412,7 @@ bool app_same_task_by_tag(const struct mu_app *a, const struct mu_app *b)
            same_container(a, b) && mu_checks_equal(&a->checks, &b->checks) &&
            a->has_kill_grace == b->has_kill_grace && a->may_finish == b->may_finish &&
            a->kill_grace_ms == b->kill_grace_ms &&
+           app_same_fields(a, b, MU_FIELD_RESTARTS) &&
            texts_equal(a->extra_json, b->extra_json) && app_pods_equal(a->pod, b->pod);
 }
 
@@ -430,7 +437,7 @@ bool mu_app_same_config(const struct mu_app *a, const struct mu_app *b)
            a->has_reachable_from == b->has_reachable_from &&
            mu_strings_equal(&a->reachable_from, &b->reachable_from) &&
            mu_strings_equal(&a->aliases, &b->aliases) &&
-           texts_equal(a->backup_json, b->backup_json) &&
+           texts_equal(a->backup_json, b->backup_json) && app_same_fields(a, b, 0) &&
            a->quick_failover == b->quick_failover && a->keeps_spread == b->keeps_spread;
 }
 

@@ -18,6 +18,8 @@ bool app_same_scheduling(const struct mu_app *a, const struct mu_app *b);
 /* Copy the entries of `expose` from src to dst, which must not have any yet. */
 void app_exposed_copy(struct mu_app *dst, const struct mu_app *src);
 bool app_same_exposed(const struct mu_app *a, const struct mu_app *b);
+/* Compare the fields of plugins that have these traits. 0: all fields. */
+bool app_same_fields(const struct mu_app *a, const struct mu_app *b, uint32_t traits);
 /* Free the pod, which may be NULL. */
 void app_pod_free(struct mu_pod *p);
 /* Return a deep copy, or NULL if src is NULL. */

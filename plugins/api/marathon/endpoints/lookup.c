@@ -68,7 +68,7 @@ static struct mu_app *find_stored(const void *call, const char *id, bool is_pod)
 struct mrt_stored mrt_stored_of(struct mrt_call *c)
 {
     bool keeps = mrt_query_flag(c->rq.http, "keepMusterMembers", true);
-    return (struct mrt_stored){keeps ? find_stored : NULL, c};
+    return (struct mrt_stored){.find = keeps ? find_stored : NULL, .arg = c};
 }
 
 bool mrt_call_starts_again(struct mrt_call *c)
