@@ -1,32 +1,10 @@
-/* The interface with which the plugin `secrets` encrypts values for other plugins of a
- * master. Loop thread. */
+/* Other names for the interface of <muster/sealing.h>. */
 #ifndef PLUG_SEALING_H
 #define PLUG_SEALING_H
 
-#include <muster/buf.h>
-#include <muster/host.h>
+#include <muster/sealing.h>
 
-#define PLUG_SEALING_INTERFACE "sealing"
-
-struct plug_sealing_calls {
-    uint32_t struct_size;
-    /* Append printable text that opens only under this name. The name has a blank, so
-     * that it is no secret's. */
-    int (*seal)(void *instance,
-                const char *name,
-                const char *value,
-                struct mu_buf *out,
-                struct mu_error *err);
-    /* Append the value. Returns 1 if the key has been replaced: seal the value again. */
-    int (*open)(void *instance,
-                const char *name,
-                const char *sealed,
-                struct mu_buf *out,
-                struct mu_error *err);
-    /* Append all keys of this master, in the form that add_keys() reads. */
-    int (*export_keys)(void *instance, struct mu_buf *out, struct mu_error *err);
-    /* Store these keys durably beside this master's own. No key is lost. */
-    int (*add_keys)(void *instance, const char *keys, struct mu_error *err);
-};
+#define PLUG_SEALING_INTERFACE MU_SEALING_INTERFACE
+#define plug_sealing_calls mu_sealing_calls
 
 #endif

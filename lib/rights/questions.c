@@ -1,10 +1,8 @@
 /* The questions to may() of the host, on which viewer.c and all checks in this folder
  * rest. viewer.h and walls.h declare them. */
-#include <string.h>
-
-#include <muster/authenticator.h>
-
 #include "rights/walls.h"
+
+#include "kit/administrator.h"
 
 bool plug_may(const struct plug_viewer *v, enum mu_action action, const char *object)
 {
@@ -15,10 +13,7 @@ bool plug_may(const struct plug_viewer *v, enum mu_action action, const char *ob
 static bool
 role_refuses(const struct plug_viewer *v, enum mu_action action, const char *object)
 {
-    return v->principal != NULL &&
-           (strncmp(v->principal, MU_PRINCIPAL_USER, strlen(MU_PRINCIPAL_USER)) == 0 ||
-            strncmp(v->principal, MU_PRINCIPAL_TOKEN, strlen(MU_PRINCIPAL_TOKEN)) == 0) &&
-           !plug_may(v, action, object);
+    return plug_has_role(v->principal) && !plug_may(v, action, object);
 }
 
 bool plug_is_walled(const struct plug_viewer *v)
@@ -39,10 +34,5 @@ bool plug_sees_variables(const struct plug_viewer *v, const char *app_id)
 
 bool plug_is_administrator(const struct plug_viewer *v)
 {
-    return v->sees_all && plug_may(v, MU_ACTION_CHANGE, NULL) &&
-           plug_may(v, MU_ACTION_CHANGE_APPS, NULL) &&
-           plug_may(v, MU_ACTION_RUN_TASKS, NULL) &&
-           plug_may(v, MU_ACTION_USE_SECRETS, NULL) &&
-           plug_may(v, MU_ACTION_CLAIM_HOSTS, NULL) &&
-           plug_may(v, MU_ACTION_CLAIM_PORTS, NULL);
+    return v->is_process || plug_administers(v->host, v->principal);
 }
