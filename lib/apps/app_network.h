@@ -50,7 +50,7 @@ static inline const char *plug_network_option(const struct mu_pairs *parameters)
     for (size_t i = 0; i < parameters->count; i++) {
         const char *key = parameters->v[i].key;
         if (plug_option_is_in(" net network net-alias network-alias ip ip6 link-local-ip"
-                              " link mac-address publish p publish-all P ",
+                              " link join-network publish p publish-all P ",
                               key)) {
             return key + strspn(key, "-");
         }

@@ -31,6 +31,11 @@
 #define PLUG_OPTIONS_IGNORED                                                             \
     " interactive i rm detach d sig-proxy attach a detach-keys disable-content-trust"    \
     " name restart "
+/* Muster's own parameters, since 0.4.0: see containers/partners.h, and settings/hooks.h
+ * of the containerizer. */
+#define PLUG_OPTIONS_OWN                                                                 \
+    " open-stdin hook hook-arg hook-env hook-user hook-workdir hook-privileged"          \
+    " hook-kill-after join-network join-pid join-ipc share-network share-pid share-ipc "
 
 static inline bool plug_option_is_in(const char *names, const char *key)
 {
@@ -52,7 +57,8 @@ static inline const char *plug_option_warning(const char *key)
         return "applies only to 'docker stop'. Muster waits for the kill grace period of "
                "the task instead.";
     }
-    if (plug_option_is_in(PLUG_OPTIONS_APPLIED, key)) {
+    if (plug_option_is_in(PLUG_OPTIONS_APPLIED, key) ||
+        plug_option_is_in(PLUG_OPTIONS_OWN, key)) {
         return NULL;
     }
     return plug_option_is_in(PLUG_OPTIONS_IGNORED, key)
@@ -104,7 +110,7 @@ static inline bool plug_job_gets_colon(const char *job_user, const char *app_use
 
 static inline bool plug_option_needs_root(const char *key, const char *value)
 {
-    if (plug_option_is_in(" privileged ", key)) {
+    if (plug_option_is_in(" privileged hook-privileged ", key)) {
         return strcasecmp(value, "false") != 0;
     }
     if (plug_option_is_in(" cap-add ", key)) {
@@ -119,7 +125,8 @@ static inline bool plug_option_needs_root(const char *key, const char *value)
     if (plug_option_is_in(" net network ipc ", key)) {
         return strncmp(value, "container:", 10) == 0;
     }
-    return plug_option_is_in(" group-add device device-cgroup-rule volumes-from pid ",
+    return plug_option_is_in(" group-add device device-cgroup-rule volumes-from pid"
+                             " hook-user join-network join-pid join-ipc ",
                              key);
 }
 

@@ -434,6 +434,7 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     mu_jw_opt_true(w, "holds_only", a->holds_only);
     mu_jw_opt_true(w, "fills_volumes", a->fills_volumes);
     mu_jw_opt_true(w, "may_finish", a->may_finish);
+    mu_jw_opt_true(w, "docker_stop", a->docker_stop);
     mu_jw_opt_true(w, "may_end_at_start", a->may_end_at_start);
     mu_jw_opt_true(w, "quick_failover", a->quick_failover);
     mu_jw_opt_true(w, "keeps_spread", a->keeps_spread);
@@ -512,6 +513,7 @@ struct mu_app *app_decode(struct mu_jr *r, const struct mu_jv *o)
     a->holds_only = mu_jr_bool(r, o, "holds_only");
     a->fills_volumes = mu_jr_bool(r, o, "fills_volumes");
     a->may_finish = mu_jr_bool(r, o, "may_finish");
+    a->docker_stop = mu_jr_bool(r, o, "docker_stop");
     a->may_end_at_start = mu_jr_bool(r, o, "may_end_at_start");
     a->quick_failover = mu_jr_bool(r, o, "quick_failover");
     a->keeps_spread = mu_jr_bool(r, o, "keeps_spread");

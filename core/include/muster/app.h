@@ -197,8 +197,8 @@ enum mu_field_traits {
     MU_FIELD_FOR_PODS = 1u << 3,       /* pods may have it too */
 };
 struct mu_app_field {
-    const char *name, *json; /* the value is compact, with sorted keys */
-    uint32_t traits;         /* enum mu_field_traits */
+    const char *name, *json;               /* the value is compact, with sorted keys */
+    uint32_t traits;                       /* enum mu_field_traits */
     uint32_t min_instances, max_instances; /* with MU_FIELD_OWNS_INSTANCES */
 };
 
@@ -323,6 +323,7 @@ struct mu_app {
     /* A successor starts only after the instance is known to have ended. `unreachable`
      * is then disabled, and `upgrade` allows no extra instance. */
     bool never_twice;
+    bool docker_stop; /* since 0.11: only the first process gets the stop signal */
     struct mu_app_field *fields; /* since 0.11 */
     size_t field_count;
 };

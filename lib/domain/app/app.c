@@ -411,7 +411,7 @@ bool app_same_task_by_tag(const struct mu_app *a, const struct mu_app *b)
     return same_command(a, b) && same_demand(a, b) && same_network(a, b) &&
            same_container(a, b) && mu_checks_equal(&a->checks, &b->checks) &&
            a->has_kill_grace == b->has_kill_grace && a->may_finish == b->may_finish &&
-           a->kill_grace_ms == b->kill_grace_ms &&
+           a->kill_grace_ms == b->kill_grace_ms && a->docker_stop == b->docker_stop &&
            app_same_fields(a, b, MU_FIELD_RESTARTS) &&
            texts_equal(a->extra_json, b->extra_json) && app_pods_equal(a->pod, b->pod);
 }

@@ -139,6 +139,7 @@ struct scheduler_task_record {
     struct mu_check_results results;
     struct scheduler_containers containers; /* of an instance of a pod */
     struct mu_uuid home_id; /* see homes/homes.h; empty: no persistent volumes */
+    char *partner;          /* see launch/partners.h; NULL: none */
 };
 /* How far a change is with the jobs of `release.before`: see releases/before.h. */
 struct scheduler_before {

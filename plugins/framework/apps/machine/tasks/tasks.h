@@ -45,6 +45,7 @@ struct task_rare {
     /* A text for users that says what the agent is doing to start the task. NULL: not
      * reported. */
     char *doing;
+    char *partner; /* the id of a task: see launch/partners.h */
 };
 
 /* One task. A large cluster has a million tasks, so the small members are grouped to
