@@ -13,6 +13,7 @@
 #include "cli/connection/addresses.h"
 #include "cli/connection/interrupt.h"
 #include "cli/connection/profile.h"
+#include "peers/defaults_header.h"
 #include "peers/older/words.h"
 #include "peers/refusal.h"
 #include "system/clock.h"
@@ -118,6 +119,7 @@ int cli_client_create(const char *urls,
     MU_ASSERT(c->easy != NULL);
     c->headers = curl_slist_append(NULL, "Content-Type: application/json");
     c->headers = curl_slist_append(c->headers, "Accept: application/json");
+    c->headers = curl_slist_append(c->headers, PLUG_DEFAULTS_HEADER ": true");
     /* libcurl would send large bodies only after the answer "100 Continue" (RFC 9110,
      * section 10.1.1), and wait a second for it. */
     c->headers = curl_slist_append(c->headers, "Expect:"); /* saves a second */

@@ -71,6 +71,7 @@ def an_existing_app_gets_the_defaults_and_keeps_its_tasks(c, r):
     app = {"id": "old", **IDLE, "instances": 1, "release": {"canary": 1, "promote": "manual"}}
     check(put("", app) == set(), "a plain Marathon app has no such default")
     tasks = task_ids(c, "old")
+    check(not c.ask("POST", "/muster/apply?dryRun=true", {"definitions": [app]})[2]["changed"], "a client that does not ask for the defaults sees no change")
     for written in {QUICK: True}, {"instances": 2}:
         r.write("d.json", json.dumps({**app, **written}))
         r.run("diff -f d.json", 7)

@@ -9,6 +9,7 @@
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_shown.h"
 #include "kit/alloc.h"
+#include "peers/defaults_header.h"
 #include "requests/arguments.h"
 #include "requests/calls.h"
 #include "requests/permission.h"
@@ -243,6 +244,9 @@ static bool read_query(struct mrt_call *c, struct mrt_plan *p)
     p->prunes = mrt_query_flag(req, "prune", false);
     p->forces = mrt_query_flag(req, "force", false);
     p->warns_of_all = mrt_query_flag(req, "allWarnings", false);
+    const char *wish =
+        mu_http_header_get(req->headers, req->header_count, PLUG_DEFAULTS_HEADER);
+    p->wants_defaults = wish != NULL && strcmp(wish, "true") == 0;
     return true;
 }
 

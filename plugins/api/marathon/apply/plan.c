@@ -31,7 +31,7 @@ static int find_given(struct mrt_plan *p, const struct plug_viewer *v)
     /* Only `muster scheduler` lacks this view. */
     bool has_own_master =
         v->core->query(v->core, MU_Q_RETENTION, "", skip_row, NULL) != MU_E_UNSUPPORTED;
-    bool has_defaults = mrt_defaults_are_possible(v->core);
+    bool has_defaults = p->wants_defaults && mrt_defaults_are_possible(v->core);
     int rc = 0;
     for (size_t i = 0; i < p->batch.app_count && rc == 0; i++) {
         const struct mu_app *app = p->batch.apps[i].app;

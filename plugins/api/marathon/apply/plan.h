@@ -42,7 +42,7 @@ struct mrt_plan {
     struct mrt_body *body;
     struct mrt_batch_reader *reader;
     struct mrt_batch batch;
-    bool is_dry, prunes, forces, warns_of_all;
+    bool is_dry, prunes, forces, warns_of_all, wants_defaults;
     struct mu_strings named_groups; /* sorted */
     /* One for each of batch.apps, in that order. The unlisted ones follow. */
     struct mrt_item *items;
