@@ -121,6 +121,7 @@ static json_t *order_of_build(struct cmp_apps *all, const struct cmp_node *servi
     const char *text = cmp_text(build, "dockerfile_inline", NULL);
     bool is_remote = is_remote_context(context);
     at = at != NULL ? at : build;
+    file = file != NULL && file->text[0] != '\0' ? file : NULL;
     context = is_remote ? context : build_path(r, at, at->folder, context);
     json_t *order = json_pack("{s:o, s:s*, s:[]}", "context",
                               json_string_nocheck(context), "inline", text, "options");
@@ -162,26 +163,57 @@ static bool is_same_tag(const char *a, const char *b)
             strcmp(b + len, ":latest") == 0);
 }
 
-static bool is_built(const struct cmp_app *a, bool builds_all)
+/* Return a wish of cli/images/images.h, without its order. */
+static json_t *
+wish_for(const struct cmp_apps *all, const struct cmp_app *a, const struct cmp_app *maker)
 {
-    return cmp_get(a->service, "build") != NULL &&
-           (builds_all || cmp_text(a->service, "image", "")[0] == '\0');
+    const char *given = cmp_text(maker->service, "image", "");
+    return json_pack("{s:s++, s:b, s:s, s:s*}", "path", all->group, "/", a->name, "isJob",
+                     a->is_job, "tag", built_name(all, maker, '-'), "otherwise",
+                     given[0] != '\0' ? given : NULL);
 }
 
-/* Return the service whose build makes the image of `a`, or NULL. */
+static bool is_built(const struct cmp_apps *all,
+                     const struct cmp_app *a,
+                     const struct cmp_request *request)
+{
+    if (cmp_get(a->service, "build") == NULL) {
+        return false;
+    }
+    if (request->builds_all || cmp_text(a->service, "image", "")[0] == '\0' ||
+        cmp_builds_replace_pull(a->service)) {
+        return true;
+    }
+    /* The search for the image cannot use a pullConfig, so its failure proves nothing. */
+    if (request->needs_build == NULL || cmp_has_failed(all->r) ||
+        cmp_get(a->service, "x-muster.container.docker.pullConfig") != NULL) {
+        return false;
+    }
+    json_auto_t *wish = wish_for(all, a, a);
+    return request->needs_build(request->arg, wish);
+}
+
+bool cmp_builds_replace_pull(const struct cmp_node *service)
+{
+    return cmp_get(service, "build") != NULL &&
+           (cmp_is(service, "pull_policy", "build") ||
+            cmp_is(service, "pull_policy", "never"));
+}
+
+/* Return the service whose build makes the image of `a`, or NULL. `built` has an element
+ * for each service. */
 static const struct cmp_app *
-find_maker(const struct cmp_apps *all, const struct cmp_app *a, bool builds_all)
+find_maker(const struct cmp_apps *all, const struct cmp_app *a, const bool *built)
 {
     const char *image = cmp_text(a->service, "image", "");
-    for (size_t i = 0; i < all->count && !is_built(a, builds_all); i++) {
+    for (size_t i = 0; i < all->count && !built[a - all->v]; i++) {
         const struct cmp_app *other = &all->v[i];
-        if (is_built(other, builds_all) &&
-            (is_same_tag(image, built_name(all, other, '-')) ||
-             is_same_tag(image, built_name(all, other, '_')))) {
+        if (built[i] && (is_same_tag(image, built_name(all, other, '-')) ||
+                         is_same_tag(image, built_name(all, other, '_')))) {
             return other;
         }
     }
-    return is_built(a, builds_all) ? a : NULL;
+    return built[a - all->v] ? a : NULL;
 }
 
 static void leave_unbuilt(struct cmp_apps *all, struct cmp_app *a, const char *tag)
@@ -200,29 +232,24 @@ static void leave_unbuilt(struct cmp_apps *all, struct cmp_app *a, const char *t
 void cmp_builds_write(struct cmp_apps *all, const struct cmp_request *request)
 {
     json_auto_t *wishes = json_object();
+    bool *built = mu_arena_calloc(&all->r->arena, all->count, sizeof(*built));
+    for (size_t i = 0; i < all->count; i++) {
+        built[i] = is_built(all, &all->v[i], request);
+    }
     for (size_t i = 0; i < all->count; i++) {
         struct cmp_app *a = &all->v[i];
-        const struct cmp_app *maker = find_maker(all, a, request->builds_all);
+        const struct cmp_app *maker = find_maker(all, a, built);
         if (maker != a && cmp_get(a->service, "platform") != NULL) {
             cmp_warn(all->r, cmp_get(a->service, "platform"),
                      "'platform' has no effect. Each host pulls the image for its own "
                      "platform.");
         }
-        if (maker == NULL && cmp_get(a->service, "build") != NULL) {
-            cmp_warn(
-                all->r, cmp_get(a->service, "build"),
-                "'build' has no effect beside 'image', which the hosts pull. To build "
-                "and push it, add --build.");
-        } else if (maker != NULL && request->get_image == NULL) {
+        if (maker != NULL && request->get_image == NULL) {
             leave_unbuilt(all, a, built_name(all, maker, '-'));
         } else if (maker != NULL) {
-            const char *given = cmp_text(maker->service, "image", "");
-            cmp_json_set(wishes, a->id,
-                         json_pack("{s:s++, s:b, s:o, s:s, s:s*}", "path", all->group,
-                                   "/", a->name, "isJob", a->is_job, "build",
-                                   order_of_build(all, maker->service), "tag",
-                                   built_name(all, maker, '-'), "otherwise",
-                                   given[0] != '\0' ? given : NULL));
+            json_t *wish = wish_for(all, a, maker);
+            cmp_json_set(wish, "build", order_of_build(all, maker->service));
+            cmp_json_set(wishes, a->id, wish);
         }
     }
     for (size_t i = 0;

@@ -150,6 +150,7 @@ static int read_stack(struct cli_session *s,
         .choose_form = cmp_choose_form,
         .read_stored = s->command->is_local ? NULL : cmp_read_stored,
         .get_image = images != NULL ? get_built_image : NULL,
+        .needs_build = images != NULL ? cmp_needs_build : NULL,
         .builds_all = cli_has(&s->args, CLI_BUILD) || cli_has(&s->args, CLI_NO_BUILD),
         .read_facts = s->command->is_local ? NULL : cmp_read_facts,
         .arg = &choice};

@@ -8,8 +8,10 @@
 #include "cli/compose/choice.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/images/images.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
+#include "containers/images/pins.h"
 #include "peers/refusal.h"
 #include "system/clock.h"
 
@@ -193,8 +195,40 @@ int cmp_ask_facts(struct cli_session *s, const char *app, const char *image, jso
     cli_status_line_clear(&w.line);
     cli_status_line_release(&w.line);
     *out = q.facts != NULL ? json_deep_copy(q.facts)
-                           : json_pack("{ss}", "unknown", q.why != NULL ? q.why : "");
+                           : json_pack("{sssb}", "unknown", q.why != NULL ? q.why : "",
+                                       "refused", q.is_refused);
     json_decref(all.storage);
     mu_arena_release(&r.arena);
     return status;
+}
+
+/* Compose's specification, "Using build and image": pull, and build if that fails. */
+bool cmp_needs_build(void *arg, const json_t *wish)
+{
+    struct cmp_choice *c = arg;
+    const char *image = cli_text(wish, "otherwise");
+    mu_auto_free char *stored = NULL;
+    json_auto_t *facts = NULL;
+    if (c->status != CLI_DONE) {
+        return false;
+    }
+    c->status = cli_images_stored(c->s, wish, &stored);
+    /* An outage of the registry must not replace what runs with this machine's files. */
+    if (c->status != CLI_DONE || strcmp(stored, image) == 0) {
+        return false;
+    }
+    c->status = cmp_ask_facts(c->s, cli_text(wish, "path"), image, &facts);
+    if (json_object_get(facts, "unknown") == NULL) {
+        /* A host that has built the image has its name, but no other host can pull it. */
+        return json_is_true(json_object_get(facts, "built"));
+    }
+    if (plug_image_is_pushed(stored)) {
+        return true;
+    }
+    bool is_refused = json_is_true(json_object_get(facts, "refused"));
+    if (is_refused) {
+        cli_hint(c->s, "No host can pull %s, so it is built here. %s", image,
+                 cli_text(facts, "unknown"));
+    }
+    return is_refused;
 }

@@ -102,7 +102,8 @@ static void write_image(struct cmp_run *r, struct cmp_app *a)
     if (cmp_is(a->service, "pull_policy", "always")) {
         cmp_json_set(a->docker, "forcePullImage", json_true());
     } else if (policy != NULL && strcmp(policy->text, "missing") != 0 &&
-               strcmp(policy->text, "if_not_present") != 0) {
+               strcmp(policy->text, "if_not_present") != 0 &&
+               !cmp_builds_replace_pull(a->service)) {
         cmp_warn(r, policy,
                  "'pull_policy: %s' has no effect. A host pulls an image that it lacks.",
                  policy->text);

@@ -248,6 +248,27 @@ int cli_builder_inspect(struct cli_session *s, const char *image, json_t **out)
     return inspect_image(s, image, false, out);
 }
 
+/* Docker before 23 uses BuildKit only on request. Later ones refuse that request if they
+ * lack the plugin buildx, and Podman's engine has no BuildKit. */
+static void prefer_buildkit(struct cli_session *s)
+{
+    static const char doing[] = "Asking the builder";
+    /* NOLINTBEGIN(concurrency-mt-unsafe): the command has one thread */
+    const char *chosen = getenv("DOCKER_BUILDKIT");
+    if (chosen != NULL && chosen[0] != '\0') {
+        return;
+    }
+    (void)setenv("DOCKER_BUILDKIT", "1", 1);
+    mu_auto_free char *help =
+        cli_builder_try(s, doing, json_pack("[ss]", "build", "--help"));
+    mu_auto_free char *version =
+        help != NULL ? cli_builder_try(s, doing, json_pack("[s]", "version")) : NULL;
+    if (version == NULL || strstr(version, "Podman") != NULL) {
+        (void)unsetenv("DOCKER_BUILDKIT");
+    }
+    /* NOLINTEND(concurrency-mt-unsafe) */
+}
+
 /* A builder outside the engine keeps its result, unless it gets --load. The classic
  * builder refuses that option. */
 static bool can_load(struct cli_session *s)
@@ -331,6 +352,7 @@ build_for_id(struct cli_session *s, const struct cli_build *build, char **out_id
 int cli_builder_build(struct cli_session *s, const struct cli_build *build, json_t **out)
 {
     mu_auto_free char *id = NULL;
+    prefer_buildkit(s);
     int status = build_for_id(s, build, &id);
     if (id != NULL) {
         id[strcspn(id, "\n")] = '\0';

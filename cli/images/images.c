@@ -45,7 +45,7 @@ static const json_t *member_at(const json_t *json, const char *first, const char
     return json_object_get(json_object_get(json, first), second);
 }
 
-static int keep_stored_image(struct cli_session *s, const json_t *wish, json_t **out)
+int cli_images_stored(struct cli_session *s, const json_t *wish, char **out_name)
 {
     struct cli_reply r;
     const char *id = cli_text(wish, "path"), *container = cli_text(wish, "container");
@@ -65,20 +65,34 @@ static int keep_stored_image(struct cli_session *s, const json_t *wish, json_t *
     const json_t *found[] = {member_at(run, "docker", "image"),
                              json_object_get(member_at(run, "ucr", "image"), "id"),
                              member_at(part, "image", "id")};
-    const json_t *name = json_object_get(wish, "otherwise");
+    const char *name = "";
     for (size_t i = 0; i < MU_COUNT_OF(found); i++) {
-        name = plug_image_is_pushed(json_string_value(found[i])) ? found[i] : name;
+        name = json_is_string(found[i]) ? json_string_value(found[i]) : name;
     }
     if (status == CLI_DONE && !cli_reply_is_good(&r) && r.status != 404) {
         status = cli_reply_explain(s, &r);
-    } else if (status == CLI_DONE && name == NULL) {
-        cli_error(s, "%s has no pushed image yet. Leave out --no-build.", id);
-        status = CLI_FAILED;
-    } else if (status == CLI_DONE) {
-        *out = json_pack("{s:O}", "name", name);
     }
+    *out_name = mu_xstrdup(name);
     cli_reply_release(&r);
     return status;
+}
+
+static int keep_stored_image(struct cli_session *s, const json_t *wish, json_t **out)
+{
+    mu_auto_free char *stored = NULL;
+    int status = cli_images_stored(s, wish, &stored);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    const char *name =
+        plug_image_is_pushed(stored) ? stored : cli_text(wish, "otherwise");
+    if (name[0] == '\0') {
+        cli_error(s, "%s has no pushed image yet. Leave out --no-build.",
+                  cli_text(wish, "path"));
+        return CLI_FAILED;
+    }
+    *out = json_pack("{s:s}", "name", name);
+    return CLI_DONE;
 }
 
 /* *out also gets the "marks" and "stages" for old_builds.h. */

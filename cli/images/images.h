@@ -33,6 +33,9 @@ int cli_images_get(struct cli_session *s,
                    struct cli_images *all,
                    const json_t *wish,
                    json_t **out);
+/* *out_name gets the image of the wish's stored definition, or "". The caller frees it in
+ * any case. */
+int cli_images_stored(struct cli_session *s, const json_t *wish, char **out_name);
 /* Send the images that the masters lack. */
 int cli_images_push(struct cli_session *s, struct cli_images *all);
 void cli_images_release(struct cli_images *all);

@@ -80,9 +80,14 @@ def compose_files(s):
     put(s.dir / "web/data", "summer")
     s.compose("apply --no-build", services, 0, "Nothing to change")
     check(not s.calls, "--no-build needs no builder", s.calls)
-    named = {"web": {**web, "image": "example/web:1"}}
-    s.compose("diff", named, 7, "add --build")
-    s.compose("apply --build", named, 0, " kB sent")
+    s.compose("diff", {"web": {**web, "image": "busybox"}}, 7)
+    check(not s.calls, "an image that a host has is not built", s.calls)
+    for line, more in ("diff --build", {}), ("diff", {"pull_policy": "build"}):
+        s.compose(line, {"web": {"build": "web", "image": "busybox", **more}}, 1, "RUN false")
+    s.compose("diff", {"new": {"build": {**web["build"], "dockerfile": ""}, "image": "127.0.0.1:9/new"}}, 7, "so it is built here")
+    named = {"web": {**web, "image": "127.0.0.1:9/web:1"}}
+    s.compose("apply", named, 0, " kB sent")
+    s.compose("apply", named, 0, "Nothing to change")  # although the host's engine has that name now
     check(docker("run", "--rm", s.image("web"), "cat", "/data") == "summer", "the new source runs")
     s.run(f"image delete {s.image('web')}", 5, "in use")
     short = first[len("localhost:5052/"):-52]

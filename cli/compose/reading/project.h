@@ -24,6 +24,9 @@ struct cmp_request {
      * the translation. The function is NULL if nothing may be built. */
     json_t *(*get_image)(void *arg, const json_t *wish);
     bool builds_all; /* also the services that have an `image` */
+    /* Can the hosts get the wish's image "otherwise" only from a build? It is set
+     * together with get_image. */
+    bool (*needs_build)(void *arg, const json_t *wish);
     /* Set `image_facts` of the apps that lack them. The function may be NULL. */
     void (*read_facts)(void *arg, struct cmp_apps *all);
     void *arg;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "containers/images/built.h"
 #include "containers/images/pins.h"
 #include "kit/alloc.h"
 #include "text.h"
@@ -264,7 +265,22 @@ static json_t *keys_of(json_t *object)
     return list;
 }
 
-char *dkr_recode_facts(const char *text, size_t len)
+/* Has a build of `muster apply` given the image this name? */
+static bool is_built_as(const json_t *image, const char *name)
+{
+    size_t i;
+    const json_t *tag;
+    mu_auto_free char *mark = plug_mark_of_name(name);
+    json_array_foreach (json_object_get(image, "RepoTags"), i, tag) {
+        const char *text = json_string_value(tag);
+        if (plug_image_is_mark(text) && strstr(text, mark) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+char *dkr_recode_facts(const char *name, const char *text, size_t len)
 {
     json_auto_t *root = load(text, len, JSON_OBJECT, "the image", NULL);
     json_t *config = json_object_get(root, "Config");
@@ -272,9 +288,9 @@ char *dkr_recode_facts(const char *text, size_t len)
     json_t *check = json_object_get(config, "Healthcheck");
     check = check != NULL ? check : json_object_get(root, "Healthcheck");
     json_auto_t *facts =
-        json_pack("{sosO?soss}", "volumes", keys_of(json_object_get(config, "Volumes")),
+        json_pack("{sosO?sosssb}", "volumes", keys_of(json_object_get(config, "Volumes")),
                   "healthcheck", check, "exposed_ports",
                   keys_of(json_object_get(config, "ExposedPorts")), "user",
-                  text_of(config, "User"));
+                  text_of(config, "User"), "built", is_built_as(root, name));
     return root != NULL ? json_dumps(facts, JSON_COMPACT) : NULL;
 }

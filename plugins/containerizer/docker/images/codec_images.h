@@ -56,7 +56,7 @@ MU_NODISCARD int dkr_decode_used_images(const char *body,
 
 /* Turn the answer of GET /images/NAME/json into that of containers/images/facts.h. NULL:
  * it is not understood. The caller frees the text. */
-char *dkr_recode_facts(const char *text, size_t len);
+char *dkr_recode_facts(const char *name, const char *text, size_t len);
 
 /* The caller frees the text. */
 char *dkr_encode_pulled(const struct dkr_pulled_list *l);

@@ -62,7 +62,7 @@ static void on_question_reply(void *arg, const struct dkr_reply *reply)
     struct dkr_question *q = arg;
     q->call = NULL;
     if (reply->outcome == DKR_OK) {
-        q->answer = dkr_recode_facts(reply->body, reply->len);
+        q->answer = dkr_recode_facts(q->image, reply->body, reply->len);
     }
     if (q->answer == NULL) {
         bool is_missing = reply->http_status == 404 && !q->may_pull;
