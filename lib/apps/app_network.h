@@ -11,6 +11,8 @@
 
 #define PLUG_SEGMENT_OPEN "open"
 #define PLUG_SEGMENT_INTERNAL "internal"
+/* The ids of the shared networks that belong to no group begin with this. */
+#define PLUG_NETWORKS_PREFIX "/networks/"
 
 /* Whether the definition has a network with the private network's name. That may also be
  * an ordinary network: only `is_private` says that it is not. */
@@ -30,8 +32,9 @@ static inline bool plug_is_network_label(const char *key)
 
 /* Append the value of MU_LABEL_MEMBER for the tasks that have this id in the network. */
 static inline void
-plug_member_format(const char *id, const struct mu_pairs *segments, struct mu_buf *out)
+plug_member_format(const char *id, const struct mu_app *app, struct mu_buf *out)
 {
+    const struct mu_pairs *segments = &app->segments;
     bool is_internal = segments->count > 0;
     for (size_t i = 0; i < segments->count; i++) {
         is_internal &= strcmp(segments->v[i].value, PLUG_SEGMENT_INTERNAL) == 0;
@@ -40,6 +43,12 @@ plug_member_format(const char *id, const struct mu_pairs *segments, struct mu_bu
                         is_internal ? PLUG_SEGMENT_INTERNAL : PLUG_SEGMENT_OPEN);
     for (size_t i = 0; i < segments->count; i++) {
         (void)mu_buf_printf(out, " %s", segments->v[i].key);
+    }
+    if (segments->count == 0 && app->shared_networks.count > 0) {
+        (void)mu_buf_puts(out, " default");
+    }
+    for (size_t i = 0; i < app->shared_networks.count; i++) {
+        (void)mu_buf_printf(out, " %s", app->shared_networks.v[i]);
     }
 }
 

@@ -419,8 +419,8 @@ void task_labels_build(const struct task_place *place, struct mu_pairs *out)
     }
     if (app->is_private) {
         MU_AUTO_BUF(member, SIZE_MAX / 2); /* the decoder limits the segments */
-        plug_member_format(place->member_id != NULL ? place->member_id : app->id,
-                           &app->segments, &member);
+        plug_member_format(place->member_id != NULL ? place->member_id : app->id, app,
+                           &member);
         mu_pairs_add(out, MU_LABEL_MEMBER, mu_buf_str(&member));
     }
     if (app->may_finish && mu_pairs_get(out, PLUG_LABEL_MAY_FINISH) == NULL) {

@@ -359,6 +359,12 @@ static void reach_encode(struct mu_jw *w, const struct mu_app *a)
         mu_jw_key(w, "aliases");
         mu_strings_encode(w, &a->aliases);
     }
+    if (a->shared_networks.count > 0) {
+        mu_jw_key(w, "shared_networks");
+        mu_strings_encode(w, &a->shared_networks);
+    }
+    mu_jw_opt_true(w, "direct_peers", a->direct_peers);
+    mu_jw_opt_true(w, "direct_clients", a->direct_clients);
 }
 
 static void reach_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *a)
@@ -368,6 +374,9 @@ static void reach_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *
     a->has_reachable_from = mu_jv_get(o, "reachable_from") != NULL;
     mu_strings_decode(r, o, "reachable_from", &a->reachable_from);
     mu_strings_decode(r, o, "aliases", &a->aliases);
+    mu_strings_decode(r, o, "shared_networks", &a->shared_networks);
+    a->direct_peers = mu_jr_bool(r, o, "direct_peers");
+    a->direct_clients = mu_jr_bool(r, o, "direct_clients");
 }
 
 /* An old master that does not support pods would mistake a pod for an app without a

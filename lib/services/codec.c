@@ -417,6 +417,9 @@ void svc_encode_service(struct mu_buf *out, const struct svc_service *s, uint64_
     put_texts(&w, "aliases", &s->aliases);
     put_number(&w, "slow_ms", s->slow_ms);
     put_flag(&w, "release", s->has_release);
+    put_flag(&w, "direct_peers", s->direct_peers);
+    put_flag(&w, "direct_clients", s->direct_clients);
+    put_flag(&w, "prefers_own_host", s->prefers_own_host);
     encode_udp_ports(&w, s);
     plug_kv_array(&w, "ports");
     for (size_t k = 0; k < capped(s->port_count); k++) {
@@ -453,6 +456,9 @@ static struct svc_service *decode_service(const json_t *o, const char **bad)
     s->slow_ms =
         (uint32_t)as_number(get_member(o, "slow_ms"), "slow_ms", UINT32_MAX, bad);
     s->has_release = get_flag(o, "release", bad);
+    s->direct_peers = get_flag(o, "direct_peers", bad);
+    s->direct_clients = get_flag(o, "direct_clients", bad);
+    s->prefers_own_host = get_flag(o, "prefers_own_host", bad);
     decode_udp_ports(o, s, bad);
     const json_t *ports = get_list(o, "ports", bad);
     s->port_count = json_array_size(ports);

@@ -65,6 +65,8 @@ static bool same_service(const struct svc_service *a, const struct svc_service *
         mu_strings_equal(&a->aliases, &b->aliases) &&
         plug_same_text(a->member, b->member) && a->is_closed == b->is_closed &&
         a->slow_ms == b->slow_ms && a->has_release == b->has_release &&
+        a->direct_peers == b->direct_peers && a->direct_clients == b->direct_clients &&
+        a->prefers_own_host == b->prefers_own_host &&
         mu_strings_equal(&a->reachable_from, &b->reachable_from);
     for (size_t k = 0; is_same && k < a->udp_port_count; k++) {
         is_same = plug_same_text(a->udp_ports[k].id, b->udp_ports[k].id) &&
@@ -88,6 +90,9 @@ struct svc_service *svc_service_clone(const struct svc_service *s)
     c->is_closed = s->is_closed;
     c->slow_ms = s->slow_ms;
     c->has_release = s->has_release;
+    c->direct_peers = s->direct_peers;
+    c->direct_clients = s->direct_clients;
+    c->prefers_own_host = s->prefers_own_host;
     mu_strings_copy(&c->aliases, &s->aliases);
     mu_strings_copy(&c->reachable_from, &s->reachable_from);
     c->udp_port_count = s->udp_port_count;

@@ -94,6 +94,10 @@ struct svc_service {
     struct mu_strings reachable_from;
     uint32_t slow_ms; /* a later answer counts as slow; 0: MU_SLOW_MS */
     bool has_release; /* hosts report its requests each second */
+    /* The kernel leads plain TCP to the instances: that of the tasks which may reach all
+     * ports, and that of the public ports. An older host uses its proxies. */
+    bool direct_peers, direct_clients;
+    bool prefers_own_host; /* a gateway gives direct clients to its own instances */
 };
 
 enum svc_state {

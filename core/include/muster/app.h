@@ -326,6 +326,11 @@ struct mu_app {
     bool docker_stop; /* since 0.11: only the first process gets the stop signal */
     struct mu_app_field *fields; /* since 0.11 */
     size_t field_count;
+    /* Since 0.11. No proxy carries the connections of the app's peers, or those to its
+     * public ports. A change of these two restarts no instance. */
+    bool direct_peers, direct_clients;
+    /* Since 0.11. Segments of other groups, sorted, each as "/GROUP/SEGMENT". */
+    struct mu_strings shared_networks;
 };
 /* The tag is not resolved yet, so no task of this version starts. Afterwards the
  * scheduler replaces the definition with a copy that has the same version_ms. */

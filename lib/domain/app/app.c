@@ -152,6 +152,7 @@ void mu_app_unref(const struct mu_app *a)
     mu_pairs_release(&own->image_warnings);
     mu_strings_release(&own->reachable_from);
     mu_strings_release(&own->aliases);
+    mu_strings_release(&own->shared_networks);
     mu_pairs_release(&own->borrows);
     mu_pairs_release(&own->segments);
     free(own);
@@ -225,6 +226,7 @@ static struct mu_app *clone_plain(const struct mu_app *src)
     a->segments = a->borrows = a->exposed_options = (struct mu_pairs){0};
     a->loopback_ports = (struct mu_strings){0};
     a->jobs_before = a->reachable_from = a->aliases = (struct mu_strings){0};
+    a->shared_networks = (struct mu_strings){0};
     return a;
 }
 
@@ -267,6 +269,7 @@ struct mu_app *mu_app_clone(const struct mu_app *src)
     mu_pairs_copy(&a->image_warnings, &src->image_warnings);
     mu_strings_copy(&a->reachable_from, &src->reachable_from);
     mu_strings_copy(&a->aliases, &src->aliases);
+    mu_strings_copy(&a->shared_networks, &src->shared_networks);
     mu_strings_copy(&a->loopback_ports, &src->loopback_ports);
     mu_pairs_copy(&a->borrows, &src->borrows);
     mu_pairs_copy(&a->segments, &src->segments);
@@ -353,6 +356,7 @@ static bool same_network(const struct mu_app *a, const struct mu_app *b)
 {
     return a->network_mode == b->network_mode && a->is_private == b->is_private &&
            mu_pairs_equal(&a->segments, &b->segments) &&
+           mu_strings_equal(&a->shared_networks, &b->shared_networks) &&
            mu_strings_equal(&a->network_names, &b->network_names) && same_ports(a, b) &&
            a->require_ports == b->require_ports && same_mappings(a, b) &&
            mu_pairs_equal(&a->endpoint_protocols, &b->endpoint_protocols);
@@ -437,6 +441,7 @@ bool mu_app_same_config(const struct mu_app *a, const struct mu_app *b)
            a->has_reachable_from == b->has_reachable_from &&
            mu_strings_equal(&a->reachable_from, &b->reachable_from) &&
            mu_strings_equal(&a->aliases, &b->aliases) &&
+           a->direct_peers == b->direct_peers && a->direct_clients == b->direct_clients &&
            texts_equal(a->backup_json, b->backup_json) && app_same_fields(a, b, 0) &&
            a->quick_failover == b->quick_failover && a->keeps_spread == b->keeps_spread;
 }

@@ -356,9 +356,12 @@ static void add_membership(const struct mu_app *app, struct svc_service *s)
     mu_strings_copy(&s->aliases, &app->aliases);
     if (app->is_private) {
         MU_AUTO_BUF(member, SVC_MEMBER_MAX);
-        plug_member_format(app->id, &app->segments, &member);
+        plug_member_format(app->id, app, &member);
         s->member = mu_buf_take(&member);
         s->is_closed = app->has_reachable_from;
+        s->direct_peers = app->direct_peers;
+        s->direct_clients = app->direct_clients;
+        s->prefers_own_host = app->direct_clients && app->every_host;
         mu_strings_copy(&s->reachable_from, &app->reachable_from);
     }
 }

@@ -74,7 +74,7 @@ find_party(const struct svl_catalog *c, const struct plug_viewer *viewer, struct
         return false;
     }
     if (p->def->is_private) {
-        plug_member_format(id, &p->def->segments, &p->member);
+        plug_member_format(id, p->def, &p->member);
     }
     return true;
 }
