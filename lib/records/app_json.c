@@ -292,6 +292,49 @@ static void exposed_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app
     }
 }
 
+static void starts_encode(struct mu_jw *w, const struct mu_app *a)
+{
+    mu_jw_opt_uint(w, "when_unhealthy", a->when_unhealthy);
+    mu_jw_opt_true(w, "reruns", a->reruns);
+    if (a->has_max_restarts) {
+        mu_jw_kv_int(w, "max_restarts", a->max_restarts);
+    }
+    if (a->depends_on_count == 0) {
+        return;
+    }
+    mu_jw_key(w, "depends_on");
+    mu_jw_array_begin(w);
+    for (size_t i = 0; i < a->depends_on_count; i++) {
+        const struct mu_dependency *d = &a->depends_on[i];
+        mu_jw_object_begin(w);
+        mu_jw_opt_text(w, "app", d->app_id);
+        mu_jw_opt_text(w, "job", d->job_id);
+        mu_jw_opt_true(w, "healthy", d->needs_health);
+        mu_jw_opt_true(w, "optional", d->is_optional);
+        mu_jw_opt_true(w, "restarts", d->restarts);
+        mu_jw_object_end(w);
+    }
+    mu_jw_array_end(w);
+}
+
+static void starts_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *a)
+{
+    a->when_unhealthy =
+        (uint32_t)mu_jr_uint(r, o, "when_unhealthy", MU_UNHEALTHY_REPLACE);
+    a->reruns = mu_jr_bool(r, o, "reruns");
+    a->has_max_restarts = mu_jv_get(o, "max_restarts") != NULL;
+    a->max_restarts = (uint32_t)mu_jr_uint(r, o, "max_restarts", INT32_MAX);
+    mu_jv_foreach(item, mu_jr_array(r, o, "depends_on"))
+    {
+        mu_auto_free char *app_id = mu_jr_strdup(r, item, "app");
+        mu_auto_free char *job_id = mu_jr_strdup(r, item, "job");
+        const struct mu_dependency d = {app_id, job_id, mu_jr_bool(r, item, "healthy"),
+                                        mu_jr_bool(r, item, "optional"),
+                                        mu_jr_bool(r, item, "restarts")};
+        mu_app_add_depends_on(a, &d);
+    }
+}
+
 static void release_policy_encode(struct mu_jw *w, const struct mu_app *a)
 {
     const struct mu_release_policy *p = &a->release;
@@ -439,6 +482,7 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     reach_encode(w, a);
     files_encode(w, "files", &a->files);
     release_policy_encode(w, a);
+    starts_encode(w, a);
     list_encode(w, "borrows", &a->borrows);
     mu_jw_opt_true(w, "holds_only", a->holds_only);
     mu_jw_opt_true(w, "fills_volumes", a->fills_volumes);
@@ -518,6 +562,7 @@ struct mu_app *app_decode(struct mu_jr *r, const struct mu_jv *o)
     reach_decode(r, o, a);
     files_decode(r, o, "files", &a->files);
     release_policy_decode(r, o, a);
+    starts_decode(r, o, a);
     mu_pairs_decode(r, o, "borrows", &a->borrows);
     a->holds_only = mu_jr_bool(r, o, "holds_only");
     a->fills_volumes = mu_jr_bool(r, o, "fills_volumes");

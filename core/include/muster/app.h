@@ -202,6 +202,21 @@ struct mu_app_field {
     uint32_t min_instances, max_instances; /* with MU_FIELD_OWNS_INSTANCES */
 };
 
+/* Since 0.11. With KEEP and REPLACE, an app that has no healthy instance still gets
+ * traffic, and only a release of a healthy app needs health. */
+enum mu_when_unhealthy {
+    MU_UNHEALTHY_AS_MARATHON,
+    MU_UNHEALTHY_KEEP,   /* no check ends an instance */
+    MU_UNHEALTHY_REPLACE /* only an instance that has been healthy */
+};
+/* Since 0.11. One entry of `dependsOn`. At least one of the two ids is set. */
+struct mu_dependency {
+    char *app_id; /* one of `dependencies`; NULL: the wait for the job's success */
+    char *job_id; /* the job of jobs_before that waits; NULL: the instances wait */
+    bool needs_health, is_optional;
+    bool restarts; /* the app restarts when that one is replaced */
+};
+
 struct mu_app {
     uint32_t refs;
     char *id;  /* absolute path "/a/b" */
@@ -331,6 +346,13 @@ struct mu_app {
     bool direct_peers, direct_clients;
     /* Since 0.11. Segments of other groups, sorted, each as "/GROUP/SEGMENT". */
     struct mu_strings shared_networks;
+    /* Since 0.11. A change of the next six restarts no instance. */
+    struct mu_dependency *depends_on;
+    size_t depends_on_count;
+    uint32_t when_unhealthy; /* enum mu_when_unhealthy */
+    uint32_t max_restarts;   /* after failures, for each instance; needs may_finish */
+    bool has_max_restarts;
+    bool reruns; /* each `muster apply` starts it again if it has ended */
 };
 /* The tag is not resolved yet, so no task of this version starts. Afterwards the
  * scheduler replaces the definition with a copy that has the same version_ms. */
@@ -370,6 +392,9 @@ MU_API const struct mu_app_field *mu_app_get_field(const struct mu_app *a,
                                                    const char *name);
 MU_API void mu_app_add_field(struct mu_app *a, const struct mu_app_field *field);
 MU_API void mu_app_clear_fields(struct mu_app *a);
+/* Since 0.11. Append a copy of the entry, or remove all entries. */
+MU_API void mu_app_add_depends_on(struct mu_app *a, const struct mu_dependency *entry);
+MU_API void mu_app_clear_depends_on(struct mu_app *a);
 /* Remove all port definitions and port mappings. */
 MU_API void mu_app_clear_ports(struct mu_app *a);
 MU_API void mu_app_clear_constraints(struct mu_app *a);

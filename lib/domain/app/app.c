@@ -104,6 +104,26 @@ struct mu_constraint *mu_app_add_constraint(struct mu_app *a)
     return added;
 }
 
+void mu_app_add_depends_on(struct mu_app *a, const struct mu_dependency *entry)
+{
+    a->depends_on =
+        mu_xrealloc_array(a->depends_on, a->depends_on_count + 1, sizeof(*entry));
+    struct mu_dependency *copy = &a->depends_on[a->depends_on_count++];
+    *copy = *entry;
+    copy->app_id = mu_xstrdup(entry->app_id);
+    copy->job_id = mu_xstrdup(entry->job_id);
+}
+
+void mu_app_clear_depends_on(struct mu_app *a)
+{
+    for (size_t i = 0; i < a->depends_on_count; i++) {
+        free(a->depends_on[i].app_id);
+        free(a->depends_on[i].job_id);
+    }
+    free(mu_steal(&a->depends_on));
+    a->depends_on_count = 0;
+}
+
 void mu_app_unref(const struct mu_app *a)
 {
     if (a == NULL) {
@@ -144,6 +164,7 @@ void mu_app_unref(const struct mu_app *a)
     mu_pairs_release(&own->endpoint_protocols);
     free(own->volume_order);
     mu_app_clear_exposed(own);
+    mu_app_clear_depends_on(own);
     mu_app_clear_fields(own);
     mu_files_release(&own->files);
     mu_pairs_release(&own->secret_versions);
@@ -160,6 +181,9 @@ void mu_app_unref(const struct mu_app *a)
 
 static void clone_lists(struct mu_app *dst, const struct mu_app *src)
 {
+    for (size_t i = 0; i < src->depends_on_count; i++) {
+        mu_app_add_depends_on(dst, &src->depends_on[i]);
+    }
     for (size_t i = 0; i < src->field_count; i++) {
         mu_app_add_field(dst, &src->fields[i]);
     }
@@ -219,6 +243,8 @@ static struct mu_app *clone_plain(const struct mu_app *src)
     a->volume_order = NULL;
     a->exposed = NULL;
     a->exposed_count = 0;
+    a->depends_on = NULL;
+    a->depends_on_count = 0;
     a->fields = NULL;
     a->field_count = 0;
     a->files = (struct mu_files){0};
@@ -386,11 +412,25 @@ static bool same_release(const struct mu_release_policy *x,
            x->watch_ms == y->watch_ms && x->deadline_ms == y->deadline_ms;
 }
 
+static bool same_starts(const struct mu_app *a, const struct mu_app *b)
+{
+    bool same = a->depends_on_count == b->depends_on_count;
+    for (size_t i = 0; same && i < a->depends_on_count; i++) {
+        const struct mu_dependency *x = &a->depends_on[i], *y = &b->depends_on[i];
+        same = texts_equal(x->app_id, y->app_id) && texts_equal(x->job_id, y->job_id) &&
+               x->needs_health == y->needs_health && x->is_optional == y->is_optional &&
+               x->restarts == y->restarts;
+    }
+    return same && a->when_unhealthy == b->when_unhealthy && a->reruns == b->reruns &&
+           a->has_max_restarts == b->has_max_restarts &&
+           a->max_restarts == b->max_restarts;
+}
+
 static bool same_policy(const struct mu_app *a, const struct mu_app *b)
 {
     const struct mu_unreachable_strategy *x = &a->unreachable;
     const struct mu_unreachable_strategy *y = &b->unreachable;
-    return mu_strings_equal(&a->dependencies, &b->dependencies) &&
+    return mu_strings_equal(&a->dependencies, &b->dependencies) && same_starts(a, b) &&
            a->upgrade.min_health_ppm == b->upgrade.min_health_ppm &&
            a->upgrade.max_over_ppm == b->upgrade.max_over_ppm &&
            a->backoff_ms == b->backoff_ms &&

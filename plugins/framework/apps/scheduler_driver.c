@@ -122,6 +122,8 @@ static void take_fields(struct mu_command_request *dst,
     size_t size = offsetof(struct mu_command_request, groups);
     if (src->struct_size >= sizeof(*dst)) {
         size = sizeof(*dst);
+    } else if (src->struct_size >= offsetof(struct mu_command_request, again)) {
+        size = offsetof(struct mu_command_request, again);
     } else if (MU_HAS(struct mu_command_request, src, quiet)) {
         size = offsetof(struct mu_command_request, principal);
     } else if (src->struct_size >= offsetof(struct mu_command_request, hold_ms)) {
@@ -153,6 +155,7 @@ static void command_copy(struct mu_command_request *dst,
                                                             dst->enforcing_group_count);
     dst->lenient_groups =
         (const char *const *)copy_texts(dst->lenient_groups, dst->lenient_group_count);
+    dst->again = (const char *const *)copy_texts(dst->again, dst->again_count);
     if (dst->expected != NULL) {
         struct mu_pairs *expected = MU_NEW(struct mu_pairs);
         mu_pairs_copy(expected, dst->expected);
@@ -194,6 +197,7 @@ static void command_release(struct mu_command_request *c)
     free_texts(c->gone_groups, c->gone_group_count);
     free_texts(c->enforcing_groups, c->enforcing_group_count);
     free_texts(c->lenient_groups, c->lenient_group_count);
+    free_texts(c->again, c->again_count);
     if (c->expected != NULL) {
         struct mu_pairs expected = *c->expected;
         mu_pairs_release(&expected);

@@ -138,6 +138,10 @@ struct mu_command_request {
     uint64_t quiet;
     const char *principal; /* since 0.10: the author of the change; NULL: not known */
     const struct mu_evidence *evidence; /* since 0.10: RELEASE_JUDGE */
+    /* Since 0.11. APPS_PUT: ids of `apps` that start again if they have ended, and of
+     * jobs in their `release.before` that run even if the app does not change. */
+    const char *const *again;
+    size_t again_count;
 };
 
 enum mu_move_state { MU_MOVE_PLANNED, MU_MOVE_RUNNING, MU_MOVE_DONE, MU_MOVE_GIVEN_UP };
@@ -331,6 +335,8 @@ struct mu_app_row {
     const struct mu_evidence *evidence;
     /* Since 0.11: how many of `running`, `healthy` and `unhealthy` have is_unknown. */
     uint32_t unknown, unknown_healthy, unknown_unhealthy;
+    /* Since 0.11: instances that get no successor, and how many of them have failed. */
+    uint32_t ended, given_up;
 };
 /* Since 0.6: a container of an instance of a pod. */
 struct mu_container_row {

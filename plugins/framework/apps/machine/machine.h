@@ -82,6 +82,7 @@ struct scheduler {
     /* Apps: apps/apps.c and apps/definition.c. */
     struct mu_omap apps;      /* id -> struct sched_app */
     struct mu_omap tree;      /* id -> const struct mu_app *: the current definitions */
+    struct mu_omap followers; /* the ids of those with `restart` in `dependsOn` */
     struct mu_omap borrowers; /* the ids of those that borrow volumes; no values */
     int64_t last_version_ms;  /* the newest version given to an app or deployment */
     struct service_ports ports;

@@ -150,6 +150,13 @@ struct scheduler_before {
     uint32_t tries;         /* promotions after a pause, which repeat failed runs */
     struct mu_strings done; /* the jobs that have succeeded */
 };
+/* How an app was when its change was made. That decides how much the change demands of
+ * new instances: see health/excuses.h. The numbers are stored. */
+enum former_health {
+    FORMER_HEALTHY,
+    FORMER_RUNNING, /* it ran without a health check, or the change replaces nothing */
+    FORMER_UNWELL   /* it was new, unhealthy, or not running */
+};
 /* The change that a deployment makes to one app. */
 struct scheduler_change {
     /* The definitions before and after the deployment, as counted references that this
@@ -168,6 +175,7 @@ struct scheduler_change {
     const struct mu_app *back;
     int64_t back_ms;
     struct scheduler_before before;
+    uint32_t former; /* enum former_health */
     bool owes_jobs; /* for the note of `to`; the deployment's record lacks it */
 };
 struct scheduler_deployment_record {
@@ -188,6 +196,9 @@ struct scheduler_failure_record {
      * have finished. `state` is TASK_FINISHED if no instance has failed since then. */
     uint32_t finished;
     int64_t finished_config_ms;
+    /* With maxRestarts, for the same configuration: the failures that got a successor,
+     * and those that got none. `finished` includes the latter. */
+    uint32_t restarts, given_up;
 };
 /* The launch delay of an app whose instances keep failing. */
 struct scheduler_delay_record {
