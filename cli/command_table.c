@@ -33,6 +33,7 @@
 #include "cli/jobs/runs.h"
 #include "cli/jobs/views.h"
 #include "cli/masters/list.h"
+#include "cli/masters/one_port.h"
 #include "cli/masters/recover.h"
 #include "cli/masters/targets.h"
 #include "cli/people/accounts.h"
@@ -1028,7 +1029,8 @@ static const struct cli_command table[] = {
          "needs a password. Each NAME is an additional host name or address by which "
          "clients and other hosts reach this host. With --start, the command can be run "
          "again, and it also takes over a cluster with one master that runs already.",
-     .options = CLI_BIT(CLI_DIR) | CLI_BIT(CLI_START) | CLI_BIT(CLI_TIMEOUT),
+     .options = CLI_BIT(CLI_DIR) | CLI_BIT(CLI_START) | CLI_BIT(CLI_ONE_PORT) |
+                CLI_BIT(CLI_TIMEOUT),
      .most = CLI_ANY_NUMBER,
      .first = CLI_TEXT,
      .rest = CLI_TEXT,
@@ -1102,6 +1104,18 @@ static const struct cli_command table[] = {
      .most = 1,
      .first = CLI_NODE,
      .run = cli_master_remove},
+    {.name = "master one-port",
+     .arguments = "on|off",
+     .summary = "leave port 8080 to your apps, or take it back",
+     .text = "Run it as root on a master of a cluster of 'muster init --start'. With "
+             "'on', the page and all APIs are at port 5050 alone. The masters restart in "
+             "turn, and tasks keep running. After an interruption, run it again.",
+     .options = CLI_BIT(CLI_TIMEOUT),
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .is_local = true,
+     .run = cli_master_one_port},
     {.name = "master recover",
      .arguments = "",
      .summary = "go on with this master alone, after a majority of the masters is lost",

@@ -108,6 +108,7 @@ cli_sources = files(
     'jobs/runs.c',
     'jobs/views.c',
     'masters/list.c',
+    'masters/one_port.c',
     'masters/recover.c',
     'masters/targets.c',
     'move/census.c',

@@ -192,6 +192,9 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_START] = {"start", 0, NULL, CLI_NOTHING,
                    "Also enable and start the services, and wait until they work. Later "
                    "joins then do the same, and set up ZooKeeper for several masters."},
+    [CLI_ONE_PORT] =
+        {"one-port", 0, NULL, CLI_NOTHING,
+         "Leave port 8080 to your apps. The page and all APIs are at port 5050."},
     [CLI_NO_GATEWAY] = {"no-gateway", 0, NULL, CLI_NOTHING,
                         "The host may be no gateway, and gets no keys of sites."},
     [CLI_ADDRESS] =

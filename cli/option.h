@@ -102,6 +102,7 @@ enum cli_option {
     CLI_DIR,
     CLI_START,
     CLI_ADDRESS,
+    CLI_ONE_PORT,
     CLI_NO_GATEWAY,
     CLI_REPLACE_HOST,
     CLI_REPLACE_CONTENT,

@@ -191,7 +191,11 @@ can_open_ports(struct cli_session *s, const json_t *answer, const json_t *app, b
             s, "%s%s publishes port %d, which every gateway keeps for %s.", start, id,
             public_number(entry), cli_text(kept, "for"));
         hint_at_other_port(s, entry);
-        if (json_object_get(kept, "flag") != NULL) {
+        if (cli_is(kept, "flag", "--marathon_port")) {
+            cli_hint(s,
+                     "Or free the port: run 'muster master one-port on' on a master, or "
+                     "start the masters with --one_port or another --marathon_port.");
+        } else if (json_object_get(kept, "flag") != NULL) {
             cli_hint(s, "Or move Muster's port: start %s with another %s.",
                      cli_text(kept, "for"), cli_text(kept, "flag"));
         }

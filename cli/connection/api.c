@@ -23,7 +23,7 @@ int cli_refuse_unreachable(struct cli_session *s, const struct mu_error *err)
         cli_error(s, "No master answers at %s.", err->text);
         cli_hint(s,
                  "The address comes from %s. A master's port is 8080 unless it has "
-                 "another --marathon_port.",
+                 "another --marathon_port. With one port, it is 5050.",
                  s->url_source);
     }
     return CLI_UNREACHABLE;

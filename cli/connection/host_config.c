@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/parse.h"
+#include "join/one_port.h"
 #include "system/file.h"
 #include "system/programs.h"
 
@@ -220,6 +222,15 @@ static void add_leader(const struct reading *r, const char *zk_url)
     }
 }
 
+bool cli_host_has_one_port(void)
+{
+    mu_auto_free char *dir = cli_host_path("/etc/muster/secure");
+    mu_auto_free char *flag = own_flag("master", "one_port");
+    bool is_on = false;
+    return one_port_is_set(dir) ||
+           (flag != NULL && mu_parse_bool(flag, &is_on, NULL) == 0 && is_on);
+}
+
 /* Add this host's master, if it does not listen at the default address. */
 static void add_own_master(const struct reading *r)
 {
@@ -227,6 +238,11 @@ static void add_own_master(const struct reading *r)
         or_mesos_file(own_flag("master", "ip"), "/etc/mesos-master/ip");
     mu_auto_free char *port = or_mesos_file(own_flag("master", "marathon_port"),
                                             "/etc/marathon/conf/http_port");
+    if (cli_host_has_one_port()) {
+        free(port);
+        port = or_mesos_file(own_flag("master", "port"), "/etc/mesos-master/port");
+        port = port != NULL ? port : mu_xstrdup("5050");
+    }
     if (ip != NULL || port != NULL) {
         bool is_any = ip == NULL || strcmp(ip, "0.0.0.0") == 0;
         add(r, is_any ? "127.0.0.1" : ip, port != NULL ? port : "8080");

@@ -18,6 +18,9 @@ struct cli_host_config {
 void cli_host_config_read(struct cli_host_config *out);
 void cli_host_config_release(struct cli_host_config *c);
 
+/* Does this host's master leave Marathon's port to apps? */
+bool cli_host_has_one_port(void);
+
 /* The path of one of this host's files, such as "/etc/muster". The caller frees it. */
 char *cli_host_path(const char *name);
 /* Read a file whose second line lists masters. Returns NULL unless its first line is

@@ -144,6 +144,7 @@ int cli_join_open(struct cli_join_server *server,
     } else {
         server->ca = mu_steal(&ca);
         server->is_managed = json_is_true(json_object_get(answer, "managed"));
+        server->has_one_port = json_is_true(json_object_get(answer, "one_port"));
     }
     json_decref(answer);
     return status;

@@ -17,7 +17,8 @@ struct cli_join_server {
     char *address;      /* from cli_join_address() */
     const char *source; /* this host's address for the requests; NULL: any */
     char *ca;
-    bool is_managed; /* `muster init --start` has made the cluster */
+    bool is_managed;   /* `muster init --start` has made the cluster */
+    bool has_one_port; /* see join/one_port.h */
 };
 
 /* Find the cluster's certificate authority, which `fingerprint` identifies. If that is

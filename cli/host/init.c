@@ -16,10 +16,12 @@
 #include "cli/host/local.h"
 #include "cli/host/systemctl.h"
 #include "cli/host/units.h"
+#include "cli/masters/one_port.h"
 #include "cli/session.h"
 #include "join/as_owner.h"
 #include "join/authority.h"
 #include "join/join_tokens.h"
+#include "join/one_port.h"
 #include "join/roster_dir.h"
 #include "join/secure_dir.h"
 #include "system/clock.h"
@@ -259,6 +261,9 @@ static int create(const struct cli_local *h, char **out_password, struct mu_erro
                         : secure_dir_create(h->secure, (const char *const *)names.v,
                                             names.count, out_password, err);
     mu_strings_release(&names);
+    if (status == 0 && h->gets_one_port) {
+        status = one_port_set(h->secure, true, err);
+    }
     return status < 0
                ? status
                : secure_dir_write_profile(h->secure, h->config, *out_password, err);
@@ -363,6 +368,10 @@ static int start_cluster(struct cli_local *h)
     json_auto_t *answer = cli_units_ask(h, "/muster/join");
     int result = cli_units_start(h, CLI_MASTER, answer == NULL);
     result = result != CLI_DONE ? result : cli_units_start(h, CLI_AGENT, true);
+    if (result == CLI_DONE && h->gets_one_port) {
+        result =
+            cli_one_port_change(h, true); /* the cluster may be older than this run */
+    }
     if (result != CLI_DONE) {
         return result;
     }
@@ -387,6 +396,7 @@ int cli_init(struct cli_session *s)
     CLI_LOCAL(h, s);
     struct mu_error err;
     mu_auto_free char *password = NULL;
+    h.gets_one_port = cli_has(&s->args, CLI_ONE_PORT);
     if (cli_has(&s->args, CLI_START)) {
         return start_cluster(&h);
     }

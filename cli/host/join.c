@@ -34,6 +34,7 @@
 #include "join/as_owner.h"
 #include "join/authority.h"
 #include "join/join_tokens.h"
+#include "join/one_port.h"
 #include "join/roster_dir.h"
 #include "join/secrets_key.h"
 #include "join/secure_dir.h"
@@ -218,7 +219,9 @@ static int use_token(struct join *j, struct mu_error *err)
             h->s,
             "That master has given no key for secrets. See 'muster help secret key'.");
     }
-    return secure_dir_write_profile(h->secure, h->config, NULL, err);
+    status = one_port_set(h->secure, h->gets_one_port, err);
+    return status < 0 ? status
+                      : secure_dir_write_profile(h->secure, h->config, NULL, err);
 }
 
 static bool say_role(const struct join *j)
@@ -649,6 +652,7 @@ static int join(struct cli_session *s, bool is_master)
     if (status < 0) {
         return cli_local_report(s, status, &err);
     }
+    h.gets_one_port = is_master && j.server.has_one_port;
     /* An agent may run without the package, as in a container. */
     bool is_by_hand = !j.server.is_managed || (!is_master && cli_has(&s->args, CLI_DIR));
     return is_by_hand ? join_by_hand(&j) : join_and_start(&j);

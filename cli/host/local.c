@@ -18,6 +18,7 @@
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "cli/connection/client.h"
+#include "cli/connection/host_config.h"
 #include "cli/exit_status.h"
 #include "cli/host/systemctl.h"
 #include "cli/session.h"
@@ -303,8 +304,10 @@ void cli_local_check_services(struct cli_local *h, enum cli_role role)
     if (role == CLI_AGENT) {
         return;
     }
-    check_port(h, "muster-master", cli_local_ip(h, role, "0.0.0.0"),
-               port_of(h, role, "marathon_port", 8080));
+    if (!h->gets_one_port && !cli_host_has_one_port()) {
+        check_port(h, "muster-master", cli_local_ip(h, role, "0.0.0.0"),
+                   port_of(h, role, "marathon_port", 8080));
+    }
     if (has_own_zookeeper(h)) {
         cli_local_lack(h,
                        "The master is configured for your own ZooKeeper (the flag zk, "

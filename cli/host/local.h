@@ -19,6 +19,7 @@ struct cli_local {
     char *secure;     /* the folder of join/secure_dir.h */
     json_t *flags[2]; /* by role; NULL until they are read */
     bool has_lacks;
+    bool gets_one_port; /* this command gives the master join/one_port.h */
 };
 
 void cli_local_init(struct cli_local *h, struct cli_session *s);

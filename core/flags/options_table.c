@@ -129,6 +129,11 @@ static const struct option option_table[] = {
       "without it and takes it as soon as it is free."},
      0,
      PORT_MAX},
+    {MASTERS,
+     .flag =
+         {"one_port", MU_FLAG_BOOL, FLAGS_YIELDS, "false", NULL,
+          "Serve the page and all APIs at --port alone, and leave --marathon_port free. "
+          "The file one-port in --secure_dir has the same effect."}},
     {OPTIONS_LOCAL,
      {"agent_port", MU_FLAG_INT, 0, "5051", "PORT",
       "Port of the agent's APIs. With 0, the system chooses a port, which is logged."},

@@ -1003,7 +1003,7 @@ struct http_conn *http_conn_create(struct http_server *s,
 {
     struct http_conn *c = MU_NEW(struct http_conn);
     c->server = s;
-    c->listener = l;
+    c->accepted_by = c->listener = l;
     c->events = events;
     mu_list_init(&c->deferred_link);
     mu_list_init(&c->writes);

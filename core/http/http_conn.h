@@ -123,7 +123,8 @@ typedef void (*http_sink_cb)(void *arg, const char *data, size_t len);
 struct http_conn {
     const struct http_conn_events *events;
     struct http_server *server;
-    struct http_listener *listener;
+    /* That of the socket, and that of the present request. */
+    struct http_listener *accepted_by, *listener;
     struct mu_list link;          /* in server->conns or server->orphans */
     struct mu_list deferred_link; /* in server->deferred */
     unsigned deferred;            /* enum http_deferred */
@@ -220,6 +221,7 @@ struct http_listener {
     struct mu_list link;
     char *name;
     struct http_router *router;
+    struct http_listener *guest; /* see http_server_share(); NULL: none */
     mu_cb guard;
     void *guard_arg;
     mu_http_error_body_cb error_body;

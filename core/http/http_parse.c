@@ -12,6 +12,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include <muster/visitors.h>
+
 #include "base/alloc.h"
 #include "base/check.h"
 #include "http/http_conn.h"
@@ -286,6 +288,27 @@ static int refuse_long_body(struct http_conn *c)
                            : "the messages of this agent or executor are too large");
 }
 
+static bool has_path(const struct http_conn *c, const struct http_listener *l)
+{
+    const char *target = mu_buf_str(&c->head) + c->url.at;
+    struct http_route_match m;
+    return http_router_match(l->router, llhttp_method_name(c->parser.method), target,
+                             strcspn(target, "?#"), &m) != HTTP_ROUTE_NO_PATH;
+}
+
+/* Visitors must not reach the routes for agents, masters and frameworks. Their header
+ * only takes routes away, so it needs no proof. */
+static void choose_listener(struct http_conn *c)
+{
+    struct http_listener *own = c->accepted_by;
+    if (own->guest != NULL) {
+        bool is_visitor =
+            mu_http_header_get(c->headers, c->header_count, MU_VISITOR_HEADER) != NULL;
+        bool is_for_guest = is_visitor || (!has_path(c, own) && has_path(c, own->guest));
+        c->listener = is_for_guest ? own->guest : own;
+    }
+}
+
 /* Take the limits of the body from the request's route. */
 static void limit_body(struct http_conn *c)
 {
@@ -336,6 +359,7 @@ static int check_framing(struct http_conn *c)
         (c->expect_continue || (p->http_minor == 0 && wants_length(p)))) {
         return refuse(c, 411, "Content-Length is missing");
     }
+    choose_listener(c);
     limit_body(c);
     if (length != NULL && p->content_length > c->body.max) {
         return refuse_long_body(c);

@@ -144,6 +144,11 @@ int http_server_serve(struct http_server *s,
     return 0;
 }
 
+void http_server_share(struct http_server *s, const char *listener, const char *guest)
+{
+    http_listener_get(s, listener)->guest = http_listener_get(s, guest);
+}
+
 void http_server_set_guard(struct http_server *s,
                            const char *listener,
                            mu_cb cb,

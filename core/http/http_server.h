@@ -67,6 +67,10 @@ MU_NODISCARD int http_server_listen(struct http_server *s,
 MU_NODISCARD int http_server_serve(struct http_server *s,
                                    const struct mu_http_route *route,
                                    struct mu_error *err);
+/* Serve the listener `guest` on the sockets of `listener` too. It gets the paths that
+ * only it has, and all requests of the visitors that a gateway passes on. */
+void http_server_share(struct http_server *s, const char *listener, const char *guest);
+
 /* Set a function that runs before each request on that listener is handled, even if the
  * server answers the request without a handler. NULL: none. */
 void http_server_set_guard(struct http_server *s,

@@ -26,6 +26,7 @@
 #include "flags/flags.h"
 #include "host/host.h"
 #include "http/http_server.h"
+#include "join/one_port.h"
 #include "loader/loader.h"
 #include "process/access_setup.h"
 #include "process/backup_setup.h"
@@ -514,6 +515,25 @@ static int listen_or_wait_for_marathon_port(struct process *p, struct mu_error *
     return 0;
 }
 
+static bool has_one_port(const struct options *o)
+{
+    return (o->roles & MU_ROLE_MASTER) != 0 &&
+           (mu_flags_bool(o->flags, "one_port") ||
+            one_port_is_set(mu_flags_string(o->flags, "secure_dir")));
+}
+
+static void share_master_port(struct process *p)
+{
+    const struct mu_host *h = p->rt.host;
+    if (mu_flags_is_set(p->rt.flags, "marathon_port")) {
+        h->log(h, MU_WARN,
+               "--marathon_port has no effect, because this master has one port",
+               "port=%u", p->rt.master_port);
+    }
+    http_server_share(p->rt.http, "master", "marathon");
+    p->rt.marathon_port = p->rt.master_port;
+}
+
 /* The app scheduler's API can have a second port for https. With --disable_http, it has
  * only the https port. */
 static int listen_for_marathon(struct process *p, struct mu_error *err)
@@ -530,7 +550,12 @@ static int listen_for_marathon(struct process *p, struct mu_error *err)
     if (certificates_is_plain_port_closed(c)) {
         return listen_one(p, &secure, &p->rt.marathon_port, err);
     }
-    int status = listen_or_wait_for_marathon_port(p, err);
+    int status = 0;
+    if (has_one_port(o)) {
+        share_master_port(p);
+    } else {
+        status = listen_or_wait_for_marathon_port(p, err);
+    }
     return status < 0 || secure.tls == NULL ? status
                                             : listen_one(p, &secure, &second, err);
 }
@@ -575,7 +600,9 @@ static int listen_all(struct process *p, struct mu_error *err)
     if (status == 0 && (o->roles & MU_ROLE_SCHEDULER) != 0) {
         status = listen_for_marathon(p, err);
         uint16_t mesos = o->advertise_port != 0 ? o->advertise_port : p->rt.master_port;
-        p->rt.app_port = p->rt.marathon_port != 0 ? p->rt.marathon_port : mesos;
+        bool has_own =
+            p->rt.marathon_port != 0 && p->rt.marathon_port != p->rt.master_port;
+        p->rt.app_port = has_own ? p->rt.marathon_port : mesos;
     }
     if (status == 0 && (o->roles & MU_ROLE_AGENT) != 0) {
         const struct place place = {"agent", is_master ? "agent_port" : "port",

@@ -2,7 +2,7 @@ join_sources = files(
     'as_owner.c',
     'authority.c',
     'join_tokens.c',
-    'roster.c',
+    'one_port.c', 'roster.c',
     'roster_dir.c',
     'secrets_key.c',
     'secure_dir.c',

@@ -15,6 +15,7 @@
  *   agent.json           the credential that agents share if they have none of their own
  *   host.json            the credential of this host's agent
  *   hosts.jsonl          the list of the hosts' credentials (extension identities)
+ *   one-port             see one_port.h
  *   secrets.key          the key of the stored secrets, see secrets_key.h
  *   tokens/              invitations, see join_tokens.h
  *

@@ -138,6 +138,30 @@ def states(master):
     return {m["host"]: m["state"] for m in master.ask("master list")["masters"]}
 
 
+def has_port_8080(host):
+    return ":8080 " in host.run("ss -Htln")
+
+
+def a_new_cluster_leaves_port_8080_free(host):
+    def status(path, more=""):
+        return host.run(f"curl -s -o /dev/null -w %{{http_code}} --cacert {host.secure}/ca.pem -u admin:{password} {more} https://{host.ip}:5050{path}")
+
+    refused(host, "muster master one-port on", "--one_port")
+    listen = "import socket, sys; s = socket.create_server(('', 8080)); print(flush=True); sys.stdin.read()"
+    with subprocess.Popen([*host.prefix, sys.executable, "-c", listen], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as other:
+        other.stdout.readline()
+        host.run(from_manual("three-hosts.md", "muster init --start"))
+        check(host.ask("app list")["apps"] == [], "a command does not take the server on port 8080 for the master")
+        password = json.loads((host.config / "client.json").read_text())["password"]
+        for path in "/ui/", "/ping", "/v2/apps", "/v1/jobs", "/muster/status", "/master/state":
+            check(status(path) == "200", f"port 5050 has {path}")
+        for path, expected in ("/v2/apps", "200"), ("/master/state", "404"), ("/muster/join", "404"):
+            check(status(path, "-H 'X-Muster-Visitor: 1'") == expected, f"a visitor of the console gets {expected} for {path}")
+    host.run("muster master one-port off")
+    check(has_port_8080(host), "the master has taken its port back")
+    host.stop()
+
+
 def main():
     with fake_systemd.site() as site:
         h1, h2, h3 = (site.add(f"host{n}", n) for n in (1, 2, 3))
@@ -148,14 +172,18 @@ def main():
         keys = h1.run("muster secret key export -").split()
 
         stranger = site.add("stranger", 9)
-        stranger.run("muster init")
+        a_new_cluster_leaves_port_8080_free(stranger)
         refused(stranger, join, "belongs to a secure cluster already", code=5)
+
+        check(has_port_8080(h1) and has_port_8080(h2), "the masters have Marathon's port by default")
+        h2.run("muster master one-port on")
 
         h3.set_up("ip addr add 10.79.0.3/32 dev eth0")
         text = h3.run(join)
         h3.run(f"curl -sSf --cacert {h3.secure}/ca.pem https://10.79.0.3:5051/health")  # the certificate has all addresses
         check("3 voting masters, and 1 may fail" in text, "the third master, invited by a standby, completes the cluster", text)
         wait(lambda: work_of(h3) == work, "commands work on a joined master, and no task has restarted")
+        check(not any(map(has_port_8080, (h1, h2, h3))), "one command has freed port 8080, also on a later master")
         wait(lambda: len(keys) == 2 and h3.run("muster secret key export -").split() == keys, "the new master has the former key of the secrets too")
 
         site.destroy(h3)

@@ -247,6 +247,9 @@ GET /muster/images/masters/wanted
 GET /muster/images/masters/readers/{principal}/{hex}
 POST /muster/masters
 GET /muster/masters/roster
+GET /muster/one-port
+PUT /muster/one-port
+DELETE /muster/one-port
 GET /muster/supplies/master
 PUT /muster/secrets-key
 GET /muster/services/feed

@@ -122,7 +122,7 @@ def pipeline(team, version, status=0):
     """It runs on the laptop, but has only its variables, and not the profile of a login."""
     check_out(team.laptop, version)
     team.laptop.copy(team.hosts[0].path("/etc/muster/secure/ca.pem"), "ca.pem")
-    urls = ",".join(f"https://{host}:8080" for host in team.hosts)
+    urls = ",".join(f"https://{host}:5050" for host in team.hosts)
     return enter(team.laptop, f"HOME=/srv MUSTER_URL={urls} MUSTER_CA=ca.pem MUSTER_TOKEN=$(cat token) {APPLY}", status)
 
 

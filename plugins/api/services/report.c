@@ -200,9 +200,9 @@ static void write_kept_ports(struct report *r, const char *agent_id)
         if (a != NULL && a->ip != NULL && n != NULL && n->kind == SVC_KEPT &&
             (strcmp(n->ip, a->ip) == 0 || strncmp(n->ip, "127.", 4) == 0)) {
             write_kept_port(&r->w, n->port, n->name,
-                            n->port == c->marathon_port ? "--marathon_port"
-                            : n->port == c->master_port ? "--port"
-                                                        : NULL);
+                            n->port == c->master_port     ? "--port"
+                            : n->port == c->marathon_port ? "--marathon_port"
+                                                          : NULL);
         }
     }
     mu_jw_array_end(&r->w);

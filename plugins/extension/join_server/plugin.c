@@ -4,7 +4,7 @@
  *
  *   GET   The answer is {"authority": the certificate of the authority}. The client
  *         cannot verify the server yet. It checks this certificate against the
- *         fingerprint in its token (join_tokens.h).
+ *         fingerprint in its token (join_tokens.h). "one_port" is for new masters.
  *   POST  The request is {"token", "key": the host's public key}. The answer is
  *         {"certificate", "files": {NAME: TEXT}, "master": the value for the agent's
  *         flag --master, "is_master"}.
@@ -26,6 +26,7 @@
 
 #include "base/alloc.h"
 #include "join/join_tokens.h"
+#include "join/one_port.h"
 #include "join/roster_dir.h"
 #include "join/secure_dir.h"
 #include "rights/identities.h"
@@ -65,8 +66,8 @@ on_get(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
         return;
     }
     answer(s, x, 200,
-           json_pack("{s:s, s:b}", "authority", cert, "managed",
-                     roster_dir_is_managed(s->dir)));
+           json_pack("{s:s, s:b, s:b}", "authority", cert, "one_port",
+                     one_port_is_set(s->dir), "managed", roster_dir_is_managed(s->dir)));
 }
 
 /* The address part of "10.0.0.1:4711" or "[::1]:4711". The caller frees it. */

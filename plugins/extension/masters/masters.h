@@ -78,6 +78,9 @@ struct masters {
     mu_cb stopped_cb; /* not NULL: the plugin stops */
     void *stopped_arg;
 
+    /* ports.c */
+    bool is_restarting;
+
     /* routes.c */
     struct plug_to_leader to_leader;
     struct masters_request *requests; /* oldest first */

@@ -7,8 +7,10 @@
 #include "codec.h"
 #include "containers/images/pushed.h"
 #include "driver.h"
+#include "join/one_port.h"
 #include "join/roster_dir.h"
 #include "kit/json_members.h"
+#include "ports.h"
 #include "survey.h"
 #include "views/version_member.h"
 
@@ -244,6 +246,9 @@ int routes_add(struct masters *m, struct mu_error *err)
         {"DELETE", MASTERS_PATH "/{host}", MU_ACTION_CHANGE, on_change},
         {"POST", MASTERS_PATH, MU_ACTION_REGISTER_MASTERS, on_change},
         {"GET", MASTERS_PATH "/roster", MU_ACTION_REGISTER_MASTERS, on_roster},
+        {"GET", ONE_PORT_PATH, MU_ACTION_REGISTER_MASTERS, ports_show},
+        {"PUT", ONE_PORT_PATH, MU_ACTION_REGISTER_MASTERS, ports_change},
+        {"DELETE", ONE_PORT_PATH, MU_ACTION_REGISTER_MASTERS, ports_change},
     };
     int status = 0;
     m->to_leader = (struct plug_to_leader){.host = m->host,
