@@ -100,7 +100,7 @@ def point_dns(team, hosts):
 
 
 def init(team, host):
-    team.password = re.search(r"password +(\S+)", enter(host, "muster init --start"))[1]
+    team.password = re.search(r"password +(\S+)", enter(host, "muster init --start --one-port"))[1]
 
 
 def join(master, host):
