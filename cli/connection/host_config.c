@@ -13,7 +13,6 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
-#include "base/parse.h"
 #include "join/one_port.h"
 #include "system/file.h"
 #include "system/programs.h"
@@ -226,9 +225,8 @@ bool cli_host_has_one_port(void)
 {
     mu_auto_free char *dir = cli_host_path("/etc/muster/secure");
     mu_auto_free char *flag = own_flag("master", "one_port");
-    bool is_on = false;
     return one_port_is_set(dir) ||
-           (flag != NULL && mu_parse_bool(flag, &is_on, NULL) == 0 && is_on);
+           (flag != NULL && strcasecmp(flag, "false") != 0 && strcmp(flag, "0") != 0);
 }
 
 /* Add this host's master, if it does not listen at the default address. */

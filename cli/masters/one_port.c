@@ -156,7 +156,7 @@ int cli_master_one_port(struct cli_session *s)
                 "port %u.",
                 cli_local_port(&h, CLI_MASTER));
         cli_say(s,
-                "On other machines, give that port to 'muster login', or in MUSTER_URL.");
+                "Change each MUSTER_URL, script and bookmark that names the other port.");
     } else {
         cli_say(s, "The masters listen on Marathon's port too.");
     }
