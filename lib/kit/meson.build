@@ -8,9 +8,12 @@ kit_sources = kit_libc_sources + files(
     'leadership.c',
     'master_calls.c',
     'pieces.c',
+    'program_call.c',
     'program_run.c',
+    'records.c',
     'relay.c',
     'route_table.c',
+    'shapes.c',
     'to_leader.c',
 )
 # A user of the archive links only the files that it calls, and only their libraries.

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include <uv.h>
@@ -17,6 +18,8 @@ struct program_run {
     const struct mu_host *host;
     char *name; /* for error texts: the program and its argument */
     program_cb cb;
+    void (*line)(void *arg, const char *text, size_t len);
+    void (*socket)(void *arg, uv_stream_t *from);
     mu_cb left;
     void *arg;
     uv_process_t process;
@@ -25,9 +28,32 @@ struct program_run {
     struct mu_buf input, answer;
     struct mu_timer *limit;
     int open_handles;
-    bool is_running, is_late;
+    bool is_running, is_late, is_stopped;
     struct program_result result;
 };
+
+/* A full answer gets a size that does not fit, which marks it as too long. */
+static size_t next_piece(const struct program_run *r)
+{
+    size_t left = r->answer.max - r->answer.len;
+    return left > 0 && left < PIECE ? left : PIECE;
+}
+
+/* Only the last `fresh` bytes of the answer can hold the end of a line. */
+static void tell_lines(struct program_run *r, size_t fresh)
+{
+    while (r->line != NULL && r->left == NULL && fresh > 0) {
+        char *end = memchr(r->answer.data + r->answer.len - fresh, '\n', fresh);
+        if (end == NULL) {
+            return;
+        }
+        size_t len = (size_t)(end - r->answer.data);
+        *end = '\0';
+        r->line(r->arg, r->answer.data, len);
+        mu_buf_consume(&r->answer, len + 1);
+        fresh = r->answer.len;
+    }
+}
 
 /* ---- the end ---- */
 
@@ -42,6 +68,9 @@ static void on_closed(uv_handle_t *handle)
     } else {
         r->result.answer = (struct mu_slice){mu_buf_str(&r->answer), r->answer.len};
         r->cb(r->arg, &r->result);
+    }
+    if (r->input.len > 0) {
+        explicit_bzero(r->input.data, r->input.len);
     }
     mu_buf_release(&r->input);
     mu_buf_release(&r->answer);
@@ -70,9 +99,10 @@ static void read_rest(struct program_run *r)
     ssize_t n = 1;
     while (n > 0 && uv_fileno((uv_handle_t *)&r->out, &fd) == 0) {
         char piece[PIECE];
-        n = read(fd, piece, sizeof(piece)); /* the pipe never blocks */
+        n = read(fd, piece, next_piece(r)); /* the pipe never blocks */
         if (n > 0) {
             (void)mu_buf_append(&r->answer, piece, (size_t)n);
+            tell_lines(r, mu_buf_ok(&r->answer) ? (size_t)n : 0);
         }
     }
 }
@@ -82,6 +112,8 @@ static void on_exit_status(uv_process_t *process, int64_t status, int signal_num
     struct program_run *r = process->data;
     struct mu_error *err = &r->result.err;
     r->is_running = false;
+    r->result.exit_status = (int)status;
+    r->result.signal_number = signal_number;
     read_rest(r);
     if (r->is_late) {
         r->result.status =
@@ -98,6 +130,14 @@ static void on_exit_status(uv_process_t *process, int64_t status, int signal_num
                     r->name, r->answer.max);
     }
     close_all(r);
+}
+
+void program_run_stop(struct program_run *r)
+{
+    if (r->is_running && !r->is_stopped) {
+        (void)kill(r->process.pid, SIGTERM); /* it may just have ended */
+    }
+    r->is_stopped = true;
 }
 
 void program_run_kill(const struct program_run *r)
@@ -137,10 +177,11 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *out)
 {
     struct program_run *r = handle->data;
     (void)suggested;
-    char *room = mu_buf_reserve(&r->answer, PIECE);
+    size_t size = next_piece(r);
+    char *room = mu_buf_reserve(&r->answer, size);
     /* If the buffer is full, on_read() gets UV_ENOBUFS, and the answer is marked as too
      * long. */
-    *out = uv_buf_init(room, room != NULL ? PIECE : 0);
+    *out = uv_buf_init(room, room != NULL ? (unsigned)size : 0);
 }
 
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
@@ -150,6 +191,13 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
     if (n > 0) {
         r->answer.len += (size_t)n;
         r->answer.data[r->answer.len] = '\0';
+        if (r->socket != NULL && uv_pipe_pending_count(&r->out) > 0) {
+            r->socket(r->arg, stream);
+        }
+        tell_lines(r, (size_t)n);
+    } else if (n == UV_ENOBUFS && r->line != NULL) {
+        /* Such a run may have no time limit, so the program must lose its reader. */
+        uv_close((uv_handle_t *)stream, on_closed);
     } else if (n < 0) {
         (void)uv_read_stop(stream);
     }
@@ -159,9 +207,16 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 
 static int spawn(struct program_run *r, const struct program_order *o)
 {
-    mu_auto_free char *program = mu_xstrdup(o->program);
-    mu_auto_free char *verb = mu_xstrdup(o->verb);
-    char *argv[] = {program, verb, NULL};
+    size_t count = 0;
+    while (o->args != NULL && o->args[count] != NULL) {
+        count++;
+    }
+    /* uv_spawn() changes no argument. */
+    mu_auto_free char **argv = mu_xcalloc(count + 3, sizeof(*argv));
+    memcpy(argv, (const char *[]){o->program, o->verb}, 2 * sizeof(*argv));
+    if (count > 0) {
+        memcpy(argv + (o->verb != NULL ? 2 : 1), o->args, count * sizeof(*argv));
+    }
     uv_stdio_container_t stdio[3] = {
         {.flags = UV_CREATE_PIPE | UV_READABLE_PIPE,
          .data.stream = (uv_stream_t *)&r->in},
@@ -175,7 +230,7 @@ static int spawn(struct program_run *r, const struct program_order *o)
             (uv_stdio_container_t){.flags = UV_INHERIT_FD, .data.fd = o->output_fd};
     }
     const uv_process_options_t options = {.exit_cb = on_exit_status,
-                                          .file = program,
+                                          .file = o->program,
                                           .args = argv,
                                           .env = o->env,
                                           .cwd = o->dir,
@@ -192,15 +247,20 @@ struct program_run *program_run_begin(const struct mu_host *host,
 {
     struct program_run *r = MU_NEW(struct program_run);
     r->host = host;
-    r->name = mu_xasprintf("%s %s", order->program, order->verb);
+    r->name = order->verb != NULL ? mu_xasprintf("%s %s", order->program, order->verb)
+                                  : mu_xstrdup(order->program);
+    r->line = order->line;
+    r->socket = order->socket;
     r->cb = cb;
     r->arg = arg;
-    r->input = *order->input;
-    *order->input = (struct mu_buf){0};
+    if (order->input != NULL) {
+        r->input = *order->input;
+        *order->input = (struct mu_buf){0};
+    }
     r->open_handles = HANDLES;
     mu_buf_init(&r->answer, order->answer_max);
-    (void)uv_pipe_init(host->loop(host), &r->in, 0);  /* always 0 */
-    (void)uv_pipe_init(host->loop(host), &r->out, 0); /* always 0 */
+    (void)uv_pipe_init(host->loop(host), &r->in, 0);                  /* always 0 */
+    (void)uv_pipe_init(host->loop(host), &r->out, r->socket != NULL); /* always 0 */
     r->process.data = r->in.data = r->out.data = r->write.data = r;
     int rc = spawn(r, order);
     if (rc < 0) {

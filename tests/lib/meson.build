@@ -1,8 +1,8 @@
 # Code that the tests share. Link with test_dep to get the real host services on a real loop, and the core's runtime library.
 if dep_cmocka.found()
     test_invariants = static_library('test_invariants', 'agent_invariants.c', 'allocator_invariants.c', 'master_invariants.c', include_directories: test_inc, dependencies: dep_jansson)
-    test_lib_sources = ['test_host.c', 'killed_writer.c', 'zk_servers.c', 'freeze.c', 'certs.c', 'test_tls.c']
-    test_link_args = []
+    test_lib_sources = ['test_host.c', 'killed_writer.c', 'zk_servers.c', 'freeze.c', 'certs.c', 'test_tls.c', 'strict.c']
+    test_link_args = ['-Wl,--undefined=test_be_strict']
     if get_option('b_sanitize') == 'thread'
         test_lib_sources += 'seen_closes.c'
         test_link_args += '-Wl,--undefined=syscall' # otherwise the linker takes syscall() from the C library
