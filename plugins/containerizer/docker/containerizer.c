@@ -16,7 +16,7 @@
 #include "images/image_gc.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
-#include "signals/stop.h"
+#include "signals/stop_order.h"
 
 static void
 set_listener(void *instance, const struct mu_containerizer_events *events, void *arg)
@@ -122,7 +122,7 @@ static int send_signal(void *instance,
     /* The agent sends SIGTERM to stop a task. As with `docker stop`, the image may name
      * another signal for that. */
     if (signal_number == SIGTERM) {
-        dkr_stop_begin(instance, id, dkr_container_stop_signal(c));
+        dkr_stop_in_order(c);
     } else {
         dkr_container_signal(c, signal_number);
     }

@@ -10,6 +10,7 @@ dkr_pure_sources = files(
     'images/pulled.c',
     'output/demux.c',
     'settings/fields.c',
+    'settings/hooks.c',
     'settings/params.c',
     'settings/params_mount.c',
     'settings/params_special.c',
@@ -32,8 +33,11 @@ dkr_driver_sources = dkr_log_files + files(
     'container/engine_calls.c',
     'container/folders.c',
     'container/groups.c',
+    'container/hook_runs.c',
+    'container/naming.c',
     'container/orphans.c',
     'container/owner.c',
+    'container/partner.c',
     'container/private.c',
     'container/usage.c',
     'containerizer.c',
@@ -51,6 +55,7 @@ dkr_driver_sources = dkr_log_files + files(
     'plugin.c',
     'signals/pid_signal.c',
     'signals/stop.c',
+    'signals/stop_order.c',
 )
 plugin_list += {'containerizer_docker': {
     'sources': dkr_pure_sources + dkr_codec_sources + dkr_driver_sources,

@@ -421,7 +421,7 @@ static void the_masters_know_what_becomes_of_each_option(void **state)
                               strstr(err.text, "not allowed: ") != NULL;
             bool is_ignored = target.ignored.count > 0;
             if (plug_option_is_in(PLUG_OPTIONS_IGNORED, name) != is_ignored ||
-                plug_option_is_in(PLUG_OPTIONS_APPLIED, name) !=
+                plug_option_is_in(PLUG_OPTIONS_APPLIED PLUG_OPTIONS_OWN, name) !=
                     (!is_ignored && !is_refused)) {
                 fail_msg("containers/docker_options.h is wrong about '%s'", name);
             }
@@ -432,7 +432,8 @@ static void the_masters_know_what_becomes_of_each_option(void **state)
         }
     }
     /* The lists have no other names. */
-    assert_int_equal(listed_bytes + 2, strlen(PLUG_OPTIONS_APPLIED PLUG_OPTIONS_IGNORED));
+    assert_int_equal(listed_bytes + 3,
+                     strlen(PLUG_OPTIONS_APPLIED PLUG_OPTIONS_OWN PLUG_OPTIONS_IGNORED));
 }
 
 int main(void)

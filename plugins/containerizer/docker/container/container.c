@@ -9,6 +9,7 @@
 #include "containers/may_finish.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
+#include "settings/hooks.h"
 #include "settings/spec.h"
 #include "text.h"
 
@@ -30,6 +31,10 @@ struct dkr_container *dkr_container_create(struct dkr_instance *in,
     dkr_machine_init(&c->machine, spec->task->container.force_pull);
     c->machine.may_finish =
         mu_pairs_get(&spec->task->labels, PLUG_LABEL_MAY_FINISH) != NULL;
+    if (dkr_hook_find(&spec->task->container.parameters, DKR_POST_START, 1, NULL) !=
+        NULL) {
+        c->machine.hooks = DKR_HOOKS_DUE;
+    }
     PLUG_DLIST_ADD(&in->containers, c);
     if (in->agent_label == NULL || !dkr_equal(in->agent_label, label)) {
         /* orphans.c finds this agent's containers by the label. */

@@ -30,6 +30,7 @@ struct dkr_container {
     /* An earlier run of the agent created the container, perhaps with another value of
      * --docker_name_prefix. */
     bool may_have_other_name;
+    bool may_be_renamed; /* likewise, by naming.c */
     char *agent_label;
     char *image, *sandbox;
     char *create_body; /* JSON; freed after the start */
@@ -54,6 +55,10 @@ struct dkr_container {
     bool knows_user;         /* owner.c has finished */
     /* See look_at_events() in engine_calls.c. */
     bool has_seen_events, was_stopped;
+    struct dkr_hook_run *hook_run; /* NULL: none */
+    /* See signals/stop_order.h. */
+    bool has_begun_stop;
+    struct mu_timer *kill_timer;
 
     /* Events that the next loop iteration delivers. See driver.c. */
     unsigned posted;

@@ -16,14 +16,18 @@
 #include "engine_calls.h"
 #include "exec/terminal.h"
 #include "folders.h"
+#include "hook_runs.h"
 #include "images/image_gc.h"
 #include "images/pulls.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
 #include "machine.h"
+#include "naming.h"
 #include "output/logs.h"
 #include "owner.h"
+#include "partner.h"
 #include "private.h"
+#include "settings/hooks.h"
 #include "settings/spec.h"
 #include "signals/pid_signal.h"
 #include "text.h"
@@ -56,6 +60,8 @@ static void let_go(struct dkr_container *c, bool is_removed)
     /* From here on, dkr_container_find() does not return the container. So the agent can
      * launch another container with the same id while the files are being closed. */
     c->is_gone = true;
+    dkr_hooks_cancel(c);
+    c->in->host->timer_cancel(c->in->host, mu_steal(&c->kill_timer));
     dkr_private_close(c, is_removed);
     plug_jobs_begin(&c->in->jobs);
     dkr_logs_close(c->logs, is_removed, on_logs_closed, c);
@@ -157,6 +163,10 @@ static void cancel_call(struct dkr_container *c)
     dkr_private_cancel(c);
     dkr_owner_cancel(c);
     dkr_submounts_cancel(c);
+    /* The pre-stop hooks are no call of the machine. */
+    if (c->machine.owes_launched) {
+        dkr_hooks_cancel(c);
+    }
     plug_credentials_cancel(c->credentials_search);
     c->credentials_search = NULL;
     dkr_images_cancel(c->image_wait);
@@ -242,6 +252,13 @@ static void prepare_container(struct dkr_container *c)
     dkr_private_prepare(c, create_container);
 }
 
+static void on_hooks_done(struct dkr_container *c, const char *failure)
+{
+    run(c, &(struct dkr_event){.type = DKR_EV_ANSWER,
+                               .outcome = failure == NULL ? DKR_OK : DKR_REFUSED,
+                               .text = failure});
+}
+
 /* Carry out one effect. The callbacks of calls and timers run later, never inside this
  * function. */
 static void apply(struct dkr_container *c, const struct dkr_effect *fx)
@@ -259,6 +276,9 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
     case DKR_FX_KILL:
     case DKR_FX_REMOVE:
         dkr_calls_begin(c, fx->type);
+        break;
+    case DKR_FX_HOOKS:
+        dkr_hooks_run(c, DKR_POST_START, 0, on_hooks_done);
         break;
     case DKR_FX_CANCEL:
         cancel_call(c);
@@ -292,10 +312,12 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         dkr_image_gc_on_used(c->in->image_gc, c->image);
         if (fx->status == 0) {
             dkr_terminal_begin(c->in, c->machine.id, c->task);
+            dkr_naming_claim(c);
         }
         dkr_report_launched(c, fx->status, fx->text);
         break;
     case DKR_FX_RECOVERED:
+        dkr_naming_claim(c);
         dkr_report_recovered(c, fx->is_running, fx->exit);
         break;
     case DKR_FX_EXITED:
@@ -308,6 +330,7 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         dkr_report_destroyed(c, fx->status, fx->text);
         break;
     case DKR_FX_FORGET:
+        dkr_naming_pass_on(c);
         let_go(c, true);
         break;
     }
@@ -337,10 +360,15 @@ static void run(struct dkr_container *c, const struct dkr_event *ev)
 
 /* ---- calls of the agent ---- */
 
-static struct dkr_spec_options spec_options(const struct dkr_instance *in)
+static struct dkr_spec_options spec_options(const struct dkr_instance *in,
+                                            const struct mu_task_info *task)
 {
+    const char *partner = NULL;
+    /* Only a launch needs the partner, and reports that it is missing. */
+    bool has_partner = dkr_partner_find(in, task, &partner, NULL) == 0;
     return (struct dkr_spec_options){.sandbox_directory = in->sandbox_directory,
                                      .dns = in->dns,
+                                     .partner = has_partner ? partner : NULL,
                                      .enable_cfs = in->enable_cfs,
                                      .limits_swap = in->limits_swap,
                                      .rlimits = in->rlimits,
@@ -357,7 +385,7 @@ static int build(const struct dkr_instance *in,
                  struct mu_error *err)
 {
     const struct mu_task_info *task = spec->task;
-    struct dkr_spec_options options = spec_options(in);
+    struct dkr_spec_options options = spec_options(in, task);
     struct plug_dns dns = {0};
     if (task->name_server != NULL) {
         plug_task_dns(task->name_server, task->search_domains, &dns);
@@ -414,7 +442,7 @@ static void build_nameless(struct dkr_container *c,
         dkr_equal(network, "none") || dkr_starts_with(network, "container:")) {
         return;
     }
-    const struct dkr_spec_options options = spec_options(c->in);
+    const struct dkr_spec_options options = spec_options(c->in, spec->task);
     struct dkr_spec built = {0};
     if (dkr_spec_build(spec, &options, &built, NULL) == 0 &&
         dkr_encode_create(&built.fields, &c->nameless_body, NULL) == 0) {
@@ -449,8 +477,9 @@ int dkr_container_launch(struct dkr_instance *in,
     if (dkr_container_find(in, spec->id.s) != NULL) {
         return mu_fail(err, -EEXIST, "container '%s' exists already", spec->id.s);
     }
-    int rc = build(in, spec, false, &built, &body, err);
-    if (rc < 0) {
+    const char *partner = NULL;
+    int rc = dkr_partner_find(in, spec->task, &partner, err);
+    if (rc < 0 || (rc = build(in, spec, false, &built, &body, err)) < 0) {
         return rc;
     }
     for (size_t i = 0; i < built.ignored.count; i++) {
@@ -479,7 +508,7 @@ int dkr_container_launch(struct dkr_instance *in,
 void dkr_container_recover(struct dkr_instance *in,
                            const struct mu_container_known *known)
 {
-    const struct dkr_spec_options options = spec_options(in);
+    const struct dkr_spec_options options = spec_options(in, known->spec.task);
     struct dkr_spec built = {0};
 
     /* Build the settings again, because they tell whether the container has a terminal.
@@ -495,6 +524,7 @@ void dkr_container_recover(struct dkr_instance *in,
     }
     c->known_launched = known->launched;
     c->may_have_other_name = true;
+    c->may_be_renamed = dkr_naming_wish(c) != NULL;
     dkr_private_open(c);
     post(c, POSTED_RECOVER);
 }
@@ -505,6 +535,9 @@ int dkr_container_progress(const struct dkr_container *c,
 {
     if (c->image_wait != NULL) {
         return dkr_images_progress(c->image_wait, out_mark, text);
+    }
+    if (c->hook_run != NULL) {
+        return dkr_hooks_progress(c->hook_run, out_mark, text);
     }
     /* The other steps of a launch are short, unless the private network is not ready. */
     return c->private_net != NULL

@@ -97,6 +97,9 @@ void dkr_act(struct dkr_machine *m, struct dkr_effects *out)
     case DKR_START:
         call(m, out, DKR_FX_START);
         break;
+    case DKR_HOOKS:
+        call(m, out, DKR_FX_HOOKS);
+        break;
     case DKR_LOOK:
     case DKR_EXAMINE:
         /* The id is not known if the engine gave no answer during the recovery. */

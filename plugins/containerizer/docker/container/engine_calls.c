@@ -8,6 +8,7 @@
 #include "engine/engine.h"
 #include "kit/alloc.h"
 #include "machine.h"
+#include "naming.h"
 #include "private.h"
 #include "text.h"
 
@@ -59,12 +60,18 @@ static void end_log_wait(struct dkr_instance *in);
  * call is repeated with the other name. */
 static bool try_other_name(struct dkr_container *c, const struct dkr_reply *reply)
 {
-    if (!c->may_have_other_name || c->machine.id[0] != '\0' ||
+    if ((!c->may_have_other_name && !c->may_be_renamed) || c->machine.id[0] != '\0' ||
         reply->outcome != DKR_REFUSED || reply->http_status != 404) {
         return false;
     }
-    c->may_have_other_name = false;
-    dkr_spec_name(&c->id, !c->in->has_own_prefix, c->name);
+    if (c->may_have_other_name) {
+        c->may_have_other_name = false;
+        dkr_spec_name(&c->id, !c->in->has_own_prefix, c->name);
+    } else {
+        /* This name comes last, because the engine may be renaming the container now. */
+        c->may_be_renamed = false;
+        (void)snprintf(c->name, sizeof(c->name), "%s", dkr_naming_wish(c)); /* fits */
+    }
     dkr_calls_begin(c, c->call_type);
     return true;
 }

@@ -228,7 +228,12 @@ adopt_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effec
         finish(m, out);
     } else if (ev->outcome == DKR_OK) {
         note_found(m, ev->found);
-        if (ev->found->is_running) {
+        if (ev->found->is_running && !m->was_launched && m->hooks == DKR_HOOKS_DUE) {
+            /* Nobody knows how far the hooks have got, and they must not run twice in one
+             * container. */
+            exit_lost(m, "The agent restarted during the container's post-start hooks");
+            dkr_move(m, out, DKR_REMOVE);
+        } else if (ev->found->is_running) {
             dkr_fx_recovered_running(m, out);
             dkr_fx_follow_logs(m, out);
             dkr_move(m, out, m->is_destroying ? DKR_KILLING : DKR_RUNNING);
@@ -445,6 +450,14 @@ look_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effect
             dkr_fx_wait(m, out);
             dkr_fx_follow_logs(m, out);
         }
+        if (ev->found->is_running && m->hooks == DKR_HOOKS_DUE) {
+            dkr_move(m, out, DKR_HOOKS);
+            return;
+        }
+        if (ev->found->is_running && m->hooks == DKR_HOOKS_FAILED) {
+            give_up(m, out);
+            return;
+        }
         dkr_fx_launched(m, out, 0);
         if (ev->found->is_running) {
             enter_running(m, out);
@@ -464,7 +477,7 @@ look_answer(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effect
         fail(m, out, MU_E_PLUGIN, "the container vanished right after its start");
     } else if (++m->attempts < LAUNCH_ATTEMPTS) {
         dkr_fx_back_off(m, out, m->attempts);
-    } else if (m->is_start_unsure || ev->is_unconnected) {
+    } else if (m->is_start_unsure || ev->is_unconnected || m->hooks != DKR_HOOKS_DONE) {
         fail(m, out, MU_E_UNAVAILABLE, ev->text);
     } else {
         /* The engine has confirmed the start, so the launch has succeeded. DKR_EXAMINE
@@ -481,6 +494,22 @@ in_look(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects *o
         look_answer(m, ev, out);
     } else if (ev->type == DKR_EV_DESTROY) {
         set_fail(m, -ECANCELED, "Container destroyed while being started");
+        give_up(m, out);
+    }
+}
+
+static void
+in_hooks(struct dkr_machine *m, const struct dkr_event *ev, struct dkr_effects *out)
+{
+    if (ev->type == DKR_EV_ANSWER) {
+        m->hooks = ev->outcome == DKR_OK ? DKR_HOOKS_DONE : DKR_HOOKS_FAILED;
+        if (m->hooks == DKR_HOOKS_FAILED) {
+            set_fail(m, MU_E_PLUGIN, ev->text);
+        }
+        /* A hook also fails if the container ends. That end then says more. */
+        dkr_move(m, out, DKR_LOOK);
+    } else if (ev->type == DKR_EV_DESTROY) {
+        set_fail(m, -ECANCELED, "Container destroyed during its post-start hooks");
         give_up(m, out);
     }
 }
@@ -733,7 +762,7 @@ void dkr_machine_step(struct dkr_machine *m,
         [DKR_RUNNING] = in_running, [DKR_EXAMINE] = in_examine,
         [DKR_KILLING] = in_killing, [DKR_DRAIN] = in_drain,
         [DKR_EXITED] = in_exited,   [DKR_FIND] = in_find,
-        [DKR_REMOVE] = in_remove,
+        [DKR_REMOVE] = in_remove,   [DKR_HOOKS] = in_hooks,
     };
     /* DKR_KILLING and DKR_DRAIN use the timer as a time limit. In all other states, the
      * timer ends a back-off, and the state's call is repeated. */

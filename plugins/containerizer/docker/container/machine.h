@@ -70,6 +70,7 @@ enum dkr_effect_type {
     DKR_FX_INSPECT_NAME,
     DKR_FX_INSPECT,
     DKR_FX_START,
+    DKR_FX_HOOKS,  /* run the post-start hooks */
     DKR_FX_KILL,   /* SIGKILL */
     DKR_FX_REMOVE, /* by id, with force and anonymous volumes */
     DKR_FX_CANCEL, /* cancel the call that is under way */
@@ -120,6 +121,8 @@ struct dkr_machine {
     /* Likewise. The launch ends before a pull or a start, with the status DKR_REHEARSED.
      */
     bool is_rehearsal;
+    /* The owner sets DKR_HOOKS_DUE if the container has post-start hooks. */
+    enum { DKR_HOOKS_DONE, DKR_HOOKS_DUE, DKR_HOOKS_FAILED } hooks;
     /* The engine's id of the container. It is "" if it is not known. */
     char id[DKR_ENGINE_ID_SIZE];
     char ip[46];

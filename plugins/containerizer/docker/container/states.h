@@ -16,6 +16,7 @@ enum dkr_state {
     DKR_START, /* starting the container */
     /* The container has started. Ask the engine for its pid and address. */
     DKR_LOOK,
+    DKR_HOOKS,   /* running its post-start hooks. DKR_LOOK follows again */
     DKR_RUNNING, /* waiting for its end */
     DKR_EXAMINE, /* it may have ended: ask the engine */
     DKR_KILLING, /* destroy: SIGKILL is sent */

@@ -84,10 +84,10 @@ void dkr_encode_private_place(char **body, const char *address, const char *reso
     }
     json_auto_t *root = json_loads(*body, 0, NULL);
     json_t *host_config = json_object_get(root, "HostConfig");
-    json_object_set_new(root, "NetworkingConfig",
-                        json_pack("{s:{s:{s:{s:s}}}}", "EndpointsConfig",
-                                  DKR_PRIVATE_NETWORK, "IPAMConfig", "IPv4Address",
-                                  address));
+    json_auto_t *place =
+        json_pack("{s:{s:{s:{s:{s:s}}}}}", "NetworkingConfig", "EndpointsConfig",
+                  DKR_PRIVATE_NETWORK, "IPAMConfig", "IPv4Address", address);
+    json_object_update_recursive(root, place); /* the endpoint may have a MAC address */
     /* With the option ndots, the engine's resolver would not pass bare names on. */
     json_object_del(host_config, "DnsOptions");
     /* The list exists, because it has the sandbox. */

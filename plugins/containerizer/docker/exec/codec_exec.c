@@ -15,6 +15,7 @@ bool dkr_exec_has_terminal(const struct mu_exec_spec *spec)
 }
 
 int dkr_exec_encode(const struct mu_exec_spec *spec,
+                    const struct dkr_fields *more,
                     const char *mark,
                     char **out_json,
                     struct mu_error *err)
@@ -41,6 +42,14 @@ int dkr_exec_encode(const struct mu_exec_spec *spec,
         (void)snprintf(text, size, "%s=%s", pair->key, pair->value); /* fits */
         dkr_fields_string(&fields, "Env.+", NULL, text);
         free(text);
+    }
+    for (size_t i = 0; more != NULL && i < more->count; i++) {
+        const struct dkr_field *f = &more->v[i];
+        if (f->type == DKR_FIELD_BOOL) {
+            dkr_fields_bool(&fields, f->path, f->number != 0);
+        } else {
+            dkr_fields_string(&fields, f->path, f->key, f->text);
+        }
     }
     if (mark[0] != '\0') {
         /* tree.c finds the processes of the program by this variable. */

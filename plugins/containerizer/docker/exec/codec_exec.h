@@ -3,6 +3,7 @@
 #define DKR_EXEC_CODEC_EXEC_H
 
 #include "machine.h"
+#include "settings/fields.h"
 
 /* Return true if spec asks for a terminal. A caller that was built with an older ABI
  * passes a spec without that member. */
@@ -10,6 +11,7 @@ bool dkr_exec_has_terminal(const struct mu_exec_spec *spec);
 /* Build the body of "create exec". `mark` is an additional variable, "NAME=value", or ""
  * for none. The caller frees *out_json. MU_E_INVALID: a string is not UTF-8. */
 MU_NODISCARD int dkr_exec_encode(const struct mu_exec_spec *spec,
+                                 const struct dkr_fields *more,
                                  const char *mark,
                                  char **out_json,
                                  struct mu_error *err);

@@ -618,7 +618,7 @@ int dkr_exec(struct dkr_instance *in,
             (void)snprintf(tree.mark, sizeof(tree.mark), "MUSTER_EXEC=%016llx", /* fits */
                            (unsigned long long)host->random(host));
         }
-        rc = dkr_exec_encode(spec, tree.mark, &body, err);
+        rc = dkr_exec_encode(spec, place->fields, tree.mark, &body, err);
     }
     if (rc < 0) {
         return rc;

@@ -13,6 +13,8 @@ struct dkr_exec_place {
     const char *engine_id;
     /* The pid of the task's first process, on the host. 0: it is not known. */
     int64_t first_pid;
+    /* Further texts and flags of the engine's call, such as the user. NULL: none. */
+    const struct dkr_fields *fields;
 };
 
 /* See struct mu_containerizer_ops. */

@@ -233,6 +233,10 @@ static const struct param params[] = {
     {"health-start-period", as_duration, "Healthcheck.StartPeriod"},
     {"health-retries", as_int, "Healthcheck.Retries"},
     {"no-healthcheck", dkr_param_no_healthcheck, "Healthcheck.Test"},
+    /* Muster's own: see hooks.h and containers/partners.h */
+    {"open-stdin", as_bool, "OpenStdin"},
+    {"hook hook-arg hook-env hook-user hook-workdir hook-privileged hook-kill-after", handled, NULL},
+    {"join-network join-pid join-ipc share-network share-pid share-ipc", handled, NULL},
     /* would interfere with Muster's own control of the container */
     {"interactive i", ignored, "interactive"},
     {"rm", ignored, "rm"},

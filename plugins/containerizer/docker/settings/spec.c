@@ -9,7 +9,9 @@
 #include "apps/app_network.h"
 #include "apps/local_volume.h"
 #include "containers/codec_dns.h"
+#include "containers/partners.h"
 #include "containers/task_network.h"
+#include "hooks.h"
 #include "kit/alloc.h"
 #include "params.h"
 #include "params_special.h"
@@ -494,6 +496,40 @@ static void build_default_limits(struct build *b)
     }
 }
 
+static int build_joins(struct build *b, struct mu_error *err)
+{
+    const struct mu_pairs *list = &b->container->parameters;
+    for (size_t i = 0; i < list->count; i++) {
+        const struct mu_pair *p = &list->v[i];
+        bool is_network = plug_option_is_in(" join-network ", p->key);
+        if (!plug_option_is_in(PLUG_OPTIONS_JOIN, p->key)) {
+            continue;
+        }
+        if (p->value == NULL || !dkr_equal(p->value, plug_partner_name(list))) {
+            return mu_fail(err, MU_E_INVALID,
+                           "all docker parameters 'join-...' must name the same app");
+        }
+        if (is_network && !dkr_equal(b->network, "none")) {
+            return mu_fail(
+                err, MU_E_INVALID,
+                "docker parameter 'join-network' needs the network mode 'none'");
+        }
+        if (b->options->partner != NULL) {
+            mu_auto_free char *mode = plug_format("container:%s", b->options->partner);
+            const char *path = is_network ? "HostConfig.NetworkMode"
+                               : plug_option_is_in(" join-pid ", p->key)
+                                   ? "HostConfig.PidMode"
+                                   : "HostConfig.IpcMode";
+            dkr_fields_string(b->fields, path, NULL, mode);
+        }
+    }
+    if (plug_option_find(list, " share-ipc ") != NULL &&
+        dkr_fields_find(b->fields, "HostConfig.IpcMode") == NULL) {
+        dkr_fields_string(b->fields, "HostConfig.IpcMode", NULL, "shareable");
+    }
+    return 0;
+}
+
 static int build_all(struct build *b, struct dkr_spec *out, struct mu_error *err)
 {
     struct dkr_params_target target = {.fields = b->fields,
@@ -529,7 +565,8 @@ static int build_all(struct build *b, struct dkr_spec *out, struct mu_error *err
     /* Hand the list over before rc is checked, so that the caller frees it after an
      * error, too. */
     out->ignored = target.ignored;
-    if (rc < 0) {
+    if (rc < 0 || (rc = build_joins(b, err)) < 0 ||
+        (rc = dkr_hooks_check(&b->container->parameters, err)) < 0) {
         return rc;
     }
     build_dns(b);

@@ -29,6 +29,7 @@ struct dkr_spec_options {
     /* From the task's name_server (containers/task_dns.h). NULL: it has none. */
     const struct plug_dns *task_dns;
     const char *network; /* replaces the task's network; NULL: nothing does */
+    const char *partner; /* the engine's id (containers/partners.h); NULL: none */
     /* Make cpus a hard limit, too, not only a weight. */
     bool enable_cfs;
     bool has_own_prefix;         /* DKR_OWN_PREFIX */

@@ -1,0 +1,11 @@
+/* Labels of a task that make its Docker container behave as under Docker Compose. Agents
+ * before 0.4.0 ignore them. */
+#ifndef PLUG_COMPOSE_LABELS_H
+#define PLUG_COMPOSE_LABELS_H
+
+/* Only the first process gets the stop signal. An app has `dockerStop` for this. */
+#define PLUG_LABEL_DOCKER_STOP "MUSTER_COMPOSE_DOCKER_STOP"
+/* The container gets this name in the engine as soon as the name is free. */
+#define PLUG_LABEL_CONTAINER_NAME "MUSTER_COMPOSE_CONTAINER_NAME"
+
+#endif
