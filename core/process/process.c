@@ -525,7 +525,7 @@ static bool has_one_port(const struct options *o)
 static void share_master_port(struct process *p)
 {
     const struct mu_host *h = p->rt.host;
-    if (mu_flags_is_set(p->rt.flags, "marathon_port")) {
+    if (mu_flags_is_set(p->rt.options->flags, "marathon_port")) {
         h->log(h, MU_WARN,
                "--marathon_port has no effect, because this master has one port",
                "port=%u", p->rt.master_port);
