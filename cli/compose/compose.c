@@ -105,20 +105,46 @@ static json_t *get_built_image(void *arg, const json_t *wish)
     return image;
 }
 
+/* A warning that many places get is printed once. */
+static void print_warnings(struct cli_session *s, json_t *warnings)
+{
+    const char *line, *text;
+    json_t *length, *places;
+    json_auto_t *places_by_text = json_object();
+    json_object_foreach (warnings, line, length) {
+        size_t len = (size_t)json_integer_value(length);
+        places = json_object_get(places_by_text, line + len);
+        if (places == NULL) {
+            places = json_array();
+            (void)json_object_set_new_nocheck(places_by_text, line + len, places);
+        }
+        if (len > 0) {
+            (void)json_array_append_new(places,
+                                        json_stringn_nocheck(line, len - strlen(": ")));
+        }
+    }
+    json_object_foreach (places_by_text, text, places) {
+        mu_auto_free char *joined = cli_joined(places);
+        cli_hint(s, "Warning: %s%s%s", joined, joined[0] != '\0' ? ": " : "", text);
+    }
+}
+
 static void print_notes(struct cli_session *s, const struct cmp_result *result)
 {
     size_t i;
     const char *what;
     const json_t *note;
-    json_array_foreach (json_object_get(result->storage, "notes"), i, note) {
-        cli_hint(s, "Note: %s", json_string_value(note));
-    }
-    MU_AUTO_BUF(line, CMP_TEXT_MAX);
+    MU_AUTO_BUF(line, CMP_MEMORY_MAX);
     json_object_foreach (result->needless, what, note) {
-        (void)mu_buf_printf(&line, "%s'%s'", line.len > 0 ? ", " : "", what);
+        (void)mu_buf_printf(&line, "%s '%s'",
+                            line.len > 0 ? "," : " Muster does not need", what);
+    }
+    (void)mu_buf_puts(&line, line.len > 0 ? "." : "");
+    json_array_foreach (json_object_get(result->storage, "notes"), i, note) {
+        (void)mu_buf_printf(&line, " %s", json_string_value(note));
     }
     if (line.len > 0) {
-        cli_hint(s, "Note: Muster does not need %s.", mu_buf_str(&line));
+        cli_hint(s, "Note:%s", mu_buf_str(&line));
     }
 }
 
@@ -175,9 +201,7 @@ static int read_stack(struct cli_session *s,
         /* They may be of the wrong form, or the first call has printed them. */
         (void)json_object_clear(result.warnings);
     }
-    json_object_foreach (result.warnings, message, nothing) {
-        cli_hint(s, "Warning: %s", message);
-    }
+    print_warnings(s, result.warnings);
     json_object_foreach (result.errors, message, nothing) {
         cli_error(s, "%s", message);
     }

@@ -27,7 +27,8 @@ static MU_PRINTF(3, 0) void add_message(json_t *to,
         at != NULL && at->place.file != NULL
             ? mu_xasprintf(CLI_PLACE ": %s", CLI_PLACE_OF(at->place), text)
             : mu_xstrdup(text);
-    (void)json_object_set_new_nocheck(to, line, json_null());
+    (void)json_object_set_new_nocheck(
+        to, line, json_integer((json_int_t)(strlen(line) - strlen(text))));
 }
 
 void cmp_error(struct cmp_run *r, const struct cmp_node *at, const char *fmt, ...)

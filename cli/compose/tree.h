@@ -42,7 +42,7 @@ struct cmp_run {
     const struct cmp_world *world;
     struct mu_arena arena;
     /* The keys are the messages, in their order. So a value that an anchor repeats gets
-     * only one message. */
+     * only one message. The values are the lengths of their places. */
     json_t *errors, *warnings, *needless;
     /* Counts for CMP_MEMORY_MAX beside the arena: files that were read, and texts that
      * nodes share but the definition repeats. */
