@@ -93,8 +93,9 @@ void dkr_encode_private_place(char **body, const char *address, const char *reso
     /* The list exists, because it has the sandbox. */
     if (!has_resolvers(host_config)) {
         json_array_append_new(json_object_get(host_config, "Mounts"),
-                              json_pack("{s:s, s:s, s:s}", "Type", "bind", "Source",
-                                        resolvers, "Target", RESOLV_CONF));
+                              json_pack("{s:s, s:s, s:s, s:O*}", "Type", "bind", "Source",
+                                        resolvers, "Target", RESOLV_CONF, "ReadOnly",
+                                        json_object_get(host_config, "ReadonlyRootfs")));
     }
     free(*body);
     *body = json_dumps(root, JSON_COMPACT);
