@@ -6,12 +6,17 @@
 #include <strings.h>
 
 #include "base/alloc.h"
+#include "cli/compose/corrections.h"
 #include "cli/compose/values.h"
+#include "cli/fields.h"
 
 /* Compose reserves nothing and limits nothing. An app must reserve something, so these
  * amounts are small, and they are no limits. */
 #define RESERVED_CPUS 0.1
 #define RESERVED_MB 64.0
+/* The private form reserves the least that a job may have. */
+#define LEAST_CPUS 0.01
+#define LEAST_MB 32.0
 #define BYTES_OF_MB 1048576.0
 /* The defaults of Swarm. */
 #define WATCH_MS 5000.0
@@ -80,6 +85,54 @@ void cmp_sizes_write(struct cmp_run *r, struct cmp_app *a)
         ceil(amount_of(r, a, "deploy.resources.limits.memory", "mem_limit") /
              BYTES_OF_MB),
         RESERVED_MB);
+}
+
+/* The weight on a busy host would shrink with the reservation. It stays that of
+ * RESERVED_CPUS, so that all services are equals, whichever version has applied them. But
+ * a file's own 'cpu_shares' are relative to Docker's default. */
+static void write_weight(struct cmp_apps *all, struct cmp_app *a)
+{
+    if (cmp_get(a->service, "cpu_shares") != NULL) {
+        return;
+    }
+    bool is_relative = false;
+    for (size_t i = 0; i < all->count; i++) {
+        is_relative |= cmp_get(all->v[i].service, "cpu_shares") != NULL;
+    }
+    bool was_relative = cmp_stored_has_parameter(all, a, "cpu-shares", "1024");
+    if (!cmp_rides_along(all, a, was_relative == is_relative)) {
+        is_relative = was_relative;
+    }
+    cmp_app_parameter(a, "cpu-shares", is_relative ? "1024" : "102");
+}
+
+/* cmp_sizes_write() runs before the form is chosen. */
+static void shrink_sizes(struct cmp_apps *all, struct cmp_app *a)
+{
+    const struct cmp_node *own =
+        cmp_get(a->service, a->is_job ? "x-muster.run" : "x-muster");
+    const struct cmp_node *stated = cmp_get(a->service, "deploy.resources.reservations");
+    const json_t *stored = cmp_stored(all, a);
+    stored = a->is_job ? json_object_get(stored, "run") : stored;
+    /* With these members, a reservation may be a limit, or the measure of the load. */
+    if (cmp_member(own, "resourceLimits") != NULL ||
+        cmp_member(own, "autoscale") != NULL) {
+        return;
+    }
+    if (cmp_number(stated, "memory", cmp_number(a->service, "mem_reservation", 0)) <= 0 &&
+        cmp_member(own, "mem") == NULL && cli_number(a->json, "mem") > LEAST_MB &&
+        cmp_rides_along(all, a, cli_number(stored, "mem") == LEAST_MB)) {
+        cmp_json_set(a->json, "mem", cmp_json_number(LEAST_MB));
+    }
+    /* An older master refuses the weight in a deployer's definition. */
+    bool is_stored = cli_number(stored, "cpus") == LEAST_CPUS;
+    if (cmp_number(stated, "cpus", 0) <= 0 && cmp_member(own, "cpus") == NULL &&
+        cli_number(a->json, "cpus") > LEAST_CPUS &&
+        (is_stored || cmp_cluster_takes(all, CMP_MASTERS, NULL, NULL)) &&
+        cmp_rides_along(all, a, is_stored)) {
+        cmp_json_set(a->json, "cpus", cmp_json_number(LEAST_CPUS));
+        write_weight(all, a);
+    }
 }
 
 /* ---- hosts ---- */
@@ -233,6 +286,7 @@ void cmp_deploy_write(struct cmp_apps *all, struct cmp_app *a, json_t *before)
         /* All hosts may be full, so that no further instance can start. */
         a->must_stop_first = true;
     }
+    shrink_sizes(all, a);
     write_restarts(r, a, all->is_private);
     if (a->is_job) {
         return;
