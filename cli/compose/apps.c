@@ -30,6 +30,23 @@ const char *cmp_id_part(struct cmp_run *r, const char *name)
     return is_valid ? part : NULL;
 }
 
+const char *cmp_app_name(struct cmp_run *r, const char *service)
+{
+    /* Compose allows these signs at both ends. */
+    service += strspn(service, "._-");
+    size_t len = strlen(service);
+    while (len > 0 && strchr("._-", service[len - 1]) != NULL) {
+        len--;
+    }
+    const char *name = cmp_id_part(r, mu_arena_memdup(&r->arena, service, len));
+    /* Routes such as /v2/apps/ID/tasks end in these words, so no id may. */
+    if (name != NULL && (strcmp(name, "restart") == 0 || strcmp(name, "tasks") == 0 ||
+                         strcmp(name, "versions") == 0)) {
+        return mu_arena_printf(&r->arena, "%s-service", name);
+    }
+    return name;
+}
+
 void cmp_app_parameter(struct cmp_app *a, const char *key, const char *value)
 {
     (void)json_array_append_new(a->parameters,

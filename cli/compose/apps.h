@@ -64,6 +64,8 @@ struct cmp_apps {
 struct cmp_app *cmp_app_find(const struct cmp_apps *all, const char *service);
 /* `name` in lower case, with '-' for '_'. NULL if that is no part of an id. */
 const char *cmp_id_part(struct cmp_run *r, const char *name);
+/* The last part of the id of a service's app, or NULL. */
+const char *cmp_app_name(struct cmp_run *r, const char *service);
 /* Add an option of `docker run`. */
 void cmp_app_parameter(struct cmp_app *a, const char *key, const char *value);
 /* Append to the list `key` of the object, which is created if needed. Takes `value`. */

@@ -47,7 +47,7 @@ static bool is_inactive(const struct cmp_apps *all, const char *id)
 {
     CMP_EACH(service, all->inactive)
     {
-        const char *name = cmp_id_part(all->r, service->text);
+        const char *name = cmp_app_name(all->r, service->text);
         if (name != NULL && strcmp(name, strrchr(id, '/') + 1) == 0) {
             return true;
         }

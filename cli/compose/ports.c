@@ -239,7 +239,7 @@ static void add_alias(struct cmp_apps *all,
                  name == NULL    ? "it is no host name"
                  : taken != NULL ? "another one has it"
                                  : "16 further names are the limit",
-                 a->service->key);
+                 at == a->service ? a->name : a->service->key);
         return;
     }
     if (!a->is_private && strchr(name, '.') != NULL) {
@@ -255,6 +255,8 @@ static void add_alias(struct cmp_apps *all,
 static void read_aliases(struct cmp_apps *all, json_t *names, struct cmp_app *a)
 {
     static const char *const keys[] = {"container_name", "hostname"};
+    /* The app may have another name than its service: see cmp_app_name(). */
+    add_alias(all, names, a, a->service, a->service->key);
     for (size_t i = 0; i < MU_COUNT_OF(keys); i++) {
         const struct cmp_node *n = cmp_get(a->service, keys[i]);
         if (n != NULL && strstr(n->text, "{{") == NULL) {

@@ -240,13 +240,10 @@ static void drop_if_empty(json_t *object, const char *key)
 
 static void begin_app(struct cmp_apps *all, struct cmp_node *service)
 {
-    const char *name = cmp_id_part(all->r, service->key);
-    if (name == NULL || strcmp(name, "restart") == 0 || strcmp(name, "tasks") == 0 ||
-        strcmp(name, "versions") == 0) {
+    const char *name = cmp_app_name(all->r, service->key);
+    if (name == NULL) {
         cmp_error(all->r, service,
-                  "'%s' cannot name an app. Use up to 63 letters, digits, '-' and '_', "
-                  "with a letter "
-                  "or digit at both ends, and not 'restart', 'tasks' or 'versions'.",
+                  "'%s' cannot name an app. Use up to 63 letters, digits, '-' and '_'.",
                   service->key);
         return;
     }
@@ -425,7 +422,7 @@ void cmp_translate(const struct cmp_world *world,
         translate_project(&all, request, out);
         CMP_EACH(service, project.inactive)
         {
-            const char *name = cmp_id_part(&r, service->text);
+            const char *name = cmp_app_name(&r, service->text);
             if (name != NULL) {
                 (void)json_array_append_new(out->inactive,
                                             json_sprintf("%s/%s", all.group, name));
