@@ -42,6 +42,7 @@ static const char *const members[] = {
     "holdsOnly",
     "fillVolumes",
     "mayFinish",
+    "dockerStop",
     "mayEndAtStart",
     "quickFailover",
     "keepSpread",

@@ -19,6 +19,7 @@
 #include "base/decimal.h"
 #include "base/map.h"
 #include "base/vec.h"
+#include "containers/compose_labels.h"
 #include "containers/images/pins.h"
 #include "containers/linux_info.h"
 #include "containers/may_finish.h"
@@ -425,6 +426,9 @@ void task_labels_build(const struct task_place *place, struct mu_pairs *out)
     }
     if (app->may_finish && mu_pairs_get(out, PLUG_LABEL_MAY_FINISH) == NULL) {
         mu_pairs_add(out, PLUG_LABEL_MAY_FINISH, "true");
+    }
+    if (app->docker_stop && mu_pairs_get(out, PLUG_LABEL_DOCKER_STOP) == NULL) {
+        mu_pairs_add(out, PLUG_LABEL_DOCKER_STOP, "true");
     }
     if (app->borrows.count > 0 && mu_pairs_get(out, PLUG_LABEL_SHARES) == NULL) {
         mu_pairs_add(out, PLUG_LABEL_SHARES, "true");

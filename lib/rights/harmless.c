@@ -158,6 +158,8 @@ static bool is_plain_parameter(const char *key, const char *value)
         " stop-signal stop-timeout read-only shm-size expose add-host dns dns-search"
         " dns-opt dns-option cap-drop pids-limit memory-swap memory-swappiness health-cmd"
         " health-interval health-timeout health-start-period health-retries"
+        " open-stdin hook hook-arg hook-env hook-user hook-workdir hook-kill-after"
+        " join-network share-network"
         " no-healthcheck " PLUG_BOUNDING_CAPABILITIES
         " " PLUG_SHM_SIZE PLUG_OPTIONS_IGNORED;
     static const struct {

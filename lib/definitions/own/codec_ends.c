@@ -68,3 +68,32 @@ void mrt_early_write(struct mu_jw *w, const struct mu_app *app)
         mu_jw_kv_bool(w, "mayEndAtStart", true);
     }
 }
+
+void mrt_docker_stop_decode(const struct mrt_at *at,
+                            const json_t *body,
+                            struct mu_app *app)
+{
+    bool value = false;
+    app->docker_stop = mrt_read_bool(at, body, "dockerStop", &value) && value;
+}
+
+void mrt_docker_stop_keep(struct mu_app *app, const struct mu_app *stored)
+{
+    app->docker_stop = stored->docker_stop && app->container_type == MU_CONTAINER_DOCKER;
+}
+
+void mrt_docker_stop_settle(const struct mrt_at *at,
+                            const struct mu_app *app,
+                            bool is_kept)
+{
+    bool fits = !app->docker_stop || app->container_type == MU_CONTAINER_DOCKER;
+    refuse_end_rule(at, "dockerStop", fits ? NULL : "an app without a Docker container",
+                    is_kept);
+}
+
+void mrt_docker_stop_write(struct mu_jw *w, const struct mu_app *app)
+{
+    if (app->docker_stop) {
+        mu_jw_kv_bool(w, "dockerStop", true);
+    }
+}

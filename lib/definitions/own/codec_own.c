@@ -46,6 +46,8 @@ static const struct own_member {
     {"mayFinish", mrt_finish_decode, mrt_finish_keep, mrt_finish_settle,
      mrt_finish_write},
     {"mayEndAtStart", mrt_early_decode, mrt_early_keep, NULL, mrt_early_write},
+    {"dockerStop", mrt_docker_stop_decode, mrt_docker_stop_keep, mrt_docker_stop_settle,
+     mrt_docker_stop_write},
     {"backup", mrt_backup_decode, mrt_backup_keep, mrt_backup_settle, mrt_backup_write},
 };
 
@@ -75,7 +77,8 @@ void mrt_own_decode(const struct mrt_at *at,
         bool is_named = json_object_get(body, m->key) != NULL;
         if (app->pod != NULL &&
             (mrt_is_lending_member(m->key) || m->decode == mrt_finish_decode ||
-             m->decode == mrt_early_decode || m->decode == mrt_backup_decode)) {
+             m->decode == mrt_docker_stop_decode || m->decode == mrt_early_decode ||
+             m->decode == mrt_backup_decode)) {
             /* A warning would not do, because the pod would run without its data or
              * backups, or would run again. */
             if (is_named) {

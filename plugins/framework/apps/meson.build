@@ -71,6 +71,7 @@ scheduler_sources = files(
     'machine/launch/launches.c',
     'machine/launch/needs.c',
     'machine/launch/offers.c',
+    'machine/launch/partners.c',
     'machine/launch/placement.c',
     'machine/launch/queue.c',
     'machine/launch/residents.c',

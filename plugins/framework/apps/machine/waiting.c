@@ -23,6 +23,7 @@
 #include "machine/launch/backoff.h"
 #include "machine/launch/demand.h"
 #include "machine/launch/needs.h"
+#include "machine/launch/partners.h"
 #include "machine/launch/spread.h"
 #include "machine/machine.h"
 #include "machine/orphans/wait.h"
@@ -306,7 +307,8 @@ static bool put_own_hold(const struct scheduler *s,
     return orphans_put_wait(s, a->launch.def, now_ms, out) ||
            (a->launch.def->borrows.count > 0 &&
             lending_find(s, a->launch.def, NULL, out) == NULL) ||
-           (plug_images_are_pending(a->launch.def) && resolving_put_waiting(s, a, out));
+           (plug_images_are_pending(a->launch.def) && resolving_put_waiting(s, a, out)) ||
+           partners_put_waiting(s, a, out);
 }
 
 /* Returns true if the app must go to the host of another app's volumes, and then says why

@@ -174,6 +174,7 @@ static void task_encode(struct mu_jw *w, const struct scheduler_task_record *t)
     check_results_encode(w, "results", &t->results);
     containers_encode(w, &t->containers);
     mu_jw_opt_string(w, "home", t->home_id.s);
+    mu_jw_opt_text(w, "partner", t->partner);
     mu_jw_object_end(w);
 }
 
@@ -195,6 +196,7 @@ static struct scheduler_task_record *task_decode(struct mu_jr *r, const struct m
     check_results_decode(r, o, "results", &t->results);
     containers_decode(r, o, &t->containers);
     MU_JR_ID(r, o, "home", &t->home_id);
+    t->partner = mu_jr_strdup(r, o, "partner");
     if (MU_ID_EMPTY(t->id) || t->app_id == NULL) {
         mu_jr_fail(r, "id", "a task record needs a task and an app");
     }

@@ -11,6 +11,7 @@
 #include "apps/app_failover.h"
 #include "base/alloc.h"
 #include "containers/images/pins.h"
+#include "containers/partners.h"
 #include "domain/app/app.h"
 #include "launch/constraints.h"
 #include "launch/network.h"
@@ -110,10 +111,11 @@ static const struct known_host *find_other_host(struct scheduler *s,
     return NULL;
 }
 
-/* An instance with volumes, or of everyHost, has no choice of its host. */
+/* An instance with volumes or a partner, or of everyHost, has no choice of its host. */
 static bool is_bound(const struct mu_app *def)
 {
-    return def->disk_count > 0 || def->borrows.count > 0 || def->every_host;
+    return def->disk_count > 0 || def->borrows.count > 0 || def->every_host ||
+           plug_partner_name(&def->parameters) != NULL;
 }
 
 static bool must_move(const struct scheduler *s,

@@ -28,6 +28,7 @@
 #include "machine/homes/resize.h"
 #include "machine/homes/settle.h"
 #include "machine/hosts/every_host.h"
+#include "machine/launch/partners.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"
 #include "machine/moves/moves.h"
@@ -508,6 +509,9 @@ void converge_app(struct scheduler *s, struct sched_app *a)
     struct goal g;
     goal_of(a, &g);
     a->is_held_back = g.is_held_back;
+    if (partners_are_needed(g.def)) {
+        partners_settle(s, a);
+    }
     resize_settle(s, a, &g);
     bool holds_only = g.def != NULL && g.def->holds_only;
     if (!holds_only && !every_host_settle(s, a, &g)) {

@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/vec.h"
 #include "containers/images/pins.h"
+#include "containers/partners.h"
 #include "domain/task_patch.h"
 #include "launch/constraints.h"
 #include "launch/env.h"
@@ -30,6 +31,7 @@
 #include "machine/launch/launches.h"
 #include "machine/launch/needs.h"
 #include "machine/launch/offers.h"
+#include "machine/launch/partners.h"
 #include "machine/launch/queue.h"
 #include "machine/launch/residents.h"
 #include "machine/launch/spread.h"
@@ -200,6 +202,12 @@ static struct sched_task *make_task(struct scheduler *s,
     t->staged_ms = s->launches.last_task_ms;
     t->state = MU_TASK_STAGING;
     t->phase = TASK_PREPARING;
+    if (partners_are_needed(def)) {
+        /* A home may launch another version than the one that has matched. Without a
+         * partner, that task is killed. */
+        const struct sched_task *partner = partners_find(s, def, o->offer.agent_id.s);
+        task_edit_rare(t)->partner = mu_xstrdup(partner != NULL ? partner->id : "");
+    }
     t->is_of_this_leader = true;
     if (t->def->pod != NULL) {
         containers_create(&t->containers, t->def->pod, s->now.wall_ms);
@@ -228,7 +236,8 @@ static const struct mu_task_info *describe_task(const struct scheduler *s,
                                                 struct mu_resources *resources)
 {
     bool is_like = model->def == place->app && model->info->executor == NULL &&
-                   !place->has_number && place->app->borrows.count == 0 &&
+                   !place->has_number && !partners_are_needed(place->app) &&
+                   place->app->borrows.count == 0 &&
                    model->enforces_role == place->enforces_role &&
                    strcmp(model->info->framework_id.s, place->framework_id.s) == 0;
     const struct mu_task_info *info =
@@ -241,6 +250,10 @@ static const struct mu_task_info *describe_task(const struct scheduler *s,
         const struct sched_home *site =
             lending_find(s, place->app, &built->borrowed_volumes, NULL);
         MU_ASSERT(site != NULL); /* try_place() has found the volumes */
+    }
+    if (partners_are_needed(place->app)) {
+        mu_pairs_add(&built->labels, PLUG_LABEL_PARTNER,
+                     task_rare(task_get(s, place->task_id.s))->partner);
     }
     info = built;
     MU_AUTO_BUF(patch, TASK_PATCH_MAX);
@@ -415,6 +428,7 @@ static bool prefers_other_host(struct round *r,
     const struct launch_entry *e = &a->launch;
     const struct sched_offer *o = &r->s->offers.v[offer];
     bool is_chosen = e->def->every_host || e->def->borrows.count > 0 || is_target(e, o) ||
+                     partners_are_needed(e->def) ||
                      ahead_is_prepared(r->s, a, &o->offer.agent_id);
     return !is_chosen && !e->only_checks_room &&
            spread_passes_over(r->s, &r->spread, &c->spread, a, offer, in);
@@ -450,6 +464,9 @@ compare_offer(struct round *r, size_t offer, struct candidate *c, struct compare
     struct match_result *m = &out->match;
     if (!match_master(e->def, r->s->master_lacks, m) || !match_lenders(r->s, &in, m)) {
         /* m has the reason. */
+    } else if (partners_are_needed(e->def) &&
+               partners_find(r->s, e->def, in.agent_id) == NULL) {
+        *m = (struct match_result){.reason = MATCH_RESERVATION};
     } else if (plug_images_are_pending(e->def)) {
         refuse_pending(r->s, &in, m);
     } else if (e->def->disk_count > 0) {

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/prng.h"
 #include "base/vec.h"
+#include "containers/partners.h"
 #include "launch/matcher.h"
 #include "machine/deployments/rolling.h"
 
@@ -55,6 +56,8 @@ bool balance_may_move(const struct mu_app *def)
     rolling_limits(def->instances, &def->upgrade, false, 0, &l);
     return !def->every_host && def->disk_count == 0 && def->borrows.count == 0 &&
            def->externals.count == 0 && !plug_writes_to_host(def) &&
+           plug_option_find(&def->parameters, PLUG_OPTIONS_JOIN PLUG_OPTIONS_SHARE) ==
+               NULL &&
            l.min_healthy < l.max_capacity;
 }
 

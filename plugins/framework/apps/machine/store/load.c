@@ -71,6 +71,9 @@ static void load_task(struct scheduler *s, const struct scheduler_task_record *r
     s->launches.last_task_ms =
         r->staged_ms > s->launches.last_task_ms ? r->staged_ms : s->launches.last_task_ms;
     t->started_ms = r->started_ms;
+    if (r->partner != NULL) {
+        task_edit_rare(t)->partner = mu_xstrdup(r->partner);
+    }
     agents_add_task(s, t, &r->agent_id, r->host != NULL ? r->host : "", NULL,
                     &r->attributes);
     /* The record does not say whether r->ip is the address of the host or of the

@@ -45,6 +45,7 @@ void record_task(struct record_list *l, const struct sched_task *t)
     r->version_ms = t->version_ms;
     r->staged_ms = t->staged_ms;
     r->started_ms = t->started_ms;
+    r->partner = mu_xstrdup(task_rare(t)->partner);
     r->agent_id = t->agent->id;
     r->host = mu_xstrdup(t->host->name);
     /* r is zeroed, so the copy ends with a '\0'. */
@@ -235,6 +236,7 @@ static void task_release(struct scheduler_task_record *t)
     mu_pairs_release(&t->attributes);
     mu_check_results_release(&t->results);
     containers_release(&t->containers);
+    free(t->partner);
     free(t);
 }
 

@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/sm.h"
+#include "containers/partners.h"
 #include "domain/app/app.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/wanted.h"
@@ -163,6 +164,7 @@ void task_free(struct scheduler *s, struct sched_task *t)
     if (t->rare != NULL) {
         free(t->rare->left_home);
         free(t->rare->doing);
+        free(t->rare->partner);
         free(t->rare->held_for);
         free(t->rare);
     }
@@ -274,12 +276,31 @@ static uint64_t deadline(const struct scheduler *s, const struct sched_task *t)
     return at < other ? at : other;
 }
 
+/* The apps that may join a task of def must look at it again: see launch/partners.h. */
+static void wake_joiners(struct scheduler *s, const struct mu_app *def)
+{
+    for (size_t i = 0; def != NULL && i < def->parameters.count; i++) {
+        const struct mu_pair *p = &def->parameters.v[i];
+        if (!plug_option_is_in(PLUG_OPTIONS_SHARE, p->key)) {
+            continue;
+        }
+        const struct plug_app_id id = plug_sibling_id(def->id, p->value);
+        struct sched_app *joiner = app_get(s, id.s);
+        if (joiner != NULL) {
+            app_mark_dirty(s, joiner);
+            /* The master holds back the offers that were refused. */
+            s->demand.new_work = s->demand.new_work || joiner->launch.is_ready;
+        }
+    }
+}
+
 void task_touch(struct scheduler *s, struct sched_task *t)
 {
     t->app->has_had_pods = t->app->has_had_pods || t->containers.count > 0;
     absence_judge(s, t);
     recount(s, t);
     timer_set(s, &t->timer, deadline(s, t));
+    wake_joiners(s, t->def);
     app_mark_dirty(s, t->app);
 }
 
