@@ -176,6 +176,16 @@ static json_t *find_older_host(struct cmp_choice *c, const char *path, const cha
     return older;
 }
 
+/* 0: the user may not see the hosts. */
+static json_t *count_hosts(struct cmp_choice *c)
+{
+    struct cli_reply r;
+    ask_about_form(c, "/muster/nodes", &r);
+    size_t count = json_array_size(json_object_get(r.json, "nodes"));
+    cli_reply_release(&r);
+    return json_integer((json_int_t)count);
+}
+
 json_t *cmp_read_stored(void *arg, const struct cmp_apps *all)
 {
     mu_auto_free char *group = cli_encode_app(all->group);
@@ -196,6 +206,7 @@ json_t *cmp_read_stored(void *arg, const struct cmp_apps *all)
     if (all->is_private) {
         cmp_json_set(stored, "volumes", ask_for_list(arg, all, volumes_path, "volumes"));
         cmp_json_set(stored, "jobs", read_stored_jobs(arg, all));
+        cmp_json_set(stored, "hostCount", count_hosts(arg));
         cmp_json_set(stored, "olderMaster",
                      find_older_host(arg, "/muster/status", "masters"));
         cmp_json_set(stored, "olderAgent",

@@ -17,7 +17,6 @@ static const char no_drivers[] =
 static const char own_build[] =
     "If the build needs it, build the image yourself, and use 'muster image push'.";
 static const char only_local[] = "It is for work on one's own machine.";
-static const char no_hooks[] = "Run that command from the service's entrypoint.";
 static const char no_owners[] =
     "The file belongs to the container's user. For another reader, leave 'mode' at 0444, "
     "or set the service's 'user'.";
@@ -148,14 +147,30 @@ const struct cmp_key cmp_keys[] = {
     {S "working_dir", CMP_TEXT, CMP_PARAMETER, "workdir"},
     {S "init", CMP_FLAG, CMP_PARAMETER, "init"},
     {S "tty", CMP_FLAG, CMP_PARAMETER, "tty"},
-    {S "stdin_open", CMP_FLAG, CMP_WARNED,
-     "'muster task exec' gives you a shell in the container."},
+    {S "stdin_open", CMP_FLAG, CMP_TAKEN, NULL},
     {S "stop_signal", CMP_TEXT, CMP_PARAMETER, "stop-signal"},
     {S "stop_grace_period", CMP_DURATION, CMP_TAKEN, NULL},
     {S "restart", CMP_TEXT, CMP_TAKEN, NULL},
-    {S "pre_start", CMP_ANY, CMP_REFUSED, no_hooks},
-    {S "post_start", CMP_ANY, CMP_REFUSED, no_hooks},
-    {S "pre_stop", CMP_ANY, CMP_REFUSED, no_hooks},
+    {S "pre_start", CMP_ENTRIES, CMP_TAKEN, NULL},
+    {S "pre_start.command", CMP_WORDS, CMP_TAKEN, NULL},
+    {S "pre_start.user", CMP_TEXT, CMP_TAKEN, NULL},
+    {S "pre_start.privileged", CMP_FLAG, CMP_TAKEN, NULL},
+    {S "pre_start.working_dir", CMP_TEXT, CMP_TAKEN, NULL},
+    {S "pre_start.environment", CMP_PAIRS, CMP_TAKEN, NULL},
+    {S "pre_start.image", CMP_TEXT, CMP_TAKEN, NULL},
+    {S "pre_start.per_replica", CMP_FLAG, CMP_REFUSED, "Neither can Compose. Remove it."},
+    {S "post_start", CMP_ENTRIES, CMP_TAKEN, NULL},
+    {S "post_start.command", CMP_WORDS, CMP_TAKEN, NULL},
+    {S "post_start.user", CMP_TEXT, CMP_TAKEN, NULL},
+    {S "post_start.privileged", CMP_FLAG, CMP_TAKEN, NULL},
+    {S "post_start.working_dir", CMP_TEXT, CMP_TAKEN, NULL},
+    {S "post_start.environment", CMP_PAIRS, CMP_TAKEN, NULL},
+    {S "pre_stop", CMP_ENTRIES, CMP_TAKEN, NULL},
+    {S "pre_stop.command", CMP_WORDS, CMP_TAKEN, NULL},
+    {S "pre_stop.user", CMP_TEXT, CMP_TAKEN, NULL},
+    {S "pre_stop.privileged", CMP_FLAG, CMP_TAKEN, NULL},
+    {S "pre_stop.working_dir", CMP_TEXT, CMP_TAKEN, NULL},
+    {S "pre_stop.environment", CMP_PAIRS, CMP_TAKEN, NULL},
     {S "models", CMP_ANY, CMP_REFUSED, no_models},
     {S "provider", CMP_ANY, CMP_REFUSED,
      "Run that service yourself, and give the others its address."},

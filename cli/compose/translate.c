@@ -7,6 +7,9 @@
 #include "cli/compose/backups.h"
 #include "cli/compose/builds.h"
 #include "cli/compose/deploy.h"
+#include "cli/compose/engine/hooks.h"
+#include "cli/compose/engine/settings.h"
+#include "cli/compose/engine/sharing.h"
 #include "cli/compose/health.h"
 #include "cli/compose/holders.h"
 #include "cli/compose/jobs.h"
@@ -34,18 +37,10 @@ append_members(struct mu_buf *out, const struct cmp_key *row, const struct cmp_n
     }
 }
 
-static void write_parameter(struct cmp_run *r,
-                            struct cmp_app *a,
-                            const struct cmp_key *row,
-                            struct cmp_node *n)
+static void
+write_parameter(struct cmp_app *a, const struct cmp_key *row, struct cmp_node *n)
 {
     if (n->kind == CLI_NODE_SCALAR) {
-        if (cmp_begins(n->text, "service:") || cmp_begins(n->text, "container:")) {
-            cmp_error(r, n,
-                      "Services may run on different hosts, so they cannot share '%s'. "
-                      "Remove it, or write a pod.",
-                      n->key);
-        }
         if (n->text[0] != '\0' && (row->form != CMP_FLAG || n->text[0] == 't')) {
             cmp_app_parameter(a, row->text, n->text);
         }
@@ -72,7 +67,7 @@ static void write_parameters(struct cmp_apps *all, struct cmp_app *a)
                                  ? cmp_get(a->service, row->path + strlen(CMP_SERVICE))
                                  : NULL;
         if (n != NULL) {
-            write_parameter(all->r, a, row, n);
+            write_parameter(a, row, n);
         }
     }
     /* The parameter replaces the search list that Muster gives a task. */
@@ -283,6 +278,8 @@ static void finish_app(struct cmp_apps *all, size_t index)
     }
     json_auto_t *before = a->is_job ? NULL : cmp_order_write(all, a);
     cmp_deploy_write(all, a, before);
+    cmp_hooks_write(all, a);
+    cmp_settings_write(all, a);
     drop_if_empty(a->docker, "parameters");
     drop_if_empty(a->container, "volumes");
     drop_if_empty(a->json, "files");
@@ -355,6 +352,7 @@ static void translate_services(struct cmp_apps *all,
             cmp_mounts_write(all, &all->v[i]);
         }
         cmp_ports_find(all);
+        cmp_sharing_write(all);
         cmp_ports_move(all, request->moved_ports.v, request->moved_ports.count);
         for (size_t i = 0; i < all->count; i++) {
             read_depends_on(all, &all->v[i]);
@@ -386,12 +384,14 @@ static void translate_project(struct cmp_apps *all,
                               struct cmp_result *out)
 {
     const struct cmp_node *services = cmp_get(all->root, "services");
+    cmp_forms_judge(all->r, all->root);
+    cmp_hooks_expand(all);
     if (services->count > CMP_SERVICES_MAX) {
         cmp_error(all->r, services, "There are more than %d services. Split the project.",
                   CMP_SERVICES_MAX);
         return;
     }
-    cmp_forms_judge(all->r, all->root);
+    cmp_sharing_expand(all);
 
     all->v = mu_arena_calloc(&all->r->arena, services->count, sizeof(*all->v));
     translate_services(all, request, out);

@@ -190,6 +190,15 @@ cmp_put_text(struct cmp_run *r, struct cmp_node *map, const char *key, const cha
 }
 
 /* The child keeps its `next`, so a loop may remove its current node. */
+struct cmp_node *cmp_map_at(struct cmp_run *r, struct cmp_node *map, const char *key)
+{
+    const struct cmp_node *n = cmp_member(map, key);
+    if (n == NULL || n->kind == CLI_NODE_NULL) {
+        cmp_put(map, key, cmp_new(r, CLI_NODE_MAP, map));
+    }
+    return cmp_member(map, key);
+}
+
 void cmp_remove(struct cmp_node *parent, const struct cmp_node *child)
 {
     struct cmp_node *before = NULL;

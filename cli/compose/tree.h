@@ -109,6 +109,8 @@ void cmp_put(struct cmp_node *map, const char *key, struct cmp_node *value);
 /* The same for a new scalar with the map's place. The texts are not copied. */
 struct cmp_node *
 cmp_put_text(struct cmp_run *r, struct cmp_node *map, const char *key, const char *text);
+/* The member with this key, which becomes an empty map if it is absent or null. */
+struct cmp_node *cmp_map_at(struct cmp_run *r, struct cmp_node *map, const char *key);
 void cmp_remove(struct cmp_node *parent, const struct cmp_node *child);
 /* Give `n` the kind and content of `other`. */
 void cmp_become(struct cmp_node *n, const struct cmp_node *other);

@@ -5,6 +5,8 @@
 
 #include "apps/backups/pins.h"
 #include "base/alloc.h"
+#include "cli/compose/engine/hooks.h"
+#include "cli/compose/engine/sharing.h"
 #include "cli/compose/holders.h"
 #include "cli/compose/paths.h"
 #include "cli/compose/stores.h"
@@ -179,7 +181,8 @@ static void prepare_entries(struct cmp_apps *all, struct cmp_app *a)
 /* NOLINTNEXTLINE(misc-no-recursion): each service is visited once */
 static void inherit_entries(struct cmp_apps *all, struct cmp_app *a, bool *seen)
 {
-    if (seen[a - all->v]) {
+    bool is_hook = cmp_get(a->service, CMP_PRE_START) != NULL;
+    if (seen[a - all->v] || (is_hook && !all->is_private)) {
         return;
     }
     seen[a - all->v] = true;
@@ -202,7 +205,7 @@ static void inherit_entries(struct cmp_apps *all, struct cmp_app *a, bool *seen)
                       "neither service may be global. Name the volumes in 'volumes'.");
             continue;
         }
-        a->needs[other - all->v] = true;
+        a->needs[other - all->v] |= !is_hook;
         inherit_entries(all, other, seen);
         CMP_EACH(entry, cmp_get(other->service, "volumes"))
         {
@@ -373,6 +376,7 @@ void cmp_volumes_plan(struct cmp_apps *all)
         }
     }
     cmp_paths_plan(all);
+    cmp_sharing_plan(all);
     cmp_holders_plan(all);
     if (all->stored == NULL) {
         cmp_note(all,

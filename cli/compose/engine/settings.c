@@ -1,0 +1,167 @@
+/* See settings.h. */
+#include "cli/compose/engine/settings.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "cli/compose/corrections.h"
+#include "cli/compose/engine/traefik.h"
+#include "cli/compose/networks.h"
+#include "cli/compose/values.h"
+#include "containers/compose_labels.h"
+
+#define LABEL_PROJECT "com.docker.compose.project"
+#define LABEL_SERVICE "com.docker.compose.service"
+
+enum { EXPOSED_RANGE_MAX = 1024 }; /* of one parameter */
+
+void cmp_settings_require(struct cmp_apps *all,
+                          const struct cmp_app *a,
+                          const struct cmp_node *at,
+                          const char *parameter)
+{
+    if (!all->is_private) {
+        cmp_error(all->r, at,
+                  "Muster cannot do '%s%s%s' outside the private network. Add "
+                  "--network=private.",
+                  at->key, at->text[0] != '\0' ? ": " : "", at->text);
+    } else if (parameter != NULL && !cmp_stored_has_parameter(all, a, parameter, "") &&
+               !cmp_cluster_takes(all, CMP_MASTERS_AND_AGENTS, at, NULL)) {
+        cmp_error(all->r, at,
+                  "This '%s' needs version 0.4.0 on all hosts. Upgrade those that "
+                  "'muster status' and 'muster node list' show as older.",
+                  at->key);
+    }
+}
+
+static bool
+has_stored_label(const struct cmp_apps *all, const struct cmp_app *a, const char *key)
+{
+    return json_object_get(json_object_get(cmp_stored(all, a), "labels"), key) != NULL;
+}
+
+/* A stored service keeps its stop, because a program below its shell may rely on the
+ * signal. */
+static void write_docker_stop(struct cmp_apps *all, struct cmp_app *a)
+{
+    const json_t *stored = cmp_stored(all, a);
+    if (cmp_member(cmp_get(a->service, "x-muster"), "dockerStop") != NULL) {
+        return;
+    }
+    bool takes_member = !a->is_job && cmp_cluster_takes(all, CMP_MASTERS, NULL, NULL);
+    if (stored != NULL ? json_is_true(json_object_get(stored, "dockerStop"))
+                       : takes_member) {
+        cmp_json_set(a->json, "dockerStop", json_true());
+    } else if (stored == NULL || has_stored_label(all, a, PLUG_LABEL_DOCKER_STOP)) {
+        cmp_json_set(json_object_get(a->json, "labels"), PLUG_LABEL_DOCKER_STOP,
+                     json_string("true"));
+    }
+    if (stored == NULL && cmp_is(a->service, "init", "true")) {
+        (void)cmp_cluster_takes(
+            all, CMP_MASTERS_AND_AGENTS, cmp_get(a->service, "init"),
+            "On an older host, a stop lets a shell go on with its next command.");
+    }
+}
+
+static void write_open_stdin(struct cmp_apps *all, struct cmp_app *a)
+{
+    const struct cmp_node *at = cmp_get(a->service, "stdin_open");
+    if (!all->is_private) {
+        cmp_warn(all->r, at,
+                 "'stdin_open' has no effect. 'muster task exec' gives you a shell in "
+                 "the container.");
+    } else if (cmp_stored_has_parameter(all, a, "open-stdin", "")) {
+        cmp_app_parameter(a, "open-stdin", "true");
+    } else if (cmp_cluster_takes(all, CMP_MASTERS_AND_AGENTS, at,
+                                 "'stdin_open' has no effect.") &&
+               (!cmp_is(a->service, "tty", "true") || cmp_rides_along(all, a, false))) {
+        /* A terminal keeps the input open in any case. */
+        cmp_correct(all, a, NULL, "The standard input stays open, as 'stdin_open' asks.");
+        cmp_app_parameter(a, "open-stdin", "true");
+    }
+}
+
+/* A change of only a published number, or of the order, must restart nothing. */
+static void write_engine_ports(struct cmp_run *r, struct cmp_app *a)
+{
+    struct cmp_node *ports = cmp_new(r, CLI_NODE_MAP, a->service);
+    CMP_EACH(entry, cmp_get(a->service, "expose"))
+    {
+        size_t len = strcspn(entry->text, "/");
+        const char *numbers = mu_arena_memdup(&r->arena, entry->text, len);
+        struct cmp_range range;
+        if (cmp_parse_range(numbers, &range) && range.first > 0 &&
+            range.last - range.first < EXPOSED_RANGE_MAX) {
+            cmp_put_text(r, ports,
+                         strcmp(entry->text + len, "/udp") == 0 ? entry->text : numbers,
+                         "");
+        }
+    }
+    CMP_EACH(entry, cmp_get(a->service, "ports"))
+    {
+        cmp_put_text(r, ports,
+                     mu_arena_printf(&r->arena, "%s%s", cmp_text(entry, "target", ""),
+                                     cmp_is(entry, "protocol", "udp") ? "/udp" : ""),
+                     "");
+    }
+    cmp_sort(ports, "");
+    CMP_EACH(port, ports)
+    {
+        cmp_app_parameter(a, "expose", port->key);
+    }
+}
+
+static void add_engine_label(struct cmp_app *a, const char *key, const char *value)
+{
+    if (cmp_member(cmp_get(a->service, "labels"), key) == NULL) {
+        mu_auto_free char *pair = mu_xasprintf("%s=%s", key, value);
+        cmp_app_parameter(a, "label", pair);
+    }
+}
+
+/* Proxies and collectors of logs read these from the engine. Docker Compose manages only
+ * containers that also have its labels `config-hash` and `oneoff`, so never add those. */
+static void write_for_watchers(struct cmp_apps *all, struct cmp_app *a)
+{
+    bool is_stored = cmp_stored_has_parameter(all, a, "label", LABEL_SERVICE "=");
+    if (!is_stored && cmp_traefik_needs_engine(a)) {
+        cmp_correct(
+            all, a, NULL,
+            "Traefik sees the ports, the service's name and its own 'deploy.labels'.");
+    } else if (!cmp_rides_along(all, a, is_stored)) {
+        return;
+    }
+    add_engine_label(a, LABEL_PROJECT, all->project);
+    add_engine_label(a, LABEL_SERVICE, a->service->key);
+    CMP_EACH(label, cmp_get(a->service, "deploy.labels"))
+    {
+        if (cmp_traefik_owns(label)) {
+            add_engine_label(a, label->key, label->text);
+        }
+    }
+    if (cmp_has_address(a)) {
+        write_engine_ports(all->r, a);
+    }
+}
+
+void cmp_settings_write(struct cmp_apps *all, struct cmp_app *a)
+{
+    const char *name = cmp_text(a->service, "container_name", "");
+    if (cmp_is(a->service, "stdin_open", "true")) {
+        write_open_stdin(all, a);
+    }
+    if (!all->is_private) {
+        return;
+    }
+    write_docker_stop(all, a);
+    if (a->is_job) {
+        return;
+    }
+    write_for_watchers(all, a);
+    if (name[0] != '\0' &&
+        cmp_rides_along(all, a, has_stored_label(all, a, PLUG_LABEL_CONTAINER_NAME))) {
+        cmp_json_set(json_object_get(a->json, "labels"), PLUG_LABEL_CONTAINER_NAME,
+                     json_string(name));
+    }
+    cmp_traefik_advise(all, a);
+}
