@@ -127,7 +127,9 @@ int cli_connect(struct cli_session *s, const char *url, const char *ca)
     /* A server on the default port comes first. It may be `muster local` or an app
      * scheduler, about which the files of the services say nothing. */
     mu_auto_free char *configured = NULL;
-    if (is_for_this_host && cli_host_has_one_port()) {
+    bool is_copied =
+        s->url_source == from_profile && strcmp(profile.url, CLI_OWN_MASTER_URL) == 0;
+    if ((is_for_this_host || is_copied) && cli_host_has_one_port()) {
         configured = ask_host(s, "", &profile); /* that server would be an app */
     } else if (is_for_this_host && is_default_port_closed()) {
         configured = ask_host(s, url, &profile);

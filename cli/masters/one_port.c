@@ -48,12 +48,12 @@ static int ask_for_port(const struct port_change *c,
             answer.status == 404 ? "upgrade it first." : cli_text(body, "message"));
         return CLI_FAILED;
     }
-    if (!c->is_on && json_is_true(json_object_get(body, "waits_for_port"))) {
-        (void)mu_fail(why, MU_E_UNAVAILABLE,
-                      "The master %s waits for Marathon's port, which an app or another "
-                      "program has",
+    if (!c->is_on && json_is_true(json_object_get(body, "port_is_taken"))) {
+        (void)mu_fail(why, MU_E_EXISTS,
+                      "The master %s cannot take Marathon's port, because an app or "
+                      "another program has it. Move that to another port first.",
                       host);
-        return CLI_LOOK_AGAIN;
+        return CLI_CONFLICT;
     }
     *out_is_changed = json_is_true(json_object_get(body, "one_port")) == c->is_on;
     return CLI_DONE;

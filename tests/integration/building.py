@@ -169,6 +169,22 @@ def the_image_comes_from_the_build():
                 s.run("apply -f app.json", *((1, "has not reached the engine") if fault == "keeps" else ()))
             running = [i["image_id"] for i in c.get("/muster/images")["images"] if i["name"] == s.image("site")]
             check(running == [docker("images", "-q", "--no-trunc", f"--filter=label=fault={fault.replace('keeps', 'other-id')}").split()[0]], "the app has the last real build", fault)
+        builds_ask_for_buildkit(s)
+
+
+# As Docker before 23, as a later one without buildx, and as a client of Podman's engine.
+CHOOSY = """#!/bin/sh
+[ "$1" != version ] || { echo "$ENGINE"; exit; }
+[ "$2" != --help ] || { [ "$ENGINE$DOCKER_BUILDKIT" != bare1 ]; exit; }
+echo "asked for <$DOCKER_BUILDKIT>"; exit 1
+"""
+
+
+def builds_ask_for_buildkit(s):
+    put(s.dir / "bin/docker", CHOOSY)
+    for engine, given, asked in ("Docker", "", "1"), ("Docker", "0", "0"), ("bare", "", ""), ("Podman Engine", "", ""):
+        with mock.patch.dict(os.environ, ENGINE=engine, DOCKER_BUILDKIT=given):
+            s.run("diff -f app.json", 1, f"asked for <{asked}>")
 
 
 def builds_and_other_groups(c, image):

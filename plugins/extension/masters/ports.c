@@ -1,10 +1,14 @@
 /* See ports.h. */
 #include "ports.h"
 
+#include <errno.h>
+#include <netinet/in.h>
 #include <signal.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/parse.h"
 #include "join/one_port.h"
 #include "join/roster_dir.h"
 #include "kit/route_table.h"
@@ -41,15 +45,35 @@ read_own_ports(const struct masters *m, struct mu_http_exchange *x, struct own_p
     return true;
 }
 
+/* A master that took the port back would close it for the app that has it. */
+static bool is_marathon_port_taken(const struct masters *m)
+{
+    const char *text = mu_core_flag(m->core, "marathon_port").text;
+    uint64_t port = 0;
+    if (text == NULL || mu_parse_u64(text, &port, NULL) < 0) {
+        return false;
+    }
+    const struct sockaddr_in any = {.sin_family = AF_INET,
+                                    .sin_port = htons((uint16_t)port)};
+    const int on = 1;
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    bool is_taken =
+        fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == 0 &&
+        bind(fd, (const struct sockaddr *)&any, sizeof(any)) < 0 && errno == EADDRINUSE;
+    (void)close(fd); /* nothing was written */
+    return is_taken;
+}
+
 void ports_show(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     const struct masters *m = arg;
     struct own_ports own = {0};
     (void)req;
     if (read_own_ports(m, x, &own)) {
-        mu_auto_free char *json = mu_xasprintf("{\"one_port\":%s,\"waits_for_port\":%s}",
-                                               own.has_one ? "true" : "false",
-                                               own.is_waiting ? "true" : "false");
+        bool is_taken = own.is_waiting || (own.has_one && is_marathon_port_taken(m));
+        mu_auto_free char *json =
+            mu_xasprintf("{\"one_port\":%s,\"port_is_taken\":%s}",
+                         own.has_one ? "true" : "false", is_taken ? "true" : "false");
         plug_reply_text(m->host, x, 200, json);
     }
 }
