@@ -157,7 +157,8 @@ def a_new_cluster_leaves_port_8080_free(host):
             check(status(path) == "200", f"port 5050 has {path}")
         for path, expected in ("/v2/apps", "200"), ("/master/state", "404"), ("/muster/join", "404"):
             check(status(path, "-H 'X-Muster-Visitor: 1'") == expected, f"a visitor of the console gets {expected} for {path}")
-        refused(host, "muster master one-port off", "another program has it", code=5)
+        text = host.run("muster master one-port off", code=5)
+        check("another program has it" in text and (host.secure / "one-port").exists(), "a port that is in use is not taken back", text)
     host.run("muster master one-port off")
     check(has_port_8080(host), "the master has taken its port back")
     host.stop()

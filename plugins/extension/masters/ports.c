@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
-#include "base/parse.h"
 #include "join/one_port.h"
 #include "join/roster_dir.h"
 #include "kit/route_table.h"
@@ -48,11 +47,7 @@ read_own_ports(const struct masters *m, struct mu_http_exchange *x, struct own_p
 /* A master that took the port back would close it for the app that has it. */
 static bool is_marathon_port_taken(const struct masters *m)
 {
-    const char *text = mu_core_flag(m->core, "marathon_port").text;
-    uint64_t port = 0;
-    if (text == NULL || mu_parse_u64(text, &port, NULL) < 0) {
-        return false;
-    }
+    int64_t port = mu_core_flag(m->core, "marathon_port").number;
     const struct sockaddr_in any = {.sin_family = AF_INET,
                                     .sin_port = htons((uint16_t)port)};
     const int on = 1;
