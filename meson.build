@@ -171,7 +171,7 @@ endif
 # It sends one message of the extension `alerts`.
 if needs_parts_of['extension_alerts']
     muster_alert = executable('muster-alert', 'plugins/extension/alerts/program/main.c', sanitizer_hooks, include_directories: inc_plugins,
-        link_with: mu_system, dependencies: [loaded_deps, dep_jansson], install: true, install_dir: libexecdir)
+        link_with: mu_base, dependencies: [dep_curl, dep_jansson], install: true, install_dir: libexecdir)
     helper_programs += {'alert': muster_alert}
 endif
 # The steps of the extension `certificates`.

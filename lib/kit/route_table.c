@@ -123,6 +123,18 @@ int plug_routes_add(struct plug_routes *r,
     return rc;
 }
 
+int plug_routes_add_all(struct plug_routes *r,
+                        const struct plug_route_table *tables,
+                        size_t count,
+                        struct mu_error *err)
+{
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < count; i++) {
+        rc = plug_routes_add(r, &tables[i], err);
+    }
+    return rc;
+}
+
 void plug_routes_stop(struct plug_routes *r)
 {
     if (r->to_leader.host != NULL) {

@@ -65,6 +65,10 @@ void plug_routes_init(struct plug_routes *r,
 MU_NODISCARD int plug_routes_add(struct plug_routes *r,
                                  const struct plug_route_table *table,
                                  struct mu_error *err);
+MU_NODISCARD int plug_routes_add_all(struct plug_routes *r,
+                                     const struct plug_route_table *tables,
+                                     size_t count,
+                                     struct mu_error *err);
 /* End the requests that are on their way to the leader. Handlers may still be called.
  * Both functions accept a zeroed struct. */
 void plug_routes_stop(struct plug_routes *r);

@@ -26,7 +26,7 @@
  *        plugins; codes beside the sentences of rows; salvage() of registries;
  *        network.h; `backup` of apps; holds, places and switches of homes
  *   0.11 the typed values of flags
- *        check_flags(), address_flag and traits of plugins; fields.h
+ *        check_flags(), address_flag and traits of plugins; fields.h; sealing.h
  */
 #ifndef MU_ABI_H
 #define MU_ABI_H

@@ -24,7 +24,7 @@ struct request {
     mu_secrets_cb cb; /* NULL: cancelled during its call */
     void *cb_arg;
     struct mu_timer *timer;
-    struct mu_http_call *call;
+    struct plug_call *call;
     char ticket[SEC_TOKEN_DIGITS + 1]; /* that the call has presented */
     uint32_t tries;
 };
@@ -112,21 +112,16 @@ static void on_call_done(void *arg, const struct mu_http_answer *answer)
     struct request *r = arg;
     struct sec_agent *a = r->agent;
     r->call = NULL;
-    a->call_count--;
     if (r->cb == NULL) {
         free_request(r);
     } else if (!a->is_stopping) {
         take_answer(r, answer);
     }
     start_calls(a);
-    if (a->is_stopping && a->call_count == 0) {
-        a->stopped_cb(a->stopped_arg);
-    }
 }
 
 static void call_leader(void *arg, const void *data)
 {
-    static const struct mu_http_header json = {"Content-Type", "application/json"};
     struct request *r = arg;
     struct sec_agent *a = r->agent;
     const struct mu_agent_row *self = data;
@@ -135,7 +130,6 @@ static void call_leader(void *arg, const void *data)
         return;
     }
     struct mu_buf body;
-    struct mu_error err;
     mu_buf_init(&body, MU_HTTP_BODY_MAX);
     sec_encode(&body, &(struct sec_message){.agent = self->id,
                                             .task = r->task_id,
@@ -143,27 +137,16 @@ static void call_leader(void *arg, const void *data)
                                             .ticket = a->ticket,
                                             .versions = r->versions});
     memcpy(r->ticket, a->ticket, sizeof(r->ticket));
-    mu_auto_free char *url = plug_format("http://%s" SEC_ASK_PATH, self->master);
-    const struct mu_http_ask ask = {.struct_size = sizeof(ask),
-                                    .method = "POST",
-                                    .url = url,
-                                    .headers = &json,
-                                    .header_count = 1,
-                                    .body = body.data,
-                                    .body_len = body.len,
-                                    .timeout_ms = CALL_MS,
-                                    .max_body = SEC_ANSWER_MAX,
-                                    .on_done = on_call_done,
-                                    .arg = r,
-                                    .bits = MU_HTTP_TO_MEMBER | MU_HTTP_AS_MEMBER};
-    a->call_count += a->host->http_request(a->host, &ask, &r->call, &err) == 0;
+    const struct plug_question q = {"POST", SEC_ASK_PATH, mu_buf_str(&body),
+                                    .timeout_ms = CALL_MS, .max_body = SEC_ANSWER_MAX};
+    r->call = plug_ask_master(&a->calls, self->master, &q, on_call_done, r);
     mu_buf_release(&body);
 }
 
 static void start_calls(struct sec_agent *a)
 {
     mu_list_each (struct request, r, &a->requests, link) {
-        if (a->is_stopping || a->call_count >= CALLS_MAX) {
+        if (a->is_stopping || a->calls.count >= CALLS_MAX) {
             return;
         }
         if (r->call == NULL && r->timer == NULL) {
@@ -203,14 +186,14 @@ void *sec_agent_ask_key(struct sec_agent *a,
 
 static void source_cancel(void *arg, void *request)
 {
-    const struct sec_agent *a = arg;
     struct request *r = request;
+    (void)arg;
     if (r->call == NULL) {
         free_request(r);
         return;
     }
     r->cb = NULL;
-    a->host->http_cancel(r->call);
+    plug_call_cancel(r->call);
 }
 
 void sec_on_ticket(void *agent,
@@ -235,7 +218,7 @@ void sec_on_ticket(void *agent,
     if (is_awaited) {
         a->host->http_reply(x, 204, NULL, 0, NULL, 0);
     } else {
-        sec_refuse(a->host, x, 403, "This agent has not asked for such a ticket.");
+        plug_refuse(a->host, x, 403, "This agent has not asked for such a ticket.");
     }
 }
 
@@ -245,6 +228,8 @@ void sec_agent_init(struct sec_agent *a,
 {
     *a = (struct sec_agent){.host = host,
                             .core = core,
+                            .jobs.host = host,
+                            .calls = {host, core, .jobs = &a->jobs},
                             .source = {.struct_size = sizeof(a->source),
                                        .arg = a,
                                        .ask = source_ask,
@@ -255,17 +240,11 @@ void sec_agent_init(struct sec_agent *a,
 void sec_agent_stop(struct sec_agent *a, mu_cb cb, void *arg)
 {
     a->is_stopping = true;
-    a->stopped_cb = cb;
-    a->stopped_arg = arg;
     mu_list_each (struct request, r, &a->requests, link) {
         a->host->timer_cancel(a->host, mu_steal(&r->timer));
-        if (r->call != NULL && r->cb != NULL) {
-            a->host->http_cancel(r->call);
-        }
     }
-    if (a->call_count == 0) {
-        (void)a->host->timer_start(a->host, 0, cb, arg); /* never cancelled */
-    }
+    plug_calls_stop(&a->calls);
+    plug_jobs_wait(&a->jobs, cb, arg);
 }
 
 void sec_agent_release(struct sec_agent *a)

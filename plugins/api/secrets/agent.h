@@ -9,6 +9,7 @@
 
 #include "base/list.h"
 #include "codec.h"
+#include "kit/master_calls.h"
 
 struct sec_agent {
     const struct mu_host *host;
@@ -16,10 +17,9 @@ struct sec_agent {
     struct mu_secret_source source; /* for provide_secrets() */
     struct mu_list requests;
     char nonce[SEC_TOKEN_DIGITS + 1], ticket[SEC_TOKEN_DIGITS + 1];
-    size_t call_count; /* running HTTP requests */
+    struct plug_jobs jobs;
+    struct plug_calls calls;
     bool is_stopping;
-    mu_cb stopped_cb;
-    void *stopped_arg;
 };
 
 void sec_agent_init(struct sec_agent *a,

@@ -6,6 +6,8 @@
 #include <muster/json_writer.h>
 #include <muster/task.h>
 
+#include "kit/route_table.h"
+
 enum { SEC_ANSWER_MAX = 96 * 1024 * 1024 }; /* all stored values, and their names */
 
 struct sec_answer {
@@ -20,11 +22,6 @@ void sec_answer_send(struct sec_answer *a,
                      const struct mu_host *host,
                      struct mu_http_exchange *x,
                      int status);
-void sec_refuse(const struct mu_host *host,
-                struct mu_http_exchange *x,
-                int status,
-                const char *fmt,
-                ...) MU_PRINTF(4, 5);
 /* Refuse a request because query() or submit() has returned this code. */
 void sec_refuse_code(const struct mu_host *host, struct mu_http_exchange *x, int code);
 

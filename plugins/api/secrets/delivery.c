@@ -296,12 +296,13 @@ static void send_values(const struct sec_delivery *d,
     sec_wipe(&a.body);
     d->host->log(d->host, MU_ERROR, "the leader cannot open a stored secret for a task",
                  "secret=%s task=%s reason=%s", o.wanted->key, ask->task, o.err.text);
-    sec_refuse(d->host, x, 409, "The leading master %s cannot open the secret '%s'. %s%s",
-               d->host->master_address(d->host), o.wanted->key, o.err.text,
-               o.status == MU_E_CONFLICT
-                   ? " Give it the key that 'muster secret key export' prints on another "
-                     "master."
-                   : "");
+    plug_refuse(
+        d->host, x, 409, "The leading master %s cannot open the secret '%s'. %s%s",
+        d->host->master_address(d->host), o.wanted->key, o.err.text,
+        o.status == MU_E_CONFLICT
+            ? " Give it the key that 'muster secret key export' prints on another "
+              "master."
+            : "");
 }
 
 static void send_certificate(const struct sec_delivery *d,
@@ -318,7 +319,7 @@ static void send_certificate(const struct sec_delivery *d,
     mu_buf_init(&text, SEC_SEALED_MAX);
     if (keeper == NULL || keeper->open(instance, ask->agent, wanted->key, wanted->value,
                                        &value, &err) < 0) {
-        sec_refuse(d->host, x, 409, "%s", err.text);
+        plug_refuse(d->host, x, 409, "%s", err.text);
     } else {
         struct sec_answer a;
         base64_append(&text, mu_buf_str(&value), value.len, BASE64_PADDED);
@@ -337,18 +338,18 @@ answer_ask(struct sec_delivery *d, struct mu_http_exchange *x, struct sec_messag
 {
     struct ticket *t = d->is_stopping ? NULL : ticket_of(d, ask->agent);
     if (t == NULL) {
-        sec_refuse(d->host, x, 503, "The agent is not registered with this master.");
+        plug_refuse(d->host, x, 503, "The agent is not registered with this master.");
         return;
     }
     if (!plug_speaks_for(plug_identities_find(d->host),
                          d->host->http_request_of(x)->principal, ask->agent)) {
         /* An agent that is just changing its credential asks again. */
-        sec_refuse(d->host, x, 503, "The agent is registered with another credential.");
+        plug_refuse(d->host, x, 503, "The agent is registered with another credential.");
         return;
     }
     if (!sec_same_bytes(t->text, SEC_TOKEN_DIGITS, ask->ticket, strlen(ask->ticket))) {
         send_ticket(d, t, ask);
-        sec_refuse(d->host, x, 202, "The leader sends the agent a ticket.");
+        plug_refuse(d->host, x, 202, "The leader sends the agent a ticket.");
         return;
     }
     if (ask->task[0] == '\0' && ask->versions.count == 1) {
@@ -361,10 +362,10 @@ answer_ask(struct sec_delivery *d, struct mu_http_exchange *x, struct sec_messag
     } else if (rc == 0) {
         d->host->log(d->host, MU_WARN, "an agent was refused stored secrets",
                      "agent=%s task=%s", ask->agent, ask->task);
-        sec_refuse(d->host, x, 409,
-                   "The %s scheduler knows no such task with these secrets on this "
-                   "agent.",
-                   plug_is_task_of_run(ask->task) ? "job" : "app");
+        plug_refuse(d->host, x, 409,
+                    "The %s scheduler knows no such task with these secrets on this "
+                    "agent.",
+                    plug_is_task_of_run(ask->task) ? "job" : "app");
     } else {
         send_values(d, x, ask);
     }
@@ -380,7 +381,7 @@ void sec_on_ask(void *delivery,
         ask.versions.count > 0 && strlen(ask.nonce) == SEC_TOKEN_DIGITS) {
         answer_ask(d, x, &ask);
     } else {
-        sec_refuse(d->host, x, 400, "This route serves only the agents of the cluster.");
+        plug_refuse(d->host, x, 400, "This route serves only the agents of the cluster.");
     }
     sec_message_release(&ask);
 }

@@ -87,7 +87,7 @@ static bool should_get_keys(const struct sec_keys *k, const struct known_master 
         lacks = lacks || !plug_is_listed(&m->peer.ids, k->own.v[i]);
     }
     return lacks && m->is_listed && !m->peer.is_old && k->rotation == NULL &&
-           k->stopped_cb == NULL &&
+           !k->calls.is_stopping &&
            (m->is_private ||
             strcmp(m->peer.present.s, sec_ring_present(k->key_path).s) == 0);
 }
@@ -106,11 +106,7 @@ static void on_key_answer(struct sec_peer *p, const char *failure)
     m->is_given = failure == NULL && !m->is_given && should_get_keys(k, m) &&
                   sec_peer_give(p, "", &err) == 0;
     if (!m->is_given) {
-        k->call_count--;
         publish_survey(k);
-    }
-    if (k->stopped_cb != NULL && k->call_count == 0) {
-        k->stopped_cb(k->stopped_arg);
     }
 }
 
@@ -119,7 +115,7 @@ static struct known_master *list_master(struct sec_keys *k, const char *address)
     struct known_master *m = mu_map_get(&k->masters, address);
     if (m == NULL) {
         m = PLUG_NEW(struct known_master);
-        m->peer = (struct sec_peer){.host = k->host,
+        m->peer = (struct sec_peer){.calls = &k->calls,
                                     .key_path = k->key_path,
                                     .on_answer = on_key_answer,
                                     .owner = k};
@@ -139,14 +135,13 @@ static void free_master(struct known_master *m)
 static void ask_member(void *arg, const struct sec_member *member)
 {
     struct sec_keys *k = arg;
-    struct mu_error err;
     if (member->state == MU_MEMBER_AWAY) {
         return;
     }
     struct known_master *m = list_master(k, member->address);
     m->is_private = member->is_private;
-    if (m->peer.call == NULL && sec_peer_ask(&m->peer, &err) == 0) {
-        k->call_count++;
+    if (m->peer.call == NULL) {
+        sec_peer_ask(&m->peer);
     }
 }
 
@@ -180,7 +175,7 @@ void sec_keys_forget(struct sec_keys *k)
 void sec_keys_survey(struct sec_keys *k)
 {
     struct latest_value latest = {.used = &k->used};
-    if (k->stopped_cb != NULL || k->rotation != NULL) {
+    if (k->calls.is_stopping || k->rotation != NULL) {
         return;
     }
     mu_strings_release(&k->own);
@@ -198,7 +193,7 @@ void sec_keys_survey(struct sec_keys *k)
         mu_strings_release(&self->peer.ids);
         mu_strings_copy(&self->peer.ids, &k->own);
         self->has_answered = true;
-        sec_each_member(k->core, k->host->master_address(k->host), ask_member, k);
+        sec_each_member(&k->calls, ask_member, k);
     }
     mu_map_foreach_safe (e, &k->masters) {
         const struct known_master *m = e->value;
@@ -211,17 +206,8 @@ void sec_keys_survey(struct sec_keys *k)
 
 void sec_keys_stop(struct sec_keys *k, mu_cb cb, void *arg)
 {
-    k->stopped_cb = cb;
-    k->stopped_arg = arg;
-    mu_map_foreach (e, &k->masters) {
-        const struct known_master *m = e->value;
-        if (m->peer.call != NULL) {
-            k->host->http_cancel(m->peer.call);
-        }
-    }
-    if (k->call_count == 0) {
-        (void)k->host->timer_start(k->host, 0, cb, arg); /* never cancelled */
-    }
+    plug_calls_stop(&k->calls);
+    plug_jobs_wait(&k->jobs, cb, arg);
 }
 
 void sec_keys_release(struct sec_keys *k)

@@ -14,21 +14,21 @@
 #include <muster/kind/api.h>
 
 #include "base/map.h"
+#include "kit/master_calls.h"
 #include "sealing.h"
 
-/* The plugin sets the first three members, and zeroes the rest. */
+/* The plugin sets the first five members, and zeroes the rest. */
 struct sec_keys {
     const struct mu_host *host;
     const struct mu_core *core;
     const char *key_path;
+    struct plug_jobs jobs;
+    struct plug_calls calls;     /* also those of a rotation */
     struct mu_map masters;       /* "host:port" -> struct known_master */
     struct sec_key_id wanted;    /* of the value that was set last; empty: no secrets */
     struct mu_strings own, used; /* ids: of this master's keys, and of the values' keys */
     struct sec_rotation *rotation; /* no survey runs meanwhile */
-    size_t call_count;
     bool has_gauge;
-    mu_cb stopped_cb; /* NULL until the plugin stops */
-    void *stopped_arg;
 };
 
 /* The handler of SEC_KEY_PATH. Each master answers for itself. */

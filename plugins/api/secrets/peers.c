@@ -20,36 +20,28 @@ struct member_walk {
     void *arg;
 };
 
-static void show_member(void *arg, const void *data)
+static void show_member(void *arg, const char *address, const struct mu_member_row *row)
 {
     const struct member_walk *w = arg;
-    const struct mu_member_row *row = data;
-    /* The IP address works even if the host's name cannot be resolved. */
-    const char *ip = row->member->ip;
-    const char *name = ip != NULL && ip[0] != '\0' ? ip : row->member->hostname;
+    size_t host_len = (size_t)(strrchr(address, ':') - address);
     bool is_loopback =
-        strncmp(name, "127.", 4) == 0 && name[strspn(name, "0123456789.")] == '\0';
-    mu_auto_free char *address = plug_format(
-        strchr(name, ':') != NULL ? "[%s]:%u" : "%s:%u", name, row->member->port);
-    bool is_here =
-        strncmp(address, w->own, (size_t)(strrchr(address, ':') - address) + 1) == 0;
-    if (strcmp(address, w->own) != 0) {
-        w->cb(w->arg, &(struct sec_member){address, row->state,
-                                           is_here || is_loopback ||
-                                               (w->has_certificate && !w->may_be_plain)});
-    }
+        strncmp(address, "127.", 4) == 0 && strspn(address, "0123456789.") == host_len;
+    bool is_here = strncmp(address, w->own, host_len + 1) == 0;
+    bool is_private = is_here || is_loopback || (w->has_certificate && !w->may_be_plain);
+    w->cb(w->arg, &(struct sec_member){address, row->state, is_private});
 }
 
-void sec_each_member(const struct mu_core *core,
-                     const char *own,
+void sec_each_member(const struct plug_calls *calls,
                      void (*cb)(void *arg, const struct sec_member *m),
                      void *arg)
 {
-    struct member_walk w = {.own = own, .cb = cb, .arg = arg};
+    const struct mu_core *core = calls->core;
+    struct member_walk w = {
+        .own = calls->host->master_address(calls->host), .cb = cb, .arg = arg};
     w.has_certificate = mu_core_flag(core, "ssl_cert_file").text != NULL;
     w.may_be_plain = mu_core_flag(core, "ssl_enabled").is_off ||
                      mu_core_flag(core, "ssl_support_downgrade").is_on;
-    (void)core->query(core, MU_Q_MASTERS, NULL, show_member, &w);
+    plug_each_other_master(calls, show_member, &w);
 }
 
 /* ---- the sender ---- */
@@ -81,29 +73,18 @@ static void on_peer_answer(void *arg, const struct mu_http_answer *answer)
     p->on_answer(p, failure);
 }
 
-static int call_peer(struct sec_peer *p, const struct mu_buf *body, struct mu_error *err)
+static void call_peer(struct sec_peer *p, const char *parcel)
 {
-    static const struct mu_http_header type = {"Content-Type", "application/json"};
-    mu_auto_free char *url = plug_format("http://%s" SEC_KEY_PATH, p->address);
-    bool gives = body->len > 0;
-    const struct mu_http_ask ask = {.struct_size = sizeof(ask),
-                                    .method = gives ? "PUT" : "GET",
-                                    .url = url,
-                                    .headers = &type,
-                                    .header_count = gives,
-                                    .body = body->data,
-                                    .body_len = body->len,
+    bool gives = parcel != NULL;
+    const struct plug_question q = {gives ? "PUT" : "GET", SEC_KEY_PATH, parcel,
                                     .timeout_ms = gives ? KEY_GIVE_MS : KEY_ASK_MS,
-                                    .max_body = SEC_VALUE_MAX,
-                                    .on_done = on_peer_answer,
-                                    .arg = p,
-                                    .bits = MU_HTTP_TO_MEMBER | MU_HTTP_AS_MEMBER};
-    return p->host->http_request(p->host, &ask, &p->call, err);
+                                    .max_body = SEC_VALUE_MAX};
+    p->call = plug_ask_master(p->calls, p->address, &q, on_peer_answer, p);
 }
 
-int sec_peer_ask(struct sec_peer *p, struct mu_error *err)
+void sec_peer_ask(struct sec_peer *p)
 {
-    return call_peer(p, &(struct mu_buf){0}, err);
+    call_peer(p, NULL);
 }
 
 int sec_peer_give(struct sec_peer *p, const char *turn, struct mu_error *err)
@@ -123,7 +104,11 @@ int sec_peer_give(struct sec_peer *p, const char *turn, struct mu_error *err)
     sec_wipe(&keys);
     sec_key_release(&key);
     sec_encode(&body, &(struct sec_message){.key = turn, .sealed = mu_buf_str(&sealed)});
-    return rc < 0 ? rc : call_peer(p, &body, err);
+    if (rc < 0) {
+        return rc;
+    }
+    call_peer(p, mu_buf_str(&body));
+    return 0;
 }
 
 /* ---- the receiver ---- */
@@ -164,7 +149,7 @@ void sec_peer_serve(const struct mu_host *host,
         int rc = take_parcel(key_path, &parcel, &err);
         sec_message_release(&parcel);
         if (rc < 0) {
-            sec_refuse(host, x, 409, "%s", err.text);
+            plug_refuse(host, x, 409, "%s", err.text);
             return;
         }
         host->log(host, MU_INFO, "keys of the secrets received", "from=%s key=%s",

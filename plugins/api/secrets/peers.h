@@ -9,18 +9,19 @@
 #include <muster/host.h>
 #include <muster/kind/api.h>
 
+#include "kit/master_calls.h"
 #include "ring.h"
 
 /* Another master. The owner sets the first five members. */
 struct sec_peer {
-    const struct mu_host *host;
+    struct plug_calls *calls;
     const char *key_path; /* of this master */
     char address[300];
     /* Runs once after each request that has begun. `failure` has sentences, or is NULL.
      */
     void (*on_answer)(struct sec_peer *p, const char *failure);
     void *owner;
-    struct mu_http_call *call;
+    struct plug_call *call;
     /* From its last answer. */
     struct sec_key_id present; /* empty: it has no key */
     struct mu_strings ids;
@@ -32,14 +33,13 @@ struct sec_member {
     uint32_t state;  /* enum mu_member_state */
     bool is_private; /* requests to it use TLS, or stay on this host */
 };
-/* Call cb for each master but this one, whose address is `own`. */
-void sec_each_member(const struct mu_core *core,
-                     const char *own,
+/* Call cb for each master but this one. */
+void sec_each_member(const struct plug_calls *calls,
                      void (*cb)(void *arg, const struct sec_member *m),
                      void *arg);
 
 /* Ask for the ids of its keys. */
-MU_NODISCARD int sec_peer_ask(struct sec_peer *p, struct mu_error *err);
+void sec_peer_ask(struct sec_peer *p);
 /* Send it all keys. `turn` is the id of its next present key, or "". */
 MU_NODISCARD int
 sec_peer_give(struct sec_peer *p, const char *turn, struct mu_error *err);

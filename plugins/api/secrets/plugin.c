@@ -5,18 +5,20 @@
 #include "codec.h"
 #include "delivery.h"
 #include "kit/alloc.h"
+#include "kit/route_table.h"
 #include "kit/sealing.h"
 #include "ring.h"
 #include "rotation.h"
 #include "services/traffic/gateway_keys.h"
 
-enum { SECRETS_TICK_MS = 5000 };
+enum { SECRETS_TICK_MS = 5000, LEADER_WAIT_MS = 10 * 1000 };
 
 struct secrets {
     const struct mu_host *host;
     const char *key_path;
     uint32_t roles;
     struct sec_keys keys;
+    struct plug_routes served;
     struct sec_routes routes;
     struct sec_delivery delivery;
     struct sec_agent agent;
@@ -63,6 +65,11 @@ static void secrets_attach(void *instance, uint32_t roles, const struct mu_core 
     s->keys = (struct sec_keys){.host = s->host, .core = core, .key_path = s->key_path};
     s->delivery =
         (struct sec_delivery){.host = s->host, .core = core, .key_path = s->key_path};
+    s->keys.jobs.host = s->host;
+    s->keys.calls = (struct plug_calls){s->host, core, .jobs = &s->keys.jobs};
+    plug_routes_init(&s->served, s->host, core, roles);
+    s->served.to_leader.wait_ms = LEADER_WAIT_MS;
+    s->served.to_leader.refuse = plug_refuse_with_reason;
     sec_routes_init(&s->routes, &s->keys);
     sec_agent_init(&s->agent, s->host, core);
     if ((roles & MU_ROLE_AGENT) != 0 && core->provide_secrets != NULL) {
@@ -80,53 +87,34 @@ static void on_secrets_tick(void *arg)
 
 static int serve_secrets(struct secrets *s, struct mu_error *err)
 {
-    enum { BOTH_PORTS = MU_ROLE_MASTER | MU_ROLE_SCHEDULER };
     static const char one[] = "/muster/secrets/{name...}";
-    const struct {
-        uint32_t role;
-        const char *name;
-    } listeners[] = {{MU_ROLE_MASTER, "master"},
-                     {MU_ROLE_SCHEDULER, "marathon"},
-                     {MU_ROLE_AGENT, "agent"}};
-    const struct {
-        uint32_t roles;
-        enum mu_action action;
-        const char *method, *pattern;
-        mu_http_handler_cb handler;
-        void *arg;
-    } routes[] = {
-        {BOTH_PORTS, MU_ACTION_READ, "GET", "/muster/secrets", sec_on_list, &s->routes},
-        {BOTH_PORTS, MU_ACTION_SET_SECRETS, "PUT", one, sec_on_set, &s->routes},
-        {BOTH_PORTS, MU_ACTION_SET_SECRETS, "DELETE", one, sec_on_delete, &s->routes},
-        {BOTH_PORTS, MU_ACTION_READ, "GET", SEC_KEY_PATH, sec_on_key, &s->keys},
-        {MU_ROLE_MASTER, MU_ACTION_REGISTER_MASTERS, "PUT", SEC_KEY_PATH, sec_on_key,
-         &s->keys},
-        {BOTH_PORTS, MU_ACTION_CHANGE, "POST", SEC_ROTATE_PATH, sec_on_rotate,
-         &s->routes},
-        {MU_ROLE_MASTER, MU_ACTION_REGISTER_AGENTS, "POST", SEC_ASK_PATH, sec_on_ask,
-         &s->delivery},
-        /* The nonce in the request takes the place of a sign-in. */
-        {MU_ROLE_AGENT, MU_ACTION_OPEN, "POST", SEC_TICKET_PATH, sec_on_ticket,
-         &s->agent},
+    static const struct plug_route values[] = {
+        {"GET", "/muster/secrets", MU_ACTION_READ, PLUG_AT_LEADER, sec_on_list},
+        {"PUT", one, MU_ACTION_SET_SECRETS, PLUG_AT_LEADER, sec_on_set},
+        {"DELETE", one, MU_ACTION_SET_SECRETS, PLUG_AT_LEADER, sec_on_delete},
+        {"POST", SEC_ROTATE_PATH, MU_ACTION_CHANGE, PLUG_AT_LEADER, sec_on_rotate},
     };
-    int rc = 0;
-    for (size_t k = 0; k < PLUG_COUNT_OF(listeners); k++) {
-        for (size_t i = 0; i < PLUG_COUNT_OF(routes) && rc == 0; i++) {
-            const struct mu_http_route route = {.struct_size = sizeof(route),
-                                                .action = routes[i].action,
-                                                .listener = listeners[k].name,
-                                                .method = routes[i].method,
-                                                .pattern = routes[i].pattern,
-                                                .handler = routes[i].handler,
-                                                .arg = routes[i].arg,
-                                                .is_vital =
-                                                    routes[i].roles != BOTH_PORTS};
-            if ((s->roles & routes[i].roles & listeners[k].role) != 0) {
-                rc = s->host->http_serve(s->host, &route, err);
-            }
-        }
-    }
-    return rc;
+    static const struct plug_route keys[] = {
+        {"GET", SEC_KEY_PATH, MU_ACTION_READ, PLUG_AT_ANY_MASTER, sec_on_key},
+        {"PUT", SEC_KEY_PATH, MU_ACTION_REGISTER_MASTERS,
+         PLUG_AT_ANY_MASTER | PLUG_MASTER_PORT_ONLY | PLUG_VITAL, sec_on_key},
+    };
+    static const struct plug_route asks[] = {
+        {"POST", SEC_ASK_PATH, MU_ACTION_REGISTER_AGENTS,
+         PLUG_AT_ANY_MASTER | PLUG_MASTER_PORT_ONLY | PLUG_VITAL, sec_on_ask},
+    };
+    /* The nonce in the request takes the place of a sign-in. */
+    static const struct plug_route tickets[] = {
+        {"POST", SEC_TICKET_PATH, MU_ACTION_OPEN, PLUG_AT_AGENT | PLUG_VITAL,
+         sec_on_ticket},
+    };
+    const struct plug_route_table tables[] = {
+        {PLUG_ROWS(values), .arg = &s->routes},
+        {PLUG_ROWS(keys), .arg = &s->keys},
+        {PLUG_ROWS(asks), .arg = &s->delivery},
+        {PLUG_ROWS(tickets), .arg = &s->agent},
+    };
+    return plug_routes_add_all(&s->served, tables, MU_COUNT_OF(tables), err);
 }
 
 static int secrets_start(void *instance, struct mu_error *err)
@@ -178,6 +166,7 @@ static void secrets_stop(void *instance, mu_cb stopped_cb, void *arg)
     sec_delivery_stop(&s->delivery);
     sec_rotation_stop(&s->keys);
     s->stopping_parts = 3;
+    plug_routes_stop(&s->served);
     sec_routes_stop(&s->routes, on_part_stopped, s);
     sec_keys_stop(&s->keys, on_part_stopped, s);
     sec_agent_stop(&s->agent, on_part_stopped, s);
@@ -188,6 +177,7 @@ static void secrets_destroy(void *instance)
     struct secrets *s = instance;
     sec_agent_release(&s->agent);
     sec_keys_release(&s->keys);
+    plug_routes_release(&s->served);
     free(s);
 }
 

@@ -87,7 +87,7 @@ static void on_rotation_answer(struct sec_peer *p, const char *failure)
 static void add_rotation_peer(void *arg, const struct sec_member *m)
 {
     struct sec_rotation *r = arg;
-    struct sec_peer p = {.host = r->routes->host,
+    struct sec_peer p = {.calls = &r->routes->keys->calls,
                          .key_path = r->key_path,
                          .on_answer = on_rotation_answer,
                          .owner = r};
@@ -95,7 +95,7 @@ static void add_rotation_peer(void *arg, const struct sec_member *m)
     MU_VEC_PUSH(&r->peers, p);
     if (m->state == MU_MEMBER_AWAY) {
         fail_rotation(r, m->address,
-                      plug_seats_find(p.host) != NULL
+                      plug_seats_find(r->routes->host) != NULL
                           ? "It is away. Start it or remove it first."
                           : "It is away. Start it first. If it is gone for good, restart "
                             "the other masters in turn, so that they forget it.");
@@ -114,7 +114,7 @@ static void find_rotation_peers(struct sec_rotation *r)
         fail_rotation(r, NULL, err.text);
     }
     const struct mu_host *host = r->routes->host;
-    sec_each_member(r->routes->core, host->master_address(host), add_rotation_peer, r);
+    sec_each_member(&r->routes->keys->calls, add_rotation_peer, r);
     /* The election knows only the masters that this process has seen. */
     const struct plug_seats *seats = plug_seats_find(host);
     if (r->failure == NULL && seats != NULL && seats->count > r->peers.count + 1) {
@@ -128,10 +128,12 @@ static void call_rotation_peers(struct sec_rotation *r)
     for (size_t i = 0; r->failure == NULL && i < r->peers.count; i++) {
         struct sec_peer *p = &r->peers.v[i];
         struct mu_error err;
-        int rc =
-            r->phase == ROTATION_ASKS
-                ? sec_peer_ask(p, &err)
-                : sec_peer_give(p, r->phase == ROTATION_TURNS ? r->key.id.s : "", &err);
+        int rc = 0;
+        if (r->phase == ROTATION_ASKS) {
+            sec_peer_ask(p);
+        } else {
+            rc = sec_peer_give(p, r->phase == ROTATION_TURNS ? r->key.id.s : "", &err);
+        }
         r->awaited += rc == 0;
         if (rc < 0) {
             fail_rotation(r, p->address, err.text);
@@ -227,7 +229,7 @@ static void end_rotation(struct sec_rotation *r)
     if (r->failure != NULL) {
         host->log(host, MU_WARN, "key of the secrets not rotated",
                   "principal=%s reason=%s", r->principal, r->failure);
-        sec_refuse(host, r->x, 409, "%s", r->failure);
+        plug_refuse(host, r->x, 409, "%s", r->failure);
     } else {
         struct sec_answer a;
         host->log(host, MU_INFO, "key of the secrets rotated",
@@ -280,23 +282,20 @@ void sec_on_rotate(void *routes,
                    const struct mu_http_request *req)
 {
     struct sec_routes *s = routes;
-    if (!plug_to_leader(&s->to_leader, x, sec_on_rotate, s)) {
-        return;
-    }
     struct plug_viewer v;
     plug_viewer_init(&v, s->host, s->core, req);
     bool may_be_plain = strcmp(req->query, "withoutTls=true") == 0;
     int rc = s->core->query(s->core, MU_Q_SECRETS, NULL, plug_ignore_row, NULL);
     if (!plug_is_administrator(&v) || !plug_may(&v, MU_ACTION_SET_SECRETS, NULL)) {
-        sec_refuse(s->host, x, 403, "Only an administrator may rotate the key.");
+        plug_refuse(s->host, x, 403, "Only an administrator may rotate the key.");
     } else if (!may_be_plain && req->query[0] != '\0' &&
                strcmp(req->query, "withoutTls=false") != 0) {
-        sec_refuse(s->host, x, 400,
-                   "The only parameter is withoutTls, which is true or false.");
+        plug_refuse(s->host, x, 400,
+                    "The only parameter is withoutTls, which is true or false.");
     } else if (rc < 0) {
         sec_refuse_code(s->host, x, rc);
     } else if (s->keys->rotation != NULL) {
-        sec_refuse(s->host, x, 409, "The key is being rotated. Wait for that to end.");
+        plug_refuse(s->host, x, 409, "The key is being rotated. Wait for that to end.");
     } else {
         struct sec_rotation *r = PLUG_NEW(struct sec_rotation);
         *r = (struct sec_rotation){.routes = s,
@@ -317,10 +316,5 @@ void sec_rotation_stop(const struct sec_keys *k)
     struct sec_rotation *r = k->rotation;
     if (r != NULL) {
         fail_rotation(r, NULL, "It is stopping.");
-    }
-    for (size_t i = 0; r != NULL && i < r->peers.count; i++) {
-        if (r->peers.v[i].call != NULL) {
-            k->host->http_cancel(r->peers.v[i].call);
-        }
     }
 }

@@ -16,7 +16,7 @@
 #include "rights/walls.h"
 #include "ring.h"
 
-enum { LEADER_WAIT_MS = 10 * 1000, NAMED_JOBS_MAX = 5 };
+enum { NAMED_JOBS_MAX = 5 };
 
 static bool is_allowed(const struct mu_host *host,
                        const char *who,
@@ -106,9 +106,6 @@ void sec_on_list(void *routes,
                  const struct mu_http_request *req)
 {
     struct sec_routes *r = routes;
-    if (!plug_to_leader(&r->to_leader, x, sec_on_list, r)) {
-        return;
-    }
     struct sec_answer a;
     struct sec_key_id own = sec_ring_present(r->keys->key_path);
     struct listing l = {.host = r->host, .principal = req->principal, .w = &a.w};
@@ -267,9 +264,9 @@ static void on_change_result(void *arg, const struct mu_command_result *result)
             submit_change(c);
             return;
         }
-        sec_refuse(c->routes->host, c->x, 403,
-                   "You may not change all apps that use the secret, so you may not "
-                   "cancel their deployments. Set it without force.");
+        plug_refuse(c->routes->host, c->x, 403,
+                    "You may not change all apps that use the secret, so you may not "
+                    "cancel their deployments. Set it without force.");
     }
     free_change(c);
 }
@@ -329,14 +326,14 @@ static struct change *begin_change(struct sec_routes *r,
     MU_AUTO_BUF(why, 4096);
     plug_viewer_init(&viewer, r->host, r->core, req);
     if (!plug_secret_name(req->params[0], &c.name)) {
-        sec_refuse(r->host, x, 400, PLUG_SECRET_NAME_RULE);
+        plug_refuse(r->host, x, 400, PLUG_SECRET_NAME_RULE);
     } else if (known != given) {
-        sec_refuse(r->host, x, 400, "%s",
-                   c.is_deletion ? "The deletion of a secret takes no parameters."
-                                 : "The parameters are force, dryRun, roll and newKey, "
-                                   "and each is true or false.");
+        plug_refuse(r->host, x, 400, "%s",
+                    c.is_deletion ? "The deletion of a secret takes no parameters."
+                                  : "The parameters are force, dryRun, roll and newKey, "
+                                    "and each is true or false.");
     } else if (!may_for_change(&c, MU_ACTION_SET_SECRETS, c.name.s)) {
-        sec_refuse(
+        plug_refuse(
             r->host, x, 403,
             "You may not set or delete the secret '%s'. An administrator can "
             "allow it with %s.",
@@ -345,7 +342,7 @@ static struct change *begin_change(struct sec_routes *r,
     } else {
         int status = plug_wall_secret_refusal(&viewer, c.name.s, &why);
         if (status != 0) {
-            sec_refuse(r->host, x, status, "%s", mu_buf_str(&why));
+            plug_refuse(r->host, x, status, "%s", mu_buf_str(&why));
             return NULL;
         }
         mu_buf_init(&c.sealed, SEC_SEALED_MAX);
@@ -375,13 +372,13 @@ static bool check_no_job_uses(const struct change *c)
     if (rc < 0) {
         sec_refuse_code(r->host, c->x, rc);
     } else if (count == 1 && seen.count == 1) {
-        sec_refuse(r->host, c->x, 409,
-                   "The job %s uses the secret '%s'. Remove it from that job first.",
-                   seen.v[0], c->name.s);
+        plug_refuse(r->host, c->x, 409,
+                    "The job %s uses the secret '%s'. Remove it from that job first.",
+                    seen.v[0], c->name.s);
     } else if (count > 0) {
-        sec_refuse(r->host, c->x, 409,
-                   "Jobs use the secret '%s'%s. Remove it from these jobs first.",
-                   c->name.s, mu_buf_str(&names));
+        plug_refuse(r->host, c->x, 409,
+                    "Jobs use the secret '%s'%s. Remove it from these jobs first.",
+                    c->name.s, mu_buf_str(&names));
     }
     mu_strings_release(&seen);
     sec_job_users_release(&users);
@@ -393,9 +390,7 @@ void sec_on_delete(void *routes,
                    const struct mu_http_request *req)
 {
     struct sec_routes *r = routes;
-    struct change *c = plug_to_leader(&r->to_leader, x, sec_on_delete, r)
-                           ? begin_change(r, x, req)
-                           : NULL;
+    struct change *c = begin_change(r, x, req);
     if (c != NULL && check_no_job_uses(c)) {
         submit_change(c);
     } else if (c != NULL) {
@@ -445,13 +440,13 @@ static void refuse_without_key(const struct change *c, const struct mu_error *er
 {
     const struct sec_routes *r = c->routes;
     sec_keys_survey(r->keys);
-    sec_refuse(r->host, c->x, 409, "The leading master %s has no key for secrets. %s %s",
-               r->host->master_address(r->host), err->text,
-               r->keys->wanted.s[0] != '\0'
-                   ? "Give it the key that 'muster secret key export' prints on another "
-                     "master."
-                   : "Make a key with 'muster secret key create', and give it to "
-                     "every master with 'muster secret key import'.");
+    plug_refuse(r->host, c->x, 409, "The leading master %s has no key for secrets. %s %s",
+                r->host->master_address(r->host), err->text,
+                r->keys->wanted.s[0] != '\0'
+                    ? "Give it the key that 'muster secret key export' prints on another "
+                      "master."
+                    : "Make a key with 'muster secret key create', and give it to "
+                      "every master with 'muster secret key import'.");
 }
 
 /* Fill c->sealed unless the value is stored already. Returns false after a refusal. */
@@ -467,18 +462,19 @@ static bool seal_change(struct change *c, const struct sec_key *key)
     }
     if (k.other_key.s[0] != '\0' && !k.is_key_in_use &&
         !(c->has_new_key && may_for_change(c, MU_ACTION_CHANGE, NULL))) {
-        sec_refuse(r->host, c->x, 409,
-                   "The leading master %s has the key %s, but the stored secrets are "
-                   "sealed with the key %s. Give it that key. If that key is lost, an "
-                   "administrator can go on with the new one: add --new-key (in the API, "
-                   "newKey=true), and set all secrets again.",
-                   r->host->master_address(r->host), key->id.s, k.other_key.s);
+        plug_refuse(
+            r->host, c->x, 409,
+            "The leading master %s has the key %s, but the stored secrets are "
+            "sealed with the key %s. Give it that key. If that key is lost, an "
+            "administrator can go on with the new one: add --new-key (in the API, "
+            "newKey=true), and set all secrets again.",
+            r->host->master_address(r->host), key->id.s, k.other_key.s);
         return false;
     }
     const struct mu_slice value = {c->req->body, c->req->body_len};
     rc = k.is_same_value ? 0 : sec_seal(key, c->name.s, value, &c->sealed, &err);
     if (rc < 0) {
-        sec_refuse(r->host, c->x, rc == -E2BIG ? 413 : 500, "%s", err.text);
+        plug_refuse(r->host, c->x, rc == -E2BIG ? 413 : 500, "%s", err.text);
     }
     return rc == 0;
 }
@@ -488,8 +484,7 @@ void sec_on_set(void *routes,
                 const struct mu_http_request *req)
 {
     struct sec_routes *r = routes;
-    struct change *c =
-        plug_to_leader(&r->to_leader, x, sec_on_set, r) ? begin_change(r, x, req) : NULL;
+    struct change *c = begin_change(r, x, req);
     if (c == NULL) {
         return;
     }
@@ -510,27 +505,15 @@ void sec_on_set(void *routes,
 
 /* ---- life cycle ---- */
 
-static void
-refuse_passage(void *arg, struct mu_http_exchange *x, int status, const char *text)
-{
-    sec_refuse(((const struct sec_routes *)arg)->host, x, status, "%s", text);
-}
-
 void sec_routes_init(struct sec_routes *r, struct sec_keys *keys)
 {
     *r = (struct sec_routes){.host = keys->host,
                              .core = keys->core,
                              .keys = keys,
-                             .changes = {.host = keys->host},
-                             .to_leader = {.host = keys->host,
-                                           .core = keys->core,
-                                           .wait_ms = LEADER_WAIT_MS,
-                                           .refuse = refuse_passage,
-                                           .arg = r}};
+                             .changes = {.host = keys->host}};
 }
 
 void sec_routes_stop(struct sec_routes *r, mu_cb cb, void *arg)
 {
-    plug_to_leader_stop(&r->to_leader);
     plug_jobs_wait(&r->changes, cb, arg);
 }

@@ -5,13 +5,11 @@
 
 #include "keys.h"
 #include "kit/jobs.h"
-#include "kit/to_leader.h"
 
 struct sec_routes {
     const struct mu_host *host;
     const struct mu_core *core;
     struct sec_keys *keys;
-    struct plug_to_leader to_leader;
     struct plug_jobs changes; /* that the app scheduler has not answered */
 };
 

@@ -21,7 +21,7 @@ struct alerts {
     struct al_rules rules;
     uint64_t interval_ms, timeout_ms;
     struct plug_jobs jobs;
-    struct plug_to_leader to_leader;
+    struct plug_routes routes;
     /* Each table is NULL if its plugin is off. */
     const struct mu_store_calls *calls;
     const struct plug_sealing_calls *sealing;

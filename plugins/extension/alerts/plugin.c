@@ -117,10 +117,10 @@ static int alerts_create(const struct mu_host *host,
 static void alerts_attach(void *instance, uint32_t roles, const struct mu_core *core)
 {
     struct alerts *a = instance;
-    (void)roles;
     a->core = core;
-    a->to_leader = plug_to_leader_json(a->host, core);
-    a->to_leader.relays.answer_ms = a->timeout_ms + 30000; /* a test may take that long */
+    plug_routes_init(&a->routes, a->host, core, roles);
+    /* A test may take that long. */
+    a->routes.to_leader.relays.answer_ms = a->timeout_ms + 30000;
 }
 
 static int alerts_start(void *instance, struct mu_error *err)
@@ -145,7 +145,7 @@ static int alerts_start(void *instance, struct mu_error *err)
 static void alerts_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct alerts *a = instance;
-    plug_to_leader_stop(&a->to_leader);
+    plug_routes_stop(&a->routes);
     a->is_loaded = false;
     if (a->calls != NULL) {
         a->calls->close(mu_steal(&a->store));
@@ -159,6 +159,7 @@ static void alerts_destroy(void *instance)
     struct alerts *a = instance;
     free(a->answers.v);
     free(a->cluster);
+    plug_routes_release(&a->routes);
     free(a);
 }
 

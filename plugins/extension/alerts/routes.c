@@ -1,21 +1,22 @@
 /* See routes.h. No answer repeats a value of a receiver's secret settings. */
 #include "routes.h"
 
+#include "kit/administrator.h"
 #include "kit/no_work.h"
 #include "kit/texts.h"
-#include "rights/viewer.h"
 
+#define RECEIVER "/muster/alerts/receivers/{name}"
+#define MUTE "/muster/alerts/mutes/{id...}"
 #define SMALL "abcdefghijklmnopqrstuvwxyz0123456789-"
 #define LETTERS SMALL "ABCDEFGHIJKLMNOPQRSTUVWXYZ._"
 
 enum { BODY_MAX = 16 * 1024, NAME_MAX_BYTES = 63, MUTE_MAX_S = 30 * 24 * 3600 };
 
 static bool
-is_for_me(struct alerts *a, struct mu_http_exchange *x, mu_http_handler_cb again)
+has_book(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
-    if (!plug_to_leader(&a->to_leader, x, again, a)) {
-        return false;
-    }
+    const struct alerts *a = arg;
+    (void)req;
     if (a->calls == NULL) {
         plug_refuse(a->host, x, 501, "Alerts need the store. Remove --no-store.");
     } else if (!a->is_loaded) {
@@ -24,14 +25,14 @@ is_for_me(struct alerts *a, struct mu_http_exchange *x, mu_http_handler_cb again
     return a->is_loaded;
 }
 
-static bool admit(struct alerts *a, struct mu_http_exchange *x, mu_http_handler_cb again)
+static bool
+admit(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
-    struct plug_viewer viewer;
-    if (!is_for_me(a, x, again)) {
+    const struct alerts *a = arg;
+    if (!has_book(arg, x, req)) {
         return false;
     }
-    plug_viewer_init(&viewer, a->host, a->core, a->host->http_request_of(x));
-    if (!plug_is_administrator(&viewer)) {
+    if (!plug_administers(a->host, req->principal)) {
         plug_refuse(a->host, x, 403,
                     "Receivers are only for administrators: your role or --acls does not "
                     "allow it.");
@@ -62,9 +63,6 @@ on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
 {
     struct alerts *a = arg;
     (void)req;
-    if (!admit(a, x, on_list)) {
-        return;
-    }
     const struct al_book *b = al_book_now(a);
     json_t *receivers = json_array(), *alerts = json_array(), *mutes = json_array();
     for (unsigned slot = 0; slot < AL_RECEIVERS_MAX; slot++) {
@@ -203,9 +201,6 @@ on_put(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct alerts *a = arg;
     const char *name = req->params[0];
-    if (!admit(a, x, on_put)) {
-        return;
-    }
     json_auto_t *body = req->body_len <= BODY_MAX ? json_loads(req->body, 0, NULL) : NULL;
     bool exists = slot_of(a, name) < AL_RECEIVERS_MAX;
     unsigned slot = slot_of(a, exists ? name : NULL);
@@ -253,9 +248,6 @@ static void on_delete_or_test(void *arg,
 {
     struct alerts *a = arg;
     const char *name = req->params[0];
-    if (!admit(a, x, on_delete_or_test)) {
-        return;
-    }
     unsigned slot = slot_of(a, name);
     if (slot == AL_RECEIVERS_MAX) {
         plug_refuse(a->host, x, 404, "There is no receiver '%s'.", name);
@@ -278,9 +270,6 @@ on_mute(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
 {
     struct alerts *a = arg;
     const struct mu_host *h = a->host;
-    if (!is_for_me(a, x, on_mute)) {
-        return;
-    }
     struct al_book *b = al_book_now(a);
     bool mutes = strcmp(req->method, "PUT") == 0;
     mu_auto_free char *id = mu_xasprintf("/%s", req->params[0]);
@@ -311,22 +300,19 @@ on_mute(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
 
 int al_routes_add(struct alerts *a, struct mu_error *err)
 {
-    static const struct {
-        const char *method, *pattern;
-        mu_http_handler_cb cb;
-    } rows[] = {
-        {"GET", "/muster/alerts", on_list},
-        {"PUT", "/muster/alerts/receivers/{name}", on_put},
-        {"DELETE", "/muster/alerts/receivers/{name}", on_delete_or_test},
-        {"POST", "/muster/alerts/receivers/{name}/test", on_delete_or_test},
-        {"PUT", "/muster/alerts/mutes/{id...}", on_mute},
-        {"DELETE", "/muster/alerts/mutes/{id...}", on_mute},
+    static const struct plug_route receivers[] = {
+        {"GET", "/muster/alerts", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_list},
+        {"PUT", RECEIVER, MU_ACTION_CHANGE, PLUG_AT_LEADER, on_put},
+        {"DELETE", RECEIVER, MU_ACTION_CHANGE, PLUG_AT_LEADER, on_delete_or_test},
+        {"POST", RECEIVER "/test", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_delete_or_test},
     };
-    int rc = 0;
-    for (size_t i = 0; rc == 0 && i < MU_COUNT_OF(rows); i++) {
-        rc = plug_serve(a->host, rows[i].method, rows[i].pattern,
-                        rows[i].cb == on_mute ? MU_ACTION_CHANGE_APPS : MU_ACTION_CHANGE,
-                        rows[i].cb, a, err);
-    }
-    return rc;
+    static const struct plug_route mutes[] = {
+        {"PUT", MUTE, MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER, on_mute},
+        {"DELETE", MUTE, MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER, on_mute},
+    };
+    const struct plug_route_table tables[] = {
+        {PLUG_ROWS(receivers), .arg = a, .admit = admit},
+        {PLUG_ROWS(mutes), .arg = a, .admit = has_book},
+    };
+    return plug_routes_add_all(&a->routes, tables, MU_COUNT_OF(tables), err);
 }

@@ -220,20 +220,17 @@ static void note_root(void *arg, const void *row)
         mu_xasprintf("%s/replaced-files", ((const struct mu_agent_row *)row)->work_dir);
 }
 
-int fld_agent_start(struct fld_agent *a, struct mu_error *err)
+int fld_agent_start(struct fld_agent *a, struct plug_routes *routes, struct mu_error *err)
 {
-    const struct mu_http_route route = {.struct_size = sizeof(route),
-                                        .action = MU_ACTION_CHANGE,
-                                        .listener = "agent",
-                                        .method = "POST",
-                                        .pattern = FLD_ORDER_PATH,
-                                        .handler = on_order,
-                                        .arg = a};
     (void)a->core->query(a->core, MU_Q_LOCAL_AGENT, NULL, note_root, a);
     if (a->root == NULL) {
         return 0;
     }
-    int rc = a->host->http_serve(a->host, &route, err);
+    static const struct plug_route rows[] = {
+        {"POST", FLD_ORDER_PATH, MU_ACTION_CHANGE, PLUG_AT_AGENT, on_order},
+    };
+    const struct plug_route_table table = {PLUG_ROWS(rows), .arg = a};
+    int rc = plug_routes_add(routes, &table, err);
     if (rc == 0) {
         a->sweeper = a->host->timer_start(a->host, SWEEP_MS, on_sweep_due, a);
     }

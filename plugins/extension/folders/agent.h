@@ -8,6 +8,7 @@
 #include "apps/applying/folders.h"
 #include "base/vec.h"
 #include "kit/jobs.h"
+#include "kit/route_table.h"
 
 struct fld_agent {
     const struct mu_host *host;
@@ -20,7 +21,9 @@ struct fld_agent {
 };
 
 /* Set `host`, `core` and `jobs.host` first. */
-int fld_agent_start(struct fld_agent *a, struct mu_error *err);
+int fld_agent_start(struct fld_agent *a,
+                    struct plug_routes *routes,
+                    struct mu_error *err);
 /* As `prepare` of struct plug_folder_calls. */
 bool fld_agent_prepare(struct fld_agent *a,
                        const struct mu_task_info *task,

@@ -344,9 +344,6 @@ static void on_folder_request(void *arg,
                               const struct mu_http_request *req)
 {
     struct fld_leader *l = arg;
-    if (!plug_to_leader(&l->to_leader, x, on_folder_request, arg)) {
-        return;
-    }
     json_auto_t *body = req->body_len <= KEEP_BODY_MAX
                             ? json_loadb(req->body, req->body_len, 0, NULL)
                             : NULL;
@@ -379,11 +376,16 @@ static void on_folder_request(void *arg,
     destroy_order(o);
 }
 
-int fld_leader_add_routes(struct fld_leader *l, struct mu_error *err)
+int fld_leader_add_routes(struct fld_leader *l,
+                          struct plug_routes *routes,
+                          struct mu_error *err)
 {
-    l->to_leader = plug_to_leader_json(l->host, l->core);
-    return plug_serve(l->host, "POST", "/muster/folders", MU_ACTION_CHANGE_APPS,
-                      on_folder_request, l, err);
+    static const struct plug_route rows[] = {
+        {"POST", "/muster/folders", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER,
+         on_folder_request},
+    };
+    const struct plug_route_table table = {PLUG_ROWS(rows), .arg = l};
+    return plug_routes_add(routes, &table, err);
 }
 
 void fld_leader_start(struct fld_leader *l)
@@ -393,9 +395,6 @@ void fld_leader_start(struct fld_leader *l)
 
 void fld_leader_stop(struct fld_leader *l)
 {
-    if (l->to_leader.host != NULL) {
-        plug_to_leader_stop(&l->to_leader);
-    }
     if (l->watch != NULL) {
         l->core->unwatch(mu_steal(&l->watch));
     }

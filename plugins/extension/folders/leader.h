@@ -6,12 +6,11 @@
 
 #include "base/map.h"
 #include "base/vec.h"
-#include "kit/to_leader.h"
+#include "kit/route_table.h"
 
 struct fld_leader {
     const struct mu_host *host;
     const struct mu_core *core;
-    struct plug_to_leader to_leader;
     struct mu_watch *watch;
     struct mu_timer *timer;
     struct mu_map due;                 /* the id of a volume -> struct due_volume */
@@ -19,7 +18,9 @@ struct fld_leader {
 };
 
 /* Set `host` and `core` first. */
-int fld_leader_add_routes(struct fld_leader *l, struct mu_error *err);
+int fld_leader_add_routes(struct fld_leader *l,
+                          struct plug_routes *routes,
+                          struct mu_error *err);
 void fld_leader_start(struct fld_leader *l);
 /* This also accepts a leader that was not started. */
 void fld_leader_stop(struct fld_leader *l);

@@ -8,6 +8,7 @@
 
 struct folders {
     uint32_t roles;
+    struct plug_routes routes;
     struct fld_leader leader;
     struct fld_agent agent;
 };
@@ -38,15 +39,16 @@ static void folders_attach(void *instance, uint32_t roles, const struct mu_core 
     struct folders *f = instance;
     f->roles = roles;
     f->leader.core = f->agent.core = core;
+    plug_routes_init(&f->routes, f->leader.host, core, roles);
 }
 
 static int folders_start(void *instance, struct mu_error *err)
 {
     struct folders *f = instance;
     bool has_scheduler = (f->roles & MU_ROLE_SCHEDULER) != 0;
-    int rc = has_scheduler ? fld_leader_add_routes(&f->leader, err) : 0;
+    int rc = has_scheduler ? fld_leader_add_routes(&f->leader, &f->routes, err) : 0;
     if (rc == 0 && (f->roles & MU_ROLE_AGENT) != 0) {
-        rc = fld_agent_start(&f->agent, err);
+        rc = fld_agent_start(&f->agent, &f->routes, err);
     }
     if (rc == 0 && has_scheduler) {
         fld_leader_start(&f->leader);
@@ -57,14 +59,17 @@ static int folders_start(void *instance, struct mu_error *err)
 static void folders_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct folders *f = instance;
+    plug_routes_stop(&f->routes);
     fld_leader_stop(&f->leader);
     fld_agent_stop(&f->agent, stopped_cb, arg);
 }
 
 static void folders_destroy(void *instance)
 {
-    fld_agent_release(&((struct folders *)instance)->agent);
-    free(instance);
+    struct folders *f = instance;
+    plug_routes_release(&f->routes);
+    fld_agent_release(&f->agent);
+    free(f);
 }
 
 static const struct mu_api_ops folders_ops = {sizeof(folders_ops), folders_attach};

@@ -5,9 +5,8 @@
 #include <inttypes.h>
 
 #include "base/parse.h"
+#include "kit/administrator.h"
 #include "kit/alloc.h"
-#include "kit/texts.h"
-#include "rights/viewer.h"
 
 #define ROWS_PATH "/muster/history-rows"
 #define TROUBLE_HEADER "X-Muster-History-Fault"
@@ -18,7 +17,6 @@ struct hst_peer {
     struct hst_peer *next;
     struct hst *h;
     char *address, *trouble;
-    struct mu_http_call *call;
     uint64_t due_ms;
     bool is_listed, is_busy, has_refused;
 };
@@ -51,7 +49,6 @@ static void on_page(void *arg, const struct mu_http_answer *a)
                   "master=%s status=%d", p->address, a->status);
     }
     p->has_refused = has_refused;
-    p->call = NULL;
     p->is_busy = a->status == 200;
     mu_text_set(&p->trouble,
                 mu_http_header_get(a->headers, a->header_count, TROUBLE_HEADER));
@@ -64,45 +61,29 @@ static void on_page(void *arg, const struct mu_http_answer *a)
     } else if (a->status > 0 && a->status < 500) {
         p->due_ms = host->now_ms(host) + SELDOM_MS; /* an older master lacks the route */
     }
-    plug_jobs_end(&p->h->worker.jobs);
 }
 
 static void on_cursor(void *arg, json_t *out)
 {
     struct hst_peer *p = arg;
     struct hst *h = p->h;
-    mu_auto_free char *url =
-        plug_format("http://%s" ROWS_PATH "?file=%" PRId64 "&after=%" PRId64, p->address,
+    mu_auto_free char *path =
+        plug_format(ROWS_PATH "?file=%" PRId64 "&after=%" PRId64,
                     plug_number(out, "file"), plug_number(out, "after"));
-    const struct mu_http_ask ask = {.struct_size = sizeof(ask),
-                                    .method = "GET",
-                                    .url = url,
-                                    .timeout_ms = HST_HANG_MS + SELDOM_MS,
-                                    .max_body = PAGE_MAX,
-                                    .on_done = on_page,
-                                    .arg = p,
-                                    .bits = MU_HTTP_TO_MEMBER | MU_HTTP_AS_MEMBER};
-    p->is_busy = out != NULL && h->is_started &&
-                 h->host->http_request(h->host, &ask, &p->call, NULL) == 0;
+    const struct plug_question q = {
+        .path = path, .timeout_ms = HST_HANG_MS + SELDOM_MS, .max_body = PAGE_MAX};
+    p->is_busy = out != NULL && h->is_started;
     if (p->is_busy) {
-        plug_jobs_begin(&h->worker.jobs);
+        plug_ask_master(&h->calls, p->address, &q, on_page, p);
     }
 }
 
-static void on_member(void *arg, const void *data)
+static void on_member(void *arg, const char *address, const struct mu_member_row *row)
 {
     struct hst *h = arg;
-    const struct mu_member_row *row = data;
-    const struct mu_member *m = row->member;
-    const char *ip = m->ip != NULL && m->ip[0] != '\0' ? m->ip : m->hostname;
     /* The leader asks the standbys, and they ask the leader. */
-    if (ip == NULL || row->state == MU_MEMBER_AWAY ||
+    if (row->state == MU_MEMBER_AWAY ||
         h->is_leading == (row->state == MU_MEMBER_LEADS)) {
-        return;
-    }
-    mu_auto_free char *address =
-        plug_format(strchr(ip, ':') != NULL ? "[%s]:%u" : "%s:%u", ip, m->port);
-    if (plug_same_text(address, h->host->master_address(h->host))) {
         return;
     }
     struct hst_peer *p = h->peers;
@@ -111,7 +92,7 @@ static void on_member(void *arg, const void *data)
     }
     if (p == NULL) {
         p = PLUG_NEW(struct hst_peer);
-        *p = (struct hst_peer){.next = h->peers, .h = h, .address = mu_steal(&address)};
+        *p = (struct hst_peer){.next = h->peers, .h = h, .address = plug_strdup(address)};
         h->peers = p;
     }
     uint64_t now_ms = h->host->now_ms(h->host);
@@ -129,7 +110,7 @@ static void on_copy_timer(void *arg)
         p->due_ms = p->is_listed ? p->due_ms : 0;
         p->is_listed = false;
     }
-    (void)h->core->query(h->core, MU_Q_MASTERS, NULL, on_member, h);
+    plug_each_other_master(&h->calls, on_member, h);
     h->copy_timer = h->host->timer_start(h->host, TICK_MS, on_copy_timer, h);
 }
 
@@ -140,10 +121,8 @@ void hst_copies_reset(struct hst *h)
         h->is_started ? h->host->timer_start(h->host, 0, on_copy_timer, h) : NULL;
     for (struct hst_peer *p = h->peers; p != NULL; p = p->next) {
         p->due_ms = 0;
-        if (p->call != NULL) {
-            h->host->http_cancel(mu_steal(&p->call));
-        }
     }
+    plug_calls_cancel(&h->calls);
 }
 
 void hst_copies_release(struct hst *h)
@@ -213,9 +192,7 @@ on_rows(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         plug_refuse(v.h->host, x, 503, "This master is stopping.");
         return;
     }
-    struct plug_viewer viewer;
-    plug_viewer_init(&viewer, v.h->host, v.h->core, req);
-    if (!v.h->members_sign_in && !plug_is_administrator(&viewer)) {
+    if (!v.h->members_sign_in && !plug_administers(v.h->host, req->principal)) {
         plug_refuse(v.h->host, x, 403, "Only an administrator may copy the history.");
         return;
     }
@@ -238,12 +215,9 @@ int hst_copies_start(struct hst *h, struct mu_error *err)
     h->members_sign_in = mu_core_flag(h->core, "authenticate_agents").is_on;
     enum mu_action action =
         h->members_sign_in ? MU_ACTION_REGISTER_MASTERS : MU_ACTION_VIEW_APPS;
-    const struct mu_http_route route = {.struct_size = sizeof(route),
-                                        .action = action,
-                                        .listener = "master",
-                                        .method = "GET",
-                                        .pattern = ROWS_PATH,
-                                        .handler = on_rows,
-                                        .arg = h};
-    return h->host->http_serve(h->host, &route, err);
+    const struct plug_route rows[] = {
+        {"GET", ROWS_PATH, action, PLUG_AT_ANY_MASTER | PLUG_MASTER_PORT_ONLY, on_rows},
+    };
+    const struct plug_route_table table = {PLUG_ROWS(rows), .arg = h};
+    return plug_routes_add(&h->routes, &table, err);
 }

@@ -6,6 +6,7 @@
 #include <muster/request_counts.h>
 #include <muster/traffic.h>
 
+#include "kit/master_calls.h"
 #include "worker.h"
 
 struct hst {
@@ -16,7 +17,7 @@ struct hst {
     uint64_t max_bytes;
     struct mu_task_watcher watcher;
     struct mu_watch *watch;
-    struct plug_to_leader to_leader;
+    struct plug_routes routes;
     bool is_started, is_elected, is_leading; /* is_leading: both others are true */
     /* events.c */
     json_t *hosts; /* agent id -> {name, state, routes} */
@@ -36,6 +37,7 @@ struct hst {
     size_t task_count, measured_count, rounds;
     bool is_waking;
     /* copies.c */
+    struct plug_calls calls;
     struct hst_peer *peers;
     struct mu_timer *copy_timer;
     bool members_sign_in;

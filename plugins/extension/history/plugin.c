@@ -69,9 +69,9 @@ static int history_create(const struct mu_host *host,
 static void history_attach(void *instance, uint32_t roles, const struct mu_core *core)
 {
     struct hst *h = instance;
-    (void)roles;
     h->core = core;
-    h->to_leader = plug_to_leader_json(h->host, core);
+    h->calls = (struct plug_calls){h->host, core, .jobs = &h->worker.jobs};
+    plug_routes_init(&h->routes, h->host, core, roles);
     if (core->watch_tasks(core, &h->watcher) < 0) {
         h->host->log(
             h->host, MU_ERROR,
@@ -97,7 +97,7 @@ static int history_start(void *instance, struct mu_error *err)
 static void history_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct hst *h = instance;
-    plug_to_leader_stop(&h->to_leader);
+    plug_routes_stop(&h->routes);
     if (h->watch != NULL) {
         h->core->unwatch(mu_steal(&h->watch));
     }
@@ -115,6 +115,7 @@ static void history_destroy(void *instance)
     json_decref(h->changed);
     json_decref(h->counts);
     json_decref(h->usage);
+    plug_routes_release(&h->routes);
     free(h);
 }
 

@@ -73,17 +73,12 @@ static bool read_parameter(json_t *in, const char *name, char *text)
     return json_object_set_new(in, name, json_string(text)) == 0;
 }
 
-/* Returns NULL if the request was passed on or refused. */
-static struct question *begin_question(struct hst *h,
-                                       struct mu_http_exchange *x,
-                                       mu_http_handler_cb again,
-                                       int64_t since_ms)
+/* Returns NULL if the request was refused. */
+static struct question *
+begin_question(struct hst *h, struct mu_http_exchange *x, int64_t since_ms)
 {
     static const char *const names[] = {"app",      "user",  "host",  "kind",
                                         "since_ms", "limit", "before"};
-    if (!plug_to_leader(&h->to_leader, x, again, h)) {
-        return NULL;
-    }
     const struct mu_http_request *req = h->host->http_request_of(x);
     struct question *q = PLUG_NEW(struct question);
     *q = (struct question){.h = h, .x = x};
@@ -171,7 +166,7 @@ static void on_apps(void *arg, json_t *out)
 static void
 on_timeline(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
-    struct question *q = begin_question(arg, x, on_timeline, 0);
+    struct question *q = begin_question(arg, x, 0);
     (void)req;
     if (q != NULL && q->viewer.sees_apps) {
         json_object_set_new(
@@ -215,8 +210,7 @@ static void
 on_stats(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct hst *h = arg;
-    struct question *q =
-        begin_question(h, x, on_stats, h->host->wall_ms(h->host) - HST_DAY_MS);
+    struct question *q = begin_question(h, x, h->host->wall_ms(h->host) - HST_DAY_MS);
     (void)req;
     if (q == NULL) {
         return;
@@ -242,9 +236,10 @@ on_stats(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
 
 int hst_routes_add(struct hst *h, struct mu_error *err)
 {
-    int rc = plug_serve(h->host, "GET", "/muster/timeline", MU_ACTION_VIEW_APPS,
-                        on_timeline, h, err);
-    return rc < 0 ? rc
-                  : plug_serve(h->host, "GET", "/muster/stats", MU_ACTION_VIEW_APPS,
-                               on_stats, h, err);
+    static const struct plug_route rows[] = {
+        {"GET", "/muster/timeline", MU_ACTION_VIEW_APPS, PLUG_AT_LEADER, on_timeline},
+        {"GET", "/muster/stats", MU_ACTION_VIEW_APPS, PLUG_AT_LEADER, on_stats},
+    };
+    const struct plug_route_table table = {PLUG_ROWS(rows), .arg = h};
+    return plug_routes_add(&h->routes, &table, err);
 }

@@ -8,6 +8,8 @@
 #include <muster/kind/api.h>
 
 #include "base/list.h"
+#include "kit/master_calls.h"
+#include "kit/route_table.h"
 
 #define IMG_PATH "/muster/images"
 /* Both give a piece of a blob. Masters and agents need different rights. */
@@ -23,7 +25,8 @@ struct img_env {
     uint64_t size_bytes, reserve_bytes, keep_ms; /* the flags */
     atomic_bool is_stopping;
     size_t busy; /* callbacks that must run before the plugin has stopped */
-    struct mu_list calls;
+    struct plug_calls calls;
+    struct plug_routes routes;
 };
 
 /* `from` is the master that was asked last. */
@@ -37,7 +40,6 @@ void img_get(struct img_env *env,
              const char *path,
              img_answer_cb cb,
              void *arg);
-void img_calls_cancel(struct img_env *env);
 /* A phrase for an answer other than 200. */
 const char *img_failure(const struct mu_http_answer *answer);
 
@@ -50,10 +52,5 @@ void img_reply(const struct img_env *env,
                struct mu_http_exchange *x,
                int status,
                struct mu_buf *json);
-void img_refuse(const struct img_env *env,
-                struct mu_http_exchange *x,
-                int status,
-                const char *fmt,
-                ...) MU_PRINTF(4, 5);
 
 #endif

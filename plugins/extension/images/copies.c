@@ -80,12 +80,10 @@ static void note_master(void *arg, const void *data)
     struct roll *r = arg;
     const struct mu_member_row *row = data;
     const struct mu_member *m = row->member;
-    const char *host = m->ip != NULL && m->ip[0] != '\0' ? m->ip : m->hostname;
-    if (host == NULL || (m->id != NULL && strcmp(m->id, r->self) == 0)) {
+    mu_auto_free char *address = plug_master_address(m);
+    if (address == NULL || (m->id != NULL && strcmp(m->id, r->self) == 0)) {
         return;
     }
-    mu_auto_free char *address =
-        plug_format(strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, m->port);
     const char *own = r->c->env->host->master_address(r->c->env->host);
     bool is_seated = r->seats == NULL;
     for (size_t i = 0; r->seats != NULL && i < r->seats->count; i++) {
@@ -352,7 +350,7 @@ on_wanted(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
     struct mu_buf text;
     (void)req;
     if (!c->leads) {
-        img_refuse(c->env, x, 503, "This master has not loaded the images.");
+        plug_refuse(c->env->host, x, 503, "This master has not loaded the images.");
         return;
     }
     mu_buf_init(&text, IMG_TEXT_MAX);
@@ -640,11 +638,11 @@ void img_copies_on_read(void *arg,
     uint64_t offset;
     if (strlen(hex) != IMG_HEX || strspn(hex, "0123456789abcdef") != IMG_HEX ||
         !img_query_number(req, "offset", &offset) || offset > IMG_SIZE_MAX) {
-        img_refuse(c->env, x, 400, "This route serves only masters and agents.");
+        plug_refuse(c->env->host, x, 400, "This route serves only masters and agents.");
         return;
     }
     if (c->env->is_stopping) {
-        img_refuse(c->env, x, 503, "This master is stopping.");
+        plug_refuse(c->env->host, x, 503, "This master is stopping.");
         return;
     }
     /* The reader refuses a damaged blob. Its next try must get another master's copy. */
@@ -659,27 +657,16 @@ void img_copies_on_read(void *arg,
 
 int img_copies_serve(struct img_copies *c, struct mu_error *err)
 {
-    static const struct {
-        const char *pattern;
-        enum mu_action action;
-        mu_http_handler_cb handler;
-    } routes[] = {
-        {IMG_FOR_MASTERS "{hex}", MU_ACTION_REGISTER_MASTERS, img_copies_on_read},
-        {HAVE_PATH, MU_ACTION_REGISTER_MASTERS, on_have},
-        {WANTED_PATH, MU_ACTION_REGISTER_MASTERS, on_wanted},
+    static const struct plug_route rows[] = {
+        {"GET", IMG_FOR_MASTERS "{hex}", MU_ACTION_REGISTER_MASTERS,
+         PLUG_AT_ANY_MASTER | PLUG_MASTER_PORT_ONLY, img_copies_on_read},
+        {"GET", HAVE_PATH, MU_ACTION_REGISTER_MASTERS,
+         PLUG_AT_ANY_MASTER | PLUG_MASTER_PORT_ONLY, on_have},
+        {"GET", WANTED_PATH, MU_ACTION_REGISTER_MASTERS,
+         PLUG_AT_ANY_MASTER | PLUG_MASTER_PORT_ONLY, on_wanted},
     };
-    int rc = 0;
-    for (size_t i = 0; rc == 0 && i < PLUG_COUNT_OF(routes); i++) {
-        const struct mu_http_route route = {.struct_size = sizeof(route),
-                                            .action = routes[i].action,
-                                            .listener = "master",
-                                            .method = "GET",
-                                            .pattern = routes[i].pattern,
-                                            .handler = routes[i].handler,
-                                            .arg = c};
-        rc = c->env->host->http_serve(c->env->host, &route, err);
-    }
-    return rc;
+    const struct plug_route_table table = {PLUG_ROWS(rows), .arg = c};
+    return plug_routes_add(&c->env->routes, &table, err);
 }
 
 void img_copies_release(struct img_copies *c)

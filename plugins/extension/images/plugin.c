@@ -137,7 +137,6 @@ static int images_create(const struct mu_host *host,
                                     .waits_cb = step_now,
                                     .arg = m};
     m->registry.env = &m->env;
-    mu_list_init(&m->env.calls);
     mu_list_init(&m->records.changes);
     mu_list_init(&m->registry.pulls);
     *out_instance = m;
@@ -149,6 +148,8 @@ static void images_attach(void *instance, uint32_t roles, const struct mu_core *
     struct images *m = instance;
     m->roles = roles;
     m->env.core = core;
+    m->env.calls = (struct plug_calls){.host = m->env.host, .core = core};
+    plug_routes_init(&m->env.routes, m->env.host, core, roles);
 }
 
 static int images_start(void *instance, struct mu_error *err)
@@ -158,7 +159,7 @@ static int images_start(void *instance, struct mu_error *err)
         return 0;
     }
     img_shelf_init(&m->shelf, &m->env);
-    int rc = img_routes_add(&m->routes, m->roles, err);
+    int rc = img_routes_add(&m->routes, err);
     rc = rc < 0 ? rc : img_copies_serve(&m->copies, err);
     rc = rc < 0 ? rc : img_readers_serve(&m->records, err);
     rc = rc < 0 ? rc : img_records_open(&m->records, err);
@@ -186,11 +187,11 @@ static void images_stop(void *instance, mu_cb stopped_cb, void *arg)
     m->stopped_arg = arg;
     m->env.host->timer_cancel(m->env.host, mu_steal(&m->timer));
     if ((m->roles & MU_ROLE_MASTER) != 0) {
-        plug_to_leader_stop(&m->routes.to_leader);
+        plug_routes_stop(&m->env.routes);
         img_records_close(&m->records);
     }
     img_registry_stop(&m->registry);
-    img_calls_cancel(&m->env);
+    plug_calls_stop(&m->env.calls);
     (void)m->env.host->timer_start(m->env.host, 0, on_stop_poll, m);
 }
 
@@ -200,6 +201,7 @@ static void images_destroy(void *instance)
     img_registry_release(&m->registry);
     img_copies_release(&m->copies);
     img_shelf_release(&m->shelf);
+    plug_routes_release(&m->env.routes);
     free(m);
 }
 

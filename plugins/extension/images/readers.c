@@ -50,7 +50,8 @@ static void answer_reader(struct img_records *r, struct mu_http_exchange *x, boo
     if (may) {
         img_copies_on_read(r->copies, x, r->env->host->http_request_of(x));
     } else {
-        img_refuse(r->env, x, 403, "No leader has told this host to use this image.");
+        plug_refuse(r->env->host, x, 403,
+                    "No leader has told this host to use this image.");
     }
 }
 
@@ -75,8 +76,8 @@ static void on_leader_verdict(void *arg, const char *from, const struct mu_http_
     if (a->status == 200) {
         answer_reader(w->r, w->x, strcmp(a->body, "yes") == 0);
     } else {
-        img_refuse(w->r->env, w->x, 503, "The leader does not answer: %s",
-                   img_failure(a));
+        plug_refuse(w->r->env->host, w->x, 503, "The leader does not answer: %s",
+                    img_failure(a));
     }
 }
 
@@ -106,16 +107,12 @@ on_agent_read(void *arg, struct mu_http_exchange *x, const struct mu_http_reques
 
 int img_readers_serve(struct img_records *r, struct mu_error *err)
 {
-    struct mu_http_route route = {.struct_size = sizeof(route),
-                                  .action = MU_ACTION_REGISTER_AGENTS,
-                                  .listener = "master",
-                                  .method = "GET",
-                                  .pattern = IMG_FOR_AGENTS "{hex}",
-                                  .handler = on_agent_read,
-                                  .arg = r};
-    int rc = r->env->host->http_serve(r->env->host, &route, err);
-    route.action = MU_ACTION_REGISTER_MASTERS;
-    route.pattern = READERS_PATH "{principal}/{hex}";
-    route.handler = on_standby_question;
-    return rc < 0 ? rc : r->env->host->http_serve(r->env->host, &route, err);
+    static const struct plug_route rows[] = {
+        {"GET", IMG_FOR_AGENTS "{hex}", MU_ACTION_REGISTER_AGENTS,
+         PLUG_AT_ANY_MASTER | PLUG_MASTER_PORT_ONLY, on_agent_read},
+        {"GET", READERS_PATH "{principal}/{hex}", MU_ACTION_REGISTER_MASTERS,
+         PLUG_AT_ANY_MASTER | PLUG_MASTER_PORT_ONLY, on_standby_question},
+    };
+    const struct plug_route_table table = {PLUG_ROWS(rows), .arg = r};
+    return plug_routes_add(&r->env->routes, &table, err);
 }

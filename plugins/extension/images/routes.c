@@ -52,25 +52,19 @@ static void begin_json(struct mu_buf *json, struct mu_jw *w)
 
 /* ---- who may ask ---- */
 
-static void
-refuse_passage(void *arg, struct mu_http_exchange *x, int status, const char *text)
-{
-    img_refuse(((struct img_routes *)arg)->env, x, status, "%s", text);
-}
-
 /* The functions of this part answer the request if they return false. */
 static bool has_records(struct img_routes *r, struct mu_http_exchange *x)
 {
     struct mu_error err;
     if (r->records->store == NULL) {
-        img_refuse(r->env, x, 409,
-                   "Images need the store: remove --no-store from the masters.");
+        plug_refuse(r->env->host, x, 409,
+                    "Images need the store: remove --no-store from the masters.");
     } else if (!r->records->is_loaded || r->env->is_stopping) {
-        img_refuse(r->env, x, 503,
-                   "The leader has not loaded the list of images. Try again.");
+        plug_refuse(r->env->host, x, 503,
+                    "The leader has not loaded the list of images. Try again.");
     } else if (strcmp(r->env->host->http_request_of(x)->method, "GET") != 0 &&
                img_shelf_load_hash(&err) < 0) {
-        img_refuse(r->env, x, 409, "The leader cannot keep images: %s.", err.text);
+        plug_refuse(r->env->host, x, 409, "The leader cannot keep images: %s.", err.text);
     } else {
         return true;
     }
@@ -78,9 +72,10 @@ static bool has_records(struct img_routes *r, struct mu_http_exchange *x)
 }
 
 static bool
-is_for_me(struct img_routes *r, struct mu_http_exchange *x, mu_http_handler_cb again)
+admit(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
-    return plug_to_leader(&r->to_leader, x, again, r) && has_records(r, x);
+    (void)req;
+    return has_records(arg, x);
 }
 
 static bool is_allowed(const struct img_env *env,
@@ -98,8 +93,8 @@ may_change(struct img_routes *r, struct mu_http_exchange *x, const char *reposit
 {
     bool may = is_allowed(r->env, x, MU_ACTION_CHANGE_APPS, repository);
     if (!may) {
-        img_refuse(r->env, x, 403, "You may not change the app '/%s', nor its images.",
-                   repository);
+        plug_refuse(r->env->host, x, 403,
+                    "You may not change the app '/%s', nor its images.", repository);
     }
     return may;
 }
@@ -110,13 +105,10 @@ take_post(struct img_routes *r, struct mu_http_exchange *x, mu_http_handler_cb a
 {
     const struct mu_http_request *req = r->env->host->http_request_of(x);
     struct mu_error err;
-    if (!is_for_me(r, x, again)) {
-        return NULL;
-    }
     struct request *q = begin_request(r, x);
     q->again = again;
     if (img_decode(req->body, req->body_len, &q->image, &err) < 0) {
-        img_refuse(r->env, x, 400, "The request is not valid: %s.", err.text);
+        plug_refuse(r->env->host, x, 400, "The request is not valid: %s.", err.text);
     } else if (may_change(r, x, q->image.repository)) {
         return q;
     }
@@ -126,12 +118,12 @@ take_post(struct img_routes *r, struct mu_http_exchange *x, mu_http_handler_cb a
 
 static void refuse_disk(const struct request *q, int status, const char *why)
 {
-    img_refuse(q->r->env, q->x,
-               status == -ECANCELED ? 503
-               : status == -ENOSPC  ? 413
-                                    : 409,
-               "The leader %s cannot store the image: %s.",
-               q->r->env->host->master_address(q->r->env->host), why);
+    plug_refuse(q->r->env->host, q->x,
+                status == -ECANCELED ? 503
+                : status == -ENOSPC  ? 413
+                                     : 409,
+                "The leader %s cannot store the image: %s.",
+                q->r->env->host->master_address(q->r->env->host), why);
 }
 
 /* ---- room ---- */
@@ -189,24 +181,24 @@ static bool has_room(const struct request *q, const struct usage *u, uint64_t mo
     if (more_bytes == 0 || u->firm_bytes + more_bytes <= q->r->env->size_bytes) {
         return true;
     }
-    img_refuse(q->r->env, q->x, 413,
-               "The image needs %" PRIu64
-               " MiB more, but images and this group's unfinished pushes use %" PRIu64
-               " of %" PRIu64
-               " MiB, and %s. Free some with 'muster image delete', or raise "
-               "--images_size of the masters.",
-               (more_bytes + MIB - 1) / MIB, u->firm_bytes / MIB,
-               q->r->env->size_bytes / MIB, img_room_obstacle(q->r->records));
+    plug_refuse(q->r->env->host, q->x, 413,
+                "The image needs %" PRIu64
+                " MiB more, but images and this group's unfinished pushes use %" PRIu64
+                " of %" PRIu64
+                " MiB, and %s. Free some with 'muster image delete', or raise "
+                "--images_size of the masters.",
+                (more_bytes + MIB - 1) / MIB, u->firm_bytes / MIB,
+                q->r->env->size_bytes / MIB, img_room_obstacle(q->r->records));
     return false;
 }
 
 static void on_room_made(void *arg, int status, const char *text)
 {
     struct request *q = arg;
-    if (status == 200) {
+    if (status != 200) {
+        plug_refuse(q->r->env->host, q->x, status, "%s", text);
+    } else if (has_records(q->r, q->x)) {
         q->again(q->r, q->x, q->r->env->host->http_request_of(q->x));
-    } else {
-        img_refuse(q->r->env, q->x, status, "%s", text);
     }
     end_request(q);
 }
@@ -268,10 +260,10 @@ static bool make_room(const struct request *q, size_t piece_bytes)
     struct usage u = measure_usage(q);
     mu_auto_free struct unfinished *others = u.others;
     if (had == 0 && ++u.own_count > UNRECORDED_MAX) {
-        img_refuse(r->env, q->x, 413,
-                   "This group has %d blobs of unfinished pushes. The leader drops them "
-                   "after --images_keep.",
-                   UNRECORDED_MAX);
+        plug_refuse(r->env->host, q->x, 413,
+                    "This group has %d blobs of unfinished pushes. The leader drops them "
+                    "after --images_keep.",
+                    UNRECORDED_MAX);
         return false;
     }
     /* A lost blob of a record is counted already. */
@@ -411,13 +403,13 @@ static void on_uploaded(void *arg, int status, struct mu_slice why)
         mu_jw_object_end(&w);
         img_reply(q->r->env, q->x, 200, &json);
     } else if (status == MU_E_CONFLICT) {
-        img_refuse(q->r->env, q->x, 409,
-                   "The leader has only %" PRIu64 " bytes of this blob. Push again.",
-                   offset);
+        plug_refuse(q->r->env->host, q->x, 409,
+                    "The leader has only %" PRIu64 " bytes of this blob. Push again.",
+                    offset);
     } else if (status == MU_E_CORRUPT) {
-        img_refuse(q->r->env, q->x, 400,
-                   "The bytes do not have the digest " IMG_SHA "%s, and were dropped.",
-                   q->blob.hex);
+        plug_refuse(q->r->env->host, q->x, 400,
+                    "The bytes do not have the digest " IMG_SHA "%s, and were dropped.",
+                    q->blob.hex);
     } else {
         refuse_disk(q, status, why.data);
     }
@@ -429,9 +421,6 @@ static void
 on_upload(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct img_routes *r = arg;
-    if (!is_for_me(r, x, on_upload)) {
-        return;
-    }
     struct request *q = begin_request(r, x);
     char *repository = q->image.repository;
     struct img_blob *b = &q->blob;
@@ -442,13 +431,13 @@ on_upload(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
                           sizeof(q->image.repository)) < 0 ||
         !img_is_repository(repository) || !img_query_number(req, "offset", &offset) ||
         !img_query_number(req, "size", &b->size) || b->size > IMG_SIZE_MAX) {
-        img_refuse(
-            r->env, x, 400,
+        plug_refuse(
+            r->env->host, x, 400,
             "The path must end with sha256:DIGEST?repository=NAME&offset=N&size=N.");
     } else if (req->body_len == 0 || req->body_len > UPLOAD_PIECE_MAX ||
                offset + req->body_len > b->size) {
-        img_refuse(r->env, x, req->body_len > UPLOAD_PIECE_MAX ? 413 : 400,
-                   "A piece has 1 byte to 4 MiB, and must end within the blob's size.");
+        plug_refuse(r->env->host, x, req->body_len > UPLOAD_PIECE_MAX ? 413 : 400,
+                    "A piece has 1 byte to 4 MiB, and must end within the blob's size.");
     } else if (may_change(r, x, repository) && make_room(q, req->body_len)) {
         img_shelf_write(r->shelf, b, repository, offset,
                         (struct mu_slice){req->body, req->body_len}, on_uploaded, q);
@@ -472,10 +461,10 @@ static void on_changed(void *arg, int status, const char *text)
 
 static void refuse_unsent(const struct request *q, const char *hex)
 {
-    img_refuse(q->r->env, q->x, 409,
-               "The leader has not got the blob " IMG_SHA "%s for this group, or with "
-               "another size. Push again.",
-               hex);
+    plug_refuse(q->r->env->host, q->x, 409,
+                "The leader has not got the blob " IMG_SHA "%s for this group, or with "
+                "another size. Push again.",
+                hex);
 }
 
 static void on_manifest_read(void *arg, int status, struct mu_slice text)
@@ -502,7 +491,7 @@ static void on_manifest_read(void *arg, int status, struct mu_slice text)
     }
     mu_map_release(&recorded);
     if (status < 0) {
-        img_refuse(r->env, q->x, 400, "The manifest is refused: %s.", err.text);
+        plug_refuse(r->env->host, q->x, 400, "The manifest is refused: %s.", err.text);
     } else if (unsent != NULL) {
         refuse_unsent(q, unsent);
     } else {
@@ -520,7 +509,8 @@ on_push(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     struct request *q = take_post(arg, x, on_push);
     (void)req;
     if (q != NULL && q->image.manifest[0] == '\0') {
-        img_refuse(q->r->env, x, 400, "The request is not valid: it has no 'manifest'.");
+        plug_refuse(q->r->env->host, x, 400,
+                    "The request is not valid: it has no 'manifest'.");
         end_request(q);
     } else if (q != NULL) {
         img_shelf_read(q->r->shelf, q->image.manifest, 0, on_manifest_read, q);
@@ -598,13 +588,11 @@ on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
 {
     struct listing l = {.r = arg, .x = x};
     struct mu_buf json;
-    if (!is_for_me(l.r, x, on_list)) {
-        return;
-    }
     int len = mu_http_query_get(req->query, "repository", 0, l.repository,
                                 sizeof(l.repository));
     if (len != MU_E_NOT_FOUND && (len < 0 || !img_is_repository(l.repository))) {
-        img_refuse(l.r->env, x, 400, "'repository' must be a name such as shop/web.");
+        plug_refuse(l.r->env->host, x, 400,
+                    "'repository' must be a name such as shop/web.");
         return;
     }
     (void)img_find_users(l.r->records); /* without the apps, the list names no users */
@@ -627,13 +615,10 @@ on_delete(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
     struct img_routes *r = arg;
     struct img_image parsed;
     char name[MU_STORE_KEY_MAX + 1];
-    if (!is_for_me(r, x, on_delete)) {
-        return;
-    }
     if (mu_http_query_get(req->query, "name", 0, name, sizeof(name)) < 0 ||
         !img_parse_name(name, &parsed)) {
-        img_refuse(r->env, x, 400,
-                   "Give the image's whole name, as 'muster image list' shows it.");
+        plug_refuse(r->env->host, x, 400,
+                    "Give the image's whole name, as 'muster image list' shows it.");
         return;
     }
     if (!may_change(r, x, parsed.repository)) {
@@ -642,15 +627,16 @@ on_delete(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
     const struct img_record *record = mu_map_get(&r->records->by_name, name);
     int rc = record != NULL ? img_find_users(r->records) : 0;
     if (record == NULL || record->is_leaving) {
-        img_refuse(r->env, x, 404, "The masters have no image '%s'.", name);
+        plug_refuse(r->env->host, x, 404, "The masters have no image '%s'.", name);
     } else if (rc < 0 && rc != MU_E_UNSUPPORTED) {
-        img_refuse(r->env, x, 503,
-                   "The leader has not loaded the apps and jobs. Try again.");
+        plug_refuse(r->env->host, x, 503,
+                    "The leader has not loaded the apps and jobs. Try again.");
     } else if (record->runs) {
         const char *user = record->users.v[0];
-        img_refuse(
-            r->env, x, 409, "The image is in use by %s. Change or remove that first.",
-            is_allowed(r->env, x, MU_ACTION_VIEW_APPS, user + 1) ? user : "another app");
+        plug_refuse(r->env->host, x, 409,
+                    "The image is in use by %s. Change or remove that first.",
+                    is_allowed(r->env, x, MU_ACTION_VIEW_APPS, user + 1) ? user
+                                                                         : "another app");
     } else {
         struct request *q = begin_request(r, x);
         q->name = plug_strdup(name);
@@ -658,40 +644,19 @@ on_delete(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
     }
 }
 
-int img_routes_add(struct img_routes *r, uint32_t roles, struct mu_error *err)
+int img_routes_add(struct img_routes *r, struct mu_error *err)
 {
-    static const struct {
-        const char *method, *pattern;
-        enum mu_action action;
-        mu_http_handler_cb handler;
-    } routes[] = {
-        {"GET", IMG_PATH, MU_ACTION_VIEW_APPS, on_list},
-        {"POST", IMG_PATH "/missing", MU_ACTION_CHANGE_APPS, on_missing},
-        {"PUT", IMG_PATH "/blobs/{digest}", MU_ACTION_CHANGE_APPS, on_upload},
-        {"POST", IMG_PATH, MU_ACTION_CHANGE_APPS, on_push},
-        {"DELETE", IMG_PATH, MU_ACTION_CHANGE_APPS, on_delete},
+    r->env->routes.to_leader.wait_ms = LEADER_WAIT_MS;
+    r->env->routes.to_leader.refuse = plug_refuse_with_reason;
+    r->env->routes.to_leader.relays.answer_ms = ANSWER_MS;
+    static const struct plug_route rows[] = {
+        {"GET", IMG_PATH, MU_ACTION_VIEW_APPS, PLUG_AT_LEADER, on_list},
+        {"POST", IMG_PATH "/missing", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER, on_missing},
+        {"PUT", IMG_PATH "/blobs/{digest}", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER,
+         on_upload},
+        {"POST", IMG_PATH, MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER, on_push},
+        {"DELETE", IMG_PATH, MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER, on_delete},
     };
-    const struct mu_host *host = r->env->host;
-    int rc = 0;
-    r->to_leader = (struct plug_to_leader){.host = host,
-                                           .core = r->env->core,
-                                           .wait_ms = LEADER_WAIT_MS,
-                                           .refuse = refuse_passage,
-                                           .arg = r,
-                                           .relays.answer_ms = ANSWER_MS};
-    for (size_t i = 0; rc == 0 && i < PLUG_COUNT_OF(routes); i++) {
-        struct mu_http_route route = {.struct_size = sizeof(route),
-                                      .action = routes[i].action,
-                                      .listener = "master",
-                                      .method = routes[i].method,
-                                      .pattern = routes[i].pattern,
-                                      .handler = routes[i].handler,
-                                      .arg = r};
-        rc = host->http_serve(host, &route, err);
-        route.listener = "marathon";
-        if (rc == 0 && (roles & MU_ROLE_SCHEDULER) != 0) {
-            rc = host->http_serve(host, &route, err);
-        }
-    }
-    return rc;
+    const struct plug_route_table table = {PLUG_ROWS(rows), .arg = r, .admit = admit};
+    return plug_routes_add(&r->env->routes, &table, err);
 }

@@ -3,19 +3,17 @@
 #ifndef IMAGES_ROUTES_H
 #define IMAGES_ROUTES_H
 
-#include "kit/to_leader.h"
 #include "records.h"
 
 struct img_routes {
     struct img_env *env;
     struct img_records *records;
     struct img_shelf *shelf;
-    struct plug_to_leader to_leader;
     /* A push has begun to wait for its copies. */
     mu_cb waits_cb;
     void *arg;
 };
 
-int img_routes_add(struct img_routes *r, uint32_t roles, struct mu_error *err);
+int img_routes_add(struct img_routes *r, struct mu_error *err);
 
 #endif

@@ -1,1 +1,1 @@
-plugin_list += {'extension_join_server': {'sources': files('plugin.c'), 'always': true, 'deps': [declare_dependency(link_with: mu_join), dep_jansson]}}
+plugin_list += {'extension_join_server': {'sources': files('plugin.c'), 'always': true, 'deps': [declare_dependency(link_with: mu_join), dep_kit]}}

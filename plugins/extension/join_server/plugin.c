@@ -29,6 +29,7 @@
 #include "join/one_port.h"
 #include "join/roster_dir.h"
 #include "join/secure_dir.h"
+#include "kit/codec_routes.h"
 #include "rights/identities.h"
 
 #define PATH "/muster/join"
@@ -38,21 +39,8 @@ struct join_server {
     const struct mu_core *core;
     const char *dir; /* NULL: this master admits no hosts */
     char *tokens, *master;
+    struct plug_routes routes;
 };
-
-static void answer(struct join_server *s, struct mu_http_exchange *x, int code, json_t *j)
-{
-    static const struct mu_http_header header = {"Content-Type", "application/json"};
-    mu_auto_free char *text = json_dumps(j, JSON_INDENT(1));
-    s->host->http_reply(x, code, &header, 1, text, strlen(text));
-    json_decref(j);
-}
-
-static void
-refuse(struct join_server *s, struct mu_http_exchange *x, int code, const char *why)
-{
-    answer(s, x, code, json_pack("{s:s}", "message", why));
-}
 
 static void
 on_get(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
@@ -62,12 +50,13 @@ on_get(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
     mu_auto_free char *cert = NULL;
     (void)req;
     if (secure_dir_read(s->dir, "ca.pem", &cert, &err) < 0) {
-        refuse(s, x, 500, err.text);
+        plug_refuse(s->host, x, 500, "%s", err.text);
         return;
     }
-    answer(s, x, 200,
-           json_pack("{s:s, s:b, s:b}", "authority", cert, "one_port",
-                     one_port_is_set(s->dir), "managed", roster_dir_is_managed(s->dir)));
+    plug_reply(s->host, x, 200,
+               json_pack("{s:s, s:b, s:b}", "authority", cert, "one_port",
+                         one_port_is_set(s->dir), "managed",
+                         roster_dir_is_managed(s->dir)));
 }
 
 /* The address part of "10.0.0.1:4711" or "[::1]:4711". The caller frees it. */
@@ -200,7 +189,8 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         json_unpack(body, "{s:s, s?s, s?s, s?b}", "token", &token, "key", &key, "claim",
                     &claim, "check", &is_check) != 0 ||
         (key == NULL && !is_check)) {
-        refuse(s, x, 400, "the body must be JSON with the strings 'token' and 'key'");
+        plug_refuse(s->host, x, 400,
+                    "the body must be JSON with the strings 'token' and 'key'");
         return;
     }
     struct join_invitation who = {0};
@@ -222,22 +212,23 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     if (status < 0) {
         h->log(h, MU_WARN, "refused a host that wants to join", "peer=%s error=%s",
                req->peer, err.text);
-        refuse(s, x, status == MU_E_NOT_FOUND ? 403 : 500, err.text);
+        plug_refuse(s->host, x, status == MU_E_NOT_FOUND ? 403 : 500, "%s", err.text);
     } else if (is_check) {
         json_t *offer = describe(s, &who, req->peer);
         json_object_set_new(offer, "needs_credential",
                             json_boolean(needs_credential(s, &who, body)));
-        answer(s, x, 200, offer);
+        plug_reply(s->host, x, 200, offer);
     } else if (is_too_old) {
-        refuse(s, x, 409,
-               "this host's Muster is too old to be a master of a cluster that 'muster "
-               "init --start' has made; upgrade it, and use the same token again");
+        plug_refuse(
+            s->host, x, 409,
+            "this host's Muster is too old to be a master of a cluster that 'muster "
+            "init --start' has made; upgrade it, and use the same token again");
     } else if (conflict != NULL) {
-        refuse(s, x, 409, conflict);
+        plug_refuse(s->host, x, 409, "%s", conflict);
     } else if (signing < 0) {
         h->log(h, MU_ERROR, "a host could not join", "host=%s peer=%s error=%s", who.host,
                req->peer, err.text);
-        refuse(s, x, signing == MU_E_INVALID ? 400 : 500, err.text);
+        plug_refuse(s->host, x, signing == MU_E_INVALID ? 400 : 500, "%s", err.text);
     } else {
         h->log(h, MU_INFO, "a host has joined the cluster", "host=%s role=%s peer=%s",
                who.host, who.is_master ? "master" : "agent", req->peer);
@@ -246,28 +237,9 @@ on_post(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         } else if (is_older_master(&who, body) && ids.calls != NULL) {
             ids.calls->await_older_master(ids.instance);
         }
-        answer(s, x, 200, mu_steal(&reply));
+        plug_reply(s->host, x, 200, mu_steal(&reply));
     }
     free(who.host);
-}
-
-static int add_route(struct join_server *s,
-                     const char *method,
-                     mu_http_handler_cb handler,
-                     struct mu_error *err)
-{
-    /* The route needs no authentication, because the token proves that the host may
-     * join. */
-    const struct mu_http_route route = {
-        .struct_size = sizeof(route),
-        .action = MU_ACTION_OPEN,
-        .listener = "master",
-        .method = method,
-        .pattern = PATH,
-        .handler = handler,
-        .arg = s,
-    };
-    return s->host->http_serve(s->host, &route, err);
 }
 
 /* ZooKeeper's password opens the registry, and every user of a host can read agent.conf.
@@ -318,7 +290,7 @@ static int join_create(const struct mu_host *host,
 static void join_attach(void *instance, uint32_t roles, const struct mu_core *core)
 {
     struct join_server *s = instance;
-    (void)roles;
+    plug_routes_init(&s->routes, s->host, core, roles);
     s->core = core;
 }
 
@@ -341,8 +313,15 @@ static int join_start(void *instance, struct mu_error *err)
         s->core->query(s->core, MU_Q_MASTER, NULL, name_this_master, s) != 1) {
         return mu_fail(err, MU_E_UNAVAILABLE, "the address of this master is not known");
     }
-    int status = add_route(s, "GET", on_get, err);
-    return status < 0 ? status : add_route(s, "POST", on_post, err);
+    /* The routes need no authentication, because the token proves that the host may join.
+     */
+    static const struct plug_route rows[] = {
+        {"GET", PATH, MU_ACTION_OPEN, PLUG_AT_ANY_MASTER | PLUG_MASTER_PORT_ONLY, on_get},
+        {"POST", PATH, MU_ACTION_OPEN, PLUG_AT_ANY_MASTER | PLUG_MASTER_PORT_ONLY,
+         on_post},
+    };
+    const struct plug_route_table table = {PLUG_ROWS(rows), .arg = s};
+    return plug_routes_add(&s->routes, &table, err);
 }
 
 static void join_stop(void *instance, mu_cb stopped_cb, void *arg)
@@ -356,6 +335,7 @@ static void join_destroy(void *instance)
     struct join_server *s = instance;
     free(s->tokens);
     free(s->master);
+    plug_routes_release(&s->routes);
     free(s);
 }
 

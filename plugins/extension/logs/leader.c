@@ -328,16 +328,13 @@ void lg_on_query(void *leader,
 {
     struct lg_leader *l = leader;
     struct plug_viewer v;
-    if (!plug_to_leader(&l->to, x, lg_on_query, l)) {
-        return;
-    }
     json_auto_t *order = json_object();
     const char *wrong = parse_order(req->query, order), *app = plug_text(order, "app");
     size_t slot = 0;
     while (slot < LG_SEARCHES_MAX && l->queries[slot] != NULL) {
         slot++;
     }
-    plug_viewer_init(&v, l->to.host, l->to.core, req);
+    plug_viewer_init(&v, l->host, l->core, req);
     (void)v.core->query(v.core, MU_Q_SCHEDULER, NULL, on_scheduler, order);
     if (wrong != NULL) {
         plug_refuse(v.host, x, 400, "%s", wrong);
@@ -373,7 +370,6 @@ void lg_on_query(void *leader,
 
 void lg_leader_stop(struct lg_leader *l)
 {
-    plug_to_leader_stop(&l->to);
     for (size_t i = 0; i < LG_SEARCHES_MAX; i++) {
         if (l->queries[i] != NULL) {
             give_up(l->queries[i]);

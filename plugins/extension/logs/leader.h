@@ -3,14 +3,15 @@
 #ifndef LOGS_LEADER_H
 #define LOGS_LEADER_H
 
-#include "kit/to_leader.h"
+#include <muster/kind/api.h>
 
 #define LG_AGENT_PATH "/muster/log-search"
 
 enum { LG_SEARCHES_MAX = 4 };
 
 struct lg_leader {
-    struct plug_to_leader to; /* with the host and the core */
+    const struct mu_host *host;
+    const struct mu_core *core;
     struct lg_query *queries[LG_SEARCHES_MAX];
 };
 

@@ -27,6 +27,7 @@ struct logs {
     uint32_t roles;
     bool is_stopping;
     struct plug_jobs jobs;
+    struct plug_routes routes;
     struct lg_leader leader;
     char *work_dir;
     struct agent_search searches[LG_SEARCHES_MAX];
@@ -184,7 +185,8 @@ static void logs_attach(void *instance, uint32_t roles, const struct mu_core *co
     struct logs *l = instance;
     l->roles = roles;
     l->core = core;
-    l->leader.to = plug_to_leader_json(l->host, core);
+    l->leader = (struct lg_leader){.host = l->host, .core = core};
+    plug_routes_init(&l->routes, l->host, core, roles);
 }
 
 static void take_work_dir(void *arg, const void *row)
@@ -195,24 +197,22 @@ static void take_work_dir(void *arg, const void *row)
 static int logs_start(void *instance, struct mu_error *err)
 {
     struct logs *l = instance;
-    const struct mu_http_route route = {.struct_size = sizeof(route),
-                                        .action = MU_ACTION_CHANGE,
-                                        .listener = "agent",
-                                        .method = "POST",
-                                        .pattern = LG_AGENT_PATH,
-                                        .handler = on_order,
-                                        .arg = l};
-    int rc = 0;
-    if ((l->roles & MU_ROLE_MASTER) != 0) {
-        rc = plug_serve(l->host, "GET", "/muster/logs", MU_ACTION_ACCESS_SANDBOXES,
-                        lg_on_query, &l->leader, err);
-    }
+    static const struct plug_route queries[] = {
+        {"GET", "/muster/logs", MU_ACTION_ACCESS_SANDBOXES, PLUG_AT_LEADER, lg_on_query},
+    };
+    static const struct plug_route orders[] = {
+        {"POST", LG_AGENT_PATH, MU_ACTION_CHANGE, PLUG_AT_AGENT, on_order},
+    };
+    const struct plug_route_table tables[] = {
+        {PLUG_ROWS(queries), .arg = &l->leader},
+        {PLUG_ROWS(orders), .arg = l},
+    };
+    int rc = plug_routes_add_all(&l->routes, tables, MU_COUNT_OF(tables), err);
     if (rc == 0 && (l->roles & MU_ROLE_AGENT) != 0) {
         (void)l->core->query(l->core, MU_Q_LOCAL_AGENT, NULL, take_work_dir,
                              &l->work_dir);
         /* The first round ends the time without marks while the agent was away. */
         l->timer = l->host->timer_start(l->host, 0, on_round_due, l);
-        rc = l->host->http_serve(l->host, &route, err);
     }
     return rc;
 }
@@ -221,6 +221,7 @@ static void logs_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct logs *l = instance;
     l->is_stopping = true;
+    plug_routes_stop(&l->routes);
     lg_leader_stop(&l->leader);
     l->host->timer_cancel(l->host, l->timer);
     for (struct agent_search *s = l->searches; s < l->searches + LG_SEARCHES_MAX; s++) {
@@ -234,8 +235,10 @@ static void logs_stop(void *instance, mu_cb stopped_cb, void *arg)
 
 static void logs_destroy(void *instance)
 {
-    free(((struct logs *)instance)->work_dir);
-    free(instance);
+    struct logs *l = instance;
+    plug_routes_release(&l->routes);
+    free(l->work_dir);
+    free(l);
 }
 
 static const struct mu_api_ops logs_ops = {sizeof(logs_ops), logs_attach};

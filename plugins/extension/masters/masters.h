@@ -6,7 +6,8 @@
 #include <muster/kind/api.h>
 #include <muster/store.h>
 
-#include "kit/to_leader.h"
+#include "kit/master_calls.h"
+#include "kit/route_table.h"
 #include "membership.h"
 #include "peers/seats.h"
 #include "zk/session.h"
@@ -23,7 +24,6 @@ struct masters_report {
 
 struct masters_peer {
     struct masters *owner;
-    struct mu_http_call *call;
     struct masters_report report; /* only the id is set before the first answer */
 };
 
@@ -39,7 +39,6 @@ struct masters_request;
 struct masters {
     const struct mu_host *host;
     const struct mu_core *core;
-    uint32_t roles;
     const char *dir; /* NULL: the cluster is not secure */
     char *password;
     uint32_t self;
@@ -48,6 +47,7 @@ struct masters {
     struct plug_seats seats;
 
     /* survey.c */
+    struct plug_calls calls;
     struct masters_peer peers[ROSTER_MEMBERS_MAX];
     size_t awaited;      /* the answers that the present survey lacks */
     struct roster found; /* the newest roster of a peer, if it is newer than `roster` */
@@ -82,7 +82,7 @@ struct masters {
     bool is_restarting;
 
     /* routes.c */
-    struct plug_to_leader to_leader;
+    struct plug_routes routes;
     struct masters_request *requests; /* oldest first */
 };
 

@@ -67,6 +67,7 @@ static void masters_destroy(void *instance)
     zks_url_release(&m->url);
     free(m->password);
     free(m->certificate);
+    plug_routes_release(&m->routes);
     free(m);
 }
 
@@ -125,8 +126,9 @@ static int masters_create(const struct mu_host *host,
 static void masters_attach(void *instance, uint32_t roles, const struct mu_core *core)
 {
     struct masters *m = instance;
-    m->roles = roles;
     m->core = core;
+    m->calls = (struct plug_calls){.host = m->host, .core = core};
+    plug_routes_init(&m->routes, m->host, core, roles);
 }
 
 static int masters_start(void *instance, struct mu_error *err)
@@ -154,7 +156,7 @@ static void masters_stop(void *instance, mu_cb stopped_cb, void *arg)
     struct masters *m = instance;
     m->stopped_cb = stopped_cb;
     m->stopped_arg = arg;
-    plug_to_leader_stop(&m->to_leader);
+    plug_routes_stop(&m->routes);
     routes_go_on(m);
     if (m->zk != NULL) {
         driver_stop(m);

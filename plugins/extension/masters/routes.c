@@ -26,27 +26,6 @@ struct masters_request {
     uint64_t until_ms;
 };
 
-static void
-reply(struct masters *m, struct mu_http_exchange *x, int code, const char *json)
-{
-    static const struct mu_http_header headers[] = {{"Content-Type", "application/json"},
-                                                    {"Cache-Control", "no-store"}};
-    m->host->http_reply(x, code, headers, MU_COUNT_OF(headers), json, strlen(json));
-}
-
-static void refuse(void *arg, struct mu_http_exchange *x, int code, const char *why)
-{
-    struct mu_buf text;
-    struct mu_jw w;
-    mu_buf_init(&text, ANSWER_MAX);
-    mu_jw_init(&w, &text);
-    mu_jw_object_begin(&w);
-    mu_jw_kv_string(&w, "message", why);
-    mu_jw_object_end(&w);
-    reply(arg, x, code, mu_buf_str(&text));
-    mu_buf_release(&text);
-}
-
 /* ---- reading ---- */
 
 static void write_master(const struct membership_facts *f,
@@ -106,7 +85,7 @@ on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     }
     mu_jw_array_end(&w);
     mu_jw_object_end(&w);
-    reply(m, x, 200, mu_buf_str(&text));
+    plug_reply_text(m->host, x, 200, mu_buf_str(&text));
     mu_buf_release(&text);
 }
 
@@ -117,9 +96,9 @@ static bool is_member_request(struct masters *m,
                               const struct mu_http_request *req)
 {
     if (m->roster.count == 0) {
-        refuse(m, x, 404, NO_ROSTER);
+        plug_refuse(m->host, x, 404, NO_ROSTER);
     } else if (req->principal == NULL && strcmp(req->method, "DELETE") != 0) {
-        refuse(m, x, 403, "sign in with the credential of the masters");
+        plug_refuse(m->host, x, 403, "sign in with the credential of the masters");
     } else {
         return true;
     }
@@ -135,7 +114,7 @@ on_roster(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
     if (is_member_request(m, x, req)) {
         survey_facts(m, &f, &self);
         mu_auto_free char *text = masters_encode_report(&self, &m->roster, m->password);
-        reply(m, x, 200, text);
+        plug_reply_text(m->host, x, 200, text);
     }
 }
 
@@ -181,16 +160,16 @@ static bool try_change(struct masters *m, struct mu_http_exchange *x)
     if (status > 0) {
         driver_store(m, &next);
     } else if (status < 0) {
-        refuse(m, x,
-               status == MU_E_INVALID     ? 400
-               : status == MU_E_NOT_FOUND ? 404
-                                          : 409,
-               err.text);
+        plug_refuse(m->host, x,
+                    status == MU_E_INVALID     ? 400
+                    : status == MU_E_NOT_FOUND ? 404
+                                               : 409,
+                    "%s", err.text);
     } else if (is_removal) {
         on_list(m, x, req);
     } else {
         mu_auto_free char *text = masters_encode_report(&admitted, &m->roster, NULL);
-        reply(m, x, 200, text);
+        plug_reply_text(m->host, x, 200, text);
     }
     return status <= 0;
 }
@@ -210,67 +189,58 @@ void routes_go_on(void *arg)
                              m->trouble[0] != '\0' ? m->trouble
                              : why != NULL         ? why
                                                    : "the leader is busy");
-            refuse(m, r->x, 503, text);
+            plug_refuse(m->host, r->x, 503, "%s", text);
         }
         m->requests = r->next;
         free(r);
     }
 }
 
+static bool
+screen_change(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct masters *m = arg;
+    if (m->stopped_cb != NULL) {
+        plug_refuse(m->host, x, 503, "this master stops");
+        return false;
+    }
+    return is_member_request(m, x, req);
+}
+
 static void
 on_change(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct masters *m = arg;
-    if (m->stopped_cb != NULL) {
-        refuse(m, x, 503, "this master stops");
-    } else if (is_member_request(m, x, req) &&
-               plug_to_leader(&m->to_leader, x, on_change, m)) {
-        struct masters_request **end = &m->requests;
-        while (*end != NULL) {
-            end = &(*end)->next;
-        }
-        *end = MU_NEW(struct masters_request);
-        **end = (struct masters_request){NULL, x, m->host->now_ms(m->host) + PATIENCE_MS};
-        routes_go_on(m);
+    (void)req;
+    struct masters_request **end = &m->requests;
+    while (*end != NULL) {
+        end = &(*end)->next;
     }
+    *end = MU_NEW(struct masters_request);
+    **end = (struct masters_request){NULL, x, m->host->now_ms(m->host) + PATIENCE_MS};
+    routes_go_on(m);
 }
 
 int routes_add(struct masters *m, struct mu_error *err)
 {
-    static const struct {
-        const char *method, *pattern;
-        enum mu_action action;
-        mu_http_handler_cb handler;
-    } routes[] = {
-        {"GET", MASTERS_PATH, MU_ACTION_READ, on_list},
-        {"DELETE", MASTERS_PATH "/{host}", MU_ACTION_CHANGE, on_change},
-        {"POST", MASTERS_PATH, MU_ACTION_REGISTER_MASTERS, on_change},
-        {"GET", MASTERS_PATH "/roster", MU_ACTION_REGISTER_MASTERS, on_roster},
-        {"GET", ONE_PORT_PATH, MU_ACTION_REGISTER_MASTERS, ports_show},
-        {"PUT", ONE_PORT_PATH, MU_ACTION_REGISTER_MASTERS, ports_change},
-        {"DELETE", ONE_PORT_PATH, MU_ACTION_REGISTER_MASTERS, ports_change},
+    enum { FOR_PEERS = PLUG_AT_ANY_MASTER | PLUG_MASTER_PORT_ONLY };
+    static const struct plug_route own[] = {
+        {"GET", MASTERS_PATH, MU_ACTION_READ, PLUG_AT_ANY_MASTER, on_list},
+        {"GET", MASTERS_PATH "/roster", MU_ACTION_REGISTER_MASTERS, FOR_PEERS, on_roster},
+        {"GET", ONE_PORT_PATH, MU_ACTION_REGISTER_MASTERS, FOR_PEERS, ports_show},
+        {"PUT", ONE_PORT_PATH, MU_ACTION_REGISTER_MASTERS, FOR_PEERS, ports_change},
+        {"DELETE", ONE_PORT_PATH, MU_ACTION_REGISTER_MASTERS, FOR_PEERS, ports_change},
     };
-    int status = 0;
-    m->to_leader = (struct plug_to_leader){.host = m->host,
-                                           .core = m->core,
-                                           .wait_ms = PATIENCE_MS,
-                                           .refuse = refuse,
-                                           .arg = m};
-    for (size_t i = 0; status == 0 && i < MU_COUNT_OF(routes); i++) {
-        struct mu_http_route route = {.struct_size = sizeof(route),
-                                      .action = routes[i].action,
-                                      .listener = "master",
-                                      .method = routes[i].method,
-                                      .pattern = routes[i].pattern,
-                                      .handler = routes[i].handler,
-                                      .arg = m};
-        status = m->host->http_serve(m->host, &route, err);
-        /* The commands of people use Marathon's port. */
-        route.listener = "marathon";
-        if (status == 0 && (m->roles & MU_ROLE_SCHEDULER) != 0 &&
-            route.action != MU_ACTION_REGISTER_MASTERS) {
-            status = m->host->http_serve(m->host, &route, err);
-        }
-    }
-    return status;
+    static const struct plug_route changes[] = {
+        {"DELETE", MASTERS_PATH "/{host}", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_change},
+        {"POST", MASTERS_PATH, MU_ACTION_REGISTER_MASTERS,
+         PLUG_AT_LEADER | PLUG_MASTER_PORT_ONLY, on_change},
+    };
+    m->routes.to_leader.wait_ms = PATIENCE_MS;
+    m->routes.to_leader.refuse = plug_refuse_with_reason;
+    const struct plug_route_table tables[] = {
+        {PLUG_ROWS(own), .arg = m},
+        {PLUG_ROWS(changes), .arg = m, .screen = screen_change},
+    };
+    return plug_routes_add_all(&m->routes, tables, MU_COUNT_OF(tables), err);
 }

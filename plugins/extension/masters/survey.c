@@ -23,7 +23,6 @@ static void on_report(void *arg, const struct mu_http_answer *a)
     struct masters_peer *p = arg;
     struct masters *m = p->owner;
     struct masters_report report;
-    p->call = NULL;
     /* The successor of a master may answer at its address. */
     if (a->status == 200 &&
         masters_decode_report(a->body, &report, &m->roster, &m->found) &&
@@ -37,21 +36,12 @@ static void on_report(void *arg, const struct mu_http_answer *a)
 
 static void ask_peer(struct masters *m, struct masters_peer *p, const char *address)
 {
-    mu_auto_free char *url = mu_xasprintf("http://%s" MASTERS_PATH "/roster", address);
-    const struct mu_http_ask ask = {.struct_size = sizeof(ask),
-                                    .method = "GET",
-                                    .url = url,
-                                    .connect_timeout_ms = ANSWER_MS / 2,
-                                    .timeout_ms = ANSWER_MS,
-                                    .max_body = ANSWER_MAX,
-                                    .on_done = on_report,
-                                    .arg = p,
-                                    .bits = MU_HTTP_TO_MEMBER | MU_HTTP_AS_MEMBER};
-    if (m->host->http_request(m->host, &ask, &p->call, NULL) == 0) {
-        m->awaited++;
-    } else {
-        p->report.is_up = false;
-    }
+    static const struct plug_question q = {.path = MASTERS_PATH "/roster",
+                                           .connect_timeout_ms = ANSWER_MS / 2,
+                                           .timeout_ms = ANSWER_MS,
+                                           .max_body = ANSWER_MAX};
+    m->awaited++;
+    plug_ask_master(&m->calls, address, &q, on_report, p);
 }
 
 const struct masters_report *survey_report(const struct masters *m, uint32_t id)
@@ -155,11 +145,7 @@ void survey_begin(struct masters *m)
 void survey_close(struct masters *m)
 {
     m->awaited++;
-    for (size_t i = 0; i < ROSTER_MEMBERS_MAX; i++) {
-        if (m->peers[i].call != NULL) {
-            m->host->http_cancel(m->peers[i].call);
-        }
-    }
+    plug_calls_stop(&m->calls);
     zks_close(m->zk, count_answer, m);
 }
 

@@ -292,14 +292,19 @@ struct ppl_grant ppl_grant_of(struct people *p, const char *principal)
 
 /* ---- answers ---- */
 
-void ppl_answer(struct ppl_call *c, int status, json_t *body)
+static void end_call(struct ppl_call *c)
 {
-    plug_reply(c->p->host, c->x, status, body);
     json_decref(c->body);
     json_decref(c->user);
     json_decref(c->answer);
     free(c->news);
     free(c);
+}
+
+void ppl_answer(struct ppl_call *c, int status, json_t *body)
+{
+    plug_reply(c->p->host, c->x, status, body);
+    end_call(c);
 }
 
 void ppl_answer_no(struct ppl_call *c, int status, const char *fmt, ...)
@@ -309,7 +314,8 @@ void ppl_answer_no(struct ppl_call *c, int status, const char *fmt, ...)
     va_start(args, fmt);
     (void)vsnprintf(text, sizeof(text), fmt, args);
     va_end(args);
-    ppl_answer(c, status, json_pack("{s:o}", "message", plug_string(text)));
+    plug_refuse(c->p->host, c->x, status, "%s", text);
+    end_call(c);
 }
 
 static void on_stored(void *arg, int status, const char *text)

@@ -10,6 +10,7 @@
 #include "base/map.h"
 #include "book.h"
 #include "hashes.h"
+#include "kit/master_calls.h"
 
 #define PPL_WRONG_TOKEN "the token is wrong, or has been revoked"
 #define PPL_IS_SUSPENDED                                                                 \
@@ -35,7 +36,7 @@ struct people {
     void *gate_instance;
     struct mu_store *store;
     struct plug_jobs jobs;
-    struct plug_to_leader to_leader;
+    struct plug_routes routes;
     struct ppl_hasher hasher;
     struct mu_timer *timer;
     bool has_open; /* a request with a token may be open */
@@ -58,12 +59,12 @@ struct people {
     json_t *approvals; /* sign_in.c */
     struct ppl_hex code_key;
     struct mu_map guests, known; /* peers.c */
-    MU_VEC(struct ppl_question *) questions;
+    struct plug_calls questions;
     size_t token_questions; /* so many of them are about guests */
     bool has_backlog;       /* an unknown guest waits for its question */
     json_t *able_masters;   /* an id -> true, or the time at which to ask it again */
     struct mu_timer *retry;
-    struct ppl_route *routes; /* routes.c */
+    struct ppl_route *route_args; /* routes.c */
 };
 
 /* A request to one of the routes. Each of the three ppl_answer functions frees it. */

@@ -22,7 +22,6 @@ enum {
 
 struct ppl_question {
     struct people *p;
-    struct mu_http_call *call;
     mu_session_cb cb;
     void *arg;
     bool is_about_token;
@@ -32,11 +31,6 @@ static void on_answer(void *arg, const struct mu_http_answer *a)
 {
     mu_auto_free struct ppl_question *q = arg;
     struct people *p = q->p;
-    size_t at = 0;
-    while (p->questions.v[at] != q) {
-        at++;
-    }
-    MU_VEC_REMOVE_SWAP(&p->questions, at);
     p->token_questions -= q->is_about_token;
     json_auto_t *body = a->status == 200 ? json_loads(a->body, 0, NULL) : NULL;
     int status;
@@ -52,75 +46,42 @@ static void on_answer(void *arg, const struct mu_http_answer *a)
         q->cb(q->arg, MU_E_UNAVAILABLE,
               a->status < 0 ? a->error_text : mu_http_status_text(a->status));
     }
-    plug_jobs_end(&p->jobs);
 }
 
-static char *url_of(const struct mu_member *m)
-{
-    const char *host = m->ip != NULL && m->ip[0] != '\0' ? m->ip : m->hostname;
-    return host == NULL ? NULL
-                        : mu_xasprintf(strchr(host, ':') != NULL ? "http://[%s]:%u%s"
-                                                                 : "http://%s:%u%s",
-                                       host, m->port, PPL_PEER_PATH);
-}
-
+/* Without an address, this asks the leader. */
 static void
-ask(struct people *p, const char *url, json_t *question, mu_session_cb cb, void *arg)
+ask(struct people *p, const char *address, json_t *question, mu_session_cb cb, void *arg)
 {
-    static const struct mu_http_header type = {"Content-Type", "application/json"};
     mu_auto_free char *body = json_dumps(question, JSON_COMPACT);
-    struct ppl_question *q = MU_NEW(struct ppl_question);
-    *q = (struct ppl_question){.p = p, .cb = cb, .arg = arg};
-    q->is_about_token = ppl_has(question, "ask", "token");
-    bool is_quick = q->is_about_token || ppl_has(question, "ask", "hello");
+    bool is_about_token = ppl_has(question, "ask", "token");
+    bool is_quick = is_about_token || ppl_has(question, "ask", "hello");
+    json_decref(question);
     /* Strangers can sign in and out, and must not use up the questions about tokens. */
     size_t alike =
-        q->is_about_token ? p->token_questions : p->questions.count - p->token_questions;
-    const struct mu_http_ask request = {.struct_size = sizeof(request),
-                                        .method = "POST",
-                                        .url = url,
-                                        .headers = &type,
-                                        .header_count = 1,
-                                        .body = body,
-                                        .body_len = body != NULL ? strlen(body) : 0,
-                                        .timeout_ms =
-                                            is_quick ? TOKEN_TIMEOUT_MS : TIMEOUT_MS,
-                                        .on_done = on_answer,
-                                        .arg = q,
-                                        .bits = MU_HTTP_TO_MEMBER | MU_HTTP_AS_MEMBER};
-    struct mu_error err;
-    json_decref(question);
-    int rc = p->store == NULL
-                 ? mu_fail(&err, MU_E_UNAVAILABLE, "this master stops, or has --no-store")
-             : url == NULL
-                 ? mu_fail(&err, MU_E_UNAVAILABLE, "no master leads at the moment")
-             : alike >= QUESTIONS_MAX
-                 ? mu_fail(&err, MU_E_LIMIT, "too many people sign in at once")
-                 : p->host->http_request(p->host, &request, &q->call, &err);
-    if (rc < 0) {
-        free(q);
-        cb(arg, MU_E_UNAVAILABLE, err.text);
+        is_about_token ? p->token_questions : p->questions.count - p->token_questions;
+    if (p->store == NULL || alike >= QUESTIONS_MAX) {
+        cb(arg, MU_E_UNAVAILABLE,
+           p->store == NULL ? "this master stops, or has --no-store"
+                            : "too many people sign in at once");
         return;
     }
-    MU_VEC_PUSH(&p->questions, q);
-    p->token_questions += q->is_about_token;
-    plug_jobs_begin(&p->jobs);
-}
-
-static void on_master(void *arg, const void *row)
-{
-    const struct mu_master_row *r = row;
-    *(char **)arg = r->leader != NULL ? url_of(r->leader) : NULL;
+    const struct plug_question request = {"POST", PPL_PEER_PATH, body,
+                                          .timeout_ms =
+                                              is_quick ? TOKEN_TIMEOUT_MS : TIMEOUT_MS};
+    struct ppl_question *q = MU_NEW(struct ppl_question);
+    *q = (struct ppl_question){p, cb, arg, is_about_token};
+    p->token_questions += is_about_token;
+    if (address != NULL) {
+        plug_ask_master(&p->questions, address, &request, on_answer, q);
+    } else {
+        plug_ask_leader(&p->questions, &request, on_answer, q);
+    }
 }
 
 /* A leader without its book asks itself, and so gets the reason. */
 void ppl_ask_leader(struct people *p, json_t *question, mu_session_cb cb, void *arg)
 {
-    mu_auto_free char *url = NULL;
-    if (p->store != NULL) {
-        (void)p->core->query(p->core, MU_Q_MASTER, NULL, on_master, &url);
-    }
-    ask(p, url, question, cb, arg);
+    ask(p, NULL, question, cb, arg);
 }
 
 /* ---- older masters ---- */
@@ -128,7 +89,7 @@ void ppl_ask_leader(struct people *p, json_t *question, mu_session_cb cb, void *
 struct probe {
     struct ppl_call *c;
     mu_cb cb;
-    char *url;
+    char *address;
     char id[64], name[300];
     bool is_new_enough;
 };
@@ -145,13 +106,14 @@ static void on_member(void *arg, const void *row)
     const struct mu_member_row *r = row;
     struct probe *probe = arg;
     const struct mu_member *m = r->member;
-    if (probe->url != NULL || r->state != MU_MEMBER_STANDS_BY) {
+    if (probe->address != NULL || r->state != MU_MEMBER_STANDS_BY) {
         return;
     }
     (void)snprintf(probe->id, sizeof(probe->id), "%s", m->id);
     (void)snprintf(probe->name, sizeof(probe->name), "%s:%u", m->hostname, m->port);
     probe->is_new_enough = m->version != NULL && strverscmp(m->version, "0.3.0") >= 0;
-    probe->url = must_ask_master(probe->c->p, probe->id) ? url_of(m) : NULL;
+    probe->address =
+        must_ask_master(probe->c->p, probe->id) ? plug_master_address(m) : NULL;
 }
 
 static void on_probed(void *arg, int status, const char *text)
@@ -186,11 +148,11 @@ void ppl_check_masters(struct ppl_call *c, mu_cb cb)
 {
     struct probe probe = {.c = c, .cb = cb};
     (void)c->p->core->query(c->p->core, MU_Q_MASTERS, NULL, on_member, &probe);
-    mu_auto_free char *url = mu_steal(&probe.url);
-    if (url == NULL) {
+    mu_auto_free char *address = mu_steal(&probe.address);
+    if (address == NULL) {
         cb(c);
     } else {
-        ask(c->p, url, json_pack("{s:s}", "ask", "hello"), on_probed,
+        ask(c->p, address, json_pack("{s:s}", "ask", "hello"), on_probed,
             mu_xmemdup(&probe, sizeof(probe)));
     }
 }
@@ -403,8 +365,6 @@ void ppl_guests_settle(void *arg)
 void ppl_peers_stop(struct people *p)
 {
     p->host->timer_cancel(p->host, mu_steal(&p->retry));
-    for (size_t i = 0; i < p->questions.count; i++) {
-        p->host->http_cancel(p->questions.v[i]->call);
-    }
+    plug_calls_stop(&p->questions);
     ppl_guests_settle(p);
 }

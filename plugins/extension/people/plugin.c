@@ -183,9 +183,9 @@ static int people_create(const struct mu_host *host,
 static void people_attach(void *instance, uint32_t roles, const struct mu_core *core)
 {
     struct people *p = instance;
-    (void)roles;
     p->core = core;
-    p->to_leader = plug_to_leader_json(p->host, core);
+    p->questions = (struct plug_calls){p->host, core, .jobs = &p->jobs};
+    plug_routes_init(&p->routes, p->host, core, roles);
 }
 
 static int people_start(void *instance, struct mu_error *err)
@@ -211,7 +211,7 @@ static void people_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct people *p = instance;
     p->host->timer_cancel(p->host, mu_steal(&p->timer));
-    plug_to_leader_stop(&p->to_leader);
+    plug_routes_stop(&p->routes);
     p->is_loaded = false;
     p->hasher.is_stopping = true;
     if (p->calls != NULL) {
@@ -233,9 +233,9 @@ static void people_destroy(void *instance)
     json_decref(p->approvals);
     json_decref(p->able_masters);
     free(p->turns.v);
-    free(p->questions.v);
     free(p->hasher.queue.v);
-    free(p->routes);
+    free(p->route_args);
+    plug_routes_release(&p->routes);
     free(p);
 }
 

@@ -7,7 +7,8 @@
 
 enum { BODY_MAX = 8192, TURNS_MAX = 1024 };
 
-enum caller { STRANGER, SIGNED_IN, TOKEN_MAKER, ADMIN, MASTER };
+/* A row that names no caller has no right, so the kit refuses it. */
+enum caller { STRANGER = 1, SIGNED_IN, TOKEN_MAKER, ADMIN, MASTER };
 
 struct ppl_route {
     const char *method, *pattern;
@@ -118,11 +119,11 @@ static const char *wrong_member(const struct ppl_call *c)
     return NULL;
 }
 
-static void
-on_request(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+static bool
+has_people(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
-    const struct ppl_route *route = arg;
-    struct people *p = route->p;
+    const struct people *p = ((const struct ppl_route *)arg)->p;
+    (void)req;
     if (p->gate == NULL || p->calls == NULL) {
         plug_refuse(p->host, x, 409, "%s",
                     p->calls == NULL
@@ -131,11 +132,16 @@ on_request(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
                           "Use 'muster init', or give the masters --credentials, "
                           "--authenticate_http_readonly, --authenticate_http_readwrite "
                           "and --authenticate_agents.");
-        return;
+        return false;
     }
-    if (route->caller != MASTER && !plug_to_leader(&p->to_leader, x, on_request, arg)) {
-        return;
-    }
+    return true;
+}
+
+static void
+on_request(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    const struct ppl_route *route = arg;
+    struct people *p = route->p;
     struct ppl_call *c = MU_NEW(struct ppl_call);
     *c = (struct ppl_call){p, route, x, .req = req};
     c->user = req->principal != NULL ? json_incref(ppl_user_of(&p->book, req->principal))
@@ -170,12 +176,15 @@ int ppl_routes_add(struct people *p, struct mu_error *err)
                                              [TOKEN_MAKER] = MU_ACTION_VIEW_APPS,
                                              [ADMIN] = MU_ACTION_CHANGE,
                                              [MASTER] = MU_ACTION_REGISTER_MASTERS};
-    struct ppl_route *all = p->routes = mu_xmemdup(routes, sizeof(routes));
+    struct ppl_route *all = p->route_args = mu_xmemdup(routes, sizeof(routes));
     int rc = 0;
     for (struct ppl_route *r = all; rc == 0 && r < all + MU_COUNT_OF(routes); r++) {
         r->p = p;
-        rc = plug_serve(p->host, r->method, r->pattern, actions[r->caller], on_request, r,
-                        err);
+        const struct plug_route row = {
+            r->method, r->pattern, actions[r->caller],
+            r->caller == MASTER ? PLUG_AT_ANY_MASTER : PLUG_AT_LEADER, on_request};
+        const struct plug_route_table table = {&row, 1, r, .screen = has_people};
+        rc = plug_routes_add(&p->routes, &table, err);
     }
     return rc;
 }

@@ -28,7 +28,7 @@ struct sup_member {
     bool is_forgotten;            /* it waits only for the end of `call` */
     struct plug_channel *channel; /* to an agent */
     struct mu_timer *closer;      /* of the channel */
-    struct mu_http_call *call;    /* to a standby */
+    struct plug_call *call;       /* to a standby */
 };
 
 /* ---- the list ---- */
@@ -62,7 +62,7 @@ static void forget_member(struct sup_member *m)
     free(m->subject.host);
     if (m->call != NULL) {
         m->is_forgotten = true;
-        host->http_cancel(m->call);
+        plug_call_cancel(m->call);
     } else {
         free(m);
     }
@@ -151,7 +151,6 @@ static void ask_agent(struct sup_member *m, const char *id)
 static void on_standby_answer(void *arg, const struct mu_http_answer *a)
 {
     struct sup_member *m = arg;
-    plug_jobs_end(m->all->meter->jobs);
     if (m->is_forgotten) {
         free(m);
         return;
@@ -163,26 +162,13 @@ static void on_standby_answer(void *arg, const struct mu_http_answer *a)
 
 static void ask_standby(struct sup_member *m, const struct mu_member *at)
 {
-    const struct sup_meter *meter = m->all->meter;
-    const char *ip = at->ip != NULL ? at->ip : m->subject.host;
-    mu_auto_free char *url =
-        plug_format(strchr(ip, ':') != NULL ? "http://[%s]:%u%s" : "http://%s:%u%s", ip,
-                    at->port, SUP_MASTER_PATH);
-    const struct mu_http_ask ask = {.struct_size = sizeof(ask),
-                                    .method = "GET",
-                                    .url = url,
-                                    .connect_timeout_ms = ANSWER_MS / 2,
-                                    .timeout_ms = ANSWER_MS,
-                                    .max_body = ANSWER_BYTES_MAX,
-                                    .on_done = on_standby_answer,
-                                    .arg = m,
-                                    .bits = MU_HTTP_TO_MEMBER | MU_HTTP_AS_MEMBER};
-    m->is_asked = meter->host->http_request(meter->host, &ask, &m->call, NULL) == 0;
-    if (m->is_asked) {
-        plug_jobs_begin(meter->jobs);
-    } else {
-        note_answer(m, false);
-    }
+    static const struct plug_question q = {.path = SUP_MASTER_PATH,
+                                           .connect_timeout_ms = ANSWER_MS / 2,
+                                           .timeout_ms = ANSWER_MS,
+                                           .max_body = ANSWER_BYTES_MAX};
+    mu_auto_free char *address = plug_master_address(at);
+    m->is_asked = true;
+    m->call = plug_ask_master(&m->all->calls, address, &q, on_standby_answer, m);
 }
 
 static void ask_self(struct sup_member *m)

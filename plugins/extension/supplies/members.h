@@ -6,6 +6,7 @@
 #ifndef SUP_MEMBERS_H
 #define SUP_MEMBERS_H
 
+#include "kit/master_calls.h"
 #include "measure.h"
 #include "verdict.h"
 
@@ -13,9 +14,10 @@
 #define SUP_MASTER_PATH "/muster/supplies/master"
 
 struct sup_members {
-    /* The owner sets these two members of a zeroed struct. */
+    /* The owner sets these three members of a zeroed struct. */
     struct sup_meter *meter; /* it also has the host, the core and the jobs */
     uint64_t interval_ms;
+    struct plug_calls calls;
 
     struct mu_map agents, masters; /* id -> struct sup_member */
     struct sup_member *self;       /* the entry of this process; NULL: none yet */

@@ -12,6 +12,7 @@ struct supplies {
     const struct mu_host *host;
     struct sup_rules rules;
     struct plug_jobs jobs;
+    struct plug_routes routes;
     struct sup_meter meter;
     struct sup_members members;
     struct mu_http_exchange *asker; /* it waits for the measurement; NULL: none */
@@ -23,12 +24,11 @@ struct supplies {
 
 static void on_measured(void *arg)
 {
-    static const struct mu_http_header type = {"Content-Type", "application/json"};
     struct supplies *s = arg;
     mu_auto_free char *line = sup_report_encode(&s->meter.latest);
     sup_members_own_report(&s->members, line);
     if (s->asker != NULL) {
-        s->host->http_reply(mu_steal(&s->asker), 200, &type, 1, line, strlen(line));
+        plug_reply_text(s->host, mu_steal(&s->asker), 200, line);
     }
 }
 
@@ -151,26 +151,20 @@ static void supplies_attach(void *instance, uint32_t roles, const struct mu_core
     struct supplies *s = instance;
     s->meter.roles = roles;
     s->meter.core = core;
+    s->members.calls = (struct plug_calls){s->host, core, .jobs = &s->jobs};
+    plug_routes_init(&s->routes, s->host, core, roles);
 }
 
 static int supplies_start(void *instance, struct mu_error *err)
 {
     struct supplies *s = instance;
-    const struct mu_http_route of_agent = {.struct_size = sizeof(of_agent),
-                                           .action = MU_ACTION_READ,
-                                           .listener = "agent",
-                                           .method = "POST",
-                                           .pattern = SUP_AGENT_PATH,
-                                           .handler = on_question_to_agent,
-                                           .arg = s};
-    const struct mu_http_route of_master = {.struct_size = sizeof(of_master),
-                                            .action = MU_ACTION_REGISTER_MASTERS,
-                                            .listener = "master",
-                                            .method = "GET",
-                                            .pattern = SUP_MASTER_PATH,
-                                            .handler = on_question,
-                                            .arg = s};
-    int rc = 0;
+    static const struct plug_route rows[] = {
+        {"POST", SUP_AGENT_PATH, MU_ACTION_READ, PLUG_AT_AGENT, on_question_to_agent},
+        {"GET", SUP_MASTER_PATH, MU_ACTION_REGISTER_MASTERS,
+         PLUG_AT_ANY_MASTER | PLUG_MASTER_PORT_ONLY, on_question},
+    };
+    const struct plug_route_table table = {PLUG_ROWS(rows), .arg = s};
+    int rc = plug_routes_add(&s->routes, &table, err);
     if (s->has_rules && (s->meter.roles & MU_ROLE_MASTER) == 0) {
         /* This is no error, because a master and an agent may share an environment. */
         s->host->log(
@@ -179,14 +173,7 @@ static int supplies_start(void *instance, struct mu_error *err)
             NULL);
     }
     sup_meter_start(&s->meter);
-    if ((s->meter.roles & MU_ROLE_AGENT) != 0) {
-        rc = s->host->http_serve(s->host, &of_agent, err);
-    }
-    if (rc < 0 || (s->meter.roles & MU_ROLE_MASTER) == 0) {
-        return rc;
-    }
-    rc = s->host->http_serve(s->host, &of_master, err);
-    if (rc == 0) {
+    if (rc == 0 && (s->meter.roles & MU_ROLE_MASTER) != 0) {
         sup_members_start(&s->members);
     }
     return rc;
@@ -202,8 +189,10 @@ static void supplies_stop(void *instance, mu_cb stopped_cb, void *arg)
 
 static void supplies_destroy(void *instance)
 {
-    sup_meter_release(&((struct supplies *)instance)->meter);
-    free(instance);
+    struct supplies *s = instance;
+    plug_routes_release(&s->routes);
+    sup_meter_release(&s->meter);
+    free(s);
 }
 
 static const struct mu_api_ops supplies_ops = {sizeof(supplies_ops), supplies_attach};

@@ -22,6 +22,12 @@ static uint64_t now_ms(const struct mu_host *h)
     return w.now_ms;
 }
 
+static const char *own_address(const struct mu_host *h)
+{
+    (void)h;
+    return "127.0.0.1:1";
+}
+
 static int request(const struct mu_host *h,
                    const struct mu_http_ask *ask,
                    struct mu_http_call **out_call,
@@ -75,13 +81,15 @@ static void learn(const char *token)
 
 static int set_up(void **state)
 {
-    static const struct mu_host host = {.now_ms = now_ms, .http_request = request};
+    static const struct mu_host host = {
+        .now_ms = now_ms, .http_request = request, .master_address = own_address};
     static const struct mu_core core = {.query = query};
     static const struct mu_store_calls calls = {.get = get};
     (void)state;
     /* Nothing looks into the store or the timer. */
     w.p = (struct people){.host = &host,
                           .core = &core,
+                          .questions = {.host = &host, .core = &core},
                           .calls = &calls,
                           .store = (void *)&w,
                           .retry = (void *)&w};
@@ -100,7 +108,6 @@ static int tear_down(void **state)
     ppl_guests_settle(&w.p);
     mu_map_release(&w.p.guests);
     mu_map_release(&w.p.known);
-    free(w.p.questions.v);
     return 0;
 }
 

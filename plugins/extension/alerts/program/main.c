@@ -15,7 +15,6 @@
 #include "base/base64.h"
 #include "kit/alloc.h"
 #include "kit/codec_routes.h"
-#include "system/curl_library.h"
 
 enum {
     BODY_MAX = 4 * 1024 * 1024,
@@ -275,10 +274,12 @@ int main(int argc, char **argv)
 {
     /* A late message of a dead leader must not follow those of the next leader. */
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-    struct mu_error err = {0, "only the master runs this program"};
     json_auto_t *order = argc == 2 ? json_loadf(stdin, 0, NULL) : NULL;
-    if (order == NULL || curl_library_start(&err) < 0) {
-        return report(err.text);
+    if (order == NULL) {
+        return report("only the master runs this program");
+    }
+    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
+        return report("libcurl does not start");
     }
     json_t *message = json_object_get(order, "message");
     bool is_mail = strcmp(argv[1], "mail") == 0;
