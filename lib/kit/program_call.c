@@ -119,6 +119,10 @@ static void read_source(struct calling *w, int from)
         (void)mu_buf_append(w->call->output, piece, (size_t)n);
         return;
     }
+    if (w->call->data != NULL) {
+        w->call->data(w->call->arg, piece, (size_t)n, from == FROM_STDERR);
+        return;
+    }
     for (ssize_t i = 0; i < n; i++) {
         if (piece[i] == '\n' || piece[i] == '\r') {
             end_line(w, from);

@@ -26,6 +26,8 @@ struct program_call {
     bool has_own_group; /* that process group is killed when the program has ended */
     /* Gets each line that is not empty, without its \n or \r. */
     void (*line)(void *arg, const char *text, bool is_stderr);
+    /* Gets the bytes as they come, in place of `line`. */
+    void (*data)(void *arg, const char *bytes, size_t len, bool is_stderr);
     /* Runs in the new process before the program. Returns 0 or a negative errno. */
     int (*prepare)(void *arg);
     /* Called after the start, and then at least every 50 ms. An error kills the program.

@@ -8,6 +8,42 @@
 enum { FORMAT = 1 };
 #define ITEM "{s:i,s:s,s:s,s:s,s:s,s:s,s:I,s:I,s:I,s:I,s:I}"
 
+#define AL_SLOT_FIELDS(F)                                                                \
+    F(NUMBER_ID, id) F(TEXT, name) F(TEXT, kind) F(TEXT, apps) F(TEXT, sealed)
+PLUG_SHAPE(AL_SLOT, AL_SLOT_FIELDS);
+#define AL_MUTE_FIELDS(F) F(TEXT_ID, app) F(NUMBER, until)
+PLUG_SHAPE(AL_MUTE, AL_MUTE_FIELDS);
+#define AL_SETTINGS_FIELDS(F)                                                            \
+    F(NUMBER, format) F(RECORD_LIST, slots, AL_SLOT) F(RECORD_LIST, mutes, AL_MUTE)
+PLUG_SHAPE(AL_SETTINGS, AL_SETTINGS_FIELDS);
+
+#define AL_LOSS_FIELDS(F) F(NUMBER_ID, id) F(NUMBER, dropped)
+PLUG_SHAPE(AL_LOSS, AL_LOSS_FIELDS);
+#define AL_ITEM_FIELDS(F)                                                                \
+    F(NUMBER, state)                                                                     \
+    F(TEXT_ID, key)                                                                      \
+    F(TEXT, text)                                                                        \
+    F(TEXT, command)                                                                     \
+    F(TEXT, app)                                                                         \
+    F(TEXT, cause)                                                                       \
+    F(NUMBER, since) F(NUMBER, until) F(NUMBER, to) F(NUMBER, explained) F(NUMBER, bad)
+PLUG_SHAPE(AL_ITEM, AL_ITEM_FIELDS);
+#define AL_TOLD_FIELDS(F) F(NUMBER, hash) F(NUMBER, at)
+PLUG_SHAPE(AL_TOLD, AL_TOLD_FIELDS);
+/* `told` is a long list of AL_TOLD, which is not matched with the stored one. */
+#define AL_STATE_FIELDS(F)                                                               \
+    F(NUMBER, format)                                                                    \
+    F(NUMBER, floor)                                                                     \
+    F(RECORD_LIST, slots, AL_LOSS)                                                       \
+    F(RECORD_LIST, alerts, AL_ITEM) F(RECORD_LIST, news, AL_ITEM) F(LIST, told)
+PLUG_SHAPE(AL_STATE, AL_STATE_FIELDS);
+
+const struct plug_record_kind al_kinds[] = {
+    {AL_SETTINGS_KEY, PLUG_FIELDS(AL_SETTINGS)},
+    {AL_STATE_KEY, PLUG_FIELDS(AL_STATE)},
+    {0},
+};
+
 static void encode_item(struct mu_jw *w, const struct al_item *a)
 {
     mu_jw_object_begin(w);
@@ -116,32 +152,33 @@ void al_book_encode(const struct al_book *b, char **out_settings, char **out_sta
 bool al_book_decode(struct al_book *b, const char *settings, const char *state)
 {
     json_auto_t *set = json_loads(settings, 0, NULL), *had = json_loads(state, 0, NULL);
-    if ((settings != NULL && plug_number(set, "format") != FORMAT) ||
-        (state != NULL && plug_number(had, "format") != FORMAT)) {
+    if ((settings != NULL && plug_get_number(set, AL_SETTINGS.format) != FORMAT) ||
+        (state != NULL && plug_get_number(had, AL_STATE.format) != FORMAT)) {
         return false;
     }
     uint32_t known = 0;
     size_t i;
     json_t *row;
-    json_array_foreach (json_object_get(set, "slots"), i, row) {
-        const json_t *own = json_array_get(json_object_get(had, "slots"), i);
-        if (i >= AL_RECEIVERS_MAX || plug_text(row, "name")[0] == '\0') {
+    json_array_foreach (plug_get(set, AL_SETTINGS.slots), i, row) {
+        const json_t *own = json_array_get(plug_get(had, AL_STATE.slots), i);
+        if (i >= AL_RECEIVERS_MAX || plug_get_text(row, AL_SLOT.name)[0] == '\0') {
             continue;
         }
         b->receivers[i] =
-            (struct al_receiver){.name = mu_xstrdup(plug_text(row, "name")),
-                                 .kind = mu_xstrdup(plug_text(row, "kind")),
-                                 .apps = mu_xstrdup(plug_text(row, "apps")),
-                                 .sealed = mu_xstrdup(plug_text(row, "sealed")),
-                                 .id = plug_number(row, "id")};
+            (struct al_receiver){.name = mu_xstrdup(plug_get_text(row, AL_SLOT.name)),
+                                 .kind = mu_xstrdup(plug_get_text(row, AL_SLOT.kind)),
+                                 .apps = mu_xstrdup(plug_get_text(row, AL_SLOT.apps)),
+                                 .sealed = mu_xstrdup(plug_get_text(row, AL_SLOT.sealed)),
+                                 .id = plug_get_number(row, AL_SLOT.id)};
         /* After a restore, the state may be about another receiver in this slot. */
-        if (plug_number(own, "id") == b->receivers[i].id) {
+        if (plug_get_number(own, AL_LOSS.id) == b->receivers[i].id) {
             known |= 1u << i;
-            b->receivers[i].dropped = (uint32_t)plug_number(own, "dropped");
+            b->receivers[i].dropped = (uint32_t)plug_get_number(own, AL_LOSS.dropped);
         }
     }
-    json_array_foreach (json_object_get(set, "mutes"), i, row) {
-        (void)al_mute(b, plug_text(row, "app"), plug_number(row, "until"));
+    json_array_foreach (plug_get(set, AL_SETTINGS.mutes), i, row) {
+        (void)al_mute(b, plug_get_text(row, AL_MUTE.app),
+                      plug_get_number(row, AL_MUTE.until));
     }
     b->version = b->stored = 1;
     if (known == 0) {
@@ -149,13 +186,14 @@ bool al_book_decode(struct al_book *b, const char *settings, const char *state)
         b->version += al_has_listeners(b);
         return true;
     }
-    b->floor_wall_ms = plug_number(had, "floor");
-    json_array_foreach (json_object_get(had, "told"), i, row) {
-        const struct al_told t = {plug_number(row, "hash"), plug_number(row, "at")};
+    b->floor_wall_ms = plug_get_number(had, AL_STATE.floor);
+    json_array_foreach (plug_get(had, AL_STATE.told), i, row) {
+        const struct al_told t = {plug_get_number(row, AL_TOLD.hash),
+                                  plug_get_number(row, AL_TOLD.at)};
         MU_VEC_PUSH(&b->told, t);
     }
-    return decode_items(b, json_object_get(had, "alerts"), false, known) &&
-           decode_items(b, json_object_get(had, "news"), true, known);
+    return decode_items(b, plug_get(had, AL_STATE.alerts), false, known) &&
+           decode_items(b, plug_get(had, AL_STATE.news), true, known);
 }
 
 json_t *al_time_json(int64_t wall_ms)

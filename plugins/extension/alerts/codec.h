@@ -3,11 +3,13 @@
 #define ALERTS_CODEC_H
 
 #include "kit/codec_routes.h"
+#include "kit/records.h"
 #include "machine/book.h"
 
 /* Backups have the settings, but not the state, so that a restore repeats no alert. */
 #define AL_SETTINGS_KEY "settings"
 #define AL_STATE_KEY "~state"
+extern const struct plug_record_kind al_kinds[];
 
 /* The caller frees both texts. */
 void al_book_encode(const struct al_book *b, char **out_settings, char **out_state);

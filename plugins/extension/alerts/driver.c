@@ -3,10 +3,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <limits.h>
-#include <unistd.h>
-
-#include <uv.h>
 
 #include "kit/first_clause.h"
 #include "kit/program_run.h"
@@ -28,23 +24,16 @@ struct al_book *al_book_now(struct alerts *a)
 
 char *al_seal(struct alerts *a, const char *name, const char *value, struct mu_error *err)
 {
-    MU_AUTO_BUF(sealed, ORDER_MAX);
     mu_auto_free char *as = mu_xasprintf("receiver %s", name);
-    return a->sealing->seal(a->sealer, as, value, &sealed, err) < 0
-               ? NULL
-               : mu_buf_take(&sealed);
+    return plug_records_seal(&a->records, as, value, err);
 }
 
 static json_t *unseal(struct alerts *a, struct al_receiver *r, struct mu_error *err)
 {
     MU_AUTO_BUF(value, ORDER_MAX);
     mu_auto_free char *as = mu_xasprintf("receiver %s", r->name);
-    if (a->sealing == NULL) {
-        (void)mu_fail(err, MU_E_UNAVAILABLE, "the leader lacks the plugin 'secrets'");
-        return NULL;
-    }
-    int rc = a->sealing->open(a->sealer, as, r->sealed, &value, err);
-    char *again = rc > 0 ? al_seal(a, r->name, mu_buf_str(&value), err) : NULL;
+    char *again;
+    int rc = plug_records_unseal(&a->records, as, r->sealed, &value, &again, err);
     if (again != NULL) {
         free(r->sealed);
         r->sealed = again;
@@ -121,11 +110,7 @@ begin_sending(struct alerts *a, unsigned slot, json_t *news, struct mu_http_exch
         end_sending(s, err.text);
         return;
     }
-    char own[PATH_MAX];
-    size_t len = sizeof(own);
-    const char *slash = uv_exepath(own, &len) == 0 ? strrchr(own, '/') : NULL;
-    mu_auto_free char *program =
-        mu_xasprintf("%.*smuster-alert", slash != NULL ? (int)(slash - own) + 1 : 0, own);
+    mu_auto_free char *program = program_beside("muster-alert");
     mu_auto_free char *text = json_dumps(order, JSON_COMPACT);
     struct mu_buf input = {.max = ORDER_MAX};
     (void)mu_buf_puts(&input, text); /* the limits of the book let it fit */
@@ -133,8 +118,7 @@ begin_sending(struct alerts *a, unsigned slot, json_t *news, struct mu_http_exch
                                       .verb = r->kind,
                                       .input = &input,
                                       .answer_max = ORDER_MAX,
-                                      .limit_ms = a->timeout_ms,
-                                      .env = environ};
+                                      .limit_ms = a->timeout_ms};
     plug_jobs_begin(&a->jobs);
     s->run = program_run_begin(a->host, &run, on_program_end, s);
 }
@@ -164,51 +148,20 @@ void al_hang_up(struct alerts *a, unsigned slot)
 
 /* ---- the store ---- */
 
-static void on_committed(void *arg, int status, const char *text)
+static void on_saved(void *arg)
 {
     struct alerts *a = arg;
-    a->store_failure.code = 0;
-    if (status < 0) {
-        (void)mu_fail(&a->store_failure, status, "%s",
-                      text != NULL ? text : mu_strerror(status));
-    } else {
-        a->book.stored = a->committing;
-    }
-    a->committing = 0;
-    while (a->answers.count > 0 &&
-           (status < 0 || a->answers.v[0].version <= a->book.stored)) {
-        const struct al_answer w = a->answers.v[0];
-        MU_VEC_REMOVE(&a->answers, 0);
-        if (status < 0) {
-            json_decref(w.body);
-            plug_refuse(a->host, w.x, 504, "The change may not be stored: %s. Repeat it.",
-                        a->store_failure.text);
-        } else {
-            plug_reply(a->host, w.x, 200, w.body);
-        }
-    }
+    a->book.stored = a->records.saved_version;
+    al_settle(a);
 }
 
-static void on_stored(void *arg, int status, const char *text)
+static void collect(void *arg, struct plug_batch *batch)
 {
-    on_committed(arg, status, text);
-    if (status == 0) { /* otherwise the next tick tries again */
-        al_settle(arg);
-    }
-}
-
-static void commit(struct alerts *a)
-{
+    const struct alerts *a = arg;
     mu_auto_free char *settings = NULL, *state = NULL;
     al_book_encode(&a->book, &settings, &state);
-    const struct mu_registry_op ops[] = {{AL_STATE_KEY, state, strlen(state)},
-                                         {AL_SETTINGS_KEY, settings, strlen(settings)}};
-    struct mu_error err = {0};
-    a->committing = a->book.version;
-    int rc = a->calls->commit(a->store, ops, MU_COUNT_OF(ops), on_stored, a, &err);
-    if (rc < 0) {
-        on_committed(a, rc, err.text);
-    }
+    plug_batch_put_bytes(batch, AL_STATE_KEY, state, strlen(state));
+    plug_batch_put_bytes(batch, AL_SETTINGS_KEY, settings, strlen(settings));
 }
 
 /* ---- surveys ---- */
@@ -304,12 +257,12 @@ static void on_tick(void *arg)
 
 void al_settle(struct alerts *a)
 {
-    if (!a->is_loaded) {
+    if (!a->records.is_loaded) {
         return;
     }
     struct al_book *b = al_book_now(a);
     /* The store refuses as soon as another master may lead. */
-    bool leads = a->calls->get(a->store, AL_STATE_KEY, &(struct mu_slice){0}, NULL) >= 0;
+    bool leads = plug_records_check(&a->records, NULL) == 0;
     bool has_work = b->version > b->stored;
     for (unsigned slot = 0; slot < AL_RECEIVERS_MAX; slot++) {
         has_work = has_work || b->receivers[slot].name != NULL;
@@ -330,23 +283,22 @@ void al_settle(struct alerts *a)
         uint64_t delay_ms = a->interval_ms < TICK_MS ? a->interval_ms : TICK_MS;
         a->timer = a->host->timer_start(a->host, delay_ms, on_tick, a);
     }
-    if (a->committing == 0 && b->version > b->stored) {
-        commit(a);
+    if (b->version > b->stored) {
+        plug_records_save(&a->records, b->version);
     }
 }
 
-void al_on_loaded(void *arg, bool is_restored)
+static void on_loaded(void *arg, bool is_restored)
 {
     struct alerts *a = arg;
     struct al_book *b = al_book_now(a);
     struct mu_slice settings = {0}, state = {0};
-    if (a->calls->get(a->store, AL_SETTINGS_KEY, &settings, NULL) < 0 ||
-        a->calls->get(a->store, AL_STATE_KEY, &state, NULL) < 0) {
+    if (plug_records_get(&a->records, AL_SETTINGS_KEY, &settings, NULL) < 0 ||
+        plug_records_get(&a->records, AL_STATE_KEY, &state, NULL) < 0) {
         return; /* `lost` follows */
     }
-    a->is_loaded = al_book_decode(b, settings.data, state.data);
-    if (!a->is_loaded) {
-        a->calls->report_damage(a->store, "a record is damaged, or of a newer version");
+    if (!al_book_decode(b, settings.data, state.data)) {
+        plug_records_damage(&a->records, NULL);
     } else if (is_restored && al_has_listeners(b)) {
         al_raise_floor(b, b->wall_ms); /* the backup's failed releases are no news */
         b->version++;
@@ -354,15 +306,23 @@ void al_on_loaded(void *arg, bool is_restored)
     al_settle(a);
 }
 
-void al_on_lost(void *arg)
+static void on_lost(void *arg)
 {
     struct alerts *a = arg;
-    a->is_loaded = false;
     a->host->timer_cancel(a->host, mu_steal(&a->timer));
-    on_committed(a, MU_E_NOT_LEADER, "the leader has changed");
-    a->store_failure.code = 0;
     for (unsigned slot = 0; slot < AL_RECEIVERS_MAX; slot++) {
         al_hang_up(a, slot);
     }
     al_book_release(&a->book);
+}
+
+int al_open_records(struct alerts *a, struct mu_error *err)
+{
+    const struct plug_records_user user = {.kinds = al_kinds,
+                                           .max_bytes = 2 * MU_REGISTRY_VALUE_MAX,
+                                           .loaded = on_loaded,
+                                           .lost = on_lost,
+                                           .collect = collect,
+                                           .saved = on_saved};
+    return plug_records_open(&a->records, a->host, &user, a, err);
 }

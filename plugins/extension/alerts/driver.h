@@ -3,17 +3,8 @@
 #ifndef ALERTS_DRIVER_H
 #define ALERTS_DRIVER_H
 
-#include <muster/store.h>
-
 #include "codec.h"
 #include "kit/jobs.h"
-#include "kit/sealing.h"
-
-struct al_answer { /* it waits until its change is stored */
-    struct mu_http_exchange *x;
-    json_t *body;
-    uint64_t version;
-};
 
 struct alerts {
     const struct mu_host *host;
@@ -22,21 +13,15 @@ struct alerts {
     uint64_t interval_ms, timeout_ms;
     struct plug_jobs jobs;
     struct plug_routes routes;
-    /* Each table is NULL if its plugin is off. */
-    const struct mu_store_calls *calls;
-    const struct plug_sealing_calls *sealing;
-    const struct mu_finding_calls *findings;
-    struct mu_store *store;
-    void *sealer, *finder;
+    struct plug_records records;
+    const struct mu_finding_calls *findings; /* NULL: its plugin is off */
+    void *finder;
     char *cluster;
 
-    bool is_loaded, is_surveying;
+    bool is_surveying;
     struct al_book book;
     struct mu_timer *timer;
-    uint64_t committing; /* the version under way; 0: none */
     uint64_t survey_ms, reseal_ms;
-    struct mu_error store_failure;
-    MU_VEC(struct al_answer) answers;
     struct al_line {
         struct al_sending *message, *test;
         char *failure; /* of the last message; NULL: none */
@@ -44,9 +29,7 @@ struct alerts {
     } lines[AL_RECEIVERS_MAX];
 };
 
-/* The callbacks of the store. */
-void al_on_loaded(void *arg, bool is_restored);
-void al_on_lost(void *arg);
+int al_open_records(struct alerts *a, struct mu_error *err);
 
 /* Return the book with the present time. After a change, call al_settle(). */
 struct al_book *al_book_now(struct alerts *a);

@@ -5,6 +5,10 @@
 
 #include "routes.h"
 
+#ifndef MU_PLUGIN_VERSION /* in a build outside Muster's tree */
+#define MU_PLUGIN_VERSION "1"
+#endif
+
 static const struct mu_flag alerts_flags[] = {
     {"interval", MU_FLAG_DURATION, 0, "5secs", NULL,
      "How often the leader looks for problems, if alerts have a receiver."},
@@ -48,7 +52,7 @@ static void record(void *arg, const struct al_item *news)
 static void on_notice(void *instance, const struct mu_notice *n)
 {
     struct alerts *a = instance;
-    if (a->is_loaded && n->is_urgent && strcmp(n->kind, "alert") != 0) {
+    if (a->records.is_loaded && n->is_urgent && strcmp(n->kind, "alert") != 0) {
         mu_auto_free char *key =
             mu_xasprintf("%s%s", n->kind, n->app_id != NULL ? n->app_id : "");
         al_event(al_book_now(a),
@@ -71,9 +75,9 @@ static void each_problem(void *instance, const struct mu_problem_reader *reader)
             reader->tell(reader->arg, &f, NULL);
         }
     }
-    if (a->store_failure.code < 0) {
+    if (a->records.failure.code < 0) {
         mu_auto_free char *text =
-            mu_xasprintf("alerts wait for the registry: %s", a->store_failure.text);
+            mu_xasprintf("alerts wait for the registry: %s", a->records.failure.text);
         const struct mu_finding f = {.key = "alerts/store", .text = text};
         reader->tell(reader->arg, &f, NULL);
     }
@@ -127,37 +131,26 @@ static int alerts_start(void *instance, struct mu_error *err)
 {
     struct alerts *a = instance;
     const struct mu_host *h = a->host;
-    const struct mu_store_user user = {sizeof(user), 2 * MU_REGISTRY_VALUE_MAX,
-                                       al_on_loaded, al_on_lost, a};
-    void *store;
-    a->calls = h->find_interface(h, MU_STORE_INTERFACE, &store);
-    a->sealing = h->find_interface(h, PLUG_SEALING_INTERFACE, &a->sealer);
     a->findings = h->find_interface(h, MU_FINDINGS_INTERFACE, &a->finder);
     const char *cluster = mu_core_flag(a->core, "cluster").text;
     if (cluster != NULL) {
         a->cluster = mu_xstrndup(cluster, 60);
     }
     int rc = al_routes_add(a, err);
-    return rc < 0 || a->calls == NULL ? rc
-                                      : a->calls->open(store, h, &user, &a->store, err);
+    return rc < 0 ? rc : al_open_records(a, err);
 }
 
 static void alerts_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct alerts *a = instance;
     plug_routes_stop(&a->routes);
-    a->is_loaded = false;
-    if (a->calls != NULL) {
-        a->calls->close(mu_steal(&a->store));
-    }
-    al_on_lost(a);
+    plug_records_close(&a->records);
     plug_jobs_wait(&a->jobs, stopped_cb, arg);
 }
 
 static void alerts_destroy(void *instance)
 {
     struct alerts *a = instance;
-    free(a->answers.v);
     free(a->cluster);
     plug_routes_release(&a->routes);
     free(a);

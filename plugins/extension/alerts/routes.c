@@ -17,12 +17,12 @@ has_book(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
 {
     const struct alerts *a = arg;
     (void)req;
-    if (a->calls == NULL) {
+    if (a->records.calls == NULL) {
         plug_refuse(a->host, x, 501, "Alerts need the store. Remove --no-store.");
-    } else if (!a->is_loaded) {
+    } else if (!a->records.is_loaded) {
         plug_refuse(a->host, x, 503, "The leader has not loaded the alerts. Try again.");
     }
-    return a->is_loaded;
+    return a->records.is_loaded;
 }
 
 static bool
@@ -43,7 +43,7 @@ admit(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 
 static void answer_when_stored(struct alerts *a, struct mu_http_exchange *x, json_t *body)
 {
-    MU_VEC_PUSH(&a->answers, ((struct al_answer){x, body, ++a->book.version}));
+    plug_records_answer(&a->records, x, ++a->book.version, body);
     al_settle(a);
 }
 
@@ -211,7 +211,7 @@ on_put(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
         : slot == AL_RECEIVERS_MAX ? "A cluster has at most 16 receivers."
                                    : fault_of(body);
     struct mu_error err = {0, "Receivers need 'muster' and 'secrets' in --api."};
-    char *sealed = fault == NULL && a->sealing != NULL && a->findings != NULL
+    char *sealed = fault == NULL && a->records.sealing != NULL && a->findings != NULL
                        ? al_seal(a, name, req->body, &err)
                        : NULL;
     if (sealed == NULL) {

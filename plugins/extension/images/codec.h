@@ -5,6 +5,8 @@
 #include <muster/error.h>
 #include <muster/json_writer.h>
 
+#include "kit/shapes.h"
+
 enum {
     IMG_HEX = 64,
     IMG_REPOSITORY_MAX = 168, /* the key of a record must fit into the store */
@@ -50,5 +52,14 @@ int img_decode_manifest(const char *text,
 int img_decode(const char *text, size_t len, struct img_image *out, struct mu_error *err);
 void img_encode(const struct img_image *image, struct mu_buf *out);
 void img_write_digest(struct mu_jw *w, const char *key, const char *hex);
+
+/* As img_encode() writes them. */
+#define IMG_STORED_BLOB_FIELDS(F) F(TEXT_ID, digest) F(NUMBER, size)
+PLUG_SHAPE(IMG_STORED_BLOB, IMG_STORED_BLOB_FIELDS);
+#define IMG_STORED_FIELDS(F)                                                             \
+    F(TEXT, repository)                                                                  \
+    F(TEXT, manifest)                                                                    \
+    F(TEXT, image_id) F(NUMBER, pushed_ms) F(RECORD_LIST, blobs, IMG_STORED_BLOB)
+PLUG_SHAPE(IMG_STORED, IMG_STORED_FIELDS);
 
 #endif

@@ -59,7 +59,7 @@ static int refusal_of_image(void *instance,
                             struct mu_buf *out)
 {
     struct images *m = instance;
-    bool has_rules = m->records.store != NULL || (m->roles & MU_ROLE_MASTER) == 0;
+    bool has_rules = m->records.store.calls != NULL || (m->roles & MU_ROLE_MASTER) == 0;
     /* A name without a digest can only mean a registry of the user's on that port. */
     return has_rules && plug_image_is_pushed(image) && strchr(image, '@') != NULL
                ? img_records_refusal(&m->records, path, image, is_dry_run, out)

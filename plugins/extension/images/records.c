@@ -51,7 +51,7 @@ static bool may_remove(const struct img_records *r)
 
 static void publish(struct img_records *r)
 {
-    if (!r->is_loaded) {
+    if (!r->store.is_loaded) {
         return;
     }
     r->outlook_due_ms = 0;
@@ -109,13 +109,11 @@ static void on_hold_stored(void *arg, int status, const char *text)
 static void hold(struct img_records *r, bool is_long)
 {
     char text[24];
-    struct mu_error err;
+    struct plug_batch batch = {0};
     r->hold_ms = wall_in(r) + (is_long ? HOLD_KEEPS * (int64_t)r->env->keep_ms : 0);
     int len = snprintf(text, sizeof(text), "%" PRId64, r->hold_ms);
-    const struct mu_registry_op op = {HOLD_KEY, text, (size_t)len};
-    if (r->store->commit(r->part, &op, 1, on_hold_stored, r, &err) < 0) {
-        on_hold_stored(r, err.code, err.text);
-    }
+    plug_batch_put_bytes(&batch, HOLD_KEY, text, (size_t)len);
+    plug_records_commit(&r->store, &batch, on_hold_stored, r);
 }
 
 /* Such blobs beside an empty registry mean that the registry was lost. */
@@ -190,7 +188,7 @@ static void on_committed(void *arg, int status, const char *text)
 static void commit(struct change *c)
 {
     struct img_records *r = c->r;
-    struct mu_error err;
+    struct plug_batch batch = {0};
     struct mu_buf value;
     mu_buf_init(&value, IMG_MANIFEST_MAX);
     if (c->image.count > 0) {
@@ -200,11 +198,9 @@ static void commit(struct change *c)
     if (r->hold_ms == 0) {
         hold(r, has_unknown_blobs(r));
     }
-    const struct mu_registry_op op = {c->name, value.data, value.len};
+    plug_batch_put_bytes(&batch, c->name, value.data, value.len);
     c->is_committing = true;
-    if (r->store->commit(r->part, &op, 1, on_committed, c, &err) < 0) {
-        on_committed(c, err.code, err.text);
-    }
+    plug_records_commit(&r->store, &batch, on_committed, c);
     mu_buf_release(&value);
 }
 
@@ -538,7 +534,7 @@ const char *img_records_blindness(const struct img_records *r)
 
 void img_records_tidy(struct img_records *r)
 {
-    bool can_judge = r->is_loaded && r->by_name.count > 0 && may_remove(r) &&
+    bool can_judge = r->store.is_loaded && r->by_name.count > 0 && may_remove(r) &&
                      img_records_blindness(r) == NULL && img_find_users(r) == 0;
     size_t left = can_judge ? EXPIRIES_MAX : 0;
     for (struct mu_map_entry *e = r->by_name.first; e != NULL && left > 0; e = e->next) {
@@ -557,7 +553,7 @@ void img_records_tidy(struct img_records *r)
 /* The sentences name no app, because their readers may not see all apps. */
 void img_records_problems(struct img_records *r, const struct mu_problem_reader *reader)
 {
-    if (!r->is_loaded || r->hold_ms == 0 || !img_copies_are_known(r->copies)) {
+    if (!r->store.is_loaded || r->hold_ms == 0 || !img_copies_are_known(r->copies)) {
         return;
     }
     struct walk w;
@@ -631,7 +627,7 @@ int img_records_refusal(struct img_records *r,
         }
         return 0;
     }
-    if (!r->is_loaded) {
+    if (!r->store.is_loaded) {
         (void)mu_buf_puts(out,
                           "The leader has not loaded the list of images. Try again.");
         return 503;
@@ -673,31 +669,30 @@ const char *img_records_only_copy(const struct img_records *r, const char *addre
 
 /* ---- the store ---- */
 
-static void load_entry(void *arg, const char *key, const void *value, size_t len)
+static bool load_entry(void *arg, const char *key, const char *value, size_t len)
 {
+    bool is_good = true;
     struct img_records *r = arg;
     struct img_image image = {0};
     if (strcmp(key, HOLD_KEY) == 0) {
-        r->hold_ms = (int64_t)img_scan(&(const char *){value});
+        r->hold_ms = (int64_t)img_scan(&value);
     } else if (!plug_image_is_pushed(key)) {
-        return; /* of a newer version */
+        return true; /* of a newer version */
     } else if (img_decode(value, len, &image, NULL) == 0 && image.count > 0) {
         put_record(r, key, &image);
     } else {
-        r->is_loaded = false;
+        is_good = false;
     }
     img_image_release(&image);
+    return is_good;
 }
 
 static void on_store_loaded(void *arg, bool is_restored)
 {
     struct img_records *r = arg;
-    r->is_loaded = true;
-    if (r->store->list(r->part, "", load_entry, r, NULL) < 0) {
-        r->is_loaded = false; /* `lost` follows */
-    } else if (!r->is_loaded) {
-        r->store->report_damage(r->part, "the record of an image cannot be read");
-    } else if (r->hold_ms != 0 ? is_restored : r->by_name.count > 0) {
+    if (plug_records_load(&r->store, "", load_entry, r,
+                          "the record of an image cannot be read") &&
+        (r->hold_ms != 0 ? is_restored : r->by_name.count > 0)) {
         hold(r, true); /* no backup has the hold */
     }
     if (is_restored) {
@@ -710,7 +705,7 @@ static void on_store_loaded(void *arg, bool is_restored)
 static void on_store_lost(void *arg)
 {
     struct img_records *r = arg;
-    r->is_loaded = r->copies->leads = r->copies->may_sweep = false;
+    r->copies->leads = r->copies->may_sweep = false;
     r->hold_ms = 0;
     mu_list_each_safe (struct change, c, &r->changes, link) {
         end_change(c, 503, "This master does not lead any more. Try again.");
@@ -723,18 +718,14 @@ static void on_store_lost(void *arg)
 
 int img_records_open(struct img_records *r, struct mu_error *err)
 {
-    const struct mu_host *host = r->env->host;
-    const struct mu_store_user user = {sizeof(user), IMG_RECORDS_BYTES_MAX,
-                                       on_store_loaded, on_store_lost, r};
-    void *instance;
-    r->store = host->find_interface(host, MU_STORE_INTERFACE, &instance);
-    return r->store != NULL ? r->store->open(instance, host, &user, &r->part, err) : 0;
+    static const struct plug_record_kind kinds[] = {
+        {HOLD_KEY, NULL}, {"", PLUG_FIELDS(IMG_STORED)}, {0}};
+    const struct plug_records_user user = {
+        kinds, IMG_RECORDS_BYTES_MAX, .loaded = on_store_loaded, .lost = on_store_lost};
+    return plug_records_open(&r->store, r->env->host, &user, r, err);
 }
 
 void img_records_close(struct img_records *r)
 {
-    if (r->store != NULL) {
-        r->store->close(mu_steal(&r->part));
-        on_store_lost(r);
-    }
+    plug_records_close(&r->store);
 }

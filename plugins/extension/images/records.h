@@ -4,9 +4,9 @@
 #define IMAGES_RECORDS_H
 
 #include <muster/problems.h>
-#include <muster/store.h>
 
 #include "copies.h"
+#include "kit/records.h"
 #include "surplus.h"
 
 struct img_record {
@@ -27,9 +27,7 @@ struct img_record {
 struct img_records {
     struct img_env *env;
     struct img_copies *copies;
-    const struct mu_store_calls *store;
-    struct mu_store *part;
-    bool is_loaded;
+    struct plug_records store;
     struct mu_map by_name; /* struct img_record */
     struct mu_list changes;
     /* Nothing is removed before this wall-clock time. 0: the registry is empty. */

@@ -94,7 +94,7 @@ static void renew_outlook(struct img_records *r, uint64_t limit_bytes)
 
 void img_room_problems(struct img_records *r, const struct mu_problem_reader *reader)
 {
-    if (!r->is_loaded || r->by_name.count == 0) {
+    if (!r->store.is_loaded || r->by_name.count == 0) {
         return;
     }
     uint64_t limit_bytes = img_copies_limit(r->copies);

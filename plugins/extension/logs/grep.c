@@ -2,9 +2,7 @@
 #include "grep.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <grp.h>
-#include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -12,29 +10,31 @@
 #include <unistd.h>
 
 #include "kit/alloc.h"
-#include "kit/files.h"
+#include "kit/program_call.h"
 
 /* The user is not `nobody`, because tasks of that user could then read grep's input. */
 enum { GREP_USER = 65533, GREP_BYTES = 256 << 20, GREP_NICE = 10, NOT_STARTED = 127 };
 
-static _Noreturn void
-become_grep(int in, int out, int errors, char *pattern, char *context)
+struct grep_run {
+    const atomic_bool *stop;
+    struct lg_hits *hits;
+    char reason[200];
+    size_t reason_len;
+};
+
+static int confine_grep(void *arg)
 {
-    char name[] = "grep", options[] = "-abEe", locale[] = "LC_ALL=C.UTF-8";
-    char *argv[] = {name, options, pattern, context, NULL}, *env[] = {locale, NULL};
+    (void)arg;
     /* These calls fail only if the process has fewer rights or lower limits already. */
     (void)setpriority(PRIO_PROCESS, 0, GREP_NICE);
     (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
     (void)setgroups(0, NULL);
     (void)!setgid(GREP_USER);
     (void)!setuid(GREP_USER);
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* setuid() has cleared it */
     (void)setrlimit(RLIMIT_CPU, &(struct rlimit){LG_SEARCH_S + 1, LG_SEARCH_S + 1});
-    if (dup2(in, 0) == 0 && dup2(out, 1) == 1 && dup2(errors, 2) == 2) {
-        (void)setrlimit(RLIMIT_AS, &(struct rlimit){GREP_BYTES, GREP_BYTES});
-        execvpe(name, argv, env);
-    }
-    _exit(NOT_STARTED);
+    (void)setrlimit(RLIMIT_AS, &(struct rlimit){GREP_BYTES, GREP_BYTES});
+    return 0;
 }
 
 static void add_hits(struct lg_hits *hits, const char *data, size_t len)
@@ -58,24 +58,21 @@ static void add_hits(struct lg_hits *hits, const char *data, size_t len)
     }
 }
 
-/* Returns the status of waitpid(). */
-static int collect_hits(pid_t pid, int fd, const atomic_bool *stop, struct lg_hits *hits)
+static void on_grep_data(void *arg, const char *bytes, size_t len, bool is_stderr)
 {
-    char piece[4096];
-    int status = 0;
-    for (ssize_t n = -1; n != 0;) {
-        if (atomic_load(stop)) {
-            (void)kill(pid, SIGKILL);
-            break;
-        }
-        if (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, 100) > 0 &&
-            (n = read(fd, piece, sizeof(piece))) > 0) {
-            add_hits(hits, piece, (size_t)n);
-        }
+    struct grep_run *run = arg;
+    if (!is_stderr) {
+        add_hits(run->hits, bytes, len);
+        return;
     }
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
+    for (size_t i = 0; i < len && run->reason_len < sizeof(run->reason) - 1; i++) {
+        run->reason[run->reason_len++] = bytes[i];
     }
-    return status;
+}
+
+static int watch_grep(void *arg)
+{
+    return atomic_load(((struct grep_run *)arg)->stop) ? -ECANCELED : 0;
 }
 
 int lg_grep(int fd,
@@ -85,31 +82,27 @@ int lg_grep(int fd,
             struct lg_hits *out,
             struct mu_error *err)
 {
-    mu_auto_free char *copy = mu_xstrdup(pattern);
     mu_auto_free char *around = context > 0 ? mu_xasprintf("-C%d", context) : NULL;
-    int lines[2] = {-1, -1}, errors[2] = {-1, -1};
-    char reason[200] = "";
+    const char *const argv[] = {"grep", "-abEe", pattern, around, NULL};
+    char locale[] = "LC_ALL=C.UTF-8", *env[] = {locale, NULL};
+    struct grep_run run = {.stop = stop, .hits = out};
+    struct program_call call = {.argv = argv,
+                                .env = env,
+                                .input_fd = fd,
+                                .data = on_grep_data,
+                                .prepare = confine_grep,
+                                .watch = watch_grep,
+                                .arg = &run};
     out->count = out->ring[0].len = 0;
     out->ring[0].follows_gap = false;
-    pid_t pid = pipe2(lines, O_CLOEXEC) == 0 && pipe2(errors, O_CLOEXEC | O_NONBLOCK) == 0
-                    ? fork()
-                    : -1;
-    if (pid == 0) {
-        become_grep(fd, lines[1], errors[1], copy, around);
-    }
-    plug_close(lines[1]);
-    plug_close(errors[1]);
-    int status = pid > 0 ? collect_hits(pid, lines[0], stop, out) : 0;
-    ssize_t len = read(errors[0], reason, sizeof(reason) - 1);
-    plug_close(lines[0]);
-    plug_close(errors[0]);
-    if (WIFSIGNALED(status)) {
+    int status = program_call(&call);
+    if (call.pid != 0 && (status < 0 || WIFSIGNALED(status))) {
         return mu_fail(err, -ECANCELED, "grep was stopped before the end of the file");
     }
-    if (pid < 0 || WEXITSTATUS(status) == NOT_STARTED) {
+    if (call.pid == 0 || WEXITSTATUS(status) == NOT_STARTED) {
         return mu_fail(err, -ENOEXEC, "grep cannot be started: install the package grep");
     }
     return WEXITSTATUS(status) <= 1
                ? 0
-               : mu_fail(err, MU_E_INVALID, "%.*s", (int)len - 1, reason);
+               : mu_fail(err, MU_E_INVALID, "%.*s", (int)run.reason_len - 1, run.reason);
 }

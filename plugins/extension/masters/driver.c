@@ -12,6 +12,19 @@
 
 /* No backup has this key. A restore brings back the apps, and not the masters. */
 #define KEY "~roster"
+/* As roster_encode() writes them. */
+#define STORED_MASTER_FIELDS(F)                                                          \
+    F(NUMBER_ID, id)                                                                     \
+    F(TEXT, seat)                                                                        \
+    F(NUMBER, replaces)                                                                  \
+    F(TEXT, host) F(TEXT, address) F(NUMBER, port) F(TEXT, certificate)
+PLUG_SHAPE(STORED_MASTER, STORED_MASTER_FIELDS);
+#define STORED_ROSTER_FIELDS(F)                                                          \
+    F(NUMBER, format)                                                                    \
+    F(NUMBER, epoch)                                                                     \
+    F(NUMBER, serial)                                                                    \
+    F(NUMBER, quorum) F(NUMBER, next_id) F(RECORD_LIST, members, STORED_MASTER)
+PLUG_SHAPE(STORED_ROSTER, STORED_ROSTER_FIELDS);
 
 /* For EAGER_MS after each change of the roster, more steps are likely. */
 enum { PAUSE_MS = 1000, EAGER_PAUSE_MS = 200, EAGER_MS = 30000, STORE_MAX = 256 * 1024 };
@@ -133,13 +146,11 @@ static void on_stored(void *arg, int status, const char *text)
 void driver_store(struct masters *m, struct roster *next)
 {
     mu_auto_free char *text = masters_encode_roster(next);
-    const struct mu_registry_op op = {KEY, text, strlen(text)};
-    struct mu_error err;
+    struct plug_batch batch = {0};
+    plug_batch_put_bytes(&batch, KEY, text, strlen(text));
     m->storing = *next;
     *next = (struct roster){0};
-    if (m->store->commit(m->part, &op, 1, on_stored, m, &err) < 0) {
-        on_stored(m, err.code, err.text);
-    }
+    plug_records_commit(&m->records, &batch, on_stored, m);
 }
 
 static void on_loaded(void *arg, bool is_restored)
@@ -149,19 +160,19 @@ static void on_loaded(void *arg, bool is_restored)
     struct roster stored = {0};
     struct mu_error err;
     (void)is_restored;
-    int found = m->store->get(m->part, KEY, &text, &err);
+    int found = plug_records_get(&m->records, KEY, &text, &err);
     if (found < 0) {
         return; /* the leadership has ended already */
     }
     if (found > 0 && masters_decode_roster(text.data, &stored, &err) < 0) {
-        m->store->report_damage(m->part, err.text);
+        plug_records_damage(&m->records, err.text);
         return;
     }
     /* A master that was removed learns that from its peers. If they do not say so, the
      * stored roster is that of an ensemble whose files were deleted. */
     if (roster_is_newer(&stored, &m->roster) && !has_self(m, &stored)) {
         roster_release(&stored);
-        m->store->report_damage(m->part, "its list of masters lacks the leader");
+        plug_records_damage(&m->records, "its list of masters lacks the leader");
         return;
     }
     /* After the loss of the logs, or `muster master recover`, the disks are ahead. */
@@ -325,14 +336,15 @@ static void on_surveyed(void *arg)
 
 int driver_start(struct masters *m, struct mu_error *err)
 {
-    const struct mu_store_user user = {sizeof(user), STORE_MAX, on_loaded, on_lost, m};
-    void *offerer;
-    m->store = m->host->find_interface(m->host, MU_STORE_INTERFACE, &offerer);
-    if (m->store == NULL) {
+    static const struct plug_record_kind kinds[] = {{KEY, PLUG_FIELDS(STORED_ROSTER)},
+                                                    {0}};
+    const struct plug_records_user user = {kinds, STORE_MAX, .loaded = on_loaded,
+                                           .lost = on_lost};
+    int status = plug_records_open(&m->records, m->host, &user, m, err);
+    if (m->records.calls == NULL) {
         return mu_fail(err, MU_E_UNSUPPORTED,
                        "the list of masters needs the store: remove --no-store");
     }
-    int status = m->store->open(offerer, m->host, &user, &m->part, err);
     if (status == 0) {
         survey_open(m, on_surveyed);
         m->timer = m->host->timer_start(m->host, 0, on_timer, m);
@@ -343,7 +355,7 @@ int driver_start(struct masters *m, struct mu_error *err)
 void driver_stop(struct masters *m)
 {
     m->host->timer_cancel(m->host, m->timer);
-    m->store->close(m->part);
+    plug_records_close(&m->records);
     on_lost(m);
     survey_close(m);
 }

@@ -4,9 +4,9 @@
 #define MASTERS_MASTERS_H
 
 #include <muster/kind/api.h>
-#include <muster/store.h>
 
 #include "kit/master_calls.h"
+#include "kit/records.h"
 #include "kit/route_table.h"
 #include "membership.h"
 #include "peers/seats.h"
@@ -57,8 +57,7 @@ struct masters {
     struct masters_config config;
 
     /* driver.c */
-    const struct mu_store_calls *store;
-    struct mu_store *part;
+    struct plug_records records;
     bool is_loaded; /* this master leads, and has read the store */
     bool has_surveyed_as_leader, surveys_as_leader;
     bool is_stored;        /* the store has `roster` */

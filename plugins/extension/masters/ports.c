@@ -30,7 +30,7 @@ static bool
 read_own_ports(const struct masters *m, struct mu_http_exchange *x, struct own_ports *out)
 {
     if (m->dir == NULL || !roster_dir_is_managed(m->dir) ||
-        (m->roles & MU_ROLE_SCHEDULER) == 0) {
+        (m->routes.roles & MU_ROLE_SCHEDULER) == 0) {
         plug_refuse(
             m->host, x, 409,
             "it runs no apps, or was not set up by 'muster init --start' or a join.");

@@ -7,6 +7,7 @@
 #define PEOPLE_BOOK_H
 
 #include "kit/codec_routes.h"
+#include "kit/records.h"
 #include "roles.h"
 
 enum { PPL_FORMAT = 1, PPL_ID_DIGITS = 8, PPL_NAME_MAX = 63 };
@@ -14,6 +15,39 @@ enum { PPL_FORMAT = 1, PPL_ID_DIGITS = 8, PPL_NAME_MAX = 63 };
 
 /* No backup has the last two. */
 enum ppl_shelf { PPL_USERS, PPL_TOKENS, PPL_HEAD, PPL_WITNESS, PPL_GONE, PPL_SHELVES };
+
+/* Code that takes either a user or a token reads their common fields as a user's. */
+#define INVITATION_FIELDS(F) F(TEXT_ID, hash) F(TEXT, era) F(NUMBER, expires)
+PLUG_SHAPE(INVITATION, INVITATION_FIELDS);
+#define USER_FIELDS(F)                                                                   \
+    F(TEXT_ID, id)                                                                       \
+    F(NUMBER, created)                                                                   \
+    F(TEXT, name)                                                                        \
+    F(TEXT, role)                                                                        \
+    F(TEXT, apps)                                                                        \
+    F(TEXT, hosts)                                                                       \
+    F(TEXT, ports) F(TEXT, hash) F(TEXT, stamp) F(RECORD, invitation, INVITATION)
+PLUG_SHAPE(USER, USER_FIELDS);
+#define TOKEN_FIELDS(F)                                                                  \
+    F(TEXT_ID, id)                                                                       \
+    F(NUMBER, created)                                                                   \
+    F(TEXT, name)                                                                        \
+    F(TEXT, role)                                                                        \
+    F(TEXT, apps)                                                                        \
+    F(TEXT, hosts)                                                                       \
+    F(TEXT, ports)                                                                       \
+    F(TEXT, hash)                                                                        \
+    F(TEXT, stamp)                                                                       \
+    F(TEXT, kind)                                                                        \
+    F(TEXT, maker) F(TEXT, owner) F(TEXT, era) F(NUMBER, expires) F(NUMBER, used)
+PLUG_SHAPE(TOKEN, TOKEN_FIELDS);
+/* The head and its witness must be equal, so a new serial inherits no unknown fields. */
+#define HEAD_FIELDS(F) F(NUMBER, format) F(TEXT_ID, serial) F(TEXT, era)
+PLUG_SHAPE(HEAD, HEAD_FIELDS);
+#define GRAVE_FIELDS(F) F(NUMBER, expires)
+PLUG_SHAPE(GRAVE, GRAVE_FIELDS);
+/* By enum ppl_shelf. */
+extern const struct plug_record_kind ppl_kinds[PPL_SHELVES + 1];
 
 struct ppl_book {
     json_t *shelves[PPL_SHELVES];

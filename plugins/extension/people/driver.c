@@ -17,11 +17,11 @@ int64_t ppl_now(const struct people *p)
 
 /* ---- the store ---- */
 
-static void on_entry(void *arg, const char *key, const void *value, size_t len)
+static bool on_entry(void *arg, const char *key, const char *value, size_t len)
 {
     struct people *p = arg;
     json_auto_t *record = json_loadb(value, len, 0, NULL);
-    p->is_loaded = p->is_loaded && ppl_book_set(&p->book, key, record);
+    return ppl_book_set(&p->book, key, record);
 }
 
 void ppl_on_loaded(void *arg, bool is_restored)
@@ -30,13 +30,8 @@ void ppl_on_loaded(void *arg, bool is_restored)
     (void)is_restored; /* the book knows, also if this leader dies at once */
     ppl_book_release(&p->book);
     p->last_asker[0] = '\0';
-    p->is_loaded = true;
-    int rc = p->calls->list(p->store, "", on_entry, p, NULL);
-    if (!p->is_loaded) {
-        p->calls->report_damage(p->store, "a record is damaged, or of a later version");
-    }
-    if (rc < 0 || !p->is_loaded) {
-        p->is_loaded = false;
+    if (!plug_records_load(&p->records, "", on_entry, p,
+                           "a record is damaged, or of a later version")) {
         ppl_book_release(&p->book);
     }
     p->code_key = ppl_random(PPL_HEX_DIGITS);
@@ -47,18 +42,17 @@ void ppl_on_loaded(void *arg, bool is_restored)
 void ppl_on_lost(void *arg)
 {
     struct people *p = arg;
-    p->is_loaded = false;
     p->forget_ms = p->host->now_ms(p->host) + FORGET_MS;
 }
 
 int ppl_check_lead(const struct people *p, struct mu_error *err)
 {
-    struct mu_slice unused;
     /* The store refuses as soon as another master may lead. */
-    int rc = p->store != NULL ? p->calls->get(p->store, "head", &unused, err) : 0;
-    return rc < 0         ? rc
-           : p->is_loaded ? 0
-                          : mu_fail(err, MU_E_UNAVAILABLE, "the users are not loaded");
+    int rc = p->is_running ? plug_records_check(&p->records, err) : 0;
+    return rc < 0 ? rc
+           : p->is_running && p->records.is_loaded
+               ? 0
+               : mu_fail(err, MU_E_UNAVAILABLE, "the users are not loaded");
 }
 
 static void run_turns(struct people *p)
@@ -111,27 +105,19 @@ void ppl_commit(struct people *p, json_t *change, mu_registry_done_cb cb, void *
     p->change = change;
     p->stored_cb = cb;
     p->stored_arg = arg;
-    mu_auto_free struct mu_registry_op *ops =
-        mu_xcalloc(json_object_size(change), sizeof(*ops));
-    mu_auto_free char **texts = mu_xcalloc(json_object_size(change), sizeof(*texts));
-    size_t count = 0;
+    struct mu_error err;
+    int rc = ppl_check_lead(p, &err);
+    if (rc < 0) {
+        on_committed(p, rc, err.text);
+        return;
+    }
+    struct plug_batch batch = {0};
     const char *key;
     const json_t *record;
     json_object_foreach (change, key, record) {
-        char *text = texts[count] = json_dumps(record, JSON_COMPACT);
-        MU_ASSERT((text == NULL) == json_is_null(record));
-        ops[count++] =
-            (struct mu_registry_op){key, text, text != NULL ? strlen(text) : 0};
+        plug_batch_put(&batch, key, record);
     }
-    struct mu_error err;
-    int rc = ppl_check_lead(p, &err);
-    rc = rc < 0 ? rc : p->calls->commit(p->store, ops, count, on_committed, p, &err);
-    while (count > 0) {
-        free(texts[--count]);
-    }
-    if (rc < 0) {
-        on_committed(p, rc, err.text);
-    }
+    plug_records_commit(&p->records, &batch, on_committed, p);
 }
 
 /* Store the last uses of tokens, and delete old records. */
@@ -146,7 +132,8 @@ static void tidy(void *arg)
         json_t *token = ppl_token(&p->book, id);
         if (token == NULL) {
             (void)json_object_del(p->uses, id);
-        } else if (json_integer_value(time) > plug_number(token, "used") + USE_MS &&
+        } else if (json_integer_value(time) >
+                       plug_get_number(token, TOKEN.used) + USE_MS &&
                    json_object_size(change) < USES_MAX) {
             token = json_copy(token);
             (void)json_object_set(token, "used", time);
@@ -164,9 +151,9 @@ void ppl_tick(struct people *p)
     uint64_t now_ms = p->host->now_ms(p->host);
     (void)json_object_clear(p->makers);
     p->last_asker[0] = '\0';
-    if (!p->is_loaded && now_ms >= p->forget_ms) {
+    if (!p->records.is_loaded && now_ms >= p->forget_ms) {
         ppl_book_release(&p->book);
-    } else if (p->is_loaded && now_ms >= p->tidy_ms) {
+    } else if (p->records.is_loaded && now_ms >= p->tidy_ms) {
         p->tidy_ms = now_ms + TIDY_MS;
         ppl_take_turn(p, tidy, p);
     }
@@ -183,12 +170,12 @@ char *ppl_mint(struct people *p, json_t *change, json_t *record, int64_t lifetim
              json_object_get(p->book.shelves[PPL_GONE], id.s) != NULL);
     char *token =
         mu_xasprintf(MU_TOKEN_PREFIX "%s_%s", id.s, ppl_random(PPL_HEX_DIGITS).s);
-    const json_t *user = ppl_user_of(&p->book, plug_text(record, "maker"));
+    const json_t *user = ppl_user_of(&p->book, plug_get_text(record, TOKEN.maker));
     json_int_t now_ms = ppl_now(p);
     (void)json_object_update_new(
         record, json_pack("{s:s,s:s,s:s,s:I,s:I}", "id", id.s, "hash",
-                          ppl_sha256(token).s, "owner", plug_text(user, "id"), "created",
-                          now_ms, "expires", now_ms + lifetime_ms));
+                          ppl_sha256(token).s, "owner", plug_get_text(user, USER.id),
+                          "created", now_ms, "expires", now_ms + lifetime_ms));
     ppl_put(change, PPL_TOKENS, id.s, json_incref(record));
     return token;
 }
@@ -209,8 +196,8 @@ bool ppl_is_admin(const struct people *p, const char *principal)
 enum ppl_token_state ppl_state(struct people *p, const json_t *token)
 {
     enum ppl_token_state state = ppl_state_of(&p->book, token, ppl_now(p));
-    const char *maker = plug_text(token, "maker");
-    if (state > PPL_EXPIRING || !ppl_has(token, "owner", "")) {
+    const char *maker = plug_get_text(token, TOKEN.maker);
+    if (state > PPL_EXPIRING || !plug_has_text(token, TOKEN.owner, "")) {
         return state;
     }
     if (json_object_get(p->makers, maker) == NULL) {
@@ -225,16 +212,18 @@ enum ppl_token_state ppl_state(struct people *p, const json_t *token)
 json_t *ppl_find(const struct people *p, const char *token)
 {
     json_t *record = ppl_token(&p->book, token + strnlen(token, strlen(MU_TOKEN_PREFIX)));
-    return ppl_is_same(ppl_sha256(token).s, plug_text(record, "hash")) ? record : NULL;
+    return ppl_is_same(ppl_sha256(token).s, plug_get_text(record, TOKEN.hash)) ? record
+                                                                               : NULL;
 }
 
 /* The token's id, and then a hash of the rights of its user. Its own never change. */
 static uint64_t ticket_of(const struct people *p, const json_t *token)
 {
-    struct ppl_rights r = ppl_rights_of(ppl_user_of(&p->book, plug_text(token, "maker")));
+    struct ppl_rights r =
+        ppl_rights_of(ppl_user_of(&p->book, plug_get_text(token, TOKEN.maker)));
     const char *const lists[] = {r.apps, r.hosts, r.ports};
     uint64_t id = 0, hash = r.role;
-    for (const char *at = plug_text(token, "id"); *at != '\0'; at++) {
+    for (const char *at = plug_get_text(token, TOKEN.id); *at != '\0'; at++) {
         id = id << 4 | (uint64_t)(*at <= '9' ? *at - '0' : *at - 'a' + 10);
     }
     for (size_t i = 0; i < MU_COUNT_OF(lists); i++) {
@@ -259,11 +248,11 @@ int ppl_identify(struct people *p,
                            ? PPL_IS_SUSPENDED
                            : "the maker of the token is no administrator any more");
     }
-    *out = (struct mu_identity){plug_text(t, "maker"), ticket_of(p, t)};
+    *out = (struct mu_identity){plug_get_text(t, TOKEN.maker), ticket_of(p, t)};
     if (ppl_is_pipeline(t)) {
-        const char *id = plug_text(t, "id");
+        const char *id = plug_get_text(t, TOKEN.id);
         (void)snprintf(p->principal, sizeof(p->principal), MU_PRINCIPAL_TOKEN "%s-%s",
-                       plug_text(t, "name"), id);
+                       plug_get_text(t, TOKEN.name), id);
         (void)json_object_set_new(p->uses, id, json_integer(ppl_now(p)));
         out->principal = p->principal;
     }
@@ -287,7 +276,7 @@ struct ppl_grant ppl_grant_of(struct people *p, const char *principal)
     const char *hyphen = strrchr(principal, '-');
     const json_t *t = hyphen != NULL ? ppl_token(&p->book, hyphen + 1) : NULL;
     return (struct ppl_grant){ppl_state(p, t) <= PPL_EXPIRING ? t : NULL,
-                              ppl_user_of(&p->book, plug_text(t, "maker"))};
+                              ppl_user_of(&p->book, plug_get_text(t, TOKEN.maker))};
 }
 
 /* ---- answers ---- */

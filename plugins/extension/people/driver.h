@@ -5,8 +5,6 @@
 #ifndef PEOPLE_DRIVER_H
 #define PEOPLE_DRIVER_H
 
-#include <muster/store.h>
-
 #include "base/map.h"
 #include "book.h"
 #include "hashes.h"
@@ -32,9 +30,10 @@ struct people {
     const struct mu_host *host;
     const struct mu_core *core;
     const struct mu_gate_calls *gate; /* NULL: not everybody must sign in */
-    const struct mu_store_calls *calls;
     void *gate_instance;
-    struct mu_store *store;
+    struct plug_records records;
+    bool has_store;  /* the process has the extension `store` */
+    bool is_running; /* the records are open */
     struct plug_jobs jobs;
     struct plug_routes routes;
     struct ppl_hasher hasher;
@@ -42,7 +41,7 @@ struct people {
     bool has_open; /* a request with a token may be open */
 
     struct ppl_book book;
-    bool is_loaded, is_in_turn;
+    bool is_in_turn;
     uint64_t forget_ms, tidy_ms;
     MU_VEC(struct ppl_waiter) turns;
     json_t *change; /* the one that is being stored */

@@ -47,7 +47,7 @@ static bool take_rights(struct ppl_call *c, json_t *record)
         ppl_set(record, members[i], plug_text(is_new ? c->body : record, members[i]));
     }
     struct ppl_rights rights = ppl_rights_of(record);
-    const char *name = plug_text(record, "name");
+    const char *name = plug_get_text(record, USER.name);
     size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789._-@");
     const char *fault =
         len > PPL_NAME_MAX || name[len] != '\0' || strchr("._-@", name[0]) != NULL
@@ -77,7 +77,7 @@ news_of(const char *what, const char *name, const json_t *record, const char *ve
 {
     struct ppl_rights r = ppl_rights_of(record);
     return mu_xasprintf("The %s %s was %s: %s%s%s%s%s%s%s.", what, name, verb,
-                        plug_text(record, "role"), r.apps[0] != '\0' ? " of " : "",
+                        plug_get_text(record, USER.role), r.apps[0] != '\0' ? " of " : "",
                         r.apps, r.hosts[0] != '\0' ? ", hosts " : "", r.hosts,
                         r.ports[0] != '\0' ? ", ports " : "", r.ports);
 }
@@ -113,7 +113,8 @@ static void note_tokens(struct people *p, const json_t *user, json_t *notes)
     const char *id;
     const json_t *t;
     json_object_foreach (p->book.shelves[PPL_TOKENS], id, t) {
-        if (ppl_is_pipeline(t) && ppl_has(t, "owner", plug_text(user, "id")) &&
+        if (ppl_is_pipeline(t) &&
+            plug_has_text(t, TOKEN.owner, plug_get_text(user, USER.id)) &&
             ppl_state(p, t) != PPL_REVOKED && ppl_state(p, t) != PPL_EXPIRED) {
             (void)json_array_append_new(
                 notes, json_string("The user's tokens for pipelines stay valid. If the "
@@ -132,7 +133,7 @@ static void store_user(struct ppl_call *c, json_t *user, bool is_new)
         note_tokens(c->p, user, notes);
     }
     json_t *link = invites ? ppl_invite(c->p, user) : NULL;
-    const char *name = plug_text(user, "name");
+    const char *name = plug_get_text(user, USER.name);
     if (invites && c->p->book.is_suspended) {
         json_decref(mu_steal(&link));
         (void)json_array_append_new(
@@ -192,7 +193,7 @@ void ppl_remove_user(struct ppl_call *c)
 {
     const json_t *user = user_in_path(c);
     if (user != NULL) {
-        const char *name = plug_text(user, "name");
+        const char *name = plug_get_text(user, USER.name);
         json_t *change = json_object();
         ppl_put(change, PPL_USERS, name, NULL);
         ppl_bury(change, user, ppl_now(c->p) + BURIED_MS);
@@ -207,8 +208,8 @@ static json_t *token_row(struct people *p, const json_t *token)
 {
     static const char *const states[] = {"active", "expiring", "expired", "revoked",
                                          "suspended"};
-    json_auto_t *use =
-        json_pack("{s:O*}", "used", json_object_get(p->uses, plug_text(token, "id")));
+    json_auto_t *use = json_pack(
+        "{s:O*}", "used", json_object_get(p->uses, plug_get_text(token, TOKEN.id)));
     json_t *row = ppl_row(token);
     (void)json_object_update_new(row, ppl_row(use));
     ppl_set(row, "state", states[ppl_state(p, token)]);
@@ -223,7 +224,8 @@ static json_t *tokens_of(const struct ppl_call *c, bool of_all)
     const char *id;
     json_object_foreach (c->p->book.shelves[PPL_TOKENS], id, t) {
         if (ppl_is_pipeline(t) &&
-            (of_all || (user != NULL && ppl_has(t, "owner", plug_text(user, "id"))))) {
+            (of_all || (user != NULL &&
+                        plug_has_text(t, TOKEN.owner, plug_get_text(user, USER.id))))) {
             (void)json_array_append(found, t);
         }
     }
@@ -243,7 +245,8 @@ void ppl_list_tokens(struct ppl_call *c)
 
 static char *full_name(const json_t *token)
 {
-    return mu_xasprintf("%s-%s", plug_text(token, "name"), plug_text(token, "id"));
+    return mu_xasprintf("%s-%s", plug_get_text(token, TOKEN.name),
+                        plug_get_text(token, TOKEN.id));
 }
 
 void ppl_create_token(struct ppl_call *c)
@@ -296,12 +299,12 @@ void ppl_revoke_token(struct ppl_call *c)
     json_array_foreach (all, i, t) {
         mu_auto_free char *name = full_name(t);
         /* An id wins, so that no name can hide another token. */
-        if (ppl_has(t, "id", wanted) || strcmp(name, wanted) == 0) {
+        if (plug_has_text(t, TOKEN.id, wanted) || strcmp(name, wanted) == 0) {
             found = t;
             count = 1;
             break;
         }
-        if (ppl_has(t, "name", wanted)) {
+        if (plug_has_text(t, TOKEN.name, wanted)) {
             enum ppl_token_state state = ppl_state(c->p, t);
             bool is_over = state == PPL_REVOKED || state == PPL_EXPIRED;
             found = is_over && found != NULL ? found : t;
@@ -314,7 +317,7 @@ void ppl_revoke_token(struct ppl_call *c)
         ppl_answer_no(
             c, 409, "%zu tokens have the name '%s'. Give an id from 'muster token list'.",
             count, wanted);
-    } else if (ppl_has(found, "hash", "")) {
+    } else if (plug_has_text(found, TOKEN.hash, "")) {
         ppl_answer(c, 200, json_pack("{s:o}", "token", token_row(c->p, found)));
     } else {
         /* Without the hash, the change is smaller than the record. So it fits a full
@@ -322,9 +325,9 @@ void ppl_revoke_token(struct ppl_call *c)
         json_t *change = json_object(), *token = json_copy(found);
         mu_auto_free char *name = full_name(token);
         (void)json_object_del(token, "hash");
-        ppl_bury(change, token, plug_number(token, "expires"));
+        ppl_bury(change, token, plug_get_number(token, TOKEN.expires));
         (void)json_object_set_new(token, "expires", json_integer(ppl_now(c->p)));
-        ppl_put(change, PPL_TOKENS, plug_text(token, "id"), token);
+        ppl_put(change, PPL_TOKENS, plug_get_text(token, TOKEN.id), token);
         ppl_answer_stored(c, change, 200,
                           json_pack("{s:o}", "token", token_row(c->p, token)),
                           mu_xasprintf("The token %s was revoked.", name));
@@ -370,15 +373,16 @@ void ppl_tell_of_limits(const struct people *p, const struct mu_problem_reader *
     const json_t *t, *user;
     json_object_foreach (p->book.shelves[PPL_TOKENS], id, t) {
         if (ppl_is_pipeline(t)) {
-            const char *owner = plug_text(t, "owner");
+            const char *owner = plug_get_text(t, TOKEN.owner);
             (void)json_object_set_new(counts, owner,
                                       json_integer(plug_number(counts, owner) + 1));
             count++;
         }
     }
     json_object_foreach (p->book.shelves[PPL_USERS], name, user) {
-        if ((sees_all || user == asker) && !ppl_has(user, "role", "admin")) {
-            tell_of_own_tokens(reader, name, plug_number(counts, plug_text(user, "id")));
+        if ((sees_all || user == asker) && !plug_has_text(user, USER.role, "admin")) {
+            tell_of_own_tokens(reader, name,
+                               plug_number(counts, plug_get_text(user, USER.id)));
         }
     }
     if (sees_all) {

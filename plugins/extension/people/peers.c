@@ -59,10 +59,10 @@ ask(struct people *p, const char *address, json_t *question, mu_session_cb cb, v
     /* Strangers can sign in and out, and must not use up the questions about tokens. */
     size_t alike =
         is_about_token ? p->token_questions : p->questions.count - p->token_questions;
-    if (p->store == NULL || alike >= QUESTIONS_MAX) {
+    if (!p->is_running || alike >= QUESTIONS_MAX) {
         cb(arg, MU_E_UNAVAILABLE,
-           p->store == NULL ? "this master stops, or has --no-store"
-                            : "too many people sign in at once");
+           !p->is_running ? "this master stops, or has --no-store"
+                          : "too many people sign in at once");
         return;
     }
     const struct plug_question request = {"POST", PPL_PEER_PATH, body,
@@ -127,7 +127,7 @@ static void on_probed(void *arg, int status, const char *text)
         ppl_answer_no(probe->c, 409,
                       "Users and tokens need all masters. The master %s %s.", probe->name,
                       text);
-    } else if (probe->is_new_enough && probe->c->p->store != NULL) {
+    } else if (probe->is_new_enough && probe->c->p->is_running) {
         /* The election lists a dead master for some seconds more. It counts as one that
          * is away, and nobody asks those. */
         const struct mu_host *host = probe->c->p->host;
@@ -260,7 +260,7 @@ static void on_retry(void *arg)
 
 static void settle_later(struct people *p)
 {
-    if (p->retry == NULL && p->store != NULL && p->guests.count > 0) {
+    if (p->retry == NULL && p->is_running && p->guests.count > 0) {
         p->retry = p->host->timer_start(p->host, RETRY_MS, on_retry, p);
     }
 }
@@ -315,7 +315,7 @@ void ppl_guest_learn(void *instance, const char *token, mu_cb cb, void *arg)
     struct people *p = instance;
     struct ppl_hex key = ppl_sha256(token);
     struct guest *g = mu_map_get(&p->guests, key.s);
-    if (p->store == NULL ||
+    if (!p->is_running ||
         (g != NULL ? g->waiters.count >= WAITERS_MAX : p->guests.count >= GUESTS_MAX)) {
         cb(arg);
         return;
@@ -336,7 +336,7 @@ void ppl_guest_learn(void *instance, const char *token, mu_cb cb, void *arg)
 void ppl_guests_settle(void *arg)
 {
     struct people *p = arg;
-    bool needs_none = p->store == NULL || ppl_check_lead(p, NULL) == 0;
+    bool needs_none = !p->is_running || ppl_check_lead(p, NULL) == 0;
     p->has_backlog = false;
     mu_map_foreach_safe (e, &p->guests) {
         struct guest *g = e->value;

@@ -19,7 +19,7 @@ static int
 identify(void *instance, const char *token, struct mu_identity *out, struct mu_error *err)
 {
     struct people *p = instance;
-    if (p->calls == NULL) {
+    if (!p->has_store) {
         return mu_fail(err, MU_E_INVALID, "tokens need the store of plugins");
     }
     int rc = ppl_check_lead(p, NULL) == 0 ? ppl_identify(p, token, out, err)
@@ -35,10 +35,10 @@ static bool may(void *instance,
                 bool is_any)
 {
     struct people *p = instance;
-    if (!p->is_loaded || p->last_asker[0] == '\0' ||
+    if (!p->records.is_loaded || p->last_asker[0] == '\0' ||
         strcmp(p->last_asker, principal) != 0) {
         struct ppl_grant g =
-            p->is_loaded ? (struct ppl_grant){0} : ppl_guest_grant(p, principal);
+            p->records.is_loaded ? (struct ppl_grant){0} : ppl_guest_grant(p, principal);
         g = g.own != NULL ? g : ppl_grant_of(p, principal);
         p->last_rights[0] = ppl_rights_of(g.own);
         p->last_rights[1] = ppl_rights_of(g.maker != NULL ? g.maker : g.own);
@@ -52,7 +52,8 @@ static bool is_valid(void *instance, uint64_t ticket)
 {
     struct people *p = instance;
     p->has_open = true;
-    return (!p->is_loaded && ppl_guest_is_valid(p, ticket)) || ppl_is_valid(p, ticket);
+    return (!p->records.is_loaded && ppl_guest_is_valid(p, ticket)) ||
+           ppl_is_valid(p, ticket);
 }
 
 struct passed_on {
@@ -93,7 +94,7 @@ static void sign_in(
     void *instance, const char *name, const char *password, mu_session_cb cb, void *arg)
 {
     struct people *p = instance;
-    if (p->calls == NULL) {
+    if (!p->has_store) {
         cb(arg, MU_E_INVALID, "");
     } else if (ppl_check_lead(p, NULL) == 0) {
         ppl_sign_in(p, name, password, cb, arg);
@@ -126,7 +127,7 @@ static void on_tick(void *arg)
 static void each_problem(void *instance, const struct mu_problem_reader *reader)
 {
     struct people *p = instance;
-    if (!p->is_loaded) {
+    if (!p->records.is_loaded) {
         return;
     }
     if (p->book.is_suspended) {
@@ -142,8 +143,8 @@ static void each_problem(void *instance, const struct mu_problem_reader *reader)
     const json_t *t;
     json_object_foreach (p->book.shelves[PPL_TOKENS], id, t) {
         if (ppl_is_pipeline(t) &&
-            (sees_all ||
-             (reader->principal != NULL && ppl_has(t, "maker", reader->principal))) &&
+            (sees_all || (reader->principal != NULL &&
+                          plug_has_text(t, TOKEN.maker, reader->principal))) &&
             ppl_state(p, t) == PPL_EXPIRING &&
             (reader->is_survey || count++ < PROBLEMS_MAX)) {
             json_auto_t *row = ppl_row(t);
@@ -151,7 +152,7 @@ static void each_problem(void *instance, const struct mu_problem_reader *reader)
             mu_auto_free char *text =
                 mu_xasprintf("the token '%s' of %s ends on %.10s. Make a new one, and "
                              "then run 'muster token revoke %s'",
-                             plug_text(t, "name"), plug_text(t, "maker"),
+                             plug_get_text(t, TOKEN.name), plug_get_text(t, TOKEN.maker),
                              plug_text(row, "expires"), id);
             reader->tell(reader->arg,
                          &(struct mu_finding){key, text, .command = "muster token list"},
@@ -192,17 +193,18 @@ static int people_start(void *instance, struct mu_error *err)
 {
     struct people *p = instance;
     const struct mu_host *h = p->host;
-    const struct mu_store_user user = {sizeof(user), MU_STORE_BYTES_MAX, ppl_on_loaded,
-                                       ppl_on_lost, p};
+    const struct plug_records_user user = {ppl_kinds, .loaded = ppl_on_loaded,
+                                           .lost = ppl_on_lost};
     void *store;
-    p->calls = h->find_interface(h, MU_STORE_INTERFACE, &store);
+    p->has_store = h->find_interface(h, MU_STORE_INTERFACE, &store) != NULL;
     p->gate = h->find_interface(h, MU_GATE_INTERFACE, &p->gate_instance);
     int rc = ppl_routes_add(p, err);
-    if (rc < 0 || p->calls == NULL || p->gate == NULL) {
+    if (rc < 0 || !p->has_store || p->gate == NULL) {
         return rc;
     }
     rc = digest_start(err);
-    rc = rc < 0 ? rc : p->calls->open(store, h, &user, &p->store, err);
+    rc = rc < 0 ? rc : plug_records_open(&p->records, h, &user, p, err);
+    p->is_running = rc == 0;
     p->timer = rc == 0 ? h->timer_start(h, TICK_MS, on_tick, p) : NULL;
     return rc;
 }
@@ -212,11 +214,9 @@ static void people_stop(void *instance, mu_cb stopped_cb, void *arg)
     struct people *p = instance;
     p->host->timer_cancel(p->host, mu_steal(&p->timer));
     plug_routes_stop(&p->routes);
-    p->is_loaded = false;
+    p->is_running = false;
     p->hasher.is_stopping = true;
-    if (p->calls != NULL) {
-        p->calls->close(mu_steal(&p->store));
-    }
+    plug_records_close(&p->records);
     ppl_peers_stop(p);
     plug_jobs_wait(&p->jobs, stopped_cb, arg);
 }

@@ -79,7 +79,7 @@ static void on_turn(void *arg)
     if (ppl_check_lead(p, &err) < 0) {
         ppl_answer_no(c, 503, "Users and tokens are not available: %s.", err.text);
     } else if (c->user != NULL && !ppl_has(ppl_user_of(&p->book, who), "stamp",
-                                           plug_text(c->user, "stamp"))) {
+                                           plug_get_text(c->user, USER.stamp))) {
         ppl_answer_no(c, 401, "The session has ended.");
     } else if (c->route->caller == ADMIN && !ppl_may_manage_users(p, who)) {
         ppl_answer_no(c, 403,
@@ -124,9 +124,9 @@ has_people(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
 {
     const struct people *p = ((const struct ppl_route *)arg)->p;
     (void)req;
-    if (p->gate == NULL || p->calls == NULL) {
+    if (p->gate == NULL || !p->has_store) {
         plug_refuse(p->host, x, 409, "%s",
-                    p->calls == NULL
+                    !p->has_store
                         ? "Users and tokens need the store. Remove --no-store."
                         : "Users and tokens need a cluster at which everybody signs in. "
                           "Use 'muster init', or give the masters --credentials, "

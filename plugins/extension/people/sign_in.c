@@ -20,19 +20,21 @@ static char *add_session(struct people *p,
     const json_t *t, *oldest = NULL;
     size_t count = 0;
     json_object_foreach (p->book.shelves[PPL_TOKENS], id, t) {
-        if (ppl_has(t, "owner", plug_text(user, "id")) && ppl_has(t, "kind", kind)) {
-            oldest =
-                count++ == 0 || plug_number(t, "created") < plug_number(oldest, "created")
-                    ? t
-                    : oldest;
+        if (plug_has_text(t, TOKEN.owner, plug_get_text(user, USER.id)) &&
+            plug_has_text(t, TOKEN.kind, kind)) {
+            oldest = count++ == 0 || plug_get_number(t, TOKEN.created) <
+                                         plug_get_number(oldest, TOKEN.created)
+                         ? t
+                         : oldest;
         }
     }
     if (count >= SESSIONS_MAX) {
-        ppl_put(change, PPL_TOKENS, plug_text(oldest, "id"), NULL);
+        ppl_put(change, PPL_TOKENS, plug_get_text(oldest, TOKEN.id), NULL);
     }
-    json_auto_t *record = json_pack("{s:s,s:s+,s:s,s:s}", "kind", kind, "maker",
-                                    MU_PRINCIPAL_USER, plug_text(user, "name"), "stamp",
-                                    plug_text(user, "stamp"), "era", ppl_era(&p->book));
+    json_auto_t *record =
+        json_pack("{s:s,s:s+,s:s,s:s}", "kind", kind, "maker", MU_PRINCIPAL_USER,
+                  plug_get_text(user, USER.name), "stamp",
+                  plug_get_text(user, USER.stamp), "era", ppl_era(&p->book));
     return ppl_mint(p, change, record, lifetime_ms);
 }
 
@@ -65,11 +67,12 @@ static void open_session(void *arg)
 {
     struct visit *v = arg;
     struct people *p = v->p;
-    const json_t *user = ppl_user(&p->book, plug_text(v->user, "name"));
+    const json_t *user = ppl_user(&p->book, plug_get_text(v->user, USER.name));
     struct mu_error err;
     if (ppl_check_lead(p, &err) < 0) {
         finish(v, err.code, err.text);
-    } else if (user == NULL || !ppl_has(user, "stamp", plug_text(v->user, "stamp"))) {
+    } else if (user == NULL ||
+               !plug_has_text(user, USER.stamp, plug_get_text(v->user, USER.stamp))) {
         finish(v, MU_E_INVALID, "there is no such user"); /* or it was reset meanwhile */
     } else if (p->book.is_suspended) {
         finish(v, MU_E_UNAVAILABLE, PPL_IS_SUSPENDED);
@@ -103,7 +106,7 @@ void ppl_sign_in(
     struct people *p, const char *name, const char *password, mu_session_cb cb, void *arg)
 {
     struct visit *v = visit_create(p, name, cb, arg);
-    ppl_hash_password(&p->hasher, password, plug_text(v->user, "hash"),
+    ppl_hash_password(&p->hasher, password, plug_get_text(v->user, USER.hash),
                       on_password_hashed, v);
 }
 
@@ -119,7 +122,7 @@ static void close_session(void *arg)
                "the token of a pipeline ends with 'muster token revoke'");
     } else {
         json_t *change = json_object();
-        ppl_put(change, PPL_TOKENS, plug_text(t, "id"), NULL);
+        ppl_put(change, PPL_TOKENS, plug_get_text(t, TOKEN.id), NULL);
         ppl_commit(v->p, change, finish, v);
     }
 }
@@ -140,8 +143,8 @@ void ppl_sign_out(struct people *p, const char *token, mu_session_cb cb, void *a
 /* An invitation is a secret, followed by the user's name. */
 json_t *ppl_invite(struct people *p, json_t *user)
 {
-    mu_auto_free char *secret =
-        mu_xasprintf("%s%s", ppl_random(PPL_HEX_DIGITS).s, plug_text(user, "name"));
+    mu_auto_free char *secret = mu_xasprintf("%s%s", ppl_random(PPL_HEX_DIGITS).s,
+                                             plug_get_text(user, USER.name));
     (void)json_object_update_new(user, json_pack("{s:s,s:s,s:{s:s,s:s,s:I}}", "hash", "",
                                                  "stamp", ppl_random(16).s, "invitation",
                                                  "hash", ppl_sha256(secret).s, "era",
@@ -156,9 +159,10 @@ static json_t *invited(struct ppl_call *c)
     const struct ppl_book *b = &c->p->book;
     const char *secret = plug_text(c->body, "invitation");
     json_t *user = ppl_user(b, secret + strnlen(secret, PPL_HEX_DIGITS));
-    const json_t *i = json_object_get(user, "invitation");
-    if (ppl_is_same(ppl_sha256(secret).s, plug_text(i, "hash")) && !b->is_suspended &&
-        ppl_has(i, "era", ppl_era(b)) && ppl_now(c->p) < plug_number(i, "expires")) {
+    const json_t *i = plug_get(user, USER.invitation);
+    if (ppl_is_same(ppl_sha256(secret).s, plug_get_text(i, INVITATION.hash)) &&
+        !b->is_suspended && plug_has_text(i, INVITATION.era, ppl_era(b)) &&
+        ppl_now(c->p) < plug_get_number(i, INVITATION.expires)) {
         return user;
     }
     ppl_answer_no(c, 403,
@@ -173,7 +177,7 @@ static void set_password(void *arg)
     struct ppl_call *c = arg;
     json_t *user = json_copy(invited(c));
     if (user != NULL) {
-        const char *name = plug_text(user, "name");
+        const char *name = plug_get_text(user, USER.name);
         json_t *change = json_object();
         ppl_set(user, "hash", plug_text(c->body, "hash"));
         (void)json_object_del(user, "invitation");
@@ -202,7 +206,7 @@ void ppl_welcome(struct ppl_call *c)
         return;
     }
     if (password == NULL) {
-        ppl_answer(c, 200, json_pack("{s:s}", "name", plug_text(user, "name")));
+        ppl_answer(c, 200, json_pack("{s:s}", "name", plug_get_text(user, USER.name)));
     } else if (strlen(password) < PPL_PASSWORD_MIN ||
                strlen(password) > PPL_PASSWORD_MAX) {
         ppl_answer_no(c, 400, "A password must have from %d to %d bytes.",
@@ -245,7 +249,7 @@ void ppl_login(struct ppl_call *c)
     derive(p, code, CODE_BODY, code + CODE_BODY, CODE_LEN - CODE_BODY);
     const json_t *approval = json_object_get(p->approvals, code);
     const json_t *user = ppl_user(&p->book, plug_text(approval, "name"));
-    if (user == NULL || !ppl_has(user, "stamp", plug_text(approval, "stamp")) ||
+    if (user == NULL || !plug_has_text(user, USER.stamp, plug_text(approval, "stamp")) ||
         ppl_now(p) >= plug_number(approval, "expires")) {
         ppl_answer(c, 202,
                    json_pack("{s:o}", "code",
@@ -254,7 +258,7 @@ void ppl_login(struct ppl_call *c)
     }
     (void)json_object_del(p->approvals, code);
     json_t *change = json_object();
-    const char *name = plug_text(user, "name");
+    const char *name = plug_get_text(user, USER.name);
     mu_auto_free char *token = add_session(p, change, user, "login", 30 * PPL_DAY_MS);
     char end[MU_TIME_TEXT];
     mu_time_format(ppl_now(p) + 30 * PPL_DAY_MS, end);
@@ -286,7 +290,7 @@ void ppl_approve(struct ppl_call *c)
             c, 400,
             "This code is wrong. Type the last one that 'muster login' has printed.");
     } else {
-        const char *name = plug_text(user, "name"), *other;
+        const char *name = plug_get_text(user, USER.name), *other;
         const json_t *approval;
         void *next;
         json_object_foreach_safe (p->approvals, next, other, approval) {
@@ -296,7 +300,7 @@ void ppl_approve(struct ppl_call *c)
         }
         (void)json_object_set_new(p->approvals, code,
                                   json_pack("{s:s,s:s,s:I}", "name", name, "stamp",
-                                            plug_text(user, "stamp"), "expires",
+                                            plug_get_text(user, USER.stamp), "expires",
                                             (json_int_t)ppl_now(p) + APPROVAL_MS));
         ppl_answer(c, 200, json_pack("{s:s}", "name", name));
     }

@@ -90,8 +90,8 @@ static int set_up(void **state)
     w.p = (struct people){.host = &host,
                           .core = &core,
                           .questions = {.host = &host, .core = &core},
-                          .calls = &calls,
-                          .store = (void *)&w,
+                          .records = {.calls = &calls, .part = (void *)&w},
+                          .is_running = true,
                           .retry = (void *)&w};
     w.asked = w.answered = w.asked_right = w.admitted = 0;
     w.now_ms = 1000;
@@ -104,7 +104,7 @@ static int tear_down(void **state)
     while (w.answered < w.asked) {
         answer(MU_E_INVALID);
     }
-    w.p.store = NULL;
+    w.p.is_running = false;
     ppl_guests_settle(&w.p);
     mu_map_release(&w.p.guests);
     mu_map_release(&w.p.known);

@@ -1,5 +1,5 @@
 /* See book.h. */
-#include "machine/book.h"
+#include "book.h"
 
 #include "base/hash.h"
 #include "base/utf8.h"
