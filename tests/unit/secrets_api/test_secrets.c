@@ -441,6 +441,12 @@ static void note_privacy(void *arg, const struct sec_member *m)
     *(int *)arg = m->is_private;
 }
 
+static const char *first_master(const struct mu_host *h)
+{
+    (void)h;
+    return "m1:1";
+}
+
 static void only_tls_and_the_own_host_are_private(void **state)
 {
     static const struct way ways[] = {{"m1", NULL, NULL, "false", true},
@@ -453,8 +459,10 @@ static void only_tls_and_the_own_host_are_private(void **state)
     (void)state;
     for (way = ways; way < ways + PLUG_COUNT_OF(ways); way++) {
         int is_private = -1;
-        sec_each_member(&(struct mu_core){.query = query_way}, "m1:1", note_privacy,
-                        &is_private);
+        const struct plug_calls calls = {
+            .host = &(struct mu_host){.master_address = first_master},
+            .core = &(struct mu_core){.query = query_way}};
+        sec_each_member(&calls, note_privacy, &is_private);
         assert_int_equal(is_private, way->is_private);
     }
 }
