@@ -155,25 +155,38 @@ static json_t *read_stored_jobs(struct cmp_choice *c, const struct cmp_apps *all
     return jobs;
 }
 
-/* Return a new reference to a host of the list that is older than 0.4.0, or NULL. If the
- * list cannot be read, the masters still refuse what they cannot keep. */
-static json_t *find_older_host(struct cmp_choice *c, const char *path, const char *list)
+static bool is_older_host(const json_t *host)
+{
+    const char *version = cli_text(host, "version");
+    return version[0] != '\0' && strverscmp(version, "0.4.0") < 0;
+}
+
+/* If the hosts cannot be listed, the masters still refuse what they cannot keep. */
+static void read_hosts(struct cmp_choice *c, json_t *stored)
 {
     struct cli_reply r;
-    ask_about_form(c, path, &r);
     size_t i;
-    json_t *host, *older = NULL;
-    json_array_foreach (json_object_get(r.json, list), i, host) {
-        const char *version = cli_text(host, "version");
+    json_t *host;
+    ask_about_form(c, "/muster/status", &r);
+    json_array_foreach (json_object_get(r.json, "masters"), i, host) {
         /* The masters do not count one of them that has left, either. */
-        bool has_left = strcmp(list, "masters") == 0 && cli_is(host, "status", "away");
-        if (older == NULL && !has_left && version[0] != '\0' &&
-            strverscmp(version, "0.4.0") < 0) {
-            older = json_incref(host);
+        if (is_older_host(host) && !cli_is(host, "status", "away")) {
+            cmp_json_set(stored, "olderMaster", json_incref(host));
         }
     }
     cli_reply_release(&r);
-    return older;
+    ask_about_form(c, "/muster/nodes", &r);
+    json_array_foreach (json_object_get(r.json, "nodes"), i, host) {
+        if (is_older_host(host)) {
+            cmp_json_set(stored, "olderAgent", json_incref(host));
+        }
+        double free_mb = cli_number(json_object_get(host, "total"), "disk") -
+                         cli_number(json_object_get(host, "reserved"), "disk");
+        if (free_mb > cli_number(stored, "freeDisk")) {
+            cmp_json_set(stored, "freeDisk", json_real(free_mb));
+        }
+    }
+    cli_reply_release(&r);
 }
 
 /* 0: the user may not see the hosts. */
@@ -207,10 +220,7 @@ json_t *cmp_read_stored(void *arg, const struct cmp_apps *all)
         cmp_json_set(stored, "volumes", ask_for_list(arg, all, volumes_path, "volumes"));
         cmp_json_set(stored, "jobs", read_stored_jobs(arg, all));
         cmp_json_set(stored, "hostCount", count_hosts(arg));
-        cmp_json_set(stored, "olderMaster",
-                     find_older_host(arg, "/muster/status", "masters"));
-        cmp_json_set(stored, "olderAgent",
-                     find_older_host(arg, "/muster/nodes", "nodes"));
+        read_hosts(arg, stored);
     }
     return stored;
 }

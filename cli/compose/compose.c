@@ -136,8 +136,7 @@ static void print_notes(struct cli_session *s, const struct cmp_result *result)
     const json_t *note;
     MU_AUTO_BUF(line, CMP_MEMORY_MAX);
     json_object_foreach (result->needless, what, note) {
-        (void)mu_buf_printf(&line, "%s '%s'",
-                            line.len > 0 ? "," : " Muster does not need", what);
+        (void)mu_buf_printf(&line, "%s '%s'", line.len > 0 ? "," : " Muster skips", what);
     }
     (void)mu_buf_puts(&line, line.len > 0 ? "." : "");
     json_array_foreach (json_object_get(result->storage, "notes"), i, note) {

@@ -114,9 +114,8 @@ static void shrink_sizes(struct cmp_apps *all, struct cmp_app *a)
     const struct cmp_node *stated = cmp_get(a->service, "deploy.resources.reservations");
     const json_t *stored = cmp_stored(all, a);
     stored = a->is_job ? json_object_get(stored, "run") : stored;
-    /* With these members, a reservation may be a limit, or the measure of the load. */
-    if (cmp_member(own, "resourceLimits") != NULL ||
-        cmp_member(own, "autoscale") != NULL) {
+    /* With this member, a reservation may be the limit too. */
+    if (cmp_member(own, "resourceLimits") != NULL) {
         return;
     }
     if (cmp_number(stated, "memory", cmp_number(a->service, "mem_reservation", 0)) <= 0 &&

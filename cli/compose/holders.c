@@ -332,8 +332,7 @@ static void put_volume(struct cmp_apps *all, json_t *app, const struct cmp_store
 {
     const json_t *stored = json_object_get(
         cmp_stored_volume(stored_app(all, store->owner), store->name), "persistent");
-    /* A volume can grow, but it cannot shrink. */
-    double usual_mb = fmax(store->usual_mb, cli_number(stored, "size"));
+    double usual_mb = cmp_store_usual_mb(all, store, cli_number(stored, "size"));
     double mb = ceil(cmp_number(store->settings, "size", usual_mb * 1048576) / 1048576);
     if (mb < 2) {
         cmp_error(all->r, store->settings,

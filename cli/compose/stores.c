@@ -2,6 +2,7 @@
 #include "cli/compose/stores.h"
 
 #include <ctype.h>
+#include <math.h>
 #include <string.h>
 
 #include "base/hash.h"
@@ -9,7 +10,7 @@
 #include "cli/fields.h"
 #include "cli/volumes/backups.h"
 
-enum { STORE_USUAL_MB = 1024, STORE_WORDS_MAX = 40 };
+enum { STORE_USUAL_MB = 1024, STORE_SMALL_MB = 16, STORE_WORDS_MAX = 40 };
 
 struct cmp_store *cmp_store_get(struct cmp_apps *all,
                                 const char *name,
@@ -146,6 +147,41 @@ bool cmp_lies_in(const char *path, const char *folder)
     size_t len = strlen(folder);
     return cmp_begins(path, folder) && (path[len] == '/' || path[len] == '\0') &&
            !cmp_begins(path + len, "/../");
+}
+
+static bool is_new_store(const struct cmp_apps *all, const struct cmp_store *store)
+{
+    return cli_find(json_object_get(all->stored, "volumes"), "path", store->name) == NULL;
+}
+
+/* Whether the new volumes would take more than half of the disk that any host has left.
+ */
+static bool is_disk_scarce(const struct cmp_apps *all)
+{
+    double mb = 0;
+    for (const struct cmp_store *store = all->stores; store != NULL;
+         store = store->next) {
+        if (is_new_store(all, store)) {
+            mb +=
+                cmp_number(store->settings, "size", store->usual_mb * 1048576) / 1048576;
+        }
+    }
+    double free_mb = cli_number(all->stored, "freeDisk");
+    return free_mb > 0 && mb > free_mb / 2;
+}
+
+double cmp_store_usual_mb(const struct cmp_apps *all,
+                          const struct cmp_store *store,
+                          double stored_mb)
+{
+    /* A size limits nothing. So a guessed one must not keep a service from starting. */
+    bool is_small = stored_mb > 0 ? stored_mb == STORE_SMALL_MB
+                                  : is_new_store(all, store) && is_disk_scarce(all);
+    if (is_small && store->usual_mb == STORE_USUAL_MB) {
+        return STORE_SMALL_MB;
+    }
+    /* A volume can grow, but it cannot shrink. */
+    return fmax(store->usual_mb, stored_mb);
 }
 
 void cmp_note(struct cmp_apps *all, json_t *text)
