@@ -8,4 +8,5 @@ services:
     image: probe
     volumes: ["${OUT}:/out"]
     depends_on: {restart: {condition: service_started}, tasks: {condition: service_started}, Versions: {condition: service_completed_successfully}}
-    command: [sh, -c, 'for name in restart tasks; do until page=$$(wget -qO- $$name); do sleep 0.2; done; say $$name $$page; done; exec ready client']
+    command: [sh, -c, 'for name in restart tasks; do until page=$$(wget -qO- $$name); do sleep 0.2; done; say $$name $$page; done; exec look']
+    environment: {PROBE: client}

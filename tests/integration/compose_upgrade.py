@@ -1,0 +1,112 @@
+"""Compose projects that version 0.3.0 has applied, through an upgrade. Run under with-dockerd, with that version in MUSTER_TEST_OLD_BINARY."""
+import json
+import os
+
+import cluster
+import upgrade_kit
+import versions
+from cluster import check
+from differential_kit import Project, one_host
+
+NEW = os.path.abspath(cluster.MUSTER)
+ORDINARY = """
+x-probe: &probe {image: probe, restart: unless-stopped, deploy: {update_config: {monitor: 0s}}}
+services:
+  db:
+    <<: *probe
+    command: sh -c 'echo start >>/data/log; see db cat /data/log; exec ready db'
+    volumes: ["${OUT}:/out", "data:/data"]
+    healthcheck: {test: "true", interval: 2s, timeout: 60s}
+    expose: [5432]
+  migrate: {image: probe, command: say migrate ran, volumes: ["${OUT}:/out"], depends_on: {db: {condition: service_healthy}}}
+  web:
+    <<: *probe
+    command: sh -c 'echo page >/tmp/index.html; httpd -h /tmp; exec ready web'
+    environment: {DATABASE: "db:5432", RELEASE: "${RELEASE:-1}"}
+    ports: ["8600:80"]
+    volumes: ["${OUT}:/out"]
+    depends_on: {db: {condition: service_healthy}, migrate: {condition: service_completed_successfully}}
+  worker: {image: probe, command: ready worker, volumes: ["${OUT}:/out"], depends_on: [db]}
+volumes: {data: }
+"""
+CORRECTED = """
+x-probe: &probe {image: probe, deploy: {update_config: {monitor: 0s}}}
+services:
+  folder: {<<: *probe, command: "sh -c 'see folder ls /conf; exec ready folder'", image: probe-settings, volumes: ["${OUT}:/out", "./conf:/conf:ro"]}
+  once: {<<: *probe, command: ready once, restart: "no", volumes: ["${OUT}:/out"]}
+  bystander: {<<: *probe, command: ready bystander, volumes: ["${OUT}:/out"]}
+"""
+
+
+def diff(p, *options):
+    return p.command(p.muster, "diff", "-f", "compose.yaml", "--name", p.name, *options)
+
+
+def containers(*projects):
+    return {each["Id"] for p in projects for each in p.containers()}
+
+
+def an_unchanged_file_restarts_nothing(p):
+    before = containers(p)
+    check(diff(p) == 0, "the cluster matches the file", p.said)
+    p.up()
+    check(containers(p) == before and p.lines("migrate") == ["ran"], "nothing restarts or runs", p.said)
+
+
+def small_changes_ride_along(c, p):
+    def reserved():
+        return [c.app(f"ordinary/{name}")["cpus"] for name in ("web", "db", "worker")]
+
+    p.write(".env", "RELEASE=2\n")
+    p.up()
+    check(reserved() == [0.01, 0.1, 0.1] and len(p.lines("db.ready") + p.lines("worker.ready")) == 2, "only the changed service is renewed", reserved(), p.said)
+    check(diff(p) == 0 and "Nothing to change" in p.said, "one apply is enough", p.said)
+    check(p.command(NEW, "app", "rollback", "ordinary/web") == 0 and reserved()[0] == 0.1, "a rollback brings the old version back", p.said)
+    p.write(".env", "RELEASE=1\n")
+    check(diff(p) == 0, "that version matches the old file", p.said)
+    p.write("compose.yaml", ORDINARY.replace("see db cat", "see again cat"))
+    p.up()
+    p.wait("again")
+    check(p.lines("again") == ["start"] * 2 and reserved()[1] == 0.01, "the database keeps its data in a smaller reservation", p.lines("again"), reserved())
+
+
+def diff_names_the_corrections(p):
+    check(diff(p) == 7 and "Correction of /corrected/folder" in p.said, "diff names a correction", p.said)
+    diff(p, "--json")
+    apps = {app["id"].split("/")[-1]: app for app in json.loads(p.said[p.said.index("{\n"):])["apps"]}
+    check(apps["once"].get("corrections") and all(app.get("corrections") for app in apps.values() if app.get("replaces")), "each restart has its reason", apps)
+    p.up()
+    p.wait("folder.ready", 2)
+    check(p.lines("folder") == ["default", "site", "site"] and len(p.lines("bystander.ready")) == 1, "apply makes just those", p.lines("folder"), p.said)
+    check(diff(p) == 0 and "Correction" not in p.said, "a correction is made once", p.said)
+
+
+def projects_pass_an_upgrade():
+    c = one_host()
+    host = c.processes[0]
+    host.start = lambda: upgrade_kit.run(host, versions.OLD)
+    with c, Project("ordinary", c) as ordinary, Project("corrected", c) as corrected:
+        corrected.image("probe-settings", "RUN mkdir /conf && touch /conf/default")
+        corrected.write("conf/site", "text\n")
+        for p, text in (ordinary, ORDINARY), (corrected, CORRECTED):
+            p.write("compose.yaml", text)
+            p.muster = versions.OLD
+            p.up()
+            p.wait_ready()
+            p.muster = NEW
+        before = containers(ordinary, corrected)
+        an_unchanged_file_restarts_nothing(ordinary)  # the new command with the old cluster
+        host.kill()  # after SIGTERM, `muster local` would stop its tasks
+        upgrade_kit.run(host, NEW)
+        c.wait_ready()
+        an_unchanged_file_restarts_nothing(ordinary)
+        check(containers(ordinary, corrected) == before and len(before) == 6, "the upgrade restarts nothing")
+        ordinary.muster = versions.OLD
+        an_unchanged_file_restarts_nothing(ordinary)
+        ordinary.muster = NEW
+        diff_names_the_corrections(corrected)
+        small_changes_ride_along(c, ordinary)
+
+
+if __name__ == "__main__":
+    cluster.main(projects_pass_an_upgrade)
