@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "apps/applying/sent_record.h"
 /* NOLINT(include): both users of this file link a copy of the hash functions */
 #include "base/hash.h"
 #include "base/parse.h"
@@ -74,6 +75,7 @@ bool vf_decode(const char **io_at, const char *end, struct vf_entry *out)
 /* ---- finding and reading ---- */
 
 struct vf_place {
+    const char *directory; /* the path of `top` */
     int top, dir;
     char name[NAME_MAX + 1]; /* in `dir`. "." for the top directory */
     struct mu_buf *out;
@@ -416,10 +418,26 @@ static int vf_swap(struct vf_place *p)
     /* Without new content, nothing is removed. */
     VF_AUTO_FD int staged =
         vf_is_part(p->name) ? vf_open_directory(p->top, p->name) : -EINVAL;
+    if (staged >= 0) {
+        plug_sent_put_back(p->directory); /* the record goes with the old content */
+    }
     int rc = staged < 0 ? staged : vf_each(p, p->top, ".", vf_on_old);
     rc = rc < 0 ? rc : vf_each(p, staged, ".", vf_on_staged);
     rc = rc < 0 ? rc : vf_result(unlinkat(p->top, p->name, AT_REMOVEDIR));
     return rc < 0 ? rc : vf_result(fsync(p->top));
+}
+
+/* Orders name the record of `apply` as a file of the volume, wherever it lies. */
+static int vf_walk_to_record(struct vf_place *p)
+{
+    struct plug_sent_places at;
+    plug_sent_put_aside(p->directory);
+    if (!plug_sent_is_aside(p->directory, &at)) {
+        return vf_walk(p, PLUG_SENT, false);
+    }
+    memcpy(p->name, PLUG_SENT, sizeof(PLUG_SENT));
+    p->dir = open(at.directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return vf_result(p->dir);
 }
 
 static int vf_carry_out(struct vf_place *p, const struct vf_entry *order)
@@ -427,7 +445,8 @@ static int vf_carry_out(struct vf_place *p, const struct vf_entry *order)
     char target[PATH_MAX];
     bool makes =
         order->kind == VF_FILE || order->kind == VF_DIRECTORY || order->kind == VF_LINK;
-    int rc = vf_walk(p, order->path, makes);
+    int rc = strcmp(order->path, PLUG_SENT) == 0 ? vf_walk_to_record(p)
+                                                 : vf_walk(p, order->path, makes);
     if (order->kind == VF_STAT) {
         struct vf_entry e = {.kind = VF_OTHER};
         vf_set_hash(e.hash, rc == -ENOTDIR ? VF_BLOCKED : VF_ABSENT);
@@ -480,7 +499,8 @@ int vf_run(const char *directory,
     }
     for (const char *at = orders; at < orders + len;) {
         struct vf_entry order;
-        struct vf_place p = {.top = top, .out = out, .is_abandoned = is_abandoned};
+        struct vf_place p = {
+            .directory = directory, .top = top, .out = out, .is_abandoned = is_abandoned};
         if (!vf_decode(&at, orders + len, &order)) {
             return mu_fail(err, -EINVAL, "an order is malformed");
         }

@@ -11,6 +11,7 @@
 #include "agent/driver/mounts/plan.h"
 #include "agent/driver/secrets.h"
 #include "apps/app_borrows.h"
+#include "apps/applying/sent_record.h"
 #include "base/alloc.h"
 #include "base/map.h"
 #include "containers/images/pushed.h"
@@ -211,6 +212,9 @@ static void work_resolve(void *arg)
     list_volumes(l, &t->resources, t);
     if (t->group.s[0] != '\0' && t->executor != NULL) {
         list_volumes(l, &t->executor->resources, t);
+    }
+    for (size_t i = 0; i < t->own_volumes.count; i++) {
+        plug_sent_put_aside(t->own_volumes.v[i]);
     }
 }
 

@@ -16,6 +16,7 @@
 
 #include "agent/driver/disk/kept_store.h"
 #include "agent/driver/disk/remove_tree.h"
+#include "apps/applying/sent_record.h"
 #include "base/alloc.h"
 #include "base/omap.h"
 #include "domain/reservation.h"
@@ -380,6 +381,7 @@ static int move_away(struct volumes *v,
     if (status == 0 && d->source == DISK_MOUNT && strcmp(path, d->root) == 0) {
         return empty_root(v, path, trash, err);
     }
+    plug_sent_put_back(path);
     status = status == 0 ? make_parent(trash, 0700, err) : status;
     /* The directory may be missing because it was removed from outside, or because an
      * earlier agent process was killed between this rename() and leave_mark(). */

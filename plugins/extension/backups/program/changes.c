@@ -12,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "apps/applying/folders.h"
 #include "base/hash.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
@@ -203,8 +204,8 @@ void changes_release(struct changes *c)
 
 static bool visit_stamped(struct walk *w, const FTSENT *e, const char *below)
 {
-    /* The root of a MOUNT disk brings its own. */
-    if (strcmp(below, "/lost+found") == 0) {
+    /* The root of a MOUNT disk brings its own. A launch puts the record aside. */
+    if (strcmp(below, "/lost+found") == 0 || strcmp(below, "/" PLUG_SENT) == 0) {
         return true;
     }
     errno = e->fts_errno;

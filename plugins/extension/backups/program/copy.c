@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "apps/applying/sent_record.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "parts.h"
@@ -79,6 +80,20 @@ static int run_rsync(struct child c, bool is_last, struct mu_error *err)
     return rc <= 0 ? rc
                    : mu_fail(err, -EIO, "rsync has ended with status %d: %s", rc,
                              c.first_error);
+}
+
+/* Copy a whole volume. The copy gets the record of `apply` too, which lies aside. */
+static int rsync_volume(const char *option,
+                        const char *from,
+                        const char *to,
+                        bool is_last,
+                        struct mu_error *err)
+{
+    struct plug_sent_places record;
+    bool is_aside = plug_sent_is_aside(from, &record);
+    const char *argv[] = {
+        RSYNC, option, "./", is_aside ? record.aside : to, is_aside ? to : NULL, NULL};
+    return run_rsync((struct child){.argv = argv, .dir = from}, is_last, err);
 }
 
 /* ---- the connection to the peer ---- */
@@ -186,10 +201,8 @@ static int send_volume(const json_t *order,
     }
     mu_auto_free char *shell = mu_xasprintf("--rsh=/proc/%d/exe " COPY_SHELL, getpid());
     mu_auto_free char *to = mu_xasprintf("%d:.", peer);
-    struct child rsync = {.argv = (const char *[]){RSYNC, shell, "./", to, NULL},
-                          .dir = bk_text(volume, "from")};
     if (rc == 0) {
-        rc = run_rsync(rsync, is_last, err);
+        rc = rsync_volume(shell, bk_text(volume, "from"), to, is_last, err);
         rc = rc < 0 ? mu_wrap(err, rc, "the copy to the new host has broken off") : 0;
     }
     plug_close(peer);
@@ -280,7 +293,9 @@ static int copy_volume(const json_t *order, size_t index, struct mu_error *err)
         struct child rsync = {
             .argv = (const char *[]){RSYNC, "--relative", part, to, NULL}, .dir = from};
         rc = changes_prepare(&c, from, -1, to, err);
-        rc = rc < 0 ? rc : run_rsync(rsync, is_last, err);
+        rc = rc < 0             ? rc
+             : below[0] == '\0' ? rsync_volume("--no-relative", from, to, is_last, err)
+                                : run_rsync(rsync, is_last, err);
     }
     if (rc == 0) {
         changes_remember(&c, memory);
