@@ -4,7 +4,9 @@
 
 #include <string.h>
 
+#include "apps/task_files.h"
 #include "base/alloc.h"
+#include "base/vec.h"
 #include "domain/reservation.h"
 
 void disks_encode(struct mu_jw *w, const char *key, const struct mu_app *a)
@@ -109,15 +111,25 @@ void externals_decode(struct mu_jr *r,
     }
 }
 
-void files_encode(struct mu_jw *w, const char *key, const struct mu_files *files)
+/* Version 0.3.0 refuses folders, links and owners. So they are in a list that it skips,
+ * each with its index among all entries. */
+#define FILE_LAYOUT "file_layout"
+
+static void
+encode_some_files(struct mu_jw *w, const char *key, const struct mu_files *files)
 {
-    if (files->count == 0) {
+    bool is_layout = strcmp(key, FILE_LAYOUT) == 0;
+    if (is_layout ? !plug_files_have_layout(files) : files->count == 0) {
         return;
     }
     mu_jw_key(w, key);
     mu_jw_array_begin(w);
     for (size_t i = 0; i < files->count; i++) {
+        if ((files->v[i].kind >= MU_FILE_FOLDER) != is_layout) {
+            continue;
+        }
         mu_jw_object_begin(w);
+        mu_jw_opt_uint(w, "index", is_layout ? i : 0);
         mu_jw_opt_uint(w, "kind", files->v[i].kind);
         mu_jw_opt_uint(w, "mode", files->v[i].mode);
         mu_jw_opt_text(w, "path", files->v[i].path);
@@ -127,14 +139,20 @@ void files_encode(struct mu_jw *w, const char *key, const struct mu_files *files
     mu_jw_array_end(w);
 }
 
-void files_decode(struct mu_jr *r,
-                  const struct mu_jv *o,
-                  const char *key,
-                  struct mu_files *out)
+void files_encode(struct mu_jw *w, const char *key, const struct mu_files *files)
+{
+    encode_some_files(w, key, files);
+    encode_some_files(w, FILE_LAYOUT, files);
+}
+
+static void decode_some_files(struct mu_jr *r,
+                              const struct mu_jv *o,
+                              const char *key,
+                              struct mu_files *out)
 {
     mu_jv_foreach(e, mu_jr_objects(r, o, key))
     {
-        uint32_t kind = (uint32_t)mu_jr_uint(r, e, "kind", MU_FILE_BASE64);
+        uint32_t kind = (uint32_t)mu_jr_uint(r, e, "kind", MU_FILE_OWNER);
         struct mu_task_file *f =
             mu_files_add(out, kind, NULL, mu_jr_string(r, e, "source"));
         f->mode = (uint32_t)mu_jr_uint(r, e, "mode", 0777);
@@ -142,8 +160,21 @@ void files_decode(struct mu_jr *r,
         if (kind == 0 || f->source == NULL ||
             (f->path == NULL && kind != MU_FILE_PULL_CONFIG)) {
             mu_jr_fail(r, key, "the kind, path and source of a file were expected");
+        } else if (kind >= MU_FILE_FOLDER) {
+            const struct mu_task_file last = out->v[--out->count];
+            size_t index = (size_t)mu_jr_uint(r, e, "index", out->count);
+            MU_VEC_INSERT(out, index, last);
         }
     }
+}
+
+void files_decode(struct mu_jr *r,
+                  const struct mu_jv *o,
+                  const char *key,
+                  struct mu_files *out)
+{
+    decode_some_files(r, o, key, out);
+    decode_some_files(r, o, FILE_LAYOUT, out);
 }
 
 /* ---- disks in --resources ---- */

@@ -11,6 +11,7 @@
 
 #include "apps/app_executor.h"
 #include "apps/app_secrets.h"
+#include "apps/task_files.h"
 #include "base/check.h"
 #include "base/decimal.h"
 #include "containers/images/pins.h"
@@ -385,6 +386,20 @@ static bool match_pushed(const struct match_request *in, struct match_result *ou
     return can;
 }
 
+bool match_file_layout(const struct match_request *in, struct match_result *out)
+{
+    bool can = !plug_files_have_layout(&in->app->files) || in->version == NULL ||
+               strverscmp(in->version, "0.4.0") >= 0;
+    if (!can) {
+        out->reason = MATCH_CONSTRAINT;
+        (void)snprintf(
+            out->text, sizeof(out->text),
+            "folders and owners in 'files': the agent on %.60s needs an upgrade",
+            in->place.host);
+    }
+    return can;
+}
+
 bool match_borrowing(const struct match_request *in, struct match_result *out)
 {
     /* An agent from before 0.3.0 would not let the task's user write to the volumes, and
@@ -485,7 +500,8 @@ void match_offer(const struct match_request *in,
         out->matched = match_kind(in->app, in->abilities, in->place.host, out) &&
                        match_abilities(in, out) && match_constraints(in, out) &&
                        match_borrowing(in, out) && match_pushed(in, out) &&
-                       match_network(in, out) && match_scalars(in, &roles, out) &&
+                       match_file_layout(in, out) && match_network(in, out) &&
+                       match_scalars(in, &roles, out) &&
                        match_ports(in, &roles, prng, out);
     }
     mu_strings_release(&roles);

@@ -70,6 +70,9 @@ bool match_kind(const struct mu_app *app,
 /* Can the agent put the app's tasks into their network now? Otherwise like match_kind().
  * match_host() leaves this out, because the answer may change at any time. */
 bool match_network(const struct match_request *in, struct match_result *out);
+/* Does the agent know the folders, links and owners of the app's files? Otherwise like
+ * match_kind(). */
+bool match_file_layout(const struct match_request *in, struct match_result *out);
 /* Can the agent give the app the volumes that it borrows? Otherwise like match_kind(). */
 bool match_borrowing(const struct match_request *in, struct match_result *out);
 /* Does a master that lacks these abilities pass the app's tasks on whole? If not, this

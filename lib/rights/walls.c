@@ -448,7 +448,7 @@ struct mu_app *plug_app_shown(const struct plug_viewer *v, const struct mu_app *
     mu_files_release(&shown->files);
     for (size_t i = 0; i < app->files.count; i++) {
         const struct mu_task_file *f = &app->files.v[i];
-        bool is_name = f->kind == MU_FILE_SECRET;
+        bool is_name = f->kind == MU_FILE_SECRET || f->kind >= MU_FILE_FOLDER;
         mu_files_add(&shown->files, is_name ? f->kind : MU_FILE_TEXT, f->path,
                      is_name ? f->source : HIDDEN_VALUE)
             ->mode = f->mode;

@@ -252,12 +252,21 @@ static int enter_directory(int at, const char *name, const struct file_content *
 
 static int replace_entry(int at, const char *name, const struct file_content *c)
 {
+    if (c->is_directory) {
+        int dir = enter_directory(at, name, c);
+        int rc = dir < 0 ? dir : give_away(dir, c, c->mode);
+        return dir >= 0 && close(dir) < 0 ? -errno : rc;
+    }
     /* The old file may be a hard link to a file of the host, so never write into it. */
     if (unlinkat(at, name, 0) < 0 && errno != ENOENT) {
         return -errno;
     }
     if (c->is_link) {
-        return symlinkat(c->data, at, name) < 0 ? -errno : 0;
+        return symlinkat(c->data, at, name) < 0 ||
+                       (c->has_owner &&
+                        fchownat(at, name, c->uid, c->gid, AT_SYMLINK_NOFOLLOW) < 0)
+                   ? -errno
+                   : 0;
     }
     int fd = openat(at, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0400);
     if (fd < 0) {

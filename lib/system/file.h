@@ -45,7 +45,8 @@ char *file_absolute(const char *path);
 struct file_content {
     const char *data;
     size_t len;
-    bool is_link; /* make a symbolic link to the path `data` */
+    bool is_link;      /* make a symbolic link to the path `data` */
+    bool is_directory; /* make a directory, or take the one that is there */
     unsigned mode;
     bool has_owner; /* also of the directories that are created */
     uid_t uid;

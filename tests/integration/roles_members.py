@@ -179,7 +179,7 @@ app.release: canary promote watchSeconds deadlineSeconds onFailure traffic
 app.release.traffic: action minRequests slowMs
 app.expose: port as path protocol https stripPath timeoutSeconds allowFrom proxyProtocol
 app.segments: name internal
-app.files: path text base64 mode from
+app.files: path text base64 mode from folder link owner
 app.networks: labels
 app.container.portMappings: containerPort servicePort networkNames name protocol
 app.container: docker appc

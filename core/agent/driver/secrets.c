@@ -12,7 +12,9 @@
 #include <unistd.h>
 
 #include "agent/driver/disk/remove_tree.h"
+#include "agent/driver/mounts/plan.h"
 #include "agent/driver/sandbox.h"
+#include "apps/task_files.h"
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "system/file.h"
@@ -160,6 +162,7 @@ struct provision {
     const char *sandbox, *own; /* own: the directory of the copies */
     struct mu_task_info *task;
     struct plug_user user;
+    size_t first_copy; /* its index in the task's volumes */
     bool can_mount, would_hide_mount;
 };
 
@@ -193,22 +196,60 @@ static int write_content(const struct provision *p,
     return rc;
 }
 
+/* If the innermost mount above `path` is a folder of the task's files, return the place
+ * of `path` in its copy. Otherwise return the place for a new copy. */
+static char *place_copy(const struct provision *p, const char *path, size_t index)
+{
+    const struct mu_volumes *mounts = &p->task->container.volumes;
+    const char *rest = path, *folder = NULL;
+    for (size_t k = 0; k < mounts->count; k++) {
+        const struct mu_volume *v = &mounts->v[k];
+        const char *below =
+            v->container_path != NULL ? mount_path_below(path, v->container_path) : NULL;
+        if (below != NULL && below > rest && below[0] != '\0') {
+            rest = below;
+            folder = k >= p->first_copy ? v->host_path : NULL;
+        }
+    }
+    return folder != NULL ? mu_xasprintf("%s/%s", folder, rest)
+                          : mu_xasprintf("%s/%zu", p->own, index);
+}
+
 /* Without a mode, every user may read the file, because a program may change its user.
  * The directories above a copy keep the host's users out. */
 static int provide_file(const struct provision *p, size_t i, struct mu_error *err)
 {
     struct mu_task_info *t = p->task;
     struct mu_task_file f = t->files.v[i];
-    const char *path = f.path;
-    struct file_content c = {.mode = f.mode != 0 ? f.mode : 0444,
+    const char *path = f.path, *owner = plug_file_owner(&t->files, i);
+    bool is_folder = f.kind == MU_FILE_FOLDER;
+    struct file_content c = {.mode = f.mode != 0 ? f.mode & 0777
+                                     : is_folder ? 0755
+                                                 : 0444,
+                             .is_link = f.kind == MU_FILE_LINK,
+                             .is_directory = is_folder,
                              .has_owner = p->user.must_switch,
                              .uid = p->user.uid,
                              .gid = p->user.gid};
+    if (path[0] != '/' && (owner != NULL || f.kind >= MU_FILE_FOLDER)) {
+        return mu_fail(err, MU_E_INVALID,
+                       "a folder, link or owner needs an absolute path");
+    }
+    if (geteuid() != 0) {
+        c.mode |= is_folder ? S_IRWXU : 0; /* the agent must fill and remove it */
+    } else if (owner != NULL) {
+        c.has_owner = plug_file_owner_parse(owner, &c.uid, &c.gid);
+    }
     if (f.kind != MU_FILE_SECRET && path[0] != '/') {
         return write_content(p, &f, p->sandbox, c, err);
     }
-    mu_auto_free char *copy = mu_xasprintf("%s/%zu", p->own, i);
-    f.path = strrchr(copy, '/') + 1;
+    mu_auto_free char *copy = place_copy(p, path, i);
+    f.path = copy + strlen(p->own) + 1;
+    bool is_mounted = strchr(f.path, '/') == NULL;
+    /* A mount would follow the link on the host. */
+    if (c.is_link && is_mounted) {
+        return mu_fail(err, MU_E_INVALID, "a link must lie in a folder of 'files'");
+    }
     int rc = write_content(p, &f, p->own, c, err);
     /* An agent that cannot mount makes a link. The routes for files do not follow it,
      * because it leaves the sandbox. */
@@ -217,8 +258,13 @@ static int provide_file(const struct provision *p, size_t i, struct mu_error *er
         return file_place(p->sandbox, path,
                           &(struct file_content){.data = copy, .is_link = true}, err);
     }
-    (void)mu_volumes_add(&t->container.volumes, path, copy, true);
-    mu_strings_add(&t->own_volumes, copy);
+    if (is_mounted) {
+        (void)mu_volumes_add(&t->container.volumes, path, copy, true);
+    }
+    /* The regular files among own_volumes go to the image's user. */
+    if (is_folder ? is_mounted : owner == NULL && !c.is_link) {
+        mu_strings_add(&t->own_volumes, copy);
+    }
     return rc;
 }
 
@@ -291,6 +337,7 @@ int secrets_provide(const struct secret_places *at,
     }
     mu_auto_free char *own = mu_xasprintf(COPIES "/%s", at->work_dir, at->container);
     struct provision p = {.at = at, .sandbox = sandbox, .own = own, .task = task};
+    p.first_copy = task->container.volumes.count;
     int rc = sandbox_find_user(task->command.user, task->container.image != NULL, &p.user,
                                err);
     rc = rc < 0 ? rc : make_own_directory(&p, err);
@@ -310,7 +357,7 @@ int secrets_provide(const struct secret_places *at,
             mu_text_set(&f->path, NULL);
             rc = find_file(at, f->source, &f->path, err);
             rc = rc < 0 ? mu_wrap(err, rc, "secret '%s' of pullConfig", f->source) : 0;
-        } else if ((rc = provide_file(&p, i, err)) < 0) {
+        } else if (f->kind != MU_FILE_OWNER && (rc = provide_file(&p, i, err)) < 0) {
             rc = f->kind == MU_FILE_SECRET
                      ? mu_wrap(err, rc, "secret '%s' of volume %s", f->source, f->path)
                      : mu_wrap(err, rc, "file %s", f->path);

@@ -8,6 +8,7 @@
 
 #include "apps/app_executor.h"
 #include "apps/app_secrets.h"
+#include "apps/task_files.h"
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "definitions/codec_env.h"
@@ -16,7 +17,8 @@
 #include "kit/json_members.h"
 
 enum {
-    FILES_MAX = 256, /* each path is compared with all others */
+    FILES_MAX = 256,   /* each path is compared with all others */
+    ENTRIES_MAX = 512, /* with folders and links */
     FILE_PATH_MAX = 1024,
     /* A stored definition has at most 1 MiB, and one message launches a whole pod. */
     CONTENTS_MAX = 512 * 1024,
@@ -101,7 +103,7 @@ static uint32_t read_file_mode(const struct mrt_at *in, const json_t *o)
         mrt_refuse(in, "mode",
                    "must be octal digits in quotes, such as \"0400\" or \"0755\", and at "
                    "most \"0777\"");
-    } else if ((mode & 0400) == 0) {
+    } else if (mode == 0 || ((mode & 0400) == 0 && mrt_get(in, o, "owner") == NULL)) {
         mrt_refuse(in, "mode",
                    "must let the task's user read the file, as \"0400\" does");
     }
@@ -127,14 +129,28 @@ static uint32_t
 read_file_content(const struct mrt_at *in, const json_t *o, char **out_source)
 {
     int count = (mrt_get(in, o, "text") != NULL) + (mrt_get(in, o, "base64") != NULL) +
-                (mrt_get(in, o, "secret") != NULL);
+                (mrt_get(in, o, "secret") != NULL) + (mrt_get(in, o, "folder") != NULL) +
+                (mrt_get(in, o, "link") != NULL);
     if (mrt_get(in, o, "from") != NULL) {
         mrt_refuse(in, "from",
                    "names a file on your computer, which only 'muster apply' can read. "
                    "Use that command, or send the content as 'text' or 'base64'.");
     } else if (count != 1) {
         mrt_problem_add(in->problems, MRT_MODEL, in->path,
-                        "needs exactly one of 'text', 'base64' and 'secret'");
+                        "needs exactly one of 'text', 'base64' and 'secret', or else "
+                        "'folder' or 'link'");
+    } else if (json_is_true(mrt_get(in, o, "folder"))) {
+        *out_source = mu_xstrdup("");
+        return MU_FILE_FOLDER;
+    } else if (mrt_get(in, o, "folder") != NULL) {
+        mrt_refuse(in, "folder", "must be true");
+    } else if (mrt_read_text(in, o, "link", out_source)) {
+        if (**out_source != '\0' && strlen(*out_source) < PATH_MAX &&
+            mrt_get(in, o, "mode") == NULL) {
+            return MU_FILE_LINK;
+        }
+        mrt_refuse(in, "link",
+                   "must be a path of 1 to 4095 bytes, and a link has no 'mode'");
     } else if (mrt_read_text(in, o, "text", out_source)) {
         return MU_FILE_TEXT;
     } else if (mrt_read_text(in, o, "base64", out_source)) {
@@ -167,6 +183,19 @@ static void read_file_entry(const struct mrt_at *in, const json_t *o, struct mu_
     mu_files_add(&app->files, kind != 0 ? kind : MU_FILE_TEXT, fault == NULL ? path : "",
                  kind != 0 ? source : "")
         ->mode = mode;
+    mu_auto_free char *owner = NULL;
+    uint32_t uid, gid;
+    if (mrt_read_text(in, o, "owner", &owner)) {
+        (void)mu_files_add(&app->files, MU_FILE_OWNER, fault == NULL ? path : "", owner);
+        if (!plug_file_owner_parse(owner, &uid, &gid)) {
+            mrt_refuse(in, "owner",
+                       "must be the numbers of a user and a group in quotes, such as "
+                       "\"999:999\"");
+        }
+    }
+    if (fault == NULL && path[0] != '/' && (owner != NULL || kind >= MU_FILE_FOLDER)) {
+        mrt_refuse(in, "path", "must be absolute for 'folder', 'link' and 'owner'");
+    }
 }
 
 void mrt_files_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app)
@@ -175,8 +204,17 @@ void mrt_files_decode(const struct mrt_at *at, const json_t *body, struct mu_app
     size_t i;
     json_t *o;
     mu_files_release(&app->files);
-    if (json_array_size(list) > FILES_MAX) {
-        mrt_refuse(at, "files", "got too many entries, expected 256 or less");
+    size_t file_count = 0;
+    json_array_foreach (list, i, o) {
+        file_count += !json_is_true(json_object_get(o, "folder")) &&
+                      !json_is_string(json_object_get(o, "link"));
+    }
+    if (file_count > FILES_MAX || json_array_size(list) > ENTRIES_MAX) {
+        mrt_refuse(
+            at, "files",
+            file_count > FILES_MAX
+                ? "got too many entries, expected 256 or less"
+                : "got too many entries, expected 512 or less with folders and links");
         return;
     }
     json_array_foreach (list, i, o) {
@@ -237,15 +275,24 @@ static const char *file_place_fault(const struct mu_app *app,
                                     const struct mu_task_file *f,
                                     const struct mu_strings *points)
 {
+    bool is_in_folder = false;
     for (const struct mu_task_file *other = app->files.v; other < f; other++) {
-        if (is_at_or_below(f->path, other->path) ||
+        bool is_below =
+            other->kind != MU_FILE_OWNER && is_at_or_below(f->path, other->path);
+        is_in_folder |= is_below;
+        if ((is_below && other->kind != MU_FILE_FOLDER) ||
             is_at_or_below(other->path, f->path)) {
             return "is the path of an earlier entry, or one of the two lies below the "
                    "other.";
         }
     }
+    if (f->kind == MU_FILE_LINK && !is_in_folder) {
+        return "must lie in an earlier entry with 'folder', because it is a link.";
+    }
     for (size_t i = 0; i < points->count; i++) {
-        if (is_at_or_below(points->v[i], f->path)) {
+        /* A folder may hold mount points. */
+        bool may_hold = f->kind == MU_FILE_FOLDER && strcmp(points->v[i], f->path) != 0;
+        if (is_at_or_below(points->v[i], f->path) && !may_hold) {
             return "is the path of a volume, or of a directory above one.";
         }
         if (f->path[0] != '/' && is_at_or_below(f->path, points->v[i])) {
@@ -281,10 +328,14 @@ void mrt_files_settle(const struct mrt_at *at, const struct mu_app *app, bool is
     }
     struct mu_strings points = {0};
     list_mount_points(app, &points);
-    for (size_t i = 0; i < app->files.count; i++) {
+    for (size_t i = 0, owners = 0; i < app->files.count; i++) {
+        if (app->files.v[i].kind == MU_FILE_OWNER) {
+            owners++;
+            continue;
+        }
         const char *fault = file_place_fault(app, &app->files.v[i], &points);
         if (fault != NULL) {
-            mrt_path_index(at, "files", i, path);
+            mrt_path_index(at, "files", i - owners, path);
             mrt_path(&(struct mrt_at){at->problems, path}, "path", member);
             mrt_problem_add(at->problems, MRT_MODEL, member, "%s%s", fault, hint);
         }
@@ -303,13 +354,22 @@ void mrt_files_write(struct mu_jw *w, const struct mu_app *app)
     for (size_t i = 0; i < app->files.count; i++) {
         const struct mu_task_file *f = &app->files.v[i];
         char mode[16];
+        if (f->kind == MU_FILE_OWNER) {
+            continue;
+        }
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "path", f->path);
-        mu_jw_kv_string(w,
-                        f->kind == MU_FILE_TEXT     ? "text"
-                        : f->kind == MU_FILE_BASE64 ? "base64"
-                                                    : "secret",
-                        f->source);
+        if (f->kind == MU_FILE_FOLDER) {
+            mu_jw_kv_bool(w, "folder", true);
+        } else {
+            mu_jw_kv_string(w,
+                            f->kind == MU_FILE_TEXT     ? "text"
+                            : f->kind == MU_FILE_BASE64 ? "base64"
+                            : f->kind == MU_FILE_LINK   ? "link"
+                                                        : "secret",
+                            f->source);
+        }
+        plug_kv_optional(w, "owner", plug_file_owner(&app->files, i));
         (void)snprintf(mode, sizeof(mode), "%04o", (unsigned)f->mode); /* fits */
         plug_kv_optional(w, "mode", f->mode != 0 ? mode : NULL);
         mu_jw_object_end(w);

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "containers/nest.h"
+#include "domain/texts.h"
 
 enum progress { UNRESOLVED, RESOLVING, RESOLVED };
 
@@ -288,9 +289,9 @@ static void put_parents_first(struct mount_plan *plan)
     }
 }
 
-/* Find the mount points that lie in a volume to which a relative host path leads. The
- * parents must come first. */
-static void find_points(struct mount_plan *plan)
+/* Find the mount points that lie in a volume to which a relative host path leads, or in
+ * a folder of the task's files. The parents must come first. */
+static void find_points(struct mount_plan *plan, const struct mu_strings *own)
 {
     struct planned_mount *v = plan->mounts.v;
     for (size_t i = 1; i < plan->mounts.count; i++) {
@@ -299,8 +300,12 @@ static void find_points(struct mount_plan *plan)
         while (k > 0 && rest == NULL) {
             rest = mount_path_below(v[i].container_path, v[--k].container_path);
         }
-        if (rest != NULL && v[k].is_alias && v[i].point.base == NULL &&
-            !has_dot_dot(rest)) {
+        bool is_own = v[k].is_alias;
+        for (size_t n = 0; rest != NULL && n < own->count; n++) {
+            is_own |=
+                v[k].container_path[0] == '/' && texts_equal(own->v[n], v[k].source.base);
+        }
+        if (rest != NULL && is_own && v[i].point.base == NULL && !has_dot_dot(rest)) {
             v[i].point = place_below(&v[k].source, rest);
         }
     }
@@ -370,7 +375,7 @@ int mount_plan_make(const struct mu_task_info *task,
         }
     }
     put_parents_first(out);
-    find_points(out);
+    find_points(out, &task->own_volumes);
     scope_release(&own);
     scope_release(&executor);
     return rc;

@@ -5,6 +5,7 @@
 
 #include "apps/app_borrows.h"
 #include "apps/local_volume.h"
+#include "apps/task_files.h"
 #include "kit/alloc.h"
 
 struct bk_trial {
@@ -66,8 +67,9 @@ static struct mu_app *make_trial_model(const struct mu_app *app)
     }
     for (size_t i = 0; i < app->files.count; i++) {
         struct mu_task_file *f = &app->files.v[i];
-        if (f->kind == MU_FILE_TEXT || f->kind == MU_FILE_BASE64) {
-            mu_files_append(&m->files, &(struct mu_files){.v = f, .count = 1});
+        if (f->kind >= MU_FILE_TEXT && f->kind != MU_FILE_OWNER) {
+            size_t count = plug_file_owner(&app->files, i) != NULL ? 2 : 1;
+            mu_files_append(&m->files, &(struct mu_files){.v = f, .count = count});
         }
     }
     /* Only the agent sees this secret. */

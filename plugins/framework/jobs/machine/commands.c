@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "apps/task_files.h"
 #include "launch/network.h"
 #include "machine/attempts.h"
 #include "machine/dependencies.h"
@@ -118,6 +119,14 @@ static bool check_network(struct request *q, const struct job *job)
             q, MU_E_INVALID,
             "A master is too old to keep jobs with 'borrows'. Upgrade all masters "
             "to version 0.3.0 or later first.");
+    }
+    if (plug_files_have_layout(&job->task->files) &&
+        (old == NULL || !plug_files_have_layout(&old->files)) &&
+        l->has_older_master != NULL && l->has_older_master(l->arg, "0.4.0")) {
+        q->path = "/run/files";
+        return refuse(q, MU_E_INVALID,
+                      "A master is too old to keep 'files' with 'folder', 'link' or "
+                      "'owner'. Upgrade all masters to version 0.4.0 or later first.");
     }
     bool joins = launch_network_admits(l->network, old, job->task) &&
                  (old == NULL || !old->is_private);

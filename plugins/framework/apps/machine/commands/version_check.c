@@ -5,6 +5,7 @@
 
 #include "apps/app_executor.h"
 #include "apps/app_ports.h"
+#include "apps/task_files.h"
 #include "base/alloc.h"
 #include "containers/linux_info.h"
 #include "domain/texts.h"
@@ -95,6 +96,11 @@ static bool uses_files(const struct mu_app *a)
     return a->files.count > 0;
 }
 
+static bool uses_file_layout(const struct mu_app *a)
+{
+    return plug_files_have_layout(&a->files);
+}
+
 static bool uses_release(const struct mu_app *a)
 {
     return a->release.is_set;
@@ -175,6 +181,7 @@ static const struct {
      "https, redirectFrom, stripPath, timeoutSeconds, allowFrom, proxyProtocol or http2",
      "/expose"},
     {uses_files, "0.2.0", "definitions with 'files'", "/files"},
+    {uses_file_layout, "0.4.0", "'files' with 'folder', 'link' or 'owner'", "/files"},
     {uses_release, "0.2.0", "definitions with 'release'", "/release"},
     {uses_jobs_before, "0.2.0", "releases with 'before'", "/release/before"},
     {plug_has_traffic_rule, "0.3.0", "releases with 'traffic'", "/release/traffic"},

@@ -195,7 +195,7 @@ enum resident_answer resident_match(struct scheduler *s,
     *out = (struct match_result){0};
     note_abilities(s, a, o, in->abilities);
     if (!match_kind(in->app, in->abilities, in->place.host, out) ||
-        !match_network(in, out)) {
+        !match_file_layout(in, out) || !match_network(in, out)) {
         return RESIDENT_REFUSED;
     }
     const struct sched_home *waiting = NULL;
