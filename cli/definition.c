@@ -101,6 +101,11 @@ static int check_member(const json_t *current, const char *path, struct mu_error
         return 0;
     }
     const char *nearest = nearest_name(name, members, MU_COUNT_OF(members));
+    const char *key;
+    json_t *value;
+    json_object_foreach ((json_t *)(uintptr_t)current, key, value) {
+        nearest = nearest != NULL ? nearest : nearest_name(name, &key, 1);
+    }
     return mu_fail(err, MU_E_INVALID, "apps have no '%.60s'%s%s%s", name,
                    nearest != NULL ? "; did you mean '" : "",
                    nearest != NULL ? nearest : "", nearest != NULL ? "'?" : "");

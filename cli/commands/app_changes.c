@@ -333,6 +333,24 @@ static int collect_changes(struct cli_session *s,
     return status;
 }
 
+/* Give `current` a null for each field of the master's plugins that it lacks. Returns
+ * false if there is none, as with an older master. */
+static bool learn_fields(struct cli_session *s, json_t *current)
+{
+    struct cli_reply r;
+    size_t known = json_object_size(current), i;
+    json_t *name;
+    if (cli_ask(s, "GET", "/muster/schema", NULL, &r) == CLI_DONE) {
+        json_array_foreach (json_object_get(r.json, "x-fields"), i, name) {
+            if (json_object_get(current, json_string_value(name)) == NULL) {
+                (void)json_object_set_new(current, json_string_value(name), json_null());
+            }
+        }
+    }
+    cli_reply_release(&r);
+    return json_object_size(current) > known;
+}
+
 int cli_app_set(struct cli_session *s)
 {
     mu_auto_free char *id = cli_app_id(s->args.words.v[0]);
@@ -366,6 +384,10 @@ int cli_app_set(struct cli_session *s)
         json_t *change = json_object();
         struct mu_error err;
         status = collect_changes(s, current, change, &err);
+        if (status < 0 && learn_fields(s, current)) {
+            (void)json_object_clear(change);
+            status = collect_changes(s, current, change, &err);
+        }
         (void)json_object_set_new(change, "version", json_string(version));
         json_decref(current);
         cli_reply_release(&r);

@@ -240,6 +240,18 @@ static void say_sentences(struct cli_session *s, const char *title, const json_t
     }
 }
 
+/* Print what plugins say about the members that they own. */
+static void say_fields(struct cli_session *s, const json_t *row)
+{
+    size_t i;
+    json_t *field;
+    json_array_foreach (json_object_get(row, "fields"), i, field) {
+        if (json_object_get(field, "text") != NULL) {
+            cli_say(s, "%-10s %s", cli_text(field, "name"), cli_text(field, "text"));
+        }
+    }
+}
+
 /* Print the newest failures of the present version, and return the first of them. If
  * there is none, print the last failure of an earlier version, and return NULL. */
 static const json_t *
@@ -357,6 +369,7 @@ static void say_app(struct cli_session *s, const json_t *row)
         cli_say(s, "%-10s %d of %d running", "Instances",
                 (int)cli_integer(row, "running"), (int)cli_integer(row, "instances"));
     }
+    say_fields(s, row);
     mu_auto_free char *containers = name_containers(row);
     if (containers != NULL) {
         cli_say(s, "%-10s %s", "Containers", containers);
@@ -515,9 +528,10 @@ int cli_app_why(struct cli_session *s)
     const char *state = cli_text(row, "status");
     if (s->wants_json) {
         /* "O*" leaves out a member that an older master does not have. */
-        cli_print_json(s, json_pack("{s:s, s:s, s:s, s:O*, s:O*}", "id", id, "status",
-                                    state, "why", cli_text(row, "why"), "waiting",
-                                    waiting, "failures", failures));
+        cli_print_json(s, json_pack("{s:s, s:s, s:s, s:O*, s:O*, s:O*}", "id", id,
+                                    "status", state, "why", cli_text(row, "why"),
+                                    "waiting", waiting, "failures", failures, "fields",
+                                    json_object_get(row, "fields")));
     } else {
         int running = (int)cli_integer(row, "running");
         int wanted = (int)cli_integer(row, "instances");
@@ -532,6 +546,7 @@ int cli_app_why(struct cli_session *s)
             cli_say(s, "%s is %s. %d of %d instances run.", id, state, running, wanted);
         }
         say_why(s, row);
+        say_fields(s, row);
         const json_t *newest = say_failures(s, failures, 5);
         if (newest == NULL) {
             say_failed_release(s, json_object_get(row, "release_failure"));

@@ -14,6 +14,7 @@
 
 #include <uv.h>
 
+#include <muster/fields.h>
 #include <muster/problems.h>
 
 #include "base/alloc.h"
@@ -676,6 +677,51 @@ static void each_problem_for(void *instance, const struct mu_problem_reader *rea
     }
 }
 
+static const struct mu_field *field_at(void *instance, size_t index, void **out_owner)
+{
+    const struct rt_host *host = instance;
+    for (size_t i = 0; i < host->offers.count; i++) {
+        const struct offer *o = &host->offers.v[i];
+        if (strcmp(o->name, MU_FIELD_INTERFACE) == 0 && index-- == 0) {
+            *out_owner = o->instance;
+            return o->table;
+        }
+    }
+    return NULL;
+}
+
+static int offer_field(struct rt_host *host, struct offer o, struct mu_error *err)
+{
+    static const struct mu_field_list list = {sizeof(list), field_at};
+    static const char signs[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
+    const struct mu_field *f = o.table;
+    bool is_whole =
+        MU_HAS(struct mu_field, f, describe) && f->name != NULL && f->schema != NULL;
+    size_t len = is_whole ? strspn(f->name, signs) : 0;
+    if (len == 0 || len > 64 || f->name[len] != '\0') {
+        return mu_fail(err, MU_E_INVALID,
+                       "a field of %s needs its struct_size, a schema, and a name of at "
+                       "most 64 letters and digits",
+                       o.by);
+    }
+    for (size_t i = 0; i < host->offers.count; i++) {
+        const struct offer *other = &host->offers.v[i];
+        if (strcmp(other->name, MU_FIELD_INTERFACE) == 0 &&
+            strcmp(((const struct mu_field *)other->table)->name, f->name) == 0) {
+            return mu_fail(err, MU_E_EXISTS,
+                           "%s and %s both offer the field '%s'; switch one of them off",
+                           other->by, o.by, f->name);
+        }
+    }
+    if (find_offer(host, MU_FIELD_LIST_INTERFACE) == NULL) {
+        const struct offer all = {MU_FIELD_LIST_INTERFACE, "the core", &list, host};
+        MU_VEC_PUSH(&host->offers, all);
+    }
+    MU_VEC_PUSH(&host->offers, o);
+    return 0;
+}
+
 static const void *
 host_find_interface(const struct mu_host *h, const char *name, void **out_instance)
 {
@@ -699,6 +745,9 @@ int rt_host_offer(const struct mu_host *by,
     const struct view *v = view_of(by);
     const struct offer o = {name, v->plugin != NULL ? v->plugin : "the core", table,
                             instance};
+    if (strcmp(name, MU_FIELD_INTERFACE) == 0) {
+        return offer_field(v->host, o, err);
+    }
     const struct offer *taken = find_offer(v->host, name);
     if (taken != NULL && strcmp(name, MU_PROBLEMS_INTERFACE) != 0) {
         return mu_fail(err, MU_E_EXISTS,

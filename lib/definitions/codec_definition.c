@@ -43,10 +43,10 @@ struct mu_app *mrt_definition_decode(const struct mrt_at *at,
     /* A pod without containers has been refused, and is not yet marked as a pod. */
     if (json_is_object(body) && is_pod == (app->pod != NULL)) {
         bool has_base = !is_pod && source->base != NULL;
-        mrt_own_decode(at, body, has_base ? source->base : NULL,
-                       has_base ? NULL : &source->stored, app);
+        mrt_own_decode(at, body, has_base ? source->base : NULL, &source->stored, app);
     }
     subject.id = app->id;
+    subject.app = app;
     mrt_notes_assign(&at->problems->notes, first_note, at->path, app);
     mrt_unknown_find(at->problems, body, &subject);
     /* An invalid definition cannot be written. But copying its base has taken time. */

@@ -335,6 +335,44 @@ static void starts_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app 
     }
 }
 
+static void fields_encode(struct mu_jw *w, const struct mu_app *a)
+{
+    if (a->field_count == 0) {
+        return;
+    }
+    mu_jw_key(w, "fields");
+    mu_jw_array_begin(w);
+    for (size_t i = 0; i < a->field_count; i++) {
+        const struct mu_app_field *f = &a->fields[i];
+        mu_jw_object_begin(w);
+        mu_jw_kv_string(w, "name", f->name);
+        mu_jw_kv_string(w, "json", f->json);
+        mu_jw_opt_uint(w, "traits", f->traits);
+        mu_jw_opt_uint(w, "min", f->min_instances);
+        mu_jw_opt_uint(w, "max", f->max_instances);
+        mu_jw_object_end(w);
+    }
+    mu_jw_array_end(w);
+}
+
+static void fields_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *a)
+{
+    mu_jv_foreach(item, mu_jr_array(r, o, "fields"))
+    {
+        const struct mu_app_field f = {
+            .name = mu_jr_string(r, item, "name"),
+            .json = mu_jr_string(r, item, "json"),
+            .traits = (uint32_t)mu_jr_uint(r, item, "traits", UINT32_MAX),
+            .min_instances = (uint32_t)mu_jr_uint(r, item, "min", UINT32_MAX),
+            .max_instances = (uint32_t)mu_jr_uint(r, item, "max", UINT32_MAX)};
+        if (f.name == NULL || f.json == NULL) {
+            mu_jr_fail(r, "fields", "each needs a name and a value");
+            return;
+        }
+        mu_app_add_field(a, &f);
+    }
+}
+
 static void release_policy_encode(struct mu_jw *w, const struct mu_app *a)
 {
     const struct mu_release_policy *p = &a->release;
@@ -482,6 +520,7 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     reach_encode(w, a);
     files_encode(w, "files", &a->files);
     release_policy_encode(w, a);
+    fields_encode(w, a);
     starts_encode(w, a);
     list_encode(w, "borrows", &a->borrows);
     mu_jw_opt_true(w, "holds_only", a->holds_only);
@@ -562,6 +601,7 @@ struct mu_app *app_decode(struct mu_jr *r, const struct mu_jv *o)
     reach_decode(r, o, a);
     files_decode(r, o, "files", &a->files);
     release_policy_decode(r, o, a);
+    fields_decode(r, o, a);
     starts_decode(r, o, a);
     mu_pairs_decode(r, o, "borrows", &a->borrows);
     a->holds_only = mu_jr_bool(r, o, "holds_only");

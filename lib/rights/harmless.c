@@ -267,6 +267,11 @@ bool plug_is_harmless(const struct mu_app *app, struct mu_buf *out)
     if (plug_app_has_executor(app)) {
         return has_harm(out, "an 'executor'", NULL, "Leave it out.");
     }
+    for (size_t i = 0; i < app->field_count; i++) {
+        if ((app->fields[i].traits & MU_FIELD_HARMLESS) == 0) {
+            return has_harm(out, "the member", app->fields[i].name, "Leave it out.");
+        }
+    }
     bool ok = judge_parameters(app, out) && judge_volumes(app, out) &&
               judge_labels(&app->labels, out) && judge_variables(&app->env, out) &&
               judge_variables(&app->secret_env, out);

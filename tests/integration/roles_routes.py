@@ -73,6 +73,7 @@ GET /muster/jobs/{id}
 GET /muster/jobs/{id}/runs
 GET /muster/jobs/{id}/runs/{run}
 GET /muster/status
+GET /muster/schema
 GET /muster/apps
 GET /muster/apps/{id...} /muster/apps/$g/web
 GET /muster/apps/{id...} /muster/apps/$g/pod

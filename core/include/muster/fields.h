@@ -14,6 +14,9 @@ MU_EXTERN_C_BEGIN
 
 #define MU_FIELD_INTERFACE "field"
 #define MU_FIELD_BYTES_MAX 16384 /* of a value */
+/* An owner of `instances` scales one app at a time, with this prefix and its name as the
+ * command's `principal`. Such a deployment gives way to every other change. */
+#define MU_FIELD_AUTHOR "extension:"
 
 struct mu_field_check { /* valid during the call */
     uint32_t struct_size;

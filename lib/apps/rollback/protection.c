@@ -7,6 +7,7 @@
 
 #include "apps/app_borrows.h"
 #include "apps/app_failover.h"
+#include "apps/app_fields.h"
 #include "apps/app_ports.h"
 #include "base/alloc.h"
 #include "kit/texts.h"
@@ -304,7 +305,7 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
 {
     if (present->backup_json == NULL && !present->has_reachable_from &&
         present->exposed_options.count == 0 && present->loopback_ports.count == 0 &&
-        same_failover(old, present)) {
+        same_failover(old, present) && plug_instances_owner(old) == NULL) {
         return mu_app_ref(old);
     }
     struct mu_app *next = mu_app_clone(old);
@@ -316,6 +317,7 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
         mu_strings_copy(&next->reachable_from, &present->reachable_from);
     }
     keep_failover(next, present);
+    next->instances = plug_instances_after(present, old);
     keep_entries(next, old, present);
     for (size_t i = 0; i < present->exposed_count; i++) {
         const struct mu_exposed *p = &present->exposed[i];
@@ -324,7 +326,7 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
             keep_guarded_route(next, present, p);
         }
     }
-    if (mu_app_same_config(next, old)) {
+    if (mu_app_same_config(next, old) && next->instances == old->instances) {
         mu_app_unref(next);
         return mu_app_ref(old);
     }
@@ -364,6 +366,14 @@ void plug_protection_lost(const struct mu_app *present,
     if (present->backup_json != NULL && next->backup_json == NULL) {
         mu_strings_add(out, "Its backups end. Set a 'backup' that fits the volumes of "
                             "this version.");
+    }
+    for (size_t i = 0; i < present->field_count; i++) {
+        if (mu_app_get_field(next, present->fields[i].name) == NULL) {
+            mu_auto_free char *text =
+                mu_xasprintf("It loses '%s', which this version did not have.",
+                             present->fields[i].name);
+            mu_strings_add(out, text);
+        }
     }
     if (present->unreachable.disabled && !next->unreachable.disabled) {
         mu_strings_add(out, "An instance whose host is away gets a replacement again, so "

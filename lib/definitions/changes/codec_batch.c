@@ -19,6 +19,7 @@ enum { BATCH_APPS_MAX = 5000, BATCH_FAULTS_MAX = 200, BATCH_SECRETS_MAX = 256 };
 struct mrt_batch_reader {
     struct mrt_batch *out;
     const char *scheduler_role;
+    struct mrt_stored stored;
     const json_t *all; /* `definitions` */
     size_t next;
     char path[64]; /* of the element of `all` that is being read */
@@ -187,6 +188,7 @@ static void begin_group(struct mrt_batch_reader *r, json_t *body)
 {
     const struct mrt_group_source source = {.path = "/",
                                             .scheduler_role = r->scheduler_role,
+                                            .stored = r->stored,
                                             .decode = read_definition,
                                             .arg = r};
     r->problems = (struct mrt_problems){.spent_bytes = r->spent_bytes};
@@ -250,7 +252,8 @@ static void read_element(struct mrt_batch_reader *r, json_t *body)
     if (is_group(body)) {
         begin_group(r, body);
     } else {
-        const struct mrt_app_source source = {.scheduler_role = r->scheduler_role};
+        const struct mrt_app_source source = {.scheduler_role = r->scheduler_role,
+                                              .stored = r->stored};
         mu_app_unref(read_definition(r, &(struct mrt_at){.path = ""}, body, &source,
                                      json_object_get(body, "containers") != NULL));
     }
@@ -372,11 +375,13 @@ static const json_t *read_envelope(struct mrt_batch_reader *r, const json_t *roo
 
 struct mrt_batch_reader *mrt_batch_begin(const struct mrt_body *b,
                                          const char *scheduler_role,
+                                         struct mrt_stored stored,
                                          struct mrt_batch *out)
 {
     struct mrt_batch_reader *r = PLUG_NEW(struct mrt_batch_reader);
     r->out = out;
     r->scheduler_role = scheduler_role;
+    r->stored = stored;
     *out = (struct mrt_batch){0};
     r->all = read_envelope(r, b->root);
     return r;

@@ -42,12 +42,13 @@ struct mrt_batch { /* zeroed: empty */
     struct mrt_notes notes;
 };
 
-/* Decode the body in steps. scheduler_role is as in struct mrt_app_source. The arguments
- * must stay valid until mrt_batch_end(), which accepts NULL. mrt_batch_step() reads one
- * definition, and returns true if more follows. */
+/* Decode the body in steps. scheduler_role and stored are as in struct mrt_app_source.
+ * The arguments must stay valid until mrt_batch_end(), which accepts NULL.
+ * mrt_batch_step() reads one definition, and returns true if more follows. */
 struct mrt_batch_reader;
 struct mrt_batch_reader *mrt_batch_begin(const struct mrt_body *b,
                                          const char *scheduler_role,
+                                         struct mrt_stored stored,
                                          struct mrt_batch *out);
 bool mrt_batch_step(struct mrt_batch_reader *r);
 void mrt_batch_end(struct mrt_batch_reader *r);

@@ -137,6 +137,10 @@ static void search_in(const struct search *s, json_t *value, char *path)
     const struct mrt_look_up *asked = look_ups_in(s, value, &count);
     const char *key;
     json_object_foreach (value, key, inner) {
+        if (len == 0 && s->subject->app != NULL &&
+            mu_app_get_field(s->subject->app, key) != NULL) {
+            continue;
+        }
         /* null means the same as an absent member. */
         bool is_unknown =
             count > 0 && !json_is_null(inner) && !has_key(asked, count, key);

@@ -21,7 +21,8 @@ struct mrt_subject {
     const char *id;   /* NULL: not known */
     /* The value of p->look_up_count before the decoders began with this definition. */
     size_t first_look_up;
-    bool is_flat; /* the values of the members are checked separately */
+    bool is_flat;             /* the values of the members are checked separately */
+    const struct mu_app *app; /* its `fields` are known members; may be NULL */
 };
 /* Add the unknown members of a decoded definition to p, and forget its look-ups. */
 void mrt_unknown_find(struct mrt_problems *p,

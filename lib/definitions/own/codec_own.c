@@ -1,6 +1,8 @@
 /* See codec_own.h. */
 #include "definitions/own/codec_own.h"
 
+#include <string.h>
+
 #include "base/alloc.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
@@ -69,9 +71,10 @@ void mrt_own_decode(const struct mrt_at *at,
                     const struct mrt_stored *stored,
                     struct mu_app *app)
 {
-    struct mu_app *old = stored != NULL && stored->find != NULL && app->id != NULL
-                             ? stored->find(stored->arg, app->id, app->pod != NULL)
-                             : NULL;
+    struct mu_app *old =
+        base == NULL && stored != NULL && stored->find != NULL && app->id != NULL
+            ? stored->find(stored->arg, app->id, app->pod != NULL)
+            : NULL;
     for (size_t i = 0; i < MU_COUNT_OF(own_members); i++) {
         const struct own_member *m = &own_members[i];
         bool is_named = json_object_get(body, m->key) != NULL;
@@ -102,6 +105,9 @@ void mrt_own_decode(const struct mrt_at *at,
     if (app->pod == NULL) {
         mrt_refuse_build(at, body);
     }
+    if (stored != NULL && stored->decode_fields != NULL) {
+        stored->decode_fields(stored->arg, at, body, base != NULL ? base : old, app);
+    }
     mu_app_unref(old);
 }
 
@@ -109,5 +115,9 @@ void mrt_own_write(struct mu_jw *w, const struct mu_app *app)
 {
     for (size_t i = 0; i < MU_COUNT_OF(own_members); i++) {
         own_members[i].write(w, app);
+    }
+    for (size_t i = 0; i < app->field_count; i++) {
+        mu_jw_key(w, app->fields[i].name);
+        mu_jw_raw(w, app->fields[i].json, strlen(app->fields[i].json));
     }
 }

@@ -27,9 +27,9 @@ struct mrt_stored {
                           struct mu_app *app);
 };
 
-/* Read and check these members, after all others. stored is NULL if `app` is a copy of
- * the stored definition, which has the values already.
- * `base` is the app that a partial update has begun with, or NULL. */
+/* Read and check these members, after all others. stored may be NULL.
+ * `base` is the app that a partial update has begun with, or NULL. `app` is then a copy
+ * of it, which has the values already. */
 void mrt_own_decode(const struct mrt_at *at,
                     const struct json_t *body,
                     const struct mu_app *base,

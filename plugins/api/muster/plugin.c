@@ -7,6 +7,7 @@
 #include "agent/exec.h"
 #include "agent/transfer.h"
 #include "backup/backup.h"
+#include "fields/codec_fields.h"
 #include "instance.h"
 #include "kit/alloc.h"
 #include "master/agents.h"
@@ -52,7 +53,8 @@ static int muster_start(void *instance, struct mu_error *err)
     struct mst *m = instance;
     mst_leader_init(m);
     mst_agents_init(m);
-    int rc = mst_routes_add(m, err);
+    int rc = mst_fields_check(m->host, err);
+    rc = rc == 0 ? mst_routes_add(m, err) : rc;
     if (rc == 0) {
         mst_history_start(m);
         mst_tallies_start(m);

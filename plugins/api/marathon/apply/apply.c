@@ -8,6 +8,7 @@
 #include "apply/plan.h"
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_shown.h"
+#include "endpoints/lookup.h"
 #include "kit/alloc.h"
 #include "peers/defaults_header.h"
 #include "requests/arguments.h"
@@ -284,7 +285,7 @@ void mrt_apply(struct mrt_call *c)
             return;
         }
         p->body = b;
-        p->reader = mrt_batch_begin(b, c->rq.m->role, &p->batch);
+        p->reader = mrt_batch_begin(b, c->rq.m->role, mrt_nothing_kept(c), &p->batch);
     } else if (p->reader == NULL) {
         after_trial(c);
         return;

@@ -10,6 +10,7 @@
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_shown.h"
 #include "definitions/json/members.h"
+#include "fields/instances.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
 
@@ -135,6 +136,9 @@ static void write_state(void *arg, const void *row)
     const struct mu_app_row *a = row;
     r->running = a->running;
     mrt_time_write(w, "version", a->app->version_ms);
+    if (mrt_instances_deployment_yields(r->v, a)) {
+        return; /* a client would wait for its end */
+    }
     if (a->deployment_count > 0) {
         mu_jw_kv_string(w, "deployment", a->deployments[0]);
         mu_text_set(&r->failed_in,

@@ -4,11 +4,13 @@
 #include <inttypes.h>
 
 #include "apply/delays.h"
+#include "apps/app_fields.h"
 #include "apps/app_secrets.h"
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_shown.h"
 #include "endpoints/lookup.h"
+#include "fields/instances.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
 #include "requests/defaults.h"
@@ -45,6 +47,7 @@ static int find_given(struct mrt_plan *p, const struct plug_viewer *v)
         item->gains_defaults = item->stored != NULL &&
                                mrt_defaults_are_new(p->batch.apps[i].defaults,
                                                     item->stored, p->batch.apps[i].app);
+        p->batch.apps[i].app->instances = plug_instances_after(item->stored, app);
         /* Mesos makes no early attempts. Its second one would come an interval later. */
         if (has_own_master) {
             mrt_delays_choose(&p->batch.apps[i], item->stored);
@@ -149,12 +152,15 @@ plan_groups(struct mrt_plan *p, const struct plug_viewer *v, struct mu_strings *
 #define TOKEN_TIME "%011" PRIx64
 
 /* The token begins with the newest version, so that a refusal can name an app. */
-static void make_token(struct mrt_plan *p)
+static void make_token(struct mrt_plan *p, const struct plug_viewer *v)
 {
     uint64_t hash = MRT_TOKEN_SEED, newest_ms = 0;
     for (size_t i = 0; i < p->item_count; i++) {
-        const struct mrt_item *item = &p->items[i];
-        uint64_t ms = item->stored != NULL ? (uint64_t)item->stored->version_ms : 0;
+        struct mrt_item *item = &p->items[i];
+        if (item->stored != NULL) {
+            item->token_ms = mrt_instances_steady_version(v, item->stored);
+        }
+        uint64_t ms = (uint64_t)item->token_ms;
         if (item->fate != MRT_UNLISTED) {
             char *text = plug_format("%s %" PRIu64 "\n", item->id, ms);
             hash = mrt_token_add(hash, text);
@@ -174,8 +180,7 @@ const char *mrt_plan_newer_than(const struct mrt_plan *p, const char *token)
         if (item->stored == NULL || item->fate == MRT_UNLISTED) {
             continue;
         }
-        int len =
-            snprintf(time, sizeof(time), TOKEN_TIME, (uint64_t)item->stored->version_ms);
+        int len = snprintf(time, sizeof(time), TOKEN_TIME, (uint64_t)item->token_ms);
         if (strcspn(token, "-") == (size_t)len && strncmp(time, token, (size_t)len) > 0) {
             return item->id;
         }
@@ -194,7 +199,7 @@ int mrt_plan_begin(struct mrt_plan *p, const struct plug_viewer *v)
     int rc = find_given(p, v);
     rc = rc < 0 ? rc : find_unlisted(p, v, &existing);
     rc = rc < 0 ? rc : plan_groups(p, v, &existing);
-    make_token(p);
+    make_token(p, v);
     mu_strings_release(&existing);
     return rc;
 }

@@ -30,6 +30,7 @@ struct mrt_item {
     struct mu_buf details;  /* a JSON object with some members of the answer, or empty */
     char *misfit;           /* NULL: none */
     uint32_t misfit_kind;   /* enum mu_misfit */
+    int64_t token_ms;       /* the version of `stored` that the token stands for */
     /* The defaults of `apply` are new to the stored app. mrt_item_confirm() finds out
      * whether nothing else changes. */
     bool gains_defaults, gains_only_defaults;

@@ -85,7 +85,8 @@ void mrt_submit_new_app(struct mrt_call *c,
                                      const struct mu_command_result *r))
 {
     struct mrt_problems problems = {0};
-    const struct mrt_app_source source = {.scheduler_role = c->rq.m->role};
+    const struct mrt_app_source source = {.stored = mrt_nothing_kept(c),
+                                          .scheduler_role = c->rq.m->role};
     struct mrt_body *b = mrt_call_body(c);
     if (b == NULL) {
         return;
@@ -517,8 +518,8 @@ static void read_versions(const struct mrt_call *c,
                         mrt_body_count(b), (int)VERSIONS_MAX);
         return;
     }
-    const struct mrt_app_source source = {.id = c->rq.id,
-                                          .scheduler_role = c->rq.m->role};
+    const struct mrt_app_source source = {
+        .id = c->rq.id, .stored = mrt_nothing_kept(c), .scheduler_role = c->rq.m->role};
     for (size_t i = 0; i < mrt_body_count(b); i++) {
         struct mu_app *app = mrt_request_app(b, i, &source, problems);
         read_times(b, i, app, problems);

@@ -8,6 +8,7 @@
 
 #include "apps/secret_names.h"
 #include "definitions/app_id.h"
+#include "fields/codec_fields.h"
 #include "kit/alloc.h"
 #include "requests/answer.h"
 #include "requests/arguments.h"
@@ -65,10 +66,24 @@ static struct mu_app *find_stored(const void *call, const char *id, bool is_pod)
     return app;
 }
 
+static void decode_fields(const void *call,
+                          const struct mrt_at *at,
+                          const struct json_t *body,
+                          const struct mu_app *kept,
+                          struct mu_app *app)
+{
+    mrt_fields_decode(&((const struct mrt_call *)call)->rq.viewer, at, body, kept, app);
+}
+
+struct mrt_stored mrt_nothing_kept(const struct mrt_call *c)
+{
+    return (struct mrt_stored){.arg = c, .decode_fields = decode_fields};
+}
+
 struct mrt_stored mrt_stored_of(struct mrt_call *c)
 {
     bool keeps = mrt_query_flag(c->rq.http, "keepMusterMembers", true);
-    return (struct mrt_stored){.find = keeps ? find_stored : NULL, .arg = c};
+    return (struct mrt_stored){keeps ? find_stored : NULL, c, decode_fields};
 }
 
 bool mrt_call_starts_again(struct mrt_call *c)

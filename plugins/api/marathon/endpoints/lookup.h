@@ -15,6 +15,8 @@ int mrt_find_pod(const struct plug_viewer *v, const char *id, struct mu_app **ou
 /* Where the definitions of this request keep Muster's own members from. With
  * ?keepMusterMembers=false, a definition that replaces an app is complete as it is. */
 struct mrt_stored mrt_stored_of(struct mrt_call *c);
+/* The same for complete definitions, which keep no member that they do not name. */
+struct mrt_stored mrt_nothing_kept(const struct mrt_call *c);
 /* Like mrt_find_app(), for an app that the call bases its change on. */
 int mrt_find_base(struct mrt_call *c, const char *id, struct mu_app **out);
 /* No other call runs while a call pauses. But the scheduler may roll a release back, or

@@ -10,6 +10,7 @@
 
 #include "apps/retention.h"
 #include "definitions/json/problems.h"
+#include "fields/instances.h"
 #include "kit/alloc.h"
 #include "kit/hops.h"
 #include "kit/list.h"
@@ -446,6 +447,7 @@ void mrt_call_submit(struct mrt_call *c,
     /* Other commands start no definitions. Old versions, for example, are only copied. */
     if (cmd->type == MU_CMD_APPS_PUT) {
         mrt_refuse_unenforced(&c->rq.viewer, &c->notes, &problems);
+        mrt_instances_check(&c->rq.viewer, cmd, &c->notes, &problems);
         /* The scheduler completes a definition, so its stored form is judged if there is
          * one. */
         c->stores_apps = !cmd->dry_run;

@@ -6,6 +6,7 @@
 
 #include <muster/store.h>
 
+#include "apps/app_fields.h"
 #include "apps/app_ports.h"
 #include "apps/backups/gaps.h"
 #include "apps/last_backup.h"
@@ -135,6 +136,19 @@ static bool redirects_to_https(const struct mu_app *app)
     return does;
 }
 
+static void note_ownerless_fields(const struct mu_host *host,
+                                  const struct mu_app *app,
+                                  struct mrt_notes *notes)
+{
+    for (size_t i = 0; i < app->field_count; i++) {
+        void *unused;
+        if (plug_field_named(host, app->fields[i].name, &unused) == NULL) {
+            mrt_notes_add(notes, MRT_STORED, app->id, app->fields[i].name,
+                          PLUG_FIELD_OWNERLESS);
+        }
+    }
+}
+
 void mrt_note_warnings(const struct mu_host *host,
                        const struct mu_core *core,
                        const struct mu_app *const *apps,
@@ -143,6 +157,7 @@ void mrt_note_warnings(const struct mu_host *host,
 {
     for (size_t i = 0; i < count; i++) {
         mrt_warnings(apps[i], note_warning, &(struct noting){notes, apps[i]->id});
+        note_ownerless_fields(host, apps[i], notes);
         if (apps[i]->backup_json != NULL) {
             struct loan_search s = {core, apps, count, {notes, apps[i]->id}};
             plug_gaps_each(apps[i], "", note_unsaved_loan, &s);

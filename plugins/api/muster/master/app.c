@@ -11,6 +11,7 @@
 #include "apps/app_of_task.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/codec_warnings.h"
+#include "fields/codec_fields.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
 #include "master/app_row.h"
@@ -356,9 +357,11 @@ static void on_app(void *arg, const void *row)
     mrt_whole_write(w, shown);
     mu_jw_object_end(w);
     mst_write_images(w, r->app);
+    mst_write_fields(w, wr->survey.m->host, r->app);
     plug_kv_array(w, "warnings");
     mrt_warnings(r->app, on_warning, w);
     mst_write_image_warnings(w, r->app);
+    mst_write_field_warnings(w, wr->survey.m->host, r->app);
     mst_write_misplaced(w, &wr->survey.cluster.viewer, r->app);
     mu_jw_array_end(w);
     mst_array_write(&wr->tasks, w, "tasks");

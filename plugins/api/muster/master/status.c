@@ -15,6 +15,7 @@
 #include <muster/problems.h>
 #include <muster/store.h>
 
+#include "apps/app_fields.h"
 #include "apps/home_keys.h"
 #include "apps/last_backup.h"
 #include "kit/alloc.h"
@@ -91,6 +92,7 @@ struct summary {
     struct trouble by_status[MST_SUSPENDED + 1];
     bool has_backups;            /* an app has the member `backup` */
     struct mst_array named_apps; /* the apps that the problems name */
+    struct mu_pairs ownerless;   /* a field without its plugin -> the first app with it */
     struct mu_strings advice;
     /* The problems of services and jobs. They come last, because they are often effects.
      */
@@ -198,11 +200,41 @@ static void add_name(struct trouble *t, const char *name)
     }
 }
 
+static void note_ownerless(struct summary *s, const struct mu_app *app)
+{
+    for (size_t i = 0; i < app->field_count; i++) {
+        const char *name = app->fields[i].name;
+        void *unused;
+        if (mu_pairs_get(&s->ownerless, name) == NULL &&
+            plug_field_named(s->viewer.host, name, &unused) == NULL) {
+            mu_pairs_add(&s->ownerless, name, app->id);
+        }
+    }
+}
+
+static void field_problems(struct summary *s)
+{
+    for (size_t i = 0; i < s->ownerless.count; i++) {
+        const struct mu_pair *field = &s->ownerless.v[i];
+        mu_auto_free char *key = plug_format("field/%s", field->key);
+        mu_auto_free char *text =
+            plug_format("apps such as %s have the member '%s', but the leader lacks its "
+                        "plugin: load the plugin on all masters, or remove the member",
+                        field->value, field->key);
+        problem(s, ABOUT(key), text);
+    }
+    mu_pairs_release(&s->ownerless);
+}
+
 static void on_app(void *arg, const void *row)
 {
     struct summary *s = arg;
     const struct mu_app_row *r = row;
     s->has_backups = s->has_backups || r->app->backup_json != NULL;
+    /* A survey of findings comes here twice for each app. */
+    if (s->findings == NULL || s->postponed != NULL) {
+        note_ownerless(s, r->app);
+    }
     if (s->postponed != NULL) {
         mu_strings_add(s->postponed, r->app->id);
         return;
@@ -611,6 +643,7 @@ static int read_summary(struct summary *s, const struct status_survey *metrics)
     }
     (void)plug_view(v, MU_Q_FRAMEWORKS, NULL, count_tasks, s);
     app_problems(s);
+    field_problems(s);
     struct mu_buf text;
     mu_buf_init(&text, 16384);
     mst_put_orphan_problem(&text, v);

@@ -122,6 +122,8 @@ export interface AppPage extends AppRow {
   tasks: TaskRow[];
   task_count: number;
   waiting?: string[];
+  /* The members of the definition that plugins own. */
+  fields?: { name: string; has_plugin: boolean; owns_instances: boolean; text?: string }[];
   /* Members of the definition that do not take effect. */
   warnings?: string[];
   failures?: Failure[];

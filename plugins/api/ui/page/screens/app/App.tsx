@@ -212,6 +212,7 @@ export function App({ id }: { id: string }) {
           <Addresses services={services} gateways={gateways} />
           {app.definition.expose !== undefined && <Certificates app={id} />}
           <Instances app={app} service={services[0]} />
+          {app.fields?.map(({ name, text }) => text !== undefined && <section key={name} className="card pad owned"><h2>{name.charAt(0).toUpperCase() + name.slice(1)}</h2><p>{text}</p></section>)}
           {app.volumes !== undefined && <Volumes id={id} app={app} />}
           {/* Old failures of an app that runs again must not push its output down. */}
           {app.status === "failing" && <Failures failures={app.failures ?? []} isOpen={app.release_failure === undefined} />}

@@ -26,6 +26,7 @@ function Scale({ app, onClose }: AskProps) {
   const known = (app as Partial<AppPage>).definition;
   const { data, error } = useAnswer<AppPage>(known ? null : `/muster/apps${inUrl(app.id)}`);
   const definition = known ?? data?.definition;
+  const owner = ((app as Partial<AppPage>).fields ?? data?.fields)?.find((field) => field.owns_instances && field.has_plugin);
   const grows = isMore(app.instances, wanted ?? 0);
   const splits = grows && (definition ? hasOwnVolumes(definition) : error !== undefined);
   const isReady = wanted !== null && wanted !== app.instances && (!grows || splits || definition !== undefined);
@@ -36,6 +37,7 @@ function Scale({ app, onClose }: AskProps) {
         <input type="number" min={0} value={text} autoFocus onFocus={(e) => e.target.select()} onChange={(e) => setText(e.target.value)} />
       </label>
       <p className="muted">{count(app.instances, "instance")} currently requested, {app.running} running.</p>
+      {owner && <p>“{owner.name}” sets the number of instances, so it may change yours again. 0 stops the app.</p>}
       {splits && <SplitWarning ids={[app.id]} isUnsure={!definition} />}
     </ChangeDialog>
   );
