@@ -117,6 +117,7 @@ scripts = [
     ['operators', 300, 'root docker'],
     ['outages', 400, 'root'],
     ['own_zookeeper', 900, 'root package', {'script': '../package/own_zookeeper'}],
+    ['owned_fields', 600, 'root'],
     ['people', 600, 'root zookeeper'],
     ['pipelines', 600, 'root docker docker_28'],
     ['placement', 300, 'root'],
@@ -203,6 +204,7 @@ sanitized_scripts = {
     'host_credentials': ['extension_identities'],
     'lost_cluster': ['extension_backups'],
     'operator_api': ['api_mesos_v1'],
+    'owned_fields': ['extension_autoscale'],
     'people': ['extension_people', 'extension_store'],
     'running_out': ['extension_supplies'],
     'pipelines': ['extension_folders', 'extension_turns'],
@@ -237,9 +239,9 @@ if dep_cmocka.found() and 'api_traffic' in plugin_parts
 endif
 
 # API plugins for tests: `tunnel` connects a test with an agent through the leading master, `echo` sends everything back,
-# and `resolver` gives tasks a name server.
+# and `resolver` gives tasks a name server. `field_paint` becomes an extension only under another file name.
 if not get_option('static_plugins')
-    foreach name : ['api_tunnel', 'api_echo', 'api_resolver']
+    foreach name : ['api_tunnel', 'api_echo', 'api_resolver', 'field_paint']
         script_needs += shared_module(name, 'plugins' / name + '.c', name_prefix: '', include_directories: inc_plugins, link_with: libmuster,
             link_args: plugin_link_args, dependencies: dep_common, gnu_symbol_visibility: 'hidden')
     endforeach

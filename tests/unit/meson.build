@@ -1,6 +1,7 @@
 subdir('base')
 subdir('access')
 subdir('alerts')
+subdir('autoscale')
 subdir('applying')
 subdir('people')
 subdir('certificates')
