@@ -208,7 +208,8 @@ def the_package_has_all_parts_and_names_their_libraries():
     check(plugins == listed, "the installed daemon loads every plugin", plugins ^ listed)
     files = shell("dpkg --listfiles muster")
     for name in ("/usr/lib/muster/muster", "/usr/lib/muster/muster-fetcher", "/usr/lib/muster/muster-names", "/usr/lib/muster/muster-volume",
-                 "/muster/libmuster-mesos.so", "/muster/locked/framework.h", "/muster-locked.pc", "/bin/muster-contract"):
+                 "/muster/libmuster-mesos.so", "/muster/locked/framework.h", "/muster-locked.pc", "/bin/muster-contract",
+                 "/muster-kit.pc", "/muster/libmuster-kit.a", "/muster-kit/kit/records.h"):
         check(name + "\n" in files, f"the package has {name}")
     depends = shell("dpkg-query --show --showformat='${Depends}' muster")
     for name in ("libuv1", "libltdl7", "libjansson4", "libyaml-0-2", "libprotobuf-c1", "libzookeeper-mt2", "libldns3", "libsqlite3-0", "haproxy", "nftables"):

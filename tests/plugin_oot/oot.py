@@ -292,25 +292,21 @@ def loaded(ask):
 
 
 def check_locked(tmp, env):
-    """All installed headers of the locked interface compile and link. A plugin of another build is refused."""
+    """A plugin of another build is refused."""
     include = find(tmp / "dest", "build_id.h").parent
     folder = build(["framework"], tmp / "other", env, lambda source: source.replace("MU_LOCKED_HEAD", 'MU_PLUGIN_HEAD, .build_id = "0123"'))
-    for package, call in {"muster-locked": "mu_xstrdup", "muster-mesos": "mesos_call_exists"}.items():
-        headers = [header for header in sorted(include.rglob("*.h")) if ("mesos" in header.relative_to(include).parts) == (package == "muster-mesos")]
-        (folder / "all.c").write_text("".join(f'#include "{header}"\n' for header in headers) + f"__typeof__({call}) *used = {call};\n")
-        status, output = shell(f"cc -std=c11 -fPIC -shared -o all all.c -Wl,--whole-archive $(pkg-config --cflags --libs {package}) -Wl,--no-whole-archive",
-                               folder, env)
-        expect(status == 0, f"{package} is complete", output)
     own = re.search(r'"(\w+)"', (include / "build_id.h").read_text())[1]
     status, output = shell("muster local --plugin_dir=$PWD --frameworks=x --x_command=true --work_dir=work --port=0 --agent_port=0", folder, env)
     expect(status != 0 and "0123" in output and own in output, "a locked plugin of another build is refused", output)
 
 
 def main():
+    from declarations import check_declarations  # both import this file
+    from kit import check_kit
     with tempfile.TemporaryDirectory(prefix="muster-oot-") as tmp, concurrent.futures.ThreadPoolExecutor(3) as pool:
         tmp = pathlib.Path(tmp)
         env = install(tmp / "dest")
-        jobs = [pool.submit(check, tmp, env) for check in (check_contracts, check_meson, check_all_kinds, check_extension, check_locked)]
+        jobs = [pool.submit(check, tmp, env) for check in (check_contracts, check_meson, check_all_kinds, check_extension, check_locked, check_kit, check_declarations)]
         jobs += [pool.submit(check_abi, headers, tmp, env) for headers in [None, *sorted(SOURCE.glob("tests/abi/headers_*"))]]
         for job in jobs:
             job.result()
