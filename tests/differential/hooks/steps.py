@@ -1,4 +1,5 @@
 from cluster import wait
+from differential_kit import PEER
 
 
 def look_by_name(p):
@@ -18,7 +19,10 @@ def run(p):
     p.wait("prepared", 2 * len(p.lines("pre")))
     look_by_name(p)
     (p.out / "stops").unlink()  # Compose leaves out pre_stop when it replaces a container
-    p.stop("hooked")
+    if p.c:
+        p.stop("hooked")
+    else:
+        p.command(PEER, "stop", "hooked")  # with a project's name, Compose would not read the file's hooks
     p.stop("next-command")
     p.stop("below-shell")
     p.write("bad.yaml", "services: {bad: {image: probe, init: true, command: sleep 99, post_start: [{command: sh -c 'echo no luck; exit 3'}]}}")

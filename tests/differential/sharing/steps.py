@@ -6,7 +6,7 @@ def run(p):
         p.write(".env", f"VERSION={version}")
         p.up()
         p.wait(f"sees-{version}")
-        wait(lambda: p.visit("curl", "--noproxy", "*", "-sm2", "192.0.2.1:8401/version") == version, "the joiner answers at its partner's port")
+        wait(lambda: p.command("curl", "-sm2", "127.0.0.1:8401/version") == 0 and p.said.strip() == version, "the joiner answers at its partner's port")
     for config in (each["Config"] for each in p.containers()):
         labels = config["Labels"]
         p.say(f"engine-{labels['com.docker.compose.service']}", [labels["com.docker.compose.project"], *sorted(config.get("ExposedPorts", []))])

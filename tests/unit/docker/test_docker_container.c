@@ -497,6 +497,42 @@ static void recover(struct story *s, bool was_launched)
     expect(s, DKR_ADOPT, DKR_FX_INSPECT_NAME);
 }
 
+static void the_launch_waits_for_the_hooks_and_fails_with_them(void **state)
+{
+    enum { SUCCEEDS, FAILS, CONTAINER_ENDS };
+    (void)state;
+    for (int kind = SUCCEEDS; kind <= CONTAINER_ENDS; kind++) {
+        struct story s;
+        begin(&s);
+        s.c.hooks = DKR_HOOKS_DUE;
+        step(&s, yes(NULL));
+        step(&s, yes(NULL));
+        step(&s, yes(&running));
+        expect(&s, DKR_HOOKS, DKR_FX_HOOKS);
+        assert_null(effect(&s, DKR_FX_LAUNCHED));
+        step(&s, kind == SUCCEEDS ? yes(NULL) : refused(0, "no luck"));
+        step(&s, yes(kind == CONTAINER_ENDS ? &ended : &running));
+        if (kind == FAILS) {
+            expect(&s, DKR_REMOVE, DKR_FX_REMOVE);
+            step(&s, yes(NULL));
+        }
+        assert_string_equal(the(&s, DKR_FX_LAUNCHED)->text,
+                            kind == FAILS ? "no luck" : "");
+    }
+}
+
+static void a_container_is_taken_over_only_after_its_hooks(void **state)
+{
+    (void)state;
+    for (int was_launched = 0; was_launched < 2; was_launched++) {
+        struct story s;
+        recover(&s, was_launched);
+        s.c.hooks = DKR_HOOKS_DUE;
+        step(&s, yes(&running));
+        assert_int_equal(s.c.state, was_launched ? DKR_RUNNING : DKR_REMOVE);
+    }
+}
+
 static void a_container_that_ends_without_its_agent_has_not_finished(void **state)
 {
     (void)state;
@@ -615,6 +651,8 @@ static void every_state_is_in_the_table(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_launch_waits_for_the_hooks_and_fails_with_them),
+        cmocka_unit_test(a_container_is_taken_over_only_after_its_hooks),
         cmocka_unit_test(a_container_runs_ends_and_is_removed),
         cmocka_unit_test(a_missing_image_is_pulled),
         cmocka_unit_test(an_image_that_cannot_be_pulled_fails_the_launch),

@@ -274,11 +274,12 @@ static void must_end_when_destroyed(const struct node *from)
     assert_false(is_there);
 }
 
-static void start_node(struct explorer *x, bool is_recovery, bool flag)
+static void start_node(struct explorer *x, bool is_recovery, bool flag, bool has_hooks)
 {
     struct node n;
     memset(&n, 0, sizeof(n));
     n.c.force_pull = !is_recovery && flag;
+    n.c.hooks = has_hooks ? DKR_HOOKS_DUE : DKR_HOOKS_DONE;
     n.l.launch_asked = !is_recovery;
     n.l.recover_asked = is_recovery;
     struct dkr_event ev = plain(is_recovery ? DKR_EV_RECOVER : DKR_EV_LAUNCH);
@@ -293,10 +294,12 @@ static void every_event_in_every_state_keeps_the_invariants(void **state)
                          .table = mu_xcalloc(TABLE_SIZE, sizeof(uint32_t))};
     bool is_seen[DKR_STATE_COUNT] = {false};
     (void)state;
-    start_node(&x, false, false);
-    start_node(&x, false, true);
-    start_node(&x, true, false);
-    start_node(&x, true, true);
+    start_node(&x, false, false, false);
+    start_node(&x, false, true, false);
+    start_node(&x, true, false, false);
+    start_node(&x, true, true, false);
+    start_node(&x, false, false, true);
+    start_node(&x, true, false, true);
     for (; x.done < x.count; x.done++) {
         is_seen[x.nodes[x.done].c.state] = true;
         try_all(&x, x.done);

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "containers/docker_options.h"
+#include "settings/hooks.h"
 #include "settings/params.h"
 
 #define NET "mynet"
@@ -436,9 +437,35 @@ static void the_masters_know_what_becomes_of_each_option(void **state)
                      strlen(PLUG_OPTIONS_APPLIED PLUG_OPTIONS_OWN PLUG_OPTIONS_IGNORED));
 }
 
+static void each_hook_gets_only_its_own_parameters(void **state)
+{
+    static const char *const given[][2] = {
+        {"hook", "pre-stop"},        {"hook-arg", "a"}, {"hook", "post-start"},
+        {"hook-privileged", "true"}, {"hook-arg", "b"}, {"hook-arg", "c"},
+        {"hook", "post-start"},      {"hook-user", "0"}};
+    struct mu_pairs params = {0};
+    struct dkr_fields fields = {0};
+    struct mu_error err;
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(given); i++) {
+        mu_pairs_add(&params, given[i][0], given[i][1]);
+    }
+    assert_string_equal(dkr_hook_find(&params, DKR_POST_START, 1, &fields), "b");
+    mu_auto_free char *text = docker_fields_json(&fields);
+    assert_non_null(strstr(text, "\"Privileged\":true"));
+    assert_non_null(strstr(text, "\"Cmd\":[\"c\"]"));
+    assert_int_equal(fields.count, 2);
+    assert_null(dkr_hook_find(&params, DKR_PRE_STOP, 2, NULL));
+    assert_int_equal(dkr_hooks_check(&params, &err), MU_E_INVALID);
+    assert_non_null(strstr(err.text, "needs a 'hook-arg'"));
+    dkr_fields_release(&fields);
+    mu_pairs_release(&params);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_hook_gets_only_its_own_parameters),
         cmocka_unit_test(simple_options_set_their_field),
         cmocka_unit_test(options_for_limits_and_privileges_set_their_field),
         cmocka_unit_test(options_with_a_syntax_of_their_own_are_parsed),
