@@ -15,6 +15,7 @@
 #include "base/check.h"
 #include "base/decimal.h"
 #include "containers/images/pins.h"
+#include "containers/partners.h"
 #include "domain/linux_info.h"
 #include "domain/message.h"
 #include "launch/constraints.h"
@@ -400,6 +401,19 @@ bool match_file_layout(const struct match_request *in, struct match_result *out)
     return can;
 }
 
+static bool match_options(const struct match_request *in, struct match_result *out)
+{
+    bool can = !plug_has_own_options(in->app) || in->version == NULL ||
+               strverscmp(in->version, "0.4.0") >= 0;
+    if (!can) {
+        out->reason = MATCH_CONSTRAINT;
+        (void)snprintf(out->text, sizeof(out->text),
+                       "Docker parameters: the agent on %.60s needs an upgrade",
+                       in->place.host);
+    }
+    return can;
+}
+
 bool match_borrowing(const struct match_request *in, struct match_result *out)
 {
     /* An agent from before 0.3.0 would not let the task's user write to the volumes, and
@@ -500,8 +514,8 @@ void match_offer(const struct match_request *in,
         out->matched = match_kind(in->app, in->abilities, in->place.host, out) &&
                        match_abilities(in, out) && match_constraints(in, out) &&
                        match_borrowing(in, out) && match_pushed(in, out) &&
-                       match_file_layout(in, out) && match_network(in, out) &&
-                       match_scalars(in, &roles, out) &&
+                       match_options(in, out) && match_file_layout(in, out) &&
+                       match_network(in, out) && match_scalars(in, &roles, out) &&
                        match_ports(in, &roles, prng, out);
     }
     mu_strings_release(&roles);
@@ -534,7 +548,8 @@ void match_put_key(const struct mu_app *app, struct mu_buf *out)
 {
     /* If an app has constraints or persistent volumes, a match also depends on where its
      * other instances or its reserved volumes are. So the app gets a key of its own. */
-    if (app->constraint_count > 0 || app->disk_count > 0 || app->borrows.count > 0) {
+    if (app->constraint_count > 0 || app->disk_count > 0 || app->borrows.count > 0 ||
+        plug_has_own_options(app)) {
         (void)mu_buf_puts(out, app->id);
         return;
     }
