@@ -27,6 +27,8 @@ static const char *const metric_helps[][2] = {
     {"jobs/store_unreadable", "1 if this master cannot read the store of jobs."},
     {"alerts/sent", "Messages and heartbeats that a receiver has taken."},
     {"alerts/send_failures", "Messages and heartbeats that a receiver has not taken."},
+    {"autoscale/scalings", "Changes of instances that autoscaling has made."},
+    {"autoscale/waiting_apps", "Apps that autoscaling cannot judge or cannot scale."},
     {"certificates/issued", "Certificates that this master has got from the CA."},
     {"certificates/order_failures", "Orders that have brought no certificate."},
     {"certificates/lacking", "Names whose certificate is missing or about to end."},

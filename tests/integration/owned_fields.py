@@ -20,8 +20,8 @@ CALM = {"min": 2, "max": 5, "cpuPercent": 90, "growAfterSeconds": 9999, "shrinkA
 RED = {"colour": "red", "coats": [0.1, "2", 3.0], "note": None}
 
 
-def painted_cluster(*flags):
-    c = Cluster(two_processes=True, flags=flags)
+def painted_cluster(*flags, **more):
+    c = Cluster(two_processes=True, flags=flags, **more)
     (c.dir / "extension_paint.so").symlink_to(pathlib.Path(os.environ["MUSTER_TEST_PLUGINS"], "field_paint.so"))
     c.processes[0].args.append(f"--plugin_dir={c.dir}")
     return c
@@ -66,7 +66,8 @@ def mistakes_are_refused_at_their_place(c, r):
     schema = jsonschema.Draft201909Validator(c.get("/muster/schema"))
     schema.validate([{"id": "a", "autoscale": CALM, "paint": None}, {"id": "p", **POD, "autoscale": CALM}])
     check(not schema.is_valid({"id": "a", "paint": {}}) and not schema.is_valid({"id": "p", **POD, "paint": {"colour": "red"}}), "the served schema marks mistakes")
-    jsonschema.validate({"id": "a", "autoscale": CALM}, json.loads((DOCS / "definition.schema.json").read_text()))
+    installed = jsonschema.Draft201909Validator(json.loads((DOCS / "definition.schema.json").read_text()))
+    check(installed.is_valid({"id": "a", "autoscale": CALM}), "the installed schema admits Muster's own extension")
 
 
 def a_field_is_like_an_own_member(c, r):
@@ -145,8 +146,9 @@ def fields_work_like_members():
 
 
 def a_deployer_gets_only_harmless_fields():
-    with files(users="ops ops-secret\n") as f, signed_in("ops", "ops-secret"), \
-            painted_cluster(f"--credentials={f['users']}", "--authenticate_http_readonly", "--authenticate_http_readwrite") as c:
+    with files(users="ops ops-secret\nagent a-secret\n", agent="agent a-secret") as f, signed_in("ops", "ops-secret"), \
+            painted_cluster(f"--credentials={f['users']}", "--authenticate_http_readonly", "--authenticate_http_readwrite", "--authenticate_agents",
+                            agent_flags=[f"--credential={f['agent']}"]) as c:
         wait(lambda: c.ask("GET", "/muster/tokens")[0] == 200, "the leader has loaded the tokens")
         secret = c.accepted("POST", "/muster/tokens", {"name": "ci", "role": "deployer", "apps": "/shop"})["secret"]
         plain = {"instances": 0, "container": {"type": "DOCKER", "docker": {"image": "a"}}, "networks": [{"mode": "container/bridge"}]}
