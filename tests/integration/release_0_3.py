@@ -53,6 +53,7 @@ class Team(OldCluster):
 def releases_and_rollbacks_work(c, binary, hook, turn):
     check("quickFailover" not in c.release(binary, f"{turn}"), "this default waits for all masters")
     check("neverTwice" in c.release(binary, "once", code=1, release={}, neverTwice=True), "a member that the old master would drop is refused")
+    check("autoscale" in c.release(binary, "scaled", code=1, release={}, autoscale={"max": 2, "cpuPercent": 50}), "so is the field of a plugin")
     said = c.muster(binary, "app", "rollback", "shop/web")
     check(binary == versions.OLD or "everything goes back" in said, "the new command says that an old leader keeps nothing", said)
     check("It is rolled back" in c.release(binary, "bad", code=1, cmd="exit 1"), "a bad release ends by itself")

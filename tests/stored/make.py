@@ -2,13 +2,14 @@
 """Let one version of Muster store data, and keep it as a set for the tests:
 
     tests/stored/make.py MUSTER DIRECTORY [--newer] [--volumes] [--files] [--linux] [--roles] [--shared] [--releases] [--nested] [--expose] [--texts] [--secrets]
-        [--paused] [--before] [--jobs] [--digests] [--watched] [--failover]
+        [--paused] [--before] [--jobs] [--digests] [--watched] [--failover] [--fields]
 
 MUSTER is an executable that was built from the commit that DIRECTORY is named after. --newer: also use features that commit 9420823 lacks.
 --volumes: also a pod, persistent volumes and the settings of operators, which commit 5b289aa lacks.
 --digests: with --files, also an app with the digest of its image and with `host` beside the protocol tcp, which commit 22b7807b lacks.
 --watched: with --secrets, also authors, `release.traffic` with evidence, a receiver with a waiting alert, and a mute, which commit 9e3874f1 lacks.
 --failover: with --files, also apps with `quickFailover`, `keepSpread` and `neverTwice`, which commit 4e893318 lacks.
+--fields: with --files, also an app with `autoscale`, which commit 4e893318 lacks.
 --paused: with --releases, also a release that has failed and is paused, which commit 4861f558 lacks.
 --jobs: with --files, also jobs with a schedule and a history, and an active run that borrows a volume, which commit ec4d940d lacks.
 --before: with --releases, also a release that waits for its second job, and a version that owes its job, which commit ec4d940d lacks.
@@ -99,6 +100,8 @@ def fill(api, newer):
         accepted(api, "POST", "/v2/pods", CONFINED_POD)
     if "--expose" in sys.argv:
         accepted(api, "POST", "/v2/apps", EXPOSED)
+    if "--fields" in sys.argv:
+        accepted(api, "POST", "/v2/apps", {"id": "/scaled", "cmd": "true", "instances": 0, "autoscale": {"min": 2, "max": 5, "cpuPercent": 60}})
     for app in FAILOVER if "--failover" in sys.argv else ():
         accepted(api, "POST", "/v2/apps", app)
     if "--texts" in sys.argv:

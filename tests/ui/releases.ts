@@ -111,4 +111,19 @@ export const releaseTests: [string, (w: { cluster: Cluster; page: Page }) => Pro
     }
     await cluster.ask("DELETE", "/v2/apps/picky?force=true");
   }],
+
+  ["the field of a plugin is shown with what the plugin says", async ({ cluster, page }) => {
+    await cluster.ask("POST", "/v2/apps", { id: "/elastic", cmd: "exec sleep 1000", cpus: 0.1, mem: 32, autoscale: { max: 3, cpuPercent: 60 } });
+    await settled(cluster, "/elastic");
+    await page.goto(`${cluster.url}/ui/apps/elastic`);
+    await page.locator(".owned").getByText("Keeps 1 to 3 instances.").waitFor();
+    await page.getByRole("button", { name: "Scale" }).click();
+    await page.getByRole("dialog").getByText("may change yours again").waitFor();
+    await page.getByRole("dialog").getByLabel("Instances").fill("9");
+    await press(page, "Scale");
+    await page.getByRole("dialog").getByText("between 1 and 3 instances").waitFor();
+    await press(page, "Cancel");
+    await page.locator(".definition").getByText(/autoscale.*cpuPercent/).waitFor();
+    await cluster.ask("DELETE", "/v2/apps/elastic?force=true");
+  }],
 ];
