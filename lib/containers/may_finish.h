@@ -1,4 +1,4 @@
-/* The label of the tasks of an app with mayFinish. A containerizer reports status 0 for
+/* The label of the tasks of an app with mayFinish. A containerizer reports a status for
  * such a task only if nothing suggests that the task was stopped from outside. */
 #ifndef PLUG_MAY_FINISH_H
 #define PLUG_MAY_FINISH_H

@@ -46,6 +46,7 @@ definitions_sources = files(
     'own/codec_own.c',
     'own/codec_reach.c',
     'own/codec_release.c',
+    'own/codec_starts.c',
     'volumes/codec_disks.c',
     'volumes/codec_external.c',
 )

@@ -360,6 +360,7 @@ static const json_t *read_envelope(struct mrt_batch_reader *r, const json_t *roo
     (void)read_wishes(r, &at, root, "newestSecrets", PLUG_PIN_NEWEST);
     r->out->imagines_secrets = read_wishes(r, &at, root, "changedSecrets", PLUG_PIN_NEXT);
     (void)mrt_read_strings(&at, root, "keep", &r->out->kept); /* optional */
+    (void)mrt_read_strings(&at, root, "again", &r->out->again);
     mrt_unknown_find(&p, root,
                      &(struct mrt_subject){.kind = "requests", .is_flat = true});
     if (json_array_size(all) == 0) {
@@ -451,6 +452,7 @@ void mrt_batch_release(struct mrt_batch *b)
     free(b->groups);
     free(b->faults);
     mu_strings_release(&b->kept);
+    mu_strings_release(&b->again);
     mrt_notes_release(&b->notes);
     *b = (struct mrt_batch){0};
 }

@@ -34,8 +34,9 @@ struct mrt_batch { /* zeroed: empty */
     size_t app_count, app_cap;
     struct mrt_batch_group *groups;
     size_t group_count, group_cap;
-    struct mu_strings kept; /* ids of other apps, which are neither pruned nor listed */
-    bool imagines_secrets;  /* the request has `changedSecrets` */
+    struct mu_strings kept;  /* ids of other apps, which are neither pruned nor listed */
+    struct mu_strings again; /* as in struct mu_command_request */
+    bool imagines_secrets;   /* the request has `changedSecrets` */
     /* If there are any, the lists above are incomplete. */
     struct mrt_batch_fault *faults;
     size_t fault_count, fault_cap;

@@ -15,6 +15,7 @@
 #include "definitions/own/codec_lending.h"
 #include "definitions/own/codec_reach.h"
 #include "definitions/own/codec_release.h"
+#include "definitions/own/codec_starts.h"
 
 static const struct own_member {
     const char *key;
@@ -50,6 +51,11 @@ static const struct own_member {
     {"mayEndAtStart", mrt_early_decode, mrt_early_keep, NULL, mrt_early_write},
     {"dockerStop", mrt_docker_stop_decode, mrt_docker_stop_keep, mrt_docker_stop_settle,
      mrt_docker_stop_write},
+    {"dependsOn", mrt_order_decode, mrt_order_keep, NULL, mrt_order_write},
+    {"whenUnhealthy", mrt_unhealthy_decode, mrt_unhealthy_keep, NULL,
+     mrt_unhealthy_write},
+    {"maxRestarts", mrt_restarts_decode, mrt_restarts_keep, NULL, mrt_restarts_write},
+    {"rerun", mrt_rerun_decode, mrt_rerun_keep, NULL, mrt_rerun_write},
     {"backup", mrt_backup_decode, mrt_backup_keep, mrt_backup_settle, mrt_backup_write},
 };
 
@@ -79,9 +85,9 @@ void mrt_own_decode(const struct mrt_at *at,
         const struct own_member *m = &own_members[i];
         bool is_named = json_object_get(body, m->key) != NULL;
         if (app->pod != NULL &&
-            (mrt_is_lending_member(m->key) || m->decode == mrt_finish_decode ||
-             m->decode == mrt_docker_stop_decode || m->decode == mrt_early_decode ||
-             m->decode == mrt_backup_decode)) {
+            (mrt_is_lending_member(m->key) || mrt_is_start_member(m->key) ||
+             m->decode == mrt_finish_decode || m->decode == mrt_docker_stop_decode ||
+             m->decode == mrt_early_decode || m->decode == mrt_backup_decode)) {
             /* A warning would not do, because the pod would run without its data or
              * backups, or would run again. */
             if (is_named) {
@@ -100,6 +106,7 @@ void mrt_own_decode(const struct mrt_at *at,
         }
     }
     if (!mrt_problems_shape(at->problems)) {
+        mrt_starts_settle(app);
         mrt_failover_settle(at, body, base != NULL ? base : old, app);
     }
     if (app->pod == NULL) {

@@ -97,7 +97,7 @@ static void find_adopted(struct svl_catalog *c, struct svl_app *a)
 static bool has_same_ports(const struct mu_app *a, const struct mu_app *b)
 {
     if (a == NULL || plug_port_count(a) != plug_port_count(b) ||
-        a->is_private != b->is_private ||
+        a->is_private != b->is_private || a->when_unhealthy != b->when_unhealthy ||
         a->has_reachable_from != b->has_reachable_from) {
         return false;
     }

@@ -8,6 +8,7 @@
 #include "counts.h"
 #include "doors.h"
 #include "kit/alloc.h"
+#include "last_resort.h"
 #include "services/codec.h"
 #include "services/traffic/names.h"
 #include "vips.h"
@@ -359,14 +360,16 @@ static void put_entry(struct svl_catalog *c, struct svl_task *t)
         i->endpoint_count > 0 || (!c->has_apps && t->discovery.port_count > 0);
     t->is_leaving =
         t->fitness == MU_DOOMED && (t->is_leaving || (t->was_fit && is_served));
-    i->state = place == SVL_ASTRAY && !t->is_leaving ? SVC_DOWN : state_of_task(t);
+    i->state = place == SVL_ASTRAY && !t->is_leaving
+                   ? SVC_DOWN
+                   : svl_resort_state(c, t, state_of_task(t));
     count_instance(c, i, true);
     count_instance(c, mu_map_get(&c->table.instances, t->id), false);
     svc_table_put_instance(&c->table, i);
     note_traffic(c, t);
 }
 
-void svl_instance_publish(struct svl_catalog *c, struct svl_task *t)
+static void publish_one(struct svl_catalog *c, struct svl_task *t)
 {
     struct svl_vip_uses old = take_task_vips(t);
     read_task_vips(c, t);
@@ -378,8 +381,61 @@ void svl_instance_publish(struct svl_catalog *c, struct svl_task *t)
     svl_vips_drop(c, &old);
 }
 
+static void publish_siblings(struct svl_catalog *c, const struct svl_task *t)
+{
+    for (struct svl_task *other = t->app->tasks; other != NULL; other = other->next) {
+        if (other != t) {
+            publish_one(c, other);
+        }
+    }
+}
+
+static void on_delay_timer(void *arg)
+{
+    struct svl_catalog *c = arg;
+    c->delay_timer = NULL;
+    /* A task that is still delayed goes to the end of the map. */
+    for (size_t left = c->delayed.count; left > 0 && c->delayed.first != NULL; left--) {
+        svl_instance_publish(c, c->delayed.first->value);
+    }
+}
+
+static void settle_delay_timer(struct svl_catalog *c)
+{
+    enum { DELAY_STEP_MS = 500 };
+    if (c->delayed.count > 0 && c->delay_timer == NULL) {
+        c->delay_timer = c->host->timer_start(c->host, DELAY_STEP_MS, on_delay_timer, c);
+    } else if (c->delayed.count == 0 && c->delay_timer != NULL) {
+        c->host->timer_cancel(c->host, mu_steal(&c->delay_timer));
+    }
+    if (c->delayed.count == 0) {
+        mu_map_release(&c->delayed);
+    }
+}
+
+void svl_instances_retire(struct svl_catalog *c)
+{
+    c->is_retired = true;
+    mu_map_release(&c->delayed);
+    settle_delay_timer(c);
+}
+
+void svl_instance_publish(struct svl_catalog *c, struct svl_task *t)
+{
+    bool concerns_siblings = svl_resort_count(c, t, false);
+    publish_one(c, t);
+    if (concerns_siblings) {
+        publish_siblings(c, t);
+    }
+    settle_delay_timer(c);
+}
+
 void svl_instance_withdraw(struct svl_catalog *c, struct svl_task *t)
 {
+    if (!c->is_retired && svl_resort_count(c, t, true)) {
+        publish_siblings(c, t);
+    }
+    settle_delay_timer(c);
     struct svl_vip_uses old = take_task_vips(t);
     remove_entry(c, t);
     svl_vips_drop(c, &old);

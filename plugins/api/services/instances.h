@@ -18,5 +18,7 @@ uint64_t svl_instance_heir(const struct svl_catalog *c, const struct svl_task *t
 struct svc_instance *svl_instance_bare(const struct svc_instance *from);
 /* Stop the traffic to an instance that only the hosts have (kept.h). */
 void svl_instance_shun(struct svl_catalog *c, const struct svc_instance *i);
+/* Call this before the catalog is moved or released. Its tasks then only go. */
+void svl_instances_retire(struct svl_catalog *c);
 
 #endif

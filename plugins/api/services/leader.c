@@ -503,6 +503,7 @@ static void on_sweep(void *arg)
 /* A large table takes long to free, and the next one may be needed at once. */
 static void retire_table(struct svl_leader *l)
 {
+    svl_instances_retire(&l->catalog);
     struct svl_retired *r = PLUG_NEW(struct svl_retired);
     *r = (struct svl_retired){l->retired, l->catalog, l->feed};
     svl_feed_close(l->feed);

@@ -7,6 +7,7 @@ services_api_sources = files(
     'feed.c',
     'instances.c',
     'kept.c',
+    'last_resort.c',
     'leader.c',
     'lost_gateway.c',
     'nodes.c',

@@ -628,11 +628,11 @@ static const char *why_idle(struct listing *l, const struct svl_task *t, size_t 
     if (is_orphan && t->app->def != NULL && t->fitness == MU_FIT && !t->was_unfit) {
         return "It is an orphan, so the hosts treat it as before.";
     }
-    if (t->fitness == MU_FITNESS_UNKNOWN) {
+    if (t->fitness == MU_FITNESS_UNKNOWN && !t->resort.is_used) {
         return "The leader has no results of its checks yet, so the hosts treat it as "
                "before.";
     }
-    if (t->fitness != MU_FIT) {
+    if (t->fitness != MU_FIT && !t->resort.is_used) {
         return why_unfit(l, t);
     }
     const struct svl_catalog *c = &l->r->leader->catalog;

@@ -81,6 +81,8 @@ struct svl_app {
     size_t own_count, orphan_count; /* of `tasks`: see svl_task.is_own */
     /* One of its own tasks has been fit, or somebody has deleted it. */
     bool shuns_orphans;
+    size_t healthy_count; /* see last_resort.h */
+    uint64_t successor_due_ms;
     /* Without `def`: the service as a host had it (kept.h), or NULL. And when the leader
      * learned it, by the wall clock. */
     struct svc_service *kept;
@@ -119,6 +121,12 @@ struct svl_task {
      * table that began the traffic is 0 if that was under an earlier leader. */
     struct mu_list served;
     uint64_t served_since;
+    struct {                          /* see last_resort.h */
+        bool is_healthy, was_healthy; /* it counts in healthy_count, or once did */
+        bool is_met;
+        bool is_used; /* it gets traffic although it is not fit */
+        uint64_t doubted_until_ms;
+    } resort;
 };
 
 /* Where the address of a task with a member lies. */
@@ -154,8 +162,11 @@ struct svl_catalog {
     struct mu_map ports_up;  /* a service's id and a port's id -> size_t: instances */
     struct mu_map unread;    /* the ids of apps whose definitions may have changed */
     struct mu_map unsettled; /* id -> struct svl_app whose service may have changed */
-    struct mu_map away; /* an agent's id -> struct mu_map: its part of svl_app.away */
-    uint64_t joins;     /* the last svl_task.joined */
+    struct mu_map away;    /* an agent's id -> struct mu_map: its part of svl_app.away */
+    uint64_t joins;        /* the last svl_task.joined */
+    struct mu_map delayed; /* id -> struct svl_task: see last_resort.h */
+    struct mu_timer *delay_timer;
+    bool is_retired;
     bool must_read_all, must_read_scheduler;
 };
 

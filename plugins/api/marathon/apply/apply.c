@@ -54,6 +54,8 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
         .lenient_groups = (const char *const *)p->lenient.v,
         .lenient_group_count = p->lenient.count,
         .expected = &expected,
+        .again = (const char *const *)p->batch.again.v,
+        .again_count = p->batch.again.count,
         .dry_run = is_trial,
         /* A diff names the deployments that are in the way, and does not fail. */
         .force = p->forces || is_trial,

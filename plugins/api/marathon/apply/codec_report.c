@@ -139,6 +139,11 @@ static void write_state(void *arg, const void *row)
     if (mrt_instances_deployment_yields(r->v, a)) {
         return; /* a client would wait for its end */
     }
+    if (r->item->settled != NULL && r->item->settled->reruns && a->ended > 0 &&
+        (a->given_up > 0 || a->ended >= a->app->instances) &&
+        r->item->settled->instances > 0) {
+        mu_jw_kv_bool(w, "runsAgain", true);
+    }
     if (a->deployment_count > 0) {
         mu_jw_kv_string(w, "deployment", a->deployments[0]);
         mu_text_set(&r->failed_in,

@@ -9,6 +9,7 @@
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_shown.h"
+#include "definitions/own/codec_starts.h"
 #include "endpoints/lookup.h"
 #include "fields/instances.h"
 #include "kit/alloc.h"
@@ -41,6 +42,11 @@ static int find_given(struct mrt_plan *p, const struct plug_viewer *v)
         rc = mrt_find_app(v, app->id, &item->stored);
         if (rc == 0 && item->stored == NULL) {
             rc = mrt_find_pod(v, app->id, &item->stored);
+        }
+        /* The command of 0.3.0 cannot name what a later one makes of a Compose file. */
+        if (!p->wants_defaults && item->stored != NULL && app->pod == NULL &&
+            mu_pairs_get(&app->labels, "MUSTER_COMPOSE_PRIVATE") != NULL) {
+            mrt_starts_inherit(p->batch.apps[i].app, item->stored);
         }
         mrt_defaults_add(p->batch.apps[i].defaults, has_defaults, item->stored,
                          p->batch.apps[i].app);
@@ -220,10 +226,12 @@ static bool looks_the_same(const struct mu_app *a, const struct mu_app *b)
 }
 
 /* A release whose job has failed leaves a definition without instances. The scheduler
- * plans a step for it, although the definition stays and no task is replaced. */
-static bool repeats_jobs(const struct mu_app *app, const struct mu_command_result *r)
+ * plans a step for it, although the definition stays and no task is outdated. The same
+ * holds for `dependsOn`, and for `again`. */
+static bool runs_again(const struct mu_app *app, const struct mu_command_result *r)
 {
-    for (size_t i = 0; i < r->step_count && app->jobs_before.count > 0; i++) {
+    bool can = app->jobs_before.count + app->depends_on_count > 0 || app->may_finish;
+    for (size_t i = 0; i < r->step_count && can; i++) {
         for (size_t k = 0; k < r->steps[i].count; k++) {
             if (strcmp(r->steps[i].actions[k].app_id, app->id) == 0) {
                 return true;
@@ -243,7 +251,7 @@ void mrt_plan_settle(struct mrt_plan *p, const struct mu_command_result *r)
             item->fate = MRT_CREATED;
         } else if (item->stored->version_ms != item->settled->version_ms) {
             item->fate = MRT_UPDATED;
-        } else if (replaces || repeats_jobs(item->stored, r)) {
+        } else if (replaces || runs_again(item->stored, r)) {
             item->fate = MRT_REDEPLOYED;
         }
         /* One block for all ids, because an app may have 50,000. */

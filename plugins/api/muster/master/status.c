@@ -177,10 +177,10 @@ static void app_finding(struct summary *s,
         mst_put_symptoms(&f->symptoms, why);
     } else if (status != MST_WAITING) {
         mu_buf_clear(why);
-        (void)mu_buf_printf(why, "%" PRIu32 " of %" PRIu32 " instances %s",
-                            status == MST_UNHEALTHY ? r->unhealthy : r->running,
-                            r->app->instances,
-                            status == MST_UNHEALTHY ? "fail a health check" : "run");
+        (void)mu_buf_printf(
+            why, "%" PRIu32 " of %" PRIu32 " instances %s",
+            status == MST_UNHEALTHY && r->unhealthy > 0 ? r->unhealthy : r->running,
+            r->app->instances, status == MST_UNHEALTHY ? "fail a health check" : "run");
     }
     mu_auto_free char *key = plug_format("app%s", id);
     mu_auto_free char *text = plug_format(

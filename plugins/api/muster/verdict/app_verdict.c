@@ -134,7 +134,8 @@ static bool is_failing(const struct mst_app_facts *f)
         f->row->app->backup_json != NULL) {
         return false;
     }
-    return last != NULL && f->now_ms - last->wall_ms < RECENT_MS &&
+    return last != NULL && f->row->given_up == 0 &&
+           f->now_ms - last->wall_ms < RECENT_MS &&
            f->row->running < f->row->app->instances;
 }
 
@@ -329,9 +330,42 @@ static enum mst_status zero_wanted(const struct mst_app_facts *f, struct mu_buf 
 static bool owes_jobs(const struct mst_app_facts *f)
 {
     const struct mu_app_row *row = f->row;
-    return row->app->jobs_before.count > 0 && f->queued == NULL &&
-           row->running + row->staged == 0 &&
+    return row->app->jobs_before.count + row->app->depends_on_count > 0 &&
+           row->ended == 0 && f->queued == NULL && row->running + row->staged == 0 &&
            (row->release == MU_RELEASE_FAILED || row->release == MU_RELEASE_CANCELLED);
+}
+
+/* Explain why missing instances will not start by themselves. Returns false if they will.
+ */
+static bool put_standstill(const struct mst_app_facts *f, struct mu_buf *why)
+{
+    const struct mu_app *app = f->row->app;
+    if (f->row->given_up > 0) {
+        (void)mu_buf_puts(why, "an instance has failed");
+        put_failure(present_failure(f), why);
+        (void)mu_buf_printf(
+            why, ". It does not start again by itself: run 'muster app restart %s'",
+            app->id + 1);
+    } else if (owes_jobs(f) && app->depends_on_count > 0) {
+        (void)mu_buf_printf(
+            why,
+            "no instance has started, because an app or a job that it depends on was not "
+            "ready. 'muster app restart %s' tries again",
+            app->id + 1);
+    } else if (owes_jobs(f)) {
+        (void)mu_buf_printf(why,
+                            "no instance starts until the jobs of 'release.before' have "
+                            "succeeded. 'muster app restart %s' runs them again",
+                            app->id + 1);
+    }
+    return f->row->given_up > 0 || owes_jobs(f);
+}
+
+/* With `whenUnhealthy`, a deployment can end before a check's first success. */
+static bool was_never_healthy(const struct mst_app_facts *f)
+{
+    return f->row->app->when_unhealthy != MU_UNHEALTHY_AS_MARATHON &&
+           f->row->healthy == 0 && f->crowd != NULL && f->crowd->sick.count > 0;
 }
 
 static enum mst_status judge_holder(const struct mst_app_facts *f, struct mu_buf *why)
@@ -378,11 +412,11 @@ enum mst_status mst_verdict_now(const struct mst_app_facts *f, struct mu_buf *wh
         why_away(f, why);
         return MST_WAITING;
     }
-    if (owes_jobs(f)) {
-        (void)mu_buf_printf(why,
-                            "no instance starts until the jobs of 'release.before' have "
-                            "succeeded. 'muster app restart %s' runs them again",
-                            row->app->id + 1);
+    if (was_never_healthy(f)) {
+        (void)put_sick(f, "no instance is healthy yet: ", why);
+        return MST_UNHEALTHY;
+    }
+    if (put_standstill(f, why)) {
         return MST_FAILING;
     }
     if (row->app->holds_only) {

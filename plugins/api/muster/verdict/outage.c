@@ -52,6 +52,9 @@ static bool is_crashed_site(const struct mst_app_facts *f)
 {
     const struct mu_app *app = f->row->app;
     bool is_new = f->deployment != NULL && f->row->number <= 1;
+    if (f->row->given_up > 0 && f->row->ended >= app->instances) {
+        return public_entry(app) != NULL;
+    }
     bool has_finished = app->may_finish && f->queued == NULL && f->crowd == NULL;
     return f->symptoms.counts[MST_CRASHING] > 0 && !is_new && !has_finished &&
            public_entry(app) != NULL &&
@@ -161,7 +164,10 @@ static void put_ways_to_instance(const struct mst_outage_facts *o, struct mu_buf
 
 static void put_failed_requests(const struct mst_outage_facts *o, struct mu_buf *out)
 {
-    if (o->app->symptoms.streak == 0) {
+    if (o->app->row->given_up > 0) {
+        (void)mu_buf_puts(out,
+                          " is down: it has failed, and does not start again by itself");
+    } else if (o->app->symptoms.streak == 0) {
         (void)mu_buf_puts(out, " is down: its instances keep crashing");
     } else {
         (void)mu_buf_printf(out, " is down: it fails all requests, %" PRIu64 " in a row",

@@ -88,13 +88,14 @@ static void on_events_seen(void *arg, const struct dkr_reply *reply)
 }
 
 /* Most servers exit with 0 when `docker stop` or the engine's shutdown stops them. Only
- * the engine's events tell that from a finish. Returns true if they are being read. The
- * inspect call is then repeated. */
+ * the engine's events tell that from a finish, or another status from a crash. Returns
+ * true if they are being read. The inspect call is then repeated. */
 static bool look_at_events(struct dkr_container *c, const struct dkr_inspect *inspect)
 {
     const struct dkr_machine *m = &c->machine;
     if (!m->may_finish || m->was_killed || m->is_destroying || c->has_seen_events ||
-        inspect->is_running || !inspect->was_started || inspect->exit_code != 0) {
+        inspect->is_running || !inspect->was_started ||
+        (inspect->oom && inspect->exit_code != 0)) {
         return false;
     }
     long long until_ms = c->in->host->wall_ms(c->in->host) + 1;

@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "effects.h"
 
@@ -75,6 +76,11 @@ static void exit_from(struct dkr_machine *m, const struct dkr_found *found)
         exit_lost(
             m,
             "Container was stopped from outside, or by a restart of the Docker engine");
+        size_t len = strlen(m->exit_text);
+        if (found->exit_code != 0) {
+            (void)snprintf(m->exit_text + len, sizeof(m->exit_text) - len,
+                           ", and exited with status %d", (int)found->exit_code);
+        }
     } else if (found->was_started) {
         set_status(m, found->exit_code, found->oom, found->error);
     } else {

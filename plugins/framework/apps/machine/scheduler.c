@@ -20,6 +20,7 @@
 #include "machine/deployments/ahead.h"
 #include "machine/deployments/converge.h"
 #include "machine/deployments/deployments.h"
+#include "machine/deployments/order.h"
 #include "machine/deployments/resolving.h"
 #include "machine/deployments/steps.h"
 #include "machine/emit.h"
@@ -241,6 +242,7 @@ void scheduler_destroy(struct scheduler *s)
     mu_omap_release(&s->needs);
     mu_omap_release(&s->tree);
     mu_omap_release(&s->borrowers);
+    mu_omap_release(&s->followers);
     mu_omap_release(&s->claims);
     mu_omap_release(&s->leaving.agents);
     mu_omap_release(&s->homes.all);
@@ -566,6 +568,7 @@ static void converge(struct scheduler *s)
         if (n != NULL) {
             struct sched_app *a = mu_list_entry(n, struct sched_app, dirty);
             orphans_adopt(s, a);
+            order_settle(s, a);
             resolving_settle(s, a);
             converge_app(s, a);
             release_judge(s, a);

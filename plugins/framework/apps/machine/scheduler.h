@@ -155,7 +155,8 @@ struct scheduler_before {
 enum former_health {
     FORMER_HEALTHY,
     FORMER_RUNNING, /* it ran without a health check, or the change replaces nothing */
-    FORMER_UNWELL   /* it was new, unhealthy, or not running */
+    FORMER_UNWELL,  /* it was new, unhealthy, or not running */
+    FORMER_ENDED    /* it has `rerun`, had ended, and only starts again */
 };
 /* The change that a deployment makes to one app. */
 struct scheduler_change {
@@ -176,7 +177,7 @@ struct scheduler_change {
     int64_t back_ms;
     struct scheduler_before before;
     uint32_t former; /* enum former_health */
-    bool owes_jobs; /* for the note of `to`; the deployment's record lacks it */
+    bool owes_jobs;  /* for the note of `to`; the deployment's record lacks it */
 };
 struct scheduler_deployment_record {
     struct mu_uuid id;

@@ -340,6 +340,8 @@ show_app(const struct scheduler *s, const struct sched_app *a, mu_row_cb cb, voi
         .unknown = tally_unknown_running(&a->tally),
         .unknown_healthy = a->tally.unknown[SHOWN_HEALTHY],
         .unknown_unhealthy = a->tally.unknown[SHOWN_UNHEALTHY],
+        .ended = failure_finished(a, a->def),
+        .given_up = failure_given_up(a),
         .deployments = &deployment,
         .deployment_count = deployment != NULL ? 1 : 0,
         .number = a->releases.v[a->releases.count - 1].number,

@@ -10,6 +10,7 @@
 #include "machine/deployments/ahead.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
+#include "machine/deployments/order.h"
 #include "machine/deployments/resolving.h"
 #include "machine/health/explain.h"
 #include "machine/health/replacements.h"
@@ -456,6 +457,9 @@ void waiting_put_app(const struct scheduler *s,
                      uint64_t now_ms,
                      struct mu_buf *out)
 {
+    if (order_put_waiting(s, a, now_ms, out)) {
+        return;
+    }
     if (release_awaited_job(a) != NULL) {
         runs_put_waiting(s, a, out);
         put_pending(s, a, out);
@@ -529,11 +533,19 @@ static const struct sched_app *first_awaited_app(const struct scheduler *s,
                                                  const struct deployment *d)
 {
     const struct mu_deployment_step *step = &d->plan.steps[d->current - 1];
+    /* An app that only waits for another one has less to tell. */
+    const struct sched_app *dependant = NULL;
     for (size_t i = 0; i < step->count; i++) {
         const struct sched_app *a = app_get(s, step->actions[i].app_id);
         if (a != NULL && a->deployment == d && !goal_ends_step(a)) {
-            return a;
+            if (d->states[a->change].awaited == NULL) {
+                return a;
+            }
+            dependant = dependant != NULL ? dependant : a;
         }
+    }
+    if (dependant != NULL) {
+        return dependant;
     }
     const char *id = release_find_watched(d);
     return id != NULL ? app_get(s, id) : NULL;

@@ -240,6 +240,7 @@ static void deployment_encode(struct mu_jw *w,
         definition_encode(w, "back", NULL, c->back_ms);
         mu_jw_opt_true(w, "promoted", c->is_promoted);
         mu_jw_opt_true(w, "paused", c->is_paused);
+        mu_jw_opt_uint(w, "former", c->former);
         if (c->before.since_ms != 0) {
             mu_jw_kv_string(w, "jobs_origin", c->before.origin.s);
             mu_jw_kv_int(w, "jobs_since", c->before.since_ms);
@@ -283,6 +284,7 @@ change_decode(struct mu_jr *r, const struct mu_jv *e, struct scheduler_change *c
     c->back_ms = mu_jr_int(r, e, "back");
     c->is_promoted = mu_jr_bool(r, e, "promoted");
     c->is_paused = mu_jr_bool(r, e, "paused");
+    c->former = (uint32_t)mu_jr_uint(r, e, "former", FORMER_ENDED);
     MU_JR_ID(r, e, "jobs_origin", &c->before.origin);
     c->before.since_ms = mu_jr_int(r, e, "jobs_since");
     c->before.tries = (uint32_t)mu_jr_uint(r, e, "jobs_tries", INT32_MAX / 2);
@@ -330,6 +332,8 @@ static void failure_encode(struct mu_jw *w, const struct scheduler_failure_recor
     mu_jw_kv_int(w, "version", f->version_ms);
     mu_jw_opt_int(w, "finished", f->finished);
     mu_jw_opt_int(w, "finished_config", f->finished_config_ms);
+    mu_jw_opt_uint(w, "restarts", f->restarts);
+    mu_jw_opt_uint(w, "given_up", f->given_up);
     mu_jw_object_end(w);
 }
 
@@ -347,6 +351,8 @@ static struct scheduler_failure_record *failure_decode(struct mu_jr *r,
     f->version_ms = mu_jr_int(r, o, "version");
     f->finished = (uint32_t)mu_jr_uint(r, o, "finished", UINT32_MAX);
     f->finished_config_ms = mu_jr_int(r, o, "finished_config");
+    f->restarts = (uint32_t)mu_jr_uint(r, o, "restarts", UINT32_MAX);
+    f->given_up = (uint32_t)mu_jr_uint(r, o, "given_up", UINT32_MAX);
     if (f->app_id == NULL) {
         mu_jr_fail(r, "app", "a failure needs one");
     }

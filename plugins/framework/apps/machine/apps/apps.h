@@ -45,6 +45,7 @@ struct sched_app {
     /* The version of the running restart. The restart replaces every task whose version
      * is older than this one. 0 if no restart is running. */
     int64_t restart_ms;
+    uint64_t patience_ms; /* of the running deployment: see health/excuses.h */
     struct launch_entry launch;
     struct mu_list dirty; /* in scheduler.dirty_apps */
     /* The monotonic time at which a restart last scanned all tasks to choose the tasks to

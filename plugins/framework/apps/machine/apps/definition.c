@@ -11,12 +11,23 @@
 #include "machine/store/records.h"
 #include "machine/tasks/tasks.h"
 
+static void index_follower(struct scheduler *s, const char *id, const struct mu_app *def)
+{
+    (void)mu_omap_remove(&s->followers, id);
+    for (size_t i = 0; def != NULL && i < def->depends_on_count; i++) {
+        if (def->depends_on[i].restarts) {
+            mu_omap_put(&s->followers, id, s);
+        }
+    }
+}
+
 void app_define(struct scheduler *s, struct sched_app *a, const struct mu_app *def)
 {
     const struct mu_app *before = a->def;
     roles_note_app(s, before);
     roles_note_app(s, def);
     claims_replace(s, before, def);
+    index_follower(s, a->id, def);
     if (def != NULL && def->borrows.count > 0) {
         mu_omap_put(&s->borrowers, a->id, s);
     } else {

@@ -210,6 +210,9 @@ void commands_add(struct scheduler *s, uint64_t token, const struct mu_command_r
     for (size_t i = 0; i < r->lenient_group_count; i++) {
         mu_strings_add(&c->lenient_groups, r->lenient_groups[i]);
     }
+    for (size_t i = 0; i < r->again_count; i++) {
+        mu_strings_add(&c->again, r->again[i]);
+    }
     if (r->expected != NULL) {
         mu_pairs_copy(&c->expected, r->expected);
     }

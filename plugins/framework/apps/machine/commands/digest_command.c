@@ -36,6 +36,7 @@ void digest_command_apply(struct scheduler *s, const struct mu_app *def)
     struct sched_app *a = app_get(s, def->id);
     if (a->deployment != NULL) {
         struct scheduler_change *c = &a->deployment->changes[a->change];
+        a->deployment->states[a->change].awaited = NULL; /* it points into `to` */
         replace_version(&c->from, def);
         replace_version(&c->to, def);
         replace_version(&c->back, def);

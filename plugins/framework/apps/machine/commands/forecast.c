@@ -17,6 +17,7 @@
 #include "machine/homes/homes.h"
 #include "machine/hosts/hosts.h"
 #include "machine/machine.h"
+#include "machine/releases/before.h"
 #include "machine/states.h"
 #include "machine/store/records.h"
 #include "machine/tasks/agents.h"
@@ -57,6 +58,7 @@ struct forecast_app {
     size_t index;       /* of its result */
     const struct mu_app *given; /* NULL: it is deleted */
     struct mu_strings *replaced;
+    bool follows;             /* it restarts with an app that it depends on */
     struct mu_task_id sorted; /* the last task that PHASE_SORT has seen */
     MU_VEC(struct forecast_task) old;
     size_t kept;
@@ -376,7 +378,8 @@ static void sort_tasks(struct forecast *f, struct forecast_app *a)
     for (size_t left = TASKS_AT_ONCE; e != NULL; e = e->next) {
         const struct sched_task *t = e->value;
         bool is_replaced = a->given != NULL && t->phase == TASK_LAUNCHED &&
-                           wanted_is_outdated(&memo, t, a->given);
+                           (wanted_is_outdated(&memo, t, a->given) ||
+                            (a->follows && t->kill == KILL_NONE));
         if (is_replaced) {
             mu_strings_add(a->replaced, t->id);
         }
@@ -399,6 +402,15 @@ static void sort_tasks(struct forecast *f, struct forecast_app *a)
     }
 }
 
+/* A restart that no outdated task and no other deployment explains. */
+static bool is_follower(const struct scheduler *s, const struct mu_app *def)
+{
+    const struct sched_app *a = app_get(s, def->id);
+    return a != NULL && a->deployment == NULL && !before_is_stalled(a) &&
+           mu_omap_get(&s->followers, def->id) != NULL &&
+           !wanted_has_outdated_tasks(a, def);
+}
+
 static void begin_app(struct forecast *f, const struct mu_deployment_action *action)
 {
     const struct mu_app **given = mu_map_get(&f->of_app, action->app_id);
@@ -408,6 +420,8 @@ static void begin_app(struct forecast *f, const struct mu_deployment_action *act
     struct forecast_app *a = &f->app;
     *a = (struct forecast_app){.phase = PHASE_SORT, .id = action->app_id, .reason = -1};
     f->app_number++;
+    a->follows =
+        given != NULL && action->kind == MU_ACTION_RESTART && is_follower(f->s, *given);
     if (given == NULL) {
         return; /* it is deleted */
     }

@@ -22,6 +22,7 @@ struct queued_command {  /* a copy of the request */
     struct mu_strings ids, groups, gone_groups, enforcing_groups, lenient_groups;
     size_t ids_done; /* by the stored parts of a large kill; these ids are NULL */
     struct mu_pairs expected;
+    struct mu_strings again;
     bool force, scale, create_only, dry_run, wipe;
     uint64_t hold_ms, quiet;
     bool is_automatic; /* a decision about a release: release_commands.h */

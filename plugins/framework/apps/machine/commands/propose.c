@@ -17,6 +17,7 @@
 #include "machine/apps/apps.h"
 #include "machine/apps/digests.h"
 #include "machine/apps/pruning.h"
+#include "machine/commands/again.h"
 #include "machine/commands/borrow_check.h"
 #include "machine/commands/marks.h"
 #include "machine/commands/proposal.h"
@@ -577,6 +578,7 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
         MU_NEVER("commands.c does not pass this command on");
     }
     if (o->status == 0 && p->changes_tree) {
+        again_propose(s, p);
         finish_tree_change(s, p, o);
     }
     if (o->status == 0) {

@@ -168,6 +168,19 @@ static int check_quick_failover(const struct scheduler *s,
         "the master and does not learn that a host is silent. Leave it out.");
 }
 
+/* Mesos' executor ends an unhealthy task by itself, and reports no wait status. */
+static int
+check_end_rules(const struct scheduler *s, const struct mu_app *app, struct outcome *o)
+{
+    if (!s->is_master_of_mesos ||
+        (!app->has_max_restarts && app->when_unhealthy == MU_UNHEALTHY_AS_MARATHON)) {
+        return 0;
+    }
+    o->path = app->has_max_restarts ? "/maxRestarts" : "/whenUnhealthy";
+    return mu_fail(&o->err, MU_E_INVALID,
+                   "'%s' cannot work on agents of Mesos. Leave it out.", o->path + 1);
+}
+
 /* Turn the `instances` of an app with `everyHost` into the stored 0 or 1. A definition
  * that is sent back has the number of hosts, which may be 0. */
 static int settle_every_host(const struct scheduler *s,
@@ -244,6 +257,7 @@ static int check_given(struct scheduler *s,
                  : rc;
     rc = rc == 0 ? check_exposed(s, old, given, o) : rc;
     rc = rc == 0 ? check_quick_failover(s, old, given, o) : rc;
+    rc = rc == 0 ? check_end_rules(s, given, o) : rc;
     rc = rc == 0 ? check_volumes(s, old, given, o) : rc;
     rc = rc == 0 ? check_runners(s, old, given, o) : rc;
     rc = rc == 0 ? check_remote_files(s, given, o) : rc;

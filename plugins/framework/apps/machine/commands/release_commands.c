@@ -16,12 +16,14 @@
 #include "machine/deployments/changes.h"
 #include "machine/deployments/goals.h"
 #include "machine/emit.h"
+#include "machine/health/excuses.h"
 #include "machine/homes/homes.h"
 #include "machine/machine.h"
 #include "machine/releases/before.h"
 #include "machine/releases/failure.h"
 #include "machine/releases/faults.h"
 #include "machine/secrets/pins.h"
+#include "machine/tasks/failures.h"
 #include "machine/tasks/tasks.h"
 
 /* The types of commands that no user can give. */
@@ -201,7 +203,7 @@ static int propose_promotion(struct scheduler *s,
         const struct sched_app *a = culprit_of(s, d);
         version_notes_forgive(p, a);
         /* If a job has failed, no canary was on trial yet. */
-        if (release_canaries(release_of(a)) > 0 && release_awaited_job(a) == NULL) {
+        if (release_canaries(release_of(a)) > 0 && !release_is_early(a)) {
             MU_VEC_PUSH(&p->promoted, d->release.culprit);
         }
         return 0;
@@ -575,7 +577,9 @@ static void prepare_change(const struct scheduler *s, struct scheduler_change *c
     /* Scaling is no release, and neither is the return to the version that works. */
     c->is_release = back == NULL || c->before.since_ms != 0 ||
                     changes_restart_ms(c) != 0 || !app_same_task(back, c->to);
-    if (c->is_release && back != NULL) {
+    /* A rollback would run the old program once more, which its limit forbids. */
+    if (c->is_release && back != NULL &&
+        !(back->has_max_restarts && failure_has_ended(a))) {
         const struct scheduler_change *running = release_of(a);
         c->back = mu_app_ref(back);
         c->is_promoted = running != NULL && running->is_promoted &&
@@ -598,7 +602,9 @@ void release_prepare(const struct scheduler *s, struct proposal *p)
     for (size_t i = 0; i < d->change_count; i++) {
         before_prepare(app_get(s, d->changes[i].app_id), &d->changes[i], d,
                        p->command->type == MU_CMD_DEPLOYMENT_STOP);
+        before_repeat(&d->changes[i], d, &p->command->again);
     }
+    excuses_prepare(s, d);
     /* A rollback has no releases, so it cannot fail and start another rollback. */
     if (p->command->type == MU_CMD_DEPLOYMENT_STOP &&
         has_release(deployment_get(s, p->cancelled.v[0].s))) {

@@ -157,6 +157,12 @@ static bool uses_keeps_spread(const struct mu_app *a)
     return a->keeps_spread;
 }
 
+static bool uses_start_rules(const struct mu_app *a)
+{
+    return a->depends_on_count > 0 || a->has_max_restarts || a->reruns ||
+           a->when_unhealthy != MU_UNHEALTHY_AS_MARATHON;
+}
+
 static bool uses_never_twice(const struct mu_app *a)
 {
     return a->never_twice;
@@ -194,6 +200,8 @@ static const struct {
     {uses_backup, "0.3.0", "definitions with 'backup'", "/backup"},
     {uses_quick_failover, "0.4.0", "definitions with 'quickFailover'", "/quickFailover"},
     {uses_keeps_spread, "0.4.0", "definitions with 'keepSpread'", "/keepSpread"},
+    {uses_start_rules, "0.4.0",
+     "definitions with 'dependsOn', 'whenUnhealthy', 'maxRestarts' or 'rerun'", "/"},
     {uses_never_twice, "0.4.0", "definitions with 'neverTwice'", "/neverTwice"},
 };
 

@@ -9,6 +9,7 @@
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
 #include "machine/machine.h"
+#include "machine/releases/before.h"
 #include "machine/releases/failure.h"
 #include "machine/store/records.h"
 #include "machine/tasks/tasks.h"
@@ -119,7 +120,7 @@ static struct scheduler_version_note *note_left(struct proposal *p,
 {
     struct scheduler_version_note *note =
         version_notes_again(p, a, a->versions.count - 1);
-    note->owes_jobs = note->owes_jobs || release_awaited_job(a) != NULL;
+    note->owes_jobs = note->owes_jobs || before_leaves_debt(a);
     return note;
 }
 
@@ -128,7 +129,7 @@ note_successor(struct proposal *p, const struct sched_app *a, const struct mu_ap
 {
     enum mu_release before = version_notes_result(a);
     bool rolls_back = !MU_ID_EMPTY(p->deployment->release.undoes);
-    if (release_is_culprit(a) || release_awaited_job(a) != NULL) {
+    if (release_is_culprit(a) || before_leaves_debt(a)) {
         struct scheduler_release_failure *f = note_left(p, a)->failure;
         if (f != NULL && rolls_back) {
             f->rollback_id = p->deployment->id;

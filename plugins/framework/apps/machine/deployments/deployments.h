@@ -16,6 +16,11 @@ struct change_state {
     uint32_t kind; /* enum mu_action_kind */
     /* The scheduler has decided to kill all victims that belong to this app. */
     bool has_killed_victims;
+    /* See order.h. No new instance may start yet. `awaited` is the entry of `dependsOn`
+     * that the instances or the next job wait for, or NULL. */
+    bool is_waiting;
+    const struct mu_dependency *awaited;
+    bool has_fault, has_quit; /* see releases/faults.h */
     struct release_watch watch;
     struct job_state job;
 };
@@ -42,6 +47,7 @@ struct deployment {
      * so scheduler_check() fails if the flag is set. */
     bool broke_min_health;
     bool only_creates; /* all its apps are new */
+    bool has_order;    /* one of them has `dependsOn` */
     struct release_state release;
     struct mu_list link;  /* in scheduler.deployments */
     struct mu_list dirty; /* in scheduler.dirty_deployments */

@@ -52,7 +52,7 @@ static void hold_back(const struct sched_app *a, struct goal *out)
     const uint32_t *n = a->tally.n[0];
     hold_version(a, release_old_version(c), out);
     out->is_held_back = true;
-    if (out->def == NULL || release_next_job(c) != NULL) {
+    if (out->def == NULL || release_is_early(a)) {
         return;
     }
     out->canaries = a->deployment->release.halt == HALT_NONE ? release_canaries(c) : 0;
@@ -184,6 +184,10 @@ bool goal_has_its_instances(const struct sched_app *a)
     goal_of(a, &g);
     if (a->def != NULL && a->def->holds_only) {
         return a->held_version_ms == a->def->version_ms;
+    }
+    if (a->deployment != NULL && a->deployment->states[a->change].has_quit &&
+        tally_present(&a->tally, 1) == 0) {
+        return true;
     }
     if (slots_are_wanted(g.def) && (g.mode == GOAL_SCALE || g.mode == GOAL_RESTART)) {
         return a->slots.done_ms == a->deployment->version_ms;

@@ -14,6 +14,7 @@
 #include "base/omap.h"
 #include "base/vec.h"
 #include "domain/app/app.h"
+#include "domain/texts.h"
 #include "machine/deployments/changes.h"
 #include "machine/scheduler.h"
 
@@ -24,6 +25,7 @@ struct node {
     bool is_group;
     uint32_t depth; /* number of apps in the longest chain of dependencies */
     const char *id;
+    const struct mu_app *app;  /* NULL for a group */
     MU_VEC(const char *) deps; /* an app's dependencies, or the apps of a group */
     size_t next;
 };
@@ -72,6 +74,7 @@ static struct node *node_open(struct walk *w, const char *id, const struct mu_ap
     struct node *n = MU_NEW(struct node);
     n->visit = VISIT_OPEN;
     n->id = id;
+    n->app = app;
     n->is_group = app == NULL;
     if (app == NULL) {
         expand_group(w, n, id);
@@ -83,6 +86,16 @@ static struct node *node_open(struct walk *w, const char *id, const struct mu_ap
     mu_map_put(&w->nodes, id, n);
     MU_VEC_PUSH(&w->stack, n);
     return n;
+}
+
+bool planner_may_share_step(const struct mu_app *app, const char *dep_id)
+{
+    for (size_t i = 0; app != NULL && i < app->depends_on_count; i++) {
+        if (texts_equal(app->depends_on[i].app_id, dep_id)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Visit id and everything that it depends on. With find_cycle, return an id that is part
@@ -119,7 +132,9 @@ static const char *walk_from(struct walk *w, const char *id, bool find_cycle)
         if (dep->visit == VISIT_OPEN && find_cycle) {
             return dep->is_group ? top->id : dep->id;
         }
-        uint32_t depth = dep->is_group ? dep->depth : dep->depth + 1;
+        uint32_t depth = dep->is_group || planner_may_share_step(top->app, dep_id)
+                             ? dep->depth
+                             : dep->depth + 1;
         top->depth = top->depth > depth ? top->depth : depth;
     }
     return NULL;
@@ -171,7 +186,8 @@ static uint32_t action_kind(const struct planner_input *in, size_t change)
     }
     bool is_same =
         c->from->instances == c->to->instances && mu_app_same_config(c->from, c->to);
-    return replaces || has_victims || !is_same ? MU_ACTION_SCALE : 0;
+    bool runs_jobs = c->before.since_ms != 0;
+    return replaces || has_victims || runs_jobs || !is_same ? MU_ACTION_SCALE : 0;
 }
 
 struct layered { /* an action that waits for its step */

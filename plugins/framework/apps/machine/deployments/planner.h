@@ -47,5 +47,8 @@ void planner_plan_release(struct planner_plan *p);
  * changes. Only cycles that can be reached from a changed app are found. NULL: there is
  * none. */
 const char *planner_find_cycle(const struct planner_input *in);
+/* With an entry in `dependsOn`, an app waits for that dependency inside its step
+ * (order.h). `app` may be NULL. */
+bool planner_may_share_step(const struct mu_app *app, const char *dep_id);
 
 #endif

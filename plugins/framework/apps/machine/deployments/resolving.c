@@ -333,7 +333,9 @@ static bool is_due(const struct sched_app *a)
     struct goal g;
     goal_of(a, &g);
     const struct deployment *d = a->deployment;
-    return d == NULL || d->states[a->change].step <= d->current || g.def == a->def;
+    return d == NULL || g.def == a->def ||
+           (d->states[a->change].step <= d->current &&
+            d->states[a->change].awaited == NULL);
 }
 
 static bool has_started(const struct sched_app *a)

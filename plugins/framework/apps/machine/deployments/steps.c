@@ -9,8 +9,10 @@
 #include "machine/deployments/changes.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
+#include "machine/deployments/order.h"
 #include "machine/deployments/planner.h"
 #include "machine/emit.h"
+#include "machine/health/excuses.h"
 #include "machine/homes/settle.h"
 #include "machine/machine.h"
 #include "machine/states.h"
@@ -82,15 +84,21 @@ void deployment_plan(struct scheduler *s, struct deployment *d)
     free(has_old);
     d->states = mu_xcalloc(d->change_count, sizeof(*d->states));
     index_steps(d);
+    order_plan(d);
     d->only_creates = true;
     for (size_t i = 0; i < d->change_count; i++) {
         d->only_creates = d->only_creates && d->changes[i].from == NULL;
     }
 }
 
-static void set_restart(struct scheduler *s, struct sched_app *a, int64_t restart_ms)
+/* `c` is NULL if the app leaves its deployment. */
+static void
+set_demands(struct scheduler *s, struct sched_app *a, const struct scheduler_change *c)
 {
-    if (a->restart_ms != restart_ms) {
+    int64_t restart_ms = c != NULL ? changes_restart_ms(c) : 0;
+    uint64_t patience_ms = c != NULL ? excuses_patience_ms(c) : 0;
+    if (a->restart_ms != restart_ms || a->patience_ms != patience_ms) {
+        a->patience_ms = patience_ms;
         a->restart_ms = restart_ms;
         task_judge_all(s, a);
     }
@@ -111,7 +119,7 @@ void deployment_install(struct scheduler *s, struct deployment *d)
         if (a->def == NULL && d->changes[i].from != NULL) {
             a->is_never_twice |= d->changes[i].from->never_twice;
         }
-        set_restart(s, a, changes_restart_ms(&d->changes[i]));
+        set_demands(s, a, &d->changes[i]);
         app_mark_dirty(s, a);
         /* An earlier leader has paused the deployment. */
         if (d->changes[i].is_paused) {
@@ -141,7 +149,7 @@ static void unlock(struct scheduler *s, struct deployment *d)
         struct sched_app *a = app_get(s, d->changes[i].app_id);
         if (a != NULL && a->deployment == d) {
             a->deployment = NULL;
-            set_restart(s, a, 0);
+            set_demands(s, a, NULL);
             app_mark_dirty(s, a);
         }
     }
@@ -263,6 +271,7 @@ void deployment_advance(struct scheduler *s, struct deployment *d)
         d->release.halt != HALT_NONE) {
         return;
     }
+    order_wake(s, d);
     /* The registry may already have stored a command that restores the deleted app. So
      * wait for the result of that commit before destroying the app's volumes. */
     if (d->is_being_cancelled && has_doomed_volumes(s, d)) {

@@ -44,11 +44,18 @@ static void pass_on(struct sched_task *t)
     }
 }
 
+static bool may_be_replaced(const struct sched_task *t)
+{
+    uint32_t rule = (t->app->def != NULL ? t->app->def : t->def)->when_unhealthy;
+    return rule == MU_UNHEALTHY_AS_MARATHON ||
+           (rule == MU_UNHEALTHY_REPLACE && t->verdict.was_good);
+}
+
 void replacement_counts_update(struct sched_task *t)
 {
     bool runs = t->counted_class == CLASS_SICK || t->counted_class == CLASS_SETTLING;
     bool is_failing = runs && t->verdict.is_failing;
-    set_failing(t, is_failing);
+    set_failing(t, is_failing && may_be_replaced(t));
     /* A replacement stops counting in `under_way` when the new instance is healthy. It
      * also stops counting when the new instance fails its checks, so that another
      * unhealthy instance can be replaced. */

@@ -12,6 +12,11 @@ static bool version_owes(const struct sched_app *a, size_t index)
            (index + 1 == a->releases.count && release_awaited_job(a) != NULL);
 }
 
+static bool can_owe(const struct mu_app *def)
+{
+    return def != NULL && def->jobs_before.count + def->depends_on_count > 0;
+}
+
 static bool version_has_served(const struct sched_app *a, size_t index)
 {
     enum mu_release result = releases_result(a, index);
@@ -60,20 +65,65 @@ void before_prepare(const struct sched_app *a,
     }
 }
 
+bool before_names_any(const struct mu_app *def, const struct mu_strings *jobs)
+{
+    bool names = false;
+    for (size_t i = 0; i < def->jobs_before.count; i++) {
+        names = names || release_names_job(jobs, def->jobs_before.v[i]);
+    }
+    return names;
+}
+
+void before_repeat(struct scheduler_change *c,
+                   const struct deployment *d,
+                   const struct mu_strings *jobs)
+{
+    if (c->to == NULL || c->to->instances == 0 || c->before.since_ms != 0 ||
+        !before_names_any(c->to, jobs)) {
+        return;
+    }
+    c->before.origin = d->id;
+    c->before.since_ms = d->version_ms;
+    for (size_t i = 0; i < c->to->jobs_before.count; i++) {
+        if (!release_names_job(jobs, c->to->jobs_before.v[i])) {
+            mu_strings_add(&c->before.done, c->to->jobs_before.v[i]);
+        }
+    }
+}
+
+bool before_leaves_debt(const struct sched_app *a)
+{
+    if (release_awaited_job(a) != NULL) {
+        return true;
+    }
+    if (!release_is_early(a)) {
+        return false;
+    }
+    const struct scheduler_change *c = &a->deployment->changes[a->change];
+    bool needs_health = false;
+    for (size_t i = 0; i < c->to->depends_on_count; i++) {
+        needs_health |=
+            c->to->depends_on[i].needs_health && !c->to->depends_on[i].is_optional;
+    }
+    /* The configuration of a restart runs already. */
+    return needs_health && (c->back == NULL || !app_same_task(c->back, c->to));
+}
+
 bool before_is_stalled(const struct sched_app *a)
 {
-    return a->def != NULL && a->def->jobs_before.count > 0 && a->def->instances > 0 &&
-           a->releases.count > 0 && a->releases.v[a->releases.count - 1].owes_jobs;
+    return can_owe(a->def) && a->def->instances > 0 && a->releases.count > 0 &&
+           a->releases.v[a->releases.count - 1].owes_jobs;
 }
 
 const struct mu_app *before_launchable(const struct sched_app *a,
                                        const struct mu_app *wanted)
 {
-    size_t i = wanted != NULL && wanted->jobs_before.count > 0 ? a->releases.count : 0;
+    size_t i = can_owe(wanted) ? a->releases.count : 0;
     while (i > 0 && a->releases.v[i - 1].version_ms != wanted->version_ms) {
         i--;
     }
-    if (i == 0 || !version_owes(a, i - 1)) {
+    bool is_early = i == a->releases.count && release_is_early(a);
+    if (i == 0 || !(is_early || version_owes(a, i - 1))) {
         return wanted;
     }
     /* An app that was suspended in between stays so. */

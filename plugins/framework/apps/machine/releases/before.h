@@ -4,6 +4,7 @@
  * configuration starts, and no instance ends for its sake. While a deployment runs the
  * jobs, its record has the progress. If the deployment ends earlier, or the app has no
  * instances, the record of the version keeps the debt for the next deployment.
+ * A version that has waited in vain for the health of another app keeps the same debt.
  *
  * runs.h talks to the job scheduler. The functions here only read the apps. */
 #ifndef MU_APPS_MACHINE_RELEASES_BEFORE_H
@@ -19,6 +20,13 @@ void before_prepare(const struct sched_app *a,
                     struct scheduler_change *c,
                     const struct deployment *d,
                     bool is_undo);
+bool before_names_any(const struct mu_app *def, const struct mu_strings *jobs);
+/* After before_prepare(): a change that owes no jobs runs those among `jobs` anyway. */
+void before_repeat(struct scheduler_change *c,
+                   const struct deployment *d,
+                   const struct mu_strings *jobs);
+/* Would the current version keep a debt if its deployment ended now? */
+bool before_leaves_debt(const struct sched_app *a);
 /* Does the current version want instances, but owe jobs that no deployment runs? */
 bool before_is_stalled(const struct sched_app *a);
 /* Return `wanted` unless it owes its jobs. Otherwise return the newest version that has

@@ -73,6 +73,24 @@ bool release_fail(struct scheduler *s, struct sched_app *a, const char *reason)
     return release_fail_with(s, a, NULL, NULL, reason);
 }
 
+bool release_defers_faults(const struct deployment *d)
+{
+    for (size_t i = 0; d->only_creates && d->has_order && i < d->change_count; i++) {
+        if (d->states[i].is_waiting && d->states[i].step <= d->current) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void release_on_quit(const struct sched_task *t)
+{
+    struct deployment *d = t->app->deployment;
+    if (d != NULL && !t->is_old && d->changes[t->app->change].former == FORMER_UNWELL) {
+        d->states[t->app->change].has_quit = true;
+    }
+}
+
 void release_on_fault(struct scheduler *s,
                       const struct sched_task *t,
                       const char *task_id,
@@ -89,6 +107,13 @@ void release_on_fault(struct scheduler *s,
      * mended its dependency yet. */
     const struct deployment *d = t->app->deployment;
     if (d->states[t->app->change].step > d->current && t->version_ms < d->version_ms) {
+        return;
+    }
+    if (c->former == FORMER_ENDED && !t->never_ran) {
+        return;
+    }
+    if (release_defers_faults(d) && t->app->failure != NULL) {
+        d->states[t->app->change].has_fault = true;
         return;
     }
     size_t len = strlen(cause);

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct deployment;
 struct sched_app;
 struct sched_task;
 struct scheduler;
@@ -32,5 +33,12 @@ void release_on_fault(struct scheduler *s,
                       const char *cause);
 /* A download for the new version has advanced. The next report comes within next_ms. */
 void release_progress(const struct scheduler *s, struct sched_app *a, uint64_t next_ms);
+/* A deployment that only creates apps has nothing to roll back. So the crash of one app
+ * fails it only when the others have had their turn (deployments/order.h). */
+bool release_defers_faults(const struct deployment *d);
+/* t, of an app with mayEndAtStart, has ended with status 0 and will start again. If the
+ * app did not stay up before either, that is how it works, and it has reached its goal.
+ */
+void release_on_quit(const struct sched_task *t);
 
 #endif

@@ -5,9 +5,12 @@
 
 #include "base/alloc.h"
 #include "containers/images/pins.h"
+#include "domain/app/app.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
+#include "machine/deployments/order.h"
+#include "machine/health/excuses.h"
 #include "machine/hosts/every_host.h"
 #include "machine/machine.h"
 #include "machine/orphans/wait.h"
@@ -77,6 +80,15 @@ static const struct sched_task *find_laggard(const struct sched_app *a)
     return found;
 }
 
+/* The output of the instance that has crashed tells the most. */
+static void blame_last_failure(struct sched_app *a)
+{
+    struct scheduler_release_failure *f = a->deployment->release.failure;
+    f->task_id = mu_xstrdup(a->failure->task_id);
+    f->host = mu_xstrdup(a->failure->host);
+    f->agent_id = a->failure->agent_id;
+}
+
 static void fail_overdue(struct scheduler *s, struct sched_app *a)
 {
     MU_AUTO_BUF(text, JUDGE_REASON_MAX);
@@ -88,18 +100,66 @@ static void fail_overdue(struct scheduler *s, struct sched_app *a)
     if (release_fail_with(s, a, last != NULL ? NULL : find_laggard(a), NULL,
                           mu_buf_str(&text)) &&
         last != NULL) {
-        /* The output of the instance that has crashed tells the most. */
-        struct scheduler_release_failure *f = a->deployment->release.failure;
-        f->task_id = mu_xstrdup(last->task_id);
-        f->host = mu_xstrdup(last->host);
-        f->agent_id = last->agent_id;
+        blame_last_failure(a);
     }
+}
+
+/* An instance that is given up lowers the goal, which must not pass for a success. */
+static void judge_crashes(struct scheduler *s, struct sched_app *a)
+{
+    const struct scheduler_change *c = release_of(a);
+    struct deployment *d = a->deployment;
+    struct change_state *st = &d->states[a->change];
+    st->has_fault |= c->former != FORMER_ENDED && failure_given_up(a) > 0 &&
+                     a->failure->version_ms >= c->to->version_ms;
+    if (!st->has_fault || release_defers_faults(d)) {
+        return;
+    }
+    st->has_fault = false;
+    mu_auto_free char *reason = mu_xasprintf("A new instance on %s has failed: %s.",
+                                             a->failure->host, a->failure->message);
+    if (release_fail(s, a, reason)) {
+        blame_last_failure(a);
+    }
+}
+
+/* With `whenUnhealthy`, no replacement reports the fault. Returns when to look again. */
+static uint64_t judge_health(struct scheduler *s, struct sched_app *a)
+{
+    uint64_t again_ms = MU_NEVER_MS;
+    if (a->def->when_unhealthy == MU_UNHEALTHY_AS_MARATHON || a->patience_ms != 0 ||
+        a->tally.shown[SHOWN_UNHEALTHY] == 0) {
+        return again_ms;
+    }
+    mu_omap_foreach (e, &a->tasks) {
+        const struct sched_task *t = e->value;
+        if (!t->is_counted || !t->verdict.is_failing ||
+            (t->counted_class != CLASS_SETTLING && t->counted_class != CLASS_SICK)) {
+            continue;
+        }
+        const char *cause = t->results.v[t->verdict.failed].cause;
+        uint64_t end_ms = excuses_end_ms(t);
+        if (end_ms <= s->now.mono_ms) {
+            release_on_fault(s, t, NULL, "was unhealthy", cause != NULL ? cause : "");
+        } else if (end_ms < again_ms) {
+            again_ms = end_ms;
+        }
+    }
+    return again_ms;
 }
 
 static uint64_t ask_registry(struct scheduler *s)
 {
     s->commands.has_verdicts = true;
     return later_ms(s->now.mono_ms, JUDGE_AGAIN_MS);
+}
+
+/* A change that only repeats jobs, or a program that had ended, brings nothing new. */
+static bool only_repeats(const struct scheduler_change *c)
+{
+    return c->former == FORMER_ENDED ||
+           (!c->restart && c->back != NULL && c->back->instances > 0 &&
+            app_same_task(c->back, c->to));
 }
 
 /* All instances that the watch is about are up. Returns when to look again. */
@@ -115,7 +175,7 @@ static uint64_t watch_instances(struct scheduler *s,
     uint64_t end_ms = release_watch_end_ms(c->to, w);
     /* First versions are not watched, because there is nothing to go back to. But beside
      * other changes, a new app may be an old one with another name. */
-    if (!d->only_creates && s->now.mono_ms < end_ms) {
+    if (!d->only_creates && !only_repeats(c) && s->now.mono_ms < end_ms) {
         return end_ms;
     }
     if (release_canaries(c) == 0) {
@@ -140,7 +200,7 @@ static uint64_t keep_deadline(struct scheduler *s,
         uint64_t spent_ms = w->up_ms > w->progress_ms ? w->up_ms - w->progress_ms : 0;
         w->progress_ms = s->now.mono_ms - spent_ms;
     }
-    bool has_canaries = release_canaries(c) > 0 && release_next_job(c) == NULL;
+    bool has_canaries = release_canaries(c) > 0 && !release_is_early(a);
     w->phase = has_canaries ? MU_PHASE_CANARIES : MU_PHASE_ROLLING;
     w->wants_promotion = false;
     uint64_t end_ms = later_ms(w->progress_ms, c->to->release.deadline_ms);
@@ -162,6 +222,9 @@ static bool can_be_watched(const struct sched_app *a, const struct scheduler_cha
     goal_of(a, &g);
     if (release_canaries(c) > 0) {
         return n[CLASS_UP] >= release_canaries(c);
+    }
+    if (a->deployment->states[a->change].has_quit) {
+        return true;
     }
     /* The count of an app with `everyHost` includes hosts that are updated later. */
     if (slots_are_wanted(g.def)) {
@@ -190,7 +253,7 @@ static uint64_t judge_app(struct scheduler *s, struct sched_app *a)
                                                                         : MU_NEVER_MS;
     }
     note_progress(s, a, w);
-    if (release_next_job(c) != NULL) {
+    if (release_is_early(a)) {
         return keep_deadline(s, a, c, w);
     }
     /* Without a master, the scheduler would not hear of a failure. */
@@ -206,6 +269,11 @@ static uint64_t judge_app(struct scheduler *s, struct sched_app *a)
     return again_ms;
 }
 
+static uint64_t sooner_ms(uint64_t x_ms, uint64_t y_ms)
+{
+    return x_ms < y_ms ? x_ms : y_ms;
+}
+
 void release_judge(struct scheduler *s, struct sched_app *a)
 {
     const struct deployment *d = a->deployment;
@@ -216,6 +284,10 @@ void release_judge(struct scheduler *s, struct sched_app *a)
                                  !plug_images_are_pending(a->def) &&
                                  d->states[a->change].step == d->current);
     }
-    uint64_t judge_ms = judge_app(s, a);
-    timer_set(s, &a->release_timer, run_ms < judge_ms ? run_ms : judge_ms);
+    uint64_t again_ms = sooner_ms(run_ms, order_judge(s, a));
+    if (release_of(a) != NULL) {
+        judge_crashes(s, a);
+        again_ms = sooner_ms(again_ms, judge_health(s, a));
+    }
+    timer_set(s, &a->release_timer, sooner_ms(again_ms, judge_app(s, a)));
 }

@@ -65,6 +65,12 @@ const char *release_awaited_job(const struct sched_app *a)
     return c != NULL ? release_next_job(c) : NULL;
 }
 
+bool release_is_early(const struct sched_app *a)
+{
+    return a->deployment != NULL && (a->deployment->states[a->change].is_waiting ||
+                                     release_awaited_job(a) != NULL);
+}
+
 bool release_is_culprit(const struct sched_app *a)
 {
     const struct deployment *d = a->deployment;
@@ -76,7 +82,7 @@ bool release_holds(const struct sched_app *a)
     const struct deployment *d = a->deployment;
     const struct scheduler_change *c = &d->changes[a->change];
     const struct change_state *st = &d->states[a->change];
-    if (st->step <= d->current && release_awaited_job(a) != NULL) {
+    if (st->step <= d->current && release_is_early(a)) {
         return true;
     }
     if (release_is_culprit(a)) {

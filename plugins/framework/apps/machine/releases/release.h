@@ -34,6 +34,7 @@ struct job_state {
     uint32_t success; /* enum job_success: the deployment's record does not have it yet */
     uint64_t ask_ms;  /* the run is not requested again before this time */
     bool has_logged_rival;
+    bool has_run; /* the run exists, so it waits for no other app */
 };
 
 enum release_halt {
@@ -65,6 +66,8 @@ bool release_names_job(const struct mu_strings *jobs, const char *id);
 const char *release_next_job(const struct scheduler_change *c);
 /* The same for the app's running deployment. */
 const char *release_awaited_job(const struct sched_app *a);
+/* Do the new instances wait for a job, or for another app (deployments/order.h)? */
+bool release_is_early(const struct sched_app *a);
 bool release_is_culprit(const struct sched_app *a);
 /* Must the old version keep its capacity, although the app's step has begun? */
 bool release_holds(const struct sched_app *a);

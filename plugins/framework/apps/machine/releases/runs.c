@@ -312,6 +312,17 @@ static void fail_to_start(struct scheduler *s, struct sched_app *a, const char *
     (void)release_fail(s, a, reason);
 }
 
+static bool is_optional_job(const struct mu_app *def, const char *job_id)
+{
+    for (size_t i = 0; i < def->depends_on_count; i++) {
+        const struct mu_dependency *d = &def->depends_on[i];
+        if (d->app_id == NULL && texts_equal(d->job_id, job_id)) {
+            return d->is_optional;
+        }
+    }
+    return false;
+}
+
 uint64_t runs_pursue(struct scheduler *s, struct sched_app *a, bool is_due)
 {
     const struct job_views v = job_views_of(s);
@@ -327,11 +338,16 @@ uint64_t runs_pursue(struct scheduler *s, struct sched_app *a, bool is_due)
     if (rc > 0) {
         find_own_run(&v, release_of(a), job_id, &run);
     }
+    struct change_state *st = &a->deployment->states[a->change];
+    st->job.has_run = run.state != 0;
+    st->awaited = st->job.has_run ? NULL : st->awaited;
     if (run.state == JOB_RUN_SUCCESS) {
-        a->deployment->states[a->change].job.success =
-            run.is_shared ? SUCCESS_SHARED : SUCCESS_OWN;
+        st->job.success = run.is_shared ? SUCCESS_SHARED : SUCCESS_OWN;
         s->commands.has_verdicts = true;
-    } else if (!is_due) {
+    } else if (run.state == JOB_RUN_FAILED && is_optional_job(a->def, job_id)) {
+        st->job.success = SUCCESS_OWN; /* other apps may need the job */
+        s->commands.has_verdicts = true;
+    } else if (!is_due || st->awaited != NULL) {
         return MU_NEVER_MS;
     } else if (rc <= 0) {
         fail_to_start(s, a,

@@ -103,6 +103,7 @@ add_deployment(struct record_list *l, const struct deployment *d, bool has_only_
             .is_release = c->is_release,
             .is_promoted = c->is_promoted,
             .is_paused = c->is_paused,
+            .former = c->former,
             .back_ms = c->back != NULL ? c->back->version_ms : 0,
         };
         changes_copy_before(&r->changes[r->change_count - 1].before, &c->before);

@@ -21,8 +21,16 @@ void failure_remember(struct scheduler *s,
 bool failure_take_finish(struct scheduler *s,
                          const struct sched_task *t,
                          const char *message);
+/* The program of t has failed by itself. This also counts for maxRestarts. */
+void failure_take_crash(struct scheduler *s,
+                        const struct sched_task *t,
+                        const char *message);
 /* How many instances of `def` have finished, and get no successor? `def` may be NULL. */
 uint32_t failure_finished(const struct sched_app *a, const struct mu_app *def);
+/* How many of those have failed, for the current definition? */
+uint32_t failure_given_up(const struct sched_app *a);
+/* Have all instances of the current definition ended for good? */
+bool failure_has_ended(const struct sched_app *a);
 /* With mayEndAtStart: the last crash of the current configuration. NULL: none. */
 const struct scheduler_failure_record *failure_tolerated(const struct sched_app *a);
 

@@ -10,7 +10,7 @@ static enum task_class classify_running(const struct sched_task *t)
 {
     /* As in Marathon, readiness only matters for the new instances of a deployment. */
     bool is_ready = t->verdict.is_ready || t->is_old;
-    if (t->verdict.is_checked && t->verdict.health != HEALTH_GOOD) {
+    if (t->verdict.is_checked && t->verdict.health != HEALTH_GOOD && !t->is_excused) {
         return t->verdict.was_good ? CLASS_SICK : CLASS_SETTLING;
     }
     if (!is_ready) {

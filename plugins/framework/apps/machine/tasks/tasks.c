@@ -241,10 +241,27 @@ static uint64_t unreachable_deadline(const struct sched_task *t)
     return at_ms > task_rare(t)->spared_until_ms ? at_ms : task_rare(t)->spared_until_ms;
 }
 
+static bool lacks_health(const struct sched_task *t)
+{
+    return t->verdict.is_checked && t->verdict.health != HEALTH_GOOD;
+}
+
+static uint64_t excuse_time(const struct sched_task *t)
+{
+    if (t->app->patience_ms == 0 || t->is_old || !lacks_health(t)) {
+        return MU_NEVER_MS;
+    }
+    return later_ms(t->running_ms,
+                    t->verdict.is_failing ? SCHED_SETTLE_MS : t->app->patience_ms);
+}
+
 static uint64_t settle_deadline(const struct sched_task *t)
 {
     bool is_waiting = t->state == MU_TASK_RUNNING && !t->settled;
-    return is_waiting ? later_ms(t->running_ms, SCHED_SETTLE_MS) : MU_NEVER_MS;
+    if (is_waiting) {
+        return later_ms(t->running_ms, SCHED_SETTLE_MS);
+    }
+    return t->is_excused ? MU_NEVER_MS : excuse_time(t);
 }
 
 /* Return the time at which the timer of t must fire if no update arrives earlier.
@@ -298,6 +315,7 @@ void task_touch(struct scheduler *s, struct sched_task *t)
 {
     t->app->has_had_pods = t->app->has_had_pods || t->containers.count > 0;
     absence_judge(s, t);
+    t->is_excused = excuse_time(t) <= s->now.mono_ms;
     recount(s, t);
     timer_set(s, &t->timer, deadline(s, t));
     wake_joiners(s, t->def);
@@ -349,9 +367,9 @@ void task_judge_all(struct scheduler *s, struct sched_app *a)
     for (struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
         bool was_old = t->is_old;
         t->is_old = wanted_judge(&memo, t);
-        /* The timer of a task that runs does not depend on the app. */
+        /* The timer of a healthy task does not depend on the app. */
         if (t->is_old != was_old || t->state != MU_TASK_RUNNING || !t->is_counted ||
-            t->absence != ABSENCE_NONE) {
+            t->absence != ABSENCE_NONE || lacks_health(t)) {
             task_touch(s, t);
         }
     }

@@ -85,6 +85,7 @@ struct sched_task {
     bool inactive : 1; /* past inactiveAfterSeconds, or ABSENCE_REPLACED */
     /* See health/replacement_counts.h. */
     bool is_replacement : 1, is_failing : 1;
+    bool is_excused : 1;   /* see health/excuses.h */
     bool is_announced : 1; /* it counts in app->checked */
     bool is_unchecked : 1; /* it runs, and its agent does not run its checks */
     bool has_crashed : 1, lacked_memory : 1; /* for the event of its end */

@@ -180,11 +180,17 @@ static void count_end(struct scheduler *s,
         emit_log(s, MU_WARN, "task ended by itself: task=%s state=%s cause=%s",
                  st->task_id.s, mu_task_state_name(state), st->message);
     }
-    if (is_failure(state)) {
+    /* Without a wait status, the launch has failed, or the host has ended the task. */
+    if (state == MU_TASK_FAILED && st->end != MU_END_UNKNOWN && !t->never_ran) {
+        failure_take_crash(s, t, st->message);
+    } else if (is_failure(state)) {
         failure_remember(s, t, state, st->message);
     }
     /* The program may be waiting for a database. The release's deadline judges it. */
     if (t->app->def != NULL && t->app->def->may_end_at_start && !t->never_ran) {
+        if (state == MU_TASK_FINISHED) {
+            release_on_quit(t);
+        }
         return;
     }
     /* In the other states, the task has ended because of its host or a kill. */

@@ -1,0 +1,117 @@
+/* See excuses.h. */
+#include "machine/health/excuses.h"
+
+#include "domain/app/app.h"
+#include "machine/apps/apps.h"
+#include "machine/deployments/changes.h"
+#include "machine/deployments/deployments.h"
+#include "machine/states.h"
+#include "machine/tasks/failures.h"
+#include "machine/tasks/tasks.h"
+#include "machine/tasks/walk.h"
+
+enum {
+    SHORT_PATIENCE_MS = 30 * 1000,
+    /* Old instances serve users meanwhile, and end when their successors are excused. */
+    LONG_PATIENCE_MS = 300 * 1000,
+    USUAL_START_MS = 60 * 1000
+};
+
+static enum former_health health_of_tasks(const struct sched_app *a)
+{
+    enum former_health best = FORMER_UNWELL;
+    TASK_WALK(walk, a);
+    for (const struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
+        if (t->phase != TASK_LAUNCHED || t->started_ms == 0) {
+            continue;
+        }
+        /* As in Docker, a few failures do not make an instance unhealthy. */
+        if (t->verdict.was_good && !t->verdict.is_failing) {
+            return FORMER_HEALTHY;
+        }
+        if (!t->verdict.is_checked && t->counted_class != CLASS_FRESH) {
+            best = FORMER_RUNNING;
+        }
+    }
+    return best;
+}
+
+static bool has_excuses(const struct mu_app *def)
+{
+    return def != NULL && (def->when_unhealthy != MU_UNHEALTHY_AS_MARATHON ||
+                           def->may_end_at_start || def->reruns);
+}
+
+/* `a` is the app before the change, or NULL. */
+static enum former_health find_former(const struct sched_app *a,
+                                      const struct scheduler_change *c)
+{
+    if (!has_excuses(c->to)) {
+        return FORMER_HEALTHY;
+    }
+    if (a == NULL || a->def == NULL) {
+        return FORMER_UNWELL;
+    }
+    bool is_same = app_same_task_by_tag(a->def, c->to);
+    if (is_same && c->to->reruns && failure_has_ended(a) &&
+        releases_result(a, a->releases.count - 1) != MU_RELEASE_FAILED) {
+        return FORMER_ENDED;
+    }
+    /* The release that this change replaces may have stopped the healthy instances. */
+    const struct scheduler_change *running =
+        a->deployment != NULL ? &a->deployment->changes[a->change] : NULL;
+    if (running != NULL && has_excuses(running->to) &&
+        running->former == FORMER_HEALTHY) {
+        return FORMER_HEALTHY;
+    }
+    enum former_health health = health_of_tasks(a);
+    bool replaces =
+        c->restart || !app_same_task(a->def, c->to) || tally_present(&a->tally, 1) > 0;
+    return health == FORMER_HEALTHY && !replaces ? FORMER_RUNNING : health;
+}
+
+/* An app in `dependencies` must become healthy, unless `dependsOn` says otherwise. */
+static void demand_health(struct deployment *d, const struct mu_app *dependant)
+{
+    for (size_t k = 0; dependant != NULL && k < dependant->dependencies.count; k++) {
+        const char *id = dependant->dependencies.v[k];
+        size_t i = changes_find(d->changes, d->change_count, id);
+        if (i < d->change_count && d->changes[i].former != FORMER_ENDED &&
+            !planner_may_share_step(dependant, id)) {
+            d->changes[i].former = FORMER_HEALTHY;
+        }
+    }
+}
+
+void excuses_prepare(const struct scheduler *s, struct deployment *d)
+{
+    for (size_t i = 0; i < d->change_count; i++) {
+        d->changes[i].former =
+            find_former(app_get(s, d->changes[i].app_id), &d->changes[i]);
+    }
+    for (size_t i = 0; i < d->change_count; i++) {
+        demand_health(d, d->changes[i].to);
+    }
+}
+
+uint64_t excuses_patience_ms(const struct scheduler_change *c)
+{
+    if (c->to == NULL || c->to->when_unhealthy == MU_UNHEALTHY_AS_MARATHON ||
+        c->former == FORMER_HEALTHY) {
+        return 0;
+    }
+    uint64_t ms = c->former == FORMER_RUNNING ? LONG_PATIENCE_MS : SHORT_PATIENCE_MS;
+    if (c->to->release.is_set && ms > c->to->release.deadline_ms / 2) {
+        ms = c->to->release.deadline_ms / 2;
+    }
+    return ms > SCHED_SETTLE_MS ? ms : SCHED_SETTLE_MS;
+}
+
+uint64_t excuses_end_ms(const struct sched_task *t)
+{
+    /* Under Docker it does no harm if a program is marked as unhealthy while it starts.
+     * So many checks have no time for the start beyond their first interval. */
+    const struct mu_check *check = &t->def->checks.v[t->verdict.failed];
+    bool may_be_starting = !t->verdict.was_good && check->grace_ms <= check->interval_ms;
+    return may_be_starting ? later_ms(t->running_ms, USUAL_START_MS) : 0;
+}
