@@ -151,7 +151,7 @@ muster_container = executable('muster-container', muster_container_sources, sani
     include_directories: inc_plugins, link_args: muster_container_link_args, pie: muster_container_link_args.length() == 0, install: true, install_dir: libexecdir)
 # The fetcher of a task's files, for all containerizers. It is installed beside the daemon too.
 muster_fetcher = executable('muster-fetcher', muster_fetcher_sources, sanitizer_hooks, include_directories: inc_plugins, link_with: mu_system,
-    dependencies: [loaded_deps, dep_threads], install: true, install_dir: libexecdir)
+    dependencies: [loaded_deps, dep_kit, dep_threads], install: true, install_dir: libexecdir)
 helper_programs = {'container': muster_container, 'fetcher': muster_fetcher}
 # The name server of a host, which the plugin api/traffic starts.
 if needs_parts_of['api_traffic']

@@ -111,7 +111,7 @@ ARROWS = {
     "plugins/containerizer/mesos": "kit apps containers services/traffic uv.h seccomp.h",
     "plugins/containerizer/docker": "kit apps containers views uv.h",
     "plugins/containerizer/external": "kit uv.h",
-    "plugins/extension/fetcher/program": "base system curl/",  # a program, and no plugin
+    "plugins/extension/fetcher/program": "base kit system curl/",  # a program, and no plugin
     "plugins/api/marathon": "common definitions",
     "plugins/api/muster": "base common definitions",
     "plugins/api/secrets": "base common openssl/",
@@ -128,7 +128,7 @@ ARROWS = {
     "plugins/extension/backups/machine": "base",
     "plugins/extension/backups": "base common cron uv.h jansson.h openssl/",
     "plugins/extension/certificates/program": "base common system curl/ ldns/ openssl/",
-    "plugins/extension/certificates": "base common uv.h jansson.h",
+    "plugins/extension/certificates": "base common jansson.h",
     "plugins/extension/folders": "base common jansson.h",
     "plugins/extension/history": "common definitions jansson.h sqlite3.h",
     "plugins/extension/identities": "base common credentials join system",

@@ -22,6 +22,7 @@
 #include "base/hash.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
+#include "kit/program_call.h"
 
 #define SYSTEM_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
@@ -84,10 +85,10 @@ static void stop_program_timer(struct trf_program *p, struct mu_timer **t)
 
 char *trf_program_find(const char *name)
 {
-    char own[1024];
-    size_t size = sizeof(own);
-    char *slash = uv_exepath(own, &size) == 0 ? strrchr(own, '/') : NULL;
-    *(slash != NULL ? slash : own) = '\0';
+    mu_auto_free char *own = program_beside("");
+    if (own[0] != '\0') {
+        own[strlen(own) - 1] = '\0'; /* the slash */
+    }
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): nothing changes the environment */
     const char *path = getenv("PATH");
     mu_auto_free char *dirs =

@@ -20,6 +20,7 @@
 #include "images/images.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
+#include "kit/program_call.h"
 #include "network/networks.h"
 #include "spawn.h"
 #include "user.h"
@@ -83,15 +84,11 @@ find_helper(struct nat_instance *n, const char *launcher_dir, struct mu_error *e
                              launcher_dir);
     }
     /* The helper beside this executable comes first, because it has the same version. */
-    char own[PATH_MAX];
-    size_t size = sizeof(own);
-    if (uv_exepath(own, &size) == 0) {
-        char *slash = strrchr(own, '/');
-        if (slash != NULL) {
-            *slash = '\0';
-            if (try_helper(n, own)) {
-                return 0;
-            }
+    mu_auto_free char *own = program_beside("");
+    if (own[0] != '\0') {
+        own[strlen(own) - 1] = '\0'; /* the slash */
+        if (try_helper(n, own)) {
+            return 0;
         }
     }
     if (try_helper(n, NAT_LIBEXECDIR)) {

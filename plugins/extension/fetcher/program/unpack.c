@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "kit/program_call.h"
 #include "names.h"
 #include "system/programs.h"
 
@@ -114,24 +114,17 @@ static void keep_line(char out[static LINE_SIZE], const char *line)
     }
 }
 
-/* Read the program's stderr until the program closes it. */
-static void read_messages(FILE *from, struct messages *m)
+static void read_message(struct messages *m, const char *text)
 {
-    char *text = NULL;
-    size_t cap = 0;
-    while (getline(&text, &cap, from) > 0) {
-        text[strcspn(text, "\r\n")] = '\0';
-        const char *line = text + strspn(text, " ");
-        keep_line(m->first, line);
-        keep_line(m->problem, is_harmless(line) ? "" : line);
-        m->has_lost_files |= strncmp(line, "skipping:", 9) == 0;
-        m->has_full_disk |= strstr(line, "No space left on device") != NULL ||
-                            strstr(line, "(disk full?)") != NULL ||
-                            strstr(line, ": Wrote only ") != NULL;
-        m->has_garbage |= strstr(line, "trailing garbage ignored") != NULL;
-        m->has_nameless_entry |= strstr(line, "conversion of  failed") != NULL;
-    }
-    free(text);
+    const char *line = text + strspn(text, " ");
+    keep_line(m->first, line);
+    keep_line(m->problem, is_harmless(line) ? "" : line);
+    m->has_lost_files |= strncmp(line, "skipping:", 9) == 0;
+    m->has_full_disk |= strstr(line, "No space left on device") != NULL ||
+                        strstr(line, "(disk full?)") != NULL ||
+                        strstr(line, ": Wrote only ") != NULL;
+    m->has_garbage |= strstr(line, "trailing garbage ignored") != NULL;
+    m->has_nameless_entry |= strstr(line, "conversion of  failed") != NULL;
 }
 
 static bool has_unpacked_all(enum program program, int code, const struct messages *m)
@@ -162,23 +155,33 @@ static bool is_for_program(const char *variable)
            strncmp(variable, "TZ=", 3) == 0;
 }
 
-static int
-start(const char *const *argv, int archive, int output, int messages, pid_t *out_pid)
+struct unpacking {
+    struct program_call call;
+    struct fetch_board *board;
+    int archive;
+    struct messages *messages;
+};
+
+static int pass_archive(void *arg)
 {
-    char *const *args;
-    memcpy(&args, &argv, sizeof(args)); /* posix_spawn only reads them */
-    /* The messages must be in English, and unzip must keep names that are UTF-8.
-     * NOLINTNEXTLINE(concurrency-mt-unsafe): the other thread only reads a pipe */
-    (void)setenv("LC_ALL", "C.UTF-8", 1);
-    mu_auto_free char **envp = programs_environment(is_for_program);
-    posix_spawn_file_actions_t actions;
-    (void)posix_spawn_file_actions_init(&actions); /* glibc: always 0 */
-    int rc = posix_spawn_file_actions_adddup2(&actions, messages, STDERR_FILENO);
-    rc = rc != 0 ? rc : posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
-    rc = rc != 0 ? rc : posix_spawn_file_actions_adddup2(&actions, archive, ARCHIVE_FD);
-    rc = rc != 0 ? rc : posix_spawnp(out_pid, argv[0], &actions, NULL, args, envp);
-    (void)posix_spawn_file_actions_destroy(&actions);
-    return -rc;
+    const struct unpacking *u = arg;
+    /* dup2() leaves the flag if the archive has that number already. */
+    return dup2(u->archive, ARCHIVE_FD) < 0 || fcntl(ARCHIVE_FD, F_SETFD, 0) < 0 ? -errno
+                                                                                 : 0;
+}
+
+/* With the pid, the agent can see the program's progress. */
+static int show_pid(void *arg)
+{
+    const struct unpacking *u = arg;
+    atomic_store(&u->board->unpacker, u->call.pid);
+    return 0;
+}
+
+static void on_message(void *arg, const char *text, bool is_stderr)
+{
+    (void)is_stderr; /* stdout is a file */
+    read_message(((struct unpacking *)arg)->messages, text);
 }
 
 static int run_program(struct fetch_board *b,
@@ -190,25 +193,22 @@ static int run_program(struct fetch_board *b,
 {
     const char *tool = commands[program][0];
     struct messages m = {0};
-    int fds[2];
-    pid_t pid = -1;
-    FILE *from = pipe2(fds, O_CLOEXEC) < 0 ? NULL : fdopen(fds[0], "r");
-    if (from == NULL) {
-        return mu_fail(err, -errno, "run '%s': %s", tool, mu_strerror(-errno));
-    }
-    int rc = start(commands[program], archive, output, fds[1], &pid);
-    close(fds[1]);
-    int status = 0;
-    if (rc == 0) {
-        /* With the pid, the agent can see the program's progress. */
-        atomic_store(&b->unpacker, pid);
-        read_messages(from, &m);
-        rc = TEMP_FAILURE_RETRY(waitpid(pid, &status, 0)) < 0 ? -errno : 0;
-        atomic_store(&b->unpacker, 0);
-    }
-    (void)fclose(from); /* it was only read */
-    if (rc < 0) {
-        return mu_fail(err, rc, "run '%s': %s", tool, mu_strerror(rc));
+    /* The messages must be in English, and unzip must keep names that are UTF-8.
+     * NOLINTNEXTLINE(concurrency-mt-unsafe): the other thread only reads a pipe */
+    (void)setenv("LC_ALL", "C.UTF-8", 1);
+    mu_auto_free char **envp = programs_environment(is_for_program);
+    struct unpacking u = {.board = b, .archive = archive, .messages = &m};
+    u.call = (struct program_call){.argv = commands[program],
+                                   .env = envp,
+                                   .output_fd = output,
+                                   .line = on_message,
+                                   .prepare = pass_archive,
+                                   .watch = show_pid,
+                                   .arg = &u};
+    int status = program_call(&u.call);
+    atomic_store(&b->unpacker, 0);
+    if (status < 0) {
+        return mu_fail(err, status, "run '%s': %s", tool, mu_strerror(status));
     }
     if (!WIFEXITED(status) || !has_unpacked_all(program, WEXITSTATUS(status), &m)) {
         const char *problem = m.problem[0] != '\0' ? m.problem : m.first;
