@@ -86,12 +86,9 @@ on_handout(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
 
 int idn_agent_serve(struct identities *s, struct mu_error *err)
 {
-    const struct mu_http_route route = {.struct_size = sizeof(route),
-                                        .action = MU_ACTION_CHANGE,
-                                        .listener = "agent",
-                                        .method = "POST",
-                                        .pattern = IDN_PATH,
-                                        .handler = on_handout,
-                                        .arg = s};
-    return s->host->http_serve(s->host, &route, err);
+    static const struct plug_route rows[] = {
+        {"POST", IDN_PATH, MU_ACTION_CHANGE, PLUG_AT_AGENT, on_handout},
+    };
+    const struct plug_route_table table = {PLUG_ROWS(rows), .arg = s};
+    return plug_routes_add(&s->routes, &table, err);
 }

@@ -2,6 +2,7 @@
 #include "codec.h"
 
 #include "kit/codec_routes.h"
+#include "shapes.h"
 
 void idn_place_release(struct idn_place *p)
 {
@@ -29,15 +30,18 @@ char *idn_record_encode(const struct idn_record *r)
     for (size_t i = 0; i < r->places.count; i++) {
         const struct idn_place *p = &r->places.v[i];
         json_array_append_new(
-            places, json_pack("{s:o, s:o, s:I, s:b}", "agent", plug_string(p->agent_id),
-                              "hostname", plug_string(p->hostname), "port",
-                              (json_int_t)p->port, "proven", p->is_proven));
+            places,
+            json_pack("{s:o, s:o, s:I, s:b}", PLACE.agent.key, plug_string(p->agent_id),
+                      PLACE.hostname.key, plug_string(p->hostname), PLACE.port.key,
+                      (json_int_t)p->port, PLACE.proven.key, p->is_proven));
     }
     json_auto_t *j =
-        json_pack("{s:s, s:o, s:s, s:s, s:o, s:b, s:b, s:b, s:I}", "id", r->id, "name",
-                  plug_string(r->name), "hash", r->hash.s, "next", r->next.s, "places",
-                  places, "bound", r->is_bound, "master", r->is_of_master, "revoked",
-                  r->is_revoked, "stamp", (json_int_t)r->stamp);
+        json_pack("{s:s, s:o, s:s, s:s, s:o, s:b, s:b, s:b, s:I}", CREDENTIAL.id.key,
+                  r->id, CREDENTIAL.name.key, plug_string(r->name), CREDENTIAL.hash.key,
+                  r->hash.s, CREDENTIAL.next.key, r->next.s, CREDENTIAL.places.key,
+                  places, CREDENTIAL.bound.key, r->is_bound, CREDENTIAL.master.key,
+                  r->is_of_master, CREDENTIAL.revoked.key, r->is_revoked,
+                  CREDENTIAL.stamp.key, (json_int_t)r->stamp);
     return json_dumps(j, JSON_COMPACT);
 }
 
@@ -61,8 +65,9 @@ static bool decode_place(json_t *j, struct idn_record *r)
     const char *agent_id, *hostname;
     json_int_t port;
     int is_proven;
-    if (json_unpack(j, "{s:s, s:s, s:I, s:b}", "agent", &agent_id, "hostname", &hostname,
-                    "port", &port, "proven", &is_proven) != 0) {
+    if (json_unpack(j, "{s:s, s:s, s:I, s:b}", PLACE.agent.key, &agent_id,
+                    PLACE.hostname.key, &hostname, PLACE.port.key, &port,
+                    PLACE.proven.key, &is_proven) != 0) {
         return false;
     }
     const struct idn_place place = {mu_xstrdup(agent_id), mu_xstrdup(hostname),
@@ -78,9 +83,11 @@ struct idn_record *idn_record_decode(const char *line, size_t len)
     json_t *places;
     int is_bound, is_of_master, is_revoked;
     json_int_t stamp;
-    if (json_unpack(j, "{s:s, s:s, s:s, s:s, s:o, s:b, s:b, s:b, s:I}", "id", &id, "name",
-                    &name, "hash", &hash, "next", &next, "places", &places, "bound",
-                    &is_bound, "master", &is_of_master, "revoked", &is_revoked, "stamp",
+    if (json_unpack(j, "{s:s, s:s, s:s, s:s, s:o, s:b, s:b, s:b, s:I}", CREDENTIAL.id.key,
+                    &id, CREDENTIAL.name.key, &name, CREDENTIAL.hash.key, &hash,
+                    CREDENTIAL.next.key, &next, CREDENTIAL.places.key, &places,
+                    CREDENTIAL.bound.key, &is_bound, CREDENTIAL.master.key, &is_of_master,
+                    CREDENTIAL.revoked.key, &is_revoked, CREDENTIAL.stamp.key,
                     &stamp) != 0) {
         return NULL;
     }
@@ -105,9 +112,10 @@ struct idn_record *idn_record_decode(const char *line, size_t len)
 
 char *idn_policy_encode(const struct idn_policy *p)
 {
-    json_auto_t *j = json_pack("{s:[i, I], s:[i, I]}", "masters", p->masters.value,
-                               (json_int_t)p->masters.stamp, "shared", p->shared.value,
-                               (json_int_t)p->shared.stamp);
+    json_auto_t *j =
+        json_pack("{s:[i, I], s:[i, I]}", POLICY.masters.key, p->masters.value,
+                  (json_int_t)p->masters.stamp, POLICY.shared.key, p->shared.value,
+                  (json_int_t)p->shared.stamp);
     return json_dumps(j, JSON_COMPACT);
 }
 
@@ -122,7 +130,6 @@ static bool decode_fact(json_t *j, int max, struct idn_fact *out)
 bool idn_policy_decode(const char *line, size_t len, struct idn_policy *out)
 {
     json_auto_t *j = json_loadb(line, len, 0, NULL);
-    return decode_fact(json_object_get(j, "masters"), IDN_MASTERS_AWAITED,
-                       &out->masters) &&
-           decode_fact(json_object_get(j, "shared"), IDN_SHARED_WANTED, &out->shared);
+    return decode_fact(plug_get(j, POLICY.masters), IDN_MASTERS_AWAITED, &out->masters) &&
+           decode_fact(plug_get(j, POLICY.shared), IDN_SHARED_WANTED, &out->shared);
 }

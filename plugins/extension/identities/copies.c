@@ -6,6 +6,7 @@
 #include <muster/buf.h>
 
 #include "join/secure_dir.h"
+#include "shapes.h"
 #include "system/file.h"
 
 #define POLICY_KEY "policy"
@@ -115,14 +116,13 @@ static void save_book(struct identities *s)
 
 /* ---- the store ---- */
 
-static void on_stored_entry(void *arg, const char *key, const void *value, size_t len)
+static bool on_stored_entry(void *arg, const char *key, const char *value, size_t len)
 {
     struct identities *s = arg;
     const struct idn_record *own = mu_map_get(&s->book.records, key);
     /* A new leader knows nearly all records, and has no time to parse them. */
-    if (own == NULL || strcmp(own->line, value) != 0) {
-        s->is_loaded = idn_book_merge(&s->book, value, len) && s->is_loaded;
-    }
+    return (own != NULL && strcmp(own->line, value) == 0) ||
+           idn_book_merge(&s->book, value, len);
 }
 
 static void on_store_loaded(void *arg, bool is_restored)
@@ -130,19 +130,14 @@ static void on_store_loaded(void *arg, bool is_restored)
     struct identities *s = arg;
     (void)is_restored; /* a merge cannot bring back what was revoked */
     s->stored = (struct idn_copy){0};
-    s->is_loaded = true;
-    if (s->store->list(s->part, "", on_stored_entry, s, NULL) < 0) {
-        s->is_loaded = false;
-    } else if (!s->is_loaded) {
-        s->store->report_damage(s->part, "the record of a host cannot be read");
-    }
+    (void)plug_records_load(&s->records, "", on_stored_entry, s,
+                            "the record of a host cannot be read");
     idn_wake(s);
 }
 
 static void on_store_lost(void *arg)
 {
     struct identities *s = arg;
-    s->is_loaded = false;
     s->stored = (struct idn_copy){0};
 }
 
@@ -152,26 +147,21 @@ static void on_committed(void *arg, int status, const char *text)
     end_write(s, &s->stored, status, text != NULL ? text : mu_strerror(status));
 }
 
-struct commit {
-    struct mu_registry_op ops[IDN_BATCH + 1];
-    size_t count;
-};
-
-static void
-add_if_changed(struct identities *s, struct commit *c, const char *key, const char *line)
+static void add_if_changed(struct identities *s,
+                           struct plug_batch *c,
+                           const char *key,
+                           const char *line)
 {
     struct mu_slice stored;
-    if (s->store->get(s->part, key, &stored, NULL) != 1 ||
+    if (plug_records_get(&s->records, key, &stored, NULL) != 1 ||
         strcmp(stored.data, line) != 0) {
-        c->ops[c->count++] =
-            (struct mu_registry_op){.key = key, .value = line, .value_len = strlen(line)};
+        plug_batch_put_bytes(c, key, line, strlen(line));
     }
 }
 
 static void commit_changes(struct identities *s)
 {
-    struct commit c = {0};
-    struct mu_error err = {0};
+    struct plug_batch c = {0};
     mu_auto_free char *policy = idn_policy_encode(&s->book.policy);
     const struct mu_map_entry *e = idn_book_since(&s->book, s->stored.serial);
     for (; e != NULL && c.count < IDN_BATCH; e = e->next) {
@@ -180,11 +170,10 @@ static void commit_changes(struct identities *s)
     add_if_changed(s, &c, POLICY_KEY, policy);
     s->stored.is_writing = true;
     s->stored.writing_serial = idn_book_serial_before(&s->book, e);
-    int rc = c.count > 0
-                 ? s->store->commit(s->part, c.ops, c.count, on_committed, s, &err)
-                 : 0;
-    if (rc < 0 || c.count == 0) {
-        end_write(s, &s->stored, rc, err.text);
+    if (c.count > 0) {
+        plug_records_commit(&s->records, &c, on_committed, s);
+    } else {
+        end_write(s, &s->stored, 0, "");
     }
 }
 
@@ -192,12 +181,12 @@ static void commit_changes(struct identities *s)
 
 int idn_copies_open(struct identities *s, struct mu_error *err)
 {
-    const struct mu_store_user user = {sizeof(user), MU_STORE_BYTES_MAX, on_store_loaded,
-                                       on_store_lost, s};
-    void *instance;
+    static const struct plug_record_kind kinds[] = {
+        {POLICY_KEY, PLUG_FIELDS(POLICY)}, {"", PLUG_FIELDS(CREDENTIAL)}, {0}};
+    const struct plug_records_user user = {
+        .kinds = kinds, .loaded = on_store_loaded, .lost = on_store_lost};
     read_book(s);
-    s->store = s->host->find_interface(s->host, MU_STORE_INTERFACE, &instance);
-    return s->store != NULL ? s->store->open(instance, s->host, &user, &s->part, err) : 0;
+    return plug_records_open(&s->records, s->host, &user, s, err);
 }
 
 void idn_copies_step(struct identities *s)
@@ -205,17 +194,14 @@ void idn_copies_step(struct identities *s)
     if (is_due(s, &s->file)) {
         save_book(s);
     }
-    if (s->is_loaded && is_due(s, &s->stored)) {
+    if (s->records.is_loaded && is_due(s, &s->stored)) {
         commit_changes(s);
     }
 }
 
 void idn_copies_close(struct identities *s)
 {
-    if (s->store != NULL) {
-        s->store->close(mu_steal(&s->part));
-    }
-    s->is_loaded = false;
+    plug_records_close(&s->records);
     s->file.due_ms = 0;
     idn_copies_step(s);
 }

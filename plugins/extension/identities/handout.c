@@ -129,7 +129,7 @@ void idn_handout_step(struct identities *s)
         }
     }
     /* Without the store's records, this leader might not know of a revocation. */
-    bool is_informed = s->leads && (s->is_loaded || s->store == NULL);
+    bool is_informed = s->leads && (s->records.is_loaded || s->records.calls == NULL);
     bool may_give_own = idn_wants_own(&s->book) && s->key.is_set && !s->has_doubtful_peer;
     if (!is_informed || !(may_give_own || idn_wants_shared(&s->book))) {
         return;

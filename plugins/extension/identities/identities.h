@@ -4,11 +4,12 @@
 #ifndef IDENTITIES_IDENTITIES_H
 #define IDENTITIES_IDENTITIES_H
 
-#include <muster/store.h>
 #include <muster/traffic.h>
 
 #include "kit/codec_routes.h"
-#include "kit/jobs.h"
+#include "kit/master_calls.h"
+#include "kit/records.h"
+#include "kit/route_table.h"
 #include "rule.h"
 #include "secret.h"
 
@@ -31,6 +32,8 @@ struct identities {
     const struct mu_core *core;
     uint32_t roles;
     struct plug_jobs jobs;
+    struct plug_routes routes;
+    struct plug_calls calls;
     bool is_storing_own; /* agent.c */
 
     const char *dir; /* NULL: this is no master of a secure cluster */
@@ -46,9 +49,7 @@ struct identities {
 
     /* copies.c */
     struct idn_copy file, stored;
-    const struct mu_store_calls *store;
-    struct mu_store *part;
-    bool is_loaded;
+    struct plug_records records;
 
     struct mu_map peers;      /* peers.c: by the id of the master's process */
     struct mu_error obstacle; /* why not all masters are known to be able; code 0: none */
@@ -59,8 +60,7 @@ struct identities {
     struct mu_map unsettled; /* the seats that handout.c must look at */
     MU_VEC(struct idn_handout *) handouts;
 
-    struct plug_to_leader to_leader; /* routes.c */
-    MU_VEC(struct idn_waiter *) waiters;
+    MU_VEC(struct idn_waiter *) waiters; /* routes.c */
 };
 
 static inline uint64_t idn_now(const struct identities *s)
@@ -72,7 +72,7 @@ static inline struct idn_world idn_world_of(struct identities *s)
 {
     /* A damaged store never loads. */
     enum { STORE_WAIT_MS = 3000 };
-    bool awaits_store = s->store != NULL && !s->is_loaded &&
+    bool awaits_store = s->records.calls != NULL && !s->records.is_loaded &&
                         idn_now(s) - s->leads_since_ms < STORE_WAIT_MS;
     return (struct idn_world){&s->book, s->agents, s->host->wall_ms(s->host),
                               awaits_store, s->has_followed};

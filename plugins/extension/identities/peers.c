@@ -19,7 +19,7 @@ enum {
 
 struct peer {
     struct identities *s;
-    struct mu_http_call *call;
+    struct plug_call *call;
     uint64_t sent, sending; /* serials of our book */
     uint64_t got;           /* a serial of its book */
     uint64_t due_ms;
@@ -70,14 +70,12 @@ on_question(void *arg, struct mu_http_exchange *x, const struct mu_http_request 
 
 int idn_peers_serve(struct identities *s, struct mu_error *err)
 {
-    const struct mu_http_route route = {.struct_size = sizeof(route),
-                                        .action = MU_ACTION_REGISTER_MASTERS,
-                                        .listener = "master",
-                                        .method = "POST",
-                                        .pattern = PEER_PATH,
-                                        .handler = on_question,
-                                        .arg = s};
-    return s->host->http_serve(s->host, &route, err);
+    static const struct plug_route rows[] = {
+        {"POST", PEER_PATH, MU_ACTION_REGISTER_MASTERS,
+         PLUG_AT_ANY_MASTER | PLUG_MASTER_PORT_ONLY, on_question},
+    };
+    const struct plug_route_table table = {PLUG_ROWS(rows), .arg = s};
+    return plug_routes_add(&s->routes, &table, err);
 }
 
 static void on_peer_answer(void *arg, const struct mu_http_answer *a)
@@ -99,39 +97,19 @@ static void on_peer_answer(void *arg, const struct mu_http_answer *a)
     if (!p->is_listed) {
         free(p);
     }
-    plug_jobs_end(&s->jobs);
 }
 
 static void ask_peer(struct peer *p, const struct mu_member *m)
 {
-    static const struct mu_http_header type = {"Content-Type", "application/json"};
     struct identities *s = p->s;
-    const char *ip = m->ip != NULL && m->ip[0] != '\0' ? m->ip : m->hostname;
-    mu_auto_free char *url =
-        mu_xasprintf(strchr(ip, ':') != NULL ? "http://[%s]:%u%s" : "http://%s:%u%s", ip,
-                     m->port, PEER_PATH);
+    mu_auto_free char *address = plug_master_address(m);
     json_auto_t *question = changes_since(&s->book, p->sent);
     json_object_set_new(question, "since", json_integer((json_int_t)p->got));
     mu_auto_free char *body = json_dumps(question, JSON_COMPACT);
-    const struct mu_http_ask ask = {.struct_size = sizeof(ask),
-                                    .method = "POST",
-                                    .url = url,
-                                    .headers = &type,
-                                    .header_count = 1,
-                                    .body = body,
-                                    .body_len = strlen(body),
-                                    .timeout_ms = ANSWER_MS,
-                                    .on_done = on_peer_answer,
-                                    .arg = p,
-                                    .bits = MU_HTTP_TO_MEMBER | MU_HTTP_AS_MEMBER};
-    struct mu_error err;
+    const struct plug_question q = {"POST", PEER_PATH, body, .timeout_ms = ANSWER_MS};
     p->sending = (uint64_t)plug_number(question, "upto");
     p->due_ms = idn_now(s) + ASK_MS;
-    if (s->host->http_request(s->host, &ask, &p->call, &err) == 0) {
-        plug_jobs_begin(&s->jobs);
-    } else {
-        p->answers = false;
-    }
+    p->call = plug_ask_master(&s->calls, address, &q, on_peer_answer, p);
 }
 
 struct roll {
@@ -219,7 +197,7 @@ void idn_peers_step(struct identities *s)
         }
         (void)mu_map_remove(&s->peers, e->key);
         if (p->call != NULL) {
-            s->host->http_cancel(p->call);
+            plug_call_cancel(p->call);
         } else {
             free(p);
         }

@@ -223,7 +223,8 @@ static void identities_attach(void *instance, uint32_t roles, const struct mu_co
     struct identities *s = instance;
     s->core = core;
     s->roles = roles;
-    s->to_leader = plug_to_leader_json(s->host, core);
+    s->calls = (struct plug_calls){s->host, core, .jobs = &s->jobs};
+    plug_routes_init(&s->routes, s->host, core, roles);
     s->watcher = (struct mu_task_watcher){sizeof(s->watcher), s, on_leading,
                                           .agent = idn_seats_on_agent};
     if ((roles & MU_ROLE_MASTER) != 0 &&
@@ -260,7 +261,7 @@ static void identities_stop(void *instance, mu_cb stopped_cb, void *arg)
     s->leads = false;
     s->host->timer_cancel(s->host, mu_steal(&s->tick));
     s->host->timer_cancel(s->host, mu_steal(&s->wake));
-    plug_to_leader_stop(&s->to_leader);
+    plug_routes_stop(&s->routes);
     idn_routes_step(s);
     idn_peers_step(s);
     idn_handout_step(s);
@@ -274,6 +275,7 @@ static void identities_destroy(void *instance)
     idn_seats_clear(s);
     idn_book_release(&s->book);
     mu_map_release(&s->peers);
+    plug_routes_release(&s->routes);
     MU_VEC_RELEASE(&s->handouts);
     MU_VEC_RELEASE(&s->waiters);
     explicit_bzero(&s->key, sizeof(s->key));

@@ -3,8 +3,8 @@
 
 #include <muster/buf.h>
 
+#include "kit/administrator.h"
 #include "peers.h"
-#include "rights/viewer.h"
 #include "seats.h"
 #include "views/problem_keys.h"
 
@@ -103,14 +103,10 @@ static void add_records_without_agent(struct identities *s, json_t *rows)
 }
 
 static bool
-may_answer(struct identities *s, struct mu_http_exchange *x, mu_http_handler_cb again)
+may_answer(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
-    if (!plug_to_leader(&s->to_leader, x, again, s)) {
-        return false;
-    }
-    struct plug_viewer viewer;
-    plug_viewer_init(&viewer, s->host, s->core, s->host->http_request_of(x));
-    if (!plug_is_administrator(&viewer)) {
+    const struct identities *s = arg;
+    if (!plug_administers(s->host, req->principal)) {
         plug_refuse(s->host, x, 403,
                     "Only administrators manage the credentials of hosts.");
         return false;
@@ -127,9 +123,6 @@ on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
                                         [IDN_SHARED_WANTED] = "wanted"};
     struct identities *s = arg;
     (void)req;
-    if (!may_answer(s, x, on_list)) {
-        return;
-    }
     CENSUS(c, s, json_array());
     add_records_without_agent(s, c.rows);
     bool waits = s->obstacle.code < 0 && s->book.policy.masters.value != IDN_MASTERS_ABLE;
@@ -161,7 +154,7 @@ static void answer_later(struct identities *s, struct mu_http_exchange *x, char 
 
 void idn_routes_step(struct identities *s)
 {
-    const struct idn_copy *copy = s->store != NULL ? &s->stored : &s->file;
+    const struct idn_copy *copy = s->records.calls != NULL ? &s->stored : &s->file;
     for (size_t i = s->waiters.count; i-- > 0;) {
         struct idn_waiter *w = s->waiters.v[i];
         if (copy->serial >= w->serial && idn_peers_have(s, w->serial)) {
@@ -196,9 +189,6 @@ static void
 on_end_shared(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct identities *s = arg;
-    if (!may_answer(s, x, on_end_shared)) {
-        return;
-    }
     CENSUS(c, s, NULL);
     if (s->book.policy.masters.value != IDN_MASTERS_ABLE) {
         plug_refuse(s->host, x, 409, "Not all masters would refuse it: %s.",
@@ -225,22 +215,17 @@ on_share(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
 {
     struct identities *s = arg;
     (void)req;
-    if (may_answer(s, x, on_share)) {
-        set_shared(s, IDN_SHARED_WANTED);
-        answer_later(s, x,
-                     mu_xstrdup("The hosts go back to the shared credential, with which "
-                                "removed hosts can return. 'muster credential list' "
-                                "shows the progress."));
-    }
+    set_shared(s, IDN_SHARED_WANTED);
+    answer_later(s, x,
+                 mu_xstrdup("The hosts go back to the shared credential, with which "
+                            "removed hosts can return. 'muster credential list' "
+                            "shows the progress."));
 }
 
 static void
 on_separate(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct identities *s = arg;
-    if (!may_answer(s, x, on_separate)) {
-        return;
-    }
     if (s->obstacle.code == MU_E_UNSUPPORTED ||
         (s->obstacle.code < 0 && !is_forced(req))) {
         plug_refuse(s->host, x, 409, "Not all masters can check such credentials: %s.%s",
@@ -264,9 +249,6 @@ static void
 on_revoke(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct identities *s = arg;
-    if (!may_answer(s, x, on_revoke)) {
-        return;
-    }
     const char *name = req->params[0];
     struct idn_record *found = NULL;
     size_t valid = 0;
@@ -296,23 +278,16 @@ on_revoke(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
 
 int idn_routes_add(struct identities *s, struct mu_error *err)
 {
-    static const struct {
-        const char *method, *pattern;
-        enum mu_action action;
-        mu_http_handler_cb handler;
-    } routes[] = {
-        {"GET", IDN_PATH, MU_ACTION_READ, on_list},
-        {"POST", IDN_PATH "/end-shared", MU_ACTION_CHANGE, on_end_shared},
-        {"POST", IDN_PATH "/share", MU_ACTION_CHANGE, on_share},
-        {"POST", IDN_PATH "/separate", MU_ACTION_CHANGE, on_separate},
-        {"DELETE", IDN_PATH "/hosts/{host}", MU_ACTION_CHANGE, on_revoke},
+    static const struct plug_route routes[] = {
+        {"GET", IDN_PATH, MU_ACTION_READ, PLUG_AT_LEADER, on_list},
+        {"POST", IDN_PATH "/end-shared", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_end_shared},
+        {"POST", IDN_PATH "/share", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_share},
+        {"POST", IDN_PATH "/separate", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_separate},
+        {"DELETE", IDN_PATH "/hosts/{host}", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_revoke},
     };
-    int rc = 0;
-    for (size_t i = 0; i < MU_COUNT_OF(routes) && rc == 0; i++) {
-        rc = plug_serve(s->host, routes[i].method, routes[i].pattern, routes[i].action,
-                        routes[i].handler, s, err);
-    }
-    return rc;
+    const struct plug_route_table table = {PLUG_ROWS(routes), .arg = s,
+                                           .admit = may_answer};
+    return plug_routes_add(&s->routes, &table, err);
 }
 
 /* ---- the status ---- */

@@ -264,7 +264,8 @@ static void
 on_turn(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct trn *t = arg;
-    if (!plug_to_leader(&t->to_leader, x, on_turn, arg)) {
+    /* A request that has waited for a commit may belong to the next leader. */
+    if (!plug_to_leader(&t->routes.to_leader, x, on_turn, arg)) {
         return;
     }
     if (t->is_committing) {
@@ -305,9 +306,6 @@ on_ticket(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
     struct trn *t = arg;
     struct trn_turns all = {0};
     (void)req;
-    if (!plug_to_leader(&t->to_leader, x, on_ticket, arg)) {
-        return;
-    }
     /* Tickets rise also if the clock falls. Without the store, the clock is enough. */
     (void)trn_records_read(&t->records, &all, NULL);
     if (all.count > 0 && all.v[all.count - 1].ticket > t->last_ticket) {
@@ -323,17 +321,17 @@ on_ticket(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
 
 int trn_routes_add(struct trn *t, struct mu_error *err)
 {
-    t->to_leader = plug_to_leader_json(t->host, t->core);
-    int rc = plug_serve(t->host, "GET", "/muster/turns", MU_ACTION_CHANGE_APPS, on_ticket,
-                        t, err);
-    return rc < 0 ? rc
-                  : plug_serve(t->host, "POST", "/muster/turns", MU_ACTION_CHANGE_APPS,
-                               on_turn, t, err);
+    static const struct plug_route rows[] = {
+        {"GET", "/muster/turns", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER, on_ticket},
+        {"POST", "/muster/turns", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER, on_turn},
+    };
+    const struct plug_route_table table = {PLUG_ROWS(rows), .arg = t};
+    return plug_routes_add(&t->routes, &table, err);
 }
 
 void trn_routes_stop(struct trn *t)
 {
-    plug_to_leader_stop(&t->to_leader);
+    plug_routes_stop(&t->routes);
     while (t->waiters.count > 0) {
         refuse_for_store(t, next_turn_waiter(t), MU_E_NOT_LEADER, "the master stops");
     }

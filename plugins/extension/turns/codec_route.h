@@ -4,14 +4,14 @@
 #define TRN_CODEC_ROUTE_H
 
 #include "base/vec.h"
-#include "kit/to_leader.h"
+#include "kit/route_table.h"
 #include "records.h"
 
 struct trn {
     const struct mu_host *host;
     const struct mu_core *core;
-    struct plug_to_leader to_leader;
-    struct trn_records records;
+    struct plug_routes routes;
+    struct plug_records records;
     int64_t last_ticket;
     /* The store shows a turn only after its commit, so there is one at a time. */
     bool is_committing;

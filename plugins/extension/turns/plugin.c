@@ -21,18 +21,6 @@ static int is_turn_taken(void *instance, const char *app_id)
     return rc < 0 ? rc : is_taken;
 }
 
-/* Each request reads the store, so there is nothing to load or to forget. */
-static void on_turns_loaded(void *arg, bool is_restored)
-{
-    (void)arg;
-    (void)is_restored;
-}
-
-static void on_turns_lost(void *arg)
-{
-    (void)arg;
-}
-
 static int turns_create(const struct mu_host *host,
                         const struct mu_flags *values,
                         void **out_instance,
@@ -48,32 +36,32 @@ static int turns_create(const struct mu_host *host,
 
 static void turns_attach(void *instance, uint32_t roles, const struct mu_core *core)
 {
-    (void)roles;
-    ((struct trn *)instance)->core = core;
+    struct trn *t = instance;
+    t->core = core;
+    plug_routes_init(&t->routes, t->host, core, roles);
 }
 
 static int turns_start(void *instance, struct mu_error *err)
 {
     struct trn *t = instance;
-    const struct mu_store_user user = {sizeof(user), TRN_STORED_BYTES_MAX,
-                                       on_turns_loaded, on_turns_lost, t};
-    void *offerer;
+    /* Each request reads the store, so there is nothing to load or to forget. */
+    const struct plug_records_user user = {.max_bytes = TRN_STORED_BYTES_MAX};
     int rc = trn_routes_add(t, err);
-    t->records.store = t->host->find_interface(t->host, MU_STORE_INTERFACE, &offerer);
-    if (rc < 0 || t->records.store == NULL) {
-        return rc;
-    }
-    return t->records.store->open(offerer, t->host, &user, &t->records.part, err);
+    return rc < 0 ? rc : plug_records_open(&t->records, t->host, &user, t, err);
 }
 
 static void turns_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct trn *t = instance;
     trn_routes_stop(t);
-    if (t->records.part != NULL) {
-        t->records.store->close(mu_steal(&t->records.part));
-    }
+    plug_records_close(&t->records);
     (void)t->host->timer_start(t->host, 0, stopped_cb, arg);
+}
+
+static void turns_destroy(void *instance)
+{
+    plug_routes_release(&((struct trn *)instance)->routes);
+    free(instance);
 }
 
 static const struct mu_api_ops turns_ops = {sizeof(turns_ops), turns_attach};
@@ -91,7 +79,7 @@ MU_PLUGIN_DEFINE(extension_turns) = {
     .create = turns_create,
     .start = turns_start,
     .stop = turns_stop,
-    .destroy = free,
+    .destroy = turns_destroy,
     .interfaces = turns_offers,
     .roles = MU_ROLE_MASTER,
 };

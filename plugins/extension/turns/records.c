@@ -33,35 +33,35 @@ static char *encode_turn(const struct trn_turn *t)
                        (int)(t->name_count * sizeof(*t->names)), (const char *)t->names);
 }
 
-int trn_records_read(const struct trn_records *r,
+int trn_records_read(const struct plug_records *r,
                      struct trn_turns *out,
                      struct mu_error *err)
 {
-    if (r->part == NULL) {
-        return mu_fail(err, MU_E_UNSUPPORTED, "the leader has --no-store");
-    }
-    return r->store->list(r->part, TURN_KEY_START, decode_turn, out, err);
+    return plug_records_list(r, TURN_KEY_START, decode_turn, out, err);
 }
 
-static void add_turn_key(struct mu_strings *keys, const struct trn_turn *t)
+/* A value of NULL drops the turn. */
+static void
+put_turn(struct plug_batch *batch, const struct trn_turn *t, const char *value)
 {
     mu_auto_free char *key = plug_format(TURN_KEY_START "%016" PRId64, t->ticket);
-    mu_strings_add(keys, key);
+    plug_batch_put_bytes(batch, key, value, value != NULL ? strlen(value) : 0);
 }
 
-int trn_records_write(const struct trn_records *r,
+int trn_records_write(struct plug_records *r,
                       const struct trn_turn *turn,
                       mu_registry_done_cb cb,
                       void *arg,
                       struct mu_error *err)
 {
     struct trn_turns all = {0};
-    struct mu_strings keys = {0};
+    struct plug_batch batch = {0};
     int rc = trn_records_read(r, &all, err);
     if (rc < 0) {
         return rc;
     }
-    add_turn_key(&keys, turn);
+    mu_auto_free char *value = encode_turn(turn);
+    put_turn(&batch, turn, value);
     size_t bytes = 0;
     for (size_t i = all.count; i-- > 0;) {
         const struct trn_turn *t = &all.v[i];
@@ -70,18 +70,9 @@ int trn_records_write(const struct trn_records *r,
             t->ticket < turn->ticket && trn_shared_names(t, turn) == t->name_count;
         bool lacks_room = all.count - i >= TURNS_MAX || bytes > TRN_STORED_BYTES_MAX / 2;
         if (t->ticket != turn->ticket && (is_covered || lacks_room)) {
-            add_turn_key(&keys, t);
+            put_turn(&batch, t, NULL);
         }
     }
-    mu_auto_free char *value = encode_turn(turn);
-    mu_auto_free struct mu_registry_op *ops = plug_alloc_array(keys.count, sizeof(*ops));
-    for (size_t i = 0; i < keys.count; i++) {
-        ops[i].key = keys.v[i];
-    }
-    ops[0].value = value;
-    ops[0].value_len = strlen(value);
-    rc = r->store->commit(r->part, ops, keys.count, cb, arg, err);
-    mu_strings_release(&keys);
     MU_VEC_RELEASE(&all);
-    return rc;
+    return plug_records_try(r, &batch, cb, arg, err);
 }
