@@ -133,7 +133,7 @@ typedef void (*pair_cb)(const struct plug_field *shape,
 static void each_pair(
     const struct plug_field *shape, json_t *object, json_t *stored, pair_cb cb, void *arg)
 {
-    if (object == NULL || json_equal(object, stored)) {
+    if (shape == NULL || object == NULL || json_equal(object, stored)) {
         return;
     }
     stored = is_same_thing(shape, object, stored, true) ? stored : NULL;

@@ -49,12 +49,14 @@ struct plug_field {
 /* The array of a shape. It is a constant, so tables can name it. */
 #define PLUG_FIELDS(NAME) NAME##_rows_
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): the macro declares NAME */
 #define PLUG_SHAPE(NAME, LIST)                                                           \
     __attribute__((unused)) static const struct plug_field NAME##_rows_[] = {            \
         LIST(PLUG_ROW_){NULL, PLUG_TYPE_ANY, NULL}};                                     \
     __attribute__((unused)) static const struct {                                        \
         LIST(PLUG_MEMBER_)                                                               \
     } NAME = {LIST(PLUG_KEY_)}
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 /* The types of the members of a shape, such as PET.name. */
 struct plug_text_key {

@@ -6,6 +6,8 @@ test('modules', lint_python, suite: 'lint', timeout: 120, args: [files('modules.
     env: ['PYTHONDONTWRITEBYTECODE=1'])
 test('modules_selftest', lint_python, suite: 'lint', timeout: 60, args: files('test_modules.py'),
     env: ['PYTHONDONTWRITEBYTECODE=1'])
+test('keys', lint_python, suite: 'lint', timeout: 120, args: [files('keys.py'), test_source_root])
+test('keys_selftest', lint_python, suite: 'lint', timeout: 60, args: files('test_keys.py'), env: ['PYTHONDONTWRITEBYTECODE=1'])
 test('links', lint_python, suite: 'lint', timeout: 120, args: [files('links.py'), test_source_root], env: ['PYTHONDONTWRITEBYTECODE=1'])
 test('links_selftest', lint_python, suite: 'lint', timeout: 60, args: files('test_links.py'), env: ['PYTHONDONTWRITEBYTECODE=1'])
 test('rules_selftest', lint_python, suite: 'lint', timeout: 60, args: files('test_lint.py', 'lint.py'))

@@ -6,10 +6,12 @@
 
 #include <muster/kind/api.h>
 #include <muster/problems.h>
-#include <muster/store.h>
 
 #include "kit/codec_routes.h"
 #include "kit/jobs.h"
+#include "kit/records.h"
+#include "kit/route_table.h"
+#include "shapes.h"
 
 #define BK_PATH "/muster/backups"
 
@@ -19,11 +21,9 @@ struct bk_env {
     uint32_t roles;
     uint64_t silence_ms;   /* --backups_silence */
     struct plug_jobs jobs; /* callbacks that must run before the plugin has stopped */
+    struct plug_routes routes;
     /* Masters only. Each part has its own prefix of keys. */
-    const struct mu_store_calls *calls; /* NULL: --no-store */
-    struct mu_store *store;
-    bool is_loaded; /* this master leads, and has the store's entries */
-    struct plug_to_leader to_leader;
+    struct plug_records records;
     /* Each part sets its own pointer. */
     struct bk_agent *agent;
     struct bk_targets *targets;
@@ -43,11 +43,8 @@ struct bk_part {
     void (*destroy)(struct bk_env *env);
 };
 
-/* Return true if this master leads and has loaded the store. Otherwise the request is
- * passed on or refused, or `again` gets it later. */
-bool bk_is_for_me(struct bk_env *env,
-                  struct mu_http_exchange *x,
-                  mu_http_handler_cb again);
+/* For a table of routes: refuse the request unless the store is loaded. */
+bool bk_admit(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req);
 
 static inline const struct mu_host *bk_host(const struct bk_env *env)
 {
@@ -55,12 +52,8 @@ static inline const struct mu_host *bk_host(const struct bk_env *env)
 }
 
 /* Short forms of codec_routes.h. The argument of a route's handler is env. */
-#define bk_serve(env, method, pattern, action, handler, err)                             \
-    plug_serve(bk_host(env), method, pattern, action, handler, env, err)
 #define bk_reply(env, ...) plug_reply(bk_host(env), __VA_ARGS__)
 #define bk_refuse(env, ...) plug_refuse(bk_host(env), __VA_ARGS__)
 #define bk_string plug_string
-#define bk_text plug_text
-#define bk_number plug_number
 
 #endif

@@ -7,6 +7,7 @@
 #include "leader/advice.h"
 #include "leader/leader.h"
 #include "leader/schedule.h"
+#include "targets/records.h"
 #include "targets/targets.h"
 
 enum { ANSWER_MS = 3600 * 1000 };
@@ -30,9 +31,7 @@ static const struct mu_flag backups_flags[] = {
 static void on_lost(void *arg)
 {
     struct backups *b = arg;
-    bool was_loaded = b->env.is_loaded;
-    b->env.is_loaded = false;
-    for (size_t i = b->count; was_loaded && i-- > 0;) {
+    for (size_t i = b->count; i-- > 0;) {
         if (b->started[i]->lost != NULL) {
             b->started[i]->lost(&b->env);
         }
@@ -42,8 +41,7 @@ static void on_lost(void *arg)
 static void on_loaded(void *arg, bool is_restored)
 {
     struct backups *b = arg;
-    b->env.is_loaded = true;
-    for (size_t i = 0; b->env.is_loaded && i < b->count; i++) {
+    for (size_t i = 0; b->env.records.is_loaded && i < b->count; i++) {
         if (b->started[i]->loaded != NULL) {
             b->started[i]->loaded(&b->env, is_restored);
         }
@@ -53,7 +51,7 @@ static void on_loaded(void *arg, bool is_restored)
 static int64_t newest_backup_ms(void *instance, const char *app_id, uint32_t number)
 {
     struct backups *b = instance;
-    return b->env.is_loaded && b->env.leader != NULL
+    return b->env.records.is_loaded && b->env.leader != NULL
                ? bk_newest_backup_ms(&b->env, app_id, number)
                : PLUG_BACKUP_UNKNOWN;
 }
@@ -61,12 +59,12 @@ static int64_t newest_backup_ms(void *instance, const char *app_id, uint32_t num
 static void each_problem(void *instance, const struct mu_problem_reader *reader)
 {
     struct backups *b = instance;
-    for (size_t i = 0; b->env.is_loaded && i < b->count; i++) {
+    for (size_t i = 0; b->env.records.is_loaded && i < b->count; i++) {
         if (b->started[i]->problems != NULL) {
             b->started[i]->problems(&b->env, reader);
         }
     }
-    if (b->env.is_loaded && b->env.leader != NULL) {
+    if (b->env.records.is_loaded && b->env.leader != NULL) {
         bk_schedule_problems(&b->env, reader);
         bk_advice_tell(&b->env, reader);
     }
@@ -93,8 +91,8 @@ static void backups_attach(void *instance, uint32_t roles, const struct mu_core 
     struct bk_env *env = &((struct backups *)instance)->env;
     env->roles = roles;
     env->core = core;
-    env->to_leader = plug_to_leader_json(env->host, core);
-    env->to_leader.relays.answer_ms = ANSWER_MS;
+    plug_routes_init(&env->routes, env->host, core, roles);
+    env->routes.to_leader.relays.answer_ms = ANSWER_MS;
 }
 
 static int backups_start(void *instance, struct mu_error *err)
@@ -111,23 +109,21 @@ static int backups_start(void *instance, struct mu_error *err)
     if (rc < 0 || (env->roles & MU_ROLE_SCHEDULER) == 0) {
         return rc;
     }
-    void *store;
-    const struct mu_store_user user = {sizeof(user), MU_STORE_BYTES_MAX, on_loaded,
-                                       on_lost, b};
-    env->calls = env->host->find_interface(env->host, MU_STORE_INTERFACE, &store);
-    return env->calls != NULL
-               ? env->calls->open(store, env->host, &user, &env->store, err)
-               : 0;
+    static const struct plug_record_kind kinds[] = {
+        {BK_LEDGERS, PLUG_FIELDS(LEDGER)},
+        {BK_OPERATIONS, PLUG_FIELDS(OPERATION)},
+        {BK_TARGET_KEY, PLUG_FIELDS(TARGET)},
+        {BK_SAVED_KEY, PLUG_FIELDS(SAVED)},
+        {0}};
+    const struct plug_records_user user = {kinds, .loaded = on_loaded, .lost = on_lost};
+    return plug_records_open(&env->records, env->host, &user, b, err);
 }
 
 static void backups_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct backups *b = instance;
-    plug_to_leader_stop(&b->env.to_leader);
-    if (b->env.calls != NULL) {
-        b->env.calls->close(mu_steal(&b->env.store));
-    }
-    on_lost(b);
+    plug_routes_stop(&b->env.routes);
+    plug_records_close(&b->env.records);
     for (size_t i = b->count; i-- > 0;) {
         if (b->started[i]->stop != NULL) {
             b->started[i]->stop(&b->env);
@@ -144,6 +140,7 @@ static void backups_destroy(void *instance)
             b->started[i]->destroy(&b->env);
         }
     }
+    plug_routes_release(&b->env.routes);
     free(b);
 }
 

@@ -63,7 +63,7 @@ void crt_book_release(struct crt_book *b)
 
 bool crt_is_from(const json_t *certificate, const char *source)
 {
-    return strcmp(plug_text(certificate, "source"), source) == 0;
+    return strcmp(plug_get_text(certificate, CERTIFICATE.source), source) == 0;
 }
 
 bool crt_is_blank(const struct crt_name *n)
@@ -83,8 +83,8 @@ json_t *crt_served(const struct crt_book *b, const struct crt_name *n)
 
 int64_t crt_left_ms(const json_t *certificate, int part)
 {
-    int64_t until_ms = plug_number(certificate, "until");
-    return until_ms - (until_ms - plug_number(certificate, "from")) / part;
+    int64_t until_ms = plug_get_number(certificate, CERTIFICATE.until);
+    return until_ms - (until_ms - plug_get_number(certificate, CERTIFICATE.from)) / part;
 }
 
 /* A leader whose clock was far ahead must not hold a name back until that day. */
@@ -95,8 +95,8 @@ static int64_t credible_ms(const struct crt_book *b, int64_t at_ms)
 
 const char *crt_version_for_gateways(const struct crt_book *b, const json_t *certificate)
 {
-    return plug_number(certificate, "until") > b->now_ms
-               ? plug_text(certificate, "version")
+    return plug_get_number(certificate, CERTIFICATE.until) > b->now_ms
+               ? plug_get_text(certificate, CERTIFICATE.version)
                : NULL;
 }
 
@@ -248,7 +248,7 @@ static void forget_old(struct crt_book *b, struct crt_name *n)
         if (n->version <= b->stored) {
             free_name(mu_map_remove(&b->names, n->name));
         }
-    } else if (plug_number(n->certificate, "until") <= b->now_ms ||
+    } else if (plug_get_number(n->certificate, CERTIFICATE.until) <= b->now_ms ||
                b->names.count > CRT_NAMES_MAX) {
         crt_set(b, n, NULL);
     }

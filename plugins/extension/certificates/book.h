@@ -11,6 +11,7 @@
 #include "base/map.h"
 #include "base/vec.h"
 #include "kit/alloc.h"
+#include "shapes.h"
 
 enum { CRT_NAMES_MAX = 500, CRT_GATEWAYS_PATIENCE_MS = 30 * 1000 };
 

@@ -13,9 +13,11 @@ char *crt_name_encode(const struct crt_name *n)
     const char *reason =
         n->phase >= CRT_STORING ? "the leader changed during the last order" : n->reason;
     json_auto_t *record =
-        json_pack("{s:i,s:O*,s:o,s:I,s:I,s:b,s:s*,s:s*}", "format", 1, "certificate",
-                  n->certificate, "attempts", attempts, "due", n->due_ms, "failures",
-                  n->failures, "asked", n->is_asked, "reason", reason, "quote", n->quote);
+        json_pack("{s:i,s:O*,s:o,s:I,s:I,s:b,s:s*,s:s*}", STORED_NAME.format.key, 1,
+                  STORED_NAME.certificate.key, n->certificate, STORED_NAME.attempts.key,
+                  attempts, STORED_NAME.due.key, n->due_ms, STORED_NAME.failures.key,
+                  n->failures, STORED_NAME.asked.key, n->is_asked, STORED_NAME.reason.key,
+                  reason, STORED_NAME.quote.key, n->quote);
     return crt_is_blank(n) ? NULL : json_dumps(record, JSON_COMPACT);
 }
 
@@ -27,10 +29,12 @@ bool crt_name_decode(struct crt_book *b, const char *name, const char *text)
     const char *reason = NULL, *quote = NULL;
     int format = 0;
     bool is_good =
-        json_unpack(record, "{s:i,s?O,s:o,s:I,s:I,s:b,s?s,s?s}", "format", &format,
-                    "certificate", &n->certificate, "attempts", &attempts, "due",
-                    &n->due_ms, "failures", &n->failures, "asked", &n->is_asked, "reason",
-                    &reason, "quote", &quote) == 0;
+        json_unpack(record, "{s:i,s?O,s:o,s:I,s:I,s:b,s?s,s?s}", STORED_NAME.format.key,
+                    &format, STORED_NAME.certificate.key, &n->certificate,
+                    STORED_NAME.attempts.key, &attempts, STORED_NAME.due.key, &n->due_ms,
+                    STORED_NAME.failures.key, &n->failures, STORED_NAME.asked.key,
+                    &n->is_asked, STORED_NAME.reason.key, &reason, STORED_NAME.quote.key,
+                    &quote) == 0;
     n->reason = mu_xstrdup(reason);
     n->quote = mu_xstrdup(quote);
     for (size_t i = 0; is_good && i < json_array_size(attempts); i++) {
@@ -44,11 +48,13 @@ bool crt_name_decode(struct crt_book *b, const char *name, const char *text)
 
 json_t *crt_settings_decode(const char *text)
 {
-    json_auto_t *settings = json_loads(
-        text != NULL ? text : "{\"format\":1,\"zones\":{},\"sealed\":{}}", 0, NULL);
+    json_auto_t *settings = text != NULL
+                                ? json_loads(text, 0, NULL)
+                                : json_pack("{s:i,s:{},s:{}}", SETTINGS.format.key, 1,
+                                            SETTINGS.zones.key, SETTINGS.sealed.key);
     int format = 0;
-    return json_unpack(settings, "{s:i,s:{},s:{}}", "format", &format, "zones",
-                       "sealed") == 0 &&
+    return json_unpack(settings, "{s:i,s:{},s:{}}", SETTINGS.format.key, &format,
+                       SETTINGS.zones.key, SETTINGS.sealed.key) == 0 &&
                    format == 1
                ? json_incref(settings)
                : NULL;

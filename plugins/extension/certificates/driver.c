@@ -1,11 +1,7 @@
 /* See driver.h. */
 #include "driver.h"
 
-#include <limits.h>
-#include <signal.h>
-#include <unistd.h>
-
-#include <uv.h>
+#include <errno.h>
 
 #include "codec.h"
 #include "kit/program_run.h"
@@ -20,18 +16,21 @@ enum {
 
 /* ---- secrets ---- */
 
+#define SEALED_AS "https %s %s" /* the kind and the name */
+
 json_t *crt_seal(struct certificates *c,
                  const char *kind,
                  const char *name,
                  const char *value,
                  struct mu_error *err)
 {
-    MU_AUTO_BUF(sealed, CRT_TEXT_MAX);
-    mu_auto_free char *as = mu_xasprintf("https %s %s", kind, name);
-    int rc = c->sealing != NULL ? c->sealing->seal(c->sealer, as, value, &sealed, err)
-                                : mu_fail(err, MU_E_UNAVAILABLE,
-                                          "Certificates need 'secrets' in --api.");
-    return rc < 0 ? NULL : json_string(sealed.data);
+    if (c->records.sealing == NULL) {
+        (void)mu_fail(err, MU_E_UNAVAILABLE, "Certificates need 'secrets' in --api.");
+        return NULL;
+    }
+    mu_auto_free char *as = mu_xasprintf(SEALED_AS, kind, name);
+    mu_auto_free char *sealed = plug_records_seal(&c->records, as, value, err);
+    return json_string(sealed);
 }
 
 int crt_open(struct certificates *c,
@@ -41,10 +40,8 @@ int crt_open(struct certificates *c,
              struct mu_buf *out,
              struct mu_error *err)
 {
-    mu_auto_free char *as = mu_xasprintf("https %s %s", kind, name);
-    return c->sealing != NULL
-               ? c->sealing->open(c->sealer, as, sealed, out, err)
-               : mu_fail(err, MU_E_UNAVAILABLE, "the leader lacks the plugin 'secrets'");
+    mu_auto_free char *as = mu_xasprintf(SEALED_AS, kind, name);
+    return plug_records_unseal(&c->records, as, sealed, out, NULL, err);
 }
 
 json_t *crt_certificate_of(struct certificates *c,
@@ -53,11 +50,12 @@ json_t *crt_certificate_of(struct certificates *c,
                            const json_t *answer,
                            struct mu_error *err)
 {
-    return json_pack("{s:s,s:s,s:s,s:O,s:O,s:o}", "name", name, "source", source,
-                     "version", plug_text(answer, "version"), "from",
-                     json_object_get(answer, "from"), "until",
-                     json_object_get(answer, "until"), "sealed",
-                     crt_seal(c, "certificate", name, plug_text(answer, "pem"), err));
+    return json_pack(
+        "{s:s,s:s,s:s,s:O,s:O,s:o}", CERTIFICATE.name.key, name, CERTIFICATE.source.key,
+        source, CERTIFICATE.version.key, plug_get_text(answer, ANSWER.version),
+        CERTIFICATE.from.key, plug_get(answer, ANSWER.from), CERTIFICATE.until.key,
+        plug_get(answer, ANSWER.until), CERTIFICATE.sealed.key,
+        crt_seal(c, "certificate", name, plug_get_text(answer, ANSWER.pem), err));
 }
 
 /* Return true if the sealed text had an old key, and has the present one. */
@@ -66,12 +64,11 @@ reseal(struct certificates *c, const char *kind, const char *name, json_t *seale
 {
     MU_AUTO_BUF(value, CRT_TEXT_MAX);
     struct mu_error err;
-    json_auto_t *again =
-        json_is_string(sealed) &&
-                crt_open(c, kind, name, json_string_value(sealed), &value, &err) > 0
-            ? crt_seal(c, kind, name, mu_buf_str(&value), &err)
-            : NULL;
-    return again != NULL && json_string_set(sealed, json_string_value(again)) == 0;
+    mu_auto_free char *as = mu_xasprintf(SEALED_AS, kind, name), *again = NULL;
+    return json_is_string(sealed) &&
+           plug_records_unseal(&c->records, as, json_string_value(sealed), &value, &again,
+                               &err) == 0 &&
+           again != NULL && json_string_set(sealed, again) == 0;
 }
 
 /* Nothing announces a new key. Look at a few names in turn, and hurry after a find. */
@@ -81,7 +78,7 @@ static void reseal_some(struct certificates *c)
     uint64_t before = c->book.version;
     const char *name;
     json_t *sealed;
-    json_object_foreach (json_object_get(c->settings, "sealed"), name, sealed) {
+    json_object_foreach (plug_get(c->settings, SETTINGS.sealed), name, sealed) {
         if (reseal(c, "setting", name, sealed)) {
             c->settings_version = ++c->book.version;
         }
@@ -91,7 +88,7 @@ static void reseal_some(struct certificates *c)
         struct crt_name *n = e->value;
         if (n->certificate != NULL && i++ / AT_ONCE == c->reseal_at &&
             reseal(c, "certificate", n->name,
-                   json_object_get(n->certificate, "sealed"))) {
+                   plug_get(n->certificate, CERTIFICATE.sealed))) {
             n->version = ++c->book.version;
         }
     }
@@ -106,22 +103,9 @@ struct crt_run {
     struct mu_http_exchange *x;
     struct crt_name *name;
     crt_run_cb cb; /* NULL: the leadership has ended */
-    int pid;
+    /* SIGTERM lets the program remove its keys, and say how far the order has come. */
+    struct program_run *program;
 };
-
-static void on_started(void *arg, int pid)
-{
-    ((struct crt_run *)arg)->pid = pid;
-}
-
-/* SIGTERM lets the program remove its keys, and say how far the order has come. */
-static void interrupt(struct crt_run *r)
-{
-    if (r->pid > 0) {
-        (void)kill(r->pid, SIGTERM);
-    }
-    r->pid = 0;
-}
 
 static void on_program_end(void *arg, const struct program_result *result)
 {
@@ -134,8 +118,8 @@ static void on_program_end(void *arg, const struct program_result *result)
     }
     json_auto_t *answer = json_loadb(result->answer.data, result->answer.len, 0, NULL);
     if (answer == NULL) {
-        answer = json_pack("{s:o,s:b}", "failure", plug_string(result->err.text),
-                           "may_be_issued", result->status != -ENOEXEC);
+        answer = json_pack("{s:o,s:b}", ANSWER.failure.key, plug_string(result->err.text),
+                           ANSWER.may_be_issued.key, result->status != -ENOEXEC);
     }
     if (r->cb != NULL) {
         c->book.now_ms = c->host->wall_ms(c->host);
@@ -154,11 +138,7 @@ void crt_run(struct certificates *c,
              struct crt_name *n,
              crt_run_cb cb)
 {
-    char own[PATH_MAX];
-    size_t len = sizeof(own);
-    const char *slash = uv_exepath(own, &len) == 0 ? strrchr(own, '/') : NULL;
-    mu_auto_free char *program = mu_xasprintf(
-        "%.*smuster-certificate", slash != NULL ? (int)(slash - own) + 1 : 0, own);
+    mu_auto_free char *program = program_beside("muster-certificate");
     (void)json_object_update(input, c->flags);
     mu_auto_free char *text = json_dumps(input, JSON_COMPACT);
     json_decref(input);
@@ -168,13 +148,11 @@ void crt_run(struct certificates *c,
                                         .verb = verb,
                                         .input = &bytes,
                                         .answer_max = CRT_TEXT_MAX,
-                                        .limit_ms = RUN_MS,
-                                        .env = environ,
-                                        .started = on_started};
-    struct crt_run *r = mu_xmemdup(&(struct crt_run){c, x, n, cb, 0}, sizeof(*r));
+                                        .limit_ms = RUN_MS};
+    struct crt_run *r = mu_xmemdup(&(struct crt_run){c, x, n, cb, NULL}, sizeof(*r));
     MU_VEC_PUSH(&c->runs, r);
     plug_jobs_begin(&c->jobs);
-    (void)program_run_begin(c->host, &order, on_program_end, r);
+    r->program = program_run_begin(c->host, &order, on_program_end, r);
 }
 
 /* ---- checks and orders ---- */
@@ -182,9 +160,10 @@ void crt_run(struct certificates *c,
 static void on_gateway(void *arg, const struct plug_gateway *g)
 {
     (void)json_array_append_new(
-        arg, json_pack("{s:o,s:i,s:b,s:b,s:o*}", "host", plug_string(g->hostname), "port",
-                       g->http_port, "answers", g->answers_challenges, "serves",
-                       g->serves_certificate, "problem",
+        arg, json_pack("{s:o,s:i,s:b,s:b,s:o*}", GATEWAY.host.key,
+                       plug_string(g->hostname), GATEWAY.port.key, g->http_port,
+                       GATEWAY.answers.key, g->answers_challenges, GATEWAY.serves.key,
+                       g->serves_certificate, GATEWAY.problem.key,
                        g->why_not != NULL ? plug_string(g->why_not) : NULL));
 }
 
@@ -205,16 +184,16 @@ static char *ask_gateways(void *arg, const struct crt_name *n, bool is_late)
     const char *why = "start an agent with --gateway, or see 'muster service list'";
     size_t i, ready = 0, behind = 0;
     json_array_foreach (all, i, g) {
-        if (json_is_true(json_object_get(g, "answers"))) {
+        if (plug_get_flag(g, GATEWAY.answers)) {
             ready++;
-        } else if (json_object_get(g, "problem") != NULL) {
-            why = plug_text(g, "problem");
+        } else if (plug_get(g, GATEWAY.problem) != NULL) {
+            why = plug_get_text(g, GATEWAY.problem);
         } else {
             behind++;
         }
     }
     bool is_told =
-        json_object_get(json_object_get(c->published, n->name), "thumbprint") != NULL;
+        plug_get(json_object_get(c->published, n->name), PUBLISHED.thumbprint) != NULL;
     return is_told && ready > 0 && (behind == 0 || is_late)
                ? NULL
                : mu_xasprintf("no gateway answers the CA's challenge: %s", why);
@@ -223,15 +202,15 @@ static char *ask_gateways(void *arg, const struct crt_name *n, bool is_late)
 static void on_checked(struct certificates *c, void *subject, json_t *answer)
 {
     struct crt_name *n = subject;
-    const char *failure = json_string_value(json_object_get(answer, "failure"));
+    const char *failure = json_string_value(plug_get(answer, ANSWER.failure));
     if (failure != NULL && n->checks == 0) {
         c->host->log(c->host, MU_WARN, "a name does not lead to the gateways",
                      "name=%s reason=%s", n->name, failure);
     }
     crt_checked(&c->book, n,
-                failure == NULL                                   ? CRT_REACHED
-                : json_is_true(json_object_get(answer, "unsure")) ? CRT_UNSURE
-                                                                  : CRT_WRONG,
+                failure == NULL                        ? CRT_REACHED
+                : plug_get_flag(answer, ANSWER.unsure) ? CRT_UNSURE
+                                                       : CRT_WRONG,
                 failure);
 }
 
@@ -240,21 +219,21 @@ static void on_ordered(struct certificates *c, void *subject, json_t *answer)
     const struct mu_host *h = c->host;
     struct crt_name *n = subject;
     struct mu_error err = {0};
-    const char *failure = json_string_value(json_object_get(answer, "failure"));
-    const char *source =
-        strcmp(plug_text(answer, "directory"), CRT_STAGING) == 0 ? "staging" : "ordered";
+    const char *failure = json_string_value(plug_get(answer, ANSWER.failure));
+    const char *source = strcmp(plug_get_text(answer, ANSWER.directory), CRT_STAGING) == 0
+                             ? "staging"
+                             : "ordered";
     json_auto_t *certificate =
         failure == NULL ? crt_certificate_of(c, n->name, source, answer, &err) : NULL;
     h->counter_add(
         h, certificate != NULL ? "certificates/issued" : "certificates/order_failures",
         1);
     if (certificate == NULL) {
-        bool is_unknown =
-            failure == NULL || json_is_true(json_object_get(answer, "may_be_issued"));
+        bool is_unknown = failure == NULL || plug_get_flag(answer, ANSWER.may_be_issued);
         json_auto_t *why = plug_string(failure != NULL ? failure : err.text);
         crt_ordered(&c->book, n, is_unknown ? CRT_UNKNOWN : CRT_REFUSED,
                     json_string_value(why),
-                    json_string_value(json_object_get(answer, "quote")));
+                    json_string_value(plug_get(answer, ANSWER.quote)));
         h->log(h, MU_WARN, "an order of a certificate has failed", "name=%s reason=%s",
                n->name, n->reason);
         return;
@@ -273,7 +252,7 @@ static bool add_secret(struct certificates *c,
                        struct mu_error *err)
 {
     MU_AUTO_BUF(value, CRT_TEXT_MAX);
-    const char *sealed = plug_text(json_object_get(c->settings, "sealed"), name);
+    const char *sealed = plug_text(plug_get(c->settings, SETTINGS.sealed), name);
     return sealed[0] == '\0' ||
            (crt_open(c, "setting", name, sealed, &value, err) >= 0 &&
             json_object_set_new(input, member, json_string(mu_buf_str(&value))) == 0);
@@ -284,31 +263,33 @@ static void begin_phase(void *arg, struct crt_name *n)
     struct certificates *c = arg;
     if (n->phase == CRT_CHECKING) {
         crt_run(c, "check",
-                json_pack("{s:s,s:s,s:o}", "name", n->name, "thumbprint",
-                          plug_text(c->settings, "thumbprint"), "gateways",
-                          crt_gateways_of(c, n->name)),
+                json_pack("{s:s,s:s,s:o}", INPUT.name.key, n->name, INPUT.thumbprint.key,
+                          plug_get_text(c->settings, SETTINGS.thumbprint),
+                          INPUT.gateways.key, crt_gateways_of(c, n->name)),
                 NULL, n, on_checked);
         return;
     }
     struct mu_error err = {0};
-    json_auto_t *input = json_pack("{s:s}", "name", n->name);
-    (void)json_object_update(input, json_object_get(c->settings, "authority"));
-    bool is_good = add_secret(c, input, "account", "_account", &err) &&
-                   add_secret(c, input, "eab", "_eab", &err);
+    json_auto_t *input = json_pack("{s:s}", INPUT.name.key, n->name);
+    (void)json_object_update(input, plug_get(c->settings, SETTINGS.authority));
+    bool is_good = add_secret(c, input, INPUT.account.key, SEALED._account.key, &err) &&
+                   add_secret(c, input, INPUT.eab.key, SEALED._eab.key, &err);
     if (is_good && n->zone != NULL) {
         /* Check the lines again: they may come from a backup, or from another master. */
-        const char *provider = plug_text(json_object_get(c->settings, "zones"), n->zone);
-        (void)json_object_set_new(input, "provider", json_string(provider));
-        is_good = add_secret(c, input, "lines", n->zone, &err) &&
-                  json_object_set_new(
-                      input, "variables",
-                      crt_variables_parse(provider, plug_text(input, "lines"),
-                                          plug_text(c->flags, "allow"), &err)) == 0;
+        const char *provider = plug_text(plug_get(c->settings, SETTINGS.zones), n->zone);
+        (void)json_object_set_new(input, INPUT.provider.key, json_string(provider));
+        is_good =
+            add_secret(c, input, INPUT.lines.key, n->zone, &err) &&
+            json_object_set_new(
+                input, INPUT.variables.key,
+                crt_variables_parse(provider, plug_get_text(input, INPUT.lines),
+                                    plug_get_text(c->flags, FLAGS.allow), &err)) == 0;
     }
     if (is_good) {
         crt_run(c, "order", json_incref(input), NULL, n, on_ordered);
     } else {
-        json_auto_t *answer = json_pack("{s:o}", "failure", plug_string(err.text));
+        json_auto_t *answer =
+            json_pack("{s:o}", ANSWER.failure.key, plug_string(err.text));
         on_ordered(c, n, answer);
     }
 }
@@ -350,8 +331,8 @@ static void on_event(void *arg, const struct mu_event *ev)
 static void survey(struct certificates *c)
 {
     json_auto_t *wanted = json_object();
-    if (json_object_get(c->settings, "console") != NULL) {
-        (void)apps_of(wanted, plug_text(c->settings, "console"));
+    if (plug_get(c->settings, SETTINGS.console) != NULL) {
+        (void)apps_of(wanted, plug_get_text(c->settings, SETTINGS.console));
     }
     int rc = c->core->query(c->core, MU_Q_APPS, NULL, on_app, wanted);
     rc = rc < 0 ? rc : c->core->query(c->core, MU_Q_PODS, NULL, on_app, wanted);
@@ -370,7 +351,7 @@ static void survey(struct certificates *c)
 static void publish(struct certificates *c)
 {
     json_auto_t *before = c->published;
-    bool is_enabled = json_object_get(c->settings, "authority") != NULL;
+    bool is_enabled = plug_get(c->settings, SETTINGS.authority) != NULL;
     int lacking = 0;
     c->published = json_object();
     c->must_publish = false;
@@ -384,13 +365,14 @@ static void publish(struct certificates *c)
             (n->is_wanted && served != NULL &&
              (is_enabled || crt_is_from(served, "own")))) {
             json_t *thumbprint = n->may_order && n->zone == NULL
-                                     ? json_object_get(c->settings, "thumbprint")
+                                     ? plug_get(c->settings, SETTINGS.thumbprint)
                                      : NULL;
             (void)json_object_set_new(
                 c->published, n->name,
-                json_pack("{s:O*,s:O*,s:b}", "thumbprint", thumbprint, "certificate",
-                          served, "console",
-                          strcmp(plug_text(c->settings, "console"), n->name) == 0));
+                json_pack("{s:O*,s:O*,s:b}", PUBLISHED.thumbprint.key, thumbprint,
+                          PUBLISHED.certificate.key, served, PUBLISHED.console.key,
+                          strcmp(plug_get_text(c->settings, SETTINGS.console), n->name) ==
+                              0));
         }
     }
     c->host->gauge_set(c->host, "certificates/lacking", lacking);
@@ -401,68 +383,25 @@ static void publish(struct certificates *c)
 
 /* ---- the store ---- */
 
-static void on_committed(void *arg, int status, const char *text)
+static void on_saved(void *arg)
 {
     struct certificates *c = arg;
-    c->store_failure.code = 0;
-    if (status < 0) {
-        (void)mu_fail(&c->store_failure, status, "%s",
-                      text != NULL ? text : mu_strerror(status));
-    } else {
-        c->book.stored = c->committing;
-        c->must_publish = true;
-    }
-    c->committing = 0;
-    while (c->answers.count > 0 &&
-           (status < 0 || c->answers.v[0].version <= c->book.stored)) {
-        const struct crt_answer w = c->answers.v[0];
-        MU_VEC_REMOVE(&c->answers, 0);
-        if (status < 0) {
-            json_decref(w.body);
-            plug_refuse(c->host, w.x, 504, "The change may not be stored: %s. Repeat it.",
-                        c->store_failure.text);
-        } else {
-            plug_reply(c->host, w.x, 200, w.body);
-        }
-    }
+    c->book.stored = c->records.saved_version;
+    c->must_publish = true;
+    crt_settle(c);
 }
 
-static void on_stored(void *arg, int status, const char *text)
+static void collect_changes(void *arg, struct plug_batch *batch)
 {
-    on_committed(arg, status, text);
-    if (status == 0) { /* otherwise the next tick tries again */
-        crt_settle(arg);
-    }
-}
-
-static void commit(struct certificates *c)
-{
-    mu_auto_free struct mu_registry_op *ops =
-        mu_xcalloc(c->book.names.count + 1, sizeof(*ops));
-    mu_auto_free char **texts = mu_xcalloc(c->book.names.count + 1, sizeof(*texts));
-    size_t count = 0;
+    const struct certificates *c = arg;
     if (c->settings_version > c->book.stored) {
-        ops[count].key = CRT_SETTINGS_KEY;
-        texts[count++] = json_dumps(c->settings, JSON_COMPACT);
+        plug_batch_put(batch, CRT_SETTINGS_KEY, c->settings);
     }
     mu_map_foreach (e, &c->book.names) {
         if (((const struct crt_name *)e->value)->version > c->book.stored) {
-            ops[count].key = e->key;
-            texts[count++] = crt_name_encode(e->value);
+            mu_auto_free char *text = crt_name_encode(e->value);
+            plug_batch_put_bytes(batch, e->key, text, text != NULL ? strlen(text) : 0);
         }
-    }
-    for (size_t i = 0; i < count; i++) {
-        ops[i].value = texts[i];
-        ops[i].value_len = texts[i] != NULL ? strlen(texts[i]) : 0;
-    }
-    struct mu_error err = {0};
-    c->committing = c->book.version;
-    int rc = c->calls->commit(c->store, ops, count, on_stored, c, &err);
-    while (count > 0) {
-        free(texts[--count]);
-    }
-    if (rc < 0) {
-        on_committed(c, rc, err.text);
     }
 }
 
@@ -473,7 +412,7 @@ void crt_answer_when_stored(struct certificates *c,
     c->is_used = true;
     c->survey_ms = 0;
     c->settings_version = ++c->book.version;
-    MU_VEC_PUSH(&c->answers, ((struct crt_answer){x, body, c->book.version}));
+    plug_records_answer(&c->records, x, c->book.version, body);
     crt_settle(c);
 }
 
@@ -503,8 +442,7 @@ void crt_settle(struct certificates *c)
         survey(c);
     }
     /* The store refuses as soon as another master may lead. */
-    if (c->wanted != NULL &&
-        c->calls->get(c->store, CRT_SETTINGS_KEY, &(struct mu_slice){0}, NULL) >= 0) {
+    if (c->wanted != NULL && plug_records_check(&c->records, NULL) == 0) {
         if (c->must_publish && c->book.version == c->book.stored) {
             publish(c);
         }
@@ -512,42 +450,38 @@ void crt_settle(struct certificates *c)
     }
     for (size_t i = 0; i < c->runs.count; i++) {
         if (c->runs.v[i]->cb == on_ordered &&
-            json_object_get(c->settings, "authority") == NULL) {
-            interrupt(c->runs.v[i]);
+            plug_get(c->settings, SETTINGS.authority) == NULL) {
+            program_run_stop(c->runs.v[i]->program);
         }
     }
-    if (c->committing == 0 && c->book.version > c->book.stored) {
-        commit(c);
-    }
+    plug_records_save(&c->records, c->book.version);
 }
 
-static void on_record(void *arg, const char *key, const void *value, size_t len)
+static bool decode_record(void *arg, const char *key, const char *value, size_t len)
 {
     struct certificates *c = arg;
     (void)len;
-    if (key[0] != '_' && !crt_name_decode(&c->book, key, value)) {
-        json_decref(mu_steal(&c->settings));
+    if (strcmp(key, CRT_SETTINGS_KEY) == 0) {
+        c->settings = crt_settings_decode(value);
+        return c->settings != NULL;
     }
+    return key[0] == '_' || crt_name_decode(&c->book, key, value);
 }
 
-void crt_on_loaded(void *arg, bool is_restored)
+static void on_loaded(void *arg, bool is_restored)
 {
     struct certificates *c = arg;
-    struct mu_slice text = {0};
     (void)is_restored;
-    int found = c->calls->get(c->store, CRT_SETTINGS_KEY, &text, NULL);
-    c->settings = crt_settings_decode(text.data);
-    if (found < 0 || c->calls->list(c->store, "", on_record, c, NULL) < 0) {
-        json_decref(mu_steal(&c->settings)); /* `lost` follows */
-    } else if (c->settings == NULL) {
-        c->calls->report_damage(c->store, "a record is damaged, or of a newer version");
-    } else {
-        c->is_used = found > 0;
-        crt_settle(c);
+    if (!plug_records_load(&c->records, "", decode_record, c, NULL)) {
+        json_decref(mu_steal(&c->settings));
+        return;
     }
+    c->is_used = c->settings != NULL;
+    c->settings = c->is_used ? c->settings : crt_settings_decode(NULL);
+    crt_settle(c);
 }
 
-void crt_on_lost(void *arg)
+static void on_lost(void *arg)
 {
     struct certificates *c = arg;
     if (c->is_used) {
@@ -558,15 +492,25 @@ void crt_on_lost(void *arg)
     if (c->watch != NULL) {
         c->core->unwatch(mu_steal(&c->watch));
     }
-    on_committed(c, MU_E_NOT_LEADER, "the leader has changed");
-    c->store_failure.code = 0;
     c->settings_version = c->survey_ms = 0;
     for (size_t i = 0; i < c->runs.count; i++) {
         c->runs.v[i]->cb = NULL;
-        interrupt(c->runs.v[i]);
+        program_run_stop(c->runs.v[i]->program);
     }
     json_decref(mu_steal(&c->settings));
     json_decref(mu_steal(&c->wanted));
     json_decref(mu_steal(&c->published));
     crt_book_release(&c->book);
+}
+
+int crt_records_open(struct certificates *c, struct mu_error *err)
+{
+    static const struct plug_record_kind kinds[] = {
+        {CRT_SETTINGS_KEY, PLUG_FIELDS(SETTINGS)}, {"", PLUG_FIELDS(STORED_NAME)}, {0}};
+    const struct plug_records_user user = {.kinds = kinds,
+                                           .loaded = on_loaded,
+                                           .lost = on_lost,
+                                           .collect = collect_changes,
+                                           .saved = on_saved};
+    return plug_records_open(&c->records, c->host, &user, c, err);
 }

@@ -3,34 +3,24 @@
 #ifndef CERTIFICATES_DRIVER_H
 #define CERTIFICATES_DRIVER_H
 
-#include <muster/store.h>
-
 #include "kit/codec_routes.h"
 #include "kit/jobs.h"
-#include "kit/sealing.h"
+#include "kit/records.h"
+#include "kit/route_table.h"
 #include "services/traffic/https.h"
 #include "settings.h"
 
 enum { CRT_TEXT_MAX = 256 * 1024 };
-
-struct crt_answer { /* it waits until its change is stored */
-    struct mu_http_exchange *x;
-    json_t *body;
-    uint64_t version;
-};
 
 struct certificates {
     const struct mu_host *host;
     const struct mu_core *core;
     json_t *flags; /* as the program gets them */
     struct plug_jobs jobs;
-    struct plug_to_leader to_leader;
-    /* Each table is NULL if its plugin is off. */
-    const struct mu_store_calls *calls;
-    const struct plug_sealing_calls *sealing;
-    const struct plug_gateway_calls *gateways;
-    struct mu_store *store;
-    void *sealer, *services, *listener_arg;
+    struct plug_routes routes;
+    struct plug_records records;
+    const struct plug_gateway_calls *gateways; /* NULL: its plugin is off */
+    void *services, *listener_arg;
     mu_cb listener;
 
     json_t *settings;  /* NULL: the store is not loaded */
@@ -40,16 +30,12 @@ struct certificates {
     struct crt_book book;
     struct mu_timer *timer;
     struct mu_watch *watch;
-    uint64_t settings_version, committing, survey_ms, reseal_ms;
+    uint64_t settings_version, survey_ms, reseal_ms;
     size_t reseal_at;
-    struct mu_error store_failure;
-    MU_VEC(struct crt_answer) answers;
     MU_VEC(struct crt_run *) runs;
 };
 
-/* The callbacks of the store. */
-void crt_on_loaded(void *arg, bool is_restored);
-void crt_on_lost(void *arg);
+int crt_records_open(struct certificates *c, struct mu_error *err);
 void crt_settle(struct certificates *c);
 /* Store the settings and the book, and then answer with `body`, which this takes. */
 void crt_answer_when_stored(struct certificates *c,
@@ -67,7 +53,7 @@ void crt_run(struct certificates *c,
              struct crt_name *n,
              crt_run_cb cb);
 
-/* `kind` is "setting" or "certificate". crt_open() returns as open() in sealing.h. */
+/* `kind` is "setting" or "certificate". */
 json_t *crt_seal(struct certificates *c,
                  const char *kind,
                  const char *name,

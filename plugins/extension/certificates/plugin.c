@@ -33,11 +33,11 @@ static bool each_name(void *instance, plug_https_name_cb cb, void *arg)
     const char *name;
     const json_t *entry;
     json_object_foreach (c->published, name, entry) {
-        const json_t *certificate = json_object_get(entry, "certificate");
+        const json_t *certificate = plug_get(entry, PUBLISHED.certificate);
         cb(arg, &(struct plug_https_name){
-                    name, json_string_value(json_object_get(entry, "thumbprint")),
+                    name, json_string_value(plug_get(entry, PUBLISHED.thumbprint)),
                     crt_version_for_gateways(&c->book, certificate),
-                    json_is_true(json_object_get(entry, "console"))});
+                    plug_get_flag(entry, PUBLISHED.console)});
     }
     return c->published != NULL;
 }
@@ -57,13 +57,13 @@ static int open_pem(void *instance,
 {
     struct certificates *c = instance;
     const json_t *found =
-        json_object_get(json_object_get(c->published, name), "certificate");
-    if (found == NULL || strcmp(plug_text(found, "version"), version) != 0) {
+        plug_get(json_object_get(c->published, name), PUBLISHED.certificate);
+    if (found == NULL ||
+        strcmp(plug_get_text(found, CERTIFICATE.version), version) != 0) {
         return mu_fail(err, MU_E_NOT_FOUND, "the name has no such certificate");
     }
-    int rc = crt_open(c, "certificate", plug_text(found, "name"),
-                      plug_text(found, "sealed"), out, err);
-    return rc < 0 ? rc : 0;
+    return crt_open(c, "certificate", plug_get_text(found, CERTIFICATE.name),
+                    plug_get_text(found, CERTIFICATE.sealed), out, err);
 }
 
 static int certificates_create(const struct mu_host *host,
@@ -85,7 +85,7 @@ static int certificates_create(const struct mu_host *host,
     struct certificates *c = *out_instance = MU_NEW(struct certificates);
     c->host = c->jobs.host = host;
     c->book = (struct crt_book){.retry_ms = (int64_t)retry_ms, .per_week = per_week};
-    c->flags = json_pack("{s:i}", "http_port", (int)port);
+    c->flags = json_pack("{s:i}", FLAGS.http_port.key, (int)port);
     for (const struct mu_flag *f = certificates_flags; f->type == MU_FLAG_STRING; f++) {
         /* A flag without a value adds no member. */
         (void)json_object_set_new(c->flags, f->name,
@@ -98,34 +98,24 @@ static void
 certificates_attach(void *instance, uint32_t roles, const struct mu_core *core)
 {
     struct certificates *c = instance;
-    (void)roles;
     c->core = core;
-    c->to_leader = plug_to_leader_json(c->host, core);
+    plug_routes_init(&c->routes, c->host, core, roles);
 }
 
 static int certificates_start(void *instance, struct mu_error *err)
 {
     struct certificates *c = instance;
     const struct mu_host *h = c->host;
-    const struct mu_store_user user = {sizeof(user), MU_STORE_BYTES_MAX, crt_on_loaded,
-                                       crt_on_lost, c};
-    void *store;
-    c->calls = h->find_interface(h, MU_STORE_INTERFACE, &store);
-    c->sealing = h->find_interface(h, PLUG_SEALING_INTERFACE, &c->sealer);
     c->gateways = h->find_interface(h, PLUG_GATEWAYS_INTERFACE, &c->services);
     int rc = crt_routes_add(c, err);
-    return rc < 0 || c->calls == NULL ? rc
-                                      : c->calls->open(store, h, &user, &c->store, err);
+    return rc < 0 ? rc : crt_records_open(c, err);
 }
 
 static void certificates_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct certificates *c = instance;
-    plug_to_leader_stop(&c->to_leader);
-    if (c->calls != NULL) {
-        c->calls->close(mu_steal(&c->store));
-    }
-    crt_on_lost(c);
+    plug_routes_stop(&c->routes);
+    plug_records_close(&c->records);
     plug_jobs_wait(&c->jobs, stopped_cb, arg);
 }
 
@@ -133,7 +123,7 @@ static void certificates_destroy(void *instance)
 {
     struct certificates *c = instance;
     json_decref(c->flags);
-    free(c->answers.v);
+    plug_routes_release(&c->routes);
     free(c->runs.v);
     free(c);
 }

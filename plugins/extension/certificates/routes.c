@@ -1,6 +1,7 @@
 /* See routes.h. No answer repeats a key or a credential. */
 #include "routes.h"
 
+#include "kit/administrator.h"
 #include "kit/texts.h"
 #include "services/traffic/console.h"
 #include "services/traffic/routes.h"
@@ -17,22 +18,16 @@ static json_t *body_of(const struct mu_http_request *req)
                : NULL;
 }
 
-static bool admit(struct certificates *c,
-                  struct mu_http_exchange *x,
-                  mu_http_handler_cb again,
-                  bool changes,
-                  const char *name)
+static bool
+admit(struct certificates *c, struct mu_http_exchange *x, bool changes, const char *name)
 {
     const struct mu_host *h = c->host;
-    if (!plug_to_leader(&c->to_leader, x, again, c)) {
-        return false;
-    }
     crt_settle(c);
-    if (changes && !crt_is_administrator(c, h->http_request_of(x)->principal)) {
+    if (changes && !plug_administers(h, h->http_request_of(x)->principal)) {
         plug_refuse(h, x, 403,
                     "Only administrators change certificates: your role or --acls does "
                     "not allow it.");
-    } else if (c->calls == NULL) {
+    } else if (c->records.calls == NULL) {
         plug_refuse(h, x, 501, "Certificates need the store. Remove --no-store.");
     } else if (c->settings == NULL || (c->is_used && c->wanted == NULL)) {
         plug_refuse(h, x, 503, "The leader has not loaded the certificates. Try again.");
@@ -44,6 +39,12 @@ static bool admit(struct certificates *c,
         return true;
     }
     return false;
+}
+
+static bool
+admit_change(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    return admit(arg, x, true, req->param_count > 0 ? req->params[0] : NULL);
 }
 
 static void confirm(struct certificates *c, struct mu_http_exchange *x, json_t *sentence)
@@ -71,7 +72,7 @@ static void
 on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct certificates *c = arg;
-    if (admit(c, x, on_list, false, NULL)) {
+    if (admit(c, x, false, NULL)) {
         plug_reply(c->host, x, 200, crt_list(c, req->principal));
     }
 }
@@ -82,36 +83,39 @@ static void on_account(struct certificates *c, void *x, json_t *answer)
 {
     MU_AUTO_BUF(old, CRT_TEXT_MAX);
     struct mu_error err = {0};
-    if (json_object_get(answer, "failure") != NULL) {
+    if (plug_get(answer, ANSWER.failure) != NULL) {
         plug_refuse(c->host, x, 409, "Nothing is changed: %s.",
-                    plug_text(answer, "failure"));
+                    plug_get_text(answer, ANSWER.failure));
         return;
     }
     json_auto_t *body = body_of(c->host->http_request_of(x));
-    json_auto_t *key = crt_seal(c, "setting", "_account", plug_text(answer, "key"), &err);
-    json_auto_t *eab = crt_seal(c, "setting", "_eab", plug_text(body, "eab"), &err);
+    json_auto_t *key = crt_seal(c, "setting", SEALED._account.key,
+                                plug_get_text(answer, ANSWER.key), &err);
+    json_auto_t *eab =
+        crt_seal(c, "setting", SEALED._eab.key, plug_get_text(body, BODY.eab), &err);
     if (key == NULL || eab == NULL) {
         plug_refuse(c->host, x, 409, "%s", err.text);
         return;
     }
     /* The cluster keeps its account as long as it can read the key. */
-    json_t *sealed = json_object_get(c->settings, "sealed");
-    if (json_object_get(sealed, "_account") == NULL ||
-        crt_open(c, "setting", "_account", plug_text(sealed, "_account"), &old, &err) <
-            0) {
-        (void)json_object_set(sealed, "_account", key);
-        (void)json_object_set(c->settings, "thumbprint",
-                              json_object_get(answer, "thumbprint"));
+    json_t *sealed = plug_get(c->settings, SETTINGS.sealed);
+    if (plug_get(sealed, SEALED._account) == NULL ||
+        crt_open(c, "setting", SEALED._account.key,
+                 plug_get_text(sealed, SEALED._account), &old, &err) < 0) {
+        (void)json_object_set(sealed, SEALED._account.key, key);
+        (void)json_object_set(c->settings, SETTINGS.thumbprint.key,
+                              plug_get(answer, ANSWER.thumbprint));
     }
-    (void)json_object_set(sealed, "_eab", eab);
-    const char *url = json_object_get(body, "directory") != NULL
-                          ? plug_text(body, "directory")
-                      : json_is_true(json_object_get(body, "staging")) ? CRT_STAGING
-                                                                       : CRT_DIRECTORY;
-    (void)json_object_set_new(c->settings, "authority",
-                              json_pack("{s:s,s:s,s:O*}", "email",
-                                        plug_text(body, "email"), "directory", url,
-                                        "trust", json_object_get(body, "trust")));
+    (void)json_object_set(sealed, SEALED._eab.key, eab);
+    const char *url = plug_get(body, BODY.directory) != NULL
+                          ? plug_get_text(body, BODY.directory)
+                      : plug_get_flag(body, BODY.staging) ? CRT_STAGING
+                                                          : CRT_DIRECTORY;
+    (void)json_object_set_new(c->settings, SETTINGS.authority.key,
+                              json_pack("{s:s,s:s,s:O*}", AUTHORITY.email.key,
+                                        plug_get_text(body, BODY.email),
+                                        AUTHORITY.directory.key, url, AUTHORITY.trust.key,
+                                        plug_get(body, BODY.trust)));
     retry_failed(c, "");
     confirm(c, x, json_sprintf("HTTPS is enabled. Certificates come from %s.", url));
 }
@@ -120,12 +124,9 @@ static void
 on_https(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct certificates *c = arg;
-    if (!admit(c, x, on_https, true, NULL)) {
-        return;
-    }
     json_auto_t *body = body_of(req);
     if (strcmp(req->method, "DELETE") == 0) {
-        (void)json_object_del(c->settings, "authority");
+        (void)json_object_del(c->settings, SETTINGS.authority.key);
         confirm(c, x,
                 json_string(
                     "HTTPS is disabled. The gateways serve only your own certificates."));
@@ -141,17 +142,16 @@ on_zone(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
 {
     struct certificates *c = arg;
     const char *zone = req->params[0], *provider = "", *lines = "";
-    if (!admit(c, x, on_zone, true, zone)) {
-        return;
-    }
     struct mu_error err = {0, "the body must be JSON of at most 16 KB, with the texts "
                               "'provider' and 'variables'"};
-    json_t *zones = json_object_get(c->settings, "zones");
-    json_t *sealed = json_object_get(c->settings, "sealed");
+    json_t *zones = plug_get(c->settings, SETTINGS.zones);
+    json_t *sealed = plug_get(c->settings, SETTINGS.sealed);
     json_auto_t *body = body_of(req);
     json_auto_t *variables =
-        json_unpack(body, "{s:s,s?s!}", "provider", &provider, "variables", &lines) == 0
-            ? crt_variables_parse(provider, lines, plug_text(c->flags, "allow"), &err)
+        json_unpack(body, "{s:s,s?s!}", BODY.provider.key, &provider, BODY.variables.key,
+                    &lines) == 0
+            ? crt_variables_parse(provider, lines, plug_get_text(c->flags, FLAGS.allow),
+                                  &err)
             : NULL;
     bool removes = strcmp(req->method, "DELETE") == 0;
     if (removes && json_object_del(zones, zone) < 0) {
@@ -164,7 +164,7 @@ on_zone(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         plug_refuse(c->host, x, 400, "Nothing is changed: %s.",
                     variables == NULL ? err.text : "name the zone without '*.'");
     } else if (strcmp(provider, "exec") == 0 &&
-               json_object_get(c->flags, "dns_program") == NULL) {
+               plug_get(c->flags, FLAGS.dns_program) == NULL) {
         plug_refuse(
             c->host, x, 409,
             "The provider 'exec' needs --certificates_dns_program on the masters.");
@@ -200,15 +200,12 @@ on_console(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
 {
     struct certificates *c = arg;
     const char *name = req->params[0];
-    if (!admit(c, x, on_console, true, name)) {
-        return;
-    }
     struct crt_search rival = {name,
                                json_array_size(json_object_get(c->wanted, name)) > 0};
     (void)c->core->query(c->core, MU_Q_APPS, NULL, on_rival, &rival);
     (void)c->core->query(c->core, MU_Q_PODS, NULL, on_rival, &rival);
     bool removes = strcmp(req->method, "DELETE") == 0;
-    bool can_have = json_object_get(c->settings, "authority") != NULL ||
+    bool can_have = plug_get(c->settings, SETTINGS.authority) != NULL ||
                     json_object_get(c->published, name) != NULL ||
                     crt_served(&c->book, &(struct crt_name){.name = name}) != NULL;
     const char *obstacle =
@@ -216,17 +213,17 @@ on_console(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
         : rival.is_found ? "an app has it"
         : !can_have      ? "run 'muster https enable' or 'muster certificate set' first"
                          : plug_console_obstacle(c->core);
-    if (removes && strcmp(plug_text(c->settings, "console"), name) != 0) {
+    if (removes && strcmp(plug_get_text(c->settings, SETTINGS.console), name) != 0) {
         plug_refuse(c->host, x, 404, "'%s' is not the name of Muster's page.", name);
     } else if (removes) {
-        (void)json_object_del(c->settings, "console");
+        (void)json_object_del(c->settings, SETTINGS.console.key);
         confirm(c, x,
                 json_sprintf("The gateways stop serving Muster's page at %s.", name));
     } else if (obstacle != NULL) {
         plug_refuse(c->host, x, 409, "Muster's page cannot have this name: %s.",
                     obstacle);
     } else {
-        (void)json_object_set_new(c->settings, "console", json_string(name));
+        (void)json_object_set_new(c->settings, SETTINGS.console.key, json_string(name));
         confirm(c, x,
                 json_sprintf("Muster's page and API are at https://%s as soon as the "
                              "name has its certificate.",
@@ -239,19 +236,20 @@ on_console(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
 static void on_inspected(struct certificates *c, void *x, json_t *answer)
 {
     const char *name = c->host->http_request_of(x)->params[0];
-    const char *failure = json_string_value(json_object_get(answer, "failure"));
+    const char *failure = json_string_value(plug_get(answer, ANSWER.failure));
     struct mu_error err = {0};
     size_t others = 0;
     mu_map_foreach (e, &c->book.names) {
         others += !crt_is_blank(e->value) && strcmp(e->key, name) != 0;
     }
-    failure =
-        failure != NULL                                  ? failure
-        : plug_number(answer, "until") <= c->book.now_ms ? "the certificate has expired"
-        : plug_number(answer, "from") > c->book.now_ms + 60000
-            ? "the certificate is not valid yet"
-        : others >= CRT_NAMES_MAX ? "a cluster has certificates for at most 500 names"
-                                  : NULL;
+    failure = failure != NULL ? failure
+              : plug_get_number(answer, ANSWER.until) <= c->book.now_ms
+                  ? "the certificate has expired"
+              : plug_get_number(answer, ANSWER.from) > c->book.now_ms + 60000
+                  ? "the certificate is not valid yet"
+              : others >= CRT_NAMES_MAX
+                  ? "a cluster has certificates for at most 500 names"
+                  : NULL;
     json_t *certificate =
         failure == NULL ? crt_certificate_of(c, name, "own", answer, &err) : NULL;
     if (failure != NULL) {
@@ -270,9 +268,6 @@ on_own(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct certificates *c = arg;
     const char *name = req->params[0], *pem = NULL;
-    if (!admit(c, x, on_own, true, name)) {
-        return;
-    }
     struct crt_name *n = mu_map_get(&c->book.names, name);
     json_auto_t *body = body_of(req);
     bool removes = strcmp(req->method, "DELETE") == 0;
@@ -282,11 +277,12 @@ on_own(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
         crt_set(&c->book, n, NULL);
         crt_hurry(&c->book, n);
         confirm(c, x, json_sprintf("Your certificate of %s is removed.", name));
-    } else if (json_unpack(body, "{s:s!}", "pem", &pem) < 0) {
+    } else if (json_unpack(body, "{s:s!}", BODY.pem.key, &pem) < 0) {
         plug_refuse(c->host, x, 400,
                     "The body must be JSON of at most 64 KB, with the text 'pem'.");
     } else {
-        crt_run(c, "inspect", json_pack("{s:s,s:s}", "name", name, "pem", pem), x, NULL,
+        crt_run(c, "inspect",
+                json_pack("{s:s,s:s}", INPUT.name.key, name, INPUT.pem.key, pem), x, NULL,
                 on_inspected);
     }
 }
@@ -296,9 +292,6 @@ on_renew(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
 {
     struct certificates *c = arg;
     const char *name = req->params[0], *limit = NULL;
-    if (!admit(c, x, on_renew, true, name)) {
-        return;
-    }
     struct crt_name *n = mu_map_get(&c->book.names, name);
     json_auto_t *body = body_of(req);
     int skips_check = 0;
@@ -308,10 +301,10 @@ on_renew(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
         asked.due_ms = asked.check_ms = 0;
         (void)crt_next_ms(&c->book, &asked, &limit);
     }
-    if (json_unpack(body, "{s?b!}", "unchecked", &skips_check) < 0) {
+    if (json_unpack(body, "{s?b!}", BODY.unchecked.key, &skips_check) < 0) {
         plug_refuse(c->host, x, 400,
                     "The body may have only 'unchecked', true or false.");
-    } else if (json_object_get(c->settings, "authority") == NULL) {
+    } else if (plug_get(c->settings, SETTINGS.authority) == NULL) {
         plug_refuse(c->host, x, 409, "Run 'muster https enable' first.");
     } else if (n == NULL || !n->is_wanted) {
         plug_refuse(c->host, x, 404, "No app wants a certificate for '%s'.", name);
@@ -333,26 +326,28 @@ on_renew(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
 
 int crt_routes_add(struct certificates *c, struct mu_error *err)
 {
-    static const struct {
-        const char *method, *pattern;
-        mu_http_handler_cb cb;
-    } rows[] = {
-        {"PUT", "/muster/https", on_https},
-        {"DELETE", "/muster/https", on_https},
-        {"PUT", "/muster/https/zones/{name}", on_zone},
-        {"DELETE", "/muster/https/zones/{name}", on_zone},
-        {"PUT", "/muster/https/console/{name}", on_console},
-        {"DELETE", "/muster/https/console/{name}", on_console},
-        {"GET", "/muster/certificates", on_list},
-        {"PUT", "/muster/certificates/{name}", on_own},
-        {"DELETE", "/muster/certificates/{name}", on_own},
-        {"POST", "/muster/certificates/{name}/renew", on_renew},
+    static const struct plug_route reads[] = {
+        {"GET", "/muster/certificates", MU_ACTION_READ, PLUG_AT_LEADER, on_list},
     };
-    int rc = 0;
-    for (size_t i = 0; rc == 0 && i < MU_COUNT_OF(rows); i++) {
-        rc = plug_serve(c->host, rows[i].method, rows[i].pattern,
-                        rows[i].cb == on_list ? MU_ACTION_READ : MU_ACTION_CHANGE,
-                        rows[i].cb, c, err);
-    }
-    return rc;
+    static const struct plug_route changes[] = {
+        {"PUT", "/muster/https", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_https},
+        {"DELETE", "/muster/https", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_https},
+        {"PUT", "/muster/https/zones/{name}", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_zone},
+        {"DELETE", "/muster/https/zones/{name}", MU_ACTION_CHANGE, PLUG_AT_LEADER,
+         on_zone},
+        {"PUT", "/muster/https/console/{name}", MU_ACTION_CHANGE, PLUG_AT_LEADER,
+         on_console},
+        {"DELETE", "/muster/https/console/{name}", MU_ACTION_CHANGE, PLUG_AT_LEADER,
+         on_console},
+        {"PUT", "/muster/certificates/{name}", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_own},
+        {"DELETE", "/muster/certificates/{name}", MU_ACTION_CHANGE, PLUG_AT_LEADER,
+         on_own},
+        {"POST", "/muster/certificates/{name}/renew", MU_ACTION_CHANGE, PLUG_AT_LEADER,
+         on_renew},
+    };
+    const struct plug_route_table for_all = {PLUG_ROWS(reads), .arg = c};
+    const struct plug_route_table for_administrators = {PLUG_ROWS(changes), .arg = c,
+                                                        .admit = admit_change};
+    int rc = plug_routes_add(&c->routes, &for_all, err);
+    return rc < 0 ? rc : plug_routes_add(&c->routes, &for_administrators, err);
 }

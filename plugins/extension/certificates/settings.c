@@ -25,8 +25,9 @@ const char *crt_authority_fault(json_t *body)
 {
     const char *email, *url = NULL, *trust = NULL, *eab = NULL;
     int is_staging = 0;
-    if (json_unpack(body, "{s:s,s?s,s?s,s?s,s?b!}", "email", &email, "directory", &url,
-                    "trust", &trust, "eab", &eab, "staging", &is_staging) < 0) {
+    if (json_unpack(body, "{s:s,s?s,s?s,s?s,s?b!}", BODY.email.key, &email,
+                    BODY.directory.key, &url, BODY.trust.key, &trust, BODY.eab.key, &eab,
+                    BODY.staging.key, &is_staging) < 0) {
         return "The body must be JSON of at most 16 KB with 'email', and perhaps "
                "'directory', 'trust', 'eab' and 'staging'.";
     }
@@ -150,8 +151,8 @@ static const char *why_impossible(const char *name, bool is_private_ca)
 
 void crt_settings_apply(const json_t *settings, json_t *wanted, struct crt_book *b)
 {
-    const json_t *authority = json_object_get(settings, "authority"), *apps;
-    const char *url = plug_text(authority, "directory"), *name;
+    const json_t *authority = plug_get(settings, SETTINGS.authority), *apps;
+    const char *url = plug_get_text(authority, AUTHORITY.directory), *name;
     b->authority = mu_crc32c(0, url, strlen(url));
     b->is_staging = strcmp(url, CRT_STAGING) == 0;
     json_object_foreach (wanted, name, apps) {
@@ -165,7 +166,7 @@ void crt_settings_apply(const json_t *settings, json_t *wanted, struct crt_book 
         struct crt_name *n = e->value;
         const char *zone = e->key;
         while (zone != NULL &&
-               json_object_get(json_object_get(settings, "zones"), zone) == NULL) {
+               json_object_get(plug_get(settings, SETTINGS.zones), zone) == NULL) {
             zone = strchr(zone, '.') != NULL ? strchr(zone, '.') + 1 : NULL;
         }
         free(n->zone);
@@ -174,14 +175,14 @@ void crt_settings_apply(const json_t *settings, json_t *wanted, struct crt_book 
         bool needs =
             n->is_wanted && authority != NULL && !crt_is_from(crt_served(b, n), "own");
         n->obstacle =
-            needs ? why_impossible(n->name, json_object_get(authority, "trust") != NULL)
+            needs ? why_impossible(n->name, plug_get(authority, AUTHORITY.trust) != NULL)
                   : NULL;
         n->is_impossible = n->obstacle != NULL;
         if (needs && !n->is_impossible && n->name[0] == '*' && zone == NULL) {
             n->obstacle = "a wildcard needs a DNS provider: see 'muster help https dns'";
         } else if (needs && !n->is_impossible && b->is_staging &&
                    crt_is_from(n->certificate, "ordered") &&
-                   plug_number(n->certificate, "until") > b->now_ms) {
+                   plug_get_number(n->certificate, CERTIFICATE.until) > b->now_ms) {
             n->obstacle = "browsers would not trust the new certificate: run 'muster "
                           "https enable' without --staging";
         } else if (needs && !n->is_impossible && crt_is_blank(n) &&

@@ -3,15 +3,8 @@
 
 #include <muster/time.h>
 
-#include "rights/viewer.h"
+#include "kit/administrator.h"
 #include "views/supplies.h"
-
-bool crt_is_administrator(const struct certificates *c, const char *principal)
-{
-    struct plug_viewer viewer;
-    plug_viewer_init_person(&viewer, c->host, c->core, principal);
-    return plug_is_administrator(&viewer);
-}
 
 static json_t *time_json(int64_t wall_ms)
 {
@@ -62,7 +55,7 @@ static json_t *row_of(const struct certificates *c,
     /* Show a certificate only when it is stored. */
     const json_t *entry = json_object_get(c->published, n->name);
     const json_t *served =
-        entry != NULL ? json_object_get(entry, "certificate") : n->certificate;
+        entry != NULL ? plug_get(entry, PUBLISHED.certificate) : n->certificate;
     json_auto_t *apps = visible_apps(c, n, principal, sees_all);
     bool is_used = n->may_order || n->obstacle != NULL || entry != NULL;
     if ((!sees_all && json_array_size(apps) == 0) || (!is_used && served == NULL)) {
@@ -70,7 +63,7 @@ static json_t *row_of(const struct certificates *c,
     }
     const char *limit = NULL, *why = n->may_order ? n->reason : n->obstacle;
     int64_t next_ms = n->may_order ? crt_next_ms(b, n, &limit) : 0;
-    int64_t until_ms = plug_number(served, "until");
+    int64_t until_ms = plug_get_number(served, CERTIFICATE.until);
     bool is_ordering =
         n->phase >= CRT_CHECKED || (n->may_order && served != n->certificate);
     if (crt_is_from(served, "own") && crt_left_ms(served, 6) <= b->now_ms) {
@@ -87,34 +80,35 @@ static json_t *row_of(const struct certificates *c,
                                        n->may_order && next_ms <= b->now_ms);
     bool is_alarming = is_used && !n->is_impossible && reason != NULL &&
                        crt_left_ms(served, 6) <= b->now_ms;
-    return json_pack("{s:s,s:s,s:b,s:O,s:o*,s:s*,s:O*,s:O*,s:o*,s:o*}", "name", n->name,
-                     "state", state, "alarming", is_alarming, "apps", apps, "reason",
-                     reason, "detail", sees_all && n->may_order ? n->quote : NULL,
-                     "source", json_object_get(served, "source"), "version",
-                     json_object_get(served, "version"), "expires", time_json(until_ms),
-                     "next_try",
+    return json_pack("{s:s,s:s,s:b,s:O,s:o*,s:s*,s:O*,s:O*,s:o*,s:o*}", ROW.name.key,
+                     n->name, ROW.state.key, state, ROW.alarming.key, is_alarming,
+                     ROW.apps.key, apps, ROW.reason.key, reason, ROW.detail.key,
+                     sees_all && n->may_order ? n->quote : NULL, ROW.source.key,
+                     plug_get(served, CERTIFICATE.source), ROW.version.key,
+                     plug_get(served, CERTIFICATE.version), ROW.expires.key,
+                     time_json(until_ms), ROW.next_try.key,
                      time_json(!is_ordering && next_ms > b->now_ms ? next_ms : 0));
 }
 
 json_t *crt_list(const struct certificates *c, const char *principal)
 {
-    bool sees_all = crt_is_administrator(c, principal);
+    bool sees_all = plug_administers(c->host, principal);
     json_t *rows = json_array();
     mu_map_foreach (e, &c->book.names) {
         json_t *row = row_of(c, e->value, principal, sees_all);
         if (row != NULL) {
-            (void)json_object_set_new(row, "gateways", crt_gateways_of(c, e->key));
+            (void)json_object_set_new(row, ROW.gateways.key, crt_gateways_of(c, e->key));
             (void)json_array_append_new(rows, row);
         }
     }
     const json_t *shown = sees_all ? c->settings : NULL;
-    const json_t *authority = json_object_get(shown, "authority");
-    return json_pack("{s:b,s:O*,s:O*,s:O*,s:O*,s:o}", "enabled",
-                     json_object_get(c->settings, "authority") != NULL, "email",
-                     json_object_get(authority, "email"), "directory",
-                     json_object_get(authority, "directory"), "zones",
-                     json_object_get(shown, "zones"), "console",
-                     json_object_get(shown, "console"), "certificates", rows);
+    const json_t *authority = plug_get(shown, SETTINGS.authority);
+    return json_pack("{s:b,s:O*,s:O*,s:O*,s:O*,s:o}", LISTING.enabled.key,
+                     plug_get(c->settings, SETTINGS.authority) != NULL, LISTING.email.key,
+                     plug_get(authority, AUTHORITY.email), LISTING.directory.key,
+                     plug_get(authority, AUTHORITY.directory), LISTING.zones.key,
+                     plug_get(shown, SETTINGS.zones), LISTING.console.key,
+                     plug_get(shown, SETTINGS.console), LISTING.certificates.key, rows);
 }
 
 struct crt_gateway_search {
@@ -145,21 +139,22 @@ void crt_each_problem(void *instance, const struct mu_problem_reader *reader)
     if (c->wanted == NULL) {
         return;
     }
-    bool sees_all = reader->is_survey || crt_is_administrator(c, reader->principal);
+    bool sees_all = reader->is_survey || plug_administers(c->host, reader->principal);
     struct crt_gateway_search search = {.reader = reader};
     size_t in_use = 0; /* the other certificates give way by themselves */
     mu_map_foreach (e, &c->book.names) {
         in_use += !crt_is_blank(e->value) && json_object_get(c->wanted, e->key) != NULL;
         json_auto_t *row = row_of(c, e->value, reader->principal, sees_all);
-        if (c->gateways != NULL && json_object_get(row, "version") != NULL &&
+        if (c->gateways != NULL && plug_get(row, ROW.version) != NULL &&
             json_object_get(c->published, e->key) != NULL) {
             search.name = e->key;
             c->gateways->each(c->services, e->key, tell_of_gateway, &search);
         }
-        if (!json_is_true(json_object_get(row, "alarming"))) {
+        if (!plug_get_flag(row, ROW.alarming)) {
             continue;
         }
-        const char *end = plug_text(row, "expires"), *why = plug_text(row, "reason");
+        const char *end = plug_get_text(row, ROW.expires),
+                   *why = plug_get_text(row, ROW.reason);
         mu_auto_free char *key = mu_xasprintf("certificate/%s", e->key);
         mu_auto_free char *text =
             end[0] == '\0'
@@ -170,7 +165,7 @@ void crt_each_problem(void *instance, const struct mu_problem_reader *reader)
             .key = key,
             .text = text,
             .command = "muster certificate list",
-            .app_id = json_string_value(json_array_get(json_object_get(row, "apps"), 0))};
+            .app_id = json_string_value(json_array_get(plug_get(row, ROW.apps), 0))};
         reader->tell(reader->arg, &f, NULL);
     }
     mu_map_release(&search.told);
@@ -178,9 +173,9 @@ void crt_each_problem(void *instance, const struct mu_problem_reader *reader)
         "limit/certificates", "certificates of sites",
         "Replace some by a wildcard: see 'muster help https dns'"};
     plug_tell_if_scarce(reader, &names, in_use, CRT_NAMES_MAX);
-    if (c->store_failure.code < 0) {
-        mu_auto_free char *text =
-            mu_xasprintf("certificates wait for the registry: %s", c->store_failure.text);
+    if (c->records.failure.code < 0) {
+        mu_auto_free char *text = mu_xasprintf("certificates wait for the registry: %s",
+                                               c->records.failure.text);
         reader->tell(reader->arg,
                      &(struct mu_finding){.key = "certificates/store", .text = text},
                      NULL);

@@ -7,7 +7,6 @@
 
 #include "driver.h"
 
-bool crt_is_administrator(const struct certificates *c, const char *principal);
 json_t *crt_list(const struct certificates *c, const char *principal);
 void crt_each_problem(void *instance, const struct mu_problem_reader *reader);
 

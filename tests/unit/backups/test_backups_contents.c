@@ -112,7 +112,7 @@ static void a_switch_empties_no_volume_that_came_meanwhile(void **state)
     json_auto_t *home = json_pack("{s:b,s:[{s:s},{s:s}]}", "made", true, "volumes",
                                   "name", "data", "name", "new");
     assert_string_equal(bk_coverage_emptied(home, kept), "new");
-    bk_set(home, "lost", json_true());
+    plug_set(home, HOME.lost, json_true());
     assert_null(bk_coverage_emptied(home, kept));
 }
 

@@ -105,8 +105,8 @@ static void homes_with_one_number_do_not_put_off_the_due_time(void **state)
                          .leader = &l};
     mu_list_init(&l.operations);
     assert_true(bk_instances_each(&env, NULL, NULL));
-    assert_int_equal(bk_number(ledger, "seen"), DAY * MINUTE_MS);
-    assert_int_equal(bk_number(ledger, "since"), 5);
+    assert_int_equal(plug_number(ledger, "seen"), DAY * MINUTE_MS);
+    assert_int_equal(plug_number(ledger, "since"), 5);
     cron_zones_destroy(l.zones);
 }
 
@@ -209,6 +209,15 @@ static int query_nothing(
     return 0;
 }
 
+static int get_nothing(struct mu_store *s,
+                       const char *key,
+                       struct mu_slice *out,
+                       struct mu_error *err)
+{
+    (void)s, (void)key, (void)out, (void)err;
+    return 0;
+}
+
 static int note_commit(struct mu_store *s,
                        const struct mu_registry_op *ops,
                        size_t count,
@@ -231,7 +240,7 @@ static void expect_shown(struct bk_env *env, const char *key, const char *text)
     }
     json_auto_t *all = bk_operations_list(env);
     assert_int_equal(json_array_size(all), 1);
-    assert_string_equal(bk_text(json_array_get(all, 0), key), text);
+    assert_string_equal(plug_text(json_array_get(all, 0), key), text);
 }
 
 static void an_end_is_shown_only_when_it_is_stored(void **state)
@@ -248,7 +257,9 @@ static void an_end_is_shown_only_when_it_is_stored(void **state)
                                                    .timer_start = note_timer,
                                                    .timer_cancel = cancel_timer},
                          .core = &(struct mu_core){.query = query_nothing},
-                         .calls = &(struct mu_store_calls){.commit = note_commit},
+                         .records.calls = &(struct mu_store_calls){.get = get_nothing,
+                                                                   .commit = note_commit},
+                         .records.part = (void *)&pending,
                          .leader = &l};
     mu_list_init(&l.operations);
     bk_operations_add(&env, record, true);

@@ -248,13 +248,13 @@ static void the_name_that_has_waited_longest_is_ordered_first(void **state)
 
 static void an_order_starts_only_if_its_stored_attempt_describes_it(void **state)
 {
-    enum { NOTHING, TIME, AUTHORITY, PERMISSION, CHANGES };
+    enum { NOTHING, TIME, OTHER_CA, PERMISSION, CHANGES };
     for (int change = NOTHING; change < CHANGES; change++) {
         reset(state);
         struct crt_name *n = want(CRT_CHECKED);
         step(0);
         b.stored = b.version;
-        b.authority += change == AUTHORITY;
+        b.authority += change == OTHER_CA;
         n->may_order = change != PERMISSION;
         step(change == TIME ? 60000 : 59999);
         assert_int_equal(n->phase, change == NOTHING ? CRT_ORDERING : CRT_IDLE);

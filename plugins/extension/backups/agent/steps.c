@@ -60,12 +60,12 @@ void bk_scratch_reset(struct bk_scratch *scratch)
 /* Begin new copies of the order's volumes, and return those. Their names become paths. */
 static json_t *expect_volumes(struct bk_step *s)
 {
-    json_t *volumes = json_object_get(s->order, "volumes");
+    json_t *volumes = plug_get(s->order, ORDER.volumes);
     bk_scratch_reset(s->scratch);
     s->scratch->directories = json_object();
     s->scratch->complete = json_object();
     for (size_t i = 0; i == 0 || i < json_array_size(volumes); i++) {
-        const char *name = bk_text(json_array_get(volumes, i), "name");
+        const char *name = plug_get_text(json_array_get(volumes, i), VOLUME.name);
         if (name[strspn(name, ".")] == '\0' || strchr(name, '/') != NULL) {
             STEP_FAIL(s, "a volume with the name '%s' cannot be copied", name);
             return NULL;
@@ -92,9 +92,9 @@ static void on_program_line(void *arg, const json_t *line, bool is_last)
     s->run = NULL;
     json_decref(s->result);
     s->result = json_deep_copy(line);
-    if (!json_is_true(json_object_get(line, "ok"))) {
+    if (!plug_get_flag(line, RESULT.ok)) {
         const char *cause = bk_tunnel_failure(s->tunnel);
-        STEP_FAIL(s, "%s", cause != NULL ? cause : bk_text(line, "reason"));
+        STEP_FAIL(s, "%s", cause != NULL ? cause : plug_get_text(line, RESULT.reason));
     }
     advance_step(s);
 }
@@ -102,7 +102,7 @@ static void on_program_line(void *arg, const json_t *line, bool is_last)
 static void on_program_socket(void *arg, struct uv_stream_s *from)
 {
     struct bk_step *s = arg;
-    const json_t *peer = json_object_get(s->order, "peer");
+    const json_t *peer = plug_get(s->order, ORDER.peer);
     if (peer != NULL) {
         bk_tunnel_close(s->tunnel);
         s->tunnel = bk_tunnel_dial(s->env, peer, s->scratch->id);
@@ -117,9 +117,9 @@ static void start_program(struct bk_step *s, step_phase next)
     if (s->err.code < 0 && !s->is_thawing) {
         return;
     }
-    set_text(s->order, "dir", s->scratch->dir);
-    set_text(s->order, "scratch", s->scratch->dir);
-    (void)json_object_set(s->order, "directories", s->scratch->directories);
+    plug_set(s->order, ORDER.dir, bk_string(s->scratch->dir));
+    plug_set(s->order, ORDER.scratch, bk_string(s->scratch->dir));
+    (void)json_object_set(s->order, ORDER.directories.key, s->scratch->directories);
     s->next = next;
     s->run = bk_run_begin(s->env, s->order, on_program_line, s);
     bk_run_on_socket(s->run, on_program_socket);
@@ -134,11 +134,12 @@ static void run_plainly(struct bk_step *s)
 
 static bool uses_volumes(const struct bk_step *s, const struct mu_task_info *task)
 {
-    const json_t *volumes = json_object_get(s->order, "volumes");
+    const json_t *volumes = plug_get(s->order, ORDER.volumes);
     bool uses = false;
     for (size_t i = 0; !uses && i < json_array_size(volumes); i++) {
-        uses = s->agent->local->uses(s->agent->instance, task,
-                                     bk_text(json_array_get(volumes, i), "id"));
+        uses =
+            s->agent->local->uses(s->agent->instance, task,
+                                  plug_get_text(json_array_get(volumes, i), VOLUME.id));
     }
     return uses;
 }
@@ -151,13 +152,15 @@ static void add_user(void *arg, const void *data)
     if ((has_ended && !t->executor_runs) || !uses_volumes(s, t->info)) {
         return;
     }
-    if (bk_number(s->order, "freezeMs") <= 0) {
+    if (plug_get_number(s->order, ORDER.freezeMs) <= 0) {
         STEP_FAIL(s, "the task '%s' still uses the volumes", t->info->id.s);
     } else if (t->pid > 0) {
         (void)json_array_append_new(
-            s->users, json_pack("{s:o,s:s,s:s,s:I}", "task", bk_string(t->info->id.s),
-                                "container", t->container->s, "containerizer",
-                                t->containerizer, "pid", (json_int_t)t->pid));
+            s->users,
+            json_pack("{s:o,s:s,s:s,s:I}", VOLUME_USER.task.key, bk_string(t->info->id.s),
+                      VOLUME_USER.container.key, t->container->s,
+                      VOLUME_USER.containerizer.key, t->containerizer,
+                      VOLUME_USER.pid.key, (json_int_t)t->pid));
     } else if (!has_ended) {
         STEP_FAIL(s, "the task '%s' is starting, so it cannot be frozen. Try again",
                   t->info->id.s);
@@ -175,8 +178,9 @@ static void mark_frozen(struct bk_step *s, bool is_frozen)
         }
     }
     for (size_t i = 0; i < json_array_size(s->users); i++) {
-        (void)json_object_set_new(all, bk_text(json_array_get(s->users, i), "container"),
-                                  json_integer(is_frozen ? INT64_MAX : now_ms));
+        (void)json_object_set_new(
+            all, plug_get_text(json_array_get(s->users, i), VOLUME_USER.container),
+            json_integer(is_frozen ? INT64_MAX : now_ms));
     }
 }
 
@@ -187,8 +191,8 @@ static void end_copy(struct bk_step *s)
 
 static void end_exact_copy(struct bk_step *s)
 {
-    if (json_object_get(s->order, "graft") != NULL) {
-        set_text(s->order, "step", "graft");
+    if (plug_get(s->order, ORDER.graft) != NULL) {
+        plug_set(s->order, ORDER.step, bk_string("graft"));
         start_program(s, end_copy);
     } else {
         end_copy(s);
@@ -204,8 +208,9 @@ static void copy_exactly(struct bk_step *s)
     /* A task may borrow from two apps. The first thaw would spoil the other copy. */
     bool must_wait = false;
     for (size_t i = 0; i < json_array_size(s->users); i++) {
-        must_wait |= bk_number(s->agent->frozen, bk_text(json_array_get(s->users, i),
-                                                         "container")) == INT64_MAX;
+        must_wait |= plug_number(s->agent->frozen,
+                                 plug_get_text(json_array_get(s->users, i),
+                                               VOLUME_USER.container)) == INT64_MAX;
     }
     if (must_wait || s->err.code < 0) {
         json_decref(mu_steal(&s->users));
@@ -214,8 +219,8 @@ static void copy_exactly(struct bk_step *s)
     }
     s->is_exact = true;
     mark_frozen(s, true);
-    (void)json_object_set(s->order, "users", s->users);
-    (void)json_object_set_new(s->order, "last", json_true());
+    (void)json_object_set(s->order, ORDER.users.key, s->users);
+    plug_set(s->order, ORDER.last, json_true());
     start_program(s, end_exact_copy);
 }
 
@@ -228,46 +233,46 @@ static void add_directory(void *arg, const void *row)
 static void find_source(struct bk_step *s, json_t *v)
 {
     json_auto_t *found = json_array();
-    (void)s->env->core->query(s->env->core, PLUG_Q_LOCAL_VOLUME, bk_text(v, "id"),
-                              add_directory, found);
+    (void)s->env->core->query(s->env->core, PLUG_Q_LOCAL_VOLUME,
+                              plug_get_text(v, VOLUME.id), add_directory, found);
     if (json_array_size(found) != 1) {
-        STEP_FAIL(s, "the volume '%s' %s", bk_text(v, "name"),
+        STEP_FAIL(s, "the volume '%s' %s", plug_get_text(v, VOLUME.name),
                   json_array_size(found) == 0
                       ? "has no directory. Its disk may not be mounted"
                       : "has the same id as a volume of another role");
     }
-    (void)json_object_set(v, "from", json_array_get(found, 0));
+    (void)json_object_set(v, VOLUME.from.key, json_array_get(found, 0));
 }
 
 static void begin_copy(struct bk_step *s)
 {
-    const char *path = bk_text(s->order, "path");
+    const char *path = plug_get_text(s->order, ORDER.path);
     mu_auto_free char *only = mu_xstrndup(path, strcspn(path, "/"));
     mu_auto_free char *framed = mu_xasprintf("%s/", path);
     json_t *volumes = expect_volumes(s);
     for (size_t i = json_array_size(volumes); i-- > 0;) {
         json_t *v = json_array_get(volumes, i);
-        const char *name = bk_text(v, "name");
+        const char *name = plug_get_text(v, VOLUME.name);
         if (path[0] != '\0' && strcmp(name, only) != 0) {
             (void)json_array_remove(volumes, i);
             continue;
         }
         find_source(s, v);
-        if (json_object_get(s->order, "peer") == NULL) {
+        if (plug_get(s->order, ORDER.peer) == NULL) {
             mu_auto_free char *to = mu_xasprintf("%s/volumes/%s", s->scratch->dir, name);
-            set_text(v, "to", to);
+            plug_set(v, VOLUME.to, bk_string(to));
             set_text(s->scratch->directories, name, to);
         }
     }
     if (json_array_size(volumes) == 0 || strstr(framed, "/../") != NULL) {
         STEP_FAIL(s, "the path '%s' is in no volume of this instance", path);
-    } else if (!json_is_true(json_object_get(s->order, "last"))) {
+    } else if (!plug_get_flag(s->order, ORDER.last)) {
         start_program(s, NULL);
     } else if (path[0] != '\0') {
         s->scratch->dump = mu_xstrdup(path);
         start_program(s, end_copy);
-    } else if (bk_number(s->order, "freezeMs") > 0) {
-        (void)json_object_del(s->order, "last");
+    } else if (plug_get_number(s->order, ORDER.freezeMs) > 0) {
+        (void)json_object_del(s->order, ORDER.last.key);
         start_program(s, copy_exactly);
     } else {
         copy_exactly(s);
@@ -284,8 +289,8 @@ void bk_step_task_starts(struct bk_step *s, const struct mu_task_info *task)
 void bk_step_container_ends(struct bk_step *s, const char *container_id)
 {
     for (size_t i = 0; i < json_array_size(s->users); i++) {
-        if (strcmp(bk_text(json_array_get(s->users, i), "container"), container_id) ==
-            0) {
+        if (strcmp(plug_get_text(json_array_get(s->users, i), VOLUME_USER.container),
+                   container_id) == 0) {
             bk_step_stop(s, "a task was killed while it was frozen. Try again");
         }
     }
@@ -317,7 +322,7 @@ static void on_dump_ended(void *arg, const struct mu_exec_exit *how)
     if (how->timed_out) {
         STEP_FAIL(s,
                   "the command has not ended within %" PRId64 " s. Raise maxPauseSeconds",
-                  bk_number(s->order, "limitMs") / 1000);
+                  plug_get_number(s->order, ORDER.limitMs) / 1000);
     } else if (!how->has_status) {
         STEP_FAIL(s, "the command has failed: %s", how->message);
     } else if (status != 0) {
@@ -334,11 +339,12 @@ static void begin_dump(struct bk_step *s)
     static const struct mu_exec_events events = {on_dump_output, on_dump_ended, NULL};
     const struct mu_exec_spec spec = {
         .struct_size = sizeof(spec),
-        .argv = (const char *[]){"/bin/sh", "-c", bk_text(s->order, "cmd"), NULL},
-        .timeout_ms = (uint64_t)bk_number(s->order, "limitMs")};
+        .argv =
+            (const char *[]){"/bin/sh", "-c", plug_get_text(s->order, ORDER.cmd), NULL},
+        .timeout_ms = (uint64_t)plug_get_number(s->order, ORDER.limitMs)};
     struct mu_error err = {0};
-    if (s->env->core->exec(s->env->core, bk_text(s->order, "task"), &spec, &events, s,
-                           &s->exec, &err) < 0) {
+    if (s->env->core->exec(s->env->core, plug_get_text(s->order, ORDER.task), &spec,
+                           &events, s, &s->exec, &err) < 0) {
         STEP_FAIL(s, "the command cannot start: %s", err.text);
     }
 }
@@ -347,11 +353,11 @@ static void begin_dump(struct bk_step *s)
 
 static struct mu_volume_row row_of_arrival(const json_t *v)
 {
-    const char *root = bk_text(v, "diskRoot");
-    return (struct mu_volume_row){.id = bk_text(v, "kept"),
-                                  .container_path = bk_text(v, "name"),
-                                  .size_milli = bk_number(v, "sizeMilli"),
-                                  .disk = (uint32_t)bk_number(v, "disk"),
+    const char *root = plug_get_text(v, VOLUME.diskRoot);
+    return (struct mu_volume_row){.id = plug_get_text(v, VOLUME.kept),
+                                  .container_path = plug_get_text(v, VOLUME.name),
+                                  .size_milli = plug_get_number(v, VOLUME.sizeMilli),
+                                  .disk = (uint32_t)plug_get_number(v, VOLUME.disk),
                                   .disk_root = root[0] != '\0' ? root : NULL};
 }
 
@@ -359,34 +365,34 @@ static void place_arrivals(struct bk_step *s)
 {
     json_t *volumes = expect_volumes(s), *places = json_array();
     s->scratch->arrivals = json_incref(volumes);
-    (void)json_object_set_new(s->order, "places", places);
+    (void)json_object_set_new(s->order, ORDER.places.key, places);
     for (size_t i = 0; i < json_array_size(volumes); i++) {
         json_t *v = json_array_get(volumes, i);
         mu_auto_free char *id =
             mu_xasprintf("%012" PRIx64, s->env->host->random(s->env->host) >> 16);
-        set_text(v, "kept", id);
+        plug_set(v, VOLUME.kept, bk_string(id));
         struct mu_volume_row row = row_of_arrival(v);
         MU_AUTO_BUF(path, SIZE_MAX);
         if (s->agent->local->place(s->agent->instance, &row, &path, &s->err) < 0) {
             return;
         }
-        (void)json_object_set_new(v, "disk", json_integer(row.disk));
+        plug_set(v, VOLUME.disk, json_integer(row.disk));
         (void)json_array_append_new(places, bk_string(mu_buf_str(&path)));
         (void)mu_buf_printf(&path, "/%s", row.container_path);
-        set_text(v, "directory", mu_buf_str(&path));
+        plug_set(v, VOLUME.directory, bk_string(mu_buf_str(&path)));
         set_text(s->scratch->directories, row.container_path, mu_buf_str(&path));
     }
 }
 
 static void end_receive(struct bk_step *s)
 {
-    s->scratch->ticket = mu_xstrdup(bk_text(s->order, "ticket"));
+    s->scratch->ticket = mu_xstrdup(plug_get_text(s->order, ORDER.ticket));
 }
 
 static void begin_receive(struct bk_step *s)
 {
     place_arrivals(s);
-    if (strlen(bk_text(s->order, "ticket")) < TICKET_MIN) {
+    if (strlen(plug_get_text(s->order, ORDER.ticket)) < TICKET_MIN) {
         STEP_FAIL(s, "the ticket is too short");
     }
     start_program(s, end_receive);
@@ -394,18 +400,18 @@ static void begin_receive(struct bk_step *s)
 
 static void end_accept(struct bk_step *s)
 {
-    const char *name = bk_text(s->result, "volume");
-    if (json_is_true(json_object_get(s->result, "last"))) {
+    const char *name = plug_get_text(s->result, RESULT.volume);
+    if (plug_get_flag(s->result, RESULT.last)) {
         (void)json_object_update(s->scratch->complete,
-                                 json_object_get(s->order, "complete"));
-        set_text(s->scratch->complete, name, bk_text(s->scratch->directories, name));
+                                 plug_get(s->order, ORDER.complete));
+        set_text(s->scratch->complete, name, plug_text(s->scratch->directories, name));
     }
 }
 
 static void begin_accept(struct bk_step *s)
 {
     /* A pass that fails may have damaged any volume. */
-    (void)json_object_set_new(s->order, "complete", s->scratch->complete);
+    (void)json_object_set_new(s->order, ORDER.complete.key, s->scratch->complete);
     s->scratch->complete = json_object();
     start_program(s, end_accept);
 }
@@ -413,8 +419,8 @@ static void begin_accept(struct bk_step *s)
 static void end_download(struct bk_step *s)
 {
     json_decref(s->scratch->directories);
-    s->scratch->directories = json_incref(json_object_get(s->result, "directories"));
-    s->scratch->dump = mu_xstrdup(bk_text(s->result, "dump"));
+    s->scratch->directories = json_incref(plug_get(s->result, RESULT.directories));
+    s->scratch->dump = mu_xstrdup(plug_get_text(s->result, RESULT.dump));
     end_copy(s);
 }
 
@@ -427,17 +433,17 @@ static void begin_download(struct bk_step *s)
 /* The copy lies beside the download, which may have a dump for it. */
 static void aim_carried(struct bk_step *s, json_t *v, const char *downloaded)
 {
-    const char *name = bk_text(v, "name"), *dump = s->scratch->dump;
+    const char *name = plug_get_text(v, VOLUME.name), *dump = s->scratch->dump;
     mu_auto_free char *to = mu_xasprintf("%s.present", downloaded);
     find_source(s, v);
-    set_text(v, "to", to);
+    plug_set(v, VOLUME.to, bk_string(to));
     set_text(s->scratch->directories, name, to);
     (void)json_object_del(s->scratch->complete, name);
     if (strncmp(dump, name, strlen(name)) == 0 && dump[strlen(name)] == '/') {
-        (void)json_object_set_new(s->order, "graft",
-                                  json_pack("{s:o,s:o,s:s}", "from",
-                                            bk_string(downloaded), "to", bk_string(to),
-                                            "path", dump));
+        (void)json_object_set_new(s->order, ORDER.graft.key,
+                                  json_pack("{s:o,s:o,s:s}", GRAFT.from.key,
+                                            bk_string(downloaded), GRAFT.to.key,
+                                            bk_string(to), GRAFT.path.key, dump));
     }
 }
 
@@ -445,21 +451,22 @@ static void aim_carried(struct bk_step *s, json_t *v, const char *downloaded)
 static void begin_carry(struct bk_step *s)
 {
     size_t i, k, count = 0;
-    json_t *v, *arrival, *volumes = json_object_get(s->order, "volumes");
+    json_t *v, *arrival, *volumes = plug_get(s->order, ORDER.volumes);
     /* Only a complete download has both. */
     bool has_download = s->scratch->arrivals != NULL && s->scratch->dump != NULL;
     json_array_foreach (has_download ? volumes : NULL, i, v) {
         json_array_foreach (s->scratch->arrivals, k, arrival) {
-            if (strcmp(bk_text(arrival, "name"), bk_text(v, "name")) == 0) {
-                aim_carried(s, v, bk_text(arrival, "directory"));
+            if (strcmp(plug_get_text(arrival, VOLUME.name),
+                       plug_get_text(v, VOLUME.name)) == 0) {
+                aim_carried(s, v, plug_get_text(arrival, VOLUME.directory));
                 count++;
             }
         }
     }
-    set_text(s->order, "step", "copy");
+    plug_set(s->order, ORDER.step, bk_string("copy"));
     if (count == 0 || count != json_array_size(volumes)) {
         STEP_FAIL(s, "the download is gone, because the agent has restarted. Try again");
-    } else if (json_is_true(json_object_get(s->order, "last"))) {
+    } else if (plug_get_flag(s->order, ORDER.last)) {
         copy_exactly(s);
     } else {
         start_program(s, NULL);
@@ -470,14 +477,14 @@ static void begin_carry(struct bk_step *s)
 static void keep_arrivals(void *arg)
 {
     struct bk_step *s = arg;
-    const char *home = bk_text(s->order, "home");
+    const char *home = plug_get_text(s->order, ORDER.home);
     json_t *kept = json_object();
     for (size_t i = 0; s->keep_err.code == 0 && i < json_array_size(s->scratch->arrivals);
          i++) {
         struct mu_volume_row row =
             row_of_arrival(json_array_get(s->scratch->arrivals, i));
-        const char *directory = bk_text(s->scratch->complete, row.container_path);
-        row.app_id = bk_text(s->order, "app");
+        const char *directory = plug_text(s->scratch->complete, row.container_path);
+        row.app_id = plug_get_text(s->order, ORDER.app);
         row.home_id = home[0] != '\0' ? home : NULL;
         row.kept_ms = s->adopted_ms;
         row.until_ms = s->adopted_ms + ADOPTED_MS;
@@ -486,7 +493,7 @@ static void keep_arrivals(void *arg)
             set_text(kept, row.container_path, row.id);
         }
     }
-    (void)json_object_set_new(s->result, "kept", kept);
+    (void)json_object_set_new(s->result, RESULT.kept.key, kept);
 }
 
 static void on_arrivals_kept(void *arg)
@@ -514,7 +521,7 @@ static void begin_adopt(struct bk_step *s)
         STEP_FAIL(
             s,
             "the data has not arrived completely, or the agent has restarted. Try again");
-    } else if (bk_text(s->order, "app")[0] == '\0') {
+    } else if (plug_get_text(s->order, ORDER.app)[0] == '\0') {
         STEP_FAIL(s, "'app' is missing");
     }
     start_program(s, adopt_synced);
@@ -526,12 +533,13 @@ static void begin_stamp(struct bk_step *s)
     for (size_t i = 0; i < json_array_size(volumes); i++) {
         const json_t *v = json_array_get(volumes, i);
         json_auto_t *found = json_array();
-        (void)s->env->core->query(s->env->core, PLUG_Q_LOCAL_VOLUME, bk_text(v, "id"),
-                                  add_directory, found);
+        (void)s->env->core->query(s->env->core, PLUG_Q_LOCAL_VOLUME,
+                                  plug_get_text(v, VOLUME.id), add_directory, found);
         if (json_array_size(found) != 1) {
-            STEP_FAIL(s, "the volume '%s' has no directory", bk_text(v, "name"));
+            STEP_FAIL(s, "the volume '%s' has no directory",
+                      plug_get_text(v, VOLUME.name));
         }
-        (void)json_object_set(s->scratch->directories, bk_text(v, "name"),
+        (void)json_object_set(s->scratch->directories, plug_get_text(v, VOLUME.name),
                               json_array_get(found, 0));
     }
     start_program(s, NULL);
@@ -542,7 +550,8 @@ static void begin_upload(struct bk_step *s)
     if (s->scratch->arrivals != NULL || !has_whole_copy(s->scratch)) {
         STEP_FAIL(s, "the copy is not complete, or the agent has restarted. Try again");
     }
-    set_text(s->order, "dump", s->scratch->dump != NULL ? s->scratch->dump : "");
+    plug_set(s->order, ORDER.dump,
+             bk_string(s->scratch->dump != NULL ? s->scratch->dump : ""));
     start_program(s, NULL);
 }
 
@@ -564,7 +573,7 @@ static void advance_step(void *arg)
     } else if (s->err.code < 0 && json_array_size(s->users) > 0 && !s->is_thawing) {
         /* The program may have been killed together with its guard. */
         s->is_thawing = true;
-        set_text(s->order, "step", "thaw");
+        plug_set(s->order, ORDER.step, bk_string("thaw"));
         start_program(s, NULL);
     }
     if (s->run != NULL || s->exec != NULL || s->adopted_ms != 0) {
@@ -572,9 +581,9 @@ static void advance_step(void *arg)
     }
     mark_frozen(s, false);
     bk_tunnel_close(s->tunnel);
-    (void)json_object_set_new(s->result, "ok", json_boolean(s->err.code == 0));
+    plug_set(s->result, RESULT.ok, json_boolean(s->err.code == 0));
     if (s->err.code < 0) {
-        set_text(s->result, "reason", s->err.text);
+        plug_set(s->result, RESULT.reason, bk_string(s->err.text));
     }
     s->cb(s->arg, s->result, true);
     plug_jobs_end(&s->env->jobs);
@@ -611,13 +620,13 @@ struct bk_step *bk_step_begin(struct bk_scratch *scratch,
                           .tunnel = tunnel,
                           .output.max = SIZE_MAX};
     for (size_t i = 0; i < MU_COUNT_OF(steps); i++) {
-        if (strcmp(steps[i].name, bk_text(order, "step")) == 0) {
+        if (strcmp(steps[i].name, plug_get_text(order, ORDER.step)) == 0) {
             s->next = steps[i].begin;
         }
     }
     if (s->next == NULL) {
         STEP_FAIL(s, "the step '%s' is unknown. Upgrade this agent",
-                  bk_text(order, "step"));
+                  plug_get_text(order, ORDER.step));
     }
     plug_jobs_begin(&s->env->jobs);
     plug_jobs_later(&s->env->jobs, advance_step, s);

@@ -109,7 +109,8 @@ static void on_peer_data(void *arg, const char *data, size_t len)
             json_auto_t *body = json_loads(mu_buf_str(&t->answer.body), 0, NULL);
             (void)mu_fail(&t->failure, -EPIPE,
                           "the agent at %s refuses the data with status %d. %s",
-                          t->address, t->answer.status, bk_text(body, "message"));
+                          t->address, t->answer.status,
+                          plug_get_text(body, REFUSAL.message));
             t->env->host->stream_close(mu_steal(&t->stream));
         }
     }
@@ -151,14 +152,14 @@ static struct bk_tunnel *new_tunnel(struct bk_env *env)
 struct bk_tunnel *bk_tunnel_dial(struct bk_env *env, const json_t *peer, const char *work)
 {
     struct bk_tunnel *t = new_tunnel(env);
-    const char *address = bk_text(peer, "address");
+    const char *address = plug_get_text(peer, PEER.address);
     (void)snprintf(t->other_address, sizeof(t->other_address), "%s",
-                   bk_text(peer, "otherAddress"));
+                   plug_get_text(peer, PEER.otherAddress));
     mu_buf_init(&t->head, TUNNEL_HEAD_MAX);
     plug_request_begin(&t->head, "GET", BK_TUNNEL_PATH, address);
     plug_request_upgrade(&t->head, BK_TUNNEL_PROTOCOL);
     plug_request_header(&t->head, BK_TUNNEL_WORK, work);
-    plug_request_header(&t->head, BK_TUNNEL_TICKET, bk_text(peer, "ticket"));
+    plug_request_header(&t->head, BK_TUNNEL_TICKET, plug_get_text(peer, PEER.ticket));
     plug_request_end(&t->head, NULL, 0);
     if (!mu_buf_ok(&t->head)) {
         (void)mu_fail(&t->failure, MU_E_INVALID, "'peer' is not valid");

@@ -48,10 +48,11 @@ static void send_line(struct bk_work *w, const json_t *line, bool is_last)
 
 static void cancel_work(struct bk_work *w, const char *reason)
 {
-    json_auto_t *line = json_pack("{s:b,s:s}", "ok", false, "reason", reason);
+    json_auto_t *line =
+        json_pack("{s:b,s:s}", RESULT.ok.key, false, RESULT.reason.key, reason);
     send_line(w, line, true);
     /* A removal needs nobody to wait for it. */
-    if (strcmp(bk_text(w->waiting, "step"), "clean") != 0) {
+    if (strcmp(plug_get_text(w->waiting, ORDER.step), "clean") != 0) {
         json_decref(mu_steal(&w->waiting));
     }
     if (w->step != NULL &&
@@ -76,11 +77,11 @@ static void on_step_line(void *arg, const json_t *line, bool is_last)
     if (!is_last) {
         return;
     }
-    if (!json_is_true(json_object_get(line, "ok"))) {
+    if (!plug_get_flag(line, RESULT.ok)) {
         host_of_work(w)->log(host_of_work(w), MU_WARN,
                              "a step of a backup or a move has failed",
                              "step=%s work=%s reason=%s", w->step_name, w->scratch.id,
-                             bk_text(line, "reason"));
+                             plug_get_text(line, RESULT.reason));
         w->step_name[0] = '\0'; /* so a removal is tried again */
     }
     w->step = NULL;
@@ -93,7 +94,7 @@ static void on_work_timer(void *arg)
     w->timer = NULL;
     send_line(w, NULL, false);
     if (w->step == NULL) {
-        w->waiting = json_pack("{s:s}", "step", "clean");
+        w->waiting = json_pack("{s:s}", ORDER.step.key, "clean");
     }
     settle_work(w);
 }
@@ -101,7 +102,8 @@ static void on_work_timer(void *arg)
 static void begin_waiting(struct bk_work *w, struct bk_tunnel *tunnel)
 {
     json_auto_t *order = mu_steal(&w->waiting);
-    (void)snprintf(w->step_name, sizeof(w->step_name), "%s", bk_text(order, "step"));
+    (void)snprintf(w->step_name, sizeof(w->step_name), "%s",
+                   plug_get_text(order, ORDER.step));
     w->step = bk_step_begin(&w->scratch, order, tunnel, on_step_line, w);
 }
 
@@ -169,13 +171,13 @@ on_step_request(void *arg, struct mu_http_exchange *x, const struct mu_http_requ
         return;
     }
     json_auto_t *order = json_loadb(req->body, req->body_len, 0, NULL);
-    struct bk_work *w = need_work(env->agent, bk_text(order, "work"));
+    struct bk_work *w = need_work(env->agent, plug_get_text(order, ORDER.work));
     if (w == NULL) {
         bk_refuse(env, x, 400, "The member 'work' must have 32 hexadecimal digits.");
         return;
     }
     cancel_work(w, "a later step has ended this one");
-    int64_t keep_s = bk_number(order, "keepSeconds");
+    int64_t keep_s = plug_get_number(order, ORDER.keepSeconds);
     if (keep_s > 0) {
         w->keep_ms =
             (uint64_t)(keep_s < WORK_KEEP_S_MAX ? keep_s : WORK_KEEP_S_MAX) * 1000;
@@ -221,7 +223,7 @@ on_peer_request(void *arg, struct mu_http_exchange *x, const struct mu_http_requ
     } else if (w->step != NULL) {
         bk_refuse(env, x, 409, "Another step of this move still runs.");
     } else {
-        w->waiting = json_pack("{s:s}", "step", "accept");
+        w->waiting = json_pack("{s:s}", ORDER.step.key, "accept");
         begin_waiting(w, bk_tunnel_take(env, x));
         settle_work(w);
     }
@@ -250,7 +252,7 @@ static void on_container_ends(void *arg, const char *container_id)
 static bool was_frozen(void *arg, const char *container_id, uint64_t ago_ms)
 {
     const struct bk_agent *a = arg;
-    uint64_t end_ms = (uint64_t)bk_number(a->frozen, container_id);
+    uint64_t end_ms = (uint64_t)plug_number(a->frozen, container_id);
     return end_ms != 0 && end_ms + ago_ms >= a->env->host->now_ms(a->env->host);
 }
 
@@ -297,20 +299,14 @@ static int start_works(struct bk_env *env, struct mu_error *err)
                        "' is missing, or another plugin watches it. Add --no-backups");
     }
     clean_leftovers(a);
-    struct mu_http_route route = {.struct_size = sizeof(route),
-                                  .action = MU_ACTION_CHANGE,
-                                  .listener = "agent",
-                                  .method = "POST",
-                                  .pattern = "/muster/volume-steps",
-                                  .handler = on_step_request,
-                                  .arg = env};
-    int rc = env->host->http_serve(env->host, &route, err);
-    /* Agents do not know each other's passwords. The ticket lets a peer in. */
-    route.action = MU_ACTION_OPEN;
-    route.method = "GET";
-    route.pattern = BK_TUNNEL_PATH;
-    route.handler = on_peer_request;
-    return rc < 0 ? rc : env->host->http_serve(env->host, &route, err);
+    static const struct plug_route rows[] = {
+        {"POST", "/muster/volume-steps", MU_ACTION_CHANGE, PLUG_AT_AGENT,
+         on_step_request},
+        /* Agents do not know each other's passwords. The ticket lets a peer in. */
+        {"GET", BK_TUNNEL_PATH, MU_ACTION_OPEN, PLUG_AT_AGENT, on_peer_request},
+    };
+    const struct plug_route_table table = {PLUG_ROWS(rows), .arg = env};
+    return plug_routes_add(&env->routes, &table, err);
 }
 
 static void stop_works(struct bk_env *env)

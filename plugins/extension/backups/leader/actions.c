@@ -11,10 +11,7 @@
 #include "leader/trial.h"
 #include "targets/targets.h"
 
-static json_t *fact(const struct bk_operation *o, const char *key)
-{
-    return json_object_get(o->facts, key);
-}
+#define FACT(o, name) plug_get((o)->facts, FACTS.name)
 
 static void answer_with(struct bk_operation *o, enum bk_answer answer)
 {
@@ -30,8 +27,8 @@ MU_PRINTF(2, 3) static void fail_action(struct bk_operation *o, const char *fmt,
     (void)vsnprintf(text, sizeof(text), fmt, args);
     va_end(args);
     if (!o->machine.is_ending) {
-        bk_set(o->facts, *o->machine.at == BK_PRUNE ? "pruning" : "reason",
-               bk_string(text));
+        plug_set(o->facts, *o->machine.at == BK_PRUNE ? FACTS.pruning : FACTS.reason,
+                 bk_string(text));
     }
     answer_with(o, BK_FAILED);
 }
@@ -42,31 +39,31 @@ json_t *bk_home_of(const struct bk_operation *o, const json_t *homes)
 {
     /* A backup or a trial that has waited behind a move follows the data. */
     for (size_t i = 0; o->machine.plan <= BK_TRIAL && i < json_array_size(homes); i++) {
-        if (bk_number(json_array_get(homes, i), "number") ==
-            bk_number(o->record, "number")) {
+        if (plug_get_number(json_array_get(homes, i), HOME.number) ==
+            plug_get_number(o->record, OPERATION.number)) {
             return json_array_get(homes, i);
         }
     }
-    return bk_find(homes, "id", bk_text(o->record, "instance"));
+    return bk_find(homes, HOME.id, plug_get_text(o->record, OPERATION.instance));
 }
 
 /* A move takes all volumes of the home. The others leave out those that were dropped. */
 static json_t *choose_volumes(const struct bk_operation *o, const json_t *home)
 {
-    const json_t *made = json_object_get(home, "volumes");
+    const json_t *made = plug_get(home, HOME.volumes);
     if (o->machine.plan == BK_MOVE) {
         return json_deep_copy(made);
     }
-    struct mu_app *app = bk_app(o->env, bk_text(o->record, "app"));
+    struct mu_app *app = bk_app(o->env, plug_get_text(o->record, OPERATION.app));
     json_t *volumes = json_array();
     for (size_t i = 0; app != NULL && i < app->disk_count; i++) {
         const struct mu_persistent_volume *d = &app->disks[i];
         json_array_append_new(
-            volumes,
-            o->machine.plan < BK_TRIAL
-                ? json_deep_copy(bk_find(made, "name", d->container_path))
-                : json_pack("{s:s,s:I,s:s}", "name", d->container_path, "sizeMilli",
-                            (json_int_t)d->size_milli, "diskRoot", ""));
+            volumes, o->machine.plan < BK_TRIAL
+                         ? json_deep_copy(bk_find(made, VOLUME.name, d->container_path))
+                         : json_pack("{s:s,s:I,s:s}", VOLUME.name.key, d->container_path,
+                                     VOLUME.sizeMilli.key, (json_int_t)d->size_milli,
+                                     VOLUME.diskRoot.key, ""));
     }
     mu_app_unref(app);
     return volumes;
@@ -76,21 +73,21 @@ static int
 check_source(const struct bk_operation *o, const json_t *home, struct mu_error *err)
 {
     enum bk_plan plan = o->machine.plan;
-    const char *host = bk_text(home, "host");
+    const char *host = plug_get_text(home, HOME.host);
     struct plug_retention kept;
     if (plan == BK_TRIAL ||
-        (plan == BK_RESTORE && (home == NULL || bk_flag(home, "lost")))) {
+        (plan == BK_RESTORE && (home == NULL || plug_get_flag(home, HOME.lost)))) {
         return 0;
     }
-    if (bk_flag(home, "lost")) {
+    if (plug_get_flag(home, HOME.lost)) {
         return mu_fail(err, MU_E_CONFLICT, "the volumes on %s are lost", host);
     }
-    if (plan < BK_TRIAL && bk_flag(home, "twin")) {
+    if (plan < BK_TRIAL && plug_get_flag(home, HOME.twin)) {
         return mu_fail(err, MU_E_CONFLICT,
                        "two instances have the same number, so their backups would mix. "
                        "Restart the app, or delete an idle volume of it");
     }
-    plug_retention_of(o->env->core, bk_text(home, "agent"), host, &kept);
+    plug_retention_of(o->env->core, plug_get_text(home, HOME.agent), host, &kept);
     if (!kept.is_known) {
         return mu_fail(err, MU_E_CONFLICT,
                        "%s is not connected, and the instance may still run there. If "
@@ -103,9 +100,9 @@ check_source(const struct bk_operation *o, const json_t *home, struct mu_error *
     }
     /* An instance that cannot start after a switch must be able to leave again. The copy
      * fails if the agent has not made the volumes. */
-    bool is_stranded = plan == BK_MOVE && bk_flag(home, "restoring") &&
-                       json_array_size(json_object_get(home, "volumes")) > 0;
-    return plan == BK_RESTORE || bk_flag(home, "made") || is_stranded
+    bool is_stranded = plan == BK_MOVE && plug_get_flag(home, HOME.restoring) &&
+                       json_array_size(plug_get(home, HOME.volumes)) > 0;
+    return plan == BK_RESTORE || plug_get_flag(home, HOME.made) || is_stranded
                ? 0
                : mu_fail(err, MU_E_CONFLICT, "the volumes on %s are not ready yet", host);
 }
@@ -116,8 +113,8 @@ static json_t *open_repository(const struct bk_operation *o, struct mu_error *er
         (void)mu_fail(err, MU_E_NOT_FOUND, "the app has no member 'backup' any more");
         return NULL;
     }
-    return bk_target_repository(o->env, bk_text(fact(o, "policy"), "to"),
-                                bk_text(o->ledger, "repository"), err);
+    return bk_target_repository(o->env, plug_get_text(FACT(o, policy), POLICY.to),
+                                plug_get_text(o->ledger, LEDGER.repository), err);
 }
 
 static void begin_attempt(struct bk_operation *o, const json_t *homes)
@@ -125,39 +122,42 @@ static void begin_attempt(struct bk_operation *o, const json_t *homes)
     struct bk_machine *m = &o->machine;
     struct mu_error err;
     json_t *home = bk_home_of(o, homes), *r = o->record;
-    json_t *policy = bk_policy(o->env, bk_text(r, "app"));
+    json_t *policy = bk_policy(o->env, plug_get_text(r, OPERATION.app));
     json_decref(o->ledger);
-    o->ledger =
-        policy != NULL ? json_incref(bk_ledger(o->env, bk_text(policy, "to"), r)) : NULL;
+    o->ledger = policy != NULL
+                    ? json_incref(bk_ledger(o->env, plug_get_text(policy, POLICY.to), r))
+                    : NULL;
     if (m->plan < BK_TRIAL) {
-        m->plan = bk_is(policy, "method", "stop")      ? BK_BY_STOP
-                  : bk_is(policy, "method", "command") ? BK_BY_COMMAND
-                                                       : BK_BY_FREEZE;
-        m->max_pause_ms = (uint64_t)bk_number(policy, "maxPauseSeconds") * 1000;
+        m->plan = plug_has_text(policy, POLICY.method, "stop")      ? BK_BY_STOP
+                  : plug_has_text(policy, POLICY.method, "command") ? BK_BY_COMMAND
+                                                                    : BK_BY_FREEZE;
+        m->max_pause_ms =
+            (uint64_t)plug_get_number(policy, POLICY.maxPauseSeconds) * 1000;
     }
     json_decref(o->facts);
-    o->facts = json_pack("{s:o*,s:O*,s:o*,s:o,s:I}", "policy", policy, "home", home,
-                         "volumes", choose_volumes(o, home), "ticket", bk_new_id(o->env),
-                         "began", (json_int_t)o->env->host->wall_ms(o->env->host));
-    bk_set(r, "attempts", json_integer(m->attempts));
-    bk_set(r, "work", bk_new_id(o->env));
-    bk_set(r, "instance", bk_share(home, "id"));
-    bk_set(r, "source", bk_share(home, "agent"));
-    bk_set(r, "from", bk_share(home, "host"));
-    bk_set(r, "target", bk_share(r, "node"));
-    bk_set(r, "earlier", NULL);
-    bk_set(r, "remark", NULL);
+    o->facts = json_pack("{s:o*,s:O*,s:o*,s:o,s:I}", FACTS.policy.key, policy,
+                         FACTS.home.key, home, FACTS.volumes.key, choose_volumes(o, home),
+                         FACTS.ticket.key, bk_new_id(o->env), FACTS.began.key,
+                         (json_int_t)o->env->host->wall_ms(o->env->host));
+    plug_set(r, OPERATION.attempts, json_integer(m->attempts));
+    plug_set(r, OPERATION.work, bk_new_id(o->env));
+    plug_set(r, OPERATION.instance, plug_share(home, HOME.id));
+    plug_set(r, OPERATION.source, plug_share(home, HOME.agent));
+    plug_set(r, OPERATION.from, plug_share(home, HOME.host));
+    plug_set(r, OPERATION.target, plug_share(r, OPERATION.node));
+    plug_set(r, OPERATION.earlier, NULL);
+    plug_set(r, OPERATION.remark, NULL);
     /* Without its target, a backup would pause the app for nothing. */
     json_auto_t *repository = m->plan != BK_MOVE ? open_repository(o, &err) : json_null();
     if (repository == NULL || check_source(o, home, &err) < 0 ||
         (m->plan == BK_MOVE &&
-         bk_coverage_check_move(o->env, r, fact(o, "volumes"), &err) < 0)) {
+         bk_coverage_check_move(o->env, r, FACT(o, volumes), &err) < 0)) {
         fail_action(o, "%s", err.text);
-    } else if (m->plan != BK_MOVE && !bk_coverage_has_data(fact(o, "volumes"))) {
+    } else if (m->plan != BK_MOVE && !bk_coverage_has_data(FACT(o, volumes))) {
         fail_action(o,
                     "the instance has no volume for data, and a backup holds no path of "
                     "the host. Move the data into a named volume, or remove 'backup'");
-    } else if (m->plan == BK_BY_COMMAND && bk_is(home, "task", "")) {
+    } else if (m->plan == BK_BY_COMMAND && plug_has_text(home, HOME.task, "")) {
         fail_action(o, "the method 'command' needs a running instance");
     } else {
         answer_with(o, BK_SUCCEEDED);
@@ -206,27 +206,23 @@ static void on_operation_stored(void *arg, int status, const char *text)
 
 static void store_operation(struct bk_operation *o, const json_t *homes)
 {
-    struct mu_error err;
-    if (fact(o, "kept") != NULL && !o->machine.is_returning) {
+    if (FACT(o, kept) != NULL && !o->machine.is_returning) {
         /* The scheduler draws the id of the new home. It is none of these. */
         json_t *earlier = json_object();
         for (size_t i = 0; i < json_array_size(homes); i++) {
-            bk_set(earlier, bk_text(json_array_get(homes, i), "id"), json_true());
+            json_object_set_new(earlier, plug_get_text(json_array_get(homes, i), HOME.id),
+                                json_true());
         }
-        bk_set(o->record, "earlier", earlier);
+        plug_set(o->record, OPERATION.earlier, earlier);
     }
-    int rc = bk_record_store(o->env, BK_OPERATIONS, o->record, on_operation_stored,
-                             await_call(o), &err);
-    if (rc < 0) {
-        on_operation_stored(o->awaited, rc, err.text);
-    }
+    bk_record_store(o->env, BK_OPERATIONS, o->record, on_operation_stored, await_call(o));
 }
 
 static void call_off(struct bk_operation *o, const json_t *homes)
 {
-    if (bk_is(o->record, "cancelled", "")) {
+    if (plug_has_text(o->record, OPERATION.cancelled, "")) {
         mu_auto_free char *cause = bk_start_cause(&o->start, o->record);
-        bk_set(o->record, "cancelled", bk_string(cause));
+        plug_set(o->record, OPERATION.cancelled, bk_string(cause));
     }
     store_operation(o, homes);
 }
@@ -239,27 +235,22 @@ static void on_end_stored(void *arg, int status, const char *text)
         o->wake(o->env);
     } else if (o != NULL) {
         /* This wakes nobody, so the next regular look tries again. */
-        bk_set(o->facts, "note",
-               json_sprintf("its result cannot be stored: %s",
-                            text != NULL ? text : mu_strerror(status)));
+        plug_set(o->facts, FACTS.note,
+                 json_sprintf("its result cannot be stored: %s",
+                              text != NULL ? text : mu_strerror(status)));
     }
 }
 
 void bk_action_store_end(struct bk_operation *o)
 {
-    struct mu_error err;
-    int rc = bk_record_store(o->env, BK_OPERATIONS, o->end, on_end_stored, await_call(o),
-                             &err);
-    if (rc < 0) {
-        on_end_stored(o->awaited, rc, err.text);
-    }
+    bk_record_store(o->env, BK_OPERATIONS, o->end, on_end_stored, await_call(o));
 }
 
 static void set_target(struct bk_operation *o, const json_t *agent)
 {
-    bk_set(o->record, "target", bk_share(agent, "id"));
-    bk_set(o->record, "to", bk_share(agent, "host"));
-    bk_set(o->facts, "peer", bk_share(agent, "peer"));
+    plug_set(o->record, OPERATION.target, plug_share(agent, AGENT.id));
+    plug_set(o->record, OPERATION.to, plug_share(agent, AGENT.host));
+    plug_set(o->facts, FACTS.peer, plug_share(agent, AGENT.peer));
 }
 
 /* The instance could not move, but a trial needs less. Prefer another host with the most
@@ -267,13 +258,17 @@ static void set_target(struct bk_operation *o, const json_t *agent)
 static void place_trial(struct bk_operation *o)
 {
     json_auto_t *agents =
-        bk_agents(o->env, json_string_value(json_object_get(o->record, "node")));
-    const json_t *own = bk_find(agents, "id", bk_text(o->record, "source")), *best = own;
+        bk_agents(o->env, json_string_value(plug_get(o->record, OPERATION.node)));
+    const json_t *own = bk_find(agents, AGENT.id,
+                                plug_get_text(o->record, OPERATION.source)),
+                 *best = own;
     for (size_t i = 0; i < json_array_size(agents); i++) {
         const json_t *a = json_array_get(agents, i);
-        if (a != own && bk_flag(a, "open") &&
-            (own == NULL || bk_is(a, "version", bk_text(own, "version"))) &&
-            (best == own || bk_number(a, "freeMilli") > bk_number(best, "freeMilli"))) {
+        if (a != own && plug_get_flag(a, AGENT.open) &&
+            (own == NULL ||
+             plug_has_text(a, AGENT.version, plug_get_text(own, AGENT.version))) &&
+            (best == own || plug_get_number(a, AGENT.freeMilli) >
+                                plug_get_number(best, AGENT.freeMilli))) {
             best = a;
         }
     }
@@ -284,16 +279,18 @@ static void place_trial(struct bk_operation *o)
 static void take_place(struct bk_operation *o, const struct mu_command_result *result)
 {
     json_auto_t *agents = bk_agents(o->env, result->agent_id);
-    bool is_first = fact(o, "peer") == NULL;
+    bool is_first = FACT(o, peer) == NULL;
     set_target(o, json_array_get(agents, 0));
-    for (size_t i = 0; is_first && i < json_array_size(fact(o, "volumes")); i++) {
-        json_t *v = json_array_get(fact(o, "volumes"), i);
-        const char *root = mu_pairs_get(result->disk_roots, bk_text(v, "name"));
+    for (size_t i = 0; is_first && i < json_array_size(FACT(o, volumes)); i++) {
+        json_t *v = json_array_get(FACT(o, volumes), i);
+        const char *root =
+            mu_pairs_get(result->disk_roots, plug_get_text(v, VOLUME.name));
         if (root == NULL) {
-            fail_action(o, "the volume '%s' would stay behind", bk_text(v, "name"));
+            fail_action(o, "the volume '%s' would stay behind",
+                        plug_get_text(v, VOLUME.name));
             return;
         }
-        bk_set(v, "diskRoot", json_string(root));
+        plug_set(v, VOLUME.diskRoot, json_string(root));
     }
     answer_status(o, json_array_size(agents) > 0 ? 0 : MU_E_CONFLICT,
                   "the chosen host is not connected");
@@ -309,7 +306,7 @@ static void on_command_done(void *arg, const struct mu_command_result *result)
         take_place(o, result);
     } else if (*o->machine.at == BK_FETCH && result->status == -EINPROGRESS) {
         /* This wakes nobody, so the next regular look asks again. */
-        bk_set(o->facts, "note", bk_string(result->text));
+        plug_set(o->facts, FACTS.note, bk_string(result->text));
         bk_machine_answer(&o->machine, BK_NOT_YET);
     } else if (o->machine.plan == BK_TRIAL) {
         place_trial(o);
@@ -320,13 +317,13 @@ static void on_command_done(void *arg, const struct mu_command_result *result)
 
 static void add_kept(const struct bk_operation *o, struct mu_strings *ids)
 {
-    for (size_t i = 0; i < json_array_size(fact(o, "volumes")); i++) {
-        const json_t *v = json_array_get(fact(o, "volumes"), i);
-        const char *kept = bk_text(fact(o, "kept"), bk_text(v, "name"));
+    for (size_t i = 0; i < json_array_size(FACT(o, volumes)); i++) {
+        const json_t *v = json_array_get(FACT(o, volumes), i);
+        const char *kept = plug_text(FACT(o, kept), plug_get_text(v, VOLUME.name));
         if (kept[0] != '\0') {
-            mu_strings_add(ids, bk_text(v, "name"));
+            mu_strings_add(ids, plug_get_text(v, VOLUME.name));
             mu_strings_add(ids, kept);
-            mu_strings_add(ids, bk_text(v, "diskRoot"));
+            mu_strings_add(ids, plug_get_text(v, VOLUME.diskRoot));
         }
     }
 }
@@ -334,41 +331,41 @@ static void add_kept(const struct bk_operation *o, struct mu_strings *ids)
 static void submit_command(struct bk_operation *o, enum bk_action action)
 {
     const json_t *r = o->record;
-    const char *home =
-        o->machine.is_returning ? bk_text(o->start.home, "id") : bk_text(r, "instance");
+    const char *home = o->machine.is_returning ? plug_get_text(o->start.home, HOME.id)
+                                               : plug_get_text(r, OPERATION.instance);
     struct mu_command_request c = {.struct_size = sizeof(c),
-                                   .force = bk_flag(r, "force"),
+                                   .force = plug_get_flag(r, OPERATION.force),
                                    .create_only = o->machine.plan != BK_RESTORE};
     struct mu_strings ids = {0};
     struct mu_error err;
-    mu_strings_add(&ids, bk_text(r, "app"));
+    mu_strings_add(&ids, plug_get_text(r, OPERATION.app));
     if (action == BK_PLACE || action == BK_FETCH) {
         c.type = MU_CMD_HOME_PLACE;
         c.hold_ms = action == BK_FETCH ? BK_HOLD_MS : 0;
-        mu_strings_add(&ids, bk_text(r, "target"));
+        mu_strings_add(&ids, plug_get_text(r, OPERATION.target));
         mu_strings_add(&ids, home);
     } else if (action == BK_RETURN) {
         c.type = MU_CMD_VOLUME_RESTORE;
         c.quiet = o->machine.quiet;
-        mu_strings_add(&ids, bk_text(r, "source"));
-        mu_strings_add(&ids, bk_text(r, "from"));
+        mu_strings_add(&ids, plug_get_text(r, OPERATION.source));
+        mu_strings_add(&ids, plug_get_text(r, OPERATION.from));
         mu_strings_add(&ids, home);
-        mu_strings_add(&ids, bk_text(r, "instance"));
+        mu_strings_add(&ids, plug_get_text(r, OPERATION.instance));
     } else if (action == BK_SWITCH) {
         c.type = MU_CMD_VOLUME_RESTORE;
         c.quiet = o->machine.quiet;
-        c.principal = json_string_value(json_object_get(r, "user"));
-        mu_strings_add(&ids, bk_text(r, "target"));
-        mu_strings_add(&ids, bk_text(r, "to"));
+        c.principal = json_string_value(plug_get(r, OPERATION.user));
+        mu_strings_add(&ids, plug_get_text(r, OPERATION.target));
+        mu_strings_add(&ids, plug_get_text(r, OPERATION.to));
         mu_strings_add(&ids, home);
         add_kept(o, &ids);
     } else {
         mu_auto_free char *why =
-            mu_xasprintf("the %s of its volumes", bk_text(r, "kind"));
+            mu_xasprintf("the %s of its volumes", plug_get_text(r, OPERATION.kind));
         c.type = MU_CMD_HOME_HOLD;
         c.hold_ms = action == BK_RELEASE ? 0 : BK_HOLD_MS;
         mu_strings_add(&ids, home);
-        mu_strings_add(&ids, bk_text(r, "id"));
+        mu_strings_add(&ids, plug_get_text(r, OPERATION.id));
         mu_strings_add(&ids, why);
     }
     c.ids = (const char *const *)ids.v;
@@ -388,8 +385,8 @@ static void submit_command(struct bk_operation *o, enum bk_action action)
 /* The app may have got a volume since the restore began. */
 static void switch_to_restored(struct bk_operation *o, const json_t *homes)
 {
-    const char *emptied = bk_coverage_emptied(bk_home_of(o, homes), fact(o, "kept"));
-    if (emptied != NULL && !bk_flag(o->record, "emptyRest")) {
+    const char *emptied = bk_coverage_emptied(bk_home_of(o, homes), FACT(o, kept));
+    if (emptied != NULL && !plug_get_flag(o->record, OPERATION.emptyRest)) {
         fail_action(o, "the instance has got the volume '%s' meanwhile. Try again",
                     emptied);
     } else {
@@ -402,9 +399,10 @@ static void switch_to_restored(struct bk_operation *o, const json_t *homes)
 /* Return the name of a volume that the object lacks, or NULL. */
 static const char *missing_volume(const struct bk_operation *o, const json_t *by_name)
 {
-    for (size_t i = 0; i < json_array_size(fact(o, "volumes")); i++) {
-        const char *name = bk_text(json_array_get(fact(o, "volumes"), i), "name");
-        if (bk_is(by_name, name, "")) {
+    for (size_t i = 0; i < json_array_size(FACT(o, volumes)); i++) {
+        const char *name =
+            plug_get_text(json_array_get(FACT(o, volumes), i), VOLUME.name);
+        if (plug_text(by_name, name)[0] == '\0') {
             return name;
         }
     }
@@ -413,8 +411,9 @@ static const char *missing_volume(const struct bk_operation *o, const json_t *by
 
 static void take_upload(struct bk_operation *o, const json_t *line)
 {
-    bk_sizes_judge(o->ledger, line, bk_flag(o->record, "acceptSize"));
-    mu_auto_free char *problem = bk_sizes_problem(o->ledger, bk_text(o->record, "app"));
+    bk_sizes_judge(o->ledger, line, plug_get_flag(o->record, OPERATION.acceptSize));
+    mu_auto_free char *problem =
+        bk_sizes_problem(o->ledger, plug_get_text(o->record, OPERATION.app));
     if (problem != NULL) {
         bk_remark(o->record, "%s", problem);
     }
@@ -425,19 +424,19 @@ static void take_upload(struct bk_operation *o, const json_t *line)
 static void take_download(struct bk_operation *o, const json_t *line)
 {
     struct mu_error err;
-    json_auto_t *homes = bk_homes(o->env, bk_text(o->record, "app"));
+    json_auto_t *homes = bk_homes(o->env, plug_get_text(o->record, OPERATION.app));
     if (homes == NULL) {
         answer_with(o, BK_UNSURE);
         return;
     }
     /* An agent of 0.3.0 does not tell whether the backup is a dump. */
-    const char *dump = json_object_get(line, "dump") != NULL
-                           ? bk_text(line, "dump")
-                           : bk_text(fact(o, "policy"), "path");
-    const struct bk_restore r = {o->record, bk_home_of(o, homes), fact(o, "volumes"),
-                                 line, dump};
+    const char *dump = plug_get(line, RESULT.dump) != NULL
+                           ? plug_get_text(line, RESULT.dump)
+                           : plug_get_text(FACT(o, policy), POLICY.path);
+    const struct bk_restore r = {o->record, bk_home_of(o, homes), FACT(o, volumes), line,
+                                 dump};
     json_t *carried = bk_coverage_plan_restore(o->env, &r, &err);
-    bk_set(o->facts, "carried", carried);
+    plug_set(o->facts, FACTS.carried, carried);
     o->machine.carries = json_array_size(carried) > 0;
     answer_status(o, carried != NULL ? 0 : MU_E_CONFLICT, err.text);
 }
@@ -445,36 +444,38 @@ static void take_download(struct bk_operation *o, const json_t *line)
 static void take_results(struct bk_operation *o, const json_t *line)
 {
     enum bk_action action = *o->machine.at;
-    if (json_is_array(json_object_get(line, "snapshots")) && o->ledger != NULL) {
-        bk_set(o->ledger, "backups", bk_share(line, "snapshots"));
+    if (json_is_array(plug_get(line, RESULT.snapshots)) && o->ledger != NULL) {
+        plug_set(o->ledger, LEDGER.backups, plug_share(line, RESULT.snapshots));
     }
-    if (action == BK_COMPARE && !bk_is(line, "stamp", bk_text(o->record, "stamp"))) {
+    if (action == BK_COMPARE &&
+        !plug_has_text(line, RESULT.stamp, plug_get_text(o->record, OPERATION.stamp))) {
         fail_action(o, "something has written to its new volumes");
         return;
     }
     if (action == BK_COPY_FROZEN) {
-        o->machine.pause_ms = (uint64_t)bk_number(line, "pauseMs");
+        o->machine.pause_ms = (uint64_t)plug_get_number(line, RESULT.pauseMs);
     } else if (action == BK_UPLOAD || action == BK_DOWNLOAD) {
-        bk_set(o->record, "backup", json_string(bk_text(line, "snapshot")));
-        bk_set(o->record, "bytes", bk_share(line, "bytes"));
-        bk_set(o->facts, "directories", bk_share(line, "directories"));
+        plug_set(o->record, OPERATION.backup,
+                 json_string(plug_get_text(line, RESULT.snapshot)));
+        plug_set(o->record, OPERATION.bytes, plug_share(line, RESULT.bytes));
+        plug_set(o->facts, FACTS.directories, plug_share(line, RESULT.directories));
     } else if (action == BK_ADOPT) {
-        const char *missing = missing_volume(o, json_object_get(line, "kept"));
+        const char *missing = missing_volume(o, plug_get(line, RESULT.kept));
         if (missing != NULL && o->machine.plan == BK_MOVE) {
             fail_action(o, "the volume '%s' has not arrived", missing);
             return;
         }
-        bk_set(o->facts, "kept", bk_share(line, "kept"));
-        bk_set(o->record, "stamp", bk_share(line, "stamp"));
+        plug_set(o->facts, FACTS.kept, plug_share(line, RESULT.kept));
+        plug_set(o->record, OPERATION.stamp, plug_share(line, RESULT.stamp));
     }
     if (action == BK_UPLOAD) {
         take_upload(o, line);
-    } else if (action == BK_DOWNLOAD && bk_is(o->record, "named", "") &&
+    } else if (action == BK_DOWNLOAD && plug_has_text(o->record, OPERATION.named, "") &&
                bk_sizes_have_shrunk(o->ledger)) {
         bk_remark(o->record,
                   "this backup has shrunk to nearly nothing, and 'muster volume backups "
                   "%s' lists earlier ones",
-                  bk_text(o->record, "app"));
+                  plug_get_text(o->record, OPERATION.app));
     }
     if (action == BK_DOWNLOAD && o->machine.plan == BK_RESTORE) {
         take_download(o, line);
@@ -486,74 +487,84 @@ static void take_results(struct bk_operation *o, const json_t *line)
 static void on_step_line(void *arg, const json_t *line, bool is_last)
 {
     struct bk_operation *o = arg;
-    if (is_last && bk_flag(line, "ok")) {
+    if (is_last && plug_get_flag(line, RESULT.ok)) {
         take_results(o, line);
     } else if (is_last && o->machine.carries && *o->machine.at < BK_RECEIVE) {
         /* A damaged volume, a full disk or an older agent must not bar every restore. */
         fail_action(o,
                     "%s cannot copy the data that the backup lacks (--empty-rest "
                     "restores without it): %s",
-                    bk_text(o->record, "from"), bk_text(line, "reason"));
+                    plug_get_text(o->record, OPERATION.from),
+                    plug_get_text(line, RESULT.reason));
     } else if (is_last) {
         fail_action(o, "%s: %s",
-                    bk_text(o->record, *o->machine.at >= BK_RECEIVE ? "to" : "from"),
-                    bk_text(line, "reason"));
-    } else if (!bk_is(line, "note", "")) {
-        bk_set(o->facts, "note", bk_share(line, "note"));
-        if (!bk_is(line, "state", "")) {
-            bk_set(o->facts, "paused", json_boolean(bk_is(line, "state", "paused")));
+                    plug_get_text(o->record, *o->machine.at >= BK_RECEIVE
+                                                 ? OPERATION.to
+                                                 : OPERATION.from),
+                    plug_get_text(line, RESULT.reason));
+    } else if (!plug_has_text(line, RESULT.note, "")) {
+        plug_set(o->facts, FACTS.note, plug_share(line, RESULT.note));
+        if (!plug_has_text(line, RESULT.state, "")) {
+            plug_set(o->facts, FACTS.paused,
+                     json_boolean(plug_has_text(line, RESULT.state, "paused")));
         }
     }
 }
 
 static json_t *order_of_step(const struct bk_operation *o, enum bk_action action)
 {
-    const json_t *policy = fact(o, "policy"), *r = o->record;
+    const json_t *policy = FACT(o, policy), *r = o->record;
     json_int_t limit_ms = (json_int_t)o->machine.max_pause_ms;
     if (action == BK_DUMP) {
-        return json_pack("{s:s,s:s,s:s,s:I}", "step", "dump", "task",
-                         bk_text(fact(o, "home"), "task"), "cmd", bk_text(policy, "cmd"),
-                         "limitMs", limit_ms);
+        return json_pack("{s:s,s:s,s:s,s:I}", ORDER.step.key, "dump", ORDER.task.key,
+                         plug_get_text(FACT(o, home), HOME.task), ORDER.cmd.key,
+                         plug_get_text(policy, POLICY.cmd), ORDER.limitMs.key, limit_ms);
     }
     if (action == BK_PRUNE) {
-        return json_pack("{s:s,s:o*,s:o*}", "step", "forget", "keep",
-                         bk_share(policy, "keep"), "spare",
-                         bk_share(o->ledger, "proven"));
+        return json_pack("{s:s,s:o*,s:o*}", ORDER.step.key, "forget", ORDER.keep.key,
+                         plug_share(policy, POLICY.keep), ORDER.spare.key,
+                         plug_share(o->ledger, LEDGER.proven));
     }
     if (action == BK_RECEIVE) {
-        return json_pack("{s:s,s:O}", "step", "receive", "ticket", fact(o, "ticket"));
+        return json_pack("{s:s,s:O}", ORDER.step.key, "receive", ORDER.ticket.key,
+                         FACT(o, ticket));
     }
     if (action == BK_DOWNLOAD) {
-        return json_pack("{s:s,s:s,s:s}", "step", "download", "dump",
-                         bk_text(policy, "path"), "snapshot",
-                         bk_is(r, "backup", "") ? "latest" : bk_text(r, "backup"));
+        return json_pack("{s:s,s:s,s:s}", ORDER.step.key, "download", ORDER.dump.key,
+                         plug_get_text(policy, POLICY.path), ORDER.snapshot.key,
+                         plug_has_text(r, OPERATION.backup, "")
+                             ? "latest"
+                             : plug_get_text(r, OPERATION.backup));
     }
     if (action == BK_ADOPT) {
-        return json_pack("{s:s,s:b,s:s,s:s}", "step", "adopt", "stamps",
-                         o->machine.plan == BK_MOVE, "app", bk_text(r, "app"), "home",
-                         bk_text(r, "instance"));
+        return json_pack("{s:s,s:b,s:s,s:s}", ORDER.step.key, "adopt", ORDER.stamps.key,
+                         o->machine.plan == BK_MOVE, ORDER.app.key,
+                         plug_get_text(r, OPERATION.app), ORDER.home.key,
+                         plug_get_text(r, OPERATION.instance));
     }
     if (action == BK_COMPARE) {
-        return json_pack("{s:s}", "step", "stamp");
+        return json_pack("{s:s}", ORDER.step.key, "stamp");
     }
     if (action == BK_UPLOAD) {
-        return json_pack("{s:s,s:o*}", "step", "upload", "accepted",
-                         bk_share(o->ledger, "accepted"));
+        return json_pack("{s:s,s:o*}", ORDER.step.key, "upload", ORDER.accepted.key,
+                         plug_share(o->ledger, LEDGER.accepted));
     }
     if (action > BK_UPLOAD) {
-        return json_pack("{s:s}", "step", "clean");
+        return json_pack("{s:s}", ORDER.step.key, "clean");
     }
     if (o->machine.carries) {
-        return json_pack("{s:s,s:b}", "step", "carry", "last", action != BK_COPY);
+        return json_pack("{s:s,s:b}", ORDER.step.key, "carry", ORDER.last.key,
+                         action != BK_COPY);
     }
-    json_t *order = json_pack("{s:s,s:b}", "step", "copy", "last", action != BK_COPY);
+    json_t *order =
+        json_pack("{s:s,s:b}", ORDER.step.key, "copy", ORDER.last.key, action != BK_COPY);
     if (action == BK_COPY_FROZEN) {
-        bk_set(order, "freezeMs", json_integer(limit_ms));
+        plug_set(order, ORDER.freezeMs, json_integer(limit_ms));
     } else if (action == BK_COPY_DUMP) {
-        bk_set(order, "path", bk_share(policy, "path"));
+        plug_set(order, ORDER.path, plug_share(policy, POLICY.path));
     } else if (o->machine.plan == BK_MOVE) {
-        bk_set(fact(o, "peer"), "ticket", bk_share(o->facts, "ticket"));
-        bk_set(order, "peer", bk_share(o->facts, "peer"));
+        plug_set(FACT(o, peer), PEER.ticket, plug_share(o->facts, FACTS.ticket));
+        plug_set(order, ORDER.peer, plug_share(o->facts, FACTS.peer));
     }
     return order;
 }
@@ -563,29 +574,31 @@ static void send_step(struct bk_operation *o, enum bk_action action)
     const json_t *r = o->record;
     struct mu_error err;
     enum bk_plan plan = o->machine.plan;
-    if (bk_is(r, "work", "") ||
+    if (plug_has_text(r, OPERATION.work, "") ||
         (action == BK_CLEAN_SOURCE && (plan == BK_TRIAL || plan == BK_RESTORE))) {
         answer_with(o, BK_SUCCEEDED);
         return;
     }
     json_auto_t *order = order_of_step(o, action);
-    int64_t check_s =
-        bk_number(json_object_get(fact(o, "policy"), "verify"), "timeLimitSeconds");
-    bk_set(order, "work", bk_share(r, "work"));
-    bk_set(order, "volumes",
-           bk_share(action == BK_COMPARE ? o->start.home : o->facts,
-                    bk_is(order, "step", "carry") ? "carried" : "volumes"));
-    bk_set(order, "keepSeconds",
-           json_integer(2 * BK_PATIENCE_MS / 1000 + (plan == BK_TRIAL ? check_s : 0)));
+    int64_t check_s = plug_get_number(plug_get(FACT(o, policy), POLICY.verify),
+                                      VERIFY.timeLimitSeconds);
+    plug_set(order, ORDER.work, plug_share(r, OPERATION.work));
+    json_t *volumes =
+        plug_has_text(order, ORDER.step, "carry") ? FACT(o, carried) : FACT(o, volumes);
+    plug_set(order, ORDER.volumes,
+             action == BK_COMPARE ? plug_share(o->start.home, HOME.volumes)
+                                  : json_incref(volumes));
+    plug_set(order, ORDER.keepSeconds,
+             json_integer(2 * BK_PATIENCE_MS / 1000 + (plan == BK_TRIAL ? check_s : 0)));
     if ((action == BK_UPLOAD || action == BK_PRUNE || action == BK_DOWNLOAD) &&
-        json_object_set_new(order, "repository", open_repository(o, &err)) < 0) {
+        json_object_set_new(order, ORDER.repository.key, open_repository(o, &err)) < 0) {
         fail_action(o, "%s", err.text);
         return;
     }
     bool is_target = action >= BK_RECEIVE;
     /* An agent sends a line at least every 10 seconds. */
     const struct plug_order request = {
-        .agent_id = bk_text(r, is_target ? "target" : "source"),
+        .agent_id = plug_get_text(r, is_target ? OPERATION.target : OPERATION.source),
         .path = "/muster/volume-steps",
         .body = order,
         .unsupported =
@@ -593,7 +606,8 @@ static void send_step(struct bk_operation *o, enum bk_action action)
         .silence_ms = 60000};
     o->channel = plug_channel_open(o->env->host, o->env->core, &request, on_step_line, o);
     if (o->channel == NULL) {
-        fail_action(o, "%s is not connected", bk_text(r, is_target ? "to" : "from"));
+        fail_action(o, "%s is not connected",
+                    plug_get_text(r, is_target ? OPERATION.to : OPERATION.from));
     }
 }
 
@@ -608,23 +622,23 @@ static void on_checked(void *arg, const char *failure)
 
 static void run_check(struct bk_operation *o)
 {
-    const json_t *verify = json_object_get(fact(o, "policy"), "verify");
+    const json_t *verify = plug_get(FACT(o, policy), POLICY.verify);
     struct mu_error err = {.text = "the app was deleted"};
-    if (bk_is(verify, "cmd", "")) {
+    if (plug_has_text(verify, VERIFY.cmd, "")) {
         answer_with(o, BK_SUCCEEDED);
         return;
     }
     const struct bk_trial_order order = {
-        .app = bk_app(o->env, bk_text(o->record, "app")),
-        .agent_id = bk_text(o->record, "target"),
-        .host = bk_text(o->record, "to"),
-        .directories = fact(o, "directories"),
-        .cmd = bk_text(verify, "cmd"),
-        .limit_ms = (uint64_t)bk_number(verify, "timeLimitSeconds") * 1000};
+        .app = bk_app(o->env, plug_get_text(o->record, OPERATION.app)),
+        .agent_id = plug_get_text(o->record, OPERATION.target),
+        .host = plug_get_text(o->record, OPERATION.to),
+        .directories = FACT(o, directories),
+        .cmd = plug_get_text(verify, VERIFY.cmd),
+        .limit_ms = (uint64_t)plug_get_number(verify, VERIFY.timeLimitSeconds) * 1000};
     o->trial =
         order.app != NULL ? bk_trial_begin(o->env, &order, on_checked, o, &err) : NULL;
     mu_app_unref(order.app);
-    bk_set(o->facts, "checked", json_boolean(o->trial != NULL));
+    plug_set(o->facts, FACTS.checked, json_boolean(o->trial != NULL));
     if (o->trial == NULL) {
         fail_action(o, "%s", err.text);
     }
@@ -638,8 +652,8 @@ void bk_action_drop(struct bk_operation *o)
         *o->awaited = NULL;
         o->awaited = NULL;
     }
-    bk_set(o->facts, "note", NULL);
-    bk_set(o->facts, "paused", NULL);
+    plug_set(o->facts, FACTS.note, NULL);
+    plug_set(o->facts, FACTS.paused, NULL);
 }
 
 void bk_action_do(struct bk_operation *o, enum bk_action action, const json_t *homes)
@@ -654,7 +668,7 @@ void bk_action_do(struct bk_operation *o, enum bk_action action, const json_t *h
     } else if (action == BK_CALL_OFF) {
         call_off(o, homes);
     } else if (action == BK_COMPARE &&
-               json_array_size(json_object_get(o->start.home, "volumes")) == 0) {
+               json_array_size(plug_get(o->start.home, HOME.volumes)) == 0) {
         /* The new home has found no room, so no task can have seen the data. */
         answer_with(o, BK_SUCCEEDED);
     } else if (action == BK_CHECK) {

@@ -17,7 +17,7 @@ static void list_borrower(void *arg, const void *data)
     const struct borrower_list *l = arg;
     const struct mu_app_row *row = data;
     if (plug_borrows_from(row->app, l->lender, NULL) && !row->app->holds_only) {
-        bk_set(l->runs, row->app->id, json_boolean(row->running > 0));
+        json_object_set_new(l->runs, row->app->id, json_boolean(row->running > 0));
     }
 }
 
@@ -29,11 +29,12 @@ static bool has_other_volumes_on(const struct bk_env *env,
 {
     struct mu_app *app = bk_app(env, id);
     json_auto_t *own = bk_homes(env, id);
-    bool has = bk_find(own, "agent", agent_id) != NULL;
+    bool has = bk_find(own, HOME.agent, agent_id) != NULL;
     for (size_t i = 0; app != NULL && i < app->borrows.count; i++) {
         const struct plug_borrow b = plug_borrow_at(app, i);
         json_auto_t *lent = bk_homes(env, b.lender);
-        has |= strcmp(b.lender, lender) != 0 && bk_find(lent, "agent", agent_id) != NULL;
+        has |=
+            strcmp(b.lender, lender) != 0 && bk_find(lent, HOME.agent, agent_id) != NULL;
     }
     mu_app_unref(app);
     return has;
@@ -43,20 +44,22 @@ void bk_borrowers_note(const struct bk_env *env, json_t *record)
 {
     json_auto_t *all = json_object();
     json_t *awaited = json_array();
-    struct borrower_list l = {bk_text(record, "app"), all};
+    struct borrower_list l = {plug_get_text(record, OPERATION.app), all};
     (void)env->core->query(env->core, MU_Q_APPS, NULL, list_borrower, &l);
     for (void *at = json_object_iter(all); at != NULL;
          at = json_object_iter_next(all, at)) {
         const char *id = json_object_iter_key(at);
         /* In a row of moves, the one that brings an app's last volume waits for it. An
          * app that is down for another reason must not fail the move. */
-        if (!has_other_volumes_on(env, id, l.lender, bk_text(record, "source")) &&
-            (bk_flag(all, id) ||
-             has_other_volumes_on(env, id, l.lender, bk_text(record, "target")))) {
+        if (!has_other_volumes_on(env, id, l.lender,
+                                  plug_get_text(record, OPERATION.source)) &&
+            (json_is_true(json_object_get(all, id)) ||
+             has_other_volumes_on(env, id, l.lender,
+                                  plug_get_text(record, OPERATION.target)))) {
             json_array_append_new(awaited, json_string(id));
         }
     }
-    bk_set(record, "borrowers", awaited);
+    plug_set(record, OPERATION.borrowers, awaited);
 }
 
 /* ---- after the switch ---- */
@@ -75,22 +78,24 @@ static void judge_borrower(void *arg, const void *data)
         return;
     }
     const struct mu_task_failure *f = row->last_failure;
-    bool has_failed = f != NULL && f->wall_ms >= bk_number(l->record, "began") &&
-                      bk_is(l->record, "target", f->agent_id);
-    bool is_stranger = plug_is_stranger(row->app->id, bk_text(l->record, "app"));
+    bool has_failed = f != NULL &&
+                      f->wall_ms >= plug_get_number(l->record, OPERATION.began) &&
+                      plug_has_text(l->record, OPERATION.target, f->agent_id);
+    bool is_stranger =
+        plug_is_stranger(row->app->id, plug_get_text(l->record, OPERATION.app));
     bool has_cause = has_failed && !is_stranger && f->message != NULL;
     l->state = row->staged > 0 ? BK_BORROWER_LAUNCHES
                : has_failed    ? BK_BORROWER_FAILS
                                : BK_BORROWER_WAITS;
     l->text = mu_xasprintf("%s borrows the volumes, and has not started on %s%s%s",
                            is_stranger ? "an app of another group" : row->app->id,
-                           bk_text(l->record, "to"), has_cause ? ": " : "",
+                           plug_get_text(l->record, OPERATION.to), has_cause ? ": " : "",
                            has_cause ? f->message : "");
 }
 
 enum bk_borrowers bk_borrowers_look(const struct bk_env *env, json_t *record, char **text)
 {
-    json_t *ids = json_object_get(record, "borrowers");
+    json_t *ids = plug_get(record, OPERATION.borrowers);
     enum bk_borrowers worst = BK_BORROWERS_RUN;
     for (size_t i = json_array_size(ids); i-- > 0;) {
         struct borrower_look l = {.record = record};

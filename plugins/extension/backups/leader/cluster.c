@@ -9,18 +9,19 @@ static void add_home(void *arg, const void *row)
     json_t *volumes = json_array();
     for (size_t i = 0; i < h->volume_count; i++) {
         const struct mu_local_volume *v = &h->volumes[i];
-        json_array_append_new(volumes,
-                              json_pack("{s:s,s:s,s:I}", "name", v->container_path, "id",
-                                        v->persistence_id, "sizeMilli",
-                                        (json_int_t)v->size_milli));
+        json_array_append_new(volumes, json_pack("{s:s,s:s,s:I}", VOLUME.name.key,
+                                                 v->container_path, VOLUME.id.key,
+                                                 v->persistence_id, VOLUME.sizeMilli.key,
+                                                 (json_int_t)v->size_milli));
     }
     json_array_append_new(
-        arg, json_pack("{s:s,s:s,s:I,s:s,s:o,s:s*,s:I,s:b,s:b,s:b,s:b,s:o}", "app",
-                       h->app_id, "id", h->id, "number", (json_int_t)h->number, "agent",
-                       h->agent_id, "host", bk_string(h->host), "task", h->task_id,
-                       "quiet", (json_int_t)h->quiet, "lost", h->is_lost, "wanted",
-                       h->is_wanted, "made", h->is_made, "restoring",
-                       h->restore->count > 0, "volumes", volumes));
+        arg, json_pack("{s:s,s:s,s:I,s:s,s:o,s:s*,s:I,s:b,s:b,s:b,s:b,s:o}", HOME.app.key,
+                       h->app_id, HOME.id.key, h->id, HOME.number.key,
+                       (json_int_t)h->number, HOME.agent.key, h->agent_id, HOME.host.key,
+                       bk_string(h->host), HOME.task.key, h->task_id, HOME.quiet.key,
+                       (json_int_t)h->quiet, HOME.lost.key, h->is_lost, HOME.wanted.key,
+                       h->is_wanted, HOME.made.key, h->is_made, HOME.restoring.key,
+                       h->restore->count > 0, HOME.volumes.key, volumes));
 }
 
 json_t *bk_homes(const struct bk_env *env, const char *app_id)
@@ -31,12 +32,13 @@ json_t *bk_homes(const struct bk_env *env, const char *app_id)
     for (size_t i = 0; i < json_array_size(homes); i++) {
         json_t *home = json_array_get(homes, i);
         char number[24];
-        (void)snprintf(number, sizeof(number), "%" PRId64, bk_number(home, "number"));
+        (void)snprintf(number, sizeof(number), "%" PRId64,
+                       plug_get_number(home, HOME.number));
         if (json_object_get(by_number, number) != NULL) {
-            bk_set(json_object_get(by_number, number), "twin", json_true());
-            bk_set(home, "twin", json_true());
+            plug_set(json_object_get(by_number, number), HOME.twin, json_true());
+            plug_set(home, HOME.twin, json_true());
         }
-        bk_set(by_number, number, json_incref(home));
+        json_object_set_new(by_number, number, json_incref(home));
     }
     return rc >= 0 || rc == MU_E_NOT_FOUND ? json_incref(homes) : NULL;
 }
@@ -53,17 +55,18 @@ static void add_agent(void *arg, const void *row)
         return;
     }
     /* A name may not resolve, and the agent's certificate may lack an address. */
-    json_t *peer = json_pack("{s:o*,s:o*}", "address",
+    json_t *peer = json_pack("{s:o*,s:o*}", PEER.address.key,
                              address_of(a->ip != NULL ? a->ip : a->hostname, a->port),
-                             "otherAddress", address_of(a->hostname, a->port));
+                             PEER.otherAddress.key, address_of(a->hostname, a->port));
     json_int_t free_milli =
         mu_resources_scalar(a->total, "disk") - mu_resources_scalar(a->used, "disk");
     json_array_append_new(
-        arg, json_pack("{s:s,s:s,s:o,s:s*,s:b,s:I}", "id", a->id, "host", a->hostname,
-                       "peer", peer, "version", a->version, "open",
+        arg, json_pack("{s:s,s:s,s:o,s:s*,s:b,s:I}", AGENT.id.key, a->id, AGENT.host.key,
+                       a->hostname, AGENT.peer.key, peer, AGENT.version.key, a->version,
+                       AGENT.open.key,
                        a->active && !a->deactivated && a->drain == MU_DRAIN_NONE &&
                            a->silence == MU_SILENCE_NONE,
-                       "freeMilli", free_milli));
+                       AGENT.freeMilli.key, free_milli));
 }
 
 json_t *bk_agents(const struct bk_env *env, const char *id)
@@ -99,10 +102,10 @@ json_t *bk_policy(const struct bk_env *env, const char *app_id)
     return policy;
 }
 
-json_t *bk_find(const json_t *array, const char *key, const char *text)
+json_t *bk_find(const json_t *array, struct plug_text_key field, const char *text)
 {
     for (size_t i = 0; i < json_array_size(array); i++) {
-        if (bk_is(json_array_get(array, i), key, text)) {
+        if (plug_has_text(json_array_get(array, i), field, text)) {
             return json_array_get(array, i);
         }
     }

@@ -19,31 +19,8 @@ struct mu_app *bk_app(const struct bk_env *env, const char *id);
 /* The member `backup` of an app, or NULL. */
 json_t *bk_policy(const struct bk_env *env, const char *app_id);
 /* Lend the first object of the array whose member has this text, or return NULL. */
-json_t *bk_find(const json_t *array, const char *key, const char *text);
+json_t *bk_find(const json_t *array, struct plug_text_key field, const char *text);
 /* 32 random hexadecimal digits. */
 json_t *bk_new_id(const struct bk_env *env);
-
-static inline bool bk_flag(const json_t *object, const char *key)
-{
-    return json_is_true(json_object_get(object, key));
-}
-
-static inline bool bk_is(const json_t *object, const char *key, const char *text)
-{
-    return strcmp(bk_text(object, key), text) == 0;
-}
-
-/* Take the value's reference. NULL removes the member. */
-static inline void bk_set(json_t *object, const char *key, json_t *value)
-{
-    (void)(value != NULL ? json_object_set_new(object, key, value)
-                         : json_object_del(object, key));
-}
-
-/* A new reference to a member, or NULL. */
-static inline json_t *bk_share(const json_t *object, const char *key)
-{
-    return json_incref(json_object_get(object, key));
-}
 
 #endif

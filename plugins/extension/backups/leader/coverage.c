@@ -19,9 +19,9 @@ static void list_gap(void *arg, const struct plug_gap *gap)
     const struct gap_list *l = arg;
     struct mu_app *lender = gap->lender != NULL ? bk_app(l->env, gap->lender) : NULL;
     if (!plug_saves_whole_volumes(lender)) {
-        json_array_append_new(l->gaps,
-                              json_pack("{s:s,s:o}", "path", gap->path, "message",
-                                        json_sprintf("'%s' %s", gap->path, gap->why)));
+        json_array_append_new(
+            l->gaps, json_pack("{s:s,s:o}", GAP.path.key, gap->path, GAP.message.key,
+                               json_sprintf("'%s' %s", gap->path, gap->why)));
     }
     mu_app_unref(lender);
 }
@@ -32,7 +32,7 @@ json_t *bk_coverage_gaps(const struct bk_env *env, const char *app_id)
     struct mu_app *app = bk_app(env, app_id);
     json_auto_t *policy = bk_policy(env, app_id);
     if (app != NULL) {
-        plug_gaps_each(app, bk_text(policy, "path"), list_gap, &l);
+        plug_gaps_each(app, plug_get_text(policy, POLICY.path), list_gap, &l);
     }
     mu_app_unref(app);
     return l.gaps;
@@ -46,8 +46,9 @@ json_t *bk_coverage_lenders(const struct bk_env *env, const char *app_id)
         const struct plug_borrow b = plug_borrow_at(app, i);
         struct mu_app *lender = bk_app(env, b.lender);
         if (plug_saves_whole_volumes(lender) && !plug_is_pin_name(b.volume)) {
-            bk_set(lenders, b.lender,
-                   json_boolean(lender->holds_only || lender->instances == 0));
+            json_object_set_new(
+                lenders, b.lender,
+                json_boolean(lender->holds_only || lender->instances == 0));
         }
         mu_app_unref(lender);
     }
@@ -57,7 +58,8 @@ json_t *bk_coverage_lenders(const struct bk_env *env, const char *app_id)
 
 static bool is_pin_volume(const json_t *volume)
 {
-    return plug_is_pin(bk_text(volume, "name"), bk_number(volume, "sizeMilli"));
+    return plug_is_pin(plug_get_text(volume, VOLUME.name),
+                       plug_get_number(volume, VOLUME.sizeMilli));
 }
 
 bool bk_coverage_has_data(const json_t *volumes)
@@ -74,7 +76,7 @@ bool bk_coverage_has_data(const json_t *volumes)
 void bk_remark(json_t *record, const char *fmt, ...)
 {
     static const char cut[] = "and more";
-    const char *before = bk_text(record, "remark");
+    const char *before = plug_get_text(record, OPERATION.remark);
     size_t len = strlen(before);
     bool is_full = len > REMARK_BYTES_MAX;
     if (is_full && strcmp(before + len - strlen(cut), cut) == 0) {
@@ -87,19 +89,19 @@ void bk_remark(json_t *record, const char *fmt, ...)
     if (text != NULL && strstr(before, json_string_value(text)) != NULL) {
         return;
     }
-    bk_set(record, "remark",
-           json_sprintf("%s%s%s", before, len > 0 ? "; " : "",
-                        is_full || text == NULL ? cut : json_string_value(text)));
+    plug_set(record, OPERATION.remark,
+             json_sprintf("%s%s%s", before, len > 0 ? "; " : "",
+                          is_full || text == NULL ? cut : json_string_value(text)));
 }
 
 void bk_coverage_remark_gaps(const struct bk_env *env, json_t *record)
 {
-    json_auto_t *gaps = bk_coverage_gaps(env, bk_text(record, "app"));
-    json_auto_t *policy = bk_policy(env, bk_text(record, "app"));
-    const char *dump = bk_text(policy, "path");
+    json_auto_t *gaps = bk_coverage_gaps(env, plug_get_text(record, OPERATION.app));
+    json_auto_t *policy = bk_policy(env, plug_get_text(record, OPERATION.app));
+    const char *dump = plug_get_text(policy, POLICY.path);
     mu_auto_free char *around = mu_xstrndup(dump, strcspn(dump, "/"));
     for (size_t i = 0; i < json_array_size(gaps); i++) {
-        const char *path = bk_text(json_array_get(gaps, i), "path");
+        const char *path = plug_get_text(json_array_get(gaps, i), GAP.path);
         if (strcmp(path, around) == 0) {
             bk_remark(record, "the backup has only '%s' of the volume '%s'", dump, path);
         } else {
@@ -123,7 +125,8 @@ int bk_coverage_check_move(const struct bk_env *env,
                            const json_t *volumes,
                            struct mu_error *err)
 {
-    for (size_t i = 0; !bk_flag(record, "force") && i < json_array_size(volumes); i++) {
+    for (size_t i = 0;
+         !plug_get_flag(record, OPERATION.force) && i < json_array_size(volumes); i++) {
         const json_t *v = json_array_get(volumes, i);
         if (is_pin_volume(v)) {
             return mu_fail(err, MU_E_CONFLICT,
@@ -131,10 +134,11 @@ int bk_coverage_check_move(const struct bk_env *env,
                            "Once the new host has the files that the service needs, run "
                            "'muster volume move "
                            "%s --to=HOST --force'",
-                           bk_text(v, "name"), bk_text(record, "app"));
+                           plug_get_text(v, VOLUME.name),
+                           plug_get_text(record, OPERATION.app));
         }
     }
-    struct mu_app *app = bk_app(env, bk_text(record, "app"));
+    struct mu_app *app = bk_app(env, plug_get_text(record, OPERATION.app));
     if (app != NULL) {
         plug_gaps_each(app, "", note_unmoved, record);
     }
@@ -146,8 +150,8 @@ int bk_coverage_check_move(const struct bk_env *env,
 
 static bool may_have_data(const json_t *home)
 {
-    return !bk_flag(home, "lost") &&
-           (bk_flag(home, "made") || bk_flag(home, "restoring"));
+    return !plug_get_flag(home, HOME.lost) &&
+           (plug_get_flag(home, HOME.made) || plug_get_flag(home, HOME.restoring));
 }
 
 struct outside {
@@ -178,10 +182,11 @@ static char *look_outside(const struct bk_env *env, const struct bk_restore *r)
     /* The pin of a holder stands for a path of its borrowers. */
     for (size_t i = 0; i < json_array_size(r->volumes); i++) {
         if (is_pin_volume(json_array_get(r->volumes, i))) {
-            mu_text_set(&o.on_host, bk_text(json_array_get(r->volumes, i), "name"));
+            mu_text_set(&o.on_host,
+                        plug_get_text(json_array_get(r->volumes, i), VOLUME.name));
         }
     }
-    struct mu_app *app = bk_app(env, bk_text(r->record, "app"));
+    struct mu_app *app = bk_app(env, plug_get_text(r->record, OPERATION.app));
     if (app != NULL) {
         plug_gaps_each(app, "", note_outside, &o);
     }
@@ -193,8 +198,9 @@ static void remark_on_unused(const struct bk_restore *r)
 {
     const char *name;
     const json_t *bytes;
-    json_object_foreach (json_object_get(r->download, "volumes"), name, bytes) {
-        if (json_integer_value(bytes) > 0 && bk_find(r->volumes, "name", name) == NULL) {
+    json_object_foreach (plug_get(r->download, RESULT.volumes), name, bytes) {
+        if (json_integer_value(bytes) > 0 &&
+            bk_find(r->volumes, VOLUME.name, name) == NULL) {
             bk_remark(r->record,
                       "the backup's volume '%s' is not restored, because the app has "
                       "none of that name",
@@ -207,7 +213,7 @@ static void remark_on_unused(const struct bk_restore *r)
 static bool plan_volume(const struct bk_restore *r, const char *name, bool has_files)
 {
     size_t len = strlen(name);
-    if (bk_is(json_object_get(r->download, "directories"), name, "")) {
+    if (plug_text(plug_get(r->download, RESULT.directories), name)[0] == '\0') {
         bk_remark(r->record, "the backup has no volume '%s', which %s", name,
                   has_files ? "stays as it is" : "begins empty");
         return has_files;
@@ -234,12 +240,12 @@ static int check_unknown_method(const struct bk_env *env,
                                 const struct bk_restore *r,
                                 struct mu_error *err)
 {
-    const char *only = bk_text(r->download, "maybeDump");
+    const char *only = plug_get_text(r->download, RESULT.maybeDump);
     if (only[0] == '\0') {
         return 0;
     }
-    json_auto_t *policy = bk_policy(env, bk_text(r->record, "app"));
-    if (bk_is(policy, "method", "command")) {
+    json_auto_t *policy = bk_policy(env, plug_get_text(r->record, OPERATION.app));
+    if (plug_has_text(policy, POLICY.method, "command")) {
         return mu_fail(
             err, MU_E_CONFLICT,
             "this backup has only '%s', and may be a dump of another 'path'. Give "
@@ -257,8 +263,8 @@ json_t *bk_coverage_plan_restore(const struct bk_env *env,
                                  const struct bk_restore *r,
                                  struct mu_error *err)
 {
-    bool keeps = may_have_data(r->home) && !bk_flag(r->record, "emptyRest");
-    bool is_waiting = bk_flag(r->home, "restoring");
+    bool keeps = may_have_data(r->home) && !plug_get_flag(r->record, OPERATION.emptyRest);
+    bool is_waiting = plug_get_flag(r->home, HOME.restoring);
     if (keeps && check_unknown_method(env, r, err) < 0) {
         return NULL;
     }
@@ -266,8 +272,8 @@ json_t *bk_coverage_plan_restore(const struct bk_env *env,
     size_t i;
     const json_t *volume;
     json_array_foreach (r->volumes, i, volume) {
-        const char *name = bk_text(volume, "name");
-        json_t *present = bk_find(json_object_get(r->home, "volumes"), "name", name);
+        const char *name = plug_get_text(volume, VOLUME.name);
+        json_t *present = bk_find(plug_get(r->home, HOME.volumes), VOLUME.name, name);
         if (is_pin_volume(volume) ||
             !plan_volume(r, name, keeps && (present != NULL || is_waiting))) {
             continue;
@@ -285,15 +291,17 @@ json_t *bk_coverage_plan_restore(const struct bk_env *env,
     remark_on_unused(r);
     mu_auto_free char *on_host = look_outside(env, r);
     bool carries = json_array_size(carried) > 0;
-    bool strands = carries || (on_host != NULL && !bk_flag(r->record, "force"));
-    if (keeps && strands && !bk_is(r->home, "agent", bk_text(r->record, "target"))) {
-        const char *host = bk_text(r->home, "host");
+    bool strands =
+        carries || (on_host != NULL && !plug_get_flag(r->record, OPERATION.force));
+    if (keeps && strands &&
+        !plug_has_text(r->home, HOME.agent, plug_get_text(r->record, OPERATION.target))) {
+        const char *host = plug_get_text(r->home, HOME.host);
         (void)mu_fail(
             err, MU_E_CONFLICT,
             "the backup lacks data of '%s', which would stay behind. Restore with "
             "--node=%s, or add %s to start without that data",
-            carries ? bk_text(json_array_get(carried, 0), "name") : on_host, host,
-            carries ? "--empty-rest" : "--force");
+            carries ? plug_get_text(json_array_get(carried, 0), VOLUME.name) : on_host,
+            host, carries ? "--empty-rest" : "--force");
         return NULL;
     }
     return json_incref(carried);
@@ -303,9 +311,10 @@ const char *bk_coverage_emptied(const json_t *home, const json_t *kept)
 {
     size_t i;
     const json_t *volume;
-    json_array_foreach (json_object_get(home, "volumes"), i, volume) {
-        const char *name = bk_text(volume, "name");
-        if (may_have_data(home) && !is_pin_volume(volume) && bk_is(kept, name, "")) {
+    json_array_foreach (plug_get(home, HOME.volumes), i, volume) {
+        const char *name = plug_get_text(volume, VOLUME.name);
+        if (may_have_data(home) && !is_pin_volume(volume) &&
+            plug_text(kept, name)[0] == '\0') {
             return name;
         }
     }

@@ -25,24 +25,26 @@ static void load_leader(struct bk_env *env, bool is_restored)
     json_auto_t *ledgers = bk_records_load(env, BK_LEDGERS);
     json_auto_t *records = ledgers != NULL ? bk_records_load(env, BK_OPERATIONS) : NULL;
     size_t i;
-    json_t *r;
+    json_t *ledger, *r;
     if (records == NULL) {
         return;
     }
-    json_array_foreach (ledgers, i, r) {
-        json_object_set(env->leader->ledgers, bk_text(r, "name"), r);
+    json_array_foreach (ledgers, i, ledger) {
+        json_object_set(env->leader->ledgers, plug_get_text(ledger, LEDGER.name), ledger);
         /* A later trial may have failed. Without its home, a ledger forgets its proof. */
         if (is_restored) {
-            bk_set(r, "instance", NULL);
-            bk_ledger_store(env, r);
+            plug_set(ledger, LEDGER.instance, NULL);
+            bk_ledger_store(env, ledger);
         }
     }
     json_array_foreach (records, i, r) {
         /* Nobody expects a restore of last week to replace today's data. */
-        if (is_restored || host->wall_ms(host) - bk_number(r, "stored") > RESTED_MAX_MS) {
-            bk_set(r, "cancelled",
-                   json_string(is_restored ? "the cluster's state was restored meanwhile"
-                                           : "no leader worked on it for an hour"));
+        if (is_restored ||
+            host->wall_ms(host) - plug_get_number(r, OPERATION.stored) > RESTED_MAX_MS) {
+            plug_set(r, OPERATION.cancelled,
+                     json_string(is_restored
+                                     ? "the cluster's state was restored meanwhile"
+                                     : "no leader worked on it for an hour"));
         }
         bk_operations_add(env, r, false);
     }

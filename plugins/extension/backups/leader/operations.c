@@ -44,9 +44,9 @@ static const char *fault_text(const struct bk_operation *o)
     case BK_NO_FAULT:
         break;
     case BK_STEP_FAILED:
-        return bk_text(o->facts, "reason");
+        return plug_get_text(o->facts, FACTS.reason);
     case BK_CANCELLED:
-        return bk_text(o->record, "cancelled");
+        return plug_get_text(o->record, OPERATION.cancelled);
     case BK_HOME_CHANGED:
         return "the instance was removed or has got other volumes meanwhile";
     case BK_HOLD_BROKEN:
@@ -74,14 +74,16 @@ static const char *fault_text(const struct bk_operation *o)
 static char *full_reason(const struct bk_operation *o)
 {
     if (o->machine.fault == BK_NOT_STARTED && o->start.home != NULL) {
-        return bk_start_stranded(&o->start, o->record, bk_text(o->facts, "reason"));
+        return bk_start_stranded(&o->start, o->record,
+                                 plug_get_text(o->facts, FACTS.reason));
     }
     if (o->machine.fault == BK_BORROWER_DOWN) {
         return bk_start_borrower_down(&o->start, o->record);
     }
     if (o->machine.fault == BK_WENT_BACK) {
         return mu_xasprintf("%s. The instance has gone back to its volumes on %s",
-                            bk_text(o->record, "cancelled"), bk_text(o->record, "from"));
+                            plug_get_text(o->record, OPERATION.cancelled),
+                            plug_get_text(o->record, OPERATION.from));
     }
     return mu_xstrdup(fault_text(o));
 }
@@ -90,18 +92,20 @@ json_t *
 bk_operation_record(const struct bk_env *env, const char *kind, const json_t *home)
 {
     json_auto_t *id = bk_new_id(env);
-    return json_pack("{s:s#,s:s,s:s,s:I,s:o*,s:o*,s:o*,s:s,s:I}", "id",
-                     json_string_value(id), 16, "kind", kind, "app", bk_text(home, "app"),
-                     "number", (json_int_t)bk_number(home, "number"), "instance",
-                     bk_share(home, "id"), "source", bk_share(home, "agent"), "from",
-                     bk_share(home, "host"), "state", "waiting", "began",
-                     (json_int_t)env->host->wall_ms(env->host));
+    return json_pack(
+        "{s:s#,s:s,s:s,s:I,s:o*,s:o*,s:o*,s:s,s:I}", OPERATION.id.key,
+        json_string_value(id), 16, OPERATION.kind.key, kind, OPERATION.app.key,
+        plug_get_text(home, HOME.app), OPERATION.number.key,
+        (json_int_t)plug_get_number(home, HOME.number), OPERATION.instance.key,
+        plug_share(home, HOME.id), OPERATION.source.key, plug_share(home, HOME.agent),
+        OPERATION.from.key, plug_share(home, HOME.host), OPERATION.state.key, "waiting",
+        OPERATION.began.key, (json_int_t)env->host->wall_ms(env->host));
 }
 
 static bool is_same_instance(const json_t *a, const json_t *b)
 {
-    return bk_is(a, "app", bk_text(b, "app")) &&
-           bk_number(a, "number") == bk_number(b, "number");
+    return plug_has_text(a, INSTANCE.app, plug_get_text(b, INSTANCE.app)) &&
+           plug_get_number(a, INSTANCE.number) == plug_get_number(b, INSTANCE.number);
 }
 
 struct bk_operation *
@@ -109,7 +113,7 @@ bk_operation_of(const struct bk_env *env, const json_t *home, const char *kind)
 {
     mu_list_each (struct bk_operation, o, &env->leader->operations, link) {
         if (is_same_instance(o->record, home) &&
-            (kind == NULL || bk_is(o->record, "kind", kind))) {
+            (kind == NULL || plug_has_text(o->record, OPERATION.kind, kind))) {
             return o;
         }
     }
@@ -127,15 +131,17 @@ static bool has_turn(const struct bk_operation *o)
         if (*other->machine.at == BK_AWAIT_TURN) {
             continue;
         }
-        const char *kind = bk_text(other->record, "kind");
+        const char *kind = plug_get_text(other->record, OPERATION.kind);
         bool is_same = is_same_instance(r, other->record);
-        if (is_same || (o->machine.plan != BK_RESTORE && bk_is(r, "kind", kind) &&
-                        bk_is(r, "source", bk_text(other->record, "source")))) {
-            bk_set(
-                o->facts, "note",
+        if (is_same ||
+            (o->machine.plan != BK_RESTORE && plug_has_text(r, OPERATION.kind, kind) &&
+             plug_has_text(r, OPERATION.source,
+                           plug_get_text(other->record, OPERATION.source)))) {
+            plug_set(
+                o->facts, FACTS.note,
                 json_sprintf("it waits for the %s %s of %s",
                              other->machine.plan == BK_TRIAL ? "trial" : kind,
-                             bk_text(other->record, "id"),
+                             plug_get_text(other->record, OPERATION.id),
                              is_same ? "this instance" : "another instance on its host"));
             return false;
         }
@@ -152,14 +158,14 @@ static bool is_away(const struct bk_env *env, const char *agent_id)
 /* Lend the home that the switch has made, or return NULL. */
 static const json_t *successor_of(const struct bk_operation *o, const json_t *homes)
 {
-    const json_t *earlier = json_object_get(o->record, "earlier");
+    const json_t *earlier = plug_get(o->record, OPERATION.earlier);
     bool may_exist = earlier != NULL && bk_home_of(o, homes) == NULL;
     for (size_t i = 0; may_exist && i < json_array_size(homes); i++) {
         const json_t *h = json_array_get(homes, i);
-        if (bk_is(h, "agent", bk_text(o->record, "target")) &&
+        if (plug_has_text(h, HOME.agent, plug_get_text(o->record, OPERATION.target)) &&
             (is_same_instance(h, o->record) ||
-             bk_number(o->record, "number") == UINT32_MAX) &&
-            !bk_flag(earlier, bk_text(h, "id"))) {
+             plug_get_number(o->record, OPERATION.number) == UINT32_MAX) &&
+            !json_is_true(json_object_get(earlier, plug_get_text(h, HOME.id)))) {
             return h;
         }
     }
@@ -168,11 +174,11 @@ static const json_t *successor_of(const struct bk_operation *o, const json_t *ho
 
 static bool has_same_volumes(const json_t *a, const json_t *b)
 {
-    const json_t *of_a = json_object_get(a, "volumes"),
-                 *of_b = json_object_get(b, "volumes");
+    const json_t *of_a = plug_get(a, HOME.volumes), *of_b = plug_get(b, HOME.volumes);
     bool is_same = json_array_size(of_a) == json_array_size(of_b);
     for (size_t i = 0; is_same && i < json_array_size(of_a); i++) {
-        is_same = bk_find(of_b, "id", bk_text(json_array_get(of_a, i), "id")) != NULL;
+        is_same = bk_find(of_b, VOLUME.id,
+                          plug_get_text(json_array_get(of_a, i), VOLUME.id)) != NULL;
     }
     return is_same;
 }
@@ -181,29 +187,32 @@ static struct bk_view view_of(const struct bk_operation *o, const json_t *homes)
 {
     const json_t *r = o->record, *home = bk_home_of(o, homes),
                  *next = successor_of(o, homes);
-    const json_t *at_first = json_object_get(o->facts, "home");
-    bool is_homeless = bk_is(r, "instance", "");
-    bool needs_source = o->machine.plan != BK_TRIAL && !bk_flag(home, "lost");
-    const char *source = next != NULL ? bk_text(r, "source") : bk_text(home, "agent");
+    const json_t *at_first = plug_get(o->facts, FACTS.home);
+    bool is_homeless = plug_has_text(r, OPERATION.instance, "");
+    bool needs_source = o->machine.plan != BK_TRIAL && !plug_get_flag(home, HOME.lost);
+    const char *source = next != NULL ? plug_get_text(r, OPERATION.source)
+                                      : plug_get_text(home, HOME.agent);
     return (struct bk_view){
         .now_ms = o->env->host->now_ms(o->env->host),
-        .quiet =
-            is_homeless ? 1 : (uint64_t)bk_number(next != NULL ? next : home, "quiet"),
+        .quiet = is_homeless
+                     ? 1
+                     : (uint64_t)plug_get_number(next != NULL ? next : home, HOME.quiet),
         .has_turn = *o->machine.at == BK_AWAIT_TURN && has_turn(o),
-        .is_cancelled = !bk_is(r, "cancelled", ""),
+        .is_cancelled = !plug_has_text(r, OPERATION.cancelled, ""),
         .is_host_away = (needs_source && is_away(o->env, source)) ||
-                        is_away(o->env, bk_text(r, "target")),
+                        is_away(o->env, plug_get_text(r, OPERATION.target)),
         .is_home_changed =
             is_homeless
                 ? json_array_size(homes) > 0
                 : home == NULL || (at_first != NULL && o->machine.plan != BK_RESTORE &&
                                    !has_same_volumes(home, at_first)),
         .is_switched = next != NULL,
-        .is_started = bk_flag(next, "made") && !bk_flag(next, "restoring"),
+        .is_started =
+            plug_get_flag(next, HOME.made) && !plug_get_flag(next, HOME.restoring),
         .failed_launches = o->start.failures,
-        .is_launching = !bk_is(next, "task", ""),
+        .is_launching = !plug_has_text(next, HOME.task, ""),
         .can_return = next != NULL && o->start.obstacle == NULL,
-        .is_proven = bk_flag(json_object_get(o->ledger, "trial"), "ok") &&
+        .is_proven = plug_get_flag(plug_get(o->ledger, LEDGER.trial), OUTCOME.ok) &&
                      !bk_sizes_have_shrunk(o->ledger),
     };
 }
@@ -212,27 +221,29 @@ static struct bk_view view_of(const struct bk_operation *o, const json_t *homes)
 
 static void note_backup(struct bk_operation *o, json_t *result)
 {
-    const json_t *trial = json_object_get(o->ledger, "trial");
-    bk_set(o->ledger, "last", result);
+    const json_t *trial = plug_get(o->ledger, LEDGER.trial);
+    plug_set(o->ledger, LEDGER.last, result);
     if (o->machine.fault != BK_NO_FAULT) {
         /* A cancelled backup is not repeated before its next due time. */
-        bk_set(o->ledger, "failures",
-               json_integer(o->machine.fault == BK_CANCELLED
-                                ? 0
-                                : bk_number(o->ledger, "failures") + 1));
+        plug_set(o->ledger, LEDGER.failures,
+                 json_integer(o->machine.fault == BK_CANCELLED
+                                  ? 0
+                                  : plug_get_number(o->ledger, LEDGER.failures) + 1));
         return;
     }
-    bk_set(result, "pauseMs", bk_share(o->end, "pauseMs"));
-    bk_set(result, "pruning",
-           trial != NULL && !bk_flag(trial, "ok")
-               ? json_string("the last trial has failed")
-           : bk_sizes_have_shrunk(o->ledger) ? json_string("the backup has shrunk")
-                                             : bk_share(o->facts, "pruning"));
-    bk_set(result, "pruneFailed", bk_is(o->facts, "pruning", "") ? NULL : json_true());
-    bk_set(o->ledger, "failures", NULL);
-    bk_set(o->ledger, "instance", bk_share(o->record, "instance"));
-    bk_set(o->ledger, "since", bk_share(o->facts, "began"));
-    bk_target_save_soon(o->env, bk_text(json_object_get(o->facts, "policy"), "to"),
+    plug_set(result, OUTCOME.pauseMs, plug_share(o->end, OPERATION.pauseMs));
+    plug_set(result, OUTCOME.pruning,
+             trial != NULL && !plug_get_flag(trial, OUTCOME.ok)
+                 ? json_string("the last trial has failed")
+             : bk_sizes_have_shrunk(o->ledger) ? json_string("the backup has shrunk")
+                                               : plug_share(o->facts, FACTS.pruning));
+    plug_set(result, OUTCOME.pruneFailed,
+             plug_has_text(o->facts, FACTS.pruning, "") ? NULL : json_true());
+    plug_set(o->ledger, LEDGER.failures, NULL);
+    plug_set(o->ledger, LEDGER.instance, plug_share(o->record, OPERATION.instance));
+    plug_set(o->ledger, LEDGER.since, plug_share(o->facts, FACTS.began));
+    bk_target_save_soon(o->env,
+                        plug_get_text(plug_get(o->facts, FACTS.policy), POLICY.to),
                         o->machine.is_fresh);
 }
 
@@ -240,9 +251,9 @@ static void note_backup(struct bk_operation *o, json_t *result)
  * newest one, so it must neither hide its failure nor allow pruning. */
 static bool tries_newest(const struct bk_operation *o)
 {
-    const char *id = bk_text(o->record, "named");
+    const char *id = plug_get_text(o->record, OPERATION.named);
     const char *newest =
-        bk_text(json_array_get(json_object_get(o->ledger, "backups"), 0), "id");
+        plug_get_text(json_array_get(plug_get(o->ledger, LEDGER.backups), 0), BACKUP.id);
     return strncmp(id, newest, strnlen(id, strlen(newest))) == 0;
 }
 
@@ -250,26 +261,27 @@ static void note_result(struct bk_operation *o, const json_t *homes)
 {
     const json_t *r = o->end;
     bool is_ok = o->machine.fault == BK_NO_FAULT;
-    json_auto_t *result =
-        json_pack("{s:b,s:o,s:o*}", "ok", is_ok, "time", bk_share(r, "ended"), "reason",
-                  bk_share(r, "reason"));
+    json_auto_t *result = json_pack("{s:b,s:o,s:o*}", OUTCOME.ok.key, is_ok,
+                                    OUTCOME.time.key, plug_share(r, OPERATION.ended),
+                                    OUTCOME.reason.key, plug_share(r, OPERATION.reason));
     if (o->machine.plan < BK_TRIAL) {
         note_backup(o, json_incref(result));
     } else if (o->machine.plan == BK_TRIAL && tries_newest(o)) {
-        bk_set(result, "backup", bk_share(r, "backup"));
-        bk_set(result, "host", bk_share(r, "to"));
-        bk_set(result, "checked", json_boolean(bk_flag(o->facts, "checked")));
-        const json_t *was_ok = json_object_get(json_object_get(o->ledger, "trial"), "ok");
-        bk_set(o->ledger, "trialFailedAgain",
-               !is_ok && json_is_false(was_ok) ? json_true() : NULL);
-        bk_set(o->ledger, "trial", json_incref(result));
+        plug_set(result, OUTCOME.backup, plug_share(r, OPERATION.backup));
+        plug_set(result, OUTCOME.host, plug_share(r, OPERATION.to));
+        plug_set(result, OUTCOME.checked,
+                 json_boolean(plug_get_flag(o->facts, FACTS.checked)));
+        const json_t *was_ok = plug_get(plug_get(o->ledger, LEDGER.trial), OUTCOME.ok);
+        plug_set(o->ledger, LEDGER.trialFailedAgain,
+                 !is_ok && json_is_false(was_ok) ? json_true() : NULL);
+        plug_set(o->ledger, LEDGER.trial, json_incref(result));
         if (is_ok && !bk_sizes_have_shrunk(o->ledger)) {
-            bk_set(o->ledger, "proven", bk_share(r, "backup"));
+            plug_set(o->ledger, LEDGER.proven, plug_share(r, OPERATION.backup));
         }
     } else if (o->machine.plan == BK_MOVE &&
                (is_ok || o->machine.fault == BK_BORROWER_DOWN)) {
         /* The data is the same, so its schedule and its proof still hold. */
-        bk_set(o->ledger, "instance", bk_share(successor_of(o, homes), "id"));
+        plug_set(o->ledger, LEDGER.instance, plug_share(successor_of(o, homes), HOME.id));
     }
     bk_ledger_store(o->env, o->ledger);
 }
@@ -284,17 +296,18 @@ static void tell_end(const struct bk_operation *o)
     if (is_ok && is_routine) {
         return;
     }
-    const json_t *before = json_object_get(o->ledger, is_trial ? "trial" : "last");
-    const char *app = bk_text(o->record, "app");
+    const json_t *before = plug_get(o->ledger, is_trial ? LEDGER.trial : LEDGER.last);
+    const char *app = plug_get_text(o->record, OPERATION.app);
     /* The reason of a step may quote a user's command. */
     bool has_reason = !is_ok && o->machine.fault != BK_STEP_FAILED;
     mu_auto_free char *text = mu_xasprintf(
-        "The %s of %s %s%s%s.", is_trial ? "trial restore" : bk_text(o->record, "kind"),
-        app, is_ok ? "is done" : "has failed", has_reason ? ": " : "",
+        "The %s of %s %s%s%s.",
+        is_trial ? "trial restore" : plug_get_text(o->record, OPERATION.kind), app,
+        is_ok ? "is done" : "has failed", has_reason ? ": " : "",
         has_reason ? fault_text(o) : "");
     mu_auto_free char *command = mu_xasprintf("muster volume backups %s", app);
     struct mu_notice n = {sizeof(n), "backup", text, app, .command = command};
-    n.is_urgent = is_routine && !json_is_false(json_object_get(before, "ok")) &&
+    n.is_urgent = is_routine && !json_is_false(plug_get(before, OUTCOME.ok)) &&
                   (!is_trial || tries_newest(o)) && o->machine.fault != BK_CANCELLED &&
                   o->machine.fault != BK_HOST_AWAY && o->machine.fault != BK_HOME_CHANGED;
     mu_notice_tell(o->env->host, &n);
@@ -321,20 +334,21 @@ static void end_operation(struct bk_operation *o, const json_t *homes)
         bk_remark(o->record, "%s", o->start.borrower);
     }
     json_t *r = o->end = json_copy(o->record);
-    bk_set(o->record, "ending", json_true());
-    bk_set(r, "state", json_string(reason == NULL ? "done" : "failed"));
-    bk_set(r, "reason", reason != NULL ? bk_string(reason) : NULL);
-    bk_set(r, "note", reason == NULL ? bk_share(r, "remark") : NULL);
-    bk_set(r, "down", o->machine.fault >= BK_NOT_STARTED ? json_true() : NULL);
-    bk_set(r, "ended", json_integer(host->wall_ms(host)));
-    bk_set(r, "pauseMs",
-           o->machine.pause_ms > 0 ? json_integer((json_int_t)o->machine.pause_ms)
-                                   : NULL);
+    plug_set(o->record, OPERATION.ending, json_true());
+    plug_set(r, OPERATION.state, json_string(reason == NULL ? "done" : "failed"));
+    plug_set(r, OPERATION.reason, reason != NULL ? bk_string(reason) : NULL);
+    plug_set(r, OPERATION.note, reason == NULL ? plug_share(r, OPERATION.remark) : NULL);
+    plug_set(r, OPERATION.down, o->machine.fault >= BK_NOT_STARTED ? json_true() : NULL);
+    plug_set(r, OPERATION.ended, json_integer(host->wall_ms(host)));
+    plug_set(r, OPERATION.pauseMs,
+             o->machine.pause_ms > 0 ? json_integer((json_int_t)o->machine.pause_ms)
+                                     : NULL);
     host->log(host, reason == NULL ? MU_INFO : MU_WARN,
               reason == NULL ? "an operation on volumes is done"
                              : "an operation on volumes has failed",
-              "id=%s kind=%s app=%s reason=%s", bk_text(r, "id"), bk_text(r, "kind"),
-              bk_text(r, "app"), bk_text(r, "reason"));
+              "id=%s kind=%s app=%s reason=%s", plug_get_text(r, OPERATION.id),
+              plug_get_text(r, OPERATION.kind), plug_get_text(r, OPERATION.app),
+              plug_get_text(r, OPERATION.reason));
     /* The ledger's result is true even if the next leader repeats the operation. */
     if (o->machine.plan <= BK_TRIAL) {
         tell_end(o);
@@ -342,7 +356,7 @@ static void end_operation(struct bk_operation *o, const json_t *homes)
     if (o->ledger != NULL) {
         note_result(o, homes);
     }
-    bk_set(r, "earlier", NULL);
+    plug_set(r, OPERATION.earlier, NULL);
     bk_action_drop(o);
     bk_action_store_end(o);
 }
@@ -367,7 +381,8 @@ static void show_state(struct bk_operation *o)
 {
     const struct mu_host *host = o->env->host;
     enum bk_action at = *o->machine.at;
-    const char *state = bk_flag(o->facts, "paused") ? "paused" : state_names[at];
+    const char *state =
+        plug_get_flag(o->facts, FACTS.paused) ? "paused" : state_names[at];
     mu_auto_free char *start = bk_start_note(&o->start, o->record);
     const char *wait = at == BK_AWAIT_HOSTS
                            ? "it waits for its hosts to connect to the master"
@@ -377,14 +392,16 @@ static void show_state(struct bk_operation *o)
                        : at == BK_AWAIT_BORROWERS ? o->start.borrower
                                                   : NULL;
     json_t *r = o->record;
-    bk_set(r, "note", wait != NULL ? bk_string(wait) : bk_share(o->facts, "note"));
-    if (state != NULL && !bk_is(r, "state", state) &&
+    plug_set(r, OPERATION.note,
+             wait != NULL ? bk_string(wait) : plug_share(o->facts, FACTS.note));
+    if (state != NULL && !plug_has_text(r, OPERATION.state, state) &&
         (at != BK_HOLD || !o->machine.is_returning) &&
-        (at != BK_PLACE || bk_is(r, "state", "waiting"))) {
-        bk_set(r, "state", json_string(state));
+        (at != BK_PLACE || plug_has_text(r, OPERATION.state, "waiting"))) {
+        plug_set(r, OPERATION.state, json_string(state));
         host->log(host, MU_INFO, "an operation on volumes goes on",
-                  "id=%s kind=%s app=%s state=%s", bk_text(r, "id"), bk_text(r, "kind"),
-                  bk_text(r, "app"), state);
+                  "id=%s kind=%s app=%s state=%s", plug_get_text(r, OPERATION.id),
+                  plug_get_text(r, OPERATION.kind), plug_get_text(r, OPERATION.app),
+                  state);
     }
 }
 
@@ -395,15 +412,15 @@ static bool step_operation(struct bk_operation *o)
         settle_end(o);
         return false;
     }
-    json_auto_t *homes = bk_homes(o->env, bk_text(o->record, "app"));
+    json_auto_t *homes = bk_homes(o->env, plug_get_text(o->record, OPERATION.app));
     if (homes == NULL) {
         return false;
     }
     /* The volumes are newer than any backup, and the app writes to them again. */
-    if (bk_flag(o->record, "lost") &&
-        json_is_false(json_object_get(bk_home_of(o, homes), "lost"))) {
-        bk_set(o->record, "cancelled",
-               json_string("the lost volumes are back, and the instance keeps them"));
+    if (plug_get_flag(o->record, OPERATION.lost) &&
+        json_is_false(plug_get(bk_home_of(o, homes), HOME.lost))) {
+        plug_set(o->record, OPERATION.cancelled,
+                 json_string("the lost volumes are back, and the instance keeps them"));
     }
     const json_t *next = successor_of(o, homes);
     if (next != NULL) {
@@ -426,9 +443,10 @@ static bool step_operation(struct bk_operation *o)
     }
     if (action != BK_NOTHING) {
         bk_action_do(o, action, homes);
-    } else if (o->env->host->wall_ms(o->env->host) - bk_number(o->record, "stored") >
+    } else if (o->env->host->wall_ms(o->env->host) -
+                   plug_get_number(o->record, OPERATION.stored) >
                RESTAMP_MS) {
-        (void)bk_record_store(o->env, BK_OPERATIONS, o->record, NULL, NULL, NULL);
+        bk_record_store(o->env, BK_OPERATIONS, o->record, NULL, NULL);
     }
     show_state(o);
     return o->machine.held_ms != 0 && !o->machine.is_busy;
@@ -459,7 +477,7 @@ void bk_operations_wake(struct bk_env *env)
 void bk_operations_add(struct bk_env *env, json_t *record, bool is_fresh)
 {
     struct bk_leader *l = env->leader;
-    if (json_object_get(record, "ended") != NULL) {
+    if (plug_get(record, OPERATION.ended) != NULL) {
         json_array_append(l->ended, record);
         if (json_array_size(l->ended) > ENDED_MAX) {
             bk_record_remove(env, BK_OPERATIONS, json_array_get(l->ended, 0));
@@ -468,20 +486,21 @@ void bk_operations_add(struct bk_env *env, json_t *record, bool is_fresh)
         return;
     }
     struct bk_operation *o = MU_NEW(struct bk_operation);
-    json_auto_t *policy = bk_policy(env, bk_text(record, "app"));
+    json_auto_t *policy = bk_policy(env, plug_get_text(record, OPERATION.app));
     *o = (struct bk_operation){.env = env,
                                .wake = bk_operations_wake,
                                .record = json_incref(record),
                                .facts = json_object()};
-    o->ledger = policy != NULL
-                    ? json_incref(bk_ledger(env, bk_text(policy, "to"), record))
-                    : NULL;
+    o->ledger =
+        policy != NULL
+            ? json_incref(bk_ledger(env, plug_get_text(policy, POLICY.to), record))
+            : NULL;
     bk_machine_init(&o->machine,
-                    bk_is(record, "kind", "move")      ? BK_MOVE
-                    : bk_is(record, "kind", "restore") ? BK_RESTORE
-                    : bk_is(record, "kind", "verify")  ? BK_TRIAL
-                                                       : BK_BY_FREEZE,
-                    (uint32_t)bk_number(record, "attempts"));
+                    plug_has_text(record, OPERATION.kind, "move")      ? BK_MOVE
+                    : plug_has_text(record, OPERATION.kind, "restore") ? BK_RESTORE
+                    : plug_has_text(record, OPERATION.kind, "verify")  ? BK_TRIAL
+                                                                       : BK_BY_FREEZE,
+                    (uint32_t)plug_get_number(record, OPERATION.attempts));
     o->machine.is_fresh = is_fresh;
     mu_list_append(&l->operations, &o->link);
     l->operation_count++;

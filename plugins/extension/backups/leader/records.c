@@ -14,84 +14,70 @@ static void log_failed_commit(void *arg, int status, const char *text)
     }
 }
 
-static void commit_unwatched(struct bk_env *env, const struct mu_registry_op *op)
+void bk_record_store(struct bk_env *env,
+                     const char *prefix,
+                     json_t *record,
+                     mu_registry_done_cb cb,
+                     void *arg)
 {
-    struct mu_error err = {0};
-    int rc = env->calls->commit(env->store, op, 1, log_failed_commit, env, &err);
-    log_failed_commit(env, rc, err.text);
-}
-
-int bk_record_store(struct bk_env *env,
-                    const char *prefix,
-                    json_t *record,
-                    mu_registry_done_cb cb,
-                    void *arg,
-                    struct mu_error *err)
-{
-    bk_set(record, "format", json_integer(BK_RECORD_FORMAT));
-    bk_set(record, "stored", json_integer(env->host->wall_ms(env->host)));
-    mu_auto_free char *key = mu_xasprintf("%s%s", prefix, bk_text(record, "id"));
-    mu_auto_free char *value = json_dumps(record, JSON_COMPACT);
-    const struct mu_registry_op op = {key, value, strlen(value)};
-    if (cb != NULL) {
-        return env->calls->commit(env->store, &op, 1, cb, arg, err);
-    }
-    commit_unwatched(env, &op);
-    return 0;
+    plug_set(record, STORED.format, json_integer(BK_RECORD_FORMAT));
+    plug_set(record, STORED.stored, json_integer(env->host->wall_ms(env->host)));
+    mu_auto_free char *key =
+        mu_xasprintf("%s%s", prefix, plug_get_text(record, STORED.id));
+    plug_records_put(&env->records, key, record, cb != NULL ? cb : log_failed_commit,
+                     cb != NULL ? arg : env);
 }
 
 void bk_record_remove(struct bk_env *env, const char *prefix, const json_t *record)
 {
-    mu_auto_free char *key = mu_xasprintf("%s%s", prefix, bk_text(record, "id"));
-    commit_unwatched(env, &(struct mu_registry_op){.key = key});
+    mu_auto_free char *key =
+        mu_xasprintf("%s%s", prefix, plug_get_text(record, STORED.id));
+    plug_records_put(&env->records, key, NULL, log_failed_commit, env);
 }
 
-static void load_record(void *arg, const char *key, const void *value, size_t len)
+static bool load_record(void *records, const char *key, const char *value, size_t len)
 {
-    json_t **records = arg;
     json_auto_t *record = json_loadb(value, len, 0, NULL);
-    if (bk_number(record, "format") != BK_RECORD_FORMAT ||
-        !bk_is(record, "id", strchr(key, '/') + 1)) {
-        json_decref(mu_steal(records));
+    if (plug_get_number(record, STORED.format) != BK_RECORD_FORMAT ||
+        !plug_has_text(record, STORED.id, strchr(key, '/') + 1)) {
+        return false;
     }
-    size_t at = json_array_size(*records);
-    while (at > 0 && bk_number(json_array_get(*records, at - 1), "began") >
-                         bk_number(record, "began")) {
+    size_t at = json_array_size(records);
+    while (at > 0 && plug_get_number(json_array_get(records, at - 1), OPERATION.began) >
+                         plug_get_number(record, OPERATION.began)) {
         at--;
     }
-    json_array_insert(*records, at, record);
+    return json_array_insert(records, at, record) == 0;
 }
 
 json_t *bk_records_load(struct bk_env *env, const char *prefix)
 {
-    json_t *records = json_array();
-    /* After a failure, `lost` follows. */
-    (void)env->calls->list(env->store, prefix, load_record, &records, NULL);
-    if (records == NULL) {
-        env->calls->report_damage(env->store,
-                                  "a record is damaged, or of a newer version");
-    }
-    return records;
+    json_auto_t *records = json_array();
+    return plug_records_load(&env->records, prefix, load_record, records, NULL)
+               ? json_incref(records)
+               : NULL;
 }
 
 json_t *bk_ledger(struct bk_env *env, const char *target, const json_t *of)
 {
     /* No id has an underscore, so no two apps get the same name. */
-    mu_auto_free char *app = mu_xstrdup(bk_text(of, "app"));
+    mu_auto_free char *app = mu_xstrdup(plug_get_text(of, INSTANCE.app));
     for (char *c = app; (c = strchr(c, '/')) != NULL;) {
         *c = '_';
     }
-    mu_auto_free char *name = mu_xasprintf(
-        "%s volumes/%s.%" PRId64, target, app + (app[0] == '_'), bk_number(of, "number"));
+    mu_auto_free char *name =
+        mu_xasprintf("%s volumes/%s.%" PRId64, target, app + (app[0] == '_'),
+                     plug_get_number(of, INSTANCE.number));
     if (json_object_get(env->leader->ledgers, name) == NULL) {
-        bk_set(env->leader->ledgers, name,
-               json_pack("{s:o,s:s,s:s}", "id", bk_new_id(env), "name", name,
-                         "repository", name + strlen(target) + 1));
+        json_object_set_new(env->leader->ledgers, name,
+                            json_pack("{s:o,s:s,s:s}", LEDGER.id.key, bk_new_id(env),
+                                      LEDGER.name.key, name, LEDGER.repository.key,
+                                      name + strlen(target) + 1));
     }
     return json_object_get(env->leader->ledgers, name);
 }
 
 void bk_ledger_store(struct bk_env *env, json_t *ledger)
 {
-    (void)bk_record_store(env, BK_LEDGERS, ledger, NULL, NULL, NULL);
+    bk_record_store(env, BK_LEDGERS, ledger, NULL, NULL);
 }

@@ -33,13 +33,12 @@ struct bk_leader {
 };
 
 /* Write the record under the prefix and its `id`. Without cb, a failure is only logged.
- */
-int bk_record_store(struct bk_env *env,
-                    const char *prefix,
-                    json_t *record,
-                    mu_registry_done_cb cb,
-                    void *arg,
-                    struct mu_error *err);
+ * cb may run inside this call. */
+void bk_record_store(struct bk_env *env,
+                     const char *prefix,
+                     json_t *record,
+                     mu_registry_done_cb cb,
+                     void *arg);
 void bk_record_remove(struct bk_env *env, const char *prefix, const json_t *record);
 /* The caller owns the array. NULL: a record is damaged, which has been reported. */
 json_t *bk_records_load(struct bk_env *env, const char *prefix);

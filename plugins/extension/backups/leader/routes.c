@@ -32,8 +32,9 @@ static bool is_allowed(const struct call *c, enum mu_action action, const char *
 static bool may_order(const struct call *c, const json_t *wish, const char *app)
 {
     /* An accepted size lets the last backups with the data go. */
-    bool replaces = bk_is(wish, "kind", "restore") || bk_is(wish, "kind", "move") ||
-                    bk_flag(wish, "acceptSize");
+    bool replaces = plug_has_text(wish, WISH.kind, "restore") ||
+                    plug_has_text(wish, WISH.kind, "move") ||
+                    plug_get_flag(wish, WISH.acceptSize);
     const char *lacking = !is_allowed(c, MU_ACTION_CHANGE_APPS, app) ? "change_apps"
                           : replaces && !is_allowed(c, MU_ACTION_RESTORE_VOLUMES, app)
                               ? "restore_volumes"
@@ -46,8 +47,9 @@ static bool may_order(const struct call *c, const json_t *wish, const char *app)
     struct plug_viewer viewer;
     MU_AUTO_BUF(why, 4096);
     plug_viewer_init_person(&viewer, c->env->host, c->env->core, c->principal);
-    int status =
-        bk_is(wish, "kind", "restore") ? plug_wall_data_refusal(&viewer, app, &why) : 0;
+    int status = plug_has_text(wish, WISH.kind, "restore")
+                     ? plug_wall_data_refusal(&viewer, app, &why)
+                     : 0;
     if (status != 0) {
         bk_refuse(c->env, c->x, status, "%s", mu_buf_str(&why));
     }
@@ -76,24 +78,28 @@ static json_t *time_text(int64_t ms)
 /* Copy the public members of an operation, a result or a backup. */
 static json_t *public_part(const json_t *record)
 {
-    static const char *const plain[] = {
-        "id",      "kind",    "app",  "instance", "from",   "to",
-        "state",   "note",    "ok",   "reason",   "backup", "bytes",
-        "pauseMs", "pruning", "host", "checked",  "down"};
-    static const char *const times[] = {"time", "began", "ended"};
+    const char *const plain[] = {
+        OPERATION.id.key,       OPERATION.kind.key,   OPERATION.app.key,
+        OPERATION.instance.key, OPERATION.from.key,   OPERATION.to.key,
+        OPERATION.state.key,    OPERATION.note.key,   OUTCOME.ok.key,
+        OPERATION.reason.key,   OPERATION.backup.key, OPERATION.bytes.key,
+        OPERATION.pauseMs.key,  OUTCOME.pruning.key,  OUTCOME.host.key,
+        OUTCOME.checked.key,    OPERATION.down.key};
+    const char *const times[] = {OUTCOME.time.key, OPERATION.began.key,
+                                 OPERATION.ended.key};
     json_t *out = record != NULL ? json_object() : NULL;
     for (size_t i = 0; i < MU_COUNT_OF(plain); i++) {
-        bk_set(out, plain[i], bk_share(record, plain[i]));
+        json_object_set(out, plain[i], json_object_get(record, plain[i]));
     }
     for (size_t i = 0; i < MU_COUNT_OF(times); i++) {
-        bk_set(out, times[i], time_text(bk_number(record, times[i])));
+        json_object_set_new(out, times[i], time_text(plug_number(record, times[i])));
     }
     return out;
 }
 
 static bool is_listed(const struct call *c, const json_t *object)
 {
-    const char *app = bk_text(object, "app");
+    const char *app = plug_get_text(object, INSTANCE.app);
     size_t len = strlen(c->app);
     bool is_below =
         strncmp(app, c->app, len) == 0 && (app[len] == '\0' || app[len] == '/');
@@ -120,33 +126,33 @@ static void list_instance(void *arg, const struct bk_instance *i)
         return;
     }
     json_t *row = json_object();
-    bk_set(row, "app", bk_share(i->home, "app"));
-    bk_set(row, "instance", bk_share(i->home, "id"));
-    bk_set(row, "number", bk_share(i->home, "number"));
-    bk_set(row, "host", bk_share(i->home, "host"));
-    bk_set(row, "lost", bk_share(i->home, "lost"));
-    bk_set(row, "to", bk_share(i->policy, "to"));
-    bk_set(row, "path", bk_share(i->policy, "path"));
-    bk_set(row, "targetExists",
-           json_boolean(bk_target_exists(c->env, bk_text(i->policy, "to"))));
-    bk_set(row, "repository", bk_share(i->ledger, "repository"));
-    bk_set(row, "next", time_text(i->next_ms));
-    bk_set(row, "overdue", json_boolean(i->is_overdue));
-    bk_set(row, "backups", public_parts(json_object_get(i->ledger, "backups"), NULL));
-    bk_set(row, "last", public_part(json_object_get(i->ledger, "last")));
-    bk_set(row, "trial", public_part(json_object_get(i->ledger, "trial")));
-    mu_auto_free char *shrunk = bk_sizes_problem(i->ledger, bk_text(i->home, "app"));
-    bk_set(row, "shrunk", json_string(shrunk));
-    bk_set(row, "lacks", bk_coverage_gaps(c->env, bk_text(i->home, "app")));
+    plug_set(row, INSTANCE_ROW.app, plug_share(i->home, HOME.app));
+    plug_set(row, INSTANCE_ROW.instance, plug_share(i->home, HOME.id));
+    plug_set(row, INSTANCE_ROW.number, plug_share(i->home, HOME.number));
+    plug_set(row, INSTANCE_ROW.host, plug_share(i->home, HOME.host));
+    plug_set(row, INSTANCE_ROW.lost, plug_share(i->home, HOME.lost));
+    plug_set(row, INSTANCE_ROW.to, plug_share(i->policy, POLICY.to));
+    plug_set(row, INSTANCE_ROW.path, plug_share(i->policy, POLICY.path));
+    plug_set(row, INSTANCE_ROW.targetExists,
+             json_boolean(bk_target_exists(c->env, plug_get_text(i->policy, POLICY.to))));
+    plug_set(row, INSTANCE_ROW.repository, plug_share(i->ledger, LEDGER.repository));
+    plug_set(row, INSTANCE_ROW.next, time_text(i->next_ms));
+    plug_set(row, INSTANCE_ROW.overdue, json_boolean(i->is_overdue));
+    plug_set(row, INSTANCE_ROW.backups,
+             public_parts(plug_get(i->ledger, LEDGER.backups), NULL));
+    plug_set(row, INSTANCE_ROW.last, public_part(plug_get(i->ledger, LEDGER.last)));
+    plug_set(row, INSTANCE_ROW.trial, public_part(plug_get(i->ledger, LEDGER.trial)));
+    mu_auto_free char *shrunk =
+        bk_sizes_problem(i->ledger, plug_get_text(i->home, HOME.app));
+    plug_set(row, INSTANCE_ROW.shrunk, json_string(shrunk));
+    plug_set(row, INSTANCE_ROW.lacks,
+             bk_coverage_gaps(c->env, plug_get_text(i->home, HOME.app)));
     json_array_append_new(c->out, row);
 }
 
 static void
 on_backups(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
-    if (!bk_is_for_me(arg, x, on_backups)) {
-        return;
-    }
     json_auto_t *instances = json_array(), *records = bk_operations_list(arg);
     struct call c = {arg, x, req->principal, .out = instances};
     char id[MU_APP_ID_MAX];
@@ -207,9 +213,8 @@ reply_when_stored(const struct call *c, const json_t *records, int status, json_
     struct receipt *r = MU_NEW(struct receipt);
     *r = (struct receipt){c->env, c->x, status, body, .open_count = 1};
     for (size_t i = 0; i < json_array_size(records); i++) {
-        r->open_count +=
-            bk_record_store(c->env, BK_OPERATIONS, json_array_get(records, i), on_receipt,
-                            r, &r->err) == 0;
+        r->open_count++;
+        bk_record_store(c->env, BK_OPERATIONS, json_array_get(records, i), on_receipt, r);
     }
     on_receipt(r, 0, NULL);
 }
@@ -217,38 +222,38 @@ reply_when_stored(const struct call *c, const json_t *records, int status, json_
 /* A lost cluster can use a backup only if its target also has the app and its secrets. */
 static const char *save_after(const struct bk_env *env, const json_t *operation)
 {
-    if (!bk_is(operation, "kind", "backup") || !bk_is(operation, "state", "done")) {
+    if (!plug_has_text(operation, OPERATION.kind, "backup") ||
+        !plug_has_text(operation, OPERATION.state, "done")) {
         return NULL;
     }
-    json_auto_t *homes = bk_homes(env, bk_text(operation, "app"));
-    json_auto_t *policy = bk_policy(env, bk_text(operation, "app"));
+    json_auto_t *homes = bk_homes(env, plug_get_text(operation, OPERATION.app));
+    json_auto_t *policy = bk_policy(env, plug_get_text(operation, OPERATION.app));
     /* A new leader saves as soon as it has loaded the apps. */
-    return homes == NULL ? "saving"
-                         : bk_target_save_since(env, bk_text(policy, "to"),
-                                                bk_number(operation, "ended"));
+    return homes == NULL
+               ? "saving"
+               : bk_target_save_since(env, plug_get_text(policy, POLICY.to),
+                                      plug_get_number(operation, OPERATION.ended));
 }
 
 static void
 on_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
-    if (!bk_is_for_me(arg, x, on_operation)) {
-        return;
-    }
     const struct call c = {arg, x, .principal = req->principal};
     json_auto_t *records = bk_operations_list(arg);
-    json_t *r = bk_find(records, "id", req->params[0]);
+    json_t *r = bk_find(records, OPERATION.id, req->params[0]);
     if (r == NULL || !is_listed(&c, r)) {
         bk_refuse(arg, x, 404, "There is no operation '%.64s'.", req->params[0]);
-    } else if (strcmp(req->method, "GET") == 0 || bk_number(r, "ended") != 0) {
+    } else if (strcmp(req->method, "GET") == 0 ||
+               plug_get_number(r, OPERATION.ended) != 0) {
         json_t *out = public_part(r);
-        bk_set(out, "cluster", json_string(save_after(arg, r)));
+        plug_set(out, OPERATION_ROW.cluster, json_string(save_after(arg, r)));
         bk_reply(arg, x, 200, out);
-    } else if (bk_flag(r, "ending")) {
+    } else if (plug_get_flag(r, OPERATION.ending)) {
         /* A write of this record would replace the one with the result. */
         bk_refuse(arg, x, 503, "The operation is storing its result. Try again.");
-    } else if (may_order(&c, r, bk_text(r, "app"))) {
+    } else if (may_order(&c, r, plug_get_text(r, OPERATION.app))) {
         json_auto_t *one = json_pack("[O]", r);
-        bk_set(r, "cancelled", json_string("it was cancelled"));
+        plug_set(r, OPERATION.cancelled, json_string("it was cancelled"));
         bk_operations_wake(arg);
         reply_when_stored(&c, one, 200, public_part(r));
     }
@@ -259,13 +264,13 @@ on_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_request
 /* Return a member of the wish that this valid kind does not take, or NULL. */
 static const char *useless_member(const json_t *wish, const char *kind)
 {
-    static const struct {
+    const struct {
         const char *key, *kinds;
-    } members[] = {{"backup", "verify restore"},
-                   {"node", "verify restore move"},
-                   {"force", "restore move"},
-                   {"acceptSize", "backup"},
-                   {"emptyRest", "restore"}};
+    } members[] = {{WISH.backup.key, "verify restore"},
+                   {WISH.node.key, "verify restore move"},
+                   {WISH.force.key, "restore move"},
+                   {WISH.acceptSize.key, "backup"},
+                   {WISH.emptyRest.key, "restore"}};
     for (size_t i = 0; i < MU_COUNT_OF(members); i++) {
         const json_t *value = json_object_get(wish, members[i].key);
         if (value != NULL && !json_is_false(value) &&
@@ -285,9 +290,10 @@ static int check_wish(json_t *wish, struct mu_error *err)
         return mu_fail(err, MU_E_INVALID, "The body must be JSON of at most 8 KiB");
     }
     if (json_unpack_ex(wish, &why, JSON_STRICT, "{s:s,s:s,s?s,s?s,s?s,s?b,s?b,s?b}",
-                       "kind", &kind, "app", &other, "instance", &other, "backup",
-                       &backup, "node", &node, "force", &flag, "acceptSize", &flag,
-                       "emptyRest", &flag) < 0) {
+                       WISH.kind.key, &kind, WISH.app.key, &other, WISH.instance.key,
+                       &other, WISH.backup.key, &backup, WISH.node.key, &node,
+                       WISH.force.key, &flag, WISH.acceptSize.key, &flag,
+                       WISH.emptyRest.key, &flag) < 0) {
         return mu_fail(
             err, MU_E_INVALID,
             "The body needs the texts 'kind' and 'app', and may have the texts "
@@ -317,15 +323,15 @@ static int check_wish(json_t *wish, struct mu_error *err)
 /* Replace a host's name in `node` with its agent's id. */
 static int resolve_node(const struct call *c, json_t *wish, struct mu_error *err)
 {
-    if (json_object_get(wish, "node") == NULL) {
+    if (plug_get(wish, WISH.node) == NULL) {
         return 0;
     }
-    const char *node = bk_text(wish, "node");
+    const char *node = plug_get_text(wish, WISH.node);
     json_auto_t *agents = bk_agents(c->env, NULL);
     const json_t *found = NULL;
     for (size_t i = 0; i < json_array_size(agents); i++) {
         const json_t *a = json_array_get(agents, i);
-        if (!bk_is(a, "id", node) && !bk_is(a, "host", node)) {
+        if (!plug_has_text(a, AGENT.id, node) && !plug_has_text(a, AGENT.host, node)) {
             continue;
         }
         if (found != NULL) {
@@ -338,7 +344,7 @@ static int resolve_node(const struct call *c, json_t *wish, struct mu_error *err
         return mu_fail(err, MU_E_CONFLICT,
                        "No connected host is called '%s'. See 'muster node list'", node);
     }
-    bk_set(wish, "node", bk_share(found, "id"));
+    plug_set(wish, WISH.node, plug_share(found, AGENT.id));
     return 0;
 }
 
@@ -352,13 +358,13 @@ static int check_app(const struct call *c, const json_t *wish, struct mu_error *
     mu_app_unref(app);
     json_auto_t *lenders = bk_coverage_lenders(c->env, c->app);
     const char *lender = json_object_iter_key(json_object_iter(lenders));
-    if (!has_backup && lender != NULL && !bk_is(wish, "kind", "move")) {
+    if (!has_backup && lender != NULL && !plug_has_text(wish, WISH.kind, "move")) {
         return mu_fail(err, MU_E_CONFLICT,
                        "%s has no member 'backup'. The volumes that it borrows are saved "
                        "with %s, so name that app",
                        c->app, lender);
     }
-    return has_backup || bk_is(wish, "kind", "move")
+    return has_backup || plug_has_text(wish, WISH.kind, "move")
                ? 0
                : mu_fail(
                      err, MU_E_CONFLICT,
@@ -372,22 +378,24 @@ static int choose_homes(const struct call *c,
                         json_t *homes,
                         struct mu_error *err)
 {
-    const char *named = bk_text(wish, "instance");
-    bool restores = bk_is(wish, "kind", "restore");
+    const char *named = plug_get_text(wish, WISH.instance);
+    bool restores = plug_has_text(wish, WISH.kind, "restore");
     size_t count = json_array_size(homes);
     if (count == 0 && restores && named[0] == '\0') {
-        return json_array_append_new(homes, json_pack("{s:s}", "app", c->app));
+        return json_array_append_new(homes, json_pack("{s:s}", HOME.app.key, c->app));
     }
     /* A backup's id belongs to one instance. */
-    bool has_id = !bk_is(wish, "backup", "") && !bk_is(wish, "backup", "latest");
-    bool takes_many = !has_id && !bk_is(wish, "kind", "move");
+    bool has_id = !plug_has_text(wish, WISH.backup, "") &&
+                  !plug_has_text(wish, WISH.backup, "latest");
+    bool takes_many = !has_id && !plug_has_text(wish, WISH.kind, "move");
     for (size_t i = count; i-- > 0;) {
         const json_t *h = json_array_get(homes, i);
         bool is_meant =
             named[0] != '\0'
-                ? bk_is(h, "id", named) ||
-                      bk_find(json_object_get(h, "volumes"), "id", named) != NULL
-                : count == 1 || (takes_many && (!restores || bk_flag(h, "lost")));
+                ? plug_has_text(h, HOME.id, named) ||
+                      bk_find(plug_get(h, HOME.volumes), VOLUME.id, named) != NULL
+                : count == 1 ||
+                      (takes_many && (!restores || plug_get_flag(h, HOME.lost)));
         if (!is_meant) {
             json_array_remove(homes, i);
         }
@@ -407,8 +415,9 @@ static int choose_homes(const struct call *c,
 /* A backup of an app also saves the holders from which it borrows. Return their homes. */
 static json_t *homes_of_holders(const struct call *c, const json_t *wish)
 {
-    bool is_whole = bk_is(wish, "kind", "backup") && bk_is(wish, "instance", "") &&
-                    !bk_flag(wish, "acceptSize");
+    bool is_whole = plug_has_text(wish, WISH.kind, "backup") &&
+                    plug_has_text(wish, WISH.instance, "") &&
+                    !plug_get_flag(wish, WISH.acceptSize);
     json_auto_t *lenders = is_whole ? bk_coverage_lenders(c->env, c->app) : NULL;
     const char *id;
     json_t *is_holder, *all = json_array();
@@ -430,8 +439,7 @@ resolve_wish(const struct call *c, json_t *wish, json_t *homes, struct mu_error 
     /* An app with volumes of its own must not look saved when only its holder is. */
     bool has_own = json_array_size(held) == 0 || rc == 0;
     for (size_t i = 0; i < json_array_size(homes); i++) {
-        has_own |=
-            bk_coverage_has_data(json_object_get(json_array_get(homes, i), "volumes"));
+        has_own |= bk_coverage_has_data(plug_get(json_array_get(homes, i), HOME.volumes));
     }
     if (has_own) {
         rc = rc < 0 ? rc : resolve_node(c, wish, err);
@@ -456,20 +464,22 @@ static int check_queue(const struct call *c,
             return mu_fail(
                 err, MU_E_CONFLICT,
                 "A %s of %s is under way. Wait, or run 'muster volume cancel %s'",
-                bk_text(o->record, "kind"), bk_text(h, "app"), bk_text(o->record, "id"));
+                plug_get_text(o->record, OPERATION.kind), plug_get_text(h, HOME.app),
+                plug_get_text(o->record, OPERATION.id));
         }
-        if (bk_is(wish, "kind", "move") ? bk_is(h, "agent", bk_text(wish, "node"))
-                                        : bk_number(h, "number") == UINT32_MAX) {
+        if (plug_has_text(wish, WISH.kind, "move")
+                ? plug_has_text(h, HOME.agent, plug_get_text(wish, WISH.node))
+                : plug_get_number(h, HOME.number) == UINT32_MAX) {
             return mu_fail(err, MU_E_CONFLICT,
-                           bk_is(wish, "kind", "move")
+                           plug_has_text(wish, WISH.kind, "move")
                                ? "The instance is on %s already"
                                : "The volumes on %s are not ready yet",
-                           bk_text(h, "host"));
+                           plug_get_text(h, HOME.host));
         }
     }
     /* One app must not fill the queue of all. */
     mu_list_each (struct bk_operation, o, &c->env->leader->operations, link) {
-        own += bk_find(homes, "app", bk_text(o->record, "app")) != NULL;
+        own += bk_find(homes, HOME.app, plug_get_text(o->record, OPERATION.app)) != NULL;
     }
     return own >= BK_OPERATIONS_MAX / 4 + 8 ||
                    c->env->leader->operation_count + count > BK_OPERATIONS_MAX
@@ -482,9 +492,6 @@ static int check_queue(const struct call *c,
 static void
 on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
-    if (!bk_is_for_me(arg, x, on_new_operation)) {
-        return;
-    }
     struct call c = {arg, x, .principal = req->principal};
     struct mu_error err;
     json_auto_t *wish =
@@ -495,7 +502,7 @@ on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_req
         bk_refuse(arg, x, 400, "%s.", err.text);
         return;
     }
-    set_app(&c, bk_text(wish, "app"));
+    set_app(&c, plug_get_text(wish, WISH.app));
     if (!may_order(&c, wish, c.app)) {
         return;
     }
@@ -512,19 +519,21 @@ on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_req
         return;
     }
     for (size_t i = 0; i < json_array_size(homes); i++) {
-        json_t *r =
-            bk_operation_record(arg, bk_text(wish, "kind"), json_array_get(homes, i));
-        bk_set(r, "backup",
-               bk_is(wish, "backup", "latest") ? NULL : bk_share(wish, "backup"));
-        bk_set(r, "named", bk_share(r, "backup"));
-        if (bk_is(wish, "kind", "restore")) {
-            bk_set(r, "lost", bk_share(json_array_get(homes, i), "lost"));
+        json_t *r = bk_operation_record(arg, plug_get_text(wish, WISH.kind),
+                                        json_array_get(homes, i));
+        plug_set(r, OPERATION.backup,
+                 plug_has_text(wish, WISH.backup, "latest")
+                     ? NULL
+                     : plug_share(wish, WISH.backup));
+        plug_set(r, OPERATION.named, plug_share(r, OPERATION.backup));
+        if (plug_has_text(wish, WISH.kind, "restore")) {
+            plug_set(r, OPERATION.lost, plug_share(json_array_get(homes, i), HOME.lost));
         }
-        bk_set(r, "node", bk_share(wish, "node"));
-        bk_set(r, "force", bk_share(wish, "force"));
-        bk_set(r, "acceptSize", bk_share(wish, "acceptSize"));
-        bk_set(r, "emptyRest", bk_share(wish, "emptyRest"));
-        bk_set(r, "user", json_string(req->principal));
+        plug_set(r, OPERATION.node, plug_share(wish, WISH.node));
+        plug_set(r, OPERATION.force, plug_share(wish, WISH.force));
+        plug_set(r, OPERATION.acceptSize, plug_share(wish, WISH.acceptSize));
+        plug_set(r, OPERATION.emptyRest, plug_share(wish, WISH.emptyRest));
+        plug_set(r, OPERATION.user, json_string(req->principal));
         bk_operations_add(arg, r, true);
         json_array_append_new(records, r);
     }
@@ -535,12 +544,13 @@ on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_req
 int bk_operation_routes_add(struct bk_env *env, struct mu_error *err)
 {
     static const char all[] = BK_PATH "/operations", one[] = BK_PATH "/operations/{id}";
-    int rc = bk_serve(env, "GET", BK_PATH, MU_ACTION_VIEW_APPS, on_backups, err);
-    rc = rc < 0
-             ? rc
-             : bk_serve(env, "POST", all, MU_ACTION_CHANGE_APPS, on_new_operation, err);
-    rc = rc < 0 ? rc : bk_serve(env, "GET", one, MU_ACTION_VIEW_APPS, on_operation, err);
-    return rc < 0
-               ? rc
-               : bk_serve(env, "DELETE", one, MU_ACTION_CHANGE_APPS, on_operation, err);
+    static const struct plug_route rows[] = {
+        {"GET", BK_PATH, MU_ACTION_VIEW_APPS, PLUG_AT_LEADER, on_backups},
+        {"POST", all, MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER, on_new_operation},
+        {"GET", one, MU_ACTION_VIEW_APPS, PLUG_AT_LEADER, on_operation},
+        {"DELETE", one, MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER, on_operation},
+    };
+    const struct plug_route_table table = {PLUG_ROWS(rows), .arg = env,
+                                           .admit = bk_admit};
+    return plug_routes_add(&env->routes, &table, err);
 }

@@ -21,7 +21,7 @@ enum {
 static int64_t due_after(const json_t *owner, const struct cron_zone *zone, int64_t ms)
 {
     struct cron_line *line = NULL;
-    if (cron_parse(bk_text(owner, "schedule"), &line, NULL) < 0) {
+    if (cron_parse(plug_get_text(owner, SCHEDULED.schedule), &line, NULL) < 0) {
         return 0;
     }
     int64_t due_ms = cron_next(line, zone, ms);
@@ -30,9 +30,10 @@ static int64_t due_after(const json_t *owner, const struct cron_zone *zone, int6
 }
 
 /* A time in the future is from a wrong clock, and must not put off the next backup. */
-static int64_t past_time(const json_t *object, const char *key, int64_t now_ms)
+static int64_t
+past_time(const json_t *object, struct plug_number_key field, int64_t now_ms)
 {
-    int64_t ms = bk_number(object, key);
+    int64_t ms = plug_get_number(object, field);
     return ms > now_ms + SCHEDULE_HOUR_MS ? 1 : ms;
 }
 
@@ -41,33 +42,36 @@ void bk_instance_plan(struct bk_instance *i,
                       bool is_saving,
                       int64_t now_ms)
 {
-    const json_t *last = json_object_get(i->ledger, "last"),
-                 *trial = json_object_get(i->ledger, "trial");
-    int64_t last_ms = past_time(last, "time", now_ms),
-            tried_ms = past_time(trial, "time", now_ms);
+    const json_t *last = plug_get(i->ledger, LEDGER.last),
+                 *trial = plug_get(i->ledger, LEDGER.trial);
+    int64_t last_ms = past_time(last, OUTCOME.time, now_ms),
+            tried_ms = past_time(trial, OUTCOME.time, now_ms);
     const struct cron_zone *zone = NULL;
     /* On a leader that lacks the zone, a backup at the wrong hour is better than none. */
-    if (cron_zone_get(zones, bk_text(i->policy, "timezone"), &zone, NULL) < 0 &&
+    if (cron_zone_get(zones, plug_get_text(i->policy, POLICY.timezone), &zone, NULL) <
+            0 &&
         cron_zone_get(zones, "UTC", &zone, NULL) < 0) {
         return;
     }
     /* Until a trial succeeds, each new backup gets one. */
-    if (!bk_flag(trial, "ok") && bk_flag(last, "ok") && last_ms > tried_ms) {
+    if (!plug_get_flag(trial, OUTCOME.ok) && plug_get_flag(last, OUTCOME.ok) &&
+        last_ms > tried_ms) {
         i->trial_ms = last_ms;
     } else if (trial != NULL) {
-        i->trial_ms = due_after(json_object_get(i->policy, "verify"), zone, tried_ms);
+        i->trial_ms = due_after(plug_get(i->policy, POLICY.verify), zone, tried_ms);
     }
-    if (bk_is(i->policy, "method", "command") && !bk_flag(i->home, "wanted")) {
+    if (plug_has_text(i->policy, POLICY.method, "command") &&
+        !plug_get_flag(i->home, HOME.wanted)) {
         return;
     }
     i->next_ms = i->due_ms =
-        due_after(i->policy, zone, past_time(i->ledger, "since", now_ms));
+        due_after(i->policy, zone, past_time(i->ledger, LEDGER.since, now_ms));
     if (i->due_ms == 0 || i->due_ms > now_ms) {
         return;
     }
-    if (!bk_flag(last, "ok") && last_ms >= i->due_ms) {
+    if (!plug_get_flag(last, OUTCOME.ok) && last_ms >= i->due_ms) {
         i->next_ms = due_after(i->policy, zone, last_ms);
-        if (bk_number(i->ledger, "failures") % TRIES_PER_DUE_TIME != 0 &&
+        if (plug_get_number(i->ledger, LEDGER.failures) % TRIES_PER_DUE_TIME != 0 &&
             i->next_ms > last_ms + TRY_AGAIN_MS) {
             i->next_ms = last_ms + TRY_AGAIN_MS;
         }
@@ -79,7 +83,7 @@ static void add_policy(void *arg, const void *row)
 {
     const struct mu_app *app = ((const struct mu_app_row *)row)->app;
     if (app->backup_json != NULL) {
-        bk_set(arg, app->id, json_loads(app->backup_json, 0, NULL));
+        json_object_set_new(arg, app->id, json_loads(app->backup_json, 0, NULL));
     }
 }
 
@@ -92,19 +96,21 @@ static void visit_home(struct bk_env *env,
     int64_t now_ms = env->host->wall_ms(env->host);
     struct bk_instance i = {.policy = policy,
                             .home = home,
-                            .ledger = bk_ledger(env, bk_text(policy, "to"), home)};
+                            .ledger =
+                                bk_ledger(env, plug_get_text(policy, POLICY.to), home)};
     /* Another home has other data, and may be empty. It must not become the latest backup
      * at once, nor push older backups out before it has passed a trial. */
-    if (!bk_is(i.ledger, "instance", bk_text(home, "id")) &&
-        (bk_is(i.ledger, "instance", "") ||
-         (!bk_flag(home, "twin") && bk_operation_of(env, home, "move") == NULL))) {
-        bk_set(i.ledger, "instance", bk_share(home, "id"));
-        bk_set(i.ledger, "since", json_integer(now_ms));
-        bk_set(i.ledger, "last", NULL);
-        bk_set(i.ledger, "trial", NULL);
+    if (!plug_has_text(i.ledger, LEDGER.instance, plug_get_text(home, HOME.id)) &&
+        (plug_has_text(i.ledger, LEDGER.instance, "") ||
+         (!plug_get_flag(home, HOME.twin) &&
+          bk_operation_of(env, home, "move") == NULL))) {
+        plug_set(i.ledger, LEDGER.instance, plug_share(home, HOME.id));
+        plug_set(i.ledger, LEDGER.since, json_integer(now_ms));
+        plug_set(i.ledger, LEDGER.last, NULL);
+        plug_set(i.ledger, LEDGER.trial, NULL);
         bk_ledger_store(env, i.ledger);
     }
-    bk_set(i.ledger, "seen", json_integer(now_ms));
+    plug_set(i.ledger, LEDGER.seen, json_integer(now_ms));
     bk_instance_plan(&i, env->leader->zones, bk_operation_of(env, home, "backup") != NULL,
                      now_ms);
     if (cb != NULL) {
@@ -121,7 +127,7 @@ bool bk_instances_each(struct bk_env *env, bk_instance_cb cb, void *arg)
     json_object_foreach (policies, app_id, policy) {
         json_auto_t *homes = bk_homes(env, app_id);
         for (size_t i = 0; i < json_array_size(homes); i++) {
-            if (bk_number(json_array_get(homes, i), "number") != UINT32_MAX) {
+            if (plug_get_number(json_array_get(homes, i), HOME.number) != UINT32_MAX) {
                 visit_home(env, policy, json_array_get(homes, i), cb, arg);
             }
         }
@@ -137,10 +143,11 @@ int64_t bk_newest_backup_ms(struct bk_env *env, const char *app_id, uint32_t num
     if (policy == NULL || number == UINT32_MAX) {
         return 0;
     }
-    json_auto_t *home =
-        json_pack("{s:s,s:I}", "app", app_id, "number", (json_int_t)number);
-    const json_t *ledger = bk_ledger(env, bk_text(policy, "to"), home);
-    return bk_number(json_array_get(json_object_get(ledger, "backups"), 0), "time");
+    json_auto_t *home = json_pack("{s:s,s:I}", INSTANCE.app.key, app_id,
+                                  INSTANCE.number.key, (json_int_t)number);
+    const json_t *ledger = bk_ledger(env, plug_get_text(policy, POLICY.to), home);
+    return plug_get_number(json_array_get(plug_get(ledger, LEDGER.backups), 0),
+                           BACKUP.time);
 }
 
 /* ---- beginning what is due ---- */
@@ -151,9 +158,9 @@ struct round {
     double overdue, failed, unproven;
 };
 
-static bool has_failed(const struct bk_instance *i, const char *what)
+static bool has_failed(const struct bk_instance *i, struct plug_json_key what)
 {
-    return json_is_false(json_object_get(json_object_get(i->ledger, what), "ok"));
+    return json_is_false(plug_get(plug_get(i->ledger, what), OUTCOME.ok));
 }
 
 static void begin_if_due(void *arg, const struct bk_instance *i)
@@ -162,11 +169,11 @@ static void begin_if_due(void *arg, const struct bk_instance *i)
     bool is_due = i->next_ms != 0 && i->next_ms <= r->now_ms;
     bool is_trial_due = i->trial_ms != 0 && i->trial_ms <= r->now_ms;
     r->overdue += i->is_overdue;
-    r->failed += has_failed(i, "last");
-    r->unproven += has_failed(i, "trial");
+    r->failed += has_failed(i, LEDGER.last);
+    r->unproven += has_failed(i, LEDGER.trial);
     /* Most of the queue is left to people. */
-    if ((!is_due && !is_trial_due) || bk_flag(i->home, "lost") ||
-        !bk_flag(i->home, "made") ||
+    if ((!is_due && !is_trial_due) || plug_get_flag(i->home, HOME.lost) ||
+        !plug_get_flag(i->home, HOME.made) ||
         r->env->leader->operation_count >= BK_OPERATIONS_MAX / 4 ||
         bk_operation_of(r->env, i->home, NULL) != NULL) {
         return;
@@ -175,7 +182,7 @@ static void begin_if_due(void *arg, const struct bk_instance *i)
     bool is_trial =
         is_trial_due &&
         (!is_due || i->trial_ms < i->next_ms ||
-         i->trial_ms == bk_number(json_object_get(i->ledger, "last"), "time"));
+         i->trial_ms == plug_get_number(plug_get(i->ledger, LEDGER.last), OUTCOME.time));
     json_auto_t *record =
         bk_operation_record(r->env, is_trial ? "verify" : "backup", i->home);
     bk_operations_add(r->env, record, false);
@@ -188,8 +195,8 @@ static void forget_ledgers(struct bk_env *env, int64_t now_ms)
     json_t *ledger;
     void *next;
     json_object_foreach_safe (env->leader->ledgers, next, name, ledger) {
-        int64_t stored_ms = bk_number(ledger, "stored");
-        if (bk_number(ledger, "seen") < now_ms && stored_ms != 0 &&
+        int64_t stored_ms = plug_get_number(ledger, LEDGER.stored);
+        if (plug_get_number(ledger, LEDGER.seen) < now_ms && stored_ms != 0 &&
             now_ms - stored_ms > SCHEDULE_HOUR_MS * 24 * 90) {
             bk_record_remove(env, BK_LEDGERS, ledger);
             json_object_del(env->leader->ledgers, name);
@@ -224,8 +231,9 @@ struct complaints {
 static void complain(void *arg, const struct bk_instance *i)
 {
     struct complaints *c = arg;
-    const char *app = bk_text(i->home, "app"), *to = bk_text(i->policy, "to");
-    const json_t *last = json_object_get(i->ledger, "last");
+    const char *app = plug_get_text(i->home, HOME.app),
+               *to = plug_get_text(i->policy, POLICY.to);
+    const json_t *last = plug_get(i->ledger, LEDGER.last);
     mu_auto_free char *text = NULL;
     const char *quote = NULL;
     char due[MU_TIME_TEXT];
@@ -234,20 +242,20 @@ static void complain(void *arg, const struct bk_instance *i)
         text = mu_xasprintf("%s gets no backups, because the target '%s' does not exist. "
                             "Run 'muster backup target add %s URL'",
                             app, to, to);
-    } else if (has_failed(i, "last")) {
+    } else if (has_failed(i, LEDGER.last)) {
         text = mu_xasprintf("the last backup of %s has failed", app);
-        quote = bk_text(last, "reason");
+        quote = plug_get_text(last, OUTCOME.reason);
     } else if (i->is_overdue) {
         text = mu_xasprintf(
             "the backup of %s is overdue since %s. See 'muster volume backups %s'", app,
             due, app);
-    } else if (has_failed(i, "trial")) {
+    } else if (has_failed(i, LEDGER.trial)) {
         text = mu_xasprintf(
             "the trial restore of %s has failed, so no old backup is pruned", app);
-        quote = bk_text(json_object_get(i->ledger, "trial"), "reason");
-    } else if (bk_flag(last, "pruneFailed")) {
+        quote = plug_get_text(plug_get(i->ledger, LEDGER.trial), OUTCOME.reason);
+    } else if (plug_get_flag(last, OUTCOME.pruneFailed)) {
         text = mu_xasprintf("old backups of %s were not pruned: %s", app,
-                            bk_text(last, "pruning"));
+                            plug_get_text(last, OUTCOME.pruning));
     }
     const struct mu_problem_reader *r = c->reader;
     if (text == NULL || !(r->is_survey || c->env->host->may(c->env->host, r->principal,
@@ -256,13 +264,14 @@ static void complain(void *arg, const struct bk_instance *i)
     }
     /* A notice has told the failure. It becomes a finding only if it lasts. */
     if (r->is_survey && quote != NULL && !i->is_overdue &&
-        !(has_failed(i, "trial") && bk_flag(i->ledger, "trialFailedAgain"))) {
+        !(has_failed(i, LEDGER.trial) &&
+          plug_get_flag(i->ledger, LEDGER.trialFailedAgain))) {
         return;
     }
     mu_auto_free char *key =
-        mu_xasprintf("backup%s/%d", app, (int)bk_number(i->home, "number"));
+        mu_xasprintf("backup%s/%d", app, (int)plug_get_number(i->home, HOME.number));
     mu_auto_free char *command = mu_xasprintf("muster volume backups %s", app);
-    mu_auto_free char *host = mu_xasprintf("host/%s", bk_text(i->home, "host"));
+    mu_auto_free char *host = mu_xasprintf("host/%s", plug_get_text(i->home, HOME.host));
     struct mu_finding f = {key, text, command, app, host, i->is_overdue ? i->due_ms : 0};
     if (r->is_survey || c->count++ < PROBLEMS_SHOWN) {
         r->tell(r->arg, &f, quote);
@@ -277,14 +286,14 @@ static void complain_of_size(void *arg, const struct bk_instance *i)
 {
     const struct complaints *c = arg;
     const struct mu_problem_reader *r = c->reader;
-    const char *app = bk_text(i->home, "app");
+    const char *app = plug_get_text(i->home, HOME.app);
     mu_auto_free char *text = bk_sizes_problem(i->ledger, app);
     if (text == NULL || !(r->is_survey || c->env->host->may(c->env->host, r->principal,
                                                             MU_ACTION_VIEW_APPS, app))) {
         return;
     }
     mu_auto_free char *key =
-        mu_xasprintf("backup-size%s/%d", app, (int)bk_number(i->home, "number"));
+        mu_xasprintf("backup-size%s/%d", app, (int)plug_get_number(i->home, HOME.number));
     mu_auto_free char *command = mu_xasprintf("muster volume backups %s", app);
     r->tell(r->arg, &(struct mu_finding){key, text, command, app, NULL, 0}, NULL);
 }

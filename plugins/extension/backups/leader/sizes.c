@@ -21,27 +21,31 @@ struct peak {
     int64_t bytes;
 };
 
-static struct peak decode_peak(const json_t *o, const char *bytes_key, const char *id_key)
+static struct peak decode_peak(const json_t *o,
+                               struct plug_number_key bytes_key,
+                               struct plug_text_key id_key)
 {
-    return (struct peak){bk_text(o, "volume"), bk_text(o, id_key),
-                         bk_number(o, bytes_key)};
+    return (struct peak){plug_get_text(o, PEAK.volume), plug_get_text(o, id_key),
+                         plug_get_number(o, bytes_key)};
 }
 
 /* Add the part to `shrunk` if the upload has less than this fraction of the peak. */
 static void
 compare_with_peak(json_t *shrunk, const json_t *upload, struct peak p, int64_t divisor)
 {
-    const json_t *volumes = json_object_get(upload, "volumes");
+    const json_t *volumes = plug_get(upload, RESULT.volumes);
     bool is_whole = p.volume[0] == '\0';
     /* An agent of 0.3.0 tells only the sum, which cannot show that a volume is back. */
-    int64_t bytes = is_whole ? bk_number(upload, "bytes") : bk_number(volumes, p.volume);
+    int64_t bytes =
+        is_whole ? plug_get_number(upload, RESULT.bytes) : plug_number(volumes, p.volume);
     bool counts = p.bytes >= (is_whole ? 1 : VOLUME_BYTES_MIN);
     if (counts && bytes <= (p.bytes - 1) / divisor &&
-        bk_find(shrunk, "volume", p.volume) == NULL) {
+        bk_find(shrunk, SHRUNK.volume, p.volume) == NULL) {
         json_array_append_new(shrunk,
-                              json_pack("{s:s,s:I,s:I,s:s}", "volume", p.volume, "bytes",
-                                        (json_int_t)bytes, "earlierBytes",
-                                        (json_int_t)p.bytes, "backup", p.backup));
+                              json_pack("{s:s,s:I,s:I,s:s}", SHRUNK.volume.key, p.volume,
+                                        SHRUNK.bytes.key, (json_int_t)bytes,
+                                        SHRUNK.earlierBytes.key, (json_int_t)p.bytes,
+                                        SHRUNK.backup.key, p.backup));
     }
 }
 
@@ -49,11 +53,11 @@ static void accept_sizes(json_t *ledger, const json_t *upload)
 {
     size_t i;
     const json_t *one;
-    json_array_foreach (json_object_get(upload, "snapshots"), i, one) {
-        const char *id = bk_text(one, "id");
-        if (strncmp(bk_text(upload, "snapshot"), id, strlen(id)) == 0) {
-            bk_set(ledger, "accepted", bk_share(one, "time"));
-            bk_set(ledger, "shrunk", NULL);
+    json_array_foreach (plug_get(upload, RESULT.snapshots), i, one) {
+        const char *id = plug_get_text(one, BACKUP.id);
+        if (strncmp(plug_get_text(upload, RESULT.snapshot), id, strlen(id)) == 0) {
+            plug_set(ledger, LEDGER.accepted, plug_share(one, BACKUP.time));
+            plug_set(ledger, LEDGER.shrunk, NULL);
         }
     }
 }
@@ -65,30 +69,33 @@ void bk_sizes_judge(json_t *ledger, const json_t *upload, bool is_accepted)
         return;
     }
     json_auto_t *shrunk = json_array();
-    const json_t *one, *peaks = json_object_get(upload, "peaks");
+    const json_t *one, *peaks = plug_get(upload, RESULT.peaks);
     size_t i;
-    json_array_foreach (json_object_get(ledger, "shrunk"), i, one) {
-        compare_with_peak(shrunk, upload, decode_peak(one, "earlierBytes", "backup"),
+    json_array_foreach (plug_get(ledger, LEDGER.shrunk), i, one) {
+        compare_with_peak(shrunk, upload,
+                          decode_peak(one, SHRUNK.earlierBytes, SHRUNK.backup),
                           RECOVERED_DIVISOR);
     }
     json_array_foreach (peaks, i, one) {
-        compare_with_peak(shrunk, upload, decode_peak(one, "bytes", "id"),
+        compare_with_peak(shrunk, upload, decode_peak(one, PEAK.bytes, PEAK.id),
                           SHRUNK_DIVISOR);
     }
     /* An agent of 0.3.0 tells no peaks. */
-    json_array_foreach (peaks == NULL ? json_object_get(upload, "snapshots") : NULL, i,
+    json_array_foreach (peaks == NULL ? plug_get(upload, RESULT.snapshots) : NULL, i,
                         one) {
-        if (bk_number(one, "time") >= bk_number(ledger, "accepted")) {
-            compare_with_peak(shrunk, upload, decode_peak(one, "bytes", "id"),
+        if (plug_get_number(one, BACKUP.time) >=
+            plug_get_number(ledger, LEDGER.accepted)) {
+            compare_with_peak(shrunk, upload, decode_peak(one, BACKUP.bytes, BACKUP.id),
                               SHRUNK_DIVISOR);
         }
     }
-    bk_set(ledger, "shrunk", json_array_size(shrunk) > 0 ? json_incref(shrunk) : NULL);
+    plug_set(ledger, LEDGER.shrunk,
+             json_array_size(shrunk) > 0 ? json_incref(shrunk) : NULL);
 }
 
 bool bk_sizes_have_shrunk(const json_t *ledger)
 {
-    return json_array_size(json_object_get(ledger, "shrunk")) > 0;
+    return json_array_size(plug_get(ledger, LEDGER.shrunk)) > 0;
 }
 
 static char *format_size(int64_t bytes)
@@ -103,13 +110,13 @@ static char *format_size(int64_t bytes)
 
 char *bk_sizes_problem(const json_t *ledger, const char *app)
 {
-    const json_t *part = json_array_get(json_object_get(ledger, "shrunk"), 0);
+    const json_t *part = json_array_get(plug_get(ledger, LEDGER.shrunk), 0);
     if (part == NULL) {
         return NULL;
     }
-    const struct peak p = decode_peak(part, "earlierBytes", "backup");
+    const struct peak p = decode_peak(part, SHRUNK.earlierBytes, SHRUNK.backup);
     mu_auto_free char *before = format_size(p.bytes);
-    mu_auto_free char *now = format_size(bk_number(part, "bytes"));
+    mu_auto_free char *now = format_size(plug_get_number(part, SHRUNK.bytes));
     mu_auto_free char *where = mu_xasprintf(" in the volume '%s'", p.volume);
     return mu_xasprintf(
         "the backup of %s has shrunk from %s to %s%s, so no old backup is pruned. "

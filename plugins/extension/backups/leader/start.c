@@ -8,7 +8,7 @@ static void take_start(void *arg, const void *data)
 {
     struct bk_start *start = arg;
     const struct plug_start_row *row = data;
-    if (bk_is(start->home, "id", row->home.id)) {
+    if (plug_has_text(start->home, HOME.id, row->home.id)) {
         start->failures = row->failures;
         mu_text_set(&start->failure, row->failure);
         mu_text_set(&start->obstacle, row->obstacle);
@@ -24,12 +24,12 @@ void bk_start_look(struct bk_start *start,
     start->home = json_deep_copy(home);
     mu_text_set(&start->obstacle, "its new volumes are in use");
     mu_auto_free char *key =
-        mu_xasprintf(PLUG_HOMES_STARTING "%s", bk_text(record, "instance"));
+        mu_xasprintf(PLUG_HOMES_STARTING "%s", plug_get_text(record, OPERATION.instance));
     (void)env->core->query(env->core, MU_Q_HOMES, key, take_start, start);
-    json_auto_t *targets = bk_agents(env, bk_text(record, "target"));
+    json_auto_t *targets = bk_agents(env, plug_get_text(record, OPERATION.target));
     if (json_array_size(targets) == 0) {
         mu_text_set(&start->obstacle, "the new host is not connected, and may run it");
-    } else if (bk_is(record, "stamp", "")) {
+    } else if (plug_has_text(record, OPERATION.stamp, "")) {
         mu_text_set(&start->obstacle,
                     "the new host cannot show that its copy is unchanged");
     }
@@ -46,7 +46,7 @@ void bk_start_release(struct bk_start *start)
 
 char *bk_start_cause(const struct bk_start *start, const json_t *record)
 {
-    const char *host = bk_text(record, "to");
+    const char *host = plug_get_text(record, OPERATION.to);
     return start->failure != NULL
                ? mu_xasprintf("the launch on %s has failed: %s", host, start->failure)
                : mu_xasprintf("the instance has not started on %s", host);
@@ -58,7 +58,7 @@ char *bk_start_note(const struct bk_start *start, const json_t *record)
         return mu_xstrdup("it waits for the instance to start");
     }
     mu_auto_free char *cause = bk_start_cause(start, record);
-    return start->obstacle != NULL && bk_is(record, "kind", "move")
+    return start->obstacle != NULL && plug_has_text(record, OPERATION.kind, "move")
                ? mu_xasprintf("%s. It cannot go back: %s", cause, start->obstacle)
                : mu_steal(&cause);
 }
@@ -66,8 +66,9 @@ char *bk_start_note(const struct bk_start *start, const json_t *record)
 static char *advise_move_back(const struct bk_start *start, const json_t *record)
 {
     return mu_xasprintf("To copy its data back: muster volume move %s --to=%s%s",
-                        bk_text(start->home, "id"), bk_text(record, "from"),
-                        bk_flag(record, "force") ? " --force" : "");
+                        plug_get_text(start->home, HOME.id),
+                        plug_get_text(record, OPERATION.from),
+                        plug_get_flag(record, OPERATION.force) ? " --force" : "");
 }
 
 char *bk_start_borrower_down(const struct bk_start *start, const json_t *record)
@@ -80,9 +81,9 @@ char *bk_start_borrower_down(const struct bk_start *start, const json_t *record)
 char *
 bk_start_stranded(const struct bk_start *start, const json_t *record, const char *refusal)
 {
-    const char *app = bk_text(record, "app");
+    const char *app = plug_get_text(record, OPERATION.app);
     mu_auto_free char *cause = bk_start_cause(start, record);
-    if (!bk_is(record, "kind", "move")) {
+    if (!plug_has_text(record, OPERATION.kind, "move")) {
         return mu_xasprintf("%s. The instance keeps its new data, and is down until it "
                             "starts with it. See "
                             "'muster app why %s'. 'muster volume list' shows whether the "

@@ -112,12 +112,12 @@ static struct mu_app *make_trial_task(const struct bk_trial_order *order,
     }
     for (size_t i = 0; user == order->app && i < user->disk_count; i++) {
         const char *path = user->disks[i].container_path;
-        mount_copy(task, path, bk_text(order->directories, path));
+        mount_copy(task, path, plug_text(order->directories, path));
     }
     for (size_t i = 0; i < user->borrows.count; i++) {
         const struct plug_borrow b = plug_borrow_at(user, i);
         if (strcmp(b.lender, order->app->id) == 0) {
-            mount_copy(task, b.path, bk_text(order->directories, b.volume));
+            mount_copy(task, b.path, plug_text(order->directories, b.volume));
         }
     }
     if (task->volumes.count == 0) {

@@ -18,6 +18,7 @@
 #include "kit/files.h"
 #include "program/patch.h"
 #include "program/scratch.h"
+#include "shapes.h"
 
 enum { LARGE_BYTES = 1 << 20 };
 
@@ -225,7 +226,7 @@ static bool visit_stamped(struct walk *w, const FTSENT *e, const char *below)
 
 int changes_stamp(const json_t *order, json_t *result, struct mu_error *err)
 {
-    json_t *all = json_object_get(order, "directories");
+    json_t *all = plug_get(order, ORDER.directories);
     struct walk w = {0};
     int rc = 0;
     for (void *at = json_object_iter(all); rc == 0 && at != NULL;
@@ -234,7 +235,8 @@ int changes_stamp(const json_t *order, json_t *result, struct mu_error *err)
                        err);
     }
     if (rc == 0) {
-        (void)json_object_set_new(result, "stamp", json_sprintf("%016" PRIx64, w.stamp));
+        (void)json_object_set_new(result, RESULT.stamp.key,
+                                  json_sprintf("%016" PRIx64, w.stamp));
     }
     return rc;
 }

@@ -115,7 +115,8 @@ static int open_peer(const json_t *order, struct mu_error *err)
                                    .msg_iovlen = 1,
                                    .msg_control = control,
                                    .msg_controllen = sizeof(control)};
-    const struct timeval limit = {.tv_sec = bk_number(order, "silenceMs") / 1000};
+    const struct timeval limit = {.tv_sec =
+                                      plug_get_number(order, ORDER.silenceMs) / 1000};
     (void)setsockopt(ends[0], SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
     (void)setsockopt(ends[0], SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
     int rc = sendmsg(STDOUT_FILENO, &message, 0) < 0 ? child_errno(err, "pass", "socket")
@@ -181,19 +182,19 @@ static int send_volume(const json_t *order,
                        struct changes *c,
                        struct mu_error *err)
 {
-    bool is_last = json_is_true(json_object_get(order, "last"));
+    bool is_last = plug_get_flag(order, ORDER.last);
     int peer = open_peer(order, err);
     if (peer < 0) {
         return peer;
     }
     struct greeting g = {"", htole64(is_last), htole64(c->disk_bytes),
                          htole64(c->same.count)};
-    (void)snprintf(g.volume, sizeof(g.volume), "%s", bk_text(volume, "name"));
+    (void)snprintf(g.volume, sizeof(g.volume), "%s", plug_get_text(volume, VOLUME.name));
     order_bytes(&c->same);
     /* After a failed write, no answer comes. */
     (void)plug_write_all(peer, (const char *)&g, sizeof(g));
     (void)plug_write_all(peer, (const char *)c->same.v, c->same.count * sizeof(uint64_t));
-    patch_serve(peer, bk_text(volume, "from"));
+    patch_serve(peer, plug_get_text(volume, VOLUME.from));
     char refusal[TEXT_BYTES + 1] = "";
     int rc = hear(peer, refusal, TEXT_BYTES, err);
     if (rc == 0 && refusal[0] != '\0') {
@@ -202,7 +203,7 @@ static int send_volume(const json_t *order,
     mu_auto_free char *shell = mu_xasprintf("--rsh=/proc/%d/exe " COPY_SHELL, getpid());
     mu_auto_free char *to = mu_xasprintf("%d:.", peer);
     if (rc == 0) {
-        rc = rsync_volume(shell, bk_text(volume, "from"), to, is_last, err);
+        rc = rsync_volume(shell, plug_get_text(volume, VOLUME.from), to, is_last, err);
         rc = rc < 0 ? mu_wrap(err, rc, "the copy to the new host has broken off") : 0;
     }
     plug_close(peer);
@@ -237,9 +238,9 @@ int copy_accept(const json_t *order, json_t *result, struct mu_error *err)
     int peer = open_peer(order, err);
     int rc = peer < 0 ? peer : hear(peer, &g, sizeof(g), err);
     g.volume[TEXT_BYTES - 1] = '\0';
-    (void)json_object_set_new(result, "volume", bk_string(g.volume));
-    (void)json_object_set_new(result, "last", json_boolean(g.is_last != 0));
-    const char *to = bk_text(json_object_get(order, "directories"), g.volume);
+    plug_set(result, RESULT.volume, bk_string(g.volume));
+    plug_set(result, RESULT.last, json_boolean(g.is_last != 0));
+    const char *to = plug_text(plug_get(order, ORDER.directories), g.volume);
     rc = rc < 0 ? rc : prepare_for(peer, &g, to, err);
     patch_end(peer);
     char refusal[TEXT_BYTES] = "", abilities[TEXT_BYTES + 4] = "-e.";
@@ -265,12 +266,14 @@ int copy_accept(const json_t *order, json_t *result, struct mu_error *err)
 
 static int copy_volume(const json_t *order, size_t index, struct mu_error *err)
 {
-    const json_t *volume = json_array_get(json_object_get(order, "volumes"), index);
-    const char *from = bk_text(volume, "from"), *to = bk_text(volume, "to");
-    const char *path = bk_text(order, "path"), *below = path + strcspn(path, "/");
-    bool is_last = json_is_true(json_object_get(order, "last"));
+    const json_t *volume = json_array_get(plug_get(order, ORDER.volumes), index);
+    const char *from = plug_get_text(volume, VOLUME.from),
+               *to = plug_get_text(volume, VOLUME.to);
+    const char *path = plug_get_text(order, ORDER.path),
+               *below = path + strcspn(path, "/");
+    bool is_last = plug_get_flag(order, ORDER.last);
     mu_auto_free char *memory =
-        mu_xasprintf("%s/settled-%zu", bk_text(order, "scratch"), index);
+        mu_xasprintf("%s/settled-%zu", plug_get_text(order, ORDER.scratch), index);
     mu_auto_free char *top = mu_xasprintf("%s%s", from, below);
     struct changes c = {0};
     int rc = changes_find(top, memory, is_last, &c, err);
@@ -284,7 +287,7 @@ static int copy_volume(const json_t *order, size_t index, struct mu_error *err)
     if (rc == 0 && !is_last) {
         child_note("copying",
                    "copies the volume '%s' (%" PRIu64 " MB) while the app runs",
-                   bk_text(volume, "name"), c.disk_bytes >> 20);
+                   plug_get_text(volume, VOLUME.name), c.disk_bytes >> 20);
     }
     if (rc == 0 && to[0] == '\0') {
         rc = send_volume(order, volume, &c, err);
@@ -307,7 +310,7 @@ static int copy_volume(const json_t *order, size_t index, struct mu_error *err)
 static int copy_pass(const json_t *order, struct mu_error *err)
 {
     int rc = 0;
-    for (size_t i = 0; rc == 0 && i < json_array_size(json_object_get(order, "volumes"));
+    for (size_t i = 0; rc == 0 && i < json_array_size(plug_get(order, ORDER.volumes));
          i++) {
         rc = copy_volume(order, i, err);
     }
@@ -316,23 +319,23 @@ static int copy_pass(const json_t *order, struct mu_error *err)
 
 int copy_step(const json_t *order, json_t *result, struct mu_error *err)
 {
-    const json_t *volumes = json_object_get(order, "volumes");
+    const json_t *volumes = plug_get(order, ORDER.volumes);
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < json_array_size(volumes); i++) {
-        const char *to = bk_text(json_array_get(volumes, i), "to");
-        rc = confine(bk_text(json_array_get(volumes, i), "from"), MS_RDONLY, err);
+        const char *to = plug_get_text(json_array_get(volumes, i), VOLUME.to);
+        rc = confine(plug_get_text(json_array_get(volumes, i), VOLUME.from), MS_RDONLY,
+                     err);
         if (rc == 0 && to[0] != '\0') {
             rc = scratch_make_dir(to, err);
             rc = rc < 0 ? rc : confine(to, 0, err);
         }
     }
-    if (rc == 0 && json_is_true(json_object_get(order, "last"))) {
-        bool freezes = json_array_size(json_object_get(order, "users")) > 0;
+    if (rc == 0 && plug_get_flag(order, ORDER.last)) {
+        bool freezes = json_array_size(plug_get(order, ORDER.users)) > 0;
         uint64_t began_ms = child_now_ms();
         rc = freezes ? freeze_during(order, copy_pass, err) : copy_pass(order, err);
-        (void)json_object_set_new(
-            result, "pauseMs",
-            json_integer(freezes ? (json_int_t)(child_now_ms() - began_ms) : 0));
+        plug_set(result, RESULT.pauseMs,
+                 json_integer(freezes ? (json_int_t)(child_now_ms() - began_ms) : 0));
         return rc;
     }
     uint64_t previous_ms = UINT64_MAX;

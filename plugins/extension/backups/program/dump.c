@@ -48,7 +48,7 @@ char *dump_find(json_t *directories, size_t depth)
         return NULL;
     }
     const char *volume = json_object_iter_key(json_object_iter(directories));
-    const char *root = bk_text(directories, volume);
+    const char *root = plug_text(directories, volume);
     MU_AUTO_BUF(path, PATH_MAX);
     bool is_found = mu_buf_puts(&path, root) == 0;
     for (size_t i = 1; is_found && i < depth; i++) {
@@ -78,15 +78,15 @@ static void descend(int *dir, const char *name)
 
 int dump_graft(const json_t *graft, struct mu_error *err)
 {
-    const char *path = bk_text(graft, "path");
+    const char *path = plug_get_text(graft, GRAFT.path);
     mu_auto_free char *names = mu_xasprintf("%s/", path);
     if (dump_depth(path) < 2 || strstr(names, "/../") != NULL) {
         return mu_fail(err, MU_E_INVALID, "the dump '%s' lies in no volume", path);
     }
     char *rest = strchr(names, '/') + 1;
     const char *name = strsep(&rest, "/");
-    int from = open_folder(AT_FDCWD, bk_text(graft, "from"));
-    int to = open_folder(AT_FDCWD, bk_text(graft, "to"));
+    int from = open_folder(AT_FDCWD, plug_get_text(graft, GRAFT.from));
+    int to = open_folder(AT_FDCWD, plug_get_text(graft, GRAFT.to));
     /* If a folder above the dump is gone, the backup's folder takes its place. */
     while (rest[0] != '\0' && is_folder_at(to, name)) {
         descend(&from, name);

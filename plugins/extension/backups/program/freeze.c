@@ -60,10 +60,11 @@ static void thaw(const char *path)
     for (size_t i = json_array_size(all); i-- > 0;) {
         const json_t *e = json_array_get(all, i);
         struct process p;
-        if (json_object_get(e, "file") != NULL) {
-            (void)put_text(bk_text(e, "file"), bk_text(e, "text")); /* it may be gone */
-        } else if (processes_read((int)bk_number(e, "pid"), &p) &&
-                   p.start_ticks == (uint64_t)bk_number(e, "start")) {
+        if (plug_get(e, THAW.file) != NULL) {
+            (void)put_text(plug_get_text(e, THAW.file),
+                           plug_get_text(e, THAW.text)); /* it may be gone */
+        } else if (processes_read((int)plug_get_number(e, THAW.pid), &p) &&
+                   p.start_ticks == (uint64_t)plug_get_number(e, THAW.start)) {
             (void)kill(p.pid, SIGCONT);
         }
     }
@@ -110,12 +111,12 @@ static void read_groups(int pid, char out[GROUPS_BYTES])
 /* Return the text that the names of a container's own cgroups contain, or NULL. */
 static char *mark_of(const json_t *user)
 {
-    if (strcmp(bk_text(user, "containerizer"), "docker") != 0) {
-        return mu_xstrdup(bk_text(user, "container"));
+    if (strcmp(plug_get_text(user, VOLUME_USER.containerizer), "docker") != 0) {
+        return mu_xstrdup(plug_get_text(user, VOLUME_USER.container));
     }
     char groups[GROUPS_BYTES];
     mu_auto_free char *own = mu_xalloc(GROUPS_BYTES);
-    read_groups((int)bk_number(user, "pid"), groups);
+    read_groups((int)plug_get_number(user, VOLUME_USER.pid), groups);
     read_groups(getpid(), own);
     for (const char *at = groups; *at != '\0'; at++) {
         if (strspn(at, "0123456789abcdef") == ENGINE_ID_DIGITS &&
@@ -149,8 +150,8 @@ static int freeze_group(const char *groups, const char *mark, int record)
         }
         /* A group that somebody else has frozen stays frozen. */
         int rc = text[0] == f->off[0]
-                     ? remember(record,
-                                json_pack("{s:s,s:s}", "file", control, "text", f->off))
+                     ? remember(record, json_pack("{s:s,s:s}", THAW.file.key, control,
+                                                  THAW.text.key, f->off))
                      : 0;
         return rc < 0 ? rc
                       : put_text(control, f->on) &&
@@ -192,8 +193,9 @@ static int stop_processes(struct process *v, size_t count, int spared, int recor
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < busy; i++) {
         if (!has_pid(v, busy, v[i].parent)) {
-            rc = remember(record, json_pack("{s:i,s:I}", "pid", v[i].pid, "start",
-                                            (json_int_t)v[i].start_ticks));
+            rc =
+                remember(record, json_pack("{s:i,s:I}", THAW.pid.key, v[i].pid,
+                                           THAW.start.key, (json_int_t)v[i].start_ticks));
             rc = rc == 0 && kill(v[i].pid, SIGSTOP) < 0 && errno != ESRCH ? -errno : rc;
         }
     }
@@ -210,7 +212,7 @@ static bool descends_from(int pid, int root)
 
 static int freeze_user(const json_t *user, int record)
 {
-    int root = (int)bk_number(user, "pid");
+    int root = (int)plug_get_number(user, VOLUME_USER.pid);
     mu_auto_free char *mark = mark_of(user);
     size_t count, members = 0;
     mu_auto_free struct process *all = processes_list("/proc", &count);
@@ -242,7 +244,7 @@ static int freeze_user(const json_t *user, int record)
         }
     }
     /* The supervisor of a native container must go on to answer the agent. */
-    bool is_native = strcmp(bk_text(user, "containerizer"), "mesos") == 0;
+    bool is_native = strcmp(plug_get_text(user, VOLUME_USER.containerizer), "mesos") == 0;
     return stop_processes(all, members, is_native ? root : 0, record);
 }
 
@@ -260,7 +262,7 @@ freeze_all(const json_t *users, int record, uint64_t until_ms, struct mu_error *
                 return mu_fail(err, rc,
                                "the task '%s' cannot be frozen: %s. Try again, or use "
                                "the method 'stop'",
-                               bk_text(user, "task"), mu_strerror(rc));
+                               plug_get_text(user, VOLUME_USER.task), mu_strerror(rc));
             }
             calm = rc == 0 ? -1 : calm;
         }
@@ -273,9 +275,10 @@ int freeze_during(const json_t *order,
                   int (*work)(const json_t *order, struct mu_error *err),
                   struct mu_error *err)
 {
-    uint64_t limit_ms = (uint64_t)bk_number(order, "freezeMs");
+    uint64_t limit_ms = (uint64_t)plug_get_number(order, ORDER.freezeMs);
     uint64_t until_ms = child_now_ms() + limit_ms;
-    mu_auto_free char *path = mu_xasprintf("%s/frozen", bk_text(order, "scratch"));
+    mu_auto_free char *path =
+        mu_xasprintf("%s/frozen", plug_get_text(order, ORDER.scratch));
     int lifeline[2];
     int record = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     pid_t pid = record < 0 || pipe2(lifeline, O_CLOEXEC) < 0 ? -1 : fork();
@@ -288,7 +291,7 @@ int freeze_during(const json_t *order,
         guard(path, lifeline[0], until_ms);
         _exit(0);
     }
-    int rc = freeze_all(json_object_get(order, "users"), record, until_ms, err);
+    int rc = freeze_all(plug_get(order, ORDER.users), record, until_ms, err);
     if (rc == 0) {
         child_note("paused", "copies the last changes while the app is frozen");
         rc = work(order, err);
@@ -301,7 +304,7 @@ int freeze_during(const json_t *order,
     } else if (child_is_cancelled()) {
         rc = mu_fail(err, -EINTR, "the step was cancelled");
     }
-    freeze_undo(bk_text(order, "scratch"));
+    freeze_undo(plug_get_text(order, ORDER.scratch));
     plug_close(record);
     plug_close(lifeline[0]);
     plug_close(lifeline[1]);

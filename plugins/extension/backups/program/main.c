@@ -24,11 +24,11 @@
 static int
 check_arrivals(const json_t *order, bool must_sync, json_t *result, struct mu_error *err)
 {
-    json_t *all = json_object_get(order, "directories"), *found = json_object();
+    json_t *all = plug_get(order, ORDER.directories), *found = json_object();
     int rc = 0;
     for (void *at = json_object_iter(all); rc == 0 && at != NULL;
          at = json_object_iter_next(all, at)) {
-        const char *name = json_object_iter_key(at), *path = bk_text(all, name);
+        const char *name = json_object_iter_key(at), *path = plug_text(all, name);
         struct stat st;
         if (lstat(path, &st) == 0 && S_ISDIR(st.st_mode)) {
             (void)json_object_set(found, name, json_object_iter_value(at));
@@ -36,14 +36,15 @@ check_arrivals(const json_t *order, bool must_sync, json_t *result, struct mu_er
         rc = must_sync ? scratch_sync(path, err) : 0;
         rc = must_sync && rc == 0 ? scratch_check_room(path, 0, err) : rc;
     }
-    (void)json_object_set_new(result, "directories", found);
+    (void)json_object_set_new(result, RESULT.directories.key, found);
     return rc;
 }
 
 /* A master's order has no scratch. */
 static int dispatch(const json_t *order, json_t *result, struct mu_error *err)
 {
-    const char *step = bk_text(order, "step"), *scratch = bk_text(order, "scratch");
+    const char *step = plug_get_text(order, ORDER.step),
+               *scratch = plug_get_text(order, ORDER.scratch);
     if (scratch[0] == '\0') {
         return restic_step(order, result, err);
     }
@@ -57,7 +58,7 @@ static int dispatch(const json_t *order, json_t *result, struct mu_error *err)
     int rc = scratch_make(order, err);
     /* A move must get away from a full disk. Its source keeps only hints in the scratch.
      */
-    if (strcmp(step, "copy") == 0 && json_object_get(order, "peer") != NULL) {
+    if (strcmp(step, "copy") == 0 && plug_get(order, ORDER.peer) != NULL) {
         return copy_step(order, result, err);
     }
     if (rc < 0 || strcmp(step, "receive") == 0 || strcmp(step, "thaw") == 0) {
@@ -70,10 +71,10 @@ static int dispatch(const json_t *order, json_t *result, struct mu_error *err)
         return copy_accept(order, result, err);
     }
     if (strcmp(step, "graft") == 0) {
-        return dump_graft(json_object_get(order, "graft"), err);
+        return dump_graft(plug_get(order, ORDER.graft), err);
     }
     if (strcmp(step, "adopt") == 0) {
-        if (json_is_true(json_object_get(order, "stamps"))) {
+        if (plug_get_flag(order, ORDER.stamps)) {
             /* Without a stamp, the move only lacks its way back. */
             (void)changes_stamp(order, result, err);
         }
@@ -93,7 +94,7 @@ static void on_orphaned(int number)
 
 static int answer(const json_t *order, pid_t parent)
 {
-    int64_t silence_ms = bk_number(order, "silenceMs");
+    int64_t silence_ms = plug_get_number(order, ORDER.silenceMs);
     child_setup(silence_ms > 0 ? (uint64_t)silence_ms : 300000);
     (void)signal(SIGHUP, on_orphaned);
     if (setsid() < 0 || prctl(PR_SET_PDEATHSIG, SIGHUP) < 0 || getppid() != parent) {
@@ -102,9 +103,9 @@ static int answer(const json_t *order, pid_t parent)
     struct mu_error err = {0};
     json_t *result = json_object();
     bool is_ok = dispatch(order, result, &err) >= 0;
-    (void)json_object_set_new(result, "ok", json_boolean(is_ok));
+    plug_set(result, RESULT.ok, json_boolean(is_ok));
     if (!is_ok) {
-        (void)json_object_set_new(result, "reason", bk_string(err.text));
+        plug_set(result, RESULT.reason, bk_string(err.text));
     }
     child_say(result);
     return !is_ok;

@@ -65,21 +65,23 @@ int repository_open(struct repository *r,
                     bool is_first_contact,
                     struct mu_error *err)
 {
-    const json_t *spec = json_object_get(order, "repository");
-    const char *url = bk_text(spec, "url");
-    *r = (struct repository){.spec = spec,
-                             .dir = bk_text(order, "dir"),
-                             .password_fd = memory_file("", bk_text(spec, "password")),
-                             .key_fd = memory_file("", bk_text(spec, "login")),
-                             .hosts_fd = memory_file(ALIAS " ", bk_text(spec, "hostKey")),
-                             .log_fd = memory_file("", ""),
-                             .output.max = 64u << 20,
-                             .errors.max = 1u << 20};
+    const json_t *spec = plug_get(order, ORDER.repository);
+    const char *url = plug_get_text(spec, REPOSITORY.url);
+    *r = (struct repository){
+        .spec = spec,
+        .dir = plug_get_text(order, ORDER.dir),
+        .password_fd = memory_file("", plug_get_text(spec, REPOSITORY.password)),
+        .key_fd = memory_file("", plug_get_text(spec, REPOSITORY.login)),
+        .hosts_fd = memory_file(ALIAS " ", plug_get_text(spec, REPOSITORY.hostKey)),
+        .log_fd = memory_file("", ""),
+        .output.max = 64u << 20,
+        .errors.max = 1u << 20};
     if (r->password_fd < 0 || r->key_fd < 0 || r->hosts_fd < 0 || r->log_fd < 0) {
         return mu_fail(err, -EIO, "no file can be made in memory: %s",
                        mu_strerror(-errno));
     }
-    int rc = bk_address_parse(url, bk_text(spec, "login"), &r->address, err);
+    int rc =
+        bk_address_parse(url, plug_get_text(spec, REPOSITORY.login), &r->address, err);
     /* restic would create the directory, and the backup would die with this host. */
     mu_auto_free char *mark =
         mu_xasprintf("%s/%s", url, is_first_contact ? "" : "cluster/config");
@@ -89,11 +91,11 @@ int repository_open(struct repository *r,
                        mark, mu_strerror(-errno));
     }
     /* A person waits, and restic 0.18 repeats a refused request for 15 minutes. */
-    if (is_first_contact && bk_number(order, "silenceMs") > FIRST_SILENCE_MS) {
+    if (is_first_contact && plug_get_number(order, ORDER.silenceMs) > FIRST_SILENCE_MS) {
         r->silence_ms = FIRST_SILENCE_MS;
     }
     (void)snprintf(r->origin, sizeof(r->origin), "muster-%013lld",
-                   (long long)bk_number(spec, "origin"));
+                   (long long)plug_get_number(spec, REPOSITORY.origin));
     /* ssh closes the descriptors that it inherits, so it opens those of this process. */
     (void)snprintf(
         r->ssh, sizeof(r->ssh),
@@ -132,21 +134,23 @@ static bool on_line(void *arg, const char *line, bool is_stderr)
 {
     struct repository *r = arg;
     json_auto_t *json = json_loads(line, 0, NULL);
-    const json_t *share = json_object_get(json, "percent_done");
-    if (is_stderr && bk_text(json, "item")[0] != '\0') {
+    const json_t *share = plug_get(json, RESTIC_LINE.percent_done);
+    if (is_stderr && plug_get_text(json, RESTIC_LINE.item)[0] != '\0') {
         /* Later versions than 0.14 have a message instead of the number. */
-        const json_t *error = json_object_get(json, "error");
-        int code = (int)-bk_number(error, "Err");
-        (void)mu_buf_printf(&r->errors, "%s: %s\n", bk_text(json, "item"),
-                            code < 0 ? mu_strerror(code) : bk_text(error, "message"));
+        const json_t *error = plug_get(json, RESTIC_LINE.error);
+        int code = (int)-plug_get_number(error, RESTIC_ERROR.Err);
+        (void)mu_buf_printf(&r->errors, "%s: %s\n", plug_get_text(json, RESTIC_LINE.item),
+                            code < 0 ? mu_strerror(code)
+                                     : plug_get_text(error, RESTIC_ERROR.message));
     } else if (is_stderr) {
-        const char *message = bk_text(json, "message"); /* since restic 0.18 */
+        const char *message =
+            plug_get_text(json, RESTIC_LINE.message); /* since restic 0.18 */
         (void)mu_buf_printf(&r->errors, "%s\n", message[0] != '\0' ? message : line);
     } else if (share != NULL) {
         child_note(NULL, "has saved %.0f%%", 100 * json_number_value(share));
-    } else if (json_object_get(json, "snapshot_id") != NULL) {
+    } else if (plug_get(json, RESTIC_LINE.snapshot_id) != NULL) {
         (void)snprintf(r->snapshot, sizeof(r->snapshot), "%.8s",
-                       bk_text(json, "snapshot_id"));
+                       plug_get_text(json, RESTIC_LINE.snapshot_id));
     }
     return false;
 }
@@ -186,12 +190,13 @@ static int run_once(struct repository *r,
 {
     bool is_backup = strcmp(words[0], "backup") == 0;
     /* In S3, a second slash would be a part of the objects' names. */
-    const char *url = bk_text(r->spec, "url"),
+    const char *url = plug_get_text(r->spec, REPOSITORY.url),
                *slash = url[0] != '\0' && url[strlen(url) - 1] == '/' ? "" : "/";
     /* A cache would hide damage from a trial restore, and outlive the volume. */
     json_auto_t *args = json_pack(
         "[s, s, o, o, s*]", "restic", "--no-cache",
-        json_sprintf("--repo=%s%s%s", url, slash, bk_text(r->spec, "name")),
+        json_sprintf("--repo=%s%s%s", url, slash,
+                     plug_get_text(r->spec, REPOSITORY.name)),
         json_sprintf("--password-file=/proc/%d/fd/%d", getpid(), r->password_fd),
         r->address.kind == BK_SFTP ? r->ssh : NULL);
     for (size_t i = 0; words[i] != NULL; i++) {
@@ -246,7 +251,7 @@ static int explain(struct repository *r, int status, struct mu_error *err)
     if (at == NULL && strstr(all, "unable to open config file") != NULL &&
         (strstr(all, "does not exist") != NULL || strstr(all, "no such file") != NULL)) {
         return mu_fail(err, MU_E_NOT_FOUND, "the target has no repository '%s'",
-                       bk_text(r->spec, "name"));
+                       plug_get_text(r->spec, REPOSITORY.name));
     }
     if (at == NULL) {
         at = all;

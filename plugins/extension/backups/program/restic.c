@@ -27,6 +27,9 @@
 #include "program/repository.h"
 #include "program/scratch.h"
 
+#define STATE_PART "state"
+#define IMAGES_PART "pushed_images"
+
 enum { LISTED_MAX = 200 };
 
 struct step {
@@ -49,7 +52,7 @@ static const char *tag_of(const json_t *snapshot, const char *prefix)
 {
     size_t i;
     json_t *tag;
-    json_array_foreach (json_object_get(snapshot, "tags"), i, tag) {
+    json_array_foreach (plug_get(snapshot, SNAPSHOT.tags), i, tag) {
         if (json_is_string(tag) &&
             strncmp(json_string_value(tag), prefix, strlen(prefix)) == 0) {
             return json_string_value(tag) + strlen(prefix);
@@ -69,17 +72,18 @@ static uint64_t size_of(const json_t *snapshot, const char *prefix)
 static json_int_t time_of(const json_t *snapshot)
 {
     int64_t ms;
-    return mu_time_parse(bk_text(snapshot, "time"), &ms, NULL) == 0 ? ms : 0;
+    return mu_time_parse(plug_get_text(snapshot, SNAPSHOT.time), &ms, NULL) == 0 ? ms : 0;
 }
 
 static bool has_id(const json_t *snapshot, const char *id)
 {
-    return id[0] != '\0' && strncmp(bk_text(snapshot, "id"), id, strlen(id)) == 0;
+    return id[0] != '\0' &&
+           strncmp(plug_get_text(snapshot, SNAPSHOT.id), id, strlen(id)) == 0;
 }
 
 static bool is_from(const json_t *snapshot, const char *origin)
 {
-    return strcmp(bk_text(snapshot, "hostname"), origin) == 0;
+    return strcmp(plug_get_text(snapshot, SNAPSHOT.hostname), origin) == 0;
 }
 
 static void add_snapshot(struct step *s, json_t *snapshot)
@@ -119,7 +123,8 @@ static int expect_latest(struct step *s, const char *id)
                : mu_fail(s->err, MU_E_CONFLICT,
                          "the earlier backup %s is dated %.19s, and hides the new one: "
                          "set the hosts' clocks, or remove it with 'restic forget'",
-                         bk_text(latest, "short_id"), bk_text(latest, "time"));
+                         plug_get_text(latest, SNAPSHOT.short_id),
+                         plug_get_text(latest, SNAPSHOT.time));
 }
 
 static int read_list(struct step *s, json_t **out)
@@ -166,11 +171,12 @@ static void report_snapshots(struct step *s)
         const char *bytes = tag_of(one, "bytes=");
         json_t *size =
             bytes != NULL ? json_integer((json_int_t)plug_scan_u64(&bytes)) : NULL;
-        (void)json_array_append_new(list, json_pack("{s:s, s:I, s:o*}", "id",
-                                                    bk_text(one, "short_id"), "time",
-                                                    time_of(one), "bytes", size));
+        (void)json_array_append_new(list, json_pack("{s:s, s:I, s:o*}", BACKUP.id.key,
+                                                    plug_get_text(one, SNAPSHOT.short_id),
+                                                    BACKUP.time.key, time_of(one),
+                                                    BACKUP.bytes.key, size));
     }
-    (void)json_object_set_new(s->result, "snapshots", list);
+    (void)json_object_set_new(s->result, RESULT.snapshots.key, list);
 }
 
 /* ---- parts ---- */
@@ -190,7 +196,7 @@ static json_t *sizes_of_parts(const json_t *snapshot)
 {
     size_t i;
     json_t *tag, *sizes = json_object();
-    json_array_foreach (json_object_get(snapshot, "tags"), i, tag) {
+    json_array_foreach (plug_get(snapshot, SNAPSHOT.tags), i, tag) {
         const char *text = json_is_string(tag) ? json_string_value(tag) : "";
         const char *end = strrchr(text, '/');
         if (text[0] != '/' || end == text) {
@@ -267,8 +273,8 @@ static int back_up(struct step *s, const char *top, json_t *parts, json_t *optio
         (void)repository_run(&s->r, WORDS("forget", id), NULL, &second);
         return rc;
     }
-    return json_object_update_new(
-        s->result, json_pack("{s:s, s:I}", "snapshot", id, "bytes", sum.bytes));
+    return json_object_update_new(s->result, json_pack("{s:s, s:I}", RESULT.snapshot.key,
+                                                       id, RESULT.bytes.key, sum.bytes));
 }
 
 static json_t *include_option(const char *top, const char *name)
@@ -288,7 +294,7 @@ static int restore_beside(struct step *s,
                           json_t *parts,
                           const char *stage)
 {
-    const char *name, *id = bk_text(snapshot, "id");
+    const char *name, *id = plug_get_text(snapshot, SNAPSHOT.id);
     json_t *path;
     int rc = repository_run(&s->r, WORDS("restore", "--help"), NULL, s->err);
     bool has_holes =
@@ -332,7 +338,7 @@ static int restore_beside(struct step *s,
         if (rename(from, json_string_value(path)) < 0) {
             return fail_at(s, -errno, json_string_value(path));
         }
-        (void)json_object_set(json_object_get(s->result, "directories"), name, path);
+        (void)json_object_set(plug_get(s->result, RESULT.directories), name, path);
     }
     return rc;
 }
@@ -343,7 +349,7 @@ static int restore(struct step *s, const json_t *snapshot, const char *top, json
     const char *key;
     json_t *value, *found = json_object();
     json_object_foreach (parts, key, value) {
-        const char *path = bk_text(parts, key), *slash = strrchr(path, '/');
+        const char *path = plug_text(parts, key), *slash = strrchr(path, '/');
         if (slash == NULL) {
             json_decref(found);
             return fail_at(s, MU_E_INVALID, path);
@@ -354,8 +360,9 @@ static int restore(struct step *s, const json_t *snapshot, const char *top, json
         (void)json_object_update_recursive(stages, one);
     }
     int rc = json_object_update_new(
-        s->result, json_pack("{s:s, s:I, s:o}", "snapshot", bk_text(snapshot, "short_id"),
-                             "time", time_of(snapshot), "directories", found));
+        s->result, json_pack("{s:s, s:I, s:o}", RESULT.snapshot.key,
+                             plug_get_text(snapshot, SNAPSHOT.short_id), RESULT.time.key,
+                             time_of(snapshot), RESULT.directories.key, found));
     json_object_foreach (stages, key, value) {
         rc = rc < 0 ? rc : restore_beside(s, snapshot, top, value, key);
         (void)plug_tree_remove(AT_FDCWD, key, NULL,
@@ -370,21 +377,21 @@ static int restore(struct step *s, const json_t *snapshot, const char *top, json
     json_auto_t *sizes = sizes_of_parts(snapshot);
     const char *other = json_object_iter_key(json_object_iter(sizes));
     return mu_fail(s->err, MU_E_NOT_FOUND, "the backup %s has none of the volumes%s%s",
-                   bk_text(snapshot, "short_id"),
+                   plug_get_text(snapshot, SNAPSHOT.short_id),
                    other != NULL ? ". Give the app a volume with the name " : "",
                    other != NULL ? other : "");
 }
 
 static bool wants_latest(const struct step *s)
 {
-    return strcmp(bk_text(s->order, "snapshot"), "latest") == 0;
+    return strcmp(plug_get_text(s->order, ORDER.snapshot), "latest") == 0;
 }
 
 /* "latest" is the newest snapshot of `origin`, even a bad one. An older one in its place
  * would let a trial pass, and a restore lose data in silence. */
 static const json_t *find_wanted(struct step *s, const char *origin)
 {
-    const char *id = bk_text(s->order, "snapshot");
+    const char *id = plug_get_text(s->order, ORDER.snapshot);
     const json_t *one, *found = wants_latest(s) ? latest_of(s, origin) : NULL;
     size_t i, count = 0;
     json_array_foreach (s->snapshots, i, one) {
@@ -406,7 +413,7 @@ static const json_t *find_wanted(struct step *s, const char *origin)
  */
 static void report_sizes(struct step *s, const json_t *saved)
 {
-    json_int_t since_ms = bk_number(s->order, "accepted");
+    json_int_t since_ms = plug_get_number(s->order, ORDER.accepted);
     /* A time in the future is from a wrong clock. */
     since_ms = since_ms <= time_of(saved) ? since_ms : 0;
     json_auto_t *by_name = json_object();
@@ -422,27 +429,27 @@ static void report_sizes(struct step *s, const json_t *saved)
                                   json_integer((json_int_t)size_of(one, "bytes=")));
         json_object_foreach (sizes, name, bytes) {
             if (json_integer_value(bytes) >
-                bk_number(json_object_get(by_name, name), "bytes")) {
-                (void)json_object_set_new(by_name, name,
-                                          json_pack("{s:s, s:O, s:s}", "volume", name,
-                                                    "bytes", bytes, "id",
-                                                    bk_text(one, "short_id")));
+                plug_get_number(json_object_get(by_name, name), PEAK.bytes)) {
+                (void)json_object_set_new(
+                    by_name, name,
+                    json_pack("{s:s, s:O, s:s}", PEAK.volume.key, name, PEAK.bytes.key,
+                              bytes, PEAK.id.key, plug_get_text(one, SNAPSHOT.short_id)));
             }
         }
     }
     json_object_foreach (by_name, name, one) {
         (void)json_array_append(peaks, one);
     }
-    (void)json_object_set_new(s->result, "peaks", peaks);
-    (void)json_object_set_new(s->result, "volumes", sizes_of_parts(saved));
+    (void)json_object_set_new(s->result, RESULT.peaks.key, peaks);
+    (void)json_object_set_new(s->result, RESULT.volumes.key, sizes_of_parts(saved));
 }
 
 static int upload(struct step *s)
 {
-    json_t *parts = json_object_get(s->order, "directories");
-    json_auto_t *options =
-        json_pack("[s, o]", "--force",
-                  json_sprintf("--tag=depth=%zu", dump_depth(bk_text(s->order, "dump"))));
+    json_t *parts = plug_get(s->order, ORDER.directories);
+    json_auto_t *options = json_pack(
+        "[s, o]", "--force",
+        json_sprintf("--tag=depth=%zu", dump_depth(plug_get_text(s->order, ORDER.dump))));
     json_auto_t *again = json_copy(options);
     int rc = back_up(s, "volumes", parts, options);
     if (rc == MU_E_NOT_FOUND) {
@@ -451,9 +458,10 @@ static int upload(struct step *s)
     }
     rc = rc < 0 ? rc : list_snapshots(s);
     for (size_t i = 0; i < json_array_size(s->snapshots); i++) {
-        if (has_id(json_array_get(s->snapshots, i), bk_text(s->result, "snapshot"))) {
+        if (has_id(json_array_get(s->snapshots, i),
+                   plug_get_text(s->result, RESULT.snapshot))) {
             report_sizes(s, json_array_get(s->snapshots, i));
-            return expect_latest(s, bk_text(s->result, "snapshot"));
+            return expect_latest(s, plug_get_text(s->result, RESULT.snapshot));
         }
     }
     return rc < 0 ? rc : mu_fail(s->err, -EIO, "the target does not list the new backup");
@@ -465,7 +473,7 @@ static int forget(struct step *s)
     json_auto_t *rules = json_array(), *ids = json_array(), *groups = NULL;
     const char *name;
     json_t *one, *group;
-    json_object_foreach (json_object_get(s->order, "keep"), name, one) {
+    json_object_foreach (plug_get(s->order, ORDER.keep), name, one) {
         if (json_integer_value(one) > 0) {
             (void)json_array_append_new(
                 rules, json_sprintf("--keep-%s=%lld", name, json_integer_value(one)));
@@ -480,18 +488,20 @@ static int forget(struct step *s)
     rc = rc < 0 ? rc : read_list(s, &groups);
     size_t g, i;
     json_array_foreach (groups, g, group) {
-        json_array_foreach (json_object_get(group, "keep"), i, one) {
+        json_array_foreach (plug_get(group, RESTIC_GROUP.keep), i, one) {
             add_snapshot(s, one);
         }
-        json_array_foreach (json_object_get(group, "remove"), i, one) {
-            if (!is_from(one, s->r.origin) || has_id(one, bk_text(s->order, "spare"))) {
+        json_array_foreach (plug_get(group, RESTIC_GROUP.remove), i, one) {
+            if (!is_from(one, s->r.origin) ||
+                has_id(one, plug_get_text(s->order, ORDER.spare))) {
                 add_snapshot(s, one);
             } else {
-                (void)json_array_append(ids, json_object_get(one, "id"));
+                (void)json_array_append(ids, plug_get(one, SNAPSHOT.id));
             }
         }
     }
-    const char *saved = bk_text(s->result, "snapshot"); /* in the step `save` */
+    const char *saved =
+        plug_get_text(s->result, RESULT.snapshot); /* in the step `save` */
     rc = rc < 0 || saved[0] == '\0' ? rc : expect_latest(s, saved);
     return rc < 0 || json_array_size(ids) == 0
                ? rc
@@ -503,40 +513,40 @@ static int forget(struct step *s)
  * that the app dumps to now. Another single entry may be a dump or a whole volume. */
 static int report_dump(struct step *s, const json_t *snapshot)
 {
-    const char *expected = bk_text(s->order, "dump");
+    const char *expected = plug_get_text(s->order, ORDER.dump);
     bool has_tag = tag_of(snapshot, "depth=") != NULL;
     size_t depth = has_tag ? size_of(snapshot, "depth=") : dump_depth(expected);
-    mu_auto_free char *found =
-        dump_find(json_object_get(s->result, "directories"), depth);
+    mu_auto_free char *found = dump_find(plug_get(s->result, RESULT.directories), depth);
     if (has_tag && depth > 0 && found == NULL) {
         return mu_fail(s->err, MU_E_CORRUPT,
                        "the dump in the backup %s cannot be found: name another one with "
                        "--backup=ID",
-                       bk_text(snapshot, "short_id"));
+                       plug_get_text(snapshot, SNAPSHOT.short_id));
     }
     bool is_dump = found != NULL && (has_tag || strcmp(found, expected) == 0);
     if (!has_tag && !is_dump &&
-        json_object_size(json_object_get(s->result, "volumes")) == 1) {
-        mu_auto_free char *only = dump_find(json_object_get(s->result, "directories"), 2);
-        (void)json_object_set_new(s->result, "maybeDump",
-                                  bk_string(only != NULL ? only : ""));
+        json_object_size(plug_get(s->result, RESULT.volumes)) == 1) {
+        mu_auto_free char *only = dump_find(plug_get(s->result, RESULT.directories), 2);
+        plug_set(s->result, RESULT.maybeDump, bk_string(only != NULL ? only : ""));
     }
-    return json_object_set_new(s->result, "dump", bk_string(is_dump ? found : ""));
+    return json_object_set_new(s->result, RESULT.dump.key,
+                               bk_string(is_dump ? found : ""));
 }
 
 /* The backups of another cluster count only while this one has made none. */
 static int download(struct step *s)
 {
     int rc = list_for_restore(s, wants_latest(s));
-    const char *origin = latest_of(s, s->r.origin) != NULL
-                             ? s->r.origin
-                             : bk_text(json_array_get(s->snapshots, 0), "hostname");
+    const char *origin =
+        latest_of(s, s->r.origin) != NULL
+            ? s->r.origin
+            : plug_get_text(json_array_get(s->snapshots, 0), SNAPSHOT.hostname);
     const json_t *wanted = rc < 0 ? NULL : find_wanted(s, origin);
     if (wanted == NULL) {
         return MU_E_NOT_FOUND;
     }
-    (void)json_object_set_new(s->result, "volumes", sizes_of_parts(wanted));
-    rc = restore(s, wanted, "volumes", json_object_get(s->order, "directories"));
+    (void)json_object_set_new(s->result, RESULT.volumes.key, sizes_of_parts(wanted));
+    rc = restore(s, wanted, "volumes", plug_get(s->order, ORDER.directories));
     return rc < 0 ? rc : report_dump(s, wanted);
 }
 
@@ -547,7 +557,7 @@ static int check(struct step *s)
 {
     int rc = repository_run(&s->r, WORDS("cat", "config"), NULL, s->err);
     /* A new repository in a bare mount point would take all later backups. */
-    if (rc == MU_E_NOT_FOUND && json_is_true(json_object_get(s->order, "mustExist"))) {
+    if (rc == MU_E_NOT_FOUND && plug_get_flag(s->order, ORDER.mustExist)) {
         return mu_fail(s->err, rc,
                        "its backups are missing: mount its disk, or begin without them "
                        "with --replace");
@@ -556,7 +566,7 @@ static int check(struct step *s)
         rc = repository_run(&s->r, WORDS("init"), NULL, s->err);
         rc = rc < 0 ? rc : repository_run(&s->r, WORDS("cat", "config"), NULL, s->err);
     }
-    (void)json_object_set_new(s->result, "hostKey", repository_host_key(&s->r));
+    (void)json_object_set_new(s->result, RESULT.hostKey.key, repository_host_key(&s->r));
     return rc;
 }
 
@@ -586,7 +596,7 @@ static int link_blobs(struct step *s, const char *from, const char *to)
 
 static json_t *parts_of_cluster(const struct step *s)
 {
-    return json_pack("{s:s+, s:s+}", "state", s->r.dir, "/muster/state", "pushed_images",
+    return json_pack("{s:s+, s:s+}", STATE_PART, s->r.dir, "/muster/state", IMAGES_PART,
                      s->r.dir, "/muster/pushed_images");
 }
 
@@ -594,13 +604,16 @@ static int save(struct step *s)
 {
     json_auto_t *parts = parts_of_cluster(s);
     /* A new link changes a blob's ctime, and restic would read all images again. */
-    json_auto_t *options = json_pack(
-        "[s, s+, o]", "--ignore-ctime", "--tag=target=", bk_text(s->order, "target"),
-        json_sprintf("--tag=apps=%lld", (long long)bk_number(s->order, "apps")));
-    int rc = link_blobs(s, bk_text(s->order, "images"), bk_text(parts, "pushed_images"));
+    json_auto_t *options =
+        json_pack("[s, s+, o]", "--ignore-ctime",
+                  "--tag=target=", plug_get_text(s->order, ORDER.target),
+                  json_sprintf("--tag=apps=%lld",
+                               (long long)plug_get_number(s->order, ORDER.apps)));
+    int rc = link_blobs(s, plug_get_text(s->order, ORDER.images),
+                        plug_text(parts, IMAGES_PART));
     rc = rc < 0 ? rc : back_up(s, "muster", parts, options);
     if (rc == 0 && forget(s) < 0) {
-        (void)json_object_set_new(s->result, "pruning", bk_string(s->err->text));
+        plug_set(s->result, RESULT.pruning, bk_string(s->err->text));
     }
     return rc;
 }
@@ -614,12 +627,14 @@ static int refuse_doubt(struct step *s, const char *origin)
     size_t i;
     json_t *one;
     json_array_foreach (s->snapshots, i, one) {
-        const char *host = bk_text(one, "hostname"), *apps = tag_of(one, "apps=");
+        const char *host = plug_get_text(one, SNAPSHOT.hostname),
+                   *apps = tag_of(one, "apps=");
         if (apps != NULL && json_object_get(seen, host) == NULL) {
             (void)json_object_set_new(seen, host, json_true());
             (void)mu_buf_printf(&choices, "%s--backup=%s (%.16s, apps: %s)",
-                                choices.len > 0 ? " or " : "", bk_text(one, "short_id"),
-                                bk_text(one, "time"), apps);
+                                choices.len > 0 ? " or " : "",
+                                plug_get_text(one, SNAPSHOT.short_id),
+                                plug_get_text(one, SNAPSHOT.time), apps);
             has_older = has_older || strcmp(host, origin) < 0;
         }
     }
@@ -633,8 +648,9 @@ static int recover(struct step *s)
 {
     json_auto_t *parts = parts_of_cluster(s);
     int rc = list_for_restore(s, wants_latest(s));
-    const char *origin = bk_text(json_array_get(s->snapshots, 0), "hostname");
-    const char *images = bk_text(s->order, "images");
+    const char *origin =
+        plug_get_text(json_array_get(s->snapshots, 0), SNAPSHOT.hostname);
+    const char *images = plug_get_text(s->order, ORDER.images);
     rc = rc == 0 && wants_latest(s) ? refuse_doubt(s, origin) : rc;
     const json_t *wanted = rc < 0 ? NULL : find_wanted(s, origin);
     rc = wanted == NULL ? MU_E_NOT_FOUND : restore(s, wanted, "muster", parts);
@@ -642,8 +658,8 @@ static int recover(struct step *s)
         return rc;
     }
     const char *target = tag_of(wanted, "target=");
-    (void)json_object_set_new(s->result, "target", json_string(target));
-    rc = link_blobs(s, bk_text(parts, "pushed_images"), images);
+    (void)json_object_set_new(s->result, RESULT.target.key, json_string(target));
+    rc = link_blobs(s, plug_text(parts, IMAGES_PART), images);
     int fd = open(images, O_RDONLY | O_CLOEXEC);
     rc = rc == 0 && syncfs(fd) < 0 ? fail_at(s, -errno, images) : rc;
     plug_close(fd);
@@ -660,7 +676,7 @@ int restic_step(const json_t *order, json_t *result, struct mu_error *err)
                  {"download", download, false}, {"check", check, true},
                  {"save", save, false},         {"recover", recover, true}};
     for (size_t i = 0; i < MU_COUNT_OF(steps); i++) {
-        if (strcmp(steps[i].name, bk_text(order, "step")) != 0) {
+        if (strcmp(steps[i].name, plug_get_text(order, ORDER.step)) != 0) {
             continue;
         }
         json_auto_t *snapshots = json_array();
@@ -677,5 +693,5 @@ int restic_step(const json_t *order, json_t *result, struct mu_error *err)
         return 0;
     }
     return mu_fail(err, MU_E_UNSUPPORTED, "there is no step '%s'",
-                   bk_text(order, "step"));
+                   plug_get_text(order, ORDER.step));
 }

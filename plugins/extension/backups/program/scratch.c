@@ -83,8 +83,8 @@ static int make_place(const char *place, struct mu_error *err)
 
 int scratch_make(const json_t *order, struct mu_error *err)
 {
-    const char *scratch = bk_text(order, "scratch");
-    const json_t *places = json_object_get(order, "places");
+    const char *scratch = plug_get_text(order, ORDER.scratch);
+    const json_t *places = plug_get(order, ORDER.places);
     own_scratch = scratch;
     int rc = places != NULL ? scratch_remove(scratch, err) : 0;
     rc = rc < 0 ? rc : scratch_make_dir(scratch, err);

@@ -16,7 +16,7 @@
 
 static bool is_step(const struct bk_errand *e, const char *step)
 {
-    return strcmp(bk_text(e->order, "step"), step) == 0;
+    return strcmp(plug_get_text(e->order, ORDER.step), step) == 0;
 }
 
 static void on_cleaned(void *arg)
@@ -84,8 +84,8 @@ static void on_line(void *arg, const json_t *line, bool is_last)
     }
     e->run = NULL;
     e->result = json_deep_copy(line);
-    if (!json_is_true(json_object_get(line, "ok"))) {
-        (void)mu_fail(&e->error, -EIO, "%s", bk_text(line, "reason"));
+    if (!plug_get_flag(line, RESULT.ok)) {
+        (void)mu_fail(&e->error, -EIO, "%s", plug_get_text(line, RESULT.reason));
     }
     plug_jobs_work(&e->env->jobs, clean_on_worker, on_cleaned, e);
 }
@@ -140,7 +140,8 @@ static void on_state(void *arg, int status, const char *text, struct mu_buf *fil
     } else {
         e->state = *file;
         *file = (struct mu_buf){0};
-        int rc = t->sealing->export_keys(t->sealer, &e->keys, &e->error);
+        const struct plug_records *r = &e->env->records;
+        int rc = r->sealing->export_keys(r->sealer, &e->keys, &e->error);
         e->error.code = rc < 0 ? rc : 0;
     }
     plug_jobs_work(&e->env->jobs, prepare_on_worker, on_prepared, e);
@@ -160,11 +161,12 @@ void bk_errand_begin(const struct bk_errand *what)
         (void)mu_fail(&e->error, MU_E_UNSUPPORTED, "the leader needs a --work_dir");
     } else if (e->error.code == 0) {
         e->dir = mu_xasprintf("%s/backup_targets/%s.%s", work_dir,
-                              bk_text(e->order, "step"), e->name);
+                              plug_get_text(e->order, ORDER.step), e->name);
         (void)json_object_update_new(
-            e->order, json_pack("{s:o*, s:s, s:s+}", "repository",
-                                bk_record_repository(e->open, "cluster", &e->error),
-                                "dir", e->dir, "images", work_dir, "/pushed_images"));
+            e->order,
+            json_pack("{s:o*, s:s, s:s+}", ORDER.repository.key,
+                      bk_record_repository(e->open, "cluster", &e->error), ORDER.dir.key,
+                      e->dir, ORDER.images.key, work_dir, "/pushed_images"));
     }
     if (e->error.code < 0 || !is_step(e, "save") ||
         env->core->backup_save(env->core, on_state, e, &e->error) < 0) {

@@ -6,15 +6,12 @@
 #ifndef BACKUPS_TARGETS_RECORDS_H
 #define BACKUPS_TARGETS_RECORDS_H
 
-#include "kit/sealing.h"
 #include "parts.h"
 
 #define BK_TARGET_KEY "target/"
 #define BK_SAVED_KEY "~target/" /* {saved}: the time of the last save */
 
 struct bk_targets {
-    const struct plug_sealing_calls *sealing; /* NULL: no plugin `secrets` */
-    void *sealer;
     size_t commits;  /* without an answer */
     bool is_reading; /* a save reads the state, which only one can do at a time */
     /* For each target: name -> {due, rest, opened (monotonic times), saved, since (times

@@ -5,8 +5,8 @@
 
 #include <muster/time.h>
 
+#include "kit/administrator.h"
 #include "kit/alloc.h"
-#include "rights/viewer.h"
 #include "targets/address.h"
 #include "targets/errands.h"
 
@@ -23,11 +23,6 @@ enum {
     PASSWORD_MIN = 16,
     BODY_MAX = 32 * 1024,
 };
-
-static void set_number(json_t *object, const char *key, int64_t value)
-{
-    (void)json_object_set_new(object, key, json_integer(value));
-}
 
 static int64_t now_of(const struct bk_env *env)
 {
@@ -69,7 +64,7 @@ static void note_user(void *arg, const void *row)
     const struct mu_app *app = ((const struct mu_app_row *)row)->app;
     if (u->ids != NULL && app->backup_json != NULL) {
         json_auto_t *backup = json_loads(app->backup_json, 0, NULL);
-        if (strcmp(bk_text(backup, "to"), u->target) == 0) {
+        if (strcmp(plug_get_text(backup, POLICY.to), u->target) == 0) {
             (void)json_array_append_new(u->ids, json_string(app->id));
         }
     }
@@ -86,8 +81,8 @@ static int find_users(const struct bk_env *env, const char *target, json_t *out_
 
 static void save_by(json_t *state, int64_t due_ms)
 {
-    if (due_ms < bk_number(state, "due")) {
-        set_number(state, "due", due_ms);
+    if (due_ms < plug_get_number(state, TARGET_STATE.due)) {
+        plug_set(state, TARGET_STATE.due, json_integer(due_ms));
     }
 }
 
@@ -95,13 +90,14 @@ void bk_target_save_soon(struct bk_env *env, const char *target, bool is_awaited
 {
     save_by(state_of(env, target), now_of(env) + (is_awaited ? 0 : SOON_MS));
     if (is_awaited) {
-        set_number(state_of(env, target), "awaited", 1);
+        plug_set(state_of(env, target), TARGET_STATE.awaited, json_integer(1));
     }
 }
 
 static bool is_saving(const struct bk_env *env, const char *name)
 {
-    return bk_number(state_of(env, name), "due") <= now_of(env) + SOON_MS ||
+    return plug_get_number(state_of(env, name), TARGET_STATE.due) <=
+               now_of(env) + SOON_MS ||
            bk_errand_exists(env, "save", name);
 }
 
@@ -109,11 +105,11 @@ const char *
 bk_target_save_since(const struct bk_env *env, const char *target, int64_t wall_ms)
 {
     const json_t *state = state_of(env, target);
-    return state == NULL                          ? NULL
-           : bk_number(state, "saved") >= wall_ms ? "saved"
-           : is_saving(env, target)               ? "saving"
-           : bk_text(state, "failure")[0] != '\0' ? "failed"
-                                                  : NULL;
+    return state == NULL                                           ? NULL
+           : plug_get_number(state, TARGET_STATE.saved) >= wall_ms ? "saved"
+           : is_saving(env, target)                                ? "saving"
+           : plug_get_text(state, TARGET_STATE.failure)[0] != '\0' ? "failed"
+                                                                   : NULL;
 }
 
 static void on_saved(struct bk_errand *e)
@@ -121,14 +117,15 @@ static void on_saved(struct bk_errand *e)
     const struct mu_host *host = e->env->host;
     json_t *state = state_of(e->env, e->name);
     /* A `due` of 0 shows that the target has changed during this save. */
-    if (e->error.code == -ECANCELED || bk_number(state, "due") == 0) {
+    if (e->error.code == -ECANCELED || plug_get_number(state, TARGET_STATE.due) == 0) {
         return;
     }
-    set_number(state, "rest", now_of(e->env) + REST_MS);
+    plug_set(state, TARGET_STATE.rest, json_integer(now_of(e->env) + REST_MS));
     (void)json_object_update_new(
-        state, json_pack("{s:o, s:s}", "failure",
-                         bk_string(e->error.code < 0 ? e->error.text : ""), "pruning",
-                         bk_text(e->result, "pruning")));
+        state,
+        json_pack("{s:o, s:s}", TARGET_STATE.failure.key,
+                  bk_string(e->error.code < 0 ? e->error.text : ""),
+                  TARGET_STATE.pruning.key, plug_get_text(e->result, RESULT.pruning)));
     if (e->error.code < 0) {
         host->log(host, MU_WARN, "the cluster was not saved", "target=%s reason=%s",
                   e->name, e->error.text);
@@ -136,8 +133,9 @@ static void on_saved(struct bk_errand *e)
         return;
     }
     host->log(host, MU_INFO, "the cluster was saved", "target=%s backup=%s", e->name,
-              bk_text(e->result, "snapshot"));
-    json_auto_t *record = json_pack("{s:O}", "saved", json_object_get(e->order, "began"));
+              plug_get_text(e->result, RESULT.snapshot));
+    json_auto_t *record =
+        json_pack("{s:O}", SAVED.saved.key, plug_get(e->order, ORDER.began));
     (void)json_object_update(state, record);
     bk_record_put(e->env, BK_SAVED_KEY, e->name, record, NULL, NULL);
 }
@@ -149,15 +147,17 @@ static void save(struct bk_env *env, const char *name, json_t *state)
         return; /* the scheduler is loading; if that lasts, the save becomes overdue */
     }
     json_int_t wall_ms = env->host->wall_ms(env->host);
-    set_number(state, "due", now_of(env) + DAY_MS - (wall_ms - NIGHT_MS) % DAY_MS);
-    set_number(state, "awaited", 0);
+    plug_set(state, TARGET_STATE.due,
+             json_integer(now_of(env) + DAY_MS - (wall_ms - NIGHT_MS) % DAY_MS));
+    plug_set(state, TARGET_STATE.awaited, json_integer(0));
     struct bk_errand e = {.env = env, .done = on_saved};
     (void)snprintf(e.name, sizeof(e.name), "%s", name);
     e.open = bk_record_open(env, name, &e.error);
     e.error.code = e.open != NULL ? 0 : e.error.code;
-    e.order = json_pack("{s:s, s:s, s:i, s:I, s:{s:i, s:i, s:i, s:i}}", "step", "save",
-                        "target", name, "apps", apps, "began", wall_ms, "keep", "last",
-                        10, "daily", 14, "weekly", 8, "monthly", 12);
+    e.order = json_pack("{s:s, s:s, s:i, s:I, s:{s:i, s:i, s:i, s:i}}", ORDER.step.key,
+                        "save", ORDER.target.key, name, ORDER.apps.key, apps,
+                        ORDER.began.key, wall_ms, ORDER.keep.key, KEEP.last.key, 10,
+                        KEEP.daily.key, 14, KEEP.weekly.key, 8, KEEP.monthly.key, 12);
     bk_errand_begin(&e);
 }
 
@@ -171,14 +171,15 @@ static void on_tick(void *arg)
                               ? env->host->timer_start(env->host, TICK_MS, on_tick, env)
                               : NULL;
     json_object_foreach (states, name, state) {
-        if (env->is_loaded && bk_number(state, "due") <= now_of(env) &&
-            (bk_number(state, "rest") <= now_of(env) ||
-             bk_number(state, "awaited") != 0) &&
+        if (env->records.is_loaded &&
+            plug_get_number(state, TARGET_STATE.due) <= now_of(env) &&
+            (plug_get_number(state, TARGET_STATE.rest) <= now_of(env) ||
+             plug_get_number(state, TARGET_STATE.awaited) != 0) &&
             !env->targets->is_reading && !bk_errand_exists(env, "save", name)) {
             save(env, name, state);
-        } else if (bk_number(state, "opened") + REST_MS <= now_of(env)) {
+        } else if (plug_get_number(state, TARGET_STATE.opened) + REST_MS <= now_of(env)) {
             /* This notices a new key of the secrets. */
-            set_number(state, "opened", now_of(env));
+            plug_set(state, TARGET_STATE.opened, json_integer(now_of(env)));
             json_decref(bk_record_open(env, name, &(struct mu_error){0}));
         }
     }
@@ -189,8 +190,8 @@ static void watch(struct bk_env *env, const char *name, int64_t due_ms)
     struct bk_targets *t = env->targets;
     json_t *state = bk_record_get(env, BK_SAVED_KEY, name);
     state = state != NULL ? state : json_object();
-    set_number(state, "due", due_ms);
-    set_number(state, "since", env->host->wall_ms(env->host));
+    plug_set(state, TARGET_STATE.due, json_integer(due_ms));
+    plug_set(state, TARGET_STATE.since, json_integer(env->host->wall_ms(env->host)));
     (void)json_object_set_new(t->states, name, state);
     env->host->timer_cancel(env->host, t->timer);
     t->timer = env->host->timer_start(env->host, 0, on_tick, env);
@@ -199,40 +200,44 @@ static void watch(struct bk_env *env, const char *name, int64_t due_ms)
 /* Return a phrase, or NULL. The caller frees it. */
 static char *problem_of(const struct bk_env *env, const json_t *state)
 {
-    int64_t age_ms = env->host->wall_ms(env->host) -
-                     bk_number(state, bk_number(state, "saved") != 0 ? "saved" : "since");
-    if (bk_text(state, "failure")[0] != '\0') {
-        return mu_xasprintf("the cluster was not saved: %s", bk_text(state, "failure"));
+    int64_t age_ms =
+        env->host->wall_ms(env->host) -
+        plug_get_number(state, plug_get_number(state, TARGET_STATE.saved) != 0
+                                   ? TARGET_STATE.saved
+                                   : TARGET_STATE.since);
+    if (plug_get_text(state, TARGET_STATE.failure)[0] != '\0') {
+        return mu_xasprintf("the cluster was not saved: %s",
+                            plug_get_text(state, TARGET_STATE.failure));
     }
     if (age_ms > OVERDUE_MS) {
         return mu_xasprintf("the cluster was not saved for %d hours",
                             (int)(age_ms / HOUR_MS));
     }
-    return bk_text(state, "pruning")[0] != '\0'
-               ? mu_xasprintf("old saves were not removed: %s", bk_text(state, "pruning"))
+    return plug_get_text(state, TARGET_STATE.pruning)[0] != '\0'
+               ? mu_xasprintf("old saves were not removed: %s",
+                              plug_get_text(state, TARGET_STATE.pruning))
                : NULL;
 }
 
 /* ---- routes ---- */
 
 static bool
-admit(struct bk_env *env, struct mu_http_exchange *x, mu_http_handler_cb again)
+admit(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
-    struct plug_viewer viewer;
-    if (!bk_is_for_me(env, x, again)) {
+    struct bk_env *env = arg;
+    if (!bk_admit(env, x, req)) {
         return false;
     }
-    plug_viewer_init(&viewer, env->host, env->core, env->host->http_request_of(x));
-    if (!plug_is_administrator(&viewer)) {
+    if (!plug_administers(env->host, req->principal)) {
         bk_refuse(env, x, 403,
                   "A target gets all apps and their secrets, so targets are only for "
                   "administrators: your role or --acls does not allow it.");
         return false;
     }
-    if (env->targets->sealing == NULL) {
+    if (env->records.sealing == NULL) {
         bk_refuse(env, x, 501, "Targets need the plugin 'secrets' on the masters.");
     }
-    return env->targets->sealing != NULL;
+    return env->records.sealing != NULL;
 }
 
 static json_t *describe(const struct bk_env *env, const char *name)
@@ -241,13 +246,16 @@ static json_t *describe(const struct bk_env *env, const char *name)
     json_auto_t *record = bk_record_get(env, BK_TARGET_KEY, name);
     mu_auto_free char *problem = problem_of(env, state);
     char saved[MU_TIME_TEXT];
-    mu_time_format(bk_number(state, "saved"), saved);
+    mu_time_format(plug_get_number(state, TARGET_STATE.saved), saved);
     json_t *apps = json_array();
     (void)find_users(env, name, apps); /* none while the scheduler loads */
-    return json_pack("{s:s, s:s, s:s, s:o, s:s*, s:b, s:s*}", "name", name, "url",
-                     bk_text(record, "url"), "hostKey", bk_text(record, "hostKey"),
-                     "apps", apps, "saved", bk_number(state, "saved") != 0 ? saved : NULL,
-                     "saving", is_saving(env, name), "problem", problem);
+    return json_pack("{s:s, s:s, s:s, s:o, s:s*, s:b, s:s*}", TARGET_ROW.name.key, name,
+                     TARGET_ROW.url.key, plug_get_text(record, TARGET.url),
+                     TARGET_ROW.hostKey.key, plug_get_text(record, TARGET.hostKey),
+                     TARGET_ROW.apps.key, apps, TARGET_ROW.saved.key,
+                     plug_get_number(state, TARGET_STATE.saved) != 0 ? saved : NULL,
+                     TARGET_ROW.saving.key, is_saving(env, name), TARGET_ROW.problem.key,
+                     problem);
 }
 
 static void
@@ -255,9 +263,6 @@ on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
 {
     struct bk_env *env = arg;
     (void)req;
-    if (!admit(env, x, on_list)) {
-        return;
-    }
     const char *name;
     json_t *state, *list = json_array();
     json_auto_t *states = json_copy(env->targets->states);
@@ -310,20 +315,23 @@ static int read_request(struct bk_errand *e, const char *own_member)
     json_auto_t *body = req->body_len <= BODY_MAX ? json_loads(req->body, 0, NULL) : NULL;
     const char *url, *unused;
     struct bk_address address;
-    if (json_unpack(body, "{s:s, s?s, s?s, s?s!}", "url", &url, "login", &unused,
-                    "password", &unused, own_member, &unused) < 0) {
+    if (json_unpack(body, "{s:s, s?s, s?s, s?s!}", OPEN_TARGET.url.key, &url,
+                    OPEN_TARGET.login.key, &unused, OPEN_TARGET.password.key, &unused,
+                    own_member, &unused) < 0) {
         (void)mu_fail(&e->error, MU_E_INVALID,
                       "the body must be JSON of at most 32 KB, with the text 'url', and "
                       "perhaps 'login', 'password' and '%s'",
                       own_member);
         return 400;
     }
-    if (strcmp(url, bk_text(e->open, "url")) != 0) {
-        (void)json_object_del(e->open, "login"); /* it is for another server */
+    if (strcmp(url, plug_get_text(e->open, OPEN_TARGET.url)) != 0) {
+        (void)json_object_del(e->open,
+                              OPEN_TARGET.login.key); /* it is for another server */
     }
     (void)json_object_update(e->open, body);
-    const char *password = bk_text(e->open, "password");
-    if (bk_address_parse(url, bk_text(e->open, "login"), &address, &e->error) < 0) {
+    const char *password = plug_get_text(e->open, OPEN_TARGET.password);
+    if (bk_address_parse(url, plug_get_text(e->open, OPEN_TARGET.login), &address,
+                         &e->error) < 0) {
         return 400;
     }
     if (strlen(password) < PASSWORD_MIN || strpbrk(password, "\r\n") != NULL) {
@@ -331,9 +339,9 @@ static int read_request(struct bk_errand *e, const char *own_member)
                       "it needs its password (--password-file), which is one line of at "
                       "least %d bytes",
                       PASSWORD_MIN);
-        return json_object_get(e->open, "password") == NULL ? 428 : 400;
+        return plug_get(e->open, OPEN_TARGET.password) == NULL ? 428 : 400;
     }
-    if (bk_errand_exists(e->env, bk_text(e->order, "step"), e->name)) {
+    if (bk_errand_exists(e->env, plug_get_text(e->order, ORDER.step), e->name)) {
         (void)mu_fail(&e->error, MU_E_CONFLICT,
                       "the leader still works on an earlier request, so try again later");
         return 409;
@@ -354,7 +362,8 @@ static void begin_or_refuse(struct bk_errand *e, int refusal)
 
 static void on_checked(struct bk_errand *e)
 {
-    (void)json_object_set(e->open, "hostKey", json_object_get(e->result, "hostKey"));
+    (void)json_object_set(e->open, OPEN_TARGET.hostKey.key,
+                          plug_get(e->result, RESULT.hostKey));
     json_auto_t *record =
         e->error.code < 0 ? NULL : bk_record_seal(e->env, e->name, e->open, &e->error);
     if (record == NULL) {
@@ -370,9 +379,6 @@ on_put(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
     struct bk_env *env = arg;
     struct bk_errand e = {.env = env, .x = x, .done = on_checked};
     const char *name = req->params[0];
-    if (!admit(env, x, on_put)) {
-        return;
-    }
     size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-");
     if (len == 0 || len >= sizeof(e.name) || name[len] != '\0' || name[0] == '-') {
         bk_refuse(env, x, 400,
@@ -385,15 +391,18 @@ on_put(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
     /* If the key of the secrets is lost, the request must bring login and password. */
     e.open = bk_record_open(env, name, &(struct mu_error){0});
     e.open = e.open != NULL ? e.open : json_object();
-    (void)json_object_del(e.open, "hostKey");
-    set_number(e.open, "origin",
-               old != NULL ? bk_number(old, "origin") : env->host->wall_ms(env->host));
-    e.order = json_pack("{s:s}", "step", "check");
-    int refusal = read_request(&e, "replace");
-    bool stays = old != NULL && strcmp(bk_text(e.open, "replace"), "url") != 0;
-    (void)json_object_set_new(e.order, "mustExist", json_boolean(stays));
+    (void)json_object_del(e.open, OPEN_TARGET.hostKey.key);
+    plug_set(e.open, OPEN_TARGET.origin,
+             json_integer(old != NULL ? plug_get_number(old, TARGET.origin)
+                                      : env->host->wall_ms(env->host)));
+    e.order = json_pack("{s:s}", ORDER.step.key, "check");
+    int refusal = read_request(&e, OPEN_TARGET.replace.key);
+    bool stays =
+        old != NULL && strcmp(plug_get_text(e.open, OPEN_TARGET.replace), "url") != 0;
+    plug_set(e.order, ORDER.mustExist, json_boolean(stays));
     if (refusal == 0 && stays &&
-        strcmp(bk_text(old, "url"), bk_text(e.open, "url")) != 0) {
+        strcmp(plug_get_text(old, TARGET.url), plug_get_text(e.open, OPEN_TARGET.url)) !=
+            0) {
         (void)mu_fail(&e.error, MU_E_EXISTS,
                       "'%s' has another URL, which only --replace changes", name);
         refusal = 409;
@@ -408,9 +417,6 @@ on_delete(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
 {
     struct bk_env *env = arg;
     const char *name = req->params[0];
-    if (!admit(env, x, on_delete)) {
-        return;
-    }
     json_auto_t *apps = json_array();
     if (!bk_target_exists(env, name)) {
         bk_refuse(env, x, 404, "There is no target '%s'.", name);
@@ -430,14 +436,14 @@ static void on_recovered(struct bk_errand *e)
 {
     static const struct mu_http_header headers[] = {
         {"Content-Type", "application/octet-stream"}, {"Cache-Control", "no-store"}};
-    const struct bk_targets *t = e->env->targets;
+    const struct plug_records *r = &e->env->records;
     if (e->error.code < 0 ||
-        t->sealing->add_keys(t->sealer, mu_buf_str(&e->keys), &e->error) < 0) {
+        r->sealing->add_keys(r->sealer, mu_buf_str(&e->keys), &e->error) < 0) {
         refuse_errand(e, 424);
         return;
     }
     e->state.max += sizeof(e->name);
-    (void)mu_buf_printf(&e->state, "\n%.63s", bk_text(e->result, "target"));
+    (void)mu_buf_printf(&e->state, "\n%.63s", plug_get_text(e->result, RESULT.target));
     e->env->host->http_reply(e->x, 200, headers, MU_COUNT_OF(headers), e->state.data,
                              e->state.len);
 }
@@ -447,13 +453,12 @@ on_recover(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
 {
     struct bk_errand e = {.env = arg, .x = x, .done = on_recovered};
     (void)req;
-    if (admit(arg, x, on_recover)) {
-        e.open = json_pack("{s:s}", "backup", "latest");
-        e.order = json_pack("{s:s}", "step", "recover");
-        int refusal = read_request(&e, "backup");
-        (void)json_object_set(e.order, "snapshot", json_object_get(e.open, "backup"));
-        begin_or_refuse(&e, refusal);
-    }
+    e.open = json_pack("{s:s}", OPEN_TARGET.backup.key, "latest");
+    e.order = json_pack("{s:s}", ORDER.step.key, "recover");
+    int refusal = read_request(&e, OPEN_TARGET.backup.key);
+    (void)json_object_set(e.order, ORDER.snapshot.key,
+                          plug_get(e.open, OPEN_TARGET.backup));
+    begin_or_refuse(&e, refusal);
 }
 
 /* ---- the part ---- */
@@ -462,14 +467,15 @@ static int targets_start(struct bk_env *env, struct mu_error *err)
 {
     struct bk_targets *t = env->targets = PLUG_NEW(struct bk_targets);
     t->states = json_object();
-    t->sealing = env->host->find_interface(env->host, PLUG_SEALING_INTERFACE, &t->sealer);
-    const char *one = BK_PATH "/targets/{name}";
-    int rc = bk_serve(env, "GET", BK_PATH "/targets", MU_ACTION_CHANGE, on_list, err);
-    rc = rc < 0 ? rc : bk_serve(env, "PUT", one, MU_ACTION_CHANGE, on_put, err);
-    rc = rc < 0 ? rc : bk_serve(env, "DELETE", one, MU_ACTION_CHANGE, on_delete, err);
-    return rc < 0 ? rc
-                  : bk_serve(env, "POST", BK_PATH "/recovery", MU_ACTION_CHANGE,
-                             on_recover, err);
+    static const char one[] = BK_PATH "/targets/{name}";
+    static const struct plug_route rows[] = {
+        {"GET", BK_PATH "/targets", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_list},
+        {"PUT", one, MU_ACTION_CHANGE, PLUG_AT_LEADER, on_put},
+        {"DELETE", one, MU_ACTION_CHANGE, PLUG_AT_LEADER, on_delete},
+        {"POST", BK_PATH "/recovery", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_recover},
+    };
+    const struct plug_route_table table = {PLUG_ROWS(rows), .arg = env, .admit = admit};
+    return plug_routes_add(&env->routes, &table, err);
 }
 
 /* Each new leader saves, because the one before it may have owed a save. */
@@ -482,8 +488,8 @@ static void on_entry(void *arg, const char *key, const void *value, size_t len)
 static void targets_loaded(struct bk_env *env, bool is_restored)
 {
     (void)is_restored;
-    (void)env->calls->list(env->store, BK_TARGET_KEY, on_entry, env,
-                           NULL); /* or `lost` */
+    (void)plug_records_list(&env->records, BK_TARGET_KEY, on_entry, env,
+                            NULL); /* or `lost` */
 }
 
 static void targets_lost(struct bk_env *env)

@@ -58,7 +58,7 @@ static bool look_up(ldns_resolver *r, const char *name, ldns_rr_type type, json_
 
 static json_t *unsure(json_t *failure)
 {
-    (void)json_object_set_new(failure, "unsure", json_true());
+    plug_set(failure, ANSWER.unsure, json_true());
     return failure;
 }
 
@@ -66,14 +66,14 @@ static json_t *unsure(json_t *failure)
 static json_t *ask_address(const json_t *input, const char *ip)
 {
     MU_AUTO_BUF(body, 256);
-    int port = (int)plug_number(input, "http_port");
+    int port = (int)plug_get_number(input, INPUT.http_port);
     mu_auto_free char *token =
         mu_xasprintf("muster-check-%u-%u", ldns_get_random(), ldns_get_random());
     mu_auto_free char *url =
         mu_xasprintf("http://%s:%d/.well-known/acme-challenge/%s", ip, port, token);
     mu_auto_free char *right =
-        mu_xasprintf("%s.%s", token, plug_text(input, "thumbprint"));
-    mu_auto_free char *host = mu_xasprintf("Host: %s", plug_text(input, "name"));
+        mu_xasprintf("%s.%s", token, plug_get_text(input, INPUT.thumbprint));
+    mu_auto_free char *host = mu_xasprintf("Host: %s", plug_get_text(input, INPUT.name));
     long status = 0;
     CURL *curl = curl_easy_init();
     /* After any error, the status stays 0 or the body is wrong. */
@@ -91,8 +91,8 @@ static json_t *ask_address(const json_t *input, const char *ip)
     if (status == 200 && strncmp(mu_buf_str(&body), right, strlen(right)) == 0) {
         return NULL;
     }
-    int own =
-        (int)plug_number(json_array_get(json_object_get(input, "gateways"), 0), "port");
+    int own = (int)plug_get_number(json_array_get(plug_get(input, INPUT.gateways), 0),
+                                   GATEWAY.port);
     mu_auto_free char *hint =
         own == port || own == 0
             ? mu_xstrdup("")
@@ -112,8 +112,8 @@ static json_t *ask_address(const json_t *input, const char *ip)
 json_t *crt_check(const json_t *input)
 {
     struct mu_error err;
-    const char *name = plug_text(input, "name");
-    ldns_resolver *r = open_resolver(plug_text(input, "resolver"));
+    const char *name = plug_get_text(input, INPUT.name);
+    ldns_resolver *r = open_resolver(plug_get_text(input, INPUT.resolver));
     if (r == NULL) {
         return CRT_FAILURE(
             "the leader has no name server: give --certificates_resolver as IP:PORT");
@@ -133,7 +133,7 @@ json_t *crt_check(const json_t *input)
     }
     json_t *worst = NULL;
     for (size_t i = 0; i < json_array_size(addresses) &&
-                       (worst == NULL || json_object_get(worst, "unsure") != NULL);
+                       (worst == NULL || plug_get(worst, ANSWER.unsure) != NULL);
          i++) {
         json_t *failure =
             ask_address(input, json_string_value(json_array_get(addresses, i)));

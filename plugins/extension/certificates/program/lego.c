@@ -6,21 +6,20 @@
 #include <glob.h>
 #include <signal.h>
 #include <sys/file.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "kit/files.h"
+#include "kit/program_call.h"
 #include "kit/tree.h"
 
 #define FOLDER "/dev/shm/muster-certificate-"
 
-enum { ORDER_SECONDS = 600, FILE_MAX = 1024 * 1024, QUOTE_MAX = 600, LIST_MAX = 256 };
+enum { ORDER_MS = 600 * 1000, FILE_MAX = 1024 * 1024, QUOTE_MAX = 600, LIST_MAX = 256 };
 
 static char *find_lego(const json_t *input)
 {
-    const char *name = plug_text(input, "lego"), *path = crt_variable("PATH");
+    const char *name = plug_get_text(input, INPUT.lego), *path = crt_variable("PATH");
     mu_auto_free char *all = mu_xstrdup(name[0] == '/' ? ""
                                         : path != NULL ? path
                                                        : "/usr/bin");
@@ -39,7 +38,7 @@ json_t *crt_lego_lack(const json_t *input)
     return lego != NULL ? NULL
                         : CRT_FAILURE("the leader lacks the program '%s': install the "
                                       "package lego on all masters",
-                                      plug_text(input, "lego"));
+                                      plug_get_text(input, INPUT.lego));
 }
 
 /* ---- the folder ---- */
@@ -68,9 +67,10 @@ static void sweep(void)
 
 static int fill_folder(const json_t *input)
 {
-    const char *server = strchrnul(plug_text(input, "directory"), '/');
-    const char *email = plug_text(input, "email"), *key = plug_text(input, "account");
-    const char *trust = plug_text(input, "trust");
+    const char *server = strchrnul(plug_get_text(input, INPUT.directory), '/');
+    const char *email = plug_get_text(input, INPUT.email),
+               *key = plug_get_text(input, INPUT.account);
+    const char *trust = plug_get_text(input, INPUT.trust);
     server += strspn(server, "/");
     mu_auto_free char *path = mu_xasprintf(
         "accounts/%.*s/%s/keys/%s.key", (int)strcspn(server, "/"), server, email, email);
@@ -114,14 +114,31 @@ static void add_pair(struct crt_words *w, const char *name, const char *value)
     }
 }
 
-static void exec_lego(const json_t *input, const char *folder)
+static void release_words(struct crt_words *w)
+{
+    for (size_t i = 0; i <= w->count; i++) {
+        free(w->v[i]);
+    }
+}
+
+/* crt_order() has blocked the signal. */
+static int watch_for_sigterm(void *arg)
+{
+    sigset_t pending;
+    (void)arg;
+    return sigpending(&pending) == 0 && sigismember(&pending, SIGTERM) == 1 ? -EINTR : 0;
+}
+
+/* Return -EINTR after SIGTERM, and -ETIMEDOUT after the time limit. Otherwise the files
+ * tell the outcome. */
+static int run_lego(const json_t *input, const char *folder)
 {
     static const char *const inherited[] = {"PATH", "HTTPS_PROXY", "https_proxy",
                                             "NO_PROXY", "no_proxy"};
     struct crt_words args = {{find_lego(input)}, 1}, env = {0};
-    const char *provider = plug_text(input, "provider"), *eab = plug_text(input, "eab"),
-               *name;
-    json_t *value, *variables = json_object_get(input, "variables");
+    const char *provider = plug_get_text(input, INPUT.provider),
+               *eab = plug_get_text(input, INPUT.eab), *name;
+    json_t *value, *variables = plug_get(input, INPUT.variables);
     json_object_foreach (variables, name,
                          value) { /* the first of two equal names counts */
         add_pair(&env, name, json_string_value(value));
@@ -133,20 +150,21 @@ static void exec_lego(const json_t *input, const char *folder)
     add_pair(&env, "HOME", folder);
     add_pair(&env, "AWS_EC2_METADATA_DISABLED", "true");
     add_pair(&env, "LEGO_CA_CERTIFICATES",
-             json_object_get(input, "trust") != NULL ? "trust" : NULL);
+             plug_get(input, INPUT.trust) != NULL ? "trust" : NULL);
     bool is_cloudflare = strcmp(provider, "cloudflare") == 0;
     mu_auto_free char *own = realpath("/proc/self/exe", NULL);
-    add_pair(&env, "EXEC_PATH", is_cloudflare ? own : plug_text(input, "dns_program"));
+    add_pair(&env, "EXEC_PATH",
+             is_cloudflare ? own : plug_get_text(input, INPUT.dns_program));
     add_pair(&env, "EXEC_PROPAGATION_TIMEOUT",
-             plug_text(variables, "CLOUDFLARE_PROPAGATION_TIMEOUT"));
+             plug_get_text(variables, VARIABLES.CLOUDFLARE_PROPAGATION_TIMEOUT));
     add_pair(&args, "--accept-tos", "true");
     add_pair(&args, "--path", folder);
-    add_pair(&args, "--server", plug_text(input, "directory"));
-    add_pair(&args, "--email", plug_text(input, "email"));
-    add_pair(&args, "--domains", plug_text(input, "name"));
+    add_pair(&args, "--server", plug_get_text(input, INPUT.directory));
+    add_pair(&args, "--email", plug_get_text(input, INPUT.email));
+    add_pair(&args, "--domains", plug_get_text(input, INPUT.name));
     add_pair(&args, "--cert.timeout", "180");
     add_pair(&args, "--dns", is_cloudflare ? "exec" : provider);
-    add_pair(&args, "--dns.resolvers", plug_text(input, "resolver"));
+    add_pair(&args, "--dns.resolvers", plug_get_text(input, INPUT.resolver));
     if (provider[0] == '\0') { /* nobody reads the file: the gateways know the answer */
         add_pair(&args, "--http", "true");
         add_pair(&args, "--http.webroot", folder);
@@ -159,35 +177,21 @@ static void exec_lego(const json_t *input, const char *folder)
     }
     args.v[args.count] = mu_xstrdup("run");
     int log = open("log", O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    if (args.v[0] != NULL && dup2(log, STDOUT_FILENO) >= 0 &&
-        dup2(log, STDERR_FILENO) >= 0) {
-        (void)execve(args.v[0], args.v, env.v);
-        perror("start lego");
+    struct program_call call = {.argv = (const char *const *)args.v,
+                                .env = env.v,
+                                .output_fd = log,
+                                .errors_fd = log,
+                                .limit_ms = ORDER_MS,
+                                .has_own_group = true,
+                                .watch = watch_for_sigterm};
+    int rc = args.v[0] != NULL && log >= 0 ? program_call(&call) : 0;
+    if (rc < 0 && call.pid == 0) {
+        (void)dprintf(log, "start lego: %s\n", mu_strerror(rc));
     }
-    _exit(127);
-}
-
-/* Return SIGCHLD if lego has ended by itself, SIGTERM, or -1 after the time limit. */
-static int run_lego(const json_t *input, const char *folder, const sigset_t *signals)
-{
-    pid_t parent = getpid(), pid = fork();
-    if (pid == 0) {
-        if (setpgid(0, 0) < 0 || prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 ||
-            getppid() != parent || pthread_sigmask(SIG_UNBLOCK, signals, NULL) != 0) {
-            _exit(127);
-        }
-        exec_lego(input, folder);
-    }
-    int end = SIGTERM;
-    if (pid > 0) {
-        (void)setpgid(pid, pid); /* fails if the child was first */
-        do {
-            end = sigtimedwait(signals, NULL, &(struct timespec){ORDER_SECONDS, 0});
-        } while (end < 0 && errno == EINTR);
-        (void)kill(-pid, SIGKILL);
-        (void)waitpid(pid, NULL, 0); /* the files tell the outcome */
-    }
-    return end;
+    plug_close(log);
+    release_words(&args);
+    release_words(&env);
+    return rc;
 }
 
 /* ---- the outcome ---- */
@@ -199,7 +203,7 @@ static json_t *quote_of(const json_t *input, char *log)
     MU_AUTO_BUF(quote, FILE_MAX);
     const char *name;
     const json_t *value;
-    json_object_foreach (json_object_get(input, "variables"), name, value) {
+    json_object_foreach (plug_get(input, INPUT.variables), name, value) {
         size_t len = json_string_length(value);
         for (char *at = log;
              len > 4 && (at = strstr(at, json_string_value(value))) != NULL; at += len) {
@@ -255,22 +259,22 @@ static json_t *explain_failure(const json_t *input, int end)
     may_be_issued = may_be_issued && strstr(words, "error:rateLimited") == NULL &&
                     strstr(words, "error:caa") == NULL &&
                     strstr(words, "error:badCSR") == NULL;
-    return json_pack("{s:s,s:o*,s:b}", "failure",
-                     end == SIGCHLD ? causes[i][1]
-                     : end < 0      ? "the order has not ended within 10 minutes"
-                                    : "the order was interrupted",
-                     "quote", quote, "may_be_issued", may_be_issued);
+    return json_pack("{s:s,s:o*,s:b}", ANSWER.failure.key,
+                     end == -EINTR       ? "the order was interrupted"
+                     : end == -ETIMEDOUT ? "the order has not ended within 10 minutes"
+                                         : causes[i][1],
+                     ANSWER.quote.key, quote, ANSWER.may_be_issued.key, may_be_issued);
 }
 
 static json_t *read_outcome(const json_t *input, int end)
 {
-    const char *name = plug_text(input, "name");
+    const char *name = plug_get_text(input, INPUT.name);
     mu_auto_free char *path =
         mu_xasprintf("certificates/%c%s.crt", name[0] == '*' ? '_' : name[0], name + 1);
     mu_auto_free char *chain = read_text(path);
     memcpy(strrchr(path, '.'), ".key", sizeof(".key"));
     mu_auto_free char *key = read_text(path);
-    return key[0] != '\0' ? json_pack("{s:s+}", "pem", chain, key)
+    return key[0] != '\0' ? json_pack("{s:s+}", ANSWER.pem.key, chain, key)
                           : explain_failure(input, end);
 }
 
@@ -283,7 +287,6 @@ json_t *crt_order(const json_t *input)
     sigset_t signals;
     (void)sigemptyset(&signals);
     (void)sigaddset(&signals, SIGTERM);
-    (void)sigaddset(&signals, SIGCHLD);
     (void)pthread_sigmask(SIG_BLOCK, &signals, NULL);
     (void)sigaction(SIGCHLD, &(struct sigaction){.sa_flags = SA_NOCLDSTOP}, NULL);
     char folder[] = FOLDER "XXXXXX";
@@ -292,7 +295,7 @@ json_t *crt_order(const json_t *input)
         fd < 0 || flock(fd, LOCK_EX) < 0 || fchdir(fd) < 0 ? -errno : fill_folder(input);
     answer = rc < 0
                  ? CRT_FAILURE("the leader cannot write to /dev/shm: %s", mu_strerror(rc))
-                 : read_outcome(input, run_lego(input, folder, &signals));
+                 : read_outcome(input, run_lego(input, folder));
     plug_close(fd);
     sweep();
     return answer;

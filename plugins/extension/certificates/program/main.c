@@ -88,8 +88,8 @@ static json_t *thumbprint_of(const unsigned char *point)
 
 static json_t *make_account(const json_t *input, BIO *out)
 {
-    X509 *trusted = read_chain(plug_text(input, "trust"), out, &(bool){false});
-    json_t *answer = trusted == NULL && json_object_get(input, "trust") != NULL
+    X509 *trusted = read_chain(plug_get_text(input, INPUT.trust), out, &(bool){false});
+    json_t *answer = trusted == NULL && plug_get(input, INPUT.trust) != NULL
                          ? CRT_FAILURE("'trust' must be certificates as PEM")
                          : crt_lego_lack(input);
     X509_free(trusted);
@@ -99,8 +99,8 @@ static json_t *make_account(const json_t *input, BIO *out)
         EVP_PKEY_get_octet_string_param(key, OSSL_PKEY_PARAM_ENCODED_PUBLIC_KEY, point,
                                         sizeof(point), NULL) == 1 &&
         PEM_write_bio_PrivateKey_traditional(out, key, NULL, NULL, 0, NULL, NULL) == 1) {
-        answer = json_pack("{s:o,s:o}", "key", text_of(out), "thumbprint",
-                           thumbprint_of(point));
+        answer = json_pack("{s:o,s:o}", ANSWER.key.key, text_of(out),
+                           ANSWER.thumbprint.key, thumbprint_of(point));
     }
     EVP_PKEY_free(key);
     return answer;
@@ -148,8 +148,9 @@ static json_t *inspect(const char *name, const char *pem, BIO *out)
         for (size_t i = 0; i < 8; i++) {
             (void)mu_buf_printf(&version, "%02x", hash[i]);
         }
-        answer = json_pack("{s:o,s:s,s:I,s:I}", "pem", text, "version", version.data,
-                           "from", wall_ms_of(X509_get0_notBefore(leaf)), "until",
+        answer = json_pack("{s:o,s:s,s:I,s:I}", ANSWER.pem.key, text, ANSWER.version.key,
+                           version.data, ANSWER.from.key,
+                           wall_ms_of(X509_get0_notBefore(leaf)), ANSWER.until.key,
                            wall_ms_of(X509_get0_notAfter(leaf)));
     }
     EVP_PKEY_free(key);
@@ -161,12 +162,13 @@ static json_t *inspect(const char *name, const char *pem, BIO *out)
 static json_t *order(const json_t *input, BIO *out)
 {
     json_auto_t *outcome = crt_order(input);
-    if (json_object_get(outcome, "pem") == NULL) {
+    if (plug_get(outcome, ANSWER.pem) == NULL) {
         return json_incref(outcome);
     }
-    json_t *answer = inspect(plug_text(input, "name"), plug_text(outcome, "pem"), out);
-    (void)json_object_set_new(answer, "may_be_issued", json_true());
-    (void)json_object_set(answer, "directory", json_object_get(input, "directory"));
+    json_t *answer = inspect(plug_get_text(input, INPUT.name),
+                             plug_get_text(outcome, ANSWER.pem), out);
+    plug_set(answer, ANSWER.may_be_issued, json_true());
+    (void)json_object_set(answer, ANSWER.directory.key, plug_get(input, INPUT.directory));
     return answer;
 }
 
@@ -180,14 +182,14 @@ int main(int argc, char **argv)
         argc == 2 && argv[1][0] != '-' ? json_loadf(stdin, 0, NULL) : NULL;
     const char *verb = input != NULL ? argv[1] : "";
     BIO *out = BIO_new(BIO_s_mem());
-    json_auto_t *answer =
-        strcmp(verb, "account") == 0 ? make_account(input, out)
-        : strcmp(verb, "check") == 0 ? crt_check(input)
-        : strcmp(verb, "order") == 0 ? order(input, out)
-        : strcmp(verb, "inspect") == 0
-            ? inspect(plug_text(input, "name"), plug_text(input, "pem"), out)
-            : CRT_FAILURE("only the master runs this program");
+    json_auto_t *answer = strcmp(verb, "account") == 0 ? make_account(input, out)
+                          : strcmp(verb, "check") == 0 ? crt_check(input)
+                          : strcmp(verb, "order") == 0 ? order(input, out)
+                          : strcmp(verb, "inspect") == 0
+                              ? inspect(plug_get_text(input, INPUT.name),
+                                        plug_get_text(input, INPUT.pem), out)
+                              : CRT_FAILURE("only the master runs this program");
     BIO_free(out);
     return json_dumpfd(answer, STDOUT_FILENO, 0) < 0 ||
-           json_object_get(answer, "failure") != NULL;
+           plug_get(answer, ANSWER.failure) != NULL;
 }

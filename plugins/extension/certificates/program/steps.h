@@ -3,10 +3,11 @@
 #ifndef CERTIFICATES_STEPS_H
 #define CERTIFICATES_STEPS_H
 
+#include "../shapes.h" /* NOLINT(include): both ends name the same fields */
 #include "kit/alloc.h"
 #include "kit/codec_routes.h"
 
-#define CRT_FAILURE(...) json_pack("{s:o}", "failure", json_sprintf(__VA_ARGS__))
+#define CRT_FAILURE(...) json_pack("{s:o}", ANSWER.failure.key, json_sprintf(__VA_ARGS__))
 
 /* Ask each address of the name for a challenge. "unsure": the CA may still succeed. */
 json_t *crt_check(const json_t *input);
