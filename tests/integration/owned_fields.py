@@ -82,10 +82,11 @@ def a_field_is_like_an_own_member(c, r):
     r.run("app set wall autoscale.max=1 autoscale.cpuPercent=50", 0)
     r.run("app rollback wall", 0, "It loses 'autoscale'")
     check(task_ids(c, "wall") == tasks, "nothing has restarted so far")
-    apply(r, {"id": "wall", **APP, "paint": {**RED, "colour": "blue"}}, "paint.colour", "Restarts 1 instance")
+    apply(r, {"id": "wall", **APP, "paint": {**RED, "colour": "blue"}}, "paint.colour", "restarts 1 instance")
     check(not set(task_ids(c, "wall")) & set(tasks), "this field restarts the task")
     r.write("compose.yaml", re.search(r"```yaml\n(.*?)```", (DOCS / "how-to/autoscale.md").read_text(), re.S)[1] + "    scale: 0\n")
-    r.run("apply -f compose.yaml", 0, "autoscale.max")
+    r.run("diff -f compose.yaml", 1, "autoscale.max")
+    r.run("apply -f compose.yaml", 0)
     r.run("diff -f compose.yaml", 0)
 
 
@@ -97,6 +98,7 @@ def apply_leaves_an_owned_number_alone(c, r):
     check(count_after() == 2, "the app begins with its minimum")
     token = json.loads(r.run("diff -f d.json --json", 0))["token"]
     r.run("app scale web 6", 1, "between 2 and 5")
+    r.run("app set web instances=1 mem=32", 0, "outside the range")
     r.run("app scale web 4", 0, "may change your number")
     r.run("diff -f d.json", 0)
     r.write("d.json", json.dumps({**web, "backoffSeconds": 2, "instances": 3}))
@@ -124,7 +126,7 @@ def a_field_outlives_its_plugin(c, r):
     r.run("app set web autoscale.max=9", 1, "cannot be changed")
     check(stored(c, "web")["autoscale"] == CALM and set(task_ids(c, "web")) < set(tasks), "the field is kept")
     apply(r, {"id": "other", **APP, "paint": RED}, "no such member", code=1)
-    apply(r, {"id": "wall", **APP, "paint": RED}, "Restarts 1 instance")
+    apply(r, {"id": "wall", **APP, "paint": RED}, "restarts 1 instance")
     put(c, "wall", {"paint": None})
     check("member 'paint'" not in str(c.get("/muster/status")["problems"]), "null removes it")
     restart_master(c)

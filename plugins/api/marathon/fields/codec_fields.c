@@ -187,8 +187,17 @@ static void settle_owned_count(const struct field_reader *r)
     if (r->kept != NULL && json_object_get(holder, "instances") == NULL) {
         app->instances = plug_instances_after(r->kept, app);
     }
-    if (!lacks_plugin(r, owner->name)) {
-        app->instances = plug_within_range(owner, app->instances);
+    uint32_t allowed = plug_within_range(owner, app->instances);
+    if (allowed == app->instances || lacks_plugin(r, owner->name)) {
+        return;
+    }
+    app->instances = allowed;
+    /* In a file, the number is only where the app begins, and Compose always writes one.
+     */
+    if (r->kept != NULL) {
+        mrt_drop(r->at, holder, "instances",
+                 "is outside the range of the member that scales the app. The nearest "
+                 "allowed number counts.");
     }
 }
 

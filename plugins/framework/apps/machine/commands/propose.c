@@ -9,6 +9,7 @@
 
 #include <muster/time.h>
 
+#include "apps/app_fields.h"
 #include "apps/rollback/protection.h"
 #include "base/check.h"
 #include "base/vec.h"
@@ -384,6 +385,13 @@ keep_victims(struct scheduler *s, struct proposal *p, const struct deployment *d
     }
 }
 
+/* People cannot foresee when a plugin scales an app, so that must not lock them out. */
+static bool is_scaling_of_owner(const struct deployment *d)
+{
+    return d->change_count == 1 && plug_author_yields(d->author) &&
+           plug_instances_owner(d->changes[0].to) != NULL;
+}
+
 /* Find the running deployments of the same apps. With force, those deployments are
  * cancelled. Without force, the command is refused. */
 static void find_conflicts(struct scheduler *s, struct proposal *p, struct outcome *o)
@@ -410,7 +418,8 @@ static void find_conflicts(struct scheduler *s, struct proposal *p, struct outco
             keep_victims(s, p, a->deployment);
         }
         MU_VEC_PUSH(&p->cancelled, a->deployment->id);
-        if (!force && !release_yields(s, p, a->deployment)) {
+        if (!force && !is_scaling_of_owner(a->deployment) &&
+            !release_yields(s, p, a->deployment)) {
             mu_strings_add(&o->conflicts, a->deployment->id.s);
         }
     }
