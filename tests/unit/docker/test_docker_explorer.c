@@ -106,6 +106,7 @@ static struct node normal_form(const struct node *n)
     bool has_exit = copy.c.exit.message != NULL;
     memset(&copy.c.exit, 0, sizeof(copy.c.exit));
     copy.c.exit.has_status = has_exit;
+    copy.c.hooks = copy.c.state > DKR_HOOKS ? DKR_HOOKS_DONE : copy.c.hooks;
     copy.c.wait_code = 0;
     copy.c.attempts = copy.c.attempts > 10 ? 10 : copy.c.attempts;
     copy.c.wait_failures = copy.c.wait_failures > 1 ? 1 : copy.c.wait_failures;
@@ -285,6 +286,12 @@ static void start_node(struct explorer *x, bool is_recovery, bool flag, bool has
     struct dkr_event ev = plain(is_recovery ? DKR_EV_RECOVER : DKR_EV_LAUNCH);
     ev.was_launched = flag;
     advance(&n, &ev);
+    /* Hooks matter only after the create call, whose retries would multiply the states.
+     */
+    if (has_hooks && !is_recovery) {
+        ev = yes(NULL);
+        advance(&n, &ev);
+    }
     discover(x, &n);
 }
 
