@@ -170,6 +170,8 @@ static bool is_plain_parameter(const char *key, const char *value)
          " CHOWN DAC_OVERRIDE FOWNER FSETID KILL NET_BIND_SERVICE SETGID SETUID ", ""},
         {" security-opt ",
          " no-new-privileges no-new-privileges:true no-new-privileges=true ", ""},
+        /* A Compose service has the weight of 0.1 CPUs, but reserves less. */
+        {" cpu-shares ", " 102 ", ""},
         {" log-driver ", " json-file local ", ""},
         {" log-opt ", " max-size max-file compress ", "="},
         {" ulimit ", " nofile nproc stack ", "="},
