@@ -166,7 +166,7 @@ static bool is_disk_scarce(const struct cmp_apps *all)
                 cmp_number(store->settings, "size", store->usual_mb * 1048576) / 1048576;
         }
     }
-    double free_mb = cli_number(all->stored, "freeDisk");
+    double free_mb = cli_number(all->stored, "freeDisk") / 1048576;
     return free_mb > 0 && mb > free_mb / 2;
 }
 
