@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "apps/app_network.h"
+
 #define DEFAULT_SEGMENT "default"
 
 static size_t word_len(const char *at)
@@ -45,11 +47,15 @@ static bool is_within(const char *id, const char *group, size_t len)
     return strncmp(id, group, len) == 0 && (word_len(id) == len || id[len] == '/');
 }
 
+size_t svc_group_len(const char *id)
+{
+    const char *slash = memrchr(id, '/', word_len(id));
+    return slash != NULL && slash != id ? (size_t)(slash - id) : word_len(id);
+}
+
 bool svc_is_in_group_of(const char *from, const char *to)
 {
-    const char *slash = memrchr(to, '/', word_len(to));
-    bool has_parent = slash != NULL && slash != to;
-    return is_within(from, to, has_parent ? (size_t)(slash - to) : word_len(to));
+    return is_within(from, to, svc_group_len(to));
 }
 
 static const char *segments_of(const char *member)
@@ -65,6 +71,39 @@ static bool share_segment(const char *from, const char *to)
             if (is_word(a, b)) {
                 return true;
             }
+        }
+    }
+    return false;
+}
+
+const char *svc_next_shared(const char *at)
+{
+    const char *blank = strstr(at, " /");
+    return blank != NULL ? blank + 1 : NULL;
+}
+
+static bool is_in_network(const char *member, const char *network)
+{
+    size_t len = svc_group_len(network);
+    /* The right to one network below the prefix also allows an app with its id. That app
+     * must not get into the others through its segments. */
+    bool is_at_home =
+        network[len] == '/' && svc_group_len(member) == len &&
+        memcmp(member, network, len) == 0 &&
+        strncmp(network, PLUG_NETWORKS_PREFIX, strlen(PLUG_NETWORKS_PREFIX)) != 0;
+    for (const char *at = segments_of(member); *at != '\0'; at = next_word(at)) {
+        if (is_word(at, network) || (is_at_home && is_word(at, network + len + 1))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_joined(const char *guest, const char *other)
+{
+    for (const char *at = guest; (at = svc_next_shared(at)) != NULL;) {
+        if (is_in_network(other, at)) {
+            return true;
         }
     }
     return false;
@@ -87,8 +126,15 @@ static bool is_listed(const char *from, const struct mu_strings *groups)
 enum svc_rule
 svc_rule_between(const char *from, const char *to, const struct svc_service *service)
 {
-    if (from != NULL && to != NULL && svc_is_in_group_of(from, to)) {
-        return share_segment(from, to) ? SVC_RULE_OWN_GROUP : SVC_RULE_OTHER_SEGMENT;
+    bool is_own = from != NULL && to != NULL && svc_is_in_group_of(from, to);
+    if (is_own && share_segment(from, to)) {
+        return SVC_RULE_OWN_GROUP;
+    }
+    if (from != NULL && to != NULL && (has_joined(from, to) || has_joined(to, from))) {
+        return SVC_RULE_SHARED;
+    }
+    if (is_own) {
+        return SVC_RULE_OTHER_SEGMENT;
     }
     if (from != NULL && svc_member_is_internal(from)) {
         return SVC_RULE_NO_WAY_OUT;
@@ -104,7 +150,9 @@ svc_rule_between(const char *from, const char *to, const struct svc_service *ser
 
 enum svc_access svc_access_of(enum svc_rule rule)
 {
-    return rule == SVC_RULE_OWN_GROUP || rule == SVC_RULE_LISTED ? SVC_ALL_PORTS
-           : rule == SVC_RULE_OPEN                               ? SVC_KNOWN_PORTS
-                                                                 : SVC_NO_PORT;
+    return rule == SVC_RULE_OWN_GROUP || rule == SVC_RULE_LISTED ||
+                   rule == SVC_RULE_SHARED
+               ? SVC_ALL_PORTS
+           : rule == SVC_RULE_OPEN ? SVC_KNOWN_PORTS
+                                   : SVC_NO_PORT;
 }

@@ -16,6 +16,7 @@ enum svc_rule {
     SVC_RULE_NO_WAY_OUT,    /* none: all segments of the source are internal */
     SVC_RULE_LISTED,        /* all ports: reachableFrom names the source */
     SVC_RULE_NOT_LISTED,    /* none */
+    SVC_RULE_SHARED,        /* all ports: they are in one shared network */
     SVC_RULE_OPEN           /* the known ports, as of any service */
 };
 
@@ -26,6 +27,12 @@ size_t svc_member_id_len(const char *member);
 /* Whether `from` is in the own group of the app `to`: in the app's parent, or below it.
  * An app directly below "/" is a group of its own. Each may be an id or a member. */
 bool svc_is_in_group_of(const char *from, const char *to);
+
+/* The length of the own group with which this id, member or shared network begins. */
+size_t svc_group_len(const char *id);
+/* A member may end with shared networks, such as "/shop/back". Return the first one
+ * behind `at`, or NULL. It ends at a blank. `at` is the member, or an earlier result. */
+const char *svc_next_shared(const char *at);
 
 /* from: NULL for a container outside the private network. to: NULL for a service outside
  * it. service: that of `to`, or NULL if it has none, like a job's run. Hosts, and tasks

@@ -5,7 +5,9 @@
 
 #include <muster/network.h>
 
+#include "addresses.h"
 #include "apps/app_of_task.h"
+#include "containers/task_network.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
 #include "names/protocol.h"
@@ -13,6 +15,7 @@
 struct task_list {
     struct mu_jw w;
     char host_ip[46];
+    struct trf_range service_range;
     struct mu_map *seen_before;
     struct mu_map seen;
     bool is_complete;
@@ -35,6 +38,21 @@ static bool has_died(struct task_list *l, const struct mu_local_task_row *row)
         (void)mu_map_put(&l->seen, row->info->id.s, l->seen_before);
     }
     return was_there && !is_there;
+}
+
+/* The name server asks these as the host. So leave out the host's loopback and the
+ * addresses of services, which the task itself may have no right to reach. */
+static void write_own_servers(struct task_list *l, const struct mu_pairs *parameters)
+{
+    plug_kv_array(&l->w, "servers");
+    for (size_t k = 0; k < parameters->count; k++) {
+        const struct mu_pair *p = &parameters->v[k];
+        uint32_t ip = strcmp(p->key, "dns") == 0 ? trf_ip_parse(p->value) : 0;
+        if (ip != 0 && ip >> 24 != 127 && !trf_range_has(l->service_range, ip)) {
+            mu_jw_string(&l->w, trf_ip_format(ip).s);
+        }
+    }
+    mu_jw_array_end(&l->w);
 }
 
 static void on_own_task(void *arg, const void *data)
@@ -73,14 +91,19 @@ static void on_own_task(void *arg, const void *data)
     plug_kv_optional(&l->w, "like", plug_like_of_task(t));
     plug_kv_optional(&l->w, "member", mu_pairs_get(&t->labels, MU_LABEL_MEMBER));
     mu_jw_kv_string(&l->w, "instance", instance);
+    if (plug_task_chains_resolvers(t)) {
+        write_own_servers(l, &t->container.parameters);
+    }
     mu_jw_object_end(&l->w);
 }
 
 bool trf_askers_encode(const struct mu_core *core,
+                       struct trf_range service_range,
                        struct mu_map *seen,
                        struct mu_buf *out)
 {
-    struct task_list l = {.seen_before = seen, .is_complete = true};
+    struct task_list l = {
+        .service_range = service_range, .seen_before = seen, .is_complete = true};
     /* Every agent has these views. */
     (void)core->query(core, MU_Q_LOCAL_AGENT, NULL, on_own_agent, &l);
     mu_jw_init(&l.w, out);

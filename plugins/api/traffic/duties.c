@@ -324,9 +324,8 @@ open_names(struct trf_duties *d, const struct trf_claim *claim, struct mu_error 
         return rc;
     }
     d->is_network_well = rc == 0;
-    t->names =
-        trf_names_open(d->host, d->core, program, d->dir,
-                       trf_server_address(claim->range), &trf_table_names_events, t);
+    t->names = trf_names_open(d->host, d->core, program, d->dir, claim->range,
+                              &trf_table_names_events, t);
     return 0;
 }
 
@@ -500,6 +499,11 @@ static const char *keeper_of_port(void *arg, uint16_t port, bool is_label)
                : s.keeper;
 }
 
+static void on_public_ports(void *arg, struct mu_map *ports)
+{
+    trf_table_set_public_ports(&((struct trf_duties *)arg)->table, ports);
+}
+
 static void start_hap(struct trf_duties *d)
 {
     struct trf_table *t = &d->table;
@@ -526,6 +530,7 @@ static void start_hap(struct trf_duties *d)
                                         .ca_file = ca_file,
                                         .edge = s->edge,
                                         .keeper = keeper_of_port,
+                                        .tell_ports = on_public_ports,
                                         .keeper_arg = d};
     struct mu_error err;
     if (hap_open(d->host, &options, &trf_table_hap_events, t, &t->hap, &err) < 0) {

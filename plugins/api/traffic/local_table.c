@@ -8,6 +8,11 @@ struct trf_problem {
     char *service_id, *text;
 };
 
+enum carrier { BY_PROXY, BY_KERNEL, CARRIERS };
+struct busy_instance {
+    uint32_t counts[CARRIERS];
+};
+
 /* ---- problems ---- */
 
 static void destroy_problem(struct trf_problem *p)
@@ -175,7 +180,7 @@ static void on_instance(void *arg,
         svc_encode_instance(&t->changes, after, 0);
     } else if (before != NULL) {
         note_gone(t, SVC_LINE_INSTANCE_GONE, before->id);
-        (void)mu_map_remove(&t->busy, before->id);
+        free(mu_map_remove(&t->busy, before->id));
     }
     if (t->hap != NULL) {
         tell_hap_instance(t, t->private_range, before, after);
@@ -287,6 +292,7 @@ void trf_table_load(struct trf_table *t, const char *dir, bool do_programs_run)
 {
     static const struct svc_table_events events = {on_service, on_instance, on_node};
     svc_copy_init(&t->copy, &events, t);
+    t->mark_limit = UINT64_MAX;
     mu_buf_init(&t->changes, LINES_MAX);
     if (dir != NULL) {
         t->is_loading = true;
@@ -326,27 +332,73 @@ void trf_table_tell_network(struct trf_table *t)
 
 /* ---- HAProxy ---- */
 
-static void on_applied(void *arg, uint64_t mark)
+static void confirm_marks(struct trf_table *t)
 {
-    const struct trf_table *t = arg;
-    if (mark > t->mark_base) {
+    uint64_t mark = t->applied_mark < t->mark_limit ? t->applied_mark : t->mark_limit;
+    if (mark > t->mark_base && mark > t->confirmed_mark) {
+        t->confirmed_mark = mark;
         send_up(t, &(struct svc_line){.type = SVC_LINE_APPLIED,
                                       .number = mark - t->mark_base - 1});
     }
 }
 
-/* Most hosts have no connection to an instance. The leader assumes that, so it need not
- * read a line from each host about each instance. */
-static void on_connections(void *arg, const char *instance_id, uint32_t count)
+static void on_applied(void *arg, uint64_t mark)
 {
     struct trf_table *t = arg;
-    if (count > 0) {
-        (void)mu_map_put(&t->busy, instance_id, t);
-    } else if (mu_map_remove(&t->busy, instance_id) == NULL) {
+    t->applied_mark = mark;
+    confirm_marks(t);
+}
+
+void trf_table_limit_marks(struct trf_table *t, uint64_t limit)
+{
+    t->mark_limit = limit;
+    confirm_marks(t);
+}
+
+/* Most hosts have no connection to an instance. The leader assumes that, so it need not
+ * read a line from each host about each instance. */
+static void report_connections(struct trf_table *t,
+                               const char *instance_id,
+                               enum carrier carrier,
+                               uint32_t count)
+{
+    struct busy_instance *b = mu_map_get(&t->busy, instance_id);
+    if (b == NULL && count == 0) {
         return;
+    }
+    if (b == NULL) {
+        b = PLUG_NEW(struct busy_instance);
+        (void)mu_map_put(&t->busy, instance_id, b);
+    }
+    b->counts[carrier] = count;
+    count = b->counts[BY_PROXY] + b->counts[BY_KERNEL];
+    if (count == 0) {
+        free(mu_map_remove(&t->busy, instance_id));
     }
     send_up(t, &(struct svc_line){
                    .type = SVC_LINE_CONNECTIONS, .id = instance_id, .open = count});
+}
+
+static void on_connections(void *arg, const char *instance_id, uint32_t count)
+{
+    report_connections(arg, instance_id, BY_PROXY, count);
+}
+
+void trf_table_direct_connections(struct trf_table *t,
+                                  const char *instance_id,
+                                  uint32_t count)
+{
+    report_connections(t, instance_id, BY_KERNEL, count);
+}
+
+void trf_table_set_public_ports(struct trf_table *t, struct mu_map *ports)
+{
+    mu_map_release(&t->public_ports);
+    t->public_ports = *ports;
+    *ports = (struct mu_map){0};
+    if (t->follower != NULL) {
+        t->follower->ports(t->follower_arg);
+    }
 }
 
 static void
@@ -495,7 +547,11 @@ void trf_table_release(struct trf_table *t)
         destroy_problem(e->value);
     }
     mu_map_release(&t->problems);
+    mu_map_foreach (e, &t->busy) {
+        free(e->value);
+    }
     mu_map_release(&t->busy);
+    mu_map_release(&t->public_ports);
     mu_map_release(&t->kept);
     free(t->peer_id);
     free(t->absence);

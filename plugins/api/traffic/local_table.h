@@ -19,6 +19,7 @@ struct trf_table_follower {
     struct svc_table_events changes;
     void (*opened)(void *arg, const char *peer_id);       /* the hello is sent */
     void (*line)(void *arg, const struct svc_line *line); /* it is applied */
+    void (*ports)(void *arg);                             /* public_ports has changed */
 };
 
 struct trf_table {
@@ -45,8 +46,11 @@ struct trf_table {
     struct mu_map problems; /* id -> struct trf_problem */
     struct mu_map busy;     /* the leaving instances whose last count was not 0 */
     struct mu_map kept;     /* the ids of the nodes of the kind SVC_KEPT */
+    struct mu_map
+        public_ports; /* the set of those that the gateway has got, in decimal */
     /* HAProxy's marks grow from feed to feed, while each leader counts anew. */
     uint64_t mark_base, last_mark;
+    uint64_t applied_mark, confirmed_mark, mark_limit;
 };
 
 /* All three take the struct trf_table as their argument. */
@@ -65,6 +69,14 @@ void trf_table_set_private_range(struct trf_table *t, struct trf_range range);
 /* Tell this leader and each later one that the host has left the private network, so that
  * its peers drop it. `why` is a phrase. */
 void trf_table_report_absence(struct trf_table *t, const char *why);
+/* Confirm no later mark than this one to the leader. UINT64_MAX: there is no limit. */
+void trf_table_limit_marks(struct trf_table *t, uint64_t limit);
+/* Report the connections of a leaving instance that no proxy carries. */
+void trf_table_direct_connections(struct trf_table *t,
+                                  const char *instance_id,
+                                  uint32_t count);
+/* Takes the content of `ports`. */
+void trf_table_set_public_ports(struct trf_table *t, struct mu_map *ports);
 /* Return for whom the leader keeps this port of this host, or NULL. */
 const char *trf_table_keeper(const struct trf_table *t, uint16_t port);
 /* Log a problem, and report it to this leader and each later one. service_id NULL: it is

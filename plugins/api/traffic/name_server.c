@@ -43,6 +43,7 @@ struct names_write {
 struct trf_names {
     const struct mu_host *host;
     const struct mu_core *core;
+    struct trf_range range; /* of the services */
     const struct trf_names_events *events;
     void *arg;
     int dir_fd;
@@ -157,7 +158,7 @@ static void on_look(void *arg)
     struct trf_names *n = arg;
     struct names_connection *c = n->connection;
     MU_AUTO_BUF(line, SIZE_MAX / 2);
-    bool is_complete = trf_askers_encode(n->core, &n->seen_tasks, &line);
+    bool is_complete = trf_askers_encode(n->core, n->range, &n->seen_tasks, &line);
     n->look_timer = n->host->timer_start(
         n->host, is_complete ? IDLE_LOOK_MS : STARTING_LOOK_MS, on_look, n);
     if (c->askers == NULL || strcmp(c->askers, mu_buf_str(&line)) != 0) {
@@ -253,7 +254,7 @@ struct trf_names *trf_names_open(const struct mu_host *host,
                                  const struct mu_core *core,
                                  const char *program,
                                  const char *dir,
-                                 uint32_t address,
+                                 struct trf_range range,
                                  const struct trf_names_events *events,
                                  void *arg)
 {
@@ -262,10 +263,11 @@ struct trf_names *trf_names_open(const struct mu_host *host,
     struct trf_names *n = PLUG_NEW(struct trf_names);
     n->host = host;
     n->core = core;
+    n->range = range;
     n->events = events;
     n->arg = arg;
     n->dir_fd = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC); /* or no dial succeeds */
-    struct trf_ip ip = trf_ip_format(address);
+    struct trf_ip ip = trf_ip_format(trf_server_address(range));
     mu_auto_free char *listen_flag = plug_format("--listen=%s:%d", ip.s, TRF_DNS_PORT);
     mu_auto_free char *address_flag = plug_format("--address=%s", ip.s);
     static const char socket_flag[] = "--socket=" SOCKET_FILE;

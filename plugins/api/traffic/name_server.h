@@ -9,6 +9,8 @@
 #include <muster/buf.h>
 #include <muster/kind/api.h>
 
+#include "netlink.h"
+
 #define TRF_NAMES_FILES "names" /* see `name` of struct trf_program_spec */
 
 struct trf_names;
@@ -23,7 +25,7 @@ struct trf_names *trf_names_open(const struct mu_host *host,
                                  const struct mu_core *core,
                                  const char *program,
                                  const char *dir,
-                                 uint32_t address,
+                                 struct trf_range range,
                                  const struct trf_names_events *events,
                                  void *arg);
 /* Pass on lines that have been applied to the table. */

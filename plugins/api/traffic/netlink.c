@@ -8,6 +8,7 @@
 #include <linux/inet_diag.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_conntrack_common.h>
+#include <linux/netfilter/nf_conntrack_tcp.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
@@ -553,6 +554,21 @@ read_protocol_field(struct kernel_bytes tuple, uint16_t type, void *out, size_t 
                      size); /* absent: 0 */
 }
 
+static bool is_open_tcp(struct kernel_bytes flow)
+{
+    struct kernel_bytes tcp =
+        find_attribute(find_attribute(flow, CTA_PROTOINFO), CTA_PROTOINFO_TCP);
+    uint8_t state;
+    struct nf_ct_tcp_flags server;
+    /* Absent: 0. */
+    (void)take_fixed(find_attribute(tcp, CTA_PROTOINFO_TCP_STATE), &state, sizeof(state));
+    (void)take_fixed(find_attribute(tcp, CTA_PROTOINFO_TCP_FLAGS_REPLY), &server,
+                     sizeof(server));
+    /* A client that has closed its half may still wait for the answer. */
+    return state >= TCP_CONNTRACK_SYN_SENT && state <= TCP_CONNTRACK_CLOSE_WAIT &&
+           (server.flags & IP_CT_TCP_FLAG_CLOSE_INIT) == 0;
+}
+
 static void on_flow(void *arg, struct kernel_bytes payload)
 {
     enum { TUPLE_MAX = 96 }; /* what a request has room for */
@@ -574,6 +590,9 @@ static void on_flow(void *arg, struct kernel_bytes payload)
         .source = address_in(there, CTA_IP_V4_SRC),
         .address = address_in(there, CTA_IP_V4_DST),
         .translated_address = address_in(back, CTA_IP_V4_SRC),
+        .mark = ntohl(find_u32(all, CTA_MARK)),
+        .timeout_s = ntohl(find_u32(all, CTA_TIMEOUT)),
+        .is_open = is_open_tcp(all),
         .port = ntohs(port),
         .translated_port = ntohs(translated_port)};
     /* A deletion without a tuple would delete all flows of the host. */

@@ -90,6 +90,9 @@ struct trf_flow {
     uint32_t source;
     uint32_t address, translated_address; /* where its client sends, and who gets that */
     uint16_t port, translated_port;
+    uint32_t mark;
+    uint32_t timeout_s; /* the kernel forgets it after so long without a packet */
+    bool is_open;       /* TCP that is not reset, and that its server has not closed */
 };
 /* Make the kernel forget each TCP or UDP flow for which is_stale() returns true. Its next
  * packet then meets the rules again. This reads all flows of the host. */

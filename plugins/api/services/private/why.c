@@ -175,7 +175,8 @@ static struct verdict judge_tasks(const struct question *q, struct mu_buf *text)
     static const char *const words[] = {
         [SVC_RULE_OWN_GROUP] = "own_group",   [SVC_RULE_OTHER_SEGMENT] = "other_segment",
         [SVC_RULE_NO_WAY_OUT] = "no_way_out", [SVC_RULE_LISTED] = "listed",
-        [SVC_RULE_NOT_LISTED] = "not_listed", [SVC_RULE_OPEN] = "open"};
+        [SVC_RULE_NOT_LISTED] = "not_listed", [SVC_RULE_OPEN] = "open",
+        [SVC_RULE_SHARED] = "shared_network"};
     const char *from = q->from.id, *to = q->to.id;
     enum svc_rule rule =
         svc_rule_between(q->from.member.data, q->to.member.data, q->to.service);
@@ -200,6 +201,10 @@ static struct verdict judge_tasks(const struct question *q, struct mu_buf *text)
     case SVC_RULE_LISTED:
         (void)mu_buf_printf(
             text, "reachableFrom of %s covers %s, so it reaches all ports.", to, from);
+        break;
+    case SVC_RULE_SHARED:
+        (void)mu_buf_printf(text, "%s shares a network with %s, so it reaches all ports.",
+                            from, to);
         break;
     case SVC_RULE_NOT_LISTED:
         explain_not_listed(q, text);

@@ -33,6 +33,9 @@ struct hap_options {
     /* Return for whom this host keeps the port, such as "a master", or NULL if it may be
      * a public port. is_label: marathon-lb's labels ask for it. May be NULL. */
     const char *(*keeper)(void *arg, uint16_t port, bool is_label);
+    /* Tells the set of the public ports that the gateway has got, in decimal. It gets
+     * keeper_arg, and takes the set's content. May be NULL. */
+    void (*tell_ports)(void *arg, struct mu_map *ports);
     void *keeper_arg;
 };
 

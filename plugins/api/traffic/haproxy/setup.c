@@ -279,6 +279,19 @@ web_port(const struct hap_setup *s, const struct hap_model *m, uint16_t port)
                : port;
 }
 
+static void tell_public_ports(struct hap_setup *s)
+{
+    struct mu_map ports = {0};
+    for (size_t i = 0; i < s->frame.listener_count; i++) {
+        if (s->listeners[i].role == HAP_PUBLIC &&
+            strcmp(s->listeners[i].ip, s->options.gateway_ip) == 0) {
+            mu_auto_free char *number = plug_format("%u", s->listeners[i].port);
+            (void)mu_map_put(&ports, number, s);
+        }
+    }
+    s->options.tell_ports(s->options.keeper_arg, &ports);
+}
+
 static void add_gateway_listeners(struct hap_setup *s,
                                   struct hap_model *m,
                                   const struct hap_facts *facts,
@@ -314,6 +327,9 @@ static void add_gateway_listeners(struct hap_setup *s,
                       port)
                 : add_public_listener(s, facts, d);
         hap_door_set_refusal(m, d, refusal);
+    }
+    if (s->options.tell_ports != NULL) {
+        tell_public_ports(s);
     }
 }
 

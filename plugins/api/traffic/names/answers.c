@@ -120,6 +120,33 @@ static bool is_private_address(const struct zone *z, const char *address)
            ntohl(first.s_addr ^ at.s_addr) >> (32 - n->prefix_bits) == 0;
 }
 
+void answers_own_servers(const struct zone *z,
+                         const struct query *q,
+                         struct upstreams *out)
+{
+    const struct asker *a = mu_map_get(&z->askers.by_address, q->from);
+    out->count = 0;
+    for (size_t k = 0; a != NULL && k < a->servers.count && out->count < UPSTREAMS_MAX;
+         k++) {
+        const char *server = a->servers.v[k];
+        /* We ask as the host, which reaches the closed apps of all groups. */
+        if (is_private_address(z, server)) {
+            continue;
+        }
+        /* The address may be the alias of a service in the asker's group. */
+        struct lookup found;
+        lookup_name(z, server, q->from, &found);
+        if (found.count > 0 && found.names[0]->sets[ZONE_A].count > 0) {
+            server = found.names[0]->sets[ZONE_A].v[0]->value;
+        }
+        /* A server that asks us for itself would get its own queries back. */
+        if (!found.is_self &&
+            upstreams_parse_address(server, LDNS_PORT, &out->v[out->count])) {
+            out->count++;
+        }
+    }
+}
+
 enum query_way answers_choose_way(const struct zone *z, const struct query *q)
 {
     if (q->refusal != 0) {
@@ -269,6 +296,13 @@ static void push_set(struct answer *a, struct zone_set *set, enum zone_type type
     mu_map_release(&seen);
 }
 
+static void push_asker(struct answer *a)
+{
+    const struct zone_record own = {.value = a->q->from};
+    /* One address always fits. */
+    (void)push_record(a, LDNS_SECTION_ANSWER, to_record(a, NULL, ZONE_A, &own));
+}
+
 static void push_soa(struct answer *a, ldns_pkt_section section)
 {
     /* The serial, three times for secondary servers, and the life of a denial. */
@@ -310,7 +344,13 @@ static uint16_t push_from_zone(struct answer *a)
             size_t first =
                 found.count > 1 ? mu_prng_below(&a->zone->prng, found.count) : 0;
             for (size_t k = 0; k < found.count; k++) {
-                push_set(a, &found.names[(first + k) % found.count]->sets[type], type);
+                struct zone_set *set =
+                    &found.names[(first + k) % found.count]->sets[type];
+                if (found.is_self && type == ZONE_A) {
+                    push_asker(a);
+                } else {
+                    push_set(a, set, type);
+                }
             }
         }
     }

@@ -4,6 +4,7 @@
 
 #include <muster/buf.h>
 
+#include "upstreams.h"
 #include "zone.h"
 
 #define NAMES_QUERY_MAX 4096
@@ -53,5 +54,9 @@ void answers_relay(const struct query *q,
                    const uint8_t *data,
                    size_t len,
                    struct mu_buf *out);
+/* The servers that the asker has named for outside names. None: those of the host. */
+void answers_own_servers(const struct zone *z,
+                         const struct query *q,
+                         struct upstreams *out);
 
 #endif

@@ -10,10 +10,11 @@
 struct asker {
     /* NULL: the address is of no task that we know. */
     char *app;
-    char *like;      /* the app that a job's run is like, or NULL */
-    char *member;    /* NULL outside the private network */
-    char *instance;  /* its id in the table */
-    bool has_waited; /* in vain, so its further queries do not wait */
+    char *like;                /* the app that a job's run is like, or NULL */
+    char *member;              /* NULL outside the private network */
+    char *instance;            /* its id in the table */
+    struct mu_strings servers; /* its own, for outside names */
+    bool has_waited;           /* in vain, so its further queries do not wait */
 };
 
 /* A zeroed struct has not been told yet. */

@@ -15,6 +15,7 @@ static void destroy_asker(struct asker *a)
         free(a->like);
         free(a->member);
         free(a->instance);
+        mu_strings_release(&a->servers);
         free(a);
     }
 }
@@ -33,6 +34,10 @@ static void decode_asker(struct askers *all, const json_t *task)
                         .like = copy_member(task, "like"),
                         .member = copy_member(task, "member"),
                         .instance = copy_member(task, "instance")};
+    const json_t *servers = json_object_get(task, "servers");
+    for (size_t k = 0; json_is_string(json_array_get(servers, k)); k++) {
+        mu_strings_add(&a->servers, json_string_value(json_array_get(servers, k)));
+    }
     if (a->app == NULL || a->instance == NULL ||
         (a->member != NULL && !svc_is_member(a->member))) {
         destroy_asker(a);

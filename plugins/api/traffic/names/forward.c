@@ -26,6 +26,8 @@ struct forward {
     void *arg;
     struct upstreams servers; /* the file may change meanwhile */
     struct peer *peers[UPSTREAMS_MAX];
+    bool *is_silent; /* the owner's list, or for the asker's own servers the next one */
+    bool is_own_silent[UPSTREAMS_MAX];
     size_t asked;
     uint64_t next_at_ms, end_at_ms;
     struct mu_buf failure; /* the last reply with an error */
@@ -97,8 +99,8 @@ static bool ask_next(struct forward *w)
         if (w->is_tcp) {
             peer_write_message(w->peers[k], w->message, w->len);
         }
-        w->next_at_ms = uv_now(loop) +
-                        (w->owner->is_silent[k] ? NEXT_AFTER_SILENT_MS : NEXT_SERVER_MS);
+        w->next_at_ms =
+            uv_now(loop) + (w->is_silent[k] ? NEXT_AFTER_SILENT_MS : NEXT_SERVER_MS);
         return true;
     }
     return false;
@@ -126,7 +128,7 @@ static void take_reply(struct forward *w, size_t k, const uint8_t *reply, size_t
         }
         return;
     }
-    w->owner->is_silent[k] = false;
+    w->is_silent[k] = false;
     bool is_shared = w->q->domain != NULL;
     if (worth == REPLY_FAILED) {
         if (!is_shared) {
@@ -174,7 +176,7 @@ static void on_forward_tick(uv_timer_t *timer)
         if (now_ms >= w->end_at_ms) {
             give_up(w);
         } else if (now_ms >= w->next_at_ms) {
-            f->is_silent[w->asked - 1] = true;
+            w->is_silent[w->asked - 1] = true;
             if (ask_next(w)) {
                 continue;
             }
@@ -190,6 +192,7 @@ static void on_forward_tick(uv_timer_t *timer)
 }
 
 bool forward_start(struct forwarder *f,
+                   const struct upstreams *own,
                    const struct query *q,
                    const uint8_t *message,
                    size_t len,
@@ -210,6 +213,11 @@ bool forward_start(struct forwarder *f,
     struct forward *w = mu_xalloc(sizeof(*w) + len);
     *w =
         (struct forward){.owner = f, .q = q, .cb = cb, .arg = arg, .servers = f->servers};
+    w->is_silent = f->is_silent;
+    if (own->count > 0 && !f->is_closing) {
+        w->servers = *own;
+        w->is_silent = w->is_own_silent;
+    }
     w->end_at_ms = now_ms + (is_shared ? SHARED_LIMIT_MS : LIMIT_MS);
     w->is_tcp = is_tcp;
     w->id = id;
@@ -246,6 +254,7 @@ void forwarder_open(struct forwarder *f,
 
 void forwarder_close(struct forwarder *f)
 {
+    f->is_closing = true;
     f->servers.count = 0; /* the callbacks cannot start other queries */
     f->read_at_ms = uv_now(f->timer.loop);
     mu_list_each_safe (struct forward, w, &f->pending, link) {

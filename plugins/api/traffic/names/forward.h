@@ -23,6 +23,7 @@ struct forwarder {
     uint64_t read_at_ms;
     struct mu_list pending;
     size_t count, shared_count;
+    bool is_closing;
 };
 
 /* `reply` is NULL if no server has one for the client. */
@@ -36,8 +37,10 @@ void forwarder_open(struct forwarder *f,
 /* Pending queries get their callbacks in this call. */
 void forwarder_close(struct forwarder *f);
 /* `q` must live until the callback. Returns false, and no callback follows, if too many
- * queries are pending or no server can be asked. */
+ * queries are pending or no server can be asked. If `own` has servers, they replace the
+ * host's. */
 bool forward_start(struct forwarder *f,
+                   const struct upstreams *own,
                    const struct query *q,
                    const uint8_t *message,
                    size_t len,

@@ -107,6 +107,16 @@ static bool take_instances(const struct search *s,
     return s->out->is_fleeting;
 }
 
+static bool take_service(const struct search *s, const struct svc_service *service)
+{
+    /* Servers bind to their own names, which needs an address of their own. */
+    s->out->is_self = s->out->count == 0 && service->direct_peers &&
+                      is_own_service(s, service) && s->asker->member != NULL &&
+                      s->asker->like == NULL;
+    bool is_winner = strncmp(service->name, NAMES_TASKS, strlen(NAMES_TASKS)) == 0;
+    return take_name(s, service->name, is_winner ? NAMES_WINNER_END : "");
+}
+
 /* With `group_only`, an alias counts only for the tasks of its service's own group. */
 static bool take_aliases(const struct search *s, const char *name, bool group_only)
 {
@@ -114,9 +124,7 @@ static bool take_aliases(const struct search *s, const char *name, bool group_on
     for (size_t k = 0; owners != NULL && k < owners->count; k++) {
         const struct svc_service *service = owners->v[k];
         if ((!group_only || is_of_group(s, service)) && !is_hidden(s, service)) {
-            bool is_winner =
-                strncmp(service->name, NAMES_TASKS, strlen(NAMES_TASKS)) == 0;
-            take_name(s, service->name, is_winner ? NAMES_WINNER_END : "");
+            take_service(s, service);
         }
     }
     return s->out->count > 0;
@@ -134,7 +142,7 @@ static bool take_whole(const struct search *s, const char *asked)
     bool is_of_tasks = strncmp(name, NAMES_TASKS, strlen(NAMES_TASKS)) == 0;
     const struct svc_service *service = app_named(s, name);
     if (service != NULL && !is_hidden(s, service)) {
-        return take_name(s, name, is_of_tasks ? NAMES_WINNER_END : "");
+        return take_service(s, service);
     }
     const struct svc_service *above = prefix > 0 ? app_named(s, name + prefix) : NULL;
     if (above != NULL) {
@@ -174,6 +182,25 @@ static bool take_in_groups(const struct search *s, const char *name, const char 
     return false;
 }
 
+/* Take the services of other groups with this bare name that share a network with the
+ * asker. */
+static bool
+take_shared(const struct search *s, const struct mu_map *names, const char *asked)
+{
+    char name[NAMES_ROOM];
+    (void)snprintf(name, sizeof(name), "%s", asked); /* see NAMES_ROOM */
+    records_unify(name);
+    const struct zone_owners *owners = mu_map_get(names, name);
+    for (size_t k = 0; owners != NULL && k < owners->count; k++) {
+        const struct svc_service *service = owners->v[k];
+        if (svc_rule_between(s->asker->member, service->member, service) ==
+            SVC_RULE_SHARED) {
+            take_service(s, service);
+        }
+    }
+    return s->out->count > 0;
+}
+
 void lookup_name(const struct zone *z,
                  const char *name,
                  const char *from,
@@ -191,7 +218,8 @@ void lookup_name(const struct zone *z,
     /* A run has the variables of the app that it is like, so that app's groups count
      * first, as in the search list. */
     if (a == NULL || (a->like != NULL && take_in_groups(&s, name, a->like)) ||
-        take_in_groups(&s, name, a->app)) {
+        take_in_groups(&s, name, a->app) || take_shared(&s, &z->bare_apps, name) ||
+        take_shared(&s, &z->bare_aliases, name)) {
         return;
     }
     char whole[NAMES_ROOM];

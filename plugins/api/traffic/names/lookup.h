@@ -1,5 +1,6 @@
 /* Finds the records that a name has for one asker: bare names, aliases, numbers, and
- * peers that are not healthy yet. The cost does not depend on the table. No I/O. */
+ * peers that are not healthy yet. The cost grows only with the number of services that
+ * have the name. No I/O. */
 #ifndef MU_NAMES_LOOKUP_H
 #define MU_NAMES_LOOKUP_H
 
@@ -12,6 +13,7 @@ struct lookup {
     struct zone_name *names[LOOKUP_NAMES_MAX];
     size_t count;
     bool is_fleeting; /* the answer changes while instances start */
+    bool is_self;     /* the answer is the address of the asker */
     bool is_early;    /* the asker belongs into the answer, but the table lacks it */
 };
 

@@ -102,6 +102,7 @@ static bool hold_early(struct request *r)
 static bool defer(struct request *r)
 {
     struct server *s = r->server;
+    struct upstreams own;
     switch (answers_choose_way(s->zone, &r->q)) {
     case QUERY_OURS:
         break;
@@ -116,8 +117,9 @@ static bool defer(struct request *r)
         return hold_early(r);
     case QUERY_FOREIGN:
     case QUERY_SHARED:
-        return forward_start(s->forwarder, &r->q, r->message, r->len, r->client != NULL,
-                             on_forwarded, r);
+        answers_own_servers(s->zone, &r->q, &own);
+        return forward_start(s->forwarder, &own, &r->q, r->message, r->len,
+                             r->client != NULL, on_forwarded, r);
     }
     return false;
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "records.h"
+#include "services/reach.h"
 
 #define KEY_ROOM (2 * NAMES_MAX + 16)
 
@@ -242,6 +243,22 @@ note_owner(struct mu_map *map, const char *name, const struct svc_service *s, bo
     }
 }
 
+static void
+note_alias(struct zone *z, const struct svc_service *s, const char *alias, bool is_new)
+{
+    char name[NAMES_ROOM];
+    if (!records_name_in_group(name, alias, s->id, svc_group_len(s->id))) {
+        return;
+    }
+    records_unify(name);
+    note_owner(&z->aliases, name, s, is_new);
+    /* An address is an alias only for the own group. */
+    if (s->member != NULL && alias[strspn(alias, "0123456789.")] != '\0') {
+        name[strlen(alias)] = '\0';
+        note_owner(&z->bare_aliases, name, s, is_new);
+    }
+}
+
 /* An alias lies in the domain of the app's own group (reach.h). */
 static void note_names(struct zone *z, const struct svc_service *s, bool is_new)
 {
@@ -250,13 +267,19 @@ static void note_names(struct zone *z, const struct svc_service *s, bool is_new)
         return;
     }
     note_owner(&z->apps, s->name, s, is_new);
-    size_t group_len = slash != s->id ? (size_t)(slash - s->id) : strlen(s->id);
-    for (size_t k = 0; k < s->aliases.count; k++) {
-        char name[NAMES_ROOM];
-        if (records_name_in_group(name, s->aliases.v[k], s->id, group_len)) {
-            records_unify(name);
-            note_owner(&z->aliases, name, s, is_new);
+    if (s->member != NULL) {
+        note_owner(&z->bare_apps, slash + 1, s, is_new);
+    }
+    /* Compose calls the first container of /shop/db "shop-db-1". */
+    if (s->direct_peers && slash != s->id) {
+        mu_auto_free char *container = mu_xasprintf("%s-1", s->id + 1);
+        for (char *at = container; (at = strchr(at, '/')) != NULL;) {
+            *at = '-';
         }
+        note_alias(z, s, container, is_new);
+    }
+    for (size_t k = 0; k < s->aliases.count; k++) {
+        note_alias(z, s, s->aliases.v[k], is_new);
     }
 }
 
@@ -335,6 +358,8 @@ void zone_init(struct zone *z, const char *address, uint64_t seed)
     mu_map_init(&z->members, mu_prng_next(&z->prng));
     mu_map_init(&z->apps, mu_prng_next(&z->prng));
     mu_map_init(&z->aliases, mu_prng_next(&z->prng));
+    mu_map_init(&z->bare_apps, z->apps.seed);
+    mu_map_init(&z->bare_aliases, z->aliases.seed);
     add_record(z, "ns1." NAMES_MESOS, address, 0);
     use_name(z, SVC_DOMAIN);
     use_name(z, NAMES_DCOS);
@@ -361,6 +386,8 @@ void zone_release(struct zone *z)
     mu_map_release(&z->members);
     release_owners(&z->apps);
     release_owners(&z->aliases);
+    release_owners(&z->bare_apps);
+    release_owners(&z->bare_aliases);
     askers_release(&z->askers);
     svc_copy_release(&z->copy);
 }

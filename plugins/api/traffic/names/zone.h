@@ -39,6 +39,8 @@ struct zone {
     struct mu_map names, records, members;
     /* From a whole name after records_unify() to a struct zone_owners. */
     struct mu_map apps, aliases;
+    /* The same for the private network, from the names without their groups' domains. */
+    struct mu_map bare_apps, bare_aliases;
     MU_VEC(char *) masters; /* the addresses of master0, master1, ... */
     struct mu_prng prng;
 };

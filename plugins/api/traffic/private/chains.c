@@ -16,6 +16,12 @@ enum { ALL_PORTS_MARK = TRF_JUDGED_MARK << 1 };
 #define LED_UDP "meta l4proto udp ct status dnat ct original ip daddr $SERVICES"
 #define OWN_ADDRESS "ip daddr != $RANGE ip daddr != 127.0.0.0/8 fib daddr type local"
 #define TO_GATE "dnat ip to udp dport map @gate"
+#define TO_DOOR "meta priority set ip daddr . tcp dport map @direct_doors goto direct"
+#define IS_UNANSWERED "ct mark & 0xff000000 == $DIRECT ct status dnat"
+#define TARGET_PORT "ct mark . ct original proto-dst"
+#define DOOR "ct original ip daddr . ct original proto-dst"
+#define TCP "meta l4proto tcp "
+#define LEARNED "flags dynamic,timeout; size 65535; timeout"
 
 static const struct {
     const char *kind, *name, *type;
@@ -39,7 +45,18 @@ static const struct {
     [PRV_GATE] = {"map", "gate", "inet_service : ipv4_addr . inet_service"},
     [PRV_GATE_ALL] = {"set", "gate_all", "inet_service"},
     [PRV_GATE_AT] = {"set", "gate_at", "ipv4_addr . inet_service"},
-    [PRV_GATE_LOOPBACK] = {"set", "gate_loopback", "inet_service"}};
+    [PRV_GATE_LOOPBACK] = {"set", "gate_loopback", "inet_service"},
+    [PRV_FIXED] = {"map", "fixed", "ipv4_addr . ipv4_addr : ipv4_addr"},
+    [PRV_FIXED_KEYS] = {"set", "fixed_keys", "ipv4_addr . ipv4_addr"},
+    [PRV_DIRECT_DOORS] = {"map", "direct_doors", "ipv4_addr . inet_service : classid"},
+    [PRV_DIRECT_PORTS] = {"map", "direct_ports", "inet_service : classid"},
+    [PRV_DIRECT_ONLY] = {"map", "direct_only", "classid : mark"},
+    [PRV_DIRECT_SLOT] = {"map", "direct_slots", "classid . mark : mark"},
+    [PRV_DIRECT_NEXT] = {"map", "direct_next", "mark : mark"},
+    [PRV_DIRECT_ENDS] = {"map", "direct_ends",
+                         "mark . inet_service : ipv4_addr . inet_service"},
+    [PRV_DIRECT_GAPS] = {"set", "direct_gaps", "classid"},
+    [PRV_DIRECT_YOUNG] = {"set", "direct_young", "mark"}};
 
 /* clang-format off */
 /* NOLINTBEGIN(bugprone-suspicious-missing-comma): each line is joined from macros */
@@ -55,14 +72,20 @@ static const char *const translation[] = {
     "  iifname " TASK " ip daddr 127.0.0.11 " TCP_OR_UDP " dnat to $SERVER : $DNS_PORT",
     "  ip daddr $SERVICES iifname " TASK " goto lead_container",
     "  ip daddr $SERVICES " INNER_BRIDGE " goto lead_container",
+    "  ip saddr . ip daddr @fixed_keys goto lead_fixed",
     "  meta l4proto udp " OWN_ADDRESS " goto lead_public",
+    "  " TCP "ip saddr != $RANGE " OWN_ADDRESS " goto direct_public",
     "}",
     /* A refusal comes by here too, because its client has the service's address. */
     "chain lead_out { type nat hook output priority -115;",
     "  ip daddr $SERVICES ct direction original " TCP_OR_UDP " goto lead",
     "  meta l4proto udp " OWN_ADDRESS " goto lead_public",
+    "  " TCP "ct direction original ip saddr != 127.0.0.0/8 " OWN_ADDRESS " goto direct_public",
     "  ip saddr $GATEWAY ip daddr $GATEWAY udp dport @gate_loopback " TO_GATE,
     "}",
+    "chain lead_fixed {",
+    "  dnat to ip saddr . ip daddr map @fixed",
+    "  goto refuse; }",
     "chain lead_public {",
     "  ip daddr $SERVICES accept",
     "  udp dport @gate_all " TO_GATE,
@@ -75,6 +98,7 @@ static const char *const translation[] = {
     "  dnat ip to ip daddr . udp dport map @udp_ports",
     "  ip daddr != @services accept",
     "  meta mark & $ALL_PORTS != 0 ip daddr @fallback dnat to ip daddr map @any_port",
+    "  meta mark & $ALL_PORTS != 0 ip saddr $RANGE " TO_DOOR,
     "  meta l4proto tcp " IS_KNOWN " accept",
     "  " IS_KNOWN " goto refuse",
     "  dnat to ip daddr map @any_port",
@@ -107,6 +131,72 @@ static const char *const translation[] = {
     "  " LED_UDP " masquerade",
     "}",
     NULL};
+
+/* A direct flow cannot change its instance. But the kernel forgets a flow whose SYN is
+ * refused or dropped. So if the client does not see the refusal, it repeats the SYN after
+ * a second, and gets another choice. The kernel fills these sets by itself. */
+static const char *const direct_flows[] = {
+    "set closed { type mark . inet_service; " LEARNED " 5s; }",
+    "set away { type mark; " LEARNED " 15s; }",
+    "set answered { type ipv4_addr . inet_service; " LEARNED " 7d; }",
+    "set unforwarded { type ipv4_addr . inet_service; " LEARNED " 5s; }",
+    "set detoured { type ipv4_addr . inet_service; " LEARNED " 10m; }",
+
+    /* A firewall may open a port of the host, and forward nothing. If it has dropped a
+     * client's first SYN, the second goes to the proxy. */
+    "chain direct_public {",
+    "  ip daddr $SERVICES accept",
+    "  ip saddr . tcp sport @unforwarded add @detoured { ip saddr . tcp dport }",
+    "  ip saddr . tcp sport @unforwarded accept",
+    "  ip saddr . tcp dport @detoured accept",
+    "  meta priority set tcp dport map @direct_ports goto direct",
+    "  " TO_DOOR "; }",
+    "chain detours { counter; }",
+
+    /* The packet's priority is the pool. */
+    "chain direct {",
+    "  ct mark set numgen random mod 60",
+    "  ct mark set meta priority . ct mark map @direct_slots goto direct_target",
+    "  ct mark set meta priority map @direct_only goto direct_target",
+    "  ct mark set 0 meta priority @direct_gaps drop",
+    "  goto refuse; }",
+    "chain direct_target {",
+    "  meta priority set 0:0 jump skip_bad",
+    "  dnat ip to ct mark . tcp dport map @direct_ends",
+    "  drop; }",
+    "chain skip_bad { jump skip_one; jump skip_one; jump skip_one; jump skip_one; jump skip_one; }",
+    "chain skip_one {",
+    "  ct mark @away ct mark set ct mark map @direct_next return",
+    "  " TCP TARGET_PORT " @closed ct mark set ct mark map @direct_next; }",
+
+    /* All packets of a direct flow come here, up to the first answer. */
+    "chain unanswered {",
+    "  ct direction original ct status confirmed tcp flags & syn != 0 goto is_stuck",
+    "  ct direction original return",
+    "  icmp type destination-unreachable icmp code { 0, 1 } jump is_stuck",
+    "  icmp type destination-unreachable icmp code { 0, 1 } drop",
+    "  tcp flags & (rst | ack) == rst | ack goto is_refused",
+    "  tcp flags & syn != 0 jump is_accepted",
+    "  " TCP "ct mark set 0; }",
+    "chain is_accepted {",
+    "  ct mark @away delete @away { ct mark }",
+    "  " TCP TARGET_PORT " @closed delete @closed { " TARGET_PORT " }",
+    "  " TCP "update @answered { " DOOR " }; }",
+    /* The client sees the refusal, unless another try has a good chance. */
+    "chain is_refused {",
+    "  " TCP "update @closed { " TARGET_PORT " }",
+    "  ct mark @direct_young drop",
+    "  jump skip_bad",
+    "  " TCP TARGET_PORT " != @closed ct mark != @away " DOOR " @answered drop; }",
+    "chain is_stuck {",
+    "  update @away { ct mark }",
+    "  ct mark set $DIRECT jump stuck; }",
+    "chain stuck { counter; }",
+    "chain direct_input { type filter hook input priority 1000;",
+    "  " IS_UNANSWERED " goto unanswered",
+    "  ct state new ip saddr . tcp dport @detoured goto detours; }",
+    NULL};
+_Static_assert(PRV_DIRECT_SLOTS == 60, "numgen takes no variable");
 
 static const char *const filtering[] = {
     /* The kernel routes no packet from 127.0.0.1 to a task. route_localnet would allow it,
@@ -158,6 +248,7 @@ static const char *const filtering[] = {
     "  ip daddr 127.0.0.0/8 drop",
     "  ip daddr $SERVER " TCP_OR_UDP " th dport 53 goto pass",
     "  ip daddr $RANGE fib daddr type != local goto unknown",
+    "  ip saddr . ip daddr @fixed_keys goto pass",
     "  ct mark set ip saddr map @members",
     "  ct mark 0 drop",
     "  ct mark @internal goto refuse",
@@ -207,6 +298,7 @@ static const char *const filtering[] = {
     /* Our rule in iptables must not open the unpublished ports of Docker's networks. */
     "  ct state new ct status & dnat == 0 meta oifkind \"bridge\" oif != @outer"
     "    meta mark set meta mark ^ $JUDGED",
+    "  ct state new ip saddr != $RANGE " IS_UNANSWERED " add @unforwarded { ip saddr . tcp sport }",
     "  ct state new ip saddr $RANGE ip daddr $RANGE jump arrived; }",
     /* See PRV_BE_NO_ROUTER. Containers, VPNs and frames within a bridge still pass. */
     "chain foreign {",
@@ -216,11 +308,13 @@ static const char *const filtering[] = {
     "  meta iifkind \"bridge\" fib daddr . iif oif != 0 accept; }",
     /* No rule of ours can overrule a firewall. So count before and behind all of them. */
     "chain forwarded { type filter hook forward priority 1000;",
+    "  ct state new ip saddr != $RANGE " IS_UNANSWERED " delete @unforwarded { ip saddr . tcp sport }",
     "  ct state new ip saddr $RANGE ip daddr $RANGE jump passed; }",
     "chain arrived { counter; }",
     "chain passed { counter; }",
     /* Nothing leaves in plain text, even if somebody has removed the range's routes. */
     "chain leaks { type filter hook postrouting priority 0;",
+    "  " IS_UNANSWERED " jump unanswered",
     "  ip daddr $RANGE oifname != " TASK " oifname != " TUNNEL " oif != \"lo\" drop; }",
     "}",
 
@@ -261,6 +355,7 @@ void prv_chains_write(struct mu_buf *out,
                       uint32_t host_address)
 {
     bool has_names = service_range.prefix_bits != 0, has_place = range.prefix_bits != 0;
+    mu_buf_printf(out, "define DIRECT = %#x\n", PRV_DIRECT_MARK);
     mu_buf_printf(out,
                   "define SERVICES = %s\ndefine SERVER = %s\ndefine DNS_PORT = %d\n"
                   "define RANGE = %s\ndefine GATEWAY = %s\ndefine HOST = %s\n"
@@ -278,6 +373,7 @@ void prv_chains_write(struct mu_buf *out,
     }
     write_lines(out, translation, has_names, has_place);
     if (has_place) {
+        write_lines(out, direct_flows, has_names, has_place);
         write_lines(out, filtering, has_names, has_place);
     }
     mu_buf_puts(out, "}\n");

@@ -13,6 +13,15 @@
 /* Append this on a host that forwards only for the private network. */
 #define PRV_BE_NO_ROUTER "add rule ip " PRV_TABLE " foreign drop\n"
 
+/* HAProxy lets a connection wait this long for a service's next instance. */
+enum { PRV_GAP_MS = 10000 };
+
+/* Until its instance answers, a direct flow has PRV_DIRECT_MARK plus that instance's
+ * number as its mark. Without a number, the flow is stuck, and the agent must end it. */
+#define PRV_DIRECT_MARK 0x02000000u
+#define PRV_DIRECT_NUMBERS 0x00ffffffu
+enum { PRV_DIRECT_SLOTS = 60 }; /* divisible by most numbers of instances */
+
 /* Members and policies are numbers. A policy is all that matters of a member as a
  * destination, so the apps of a group mostly have the same. */
 enum prv_set {
@@ -34,6 +43,17 @@ enum prv_set {
     PRV_GATE_ALL, /* port, at all addresses of this host */
     PRV_GATE_AT,  /* address . port */
     PRV_GATE_LOOPBACK, /* port */
+    PRV_FIXED,         /* lease . an alias that is an address -> instance */
+    PRV_FIXED_KEYS,    /* the same keys, also without an instance */
+    /* See direct.h. A target is the mark of a pool's instance. */
+    PRV_DIRECT_DOORS, /* address . port -> pool */
+    PRV_DIRECT_PORTS, /* port, at all addresses of this host -> pool */
+    PRV_DIRECT_ONLY,  /* pool -> its only target */
+    PRV_DIRECT_SLOT,  /* pool . slot -> one of its targets */
+    PRV_DIRECT_NEXT,  /* target -> target, in a ring */
+    PRV_DIRECT_ENDS,  /* target . the door's port -> instance . port */
+    PRV_DIRECT_GAPS,  /* the pools whose clients wait for a target */
+    PRV_DIRECT_YOUNG, /* the targets whose clients wait for an open port */
     PRV_SET_COUNT
 };
 const char *prv_set_name(enum prv_set set);

@@ -15,6 +15,7 @@ enum {
     CHECK_MS = 500,
     RETRY_MS = 2000,
     SLOW_CHECK_MS = 10000, /* for the list of all links, and for iptables-legacy */
+    DETOUR_MS = 600000,    /* a detour is a problem for so long */
     WALLED_PACKETS = 3     /* fewer may be between the two counters */
 };
 
@@ -32,6 +33,8 @@ struct kernel_side {
     char *host_rules; /* the part of the script that depends on the host's links */
     int rule_count, iptables_count;
     uint64_t passed, arrived_at_last_pass;
+    uint64_t stuck, detours; /* the counters of those chains */
+    bool has_new_detour;
     bool must_rewrite, was_removed, is_walled;
     int status, flows_status, iptables_status;
     struct mu_error error, iptables_error;
@@ -43,7 +46,7 @@ struct prv_filter {
     void *arg;
     struct plug_jobs jobs;
     struct mu_timer *timer;
-    uint64_t due_ms, slow_check_ms;
+    uint64_t due_ms, slow_check_ms, detour_end_ms;
     struct prv_rules_options options;
     struct prv_rules *rules; /* NULL: it is made anew for the next script */
     struct mu_map leases; /* address -> member, or "" if the rules must learn its end */
@@ -90,6 +93,7 @@ static int rewrite_tables(struct kernel_side *k)
     int rc = run_nft(script, &k->error);
     k->rule_count = trf_rules_count(PRV_TABLE);
     k->passed = k->arrived_at_last_pass = 0;
+    k->stuck = k->detours = 0;
     k->is_walled = false;
     return rc;
 }
@@ -132,6 +136,24 @@ static bool is_ended(void *arg, const struct trf_flow *flow)
     return prv_change_ends_flow(arg, flow);
 }
 
+static bool is_stuck(void *arg, const struct trf_flow *flow)
+{
+    (void)arg;
+    return flow->mark == PRV_DIRECT_MARK && !flow->is_answered;
+}
+
+static void watch_direct_flows(struct kernel_side *k)
+{
+    uint64_t stuck = trf_packets_count(PRV_TABLE, "stuck");
+    if (stuck != k->stuck) {
+        k->stuck = stuck;
+        k->flows_status = trf_flows_forget(is_stuck, NULL);
+    }
+    uint64_t detours = trf_packets_count(PRV_TABLE, "detours");
+    k->has_new_detour |= detours > k->detours;
+    k->detours = detours;
+}
+
 static void remove_all(void *arg)
 {
     struct kernel_side *k = arg;
@@ -171,6 +193,7 @@ static void apply_change(void *arg)
         k->status = prv_forwarding_keep(k->range, is_new, &k->error);
         k->guarded_range = k->status == 0 ? k->range : (struct trf_range){0};
         watch_firewalls(k);
+        watch_direct_flows(k);
     }
 }
 
@@ -225,6 +248,18 @@ static char *format_problem(const struct kernel_side *k)
                      mu_strerror(k->flows_status));
 }
 
+static void report_detours(struct prv_filter *f)
+{
+    uint64_t now_ms = f->host->now_ms(f->host);
+    if (f->kernel.has_new_detour) {
+        f->kernel.has_new_detour = false;
+        f->detour_end_ms = now_ms + DETOUR_MS;
+    }
+    if (f->options.gate.tell_detour != NULL) {
+        f->options.gate.tell_detour(f->options.gate.arg, now_ms < f->detour_end_ms);
+    }
+}
+
 static void on_applied(void *arg)
 {
     struct prv_filter *f = arg;
@@ -245,6 +280,7 @@ static void on_applied(void *arg)
         f->has_problem = text != NULL;
         f->problem_cb(f->arg, text);
     }
+    report_detours(f);
     /* A callback may add a waiter, or close the filter. */
     size_t served = is_done ? f->served_count : 0;
     for (size_t i = 0; i < served && !f->is_closing; i++) {
@@ -379,6 +415,14 @@ void prv_filter_set_lease(struct prv_filter *f, uint32_t address, const char *me
 void prv_filter_set_mute(struct prv_filter *f, const char *agent_id, bool is_mute)
 {
     if (f->rules != NULL && prv_rules_mute(f->rules, agent_id, is_mute)) {
+        note_change(f);
+    }
+}
+
+void prv_filter_ports(struct prv_filter *f)
+{
+    if (f->rules != NULL) {
+        prv_rules_ports(f->rules);
         note_change(f);
     }
 }

@@ -33,6 +33,8 @@ void prv_filter_set_place(struct prv_filter *f, const struct prv_place *place);
 void prv_filter_set_lease(struct prv_filter *f, uint32_t address, const char *member);
 /* See prv_rules_mute(). The filter may forget a mute host, so repeat the call. */
 void prv_filter_set_mute(struct prv_filter *f, const char *agent_id, bool is_mute);
+/* See prv_rules_ports(). */
+void prv_filter_ports(struct prv_filter *f);
 /* Call these for each change of the table. */
 void prv_filter_service(struct prv_filter *f,
                         const struct svc_service *before,

@@ -9,6 +9,7 @@
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "kit/jobs.h"
+#include "private/drains.h"
 #include "private/paths.h"
 #include "private/routes.h"
 #include "private/rules.h"
@@ -65,6 +66,7 @@ struct prv_network {
     struct prv_filter *filter;
     bool has_filter_started;
     char *filter_problem;
+    struct prv_drains drains;
     struct prv_paths *paths;
     struct trf_program *program;
     struct plug_jobs jobs, program_jobs;
@@ -386,6 +388,17 @@ static void on_udp_port_taken(void *arg, const char *service_id, uint16_t port)
     trf_table_problem(n->table, id, service_id, text);
 }
 
+static void on_detour(void *arg, bool exists)
+{
+    static const char text[] =
+        "This host's firewall does not forward some clients of a public port. They wait "
+        "a "
+        "second, and the app does not see their addresses. Let it forward that port to "
+        "the links 'mu-*' and 'muster-wg*', or give the app 'directClients: false'.";
+    const struct prv_network *n = arg;
+    trf_table_problem(n->table, "direct clients", NULL, exists ? text : NULL);
+}
+
 static void settle_ownership(struct prv_network *n)
 {
     static const struct prv_leases_events events = {on_blocks_wanted};
@@ -401,8 +414,10 @@ static void settle_ownership(struct prv_network *n)
         if (o->is_gateway) {
             prv_filter_set_gate(n->filter,
                                 &(struct prv_gate){o->gateway_ip, is_udp_port_free,
-                                                   on_udp_port_taken, n});
+                                                   on_udp_port_taken, n,
+                                                   &n->table->public_ports, on_detour});
         }
+        prv_drains_begin(&n->drains, n->table, n->filter);
         prv_leases_start(o->leases, n->core, n->dir, n->filter, &events, n);
     }
 }
@@ -617,9 +632,10 @@ static void on_service_changed(void *arg,
                                const struct svc_service *before,
                                const struct svc_service *after)
 {
-    const struct prv_network *n = arg;
+    struct prv_network *n = arg;
     if (n->filter != NULL) {
         prv_filter_service(n->filter, before, after);
+        prv_drains_service(&n->drains, before, after);
     }
 }
 
@@ -627,9 +643,10 @@ static void on_instance_changed(void *arg,
                                 const struct svc_instance *before,
                                 const struct svc_instance *after)
 {
-    const struct prv_network *n = arg;
+    struct prv_network *n = arg;
     if (n->filter != NULL) {
         prv_filter_instance(n->filter, before, after);
+        prv_drains_instance(&n->drains, before, after);
     }
 }
 
@@ -639,6 +656,14 @@ on_node_changed(void *arg, const struct svc_node *before, const struct svc_node 
     uint32_t kind = (after != NULL ? after : before)->kind;
     if (kind == SVC_RANGE || kind == SVC_PEER) {
         on_news(arg);
+    }
+}
+
+static void on_ports_changed(void *arg)
+{
+    const struct prv_network *n = arg;
+    if (n->filter != NULL) {
+        prv_filter_ports(n->filter);
     }
 }
 
@@ -664,6 +689,7 @@ static void on_leader_line(void *arg, const struct svc_line *line)
     struct prv_network *n = arg;
     if (line->type == SVC_LINE_END) {
         n->confirm_ms = n->host->now_ms(n->host) + CONFIRM_MS;
+        prv_drains_report_again(&n->drains);
         on_news(n);
     } else if (line->type == SVC_LINE_PROBE) {
         prv_paths_probe(n->paths, line->probe);
@@ -709,7 +735,8 @@ struct prv_network *prv_network_open(struct trf_table *table,
     static const struct trf_table_follower follower = {
         {on_service_changed, on_instance_changed, on_node_changed},
         on_feed_opened,
-        on_leader_line};
+        on_leader_line,
+        on_ports_changed};
     struct prv_network *n = PLUG_NEW(struct prv_network);
     n->host = n->jobs.host = n->program_jobs.host = table->host;
     n->core = core;
@@ -749,6 +776,7 @@ static void on_all_closed(void *arg)
     mu_cb cb = n->closed_cb;
     void *cb_arg = n->closed_arg;
     prv_tunnel_release(&c->tunnel);
+    prv_drains_release(&n->drains);
     plug_close(n->lock);
     plug_close(n->watch);
     void *const memory[] = {c->sessions,
@@ -804,5 +832,9 @@ void prv_network_close(struct prv_network *n, bool must_end, mu_cb closed_cb, vo
     close_program(n, must_end);
     plug_jobs_begin(&n->jobs);
     prv_paths_close(mu_steal(&n->paths), on_job_closed, n);
+    if (n->filter != NULL) {
+        plug_jobs_begin(&n->jobs);
+        prv_drains_close(&n->drains, on_job_closed, n);
+    }
     prv_leases_stop(n->options.leases, on_leases_stopped, n);
 }

@@ -2,7 +2,7 @@
 
 #include "addresses.h"
 #include "kit/alloc.h"
-#include "private/chains.h"
+#include "private/direct.h"
 #include "services/reach.h"
 
 #define SCRIPT_MAX (SIZE_MAX / 2)
@@ -53,6 +53,7 @@ struct app {
     char *chosen;          /* the id of the instance that gets the traffic */
     bool was_up;
     uint64_t gap_end_ms;
+    struct prv_pool inner_pool, public_pool;
     struct holdings holdings;
 };
 
@@ -65,13 +66,23 @@ struct address {
     struct holdings holdings;
 };
 
+/* An instance with direct flows, on a mute host. */
+struct silent_instance {
+    char *agent_id;
+    uint64_t dead_ms; /* when its flows end; UINT64_MAX: they have */
+};
+
 struct prv_rules {
     struct prv_rules_options o;
     struct mu_map sets[PRV_SET_COUNT], touched[PRV_SET_COUNT]; /* key -> element */
     struct mu_map policies, members, scopes, apps, addresses;
     struct mu_map changed_apps, changed_addresses, apps_in_gap, ended;
-    struct mu_map mute_agents; /* a set of ids */
-    uint32_t last_number;
+    struct mu_map mute_agents;  /* a set of ids */
+    struct mu_map silent;       /* address -> struct silent_instance */
+    struct mu_map leased;       /* those of `addresses` that have a lease */
+    struct mu_map patient_apps; /* a pool of each is patient */
+    struct mu_map fixed_apps;   /* an alias of each is an address */
+    uint32_t last_number, last_direct_number;
     bool has_seen_udp;
 };
 
@@ -148,7 +159,7 @@ set_pair(struct prv_rules *r, const struct member *m, const struct policy *p, bo
 {
     enum svc_rule rule = svc_rule_between(m->text, p->member, &p->service);
     if (rule == SVC_RULE_OWN_GROUP || rule == SVC_RULE_OTHER_SEGMENT ||
-        (rule == SVC_RULE_LISTED && !p->is_public)) {
+        rule == SVC_RULE_SHARED || (rule == SVC_RULE_LISTED && !p->is_public)) {
         mu_auto_free char *key = plug_format("%s . %s", m->id.s, p->id.s);
         enum prv_set set = rule == SVC_RULE_OTHER_SEGMENT ? PRV_BARRED : PRV_FRIENDS;
         get_element(r, set, key, "")->users = exists;
@@ -185,8 +196,19 @@ static void set_in_scope(struct prv_rules *r,
     }
 }
 
+/* A shared network is a segment of some group, so its pairs meet in that scope. */
+static void
+set_shared_pairs(struct prv_rules *r, struct member *m, struct policy *p, bool exists)
+{
+    const char *at = m != NULL ? m->text : p->member;
+    while ((at = svc_next_shared(at)) != NULL) {
+        set_in_scope(r, at, svc_group_len(at), m, p, exists);
+    }
+}
+
 static void set_member_pairs(struct prv_rules *r, struct member *m, bool exists)
 {
+    set_shared_pairs(r, m, NULL, exists);
     for (size_t len = svc_member_id_len(m->text); len > 0; len--) {
         if (m->text[len] == '/' || m->text[len] == ' ') {
             set_in_scope(r, m->text, len, m, NULL, exists);
@@ -197,6 +219,7 @@ static void set_member_pairs(struct prv_rules *r, struct member *m, bool exists)
 static void set_policy_pairs(struct prv_rules *r, struct policy *p, bool exists)
 {
     set_in_scope(r, p->key, strcspn(p->key, " "), NULL, p, exists);
+    set_shared_pairs(r, NULL, p, exists);
     for (size_t i = 0; i < p->service.reachable_from.count; i++) {
         const char *listed = p->service.reachable_from.v[i];
         set_in_scope(r, listed, strlen(listed), NULL, p, exists);
@@ -368,23 +391,10 @@ struct wish {
     bool must_be_up;
 };
 
-static const struct svc_endpoint *endpoint_of(const struct svc_instance *i,
-                                              const char *id)
-{
-    for (size_t k = 0; k < i->endpoint_count; k++) {
-        const struct svc_endpoint *e = &i->endpoints[k];
-        if (strcmp(e->port_id, id) == 0 && strcmp(e->service, i->service) == 0 &&
-            trf_ip_parse(e->ip) != 0) {
-            return e;
-        }
-    }
-    return NULL;
-}
-
 static bool fits(const struct prv_rules *r, const struct svc_instance *i, struct wish w)
 {
     if (i == NULL || !(w.must_be_up ? i->state == SVC_UP : i->is_running) ||
-        (w.port_id != NULL ? endpoint_of(i, w.port_id) == NULL : i->member == NULL)) {
+        (w.port_id != NULL ? prv_endpoint_of(i, w.port_id) == NULL : i->member == NULL)) {
         return false;
     }
     if (i->member == NULL) {
@@ -426,7 +436,7 @@ static void lead_udp_port(struct prv_rules *r,
                           const struct svc_udp_port *port,
                           const struct svc_instance *i)
 {
-    const struct svc_endpoint *e = endpoint_of(i, port->id);
+    const struct svc_endpoint *e = prv_endpoint_of(i, port->id);
     uint32_t ip = trf_ip_parse(e->ip);
     uint32_t inside = i->container_ip != NULL ? trf_ip_parse(i->container_ip) : 0;
     /* The kernel translates a flow once, so it would miss this host's own mapping from
@@ -451,7 +461,7 @@ static bool open_udp_port(struct prv_rules *r,
                           const struct svc_udp_port *port,
                           const struct svc_instance *i)
 {
-    const struct svc_endpoint *e = endpoint_of(i, port->id);
+    const struct svc_endpoint *e = prv_endpoint_of(i, port->id);
     uint32_t ip = port->is_loopback ? trf_ip_parse("127.0.0.1") : r->o.gate.ip;
     if (!r->o.gate.is_free(r->o.gate.arg, ip, port->public_port)) {
         return false;
@@ -540,6 +550,140 @@ static const struct svc_instance *lead_private(struct prv_rules *r,
     return i;
 }
 
+/* ---- direct connections ---- */
+
+struct pool_holder {
+    struct prv_rules *rules;
+    struct app *app;
+};
+
+static void hold_for_pool(void *arg, enum prv_set set, const char *key, const char *value)
+{
+    const struct pool_holder *h = arg;
+    hold(h->rules, &h->app->holdings, set, value, "%s", key);
+}
+
+static void
+note_silent(struct prv_rules *r, const struct svc_instance *i, uint64_t now_ms)
+{
+    if (mu_map_get(&r->silent, i->container_ip) == NULL) {
+        struct silent_instance *s = PLUG_NEW(struct silent_instance);
+        *s = (struct silent_instance){plug_strdup(i->agent_id), now_ms + PRV_DEAD_MS};
+        mu_map_put(&r->silent, i->container_ip, s);
+    }
+}
+
+/* agent_id NULL: of all hosts. */
+static void forget_silent(struct prv_rules *r, const char *agent_id)
+{
+    mu_map_foreach_safe (e, &r->silent) {
+        struct silent_instance *s = e->value;
+        if (agent_id == NULL || strcmp(s->agent_id, agent_id) == 0) {
+            free(s->agent_id);
+            free(mu_map_remove(&r->silent, e->key));
+        }
+    }
+}
+
+/* `out` has room for all instances. Returns false if one outside the network is up, as
+ * during a move. Only the proxy reaches that one. */
+static bool list_candidates(struct prv_rules *r,
+                            const struct app *a,
+                            uint64_t now_ms,
+                            struct prv_candidate *out,
+                            size_t *out_count)
+{
+    size_t count = 0;
+    mu_map_foreach (e, &a->instances) {
+        const struct svc_instance *i = e->value;
+        if (i->member == NULL && i->state == SVC_UP) {
+            return false;
+        }
+        if (fits(r, i, (struct wish){NULL, i->state == SVC_UP})) {
+            bool is_here = mu_map_get(&r->leased, i->container_ip) != NULL;
+            out[count++] = (struct prv_candidate){i, is_here, is_on_mute_host(r, i)};
+            if (is_on_mute_host(r, i)) {
+                note_silent(r, i, now_ms);
+            }
+        }
+    }
+    *out_count = count;
+    return true;
+}
+
+/* `s` may be NULL. */
+static void lead_directly(struct prv_rules *r,
+                          struct app *a,
+                          const struct svc_service *s,
+                          uint64_t now_ms)
+{
+    const struct prv_gate *gate = &r->o.gate;
+    bool is_direct = s != NULL && has_place(r) && (s->direct_peers || s->direct_clients);
+    mu_auto_free struct prv_candidate *candidates =
+        is_direct ? plug_alloc_array(a->instances.count + 1, sizeof(*candidates)) : NULL;
+    struct prv_pool_view v = {.service = s,
+                              .open_ports = gate->tcp_ports,
+                              .candidates = candidates,
+                              .host_number = r->o.host_address >> 8,
+                              .now_ms = now_ms,
+                              .last_number = &r->last_direct_number,
+                              .hold = hold_for_pool,
+                              .arg = &(struct pool_holder){r, a}};
+    is_direct =
+        is_direct && list_candidates(r, a, now_ms, candidates, &v.candidate_count);
+    if (is_direct && s->direct_peers && a->member != NULL) {
+        v.kind = SVC_INNER;
+        v.address = s->address;
+        prv_pool_settle(&a->inner_pool, &v);
+    } else {
+        prv_pool_release(&a->inner_pool);
+    }
+    if (is_direct && s->direct_clients && gate->tcp_ports != NULL &&
+        gate->ip >> 24 != 127) {
+        const struct trf_ip ip = trf_ip_format(gate->ip);
+        v.kind = SVC_PUBLIC;
+        v.address = gate->ip != 0 ? ip.s : NULL;
+        prv_pool_settle(&a->public_pool, &v);
+    } else {
+        prv_pool_release(&a->public_pool);
+    }
+    if (now_ms < a->inner_pool.patient_until_ms ||
+        now_ms < a->public_pool.patient_until_ms) {
+        mu_map_put(&r->patient_apps, a->id, a);
+    }
+}
+
+/* An alias that is an address leads the tasks of the own group to `to`, which may be
+ * NULL. Other groups may have the same alias. */
+static void lead_fixed(struct prv_rules *r,
+                       struct app *a,
+                       const struct svc_service *s,
+                       const struct svc_instance *to)
+{
+    for (size_t k = 0; s->direct_peers && k < s->aliases.count; k++) {
+        uint32_t ip = trf_ip_parse(s->aliases.v[k]);
+        if (ip == 0 || trf_range_has(r->o.range, ip) ||
+            trf_range_has(r->o.service_range, ip)) {
+            continue;
+        }
+        mu_map_put(&r->fixed_apps, a->id, a);
+        mu_map_foreach (e, &r->leased) {
+            const struct address *from = e->value;
+            if (svc_rule_between(from->lease, s->member, s) != SVC_RULE_OWN_GROUP) {
+                continue;
+            }
+            mu_auto_free char *key =
+                plug_format("%s . %s", from->ip, trf_ip_format(ip).s);
+            hold(r, &a->holdings, PRV_FIXED_KEYS, "", "%s", key);
+            if (to != NULL) {
+                hold(r, &a->holdings, PRV_FIXED, to->container_ip, "%s", key);
+            }
+        }
+    }
+}
+
+/* ---- settling ---- */
+
 static void settle_app(struct prv_rules *r, struct app *a, uint64_t now_ms)
 {
     const struct svc_service *s = mu_map_get(&r->o.table->services, a->id);
@@ -548,12 +692,18 @@ static void settle_app(struct prv_rules *r, struct app *a, uint64_t now_ms)
                        trf_range_has(r->o.service_range, trf_ip_parse(s->address));
     drop_holdings(r, &a->holdings);
     (void)mu_map_remove(&r->apps_in_gap, a->id);
+    (void)mu_map_remove(&r->patient_apps, a->id);
+    (void)mu_map_remove(&r->fixed_apps, a->id);
     set_member(r, &a->member, has_address && has_place(r) ? s->member : NULL);
     mu_map_foreach (e, &a->members) {
         settle_member(r, e->value);
     }
     const struct svc_instance *chosen =
         has_address && a->member != NULL ? lead_private(r, a, s, now_ms) : NULL;
+    if (has_address && a->member != NULL) {
+        lead_fixed(r, a, s, chosen);
+    }
+    lead_directly(r, a, s, now_ms);
     for (size_t k = 0; has_address && k < s->udp_port_count; k++) {
         const struct svc_instance *i =
             choose(r, a, (struct wish){s->udp_ports[k].id, true});
@@ -576,6 +726,9 @@ static void destroy_app(struct prv_rules *r, struct app *a)
     mu_map_release(&a->instances);
     mu_map_release(&a->members);
     free(a->chosen);
+    prv_pool_release(&a->inner_pool);
+    prv_pool_release(&a->public_pool);
+    (void)mu_map_remove(&r->patient_apps, a->id);
     (void)mu_map_remove(&r->apps, a->id);
     free(a);
 }
@@ -585,6 +738,17 @@ static void settle(struct prv_rules *r, uint64_t now_ms)
     mu_map_foreach (e, &r->apps_in_gap) {
         if (now_ms >= ((const struct app *)e->value)->gap_end_ms) {
             (void)touch_app(r, e->key);
+        }
+    }
+    mu_map_foreach (e, &r->patient_apps) {
+        (void)touch_app(r, e->key);
+    }
+    /* The client's next packet then meets another instance, which resets it. */
+    mu_map_foreach (e, &r->silent) {
+        struct silent_instance *s = e->value;
+        if (now_ms >= s->dead_ms) {
+            s->dead_ms = UINT64_MAX;
+            mu_map_put(&r->ended, e->key, r);
         }
     }
     mu_map_foreach (e, &r->changed_addresses) {
@@ -606,6 +770,15 @@ static void settle(struct prv_rules *r, uint64_t now_ms)
 void prv_rules_service(struct prv_rules *r, const char *id)
 {
     (void)touch_app(r, id);
+}
+
+void prv_rules_ports(struct prv_rules *r)
+{
+    mu_map_foreach (e, &r->apps) {
+        if (((const struct app *)e->value)->public_pool.number != 0) {
+            (void)touch_app(r, e->key);
+        }
+    }
 }
 
 static void list_instance(struct prv_rules *r, const struct svc_instance *i, bool exists)
@@ -643,10 +816,15 @@ void prv_rules_lease(struct prv_rules *r, uint32_t address, const char *member)
     struct address *a = touch_address(r, address);
     if (a != NULL) {
         replace_text(&a->lease, member);
+        mu_map_put(&r->leased, a->ip, a);
+    }
+    mu_map_foreach (e, &r->fixed_apps) {
+        (void)touch_app(r, e->key);
     }
     if (a != NULL && member == NULL) {
         mu_map_put(&r->ended, a->ip, r);
         replace_text(&a->last_member, NULL);
+        (void)mu_map_remove(&r->leased, a->ip);
     }
 }
 
@@ -657,11 +835,13 @@ bool prv_rules_mute(struct prv_rules *r, const char *agent_id, bool is_mute)
     if (!is_news) {
         return false;
     }
+    forget_silent(r, agent_id);
     mu_map_foreach (e, &r->apps) {
         const struct app *a = e->value;
         const struct svc_instance *i =
             a->chosen != NULL ? mu_map_get(&a->instances, a->chosen) : NULL;
-        if (i != NULL && is_on_mute_host(r, i)) {
+        if ((i != NULL && is_on_mute_host(r, i)) || a->inner_pool.number != 0 ||
+            a->public_pool.number != 0) {
             (void)touch_app(r, a->id);
         }
     }
@@ -704,7 +884,7 @@ write_set(struct prv_rules *r, enum prv_set set, struct mu_buf *out, struct prv_
                           e->value);
         }
         /* A sender may have begun its flow while the public port was closed. */
-        if (set == PRV_GATE ||
+        if (set == PRV_GATE || set == PRV_FIXED ||
             ((set == PRV_ANY || set == PRV_UDP) && (was_there || c->is_whole))) {
             mu_map_put(&c->targets, e->key, plug_strdup(e->users > 0 ? e->value : ""));
         }
@@ -765,6 +945,12 @@ bool prv_change_ends_flow(const struct prv_change *c, const struct trf_flow *flo
     if (!flow->is_udp ||
         (is_to_service && flow->address == trf_server_address(c->service_range))) {
         return false;
+    }
+    mu_auto_free char *pair =
+        plug_format("%s . %s", trf_ip_format(flow->source).s, service.s);
+    const char *fixed = mu_map_get(&c->targets, pair);
+    if (fixed != NULL) {
+        return strcmp(fixed, target.s) != 0;
     }
     mu_auto_free char *key = is_to_service ? plug_format("%s . %u", service.s, flow->port)
                                            : plug_format("%u", flow->port);
@@ -852,5 +1038,10 @@ void prv_rules_destroy(struct prv_rules *r)
         mu_map_release(maps[i]);
     }
     mu_map_release(&r->mute_agents);
+    forget_silent(r, NULL);
+    mu_map_release(&r->silent);
+    mu_map_release(&r->leased);
+    mu_map_release(&r->patient_apps);
+    mu_map_release(&r->fixed_apps);
     free(r);
 }

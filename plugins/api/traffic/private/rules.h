@@ -6,14 +6,15 @@
 #ifndef PRV_RULES_H
 #define PRV_RULES_H
 
+#include "private/chains.h"
 #include "private/layout.h"
 
-/* HAProxy lets a connection wait this long for a service's next instance. */
-enum { PRV_GAP_MS = 10000 };
+/* TCP flows to a host that is mute for this long end, as those of HAProxy do. */
+enum { PRV_DEAD_MS = 12000 };
 
 struct prv_rules;
 
-/* What a gateway needs for public UDP ports. */
+/* What a gateway needs for public UDP ports, and for direct clients. */
 struct prv_gate {
     uint32_t ip; /* 0: all addresses of this host */
     /* Whether no program has the port at that address. NULL: the host is no gateway. */
@@ -21,6 +22,9 @@ struct prv_gate {
     /* port 0: no port of the service is taken any more. */
     void (*tell_taken)(void *arg, const char *service_id, uint16_t port);
     void *arg;
+    const struct mu_map *tcp_ports; /* see `open_ports` in direct.h. May be NULL */
+    /* Whether a firewall has lately sent direct clients to the proxy. May be NULL. */
+    void (*tell_detour)(void *arg, bool exists);
 };
 
 struct prv_rules_options {
@@ -37,8 +41,9 @@ struct prv_change {
     char *script; /* empty: nothing has changed */
     bool is_whole;
     struct trf_range service_range;
-    struct mu_map ended;   /* the addresses that have lost their task */
-    struct mu_map targets; /* "SERVICE", "SERVICE . PORT" or "PORT" -> its end, or "" */
+    struct mu_map ended; /* the addresses that have lost their task */
+    /* "SERVICE", "SERVICE . PORT", "PORT" or "LEASE . ALIAS" -> its end, or "" */
+    struct mu_map targets;
     bool (*is_local)(uint32_t address);
 };
 
@@ -49,6 +54,8 @@ void prv_rules_service(struct prv_rules *r, const char *id);
 void prv_rules_instance(struct prv_rules *r,
                         const struct svc_instance *before,
                         const struct svc_instance *after);
+/* The gate's tcp_ports have changed. */
+void prv_rules_ports(struct prv_rules *r);
 /* member NULL: the lease has ended. */
 void prv_rules_lease(struct prv_rules *r, uint32_t address, const char *member);
 /* A host answers nothing, or answers again. Its instances are chosen only if no other
