@@ -42,6 +42,7 @@ cli_sources = files(
     'compose/builds.c',
     'compose/choice.c',
     'compose/compose.c',
+    'compose/connections.c',
     'compose/corrections.c',
     'compose/deploy.c',
     'compose/engine/hooks.c',

@@ -228,6 +228,94 @@ int cli_gateways_check(struct cli_session *s, const json_t *group)
     return status;
 }
 
+/* Whether a gateway leads clients to an instance on another host. */
+static bool crosses_hosts(const json_t *answer, bool prefers_own_host)
+{
+    size_t i, k;
+    const json_t *host, *instance;
+    json_array_foreach (json_object_get(answer, "hosts"), i, host) {
+        bool has_own = false, has_other = false;
+        json_array_foreach (service_member(answer, "instances"), k, instance) {
+            bool is_own = cli_is(instance, "host", cli_text(host, "host"));
+            has_own |= is_own;
+            has_other |= !is_own;
+        }
+        if (json_is_true(json_object_get(host, "gateway")) && has_other &&
+            !(has_own && prefers_own_host)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether a header tells the app the addresses of this port's clients. */
+static bool has_address_header(const json_t *app, const json_t *port)
+{
+    size_t i;
+    const json_t *entry;
+    json_array_foreach (json_object_get(app, "expose"), i, entry) {
+        if (json_equal(json_object_get(entry, "port"), port) &&
+            (strncmp(cli_text(entry, "protocol"), "http", 4) == 0 ||
+             json_object_get(entry, "host") != NULL ||
+             json_is_true(json_object_get(entry, "proxyProtocol")))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Return how the app can see the clients of this entry, or NULL if it does. */
+static const char *
+way_to_clients(const json_t *answer, const json_t *app, const json_t *entry)
+{
+    bool is_tcp = protocol_suffix(entry)[0] == '\0';
+    const json_t *direct = json_object_get(app, "directClients");
+    if (public_number(entry) <= 0 || json_is_false(direct) ||
+        json_is_true(json_object_get(entry, "loopback")) ||
+        has_address_header(app, json_object_get(entry, "port"))) {
+        return NULL;
+    }
+    if (is_tcp && direct == NULL) {
+        return "In the private network of version 0.4.0, 'x-muster: {directClients: "
+               "true}' shows it. The port then passes by the host's firewall, as under "
+               "Docker.";
+    }
+    if (json_object_get(entry, "allowFrom") != NULL ||
+        json_object_get(entry, "timeoutSeconds") != NULL) {
+        return "'allowFrom' and 'timeoutSeconds' need the gateway's proxy.";
+    }
+    if (!crosses_hosts(answer,
+                       is_tcp && json_is_true(json_object_get(app, "everyHost")))) {
+        return NULL;
+    }
+    return is_tcp ? "It does only if the instance is on the host that the client has "
+                    "dialled. Keep it there with 'deploy.placement', or use "
+                    "'deploy.mode: global'."
+                  : "It does only if the instance is on the host that the client has "
+                    "dialled. Keep it there with 'deploy.placement'.";
+}
+
+static void
+warn_of_hidden_clients(struct cli_session *s, const json_t *answer, const json_t *app)
+{
+    size_t i;
+    const json_t *entry;
+    json_array_foreach (json_object_get(app, "expose"), i, entry) {
+        const char *way = way_to_clients(answer, app, entry);
+        if (way == NULL) {
+            continue;
+        }
+        cli_hint(s, "Warning: %s does not see each client's address at port %d%s. %s",
+                 cli_text(app, "id"), public_number(entry), protocol_suffix(entry), way);
+        cli_hint(s, "  %s'x-muster: {directClients: false}' ends this warning.",
+                 protocol_suffix(entry)[0] != '\0'
+                     ? ""
+                     : "With 'app_protocol: http' the port gets X-Forwarded-For, and "
+                       "with 'proxyProtocol' in 'x-muster.expose' the PROXY protocol. ");
+        return;
+    }
+}
+
 int cli_gateways_confirm(struct cli_session *s, const json_t *group)
 {
     size_t i, k;
@@ -254,6 +342,9 @@ int cli_gateways_confirm(struct cli_session *s, const json_t *group)
                       problem != NULL ? cli_text(problem, "text")
                                       : "See 'muster service list'.");
             hint_at_other_port(s, entry);
+        }
+        if (status == CLI_DONE && !is_closed) {
+            warn_of_hidden_clients(s, l.reply.json, app);
         }
         cli_reply_release(&l.reply);
     }

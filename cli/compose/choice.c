@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
+#include "cli/compose/connections.h"
 #include "cli/compose/holders.h"
 #include "cli/compose/networks.h"
 #include "cli/connection/addresses.h"
@@ -199,6 +200,30 @@ static json_t *count_hosts(struct cmp_choice *c)
     return json_integer((json_int_t)count);
 }
 
+/* From the name of each shared network to the leader's answer. An older leader has none.
+ */
+static json_t *read_shared_networks(struct cmp_choice *c, const struct cmp_apps *all)
+{
+    json_t *answers = json_object();
+    CMP_EACH(network, cmp_get(all->root, "networks"))
+    {
+        const char *name = cmp_shared_name(all->r, network);
+        if (name == NULL) {
+            continue;
+        }
+        struct cli_reply r;
+        mu_auto_free char *encoded = cli_encode(name);
+        mu_auto_free char *path =
+            mu_xasprintf("/muster/network/shared?name=%s&group=%s", encoded, all->group);
+        ask_about_form(c, path, &r);
+        if (cli_reply_is_good(&r)) {
+            cmp_json_set(answers, name, json_incref(r.json));
+        }
+        cli_reply_release(&r);
+    }
+    return answers;
+}
+
 json_t *cmp_read_stored(void *arg, const struct cmp_apps *all)
 {
     mu_auto_free char *group = cli_encode_app(all->group);
@@ -219,6 +244,7 @@ json_t *cmp_read_stored(void *arg, const struct cmp_apps *all)
     if (all->is_private) {
         cmp_json_set(stored, "volumes", ask_for_list(arg, all, volumes_path, "volumes"));
         cmp_json_set(stored, "jobs", read_stored_jobs(arg, all));
+        cmp_json_set(stored, "networks", read_shared_networks(arg, all));
         cmp_json_set(stored, "hostCount", count_hosts(arg));
         read_hosts(arg, stored);
     }

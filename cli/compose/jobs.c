@@ -120,9 +120,17 @@ static void write_job_fills(const struct cmp_app *a)
 
 void cmp_job_write(struct cmp_apps *all, struct cmp_app *a)
 {
-    static const char *const same[] = {
-        "args",  "env",      "cpus",     "mem",     "resourceLimits",
-        "files", "networks", "segments", "borrows", "taskKillGracePeriodSeconds"};
+    static const char *const same[] = {"args",
+                                       "env",
+                                       "cpus",
+                                       "mem",
+                                       "resourceLimits",
+                                       "files",
+                                       "networks",
+                                       "segments",
+                                       "sharedNetworks",
+                                       "borrows",
+                                       "taskKillGracePeriodSeconds"};
     json_t *run = json_pack("{sO}", "docker", a->docker), *rules = json_object();
     warn_of_service_keys(all->r, a);
     for (size_t i = 0; i < MU_COUNT_OF(same); i++) {

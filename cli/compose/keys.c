@@ -8,9 +8,6 @@
 static const char no_models[] = "Run the model's server as a service.";
 static const char no_networks[] =
     "Muster chooses the addresses itself, and joins the hosts with its own network.";
-static const char no_shared_networks[] =
-    "No network joins projects. They reach each other's known ports as "
-    "NAME.GROUP.muster, and 'reachableFrom' in 'x-muster' can open all ports.";
 static const char no_labels[] = "Only services have labels.";
 static const char no_drivers[] =
     "Store the value with 'muster secret set', and write 'external: true'.";
@@ -39,15 +36,15 @@ const struct cmp_key cmp_keys[] = {
     {"models", CMP_ANY, CMP_REFUSED, no_models},
     {"networks", CMP_NAMED, CMP_TAKEN, NULL},
     {"networks.*", CMP_MAP, CMP_TAKEN, NULL},
-    {"networks.*.name", CMP_TEXT, CMP_WARNED, no_shared_networks},
+    {"networks.*.name", CMP_TEXT, CMP_TAKEN, NULL},
     {"networks.*.driver", CMP_TEXT, CMP_WARNED, no_networks},
     {"networks.*.driver_opts", CMP_PAIRS, CMP_WARNED, no_networks},
     {"networks.*.ipam", CMP_ANY, CMP_WARNED, no_networks},
-    {"networks.*.external", CMP_ANY, CMP_WARNED, no_shared_networks},
+    {"networks.*.external", CMP_FLAG, CMP_TAKEN, NULL},
     {"networks.*.internal", CMP_FLAG, CMP_TAKEN, NULL},
     {"networks.*.enable_ipv4", CMP_FLAG, CMP_WARNED, no_networks},
     {"networks.*.enable_ipv6", CMP_FLAG, CMP_WARNED, no_networks},
-    {"networks.*.attachable", CMP_FLAG, CMP_WARNED, no_shared_networks},
+    {"networks.*.attachable", CMP_FLAG, CMP_NOTED, NULL},
     {"networks.*.labels", CMP_PAIRS, CMP_WARNED, no_labels},
     {"volumes", CMP_NAMED, CMP_TAKEN, NULL},
     {"volumes.*", CMP_MAP, CMP_TAKEN, NULL},
@@ -213,7 +210,7 @@ const struct cmp_key cmp_keys[] = {
     {S "networks.*", CMP_MAP, CMP_TAKEN, NULL},
     {S "networks.*.aliases", CMP_TEXTS, CMP_TAKEN, NULL},
     {S "networks.*.interface_name", CMP_ANY, CMP_WARNED, no_networks},
-    {S "networks.*.ipv4_address", CMP_ANY, CMP_WARNED, no_networks},
+    {S "networks.*.ipv4_address", CMP_TEXT, CMP_TAKEN, NULL},
     {S "networks.*.ipv6_address", CMP_ANY, CMP_WARNED, no_networks},
     {S "networks.*.link_local_ips", CMP_ANY, CMP_WARNED, no_networks},
     {S "networks.*.mac_address", CMP_ANY, CMP_WARNED, no_networks},

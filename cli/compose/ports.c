@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/alloc.h"
+#include "cli/compose/corrections.h"
 #include "cli/compose/networks.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
@@ -161,7 +162,9 @@ static unsigned published_number(struct cmp_run *r,
                  "Of this range, only %u is published. It leads to all instances.",
                  range.first);
     }
-    if (!port->is_udp && cmp_is(entry, "mode", "host")) {
+    if (a->is_private && cmp_is(entry, "mode", "host")) {
+        cmp_needless(r, "mode: host");
+    } else if (!port->is_udp && cmp_is(entry, "mode", "host")) {
         cmp_warn(
             r, entry,
             "'mode: host' has no effect. The port is public on every gateway, and the "
@@ -220,6 +223,19 @@ static void read_declared_ports(struct cmp_apps *all, struct cmp_app *a)
 
 /* ---- names ---- */
 
+static bool
+has_stored_alias(const struct cmp_apps *all, const struct cmp_app *a, const char *name)
+{
+    size_t i;
+    const json_t *alias;
+    json_array_foreach (json_object_get(cmp_stored(all, a), "aliases"), i, alias) {
+        if (json_is_string(alias) && strcmp(json_string_value(alias), name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* `names` maps each name of a service, as a part of an id, to the index of its app. */
 static void add_alias(struct cmp_apps *all,
                       json_t *names,
@@ -230,6 +246,14 @@ static void add_alias(struct cmp_apps *all,
     const char *name = cmp_id_part(all->r, alias);
     const json_t *taken = name != NULL ? json_object_get(names, name) : NULL;
     if (taken != NULL && &all->v[json_integer_value(taken)] == a) {
+        return;
+    }
+    /* Several services may have one alias, but an app's own name always wins. */
+    if (taken != NULL && a->is_private &&
+        strcmp(all->v[json_integer_value(taken)].name, name) != 0 &&
+        a->aliases->count < ALIASES_MAX &&
+        cmp_rides_along(all, a, has_stored_alias(all, a, name))) {
+        cmp_put_text(all->r, a->aliases, name, "");
         return;
     }
     if (name == NULL || taken != NULL || a->aliases->count == ALIASES_MAX) {

@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "cli/compose/backups.h"
 #include "cli/compose/builds.h"
+#include "cli/compose/connections.h"
 #include "cli/compose/deploy.h"
 #include "cli/compose/engine/hooks.h"
 #include "cli/compose/engine/settings.h"
@@ -77,12 +78,6 @@ static void write_parameters(struct cmp_apps *all, struct cmp_app *a)
     CMP_EACH(domain, cmp_get(a->service, "dns_search"))
     {
         cmp_app_parameter(a, "dns-search", domain->text);
-    }
-    if (cmp_get(a->service, "dns") != NULL) {
-        cmp_warn(all->r, cmp_get(a->service, "dns"),
-                 "With 'dns', this service does not find the others by name. If it needs "
-                 "them, "
-                 "remove 'dns', and set the name servers on the hosts.");
     }
 }
 
@@ -273,6 +268,7 @@ static void finish_app(struct cmp_apps *all, size_t index)
     struct cmp_app *a = &all->v[index];
     cmp_networks_write(all, a);
     cmp_ports_write(all, a);
+    cmp_connections_write(all, a);
     if (!a->is_job) {
         cmp_health_write(all, a);
     }

@@ -71,9 +71,12 @@ static const char *find_private_member(const struct mu_app *app)
             return "/expose";
         }
     }
-    return app->has_reachable_from   ? "/reachableFrom"
-           : app->segments.count > 0 ? "/segments"
-                                     : NULL;
+    return app->has_reachable_from          ? "/reachableFrom"
+           : app->segments.count > 0        ? "/segments"
+           : app->shared_networks.count > 0 ? "/sharedNetworks"
+           : app->direct_peers              ? "/directPeers"
+           : app->direct_clients            ? "/directClients"
+                                            : NULL;
 }
 
 int launch_network_check(const struct launch_network *n,

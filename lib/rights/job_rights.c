@@ -7,6 +7,7 @@
 #include "apps/app_borrows.h"
 #include "apps/app_secrets.h"
 #include "kit/alloc.h"
+#include "rights/shared_networks.h"
 #include "rights/user_rights.h"
 #include "rights/walls.h"
 #include "services/traffic/labels.h"
@@ -282,6 +283,9 @@ int plug_job_refusal(const struct plug_viewer *v,
              ? rc
              : check_job_secrets(v, job, job->task, had != NULL ? had->task : NULL, out);
     rc = rc != 0 || like == NULL ? rc : check_job_secrets(v, job, like, like, out);
+    rc = rc != 0
+             ? rc
+             : plug_networks_refusal(v, job->task, had != NULL ? had->task : NULL, out);
     rc = rc != 0 ? rc : plug_borrow_refusal(v, job->task, out);
     rc = rc != 0 || like == NULL ? rc : plug_borrow_refusal(v, like, out);
     struct mu_app *older =

@@ -115,7 +115,7 @@ RESULTS = {
 WARNINGS = {
     "shop": [], "blog": ["1:1: 'version'"], "names": ["7:7: The name 'mailer' leads nowhere"], "proxy": ["13:5: 'build'"],
     "migration": ["on the host of 'db'", "'ports' has no effect, because 'load_data' runs as a job"],
-    "catalog": ["*.driver", "*.attachable", "32:13: 'networks.*.external'", "30:1: 'networks'"],
+    "catalog": ["*.driver", "30:1: 'networks'"],
     "monitoring": ["4:5: Muster does not fill in", "21:23: 'node.role'"], "secrets": ["6:52: 'secrets.uid'"],
     "ports": ["'ports.name'", "only 7000", "10:9: Port 5432 is bound to 127.0.0.1", "bound to ::1", "53/udp", "'mode: host'"],
     "storage": ["selinux", "the volume 'old'", "its own '/srv/uploads'", "has no name"], "voting": ["update_config.delay", "max_attempts", "on-failure"],
@@ -149,6 +149,7 @@ PRIVATE_RESULTS = {
     "networks": {"proxy.segments": ["front", "shared"], "api.segments": ["front", BACK], "migrate.run.segments": [BACK], "migrate.run.networks": PRIVATE,
                  "plain.segments": None, "plain.container.portMappings": [], "api.aliases": ["api.internal"], "db.reachableFrom": ["/ops"],
                  "db.labels": {"MUSTER_COMPOSE_PRIVATE": "true"}, "db.container.portMappings": [{"name": "udp-8125", "containerPort": 8125, "protocol": "udp"}],
+                 "proxy.sharedNetworks": ["/networks/shared"], "proxy.directClients": True, "api.directPeers": True, "other.directPeers": None,
                  "other.networks": [{"mode": "container/bridge"}]},
     "blog": {"blog-db.networks": PRIVATE, "blog-db.aliases": ["blog-database"], "blog-db.container.portMappings.0": {"name": "tcp-3306", "containerPort": 3306}},
     "names": {"search.expose": [{"port": "tcp-7701", "as": 7701}], "search.aliases": ["finder"], "store.aliases": ["database"]},
@@ -163,7 +164,7 @@ def services_join_the_private_network():
             apps, said = convert(scratch if name == "networks" else ROOT / "tests/compose" / name, "--network=private", f"--name={name}")
             for path, wanted in results.items():
                 check(at(apps, path) == wanted, f"{name}: {path}", at(apps, path), wanted)
-            check("leads nowhere" not in said and "outside the private" not in said and ("*.external" in said) == (name == "networks"), "the warnings", said)
+            check("leads nowhere" not in said and "outside the private" not in said and "external" not in said, "the warnings", said)
         opened = {m["name"]: m["hostPort"] for m in at(apps, "many.container.portMappings") if "hostPort" in m}
         check(opened == {"tcp-3000": 0, "tcp-3001": 0, "tcp-3002": 0}, "only ports without a number are on the host", opened)
         special = {e["public"]: (e.get("protocol"), e.get("loopback")) for e in at(apps, "many.expose") if "protocol" in e or "loopback" in e}

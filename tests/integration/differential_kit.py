@@ -49,7 +49,7 @@ def prepare_host():
 
 def one_host(resources="cpus:16;mem:16384;disk:200000;ports:[31000-31999]"):
     prepare_host()
-    c = Cluster(flags=["--services", "--gateway"], resources=resources)
+    c = Cluster(flags=["--services", "--gateway", "--gateway_ip=0.0.0.0"], resources=resources)
     c.processes[0].args.remove("--ip=127.0.0.1")
     c.processes[0].args.append("--ip=0.0.0.0")
     return c

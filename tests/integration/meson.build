@@ -125,6 +125,7 @@ scripts = [
     ['pods', 300, 'root'],
     ['pods_api', 300, ''],
     ['power_cuts', 1800, 'root package long', {'script': '../package/power_cuts'}],
+    ['private_direct', 600, 'root docker zookeeper'],
     ['private_links', 300, 'root docker docker_28'],
     ['private_registry', 300, 'root docker docker_28'],
     ['private_story', 600, 'root docker zookeeper docker_28'],

@@ -38,6 +38,8 @@ PARAMETERS = [*options("""volume=/a:/b v=theirs:/b --volume=/a:/b mount=type=bin
     log-driver=syslog log-opt=syslog-address=a ulimit=rtprio=99 oom-score-adj=-1000 label=traefik.enable=true label=muster.agent=a env-file=/a""", True),
               *options("user=0 init=true workdir=/a tmpfs=/a:size=1m mount=type=volume,target=/b,readonly cap-drop=ALL cap-add=CHOWN security-opt=no-new-privileges:true "
                        "log-opt=max-size=1m ulimit=nofile=99 label=a=b", OK)]
+SHARED = [*each([["/networks/proxy"], ["/blog/default"], ["/shopping/default"]], "the shared network"), (["/shop/eu/back_end"], OK)]
+PRIVATE = [{"mode": "container", "name": "muster"}]
 ROLE = [("shop", "the role")]
 RELEASE = [({"before": ["blog.job"]}, "the job")]
 EXPOSE = [([{"port": "web", **more}], refusal) for more, refusal in (
@@ -70,6 +72,9 @@ TRIED = [
     ("app.release", RELEASE),
     ("app.expose", EXPOSE, {"container.portMappings": [{"name": "web"}]}),
     ("app.networks", NETWORKS),
+    ("app.sharedNetworks", SHARED, {"networks": PRIVATE}),
+    ("pod.sharedNetworks", SHARED, {"networks": PRIVATE}),
+    ("job.run.sharedNetworks", SHARED, {"run.networks": PRIVATE}),
     ("app.ipAddress", [({"networkName": "theirs"}, "'networks'")], OLD),
     ("app.portDefinitions", [([{"port": 0}], ON_HOST)], OLD),
     ("app.ports", [([0], ON_HOST)], OLD),
@@ -178,6 +183,8 @@ app.borrows: containerPath volume
 app.release: canary promote watchSeconds deadlineSeconds onFailure traffic
 app.release.traffic: action minRequests slowMs
 app.expose: port as path protocol https stripPath timeoutSeconds allowFrom proxyProtocol
+app: directPeers directClients
+pod: directPeers directClients
 app.segments: name internal
 app.files: path text base64 mode from folder link owner
 app.networks: labels

@@ -106,6 +106,7 @@ GET /muster/traefik
 GET /muster/certificates
 GET /muster/network
 POST /muster/network/check
+GET /muster/network/shared /muster/network/shared?name=proxy&group=/shop
 GET /muster/network/why /muster/network/why?from=host&to=/$g/web
 GET /muster/backup/ready =200,409
 GET /muster/backups

@@ -305,7 +305,8 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
 {
     if (present->backup_json == NULL && !present->has_reachable_from &&
         present->exposed_options.count == 0 && present->loopback_ports.count == 0 &&
-        same_failover(old, present) && plug_instances_owner(old) == NULL) {
+        old->direct_clients == present->direct_clients && same_failover(old, present) &&
+        plug_instances_owner(old) == NULL) {
         return mu_app_ref(old);
     }
     struct mu_app *next = mu_app_clone(old);
@@ -315,6 +316,11 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
     if (old->is_private && reach_widens(present, old)) {
         next->has_reachable_from = true;
         mu_strings_copy(&next->reachable_from, &present->reachable_from);
+    }
+    /* Either value may guard the app: through the host's firewall, or through its own
+     * rules about addresses. */
+    if (old->is_private && present->is_private && present->exposed_count > 0) {
+        next->direct_clients = present->direct_clients;
     }
     keep_failover(next, present);
     next->instances = plug_instances_after(present, old);
@@ -385,6 +391,14 @@ void plug_protection_lost(const struct mu_app *present,
     } else if (present->segments.count > 0 &&
                !mu_pairs_equal(&present->segments, &next->segments)) {
         mu_strings_add(out, "Its 'segments' change, so other apps may reach it.");
+    }
+    for (size_t i = 0; i < next->shared_networks.count; i++) {
+        const char *network = next->shared_networks.v[i];
+        if (!plug_is_listed(&present->shared_networks, network)) {
+            mu_auto_free char *text = mu_xasprintf(
+                "The apps of the shared network %s reach it again.", network);
+            mu_strings_add(out, text);
+        }
     }
     for (size_t i = 0; i < next->exposed_count; i++) {
         name_opened(present, next, &next->exposed[i], out);

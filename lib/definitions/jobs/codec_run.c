@@ -330,6 +330,7 @@ settle_run(const struct mrt_at *at, const json_t *run, const struct mu_app *task
     mrt_secret_volumes_settle(at, "volumes", task);
     mrt_files_settle(at, task, false);
     mrt_segments_settle(at, task, false);
+    mrt_shared_settle(at, task, false);
     mrt_borrows_settle(at, task, false);
     /* A member that was refused may have been the user of a secret. */
     if (!mrt_problems_any(at->problems)) {
@@ -355,6 +356,7 @@ void mrt_run_decode(const struct mrt_at *at,
     read_run_volumes(&n, run);
     read_run_networks(&n, run);
     mrt_segments_decode(at, run, task);
+    mrt_shared_decode(at, run, task);
     mrt_borrows_decode(at, run, task);
     read_run_placement(at, run, task);
     mrt_files_decode(at, run, task);
@@ -481,6 +483,7 @@ void mrt_run_write(struct mu_jw *w, const struct job *job)
         mrt_networks_write(w, task);
     }
     mrt_segments_write(w, task);
+    mrt_shared_write(w, task);
     mrt_borrows_write(w, task);
     mrt_files_write(w, task);
     if (job->time_limit_ms != 0) {

@@ -18,6 +18,7 @@
 /* Every host gets these lists. With the longest id, the segments still fit into the 4,096
  * bytes of a member (services/reach.h). */
 enum { REACHABLE_MAX = 64, SEGMENTS_MAX = 32, SEGMENT_NAME_MAX = 63, ALIASES_MAX = 32 };
+enum { SHARED_BYTES_MAX = 1400 };
 
 static bool
 has_room(const struct mrt_at *at, const json_t *body, const char *key, size_t max)
@@ -271,5 +272,142 @@ void mrt_aliases_write(struct mu_jw *w, const struct mu_app *app)
 {
     if (app->aliases.count > 0) {
         mrt_strings_write(w, "aliases", &app->aliases);
+    }
+}
+
+/* ---- sharedNetworks ---- */
+
+static bool is_network_id(const char *text)
+{
+    const char *slash = strrchr(text, '/');
+    return text[0] == '/' && slash != text && is_segment_name(slash + 1) &&
+           text + strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789-./") > slash &&
+           strstr(text, "//") == NULL && strstr(text, "/.") == NULL &&
+           strlen(text) < MU_APP_ID_MAX;
+}
+
+static int compare_networks(const void *a, const void *b)
+{
+    return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+void mrt_shared_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app)
+{
+    struct mu_strings texts = {0}, *out = &app->shared_networks;
+    size_t size_bytes = 0;
+    mu_strings_release(out);
+    if (has_room(at, body, "sharedNetworks", SEGMENTS_MAX)) {
+        (void)mrt_read_words(at, body, "sharedNetworks", &texts);
+    }
+    for (size_t i = 0; i < texts.count; i++) {
+        char path[MRT_PATH_MAX];
+        mrt_path_index(at, "sharedNetworks", i, path);
+        size_bytes += strlen(texts.v[i]);
+        if (!is_network_id(texts.v[i])) {
+            mrt_problem_add(at->problems, MRT_MODEL, path,
+                            "must be /networks/NAME, or a group and one of its segments, "
+                            "such as /shop/default. A name has 1 to 63 lower-case "
+                            "letters, digits and \"-_.\"");
+        } else if (size_bytes > SHARED_BYTES_MAX) {
+            mrt_problem_add(
+                at->problems, MRT_MODEL, path,
+                "is too much, because all entries together may have %d characters",
+                SHARED_BYTES_MAX);
+        } else {
+            add_once(out, texts.v[i]);
+        }
+    }
+    mu_strings_release(&texts);
+    if (out->count > 1) {
+        qsort((void *)out->v, out->count, sizeof(*out->v), compare_networks);
+    }
+}
+
+void mrt_shared_keep(struct mu_app *app, const struct mu_app *stored)
+{
+    mu_strings_copy(&app->shared_networks, &stored->shared_networks);
+}
+
+void mrt_shared_settle(const struct mrt_at *at, const struct mu_app *app, bool is_kept)
+{
+    if (app->shared_networks.count > 0) {
+        refuse_outside(at, app, "sharedNetworks", is_kept);
+    }
+}
+
+void mrt_shared_write(struct mu_jw *w, const struct mu_app *app)
+{
+    if (app->shared_networks.count > 0) {
+        mrt_strings_write(w, "sharedNetworks", &app->shared_networks);
+    }
+}
+
+/* ---- directPeers ---- */
+
+void mrt_peers_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app)
+{
+    bool value = false;
+    app->direct_peers = mrt_read_bool(at, body, "directPeers", &value) && value;
+}
+
+void mrt_peers_keep(struct mu_app *app, const struct mu_app *stored)
+{
+    app->direct_peers = stored->direct_peers && plug_names_private_network(app);
+}
+
+void mrt_peers_settle(const struct mrt_at *at, const struct mu_app *app, bool is_kept)
+{
+    if (app->direct_peers) {
+        refuse_outside(at, app, "directPeers", is_kept);
+    }
+}
+
+void mrt_peers_write(struct mu_jw *w, const struct mu_app *app)
+{
+    if (app->direct_peers) {
+        mu_jw_kv_bool(w, "directPeers", true);
+    }
+}
+
+/* ---- directClients ---- */
+
+void mrt_clients_decode(const struct mrt_at *at, const json_t *body, struct mu_app *app)
+{
+    bool value = false;
+    app->direct_clients = mrt_read_bool(at, body, "directClients", &value) && value;
+}
+
+void mrt_clients_keep(struct mu_app *app, const struct mu_app *stored)
+{
+    app->direct_clients = stored->direct_clients && plug_names_private_network(app);
+}
+
+void mrt_clients_settle(const struct mrt_at *at, const struct mu_app *app, bool is_kept)
+{
+    if (app->direct_clients) {
+        refuse_outside(at, app, "directClients", is_kept);
+    }
+}
+
+void mrt_clients_write(struct mu_jw *w, const struct mu_app *app)
+{
+    if (app->direct_clients) {
+        mu_jw_kv_bool(w, "directClients", true);
+    }
+}
+
+/* ---- an older command ---- */
+
+void mrt_reach_inherit(struct mu_app *app, const struct mu_app *stored)
+{
+    if (!app->is_private) {
+        return;
+    }
+    app->direct_peers |= stored->direct_peers;
+    app->direct_clients |= stored->direct_clients;
+    /* With other segments, the file has other networks. */
+    if (app->shared_networks.count == 0 &&
+        mu_pairs_equal(&app->segments, &stored->segments)) {
+        mrt_shared_keep(app, stored);
     }
 }

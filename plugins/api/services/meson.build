@@ -16,6 +16,7 @@ services_api_sources = files(
     'private/blocks.c',
     'private/network.c',
     'private/obstacles.c',
+    'private/shared.c',
     'private/why.c',
     'report.c',
     'requests.c',

@@ -12,6 +12,7 @@
 #include "kit/to_leader.h"
 #include "leader.h"
 #include "private/answers.h"
+#include "private/shared.h"
 #include "private/why.h"
 #include "report.h"
 #include "services/traffic/gateway_keys.h"
@@ -254,6 +255,25 @@ on_why(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
     if (has_table(arg, x, on_why)) {
         answer_network(arg, x, NULL);
     }
+}
+
+static void
+on_shared(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    static const struct mu_http_header headers[] = {{"Content-Type", "application/json"}};
+    if (!has_table(arg, x, on_shared)) {
+        return;
+    }
+    const struct svl_leader *l = &((const struct services *)arg)->leader;
+    struct plug_viewer viewer;
+    plug_viewer_init(&viewer, l->host, l->core, req);
+    MU_AUTO_BUF(body, NETWORK_BODY_MAX);
+    struct mu_jw w;
+    mu_jw_init(&w, &body);
+    mu_jw_object_begin(&w);
+    int status = prl_write_shared(&l->catalog, &viewer, req->query, &w);
+    mu_jw_object_end(&w);
+    l->host->http_reply(x, status, headers, 1, body.data, body.len);
 }
 
 static void end_check(void *arg)
@@ -501,6 +521,7 @@ static int services_start(void *instance, struct mu_error *err)
         {"GET", "/muster/traefik", on_traefik},
         {"GET", "/muster/network", on_network},
         {"GET", "/muster/network/why", on_why},
+        {"GET", "/muster/network/shared", on_shared},
         {"POST", "/muster/network/check", on_check},
     };
     struct services *s = instance;

@@ -159,6 +159,9 @@ bool like_join_network(struct mu_app *task, const struct mu_app *app)
         }
     }
     bool are_both = app->is_private && task->is_private;
+    if (are_both && task->segments.count + task->shared_networks.count == 0) {
+        mu_strings_copy(&task->shared_networks, &app->shared_networks);
+    }
     if (are_both && task->segments.count == 0) {
         mu_pairs_copy(&task->segments, &app->segments);
     }

@@ -21,8 +21,13 @@ enum { ADDRESSES = 10 };
 static const char *const apps[] = {"/shop",        "/shop/db",     "/shop/web",
                                    "/shop/eu/api", "/shopping/db", "/ops/job",
                                    "/solo"};
-static const char *const ways[] = {"open", "open back", "open back default",
-                                   "internal back"};
+static const char *const ways[] = {"open",
+                                   "open back",
+                                   "open back default",
+                                   "internal back",
+                                   "open default /networks/a",
+                                   "internal x /networks/a /shop/back",
+                                   "open y /shop/eu/default /solo/back"};
 static const char *const groups[] = {"/", "/shop", "/ops", "/shop/web", "/solo"};
 
 struct world {
@@ -140,6 +145,12 @@ static struct svc_service *new_service(size_t app, const char *way)
     s->name = mu_xstrdup("x.muster");
     s->address = mu_xstrdup(trf_ip_format(FIRST_SERVICE + (uint32_t)app).s);
     s->member = mu_xasprintf("%s %s", apps[app], way);
+    s->direct_peers = app % 2 == 0;
+    mu_strings_add(&s->aliases, trf_ip_format(0xac140002 + (uint32_t)app).s);
+    s->ports = MU_NEW(struct svc_port);
+    s->ports[s->port_count++] = (struct svc_port){
+        .id = mu_xstrdup("0"), .doors = MU_NEW(struct svc_door), .door_count = 1};
+    s->ports[0].doors[0] = (struct svc_door){.kind = SVC_INNER, .port = 80};
     s->udp_ports = MU_NEW(struct svc_udp_port);
     s->udp_ports[s->udp_port_count++] =
         (struct svc_udp_port){.id = mu_xstrdup("udp/0"), .port = 53};
@@ -161,7 +172,11 @@ static void put_instance(struct world *w,
     i->container_ip = mu_xstrdup(trf_ip_format(address).s);
     i->state = state;
     i->is_running = state != SVC_LEAVING;
-    i->endpoints = MU_NEW(struct svc_endpoint);
+    i->endpoints = mu_xrealloc_array(NULL, 2, sizeof(*i->endpoints));
+    if (app % 2 == 0) {
+        i->endpoints[i->endpoint_count++] = (struct svc_endpoint){
+            mu_xstrdup(apps[app]), mu_xstrdup("0"), mu_xstrdup(i->container_ip), 8080, 0};
+    }
     i->endpoints[i->endpoint_count++] = (struct svc_endpoint){
         mu_xstrdup(apps[app]), mu_xstrdup("udp/0"), mu_xstrdup(i->container_ip), 53, 0};
     svc_table_put_instance(&w->table, i);
@@ -384,11 +399,63 @@ static void a_new_instance_changes_two_elements_among_thousands(void **state)
     close_world(&w);
 }
 
+static void direct_clients_wait_only_for_a_successor(void **state)
+{
+    static const struct {
+        uint64_t now_ms;
+        uint32_t instance, state;
+        bool waits;
+    } steps[] = {{1, 1, SVC_DOWN, false},      {2, 1, SVC_UP, false},
+                 {1000, 1, SVC_LEAVING, true}, {11000, 2, SVC_DOWN, false},
+                 {12000, 2, SVC_UP, true},     {21999, 2, SVC_UP, true},
+                 {22000, 2, SVC_UP, false}};
+    (void)state;
+    struct world w;
+    open_world(&w);
+    svc_table_put_service(&w.table, new_service(0, "open"));
+    for (size_t i = 0; i < MU_COUNT_OF(steps); i++) {
+        put_instance(&w, steps[i].instance, FIRST_TASK + steps[i].instance, 0, "open",
+                     steps[i].state);
+        (void)apply(&w, steps[i].now_ms, false, &w.kernel);
+        const char *pool = look(&w, "direct_doors", trf_ip_format(FIRST_SERVICE).s, "80");
+        assert_non_null(pool);
+        assert_int_equal(look(&w, "direct_gaps", pool, NULL) != NULL, steps[i].waits);
+        assert_int_equal(look(&w, "direct_only", pool, NULL) != NULL,
+                         steps[i].state == SVC_UP);
+    }
+    close_world(&w);
+}
+
+static void direct_flows_leave_a_mute_host(void **state)
+{
+    const struct trf_flow flow = {.address = FIRST_SERVICE,
+                                  .translated_address = FIRST_TASK};
+    (void)state;
+    struct world w;
+    open_world(&w);
+    svc_table_put_service(&w.table, new_service(0, "open"));
+    put_instance(&w, 1, FIRST_TASK, 0, "open", SVC_UP);
+    put_instance(&w, 2, FIRST_TASK + 1, 0, "open", SVC_UP);
+    (void)apply(&w, 0, false, &w.kernel);
+    assert_true(prv_rules_mute(w.rules, "agent1", true));
+    (void)apply(&w, 0, false, &w.kernel);
+    const char *pool = look(&w, "direct_doors", trf_ip_format(FIRST_SERVICE).s, "80");
+    assert_string_equal(
+        look(&w, "direct_ends", look(&w, "direct_only", pool, NULL), "80"),
+        "10.56.1.3 . 8080");
+    assert_false(prv_change_ends_flow(&w.change, &flow));
+    (void)apply(&w, PRV_DEAD_MS, false, &w.kernel);
+    assert_true(prv_change_ends_flow(&w.change, &flow));
+    close_world(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(differences_lead_to_the_sets_of_the_whole_table),
         cmocka_unit_test(known_ports_fall_back_only_after_the_gap),
+        cmocka_unit_test(direct_clients_wait_only_for_a_successor),
+        cmocka_unit_test(direct_flows_leave_a_mute_host),
         cmocka_unit_test(a_name_avoids_a_mute_host_if_it_can),
         cmocka_unit_test(only_another_member_ends_the_flows_of_a_remote_address),
         cmocka_unit_test(a_new_instance_changes_two_elements_among_thousands)};

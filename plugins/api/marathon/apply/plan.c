@@ -9,6 +9,7 @@
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_shown.h"
+#include "definitions/own/codec_reach.h"
 #include "definitions/own/codec_starts.h"
 #include "endpoints/lookup.h"
 #include "fields/instances.h"
@@ -46,6 +47,7 @@ static int find_given(struct mrt_plan *p, const struct plug_viewer *v)
         /* The command of 0.3.0 cannot name what a later one makes of a Compose file. */
         if (!p->wants_defaults && item->stored != NULL && app->pod == NULL &&
             mu_pairs_get(&app->labels, "MUSTER_COMPOSE_PRIVATE") != NULL) {
+            mrt_reach_inherit(p->batch.apps[i].app, item->stored);
             mrt_starts_inherit(p->batch.apps[i].app, item->stored);
         }
         mrt_defaults_add(p->batch.apps[i].defaults, has_defaults, item->stored,

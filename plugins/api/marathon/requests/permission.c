@@ -15,6 +15,7 @@
 #include "requests/claim_rights.h"
 #include "requests/task_users.h"
 #include "rights/job_rights.h"
+#include "rights/shared_networks.h"
 #include "rights/walls.h"
 
 /* A change needs both the permission to see the app and the permission to change it. */
@@ -148,6 +149,30 @@ static int check_lenders(const struct plug_viewer *v,
     int rc = 0;
     for (size_t i = 0; i < cmd->app_count && rc == 0; i++) {
         rc = plug_borrow_refusal(v, cmd->apps[i], out);
+    }
+    return rc;
+}
+
+/* ---- shared networks ---- */
+
+static void on_joined_app(void *arg, const void *row)
+{
+    *(struct mu_app **)arg = mu_app_ref(((const struct mu_app_row *)row)->app);
+}
+
+static int check_networks(const struct plug_viewer *v,
+                          const struct mu_command_request *cmd,
+                          struct mu_buf *out)
+{
+    int rc = 0;
+    for (size_t i = 0; i < cmd->app_count && rc == 0; i++) {
+        const struct mu_app *app = cmd->apps[i];
+        PLUG_AUTO_APP *had = NULL;
+        if (app->shared_networks.count > 0) {
+            (void)v->core->query(v->core, app->pod != NULL ? MU_Q_PODS : MU_Q_APPS,
+                                 app->id, on_joined_app, &had);
+        }
+        rc = plug_networks_refusal(v, app, had, out);
     }
     return rc;
 }
@@ -453,5 +478,6 @@ int mrt_refusal(const struct plug_viewer *v,
         rc = plug_wall_data_refusal(v, cmd->ids[i], out_text);
     }
     rc = rc == 0 && defines_apps ? check_lenders(v, cmd, out_text) : rc;
+    rc = rc == 0 && defines_apps ? check_networks(v, cmd, out_text) : rc;
     return rc == 0 && defines_apps ? check_secrets(v, cmd, out_text) : rc;
 }

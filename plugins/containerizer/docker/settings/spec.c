@@ -445,6 +445,10 @@ static void build_dns(struct build *b)
     if (dkr_equal(b->network, "none") || dkr_starts_with(b->network, "container:")) {
         return;
     }
+    if (plug_task_chains_resolvers(b->task) &&
+        dkr_equal(b->network, DKR_PRIVATE_NETWORK)) {
+        dkr_fields_unset(b->fields, "HostConfig.Dns");
+    }
     bool is_set[PLUG_COUNT_OF(paths)];
     for (size_t i = 0; i < PLUG_COUNT_OF(paths); i++) {
         is_set[i] = dkr_fields_find(b->fields, paths[i]) != NULL;

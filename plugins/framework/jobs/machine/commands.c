@@ -128,6 +128,14 @@ static bool check_network(struct request *q, const struct job *job)
                       "A master is too old to keep 'files' with 'folder', 'link' or "
                       "'owner'. Upgrade all masters to version 0.4.0 or later first.");
     }
+    if (job->task->shared_networks.count > 0 &&
+        (old == NULL || old->shared_networks.count == 0) && l->has_older_master != NULL &&
+        l->has_older_master(l->arg, "0.4.0")) {
+        q->path = "/run/sharedNetworks";
+        return refuse(q, MU_E_INVALID,
+                      "A master is too old to keep jobs with 'sharedNetworks'. Upgrade "
+                      "all masters to version 0.4.0 or later first.");
+    }
     bool joins = launch_network_admits(l->network, old, job->task) &&
                  (old == NULL || !old->is_private);
     return !joins || l->has_older_master == NULL ||

@@ -127,6 +127,16 @@ static bool uses_aliases(const struct mu_app *a)
     return a->aliases.count > 0;
 }
 
+static bool uses_shared_networks(const struct mu_app *a)
+{
+    return a->shared_networks.count > 0;
+}
+
+static bool uses_direct_connections(const struct mu_app *a)
+{
+    return a->direct_peers || a->direct_clients;
+}
+
 static bool uses_lending(const struct mu_app *a)
 {
     return a->holds_only || a->borrows.count > 0;
@@ -198,6 +208,10 @@ static const struct {
     {uses_end_rules, "0.3.0", "definitions with 'mayFinish' or 'mayEndAtStart'", "/"},
     {uses_aliases, "0.3.0", "definitions with 'aliases'", "/aliases"},
     {uses_backup, "0.3.0", "definitions with 'backup'", "/backup"},
+    {uses_shared_networks, "0.4.0", "definitions with 'sharedNetworks'",
+     "/sharedNetworks"},
+    {uses_direct_connections, "0.4.0",
+     "definitions with 'directPeers' or 'directClients'", "/"},
     {uses_quick_failover, "0.4.0", "definitions with 'quickFailover'", "/quickFailover"},
     {uses_keeps_spread, "0.4.0", "definitions with 'keepSpread'", "/keepSpread"},
     {uses_start_rules, "0.4.0",
