@@ -85,7 +85,7 @@ def a_field_is_like_an_own_member(c, r):
     apply(r, {"id": "wall", **APP, "paint": {**RED, "colour": "blue"}}, "paint.colour", "restarts 1 instance")
     check(not set(task_ids(c, "wall")) & set(tasks), "this field restarts the task")
     r.write("compose.yaml", re.search(r"```yaml\n(.*?)```", (DOCS / "how-to/autoscale.md").read_text(), re.S)[1] + "    scale: 0\n")
-    r.run("diff -f compose.yaml", 1, "autoscale.max")
+    r.run("diff -f compose.yaml", 7, "autoscale.max")
     r.run("apply -f compose.yaml", 0)
     r.run("diff -f compose.yaml", 0)
 

@@ -93,7 +93,8 @@ static enum asc_state judge_load(const struct asc_machine *m, const struct asc_p
             return ASC_AT_MAX;
         }
         /* More instances do not help an app whose instances cannot start. */
-        return r->running < r->instances ? ASC_LACKS_INSTANCES : ASC_HIGH;
+        return r->running < r->instances || r->is_scaling ? ASC_LACKS_INSTANCES
+                                                          : ASC_HIGH;
     }
     /* A broken app looks idle, and needs its instances when it recovers. */
     if (r->running == 0 || r->unwell > 0) {

@@ -29,6 +29,7 @@ struct asc_reading {
     uint32_t running, measured; /* on hosts that answer; those with a sample of CPU */
     uint32_t unwell;            /* unhealthy, or on a silent host */
     bool is_deploying;          /* apart from this plugin's own scaling */
+    bool is_scaling;            /* the last step is not complete */
     uint64_t cpu_milli;         /* of the measured instances together */
     int64_t oldest_sample_ms;   /* by the clock of its agent */
     uint64_t requests;          /* since the machine was zeroed */

@@ -80,6 +80,9 @@ static void tell_problems(void *instance, const struct mu_problem_reader *reader
         MU_AUTO_BUF(text, 4096);
         (void)mu_buf_printf(&text, "'autoscale' of %s ", e->key);
         put_phrase(e->value, &text);
+        if (((const struct asc_app *)e->value)->machine.state == ASC_LACKS_CPU) {
+            (void)mu_buf_puts(&text, ". Check that they run without --no-usage");
+        }
         mu_auto_free char *key = plug_format("autoscale%s", e->key);
         mu_auto_free char *command = plug_format("muster app why %s", e->key);
         const struct mu_finding problem = {

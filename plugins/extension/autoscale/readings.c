@@ -48,6 +48,7 @@ int asc_read_app(const struct mu_core *core,
     r->version_ms = s.app->version_ms;
     r->instances = s.app->instances;
     r->is_deploying = s.deployment_id != NULL && !s.is_own_deployment;
+    r->is_scaling = s.is_own_deployment;
     free(s.deployment_id);
     *out_app = s.app;
     return 1;
@@ -62,6 +63,14 @@ struct census {
     struct mu_map agents;     /* only the keys matter */
 };
 
+/* A program that starts may use much CPU, which more instances would not take over. */
+static bool awaits_first_check(const struct mu_app_task_row *t)
+{
+    bool has_check = t->app != NULL && t->app->checks.count > 0 &&
+                     t->app->checks.v[0].purpose == MU_CHECK_HEALTH;
+    return has_check && !t->has_healthy;
+}
+
 static void on_instance_row(void *arg, const void *data)
 {
     struct census *c = arg;
@@ -70,7 +79,7 @@ static void on_instance_row(void *arg, const void *data)
         return;
     }
     c->reading->unwell += t->is_unknown || (t->has_healthy && !t->healthy);
-    if (t->is_unknown || t->state != MU_TASK_RUNNING) {
+    if (t->is_unknown || t->state != MU_TASK_RUNNING || awaits_first_check(t)) {
         return;
     }
     c->reading->running++;

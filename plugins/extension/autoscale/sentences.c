@@ -17,8 +17,7 @@ const char *asc_state_phrase(enum asc_state state)
     case ASC_LACKS_INSTANCES:
         return "waits until all instances run and are healthy";
     case ASC_LACKS_CPU:
-        return "waits for the CPU use of all instances, which agents without --no-usage "
-               "report";
+        return "waits until the agents have measured all instances";
     case ASC_LACKS_FIRST_REQUEST:
         return "waits for the first request that passes a proxy to an HTTP port of the "
                "app";

@@ -18,6 +18,7 @@ enum fault {
     SILENT_PROXY,
     UNHEALTHY,
     ONE_RUNS,
+    SCALING,
     FAULTS
 };
 
@@ -43,6 +44,7 @@ static uint32_t play_round(struct world *w)
                             .running = w->fault == ONE_RUNS ? 1 : w->instances,
                             .unwell = w->fault == UNHEALTHY,
                             .is_deploying = w->fault == DEPLOYING,
+                            .is_scaling = w->fault == SCALING,
                             .oldest_sample_ms = w->sample,
                             .requests = w->requests,
                             .hears_all_proxies = w->fault != SILENT_PROXY};
@@ -85,6 +87,7 @@ static void an_even_load_gets_its_decision_in_time(void **state)
         {4, 0, 1, UNHEALTHY, 4, 0, ASC_LACKS_INSTANCES},
         {4, 0, 900, ONE_RUNS, 4, 0, ASC_LACKS_INSTANCES},
         {4, 1000, 1, ONE_RUNS, 4, 0, ASC_LACKS_INSTANCES},
+        {4, 9000, 1, SCALING, 4, 0, ASC_LACKS_INSTANCES},
         {4, 100, 1, ONE_RUNS, 3, 315, ASC_LOW},
     };
     for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
@@ -157,7 +160,8 @@ static void play_checked_round(struct day *d)
     d->recent_cpu[w->now_ms / ASC_ROUND_MS % MU_COUNT_OF(d->recent_cpu)] = w->cpu;
     if (w->fault == DEPLOYING) {
         d->changed_ms = w->now_ms;
-    } else if (w->fault != NONE && w->fault != FROZEN && w->fault != ONE_RUNS) {
+    } else if (w->fault != NONE && w->fault != FROZEN && w->fault != ONE_RUNS &&
+               w->fault != SCALING) {
         d->blind_ms = w->now_ms;
     }
     HOLDS(d, wanted >= policy.min && wanted <= policy.max);

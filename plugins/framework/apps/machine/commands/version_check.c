@@ -249,5 +249,12 @@ int version_check_app(const struct scheduler *s,
                                young_features[i].path, o);
         }
     }
+    for (size_t i = 0; i < app->field_count && rc == 0; i++) {
+        const char *name = app->fields[i].name;
+        if (old == NULL || mu_app_get_field(old, name) == NULL) {
+            mu_auto_free char *feature = mu_xasprintf("definitions with '%s'", name);
+            rc = version_check(s, "0.4.0", feature, "/", o);
+        }
+    }
     return rc;
 }
