@@ -674,7 +674,8 @@ void cmp_ports_write(struct cmp_apps *all, struct cmp_app *a)
         {
             cmp_json_add(a->json, "aliases", json_string(alias->key));
         }
-    } else if (a->named_at != NULL && json_object_get(a->json, "expose") == NULL) {
+    } else if (a->named_at != NULL && json_object_get(a->json, "expose") == NULL &&
+               (!all->is_private || cmp_has_address(a))) {
         cmp_warn(
             all->r, a->named_at,
             "The name '%s' leads nowhere, because no port of that service is known. If "

@@ -1,4 +1,4 @@
-"""What a comparison with Docker Compose cannot show of hooks, shared namespaces and Traefik's labels: two engines, restarts and a rollback.
+"""What a comparison with Docker Compose cannot show of hooks, shared namespaces and Traefik's labels: two engines, a restart and a move.
 
 Run under with-dockerd and with-zookeeper 1."""
 import json
@@ -52,7 +52,7 @@ def run_command(c, *words):
 def a_pair_stays_together(c, out):
     def apply(host, own):
         (out / "compose.yaml").write_text(PROJECT % {"host": host, "own": own, "out": out})
-        status, said = run_command(c, "apply", "-f", out / "compose.yaml", "--name=pair")
+        status, said = run_command(c, "apply", "-f", out / "compose.yaml", "--name=pair", "--timeout=120s")
         check(status == 0, "the file is applied", said)
         return said
 

@@ -23,6 +23,7 @@ scripts = [
     ['cluster_life', 1800, 'root package debian_13', {'script': '../package/cluster_life'}],
     ['command_line', 300, 'root'],
     ['compose', 300, 'root'],
+    ['compose_engine', 600, 'root docker zookeeper'],
     ['compose_projects', 600, 'root docker zookeeper long', {'args': ['orders']}],
     ['compose_story', 600, 'root docker zookeeper docker_28'],
     ['compose_volumes', 300, 'root'],

@@ -49,6 +49,8 @@ static int find_given(struct mrt_plan *p, const struct plug_viewer *v)
             mu_pairs_get(&app->labels, "MUSTER_COMPOSE_PRIVATE") != NULL) {
             mrt_reach_inherit(p->batch.apps[i].app, item->stored);
             mrt_starts_inherit(p->batch.apps[i].app, item->stored);
+            p->batch.apps[i].app->docker_stop |=
+                item->stored->docker_stop && app->container_type == MU_CONTAINER_DOCKER;
         }
         mrt_defaults_add(p->batch.apps[i].defaults, has_defaults, item->stored,
                          p->batch.apps[i].app);
