@@ -205,6 +205,31 @@ def a_project_keeps_its_form():
         check("first applied without" in muster(scratch, "diff", *words).stderr, "a job keeps the form if no app has one")
 
 
+def a_stored_service_keeps_its_stop_and_gets_what_traefik_needs():
+    text = "services:\n  plain: {image: a, scale: 0%s}\n  routed: {image: a, scale: 0, expose: [81], deploy: {labels: [traefik.enable=true]}}\n"
+    with tempfile.TemporaryDirectory() as scratch, Cluster(docker="") as c:
+        def apply(more):
+            pathlib.Path(scratch, "compose.yaml").write_text(text % more)
+            done = muster(scratch, "apply", f"--url=127.0.0.1:{c.api}", "--force", "--detach", "--network=private", "-f", "compose.yaml", "--name=old")
+            return done.stdout + done.stderr
+
+        def stored(name):
+            return c.get(f"/v2/apps/old/{name}?embed=app.muster")["app"]
+
+        apply("")
+        for name in ("plain", "routed"):  # as version 0.3.0 has stored them
+            container = stored(name)["container"]
+            container["docker"]["parameters"] = [p for p in container["docker"]["parameters"] if p["key"] not in ("label", "expose")]
+            c.accepted("PUT", f"/v2/apps/old/{name}?force=true", {"container": container, "dockerStop": False})
+        said = apply("")
+        check("Correction of /old/routed: Traefik" in said and "update /old/plain" not in said, "only the routed service is corrected", said)
+        values = {p["value"] for p in stored("routed")["container"]["docker"]["parameters"]}
+        check({"81", "traefik.enable=true"} <= values and not stored("routed").get("dockerStop"), "it keeps its stop", stored("routed"))
+        apply(", x-muster: {dockerStop: true}")
+        apply("")
+        check(stored("plain").get("dockerStop"), "a service remembers the choice")
+
+
 def service(text):
     return "services:\n  a:\n    image: a\n    " + text
 
@@ -243,7 +268,15 @@ REFUSED = [  # compose.yaml, the message
     (awaited("volumes: ['d:/d']") + "\nvolumes: {d: }", "can use the volume 'd' only if"),
     (service("deploy: {mode: replicated-job}"), "unless another service waits for this one"),
     (service("depends_on: [b]\n  b: {image: b, links: [a]}"), "Break that circle"),
-    (service("network_mode: service:b"), "cannot do 'network_mode: service:b'"),
+    (service("network_mode: service:b\n  b: {image: b}"), "cannot do 'network_mode: service:b' outside the private"),
+    (service("network_mode: service:b"), "no service 'b'"),
+    (service("pid: service:b\n  b: {image: b, pid: 'service:a'}"), "leads round in a circle"),
+    (service("pid: service:b\n    ipc: service:c\n  b: {image: b}\n  c: {image: c}"), "only one other"),
+    (service("network_mode: service:b\n    ports: [80]\n  b: {image: b}"), "'ports' is not possible with"),
+    (service("post_start: [{user: root}]"), "needs a 'command'"),
+    (service("pre_stop: [ls]"), "a list of maps"),
+    (service("pre_start: [{per_replica: true}]"), "Neither can Compose"),
+    (service("pre_start: [{}]\n  a-pre-start-1: {image: b}"), "Rename the service"),
     (service("networks: [lost]"), "not among the top-level 'networks'"),
     (service("extends: a"), "forms a circle"),
     ("include: [compose.yaml]", "must not form a circle"),
@@ -349,5 +382,6 @@ def the_reference_lists_the_table_of_keys():
 
 if __name__ == "__main__":
     cluster.main(projects_are_read_as_compose_reads_them, services_become_apps, services_join_the_private_network, a_project_keeps_its_form,
+                 a_stored_service_keeps_its_stop_and_gets_what_traefik_needs,
                  faults_are_refused_with_the_way_out, files_of_windows_give_the_same_apps,
                  compose_variables_choose_the_files, a_master_takes_each_project_and_its_conversion_alike, the_reference_lists_the_table_of_keys)

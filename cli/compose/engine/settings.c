@@ -48,6 +48,10 @@ static void write_docker_stop(struct cmp_apps *all, struct cmp_app *a)
     if (cmp_member(cmp_get(a->service, "x-muster"), "dockerStop") != NULL) {
         return;
     }
+    if (a->is_job && !has_stored_label(all, a, CMP_LABEL_PRIVATE) && cmp_has_address(a)) {
+        stored =
+            NULL; /* it moves into the private form, or its deleted project has left it */
+    }
     bool takes_member = !a->is_job && cmp_cluster_takes(all, CMP_MASTERS, NULL, NULL);
     if (stored != NULL ? json_is_true(json_object_get(stored, "dockerStop"))
                        : takes_member) {

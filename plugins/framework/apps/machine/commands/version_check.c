@@ -8,6 +8,7 @@
 #include "apps/task_files.h"
 #include "base/alloc.h"
 #include "containers/linux_info.h"
+#include "containers/partners.h"
 #include "domain/texts.h"
 #include "machine/machine.h"
 #include "services/traffic/evidence.h"
@@ -178,6 +179,11 @@ static bool uses_never_twice(const struct mu_app *a)
     return a->never_twice;
 }
 
+static bool uses_docker_stop(const struct mu_app *a)
+{
+    return a->docker_stop;
+}
+
 static const struct {
     bool (*is_used)(const struct mu_app *a);
     const char *since, *name, *path;
@@ -217,6 +223,10 @@ static const struct {
     {uses_start_rules, "0.4.0",
      "definitions with 'dependsOn', 'whenUnhealthy', 'maxRestarts' or 'rerun'", "/"},
     {uses_never_twice, "0.4.0", "definitions with 'neverTwice'", "/neverTwice"},
+    {uses_docker_stop, "0.4.0", "definitions with 'dockerStop'", "/dockerStop"},
+    {plug_has_own_options, "0.4.0",
+     "hooks, shared namespaces, open-stdin or a private task's mac-address",
+     "/container/docker/parameters"},
 };
 
 int version_check(const struct scheduler *s,
