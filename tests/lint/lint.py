@@ -23,6 +23,8 @@ import sys
 
 # These parts of lib/base hold none of the core's types. Each user of lib/kit may include them, and links its own copy (mu_plain).
 PLAIN_HEADERS = {"lib/base/alloc.h", "lib/base/base64.h", "lib/base/parse.h", "lib/base/utf8.h"}
+# The word "muster-kit" stands for what that package installs: lib/kit and these.
+KIT_HEADERS = PLAIN_HEADERS | {f"lib/base/{name}.h" for name in "check hash heap host_calls list map sm vec".split()}
 SERVICES_HEADERS = {"lib/base/hash.h", "lib/base/list.h", "lib/base/map.h"}  # lib/services brings a copy of these, too
 # These headers only hold names: the parameters of a container or an executor, a mark of results, the release of Mesos, a directory, the secrets and ports of an app,
 # and a view. older/words.h, rights/harmless.h and rollback/protection.h are pure. Each user of lib/domain may include them.
@@ -122,25 +124,26 @@ ARROWS = {
 
     "plugins/extension/acl_review": "base credentials jansson.h",
     "plugins/extension/alerts/machine": "base",
-    "plugins/extension/alerts/program": "base common system curl/",
-    "plugins/extension/alerts": "base common uv.h",
-    "plugins/extension/autoscale": "base kit",
+    "plugins/extension/alerts/program": "muster-kit curl/",
+    "plugins/extension/alerts": "muster-kit",
+    "plugins/extension/autoscale": "muster-kit",
     "plugins/extension/backups/machine": "base",
     "plugins/extension/backups": "base common cron uv.h jansson.h openssl/",
     "plugins/extension/certificates/program": "base common system curl/ ldns/ openssl/",
     "plugins/extension/certificates": "base common jansson.h",
-    "plugins/extension/folders": "base common jansson.h",
+    "plugins/extension/folders": "muster-kit apps containers rights jansson.h",
     "plugins/extension/history": "common definitions jansson.h sqlite3.h",
     "plugins/extension/identities": "base common credentials join system",
-    "plugins/extension/images": "base common uv.h openssl/",
-    "plugins/extension/join_server": "base rights join jansson.h",
-    "plugins/extension/judge": "base common",
-    "plugins/extension/logs": "base common jansson.h",
-    "plugins/extension/masters": "base common join zk",
-    "plugins/extension/people": "base common credentials",
-    "plugins/extension/turns": "base common",
+    "plugins/extension/images": "muster-kit apps containers peers rights uv.h openssl/",
+    "plugins/extension/join_server": "muster-kit rights join jansson.h",
+    "plugins/extension/judge": "muster-kit apps services/traffic",
+    "plugins/extension/logs": "muster-kit apps containers rights jansson.h",
+    "plugins/extension/masters": "muster-kit containers peers views join zk",
+    "plugins/extension/people": "muster-kit apps services/traffic views credentials",
+    "plugins/extension/turns": "muster-kit apps rights",
     "plugins/extension/store": "locked base backup common",
-    "plugins/extension/supplies": "base common tls jansson.h",
+    "plugins/extension/supplies": "muster-kit views tls jansson.h",
+    "plugins/extension/volume_program": "muster-kit",
 
     "plugins/framework/apps/machine": f"{PURE} launch jobs",
     "plugins/framework/apps": f"locked {PURE} codec launch jobs records store checks probe uv.h jansson.h",
@@ -312,6 +315,8 @@ def include_error(root, path, folder, name, is_system):
     if target is None:
         return "no such header"
     if target in PLAIN_HEADERS and "kit" in allowed + [folder.removeprefix("lib/")]:
+        return None
+    if "muster-kit" in allowed and (target in KIT_HEADERS or target.startswith("lib/kit/")) and target != "lib/kit/http_wire.h":
         return None
     if target in SERVICES_HEADERS and "services" in allowed:
         return None

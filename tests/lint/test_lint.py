@@ -25,6 +25,7 @@ CASES = {
          "#ifndef A_H\n#define A_H\n#include <stdint.h>\n#endif\n"),
         ("plugins/api/x/a.c", '#include "base/vec.h"\n', "#include <muster/buf.h>\n"),
         ("plugins/api/x/a.c", '#include "base/vec.h"\n', '#include "base/utf8.h"\n'),
+        ("plugins/extension/alerts/a.c", "#include <uv.h>\n", '#include "base/vec.h"\n'),
         ("plugins/api/x/a.c", '#include "../y/b.h"\n', '#include "kit/b.h"\n'),
         ("plugins/api/x/a.c", "#include <jansson.h>\n",
          "#include <uv.h> /* NOLINT(include): the test */\n"),
