@@ -22,7 +22,7 @@ static inline bool plug_is_rehearsal(const struct mu_task_info *task)
 static inline bool plug_is_stranger(const char *borrower, const char *lender)
 {
     return strchr(borrower + 1, '/') != NULL &&
-           strncmp(borrower, lender, strcspn(lender + 1, "/") + 2) != 0;
+           strncmp(borrower, lender, strcspn(lender + (lender[0] != '\0'), "/") + 2) != 0;
 }
 
 /* This text and the id of a home that a switch has replaced form a key of MU_Q_HOMES. The
