@@ -1,5 +1,6 @@
 """Connections without a proxy, and shared networks, on three hosts under a stream of requests. Run under with-dockerd and with-zookeeper 1."""
 import contextlib
+import subprocess
 import threading
 
 import cluster
@@ -82,6 +83,12 @@ def ports_behave_as_under_docker(c):
     check(is_greeting(ask(c.stranger, c.agents[0].ip, 8000)), "a gateway without an instance serves the port too")
     check(not is_greeting(ask(c.stranger, c.agents[1].ip, 8003)), "allowFrom holds")
     check_tries(c.servers, [Try(c.stranger, f"host {c.agents[1].ip}", c.agents[1].ip, TCP, 7100, True)])
+
+
+def apply_says_where_the_address_is_lost(c):
+    (c.dir / "compose.yaml").write_text("services: {web: {image: busybox, command: sleep 600, ports: ['8010:80'], deploy: {placement: {constraints: [node.labels.number == n0]}}}}")
+    done = subprocess.run([cluster.MUSTER, "apply", "-f", c.dir / "compose.yaml", "--name=site", f"--url={c.urls()}"], capture_output=True, text=True, timeout=180, check=False)
+    check(done.returncode == 0 and "on the host that the client has dialled" in done.stderr, "apply warns of the other gateways", done.stderr)
 
 
 def only_shared_networks_join_groups(c):
@@ -168,7 +175,8 @@ def three_hosts():
         client = c.places["/shop/client"]
         c.inner, c.outer = (client, client.resolve("web"), 7000), (c.stranger, c.agents[1].ip, 8000)
         wait_for_both(c)
-        for step in ports_behave_as_under_docker, a_firewall_that_forwards_nothing_leaves_the_port_open, a_release_waits_for_connections, hosts_need_no_master:
+        for step in (ports_behave_as_under_docker, apply_says_where_the_address_is_lost, a_firewall_that_forwards_nothing_leaves_the_port_open,
+                     a_release_waits_for_connections, hosts_need_no_master):
             step(c)
             print("done", step.__name__, flush=True)
 

@@ -446,6 +446,21 @@ static void a_new_task_waits_until_it_is_known(void **state)
     assert_int_equal(way_for(z, DB, "db"), QUERY_OURS);
 }
 
+static void a_task_names_no_server_that_it_could_not_reach(void **state)
+{
+    struct zone *z = *state;
+    struct query q = {.from = API};
+    struct upstreams own;
+    union inet_address wanted;
+    load_lab(z);
+    apply(z, "{'type':'askers','tasks':[{'address':'" API
+             "','app':'/lab/api','instance':'a','servers':['10.56.7.2','192.0.2.53']}]}");
+    answers_own_servers(z, &q, &own);
+    assert_int_equal(own.count, 1);
+    assert_true(upstreams_parse_address("192.0.2.53", 53, &wanted));
+    assert_int_equal(own.v[0].v4.sin_addr.s_addr, wanted.v4.sin_addr.s_addr);
+}
+
 static void only_a_loaded_zone_denies_names(void **state)
 {
     static const struct {
@@ -626,6 +641,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         WITH_ZONE(each_name_has_its_records),
         WITH_ZONE(records_follow_the_table),
+        WITH_ZONE(a_task_names_no_server_that_it_could_not_reach),
         WITH_ZONE(a_dead_host_is_listed_only_for_want_of_others),
         WITH_ZONE(the_loser_of_a_label_keeps_only_its_dotted_name),
         WITH_ZONE(a_name_below_tasks_has_one_owner),

@@ -296,11 +296,18 @@ static void push_set(struct answer *a, struct zone_set *set, enum zone_type type
     mu_map_release(&seen);
 }
 
-static void push_asker(struct answer *a)
+static void push_found(struct answer *a, const struct lookup *found, enum zone_type type)
 {
-    const struct zone_record own = {.value = a->q->from};
-    /* One address always fits. */
-    (void)push_record(a, LDNS_SECTION_ANSWER, to_record(a, NULL, ZONE_A, &own));
+    if (found->is_self && type == ZONE_A) {
+        const struct zone_record own = {.value = a->q->from};
+        /* One address always fits. */
+        (void)push_record(a, LDNS_SECTION_ANSWER, to_record(a, NULL, type, &own));
+        return;
+    }
+    size_t first = found->count > 1 ? mu_prng_below(&a->zone->prng, found->count) : 0;
+    for (size_t k = 0; k < found->count; k++) {
+        push_set(a, &found->names[(first + k) % found->count]->sets[type], type);
+    }
 }
 
 static void push_soa(struct answer *a, ldns_pkt_section section)
@@ -341,17 +348,7 @@ static uint16_t push_from_zone(struct answer *a)
     for (enum zone_type type = ZONE_A; type < ZONE_TYPES; type++) {
         if (q->type == asked[type] ||
             (q->type == LDNS_RR_TYPE_ANY && ldns_pkt_ancount(a->pkt) == 0)) {
-            size_t first =
-                found.count > 1 ? mu_prng_below(&a->zone->prng, found.count) : 0;
-            for (size_t k = 0; k < found.count; k++) {
-                struct zone_set *set =
-                    &found.names[(first + k) % found.count]->sets[type];
-                if (found.is_self && type == ZONE_A) {
-                    push_asker(a);
-                } else {
-                    push_set(a, set, type);
-                }
-            }
+            push_found(a, &found, type);
         }
     }
     if (ldns_pkt_ancount(a->pkt) == 0 && !ldns_pkt_tc(a->pkt)) {

@@ -163,9 +163,9 @@ void prv_drains_service(struct prv_drains *d,
                         const struct svc_service *after)
 {
     /* A service that goes back to the proxy keeps its open connections. */
-    if (after == NULL) {
+    if (after == NULL && before != NULL) {
         (void)mu_map_remove(&d->services, before->id);
-    } else if (after->direct_peers || after->direct_clients) {
+    } else if (after != NULL && (after->direct_peers || after->direct_clients)) {
         mu_map_put(&d->services, after->id, d);
     }
 }
@@ -174,11 +174,11 @@ void prv_drains_instance(struct prv_drains *d,
                          const struct svc_instance *before,
                          const struct svc_instance *after)
 {
-    if (d->filter == NULL) {
+    const struct svc_instance *either = after != NULL ? after : before;
+    if (d->filter == NULL || either == NULL) {
         return;
     }
-    mu_auto_free struct direct_leaver *old =
-        mu_map_remove(&d->leavers, (after != NULL ? after : before)->id);
+    mu_auto_free struct direct_leaver *old = mu_map_remove(&d->leavers, either->id);
     if (after != NULL && after->state == SVC_LEAVING && after->member != NULL &&
         after->container_ip != NULL && after->service != NULL &&
         mu_map_get(&d->services, after->service) != NULL) {

@@ -1,0 +1,80 @@
+"""What `apply` does about the networks of a Compose project: rights, corrections, and releases under requests from outside. Run under with-dockerd."""
+import json
+import os
+import subprocess
+import threading
+
+import cluster
+from access import files, signed_in
+from cluster import Cluster, check, wait
+from differential_kit import HOST, VISITOR, prepare_host
+from private_direct import ask
+from private_kit import Place
+
+
+def muster(verb, name, service, networks=None, token=None, status=0):
+    (C.dir / "compose.yaml").write_text(json.dumps({"services": {"web": {"image": "busybox", "scale": 0, **service}}, "networks": networks or {}}))
+    env = {**os.environ, "MUSTER_URL": f"http://ci:{token or ADMIN}@127.0.0.1:{C.api}", "HOME": str(C.dir)}
+    done = subprocess.run([cluster.MUSTER, verb, "-f", C.dir / "compose.yaml", "--name", name], env=env, capture_output=True, text=True, timeout=300, check=False)
+    check(done.returncode == status, f"{verb} of {name} ends with {status}", done.returncode, done.stdout, done.stderr)
+    return done.stdout + done.stderr
+
+
+def token_for(name, **rights):
+    return C.accepted("POST", "/muster/tokens", {"name": name, **rights})["secret"]
+
+
+def stored(name):
+    return C.get(f"/v2/apps/{name}/web?embed=app.muster")["app"]
+
+
+def a_deployer_needs_the_right_to_a_network():
+    narrow, wide = token_for("narrow", role="deployer", apps="/blog"), token_for("wide", role="deployer", apps="/blog,/networks/the-edge")
+    external, named = {"default": {"external": True, "name": "the_edge"}}, {"default": {"name": "the_edge"}}
+    check("/networks/the-edge" in muster("apply", "blog", {}, external, narrow, status=1), "the refusal names the right")
+    for networks in named, external:
+        check("/networks/the-edge" in muster("apply", "blog", {}, networks, narrow) and "sharedNetworks" not in stored("blog"), "the project stays alone")
+    check("Correction of /blog/web: The network 'the_edge' joins" in muster("apply", "blog", {}, external, wide), "the change is named")
+    muster("apply", "blog", {"command": "true"}, external, narrow)
+    check(stored("blog")["sharedNetworks"] == ["/networks/the_edge"], "it keeps the network that it has")
+    muster("apply", "blog", {"x-muster": {"sharedNetworks": None}}, external)
+    check("sharedNetworks" not in stored("blog"), "x-muster keeps it out")
+
+
+def a_port_that_was_published_keeps_its_proxy():
+    service = {"ports": ["8001:80"]}
+    check("client's address" not in muster("apply", "older", {**service, "x-muster": {"directPeers": False, "directClients": False}}), "a choice gets no warning")
+    check("connect without a proxy" in muster("diff", "older", service), "diff names the correction")
+    check("directClients: true" in muster("apply", "older", service), "apply says how to get the client's address")
+    check(stored("older")["directPeers"] and "directClients" not in stored("older"), "only the peers are direct")
+
+
+def a_release_keeps_each_request_and_its_address():
+    visitor, answers, over = Place("the visitor", f"/proc/{prepare_host()[2]}/ns/net", VISITOR), [], threading.Event()
+
+    def release(version, order):
+        peer = "netstat -tn | grep ESTABLISHED | grep -o '192.0.2.2' | head -1"
+        return muster("apply", "shop", {"scale": 1, "ports": ["8000:80"], "stop_grace_period": "1s", "deploy": {"update_config": {"order": order, "monitor": "1s"}},
+                                        "command": ["sh", "-c", 'sleep 1; exec nc -ll -p 80 -e sh -c "$$0"', f"echo {version} $$({peer})"]})
+
+    def visit():
+        while not over.wait(0.1):
+            answers.append(ask(visitor, HOST, 8000))
+    check("client's address" not in release("first", "start-first"), "one host needs no warning")
+    wait(lambda: ask(visitor, HOST, 8000) == ["first", VISITOR], "the service sees its visitor")
+    threading.Thread(target=visit, daemon=True).start()
+    for order in "start-first", "stop-first":
+        release(order, order)
+        wait(lambda: [order, VISITOR] in answers, "the new version serves")
+    over.set()
+    check(all(isinstance(one, list) and one[1:] == [VISITOR] for one in answers), "no request has failed, or lost its address", answers)
+
+
+if __name__ == "__main__":
+    prepare_host()
+    with files(users="agent agent-secret\nops ops-secret\n", agent="agent agent-secret") as f, signed_in("ops", "ops-secret"):
+        with Cluster(two_processes=True, agent_flags=["--services", "--gateway", f"--credential=file://{f['agent']}"],
+                     flags=[f"--credentials={f['users']}", "--authenticate_agents", "--authenticate_http_readonly", "--authenticate_http_readwrite"]) as C:
+            wait(lambda: C.ask("GET", "/muster/tokens")[0] == 200, "the leader has loaded the tokens")
+            ADMIN = token_for("admin", role="admin")
+            cluster.main(a_deployer_needs_the_right_to_a_network, a_port_that_was_published_keeps_its_proxy, a_release_keeps_each_request_and_its_address)
