@@ -357,7 +357,7 @@ struct ending {
     const struct sim *s;
     const char *id; /* of the app */
     bool found;
-    uint32_t instances, running, staged, healthy;
+    uint32_t instances, running, staged, healthy, ended;
     bool is_checked, is_deploying;
     char cmd[32], deployment[64], waiting[160];
     size_t rows;
@@ -372,7 +372,9 @@ static void take_app(void *arg, const void *data)
     e->running = row->running;
     e->staged = row->staged;
     e->healthy = row->healthy;
-    e->is_checked = row->app->checks.count > 0;
+    e->ended = row->ended;
+    e->is_checked = row->app->checks.count > 0 &&
+                    row->app->when_unhealthy == MU_UNHEALTHY_AS_MARATHON;
     e->is_deploying = row->deployment_count > 0;
     (void)snprintf(e->cmd, sizeof(e->cmd), "%s", sim_app_cmd(row->app));
 }
@@ -421,8 +423,9 @@ check_app(struct sim *s, const struct scheduler *scheduler, const struct app_tru
                  t->id, e.found ? "there" : "gone", e.instances, e.cmd,
                  t->exists ? "there" : "gone", t->instances, t->cmd);
     }
-    bool is_complete = e.running == e.instances || sim_lacks_room(s, t->id) ||
-                       sim_is_oversized(s, t->id) || sim_owes_jobs(s, t->id);
+    bool is_complete =
+        e.running + (e.ended < e.instances ? e.ended : e.instances) == e.instances ||
+        sim_lacks_room(s, t->id) || sim_is_oversized(s, t->id) || sim_owes_jobs(s, t->id);
     if (e.found && (!is_complete || e.staged != 0)) {
         (void)scheduler_query(scheduler, &s->now, MU_Q_QUEUE, NULL, take_reason, &e);
         sim_fail(s,

@@ -5,6 +5,7 @@
  *   - The scheduler only replaces an unhealthy instance when the last replacement has
  *     become healthy or has failed too. The apps of the simulator are so small that they
  *     allow only one replacement at a time.
+ *   - With `whenUnhealthy`, it replaces no instance, or only one that has been healthy.
  */
 #include "sim.h"
 
@@ -116,7 +117,9 @@ static void take_limits(void *arg, const void *data)
 {
     struct count *c = arg;
     const struct mu_app_row *row = data;
-    uint64_t ppm = (uint64_t)row->app->instances * row->app->upgrade.min_health_ppm;
+    uint32_t wanted =
+        row->app->instances > row->ended ? row->app->instances - row->ended : 0;
+    uint64_t ppm = (uint64_t)wanted * row->app->upgrade.min_health_ppm;
     c->least = (uint32_t)((ppm + 999999) / 1000000);
     c->is_simple = row->app->checks.count > 0 && row->app->constraint_count == 0;
 }
@@ -272,6 +275,21 @@ static void check_replacement(struct sim *s,
     }
 }
 
+static void take_rule(void *arg, const void *data)
+{
+    *(uint32_t *)arg = ((const struct mu_app_row *)data)->app->when_unhealthy;
+}
+
+static bool was_ever_healthy(const struct mu_app_task_row *row)
+{
+    bool was = true;
+    for (size_t i = 0; i < row->check_count; i++) {
+        was = was && (row->app->checks.v[i].purpose != MU_CHECK_HEALTH ||
+                      row->checks[i].first_success_ms != 0);
+    }
+    return was;
+}
+
 void sim_check_health_event(struct sim *s, size_t k, const struct mu_event *ev)
 {
     bool is_kill = ev->type == MU_EV_HEALTH_KILL;
@@ -287,6 +305,13 @@ void sim_check_health_event(struct sim *s, size_t k, const struct mu_event *ev)
         return;
     }
     s->replaced++;
+    uint32_t rule = MU_UNHEALTHY_AS_MARATHON;
+    (void)scheduler_query(s->masters[k].scheduler, &s->now, MU_Q_APPS, t->id, take_rule,
+                          &rule);
+    if (rule == MU_UNHEALTHY_KEEP ||
+        (rule == MU_UNHEALTHY_REPLACE && !was_ever_healthy(ev->task))) {
+        sim_fail(s, "task %s is replaced against its app's whenUnhealthy", ev->task->id);
+    }
     if (t->replaced_ms != 0) {
         check_replacement(s, k, t, ev->task);
     }

@@ -24,6 +24,9 @@ test('sim_releases', sim_exe, args: ['--seeds', '40001..40016', '--once'], suite
 test('sim_releases_volumes', sim_exe, args: ['--seeds', '2540001..2540004', '--once'], suite: 'sim', timeout: 900)
 # In these seeds the releases wait for jobs.
 test('sim_releases_jobs', sim_exe, args: ['--seeds', '45001..45008', '--once'], suite: 'sim', timeout: 900)
+# In these seeds the apps wait for each other, keep unhealthy instances, and are given up. The second range has jobs.
+test('sim_starts', sim_exe, args: ['--seeds', '43001..43012', '--once'], suite: 'sim', timeout: 900)
+test('sim_starts_jobs', sim_exe, args: ['--seeds', '49001..49004', '--once'], suite: 'sim', timeout: 900)
 # In these seeds users change apps while a new leader still loads tasks. The other ranges have releases and jobs.
 test('sim_slow_load', sim_exe, args: ['--seeds', '7001..7008', '--once'], suite: 'sim', timeout: 900)
 test('sim_slow_load_releases', sim_exe, args: ['--seeds', '47001..47004', '--once'], suite: 'sim', timeout: 900)

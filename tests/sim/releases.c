@@ -4,6 +4,8 @@
  * - A rollback is no release, and no deployment is rolled back twice.
  * - No instance starts, and no old one is stopped, before the jobs of `before` succeed.
  * - A job of a release has one run at a time, and a success is not repeated.
+ * - No instance of a version starts that has waited in vain for another app.
+ * - No instance starts after all have been given up for `maxRestarts`.
  * - Every release ends, even if it fits on no agent. */
 #include "sim.h"
 
@@ -22,6 +24,33 @@ static bool has_releases(const struct sim *s)
 static bool has_jobs(const struct sim *s)
 {
     return has_releases(s) && s->seed % 10000 >= 5000;
+}
+
+bool sim_has_start_rules(const struct sim *s)
+{
+    uint64_t digit = s->seed % 10000 / 1000;
+    return has_releases(s) && (digit == 3 || digit == 9);
+}
+
+static void add_start_rules(struct sim *s, struct mu_app *app)
+{
+    app->when_unhealthy = (uint32_t)sim_rand(s, MU_UNHEALTHY_KEEP, MU_UNHEALTHY_REPLACE);
+    if (app->release.canaries == 0) {
+        app->may_finish = app->has_max_restarts = true;
+        app->max_restarts = (uint32_t)sim_rand(s, 0, 2);
+        app->may_end_at_start = app->max_restarts > 0;
+        app->reruns = sim_rand(s, 0, 1) == 0;
+    }
+    /* An app names only later ones, so there is no circle. */
+    for (size_t i = s->app_count; i-- > 0 && strcmp(s->apps[i].id, app->id) != 0;) {
+        mu_strings_add(&app->dependencies, s->apps[i].id);
+        struct mu_dependency d = {.app_id =
+                                      app->dependencies.v[app->dependencies.count - 1]};
+        d.job_id = has_jobs(s) && sim_rand(s, 0, 1) == 0 ? app->jobs_before.v[0] : NULL;
+        d.needs_health = sim_rand(s, 0, 1) == 0;
+        d.is_optional = sim_rand(s, 0, 3) == 0;
+        mu_app_add_depends_on(app, &d);
+    }
 }
 
 void sim_add_release(struct sim *s, struct mu_app *app)
@@ -43,6 +72,9 @@ void sim_add_release(struct sim *s, struct mu_app *app)
         if (app->pod == NULL) {
             mu_strings_add(&app->jobs_before, "each");
         }
+    }
+    if (sim_has_start_rules(s) && app->pod == NULL) {
+        add_start_rules(s, app);
     }
 }
 
@@ -253,7 +285,7 @@ bool sim_owes_jobs(struct sim *s, const char *app_id)
 {
     struct scheduler_record app = {0}, v = {0};
     mu_auto_free char *key = mu_xasprintf("apps%s", app_id);
-    if (!has_jobs(s) || !read_record(s, key, &app)) {
+    if (!has_releases(s) || !read_record(s, key, &app)) {
         return false;
     }
     mu_auto_free char *version =
@@ -307,6 +339,24 @@ check_failed_version(struct sim *s, const char *key, const struct scheduler_reco
     scheduler_record_release(&before);
 }
 
+static void check_may_start(struct sim *s, const struct scheduler_task_record *task)
+{
+    struct scheduler_record v = {0}, last = {0};
+    mu_auto_free char *version =
+        mu_xasprintf("versions%s/%020lld", task->app_id, (long long)task->version_ms);
+    mu_auto_free char *failure = mu_xasprintf("failures%s", task->app_id);
+    if (read_record(s, version, &v) && v.note.owes_jobs) {
+        sim_fail(s, "task %s starts although its version has waited in vain", task->id.s);
+    }
+    if (v.app != NULL && read_record(s, failure, &last) &&
+        last.failure->finished_config_ms == v.app->last_config_ms &&
+        last.failure->given_up >= v.app->instances) {
+        sim_fail(s, "task %s starts although its app is given up", task->id.s);
+    }
+    scheduler_record_release(&v);
+    scheduler_record_release(&last);
+}
+
 void sim_check_release_change(struct sim *s, const char *key, const struct mu_buf *value)
 {
     struct scheduler_record rec;
@@ -316,6 +366,10 @@ void sim_check_release_change(struct sim *s, const char *key, const struct mu_bu
     }
     if (rec.task != NULL && has_jobs(s)) {
         check_jobs_ran(s, rec.task);
+    }
+    if (rec.task != NULL && sim_has_start_rules(s) &&
+        mu_omap_get(&s->shared[1].map, key) == NULL) {
+        check_may_start(s, rec.task);
     }
     if (rec.note.failure != NULL) {
         check_failed_version(s, key, &rec);

@@ -683,6 +683,8 @@ void sim_placement_check_end(struct sim *s);
 
 /* releases.c */
 void sim_releases_start(struct sim *s);
+/* Do the apps have `whenUnhealthy`, `dependsOn`, `maxRestarts` and `rerun`? */
+bool sim_has_start_rules(const struct sim *s);
 void sim_add_release(struct sim *s, struct mu_app *app);
 /* The store "apps" is about to accept this change. */
 void sim_check_release_change(struct sim *s, const char *key, const struct mu_buf *value);

@@ -123,6 +123,8 @@ static void execute(struct sim *s, struct app_truth *t)
         .app_count = is_put,
         .ids = is_put ? NULL : ids,
         .id_count = !is_put,
+        .again = ids,
+        .again_count = is_put && wish.app->reruns,
         .force = wish.force,
         .wipe = wish.wipe,
         .client_ip = "10.0.0.2",

@@ -43,6 +43,8 @@ static void send_status(struct world *w,
     snprintf(st.task_id.s, sizeof(st.task_id.s), "%s", task_id);
     snprintf(st.reason, sizeof(st.reason), "%s", reason);
     st.agent_id = *agent;
+    st.end =
+        state == MU_TASK_FAILED && w->has_wait_status ? MU_END_KNOWN : MU_END_UNKNOWN;
     if (uuid != NULL) {
         st.uuid = *uuid;
     }

@@ -140,7 +140,8 @@ struct world {
     bool drops_operations;             /* as a master whose rules forbid reservations */
     /* The state that a launched task has at once: 0 for RUNNING, 'f' for FAILED. */
     char run_state;
-    bool lacks_memory; /* the reason of TASK_FAILED */
+    bool has_wait_status; /* with TASK_FAILED: the program itself has ended */
+    bool lacks_memory;    /* the reason of TASK_FAILED */
     /* How agents answer PREPARE. State 0: not at all. */
     uint32_t prepared_state;
     const char *prepared_text;

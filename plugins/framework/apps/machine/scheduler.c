@@ -569,6 +569,7 @@ static void converge(struct scheduler *s)
             struct sched_app *a = mu_list_entry(n, struct sched_app, dirty);
             orphans_adopt(s, a);
             order_settle(s, a);
+            release_judge_crashes(s, a);
             resolving_settle(s, a);
             converge_app(s, a);
             release_judge(s, a);

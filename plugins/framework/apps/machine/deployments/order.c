@@ -205,7 +205,7 @@ void order_wake(struct scheduler *s, const struct deployment *d)
     for (size_t i = 0; d->has_order && i < d->change_count; i++) {
         const struct change_state *st = &d->states[i];
         if ((st->awaited != NULL && prospect_of(s, d, st->awaited) == PROSPECT_MET) ||
-            (st->has_fault && !release_defers_faults(d))) {
+            (st->has_fault && !release_defers_faults(d, i))) {
             app_mark_dirty(s, app_get(s, d->changes[i].app_id));
         }
     }

@@ -100,13 +100,8 @@ bool before_leaves_debt(const struct sched_app *a)
         return false;
     }
     const struct scheduler_change *c = &a->deployment->changes[a->change];
-    bool needs_health = false;
-    for (size_t i = 0; i < c->to->depends_on_count; i++) {
-        needs_health |=
-            c->to->depends_on[i].needs_health && !c->to->depends_on[i].is_optional;
-    }
     /* The configuration of a restart runs already. */
-    return needs_health && (c->back == NULL || !app_same_task(c->back, c->to));
+    return c->back == NULL || !app_same_task(c->back, c->to);
 }
 
 bool before_is_stalled(const struct sched_app *a)

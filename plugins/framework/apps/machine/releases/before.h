@@ -4,7 +4,7 @@
  * configuration starts, and no instance ends for its sake. While a deployment runs the
  * jobs, its record has the progress. If the deployment ends earlier, or the app has no
  * instances, the record of the version keeps the debt for the next deployment.
- * A version that has waited in vain for the health of another app keeps the same debt.
+ * A version that has waited in vain for another app keeps the same debt.
  *
  * runs.h talks to the job scheduler. The functions here only read the apps. */
 #ifndef MU_APPS_MACHINE_RELEASES_BEFORE_H

@@ -73,10 +73,10 @@ bool release_fail(struct scheduler *s, struct sched_app *a, const char *reason)
     return release_fail_with(s, a, NULL, NULL, reason);
 }
 
-bool release_defers_faults(const struct deployment *d)
+bool release_defers_faults(const struct deployment *d, size_t change)
 {
     for (size_t i = 0; d->only_creates && d->has_order && i < d->change_count; i++) {
-        if (d->states[i].is_waiting && d->states[i].step <= d->current) {
+        if (d->states[i].is_waiting && d->states[i].step <= d->states[change].step) {
             return true;
         }
     }
@@ -112,7 +112,7 @@ void release_on_fault(struct scheduler *s,
     if (c->former == FORMER_ENDED && !t->never_ran) {
         return;
     }
-    if (release_defers_faults(d) && t->app->failure != NULL) {
+    if (release_defers_faults(d, t->app->change) && t->app->failure != NULL) {
         d->states[t->app->change].has_fault = true;
         return;
     }

@@ -7,6 +7,7 @@
 #define MU_APPS_MACHINE_RELEASES_FAULTS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct deployment;
@@ -34,8 +35,8 @@ void release_on_fault(struct scheduler *s,
 /* A download for the new version has advanced. The next report comes within next_ms. */
 void release_progress(const struct scheduler *s, struct sched_app *a, uint64_t next_ms);
 /* A deployment that only creates apps has nothing to roll back. So the crash of one app
- * fails it only when the others have had their turn (deployments/order.h). */
-bool release_defers_faults(const struct deployment *d);
+ * fails it only when the others of its step have had their turn (deployments/order.h). */
+bool release_defers_faults(const struct deployment *d, size_t change);
 /* t, of an app with mayEndAtStart, has ended with status 0 and will start again. If the
  * app did not stay up before either, that is how it works, and it has reached its goal.
  */

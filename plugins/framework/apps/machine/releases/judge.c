@@ -104,15 +104,17 @@ static void fail_overdue(struct scheduler *s, struct sched_app *a)
     }
 }
 
-/* An instance that is given up lowers the goal, which must not pass for a success. */
-static void judge_crashes(struct scheduler *s, struct sched_app *a)
+void release_judge_crashes(struct scheduler *s, struct sched_app *a)
 {
     const struct scheduler_change *c = release_of(a);
+    if (c == NULL) {
+        return;
+    }
     struct deployment *d = a->deployment;
     struct change_state *st = &d->states[a->change];
     st->has_fault |= c->former != FORMER_ENDED && failure_given_up(a) > 0 &&
                      a->failure->version_ms >= c->to->version_ms;
-    if (!st->has_fault || release_defers_faults(d)) {
+    if (!st->has_fault || release_defers_faults(d, a->change)) {
         return;
     }
     st->has_fault = false;
@@ -286,7 +288,6 @@ void release_judge(struct scheduler *s, struct sched_app *a)
     }
     uint64_t again_ms = sooner_ms(run_ms, order_judge(s, a));
     if (release_of(a) != NULL) {
-        judge_crashes(s, a);
         again_ms = sooner_ms(again_ms, judge_health(s, a));
     }
     timer_set(s, &a->release_timer, sooner_ms(again_ms, judge_app(s, a)));

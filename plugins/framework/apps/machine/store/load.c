@@ -126,6 +126,7 @@ static void load_deployment(struct scheduler *s,
             .to_ms = c->to_ms,
             .is_release = c->is_release,
             .is_promoted = c->is_promoted,
+            .former = c->former,
             .is_paused = c->is_release && c->is_paused,
             .back_ms = c->back_ms,
         };

@@ -1,0 +1,337 @@
+/* The members `whenUnhealthy`, `dependsOn`, `maxRestarts` and `rerun`. Each test runs
+ * twice: the second time, the leader dies whenever time passes. */
+#include "releases_kit.h"
+
+static struct world world, *const w = &world;
+static bool fails_over;
+
+static int open_world(void **state)
+{
+    (void)state;
+    world_open(w);
+    w->has_wait_status = true;
+    return 0;
+}
+
+static int close_world(void **state)
+{
+    (void)state;
+    world_close(w);
+    return 0;
+}
+
+static void pass(uint64_t seconds)
+{
+    world_run(w);
+    if (fails_over) {
+        world_crash(w);
+    }
+    for (uint64_t i = 0; i < seconds; i++) {
+        world_advance(w, 1000);
+        while (w->job_answered < w->job_token) {
+            world_step(w, &(struct scheduler_event){.type = SCHED_EV_JOB_ANSWERED,
+                                                    .token = ++w->job_answered});
+        }
+    }
+}
+
+static struct mu_app *service(const char *id, const char *cmd)
+{
+    struct mu_app *a = version(id, cmd, 0);
+    a->instances = 1;
+    a->release.deadline_ms = 120000;
+    return a;
+}
+
+static struct mu_app *marked(const char *id, const char *cmd, uint32_t rule)
+{
+    struct mu_app *a = checked(service(id, cmd));
+    a->when_unhealthy = rule;
+    return a;
+}
+
+static struct mu_app *limited(const char *cmd, uint32_t restarts)
+{
+    struct mu_app *a = service("/a", cmd);
+    a->may_finish = a->has_max_restarts = true;
+    a->may_end_at_start = restarts > 0;
+    a->max_restarts = restarts;
+    return a;
+}
+
+static struct mu_app *after(struct mu_app *a, const char *id, struct mu_dependency entry)
+{
+    mu_strings_add(&a->dependencies, id);
+    entry.app_id = a->dependencies.v[a->dependencies.count - 1];
+    mu_app_add_depends_on(a, &entry);
+    return a;
+}
+#define STARTED ((struct mu_dependency){0})
+#define HEALTHY ((struct mu_dependency){.needs_health = true})
+#define FOLLOWS ((struct mu_dependency){.restarts = true})
+
+static void put_all(const char *again, const struct mu_app *const *apps)
+{
+    struct mu_command_request c = {.struct_size = sizeof(c),
+                                   .type = MU_CMD_APPS_PUT,
+                                   .apps = apps,
+                                   .again = &again,
+                                   .again_count = again != NULL};
+    while (apps[c.app_count] != NULL) {
+        c.app_count++;
+    }
+    uint64_t command = world_command(w, &c);
+    world_run(w);
+    assert_ok(w, command);
+    for (size_t i = 0; i < c.app_count; i++) {
+        mu_app_unref(apps[i]);
+    }
+    pass(3);
+}
+#define APPLY_AGAIN(id, ...) put_all(id, (const struct mu_app *[]){__VA_ARGS__, NULL})
+#define APPLY(...) APPLY_AGAIN(NULL, __VA_ARGS__)
+
+/* Often enough for the check's verdict. */
+static void probe(const char *cmd, bool is_good)
+{
+    for (int i = 0; i < 5 && task_with(w, cmd) != NULL; i++) {
+        fake_check(w, task_with(w, cmd), 0, is_good);
+        world_run(w);
+    }
+    pass(3);
+}
+
+static void end(const char *cmd, uint32_t task_state)
+{
+    end_one(w, cmd, task_state);
+    pass(15);
+}
+
+static void a_first_version_succeeds_without_health_and_stays(void **state)
+{
+    (void)state;
+    APPLY(marked("/a", "a", MU_UNHEALTHY_KEEP), marked("/b", "b", MU_UNHEALTHY_REPLACE),
+          marked("/c", "silent", MU_UNHEALTHY_KEEP));
+    probe("a", false);
+    probe("b", false);
+    assert_story(w, "/c", "silent running");
+    pass(31);
+    assert_story(w, "/c", "silent succeeded");
+    probe("b", false);
+    assert_int_equal(w->kills, 0);
+    assert_int_equal(view_app(w, "/a").unhealthy, 1);
+}
+
+static void only_replace_ends_an_instance_that_has_become_unhealthy(void **state)
+{
+    (void)state;
+    APPLY(marked("/a", "a", MU_UNHEALTHY_KEEP));
+    probe("a", true);
+    probe("a", false);
+    APPLY(marked("/a", "a", MU_UNHEALTHY_REPLACE));
+    assert_int_equal(w->kills, 0);
+    probe("a", false);
+    assert_int_equal(w->kills, 1);
+}
+
+static void a_release_that_loses_the_health_is_rolled_back(void **state)
+{
+    (void)state;
+    APPLY(marked("/a", "v1", MU_UNHEALTHY_KEEP));
+    probe("v1", true);
+    APPLY(marked("/a", "v2", MU_UNHEALTHY_KEEP));
+    probe("v2", false);
+    pass(40);
+    assert_story(w, "/a", "v2 running, v1 succeeded");
+    pass(65);
+    assert_story(w, "/a", "v1 succeeded, v2 failed, v1 succeeded");
+    assert_has(story_of(w, "/a").reason, "was unhealthy");
+    assert_int_equal(w->launched, 2);
+}
+
+static void a_release_of_an_unhealthy_app_needs_no_health(void **state)
+{
+    (void)state;
+    APPLY(marked("/a", "v1", MU_UNHEALTHY_KEEP));
+    probe("v1", false);
+    APPLY(marked("/a", "v2", MU_UNHEALTHY_KEEP));
+    probe("v2", false);
+    pass(15);
+    assert_story(w, "/a", "v2 succeeded, v1 succeeded");
+}
+
+static void an_app_waits_for_just_what_it_names(void **state)
+{
+    (void)state;
+    APPLY(marked("/db", "db", MU_UNHEALTHY_KEEP),
+          after(service("/init", "init"), "/db", STARTED),
+          after(service("/next", "next"), "/init", STARTED),
+          after(service("/web", "web"), "/db", HEALTHY));
+    assert_non_null(task_with(w, "next"));
+    pass(200); /* beyond the deadline */
+    assert_null(task_with(w, "web"));
+    assert_has(view_deployment(w).waiting_for, "/web: /db is not healthy yet");
+    probe("db", true);
+    assert_story(w, "/web", "web succeeded");
+}
+
+static void a_plain_dependency_still_needs_health(void **state)
+{
+    (void)state;
+    struct mu_app *web = service("/web", "web");
+    mu_strings_add(&web->dependencies, "/db");
+    APPLY(marked("/db", "db", MU_UNHEALTHY_KEEP), web);
+    pass(50);
+    assert_null(task_with(w, "web"));
+}
+
+static void an_app_whose_dependency_is_unhealthy_starts_with_the_next_apply(void **state)
+{
+    (void)state;
+    APPLY(marked("/db", "db", MU_UNHEALTHY_KEEP),
+          after(service("/web", "web"), "/db", HEALTHY),
+          after(service("/proxy", "proxy"), "/web", STARTED));
+    probe("db", false);
+    assert_has(story_of(w, "/web").reason, "It depends on /db, which is unhealthy");
+    APPLY(after(service("/web", "web"), "/db", HEALTHY));
+    assert_story(w, "/web", "web failed");
+    probe("db", true);
+    assert_int_equal(w->launched, 1);
+    APPLY(after(service("/web", "web"), "/db", HEALTHY));
+    assert_non_null(task_with(w, "web"));
+    /* The replacement of a lost instance does not wait. */
+    pass(15);
+    probe("db", false);
+    end("web", MU_TASK_GONE);
+    assert_non_null(task_with(w, "web"));
+}
+
+static void a_crash_of_a_new_app_lets_the_others_start(void **state)
+{
+    (void)state;
+    APPLY(limited("seed", 0), marked("/db", "db", MU_UNHEALTHY_KEEP),
+          after(service("/web", "web"), "/db", HEALTHY));
+    end("seed", MU_TASK_FAILED);
+    probe("db", true);
+    assert_story(w, "/a", "seed failed");
+    assert_non_null(task_with(w, "web"));
+    assert_int_equal(w->launched, 3);
+}
+
+static void a_restart_passes_along_the_followers(void **state)
+{
+    (void)state;
+    APPLY(service("/z", "v1"), after(service("/y", "y"), "/z", FOLLOWS),
+          after(service("/x", "x"), "/y", FOLLOWS),
+          after(service("/other", "other"), "/z", STARTED));
+    APPLY(service("/z", "v2"));
+    pass(15);
+    assert_false(view_deployment(w).found);
+    assert_int_equal(w->launched, 4 + 3);
+    assert_story(w, "/other", "other succeeded");
+}
+
+static void only_failures_of_the_program_use_up_the_restarts(void **state)
+{
+    (void)state;
+    APPLY(limited("a", 1));
+    end("a", MU_TASK_FAILED);
+    end("a", MU_TASK_GONE);
+    end("a", MU_TASK_KILLED);
+    w->has_wait_status = false;
+    end("a", MU_TASK_FAILED);
+    w->has_wait_status = true;
+    end("a", MU_TASK_FAILED);
+    assert_null(task_with(w, "a"));
+    APPLY(limited("a", 1));
+    assert_null(task_with(w, "a"));
+    APPLY_AGAIN("/a", limited("a", 1));
+    end("a", MU_TASK_FAILED);
+    assert_non_null(task_with(w, "a"));
+}
+
+static void a_release_that_is_given_up_is_rolled_back(void **state)
+{
+    (void)state;
+    APPLY(limited("v1", 1));
+    w->run_state = 'f';
+    deploy(w, limited("v2", 1));
+    world_advance(w, 5000);
+    assert_story(w, "/a", "v1 succeeded, v2 failed, v1 succeeded");
+    assert_int_equal(w->launched, 3);
+}
+
+static void no_rollback_runs_a_script_that_had_ended(void **state)
+{
+    (void)state;
+    APPLY(limited("v1", 0));
+    end("v1", MU_TASK_FINISHED);
+    APPLY(limited("v2", 0));
+    end("v2", MU_TASK_FAILED);
+    assert_story(w, "/a", "v2 failed, v1 succeeded");
+    assert_int_equal(w->launched, 2);
+}
+
+static void a_program_that_always_ends_well_passes_its_first_release(void **state)
+{
+    (void)state;
+    struct mu_app *a = service("/a", "a");
+    a->may_end_at_start = true;
+    deploy(w, a);
+    end_one(w, "a", MU_TASK_FINISHED);
+    assert_story(w, "/a", "a succeeded");
+}
+
+static struct mu_app *migrating(void)
+{
+    struct mu_app *a = service("/a", "a");
+    mu_strings_add(&a->jobs_before, "migrate");
+    return a;
+}
+
+static void end_run(size_t index, uint32_t run_state)
+{
+    assert_int_equal(w->jobs.runs.count, index + 1);
+    w->jobs.runs.v[index].state = run_state;
+    pass(5);
+}
+
+static void a_job_runs_again_while_its_app_serves(void **state)
+{
+    (void)state;
+    APPLY(migrating());
+    end_run(0, JOB_RUN_SUCCESS);
+    APPLY_AGAIN("migrate", migrating());
+    end_run(1, JOB_RUN_SUCCESS);
+    APPLY_AGAIN("migrate", migrating());
+    end_run(2, JOB_RUN_FAILED);
+    assert_story(w, "/a", "a failed, a succeeded, a succeeded");
+    assert_int_equal(w->launched, 1);
+    end("a", MU_TASK_GONE);
+    assert_non_null(task_with(w, "a"));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_first_version_succeeds_without_health_and_stays),
+        TEST(only_replace_ends_an_instance_that_has_become_unhealthy),
+        TEST(a_release_that_loses_the_health_is_rolled_back),
+        TEST(a_release_of_an_unhealthy_app_needs_no_health),
+        TEST(an_app_waits_for_just_what_it_names),
+        TEST(a_plain_dependency_still_needs_health),
+        TEST(an_app_whose_dependency_is_unhealthy_starts_with_the_next_apply),
+        TEST(a_crash_of_a_new_app_lets_the_others_start),
+        TEST(a_restart_passes_along_the_followers),
+        TEST(only_failures_of_the_program_use_up_the_restarts),
+        TEST(a_release_that_is_given_up_is_rolled_back),
+        TEST(no_rollback_runs_a_script_that_had_ended),
+        TEST(a_program_that_always_ends_well_passes_its_first_release),
+        TEST(a_job_runs_again_while_its_app_serves),
+    };
+    int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    fails_over = true;
+    return failed + cmocka_run_group_tests(tests, NULL, NULL);
+}
