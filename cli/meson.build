@@ -1,5 +1,6 @@
 cli_sources = files(
     'alerts/alerts.c',
+    'apply/again.c',
     'apply/apply.c',
     'apply/corrected.c',
     'apply/diff_text.c',
@@ -61,6 +62,8 @@ cli_sources = files(
     'compose/ports.c',
     'compose/reading/project.c',
     'compose/stores.c',
+    'compose/starts/order.c',
+    'compose/starts/restarts.c',
     'compose/translate.c',
     'compose/tree.c',
     'compose/values.c',

@@ -16,6 +16,7 @@
 
 #include "base/alloc.h"
 #include "base/base64.h"
+#include "cli/apply/again.h"
 #include "cli/apply/corrected.h"
 #include "cli/apply/diff_text.h"
 #include "cli/apply/faults.h"
@@ -415,6 +416,34 @@ static void forget_dry_runs(struct applying *a)
     json_decref(mu_steal(&a->request));
 }
 
+static struct cli_dry_runs dry_runs_of(const struct applying *a)
+{
+    return (struct cli_dry_runs){&a->sources.stack, a->diff, a->job_diff, a->secrets};
+}
+
+/* Add the one-off services that are due to the request. For a diff, those that run at
+ * each apply are no difference. */
+static int add_one_offs(struct applying *a)
+{
+    const struct cli_dry_runs runs = dry_runs_of(a);
+    json_auto_t *all = cli_again_choose(&runs, true);
+    json_auto_t *again = cli_again_choose(&runs, !a->is_diff);
+    int status = CLI_DONE;
+    if (json_array_size(again) > 0) {
+        (void)json_object_set(a->request, "again", again);
+        (void)json_object_set(a->request, "changedSecrets", a->secrets);
+        status = ask_to_apply(a, true, a->token);
+        (void)json_object_del(a->request, "changedSecrets");
+        json_decref(a->diff);
+        a->diff = json_incref(a->reply.json);
+        cli_again_mark(a->diff, again);
+    }
+    if (json_array_size(all) > 0) {
+        (void)json_object_set(a->diff, "again", all);
+    }
+    return status;
+}
+
 static int begin_applying(struct applying *a)
 {
     int status = make_dry_runs(a);
@@ -432,6 +461,7 @@ static int begin_applying(struct applying *a)
         cli_hint(a->s, "Warning: %s: %s", cli_text(warning, "id"),
                  cli_text(warning, "message"));
     }
+    status = status != CLI_DONE ? status : add_one_offs(a);
     cli_corrected_mark(&a->sources.stack, a->diff, a->job_diff);
     return status;
 }
@@ -1070,6 +1100,10 @@ int cli_apply(struct cli_session *s)
         report_partial_change(&a);
     }
     status = status != CLI_DONE ? status : finish_applying(&a);
+    if (status == CLI_DONE && !cli_has(&s->args, CLI_DETACH)) {
+        const struct cli_dry_runs runs = dry_runs_of(&a);
+        cli_again_report(s, &runs);
+    }
     if (status == CLI_DONE) {
         cli_backups_check_targets(s, json_object_get(a.diff, "apps"));
     } else if (a.has_sent_files && status != CLI_UNREACHABLE) {

@@ -117,6 +117,12 @@ static void print_app_diff(struct cli_session *s, const json_t *app, bool is_bri
            restarts = json_array_size(tasks);
     bool is_new = cli_is(app, "action", "create"),
          stays = !is_new && !cli_is(app, "action", "delete");
+    /* One line at the end names what only runs again. */
+    if (cli_is(app, "action", "redeploy") && restarts == 0 &&
+        (json_object_get(app, "repeats") != NULL ||
+         json_object_get(app, "runsAgain") != NULL)) {
+        return;
+    }
     append_names(&names, is_brief ? changes : tasks);
     if (!stays) {
         cli_say(s, "%s %s (%zu instance%s)", action, id, instances, plural_s(instances));
@@ -135,8 +141,11 @@ static void print_app_diff(struct cli_session *s, const json_t *app, bool is_bri
     }
     if (cli_is(app, "action", "redeploy")) {
         cli_say(s, "    The definition stays, but %s.",
-                restarts > 0 ? "some instances run another version"
-                             : "its jobs have not succeeded yet");
+                restarts > 0
+                    ? "some instances run another version, or restart with a dependency"
+                : json_object_get(app, "before") != NULL
+                    ? "its jobs have not succeeded yet"
+                    : "it has not started yet");
     }
     if (restarts > 0) {
         cli_say(s, "    Restarts %zu instance%s: %s", restarts, plural_s(restarts),
@@ -197,6 +206,10 @@ void cli_diff_print(struct cli_session *s, const json_t *diff, bool is_brief)
             print_obstacles(s, one);
         }
     }
+    if (json_object_get(diff, "again") != NULL) {
+        mu_auto_free char *names = cli_joined(json_object_get(diff, "again"));
+        cli_say(s, "%s %s", is_brief ? "run" : "The next apply runs", names);
+    }
     explain_quick_failover(s, diff);
 }
 
@@ -243,6 +256,18 @@ static void print_job_diff(struct cli_session *s, const json_t *job, bool is_bri
     }
 }
 
+static bool runs_again(const json_t *apps, const json_t *job)
+{
+    size_t i;
+    const json_t *id;
+    json_array_foreach (json_object_get(apps, "again"), i, id) {
+        if (json_equal(id, json_object_get(job, "id"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void cli_diff_print_jobs(struct cli_session *s,
                          const json_t *diff,
                          const json_t *apps,
@@ -257,7 +282,8 @@ void cli_diff_print_jobs(struct cli_session *s,
         }
         print_job_diff(s, job, is_brief);
         const json_t *app = cli_diff_app_with_job(apps, id);
-        if (app != NULL && !json_is_true(json_object_get(app, "runsJobs"))) {
+        if (app != NULL && !json_is_true(json_object_get(app, "runsJobs")) &&
+            !runs_again(apps, job)) {
             cli_say(s,
                     "    It does not run before the next release of %s. To run it now: "
                     "muster job start %s",

@@ -27,7 +27,8 @@ struct cmp_app {
     const struct cmp_node *named_at; /* where another service refers to this one */
     /* By the index of the other app: its name is in a value, and it must start first. */
     bool calls[CMP_SERVICES_MAX], needs[CMP_SERVICES_MAX];
-    bool is_job;                  /* see jobs.h */
+    bool is_implied[CMP_SERVICES_MAX]; /* the file does not state that need */
+    bool is_job;                       /* see jobs.h */
     const struct cmp_app *lender; /* the job uses the volumes of this app; NULL: none */
     bool is_database;             /* by the name of its image */
     bool is_private;              /* see networks.h */

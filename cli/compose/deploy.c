@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "cli/compose/corrections.h"
+#include "cli/compose/starts/restarts.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
 
@@ -188,33 +189,8 @@ write_constraint(struct cmp_run *r, struct cmp_app *a, const struct cmp_node *ru
 
 /* ---- restarts and updates ---- */
 
-static void write_restarts(struct cmp_run *r, struct cmp_app *a, bool is_private)
+static void write_delays(struct cmp_app *a)
 {
-    const struct cmp_node *when = cmp_get(a->service, "deploy.restart_policy.condition");
-    when = when != NULL ? when : cmp_get(a->service, "restart");
-    const char *rule = when != NULL ? when->text : "no";
-    bool is_always = strcmp(rule, "any") == 0 || strcmp(rule, "always") == 0 ||
-                     strcmp(rule, "unless-stopped") == 0;
-    bool can_finish = is_private && !cmp_is(a->service, "deploy.mode", "global") &&
-                      cmp_get(a->service, "x-muster.everyHost") == NULL &&
-                      cmp_get(a->service, "x-muster.release.canary") == NULL;
-    if (is_private && !a->is_job && (is_always || cmp_begins(rule, "on-failure"))) {
-        cmp_json_set(a->json, "mayEndAtStart", json_true());
-    }
-    if (can_finish && !a->is_job && !is_always) {
-        cmp_json_set(a->json, "mayFinish", json_true());
-        if (when != NULL && strchr(rule, ':') != NULL) {
-            cmp_warn(r, when,
-                     "The number in '%s' has no effect. Muster never gives up on a "
-                     "service that fails.",
-                     rule);
-        }
-    } else if (when != NULL && !a->is_job && !is_always) {
-        cmp_warn(r, when,
-                 "'%s: %s' has no effect. Muster starts a service again however it ends, "
-                 "even with status 0, unless another one waits for its end.",
-                 when->key, when->text);
-    }
     double delay_ms = cmp_number(a->service, "deploy.restart_policy.delay", -1);
     if (delay_ms >= 0) {
         cmp_json_set(a->json, "backoffSeconds", cmp_json_number(ceil(delay_ms / 1000)));
@@ -286,7 +262,10 @@ void cmp_deploy_write(struct cmp_apps *all, struct cmp_app *a, json_t *before)
         a->must_stop_first = true;
     }
     shrink_sizes(all, a);
-    write_restarts(r, a, all->is_private);
+    if (!a->is_job) {
+        cmp_restarts_write(all, a);
+    }
+    write_delays(a);
     if (a->is_job) {
         return;
     }

@@ -6,6 +6,7 @@
 
 #include "apps/early_commands.h"
 #include "base/alloc.h"
+#include "cli/compose/corrections.h"
 #include "cli/compose/ports.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
@@ -51,7 +52,7 @@ command_check(const struct cmp_node *check, const json_t *image, const json_t *t
         seconds_of(cmp_number(check, "interval", 0), cli_number(image, "Interval"), 30);
     json_int_t timeout =
         seconds_of(cmp_number(check, "timeout", 0), cli_number(image, "Timeout"), 30);
-    /* Compose only marks a container as unhealthy, but Muster replaces it. So a service
+    /* Without `whenUnhealthy`, Muster replaces a starting container too. So a service
      * without a `start_period` gets time for its first start, too. For the same reason,
      * an image can only lengthen that time. */
     json_int_t start = seconds_of(cmp_number(check, "start_period", 0),
@@ -115,6 +116,83 @@ static bool keep_stored_check(const struct cmp_apps *all, struct cmp_app *a)
     return true;
 }
 
+static const json_t *
+stored_check(const struct cmp_apps *all, const struct cmp_app *a, const char *protocol)
+{
+    return cli_find(json_object_get(cmp_stored(all, a), "healthChecks"), "protocol",
+                    protocol);
+}
+
+/* Write `whenUnhealthy`. Returns true if the app has it. A check in `x-muster` asks for
+ * Marathon's rules. */
+static bool limit_check(struct cmp_apps *all, struct cmp_app *a)
+{
+    const struct cmp_node *own = cmp_get(a->service, "x-muster");
+    json_t *stored = json_object_get(cmp_stored(all, a), "whenUnhealthy");
+    if (!all->is_private || cmp_member(own, "whenUnhealthy") != NULL ||
+        cmp_member(own, "healthChecks") != NULL) {
+        return all->is_private && cmp_get(own, "whenUnhealthy") != NULL;
+    }
+    if (stored != NULL) {
+        cmp_json_set(a->json, "whenUnhealthy", json_incref(stored));
+        return true;
+    }
+    if (!cmp_cluster_takes(all, CMP_MASTERS, NULL,
+                           "A health check replaces an instance that fails it.")) {
+        return false;
+    }
+    bool replaces = stored_check(all, a, "COMMAND") != NULL;
+    cmp_json_set(a->json, "whenUnhealthy", json_string(replaces ? "replace" : "keep"));
+    if (replaces) {
+        cmp_correct(all, a, "whenUnhealthy",
+                    "Its check ends no instance that has not been healthy yet, and "
+                    "traffic goes on while none is healthy. "
+                    "An instance that has become unhealthy is still replaced, unless you "
+                    "add 'x-muster: {whenUnhealthy: keep}'.");
+    }
+    return true;
+}
+
+/* A check that ends no starting container needs no more time than its file gives it. A
+ * stored one keeps its time, because a change would restart the service. */
+static void
+shorten_grace(const struct cmp_apps *all, const struct cmp_app *a, json_t *made)
+{
+    if (cli_integer(stored_check(all, a, "COMMAND"), "gracePeriodSeconds") !=
+        cli_integer(made, "gracePeriodSeconds")) {
+        json_int_t start =
+            seconds_of(cmp_number(a->service, "healthcheck.start_period", 0),
+                       cli_number(image_check(all, a), "StartPeriod"), 0);
+        cmp_json_set(made, "gracePeriodSeconds",
+                     json_integer(start + cli_integer(made, "intervalSeconds")));
+    }
+}
+
+/* The agent's early attempts do the work of `start_interval`. */
+static void
+judge_start_interval(struct cmp_run *r, const struct cmp_node *check, const json_t *made)
+{
+    const struct cmp_node *n = cmp_get(check, "start_interval");
+    if (n != NULL && cli_integer(made, "delaySeconds") > 0) {
+        cmp_warn(r, n,
+                 "'healthcheck.start_interval' has no effect. This check gets no early "
+                 "attempts, so 'interval' also holds during the start.");
+    } else if (n != NULL) {
+        cmp_needless(r, "healthcheck.start_interval");
+    }
+}
+
+/* Only the cautious order (starts/order.h) waits for a database without a check. */
+static bool wants_port_check(const struct cmp_apps *all, const struct cmp_app *a)
+{
+    if (cmp_get(a->service, "x-muster.healthChecks") != NULL) {
+        return false;
+    }
+    return all->is_private && cmp_stored(all, a) != NULL
+               ? stored_check(all, a, "MESOS_TCP") != NULL
+               : !cmp_cluster_takes(all, CMP_MASTERS, NULL, NULL);
+}
+
 void cmp_health_write(struct cmp_apps *all, struct cmp_app *a)
 {
     const struct cmp_node *check = cmp_get(a->service, "healthcheck"),
@@ -134,14 +212,18 @@ void cmp_health_write(struct cmp_apps *all, struct cmp_app *a)
     } else if (runs_command(test)) {
         json_t *made = command_check(check, image, test);
         drop_delay(all, a, made);
+        judge_start_interval(all->r, check, made);
+        if (limit_check(all, a)) {
+            shorten_grace(all, a, made);
+        }
         cmp_json_add(a->json, "healthChecks", made);
     } else if (keep_stored_check(all, a)) {
-        return;
+        (void)limit_check(all, a);
     } else if (check != NULL) {
         cmp_warn(all->r, check, "'healthcheck' has no effect without a 'test'. %s",
                  all->is_private ? "The image has none that is known."
                                  : "Muster does not use the image's own.");
-    } else if (port >= 0 && cmp_get(a->service, "x-muster.healthChecks") == NULL) {
+    } else if (port >= 0 && wants_port_check(all, a)) {
         /* Many programs end if their database is not up, which would fail their release.
          * This check makes them wait, and never replaces the database. */
         cmp_json_add(a->json, "healthChecks",

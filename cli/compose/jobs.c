@@ -1,19 +1,12 @@
 /* See jobs.h. */
 #include "cli/compose/jobs.h"
 
-#include <math.h>
 #include <string.h>
 
 #include "apps/local_volume.h"
-#include "base/parse.h"
+#include "cli/compose/starts/restarts.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
-
-static const struct cmp_node *restart_rule_of(const struct cmp_app *a)
-{
-    const struct cmp_node *when = cmp_get(a->service, "deploy.restart_policy.condition");
-    return when != NULL ? when : cmp_get(a->service, "restart");
-}
 
 void cmp_job_begin(struct cmp_apps *all, struct cmp_app *a)
 {
@@ -65,34 +58,6 @@ static void warn_of_service_keys(struct cmp_run *r, const struct cmp_app *a)
                   "'%s' runs as a job, which has one task. Remove 'mode'.",
                   a->service->key);
     }
-}
-
-static void write_job_retries(struct cmp_run *r, const struct cmp_app *a, json_t *run)
-{
-    const struct cmp_node *when = restart_rule_of(a);
-    if (when == NULL || strcmp(when->text, "no") == 0 ||
-        strcmp(when->text, "none") == 0 || strcmp(when->text, "false") == 0) {
-        return;
-    }
-    uint64_t retries = 0;
-    if (strcmp(when->text, "on-failure") != 0 &&
-        (!cmp_begins(when->text, "on-failure:") ||
-         mu_parse_u64(when->text + strlen("on-failure:"), &retries, NULL) < 0)) {
-        cmp_error(r, when,
-                  "Another service waits for the end of '%s', so it cannot have '%s: "
-                  "%s'. Write restart: \"no\".",
-                  a->service->key, when->key, when->text);
-        return;
-    }
-    json_t *restart = json_pack("{ss}", "policy", "ON_FAILURE");
-    double delay_ms = cmp_number(a->service, "deploy.restart_policy.delay", 0);
-    if (retries > 0) {
-        cmp_json_set(restart, "retries", cmp_json_number((double)retries));
-    }
-    if (delay_ms > 0) {
-        cmp_json_set(restart, "delaySeconds", cmp_json_number(ceil(delay_ms / 1000)));
-    }
-    cmp_json_set(run, "restart", restart);
 }
 
 static void copy_member(json_t *to, const json_t *from, const char *key)
@@ -150,7 +115,7 @@ void cmp_job_write(struct cmp_apps *all, struct cmp_app *a)
         cmp_json_set(run, "placement", json_incref(rules));
     }
     json_decref(rules);
-    write_job_retries(all->r, a, run);
+    cmp_retries_write(all, a, run);
     if (a->lender != NULL) {
         cmp_json_set(run, "like", json_string(a->lender->id));
         cmp_json_set(run, "likeVolumes", json_true());
@@ -160,36 +125,4 @@ void cmp_job_write(struct cmp_apps *all, struct cmp_app *a)
     json_decref(a->json);
     a->json = job;
     a->container = a->docker = a->parameters = a->volumes = a->files = NULL;
-}
-
-/* ---- the order ---- */
-
-/* A job has no deployment that could wait. So the app waits for the services that its
- * jobs need, and runs each job after those that this job needs. */
-static void
-add_needs(struct cmp_apps *all, const struct cmp_app *of, bool *seen, json_t *before)
-{
-    for (size_t i = 0; i < all->count; i++) {
-        if (!of->needs[i] || seen[i]) {
-            continue;
-        }
-        seen[i] = true;
-        if (all->v[i].is_job) {
-            add_needs(all, &all->v[i], seen, before);
-            (void)json_array_append_new(before, json_string(all->v[i].id));
-        }
-    }
-}
-
-json_t *cmp_order_write(struct cmp_apps *all, struct cmp_app *a)
-{
-    bool seen[CMP_SERVICES_MAX] = {0};
-    json_t *before = json_array();
-    add_needs(all, a, seen, before);
-    for (size_t i = 0; i < all->count; i++) {
-        if (seen[i] && !all->v[i].is_job) {
-            cmp_json_add(a->json, "dependencies", json_string(all->v[i].id));
-        }
-    }
-    return before;
 }

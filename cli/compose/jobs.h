@@ -9,8 +9,5 @@
 void cmp_job_begin(struct cmp_apps *all, struct cmp_app *a);
 /* Replace a->json, which has no ports and checks, with the definition of the job. */
 void cmp_job_write(struct cmp_apps *all, struct cmp_app *a);
-/* Write the app's `dependencies`, when all `needs` are known. Returns the list for its
- * release.before, which the caller owns. */
-json_t *cmp_order_write(struct cmp_apps *all, struct cmp_app *a);
 
 #endif

@@ -18,6 +18,8 @@
 #include "cli/compose/networks.h"
 #include "cli/compose/ports.h"
 #include "cli/compose/reading/forms.h"
+#include "cli/compose/starts/order.h"
+#include "cli/compose/starts/restarts.h"
 #include "cli/compose/values.h"
 #include "cli/compose/volumes.h"
 
@@ -156,68 +158,6 @@ static void write_command(struct cmp_run *r, struct cmp_app *a)
     warn_of_template(r, cmp_get(a->service, "hostname"));
 }
 
-/* ---- the order ---- */
-
-static void read_depends_on(struct cmp_apps *all, struct cmp_app *a)
-{
-    CMP_EACH(n, cmp_get(a->service, "depends_on"))
-    {
-        struct cmp_app *other = cmp_app_find(all, n->key);
-        if (other == NULL && !cmp_is(n, "required", "false")) {
-            cmp_error(all->r, n, "There is no service '%s', or it needs a --profile.",
-                      n->key);
-        } else if (other != NULL) {
-            a->needs[other - all->v] = true;
-            other->named_at = other->named_at != NULL ? other->named_at : n;
-            if (cmp_is(n, "condition", "service_healthy") && !other->is_job &&
-                cmp_get(other->service, "healthcheck.test") == NULL &&
-                cmp_get(other->service, "x-muster.healthChecks") == NULL &&
-                !cmp_image_may_check(all, other)) {
-                cmp_warn(all->r, n, "'%s' has no 'healthcheck', and %s. Add one.", n->key,
-                         all->is_private ? "its image has none"
-                                         : "Muster does not use the image's own");
-            }
-        }
-    }
-}
-
-static bool leads_to(const struct cmp_apps *all, size_t from, size_t to, bool *seen)
-{
-    seen[from] = true;
-    for (size_t i = 0; i < all->count; i++) {
-        if (all->v[from].needs[i] &&
-            (i == to || (!seen[i] && leads_to(all, i, to, seen)))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A service also waits for those that it calls, unless they wait for it. The address of a
- * database is often in the program, so all other services count as its callers. */
-static void add_implied_needs(struct cmp_apps *all, size_t index)
-{
-    struct cmp_app *a = &all->v[index];
-    if (leads_to(all, index, index, (bool[CMP_SERVICES_MAX]){0})) {
-        cmp_error(
-            all->r, a->service,
-            "'%s' waits for itself through 'depends_on' or 'links'. Break that circle.",
-            a->service->key);
-    }
-    /* An app from which an earlier search has not found this one need not be searched
-     * again. */
-    bool seen[CMP_SERVICES_MAX] = {0};
-    for (size_t i = 0; i < all->count; i++) {
-        bool calls = a->calls[i] || (all->v[i].is_database && !a->is_database);
-        if (calls && !all->v[i].is_job && !a->needs[i] && !all->v[i].calls[index]) {
-            a->needs[i] = !leads_to(all, i, index, seen);
-            if (!a->needs[i]) {
-                memset(seen, 0, sizeof(seen));
-            }
-        }
-    }
-}
-
 /* ---- the group ---- */
 
 static void drop_if_empty(json_t *object, const char *key)
@@ -293,6 +233,7 @@ static void finish_app(struct cmp_apps *all, size_t index)
     } else if (own != NULL) {
         a->json = cmp_json_merge(a->json, own);
     }
+    cmp_rerun_write(all, a);
     cmp_networks_label(all, a);
     cmp_ports_label(a);
 }
@@ -350,12 +291,7 @@ static void translate_services(struct cmp_apps *all,
         cmp_ports_find(all);
         cmp_sharing_write(all);
         cmp_ports_move(all, request->moved_ports.v, request->moved_ports.count);
-        for (size_t i = 0; i < all->count; i++) {
-            read_depends_on(all, &all->v[i]);
-        }
-        for (size_t i = 0; i < all->count; i++) {
-            add_implied_needs(all, i);
-        }
+        cmp_order_read(all);
         for (size_t i = 0; i < all->count; i++) {
             finish_app(all, i);
         }

@@ -1,0 +1,104 @@
+"""Checks, order and restarts of Compose services, where Docker Compose has nothing to compare with. Run under with-dockerd."""
+import json
+import pathlib
+import tempfile
+
+import cluster
+from cluster import check, wait
+from compose import convert, muster
+from differential_kit import Project, one_host
+
+PROJECT = """
+x-all: &all {image: probe, stop_grace_period: 0s, volumes: ["${OUT}:/out"], deploy: {update_config: {monitor: 0s}}}
+services:
+  migrate: {image: probe, command: sh /sql/run, volumes: ["${OUT}:/out", "./sql:/sql:ro"], x-muster: {rerun: false}}
+  web:
+    <<: *all
+    command: sh -c 'say web x; trap "exit 1" TERM; until test -e /out/_fail; do sleep 0.5; done; exit 3'
+    restart: "no"
+    depends_on: {migrate: {condition: service_completed_successfully}}
+"""
+# No instance starts.
+STORED = """
+x-all: &all {image: probe, scale: 0}
+services:
+  db: {<<: *all, healthcheck: {test: "true"}}
+  web: {<<: *all, depends_on: [db]}
+"""
+
+
+def each_word_of_restart_is_obeyed_or_refused():
+    def policy(**members):
+        return {"deploy": {"restart_policy": members}}
+
+    with tempfile.TemporaryDirectory() as folder:
+        def write(service):
+            pathlib.Path(folder, "compose.yaml").write_text(json.dumps({"name": "p", "services": {"a": {"image": "a", **service}}}))
+
+        for service, wanted in [({}, (True, None)), ({"restart": "no"}, (True, 0)), ({"restart": "on-failure"}, (True, None)), ({"restart": "on-failure:3"}, (True, 3)),
+                                ({"restart": "on-failure:0"}, (True, None)), (policy(condition="none"), (True, 0)), (policy(condition="unless-stopped"), (None, None)),
+                                (policy(condition="on-failure", max_attempts=2, window="1m"), (True, 2))]:
+            write(service)
+            apps, said = convert(folder, "--network=private")
+            check((apps["a"].get("mayFinish"), apps["a"].get("maxRestarts")) == wanted and "Warning" not in said, f"{service} is obeyed", apps, said)
+        for word in "unless_stopped", "ALWAYS", "always:3", "on-failure:", "on-failure:-1", "on-failure:99999999999", "yes":
+            for service in {"restart": word}, policy(condition=word):
+                write(service)
+                check(f"{word}' does not exist" in muster(folder, "convert", "--network=private", code=1).stderr, f"{service} is refused")
+
+
+def diff(p):
+    return p.command(p.muster, "diff", "-f", "compose.yaml", "--name", p.name)
+
+
+def a_stored_service_keeps_its_rules(c, p):
+    def rules():
+        db, web = (c.get(f"/v2/apps/stored/{name}?embed=app.muster")["app"] for name in ("db", "web"))
+        return db.get("whenUnhealthy"), "dependsOn" in web, "rerun" in web
+
+    p.write("compose.yaml", STORED)
+    p.up()
+    check(rules() == ("keep", True, True), "a new project has Compose's rules", rules())
+    for name in "db", "web":
+        c.accepted("PUT", f"/v2/apps/stored/{name}", {"whenUnhealthy": None, "dependsOn": None, "rerun": None})
+    c.wait_quiet()
+    check(diff(p) == 0 and "Correction of /stored/db" in p.said, "diff names the correction", p.said)
+    p.up()
+    check(rules() == ("replace", False, False), "a project without these members keeps its behaviour", rules())
+    p.write("compose.yaml", STORED.replace("healthcheck", "x-muster: {whenUnhealthy: keep}, healthcheck").replace("[db]", "[db], x-muster: {dependsOn: [], rerun: true}"))
+    p.up()
+    p.write("compose.yaml", STORED)
+    check(rules() == ("keep", True, True) and diff(p) == 0, "x-muster changes that for good", rules(), p.said)
+
+
+def a_job_without_rerun_runs_for_new_files(p):
+    p.write("compose.yaml", PROJECT)
+    for script, works in ("say migrate 1", True), ("say migrate 1", True), ("say migrate 2; false", False), ("say migrate 3", True):
+        p.write("sql/run", script)
+        check(p.up(may_fail=True) == works, f"apply tells the result of '{script}'", p.said)
+    p.wait("web")
+    check(p.lines("migrate") == ["1", "2", "3"] and p.lines("web") == ["x"] and diff(p) == 0, "only the job runs", p.lines("migrate"), p.lines("web"), p.said)
+
+
+def only_its_own_failure_ends_a_service(c, p):
+    cluster.docker("POST", f"/containers/{p.containers()[0]['Id']}/stop")
+    p.wait("web", 2)
+    c.wait_running("ends/web", 1)
+    c.processes[0].kill()
+    p.say("_fail", "now")
+    wait(lambda: not p.containers(), "the service fails while its agent is away")
+    c.processes[0].start()
+    c.wait_ready()
+    wait(lambda: "does not start again" in c.get("/muster/apps/ends/web").get("why", ""), "the status names the service")
+    check(len(p.lines("web")) == 2, "it stays ended", p.lines("web"))
+
+
+def projects_start_and_end():
+    with one_host() as c, Project("stored", c) as stored, Project("ends", c) as ends:
+        a_stored_service_keeps_its_rules(c, stored)
+        a_job_without_rerun_runs_for_new_files(ends)
+        only_its_own_failure_ends_a_service(c, ends)
+
+
+if __name__ == "__main__":
+    cluster.main(each_word_of_restart_is_obeyed_or_refused, projects_start_and_end)
