@@ -44,6 +44,7 @@ cli_sources = files(
     'compose/choice.c',
     'compose/compose.c',
     'compose/connections.c',
+    'compose/copies.c',
     'compose/corrections.c',
     'compose/deploy.c',
     'compose/engine/hooks.c',

@@ -224,6 +224,32 @@ static json_t *read_shared_networks(struct cmp_choice *c, const struct cmp_apps 
     return answers;
 }
 
+/* Only a project that mounts something from this machine needs these answers. */
+static void
+read_mount_limits(struct cmp_choice *c, const struct cmp_apps *all, json_t *stored)
+{
+    bool mounts = cmp_get(all->root, "configs") != NULL;
+    for (size_t i = 0; i < all->count; i++) {
+        CMP_EACH(entry, cmp_get(all->v[i].service, "volumes"))
+        {
+            mounts |=
+                cmp_is(entry, "type", "bind") && cmp_text(entry, "source", "")[0] != '/';
+        }
+    }
+    if (!mounts) {
+        return;
+    }
+    struct cli_reply r;
+    ask_about_form(c, "/muster/people/me", &r);
+    cmp_json_set(stored, "isDeployer", json_boolean(cli_is(r.json, "role", "deployer")));
+    cli_reply_release(&r);
+    ask_about_form(c, "/muster/secrets", &r);
+    cmp_json_set(
+        stored, "lacksSecrets",
+        json_boolean(r.status == 404 || (r.status == 200 && cli_is(r.json, "key", ""))));
+    cli_reply_release(&r);
+}
+
 json_t *cmp_read_stored(void *arg, const struct cmp_apps *all)
 {
     mu_auto_free char *group = cli_encode_app(all->group);
@@ -247,6 +273,7 @@ json_t *cmp_read_stored(void *arg, const struct cmp_apps *all)
         cmp_json_set(stored, "networks", read_shared_networks(arg, all));
         cmp_json_set(stored, "hostCount", count_hosts(arg));
         read_hosts(arg, stored);
+        read_mount_limits(arg, all, stored);
     }
     return stored;
 }

@@ -157,6 +157,30 @@ static void find_twins(struct cmp_apps *all, const struct cmp_store *store)
     }
 }
 
+/* Such replicas cannot be on one host. Under Swarm, each has the volume of its host. */
+static bool must_spread(const struct cmp_app *a)
+{
+    bool must = cmp_number(a->service, "deploy.placement.max_replicas_per_node", 0) > 0;
+    CMP_EACH(rule, cmp_get(a->service, "x-muster.constraints"))
+    {
+        const char *op = rule->count > 1 ? rule->first->next->text : "";
+        must |= strcmp(op, "UNIQUE") == 0 || strcmp(op, "MAX_PER") == 0 ||
+                strcmp(op, "GROUP_BY") == 0;
+    }
+    return must;
+}
+
+/* As under Compose, replicas share a volume that has a name or a path. A service that
+ * exists may rely on separate ones. */
+static bool is_for_replicas(const struct cmp_apps *all,
+                            const struct cmp_store *store,
+                            const struct cmp_app *a)
+{
+    return cmp_replicas(a) > 1 && stored_app(all, a->id) == NULL &&
+           store->separated_at == NULL && cmp_text(store->at, "source", "")[0] != '\0' &&
+           !must_spread(a);
+}
+
 /* Leaves `owner` NULL if the store goes to a holder. */
 static void choose_owner(struct cmp_apps *all, struct cmp_store *store)
 {
@@ -176,11 +200,29 @@ static void choose_owner(struct cmp_apps *all, struct cmp_store *store)
     if (keeper == NULL) {
         warn_of_kept_data(all, store);
     }
+    if (keeper == NULL && only != NULL && !store->needs_holder &&
+        is_for_replicas(all, store, only)) {
+        store->needs_holder = true;
+        cmp_note(
+            all,
+            json_sprintf(
+                "The replicas of '%s' share '%s', and so one host. For a volume each, "
+                "write "
+                "'x-muster: {mounts: {%s: {shared: false}}}' before the first apply.",
+                only->service->key, store->shown, cmp_text(store->at, "target", "")));
+    }
     store->owner = keeper != NULL                         ? cli_text(keeper, "id")
                    : only != NULL && !store->needs_holder ? only->id
                                                           : NULL;
     const struct cmp_app *owner =
         store->owner != NULL ? service_with_id(all, store->owner) : NULL;
+    if (store->separated_at != NULL && (owner == NULL || owner != only)) {
+        cmp_error(all->r, store->separated_at,
+                  "'%s' cannot be separated, because it is shared already, or has the "
+                  "project's files. "
+                  "Mount a volume with a new name in only this service.",
+                  store->shown);
+    }
     if (owner == NULL || (cmp_replicas(owner) <= 1 && !cmp_is_global(owner))) {
         return;
     }
@@ -190,7 +232,8 @@ static void choose_owner(struct cmp_apps *all, struct cmp_store *store)
                   "that service has one. Mount a volume with a new name, and bring the "
                   "data over with 'muster volume copy'.",
                   store->shown, owner->service->key);
-    } else if (cmp_text(store->at, "source", "")[0] != '\0') {
+    } else if (cmp_text(store->at, "source", "")[0] != '\0' &&
+               store->separated_at == NULL) {
         cmp_warn(all->r, store->at,
                  "Each instance of '%s' gets its own volume '%s'. They share no files, "
                  "unless a new volume has 'x-muster: {mounts: {%s: {shared: true}}}'.",

@@ -14,9 +14,6 @@ static const char no_drivers[] =
 static const char own_build[] =
     "If the build needs it, build the image yourself, and use 'muster image push'.";
 static const char only_local[] = "It is for work on one's own machine.";
-static const char no_owners[] =
-    "The file belongs to the container's user. For another reader, leave 'mode' at 0444, "
-    "or set the service's 'user'.";
 static const char no_gpus[] =
     "Add the Docker parameter 'gpus' in 'x-muster', and a constraint for those hosts.";
 static const char no_giving_up[] = "Muster keeps starting a service that ends.";
@@ -253,14 +250,14 @@ const struct cmp_key cmp_keys[] = {
     {S "secrets.source", CMP_TEXT, CMP_TAKEN, NULL},
     {S "secrets.target", CMP_TEXT, CMP_TAKEN, NULL},
     {S "secrets.mode", CMP_MODE, CMP_TAKEN, NULL},
-    {S "secrets.uid", CMP_TEXT, CMP_WARNED, no_owners},
-    {S "secrets.gid", CMP_TEXT, CMP_WARNED, no_owners},
+    {S "secrets.uid", CMP_TEXT, CMP_TAKEN, NULL},
+    {S "secrets.gid", CMP_TEXT, CMP_TAKEN, NULL},
     {S "configs", CMP_ENTRIES, CMP_TAKEN, NULL},
     {S "configs.source", CMP_TEXT, CMP_TAKEN, NULL},
     {S "configs.target", CMP_TEXT, CMP_TAKEN, NULL},
     {S "configs.mode", CMP_MODE, CMP_TAKEN, NULL},
-    {S "configs.uid", CMP_TEXT, CMP_WARNED, no_owners},
-    {S "configs.gid", CMP_TEXT, CMP_WARNED, no_owners},
+    {S "configs.uid", CMP_TEXT, CMP_TAKEN, NULL},
+    {S "configs.gid", CMP_TEXT, CMP_TAKEN, NULL},
     {S "tmpfs", CMP_TEXTS, CMP_PARAMETER, "tmpfs"},
     {S "read_only", CMP_FLAG, CMP_PARAMETER, "read-only"},
     {S "shm_size", CMP_BYTES, CMP_PARAMETER, "shm-size"},

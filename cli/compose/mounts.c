@@ -10,15 +10,18 @@
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/utf8.h"
+#include "cli/compose/copies.h"
+#include "cli/compose/corrections.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
+#include "cli/fields.h"
 
 enum {
     /* A volume can grow later, but it cannot shrink. */
     VOLUME_DEFAULT_MB = 1024,
     /* The masters' limits for `files` and for a stored secret. */
-    SENT_FILES_MAX = 256,
-    SENT_BYTES_MAX = 512 * 1024,
+    SENT_FILES_MAX = CMP_COPIED_FILES_MAX,
+    SENT_BYTES_MAX = CMP_COPIED_BYTES_MAX,
     SECRET_BYTES_MAX = 256 * 1024,
     SENT_DEPTH_MAX = 16,
 };
@@ -30,6 +33,7 @@ struct mounting {
     size_t sent_bytes;
     struct cmp_node *files; /* a list of maps with the members of `files` */
     const char *sent_root;  /* the real path of the mount that is being sent */
+    bool is_ignored;        /* git ignores the file that is being sent */
 };
 
 static json_t *base64_json(const char *data, size_t len)
@@ -63,9 +67,19 @@ static struct cmp_node *add_sent_file(struct mounting *m,
     return file;
 }
 
+static bool is_beyond_limits(const struct mounting *m)
+{
+    size_t count = 0;
+    CMP_EACH(file, m->files)
+    {
+        count += cmp_get(file, "folder") == NULL && cmp_get(file, "link") == NULL;
+    }
+    return count > SENT_FILES_MAX || m->sent_bytes > SENT_BYTES_MAX;
+}
+
 static bool is_sending_too_much(struct mounting *m, const struct cmp_node *at)
 {
-    if (m->files->count <= SENT_FILES_MAX && m->sent_bytes <= SENT_BYTES_MAX) {
+    if (!is_beyond_limits(m)) {
         return false;
     }
     cmp_error(m->r, at,
@@ -118,9 +132,8 @@ static const char *real_path_of(struct cmp_run *r, const char *path, unsigned *o
                           : cmp_absolute(r, path);
 }
 
-/* A file that holds a secret must not get into the definition, also not with its folder.
- */
-static bool may_be_sent(struct mounting *m, const struct cmp_node *at, const char *path)
+/* The top-level secret whose file this is, or NULL. */
+static const struct cmp_node *secret_in(struct mounting *m, const char *path)
 {
     unsigned mode;
     const char *real = real_path_of(m->r, path, &mode);
@@ -130,13 +143,25 @@ static bool may_be_sent(struct mounting *m, const struct cmp_node *at, const cha
         if (file != NULL && !cmp_is_full(m->r) &&
             strcmp(real, real_path_of(m->r, cmp_path(m->r, file->folder, file->text),
                                       &mode)) == 0) {
-            cmp_error(
-                m->r, at,
-                "'%s' holds the secret '%s', which must not get into the definition. "
-                "Name it in the service's 'secrets', and mount only other files.",
-                path, secret->key);
-            return false;
+            return secret;
         }
+    }
+    return NULL;
+}
+
+/* A file that holds a secret must not get into the definition, also not with its folder.
+ */
+static bool may_be_sent(struct mounting *m, const struct cmp_node *at, const char *path)
+{
+    unsigned mode;
+    const char *real = real_path_of(m->r, path, &mode);
+    const struct cmp_node *secret = secret_in(m, path);
+    if (secret != NULL) {
+        cmp_error(m->r, at,
+                  "'%s' holds the secret '%s', which must not get into the definition. "
+                  "Name it in the service's 'secrets', and mount only other files.",
+                  path, secret->key);
+        return false;
     }
     if (strcmp(strrchr(real, '/'), "/.env") == 0) {
         cmp_warn(m->r, at,
@@ -145,6 +170,65 @@ static bool may_be_sent(struct mounting *m, const struct cmp_node *at, const cha
                  path);
     }
     return true;
+}
+
+/* Return true if the content of a key file has become a stored secret. `is_suspect`: the
+ * file may have passwords, whatever its content looks like. */
+static bool store_as_secret(struct mounting *m,
+                            struct cmp_node *file,
+                            const char *path,
+                            const struct mu_buf *bytes,
+                            bool is_suspect)
+{
+    const struct cmp_copy_place at = {m->all, m->a, file, cmp_text(file, "path", "")};
+    const json_t *old = cmp_copies_stored(&at);
+    bool was_secret = json_object_get(old, "secret") != NULL;
+    bool is_key = strstr(mu_buf_str(bytes), "PRIVATE KEY-----") != NULL ||
+                  strstr(mu_buf_str(bytes), "PRIVATE KEY BLOCK-----") != NULL ||
+                  (path != NULL && secret_in(m, path) != NULL);
+    if (!m->all->is_private || bytes->len == 0 || !(is_key || is_suspect || was_secret)) {
+        return false;
+    }
+    bool is_large = bytes->len > SECRET_BYTES_MAX;
+    if (is_large ||
+        (!was_secret && json_is_true(json_object_get(m->all->stored, "lacksSecrets")))) {
+        cmp_warn(m->r, file, "Everybody who may see the app can read %s, because %s.",
+                 at.target,
+                 is_large
+                     ? "a secret has at most 256 KiB"
+                     : "the masters store no secrets. See 'muster secret key create'");
+        return false;
+    }
+    const char *place = mu_arena_printf(&m->r->arena, "%s:%s", m->a->name, at.target);
+    const char *name = mu_arena_printf(&m->r->arena, "%s/%s", m->all->group + 1,
+                                       cmp_store_name(m->r, "file", place));
+    cmp_json_set(m->all->secrets, name,
+                 m->all->reads_secrets ? base64_json(mu_buf_str(bytes), bytes->len)
+                                       : json_null());
+    cmp_put_text(m->r, file, "secret", name);
+    if (old != NULL && !was_secret) {
+        cmp_correct(
+            m->all, m->a, NULL,
+            "%s becomes a stored secret. Earlier versions of the app still show it.",
+            at.target);
+    }
+    return true;
+}
+
+/* Give the entry its content, after its owner and mode. `path` is its file, or NULL. */
+static bool fill_file(struct mounting *m,
+                      struct cmp_node *file,
+                      const char *path,
+                      const struct mu_buf *bytes)
+{
+    bool is_suspect = m->is_ignored || (cmp_get(file, "owner") != NULL && path != NULL &&
+                                        cmp_copies_look_secret(file, path));
+    if (store_as_secret(m, file, path, bytes, is_suspect)) {
+        return true;
+    }
+    put_content(m, file, mu_buf_str(bytes), bytes->len);
+    return path == NULL || (m->all->is_private && bytes->len == 0) ||
+           may_be_sent(m, file, path);
 }
 
 /* Return false if the path must not be opened. */
@@ -225,9 +309,15 @@ static bool send_path(struct mounting *m,
     }
     if (!is_folder) {
         bool is_program = (mode & S_IXUSR) != 0;
-        put_content(m, add_sent_file(m, entry, target, is_program ? "0555" : "0444"),
-                    mu_buf_str(&bytes), bytes.len);
-        return may_be_sent(m, entry, path) && !is_sending_too_much(m, entry);
+        const struct cmp_copy_place at = {m->all, m->a, entry, target};
+        struct cmp_node *file =
+            add_sent_file(m, entry, target, is_program ? "0555" : "0444");
+        json_auto_t *scan =
+            depth == 0 && is_read_only ? cmp_copies_look(m->r, path) : NULL;
+        if (cmp_copies_are_exact(&at, scan)) {
+            cmp_copies_put_rights(&at, file, json_object_get(scan, "top"));
+        }
+        return fill_file(m, file, path, &bytes) && !is_sending_too_much(m, entry);
     }
     for (const char *name = mu_buf_str(&bytes); *name != '\0'; name += strlen(name) + 1) {
         if (!mu_utf8_is_valid(name, strlen(name))) {
@@ -243,20 +333,88 @@ static bool send_path(struct mounting *m,
     return true;
 }
 
+static struct cmp_node *
+add_folder(struct mounting *m, const struct cmp_node *at, const char *path)
+{
+    struct cmp_node *folder = add_sent_file(m, at, path, "0444");
+    cmp_put_text(m->r, folder, "folder", "true")->is_quoted = false;
+    return folder;
+}
+
+static bool send_exact_folder(struct mounting *m,
+                              const struct cmp_copy_place *at,
+                              const char *path,
+                              const json_t *scan)
+{
+    size_t i;
+    const json_t *found;
+    cmp_copies_put_rights(at, add_folder(m, at->entry, at->target),
+                          json_object_get(scan, "top"));
+    json_array_foreach (json_object_get(scan, "entries"), i, found) {
+        MU_AUTO_BUF(bytes, SENT_BYTES_MAX);
+        const char *from =
+            mu_arena_printf(&m->r->arena, "%s/%s", path, cli_text(found, "path"));
+        const char *to =
+            mu_arena_printf(&m->r->arena, "%s/%s", at->target, cli_text(found, "path"));
+        unsigned mode = (unsigned)cli_integer(found, "mode");
+        struct cmp_node *file = S_ISDIR(mode) ? add_folder(m, at->entry, to)
+                                              : add_sent_file(m, at->entry, to, "0444");
+        cmp_copies_put_rights(at, file, found);
+        m->is_ignored = json_is_true(json_object_get(found, "isExtra"));
+        if (S_ISLNK(mode)) {
+            cmp_put_text(m->r, file, "link",
+                         mu_arena_strdup(&m->r->arena, cli_text(found, "link")));
+        } else if (S_ISREG(mode) && (!cmp_read_file(m->r, at->entry, from, &bytes) ||
+                                     !fill_file(m, file, from, &bytes))) {
+            return false;
+        }
+    }
+    return !is_sending_too_much(m, at->entry);
+}
+
+/* The scan of a folder that gets an exact copy, or NULL. The caller releases it. */
+static json_t *
+scan_exact_folder(struct mounting *m, const struct cmp_copy_place *at, const char *path)
+{
+    unsigned mode;
+    const struct cmp_world *w = m->r->world;
+    if (!cmp_is_global(m->a) || !m->all->is_private || w->scan == NULL) {
+        return json_incref(json_object_get(json_object_get(m->all->storage, "scans"),
+                                           cmp_text(at->entry, "scan", "")));
+    }
+    /* paths.c plans nothing for a global service, which can have no volume. */
+    json_auto_t *order = json_pack("{sssbsi}", "folder", real_path_of(m->r, path, &mode),
+                                   "sendsIgnored", true, "maxBytes", SENT_BYTES_MAX);
+    json_auto_t *scan =
+        order != NULL && S_ISDIR(mode) && cmp_is(at->entry, "read_only", "true")
+            ? w->scan(w->arg, order)
+            : NULL;
+    bool is_whole = json_object_get(scan, "entries") != NULL &&
+                    json_object_get(scan, "error") == NULL;
+    return is_whole && cmp_copies_are_exact(at, scan) ? json_incref(scan) : NULL;
+}
+
 static bool send_mount(struct mounting *m,
                        const struct cmp_node *entry,
                        const char *path,
                        const char *target)
 {
     unsigned mode;
+    const struct cmp_copy_place at = {m->all, m->a, entry, cmp_absolute(m->r, target)};
+    json_auto_t *scan = scan_exact_folder(m, &at, path);
+    if (scan != NULL) {
+        return send_exact_folder(m, &at, path, scan);
+    }
     if (cmp_get(entry, "copies") == NULL) {
         return send_path(m, entry, path, target, 0);
     }
     m->sent_root = real_path_of(m->r, path, &mode);
     CMP_EACH(file, cmp_get(entry, "copies"))
     {
-        if (!send_path(m, entry, mu_arena_printf(&m->r->arena, "%s/%s", path, file->text),
-                       mu_arena_printf(&m->r->arena, "%s/%s", target, file->text), 1)) {
+        const char *name = cmp_text(file, "path", "");
+        m->is_ignored = cmp_is(file, "is_ignored", "true");
+        if (!send_path(m, entry, mu_arena_printf(&m->r->arena, "%s/%s", path, name),
+                       mu_arena_printf(&m->r->arena, "%s/%s", target, name), 1)) {
             return false;
         }
     }
@@ -312,10 +470,7 @@ static void mount_config(struct mounting *m, const struct cmp_node *entry)
     }
     const char *target = cmp_text(entry, "target", config->key);
     const struct cmp_node *file = cmp_get(config, "file");
-    if (file != NULL &&
-        !may_be_sent(m, config, cmp_path(m->r, file->folder, file->text))) {
-        return;
-    }
+    const char *path = file != NULL ? cmp_path(m->r, file->folder, file->text) : NULL;
     if (cmp_is(config, "external", "true")) {
         cmp_error(m->r, config,
                   "Muster stores no configs of their own. Give '%s' a 'file', or make it "
@@ -323,8 +478,11 @@ static void mount_config(struct mounting *m, const struct cmp_node *entry)
                   config->key);
     } else if (read_content(m, config, &bytes)) {
         target = target[0] == '/' ? target : mu_arena_printf(&m->r->arena, "/%s", target);
-        put_content(m, add_sent_file(m, entry, target, cmp_text(entry, "mode", "0444")),
-                    mu_buf_str(&bytes), bytes.len);
+        struct cmp_node *copy =
+            add_sent_file(m, entry, target, cmp_text(entry, "mode", "0444"));
+        cmp_copies_put_declared(&(struct cmp_copy_place){m->all, m->a, entry, target},
+                                copy, path);
+        (void)fill_file(m, copy, path, &bytes); /* it reports its error */
     }
     if (cmp_get(config, "name") != NULL) {
         cmp_warn(m->r, cmp_get(config, "name"),
@@ -354,8 +512,13 @@ static void mount_secret(struct mounting *m, const struct cmp_node *entry)
     }
     const char *target =
         cmp_path(m->r, "/run/secrets", cmp_text(entry, "target", secret->key));
-    cmp_put_text(m->r, add_sent_file(m, entry, target, cmp_text(entry, "mode", "0444")),
-                 "secret", name);
+    const struct cmp_node *file = cmp_get(secret, "file");
+    struct cmp_node *copy =
+        add_sent_file(m, entry, target, cmp_text(entry, "mode", "0444"));
+    cmp_put_text(m->r, copy, "secret", name);
+    cmp_copies_put_declared(&(struct cmp_copy_place){m->all, m->a, entry, target}, copy,
+                            file != NULL ? cmp_path(m->r, file->folder, file->text)
+                                         : NULL);
 }
 
 /* ---- volumes ---- */
@@ -635,11 +798,55 @@ mount_volume(struct mounting *m, const struct cmp_node *entry, const char *targe
     }
 }
 
+/* A mount hides what an exact folder has at its place. */
+static void cover_copies(struct mounting *m, const char *target)
+{
+    target = cmp_absolute(m->r, target);
+    CMP_EACH(file, m->files)
+    {
+        if (cmp_get(file, "owner") != NULL &&
+            cmp_lies_in(cmp_text(file, "path", ""), target)) {
+            cmp_remove(m->files, file);
+        }
+    }
+}
+
+/* In an exact folder, the agent makes the mount points of volumes, but not those of the
+ * engine's own mounts. */
+static void
+add_mount_point(struct mounting *m, const struct cmp_node *at, const char *target)
+{
+    size_t i;
+    const json_t *volume;
+    const char *folder = NULL;
+    target = cmp_absolute(m->r, target);
+    CMP_EACH(file, m->files)
+    {
+        const char *path = cmp_text(file, "path", "");
+        folder =
+            cmp_get(file, "folder") != NULL && cmp_lies_in(target, path) ? path : folder;
+    }
+    bool is_missing = folder != NULL && strcmp(folder, target) != 0;
+    json_array_foreach (m->a->volumes, i, volume) {
+        const char *path = cli_text(volume, "containerPath");
+        is_missing =
+            is_missing && !(cmp_lies_in(target, path) && cmp_lies_in(path, folder));
+    }
+    if (is_missing) {
+        (void)add_folder(m, at, target);
+    }
+}
+
 static void mount_entry(struct mounting *m, const struct cmp_node *entry)
 {
     char *target = mu_arena_strdup(&m->r->arena, cmp_text(entry, "target", ""));
     for (size_t len = strlen(target); len > 1 && target[len - 1] == '/'; len--) {
         target[len - 1] = '\0';
+    }
+    if (cmp_get(entry, "store") != NULL || cmp_is(entry, "type", "bind")) {
+        cover_copies(m, target);
+    } else {
+        add_mount_point(m, entry, target);
     }
     if (target[0] != '/' || cmp_get(entry, "type") == NULL) {
         cmp_error(m->r, entry,
@@ -665,14 +872,21 @@ static void mount_entry(struct mounting *m, const struct cmp_node *entry)
 
 void cmp_mounts_write(struct cmp_apps *all, struct cmp_app *a)
 {
-    struct mounting m = {all, all->r, a, 0, cmp_new(all->r, CLI_NODE_LIST, NULL), ""};
+    struct mounting m = {all, all->r, a, 0, cmp_new(all->r, CLI_NODE_LIST, NULL),
+                         "",  false};
     /* With sorted entries, another order in the file restarts nothing. */
     cmp_sort(cmp_get(a->service, "volumes"), "target");
     CMP_EACH(entry, cmp_get(a->service, "volumes"))
     {
         mount_entry(&m, entry);
+        m.is_ignored = false;
     }
-    bool was_too_much = m.files->count > SENT_FILES_MAX || m.sent_bytes > SENT_BYTES_MAX;
+    CMP_EACH(n, cmp_get(a->service, "tmpfs"))
+    {
+        add_mount_point(&m, n,
+                        mu_arena_memdup(&m.r->arena, n->text, strcspn(n->text, ":")));
+    }
+    bool was_too_much = is_beyond_limits(&m);
     CMP_EACH(entry, cmp_get(a->service, "configs"))
     {
         if (!cmp_is_full(all->r)) {
@@ -686,6 +900,8 @@ void cmp_mounts_write(struct cmp_apps *all, struct cmp_app *a)
     if (was_too_much || is_sending_too_much(&m, a->service)) {
         return;
     }
+    cmp_copies_warn_of_lost_keys(&(struct cmp_copy_place){all, a, a->service, "/"},
+                                 m.files);
     cmp_sort(m.files, "path");
     CMP_EACH(file, m.files)
     {

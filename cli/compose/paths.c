@@ -2,6 +2,7 @@
  * Data never moves, so a folder that has a volume already keeps it. */
 #include "cli/compose/paths.h"
 
+#include <errno.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,11 +10,19 @@
 
 #include "apps/applying/folders.h"
 #include "base/alloc.h"
+#include "base/utf8.h"
+#include "cli/compose/copies.h"
+#include "cli/compose/corrections.h"
 #include "cli/compose/stores.h"
+#include "cli/compose/values.h"
 #include "cli/fields.h"
 
 /* The limits of `files`, with room for configs, secrets and Base64. */
 enum { COPIES_MAX = 224, COPIED_BYTES_MAX = 320 * 1024, PATHS_MAX = 1000 };
+enum { UNASKED_MB_MAX = 1024, NAMED_IGNORED_MAX = 5 };
+
+/* The kind in the label of a single text that a service may change. */
+#define BOTH_TEXT "both-text"
 
 enum path_kind { PATH_OPEN, PATH_FILES, PATH_BOTH, PATH_DATA };
 static const char *const path_kinds[] = {"", "files", "both", "data"};
@@ -22,11 +31,20 @@ struct local_path {
     const char *key; /* ".", "./data", "../data" or "~/data", from the project's folder */
     const char *local; /* absolute */
     const struct cmp_node *at;
-    bool users[CMP_SERVICES_MAX];
+    MU_VEC(struct cmp_copy_place) mounts;
     bool is_file, is_written, has_volume;
+    bool wants_copies; /* the kind `copies` */
+    bool is_exact;     /* a folder; see copies.h */
+    bool is_text;      /* see BOTH_TEXT */
     enum path_kind kind, wished;
     json_t *order, *scan;    /* an element of "folders", and the answer of the world */
     struct local_path *root; /* has the volume. NULL: the files are copies */
+};
+
+/* What copies take of a service's definition. */
+struct copy_load {
+    size_t files, bytes; /* of all copies, with Base64 */
+    size_t folder_files, folder_bytes, other_entries;
 };
 
 struct path_plan {
@@ -34,7 +52,11 @@ struct path_plan {
     struct cmp_run *r;
     MU_VEC(struct local_path) paths;
     json_t *stored; /* key -> kind */
-    size_t copies[CMP_SERVICES_MAX], copied_bytes[CMP_SERVICES_MAX];
+    json_t *texts;  /* the keys whose stored kind is BOTH_TEXT */
+    /* key -> whether the files there that git ignores are sent. The first has only what
+     * `x-muster` says. */
+    json_t *wished_sends, *sends;
+    struct copy_load *loads; /* by the index of the app */
 };
 
 static enum path_kind parse_path_kind(const char *text)
@@ -59,6 +81,8 @@ static void read_stored_kinds(struct path_plan *p)
             if (cmp_begins(label, CMP_LABEL_PATH) && key != NULL &&
                 parse_path_kind(text) > cli_integer(p->stored, key + 1)) {
                 cmp_json_set(p->stored, key + 1, json_integer(parse_path_kind(text)));
+                cmp_json_set(p->texts, key + 1,
+                             json_boolean(cmp_begins(text, BOTH_TEXT)));
             }
         }
     }
@@ -123,6 +147,31 @@ add_path(struct path_plan *p, const char *key, const struct cmp_node *at)
     return find_path(p, key);
 }
 
+static void
+read_wished_sends(struct path_plan *p, const char *key, const struct cmp_node *wish)
+{
+    if (wish == NULL) {
+        return;
+    }
+    /* Of two mounts that disagree, the careful one wins. */
+    bool sends = strcmp(wish->text, "true") == 0 &&
+                 !json_is_false(json_object_get(p->wished_sends, key));
+    cmp_json_set(p->wished_sends, key, json_boolean(sends));
+    CMP_EACH(n, wish)
+    {
+        const char *framed = mu_arena_printf(&p->r->arena, "/%s/", n->text);
+        const char *below = cmp_absolute(p->r, framed);
+        if (n->text[0] == '/' || below[1] == '\0' || strstr(framed, "/../") != NULL ||
+            strchr(below, '*') != NULL) {
+            cmp_error(p->r, n,
+                      "'sendIgnored' lists paths in the mounted folder, as in [.env, "
+                      "vendor], and no patterns.");
+        }
+        cmp_json_set(p->wished_sends, mu_arena_printf(&p->r->arena, "%s%s", key, below),
+                     json_true());
+    }
+}
+
 static void collect_paths(struct path_plan *p, struct cmp_app *a)
 {
     CMP_EACH(entry, cmp_is_global(a) ? NULL : cmp_get(a->service, "volumes"))
@@ -132,8 +181,10 @@ static void collect_paths(struct path_plan *p, struct cmp_app *a)
             cmp_error(p->r, NULL, "There are more than 1,000 relative paths.");
         } else if (key != NULL) {
             struct local_path *path = add_path(p, key, entry);
+            bool wants_copies = cmp_is(cmp_wish(entry), "kind", "copies");
             enum path_kind wished =
-                parse_path_kind(cmp_text(cmp_wish(entry), "kind", ""));
+                wants_copies ? PATH_FILES
+                             : parse_path_kind(cmp_text(cmp_wish(entry), "kind", ""));
             if (wished != PATH_OPEN && path->wished != PATH_OPEN &&
                 wished != path->wished) {
                 cmp_error(p->r, cmp_wish(entry),
@@ -141,7 +192,11 @@ static void collect_paths(struct path_plan *p, struct cmp_app *a)
                           path_kinds[path->wished]);
             }
             path->wished = wished != PATH_OPEN ? wished : path->wished;
-            path->users[a - p->all->v] = true;
+            path->wants_copies |= wants_copies;
+            MU_VEC_PUSH(&path->mounts,
+                        ((struct cmp_copy_place){p->all, a, entry,
+                                                 cmp_text(entry, "target", "")}));
+            read_wished_sends(p, key, cmp_get(cmp_wish(entry), "sendIgnored"));
             path->is_written |= !cmp_is(entry, "read_only", "true");
         }
     }
@@ -171,6 +226,85 @@ static int compare_paths(const void *a, const void *b)
 {
     return strcmp(((const struct local_path *)a)->key,
                   ((const struct local_path *)b)->key);
+}
+
+/* ---- what git ignores ---- */
+
+/* Ignored files stay on this machine wherever a service may write, or has written. */
+static void choose_sends(struct path_plan *p)
+{
+    const struct local_path *end = p->paths.v + p->paths.count;
+    for (const struct local_path *path = p->paths.v; path < end; path++) {
+        bool was_written = cli_integer(p->stored, path->key) >= PATH_BOTH;
+        /* A read-only folder has the kind `both` for the sake of a path in it. */
+        for (const struct local_path *in = path + 1; in < end; in++) {
+            was_written &= !cmp_lies_in(in->key, path->key) ||
+                           cli_integer(p->stored, in->key) < PATH_BOTH;
+        }
+        if (path->wished != PATH_FILES &&
+            (path->is_written || was_written || path->wished != PATH_OPEN)) {
+            cmp_json_set(p->sends, path->key, json_false());
+        }
+    }
+    (void)json_object_update(p->sends, p->wished_sends);
+}
+
+/* The innermost rule at or above the path, or NULL. */
+static const json_t *rule_for(json_t *rules, const struct local_path *path)
+{
+    const char *key, *best = "";
+    const json_t *rule;
+    json_object_foreach (rules, key, rule) {
+        best = cmp_lies_in(path->key, key) && strlen(key) > strlen(best) ? key : best;
+    }
+    return json_object_get(rules, best);
+}
+
+static bool asks_to_send(const struct local_path *path)
+{
+    bool asks = false;
+    for (size_t i = 0; i < path->mounts.count; i++) {
+        const struct cmp_node *wish =
+            cmp_get(cmp_wish(path->mounts.v[i].entry), "sendIgnored");
+        asks |= wish != NULL && (wish->count > 0 || strcmp(wish->text, "true") == 0);
+    }
+    return asks;
+}
+
+static bool has_withheld(const struct local_path *path)
+{
+    return json_array_size(json_object_get(path->scan, "withheld")) > 0;
+}
+
+static void warn_of_withheld(struct path_plan *p, const struct local_path *path)
+{
+    const json_t *all = json_object_get(path->scan, "withheld");
+    const char *names = "", *target = cmp_text(path->at, "target", "");
+    for (size_t i = 0; i < json_array_size(all) && i <= NAMED_IGNORED_MAX; i++) {
+        names = i == NAMED_IGNORED_MAX
+                    ? mu_arena_printf(&p->r->arena, "%s and %zu more", names,
+                                      json_array_size(all) - i)
+                    : mu_arena_printf(&p->r->arena, "%s%s%s", names, i > 0 ? ", " : "",
+                                      json_string_value(json_array_get(all, i)));
+    }
+    if (path->is_file) {
+        cmp_warn(
+            p->r, path->at,
+            "'%s' is not sent%s, because git ignores it and a service may write to it. "
+            "To send it, write 'x-muster: {mounts: {%s: {sendIgnored: true}}}'.",
+            path->key, path->has_volume ? "" : " and starts empty", target);
+    } else if (json_is_true(json_object_get(path->order, "sendsIgnored"))) {
+        cmp_warn(p->r, path->at,
+                 "Sockets, pipes and the ignored files of writable mounts in '%s' are "
+                 "not sent: %s.",
+                 path->key, names);
+    } else {
+        cmp_warn(
+            p->r, path->at,
+            "The files in '%s' that git ignores are not sent: %s. To send them, write "
+            "'x-muster: {mounts: {%s: {sendIgnored: true}}}', or a list of their paths.",
+            path->key, names, target);
+    }
 }
 
 /* ---- their kinds ---- */
@@ -204,6 +338,33 @@ static size_t file_count(const struct local_path *path)
     return json_array_size(json_object_get(path->scan, "files"));
 }
 
+/* Such a file has a volume of its own, because the folder around it lacks it. */
+static bool starts_empty(const struct path_plan *p, const struct local_path *path)
+{
+    return path->is_file && has_withheld(path) &&
+           cli_integer(p->stored, path->key) < PATH_BOTH;
+}
+
+/* A mistaken mount must not send a whole disk. A `size` says that it is meant. */
+static double most_bytes(const struct path_plan *p, const struct local_path *path)
+{
+    double most = UNASKED_MB_MAX * 1048576.0;
+    for (const struct local_path *out = p->paths.v; out <= path; out++) {
+        if (!cmp_lies_in(path->key, out->key)) {
+            continue;
+        }
+        const char *name = volume_name(p, out->key, out->is_file);
+        const json_t *stored =
+            cmp_stored_volume(cmp_store_keeper(p->all, name, NULL), name);
+        most = fmax(most,
+                    cli_number(json_object_get(stored, "persistent"), "size") * 1048576);
+        for (size_t i = 0; i < out->mounts.count; i++) {
+            most = fmax(most, cmp_number(cmp_wish(out->mounts.v[i].entry), "size", 0));
+        }
+    }
+    return most;
+}
+
 /* The paths in this one have their kinds. */
 static void scan_path(struct path_plan *p, struct local_path *path, bool sends_ignored)
 {
@@ -216,9 +377,19 @@ static void scan_path(struct path_plan *p, struct local_path *path, bool sends_i
                                   "only", slash + 1)
                       : json_pack("{ss}", "folder", path->local);
     cmp_json_set(path->order, "sendsIgnored", json_boolean(sends_ignored));
+    cmp_json_set(path->order, "maxBytes", cmp_json_number(most_bytes(p, path)));
+    cmp_json_set(path->order, "project", json_string(cmp_absolute(p->r, p->all->folder)));
+    const char *key;
+    json_t *rule, *rules = json_object();
+    json_object_foreach (p->sends, key, rule) {
+        if (cmp_lies_in(key, path->key) && strcmp(key, path->key) != 0) {
+            cmp_json_set(rules, key + strlen(path->key) + 1, rule);
+        }
+    }
+    cmp_json_set(path->order, "sendsBelow", rules);
     for (struct local_path *in = path + 1; in < p->paths.v + p->paths.count; in++) {
         if (cmp_lies_in(in->key, path->key) &&
-            (in->kind == PATH_DATA || in->has_volume)) {
+            (in->kind == PATH_DATA || in->has_volume || starts_empty(p, in))) {
             cmp_json_add(path->order, "skip",
                          json_string(in->key + strlen(path->key) + 1));
         }
@@ -242,6 +413,9 @@ static bool looks_like_data(struct path_plan *p, const struct local_path *path)
 /* Returns PATH_OPEN if the path's content decides. */
 static enum path_kind given_kind(const struct local_path *path, enum path_kind stored)
 {
+    if (path->wished == PATH_OPEN && stored == PATH_DATA && asks_to_send(path)) {
+        return PATH_BOTH;
+    }
     if (path->wished != PATH_OPEN || stored >= PATH_BOTH) {
         return path->wished != PATH_OPEN ? path->wished : stored;
     }
@@ -252,6 +426,114 @@ static enum path_kind given_kind(const struct local_path *path, enum path_kind s
     return path->has_volume && stored == PATH_OPEN ? PATH_DATA : PATH_OPEN;
 }
 
+static bool is_deployer(const struct path_plan *p)
+{
+    return json_is_true(json_object_get(p->all->stored, "isDeployer"));
+}
+
+/* A file that a service may write to needs a volume, which ties it to one host. */
+static enum path_kind kind_of_file(struct path_plan *p, struct local_path *path)
+{
+    MU_AUTO_BUF(real, CMP_TEXT_MAX);
+    if (looks_like_data(p, path)) {
+        return PATH_BOTH;
+    }
+    /* A deployer may mount no single file of a volume (rights/harmless.c). */
+    bool stays_copy = is_deployer(p) ||
+                      !S_ISREG(p->r->world->find(p->r->world->arg, path->local, &real));
+    for (size_t i = 0; i < path->mounts.count; i++) {
+        const json_t *old = cmp_copies_stored(&path->mounts.v[i]);
+        stays_copy |= old != NULL && json_object_get(old, "owner") == NULL;
+    }
+    path->is_text = !stays_copy;
+    return stays_copy ? PATH_FILES : PATH_BOTH;
+}
+
+/* Most texts without `:ro` are never written. So a later `:ro` frees their services. */
+static void review_text(struct path_plan *p, struct local_path *path)
+{
+    path->is_text =
+        json_is_true(json_object_get(p->texts, path->key)) && path->wished != PATH_BOTH;
+    if (!path->is_text || path->mounts.count == 0) {
+        return;
+    }
+    if (!path->is_written || path->wished == PATH_FILES) {
+        path->kind = PATH_FILES;
+        path->has_volume = path->is_text = false;
+    } else if (is_deployer(p)) {
+        cmp_warn(p->r, path->at,
+                 "A deployer cannot release a service that may write to the single file "
+                 "'%s'. Add ':ro', or mount a folder.",
+                 path->key);
+    }
+}
+
+/* `start` and the path's checksum. */
+static const char *
+path_label(const struct path_plan *p, const char *start, const struct local_path *path)
+{
+    return mu_arena_printf(&p->r->arena, "%s%s", start,
+                           strrchr(volume_name(p, path->key, false), '-') + 1);
+}
+
+/* Whether the volume has got files for a stored service. */
+static bool was_sent(const struct path_plan *p, const struct local_path *path)
+{
+    bool was = false;
+    for (size_t i = 0; i < path->mounts.count; i++) {
+        const json_t *labels =
+            json_object_get(cmp_stored(p->all, path->mounts.v[i].a), "labels");
+        const char *hash = cli_text(labels, path_label(p, PLUG_LABEL_FILES, path));
+        was |= hash[strspn(hash, "0")] != '\0';
+    }
+    return was;
+}
+
+static void scan_for_kind(struct path_plan *p, struct local_path *path)
+{
+    MU_AUTO_BUF(real, CMP_TEXT_MAX);
+    bool is_wished = rule_for(p->wished_sends, path) != NULL;
+    /* A mount follows a link to a file. */
+    if (path->is_file && p->r->world->find(p->r->world->arg, path->local, &real) != 0) {
+        path->local = mu_arena_strdup(&p->r->arena, mu_buf_str(&real));
+    }
+    scan_path(p, path, !json_is_false(rule_for(p->sends, path)));
+    bool is_copy = path->kind == PATH_FILES && !path->has_volume && !path->is_file,
+         is_plain = false;
+    for (size_t i = 0; is_copy && i < path->mounts.count; i++) {
+        const struct cmp_copy_place *at = &path->mounts.v[i];
+        bool is_exact = cmp_copies_are_exact(at, path->scan);
+        path->is_exact |= is_exact;
+        is_plain |= !is_exact && cmp_copies_had_files(at);
+    }
+    /* A service that keeps its plain copies keeps the same files. */
+    is_plain = (is_plain || path->wants_copies) && !path->is_exact;
+    if (is_plain && !is_wished) {
+        scan_path(p, path, false);
+    }
+    /* Such as ./dist, which a build has made. Version 0.3.0 has sent such a path. */
+    if (file_count(path) == 0 && has_withheld(path) && !is_wished &&
+        (is_plain || (path->wished == PATH_BOTH && was_sent(p, path)) ||
+         (path->kind == PATH_FILES && path->has_volume))) {
+        scan_path(p, path, true);
+    }
+    const char *error = cli_text(path->scan, "error"),
+               *target = cmp_text(path->at, "target", "");
+    if (path->kind == PATH_DATA || error[0] == '\0') {
+        return;
+    }
+    cmp_error(
+        p->r, path->at,
+        "%s If '%s' is the service's data, write 'x-muster: {mounts: {%s: data}}'.%s%s",
+        error, path->key, target,
+        json_is_true(json_object_get(path->scan, "isTooLarge"))
+            ? " Otherwise put it into the image, or allow more there with {size: 5g}."
+            : "",
+        json_is_true(json_object_get(path->order, "sendsIgnored")) && !path->is_file
+            ? " {sendIgnored: false} leaves out what git ignores."
+            : "");
+}
+
 static void choose_kind(struct path_plan *p, struct local_path *path)
 {
     enum path_kind stored = (enum path_kind)cli_integer(p->stored, path->key);
@@ -259,6 +541,7 @@ static void choose_kind(struct path_plan *p, struct local_path *path)
         path->is_written |= cmp_lies_in(in->key, path->key) && in->kind >= PATH_BOTH;
     }
     path->kind = given_kind(path, stored);
+    review_text(p, path);
     if (path->kind == PATH_DATA && (stored == PATH_DATA || path->is_file)) {
         if (path->is_file && !path->has_volume) {
             cmp_error(p->r, path->at,
@@ -272,44 +555,129 @@ static void choose_kind(struct path_plan *p, struct local_path *path)
         return;
     }
     if (path->is_file && path->kind == PATH_OPEN) {
-        path->kind = looks_like_data(p, path) ? PATH_BOTH : PATH_FILES;
+        path->kind = kind_of_file(p, path);
     }
     if (path->is_file && path->kind == PATH_FILES && !path->has_volume) {
         return;
     }
-    scan_path(p, path, path->is_file);
-    /* Such as ./dist:ro, which a build has made. */
-    if (file_count(path) == 0 &&
-        json_is_true(json_object_get(path->scan, "hasIgnored")) &&
-        (path->kind == PATH_FILES || path->wished == PATH_BOTH)) {
-        scan_path(p, path, true);
-    }
-    if (path->kind != PATH_DATA && json_object_get(path->scan, "error") != NULL) {
-        cmp_error(p->r, path->at,
-                  "%s If '%s' is the service's data, write 'x-muster: {mounts: {%s: "
-                  "data}}'.",
-                  cli_text(path->scan, "error"), path->key,
-                  cmp_text(path->at, "target", ""));
-    }
+    scan_for_kind(p, path);
     if (path->kind == PATH_OPEN) {
-        path->kind = file_count(path) > 0 ? PATH_BOTH : PATH_DATA;
+        path->kind = file_count(path) > 0 || asks_to_send(path) ? PATH_BOTH : PATH_DATA;
     }
+}
+
+/* ---- copies or a volume ---- */
+
+/* What the file's content takes of a definition. mounts.c reports unreadable files. */
+static size_t encoded_size(struct path_plan *p, const char *local)
+{
+    MU_AUTO_BUF(bytes, CMP_COPIED_BYTES_MAX);
+    MU_AUTO_BUF(real, CMP_TEXT_MAX);
+    const struct cmp_world *w = p->r->world;
+    bool is_folder;
+    if (S_ISREG(w->find(w->arg, local, &real)) &&
+        w->read(w->arg, local, &bytes, &is_folder) == -EFBIG) {
+        return CMP_COPIED_BYTES_MAX + 1;
+    }
+    const char *data = mu_buf_str(&bytes);
+    return strlen(data) == bytes.len && mu_utf8_is_valid(data, bytes.len)
+               ? bytes.len
+               : (bytes.len + 2) / 3 * 4;
+}
+
+/* Secrets and configs cannot give way, so they count first. */
+static struct copy_load declared_load(struct path_plan *p, const struct cmp_app *a)
+{
+    struct copy_load load = {0};
+    CMP_EACH(entry, cmp_get(a->service, "secrets"))
+    {
+        load.files++;
+    }
+    CMP_EACH(entry, cmp_get(a->service, "configs"))
+    {
+        const struct cmp_node *config =
+            cmp_member(cmp_get(p->all->root, "configs"), cmp_text(entry, "source", ""));
+        const struct cmp_node *file = cmp_get(config, "file");
+        load.files++;
+        load.bytes += file != NULL && load.bytes <= CMP_COPIED_BYTES_MAX
+                          ? encoded_size(p, cmp_path(p->r, file->folder, file->text))
+                          : strlen(cmp_text(config, "content", ""));
+    }
+    return load;
+}
+
+static bool is_within_limits(const struct copy_load *l)
+{
+    return l->files <= CMP_COPIED_FILES_MAX && l->bytes <= CMP_COPIED_BYTES_MAX &&
+           l->folder_files <= COPIES_MAX && l->folder_bytes <= COPIED_BYTES_MAX &&
+           l->other_entries <= COPIES_MAX;
+}
+
+static bool is_name_for_files(const char *path)
+{
+    while ((unsigned char)*path >= ' ' && *path != '\\') {
+        path++;
+    }
+    return *path == '\0';
+}
+
+static struct copy_load load_of(struct path_plan *p, const struct local_path *path)
+{
+    if (path->is_file) {
+        return (struct copy_load){.files = 1, .bytes = encoded_size(p, path->local)};
+    }
+    const json_t *found, *entries = json_object_get(path->scan, "entries");
+    struct copy_load load = {.files = file_count(path),
+                             .folder_files = file_count(path),
+                             .folder_bytes = (size_t)cli_integer(path->scan, "bytes")};
+    if (path->is_exact) {
+        load.other_entries =
+            entries != NULL ? json_array_size(entries) + 1 - load.files : COPIES_MAX + 1;
+    }
+    for (size_t i = 0;
+         is_within_limits(&load) && (found = json_array_get(entries, i)) != NULL; i++) {
+        const char *name = cli_text(found, "path");
+        load.bytes += !is_name_for_files(name) ? CMP_COPIED_BYTES_MAX + 1
+                      : S_ISREG(cli_integer(found, "mode"))
+                          ? encoded_size(p, mu_arena_printf(&p->r->arena, "%s/%s",
+                                                            path->local, name))
+                          : strlen(cli_text(found, "link"));
+    }
+    return load;
 }
 
 static bool fits_into_definitions(struct path_plan *p, const struct local_path *path)
 {
-    size_t count = file_count(path), bytes = (size_t)cli_integer(path->scan, "bytes");
-    for (size_t i = 0; i < p->all->count; i++) {
-        if (path->users[i] && (p->copies[i] + count > COPIES_MAX ||
-                               p->copied_bytes[i] + bytes > COPIED_BYTES_MAX)) {
+    const struct copy_load more = load_of(p, path);
+    size_t size = p->all->count * sizeof(*p->loads);
+    mu_auto_free struct copy_load *loads = memcpy(mu_xalloc(size), p->loads, size);
+    for (size_t i = 0; i < path->mounts.count; i++) {
+        const struct cmp_app *a = path->mounts.v[i].a;
+        struct copy_load *l = &loads[a - p->all->v];
+        l->files += more.files;
+        l->bytes += more.bytes;
+        l->other_entries += more.other_entries;
+        /* These two count a folder once, however often the service mounts it. */
+        if (i == 0 || path->mounts.v[i - 1].a != a) {
+            l->folder_files += more.folder_files;
+            l->folder_bytes += more.folder_bytes;
+        }
+        if (!is_within_limits(l)) {
             return false;
         }
     }
-    for (size_t i = 0; i < p->all->count; i++) {
-        p->copies[i] += path->users[i] ? count : 0;
-        p->copied_bytes[i] += path->users[i] ? bytes : 0;
-    }
+    memcpy(p->loads, loads, size);
     return true;
+}
+
+/* Whether a stored service has copies of this folder's files. */
+static bool had_copies(const struct path_plan *p, const struct local_path *path)
+{
+    bool had = false;
+    for (size_t i = 0; i < path->mounts.count; i++) {
+        had |= cmp_copies_had_files(&path->mounts.v[i]);
+    }
+    return had && cli_integer(p->stored, path->key) == PATH_FILES;
 }
 
 /* The paths around this one have their roots. */
@@ -317,6 +685,11 @@ static void choose_root(struct path_plan *p, struct local_path *path)
 {
     bool is_copy = path->kind == PATH_FILES && !path->has_volume;
     if (is_copy && path->is_file) {
+        if (!fits_into_definitions(p, path)) {
+            cmp_json_set(p->sends, path->key, json_true());
+            scan_for_kind(p, path);
+            path->root = path;
+        }
         return;
     }
     for (struct local_path *out = p->paths.v; out < path && !path->has_volume; out++) {
@@ -333,6 +706,7 @@ static void choose_root(struct path_plan *p, struct local_path *path)
         path->kind = PATH_DATA;
     }
     if (path->root != NULL) {
+        path->root = path->kind != PATH_DATA && starts_empty(p, path) ? path : path->root;
         return;
     }
     if (is_copy && file_count(path) == 0 &&
@@ -342,8 +716,17 @@ static void choose_root(struct path_plan *p, struct local_path *path)
                   "them back, or remove the mount.",
                   path->key);
     }
-    if (!is_copy || file_count(path) == 0 || !fits_into_definitions(p, path)) {
+    if (!is_copy || (file_count(path) == 0 && !path->is_exact) ||
+        !fits_into_definitions(p, path)) {
         path->root = path;
+    }
+    if (is_copy && path->root != NULL && had_copies(p, path)) {
+        cmp_warn(p->r, path->at,
+                 "'%s' has outgrown the definition. It becomes a volume, which ties its "
+                 "services to one host. "
+                 "'x-muster: {mounts: {%s: {sendIgnored: false}}}' leaves out what git "
+                 "ignores.",
+                 path->key, cmp_text(path->at, "target", ""));
     }
 }
 
@@ -356,40 +739,46 @@ static void explain_path(struct path_plan *p, const struct local_path *path)
         "'both': a volume that begins with the project's files, and gets their changes",
         "'data': a volume that gets no files from this machine"};
     const char *target = cmp_text(path->at, "target", "");
-    if (cli_integer(p->stored, path->key) == path->kind) {
+    bool is_new = cli_integer(p->stored, path->key) != path->kind;
+    if (has_withheld(path) && path->mounts.count > 0 &&
+        json_object_get(p->wished_sends, path->key) == NULL &&
+        (path->kind != PATH_DATA || (path->root == path && path->wished == PATH_OPEN))) {
+        warn_of_withheld(p, path);
+    }
+    if (path->wants_copies && path->root != NULL) {
+        cmp_error(p->r, path->at,
+                  "'%s' is too large or empty, or it lies in a volume, so it cannot be "
+                  "'copies'. Write 'files'.",
+                  path->key);
+    }
+    /* An exact copy is what the file says, and ties nothing to a host. */
+    if (!is_new || (path->is_exact && path->root == NULL)) {
         return;
     }
-    cmp_note(p->all,
-             json_sprintf("%s is %s. 'x-muster: {mounts: {%s: KIND}}' changes that.",
-                          path->key, meanings[path->kind], target));
-    bool has_ignored = json_is_true(json_object_get(path->scan, "hasIgnored"));
+    cmp_note(
+        p->all,
+        path->is_text
+            ? json_sprintf("%s is writable, so it becomes a volume that ties its "
+                           "services to one host. If they only read it, add ':ro'.",
+                           path->key)
+            : json_sprintf("%s is %s. 'x-muster: {mounts: {%s: KIND}}' changes that.",
+                           path->key, meanings[path->kind], target));
     if (path->kind == PATH_DATA && !path->root->has_volume &&
-        (file_count(path) > 0 || has_ignored || json_object_get(path->scan, "error"))) {
+        (file_count(path) > 0 || has_withheld(path) ||
+         json_object_get(path->scan, "error"))) {
         cmp_warn(p->r, path->at,
                  "%s starts empty, although '%s' has data on this machine. 'muster "
                  "volume copy' brings it into the volume %s.",
                  target, path->key, volume_name(p, path->root->key, false));
-    } else if (path->kind != PATH_DATA && has_ignored &&
-               !json_is_true(json_object_get(path->order, "sendsIgnored"))) {
-        cmp_warn(p->r, path->at, "The files in '%s' that git ignores are not sent.",
-                 path->key);
-    } else if (path->kind == PATH_FILES && file_count(path) == 0) {
-        cmp_warn(p->r, path->at, "'%s' has no files, so %s is an empty folder.",
-                 path->key, target);
     }
-}
-
-/* `start` and the path's checksum. */
-static const char *
-path_label(const struct path_plan *p, const char *start, const struct local_path *path)
-{
-    return mu_arena_printf(&p->r->arena, "%s%s", start,
-                           strrchr(volume_name(p, path->key, false), '-') + 1);
 }
 
 static const char *kind_text(const struct path_plan *p, const struct local_path *path)
 {
-    return mu_arena_printf(&p->r->arena, "%s %s", path_kinds[path->kind], path->key);
+    return mu_arena_printf(
+        &p->r->arena, "%s %s",
+        path->is_text && path->kind == PATH_BOTH ? BOTH_TEXT : path_kinds[path->kind],
+        path->key);
 }
 
 static struct cmp_store *store_of(struct path_plan *p, const struct local_path *path)
@@ -399,22 +788,36 @@ static struct cmp_store *store_of(struct path_plan *p, const struct local_path *
                          root->at);
 }
 
+/* Whether the path has no content to send, but is more than one empty folder. */
+static bool needs_frame(const struct local_path *path)
+{
+    if (path->is_file) {
+        return has_withheld(path);
+    }
+    return path->kind == PATH_DATA && path->wished == PATH_OPEN && !path->has_volume &&
+           !has_withheld(path) &&
+           json_array_size(json_object_get(path->scan, "entries")) > 0;
+}
+
 static void write_store(struct path_plan *p, struct local_path *path)
 {
     struct cmp_store *store = store_of(p, path);
     cmp_put_text(p->r, store->labels, path_label(p, CMP_LABEL_PATH, path),
                  kind_text(p, path));
-    if (path != path->root || path->kind == PATH_DATA || path->order == NULL) {
+    if (path != path->root || (path->kind == PATH_DATA && !needs_frame(path)) ||
+        path->order == NULL) {
         return;
     }
     /* The steps are large, because a new size restarts the owner. */
     double mb = exp2(ceil(log2(cli_number(path->scan, "bytes") / 1048576 + 1)) + 1);
-    store->usual_mb = fmax(mb, path->kind == PATH_FILES ? 64 : store->usual_mb);
+    store->usual_mb =
+        fmax(mb, path->kind == PATH_FILES || path->is_text ? 64 : store->usual_mb);
     store->needs_holder = true;
     store->folder = path->order;
     cmp_json_set(path->order, "volume", json_string(store->name));
     cmp_json_set(path->order, "labels", json_object());
     cmp_json_set(path->order, "before", json_object());
+    cmp_json_set(path->order, "onlyFrame", json_boolean(needs_frame(path)));
     cmp_json_set(path->order, "readOnly", json_boolean(path->kind == PATH_FILES));
     cmp_json_add(p->all->storage, "folders", json_incref(path->order));
 }
@@ -425,7 +828,17 @@ label_files(struct path_plan *p, struct cmp_app *a, const struct local_path *pat
 {
     const char *label = path_label(p, PLUG_LABEL_FILES, path);
     const json_t *stored = cli_find(json_object_get(p->all->stored, "apps"), "id", a->id);
-    json_t *hash = json_string(cli_text(path->scan, "hash"));
+    const char *old = cli_text(json_object_get(cmp_stored(p->all, a), "labels"), label);
+    /* A file that is not sent stays in its volume as it is. */
+    json_t *hash = json_string(
+        needs_frame(path) && old[0] != '\0' ? old : cli_text(path->scan, "hash"));
+    if (cli_is(path->scan, "plainHash", old) && !cli_is(path->scan, "hash", old) &&
+        rule_for(p->wished_sends, path) == NULL) {
+        cmp_correct(p->all, a, NULL,
+                    "The read-only folder '%s' gets the files that git ignores. "
+                    "'sendIgnored: false' in 'x-muster.mounts' leaves them out.",
+                    path->key);
+    }
     /* A folder that gets no files lacks both objects, and a new service has no label. */
     (void)json_object_set(json_object_get(path->root->order, "labels"), label, hash);
     (void)json_object_set(json_object_get(path->root->order, "before"), label,
@@ -442,6 +855,8 @@ static void mount_path(struct path_plan *p,
     if (path->kind == PATH_FILES && (!path->is_file || path->wished == PATH_FILES)) {
         cmp_put_text(p->r, entry, "read_only", "true");
     }
+    const struct cmp_copy_place at = {p->all, a, entry, cmp_text(entry, "target", "")};
+    cmp_put_text(p->r, entry, "is_text", path->is_text ? "true" : "false");
     if (path->root != NULL) {
         const char *below = path->key + strlen(path->root->key);
         /* With ".", the folder hides the image's files, as under Compose. */
@@ -457,13 +872,33 @@ static void mount_path(struct path_plan *p,
         const json_t *file;
         struct cmp_node *copies = cmp_new(p->r, CLI_NODE_LIST, entry);
         json_array_foreach (json_object_get(path->scan, "files"), i, file) {
-            struct cmp_node *n = cmp_new(p->r, CLI_NODE_SCALAR, entry);
-            n->text = mu_arena_strdup(&p->r->arena, json_string_value(file));
+            const json_t *found = cli_find(json_object_get(path->scan, "entries"), "path",
+                                           json_string_value(file));
+            struct cmp_node *n = cmp_new(p->r, CLI_NODE_MAP, entry);
+            cmp_put_text(p->r, n, "path",
+                         mu_arena_strdup(&p->r->arena, json_string_value(file)));
+            cmp_put_text(p->r, n, "is_ignored",
+                         json_is_true(json_object_get(found, "isExtra")) ? "true"
+                                                                         : "false");
             cmp_append(copies, n);
         }
         cmp_put(entry, "copies", copies);
-        cmp_json_set(labels, path_label(p, CMP_LABEL_PATH, path),
-                     json_string(kind_text(p, path)));
+        if (path->is_exact && cmp_copies_are_exact(&at, path->scan)) {
+            cmp_put_text(p->r, entry, "scan", path->key);
+            cmp_json_set(json_object_get(p->all->storage, "scans"), path->key,
+                         json_incref(path->scan));
+        }
+        /* The label guards the files against a checkout that lacks the folder. */
+        if (file_count(path) > 0) {
+            cmp_json_set(labels, path_label(p, CMP_LABEL_PATH, path),
+                         json_string(kind_text(p, path)));
+        }
+    } else if (json_is_true(json_object_get(p->texts, path->key)) &&
+               cmp_stored_volume(cmp_stored(p->all, a), at.target) != NULL) {
+        cmp_warn(p->r, entry,
+                 "%s becomes a copy of '%s'. If the service has changed it, that version "
+                 "stays in the volume %s.",
+                 at.target, path->key, volume_name(p, path->key, true));
     }
 }
 
@@ -506,14 +941,23 @@ static void mount_paths(struct path_plan *p, struct cmp_app *a)
 
 void cmp_paths_plan(struct cmp_apps *all)
 {
-    struct path_plan p = {.all = all, .r = all->r, .stored = json_object()};
+    struct path_plan p = {.all = all,
+                          .r = all->r,
+                          .stored = json_object(),
+                          .texts = json_object(),
+                          .wished_sends = json_object(),
+                          .sends = json_object(),
+                          .loads = mu_xcalloc(all->count + 1, sizeof(*p.loads))};
+    cmp_json_set(all->storage, "scans", json_object());
     read_stored_kinds(&p);
     for (size_t i = 0; i < all->count; i++) {
         collect_paths(&p, &all->v[i]);
+        p.loads[i] = declared_load(&p, &all->v[i]);
     }
     collect_earlier_paths(&p);
     if (p.paths.count > 0) {
         qsort(p.paths.v, p.paths.count, sizeof(*p.paths.v), compare_paths);
+        choose_sends(&p);
     }
     for (size_t i = p.paths.count; i > 0; i--) {
         choose_kind(&p, &p.paths.v[i - 1]);
@@ -534,7 +978,12 @@ void cmp_paths_plan(struct cmp_apps *all)
     for (size_t i = 0; i < p.paths.count; i++) {
         json_decref(p.paths.v[i].order);
         json_decref(p.paths.v[i].scan);
+        MU_VEC_RELEASE(&p.paths.v[i].mounts);
     }
     MU_VEC_RELEASE(&p.paths);
     json_decref(p.stored);
+    json_decref(p.texts);
+    json_decref(p.wished_sends);
+    json_decref(p.sends);
+    free(p.loads);
 }

@@ -71,6 +71,9 @@ void cmp_store_mount(struct cmp_apps *all,
 {
     store->users[a - all->v] = true;
     store->needs_holder |= cmp_is(cmp_wish(entry), "shared", "true");
+    if (cmp_is(cmp_wish(entry), "shared", "false")) {
+        store->separated_at = cmp_wish(entry);
+    }
     if (cmp_get(cmp_wish(entry), "size") != NULL) {
         struct cmp_node *settings = store->settings != NULL
                                         ? cmp_copy(all->r, store->settings)
@@ -82,8 +85,10 @@ void cmp_store_mount(struct cmp_apps *all,
                  below == NULL
                      ? store->name
                      : mu_arena_printf(&all->r->arena, "%s/%s", store->name, below));
-    /* Two versions of a database must never run on the same files. */
-    a->must_stop_first |= !cmp_is(entry, "read_only", "true");
+    /* Two versions of a database must never run on the same files. A single text holds
+     * settings, and is not worth a gap in each release. */
+    a->must_stop_first |=
+        !cmp_is(entry, "read_only", "true") && !cmp_is(entry, "is_text", "true");
 }
 
 json_t *cmp_stored_volume(const json_t *app, const char *path)

@@ -22,8 +22,9 @@ struct cmp_store {
     bool users[CMP_SERVICES_MAX];    /* by the index of the app */
     bool is_pin;                     /* has no data, and keeps its users on their host */
     bool needs_holder;
-    const char *owner; /* the id of the app that has the volume */
-    json_t *folder;    /* borrowed from the list "folders" (volumes.h), or NULL */
+    const struct cmp_node *separated_at; /* a wish with `shared: false`, or NULL */
+    const char *owner;                   /* the id of the app that has the volume */
+    json_t *folder; /* borrowed from the list "folders" (volumes.h), or NULL */
     struct cmp_store *next;
 };
 

@@ -2,9 +2,12 @@
 #include "cli/compose/volumes.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 #include "apps/backups/pins.h"
 #include "base/alloc.h"
+#include "cli/compose/copies.h"
+#include "cli/compose/corrections.h"
 #include "cli/compose/engine/hooks.h"
 #include "cli/compose/engine/sharing.h"
 #include "cli/compose/holders.h"
@@ -12,6 +15,7 @@
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
+#include "cli/volumes/scaling.h"
 
 /* ---- the entries of a service ---- */
 
@@ -106,17 +110,72 @@ static struct cmp_node *read_wish(struct cmp_run *r, struct cmp_node *given)
     }
     CMP_EACH(n, given)
     {
-        if (strcmp(n->key, "size") == 0 && cmp_parse_bytes(n->text, &bytes)) {
+        bool is_boolean = strcmp(n->text, "true") == 0 || strcmp(n->text, "false") == 0;
+        if (strcmp(n->key, "sendIgnored") == 0 &&
+            (is_boolean || n->kind == CLI_NODE_LIST)) {
+            cmp_put(wish, n->key, cmp_copy(r, n));
+        } else if (strcmp(n->key, "size") == 0 && cmp_parse_bytes(n->text, &bytes)) {
             cmp_put_text(r, wish, "size",
                          mu_arena_printf(&r->arena, "%lld", (long long)bytes));
         } else if (strcmp(n->key, "kind") == 0 ||
-                   (strcmp(n->key, "shared") == 0 && strcmp(n->text, "true") == 0)) {
+                   (strcmp(n->key, "shared") == 0 && is_boolean)) {
             cmp_put_text(r, wish, n->key, n->text);
         } else {
-            cmp_error(r, n, "A mount takes 'kind', 'size: 5g' and 'shared: true'.");
+            cmp_error(r, n,
+                      "A mount takes 'kind', 'size: 5g', 'shared' with true or false, "
+                      "and 'sendIgnored' with true, false or a list of paths.");
         }
     }
     return wish;
+}
+
+/* The entry of the service's secrets or configs with this target, or NULL. */
+static struct cmp_node *
+declared_at(struct cmp_run *r, const struct cmp_app *a, const char *target)
+{
+    static const char *const sections[][2] = {{"secrets", "/run/secrets"},
+                                              {"configs", "/"}};
+    for (size_t i = 0; i < MU_COUNT_OF(sections); i++) {
+        CMP_EACH(entry, cmp_get(a->service, sections[i][0]))
+        {
+            const char *own = cmp_text(entry, "target", cmp_text(entry, "source", ""));
+            if (!cmp_is_full(r) &&
+                is_same_target(r, cmp_path(r, sections[i][1], own), target)) {
+                return entry;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* Under Compose, the file of a config is a read-only bind mount. So it may be a folder,
+ * and it may be larger than a definition. */
+static void bind_large_configs(struct cmp_apps *all, struct cmp_app *a)
+{
+    struct cmp_run *r = all->r;
+    CMP_EACH(entry, cmp_get(a->service, "configs"))
+    {
+        const char *name = cmp_text(entry, "source", "");
+        const struct cmp_node *file =
+            cmp_get(cmp_member(cmp_get(all->root, "configs"), name), "file");
+        json_auto_t *scan =
+            file != NULL && file->text[0] != '/' && !cmp_is_full(r)
+                ? cmp_copies_look(r, cmp_path(r, file->folder, file->text))
+                : NULL;
+        if (file != NULL && (S_ISDIR(cli_integer(json_object_get(scan, "top"), "mode")) ||
+                             cli_integer(scan, "bytes") > CMP_COPIED_BYTES_MAX)) {
+            struct cmp_node *bind = cmp_new(r, CLI_NODE_MAP, entry);
+            bind->folder = file->folder;
+            cmp_put_text(r, bind, "type", "bind");
+            cmp_put_text(r, bind, "source", file->text);
+            cmp_put_text(
+                r, bind, "target",
+                cmp_absolute(r, cmp_path(r, "/", cmp_text(entry, "target", name))));
+            cmp_put_text(r, bind, "read_only", "true");
+            cmp_append(entries_of(r, a), bind);
+            cmp_remove(cmp_get(a->service, "configs"), entry);
+        }
+    }
 }
 
 static void apply_wish(struct cmp_apps *all, struct cmp_app *a, struct cmp_node *given)
@@ -126,27 +185,38 @@ static void apply_wish(struct cmp_apps *all, struct cmp_app *a, struct cmp_node 
     const char *kind = cmp_text(wish, "kind", NULL);
     bool is_bind = cmp_is(entry, "type", "bind"),
          is_absolute = is_bind && cmp_text(entry, "source", "")[0] == '/';
-    if (cmp_is(wish, "kind", "temporary") && given->key[0] == '/' &&
-        (entry == NULL || is_unnamed(entry))) {
+    struct cmp_node *declared = declared_at(all->r, a, given->key);
+    bool is_copy = cmp_is(wish, "kind", "files") || cmp_is(wish, "kind", "copies");
+    if (all->is_private && is_copy && wish->count == 1 &&
+        (declared != NULL || (is_bind && !is_absolute))) {
+        entry = declared != NULL ? declared : entry;
+    } else if (cmp_is(wish, "kind", "temporary") && given->key[0] == '/' &&
+               (entry == NULL || is_unnamed(entry))) {
         cmp_json_add(json_object_get(all->storage, "temporary"), a->id,
                      json_string(cmp_absolute(all->r, given->key)));
     } else if (!all->is_private || cmp_is_global(a)) {
-        cmp_error(all->r, given, "%s",
-                  all->is_private
-                      ? "A global service takes only 'temporary' here."
-                      : "This needs the private form. Add --network=private.");
+        cmp_error(
+            all->r, given, "%s",
+            all->is_private
+                ? "A global service takes only 'temporary', 'files' and 'copies' here."
+                : "This needs the private form. Add --network=private.");
     } else if (entry == NULL) {
         /* Without the image's facts, it may be a VOLUME. */
         (a->image_facts != NULL ? cmp_error : cmp_warn)(
             all->r, given, "'%s' has no known volume at '%s'. Write the 'target' of one.",
             a->service->key, given->key);
-    } else if (is_absolute ? !cmp_is(wish, "kind", "anywhere") || wish->count > 1
-                           : kind != NULL && (!is_bind || (strcmp(kind, "files") != 0 &&
-                                                           strcmp(kind, "data") != 0 &&
-                                                           strcmp(kind, "both") != 0))) {
+    } else if (cmp_get(wish, "sendIgnored") != NULL &&
+               (!is_bind || cmp_is(wish, "kind", "data"))) {
         cmp_error(all->r, given,
-                  "A relative path can be 'files', 'data' or 'both', an absolute one "
-                  "'anywhere', and a volume without a name 'temporary'.");
+                  "'sendIgnored' is for a relative path that is not 'data'.");
+    } else if (is_absolute ? !cmp_is(wish, "kind", "anywhere") || wish->count > 1
+                           : kind != NULL &&
+                                 (!is_bind || (!is_copy && strcmp(kind, "data") != 0 &&
+                                               strcmp(kind, "both") != 0))) {
+        cmp_error(
+            all->r, given,
+            "A relative path can be 'files', 'copies', 'data' or 'both', an absolute one "
+            "'anywhere', and a volume without a name 'temporary'.");
     }
     if (entry != NULL) {
         cmp_put(entry, "wish", wish);
@@ -158,6 +228,7 @@ static void prepare_entries(struct cmp_apps *all, struct cmp_app *a)
     struct cmp_node *own = cmp_get(a->service, "x-muster"),
                     *wishes = cmp_member(own, "mounts");
     if (all->is_private && !cmp_is_global(a)) {
+        bind_large_configs(all, a);
         add_image_volumes(all, a);
     }
     if (wishes != NULL) {
@@ -352,6 +423,28 @@ static void plan_pin(struct cmp_apps *all, struct cmp_app *a, struct cmp_node *e
     }
 }
 
+/* The label tells `muster app scale` that the file asks for several writers. */
+static void label_writers(struct cmp_apps *all, struct cmp_app *a)
+{
+    bool shares = false, is_stated = true;
+    CMP_EACH(entry, cmp_get(a->service, "volumes"))
+    {
+        const char *path = cmp_text(entry, "store", "");
+        const char *name = mu_arena_memdup(&all->r->arena, path, strcspn(path, "/"));
+        if (!cmp_is(entry, "read_only", "true") && !cmp_is(entry, "is_text", "true") &&
+            cli_find(json_object_get(a->json, "borrows"), "volume", name) != NULL) {
+            shares = true;
+            is_stated &= cmp_replicas(a) > 1 || cmp_is(cmp_wish(entry), "shared", "true");
+        }
+    }
+    const json_t *stored = json_object_get(cmp_stored(all, a), "labels");
+    if (shares && is_stated && !a->is_job &&
+        cmp_rides_along(all, a, json_object_get(stored, CLI_LABEL_WRITERS) != NULL)) {
+        cmp_json_set(json_object_get(a->json, "labels"), CLI_LABEL_WRITERS,
+                     json_string("several"));
+    }
+}
+
 void cmp_volumes_plan(struct cmp_apps *all)
 {
     bool seen[CMP_SERVICES_MAX] = {0};
@@ -378,6 +471,9 @@ void cmp_volumes_plan(struct cmp_apps *all)
     cmp_paths_plan(all);
     cmp_sharing_plan(all);
     cmp_holders_plan(all);
+    for (size_t i = 0; i < all->count; i++) {
+        label_writers(all, &all->v[i]);
+    }
     if (all->stored == NULL) {
         cmp_note(all,
                  json_string("This is the translation of a first 'muster apply', without "

@@ -1,12 +1,15 @@
 /* Plans the volumes of a project. Only the private form gets stores (stores.h).
  *
  * The plan marks the entries of each service's `volumes`, and mounts.c then writes them:
- * "store" is the path in the sandbox, and "copies" lists the files of a folder.
+ * "store" is the path in the sandbox, "copies" lists the files of a plain folder, and
+ * "scan" is the key of an exact one in "scans" of all->storage.
  *
  * `muster apply` gets these members of all->storage. Each may be absent:
  *   "folders"    [{"app", "volume", "folder": a local path, "only": the one file of it,
  *                "skip": [paths below it], "sendsIgnored", "readOnly", "services": [id],
- *                "labels": the services' hashes of its files, "before": the stored ones}]
+ *                "labels": the services' hashes of its files, "before": the stored ones,
+ *                "sendsBelow": path -> its own "sendsIgnored", "maxBytes", "project": its
+ *                folder, "onlyFrame": an empty volume gets the paths, but no content}]
  *   "hosts"      the id of a new holder -> the host on which its home must be made
  *   "twins"      the id of an app that has left the file -> its volume or path that a
  *                new service uses too

@@ -1,5 +1,6 @@
 /* See folders.h. In the record, `was` is the version that was sent last, and `hash` the
- * one that is on its way. They are equal when an apply is done. */
+ * one that is on its way. They are equal when an apply is done. `mode`, `uid` and `gid`
+ * are those that were sent last. Version 0.3.0 writes 0 there. */
 #include "cli/volumes/folders.h"
 
 #include <string.h>
@@ -27,6 +28,7 @@ struct folder_sync {
     struct cli_entries plan;  /* the next record. VF_ABSENT in `hash`: the path goes */
     struct cli_entries moves; /* the orders for the paths that change */
     size_t conflict_count;
+    struct stat checkout; /* the project's folder */
 };
 
 static bool is_hash(const char *a, const char *b)
@@ -114,6 +116,50 @@ static bool has_foreign_files(struct folder_sync *y, const char *path)
     return has;
 }
 
+static bool has_same_rights(const struct vf_entry *a, const struct vf_entry *b)
+{
+    return ((a->mode ^ b->mode) & 0777) == 0 && a->uid == b->uid && a->gid == b->gid;
+}
+
+static void copy_rights(struct vf_entry *to, const struct vf_entry *from)
+{
+    to->mode = from->mode;
+    to->uid = from->uid;
+    to->gid = from->gid;
+}
+
+/* Whether the project has changed the path's owner or mode, and no service has. What
+ * differs between two checkouts of one commit does not count. */
+static bool has_new_rights(const struct folder_sync *y,
+                           const struct vf_entry *e,
+                           const struct vf_entry *sent,
+                           const struct vf_entry *v)
+{
+    bool is_read_only = json_is_true(json_object_get(y->folder, "readOnly"));
+    if (sent == NULL || (sent->mode == 0 && !is_read_only) || e->kind == VF_LINK ||
+        v->kind != e->kind || has_same_rights(e, sent) || has_same_rights(e, v)) {
+        return false;
+    }
+    bool is_of_checkout = e->uid == y->checkout.st_uid && e->gid == y->checkout.st_gid;
+    bool is_untouched = has_same_rights(v, sent) || is_read_only;
+    return is_untouched && !(is_of_checkout && cli_mode_may_stay(v->mode, e->mode));
+}
+
+/* make_frame() leaves an empty file. It may be replaced until a service writes to it. */
+static const char *unrecorded_version(const struct folder_sync *y,
+                                      const struct vf_entry *v)
+{
+    return v->kind == VF_FILE && v->size == 0 && cli_is(y->folder, "only", v->path)
+               ? v->hash
+               : VF_ABSENT;
+}
+
+static const struct vf_entry *recorded_rights(const struct vf_entry *sent,
+                                              const struct vf_entry *if_absent)
+{
+    return sent != NULL && sent->mode != 0 ? sent : if_absent;
+}
+
 static void plan_path(struct folder_sync *y, struct vf_entry *e, const struct vf_entry *v)
 {
     const struct vf_entry *sent = cli_entries_find(&y->sent, e->path);
@@ -122,18 +168,24 @@ static void plan_path(struct folder_sync *y, struct vf_entry *e, const struct vf
                               (leaves || gets_unblocked(y, e->path))
                           ? VF_ABSENT
                           : v->hash;
-    const char *last = sent == NULL               ? VF_ABSENT
+    const char *last = sent == NULL               ? unrecorded_version(y, v)
                        : is_hash(now, sent->hash) ? sent->hash
                                                   : sent->was;
+    const struct vf_entry *known = recorded_rights(sent, e);
     vf_set_hash(e->was, last);
     /* `offset` of the record is the mode that was sent last. */
     e->offset = sent != NULL ? sent->offset : e->mode;
     bool has_new_mode = e->kind == VF_FILE && ((e->offset ^ e->mode) & S_IXUSR) != 0;
-    if (is_hash(now, e->hash) ? leaves || !has_new_mode : is_hash(last, e->hash)) {
+    bool gets_rights = has_new_rights(y, e, sent, v);
+    if (is_hash(now, e->hash) ? leaves || !(has_new_mode || gets_rights)
+                              : is_hash(last, e->hash)) {
+        /* The record keeps the rights that were sent, unless the new ones are there. */
+        copy_rights(e, has_new_mode || has_same_rights(e, v) ? e : known);
         return;
     }
     if ((!is_hash(now, last) && !is_hash(now, VF_ABSENT) && !is_hash(now, e->hash)) ||
-        (!leaves && v->kind == VF_DIRECTORY && has_foreign_files(y, e->path))) {
+        (!leaves && v->kind == VF_DIRECTORY && e->kind != VF_DIRECTORY &&
+         has_foreign_files(y, e->path))) {
         if (y->conflict_count++ < NAMED_MAX) {
             cli_error(y->s, "The service has changed %s/%s, and the project %s.",
                       y->scan->end.folder, e->path,
@@ -143,10 +195,12 @@ static void plan_path(struct folder_sync *y, struct vf_entry *e, const struct vf
     }
     struct vf_entry move = *e;
     vf_set_hash(move.was, now);
-    if (v->kind == e->kind) {
+    if (v->kind == e->kind && !gets_rights) {
         /* The service may have taken the file over. */
         move.uid = v->uid;
         move.gid = v->gid;
+        e->uid = known->uid;
+        e->gid = known->gid;
     }
     MU_VEC_PUSH(&y->moves, move);
 }
@@ -180,11 +234,14 @@ static void say_moves(const struct folder_sync *y)
     size_t count = 0;
     for (size_t i = 0; i < y->moves.count; i++) {
         const struct vf_entry *e = &y->moves.v[i];
-        if (e->kind != VF_DIRECTORY && count++ == 0) {
+        /* A directory goes without saying if the next line is about a path in it. */
+        bool is_named = e->kind != VF_DIRECTORY || i + 1 == y->moves.count ||
+                        strncmp(e[1].path, e->path, strlen(e->path)) != 0;
+        if (is_named && count++ == 0) {
             cli_hint(y->s, "Files of %s, for %s:%s:", y->scan->end.folder,
                      cli_text(y->folder, "app"), cli_text(y->folder, "volume"));
         }
-        if (e->kind != VF_DIRECTORY && count <= NAMED_MAX) {
+        if (is_named && count <= NAMED_MAX) {
             cli_hint(y->s, "  %c %s",
                      is_hash(e->hash, VF_ABSENT)  ? '-'
                      : is_hash(e->was, VF_ABSENT) ? '+'
@@ -206,6 +263,8 @@ static int write_record(struct folder_sync *y, bool is_done)
         struct vf_entry line = {.kind = e->kind,
                                 .path = e->path,
                                 .offset = (is_done ? e->mode : e->offset) & S_IXUSR};
+        const struct vf_entry *sent = cli_entries_find(&y->sent, e->path);
+        copy_rights(&line, is_done || sent == NULL ? e : sent);
         vf_set_hash(line.hash, e->hash);
         vf_set_hash(line.was, is_done ? e->hash : e->was);
         if (!is_done || !is_hash(e->hash, VF_ABSENT)) {
@@ -236,7 +295,7 @@ static void give_top(struct folder_sync *y)
     if (cli_end_list(&y->remote, "", &there) == CLI_DONE && there.count == 0 &&
         cli_end_ask(&y->scan->end, &(struct vf_entry){.kind = VF_STAT}, &here) ==
             CLI_DONE) {
-        here.v->mode |= 0755;
+        here.v->mode |= cli_is(y->folder, "only", "") ? S_IRWXU : 0755;
         (void)cli_end_order(&y->remote, here.v);
     }
     MU_VEC_RELEASE(&here);
@@ -258,7 +317,7 @@ static int carry_out_plan(struct folder_sync *y)
     for (size_t i = y->moves.count; status == CLI_DONE && i-- > 0;) {
         struct vf_entry *e = &y->moves.v[i], removal = *e;
         removal.kind = VF_REMOVE;
-        if (!is_hash(e->was, VF_ABSENT) &&
+        if (!is_hash(e->was, VF_ABSENT) && !is_hash(e->was, e->hash) &&
             (is_hash(e->hash, VF_ABSENT) || e->kind == VF_DIRECTORY ||
              e->was[1] == '\0')) {
             status = cli_end_order(&y->remote, &removal);
@@ -275,17 +334,50 @@ static int carry_out_plan(struct folder_sync *y)
     return status != CLI_DONE ? status : write_record(y, true);
 }
 
+/* The mount gets no content from this machine. But a single file must exist, or else the
+ * service would find a folder, and a new folder gets its empty folders. Neither is in the
+ * record, so they are the service's from now on. */
+static int make_frame(struct folder_sync *y)
+{
+    struct cli_entries here = {0}, there = {0};
+    const struct vf_entry look = {
+        .kind = VF_STAT, .path = cli_text(y->folder, "only"), .size = 1};
+    if (cli_end_list(&y->remote, "", &there) == CLI_DONE && there.count == 0) {
+        give_top(y);
+        for (size_t i = 0; i < y->scan->entries.count; i++) {
+            if (y->scan->entries.v[i].kind == VF_DIRECTORY) {
+                (void)cli_end_order(&y->remote, &y->scan->entries.v[i]);
+            }
+        }
+        if (look.path[0] != '\0' &&
+            cli_end_ask(&y->scan->end, &look, &here) == CLI_DONE) {
+            vf_set_hash(here.v->was, VF_ABSENT);
+            (void)cli_end_write(&y->remote, *here.v, &(struct mu_buf){0});
+        }
+    }
+    MU_VEC_RELEASE(&here);
+    MU_VEC_RELEASE(&there);
+    return y->scan->end.status != CLI_DONE ? y->scan->end.status
+                                           : cli_end_flush(&y->remote);
+}
+
+static bool is_frame(const json_t *folder)
+{
+    return json_is_true(json_object_get(folder, "onlyFrame"));
+}
+
 /* `volume` is NULL if it does not exist yet. Without out_differ, the files travel. */
 static int sync_volume(struct folder_sync y, const json_t *volume, bool *out_differ)
 {
     y.remote.volume = volume;
     y.record.max = VF_ANSWER_MAX;
-    int status = make_plan(&y);
+    (void)stat(cli_text(y.folder, "project"), &y.checkout); /* or else it is root's */
+    int status = is_frame(y.folder) ? CLI_DONE : make_plan(&y);
     if (status == CLI_DONE && out_differ != NULL) {
         say_moves(&y);
         *out_differ |= y.moves.count > 0;
     } else if (status == CLI_DONE) {
-        status = carry_out_plan(&y);
+        status = is_frame(y.folder) ? make_frame(&y) : carry_out_plan(&y);
     }
     MU_VEC_RELEASE(&y.sent);
     MU_VEC_RELEASE(&y.there);
@@ -309,7 +401,7 @@ static int sync_folder(struct cli_session *s,
         .s = s, .folder = folder, .scan = &scan, .remote = {.s = s, .permit = permit}};
     int status = scan.error != NULL ? CLI_FAILED : CLI_DONE;
     /* A missing or empty folder deletes nothing. */
-    bool has_files = scan.file_count > 0, is_found = false;
+    bool has_files = scan.file_count > 0 || is_frame(folder), is_found = false;
     size_t i;
     const json_t *row;
     json_array_foreach (volumes, i, row) {

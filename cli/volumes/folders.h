@@ -2,9 +2,9 @@
  * that name in cli/compose/volumes.h, or NULL. The functions return an exit status.
  *
  * Each path has three versions: the project's, the volume's, and the one that was sent
- * last. The last is in the volume's file CLI_SENT, so all developers see the same. Before
- * any file travels, that record also gets the version that is about to be sent. So a
- * later apply can tell the files of an interrupted apply from those of the service. */
+ * last. The last is in the volume's record CLI_SENT, so all developers see the same.
+ * Before any file travels, that record also gets the version that is about to be sent. So
+ * a later apply can tell the files of an interrupted apply from those of the service. */
 #ifndef MU_CLI_VOLUMES_FOLDERS_H
 #define MU_CLI_VOLUMES_FOLDERS_H
 

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fts.h>
 #include <inttypes.h>
 #include <spawn.h>
 #include <string.h>
@@ -10,11 +11,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "apps/local_volume.h"
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+
+/* The record of a volume must hold all paths, and a definition all listed ones. */
+enum { SCANNED_MAX = 200000, LISTED_MAX = 512 };
 
 static bool is_path_in(const char *path, const char *folder)
 {
@@ -104,7 +107,80 @@ static void ask_git(struct cli_scan *scan, const char *below, json_t *counted)
     }
 }
 
+/* The innermost rule above the path decides. A directory also counts as the way to a path
+ * that does. */
+static bool sends_ignored(const json_t *folder, const char *path)
+{
+    bool sends = json_is_true(json_object_get(folder, "sendsIgnored"));
+    size_t longest = 0;
+    const char *below;
+    const json_t *rule;
+    json_object_foreach (json_object_get(folder, "sendsBelow"), below, rule) {
+        if (json_is_true(rule) && is_path_in(below, path)) {
+            return true;
+        }
+        if (is_path_in(path, below) && strlen(below) > longest) {
+            longest = strlen(below);
+            sends = json_is_true(rule);
+        }
+    }
+    return sends;
+}
+
 /* ---- the walk ---- */
+
+static void check_size(struct cli_scan *scan, const json_t *folder)
+{
+    int64_t most = cli_integer(folder, "maxBytes");
+    if (most > 0 && scan->bytes > most) {
+        scan->is_too_large = true;
+        scan->error = mu_arena_printf(
+            &scan->end.arena, "'%s' has more than %" PRId64 " MiB to send.",
+            cli_end_join(&scan->end, scan->end.folder, cli_text(folder, "only")),
+            most >> 20);
+    } else if (scan->entries.count >= SCANNED_MAX) {
+        scan->error = mu_arena_printf(
+            &scan->end.arena,
+            "'%s' has more than 200,000 paths to send. Put them into the image.",
+            scan->end.folder);
+    }
+}
+
+static bool has_only_directories(const char *path)
+{
+    mu_auto_free char *top = mu_xstrdup(path);
+    FTS *tree = fts_open((char *[]){top, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+    if (tree == NULL) {
+        return false;
+    }
+    bool has = true;
+    for (const FTSENT *e; has && (e = fts_read(tree)) != NULL;) {
+        has = e->fts_info == FTS_D || e->fts_info == FTS_DP;
+    }
+    (void)fts_close(tree);
+    return has;
+}
+
+/* Whether a path counts that git has not named. */
+static bool
+takes_unnamed(struct cli_scan *scan, const json_t *folder, const struct vf_entry *e)
+{
+    const char *path = cli_end_join(&scan->end, scan->end.folder, e->path);
+    /* git names no empty directories. An empty file that is mounted has nothing to hide.
+     */
+    if (e->kind == VF_DIRECTORY ? has_only_directories(path)
+                                : e->size == 0 && cli_is(folder, "only", e->path)) {
+        return true;
+    }
+    if (e->kind == VF_OTHER || !sends_ignored(folder, e->path)) {
+        json_t *name = json_string(e->path);
+        (void)json_array_append_new(scan->withheld,
+                                    name != NULL ? name : json_string("?"));
+        return false;
+    }
+    (void)json_object_set_new_nocheck(scan->ignored, e->path, json_true());
+    return true;
+}
 
 static void check_entry(struct cli_scan *scan, const struct vf_entry *e)
 {
@@ -112,7 +188,8 @@ static void check_entry(struct cli_scan *scan, const struct vf_entry *e)
     const char *fault = e->kind == VF_OTHER ? "is a socket, pipe or device" : NULL;
     json_auto_t *text = json_string(e->path);
     fault = text == NULL ? "has a name that is not UTF-8" : fault;
-    if (e->kind == VF_LINK) {
+    /* Tools make such links, as in .venv/bin, and mean a path of the image. */
+    if (e->kind == VF_LINK && json_object_get(scan->ignored, e->path) == NULL) {
         mu_auto_free char *real = realpath(path, NULL);
         mu_auto_free char *top = realpath(scan->end.folder, NULL);
         if (real != NULL && top != NULL && !is_path_in(real, top)) {
@@ -140,15 +217,15 @@ static void scan_directory(struct cli_scan *scan,
         if (strcmp(name, ".git") == 0 || cli_scan_skips(folder, e->path)) {
             continue;
         }
-        if (counted != NULL && count == NULL) {
-            /* git names no empty directories. */
-            const char *path = cli_end_join(&scan->end, scan->end.folder, e->path);
-            if (e->kind != VF_DIRECTORY || !plug_is_empty_directory(path)) {
-                scan->has_ignored = true;
-                continue;
-            }
+        if (counted != NULL && count == NULL && !takes_unnamed(scan, folder, e)) {
+            continue;
         }
+        scan->bytes += e->kind != VF_DIRECTORY ? e->size : 0;
         check_entry(scan, e);
+        check_size(scan, folder);
+        if (scan->error != NULL) {
+            break;
+        }
         if (e->kind == VF_DIRECTORY && json_is_true(count)) {
             ask_git(scan, e->path, counted); /* a submodule */
         }
@@ -162,15 +239,22 @@ static void scan_directory(struct cli_scan *scan,
 
 void cli_scan_read(const json_t *folder, struct cli_scan *out)
 {
-    *out = (struct cli_scan){.end = {.folder = cli_text(folder, "folder")}};
+    *out = (struct cli_scan){.end = {.folder = cli_text(folder, "folder")},
+                             .ignored = json_object(),
+                             .withheld = json_array()};
     if (access(out->end.folder, F_OK) < 0 && errno == ENOENT) {
         return;
     }
     json_auto_t *counted = NULL;
-    if (!json_is_true(json_object_get(folder, "sendsIgnored")) &&
-        is_in_repository(out->end.folder)) {
+    if (is_in_repository(out->end.folder)) {
         counted = json_object();
         ask_git(out, "", counted);
+    }
+    /* If everything is sent, the scan can do without git. */
+    if (out->error != NULL && json_is_true(json_object_get(folder, "sendsIgnored")) &&
+        json_object_size(json_object_get(folder, "sendsBelow")) == 0) {
+        out->error = NULL;
+        json_decref(mu_steal(&counted));
     }
     scan_directory(out, folder, "", counted);
     for (size_t i = 0; i < out->entries.count && out->error == NULL; i++) {
@@ -188,34 +272,83 @@ void cli_scan_read(const json_t *folder, struct cli_scan *out)
 void cli_scan_release(struct cli_scan *scan)
 {
     MU_VEC_RELEASE(&scan->entries);
+    json_decref(scan->ignored);
+    json_decref(scan->withheld);
     cli_end_release(&scan->end);
+}
+
+/* ---- the answer for the translation ---- */
+
+static json_t *encode_rights(int64_t mode, int64_t uid, int64_t gid)
+{
+    return json_pack("{sIso}", "mode", (json_int_t)mode, "owner",
+                     json_sprintf("%" PRId64 ":%" PRId64, uid, gid));
+}
+
+static json_t *encode_found(const struct vf_entry *e, bool is_extra)
+{
+    int64_t type = e->kind == VF_DIRECTORY ? S_IFDIR
+                   : e->kind == VF_LINK    ? S_IFLNK
+                                           : S_IFREG;
+    json_t *found = encode_rights(type | e->mode, e->uid, e->gid);
+    (void)json_object_set_new(found, "path", json_string(e->path));
+    (void)json_object_set_new(found, "link", json_string(e->target));
+    (void)json_object_set_new(found, "isExtra", json_boolean(is_extra));
+    return found;
+}
+
+/* The hash has only what is the same in every checkout. */
+static uint64_t hash_entry(uint64_t hash, const struct vf_entry *e)
+{
+    hash = mu_siphash(hash, (uint64_t)e->mode & S_IXUSR, e->path, strlen(e->path));
+    return mu_siphash(hash, 0, e->hash, strlen(e->hash));
+}
+
+static json_t *encode_scan(const struct cli_scan *scan)
+{
+    json_t *files = json_array();
+    json_t *entries = scan->entries.count <= LISTED_MAX ? json_array() : NULL;
+    uint64_t hash = 0, plain_hash = 0;
+    bool has_counted = false;
+    for (size_t i = 0; i < scan->entries.count; i++) {
+        const struct vf_entry *e = &scan->entries.v[i];
+        has_counted |=
+            e->kind != VF_DIRECTORY && json_object_get(scan->ignored, e->path) == NULL;
+    }
+    for (size_t i = 0; i < scan->entries.count; i++) {
+        const struct vf_entry *e = &scan->entries.v[i];
+        bool is_extra = has_counted && json_object_get(scan->ignored, e->path) != NULL;
+        if (e->kind != VF_DIRECTORY) {
+            hash = hash_entry(hash, e);
+            plain_hash = is_extra ? plain_hash : hash_entry(plain_hash, e);
+            (void)json_array_append_new(files, json_string(e->path));
+        }
+        if (entries != NULL) {
+            (void)json_array_append_new(entries, encode_found(e, is_extra));
+        }
+    }
+    return json_pack("{soso*sIsOsbsososo*}", "files", files, "entries", entries, "bytes",
+                     (json_int_t)scan->bytes, "withheld", scan->withheld, "isTooLarge",
+                     scan->is_too_large, "hash", json_sprintf("%016" PRIx64, hash),
+                     "plainHash", json_sprintf("%016" PRIx64, plain_hash), "error",
+                     json_string_nocheck(scan->error));
 }
 
 json_t *cli_folder_scan(void *arg, const json_t *folder)
 {
-    struct cli_scan scan;
+    /* Docker makes a missing folder like this. */
+    struct stat st = {.st_mode = S_IFDIR | 0755};
+    bool exists = stat(cli_text(folder, "folder"), &st) == 0;
+    json_auto_t *top = encode_rights(st.st_mode, st.st_uid, st.st_gid);
     (void)arg;
+    if (json_is_true(json_object_get(folder, "onlyTop"))) {
+        return exists ? json_pack("{sOsI}", "top", top, "bytes", (json_int_t)st.st_size)
+                      : NULL;
+    }
+    struct cli_scan scan;
     cli_scan_read(folder, &scan);
-    json_t *files = json_array();
-    json_int_t bytes = 0;
-    uint64_t hash = 0;
-    for (size_t i = 0; i < scan.entries.count; i++) {
-        const struct vf_entry *e = &scan.entries.v[i];
-        /* The hash has only what is the same in every checkout. */
-        if (e->kind != VF_DIRECTORY) {
-            hash =
-                mu_siphash(hash, (uint64_t)e->mode & S_IXUSR, e->path, strlen(e->path));
-            hash = mu_siphash(hash, 0, e->hash, strlen(e->hash));
-            bytes += e->size;
-            (void)json_array_append_new(files, json_string(e->path));
-        }
-    }
-    json_t *result =
-        json_pack("{sosIsbso}", "files", files, "bytes", bytes, "hasIgnored",
-                  scan.has_ignored, "hash", json_sprintf("%016" PRIx64, hash));
-    if (scan.error != NULL) {
-        (void)json_object_set_new(result, "error", json_string_nocheck(scan.error));
-    }
+    json_t *result = encode_scan(&scan);
+    (void)json_object_set(result, "top", top);
     cli_scan_release(&scan);
     return result;
 }

@@ -1,5 +1,5 @@
 /* Finds the files of a Compose project's folder. `folder` is an element of "folders" in
- * cli/compose/volumes.h. In a git repository, ignored files do not count. */
+ * cli/compose/volumes.h. It also says which of the files that git ignores count. */
 #ifndef MU_CLI_VOLUMES_SCAN_H
 #define MU_CLI_VOLUMES_SCAN_H
 
@@ -9,7 +9,10 @@ struct cli_scan {
     struct cli_end end;
     struct cli_entries entries; /* sorted, with hashes, and without the folder itself */
     size_t file_count;          /* without directories */
-    bool has_ignored;
+    int64_t bytes;
+    json_t *ignored;  /* its keys are the paths among `entries` that git ignores */
+    json_t *withheld; /* a list of the ignored paths that do not count */
+    bool is_too_large;
     const char *error; /* a sentence, or NULL */
 };
 
@@ -18,7 +21,28 @@ void cli_scan_read(const json_t *folder, struct cli_scan *out);
 void cli_scan_release(struct cli_scan *scan);
 /* Whether the path is none of the project's: it is data, or not the one file. */
 bool cli_scan_skips(const json_t *folder, const char *path);
-/* For `scan` of struct cmp_world. */
+/* For `scan` of struct cmp_world. The result has:
+ *   "top"      the folder's st_mode as "mode", and its "owner". With "onlyTop" in
+ *              `folder`, that is all, and the path may be a file
+ *   "entries"  the same for all paths of a small folder, with "path", "link", and
+ *              "isExtra" for one that git ignores beside files that it does not
+ *   "files", "bytes", "hash"  of the files and links
+ *   "plainHash"  the hash without the extra ones
+ *   "withheld", "isTooLarge", "error"  see struct cli_scan */
 json_t *cli_folder_scan(void *arg, const json_t *folder);
+
+/* Whether git gives a file or folder this mode, with the umask 022 or 002. */
+static inline bool cli_mode_is_usual(int64_t mode)
+{
+    return (mode & 0757) == 0644 || (mode & 0757) == 0755;
+}
+
+/* Whether `mode` differs from `old` at most by a looser umask. A stricter one counts,
+ * because some programs refuse a file that the group may change. */
+static inline bool cli_mode_may_stay(int64_t old, int64_t mode)
+{
+    return cli_mode_is_usual(old) &&
+           ((mode & 0777) == (old & 0777) || (mode & 0777) == ((old & 0777) | 0020));
+}
 
 #endif

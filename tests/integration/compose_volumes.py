@@ -24,6 +24,8 @@ class Master(http.server.BaseHTTPRequestHandler):
         raw = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         if path.endswith("/files"):  # Each volume is empty.
             return self.reply(b"".join(b"? 0 0 0 0 0 0 0 - *\0%s\0\0" % name for name in raw.split(b"\0")[1::3]))
+        if self.command == "PUT":  # A secret.
+            return self.reply(b"{}")
         body = json.loads(raw or "{}")
         if path == "/muster/image-facts" and body["image"] == "db-slow" and not p.said.startswith("asked"):  # An agent's first answer is "not yet".
             p.said = "asked"
@@ -38,7 +40,7 @@ class Master(http.server.BaseHTTPRequestHandler):
         stored = [{"instances": 1, **app, "tasks": [{"id": f"{name}.1", "host": p.hosts.get(name, "one")}] * app.get("instances", 0)} for name, app in p.apps.items()]
         answer = {"/v2/groups/shop": {"apps": stored}, "/muster/volumes": {"volumes": p.rows}, "/muster/network": {"is_ready": True},
                   "/muster/image-facts": {"volumes": ["/var/db"] if body.get("image", "").startswith("db") else []},
-                  "/muster/apply": {"apps": changes, "changed": bool(changes)}}.get(path, {})
+                  "/muster/apply": {"apps": changes, "changed": bool(changes)}, "/muster/secrets": {"key": "k"}, **p.answers}.get(path, {})
         return self.reply(json.dumps(answer).encode())
 
     def reply(self, data, status=200):
@@ -47,12 +49,13 @@ class Master(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(data)
 
-    do_GET = do_POST = answer
+    do_GET = do_POST = do_PUT = answer
 
 
 class Project:
     def __init__(self, folder, port):
         self.folder, self.port = folder, port
+        self.answers, self.printed = {}, ""
         self.volumes = {"v": None, "w": None}
         self.apps, self.sent, self.jobs, self.rows, self.hosts, self.said = {}, {}, [], [], {}, ""
 
@@ -66,7 +69,7 @@ class Project:
         self.put("compose.yaml", json.dumps({"services": full, "volumes": self.volumes}))
         done = subprocess.run([MUSTER, *line.split(), "-f", self.folder / "compose.yaml", "--name=shop", f"--url=127.0.0.1:{self.port}"], text=True, timeout=60,
                               env={"PATH": str(self.folder.parent / "bin")}, stdin=subprocess.DEVNULL, capture_output=True, check=False)
-        self.said = done.stderr
+        self.said, self.printed = done.stderr, done.stdout
         return done.returncode
 
     def release(self, line="diff", **services):
@@ -197,10 +200,10 @@ def folders_keep_their_kind():
         p.put("acme.json", "")
         p.put(".gitignore", "*.local\ndist\npg\n")
         subprocess.run(["git", "init", "-q", p.folder], check=True)
-        file = dict(small=["./conf:/c:ro", "./dist:/d:ro", "./one.conf:/one"], large=["./large:/l:ro"], web=["./site:/s", "./acme.json:/acme"],
+        file = dict(small=["./conf:/c:ro", "./dist:/d:ro", "./one.conf:/one:ro"], large=["./large:/l:ro"], web=["./site:/s", "./acme.json:/acme"],
                     sub=["./site/sub:/s"], db=["./pg:/pg", "./none:/none"])
         said = p.release(**file)
-        check([f["path"] for f in p.apps["small"]["files"]] == ["/c/a", "/d/a", "/one"] and p.homes() == {"db", "volumes", "volumes-2"}, "copies", p.apps)
+        check([f["path"] for f in p.apps["small"]["files"]] == ["/c", "/c/a", "/c/secret.local", "/d", "/d/a", "/one"] and p.homes() == {"db", "volumes", "volumes-2"}, "copies", p.apps)
         check(all(words in said for words in ("./site is 'both'", "./none is 'data'", "./large is 'files'", "/pg starts empty")), "the choices are named", said)
         check(p.place("sub", "/s")[1] == p.place("web", "/s")[1][:-1] + "sub" and p.place("web", "/acme")[1].endswith("/acme.json"), "the paths")
         check(p.place("db", "/none") == ("db", "dir-none-54c5521d/."), "stored data depends on this name", p.place("db", "/none"))

@@ -20,7 +20,7 @@ def put(top, files):
 
 
 def texts(top):
-    return {str(p.relative_to(top)): p.read_text() for p in top.rglob("*") if p.is_file() and p.name != ".muster-sent"}
+    return {str(p.relative_to(top)): p.read_text() for p in top.rglob("*") if p.is_file()}
 
 
 def tree(top):

@@ -143,6 +143,11 @@ static void fill_short_volume(struct cmp_run *r, const char *given, struct cmp_n
             cmp_put_text(r, to, "consistency", option);
         } else if (strcmp(option, "nocopy") == 0) {
             cmp_put_text(r, inner_map(r, to, "volume"), "nocopy", "true");
+        } else if (strchr(option, '/') == NULL) {
+            cmp_warn(r, to,
+                     "'%s' is no option of a volume, and has no effect, as under "
+                     "Compose. Separate options with commas, as in :ro,z.",
+                     option);
         } else {
             cmp_error(r, to, "'%s' is no option of a volume. Write SOURCE:TARGET:ro.",
                       option);

@@ -3,6 +3,7 @@ marathon_sources = files(
     'apply/apply.c',
     'apply/codec_report.c',
     'apply/delays.c',
+    'apply/older_files.c',
     'apply/plan.c',
     'endpoints/app_view.c',
     'endpoints/apps_read.c',

@@ -267,6 +267,9 @@ static int record_plan(struct exchange *x, bool is_done, struct mu_error *err)
         struct vf_entry *e = &x->plan.v[i];
         const struct vf_entry goal = fld_list_get(&x->goal, e->path);
         memcpy(e->was, e->hash, VF_HASH_SIZE);
+        if (fld_list_get(&x->moves, e->path).kind != VF_OTHER) {
+            e->mode = goal.mode; /* the path has the mode of that version again */
+        }
         e->kind = goal.kind;
         e->offset = goal.offset;
     }

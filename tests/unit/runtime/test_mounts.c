@@ -461,6 +461,34 @@ static int accept_launch(void *instance,
     return 0;
 }
 
+/* A framework can send entries that no definition would be allowed to have. */
+static void no_link_of_files_is_followed_or_mounted(void **state)
+{
+    const struct test_host *th = *state;
+    const struct {
+        uint32_t kind;
+        const char *path;
+        int result;
+    } cases[] = {
+        {MU_FILE_TEXT, "/d/file", 0},           {MU_FILE_TEXT, "/d/link/file", -ENOTDIR},
+        {MU_FILE_FOLDER, "/d/link", -ENOTDIR},  {MU_FILE_TEXT, "/d/../file", -EINVAL},
+        {MU_FILE_LINK, "/alone", MU_E_INVALID}, {MU_FILE_LINK, "/d", MU_E_INVALID},
+        {MU_FILE_LINK, "sandbox", MU_E_INVALID}};
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        struct mu_error err;
+        struct mu_task_info *t = mu_task_info_create();
+        const struct secret_places at = {NULL, th->work_dir, "c", &t->secret_versions};
+        (void)mu_files_add(&t->files, MU_FILE_FOLDER, "/d", "");
+        (void)mu_files_add(&t->files, MU_FILE_LINK, "/d/link", th->work_dir);
+        (void)mu_files_add(&t->files, cases[i].kind, cases[i].path, th->work_dir);
+        assert_int_equal(secrets_provide(&at, NULL, th->work_dir, t, &err),
+                         cases[i].result);
+        assert_int_equal(t->container.volumes.count, 1);
+        secrets_remove(th->work_dir, "c");
+        mu_task_info_unref(t);
+    }
+}
+
 static void a_stopping_agent_leaves_the_files_to_a_starting_container(void **state)
 {
     struct test_host *th = *state;
@@ -501,6 +529,7 @@ int main(void)
         ON_DISK(a_cancelled_launch_never_reaches_the_containerizer),
         ON_DISK(a_launch_waits_for_its_stored_secrets),
         ON_DISK(a_stopping_agent_leaves_the_files_to_a_starting_container),
+        ON_DISK(no_link_of_files_is_followed_or_mounted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "apply/delays.h"
+#include "apply/older_files.h"
 #include "apps/app_fields.h"
 #include "apps/app_secrets.h"
 #include "definitions/app_id.h"
@@ -47,6 +48,7 @@ static int find_given(struct mrt_plan *p, const struct plug_viewer *v)
         /* The command of 0.3.0 cannot name what a later one makes of a Compose file. */
         if (!p->wants_defaults && item->stored != NULL && app->pod == NULL &&
             mu_pairs_get(&app->labels, "MUSTER_COMPOSE_PRIVATE") != NULL) {
+            mrt_older_files_inherit(p->batch.apps[i].app, item->stored);
             mrt_reach_inherit(p->batch.apps[i].app, item->stored);
             mrt_starts_inherit(p->batch.apps[i].app, item->stored);
             p->batch.apps[i].app->docker_stop |=

@@ -360,13 +360,30 @@ static void run(struct dkr_container *c, const struct dkr_event *ev)
 
 /* ---- calls of the agent ---- */
 
+/* A Compose service that mounts /mnt must find nothing of Muster there. */
+static const char *sandbox_directory_for(const struct dkr_instance *in,
+                                         const struct mu_task_info *task)
+{
+    const char *mark = mu_pairs_get(&task->labels, "MUSTER_PORT_VARIABLES");
+    bool is_service = mark != NULL && strcmp(mark, "false") == 0;
+    for (size_t i = 0; is_service && i < task->container.volumes.count; i++) {
+        const char *path = task->container.volumes.v[i].container_path;
+        size_t len = path != NULL ? strlen(path) : 0;
+        if (len > 1 && strncmp(in->sandbox_directory, path, len) == 0 &&
+            in->sandbox_directory[len] == '/') {
+            return "/.muster-sandbox";
+        }
+    }
+    return in->sandbox_directory;
+}
+
 static struct dkr_spec_options spec_options(const struct dkr_instance *in,
                                             const struct mu_task_info *task)
 {
     const char *partner = NULL;
     /* Only a launch needs the partner, and reports that it is missing. */
     bool has_partner = dkr_partner_find(in, task, &partner, NULL) == 0;
-    return (struct dkr_spec_options){.sandbox_directory = in->sandbox_directory,
+    return (struct dkr_spec_options){.sandbox_directory = sandbox_directory_for(in, task),
                                      .dns = in->dns,
                                      .partner = has_partner ? partner : NULL,
                                      .enable_cfs = in->enable_cfs,

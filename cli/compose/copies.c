@@ -1,0 +1,277 @@
+/* See copies.h. */
+#include "cli/compose/copies.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+#include "apps/task_files.h"
+#include "base/alloc.h"
+#include "cli/compose/corrections.h"
+#include "cli/compose/stores.h"
+#include "cli/compose/values.h"
+#include "cli/fields.h"
+#include "cli/volumes/scan.h"
+
+json_t *cmp_copies_look(struct cmp_run *r, const char *path)
+{
+    json_auto_t *order =
+        json_pack("{sssb}", "folder", cmp_absolute(r, path), "onlyTop", true);
+    return r->world->scan != NULL && order != NULL ? r->world->scan(r->world->arg, order)
+                                                   : NULL;
+}
+
+static const json_t *stored_files(const struct cmp_copy_place *at)
+{
+    const json_t *stored = cmp_stored(at->all, at->a);
+    return json_object_get(at->a->is_job ? json_object_get(stored, "run") : stored,
+                           "files");
+}
+
+const json_t *cmp_copies_stored(const struct cmp_copy_place *at)
+{
+    return cli_find(stored_files(at), "path", cmp_absolute(at->all->r, at->target));
+}
+
+bool cmp_copies_had_files(const struct cmp_copy_place *at)
+{
+    size_t i;
+    const json_t *file;
+    const char *target = cmp_absolute(at->all->r, at->target);
+    json_array_foreach (stored_files(at), i, file) {
+        const char *path = cli_text(file, "path");
+        if (json_object_get(file, "folder") == NULL && cmp_lies_in(path, target) &&
+            strcmp(path, target) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static unsigned mode_in(const char *text)
+{
+    unsigned mode;
+    return cmp_parse_mode(text, true, &mode) ? mode : 0444;
+}
+
+/* ---- exact or plain ---- */
+
+/* Such an owner only tells who has made the checkout. */
+static bool is_of_checkout(const struct cmp_copy_place *at, const json_t *found)
+{
+    json_auto_t *project = cmp_copies_look(at->all->r, at->all->folder);
+    return cli_is(json_object_get(project, "top"), "owner", cli_text(found, "owner"));
+}
+
+static bool is_ordinary(const struct cmp_copy_place *at, const json_t *found)
+{
+    return cli_mode_is_usual(cli_integer(found, "mode")) && is_of_checkout(at, found);
+}
+
+/* Everybody may read a plain copy. Nobody has given this path to the service's user. */
+static bool may_lock_out(const struct cmp_copy_place *at, const json_t *found)
+{
+    return (cli_integer(found, "mode") & S_IROTH) == 0 && is_of_checkout(at, found);
+}
+
+static bool may_rely_on_plain(const struct cmp_copy_place *at, const json_t *scan)
+{
+    size_t i;
+    const json_t *found;
+    bool may = cmp_get(at->entry, "mode") != NULL ||
+               may_lock_out(at, json_object_get(scan, "top"));
+    json_array_foreach (json_object_get(scan, "entries"), i, found) {
+        may = may || (!json_is_true(json_object_get(found, "isExtra")) &&
+                      may_lock_out(at, found));
+    }
+    return may;
+}
+
+bool cmp_copies_are_exact(const struct cmp_copy_place *at, const json_t *scan)
+{
+    const json_t *top = json_object_get(scan, "top"), *old = cmp_copies_stored(at);
+    bool is_folder = S_ISDIR(cli_integer(top, "mode"));
+    if (!at->all->is_private || cmp_is(cmp_wish(at->entry), "kind", "copies") ||
+        (!is_folder && !S_ISREG(cli_integer(top, "mode")))) {
+        return false;
+    }
+    if (json_object_get(old, "owner") != NULL) {
+        return true;
+    }
+    bool matters = is_folder || !is_ordinary(at, top);
+    const char *instead = is_folder ? "This folder does not hide the image's files, and "
+                                      "lacks its owners and modes."
+                                    : "This file lacks its owner and mode.";
+    if (!cmp_cluster_takes(at->all, CMP_MASTERS_AND_AGENTS, at->entry,
+                           matters ? instead : NULL)) {
+        return false;
+    }
+    if (old == NULL && !cmp_copies_had_files(at)) {
+        return true;
+    }
+    if (!cmp_is(cmp_wish(at->entry), "kind", "files") && may_rely_on_plain(at, scan)) {
+        cmp_warn(at->all->r, at->entry,
+                 "%s stays a plain copy, because the project's owners and modes may lock "
+                 "the running service out. "
+                 "For an exact mount, write 'x-muster: {mounts: {%s: files}}'. With "
+                 "'copies', it stays as it is.",
+                 at->target, at->target);
+        return false;
+    }
+    if (matters) {
+        cmp_correct(
+            at->all, at->a, NULL,
+            "%s %s. 'x-muster: {mounts: {%s: copies}}' keeps it as it is.", at->target,
+            is_folder ? "becomes a read-only folder that hides the image's files, with "
+                        "the project's owners, modes and ignored files"
+                      : "gets the owner and the mode that it has in the project",
+            at->target);
+    }
+    return matters || cmp_rides_along(at->all, at->a, false);
+}
+
+/* ---- owners and modes ---- */
+
+static void put_owner_and_mode(const struct cmp_copy_place *at,
+                               struct cmp_node *file,
+                               const char *owner,
+                               unsigned mode)
+{
+    struct cmp_run *r = at->all->r;
+    cmp_put_text(r, file, "owner", mu_arena_strdup(&r->arena, owner));
+    if (!S_ISDIR(mode) && (mode & (S_ISUID | S_ISGID)) != 0) {
+        cmp_warn(r, at->entry,
+                 "%s loses the bits setuid and setgid. Put it into the image.",
+                 cmp_text(file, "path", ""));
+    }
+    /* In a definition, the mode 0 would mean the default. */
+    if (!S_ISLNK(mode)) {
+        cmp_put_text(
+            r, file, "mode",
+            mu_arena_printf(&r->arena, "%04o", (mode & 0777) != 0 ? mode & 0777 : 0400));
+    }
+}
+
+void cmp_copies_put_rights(const struct cmp_copy_place *at,
+                           struct cmp_node *file,
+                           const json_t *found)
+{
+    const json_t *old = cli_find(stored_files(at), "path", cmp_text(file, "path", ""));
+    const char *owner = cli_text(found, "owner");
+    unsigned mode = (unsigned)cli_integer(found, "mode");
+    unsigned old_mode =
+        S_ISLNK(mode) ? mode : (mode & S_IFMT) | mode_in(cli_text(old, "mode"));
+    /* Two people who apply the same commit must not restart the service in turn. */
+    if (json_object_get(old, "owner") != NULL &&
+        (old_mode != mode || !cli_is(old, "owner", owner)) &&
+        (S_ISLNK(mode) || cli_mode_may_stay(old_mode, mode)) &&
+        is_of_checkout(at, found) && !cmp_rides_along(at->all, at->a, false)) {
+        owner = cli_text(old, "owner");
+        mode = old_mode;
+    }
+    put_owner_and_mode(at, file, owner, mode);
+}
+
+static bool names_owner(const struct cmp_node *entry)
+{
+    return cmp_get(entry, "uid") != NULL || cmp_get(entry, "gid") != NULL;
+}
+
+/* As under Compose, a value without a file belongs to root, unless the entry has ids. */
+static void put_written_rights(const struct cmp_copy_place *at, struct cmp_node *file)
+{
+    struct cmp_run *r = at->all->r;
+    const json_t *old = cmp_copies_stored(at);
+    const char *owner =
+        mu_arena_printf(&r->arena, "%s:%s", cmp_text(at->entry, "uid", "0"),
+                        cmp_text(at->entry, "gid", "0"));
+    unsigned mode = mode_in(cmp_text(file, "mode", ""));
+    bool is_named = names_owner(at->entry);
+    uint32_t uid, gid;
+    if (!plug_file_owner_parse(owner, &uid, &gid)) {
+        cmp_error(r, at->entry, "'uid' and 'gid' must be numbers, not '%s'.", owner);
+        return;
+    }
+    if (json_object_get(old, "owner") == NULL) {
+        if (!cmp_cluster_takes(at->all, CMP_MASTERS_AND_AGENTS, at->entry,
+                               is_named ? "'uid' and 'gid' have no effect." : NULL)) {
+            return;
+        }
+        /* The running service may read a closed file only because it owns it. */
+        if (old != NULL && !is_named && !cmp_is(cmp_wish(at->entry), "kind", "files") &&
+            ((mode & S_IROTH) == 0 || !cmp_rides_along(at->all, at->a, false))) {
+            return;
+        }
+        if (old != NULL && is_named) {
+            cmp_correct(at->all, at->a, NULL, "%s gets the owner %s.", at->target, owner);
+        }
+    }
+    put_owner_and_mode(at, file, owner, mode);
+}
+
+void cmp_copies_put_declared(const struct cmp_copy_place *at,
+                             struct cmp_node *file,
+                             const char *path)
+{
+    struct cmp_run *r = at->all->r;
+    json_auto_t *scan = path != NULL ? cmp_copies_look(r, path) : NULL;
+    bool is_plain = cmp_is(cmp_wish(at->entry), "kind", "copies");
+    if (at->all->is_private && (is_plain ? names_owner(at->entry) : path == NULL)) {
+        put_written_rights(at, file);
+    } else if (cmp_copies_are_exact(at, scan)) {
+        cmp_copies_put_rights(at, file, json_object_get(scan, "top"));
+        if (names_owner(at->entry) || cmp_get(at->entry, "mode") != NULL) {
+            /* Compose warns too, because Swarm obeys these keys. */
+            cmp_warn(
+                r, at->entry,
+                "As under Compose, 'uid', 'gid' and 'mode' have no effect on a 'file'. "
+                "Change the file, or write 'x-muster: {mounts: {%s: copies}}'.",
+                at->target);
+        }
+    } else {
+        CMP_EACH(n, at->entry)
+        {
+            if (strcmp(n->key, "uid") == 0 || strcmp(n->key, "gid") == 0) {
+                cmp_warn(r, n,
+                         "'%s' has no effect. The file belongs to the container's user. "
+                         "For another reader, leave 'mode' at 0444.",
+                         n->key);
+            }
+        }
+    }
+}
+
+/* ---- keys ---- */
+
+bool cmp_copies_look_secret(const struct cmp_node *file, const char *path)
+{
+    static const char *const endings[] = {".env", ".key",      ".p12",    ".pfx",
+                                          ".jks", ".keystore", ".keytab", ".htpasswd"};
+    const char *ending = strrchr(path, '.');
+    bool does = (mode_in(cmp_text(file, "mode", "")) & S_IROTH) == 0;
+    for (size_t i = 0; ending != NULL && i < MU_COUNT_OF(endings); i++) {
+        does = does || strcmp(ending, endings[i]) == 0;
+    }
+    return does;
+}
+
+/* A pipeline's checkout lacks the keys that git ignores. */
+void cmp_copies_warn_of_lost_keys(const struct cmp_copy_place *at,
+                                  const struct cmp_node *files)
+{
+    size_t i;
+    const json_t *old;
+    json_array_foreach (stored_files(at), i, old) {
+        const char *path = cli_text(old, "path");
+        bool has_folder = false, has_key = false;
+        CMP_EACH(file, json_object_get(old, "secret") != NULL ? files : NULL)
+        {
+            has_folder |= cmp_lies_in(path, cmp_text(file, "path", ""));
+            has_key |= cmp_is(file, "path", path);
+        }
+        if (has_folder && !has_key) {
+            cmp_warn(at->all->r, at->entry,
+                     "The service loses %s, because this checkout lacks that file.",
+                     path);
+        }
+    }
+}

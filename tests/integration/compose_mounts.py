@@ -1,0 +1,174 @@
+"""What a Compose project's mounts send, keep and share. tests/differential/mounts looks at them from inside. Run under with-dockerd."""
+import json
+import os
+import shutil
+import subprocess
+
+import cluster
+from cluster import check, wait
+from compose_volumes import project, wish
+from volume_files import put
+from volume_moves import Hosts
+
+KEY = "-----BEGIN PRIVATE KEY-----\nhidden\n"
+
+
+def files(app):
+    return {f["path"]: f for f in app.get("files", [])}
+
+
+def ignore(folder, patterns):
+    put(folder, {".gitignore": patterns})
+    subprocess.run(["git", "init", "-q", folder], check=True)
+
+
+def keys_are_secrets_and_small_mounts_tie_no_host():
+    with project() as p:
+        put(p.folder, {"c/plain": "1", "c/pem": KEY, "c/.env": "hidden", "c/closed": "hidden", "c/local": "hidden", "one": KEY})
+        (p.folder / "c/closed").chmod(0o4600)
+        ignore(p.folder, "local")
+        file = dict(a=["./c:/c:ro", "./one:/one:ro", "./none:/none:ro"], each={"volumes": ["./c:/c:ro"], "deploy": {"mode": "global"}})
+        check("loses the bits setuid" in p.release(**file) and files(p.apps["a"])["/c/closed"]["mode"] == "0600", "no file is setuid", p.said)
+        check("hidden" not in json.dumps(p.apps) and not p.homes() and all("secret" in files(app)["/c/local"] for app in p.apps.values()), "the definitions", p.apps)
+        (p.folder / "c/plain").chmod(0o664)
+        check(p.run("diff", **file) == 0, "another umask restarts nothing", p.said)
+        (p.folder / "c/plain").chmod(0o666)
+        check(p.run("diff", **file) == 7, "a chosen mode does")
+        (p.folder / "c/local").unlink()
+        check("loses /c/local" in p.release(**file), "a checkout without the ignored file is named")
+        os.truncate(p.folder / "one", (1 << 30) + 1)
+        p.refuses("allow more there with {size: 5g}", a=["./one:/one:ro"])
+
+
+def a_stored_service_keeps_what_it_may_rely_on():
+    with project() as p:
+        put(p.folder, {"c/a": "1", "closed": "1", "open": "1", "text": "1"})
+        (p.folder / "closed").chmod(0o600)
+        file = dict(a=["./closed:/closed:ro", "./open:/open:ro", "./text:/text"], b=["./c:/c:ro"])
+        p.release(a=wish(file["a"], dict.fromkeys(("/closed", "/open", "/text"), "copies")), b=wish(file["b"], {"/c": "copies"}))
+        before = dict(p.apps)
+        check(before["b"]["files"] == [{"path": "/c/a", "text": "1"}], "plain copies are those of version 0.3.0", before)
+        p.run("diff", **file)
+        check(p.sent["a"] == before["a"] and "/closed stays a plain copy" in p.said, "nothing locks the service out, or ties it", p.said, p.sent)
+        check("/c becomes a read-only folder" in p.printed and files(p.sent["b"])["/c"]["folder"], "diff names the correction", p.printed)
+        p.release(a=wish(file["a"], {"/closed": "files"}))
+        check([f.get("mode") for f in p.apps["a"]["files"]] == ["0600", "0644", None], "the rest comes on request, or with a restart", p.apps)
+    with project() as p:
+        p.put("text")
+        p.answers["/muster/people/me"] = {"role": "deployer"}
+        check(p.run("diff", a=["./text:/text"]) == 7 and not p.homes() and "cannot change" in p.said, "a deployer gets a copy", p.said)
+        p.answers.clear()
+        p.release(a=["./text:/text"])
+        check(p.place("a", "/text") and "upgradeStrategy" not in p.apps["a"], "a writable text leaves releases without a gap", p.apps)
+        check("stays in the volume" in p.release(a=["./text:/text:ro"]) and "borrows" not in p.apps["a"], ":ro frees the service", p.apps)
+
+
+def only_stated_replicas_of_a_new_service_share():
+    with project() as p:
+        p.release(old=[])
+        p.release(new={"volumes": ["v:/v", "./data:/data", "/own"], "scale": 2}, old={"volumes": ["w:/w"], "scale": 2},
+                  apart=wish(["./apart:/d"], {"/d": {"shared": False}}, scale=2),
+                  spread={"volumes": ["./spread:/d"], "deploy": {"replicas": 2, "placement": {"max_replicas_per_node": 1}}})
+        owners = [p.place(*at)[0] for at in (("new", "/v"), ("new", "/data"), ("new", "/own"), ("old", "/w"), ("apart", "/d"), ("spread", "/d"))]
+        check(owners == ["volumes", "volumes", "new", "old", "apart", "spread"], "the apps with the data", owners)
+        p.refuses("cannot be separated", new=wish(["v:/v"], {"/v": {"shared": False}}, scale=2))
+
+
+class Shop(Hosts):
+    def __init__(self):
+        super().__init__(docker=None)
+        (self.dir / "key").write_text(os.urandom(32).hex())
+        (self.dir / "key").chmod(0o600)
+        self.processes[0].args.append(f"--secrets_key={self.dir}/key")
+
+    def apply(self, volumes, mounts=None, verb="apply", code=0):
+        put(self.dir, {"shop/compose.yaml": json.dumps({"services": {"web": wish(volumes, mounts or {}, image="busybox", scale=0, network_mode="none")}})})
+        return self.run(verb, "-f", self.dir / "shop/compose.yaml", "--network=private", *["--force"] * (verb == "apply"), code=code)
+
+    def volume(self, name):
+        row = next(r for r in self.get("/muster/volumes")["volumes"] if r["path"].startswith(name) and r["state"] not in ("kept", "restoring"))
+        return wait(lambda: cluster.paths(self.dir, f"{row['host']}/volumes/roles/*/{row['id']}"), "the volume exists")[0]
+
+    def content(self, name):
+        top = self.volume(name)
+        return {str(p.relative_to(top)): p.read_text() for p in top.rglob("*") if p.is_file()}
+
+
+def ignored_files_of_a_writable_mount_travel_only_on_request():
+    with Shop() as c:
+        put(c.dir / "shop", {"site/index": "1", "site/var/lib/a": "1", "site/var/local.db": "1", "one.db": "laptop\0"})
+        ignore(c.dir / "shop", "var\n*.db")
+        volumes = ["./site:/site", "./one.db:/one"]
+        said = c.apply(volumes, {"/one": "both"})
+        check(all(words in said for words in ("not sent: var", "{/site: {sendIgnored: true}}", "'./one.db' is not sent")), "the files and the setting", said)
+        check((c.content("dir-"), c.content("file-")) == ({"index": "1"}, {"one.db": ""}), "the volumes have nothing else", c.content("dir-"), c.content("file-"))
+        c.apply(volumes, {"/one": "both"}, verb="diff")
+        (c.dir / "shop/site/index").chmod(0o600)
+        c.apply(volumes, {"/site": {"sendIgnored": ["var/lib"]}, "/one": {"sendIgnored": True}})
+        check((c.content("dir-"), c.content("file-")) == ({"index": "1", "var/lib/a": "1"}, {"one.db": "laptop\0"}), "the named ones travel", c.content("dir-"))
+        check((c.volume("dir-") / "index").stat().st_mode & 0o777 == 0o600, "a new mode travels")
+        put(c.volume("file-"), {"one.db": "orders"})
+        put(c.dir / "shop", {"one.db": "again\0"})
+        c.apply(volumes, {"/one": {"sendIgnored": True}}, code=5)
+        c.apply(volumes)
+        check(c.content("file-") == {"one.db": "orders"}, "the service's data stays")
+        check("second instance" in c.run("app", "scale", "shop/web", "2", "--detach", code=5), "no second writer starts unasked")
+        c.accepted("DELETE", "/v2/apps/shop/web")
+        c.wait_quiet()
+        c.apply(volumes, dict.fromkeys(("/site", "/one"), {"shared": True}))
+        c.run("app", "scale", "shop/web", "2", "--detach")
+
+
+def the_record_follows_its_volume():
+    with Shop() as c:
+        def release(text):
+            """Without its record, `apply` would take the old index for the service's."""
+            put(c.dir, {"shop/site/index": text})
+            c.apply(["./site:/site"])
+            check(c.content("dir-") == {"index": text}, f"the volume has only the project's file {text}", c.content("dir-"))
+
+        release("at first")
+        aside = cluster.paths(c.dir, "old/volumes/sent/*/*/.muster-sent")[0]
+        shutil.copy(aside, c.volume("dir-"))
+        aside.write_text("outdated")
+        release("after an older agent")
+        c.join()
+        wait(lambda: "no place" not in c.run("volume", "move", "shop/volumes", code=None), "the new agent has found its engine")
+        check(c.volume("dir-").is_relative_to(c.dir / "new"), "the volume has moved")
+        release("after a move")
+        wait(lambda: cluster.paths(c.dir, "old/kept/**/.muster-sent") and not aside.parent.exists(), "the kept volume has its record")
+        if cluster.if_long(True):
+            (c.dir / "safe").mkdir()
+            c.run("backup", "target", "add", "safe", c.dir / "safe")
+            for words in ("backup", "shop/volumes"), ("restore", "shop/volumes", "--backup=latest"):
+                c.accepted("PUT", "/v2/apps/shop/volumes", {"backup": {"to": "safe"}})
+                c.wait_quiet()
+                c.run("volume", *words)
+                release(f"after a {words[0]}")
+        put(c.dir, {"other/file": ""})
+        c.run("volume", "copy", "--replace", c.dir / "other", "shop/volumes:dir-site-b9a7ef4d")
+        check("+ index" in c.apply(["./site:/site"], verb="diff", code=7), "replaced content has no record")
+
+
+def no_entry_of_files_leads_to_the_host():
+    folder, link = {"path": "/d", "folder": True}, {"path": "/d/l", "link": "/etc"}
+    with cluster.Cluster(docker="") as c:
+        def status(*entries):
+            return c.ask("PUT", "/v2/apps/a?force=true", {"cmd": "true", "instances": 0, "files": entries})[0]
+        for bad in ([link], [folder, link, {"path": "/d/l/x", "text": ""}], [folder, {**link, "path": "/d"}], [{**folder, "path": "d"}], [{**folder, "mode": "2755"}],
+                    [{"path": "a", "text": "", "owner": "0:0"}], *([{**folder, "owner": owner}] for owner in ("root", "1", "-1:0", "4294967295:0", "1:1:1"))):
+            check(status(*bad) in (400, 422), "the entries are refused", bad)
+        good = [{**folder, "owner": "1:2"}, {"path": "/d/a", "text": "", "owner": "3:4"}, link, {"path": "/e", "text": ""}]
+        check(status(*good) == 201 and c.get("/v2/apps/a?embed=app.muster")["app"]["files"] == good, "the entries come back")
+        c.wait_quiet()
+        older = {"id": "/a", "cmd": "true", "instances": 0, "labels": {"MUSTER_COMPOSE_PRIVATE": "true"}}
+        for sent, kept in ({"path": "/d/a", "text": "2"}, [good[0], {**good[1], "text": "2"}, link]), (good[3], good[3:]):
+            c.accepted("POST", "/muster/apply?force=true", {"definitions": [{**older, "files": [sent]}]})
+            check(c.get("/v2/apps/a?embed=app.muster")["app"]["files"] == kept, "the command of 0.3.0 changes only contents and mounts", sent)
+
+
+if __name__ == "__main__":
+    os.umask(0o022)
+    cluster.main(keys_are_secrets_and_small_mounts_tie_no_host, a_stored_service_keeps_what_it_may_rely_on, only_stated_replicas_of_a_new_service_share,
+                 *cluster.if_docker(ignored_files_of_a_writable_mount_travel_only_on_request), *cluster.if_docker(the_record_follows_its_volume),
+                 no_entry_of_files_leads_to_the_host)
