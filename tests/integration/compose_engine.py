@@ -40,7 +40,7 @@ services:
     post_start: [{command: cp /sys/class/net/eth0/address /tmp}]
     pre_stop: [{command: sh -c 'echo hook >> /out/stops'}, {command: sleep 9999}]
     deploy: {placement: {constraints: [node.labels.number == %(host)s]}, update_config: {monitor: 1s}}
-    x-muster: {taskKillGracePeriodSeconds: 16}
+    x-muster: {taskKillGracePeriodSeconds: 20}
 """
 
 
