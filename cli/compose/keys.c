@@ -16,7 +16,6 @@ static const char own_build[] =
 static const char only_local[] = "It is for work on one's own machine.";
 static const char no_gpus[] =
     "Add the Docker parameter 'gpus' in 'x-muster', and a constraint for those hosts.";
-static const char no_giving_up[] = "Muster keeps starting a service that ends.";
 
 #define S CMP_SERVICE
 
@@ -178,15 +177,13 @@ const struct cmp_key cmp_keys[] = {
     {S "healthcheck.timeout", CMP_DURATION, CMP_TAKEN, NULL},
     {S "healthcheck.start_period", CMP_DURATION, CMP_TAKEN, NULL},
     {S "healthcheck.retries", CMP_WHOLE, CMP_TAKEN, NULL},
-    {S "healthcheck.start_interval", CMP_DURATION, CMP_WARNED,
-     "'interval' also holds during the start."},
+    {S "healthcheck.start_interval", CMP_DURATION, CMP_TAKEN, NULL},
     {S "depends_on", CMP_NAMED, CMP_TAKEN, NULL},
     {S "depends_on.*", CMP_MAP, CMP_TAKEN, NULL},
     {S "depends_on.*.condition", CMP_TEXT, CMP_TAKEN,
      "service_started service_healthy service_completed_successfully"},
     {S "depends_on.*.required", CMP_FLAG, CMP_TAKEN, NULL},
-    {S "depends_on.*.restart", CMP_FLAG, CMP_WARNED,
-     "A service keeps running while another one is updated."},
+    {S "depends_on.*.restart", CMP_FLAG, CMP_TAKEN, NULL},
     /* names and ports */
     {S "ports", CMP_ENTRIES, CMP_TAKEN, NULL},
     {S "ports.target", CMP_WHOLE, CMP_TAKEN, NULL},
@@ -348,10 +345,10 @@ const struct cmp_key cmp_keys[] = {
     {S "deploy.placement.preferences", CMP_ANY, CMP_WARNED,
      "A constraint GROUP_BY in 'x-muster' spreads the instances."},
     {S "deploy.restart_policy", CMP_MAP, CMP_TAKEN, NULL},
-    {S "deploy.restart_policy.condition", CMP_TEXT, CMP_TAKEN, "any none on-failure"},
+    {S "deploy.restart_policy.condition", CMP_TEXT, CMP_TAKEN, NULL},
     {S "deploy.restart_policy.delay", CMP_DURATION, CMP_TAKEN, NULL},
-    {S "deploy.restart_policy.max_attempts", CMP_WHOLE, CMP_WARNED, no_giving_up},
-    {S "deploy.restart_policy.window", CMP_DURATION, CMP_WARNED, no_giving_up},
+    {S "deploy.restart_policy.max_attempts", CMP_WHOLE, CMP_TAKEN, NULL},
+    {S "deploy.restart_policy.window", CMP_DURATION, CMP_NOTED, NULL},
     {S "deploy.update_config", CMP_MAP, CMP_TAKEN, NULL},
     {S "deploy.update_config.parallelism", CMP_WHOLE, CMP_TAKEN, NULL},
     {S "deploy.update_config.order", CMP_TEXT, CMP_TAKEN, "stop-first start-first"},
