@@ -282,7 +282,10 @@ static void inherit_entries(struct cmp_apps *all, struct cmp_app *a, bool *seen)
         {
             const char *target = cmp_text(entry, "target", "");
             struct cmp_node *own = entry_at(all->r, a, target);
-            if (other == a || cmp_is_full(all->r) || cmp_is(entry, "type", "tmpfs") ||
+            /* A hook must not make the replicas share what each has for itself. */
+            bool is_separate = is_hook && is_unnamed(entry) && cmp_replicas(other) > 1;
+            if (other == a || is_separate || cmp_is_full(all->r) ||
+                cmp_is(entry, "type", "tmpfs") ||
                 (own != NULL && !cmp_is(own, "of_image", "true")) ||
                 has_tmpfs_at(all->r, a, target)) {
                 continue;

@@ -230,6 +230,13 @@ def a_stored_service_keeps_its_stop_and_gets_what_traefik_needs():
         check(stored("plain").get("dockerStop"), "a service remembers the choice")
 
 
+def a_hook_leaves_replicas_their_own_volumes():
+    with tempfile.TemporaryDirectory() as scratch:
+        pathlib.Path(scratch, "compose.yaml").write_text(service("scale: 2\n    volumes: [/own]\n    pre_start: [{command: x}]\n"))
+        apps = convert(scratch, "--network=private", "--name=shop")[0]
+        check("borrows" not in apps["a"] and "persistent" in json.dumps(apps["a"]), "the volume is not shared", apps)
+
+
 def service(text):
     return "services:\n  a:\n    image: a\n    " + text
 
@@ -382,6 +389,6 @@ def the_reference_lists_the_table_of_keys():
 
 if __name__ == "__main__":
     cluster.main(projects_are_read_as_compose_reads_them, services_become_apps, services_join_the_private_network, a_project_keeps_its_form,
-                 a_stored_service_keeps_its_stop_and_gets_what_traefik_needs,
+                 a_stored_service_keeps_its_stop_and_gets_what_traefik_needs, a_hook_leaves_replicas_their_own_volumes,
                  faults_are_refused_with_the_way_out, files_of_windows_give_the_same_apps,
                  compose_variables_choose_the_files, a_master_takes_each_project_and_its_conversion_alike, the_reference_lists_the_table_of_keys)
