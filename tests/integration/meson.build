@@ -25,6 +25,7 @@ scripts = [
     ['compose', 300, 'root'],
     ['compose_engine', 600, 'root docker zookeeper'],
     ['compose_mounts', 300, 'root docker'],
+    ['compose_networks', 300, 'root docker'],
     ['compose_projects', 600, 'root docker zookeeper long', {'args': ['orders']}],
     ['compose_starts', 300, 'root docker'],
     ['compose_story', 600, 'root docker zookeeper docker_28'],
