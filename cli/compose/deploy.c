@@ -233,7 +233,10 @@ write_upgrade(struct cmp_run *r, struct cmp_app *a, const struct cmp_node *updat
     if (stops_first && json_object_get(a->json, "borrows") != NULL) {
         cmp_json_set(a->json, "unreachableStrategy", json_string("disabled"));
     }
-    double count = fmax(instance_count(a), 1),
+    /* As a share of one replica, a release would stop all autoscaled instances at once.
+     */
+    double fewest = fmax(cmp_number(a->service, "x-muster.autoscale.min", 1), 1);
+    double count = fmax(instance_count(a), fewest),
            at_once = cmp_number(update, "parallelism", 1);
     at_once = at_once < 1 || at_once > count ? count : at_once;
     /* The scheduler rounds the first share up, and the second one down. */
