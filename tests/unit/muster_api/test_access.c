@@ -542,6 +542,7 @@ static const struct {
 } reads[] = {
     {"/metrics/prometheus", {"/metrics/prometheus"}},
     {"/muster/status", {"/muster/status"}},
+    {"/muster/schema", {"/muster/schema"}},
     {"/muster/directions", {NULL}}, /* for agents: tests/integration/ha_reach.py */
     {"/muster/apps", {"/muster/apps", "/muster/apps?since=", "/muster/apps?search=web"}},
     {"/muster/apps/{id...}", {"/muster/apps/team-a/web", "/muster/apps/"}},
