@@ -177,7 +177,9 @@ static void read_hosts(struct cmp_choice *c, json_t *stored)
     }
     cli_reply_release(&r);
     ask_about_form(c, "/muster/nodes", &r);
-    json_array_foreach (json_object_get(r.json, "nodes"), i, host) {
+    const json_t *nodes = json_object_get(r.json, "nodes");
+    cmp_json_set(stored, "hostCount", json_integer((json_int_t)json_array_size(nodes)));
+    json_array_foreach (nodes, i, host) {
         if (is_older_host(host)) {
             cmp_json_set(stored, "olderAgent", json_incref(host));
         }
@@ -188,16 +190,6 @@ static void read_hosts(struct cmp_choice *c, json_t *stored)
         }
     }
     cli_reply_release(&r);
-}
-
-/* 0: the user may not see the hosts. */
-static json_t *count_hosts(struct cmp_choice *c)
-{
-    struct cli_reply r;
-    ask_about_form(c, "/muster/nodes", &r);
-    size_t count = json_array_size(json_object_get(r.json, "nodes"));
-    cli_reply_release(&r);
-    return json_integer((json_int_t)count);
 }
 
 /* From the name of each shared network to the leader's answer. An older leader has none.
@@ -271,7 +263,6 @@ json_t *cmp_read_stored(void *arg, const struct cmp_apps *all)
         cmp_json_set(stored, "volumes", ask_for_list(arg, all, volumes_path, "volumes"));
         cmp_json_set(stored, "jobs", read_stored_jobs(arg, all));
         cmp_json_set(stored, "networks", read_shared_networks(arg, all));
-        cmp_json_set(stored, "hostCount", count_hosts(arg));
         read_hosts(arg, stored);
         read_mount_limits(arg, all, stored);
     }

@@ -8,12 +8,10 @@
 static const char no_models[] = "Run the model's server as a service.";
 static const char no_networks[] =
     "Muster chooses the addresses itself, and joins the hosts with its own network.";
-static const char no_labels[] = "Only services have labels.";
 static const char no_drivers[] =
     "Store the value with 'muster secret set', and write 'external: true'.";
 static const char own_build[] =
     "If the build needs it, build the image yourself, and use 'muster image push'.";
-static const char only_local[] = "It is for work on one's own machine.";
 static const char no_gpus[] =
     "Add the Docker parameter 'gpus' in 'x-muster', and a constraint for those hosts.";
 
@@ -24,7 +22,7 @@ static const char no_gpus[] =
 const struct cmp_key cmp_keys[] = {
     /* the project */
     {"name", CMP_TEXT, CMP_TAKEN, NULL},
-    {"version", CMP_TEXT, CMP_WARNED, "Compose does not need it either."},
+    {"version", CMP_TEXT, CMP_NOTED, NULL},
     {"include", CMP_ENTRIES, CMP_TAKEN, NULL},
     {"include.path", CMP_TEXTS, CMP_TAKEN, NULL},
     {"include.env_file", CMP_TEXTS, CMP_TAKEN, NULL},
@@ -41,14 +39,14 @@ const struct cmp_key cmp_keys[] = {
     {"networks.*.enable_ipv4", CMP_FLAG, CMP_WARNED, no_networks},
     {"networks.*.enable_ipv6", CMP_FLAG, CMP_WARNED, no_networks},
     {"networks.*.attachable", CMP_FLAG, CMP_NOTED, NULL},
-    {"networks.*.labels", CMP_PAIRS, CMP_WARNED, no_labels},
+    {"networks.*.labels", CMP_PAIRS, CMP_NOTED, NULL},
     {"volumes", CMP_NAMED, CMP_TAKEN, NULL},
     {"volumes.*", CMP_MAP, CMP_TAKEN, NULL},
     {"volumes.*.name", CMP_TEXT, CMP_TAKEN, NULL},
     {"volumes.*.external", CMP_FLAG, CMP_TAKEN, NULL},
     {"volumes.*.driver", CMP_TEXT, CMP_TAKEN, NULL},
     {"volumes.*.driver_opts", CMP_PAIRS, CMP_TAKEN, NULL},
-    {"volumes.*.labels", CMP_PAIRS, CMP_WARNED, no_labels},
+    {"volumes.*.labels", CMP_PAIRS, CMP_NOTED, NULL},
     {"volumes.*.x-muster", CMP_MAP, CMP_TAKEN, NULL},
     {"volumes.*.x-muster.size", CMP_BYTES, CMP_TAKEN, NULL},
     {"volumes.*.x-muster.type", CMP_TEXT, CMP_TAKEN, "root path mount"},
@@ -60,7 +58,7 @@ const struct cmp_key cmp_keys[] = {
     {"secrets.*.external", CMP_FLAG, CMP_TAKEN, NULL},
     {"secrets.*.file", CMP_TEXT, CMP_TAKEN, NULL},
     {"secrets.*.environment", CMP_TEXT, CMP_TAKEN, NULL},
-    {"secrets.*.labels", CMP_PAIRS, CMP_WARNED, no_labels},
+    {"secrets.*.labels", CMP_PAIRS, CMP_NOTED, NULL},
     {"secrets.*.template_driver", CMP_TEXT, CMP_REFUSED,
      "Fill in the template yourself."},
     {"secrets.*.driver", CMP_TEXT, CMP_REFUSED, no_drivers},
@@ -71,7 +69,7 @@ const struct cmp_key cmp_keys[] = {
     {"configs.*.external", CMP_FLAG, CMP_TAKEN, NULL},
     {"configs.*.file", CMP_TEXT, CMP_TAKEN, NULL},
     {"configs.*.environment", CMP_TEXT, CMP_TAKEN, NULL},
-    {"configs.*.labels", CMP_PAIRS, CMP_WARNED, no_labels},
+    {"configs.*.labels", CMP_PAIRS, CMP_NOTED, NULL},
     {"configs.*.template_driver", CMP_TEXT, CMP_REFUSED,
      "Fill in the template yourself."},
     {"configs.*.content", CMP_TEXT, CMP_TAKEN, NULL},
@@ -117,13 +115,13 @@ const struct cmp_key cmp_keys[] = {
     {S "build.platforms", CMP_ANY, CMP_WARNED,
      "The image is built for the service's 'platform', or else for the cluster's."},
     {S "build.entitlements", CMP_ANY, CMP_WARNED, own_build},
-    {S "build.isolation", CMP_ANY, CMP_WARNED, own_build},
+    {S "build.isolation", CMP_ANY, CMP_NOTED, NULL},
     {S "build.privileged", CMP_FLAG, CMP_WARNED, own_build},
-    {S "build.provenance", CMP_ANY, CMP_WARNED, own_build},
-    {S "build.sbom", CMP_ANY, CMP_WARNED, own_build},
+    {S "build.provenance", CMP_ANY, CMP_NOTED, NULL},
+    {S "build.sbom", CMP_ANY, CMP_NOTED, NULL},
     {S "build.ulimits", CMP_ANY, CMP_WARNED, own_build},
-    {S "develop", CMP_ANY, CMP_WARNED, only_local},
-    {S "attach", CMP_FLAG, CMP_WARNED, "'muster logs' shows the output."},
+    {S "develop", CMP_ANY, CMP_NOTED, NULL},
+    {S "attach", CMP_FLAG, CMP_NOTED, NULL},
     {S "platform", CMP_TEXT, CMP_TAKEN, NULL},
     {S "command", CMP_WORDS, CMP_TAKEN, NULL},
     {S "entrypoint", CMP_WORDS, CMP_TAKEN, NULL},
@@ -134,7 +132,7 @@ const struct cmp_key cmp_keys[] = {
     {S "env_file.format", CMP_TEXT, CMP_TAKEN, "raw"},
     {S "labels", CMP_PAIRS, CMP_PARAMETER, "label"},
     {S "label_file", CMP_TEXTS, CMP_TAKEN, NULL},
-    {S "annotations", CMP_PAIRS, CMP_WARNED, "Use 'labels'."},
+    {S "annotations", CMP_PAIRS, CMP_NOTED, NULL},
     {S "user", CMP_TEXT, CMP_PARAMETER, "user"},
     {S "group_add", CMP_TEXTS, CMP_PARAMETER, "group-add"},
     {S "working_dir", CMP_TEXT, CMP_PARAMETER, "workdir"},
@@ -192,8 +190,7 @@ const struct cmp_key cmp_keys[] = {
     {S "ports.protocol", CMP_TEXT, CMP_TAKEN, "tcp udp"},
     {S "ports.app_protocol", CMP_TEXT, CMP_TAKEN, NULL},
     {S "ports.mode", CMP_TEXT, CMP_TAKEN, "ingress host"},
-    {S "ports.name", CMP_TEXT, CMP_WARNED,
-     "A port is named after its protocol and number, as in tcp-80."},
+    {S "ports.name", CMP_TEXT, CMP_NOTED, NULL},
     {S "expose", CMP_TEXTS, CMP_TAKEN, NULL},
     {S "links", CMP_TEXTS, CMP_TAKEN, NULL},
     {S "container_name", CMP_TEXT, CMP_TAKEN, NULL},
@@ -224,19 +221,18 @@ const struct cmp_key cmp_keys[] = {
     {S "volumes.source", CMP_TEXT, CMP_TAKEN, NULL},
     {S "volumes.target", CMP_TEXT, CMP_TAKEN, NULL},
     {S "volumes.read_only", CMP_FLAG, CMP_TAKEN, NULL},
-    {S "volumes.consistency", CMP_TEXT, CMP_WARNED, only_local},
+    {S "volumes.consistency", CMP_TEXT, CMP_NOTED, NULL},
     {S "volumes.bind", CMP_MAP, CMP_TAKEN, NULL},
     {S "volumes.bind.create_host_path", CMP_FLAG, CMP_TAKEN, NULL},
     {S "volumes.bind.propagation", CMP_TEXT, CMP_WARNED,
      "Muster mounts the path without options."},
     {S "volumes.bind.recursive", CMP_TEXT, CMP_WARNED,
      "Muster mounts the path without options."},
-    {S "volumes.bind.selinux", CMP_TEXT, CMP_WARNED,
-     "Muster mounts the path without options."},
+    {S "volumes.bind.selinux", CMP_TEXT, CMP_NOTED, NULL},
     {S "volumes.volume", CMP_MAP, CMP_TAKEN, NULL},
     {S "volumes.volume.nocopy", CMP_FLAG, CMP_TAKEN, NULL},
     {S "volumes.volume.subpath", CMP_TEXT, CMP_TAKEN, NULL},
-    {S "volumes.volume.labels", CMP_PAIRS, CMP_WARNED, no_labels},
+    {S "volumes.volume.labels", CMP_PAIRS, CMP_NOTED, NULL},
     {S "volumes.tmpfs", CMP_MAP, CMP_TAKEN, NULL},
     {S "volumes.tmpfs.size", CMP_BYTES, CMP_TAKEN, NULL},
     {S "volumes.tmpfs.mode", CMP_MODE, CMP_TAKEN, NULL},
@@ -273,8 +269,8 @@ const struct cmp_key cmp_keys[] = {
     {S "cpuset", CMP_TEXT, CMP_PARAMETER, "cpuset-cpus"},
     {S "cpu_rt_period", CMP_TEXT, CMP_WARNED, "Use 'cpus'."},
     {S "cpu_rt_runtime", CMP_TEXT, CMP_WARNED, "Use 'cpus'."},
-    {S "cpu_count", CMP_TEXT, CMP_WARNED, "Use 'cpus'."},
-    {S "cpu_percent", CMP_TEXT, CMP_WARNED, "Use 'cpus'."},
+    {S "cpu_count", CMP_TEXT, CMP_NOTED, NULL},
+    {S "cpu_percent", CMP_TEXT, CMP_NOTED, NULL},
     {S "pids_limit", CMP_WHOLE, CMP_PARAMETER, "pids-limit"},
     {S "ulimits", CMP_NAMED, CMP_PARAMETER, "ulimit"},
     {S "ulimits.*", CMP_MAP, CMP_TAKEN, NULL},
@@ -326,8 +322,7 @@ const struct cmp_key cmp_keys[] = {
     {S "deploy.mode", CMP_TEXT, CMP_TAKEN, "replicated global replicated-job global-job"},
     {S "deploy.replicas", CMP_WHOLE, CMP_TAKEN, NULL},
     {S "deploy.labels", CMP_PAIRS, CMP_TAKEN, NULL},
-    {S "deploy.endpoint_mode", CMP_TEXT, CMP_WARNED,
-     "NAME leads to one address, and tasks.NAME lists the instances."},
+    {S "deploy.endpoint_mode", CMP_TEXT, CMP_NOTED, NULL},
     {S "deploy.resources", CMP_MAP, CMP_TAKEN, NULL},
     {S "deploy.resources.limits", CMP_MAP, CMP_TAKEN, NULL},
     {S "deploy.resources.limits.cpus", CMP_NUMBER, CMP_TAKEN, NULL},
@@ -342,8 +337,7 @@ const struct cmp_key cmp_keys[] = {
     {S "deploy.placement", CMP_MAP, CMP_TAKEN, NULL},
     {S "deploy.placement.constraints", CMP_TEXTS, CMP_TAKEN, NULL},
     {S "deploy.placement.max_replicas_per_node", CMP_WHOLE, CMP_TAKEN, NULL},
-    {S "deploy.placement.preferences", CMP_ANY, CMP_WARNED,
-     "A constraint GROUP_BY in 'x-muster' spreads the instances."},
+    {S "deploy.placement.preferences", CMP_ANY, CMP_NOTED, NULL},
     {S "deploy.restart_policy", CMP_MAP, CMP_TAKEN, NULL},
     {S "deploy.restart_policy.condition", CMP_TEXT, CMP_TAKEN, NULL},
     {S "deploy.restart_policy.delay", CMP_DURATION, CMP_TAKEN, NULL},
@@ -355,16 +349,34 @@ const struct cmp_key cmp_keys[] = {
     {S "deploy.update_config.failure_action", CMP_TEXT, CMP_TAKEN,
      "pause rollback continue"},
     {S "deploy.update_config.monitor", CMP_DURATION, CMP_TAKEN, NULL},
-    {S "deploy.update_config.delay", CMP_DURATION, CMP_WARNED,
-     "An update goes on as soon as the new instances are healthy."},
-    {S "deploy.update_config.max_failure_ratio", CMP_NUMBER, CMP_WARNED,
-     "One failed instance fails the release."},
-    {S "deploy.rollback_config", CMP_ANY, CMP_WARNED,
-     "A rollback follows 'update_config'."},
+    {S "deploy.update_config.delay", CMP_DURATION, CMP_NOTED, NULL},
+    {S "deploy.update_config.max_failure_ratio", CMP_NUMBER, CMP_NOTED, NULL},
+    {S "deploy.rollback_config", CMP_ANY, CMP_NOTED, NULL},
 };
 const size_t cmp_key_count = MU_COUNT_OF(cmp_keys);
 
 #undef S
+
+bool cmp_value_is_needless(const struct cmp_key *row, const char *value)
+{
+    static const struct {
+        const char *path, *value;
+    } needless[] = {
+        {"networks.*.driver", "bridge"},
+        {"networks.*.driver", "overlay"},
+        {"networks.*.enable_ipv4", "true"},
+        {CMP_SERVICE "networks.*.interface_name", "eth0"},
+        {CMP_SERVICE "volumes.bind.propagation", "rprivate"},
+        {CMP_SERVICE "volumes.bind.recursive", "enabled"},
+    };
+    for (size_t i = 0; i < MU_COUNT_OF(needless); i++) {
+        if (strcmp(needless[i].path, row->path) == 0 &&
+            strcmp(needless[i].value, value) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
 
 const char *cmp_key_below(const struct cmp_key *row, const struct cmp_key *parent)
 {

@@ -4,6 +4,7 @@
 #ifndef MU_CLI_COMPOSE_KEYS_H
 #define MU_CLI_COMPOSE_KEYS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /* forms.c checks each value, and rewrites it into the form behind the colon. */
@@ -50,6 +51,8 @@ extern const size_t cmp_key_count;
 
 /* The row for `key` below the row `parent`, or NULL. A NULL parent is the top level. */
 const struct cmp_key *cmp_key_find(const struct cmp_key *parent, const char *key);
+/* Whether this value of a key with CMP_WARNED asks for what Muster does anyway. */
+bool cmp_value_is_needless(const struct cmp_key *row, const char *value);
 /* The last key of the row's path if the row is directly below `parent`, or NULL. */
 const char *cmp_key_below(const struct cmp_key *row, const struct cmp_key *parent);
 

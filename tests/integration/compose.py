@@ -113,12 +113,12 @@ RESULTS = {
                "result.upgradeStrategy": {"minimumHealthCapacity": 1, "maximumOverCapacity": 0.3334}, "result.release": None, "worker.dependencies": ["/voting/redis"]},
 }
 WARNINGS = {
-    "shop": [], "blog": ["1:1: 'version'"], "names": ["7:7: The name 'mailer' leads nowhere"], "proxy": ["13:5: 'build'"],
+    "shop": [], "blog": [], "names": ["7:7: The name 'mailer' leads nowhere"], "proxy": ["13:5: 'build'"],
     "migration": ["on the host of 'db'", "'ports' has no effect, because 'load_data' runs as a job"],
-    "catalog": ["*.driver", "30:1: 'networks'"],
+    "catalog": ["30:1: 'networks'"],
     "monitoring": ["4:5: Muster does not fill in", "21:23: 'node.role'"], "secrets": ["6:52: 'secrets.uid'"],
-    "ports": ["'ports.name'", "only 7000", "10:9: Port 5432 is bound to 127.0.0.1", "bound to ::1", "53/udp", "'mode: host'"],
-    "storage": ["selinux", "the volume 'old'", "its own '/srv/uploads'", "has no name"], "voting": ["update_config.delay", "max_attempts", "on-failure"],
+    "ports": ["only 7000", "10:9: Port 5432 is bound to 127.0.0.1", "bound to ::1", "53/udp", "'mode: host'"],
+    "storage": ["the volume 'old'", "its own '/srv/uploads'", "has no name"], "voting": ["max_attempts", "on-failure"],
 }
 
 
@@ -319,6 +319,29 @@ def faults_are_refused_with_the_way_out():
         check("publishes" not in convert(folder, "--name", "shop", "--port", "8080=8090")[1], "that way works")
 
 
+NOISY = """
+version: "3"
+services:
+  a: {image: a, volumes: ["d:/d:z", "./data:/e:cached"], ports: [{target: 80, published: 81, name: web}], external_links: [x], develop: {}}
+  b: {image: a, deploy: {update_config: {delay: 1s}}, external_links: [y]}
+networks: {default: {driver: bridge, labels: [a]}}
+volumes: {d: {labels: [a]}}
+"""
+
+
+def only_another_behaviour_gets_a_warning():
+    with tempfile.TemporaryDirectory() as scratch:
+        def lines(text):
+            pathlib.Path(scratch, "compose.yaml").write_text(text)
+            return convert(scratch, "--name=shop", "--network=private")[1].splitlines()
+
+        said = lines(NOISY)
+        check(len(said) == 2 and re.match(r"Warning: compose.yaml:4:\d+, compose.yaml:5:\d+: 'external_links'", said[0]), "one warning has both places", said)
+        check(all(word in said[1] for word in ("Note: ", "'version'", "selinux", "ports.name", "driver: bridge", "delay")), "one line has the rest", said)
+        for other in "driver: macvlan", "enable_ipv4: false":
+            check(len(lines(NOISY.replace("driver: bridge", other))) == 3, f"{other} gets a warning")
+
+
 def compose_variables_choose_the_files():
     with tempfile.TemporaryDirectory() as scratch:
         folder = pathlib.Path(scratch).resolve()
@@ -378,10 +401,12 @@ def a_master_takes_each_project_and_its_conversion_alike():
 
 def the_reference_lists_the_table_of_keys():
     rows = re.findall(r'\{(S )?"([^"]+)",\s+CMP_\w+,\s+CMP_(\w+),', (ROOT / "cli/compose/keys.c").read_text())
-    taken, warned, refused = re.split("## Keys that get a warning|## Keys that are refused", (ROOT / "docs/reference/compose.md").read_text())
+    taken, noted, warned, refused = re.split("## Keys that get a note|## Keys that get a warning|## Keys that are refused", (ROOT / "docs/reference/compose.md").read_text())
     check(len(rows) > 200, "the table is found", len(rows))
     for is_of_service, path, effect in rows:
-        if effect in ("WARNED", "REFUSED"):
+        if effect == "NOTED":
+            check(f"`{path}`" in noted, f"the reference has {path} as a note")
+        elif effect in ("WARNED", "REFUSED"):
             check(path.startswith("networks.") or f"`{path}`" in (warned if effect == "WARNED" else refused), f"the reference has {path} as {effect}")
         elif not (is_of_service and path == "deploy") and "." not in path:
             check(f"`{path}`" in taken, f"the reference has {path}")
@@ -390,5 +415,5 @@ def the_reference_lists_the_table_of_keys():
 if __name__ == "__main__":
     cluster.main(projects_are_read_as_compose_reads_them, services_become_apps, services_join_the_private_network, a_project_keeps_its_form,
                  a_stored_service_keeps_its_stop_and_gets_what_traefik_needs, a_hook_leaves_replicas_their_own_volumes,
-                 faults_are_refused_with_the_way_out, files_of_windows_give_the_same_apps,
+                 faults_are_refused_with_the_way_out, files_of_windows_give_the_same_apps, only_another_behaviour_gets_a_warning,
                  compose_variables_choose_the_files, a_master_takes_each_project_and_its_conversion_alike, the_reference_lists_the_table_of_keys)

@@ -526,11 +526,14 @@ judge_map(struct cmp_run *r, const struct cmp_key *row, const struct cmp_node *m
     CMP_EACH(n, map)
     {
         const struct cmp_key *own = cmp_key_find(row, n->key);
-        if (n->kind == CLI_NODE_NULL || (own->form == CMP_FLAG && n->text[0] == 'f')) {
+        bool is_off = own->form == CMP_FLAG && n->text[0] == 'f';
+        if (n->kind == CLI_NODE_NULL || (is_off && !cmp_value_is_needless(own, "true"))) {
             continue;
         }
         if (own->effect == CMP_NOTED) {
             cmp_needless(r, key_label(own));
+        } else if (cmp_value_is_needless(own, n->text)) {
+            cmp_needless(r, mu_arena_printf(&r->arena, "%s: %s", n->key, n->text));
         } else if (own->effect == CMP_WARNED) {
             cmp_warn(r, n, "'%s' has no effect. %s", key_label(own), own->text);
         } else if (own->effect == CMP_REFUSED) {
