@@ -113,7 +113,7 @@ RESULTS = {
                "result.upgradeStrategy": {"minimumHealthCapacity": 1, "maximumOverCapacity": 0.3334}, "result.release": None, "worker.dependencies": ["/voting/redis"]},
 }
 WARNINGS = {
-    "shop": [], "blog": [], "names": ["7:7: The name 'mailer' leads nowhere"], "proxy": ["13:5: 'build'"],
+    "shop": [], "blog": [], "names": ["7:7: The name 'mailer' leads nowhere"], "proxy": [],
     "migration": ["on the host of 'db'", "'ports' has no effect, because 'load_data' runs as a job"],
     "catalog": ["30:1: 'networks'"],
     "monitoring": ["4:5: Muster does not fill in", "21:23: 'node.role'"], "secrets": ["6:52: 'secrets.uid'"],

@@ -193,7 +193,7 @@ def five_plugins_run_a_task():
 def run_five_plugins(build, sought):
     built = sorted(path.stem for path in build.glob("plugins/*.so"))
     check(built == sorted(FEW + always_built()), "only the chosen plugins are built, and those that every build has", built)
-    objects = re.findall(r" -o \S*/(\S+\.o) -c ", output("ninja", "-C", build, "-t", "commands"))
+    objects = re.findall(r" -o \S*/(\S+\.o) -c (?!\S*/lib/apps/)", output("ninja", "-C", build, "-t", "commands"))  # that folder is no plugin
     check(objects and not [name for name in objects if re.search("pb-c|mesos_v[01]|scheduler(?!_client)|apps", name)], "no code of the other plugins is compiled")
     check("libuv" in sought and not {"protoc-c", "libprotobuf-c"} & sought, "the build does not look for protobuf-c", sought)
     c = Cluster(two_processes=True, docker="")
