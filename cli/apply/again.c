@@ -20,7 +20,7 @@ static bool lists_value(const json_t *list, const json_t *value)
 }
 
 /* Other members may change with an upgrade of Muster, which must run no migration. */
-static bool has_other_work(const json_t *row)
+bool cli_again_has_other_work(const json_t *row)
 {
     static const char *const members[] = {
         "run.docker.image", "run.args",  "run.cmd",
@@ -73,8 +73,8 @@ is_job_due(const struct cli_dry_runs *runs, const json_t *job, bool with_reruns)
     }
     return has_stored_app &&
            (reruns || gets_new_secret(job, runs->secrets) ||
-            has_other_work(cli_find(json_object_get(runs->job_diff, "jobs"), "id",
-                                    json_string_value(id))));
+            cli_again_has_other_work(cli_find(json_object_get(runs->job_diff, "jobs"),
+                                              "id", json_string_value(id))));
 }
 
 json_t *cli_again_choose(const struct cli_dry_runs *runs, bool with_reruns)

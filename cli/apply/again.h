@@ -23,5 +23,7 @@ json_t *cli_again_choose(const struct cli_dry_runs *runs, bool with_reruns);
 void cli_again_mark(json_t *diff, const json_t *again);
 /* After a success, warn of the apps of `diff` that are unhealthy or have failed. */
 void cli_again_report(struct cli_session *s, const struct cli_dry_runs *runs);
+/* Whether the change in this row of the jobs' dry run makes the job run again. */
+bool cli_again_has_other_work(const json_t *row);
 
 #endif

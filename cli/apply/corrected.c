@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "cli/apply/again.h"
 #include "cli/compose/apps.h"
 #include "cli/fields.h"
 #include "cli/session.h"
@@ -32,7 +33,10 @@ json_t *cli_corrected_restarting(const struct cli_stack *stack,
         if (replaces_instances(find_update(diff, NULL, id)) ||
             find_update(NULL, job_diff, id) != NULL) {
             ids = ids != NULL ? ids : json_object();
-            cmp_json_set(ids, id, json_true());
+            /* The value is false for a job that changes, but need not run for that. */
+            const json_t *job = find_update(NULL, job_diff, id);
+            cmp_json_set(ids, id,
+                         json_boolean(job == NULL || cli_again_has_other_work(job)));
         }
     }
     return ids;

@@ -86,6 +86,13 @@ static bool may_rely_on_plain(const struct cmp_copy_place *at, const json_t *sca
     return may;
 }
 
+bool cmp_copies_must_wait(const struct cmp_copy_place *at)
+{
+    return at->a->is_job && cmp_stored(at->all, at->a) != NULL &&
+           !(cmp_rides_along(at->all, at->a, false) &&
+             json_is_true(json_object_get(at->all->restarting, at->a->id)));
+}
+
 bool cmp_copies_are_exact(const struct cmp_copy_place *at, const json_t *scan)
 {
     const json_t *top = json_object_get(scan, "top"), *old = cmp_copies_stored(at);
@@ -115,6 +122,9 @@ bool cmp_copies_are_exact(const struct cmp_copy_place *at, const json_t *scan)
                  "For an exact mount, write 'x-muster: {mounts: {%s: files}}'. With "
                  "'copies', it stays as it is.",
                  at->target, at->target);
+        return false;
+    }
+    if (cmp_copies_must_wait(at)) {
         return false;
     }
     if (matters) {
@@ -164,7 +174,8 @@ void cmp_copies_put_rights(const struct cmp_copy_place *at,
     if (json_object_get(old, "owner") != NULL &&
         (old_mode != mode || !cli_is(old, "owner", owner)) &&
         (S_ISLNK(mode) || cli_mode_may_stay(old_mode, mode)) &&
-        is_of_checkout(at, found) && !cmp_rides_along(at->all, at->a, false)) {
+        is_of_checkout(at, found) &&
+        (cmp_copies_must_wait(at) || !cmp_rides_along(at->all, at->a, false))) {
         owner = cli_text(old, "owner");
         mode = old_mode;
     }
@@ -194,6 +205,9 @@ static void put_written_rights(const struct cmp_copy_place *at, struct cmp_node 
     if (json_object_get(old, "owner") == NULL) {
         if (!cmp_cluster_takes(at->all, CMP_MASTERS_AND_AGENTS, at->entry,
                                is_named ? "'uid' and 'gid' have no effect." : NULL)) {
+            return;
+        }
+        if (old != NULL && cmp_copies_must_wait(at)) {
             return;
         }
         /* The running service may read a closed file only because it owns it. */
@@ -233,7 +247,8 @@ void cmp_copies_put_declared(const struct cmp_copy_place *at,
             if (strcmp(n->key, "uid") == 0 || strcmp(n->key, "gid") == 0) {
                 cmp_warn(r, n,
                          "'%s' has no effect. The file belongs to the container's user. "
-                         "For another reader, leave 'mode' at 0444.",
+                         "For another reader, leave 'mode' at 0444, or set the service's "
+                         "'user'.",
                          n->key);
             }
         }

@@ -31,6 +31,9 @@ bool cmp_copies_had_files(const struct cmp_copy_place *at);
  */
 void cmp_copies_warn_of_lost_keys(const struct cmp_copy_place *at,
                                   const struct cmp_node *files);
+/* New `files` make a one-off service run, which no upgrade may do. So its corrections
+ * wait until it runs for a change of its own. */
+bool cmp_copies_must_wait(const struct cmp_copy_place *at);
 /* Whether the copy is exact. If it is not, a warning names what is lost. */
 bool cmp_copies_are_exact(const struct cmp_copy_place *at, const json_t *scan);
 /* Give an entry of `files` the owner and the mode of `found`, a path of a scan. */

@@ -189,6 +189,9 @@ static bool store_as_secret(struct mounting *m,
     if (!m->all->is_private || bytes->len == 0 || !(is_key || is_suspect || was_secret)) {
         return false;
     }
+    if (old != NULL && !was_secret && cmp_copies_must_wait(&at)) {
+        return false;
+    }
     bool is_large = bytes->len > SECRET_BYTES_MAX;
     if (is_large ||
         (!was_secret && json_is_true(json_object_get(m->all->stored, "lacksSecrets")))) {

@@ -830,10 +830,14 @@ label_files(struct path_plan *p, struct cmp_app *a, const struct local_path *pat
     const json_t *stored = cli_find(json_object_get(p->all->stored, "apps"), "id", a->id);
     const char *old = cli_text(json_object_get(cmp_stored(p->all, a), "labels"), label);
     /* A file that is not sent stays in its volume as it is. */
-    json_t *hash = json_string(
+    json_auto_t *hash = json_string(
         needs_frame(path) && old[0] != '\0' ? old : cli_text(path->scan, "hash"));
-    if (cli_is(path->scan, "plainHash", old) && !cli_is(path->scan, "hash", old) &&
-        rule_for(p->wished_sends, path) == NULL) {
+    bool is_corrected = cli_is(path->scan, "plainHash", old) &&
+                        !cli_is(path->scan, "hash", old) &&
+                        rule_for(p->wished_sends, path) == NULL;
+    bool waits = is_corrected &&
+                 cmp_copies_must_wait(&(struct cmp_copy_place){.all = p->all, .a = a});
+    if (is_corrected) {
         cmp_correct(p->all, a, NULL,
                     "The read-only folder '%s' gets the files that git ignores. "
                     "'sendIgnored: false' in 'x-muster.mounts' leaves them out.",
@@ -843,7 +847,8 @@ label_files(struct path_plan *p, struct cmp_app *a, const struct local_path *pat
     (void)json_object_set(json_object_get(path->root->order, "labels"), label, hash);
     (void)json_object_set(json_object_get(path->root->order, "before"), label,
                           json_object_get(json_object_get(stored, "labels"), label));
-    cmp_json_set(json_object_get(a->json, "labels"), label, hash);
+    cmp_json_set(json_object_get(a->json, "labels"), label,
+                 waits ? json_string(old) : json_incref(hash));
 }
 
 static void mount_path(struct path_plan *p,
@@ -874,6 +879,11 @@ static void mount_path(struct path_plan *p,
         json_array_foreach (json_object_get(path->scan, "files"), i, file) {
             const json_t *found = cli_find(json_object_get(path->scan, "entries"), "path",
                                            json_string_value(file));
+            /* Another service's exact copy adds no files to a plain one. */
+            if (json_is_true(json_object_get(found, "isExtra")) && path->is_exact &&
+                rule_for(p->wished_sends, path) == NULL) {
+                continue;
+            }
             struct cmp_node *n = cmp_new(p->r, CLI_NODE_MAP, entry);
             cmp_put_text(p->r, n, "path",
                          mu_arena_strdup(&p->r->arena, json_string_value(file)));

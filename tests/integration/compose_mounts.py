@@ -63,6 +63,19 @@ def a_stored_service_keeps_what_it_may_rely_on():
         check("stays in the volume" in p.release(a=["./text:/text:ro"]) and "borrows" not in p.apps["a"], ":ro frees the service", p.apps)
 
 
+def a_correction_runs_no_one_off_service():
+    def send(mounts):
+        p.run("diff", job=wish(["./sql:/sql:ro"], mounts), web={"volumes": ["./sql:/sql:ro"], "depends_on": {"job": {"condition": "service_completed_successfully"}}})
+        return p.jobs[0].get("job", p.jobs[0])
+    with project() as p:
+        put(p.folder, {"sql/a": "1", "sql/local": "1"})
+        ignore(p.folder, "local")
+        p.answers["/muster/jobs/shop.job"] = {"definition": send({"/sql": "copies"})}
+        for member, paths in ("run.mem", ["/sql/a"]), ("run.args", ["/sql", "/sql/a", "/sql/local"]):
+            p.answers["/muster/jobs"] = {"jobs": [{"id": "shop.job", "action": "update", "changes": [{"member": member}]}]}
+            check(list(files(send({})["run"])) == paths, f"the job's files after a change of {member}", p.jobs, p.said)
+
+
 def only_stated_replicas_of_a_new_service_share():
     with project() as p:
         p.release(old=[])
@@ -171,4 +184,4 @@ if __name__ == "__main__":
     os.umask(0o022)
     cluster.main(keys_are_secrets_and_small_mounts_tie_no_host, a_stored_service_keeps_what_it_may_rely_on, only_stated_replicas_of_a_new_service_share,
                  *cluster.if_docker(ignored_files_of_a_writable_mount_travel_only_on_request), *cluster.if_docker(the_record_follows_its_volume),
-                 no_entry_of_files_leads_to_the_host)
+                 a_correction_runs_no_one_off_service, no_entry_of_files_leads_to_the_host)
