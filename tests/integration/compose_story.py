@@ -66,7 +66,7 @@ volumes:
   data:
 configs:
   page: {file: ./index.html}
-  schema: {content: "create table seen (page text);"}
+  schema: {content: "create table if not exists seen (page text);"}
 secrets:
   password: {file: ./password.txt}
 """
@@ -216,7 +216,7 @@ def compose():
             check(c.tasks("shop/db")[0]["id"] != database and c.tasks("shop/worker")[0]["id"] == worker, "only the changed services have restarted")
             check(ask_database(c, "select distinct page from seen order by 1").split() == ["spring", "summer"], "the database has kept its rows")
             job = c.get("/muster/jobs/shop.migrate")
-            check((job["successCount"], job["failureCount"]) == (1, 0), "the migration has run once, when the database was up", job)
+            check((job["successCount"], job["failureCount"]) == (2, 0), "the migration has run at each apply, when the database was up", job)
 
 
 if __name__ == "__main__":
