@@ -181,7 +181,7 @@ static bool is_built(const struct cmp_apps *all,
         return false;
     }
     if (request->builds_all || cmp_text(a->service, "image", "")[0] == '\0' ||
-        cmp_builds_replace_pull(a->service)) {
+        cmp_is(a->service, "pull_policy", "build")) {
         return true;
     }
     /* The search for the image cannot use a pullConfig, so its failure proves nothing. */
@@ -190,6 +190,8 @@ static bool is_built(const struct cmp_apps *all,
         return false;
     }
     json_auto_t *wish = wish_for(all, a, a);
+    cmp_json_set(wish, "neverPull",
+                 json_boolean(cmp_is(a->service, "pull_policy", "never")));
     return request->needs_build(request->arg, wish);
 }
 

@@ -8,7 +8,7 @@
 
 /* Give the built services, and those that name their images, the image and its facts. */
 void cmp_builds_write(struct cmp_apps *all, const struct cmp_request *request);
-/* Does the service's `pull_policy` ask for its `build`? */
+/* Does the service's `pull_policy` ask for its `build` in place of a pull? */
 bool cmp_builds_replace_pull(const struct cmp_node *service);
 
 #endif

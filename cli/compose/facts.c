@@ -29,6 +29,7 @@ struct image_search {
     const json_t *facts;
     const char *why; /* there are no facts */
     bool is_refused; /* `why` is from a pull */
+    bool never_pulls;
 };
 
 struct image_searches {
@@ -49,7 +50,7 @@ note_no_facts(struct cmp_run *r, struct image_search *q, const struct cli_reply 
     q->host++;
     if (is_past_end || reply->status == 422 ||
         (q->stage == ASK_FIRST && q->host == FIRST_HOSTS)) {
-        q->stage++;
+        q->stage = q->stage == ASK_FIRST && q->never_pulls ? ASK_REST : q->stage + 1;
         q->host = q->stage == ASK_REST ? FIRST_HOSTS : 0;
     }
 }
@@ -184,11 +185,10 @@ void cmp_read_facts(void *arg, struct cmp_apps *all)
     }
 }
 
-int cmp_ask_facts(struct cli_session *s, const char *app, const char *image, json_t **out)
+static int search_one_image(struct cli_session *s, struct image_search q, json_t **out)
 {
     struct cmp_run r = {0};
     struct cmp_apps all = {.r = &r, .storage = json_object()};
-    struct image_search q = {.app = app, .image = image, .why = NULL};
     struct image_searches w = {.all = &all, .v = &q, .count = 1};
     cli_status_line_begin(&w.line, s, "The search for the image");
     int status = cli_wait(&w.line, look_for_facts, &w);
@@ -200,6 +200,11 @@ int cmp_ask_facts(struct cli_session *s, const char *app, const char *image, jso
     json_decref(all.storage);
     mu_arena_release(&r.arena);
     return status;
+}
+
+int cmp_ask_facts(struct cli_session *s, const char *app, const char *image, json_t **out)
+{
+    return search_one_image(s, (struct image_search){.app = app, .image = image}, out);
 }
 
 /* Compose's specification, "Using build and image": pull, and build if that fails. */
@@ -217,12 +222,16 @@ bool cmp_needs_build(void *arg, const json_t *wish)
     if (c->status != CLI_DONE || strcmp(stored, image) == 0) {
         return false;
     }
-    c->status = cmp_ask_facts(c->s, cli_text(wish, "path"), image, &facts);
+    const struct image_search q = {.app = cli_text(wish, "path"),
+                                   .image = image,
+                                   .never_pulls =
+                                       json_is_true(json_object_get(wish, "neverPull"))};
+    c->status = search_one_image(c->s, q, &facts);
     if (json_object_get(facts, "unknown") == NULL) {
         /* A host that has built the image has its name, but no other host can pull it. */
         return json_is_true(json_object_get(facts, "built"));
     }
-    if (plug_image_is_pushed(stored)) {
+    if (q.never_pulls || plug_image_is_pushed(stored)) {
         return true;
     }
     bool is_refused = json_is_true(json_object_get(facts, "refused"));

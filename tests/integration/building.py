@@ -80,8 +80,10 @@ def compose_files(s):
     put(s.dir / "web/data", "summer")
     s.compose("apply --no-build", services, 0, "Nothing to change")
     check(not s.calls, "--no-build needs no builder", s.calls)
-    s.compose("diff", {"web": {**web, "image": "busybox"}}, 7)
-    check(not s.calls, "an image that a host has is not built", s.calls)
+    for more in {}, {"pull_policy": "never"}:
+        s.compose("diff", {"web": {**web, "image": "busybox", **more}}, 7)
+        check(not s.calls, "an image that a host has is not built", more, s.calls)
+    s.compose("diff", {"new": {"build": "web", "image": "127.0.0.1:9/absent", "pull_policy": "never"}}, 1, "RUN false")
     for line, more in ("diff --build", {}), ("diff", {"pull_policy": "build"}):
         s.compose(line, {"web": {"build": "web", "image": "busybox", **more}}, 1, "RUN false")
     s.compose("diff", {"new": {"build": {**web["build"], "dockerfile": ""}, "image": "127.0.0.1:9/new"}}, 7, "so it is built here")
