@@ -129,7 +129,10 @@ int cli_connect(struct cli_session *s, const char *url, const char *ca)
     mu_auto_free char *configured = NULL;
     bool is_copied =
         s->url_source == from_profile && strcmp(profile.url, CLI_OWN_MASTER_URL) == 0;
-    if ((is_for_this_host || is_copied) && cli_host_has_one_port()) {
+    /* A gateway opens the apps' port 8080 also on hosts without a master. Only TLS would
+     * keep the token from such an app. */
+    bool exposes_token = url == default_url && s->token != NULL && cli_host_has_tls();
+    if (exposes_token || ((is_for_this_host || is_copied) && cli_host_has_one_port())) {
         configured = ask_host(s, "", &profile); /* that server would be an app */
     } else if (is_for_this_host && is_default_port_closed()) {
         configured = ask_host(s, url, &profile);

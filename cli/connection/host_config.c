@@ -52,13 +52,18 @@ char *cli_host_read_masters(const char *path, const char *given)
 }
 
 /* If the line is "name=value", return the value without quotes and without a comment.
- * Addresses and ports contain neither, so the rule can be simple. */
+ * Addresses and ports contain neither, so the rule can be simple. A name alone is "true".
+ */
 static char *value_in_line(const char *line, const char *name)
 {
     line += strspn(line, " \t-");
     size_t len = strlen(name);
-    if (strncmp(line, name, len) != 0 || line[len + strspn(line + len, " \t")] != '=') {
+    if (strncmp(line, name, len) != 0) {
         return NULL;
+    }
+    char next = line[len + strspn(line + len, " \t")];
+    if (next != '=') {
+        return strchr("#\r\n", next) != NULL ? mu_xstrdup("true") : NULL;
     }
     const char *value = strchr(line, '=') + 1;
     value += strspn(value, " \t\"'");
@@ -288,11 +293,16 @@ static char *find_masters(void)
     return or_mesos_file(text, "/etc/mesos/zk");
 }
 
-void cli_host_config_read(struct cli_host_config *out)
+bool cli_host_has_tls(void)
 {
     mu_auto_free char *certificate = of_either_role("ssl_cert_file");
+    return certificate != NULL;
+}
+
+void cli_host_config_read(struct cli_host_config *out)
+{
     mu_auto_free char *masters = find_masters();
-    struct reading r = {.out = out, .scheme = certificate != NULL ? "https" : "http"};
+    struct reading r = {.out = out, .scheme = cli_host_has_tls() ? "https" : "http"};
     *out = (struct cli_host_config){.ca = of_either_role("ssl_ca_file")};
     mu_buf_init(&out->urls, FILE_MAX);
     add_own_master(&r);

@@ -20,6 +20,8 @@ void cli_host_config_release(struct cli_host_config *c);
 
 /* Does this host's master leave Marathon's port to apps? */
 bool cli_host_has_one_port(void);
+/* Has this host's master or agent a certificate? */
+bool cli_host_has_tls(void);
 
 /* The path of one of this host's files, such as "/etc/muster". The caller frees it. */
 char *cli_host_path(const char *name);

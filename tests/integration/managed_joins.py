@@ -142,6 +142,19 @@ def has_port_8080(host):
     return ":8080 " in host.run("ss -Htln")
 
 
+def no_token_goes_to_port_8080(host):
+    """Commands without a profile, as on an agent's host, and on a master whose flag has no value."""
+    conf = host.root / "other/etc/muster"
+    conf.mkdir(parents=True)
+    line = f"MUSTER_CONFIG_ROOT={host.root}/other XDG_CONFIG_HOME={conf} timeout 30 muster app list"
+    (conf / "agent.conf").write_text(f"master={host.ip}:5050\nssl_cert_file=any\nssl_ca_file={host.secure}/ca.pem\n")
+    text = host.run(line, code=None, MUSTER_TOKEN="mu_wrong")
+    check("MUSTER_TOKEN is wrong" in text, "the master judges a token from an agent's host", text)
+    (conf / "master.conf").write_text("one_port  # as the start script reads it\n")
+    text = host.run(line, code=None)
+    check("muster login" in text, "the master answers", text)
+
+
 def a_new_cluster_leaves_port_8080_free(host):
     def status(path, more=""):
         return host.run(f"curl -s -o /dev/null -w %{{http_code}} --cacert {host.secure}/ca.pem -u admin:{password} {more} https://{host.ip}:5050{path}")
@@ -152,6 +165,7 @@ def a_new_cluster_leaves_port_8080_free(host):
         other.stdout.readline()
         host.run(from_manual("three-hosts.md", "muster init --start"))
         check(host.ask("app list")["apps"] == [], "a command does not take the server on port 8080 for the master")
+        no_token_goes_to_port_8080(host)
         password = json.loads((host.config / "client.json").read_text())["password"]
         for path in "/ui/", "/ping", "/v2/apps", "/v1/jobs", "/muster/status", "/master/state":
             check(status(path) == "200", f"port 5050 has {path}")
