@@ -571,10 +571,13 @@ mount_host_path(struct mounting *m, const struct cmp_node *entry, const char *ta
             cmp_warn(m->r, entry,
                      "'create_host_path' has no effect. A missing path is created.");
         }
-        if (strstr(source, "/docker.sock") != NULL) {
+        if (strstr(source, "/docker.sock") != NULL &&
+            cli_integer(m->all->stored, "hostCount") != 1) {
             cmp_warn(m->r, entry,
                      "Through this socket, the service sees only the containers of its "
-                     "own host, and neither Swarm nor Compose's labels.");
+                     "own host%s.",
+                     m->all->is_private ? ""
+                                        : ", and neither Swarm nor Compose's labels");
         }
         if (cmp_is(entry, "read_only", "true") || strstr(source, ".sock") != NULL) {
             return;
