@@ -35,7 +35,8 @@
  * of the containerizer. */
 #define PLUG_OPTIONS_OWN                                                                 \
     " open-stdin hook hook-arg hook-env hook-user hook-workdir hook-privileged"          \
-    " hook-kill-after join-network join-pid join-ipc share-network share-pid share-ipc "
+    " hook-kill-after join-network join-pid join-ipc share-network share-pid share-ipc"  \
+    " unset-env "
 
 static inline bool plug_option_is_in(const char *names, const char *key)
 {

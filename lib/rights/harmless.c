@@ -159,7 +159,7 @@ static bool is_plain_parameter(const char *key, const char *value)
         " dns-opt dns-option cap-drop pids-limit memory-swap memory-swappiness health-cmd"
         " health-interval health-timeout health-start-period health-retries"
         " open-stdin hook hook-arg hook-env hook-user hook-workdir hook-kill-after"
-        " join-network share-network"
+        " join-network share-network unset-env"
         " no-healthcheck " PLUG_BOUNDING_CAPABILITIES
         " " PLUG_SHM_SIZE PLUG_OPTIONS_IGNORED;
     static const struct {

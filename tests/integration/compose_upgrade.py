@@ -22,7 +22,7 @@ services:
   web:
     <<: *probe
     command: sh -c 'echo page >/tmp/index.html; httpd -h /tmp; exec ready web'
-    environment: {DATABASE: "db:5432", RELEASE: "${RELEASE:-1}"}
+    environment: {DATABASE: "db:5432", LEFT_OUT: , RELEASE: "${RELEASE:-1}"}
     ports: ["8600:80"]
     volumes: ["${OUT}:/out"]
     depends_on: {db: {condition: service_healthy}, migrate: {condition: service_completed_successfully}}

@@ -8,6 +8,7 @@
 #include "cli/compose/engine/traefik.h"
 #include "cli/compose/networks.h"
 #include "cli/compose/values.h"
+#include "cli/fields.h"
 #include "containers/compose_labels.h"
 
 #define LABEL_PROJECT "com.docker.compose.project"
@@ -85,6 +86,44 @@ static void write_open_stdin(struct cmp_apps *all, struct cmp_app *a)
     }
 }
 
+static bool has_stored_unset(const json_t *docker, const char *name)
+{
+    size_t i;
+    const json_t *parameter;
+    json_array_foreach (json_object_get(docker, "parameters"), i, parameter) {
+        if (cli_is(parameter, "key", "unset-env") && cli_is(parameter, "value", name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A variable without a value removes the image's. A stored service that runs with the
+ * image's value keeps it, because that may be the path of its data. */
+static void write_unset_variables(struct cmp_apps *all, struct cmp_app *a)
+{
+    const json_t *stored = cmp_stored(all, a);
+    const json_t *task = a->is_job ? json_object_get(stored, "run") : stored;
+    const json_t *docker =
+        json_object_get(a->is_job ? task : json_object_get(task, "container"), "docker");
+    const struct cmp_node *own =
+        cmp_get(a->service, a->is_job ? "x-muster.run.env" : "x-muster.env");
+    CMP_EACH(variable, cmp_get(a->service, "environment"))
+    {
+        if (variable->kind == CLI_NODE_SCALAR || cmp_member(own, variable->key) != NULL) {
+            continue;
+        }
+        bool had_value =
+            json_object_get(json_object_get(task, "env"), variable->key) != NULL;
+        if (has_stored_unset(docker, variable->key) ||
+            ((stored == NULL || had_value) &&
+             cmp_cluster_takes(all, CMP_MASTERS_AND_AGENTS, variable,
+                               "A variable without a value keeps that of the image."))) {
+            cmp_app_parameter(a, "unset-env", variable->key);
+        }
+    }
+}
+
 /* A change of only a published number, or of the order, must restart nothing. */
 static void write_engine_ports(struct cmp_run *r, struct cmp_app *a)
 {
@@ -158,6 +197,7 @@ void cmp_settings_write(struct cmp_apps *all, struct cmp_app *a)
         return;
     }
     write_docker_stop(all, a);
+    write_unset_variables(all, a);
     if (a->is_job) {
         return;
     }

@@ -225,7 +225,7 @@ static const struct {
     {uses_never_twice, "0.4.0", "definitions with 'neverTwice'", "/neverTwice"},
     {uses_docker_stop, "0.4.0", "definitions with 'dockerStop'", "/dockerStop"},
     {plug_has_own_options, "0.4.0",
-     "hooks, shared namespaces, open-stdin or a private task's mac-address",
+     "hooks, shared namespaces, unset-env, open-stdin or a private task's mac-address",
      "/container/docker/parameters"},
 };
 
