@@ -45,6 +45,7 @@ struct cli_session {
     struct cli_interrupt interrupt;
     struct cli_screen out, err;
     bool wants_json;
+    bool has_compose;    /* the command has read Compose files */
     bool lacks_route;    /* the master does not serve the path of the last request */
     bool is_output_lost; /* standard output could not be written */
 };

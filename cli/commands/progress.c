@@ -496,14 +496,27 @@ static void report_traffic(const struct follow *f)
     }
 }
 
+static void report_images(struct cli_session *s, const json_t *warnings)
+{
+    /* Docker Compose also runs what the host has under a tag, so this is no difference.
+     */
+    if (s->has_compose && json_is_string(json_array_get(warnings, 0))) {
+        cli_hint(s, "Note: %s%s", json_string_value(json_array_get(warnings, 0)),
+                 json_array_size(warnings) > 1
+                     ? " 'muster app show' has such a note for further services."
+                     : "");
+        return;
+    }
+    for (size_t i = 0; json_is_string(json_array_get(warnings, i)); i++) {
+        cli_hint(s, "Warning: %s", json_string_value(json_array_get(warnings, i)));
+    }
+}
+
 static int report(struct follow *f, int status)
 {
     struct cli_session *s = f->s;
     const json_t *failure = json_object_get(f->outcome, "failure");
-    const json_t *warnings = json_object_get(f->outcome, "warnings");
-    for (size_t i = 0; json_is_string(json_array_get(warnings, i)); i++) {
-        cli_hint(s, "Warning: %s", json_string_value(json_array_get(warnings, i)));
-    }
+    report_images(s, json_object_get(f->outcome, "warnings"));
     if (status == CLI_DONE && failure != NULL) {
         return report_failed_release(f, failure);
     }

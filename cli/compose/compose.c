@@ -231,6 +231,7 @@ int cli_compose_read(struct cli_session *s,
                      const json_t *restarting,
                      struct cli_stack *out)
 {
+    s->has_compose = true;
     return read_stack(s, paths, count, images, inputs, restarting, out);
 }
 

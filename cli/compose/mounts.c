@@ -488,8 +488,7 @@ static void mount_config(struct mounting *m, const struct cmp_node *entry)
         (void)fill_file(m, copy, path, &bytes); /* it reports its error */
     }
     if (cmp_get(config, "name") != NULL) {
-        cmp_warn(m->r, cmp_get(config, "name"),
-                 "'name' has no effect. A changed config starts a release by itself.");
+        cmp_needless(m->r, "configs.*.name");
     }
 }
 

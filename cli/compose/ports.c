@@ -187,7 +187,7 @@ static void read_declared_ports(struct cmp_apps *all, struct cmp_app *a)
                                 .is_udp = cmp_is(entry, "protocol", "udp"),
                                 .is_http = cmp_is(entry, "app_protocol", "http")};
         if (!port.is_http && cmp_get(entry, "app_protocol") != NULL) {
-            cmp_warn(all->r, entry, "'app_protocol' has no effect unless it is 'http'.");
+            cmp_needless(all->r, "ports.app_protocol");
         }
         port.published = published_number(all->r, a, entry, &port);
         add_app_port(a, port);

@@ -15,6 +15,7 @@ def idle_services_fit():
     with one_host(f"cpus:{2 / share:.2f};mem:{2800 // share};disk:{33000 // share};ports:[31000-32000]") as c, Project("idle", c) as p:
         p.write("compose.yaml", json.dumps({"services": services, "volumes": dict.fromkeys(names)}))
         p.up()
+        check("Warning" not in p.said and p.said.count("by its tag") == 1, "a local image gets one note", p.said)
         p.wait_ready(*names)
         p.up()
         check("Nothing to change" in p.said, "the sizes stay", p.said)
