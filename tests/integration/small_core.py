@@ -24,6 +24,7 @@ MINIMAL = set("""election_zk election_in_memory registry_zk registry_replicated_
     api_marathon api_mesos api_mesos_v0 api_mesos_v1 api_muster api_ui extension_fetcher extension_file_access extension_usage""".split())
 # Lines of C in core/, cli/modes/ and the files of lib/ that the daemon links. This is the count of version 0.2.0. Do not raise it: a new feature is a plugin.
 MAX_DAEMON_LINES = 99212
+SHARED_SOURCES = ("/sanitizer_hooks.c", "/docs/definition.schema.json")  # the second is data, which masters serve
 # A build without tests compiles these folders in groups (lib/meson.build), so the daemon that users get links all their files.
 LINKED_WHOLE = ("base", "codec", "domain")
 # Extensions use the stable ABI, except those that are named here.
@@ -96,7 +97,7 @@ def the_core_and_the_libraries_compile_only_their_own_files():
     seen = set()
     for target in json.loads((BUILD / "meson-info/intro-targets.json").read_text()):
         top = pathlib.Path(target["defined_in"]).relative_to(ROOT).parts[0]
-        sources = [pathlib.Path(path) for part in target["target_sources"] for path in part.get("sources", []) if not path.endswith("/sanitizer_hooks.c")]
+        sources = [pathlib.Path(path) for part in target["target_sources"] for path in part.get("sources", []) if not path.endswith(SHARED_SOURCES)]
         folders = {path.relative_to(ROOT).parts[0] for path in sources if not path.is_relative_to(BUILD) and path.is_relative_to(ROOT)}
         if top in ("core", "lib", "cli", "plugins"):
             seen |= folders
