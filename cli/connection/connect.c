@@ -127,8 +127,7 @@ int cli_connect(struct cli_session *s, const char *url, const char *ca)
     /* A server on the default port comes first. It may be `muster local` or an app
      * scheduler, about which the files of the services say nothing. */
     mu_auto_free char *configured = NULL;
-    bool is_copied =
-        s->url_source == from_profile && strcmp(profile.url, CLI_OWN_MASTER_URL) == 0;
+    bool is_copied = known != NULL && strcmp(profile.url, CLI_OWN_MASTER_URL) == 0;
     /* A gateway opens the apps' port 8080 also on hosts without a master. Only TLS would
      * keep the token from such an app. */
     bool exposes_token = url == default_url && s->token != NULL && cli_host_has_tls();
