@@ -915,60 +915,6 @@ static void a_host_cannot_tell_of_an_impossible_service(void **state)
 
 /* ---- the feed ---- */
 
-#define KEPT_APP                                                                         \
-    "{'id':'/web','whenUnhealthy':'keep','portDefinitions':[{'name':'http','port':80}]}"
-
-static bool is_up_after(uint64_t ms, const char *id)
-{
-    world_run(ms);
-    return strncmp(world_instance(COPY, id), "up", 2) == 0;
-}
-
-static void start_unhealthy(const char *id)
-{
-    w.ip = "";
-    (void)world_task("F", id, 1, HTTP, MU_UNFIT);
-    w.ip = NULL;
-    (void)world_task("F", id, 1, HTTP, MU_FITNESS_UNKNOWN);
-}
-
-static void unhealthy_instances_get_traffic_while_none_is_healthy(void **state)
-{
-    (void)state;
-    world_put(KEPT_APP);
-    connect_and_run(1);
-    start_unhealthy(WEB(1));
-    assert_true(is_up_after(100, "F/" WEB(1)));
-    (void)world_task("F", WEB(2), 1, HTTP, MU_FIT);
-    assert_false(is_up_after(100, "F/" WEB(1)));
-    (void)world_task("F", WEB(2), 1, HTTP, MU_UNFIT);
-    assert_true(is_up_after(100, "F/" WEB(2)));
-    assert_true(is_up_after(10000, "F/" WEB(1)));
-    assert_true(world_task("F", WEB(1), 1, HTTP, MU_DOOMED));
-    world_put(WEB_APP);
-    assert_false(is_up_after(100, "F/" WEB(2)));
-}
-
-static void clients_wait_for_the_health_of_a_successor(void **state)
-{
-    (void)state;
-    world_put(KEPT_APP);
-    connect_and_run(1);
-    (void)world_task("F", WEB(1), 1, HTTP, MU_FIT);
-    (void)world_task("F", WEB(1), 1, HTTP, MU_ENDED);
-    start_unhealthy(WEB(2));
-    assert_false(is_up_after(8000, "F/" WEB(2)));
-    assert_true(is_up_after(1900, "F/" WEB(2)));
-    /* A new leader neither takes that traffic away, nor gives any at once. */
-    world_fail_over();
-    (void)world_task("F", WEB(2), 1, HTTP, MU_UNFIT);
-    (void)world_task("F", WEB(3), 1, HTTP, MU_UNFIT);
-    world_agent(1, AGENT_ROUTING);
-    connect_and_run(1);
-    assert_true(is_up_after(1000, "F/" WEB(2)));
-    assert_false(is_up_after(0, "F/" WEB(3)));
-}
-
 static void many_tasks(int from, int to, uint32_t fitness)
 {
     for (int i = from; i < to; i++) {
@@ -1219,8 +1165,6 @@ int main(void)
         WORLD_TEST(a_kill_waits_for_hosts_and_connections),
         WORLD_TEST(a_deleted_app_drains_for_a_short_time),
         WORLD_TEST(a_report_goes_on_if_its_next_instance_ends),
-        WORLD_TEST(unhealthy_instances_get_traffic_while_none_is_healthy),
-        WORLD_TEST(clients_wait_for_the_health_of_a_successor),
         WORLD_TEST(a_deleted_app_leaves_traefik_with_its_last_instance),
         WORLD_TEST(a_host_without_a_feed_delays_one_kill),
         WORLD_TEST(a_release_waits_for_a_host_that_knows_only_old_instances),
