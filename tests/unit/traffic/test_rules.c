@@ -449,6 +449,26 @@ static void direct_flows_leave_a_mute_host(void **state)
     close_world(&w);
 }
 
+static void a_fixed_address_passes_to_a_renamed_service(void **state)
+{
+    (void)state;
+    struct world w;
+    open_world(&w);
+    prv_rules_lease(w.rules, FIRST_TASK, "/shop/client open");
+    for (uint32_t app = 1; app <= 2; app++) {
+        struct svc_service *s = new_service(app, "open");
+        s->direct_peers = true;
+        mu_strings_add(&s->aliases, "172.30.0.5");
+        svc_table_put_service(&w.table, s);
+        put_instance(&w, app, FIRST_TASK + app, app, "open", SVC_UP);
+        (void)apply(&w, 0, false, &w.kernel);
+    }
+    svc_table_remove_service(&w.table, apps[2]);
+    (void)apply(&w, 0, false, &w.kernel);
+    assert_string_equal(look(&w, "fixed", "10.56.1.2", "172.30.0.5"), "10.56.1.3");
+    close_world(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -456,6 +476,7 @@ int main(void)
         cmocka_unit_test(known_ports_fall_back_only_after_the_gap),
         cmocka_unit_test(direct_clients_wait_only_for_a_successor),
         cmocka_unit_test(direct_flows_leave_a_mute_host),
+        cmocka_unit_test(a_fixed_address_passes_to_a_renamed_service),
         cmocka_unit_test(a_name_avoids_a_mute_host_if_it_can),
         cmocka_unit_test(only_another_member_ends_the_flows_of_a_remote_address),
         cmocka_unit_test(a_new_instance_changes_two_elements_among_thousands)};

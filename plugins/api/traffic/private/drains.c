@@ -20,12 +20,40 @@ enum leaver_state {
     LEAVER_REPORTED
 };
 
+struct flow_end {
+    char s[sizeof(struct trf_ip) + sizeof(":65535")];
+};
+
 struct direct_leaver {
     enum leaver_state state;
-    struct trf_ip ip;
     uint64_t mark; /* the table's last one without this withdrawal */
     uint32_t count;
+    /* Its known TCP ports. No stop waits for the connections to other ports. */
+    size_t end_count;
+    struct flow_end ends[];
 };
+
+static struct flow_end format_flow_end(uint32_t address, uint16_t port)
+{
+    struct flow_end end;
+    (void)snprintf(end.s, sizeof(end.s), "%s:%u", trf_ip_format(address).s, port);
+    return end;
+}
+
+static struct direct_leaver *create_direct_leaver(const struct svc_instance *i)
+{
+    struct direct_leaver *l =
+        plug_alloc_array(1, sizeof(*l) + i->endpoint_count * sizeof(*l->ends));
+    for (size_t k = 0; k < i->endpoint_count; k++) {
+        const struct svc_endpoint *e = &i->endpoints[k];
+        if (strcmp(e->service, i->service) == 0 &&
+            strncmp(e->port_id, SVC_UDP_PREFIX, strlen(SVC_UDP_PREFIX)) != 0) {
+            l->ends[l->end_count++] =
+                format_flow_end(trf_ip_parse(i->container_ip), e->port);
+        }
+    }
+    return l;
+}
 
 /* ---- on the worker ---- */
 
@@ -41,8 +69,9 @@ static bool count_flow(void *arg, const struct trf_flow *flow)
                         c->full_timeout_s - flow->timeout_s > ABANDONED_S;
     /* The flows of HAProxy and of checks are not translated. */
     if (flow->is_open && !is_abandoned && flow->address != flow->translated_address) {
-        uint32_t *count =
-            mu_map_get(c->counts, trf_ip_format(flow->translated_address).s);
+        uint32_t *count = mu_map_get(
+            c->counts,
+            format_flow_end(flow->translated_address, flow->translated_port).s);
         if (count != NULL) {
             ++*count;
         }
@@ -98,7 +127,10 @@ static void on_flows_counted(void *arg)
         if (l->state == LEAVER_NEW) {
             continue;
         }
-        uint32_t count = *(const uint32_t *)mu_map_get(&d->counts, l->ip.s);
+        uint32_t count = 0;
+        for (size_t k = 0; k < l->end_count; k++) {
+            count += *(const uint32_t *)mu_map_get(&d->counts, l->ends[k].s);
+        }
         if (l->state == LEAVER_COUNTING || count != l->count) {
             trf_table_direct_connections(d->table, e->key, count);
         }
@@ -134,7 +166,9 @@ static void on_round_due(void *arg)
             l->state = LEAVER_COUNTING;
             has_new = true;
         }
-        free(mu_map_put(&d->counts, l->ip.s, PLUG_NEW(uint32_t)));
+        for (size_t k = 0; k < l->end_count; k++) {
+            free(mu_map_put(&d->counts, l->ends[k].s, PLUG_NEW(uint32_t)));
+        }
     }
     if (has_new) {
         d->pause_ms = FIRST_PAUSE_MS;
@@ -179,11 +213,12 @@ void prv_drains_instance(struct prv_drains *d,
         return;
     }
     mu_auto_free struct direct_leaver *old = mu_map_remove(&d->leavers, either->id);
-    if (after != NULL && after->state == SVC_LEAVING && after->member != NULL &&
+    /* A host outside the network has no such flows, and may be unable to set rules. */
+    if (d->table->private_range.prefix_bits != 0 && after != NULL &&
+        after->state == SVC_LEAVING && after->member != NULL &&
         after->container_ip != NULL && after->service != NULL &&
         mu_map_get(&d->services, after->service) != NULL) {
-        struct direct_leaver *l = PLUG_NEW(struct direct_leaver);
-        l->ip = trf_ip_format(trf_ip_parse(after->container_ip));
+        struct direct_leaver *l = create_direct_leaver(after);
         l->mark = old != NULL && old->state != LEAVER_REPORTED ? old->mark
                                                                : d->table->last_mark;
         mu_map_put(&d->leavers, after->id, l);

@@ -20,7 +20,7 @@ struct prv_drains {
     struct mu_timer *timer;
     uint64_t pause_ms;
     bool is_in_round;
-    struct mu_map counts; /* address -> uint32_t. A worker owns it while it runs */
+    struct mu_map counts; /* "IP:PORT" -> uint32_t. A worker owns it while it runs */
 };
 
 void prv_drains_begin(struct prv_drains *d,

@@ -733,6 +733,29 @@ static void destroy_app(struct prv_rules *r, struct app *a)
     free(a);
 }
 
+static void touch_fixed_apps(struct prv_rules *r)
+{
+    mu_map_foreach (e, &r->fixed_apps) {
+        (void)touch_app(r, e->key);
+    }
+}
+
+/* Returns whether one of them had a fixed address. */
+static bool settle_changed_apps(struct prv_rules *r, uint64_t now_ms)
+{
+    bool had_fixed = false;
+    while (r->changed_apps.first != NULL) {
+        struct app *a = r->changed_apps.first->value;
+        had_fixed |= mu_map_get(&r->fixed_apps, a->id) != NULL;
+        settle_app(r, a, now_ms);
+        (void)mu_map_remove(&r->changed_apps, a->id);
+        if (a->instances.count + a->members.count == 0 && a->member == NULL) {
+            destroy_app(r, a);
+        }
+    }
+    return had_fixed;
+}
+
 static void settle(struct prv_rules *r, uint64_t now_ms)
 {
     mu_map_foreach (e, &r->apps_in_gap) {
@@ -755,13 +778,11 @@ static void settle(struct prv_rules *r, uint64_t now_ms)
         settle_address(r, e->value);
     }
     mu_map_release(&r->changed_addresses);
-    while (r->changed_apps.first != NULL) {
-        struct app *a = r->changed_apps.first->value;
-        settle_app(r, a, now_ms);
-        (void)mu_map_remove(&r->changed_apps, a->id);
-        if (a->instances.count + a->members.count == 0 && a->member == NULL) {
-            destroy_app(r, a);
-        }
+    /* Two apps may have one fixed address, as in a renaming. Its element must not keep
+     * the instance of an app that has let go of it. */
+    if (settle_changed_apps(r, now_ms)) {
+        touch_fixed_apps(r);
+        (void)settle_changed_apps(r, now_ms);
     }
 }
 
@@ -818,9 +839,7 @@ void prv_rules_lease(struct prv_rules *r, uint32_t address, const char *member)
         replace_text(&a->lease, member);
         mu_map_put(&r->leased, a->ip, a);
     }
-    mu_map_foreach (e, &r->fixed_apps) {
-        (void)touch_app(r, e->key);
-    }
+    touch_fixed_apps(r);
     if (a != NULL && member == NULL) {
         mu_map_put(&r->ended, a->ip, r);
         replace_text(&a->last_member, NULL);
