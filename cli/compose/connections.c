@@ -135,6 +135,14 @@ had_segment(const struct cmp_apps *all, const struct cmp_app *a, const char *key
                             : cmp_stored(all, a) != NULL && strcmp(key, "default") == 0;
 }
 
+/* Docker takes more names than the masters do. */
+static bool ends_with_network_name(const char *id)
+{
+    const char *slash = strrchr(id, '/'), *name = slash != NULL ? slash + 1 : id;
+    size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.");
+    return len <= 63 && name[len] == '\0' && name[0] != '.';
+}
+
 /* Returns the id of the shared network, or NULL if the service does not join it. */
 static const char *choose_network(struct cmp_apps *all,
                                   const struct cmp_app *a,
@@ -148,10 +156,19 @@ static const char *choose_network(struct cmp_apps *all,
                        : mu_arena_printf(&all->r->arena, PLUG_NETWORKS_PREFIX "%s", name);
     bool is_barred = json_is_false(json_object_get(answer, "may_join"));
     /* The network's own project may be hidden from this person, or deleted for a while.
-     */
+     * Another project may get a network of the same name. So only a guest that came
+     * before its network moves. */
     const char *stored = stored_network(all, a, name);
     if (stored != NULL) {
-        return is_barred || cmp_begins(id, PLUG_NETWORKS_PREFIX) ? stored : id;
+        bool was_early = cmp_begins(stored, PLUG_NETWORKS_PREFIX) &&
+                         cmp_is(network, "external", "true");
+        return was_early && !is_barred ? id : stored;
+    }
+    if (!ends_with_network_name(id) || strchr(name, '/') != NULL) {
+        cmp_warn(all->r, network,
+                 "This network joins no other project. For that, give it a name of at "
+                 "most 63 letters, digits and '-_.' that begins with no dot.");
+        return NULL;
     }
     if (!cmp_cluster_takes(all, CMP_MASTERS_AND_AGENTS, network,
                            "This network joins no other project.")) {

@@ -12,10 +12,14 @@ from private_direct import ask
 from private_kit import Place
 
 
+def run(words, token):
+    env = {**os.environ, "MUSTER_URL": f"http://ci:{token or ADMIN}@127.0.0.1:{C.api}", "HOME": str(C.dir)}
+    return subprocess.run([cluster.MUSTER, *words], env=env, capture_output=True, text=True, timeout=300, check=False)
+
+
 def muster(verb, name, service, networks=None, token=None, status=0):
     (C.dir / "compose.yaml").write_text(json.dumps({"services": {"web": {"image": "busybox", "scale": 0, **service}}, "networks": networks or {}}))
-    env = {**os.environ, "MUSTER_URL": f"http://ci:{token or ADMIN}@127.0.0.1:{C.api}", "HOME": str(C.dir)}
-    done = subprocess.run([cluster.MUSTER, verb, "-f", C.dir / "compose.yaml", "--name", name], env=env, capture_output=True, text=True, timeout=300, check=False)
+    done = run([verb, "-f", C.dir / "compose.yaml", "--name", name], token)
     check(done.returncode == status, f"{verb} of {name} ends with {status}", done.returncode, done.stdout, done.stderr)
     return done.stdout + done.stderr
 
@@ -39,6 +43,32 @@ def a_deployer_needs_the_right_to_a_network():
     check(stored("blog")["sharedNetworks"] == ["/networks/the_edge"], "it keeps the network that it has")
     muster("apply", "blog", {"x-muster": {"sharedNetworks": None}}, external)
     check("sharedNetworks" not in stored("blog"), "x-muster keeps it out")
+    done = run(["app", "rollback", "/blog/web", "3"], narrow)
+    check("may not join" in done.stderr and "sharedNetworks" not in stored("blog"), "a rollback does not let it in again", done)
+
+
+def no_other_project_takes_a_network_over():
+    """The network eu_back of /mall has the same name as the network back of /mall-eu."""
+    guest, own = {"default": {"external": True, "name": "mall_eu_back"}}, {"default": {"name": "mall_books"}}
+    muster("apply", "mall", {})
+    muster("apply", "mall_eu", {"networks": ["back"]}, {"back": {}})
+    for _ in range(2):
+        muster("apply", "guest", {}, guest)
+        muster("apply", "books", {}, own)
+        joined = stored("guest")["sharedNetworks"] + stored("books")["sharedNetworks"]
+        check(joined == ["/mall-eu/back", "/networks/mall_books"], "both stay in their networks", joined)
+        muster("apply", "mall", {"networks": ["eu_back", "books"]}, {"eu_back": {}, "books": {}})
+
+
+def the_right_to_a_network_of_a_project_is_enough():
+    muster("apply", "edge", {})
+    muster("apply", "wiki", {}, {"default": {"external": True, "name": "edge_default"}}, token_for("wiki", role="deployer", apps="/wiki,/edge/default"))
+    check(stored("wiki")["sharedNetworks"] == ["/edge/default"], "the deployer has joined it")
+
+
+def an_unusual_name_keeps_a_network_alone():
+    for name in "n" * 64, "feature/login", ".net":
+        check("joins no other project" in muster("apply", "odd", {}, {"default": {"name": name}}) and "sharedNetworks" not in stored("odd"), f"{name} gets a warning")
 
 
 def a_port_that_was_published_keeps_its_proxy():
@@ -77,4 +107,5 @@ if __name__ == "__main__":
                      flags=[f"--credentials={f['users']}", "--authenticate_agents", "--authenticate_http_readonly", "--authenticate_http_readwrite"]) as C:
             wait(lambda: C.ask("GET", "/muster/tokens")[0] == 200, "the leader has loaded the tokens")
             ADMIN = token_for("admin", role="admin")
-            cluster.main(a_deployer_needs_the_right_to_a_network, a_port_that_was_published_keeps_its_proxy, a_release_keeps_each_request_and_its_address)
+            cluster.main(a_deployer_needs_the_right_to_a_network, no_other_project_takes_a_network_over, the_right_to_a_network_of_a_project_is_enough,
+                         an_unusual_name_keeps_a_network_alone, a_port_that_was_published_keeps_its_proxy, a_release_keeps_each_request_and_its_address)

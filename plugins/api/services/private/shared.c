@@ -44,9 +44,13 @@ static char *find_segment(const struct svl_catalog *c,
             return NULL;
         }
         const char *segment = segment_named(app, plain + strlen(PLUG_NETWORKS_PREFIX));
-        if (found == NULL && segment != NULL &&
-            plug_may(viewer, MU_ACTION_VIEW_APPS, app->id)) {
-            found = plug_format("%.*s/%s", (int)svc_group_len(app->id), app->id, segment);
+        if (found != NULL || segment == NULL) {
+            continue;
+        }
+        mu_auto_free char *id =
+            plug_format("%.*s/%s", (int)svc_group_len(app->id), app->id, segment);
+        if (plug_may(viewer, MU_ACTION_VIEW_APPS, app->id) || plug_may_join(viewer, id)) {
+            found = mu_steal(&id);
         }
     }
     return mu_steal(&found);
