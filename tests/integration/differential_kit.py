@@ -148,7 +148,7 @@ class Project:
 
     def wait_ready(self, *names):
         """Without names, wait for each `ready NAME` and `PROBE: NAME` of compose.yaml."""
-        for name in names or re.findall(r"(?:\bready,? |PROBE: |PROBE=)([\w-]+)", re.sub(r"(?m)^ *#.*", "", (self.dir / "compose.yaml").read_text())):
+        for name in names or re.findall(r"(?:(?<![.\w])ready,? |PROBE: |PROBE=)([\w-]+)", re.sub(r"(?m)^ *#.*", "", (self.dir / "compose.yaml").read_text())):
             self.wait(f"{name}.ready")
 
     def containers(self):
