@@ -4,7 +4,6 @@ services:
   open:
     <<: *probe
     environment: {PROBE: open}
-    privileged: true
     network_mode: host
     pid: host
     uts: host
