@@ -7,6 +7,7 @@
 #include "apps/task_files.h"
 #include "base/alloc.h"
 #include "cli/compose/corrections.h"
+#include "cli/compose/networks.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
@@ -88,7 +89,13 @@ static bool may_rely_on_plain(const struct cmp_copy_place *at, const json_t *sca
 
 bool cmp_copies_must_wait(const struct cmp_copy_place *at)
 {
-    return at->a->is_job && cmp_stored(at->all, at->a) != NULL &&
+    /* A job that comes from the bridge runs anyway, because its services restart. */
+    const json_t *stored = cmp_stored(at->all, at->a);
+    bool moves =
+        cli_find(json_object_get(json_object_get(stored, "run"), "networks"), "mode",
+                 "container/bridge") != NULL &&
+        json_object_get(json_object_get(stored, "labels"), CMP_LABEL_PRIVATE) == NULL;
+    return at->a->is_job && stored != NULL && !moves &&
            !(cmp_rides_along(at->all, at->a, false) &&
              json_is_true(json_object_get(at->all->restarting, at->a->id)));
 }
@@ -242,14 +249,19 @@ void cmp_copies_put_declared(const struct cmp_copy_place *at,
                 at->target);
         }
     } else {
+        const char *list = "configs";
+        CMP_EACH(secret, cmp_get(at->a->service, "secrets"))
+        {
+            list = secret == at->entry ? "secrets" : list;
+        }
         CMP_EACH(n, at->entry)
         {
             if (strcmp(n->key, "uid") == 0 || strcmp(n->key, "gid") == 0) {
                 cmp_warn(r, n,
-                         "'%s' has no effect. The file belongs to the container's user. "
-                         "For another reader, leave 'mode' at 0444, or set the service's "
-                         "'user'.",
-                         n->key);
+                         "'%s.%s' has no effect. The file belongs to the container's "
+                         "user. For another reader, leave 'mode' at 0444, or set the "
+                         "service's 'user'.",
+                         list, n->key);
             }
         }
     }
