@@ -351,6 +351,35 @@ static bool learn_fields(struct cli_session *s, json_t *current)
     return json_object_size(current) > known;
 }
 
+static int collect_with_fields(struct cli_session *s,
+                               json_t *current,
+                               json_t *change,
+                               struct mu_error *err)
+{
+    int status = collect_changes(s, current, change, err);
+    if (status < 0 && learn_fields(s, current)) {
+        (void)json_object_clear(change);
+        status = collect_changes(s, current, change, err);
+    }
+    return status;
+}
+
+static void put_base_version(json_t *change, const char *version)
+{
+    bool only_removes = true;
+    const char *key;
+    json_t *value;
+    json_object_foreach (change, key, value) {
+        only_removes = only_removes && json_is_null(value);
+    }
+    /* By Marathon's rule, a version beside nothing but nulls asks for a rollback. A
+     * member without effect makes it an update. */
+    if (only_removes) {
+        (void)json_object_set_new(change, "versionInfo", json_object());
+    }
+    (void)json_object_set_new(change, "version", json_string(version));
+}
+
 int cli_app_set(struct cli_session *s)
 {
     mu_auto_free char *id = cli_app_id(s->args.words.v[0]);
@@ -383,12 +412,8 @@ int cli_app_set(struct cli_session *s)
         last_version = mu_xstrdup(version);
         json_t *change = json_object();
         struct mu_error err;
-        status = collect_changes(s, current, change, &err);
-        if (status < 0 && learn_fields(s, current)) {
-            (void)json_object_clear(change);
-            status = collect_changes(s, current, change, &err);
-        }
-        (void)json_object_set_new(change, "version", json_string(version));
+        status = collect_with_fields(s, current, change, &err);
+        put_base_version(change, version);
         json_decref(current);
         cli_reply_release(&r);
         if (status == 0 && tries == 0 && cli_scaling_check(s, id, change) != CLI_DONE) {
