@@ -1,6 +1,5 @@
-/* The rules for fields that plugins own (muster/fields.h). The APIs, the app scheduler
- * and rollbacks share them. Only the last two functions ask the host, on the loop thread.
- */
+/* The rules for fields that plugins own (muster/fields.h). The APIs and the app
+ * scheduler share them. Only the last two functions ask the host, on the loop thread. */
 #ifndef PLUG_APP_FIELDS_H
 #define PLUG_APP_FIELDS_H
 

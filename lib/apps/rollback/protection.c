@@ -7,7 +7,6 @@
 
 #include "apps/app_borrows.h"
 #include "apps/app_failover.h"
-#include "apps/app_fields.h"
 #include "apps/app_ports.h"
 #include "base/alloc.h"
 #include "kit/texts.h"
@@ -305,8 +304,7 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
 {
     if (present->backup_json == NULL && !present->has_reachable_from &&
         present->exposed_options.count == 0 && present->loopback_ports.count == 0 &&
-        old->direct_clients == present->direct_clients && same_failover(old, present) &&
-        plug_instances_owner(old) == NULL) {
+        old->direct_clients == present->direct_clients && same_failover(old, present)) {
         return mu_app_ref(old);
     }
     struct mu_app *next = mu_app_clone(old);
@@ -323,7 +321,6 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
         next->direct_clients = present->direct_clients;
     }
     keep_failover(next, present);
-    next->instances = plug_instances_after(present, old);
     keep_entries(next, old, present);
     for (size_t i = 0; i < present->exposed_count; i++) {
         const struct mu_exposed *p = &present->exposed[i];
@@ -332,7 +329,7 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
             keep_guarded_route(next, present, p);
         }
     }
-    if (mu_app_same_config(next, old) && next->instances == old->instances) {
+    if (mu_app_same_config(next, old)) {
         mu_app_unref(next);
         return mu_app_ref(old);
     }

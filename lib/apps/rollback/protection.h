@@ -2,7 +2,6 @@
  * `neverTwice` with its strategies, `quickFailover`, `keepSpread`,
  * `reachableFrom`, and `allowFrom`, `loopback` and the redirect to HTTPS in `expose`.
  * None of them is a part of a task, so the instances of the old version can stay.
- * A number of instances that a plugin owns stays too (apps/app_fields.h).
  *
  * A rollback does not weaken these settings. If the old version was stricter, its setting
  * comes back. The app scheduler and Muster's API share this rule. Pure functions. */
