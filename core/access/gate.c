@@ -21,6 +21,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include <muster/fields.h>
 #include <muster/notices.h>
 #include <muster/visitors.h>
 
@@ -334,7 +335,8 @@ static int check_token(struct access_gate *g, const char *peer, const struct sen
     } else if (s->form == SENDER_TOKEN ? check_bearer(g, &t, &is_forged)
                                        : check_session(g, &t, &is_forged)) {
         bool is_taken = is_of_people(name) || plug_is_host(name) ||
-                        begins(name, OF_JWT) || begins(name, leader);
+                        begins(name, OF_JWT) || begins(name, leader) ||
+                        begins(name, MU_FIELD_AUTHOR);
         (void)mu_buf_printf(&g->principal, "%s%s", is_taken ? OF_JWT : "", name);
         status = 0;
     } else {
