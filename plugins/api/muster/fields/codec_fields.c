@@ -9,9 +9,8 @@
 #include "master/leader.h"
 #include "requests/answers.h"
 
-static const unsigned char own_schema[] = {
+/* Defines own_schema and own_names. */
 #include "definition_schema.inc" /* NOLINT(include): embed-schema.sh makes it */
-};
 
 static json_t *kind_in(const json_t *schema, const char *kind)
 {
@@ -23,25 +22,9 @@ static json_t *members_in(const json_t *schema, const char *kind)
     return json_object_get(kind_in(schema, kind), "properties");
 }
 
-static int add_to_schema(json_t *schema, const struct mu_field *f, struct mu_error *err)
+static void add_to_schema(json_t *schema, const struct mu_field *f)
 {
-    /* A member of a group or a job would make an app look like one of those. */
-    static const char *const kinds[] = {"app", "pod", "group", "job"};
-    for (size_t i = 0; i < PLUG_COUNT_OF(kinds); i++) {
-        if (json_object_get(members_in(schema, kinds[i]), f->name) != NULL) {
-            return mu_fail(err, MU_E_EXISTS,
-                           "a plugin offers the field '%s', which Muster's %ss have "
-                           "already; switch that plugin off",
-                           f->name, kinds[i]);
-        }
-    }
     json_auto_t *own = json_loads(f->schema, 0, NULL);
-    if (!json_is_object(own)) {
-        return mu_fail(
-            err, MU_E_INVALID,
-            "the schema of the field '%s' is no JSON object; switch its plugin off",
-            f->name);
-    }
     json_auto_t *entry =
         json_pack("{s:O*,s:[O,{s:s}]}", "description",
                   json_object_get(own, "description"), "anyOf", own, "type", "null");
@@ -51,10 +34,9 @@ static int add_to_schema(json_t *schema, const struct mu_field *f, struct mu_err
     if ((f->traits & MU_FIELD_FOR_PODS) != 0) {
         (void)json_object_set(members_in(schema, "pod"), f->name, entry);
     }
-    return 0;
 }
 
-static json_t *create_schema(const struct mu_host *host, struct mu_error *err)
+static json_t *create_schema(const struct mu_host *host)
 {
     json_auto_t *schema =
         json_loadb((const char *)own_schema, sizeof(own_schema), 0, NULL);
@@ -65,21 +47,26 @@ static json_t *create_schema(const struct mu_host *host, struct mu_error *err)
     (void)json_object_del(kind_in(schema, "app"), "patternProperties");
     (void)json_object_del(kind_in(schema, "pod"), "patternProperties");
     for (size_t i = 0; (f = plug_field_at(host, i, &unused)) != NULL; i++) {
-        if (add_to_schema(schema, f, err) < 0) {
-            return NULL;
-        }
+        add_to_schema(schema, f);
     }
     return json_incref(schema);
 }
 
+/* Parsing the whole schema would cost each start time and memory. */
 int mst_fields_check(const struct mu_host *host, struct mu_error *err)
 {
+    const struct mu_field *f;
     void *unused;
-    if (plug_field_at(host, 0, &unused) == NULL) {
-        return 0;
+    for (size_t i = 0; (f = plug_field_at(host, i, &unused)) != NULL; i++) {
+        mu_auto_free char *word = plug_format(" %s ", f->name);
+        if (strstr(own_names, word) != NULL) {
+            return mu_fail(err, MU_E_EXISTS,
+                           "a plugin offers the field '%s', which Muster has already; "
+                           "switch that plugin off",
+                           f->name);
+        }
     }
-    json_auto_t *schema = create_schema(host, err);
-    return schema != NULL ? 0 : MU_E_INVALID;
+    return 0;
 }
 
 void mst_on_schema(void *arg,
@@ -91,8 +78,7 @@ void mst_on_schema(void *arg,
     if (!mst_lead(m, x, mst_on_schema)) {
         return;
     }
-    /* mst_fields_check() has passed at the start. */
-    json_auto_t *schema = create_schema(m->host, NULL);
+    json_auto_t *schema = create_schema(m->host);
     struct mst_object o;
     const char *key;
     json_t *value;

@@ -4,7 +4,7 @@
 
 #include <muster/fields.h>
 
-/* Fail if a plugin's schema is no JSON object, or if Muster has a member of that name. */
+/* Fail if Muster has a member with the name of a plugin's field. */
 int mst_fields_check(const struct mu_host *host, struct mu_error *err);
 /* GET /muster/schema: the schema of definitions, with the fields of the leader's plugins.
  */
