@@ -9,6 +9,7 @@
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_shown.h"
 #include "endpoints/lookup.h"
+#include "fields/instances.h"
 #include "kit/alloc.h"
 #include "peers/defaults_header.h"
 #include "requests/arguments.h"
@@ -36,6 +37,34 @@ static void answer_plan(struct mrt_call *c, const struct mu_command_result *r)
 }
 
 /* ---- the commands ---- */
+
+/* Nobody can foresee when a plugin scales an app, so that must not fail the request. Any
+ * other change in between does. */
+static bool is_only_scaled(const struct mrt_call *c)
+{
+    const struct mrt_plan *p = c->state;
+    const struct plug_viewer *v = &c->rq.viewer;
+    bool is_scaled = false, is_changed = false;
+    for (size_t i = 0; i < p->item_count && !is_changed; i++) {
+        const struct mrt_item *item = &p->items[i];
+        struct mu_app *now = NULL;
+        if (item->fate == MRT_UNLISTED) {
+            continue;
+        }
+        /* If a query fails, the app seems gone, and the conflict stands. */
+        if (mrt_find_app(v, item->id, &now) == 0 && now == NULL) {
+            (void)mrt_find_pod(v, item->id, &now);
+        }
+        if (now == NULL || item->stored == NULL) {
+            is_changed = now != item->stored;
+        } else if (now->version_ms != item->stored->version_ms) {
+            is_scaled = true;
+            is_changed = mrt_instances_steady_version(v, now) != item->token_ms;
+        }
+        mu_app_unref(now);
+    }
+    return is_scaled && !is_changed;
+}
 
 static void submit_plan(struct mrt_call *c, bool is_trial)
 {
@@ -282,6 +311,7 @@ void mrt_apply(struct mrt_call *c)
     if (p == NULL) {
         c->state = p = PLUG_NEW(struct mrt_plan);
         c->destroy_state = destroy_plan;
+        c->may_repeat = is_only_scaled;
         struct mrt_body *b = read_query(c, p) ? mrt_call_body(c) : NULL;
         if (b == NULL) {
             return;

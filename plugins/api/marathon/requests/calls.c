@@ -281,15 +281,35 @@ void mrt_call_begin(const struct mrt_request *rq, void (*run)(struct mrt_call *c
     pump(m);
 }
 
+/* Returns true if the call is reset, so that it can run again. */
+static bool reset_after_conflict(struct mrt_call *c, const struct mu_command_result *r)
+{
+    enum { REPEATS_MAX = 10 };
+    if (r->status != MU_E_CONFLICT || c->rq.x == NULL || c->may_repeat == NULL ||
+        c->restarts >= REPEATS_MAX || !c->may_repeat(c)) {
+        return false;
+    }
+    c->restarts++;
+    c->destroy_state(c->state);
+    c->state = NULL;
+    c->on_trial = NULL;
+    mrt_notes_release(&c->notes);
+    mu_strings_release(&c->losses);
+    return true;
+}
+
 static void on_result(void *arg, const struct mu_command_result *r)
 {
     struct mrt_call *c = arg;
     struct mrt *m = c->rq.m;
-    if (c->on_trial != NULL && c->rq.x != NULL) {
+    bool repeats = reset_after_conflict(c, r);
+    if (repeats || (c->on_trial != NULL && c->rq.x != NULL)) {
         if (r->status == 0) {
             mrt_note_lost_roles(r, c->role_counts, c->app_count, &c->notes);
         }
-        c->on_trial(c, r);
+        if (!repeats) {
+            c->on_trial(c, r);
+        }
         c->submitted = false;
         if (m->stopping) {
             mrt_calls_stop(m);

@@ -43,6 +43,9 @@ struct mrt_call {
     /* While this is set, it gets the result of a command in place of `done`, also a
      * failure. It must not answer. Then `run` is called again, before all other calls. */
     void (*on_trial)(struct mrt_call *c, const struct mu_command_result *r);
+    /* Is asked after MU_E_CONFLICT; may be NULL. With true, the state is destroyed, and
+     * `run` begins again. */
+    bool (*may_repeat)(const struct mrt_call *c);
     void *state; /* of the handler; NULL: none */
     void (*destroy_state)(void *state);
     /* The `run` function stores here what the `done` function needs for the answer. */
