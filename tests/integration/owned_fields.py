@@ -1,5 +1,7 @@
 """Fields that plugins own: `paint` of plugins/field_paint.c, and `autoscale`. tests/plugin_oot/autoscale.py scales by CPU."""
+import base64
 import contextlib
+import hmac
 import json
 import os
 import pathlib
@@ -68,6 +70,9 @@ def mistakes_are_refused_at_their_place(c, r):
     check(not schema.is_valid({"id": "a", "paint": {}}) and not schema.is_valid({"id": "p", **POD, "paint": {"colour": "red"}}), "the served schema marks mistakes")
     installed = jsonschema.Draft201909Validator(json.loads((DOCS / "definition.schema.json").read_text()))
     check(installed.is_valid({"id": "a", "autoscale": CALM}), "the installed schema admits Muster's own extension")
+    names = subprocess.check_output([DOCS.parent / "plugins/api/muster/fields/embed-schema.sh", DOCS / "definition.schema.json"], text=True)
+    check(set(re.findall(r'"(\w+) "', names)) == {name for kind in ("app", "pod", "group", "job") for name in installed.schema["$defs"][kind]["properties"] if name.isalnum()},
+          "the build finds all names that no plugin may take")
 
 
 def a_field_is_like_an_own_member(c, r):
@@ -107,12 +112,30 @@ def apply_leaves_an_owned_number_alone(c, r):
     put(c, "web?partialUpdate=false", APP)
     check(stored(c, "web")["instances"] == 4, "the number has stayed")
     check(count_after(autoscale={**CALM, "max": 3}) == 3, "a new range counts at once")
-    c.accepted("PUT", "/v2/apps/web", {"constraints": [["hostname", "IS", "nowhere"]], "instances": 2})
+    count_after()
+    c.accepted("PUT", "/v2/apps/web", {"constraints": [["hostname", "IS", "nowhere"]], "autoscale": {**CALM, "min": 5}})
     r.run("deployment cancel web", 0)
-    check(stored(c, "web")["instances"] == 2, "a rollback keeps the present number")
+    check(stored(c, "web")["instances"] == 3, "undoing a release undoes its number, for which there may be no room")
     check(count_after(instances=0) == 0 and count_after() == 2, "a file stops the app, and starts it again")
     check(count_after(autoscale=None) == 1, "without the field, the file counts")
     count_after()
+    r.run("app set web autoscale=null release=null", 0)
+    check(not {"autoscale", "release"} & set(stored(c, "web")) and len(c.running("web")) == 2, "nulls alone remove members", stored(c, "web"))
+    count_after()
+
+
+def a_rollback_passes_many_scalings(c, r):
+    for name in "AB":
+        apply(r, {"id": "busy", **APP, "autoscale": CALM, "env": {"V": name}, "release": {"watchSeconds": 0}})
+    token = json.loads(r.run("diff -f d.json --json", 0))["token"]
+    for count in [3, 4] * 6:
+        put(c, "busy", {"instances": count})
+    check(len(c.get("/v2/apps/busy/versions")["versions"]) < 14, "versions have been forgotten")
+    check(json.loads(r.run("diff -f d.json --json", 0))["token"] == token, "the token still holds")
+    r.run("app rollback busy", 0)
+    check(stored(c, "busy")["env"] == {"V": "A"} and len(c.running("busy")) == 4, "the old program runs with the present number")
+    c.accepted("DELETE", "/v2/apps/busy")
+    c.wait_quiet()
 
 
 def a_field_outlives_its_plugin(c, r):
@@ -128,7 +151,7 @@ def a_field_outlives_its_plugin(c, r):
     check(stored(c, "web")["autoscale"] == CALM and set(task_ids(c, "web")) < set(tasks), "the field is kept")
     apply(r, {"id": "other", **APP, "paint": RED}, "no such member", code=1)
     apply(r, {"id": "wall", **APP, "paint": RED}, "restarts 1 instance")
-    put(c, "wall", {"paint": None})
+    r.run("app set wall paint=null", 0)
     check("member 'paint'" not in str(c.get("/muster/status")["problems"]), "null removes it")
     restart_master(c)
     wait(lambda: "'autoscale' allows 2 to 5" in str(c.get("/muster/timeline?app=/web")), "the next leader scales the app, and says why")
@@ -138,20 +161,22 @@ def a_field_outlives_its_plugin(c, r):
 
 
 def fields_work_like_members():
-    with painted_cluster() as c:
+    with painted_cluster("--zk_max_versions=10") as c:
         r = Repository(c, "files")
-        for part in mistakes_are_refused_at_their_place, a_field_is_like_an_own_member, apply_leaves_an_owned_number_alone, a_field_outlives_its_plugin:
+        for part in (mistakes_are_refused_at_their_place, a_field_is_like_an_own_member, a_rollback_passes_many_scalings, apply_leaves_an_owned_number_alone,
+                     a_field_outlives_its_plugin):
             part(c, r)
         c.processes[0].stop()
-        for name, text in ("cmd", "have already"), ("autoscale", "both offer the field"), ("a.b", "letters and digits"):
-            done = subprocess.run([cluster.MUSTER, *c.processes[0].args], env={**os.environ, "PAINT_FIELD": name}, capture_output=True, text=True, timeout=60)
-            check(done.returncode == 1 and text in done.stderr, f"no plugin can own {name}", done)
+        for part, value, text in [("FIELD", "cmd", "has already"), ("FIELD", "autoscale", "both offer the field"), ("FIELD", "a.b", "letters and digits"),
+                                  ("SCHEMA", '{"pattern": "a"}', "cannot enforce 'pattern'")]:
+            done = subprocess.run([cluster.MUSTER, *c.processes[0].args], env={**os.environ, f"PAINT_{part}": value}, capture_output=True, text=True, timeout=60)
+            check(done.returncode == 1 and text in done.stderr, f"no plugin can have {value}", done)
 
 
 def a_deployer_gets_only_harmless_fields():
-    with files(users="ops ops-secret\nagent a-secret\n", agent="agent a-secret") as f, signed_in("ops", "ops-secret"), \
+    with files(users="ops ops-secret\nagent a-secret\n", agent="agent a-secret", key="k" * 40) as f, signed_in("ops", "ops-secret"), \
             painted_cluster(f"--credentials={f['users']}", "--authenticate_http_readonly", "--authenticate_http_readwrite", "--authenticate_agents",
-                            agent_flags=[f"--credential={f['agent']}"]) as c:
+                            f"--jwt_secret_key={f['key']}", agent_flags=[f"--credential={f['agent']}"]) as c:
         wait(lambda: c.ask("GET", "/muster/tokens")[0] == 200, "the leader has loaded the tokens")
         secret = c.accepted("POST", "/muster/tokens", {"name": "ci", "role": "deployer", "apps": "/shop"})["secret"]
         plain = {"instances": 0, "container": {"type": "DOCKER", "docker": {"image": "a"}}, "networks": [{"mode": "container/bridge"}]}
@@ -160,6 +185,13 @@ def a_deployer_gets_only_harmless_fields():
                                      ("blog/a", {**plain, "autoscale": CALM}, 403), ("shop/mighty", {"autoscale": CALM}, 403)]:
             answer = c.ask("PUT", f"/v2/apps/{name}", body, headers={"Authorization": f"Bearer {secret}"})
             check(answer[0] == expected, f"{name} gets {expected}", answer)
+
+        def encoded(data):
+            return base64.urlsafe_b64encode(data).rstrip(b"=")
+        signed = encoded(b'{"alg":"HS256"}') + b"." + encoded(b'{"sub":"extension:autoscale"}')
+        namesake = (signed + b"." + encoded(hmac.digest(b"k" * 40, signed, "sha256"))).decode()
+        c.ask("PUT", "/v2/apps/named", plain, headers={"Authorization": f"Bearer {namesake}"})
+        check(c.get("/muster/versions/named")["versions"][0]["author"] == "jwt:extension:autoscale", "a person's change does not count as the plugin's")
 
 
 def requests_scale_an_app():

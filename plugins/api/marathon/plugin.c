@@ -10,6 +10,7 @@
 
 #include "events/callbacks.h"
 #include "events/streams.h"
+#include "fields/codec_fields.h"
 #include "kit/alloc.h"
 #include "kit/pieces.h"
 #include "marathon.h"
@@ -160,6 +161,10 @@ static void marathon_attach(void *instance, uint32_t roles, const struct mu_core
 static int marathon_start(void *instance, struct mu_error *err)
 {
     struct mrt *m = instance;
+    int rc = mrt_fields_check(m->host, err);
+    if (rc < 0) {
+        return rc;
+    }
     mrt_callbacks_start(m);
     /* The host answers some errors itself, such as a body that is too long. Clients of
      * Marathon expect a JSON body in these answers, too. */

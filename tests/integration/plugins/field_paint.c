@@ -1,5 +1,5 @@
 /* An extension with the field `paint`, whose change restarts tasks. The variable
- * PAINT_FIELD gives the field another name. */
+ * PAINT_FIELD gives the field another name, and PAINT_SCHEMA another schema. */
 #include <stdlib.h>
 
 #include <muster/fields.h>
@@ -32,6 +32,8 @@ static int paint_create(const struct mu_host *host,
     (void)err;
     const char *name = getenv("PAINT_FIELD");
     paint.name = name != NULL ? name : paint.name;
+    const char *schema = getenv("PAINT_SCHEMA");
+    paint.schema = schema != NULL ? schema : paint.schema;
     *out_instance = (void *)(uintptr_t)host;
     return 0;
 }

@@ -11,7 +11,7 @@ foreach name : ['app_codec', 'app_id', 'body', 'group_codec', 'pod_codec', 'pure
             link_with: [marathon_kit, marathon_lib, mu_base], dependencies: [dep_cmocka, dep_jansson, dep_m], c_args: test_args),
         suite: 'unit', timeout: 60)
 endforeach
-foreach name : ['access', 'apps', 'callbacks', 'checks', 'endpoints', 'events', 'groups', 'pods', 'standby', 'tasks', 'unknown']
+foreach name : ['access', 'apps', 'callbacks', 'checks', 'endpoints', 'events', 'fields', 'groups', 'pods', 'standby', 'tasks', 'unknown']
     test('marathon_' + name,
         executable('unit_marathon_' + name, 'test_' + name + '.c', include_directories: marathon_inc,
             link_with: [marathon_fake, marathon_kit, marathon_lib, mu_runtime, mu_base],

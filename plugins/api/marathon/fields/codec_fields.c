@@ -31,6 +31,30 @@ static void add_owned_field(const struct field_reader *r, const struct mu_app_fi
 
 /* ---- with the plugin ---- */
 
+int mrt_fields_check(const struct mu_host *host, struct mu_error *err)
+{
+    const struct mu_field *f;
+    void *unused;
+    for (size_t i = 0; (f = plug_field_at(host, i, &unused)) != NULL; i++) {
+        json_auto_t *schema = json_loads(f->schema, 0, NULL);
+        if (!json_is_object(schema)) {
+            return mu_fail(
+                err, MU_E_INVALID,
+                "the schema of the field '%s' is no JSON object; switch its plugin off",
+                f->name);
+        }
+        const char *keyword = mrt_schema_unenforced(schema);
+        if (keyword != NULL) {
+            return mu_fail(
+                err, MU_E_INVALID,
+                "Muster cannot enforce '%s' as the schema of the field '%s' has it; move "
+                "that rule into the plugin's check, or switch the plugin off",
+                keyword, f->name);
+        }
+    }
+    return 0;
+}
+
 /* Return the text to store, or NULL after adding problems. The caller frees it. */
 static char *
 text_to_store(const struct mrt_at *at, const struct mu_field *f, json_t *given)
@@ -41,11 +65,6 @@ text_to_store(const struct mrt_at *at, const struct mu_field *f, json_t *given)
         return NULL;
     }
     json_auto_t *schema = json_loads(f->schema, 0, NULL);
-    if (schema == NULL) {
-        mrt_problem_add(at->problems, MRT_MODEL, at->path,
-                        "cannot be checked, because its plugin's schema is not JSON");
-        return NULL;
-    }
     json_auto_t *value = mrt_schema_read(at, schema, given);
     if (value == NULL) {
         return NULL;

@@ -10,6 +10,9 @@
 #include "definitions/own/codec_own.h"
 #include "rights/viewer.h"
 
+/* Call this at the start. It fails if Muster cannot enforce all of a plugin's schema,
+ * because the plugin relies on that. */
+int mrt_fields_check(const struct mu_host *host, struct mu_error *err);
 /* See decode_fields of struct mrt_stored. */
 void mrt_fields_decode(const struct plug_viewer *v,
                        const struct mrt_at *at,

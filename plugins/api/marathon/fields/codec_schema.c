@@ -1,6 +1,8 @@
 /* See codec_schema.h. */
 #include "fields/codec_schema.h"
 
+#include <string.h>
+
 #include <muster/buf.h>
 
 #include "kit/alloc.h"
@@ -96,6 +98,29 @@ is_allowed_value(const struct mrt_at *at, const json_t *schema, const json_t *v)
     return false;
 }
 
+static bool
+has_allowed_size(const struct mrt_at *at, const json_t *schema, const json_t *v)
+{
+    const char *text = json_string_value(v);
+    if (text == NULL && !json_is_array(v)) {
+        return true;
+    }
+    const json_t *min = json_object_get(schema, text != NULL ? "minLength" : "minItems");
+    const json_t *max = json_object_get(schema, text != NULL ? "maxLength" : "maxItems");
+    json_int_t size = (json_int_t)json_array_size(v);
+    for (size_t i = 0; text != NULL && i < json_string_length(v); i++) {
+        size += ((unsigned char)text[i] & 0xc0u) != 0x80u; /* begins a character */
+    }
+    bool is_short = size < json_integer_value(min);
+    if (!is_short && (max == NULL || size <= json_integer_value(max))) {
+        return true;
+    }
+    mrt_problem_add(at->problems, MRT_MODEL, at->path, "must have a length of at %s %lld",
+                    is_short ? "least" : "most",
+                    (long long)json_integer_value(is_short ? min : max));
+    return false;
+}
+
 static void refuse_stranger(const struct mrt_at *at, json_t *properties)
 {
     MU_AUTO_BUF(names, 512);
@@ -166,7 +191,8 @@ static json_t *read_by_schema(const struct mrt_at *at,
         return NULL;
     }
     json_auto_t *v = with_type(at, json_object_get(schema, "type"), given);
-    if (v == NULL || !is_allowed_value(at, schema, v)) {
+    if (v == NULL || !is_allowed_value(at, schema, v) ||
+        !has_allowed_size(at, schema, v)) {
         return NULL;
     }
     if (json_is_object(v)) {
@@ -217,4 +243,65 @@ bool mrt_schema_gives(json_t *given, const json_t *stored)
     }
     json_auto_t *plain = without_fraction(given), *meant = spelt_by(given);
     return json_equal(plain, stored) || json_equal(meant, stored);
+}
+
+/* ---- the schema itself ---- */
+
+static bool is_known_keyword(const char *name, const json_t *value)
+{
+    static const struct {
+        const char *name;
+        unsigned kinds;
+    } keywords[] = {
+        {"type", 1u << JSON_STRING | 1u << JSON_ARRAY},
+        {"enum", 1u << JSON_ARRAY},
+        {"minimum", 1u << JSON_INTEGER | 1u << JSON_REAL},
+        {"maximum", 1u << JSON_INTEGER | 1u << JSON_REAL},
+        {"minLength", 1u << JSON_INTEGER},
+        {"maxLength", 1u << JSON_INTEGER},
+        {"minItems", 1u << JSON_INTEGER},
+        {"maxItems", 1u << JSON_INTEGER},
+        {"properties", 1u << JSON_OBJECT},
+        {"required", 1u << JSON_ARRAY},
+        {"additionalProperties", 1u << JSON_OBJECT | 1u << JSON_TRUE | 1u << JSON_FALSE},
+        {"items", 1u << JSON_OBJECT},
+        /* These demand nothing of a value. */
+        {"title", ~0u},
+        {"description", ~0u},
+        {"default", ~0u},
+        {"examples", ~0u},
+        {"deprecated", ~0u},
+        {"$comment", ~0u},
+        {"$schema", ~0u},
+    };
+    for (size_t i = 0; i < PLUG_COUNT_OF(keywords); i++) {
+        if (strcmp(keywords[i].name, name) == 0) {
+            return (keywords[i].kinds & 1u << json_typeof(value)) != 0;
+        }
+    }
+    return strncmp(name, "x-", 2) == 0;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): jansson limits the depth */
+const char *mrt_schema_unenforced(json_t *schema)
+{
+    const char *key, *found = NULL;
+    json_t *value;
+    json_object_foreach (schema, key, value) {
+        if (!is_known_keyword(key, value)) {
+            return key;
+        }
+        if (found == NULL &&
+            (strcmp(key, "items") == 0 || strcmp(key, "additionalProperties") == 0)) {
+            found = mrt_schema_unenforced(value);
+        }
+    }
+    json_t *properties = json_object_get(schema, "properties");
+    json_object_foreach (properties, key, value) {
+        if (!json_is_object(value) && !json_is_boolean(value)) {
+            return key;
+        }
+        found = found != NULL ? found : mrt_schema_unenforced(value);
+    }
+    return found;
 }

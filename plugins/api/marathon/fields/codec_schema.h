@@ -1,5 +1,5 @@
-/* Checks a value against these keywords of JSON Schema: type, enum, minimum, maximum,
- * properties, required, additionalProperties and items. Pure functions.
+/* Checks a value against a part of JSON Schema, which the plugin guide names.
+ * Pure functions.
  *
  * As in Muster's own members, null means an absent member, and a number or a boolean may
  * be written as a text. The variables of a Compose file give only texts. */
@@ -8,6 +8,8 @@
 
 #include "definitions/json/codec_value.h"
 
+/* Return a keyword of the schema that mrt_schema_read() would ignore, or NULL. */
+const char *mrt_schema_unenforced(json_t *schema);
 /* Return a new value with the types of the schema, or NULL after adding problems. `at` is
  * the place of the value itself. */
 json_t *mrt_schema_read(const struct mrt_at *at, const json_t *schema, json_t *given);
