@@ -441,7 +441,7 @@ struct mu_app *plug_app_shown(const struct plug_viewer *v, const struct mu_app *
     }
     struct mu_app *shown = mu_app_clone(app);
     hide_pair_values(&shown->env, NULL);
-    hide_pair_values(&shown->parameters, " env e ");
+    hide_pair_values(&shown->parameters, " env e hook-env ");
     for (size_t i = 0; shown->pod != NULL && i < shown->pod->container_count; i++) {
         hide_pair_values(&shown->pod->containers[i].command.env, NULL);
     }

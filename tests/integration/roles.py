@@ -60,7 +60,8 @@ def expect(who, method, path, body=None, refusal=None):
 
 
 def begin_deployment(g):
-    waits = app(f"/{g}/waits", instances=1, mem=99999, env={"WORD": f"sesame {os.urandom(4).hex()}"})
+    hook = parameters("hook=pre-stop", "hook-arg=true", "hook-env=WORD=sesame")
+    waits = app(f"/{g}/waits", docker=hook, instances=1, mem=99999, env={"WORD": f"sesame {os.urandom(4).hex()}"})
     return C.accepted("PUT", f"/v2/apps/{g}/waits?force=true", waits)["deploymentId"]
 
 
