@@ -130,6 +130,101 @@ static void a_joiner_follows_a_release_whenever_the_leader_dies(void **state)
     }
 }
 
+/* The order of the ids decides which app a new leader settles first. */
+static void a_failover_beside_a_canary_leaves_the_joiner_alone(void **state)
+{
+    static const char *const ids[] = {"/aside", "/side"};
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(ids); i++) {
+        struct world w;
+        world_open(&w);
+        deploy(&w, app_with(ids[i], "side", "join-network", "base"));
+        deploy(&w, app_with("/base", "old", "share-network", ids[i] + 1));
+        world_advance(&w, 20000);
+        struct mu_app *next = by_hand(version("/base", "new", 1));
+        next->instances = 1;
+        mu_pairs_add(&next->parameters, "share-network", ids[i] + 1);
+        deploy(&w, next);
+        world_advance(&w, 20000);
+        assert_int_equal(w.launched, 3);
+        world_crash(&w);
+        world_advance(&w, 20000);
+        assert_int_equal(w.launched, 3);
+        world_close(&w);
+    }
+}
+
+/* For two minutes, a partner passes its check only while a joiner "old" is beside it. */
+static void serve_through_joiner(struct world *w)
+{
+    for (int i = 0; i < 24; i++) {
+        world_advance(w, 5000);
+        const char *id = fake_nth(w, "/side", 0);
+        const struct mu_task_info *side = id != NULL ? fake_task(w, id)->info : NULL;
+        if (side != NULL && strcmp(side->command.value, "old") == 0) {
+            fake_check(w, mu_pairs_get(&side->labels, PLUG_LABEL_PARTNER), 0, true);
+        }
+    }
+}
+
+static void a_partner_that_needs_its_joiner_leaves_a_drained_host(void **state)
+{
+    struct world w;
+    (void)state;
+    world_open(&w);
+    deploy(&w, side_app("old"));
+    deploy(&w, checked(base_app("old")));
+    serve_through_joiner(&w);
+    size_t first = settle_together(&w);
+    fake_drain(&w, first);
+    serve_through_joiner(&w);
+    assert_int_not_equal(settle_together(&w), first);
+    world_close(&w);
+}
+
+static void a_joiner_returns_with_a_rollback(void **state)
+{
+    struct world w;
+    (void)state;
+    (void)open_together(&w);
+    struct mu_app *next = checked(version("/base", "new", 0));
+    next->instances = 1;
+    mu_pairs_add(&next->parameters, "share-network", "side");
+    deploy(&w, next);
+    world_advance(&w, 200000);
+    (void)settle_together(&w);
+    assert_string_equal(task_of(&w, "base")->info->command.value, "old");
+    world_close(&w);
+}
+
+/* The joiner may have volumes, and then cannot follow to another host. */
+static void a_release_on_another_host_leaves_the_joiner_of_every_host_alone(void **state)
+{
+    size_t left_alone = 0;
+    (void)state;
+    for (size_t host = 0; host < 2; host++) {
+        struct world w;
+        struct mu_app *old = base_app("old"), *next = checked(base_app("new"));
+        old->every_host = next->every_host = true;
+        next->upgrade = (struct mu_upgrade_strategy){.min_health_ppm = 600000};
+        world_open(&w);
+        deploy(&w, old);
+        world_advance(&w, 20000);
+        struct mu_app *side = side_app("side");
+        (void)add_constraint(side, "hostname", MU_OP_IS, w.agents[host].host);
+        deploy(&w, side);
+        world_advance(&w, 20000);
+        size_t launched = w.launched;
+        deploy(&w, next);
+        world_advance(&w, 20000);
+        assert_int_equal(fake_count(&w, "/base", true, "new"), 1);
+        assert_int_equal(task_of(&w, "side")->agent, host);
+        left_alone += w.launched == launched + 1;
+        world_close(&w);
+    }
+    assert_true(left_alone > 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -137,6 +232,10 @@ int main(void)
         cmocka_unit_test(a_joiner_follows_a_crash_a_drain_and_a_dead_host),
         cmocka_unit_test(a_failover_or_a_release_of_the_joiner_restarts_nothing_else),
         cmocka_unit_test(a_joiner_follows_a_release_whenever_the_leader_dies),
+        cmocka_unit_test(a_failover_beside_a_canary_leaves_the_joiner_alone),
+        cmocka_unit_test(a_partner_that_needs_its_joiner_leaves_a_drained_host),
+        cmocka_unit_test(a_joiner_returns_with_a_rollback),
+        cmocka_unit_test(a_release_on_another_host_leaves_the_joiner_of_every_host_alone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

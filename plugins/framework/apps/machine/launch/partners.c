@@ -28,7 +28,8 @@ static bool is_superseded(const struct sched_task *t, const struct mu_app *def)
     }
     mu_omap_foreach (e, &t->app->tasks) {
         const struct sched_task *other = e->value;
-        if (!other->is_old && (!def->every_host || other->agent == t->agent) &&
+        bool is_per_host = def->every_host || other->def->every_host;
+        if (!other->is_old && (!is_per_host || other->agent == t->agent) &&
             can_be_joined(other, def)) {
             return true;
         }
