@@ -237,6 +237,13 @@ def a_hook_leaves_replicas_their_own_volumes():
         check("borrows" not in apps["a"] and "persistent" in json.dumps(apps["a"]), "the volume is not shared", apps)
 
 
+def a_hook_pulls_like_its_service():
+    with tempfile.TemporaryDirectory() as scratch:
+        pathlib.Path(scratch, "compose.yaml").write_text(service("pull_policy: always\n    pre_start: [{command: x}]\n"))
+        apps = convert(scratch, "--network=private", "--name=shop")[0]
+        check(at(apps["a-pre-start-1"], "run.docker.forcePullImage"), "a migration does not run from an older image", apps)
+
+
 def service(text):
     return "services:\n  a:\n    image: a\n    " + text
 
@@ -280,6 +287,7 @@ REFUSED = [  # compose.yaml, the message
     (service("pid: service:b\n  b: {image: b, pid: 'service:a'}"), "leads round in a circle"),
     (service("pid: service:b\n    ipc: service:c\n  b: {image: b}\n  c: {image: c}"), "only one other"),
     (service("network_mode: service:b\n    ports: [80]\n  b: {image: b}"), "'ports' is not possible with"),
+    (service("pid: service:b\n    deploy: {mode: global}\n  b: {image: b}"), "Make both global"),
     (service("post_start: [{user: root}]"), "needs a 'command'"),
     (service("pre_stop: [ls]"), "a list of maps"),
     (service("pre_start: [{per_replica: true}]"), "Neither can Compose"),
@@ -414,6 +422,6 @@ def the_reference_lists_the_table_of_keys():
 
 if __name__ == "__main__":
     cluster.main(projects_are_read_as_compose_reads_them, services_become_apps, services_join_the_private_network, a_project_keeps_its_form,
-                 a_stored_service_keeps_its_stop_and_gets_what_traefik_needs, a_hook_leaves_replicas_their_own_volumes,
+                 a_stored_service_keeps_its_stop_and_gets_what_traefik_needs, a_hook_leaves_replicas_their_own_volumes, a_hook_pulls_like_its_service,
                  faults_are_refused_with_the_way_out, files_of_windows_give_the_same_apps, only_another_behaviour_gets_a_warning,
                  compose_variables_choose_the_files, a_master_takes_each_project_and_its_conversion_alike, the_reference_lists_the_table_of_keys)

@@ -59,6 +59,10 @@ static struct cmp_node *service_of_hook(struct cmp_apps *all,
     cmp_put_text(r, job, CMP_PRE_START, service->key);
     cmp_put_text(r, job, "image",
                  cmp_text(hook, "image", image_of_service(all, service)));
+    if (cmp_is(service, "pull_policy", "always") &&
+        cmp_is(job, "image", image_of_service(all, service))) {
+        cmp_put_text(r, job, "pull_policy", "always");
+    }
     for (size_t i = 0; i < MU_COUNT_OF(inherited); i++) {
         put_copy_at(r, job, inherited[i], cmp_get(service, inherited[i]));
     }

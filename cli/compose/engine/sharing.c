@@ -126,6 +126,12 @@ static void take_join(struct cmp_run *r,
                       "its keys.",
                       earlier, partner->key);
         }
+        if (cmp_is(service, "deploy.mode", "global") &&
+            !cmp_is(partner, "deploy.mode", "global")) {
+            cmp_error(r, n,
+                      "'%s' does not run on all hosts. Make both global, or neither.",
+                      partner->key);
+        }
         cmp_put_text(r, service, KEY_PARTNER, partner->key);
         pass_constraints(r, service, partner);
     }
