@@ -91,6 +91,36 @@ def a_job_joins_only_a_partner_that_agrees(c):
     check(status != 0 and "shares its own namespaces" in said, "the agent refuses the job", said)
 
 
+def a_name_misleads_nobody(c):
+    def put(name, labels=None, **parameters):
+        docker = {"image": "busybox", "parameters": [{"key": key, "value": value} for key, value in parameters.items()]}
+        c.accepted("PUT", f"/v2/apps/{name}", {"cmd": "exec sleep 9999", "cpus": 0.1, "mem": 32, "taskKillGracePeriodSeconds": 0, "backoffSeconds": 300, "labels": labels or {},
+                                               "constraints": [["number", "IS", "n0"]], "container": {"type": "DOCKER", "docker": docker}})
+
+    def start(name, wish):
+        put(name, {"MUSTER_COMPOSE_CONTAINER_NAME": wish})
+        c.wait_running(name, 1)
+
+    def wait_owner(name):
+        wait(lambda: f"MARATHON_APP_ID=/{name}" in str(cluster.docker("GET", "/containers/vpn/json")), f"{name} has the name")
+
+    start("team/first", "vpn")
+    wait_owner("team/first")
+    put("admin/tool", pid="container:vpn")
+    wait(lambda: "belongs to the task team_first" in str(c.get("/v2/apps/admin/tool?embed=app.lastTaskFailure")), "another task cannot stand in for a container of the host")
+    start("team/renamed", "vpn")
+    start("other/waits", "vpn")
+    wait(lambda: sum("/vpn" in line for line in c.agents[0].log.read_text().splitlines()) >= 2, "the engine has refused both")
+    c.accepted("DELETE", "/v2/apps/team/first?force=true")
+    wait_owner("team/renamed")
+
+    subprocess.run(["docker", "run", "-d", "--network=none", "--name=real", "busybox", "sleep", "9999"], check=True)
+    start("team/envious", "real")
+    wait(lambda: "/real" in c.agents[0].log.read_text(), "the engine has refused the name")
+    put("admin/other", pid="container:real")
+    c.wait_running("admin/other", 1)
+
+
 def two_engines():
     with tempfile.TemporaryDirectory() as folder, tempfile.TemporaryDirectory(dir="/dev/shm") as out:
         subprocess.run(["docker", "save", "-o", f"{folder}/image", "busybox"], check=True)
@@ -99,6 +129,7 @@ def two_engines():
             wait(lambda: c.get("/muster/network")["is_ready"], "the private network is ready")
             a_pair_stays_together(c, pathlib.Path(out))
             a_job_joins_only_a_partner_that_agrees(c)
+            a_name_misleads_nobody(c)
 
 
 if __name__ == "__main__":

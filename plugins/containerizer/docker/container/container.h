@@ -31,6 +31,7 @@ struct dkr_container {
      * --docker_name_prefix. */
     bool may_have_other_name;
     bool may_be_renamed; /* likewise, by naming.c */
+    unsigned renames;    /* those that are under way, or may have succeeded */
     char *agent_label;
     char *image, *sandbox;
     char *create_body; /* JSON; freed after the start */

@@ -496,7 +496,8 @@ int dkr_container_launch(struct dkr_instance *in,
     }
     const char *partner = NULL;
     int rc = dkr_partner_find(in, spec->task, &partner, err);
-    if (rc < 0 || (rc = build(in, spec, false, &built, &body, err)) < 0) {
+    if (rc < 0 || (rc = dkr_naming_check(in, spec->task, err)) < 0 ||
+        (rc = build(in, spec, false, &built, &body, err)) < 0) {
         return rc;
     }
     for (size_t i = 0; i < built.ignored.count; i++) {

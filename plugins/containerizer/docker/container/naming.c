@@ -2,6 +2,7 @@
 
 #include "apps/app_of_task.h"
 #include "containers/compose_labels.h"
+#include "containers/partners.h"
 #include "kit/alloc.h"
 #include "text.h"
 
@@ -21,12 +22,75 @@ const char *dkr_naming_wish(const struct dkr_container *c)
     return misleads ? NULL : name;
 }
 
+static bool refers_to_name(const struct mu_task_info *task, const char *name)
+{
+    const struct mu_pairs *list = &task->container.parameters;
+    for (size_t i = 0; i < list->count; i++) {
+        const char *value = list->v[i].value != NULL ? list->v[i].value : "";
+        if (plug_option_is_in(" net network pid ipc ", list->v[i].key) &&
+            dkr_starts_with(value, "container:")) {
+            value += strlen("container:");
+        } else if (!plug_option_is_in(" volumes-from link ", list->v[i].key)) {
+            continue;
+        }
+        value += value[0] == '/';
+        if (strcspn(value, ":") == strlen(name) && dkr_starts_with(value, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool may_have_name(const struct dkr_container *c, const char *name)
+{
+    bool is_unseen = c->may_be_renamed && c->machine.id[0] == '\0';
+    return !c->is_gone && (c->renames > 0 || is_unseen || dkr_equal(name, c->name));
+}
+
+int dkr_naming_check(const struct dkr_instance *in,
+                     const struct mu_task_info *task,
+                     struct mu_error *err)
+{
+    for (const struct dkr_container *c = in->containers; c != NULL; c = c->next) {
+        const char *name = dkr_naming_wish(c);
+        if (name != NULL && may_have_name(c, name) && refers_to_name(task, name)) {
+            return mu_fail(err, MU_E_CONFLICT,
+                           "the container '%.60s' belongs to the task %.100s. Tasks "
+                           "share only within one project, with 'service:NAME'",
+                           name, c->task->id.s);
+        }
+    }
+    return 0;
+}
+
+/* The engine may still look the name up for a launch that has passed the check. */
+static bool is_name_awaited(const struct dkr_instance *in, const char *name)
+{
+    for (const struct dkr_container *c = in->containers; c != NULL; c = c->next) {
+        if (!c->is_gone && refers_to_name(c->task, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct rename_call {
+    struct dkr_instance *in;
+    struct mu_container_id id;
+};
+
 static void on_renamed(void *arg, const struct dkr_reply *reply)
 {
-    const struct dkr_instance *in = arg;
+    mu_auto_free struct rename_call *call = arg;
+    const struct mu_host *h = call->in->host;
+    struct dkr_container *c = dkr_container_find(call->in, call->id.s);
+    bool has_failed = reply->outcome == DKR_REFUSED || reply->outcome == DKR_UNREACHED;
+    if (has_failed && c != NULL && c->renames > 0) {
+        c->renames--;
+    }
     if (reply->outcome != DKR_OK) {
-        in->host->log(in->host, MU_INFO, "docker container keeps its name for now",
-                      "reason=%s", reply->text);
+        h->log(h, MU_INFO, "docker container keeps its name for now", "reason=%s",
+               reply->text);
     }
 }
 
@@ -36,24 +100,37 @@ void dkr_naming_claim(struct dkr_container *c)
     if (name == NULL || id == NULL || dkr_equal(name, c->name)) {
         return;
     }
+    if (is_name_awaited(c->in, name)) {
+        c->in->host->log(c->in->host, MU_INFO,
+                         "docker container gets no name that another task refers to",
+                         "task=%s name=%s", c->task->id.s, name);
+        return;
+    }
     MU_AUTO_BUF(path, SIZE_MAX);
     (void)mu_buf_printf(&path, "/containers/%s/rename?name=", id);
     dkr_url_encode(&path, name);
     const struct dkr_ask ask = {
         .method = "POST", .path = mu_buf_str(&path), .timeout_ms = RENAME_TIMEOUT_MS};
+    struct rename_call *call = PLUG_NEW(struct rename_call);
+    *call = (struct rename_call){.in = c->in, .id = c->id};
+    c->renames++;
     (void)dkr_engine_ask(c->in->engine, &ask, on_renamed,
-                         c->in); /* ends with the engine */
+                         call); /* ends with the engine */
 }
 
 void dkr_naming_pass_on(const struct dkr_container *gone)
 {
+    const char *name = dkr_naming_wish(gone);
     struct plug_app_id app, other;
-    if (dkr_naming_wish(gone) == NULL || !plug_app_of_task(gone->task->id.s, &app)) {
+    if (name == NULL || !plug_app_of_task(gone->task->id.s, &app)) {
         return;
     }
     for (struct dkr_container *c = gone->in->containers; c != NULL; c = c->next) {
-        if (dkr_container_running_id(c) != NULL && !c->machine.was_killed &&
-            plug_app_of_task(c->task->id.s, &other) && dkr_equal(app.s, other.s)) {
+        const char *wish = dkr_naming_wish(c);
+        if (wish != NULL && dkr_equal(wish, name) &&
+            dkr_container_running_id(c) != NULL && !c->machine.was_killed &&
+            plug_app_of_task(c->task->id.s, &other) &&
+            dkr_equal(plug_sibling_id(app.s, "").s, plug_sibling_id(other.s, "").s)) {
             dkr_naming_claim(c);
             return;
         }

@@ -12,7 +12,12 @@
 const char *dkr_naming_wish(const struct dkr_container *c);
 /* The container runs. */
 void dkr_naming_claim(struct dkr_container *c);
-/* The container is removed, so another one of its app can have the name. */
+/* The container is removed, so another one of its group can have the name. */
 void dkr_naming_pass_on(const struct dkr_container *gone);
+/* Refuse a task whose parameters mean a container of the host, if a task has that name.
+ * Every deployer can wish any name, and could otherwise stand in for that container. */
+MU_NODISCARD int dkr_naming_check(const struct dkr_instance *in,
+                                  const struct mu_task_info *task,
+                                  struct mu_error *err);
 
 #endif
