@@ -3,6 +3,7 @@
 
 #include "apps/app_executor.h"
 #include "apps/app_network.h"
+#include "apps/local_volume.h"
 #include "containers/images/pushed.h"
 #include "containers/linux_info.h"
 #include "kit/alloc.h"
@@ -104,7 +105,8 @@ static bool is_plain_label(const char *key)
             key + strspn(key, DIGITS "_"));
     }
     if (has_prefix(key, "MUSTER_")) {
-        return has_prefix(key, "MUSTER_COMPOSE_") ||
+        /* A job has PLUG_LABEL_FILLS in place of `fillVolumes`. */
+        return has_prefix(key, "MUSTER_COMPOSE_") || strcmp(key, PLUG_LABEL_FILLS) == 0 ||
                has_prefix(key, "MUSTER_PUBLISHES_") ||
                strcmp(key, "MUSTER_PORT_VARIABLES") == 0;
     }

@@ -22,7 +22,7 @@ DIGEST = "sha256:" + "a" * 64
 IMAGES = [*each(["sha256:ab", "a" * 64, f"127.0.0.1:5052/blog/web@{DIGEST}", f"localhost:05052/blog/web@{DIGEST}"], "'image'"),
           (f"localhost:5052/blog/web@{DIGEST}", "another group"), (f"localhost:5052/shop/web@{DIGEST}", OK)]
 USERS = [*each([None, "", "root", "0", "00000", "daemon", "1000", "10001:0", "10001:docker", "4294967296"], NATIVE), *each(["nobody", "10001", "10001:10001"], OK)]
-LABELS = [*(({key: "true"}, key) for key in ("MUSTER_FILLS_VOLUMES", "MUSTER_SHARES_VOLUMES", "Traefik.enable", "HAPROXY_0_BACKEND_HEAD")), ({"team": "a"}, OK)]
+LABELS = [*(({key: "true"}, key) for key in ("MUSTER_SHARES_VOLUMES", "Traefik.enable", "HAPROXY_0_BACKEND_HEAD")), ({"team": "a", "MUSTER_FILLS_VOLUMES": "/data"}, OK)]
 VARIABLES = [({"MESOS_DIRECTORY": "/"}, "MESOS_DIRECTORY"), ({"MARATHON_APP_ID": "/blog/web"}, "MARATHON_APP_ID"), ({"MUSTER_URL": "x"}, OK)]
 NETWORKS = [(None, ON_HOST), ([{"mode": "host"}], ON_HOST), ([{"mode": "container", "name": "theirs"}], "'networks'"), ([{"mode": "container", "name": "muster"}], OK)]
 FETCH = each([[{"uri": "/no/such/file"}], [{"uri": "http://files.example/a"}]], "'fetch'")
