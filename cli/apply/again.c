@@ -72,7 +72,8 @@ is_job_due(const struct cli_dry_runs *runs, const json_t *job, bool with_reruns)
         }
     }
     return has_stored_app &&
-           (reruns || gets_new_secret(job, runs->secrets) ||
+           (reruns || lists_value(runs->owed, id) ||
+            gets_new_secret(job, runs->secrets) ||
             cli_again_has_other_work(cli_find(json_object_get(runs->job_diff, "jobs"),
                                               "id", json_string_value(id))));
 }

@@ -14,6 +14,8 @@ struct cli_dry_runs {
     const struct cli_stack *stack;
     const json_t *diff, *job_diff; /* the answers; job_diff may be NULL */
     const json_t *secrets;         /* the names of those that change */
+    /* The list `again` of an attempt that has stored jobs or secrets, or NULL. */
+    const json_t *owed;
 };
 
 /* Return the list `again` for the request, which the caller owns: the jobs whose work has

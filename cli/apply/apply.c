@@ -51,6 +51,7 @@ struct applying {
     unsigned stale_count;
     bool has_sent_secrets, has_sent_jobs, has_sent_files;
     json_t *request;
+    json_t *owed; /* see struct cli_dry_runs */
     bool is_diff;
     json_t *diff;     /* the answer to the dry run */
     json_t *job_diff; /* the same for jobs; NULL: the master was not asked */
@@ -418,7 +419,8 @@ static void forget_dry_runs(struct applying *a)
 
 static struct cli_dry_runs dry_runs_of(const struct applying *a)
 {
-    return (struct cli_dry_runs){&a->sources.stack, a->diff, a->job_diff, a->secrets};
+    return (struct cli_dry_runs){&a->sources.stack, a->diff, a->job_diff, a->secrets,
+                                 a->owed};
 }
 
 /* Add the one-off services that are due to the request. For a diff, those that run at
@@ -471,6 +473,7 @@ static void end_applying(struct applying *a)
     forget_dry_runs(a);
     cli_sources_release(&a->sources);
     cli_turn_release(&a->turn);
+    json_decref(a->owed);
 }
 
 /* ---- results ---- */
@@ -542,6 +545,13 @@ static int send_change(struct applying *a)
         status = send_jobs(a, false);
         a->has_sent_jobs |= status == CLI_DONE;
     }
+    /* A later dry run does not see that these jobs have changed. */
+    if (a->has_sent_jobs || a->has_sent_secrets) {
+        const struct cli_dry_runs runs = dry_runs_of(a);
+        json_t *owed = cli_again_choose(&runs, false);
+        json_decref(a->owed);
+        a->owed = owed;
+    }
     const char *token = a->token != NULL ? a->token : cli_text(a->diff, "token");
     return status != CLI_DONE ? status : ask_to_apply(a, false, token);
 }
@@ -551,6 +561,12 @@ static void report_partial_change(const struct applying *a)
     if (a->has_sent_jobs) {
         cli_hint(a->s,
                  "The jobs are stored, although the change of the apps has failed.");
+    }
+    for (size_t i = 0; i < json_array_size(a->owed); i++) {
+        cli_hint(a->s,
+                 "If the next 'muster apply' does not run the changed job: muster job "
+                 "start %s",
+                 json_string_value(json_array_get(a->owed, i)));
     }
     if (a->has_sent_secrets) {
         cli_hint(a->s, "The new values of the secrets are stored. The apps get them with "

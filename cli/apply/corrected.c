@@ -22,6 +22,23 @@ static bool replaces_instances(const json_t *row)
     return json_array_size(json_object_get(row, "replaces")) > 0;
 }
 
+/* A service that has ended has no instance to replace, so its members must tell. */
+static bool gets_new_tasks(const json_t *row)
+{
+    static const char *const members[] = {
+        "container.docker.", "args", "cmd", "env", "files", "labels"};
+    size_t i;
+    const json_t *change;
+    json_array_foreach (json_object_get(row, "changes"), i, change) {
+        for (size_t k = 0; k < MU_COUNT_OF(members); k++) {
+            if (cmp_begins(cli_text(change, "member"), members[k])) {
+                return true;
+            }
+        }
+    }
+    return replaces_instances(row);
+}
+
 json_t *cli_corrected_restarting(const struct cli_stack *stack,
                                  const json_t *diff,
                                  const json_t *job_diff)
@@ -30,7 +47,7 @@ json_t *cli_corrected_restarting(const struct cli_stack *stack,
     json_t *postponed, *ids = NULL;
     json_array_foreach (json_object_get(stack->storage, "postponed"), i, postponed) {
         const char *id = json_string_value(postponed);
-        if (replaces_instances(find_update(diff, NULL, id)) ||
+        if (gets_new_tasks(find_update(diff, NULL, id)) ||
             find_update(NULL, job_diff, id) != NULL) {
             ids = ids != NULL ? ids : json_object();
             /* The value is false for a job that changes, but need not run for that. */

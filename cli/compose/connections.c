@@ -183,6 +183,9 @@ static const char *choose_network(struct cmp_apps *all,
                  cli_text(answer, "right"));
         return NULL;
     }
+    if (was_alone && cmp_correction_waits(all, a)) {
+        return NULL;
+    }
     if (was_alone) {
         cmp_correct(all, a, NULL,
                     "The network '%s' joins the other projects that name it, with all "
@@ -270,6 +273,9 @@ chain_resolvers(struct cmp_apps *all, struct cmp_app *a, const struct cmp_node *
             return;
         }
         if (cmp_stored_has_parameter(all, a, "dns", "")) {
+            if (cmp_correction_waits(all, a)) {
+                return;
+            }
             cmp_correct(all, a, NULL,
                         "The servers of 'dns' get only outside names, so the other "
                         "services are found.");

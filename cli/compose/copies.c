@@ -89,13 +89,16 @@ static bool may_rely_on_plain(const struct cmp_copy_place *at, const json_t *sca
 
 bool cmp_copies_must_wait(const struct cmp_copy_place *at)
 {
+    if (!at->a->is_job) {
+        return cmp_correction_waits(at->all, at->a);
+    }
     /* A job that comes from the bridge runs anyway, because its services restart. */
     const json_t *stored = cmp_stored(at->all, at->a);
     bool moves =
         cli_find(json_object_get(json_object_get(stored, "run"), "networks"), "mode",
                  "container/bridge") != NULL &&
         json_object_get(json_object_get(stored, "labels"), CMP_LABEL_PRIVATE) == NULL;
-    return at->a->is_job && stored != NULL && !moves &&
+    return stored != NULL && !moves &&
            !(cmp_rides_along(at->all, at->a, false) &&
              json_is_true(json_object_get(at->all->restarting, at->a->id)));
 }
@@ -131,7 +134,8 @@ bool cmp_copies_are_exact(const struct cmp_copy_place *at, const json_t *scan)
                  at->target, at->target);
         return false;
     }
-    if (cmp_copies_must_wait(at)) {
+    bool is_wished = cmp_is(cmp_wish(at->entry), "kind", "files");
+    if ((at->a->is_job || (matters && !is_wished)) && cmp_copies_must_wait(at)) {
         return false;
     }
     if (matters) {
@@ -182,7 +186,7 @@ void cmp_copies_put_rights(const struct cmp_copy_place *at,
         (old_mode != mode || !cli_is(old, "owner", owner)) &&
         (S_ISLNK(mode) || cli_mode_may_stay(old_mode, mode)) &&
         is_of_checkout(at, found) &&
-        (cmp_copies_must_wait(at) || !cmp_rides_along(at->all, at->a, false))) {
+        (!cmp_rides_along(at->all, at->a, false) || cmp_copies_must_wait(at))) {
         owner = cli_text(old, "owner");
         mode = old_mode;
     }
@@ -214,7 +218,7 @@ static void put_written_rights(const struct cmp_copy_place *at, struct cmp_node 
                                is_named ? "'uid' and 'gid' have no effect." : NULL)) {
             return;
         }
-        if (old != NULL && cmp_copies_must_wait(at)) {
+        if (old != NULL && (at->a->is_job || is_named) && cmp_copies_must_wait(at)) {
             return;
         }
         /* The running service may read a closed file only because it owns it. */

@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 
+#include "cli/compose/networks.h"
 #include "cli/fields.h"
 
 const json_t *cmp_stored(const struct cmp_apps *all, const struct cmp_app *a)
@@ -58,6 +59,24 @@ bool cmp_rides_along(struct cmp_apps *all, const struct cmp_app *a, bool is_stor
     /* Only the masters know what restarts. See cli/apply/corrected.h. */
     cmp_json_add(all->storage, "postponed", json_string(a->id));
     return false;
+}
+
+bool cmp_correction_waits(struct cmp_apps *all, const struct cmp_app *a)
+{
+    const json_t *stored = cmp_stored(all, a);
+    bool has_ended = json_object_get(stored, "mayFinish") != NULL &&
+                     json_array_size(json_object_get(stored, "tasks")) == 0;
+    bool has_jobs = json_object_get(json_object_get(stored, "release"), "before") != NULL;
+    if (!(has_ended || has_jobs) || cli_integer(stored, "instances") == 0 ||
+        json_object_get(json_object_get(stored, "labels"), CMP_LABEL_PRIVATE) == NULL ||
+        json_object_get(stored, "rerun") != NULL || cmp_rides_along(all, a, false)) {
+        return false;
+    }
+    cmp_warn(all->r, a->service,
+             "A correction of '%s' comes only with a change of its image, command, "
+             "variables or files, because it runs %s again.",
+             a->service->key, has_jobs ? "the service's jobs" : "the service");
+    return true;
 }
 
 bool cmp_cluster_takes(const struct cmp_apps *all,

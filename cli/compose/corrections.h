@@ -36,6 +36,11 @@ void cmp_correct(struct cmp_apps *all,
  * has it already. Always false in the bridge form. */
 bool cmp_rides_along(struct cmp_apps *all, const struct cmp_app *a, bool is_stored);
 
+/* Whether a correction that replaces an app's instances must ride along instead, with a
+ * warning. It would run a service that has ended, or the jobs before a release, which an
+ * unchanged file must not do without `rerun`. */
+bool cmp_correction_waits(struct cmp_apps *all, const struct cmp_app *a);
+
 /* Whether all those hosts have version 0.4.0 or later. Always false in the bridge form.
  * If one is older and `instead` is not NULL, a warning at `at` has that sentence and the
  * host. Do not ask for what the stored service has already, so that an older host that

@@ -36,6 +36,14 @@ services:
   once: {<<: *probe, command: ready once, restart: "no", volumes: ["${OUT}:/out"]}
   bystander: {<<: *probe, command: ready bystander, volumes: ["${OUT}:/out"]}
 """
+# Each correction of these services would run a script.
+SCRIPTS = """
+x-probe: &probe {image: probe-settings, deploy: {update_config: {monitor: 0s}}, volumes: ["${OUT}:/out", "./conf:/conf:ro"], dns: [192.0.2.1], stdin_open: true}
+services:
+  seed: {<<: *probe, command: see seed ls /conf}
+  migrate: {image: probe, command: say migrate ran, volumes: ["${OUT}:/out"]}
+  web: {<<: *probe, command: "sh -c 'see web ls /conf; exec ready web'", depends_on: {migrate: {condition: service_completed_successfully}}}
+"""
 
 
 def diff(p, *options):
@@ -81,19 +89,34 @@ def diff_names_the_corrections(p):
     check(diff(p) == 0 and "Correction" not in p.said, "a correction is made once", p.said)
 
 
+def no_correction_runs_a_script(p):
+    p.write("compose.yaml", SCRIPTS + "  added: {image: probe, scale: 0}\n")
+    p.up()
+    check(p.lines("migrate") == ["ran"] and p.lines("seed") == ["default", "site"], "no script runs", p.said)
+    check("correction of 'seed'" in p.said and "correction of 'web'" in p.said, "apply says what waits", p.said)
+    an_unchanged_file_restarts_nothing(p)
+    p.write("conf/site", "other\n")
+    p.up()
+    for name in "seed", "web":
+        p.wait(name, 3)
+        check(p.lines(name) == ["default", "site", "site"], f"a change brings the corrections of {name}", p.lines(name), p.said)
+    check(diff(p) == 0 and "orrection" not in p.said, "none is left", p.said)
+
+
 def projects_pass_an_upgrade():
     c = one_host()
     host = c.processes[0]
     host.start = lambda: upgrade_kit.run(host, versions.OLD)
-    with c, Project("ordinary", c) as ordinary, Project("corrected", c) as corrected:
+    with c, Project("ordinary", c) as ordinary, Project("corrected", c) as corrected, Project("scripts", c) as scripts:
         corrected.image("probe-settings", "RUN mkdir /conf && touch /conf/default")
-        corrected.write("conf/site", "text\n")
-        for p, text in (ordinary, ORDINARY), (corrected, CORRECTED):
+        for p, text in (scripts, SCRIPTS), (ordinary, ORDINARY), (corrected, CORRECTED):
+            p.write("conf/site", "text\n")
             p.write("compose.yaml", text)
             p.muster = versions.OLD
             p.up()
             p.wait_ready()
             p.muster = NEW
+        cluster.wait(lambda: c.get("/muster/apps/scripts/seed")["status"] == "finished", "the script ends")
         before = containers(ordinary, corrected)
         an_unchanged_file_restarts_nothing(ordinary)  # the new command with the old cluster
         host.kill()  # after SIGTERM, `muster local` would stop its tasks
@@ -104,6 +127,7 @@ def projects_pass_an_upgrade():
         ordinary.muster = versions.OLD
         an_unchanged_file_restarts_nothing(ordinary)
         ordinary.muster = NEW
+        no_correction_runs_a_script(scripts)
         diff_names_the_corrections(corrected)
         small_changes_ride_along(c, ordinary)
 

@@ -79,7 +79,8 @@ static void write_open_stdin(struct cmp_apps *all, struct cmp_app *a)
         cmp_app_parameter(a, "open-stdin", "true");
     } else if (cmp_cluster_takes(all, CMP_MASTERS_AND_AGENTS, at,
                                  "'stdin_open' has no effect.") &&
-               (!cmp_is(a->service, "tty", "true") || cmp_rides_along(all, a, false))) {
+               (cmp_is(a->service, "tty", "true") ? cmp_rides_along(all, a, false)
+                                                  : !cmp_correction_waits(all, a))) {
         /* A terminal keeps the input open in any case. */
         cmp_correct(all, a, NULL, "The standard input stays open, as 'stdin_open' asks.");
         cmp_app_parameter(a, "open-stdin", "true");
@@ -167,7 +168,7 @@ static void add_engine_label(struct cmp_app *a, const char *key, const char *val
 static void write_for_watchers(struct cmp_apps *all, struct cmp_app *a)
 {
     bool is_stored = cmp_stored_has_parameter(all, a, "label", LABEL_SERVICE "=");
-    if (!is_stored && cmp_traefik_needs_engine(a)) {
+    if (!is_stored && cmp_traefik_needs_engine(a) && !cmp_correction_waits(all, a)) {
         cmp_correct(
             all, a, NULL,
             "Traefik sees the ports, the service's name and its own 'deploy.labels'.");
