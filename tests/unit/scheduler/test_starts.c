@@ -311,6 +311,101 @@ static void a_job_runs_again_while_its_app_serves(void **state)
     assert_non_null(task_with(w, "a"));
 }
 
+static void scaling_repeats_no_job_that_has_failed(void **state)
+{
+    a_job_runs_again_while_its_app_serves(state);
+    static const uint32_t counts[] = {3, 1};
+    for (size_t i = 0; i < 2; i++) {
+        struct mu_app *a = migrating();
+        a->instances = counts[i];
+        APPLY(a);
+        assert_int_equal(count(w, "a"), counts[i]);
+        assert_int_equal(w->jobs.runs.count, 3);
+    }
+    APPLY(migrating());
+    end_run(3, JOB_RUN_FAILED);
+    struct mu_app *more = migrating();
+    more->instances = 2;
+    APPLY_AGAIN("migrate", mu_app_ref(more));
+    end_run(4, JOB_RUN_SUCCESS);
+    APPLY(more);
+    assert_int_equal(w->jobs.runs.count, 5);
+    assert_int_equal(count(w, "a"), 2);
+}
+
+static void note_first_version(void *arg, const void *row)
+{
+    const struct mu_app_row *r = row;
+    *(bool *)arg |= strcmp(r->app->cmd, "v1") == 0 && r->release == MU_RELEASE_SUCCEEDED;
+}
+
+static void many_runs_leave_the_way_back(void **state)
+{
+    (void)state;
+    bool is_kept = false;
+    APPLY(service("/a", "v1"));
+    for (size_t i = 0; i < 100; i++) {
+        APPLY_AGAIN("migrate", migrating());
+        end_run(i, JOB_RUN_SUCCESS);
+        world_advance(w, WATCH_MS);
+    }
+    (void)scheduler_query(w->s, &w->now, MU_Q_APP_VERSIONS, "/a", note_first_version,
+                          &is_kept);
+    assert_true(is_kept);
+    assert_int_equal(w->launched, 2);
+}
+
+static void a_rollback_to_a_version_without_health_ends(void **state)
+{
+    (void)state;
+    APPLY(marked("/a", "v1", MU_UNHEALTHY_KEEP), service("/b", "b1"));
+    probe("v1", false);
+    APPLY(marked("/a", "v2", MU_UNHEALTHY_KEEP), service("/b", "b2"));
+    probe("v2", true);
+    end("b2", MU_TASK_FAILED);
+    probe("v1", false);
+    pass(15);
+    assert_story(w, "/a", "v1 succeeded, v2 cancelled, v1 succeeded");
+}
+
+static void a_release_right_after_a_failover_needs_health(void **state)
+{
+    (void)state;
+    APPLY(marked("/a", "v1", MU_UNHEALTHY_KEEP));
+    probe("v1", true);
+    w->agents_away_ms = 1000;
+    world_crash(w);
+    world_run(w);
+    APPLY(marked("/a", "v2", MU_UNHEALTHY_KEEP));
+    pass(10);
+    probe("v2", false);
+    pass(90);
+    assert_story(w, "/a", "v1 succeeded, v2 failed, v1 succeeded");
+}
+
+static void a_rollback_leaves_a_new_database_at_its_import(void **state)
+{
+    (void)state;
+    APPLY(service("/web", "v1"));
+    APPLY(marked("/db", "db", MU_UNHEALTHY_KEEP),
+          after(service("/web", "v2"), "/db", HEALTHY));
+    probe("db", false);
+    assert_story(w, "/web", "v1 succeeded, v2 failed, v1 succeeded");
+    assert_int_equal(w->kills, 0);
+}
+
+static void a_drain_moves_an_instance_that_is_never_healthy(void **state)
+{
+    (void)state;
+    APPLY(marked("/a", "a", MU_UNHEALTHY_KEEP));
+    probe("a", false);
+    size_t agent = fake_task(w, task_with(w, "a"))->agent;
+    fake_drain(w, agent);
+    pass(15);
+    assert_int_equal(count(w, "a"), 1);
+    assert_int_not_equal(fake_task(w, task_with(w, "a"))->agent, agent);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
 
 int main(void)
@@ -330,6 +425,12 @@ int main(void)
         TEST(no_rollback_runs_a_script_that_had_ended),
         TEST(a_program_that_always_ends_well_passes_its_first_release),
         TEST(a_job_runs_again_while_its_app_serves),
+        TEST(scaling_repeats_no_job_that_has_failed),
+        TEST(many_runs_leave_the_way_back),
+        TEST(a_rollback_to_a_version_without_health_ends),
+        TEST(a_release_right_after_a_failover_needs_health),
+        TEST(a_rollback_leaves_a_new_database_at_its_import),
+        TEST(a_drain_moves_an_instance_that_is_never_healthy),
     };
     int failed = cmocka_run_group_tests(tests, NULL, NULL);
     fails_over = true;

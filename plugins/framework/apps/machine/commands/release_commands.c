@@ -604,7 +604,7 @@ void release_prepare(const struct scheduler *s, struct proposal *p)
                        p->command->type == MU_CMD_DEPLOYMENT_STOP);
         before_repeat(&d->changes[i], d, &p->command->again);
     }
-    excuses_prepare(s, d);
+    excuses_prepare(s, d, p->command->type == MU_CMD_DEPLOYMENT_STOP);
     /* A rollback has no releases, so it cannot fail and start another rollback. */
     if (p->command->type == MU_CMD_DEPLOYMENT_STOP &&
         has_release(deployment_get(s, p->cancelled.v[0].s))) {

@@ -76,7 +76,7 @@ static void find_goal(const struct sched_app *a, struct goal *out)
     if (a->def != NULL && a->def->holds_only) {
         return;
     }
-    if (before_is_stalled(a)) {
+    if (before_is_stalled(a) && before_launchable(a, a->def) != a->def) {
         hold_version(a, a->def, out);
         out->is_held_back = true;
         return;

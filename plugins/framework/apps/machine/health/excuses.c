@@ -43,8 +43,8 @@ static bool has_excuses(const struct mu_app *def)
 }
 
 /* `a` is the app before the change, or NULL. */
-static enum former_health find_former(const struct sched_app *a,
-                                      const struct scheduler_change *c)
+static enum former_health
+find_former(const struct sched_app *a, const struct scheduler_change *c, bool is_undo)
 {
     if (!has_excuses(c->to)) {
         return FORMER_HEALTHY;
@@ -67,7 +67,8 @@ static enum former_health find_former(const struct sched_app *a,
     enum former_health health = health_of_tasks(a);
     bool replaces =
         c->restart || !app_same_task(a->def, c->to) || tally_present(&a->tally, 1) > 0;
-    return health == FORMER_HEALTHY && !replaces ? FORMER_RUNNING : health;
+    /* A rollback has no deadline, and its version was not healthy before. */
+    return health == FORMER_HEALTHY && (!replaces || is_undo) ? FORMER_RUNNING : health;
 }
 
 /* An app in `dependencies` must become healthy, unless `dependsOn` says otherwise. */
@@ -83,11 +84,11 @@ static void demand_health(struct deployment *d, const struct mu_app *dependant)
     }
 }
 
-void excuses_prepare(const struct scheduler *s, struct deployment *d)
+void excuses_prepare(const struct scheduler *s, struct deployment *d, bool is_undo)
 {
     for (size_t i = 0; i < d->change_count; i++) {
         d->changes[i].former =
-            find_former(app_get(s, d->changes[i].app_id), &d->changes[i]);
+            find_former(app_get(s, d->changes[i].app_id), &d->changes[i], is_undo);
     }
     for (size_t i = 0; i < d->change_count; i++) {
         demand_health(d, d->changes[i].to);

@@ -15,7 +15,7 @@ struct deployment;
 struct sched_task;
 
 /* Set `former` in the sorted changes of the new deployment d. */
-void excuses_prepare(const struct scheduler *s, struct deployment *d);
+void excuses_prepare(const struct scheduler *s, struct deployment *d, bool is_undo);
 /* How long an instance of the change runs before it is excused. 0: it never is. */
 uint64_t excuses_patience_ms(const struct scheduler_change *c);
 /* From when on the failing task t fails a release that needs health. Monotonic. */

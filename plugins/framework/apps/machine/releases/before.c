@@ -45,6 +45,14 @@ static bool would_owe(const struct sched_app *a, const struct mu_app *to, bool i
     return !is_undo;
 }
 
+/* After a repeated job has failed, its app still serves, and may need more instances. */
+static bool only_scales(const struct sched_app *a, const struct mu_app *to)
+{
+    return a != NULL && before_is_stalled(a) && before_launchable(a, a->def) == a->def &&
+           to->instances != a->def->instances &&
+           to->last_config_ms == a->def->last_config_ms;
+}
+
 void before_prepare(const struct sched_app *a,
                     struct scheduler_change *c,
                     const struct deployment *d,
@@ -53,7 +61,7 @@ void before_prepare(const struct sched_app *a,
     if (c->to == NULL || c->to->jobs_before.count == 0 || !would_owe(a, c->to, is_undo)) {
         return;
     }
-    if (is_undo || c->to->instances == 0) {
+    if (is_undo || c->to->instances == 0 || only_scales(a, c->to)) {
         c->owes_jobs = true;
     } else if (a != NULL && release_awaited_job(a) != NULL &&
                app_same_task(a->def, c->to)) {
@@ -84,11 +92,12 @@ void before_repeat(struct scheduler_change *c,
     }
     c->before.origin = d->id;
     c->before.since_ms = d->version_ms;
-    for (size_t i = 0; i < c->to->jobs_before.count; i++) {
+    for (size_t i = 0; !c->owes_jobs && i < c->to->jobs_before.count; i++) {
         if (!release_names_job(jobs, c->to->jobs_before.v[i])) {
             mu_strings_add(&c->before.done, c->to->jobs_before.v[i]);
         }
     }
+    c->owes_jobs = false;
 }
 
 bool before_leaves_debt(const struct sched_app *a)
@@ -124,7 +133,8 @@ const struct mu_app *before_launchable(const struct sched_app *a,
     /* An app that was suspended in between stays so. */
     while (i-- > 0 && a->versions.v[i]->instances > 0) {
         if (version_has_served(a, i)) {
-            return a->versions.v[i];
+            bool is_same = a->versions.v[i]->last_config_ms == wanted->last_config_ms;
+            return is_same && !is_early ? wanted : a->versions.v[i];
         }
     }
     return NULL;

@@ -29,8 +29,9 @@ void before_repeat(struct scheduler_change *c,
 bool before_leaves_debt(const struct sched_app *a);
 /* Does the current version want instances, but owe jobs that no deployment runs? */
 bool before_is_stalled(const struct sched_app *a);
-/* Return `wanted` unless it owes its jobs. Otherwise return the newest version that has
- * succeeded, or NULL. `wanted` may be NULL. */
+/* Return `wanted` unless it owes its jobs and its configuration has not served yet.
+ * Otherwise return the newest version that has succeeded, or NULL. `wanted` may be NULL.
+ */
 const struct mu_app *before_launchable(const struct sched_app *a,
                                        const struct mu_app *wanted);
 
