@@ -44,7 +44,7 @@ def python_image():
 @contextlib.contextmanager
 def registry():
     """It has PostgreSQL and Python, from this machine's packages."""
-    images = {"postgres": postgres_image(), "python": python_image()}
+    images = {"postgres": postgres_image("bin/pg_isready"), "python": python_image()}
     (WORLD / "registry.yml").write_text(json.dumps({"version": "0.1", "storage": {"filesystem": {"rootdirectory": f"{WORLD}/images"}}, "http": {"addr": f"{VISITOR}:80"}}))
     with subprocess.Popen(["docker-registry", "serve", WORLD / "registry.yml"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as server:
         try:

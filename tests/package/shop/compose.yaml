@@ -2,7 +2,7 @@ x-app: &app
   build: ./app
   restart: unless-stopped
   secrets: [password]
-  depends_on: [db]
+  depends_on: {db: {condition: service_healthy}}
 
 services:
   web:
@@ -22,6 +22,7 @@ services:
     restart: unless-stopped
     environment: {POSTGRES_PASSWORD_FILE: /run/secrets/password}
     secrets: [password]
+    healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1], interval: 5s, start_period: 5m}
     volumes: ["data:/var/lib/postgresql/data"]
 
 volumes:
