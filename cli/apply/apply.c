@@ -51,7 +51,9 @@ struct applying {
     unsigned stale_count;
     bool has_sent_secrets, has_sent_jobs, has_sent_files;
     json_t *request;
-    json_t *owed; /* see struct cli_dry_runs */
+    json_t *owed;      /* see struct cli_dry_runs */
+    json_t *treated;   /* the sources' next `restarting`; NULL after the dry runs */
+    bool has_withheld; /* see cli_corrected_withhold() */
     bool is_diff;
     json_t *diff;     /* the answer to the dry run */
     json_t *job_diff; /* the same for jobs; NULL: the master was not asked */
@@ -110,6 +112,11 @@ static int explain_refusal(struct applying *a)
                   s->command->name);
         cli_hint(s, "All masters need version 0.2.0 or later, and 'marathon' in --api. "
                     "Until then, use 'muster import --replace'.");
+        return CLI_FAILED;
+    }
+    if (a->treated != NULL && !a->has_faults &&
+        cli_corrected_withhold(s, &a->sources, details, a->treated)) {
+        a->has_withheld = true;
         return CLI_FAILED;
     }
     if (json_is_array(details)) {
@@ -446,17 +453,32 @@ static int add_one_offs(struct applying *a)
     return status;
 }
 
+/* Each further round withholds the corrections of at least one more service. */
+static int repeat_dry_runs(struct applying *a)
+{
+    int status;
+    a->sources.restarting = a->treated;
+    do {
+        a->has_withheld = false;
+        forget_dry_runs(a);
+        status = make_dry_runs(a);
+    } while (a->has_withheld);
+    a->sources.restarting = NULL;
+    return status;
+}
+
 static int begin_applying(struct applying *a)
 {
+    a->treated = json_object();
     int status = make_dry_runs(a);
+    status = a->has_withheld ? repeat_dry_runs(a) : status;
     json_auto_t *restarting =
         cli_corrected_restarting(&a->sources.stack, a->diff, a->job_diff);
     if (status == CLI_DONE && restarting != NULL) {
-        forget_dry_runs(a);
-        a->sources.restarting = restarting;
-        status = make_dry_runs(a);
-        a->sources.restarting = NULL;
+        (void)json_object_update_missing(a->treated, restarting);
+        status = repeat_dry_runs(a);
     }
+    json_decref(mu_steal(&a->treated));
     size_t i;
     const json_t *warning;
     json_array_foreach (json_object_get(a->job_diff, "warnings"), i, warning) {

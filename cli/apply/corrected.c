@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "cli/apply/again.h"
+#include "cli/apply/faults.h"
 #include "cli/compose/apps.h"
 #include "cli/fields.h"
 #include "cli/session.h"
@@ -57,6 +58,36 @@ json_t *cli_corrected_restarting(const struct cli_stack *stack,
         }
     }
     return ids;
+}
+
+bool cli_corrected_withhold(struct cli_session *s,
+                            const struct cli_sources *all,
+                            const json_t *details,
+                            json_t *ids)
+{
+    size_t i, k;
+    const json_t *detail, *correction;
+    bool has_new = false;
+    json_array_foreach (details, i, detail) {
+        const char *id = cli_fault_service(all, detail);
+        if (json_is_null(json_object_get(ids, id)) ||
+            !cmp_begins(cli_plain_fault("", detail),
+                        "Only an administrator may change")) {
+            continue;
+        }
+        json_array_foreach (json_object_get(all->stack.storage, "corrections"), k,
+                            correction) {
+            if (cli_is(correction, "id", id)) {
+                cli_hint(s,
+                         "Warning: %s gets this correction only when an administrator "
+                         "applies the file: %s",
+                         id, cli_text(correction, "text"));
+                cmp_json_set(ids, id, json_null());
+                has_new = true;
+            }
+        }
+    }
+    return has_new;
 }
 
 static bool

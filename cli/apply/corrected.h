@@ -4,6 +4,7 @@
 #ifndef MU_CLI_APPLY_CORRECTED_H
 #define MU_CLI_APPLY_CORRECTED_H
 
+#include "cli/apply/sources.h"
 #include "cli/compose/compose.h"
 
 /* Return the services that restart while a change waits for that, as the keys of a new
@@ -11,6 +12,13 @@
 json_t *cli_corrected_restarting(const struct cli_stack *stack,
                                  const json_t *diff,
                                  const json_t *job_diff);
+/* A deployer may apply an administrator's service only unchanged. Give `ids` a null for
+ * each service with corrections that the `details` refuse for that reason, and warn.
+ * Returns true if one is new. The project must then be translated again. */
+bool cli_corrected_withhold(struct cli_session *s,
+                            const struct cli_sources *all,
+                            const json_t *details,
+                            json_t *ids);
 /* Give each app and job that changes the sentences of its "corrections". An app gets
  * "onlyDefaults" if it restarts nothing, and differs only through the upgrade. */
 void cli_corrected_mark(const struct cli_stack *stack, json_t *diff, json_t *job_diff);

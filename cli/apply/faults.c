@@ -107,6 +107,22 @@ const char *cli_plain_fault(const char *member, const json_t *detail)
     return strncmp(text, "error.", 6) == 0 && colon != NULL ? colon + 2 : text;
 }
 
+const char *cli_fault_service(const struct cli_sources *all, const json_t *detail)
+{
+    const char *path = cli_text(detail, "path");
+    size_t index = skip_index(&path, "jobs");
+    if (index < all->jobs.nodes.count && all->jobs.nodes.v[index] == NULL) {
+        return cli_text(json_object_get(json_array_get(all->jobs.jobs, index), "job"),
+                        "id");
+    }
+    index = skip_index(&path, "definitions");
+    if (index >= all->nodes.count || all->nodes.v[index] != NULL) {
+        return "";
+    }
+    const json_t *apps = json_object_get(all->stack.group, "apps");
+    return cli_text(json_array_get(apps, skip_index(&path, "apps")), "id");
+}
+
 void cli_faults_print(struct cli_session *s,
                       const struct cli_sources *all,
                       const json_t *details)

@@ -57,6 +57,7 @@ struct cmp_apps {
      * cluster was asked. */
     const json_t *stored;
     const json_t *restarting; /* see struct cmp_request */
+    bool withholds;           /* cmp_is_withheld() of the service being written */
     json_t *storage;          /* see volumes.h */
     struct cmp_store *stores; /* see stores.h */
 };

@@ -36,7 +36,7 @@ void cmp_correct(struct cmp_apps *all,
                  const char *fmt,
                  ...)
 {
-    if (cmp_stored(all, a) == NULL) {
+    if (cmp_stored(all, a) == NULL || cmp_is_withheld(all, a)) {
         return;
     }
     va_list args;
@@ -47,9 +47,14 @@ void cmp_correct(struct cmp_apps *all,
                  json_pack("{ssss*so*}", "id", a->id, "member", member, "text", text));
 }
 
+bool cmp_is_withheld(const struct cmp_apps *all, const struct cmp_app *a)
+{
+    return json_is_null(json_object_get(all->restarting, a->id));
+}
+
 bool cmp_rides_along(struct cmp_apps *all, const struct cmp_app *a, bool is_stored)
 {
-    if (!all->is_private) {
+    if (!all->is_private || (!is_stored && cmp_is_withheld(all, a))) {
         return false;
     }
     if (is_stored || cmp_stored(all, a) == NULL ||
@@ -63,6 +68,9 @@ bool cmp_rides_along(struct cmp_apps *all, const struct cmp_app *a, bool is_stor
 
 bool cmp_correction_waits(struct cmp_apps *all, const struct cmp_app *a)
 {
+    if (cmp_is_withheld(all, a)) {
+        return true;
+    }
     const json_t *stored = cmp_stored(all, a);
     bool has_ended = json_object_get(stored, "mayFinish") != NULL &&
                      json_array_size(json_object_get(stored, "tasks")) == 0;
@@ -94,5 +102,5 @@ bool cmp_cluster_takes(const struct cmp_apps *all,
         cmp_warn(all->r, at, "%s The %s %s has version %s. Upgrade it, and apply again.",
                  instead, role, cli_text(older, "hostname"), cli_text(older, "version"));
     }
-    return all->is_private && older == NULL;
+    return all->is_private && older == NULL && !all->withholds;
 }

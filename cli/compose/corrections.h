@@ -32,6 +32,10 @@ void cmp_correct(struct cmp_apps *all,
                  const char *fmt,
                  ...) MU_PRINTF(4, 5);
 
+/* Whether only an administrator may change the service, which `restarting` says with a
+ * null. It then gets no corrections, and cmp_cluster_takes() is false for it. */
+bool cmp_is_withheld(const struct cmp_apps *all, const struct cmp_app *a);
+
 /* Whether to write a change that is not worth a restart. `is_stored`: the stored service
  * has it already. Always false in the bridge form. */
 bool cmp_rides_along(struct cmp_apps *all, const struct cmp_app *a, bool is_stored);

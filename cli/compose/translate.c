@@ -7,6 +7,7 @@
 #include "cli/compose/backups.h"
 #include "cli/compose/builds.h"
 #include "cli/compose/connections.h"
+#include "cli/compose/corrections.h"
 #include "cli/compose/deploy.h"
 #include "cli/compose/engine/hooks.h"
 #include "cli/compose/engine/settings.h"
@@ -286,14 +287,18 @@ static void translate_services(struct cmp_apps *all,
         }
         cmp_volumes_plan(all);
         for (size_t i = 0; i < all->count; i++) {
+            all->withholds = cmp_is_withheld(all, &all->v[i]);
             cmp_mounts_write(all, &all->v[i]);
+            all->withholds = false;
         }
         cmp_ports_find(all);
         cmp_sharing_write(all);
         cmp_ports_move(all, request->moved_ports.v, request->moved_ports.count);
         cmp_order_read(all);
         for (size_t i = 0; i < all->count; i++) {
+            all->withholds = cmp_is_withheld(all, &all->v[i]);
             finish_app(all, i);
+            all->withholds = false;
         }
     }
     out->group = json_pack("{ss}", "id", all->group);

@@ -240,6 +240,28 @@ def a_deployer_applies_a_compose_project():
         check(done.returncode == 0, f"muster {verb} works", done.stdout, done.stderr)
 
 
+def a_correction_does_not_lock_a_deployer_out():
+    def apply(who, status=0, **more):
+        service = {"image": "busybox", "scale": 0, "expose": [80]}
+        (C.dir / "old.yaml").write_text(json.dumps({"services": {"own": service, "routed": {**service, "labels": ["traefik.enable=true"], **more}}}))
+        env = {**os.environ, "MUSTER_URL": f"http://ci:{TOKENS[who]}@127.0.0.1:{C.api}", "HOME": str(C.dir)}
+        done = subprocess.run([cluster.MUSTER, "apply", "-f", C.dir / "old.yaml", "--name=shop/old", "--network=private", "--force", "--detach"],
+                              env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=200)
+        check(done.returncode == status, f"the {who}'s apply ends with {status}", done.stdout)
+        return done.stdout
+
+    apply("admin")
+    for name in "own", "routed":  # as version 0.3.0 has stored them
+        container = C.app(f"shop/old/{name}")["container"]
+        container["docker"]["parameters"] = [p for p in container["docker"]["parameters"] if p["key"] != "expose" and "com.docker" not in p["value"]]
+        C.accepted("PUT", f"/v2/apps/shop/old/{name}?force=true", {"container": container, "directPeers": False})
+    said = apply("deployer")
+    check("Correction of /shop/old/own:" in said and "/shop/old/routed gets this correction only" in said, "only the deployer's service is corrected", said)
+    check("Only an administrator" in apply("deployer", 1, command="other"), "a change is still refused")
+    check("Correction of /shop/old/routed: Traefik" in apply("admin"), "an administrator makes the correction")
+    C.accepted("DELETE", "/v2/groups/shop/old?force=true")
+
+
 # ---- routes ----
 
 BODIES = {"app": app("/$g/tmp"), "apps": [app("/$g/tmp")], "apply": {"definitions": [app("/$g/applied")]}, "group": {"id": "/$g/sub"}, "pod": pod("/$g/tmp-pod"),
@@ -377,7 +399,8 @@ if __name__ == "__main__":
             try:
                 cluster.main(every_member_of_the_schema_is_classified, a_deployer_gets_only_harmless_members, every_route_has_a_row,
                              each_role_reads_its_group_and_is_refused_the_rest, events_have_no_values_for_viewers, an_app_that_reaches_the_host_stays_the_administrators,
-                             a_deployer_applies_a_compose_project, each_role_makes_its_changes, what_an_administrator_lends_stays_in_its_definition,
+                             a_deployer_applies_a_compose_project, a_correction_does_not_lock_a_deployer_out,
+                             each_role_makes_its_changes, what_an_administrator_lends_stays_in_its_definition,
                              a_job_does_not_reach_the_host_through_its_app, the_last_routes_end_only_what_the_role_has)
             except SystemExit as end:
                 if end.code:  # the cluster then prints its log

@@ -26,7 +26,8 @@ void cmp_settings_require(struct cmp_apps *all,
                   "Muster cannot do '%s%s%s' outside the private network. Add "
                   "--network=private.",
                   at->key, at->text[0] != '\0' ? ": " : "", at->text);
-    } else if (parameter != NULL && !cmp_stored_has_parameter(all, a, parameter, "") &&
+    } else if (parameter != NULL && !cmp_is_withheld(all, a) &&
+               !cmp_stored_has_parameter(all, a, parameter, "") &&
                !cmp_cluster_takes(all, CMP_MASTERS_AND_AGENTS, at, NULL)) {
         cmp_error(all->r, at,
                   "This '%s' needs version 0.4.0 on all hosts. Upgrade those that "

@@ -138,9 +138,11 @@ void cmp_retries_write(struct cmp_apps *all, const struct cmp_app *a, json_t *ru
     const json_t *stored =
         json_object_get(json_object_get(cmp_stored(all, a), "run"), "restart");
     double delay_ms = cmp_number(a->service, "deploy.restart_policy.delay", 0);
-    if (rule.retries > 0) {
+    bool is_corrected =
+        rule.retries_at != rule.at && json_object_get(stored, "retries") == NULL;
+    if (rule.retries > 0 && !(is_corrected && cmp_is_withheld(all, a))) {
         cmp_json_set(restart, "retries", cmp_json_number((double)rule.retries));
-        if (rule.retries_at != rule.at && json_object_get(stored, "retries") == NULL) {
+        if (is_corrected) {
             cmp_correct(all, a, NULL, "'max_attempts' limits its retries.");
         }
     }
