@@ -114,7 +114,7 @@ static int explain_refusal(struct applying *a)
                     "Until then, use 'muster import --replace'.");
         return CLI_FAILED;
     }
-    if (a->treated != NULL && !a->has_faults &&
+    if (a->reply.status == 403 && a->treated != NULL && !a->has_faults &&
         cli_corrected_withhold(s, &a->sources, details, a->treated)) {
         a->has_withheld = true;
         return CLI_FAILED;

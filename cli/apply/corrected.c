@@ -70,17 +70,15 @@ bool cli_corrected_withhold(struct cli_session *s,
     bool has_new = false;
     json_array_foreach (details, i, detail) {
         const char *id = cli_fault_service(all, detail);
-        if (json_is_null(json_object_get(ids, id)) ||
-            !cmp_begins(cli_plain_fault("", detail),
-                        "Only an administrator may change")) {
+        if (json_is_null(json_object_get(ids, id))) {
             continue;
         }
         json_array_foreach (json_object_get(all->stack.storage, "corrections"), k,
                             correction) {
             if (cli_is(correction, "id", id)) {
                 cli_hint(s,
-                         "Warning: %s gets this correction only when an administrator "
-                         "applies the file: %s",
+                         "Warning: Your rights do not cover the change of %s, so it is "
+                         "tried without this correction: %s",
                          id, cli_text(correction, "text"));
                 cmp_json_set(ids, id, json_null());
                 has_new = true;

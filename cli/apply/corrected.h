@@ -13,7 +13,7 @@ json_t *cli_corrected_restarting(const struct cli_stack *stack,
                                  const json_t *diff,
                                  const json_t *job_diff);
 /* A deployer may apply an administrator's service only unchanged. Give `ids` a null for
- * each service with corrections that the `details` refuse for that reason, and warn.
+ * each service with corrections that the `details` of a 403 refuse, and warn.
  * Returns true if one is new. The project must then be translated again. */
 bool cli_corrected_withhold(struct cli_session *s,
                             const struct cli_sources *all,

@@ -256,7 +256,7 @@ def a_correction_does_not_lock_a_deployer_out():
         container["docker"]["parameters"] = [p for p in container["docker"]["parameters"] if p["key"] != "expose" and "com.docker" not in p["value"]]
         C.accepted("PUT", f"/v2/apps/shop/old/{name}?force=true", {"container": container, "directPeers": False})
     said = apply("deployer")
-    check("Correction of /shop/old/own:" in said and "/shop/old/routed gets this correction only" in said, "only the deployer's service is corrected", said)
+    check("Correction of /shop/old/own:" in said and "/shop/old/routed, so it is tried without" in said, "only the deployer's service is corrected", said)
     check("Only an administrator" in apply("deployer", 1, command="other"), "a change is still refused")
     check("Correction of /shop/old/routed: Traefik" in apply("admin"), "an administrator makes the correction")
     C.accepted("DELETE", "/v2/groups/shop/old?force=true")
