@@ -416,9 +416,8 @@ int cli_app_set(struct cli_session *s)
         put_base_version(change, version);
         json_decref(current);
         cli_reply_release(&r);
-        if (status == 0 && tries == 0 && cli_scaling_check(s, id, change) != CLI_DONE) {
-            json_decref(change);
-            return CLI_CONFLICT;
+        if (status == 0 && tries == 0) {
+            cli_scaling_warn(s, id, change);
         }
         int asked = status < 0 ? CLI_DONE : cli_ask(s, "PUT", path, change, &r);
         json_decref(change);
@@ -447,10 +446,9 @@ int cli_app_scale(struct cli_session *s)
     }
     mu_auto_free char *id = cli_app_id(s->args.words.v[0]);
     json_t *body = json_pack("{s:I}", "instances", (json_int_t)instances);
-    int status = cli_scaling_check(s, id, body);
+    cli_scaling_warn(s, id, body);
     /* PATCH refuses unknown apps, while PUT would try to create one. */
-    status =
-        status != CLI_DONE ? status : change_app(s, "PATCH", id, "", body, CLI_APP_RUNS);
+    int status = change_app(s, "PATCH", id, "", body, CLI_APP_RUNS);
     json_decref(body);
     return status;
 }

@@ -8,6 +8,7 @@
 #include "cli/compose/connections.h"
 #include "cli/compose/holders.h"
 #include "cli/compose/networks.h"
+#include "cli/compose/stores.h"
 #include "cli/connection/addresses.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -216,6 +217,44 @@ static json_t *read_shared_networks(struct cmp_choice *c, const struct cmp_apps 
     return answers;
 }
 
+static bool is_deployer_of(const struct cmp_apps *all, const json_t *person)
+{
+    if (!(cli_is(person, "role", "deployer") || cli_is(person, "role", "operator")) ||
+        cli_is(person, "state", "expired") || cli_is(person, "state", "revoked")) {
+        return false;
+    }
+    for (const char *at = cli_text(person, "apps"); *at != '\0'; at += strspn(at, ",")) {
+        mu_auto_free char *group = mu_xstrndup(at, strcspn(at, ","));
+        if (strcmp(group, "/") == 0 || cmp_lies_in(all->group, group)) {
+            return true;
+        }
+        at += strlen(group);
+    }
+    return false;
+}
+
+/* Whether somebody below `admin` may release the project, or null if that is unknown. An
+ * administrator's `apply` must not lock that pipeline out. */
+static json_t *
+find_deployers(struct cmp_choice *c, const struct cmp_apps *all, const json_t *me)
+{
+    static const char *const lists[] = {"/muster/tokens", "/muster/users"};
+    bool is_found = is_deployer_of(all, me);
+    bool sees_all = json_is_true(json_object_get(me, "may_manage_users"));
+    bool is_unknown = !sees_all && cli_is(me, "role", "admin"); /* a token lists nobody */
+    for (size_t i = 0, k; sees_all && !is_found && i < MU_COUNT_OF(lists); i++) {
+        const json_t *person;
+        struct cli_reply r;
+        ask_about_form(c, lists[i], &r);
+        json_array_foreach (json_object_get(r.json, strrchr(lists[i], '/') + 1), k,
+                            person) {
+            is_found |= is_deployer_of(all, person);
+        }
+        cli_reply_release(&r);
+    }
+    return is_unknown ? json_null() : json_boolean(is_found);
+}
+
 /* Only a project that mounts something from this machine needs these answers. */
 static void
 read_mount_limits(struct cmp_choice *c, const struct cmp_apps *all, json_t *stored)
@@ -233,7 +272,7 @@ read_mount_limits(struct cmp_choice *c, const struct cmp_apps *all, json_t *stor
     }
     struct cli_reply r;
     ask_about_form(c, "/muster/people/me", &r);
-    cmp_json_set(stored, "isDeployer", json_boolean(cli_is(r.json, "role", "deployer")));
+    cmp_json_set(stored, "hasDeployers", find_deployers(c, all, r.json));
     cli_reply_release(&r);
     ask_about_form(c, "/muster/secrets", &r);
     cmp_json_set(

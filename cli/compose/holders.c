@@ -158,7 +158,7 @@ static void find_twins(struct cmp_apps *all, const struct cmp_store *store)
 }
 
 /* Such replicas cannot be on one host. Under Swarm, each has the volume of its host. */
-static bool must_spread(const struct cmp_app *a)
+bool cmp_must_spread(const struct cmp_app *a)
 {
     bool must = cmp_number(a->service, "deploy.placement.max_replicas_per_node", 0) > 0;
     CMP_EACH(rule, cmp_get(a->service, "x-muster.constraints"))
@@ -178,7 +178,7 @@ static bool is_for_replicas(const struct cmp_apps *all,
 {
     return cmp_replicas(a) > 1 && stored_app(all, a->id) == NULL &&
            store->separated_at == NULL && cmp_text(store->at, "source", "")[0] != '\0' &&
-           !must_spread(a);
+           !cmp_must_spread(a);
 }
 
 /* Leaves `owner` NULL if the store goes to a holder. */

@@ -11,6 +11,8 @@
 
 #define CMP_LABEL_HOLDER "MUSTER_COMPOSE_HOLDER"
 
+/* Whether the service's replicas must be on different hosts. */
+bool cmp_must_spread(const struct cmp_app *a);
 void cmp_holders_plan(struct cmp_apps *all);
 /* Add the holders to the group, and the apps that stay for their volumes. The services
  * must be finished. */

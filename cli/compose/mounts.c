@@ -224,8 +224,11 @@ static bool fill_file(struct mounting *m,
                       const char *path,
                       const struct mu_buf *bytes)
 {
-    bool is_suspect = m->is_ignored || (cmp_get(file, "owner") != NULL && path != NULL &&
-                                        cmp_copies_look_secret(file, path));
+    const struct cmp_copy_place at = {m->all, m->a, file, cmp_text(file, "path", "")};
+    /* A mere suspicion is not worth the restart of a service that has a plain copy. */
+    bool may_change = cmp_get(file, "owner") != NULL || cmp_copies_stored(&at) == NULL;
+    bool is_suspect = m->is_ignored ||
+                      (may_change && path != NULL && cmp_copies_look_secret(file, path));
     if (store_as_secret(m, file, path, bytes, is_suspect)) {
         return true;
     }

@@ -13,6 +13,7 @@
 #include "base/utf8.h"
 #include "cli/compose/copies.h"
 #include "cli/compose/corrections.h"
+#include "cli/compose/holders.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
@@ -426,9 +427,15 @@ static enum path_kind given_kind(const struct local_path *path, enum path_kind s
     return path->has_volume && stored == PATH_OPEN ? PATH_DATA : PATH_OPEN;
 }
 
-static bool is_deployer(const struct path_plan *p)
+static bool has_deployers(const struct path_plan *p)
 {
-    return json_is_true(json_object_get(p->all->stored, "isDeployer"));
+    return json_is_true(json_object_get(p->all->stored, "hasDeployers"));
+}
+
+static bool needs_several_hosts(const struct cmp_app *a)
+{
+    return (cmp_replicas(a) > 1 && cmp_must_spread(a)) ||
+           cmp_get(a->service, "x-muster.autoscale") != NULL;
 }
 
 /* A file that a service may write to needs a volume, which ties it to one host. */
@@ -439,11 +446,13 @@ static enum path_kind kind_of_file(struct path_plan *p, struct local_path *path)
         return PATH_BOTH;
     }
     /* A deployer may mount no single file of a volume (rights/harmless.c). */
-    bool stays_copy = is_deployer(p) ||
+    bool stays_copy = has_deployers(p) ||
+                      json_is_null(json_object_get(p->all->stored, "hasDeployers")) ||
                       !S_ISREG(p->r->world->find(p->r->world->arg, path->local, &real));
     for (size_t i = 0; i < path->mounts.count; i++) {
         const json_t *old = cmp_copies_stored(&path->mounts.v[i]);
         stays_copy |= old != NULL && json_object_get(old, "owner") == NULL;
+        stays_copy |= needs_several_hosts(path->mounts.v[i].a);
     }
     path->is_text = !stays_copy;
     return stays_copy ? PATH_FILES : PATH_BOTH;
@@ -460,10 +469,11 @@ static void review_text(struct path_plan *p, struct local_path *path)
     if (!path->is_written || path->wished == PATH_FILES) {
         path->kind = PATH_FILES;
         path->has_volume = path->is_text = false;
-    } else if (is_deployer(p)) {
+    } else if (has_deployers(p)) {
         cmp_warn(p->r, path->at,
                  "A deployer cannot release a service that may write to the single file "
-                 "'%s'. Add ':ro', or mount a folder.",
+                 "'%s'. Add ':ro', or mount a folder, and apply that once as an "
+                 "administrator.",
                  path->key);
     }
 }
@@ -817,6 +827,7 @@ static void write_store(struct path_plan *p, struct local_path *path)
     cmp_json_set(path->order, "volume", json_string(store->name));
     cmp_json_set(path->order, "labels", json_object());
     cmp_json_set(path->order, "before", json_object());
+    cmp_json_set(path->order, "writtenFiles", json_object());
     cmp_json_set(path->order, "onlyFrame", json_boolean(needs_frame(path)));
     cmp_json_set(path->order, "readOnly", json_boolean(path->kind == PATH_FILES));
     cmp_json_add(p->all->storage, "folders", json_incref(path->order));
@@ -865,10 +876,15 @@ static void mount_path(struct path_plan *p,
     if (path->root != NULL) {
         const char *below = path->key + strlen(path->root->key);
         /* With ".", the folder hides the image's files, as under Compose. */
-        cmp_store_mount(p->all, store_of(p, path), a, entry,
-                        below[0] != '\0' ? below + 1
-                        : path->is_file  ? strrchr(path->local, '/') + 1
-                                         : ".");
+        below = below[0] != '\0' ? below + 1
+                : path->is_file  ? strrchr(path->local, '/') + 1
+                                 : ".";
+        cmp_store_mount(p->all, store_of(p, path), a, entry, below);
+        if (path->is_file && !cmp_is(entry, "read_only", "true")) {
+            /* A volume that gets no files lacks the object. */
+            (void)json_object_set(json_object_get(path->root->order, "writtenFiles"),
+                                  below, json_true());
+        }
         if (path->kind != PATH_DATA) {
             label_files(p, a, path);
         }

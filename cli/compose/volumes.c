@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "apps/applying/writers.h"
 #include "apps/backups/pins.h"
 #include "base/alloc.h"
 #include "cli/compose/copies.h"
@@ -15,7 +16,6 @@
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
-#include "cli/volumes/scaling.h"
 
 /* ---- the entries of a service ---- */
 
@@ -426,7 +426,7 @@ static void plan_pin(struct cmp_apps *all, struct cmp_app *a, struct cmp_node *e
     }
 }
 
-/* The label tells `muster app scale` that the file asks for several writers. */
+/* The label tells the scheduler that the file asks for several writers. */
 static void label_writers(struct cmp_apps *all, struct cmp_app *a)
 {
     bool shares = false, is_stated = true;
@@ -434,7 +434,7 @@ static void label_writers(struct cmp_apps *all, struct cmp_app *a)
     {
         const char *path = cmp_text(entry, "store", "");
         const char *name = mu_arena_memdup(&all->r->arena, path, strcspn(path, "/"));
-        if (!cmp_is(entry, "read_only", "true") && !cmp_is(entry, "is_text", "true") &&
+        if (!cmp_is(entry, "read_only", "true") &&
             cli_find(json_object_get(a->json, "borrows"), "volume", name) != NULL) {
             shares = true;
             is_stated &= cmp_replicas(a) > 1 || cmp_is(cmp_wish(entry), "shared", "true");
@@ -442,8 +442,8 @@ static void label_writers(struct cmp_apps *all, struct cmp_app *a)
     }
     const json_t *stored = json_object_get(cmp_stored(all, a), "labels");
     if (shares && is_stated && !a->is_job &&
-        cmp_rides_along(all, a, json_object_get(stored, CLI_LABEL_WRITERS) != NULL)) {
-        cmp_json_set(json_object_get(a->json, "labels"), CLI_LABEL_WRITERS,
+        cmp_rides_along(all, a, json_object_get(stored, PLUG_LABEL_WRITERS) != NULL)) {
+        cmp_json_set(json_object_get(a->json, "labels"), PLUG_LABEL_WRITERS,
                      json_string("several"));
     }
 }

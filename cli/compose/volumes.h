@@ -9,8 +9,9 @@
  *                "skip": [paths below it], "sendsIgnored", "readOnly", "services": [id],
  *                "labels": the services' hashes of its files, "before": the stored ones,
  *                "sendsBelow": path -> its own "sendsIgnored", "maxBytes", "project": its
- *                folder, "onlyFrame": an empty volume gets the paths, but no content}]
- *   "hosts"      the id of a new holder -> the host on which its home must be made
+ *                folder, "onlyFrame": an empty volume gets the paths, but no content,
+ *                "writtenFiles": its keys are the files with writable mounts of their
+ * own}] "hosts"      the id of a new holder -> the host on which its home must be made
  *   "twins"      the id of an app that has left the file -> its volume or path that a
  *                new service uses too
  *   "moves"      the same for a handover that no release can put in order

@@ -54,6 +54,9 @@ static int post_orders(struct cli_end *e)
         cli_error(e->s, "The master or the agent on %s is too old to copy files.",
                   cli_text(e->volume, "host"));
         status = CLI_FAILED;
+    } else if (status == CLI_DONE && r.status == 403 && e->is_optional) {
+        e->is_forbidden = true;
+        status = CLI_FAILED;
     } else if (status == CLI_DONE && r.status != 200) {
         e->is_in_use = r.status == 423;
         cli_error(e->s, "%s:%s on %s: %s", cli_text(e->volume, "app"),

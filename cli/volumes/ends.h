@@ -28,6 +28,8 @@ struct cli_end {
     const json_t *volume;  /* a row of /muster/volumes */
     bool must_be_idle;     /* no task may use the volume */
     bool only_warns;       /* if one does */
+    bool is_optional;      /* a missing right prints no error */
+    bool is_forbidden;     /* and sets this */
     bool is_in_use, has_lost_owners;
     struct cli_permit permit;
     int status;

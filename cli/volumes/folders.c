@@ -160,10 +160,27 @@ static const struct vf_entry *recorded_rights(const struct vf_entry *sent,
     return sent != NULL && sent->mode != 0 ? sent : if_absent;
 }
 
+/* Ignored files that are no longer asked for may have been the seed of a database. */
+static bool is_left_to_service(const struct folder_sync *y, const struct vf_entry *sent)
+{
+    return sent != NULL && sent->is_extra &&
+           !json_is_true(json_object_get(y->folder, "readOnly")) &&
+           !cli_scan_sends_ignored(y->folder, sent->path);
+}
+
+/* Not for a script, because a shell reads it while it runs. */
+static bool is_written_in_place(const struct folder_sync *y, const struct vf_entry *e)
+{
+    const char *ending = strrchr(e->path, '.');
+    return json_object_get(json_object_get(y->folder, "writtenFiles"), e->path) != NULL &&
+           (e->mode & S_IXUSR) == 0 && (ending == NULL || strcmp(ending, ".sh") != 0);
+}
+
 static void plan_path(struct folder_sync *y, struct vf_entry *e, const struct vf_entry *v)
 {
     const struct vf_entry *sent = cli_entries_find(&y->sent, e->path);
     bool leaves = is_hash(e->hash, VF_ABSENT);
+    e->is_in_place = is_written_in_place(y, e);
     const char *now = is_hash(v->hash, VF_BLOCKED) && strchr(e->path, '/') != NULL &&
                               (leaves || gets_unblocked(y, e->path))
                           ? VF_ABSENT
@@ -195,6 +212,9 @@ static void plan_path(struct folder_sync *y, struct vf_entry *e, const struct vf
     }
     struct vf_entry move = *e;
     vf_set_hash(move.was, now);
+    move.is_extra = false;
+    /* For a new mode or owner, no service must lose a file that it has open. */
+    move.is_in_place |= is_hash(now, e->hash);
     if (v->kind == e->kind && !gets_rights) {
         /* The service may have taken the file over. */
         move.uid = v->uid;
@@ -210,7 +230,13 @@ static int make_plan(struct folder_sync *y)
     int status = y->remote.volume != NULL ? read_record(y) : CLI_DONE;
     status = status != CLI_DONE ? status : look_at_volume(y);
     for (size_t i = 0; status == CLI_DONE && i < y->plan.count; i++) {
-        plan_path(y, &y->plan.v[i], &y->there.v[i]);
+        struct vf_entry *e = &y->plan.v[i];
+        const struct vf_entry *sent = cli_entries_find(&y->sent, e->path);
+        if (is_hash(e->hash, VF_ABSENT) && is_left_to_service(y, sent)) {
+            *e = *sent;
+        } else {
+            plan_path(y, e, &y->there.v[i]);
+        }
     }
     if (y->conflict_count > 0) {
         const char *app = cli_text(y->folder, "app"),
@@ -258,19 +284,23 @@ static void say_moves(const struct folder_sync *y)
 static int write_record(struct folder_sync *y, bool is_done)
 {
     MU_AUTO_BUF(bytes, VF_ANSWER_MAX);
+    MU_AUTO_BUF(extras, VF_ANSWER_MAX);
     for (size_t i = 0; i < y->plan.count; i++) {
         const struct vf_entry *e = &y->plan.v[i];
         struct vf_entry line = {.kind = e->kind,
                                 .path = e->path,
+                                .is_in_place = e->is_in_place,
+                                .is_extra = e->is_extra,
                                 .offset = (is_done ? e->mode : e->offset) & S_IXUSR};
         const struct vf_entry *sent = cli_entries_find(&y->sent, e->path);
         copy_rights(&line, is_done || sent == NULL ? e : sent);
         vf_set_hash(line.hash, e->hash);
         vf_set_hash(line.was, is_done ? e->hash : e->was);
         if (!is_done || !is_hash(e->hash, VF_ABSENT)) {
-            vf_encode(&line, &bytes);
+            vf_encode(&line, e->is_extra ? &extras : &bytes);
         }
     }
+    (void)mu_buf_append(&bytes, mu_buf_str(&extras), extras.len);
     if (y->moves.count == 0 && bytes.len == y->record.len &&
         memcmp(mu_buf_str(&bytes), mu_buf_str(&y->record), bytes.len) == 0) {
         return CLI_DONE;
@@ -372,6 +402,11 @@ static int sync_volume(struct folder_sync y, const json_t *volume, bool *out_dif
     y.remote.volume = volume;
     y.record.max = VF_ANSWER_MAX;
     (void)stat(cli_text(y.folder, "project"), &y.checkout); /* or else it is root's */
+    /* A deployer may apply a service of the administrators unchanged, but not open its
+     * volume. */
+    const json_t *labels = json_object_get(y.folder, "labels");
+    y.remote.is_optional = json_object_size(labels) > 0 &&
+                           json_equal(labels, json_object_get(y.folder, "before"));
     int status = is_frame(y.folder) ? CLI_DONE : make_plan(&y);
     if (status == CLI_DONE && out_differ != NULL) {
         say_moves(&y);
@@ -379,6 +414,13 @@ static int sync_volume(struct folder_sync y, const json_t *volume, bool *out_dif
     } else if (status == CLI_DONE) {
         status = is_frame(y.folder) ? make_frame(&y) : carry_out_plan(&y);
     }
+    if (y.remote.is_forbidden && out_differ != NULL) {
+        cli_hint(y.s,
+                 "The files of %s are those of the last release. You may not compare "
+                 "them with the volume %s.",
+                 y.scan->end.folder, cli_text(y.folder, "volume"));
+    }
+    status = y.remote.is_forbidden ? CLI_DONE : status;
     MU_VEC_RELEASE(&y.sent);
     MU_VEC_RELEASE(&y.there);
     MU_VEC_RELEASE(&y.plan);

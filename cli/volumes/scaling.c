@@ -1,14 +1,11 @@
 /* See scaling.h. */
 #include "cli/volumes/scaling.h"
 
-#include <string.h>
-
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/connection/views.h"
-#include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
 
@@ -53,13 +50,11 @@ static json_t *peek_at_app(struct cli_session *s, const char *id)
     return app;
 }
 
-static void warn_of_new_volumes(struct cli_session *s,
-                                const char *id,
-                                const json_t *change,
-                                const json_t *app)
+void cli_scaling_warn(struct cli_session *s, const char *id, const json_t *change)
 {
     /* The first instance has nobody to share with. */
     double wanted = wanted_instances(change);
+    json_auto_t *app = wanted > 1 ? peek_at_app(s, id) : NULL;
     const json_t *present = json_object_get(app, "definition");
     if (wanted <= 1 || wanted <= cli_number(app, "instances") ||
         json_is_true(json_object_get(present, "holdsOnly")) ||
@@ -75,58 +70,6 @@ static void warn_of_new_volumes(struct cli_session *s,
         has_idle
             ? " An instance that was scaled down earlier gets its own old volumes again."
             : "");
-}
-
-/* The path at which all instances of a Compose service write to one volume, or NULL. */
-static const char *find_shared_path(const json_t *definition)
-{
-    size_t i;
-    const json_t *mount, *labels = json_object_get(definition, "labels");
-    if (!cli_is(labels, "MUSTER_PORT_VARIABLES", "false") ||
-        json_object_get(labels, CLI_LABEL_WRITERS) != NULL) {
-        return NULL;
-    }
-    /* Such a service has two writers in each release anyway. */
-    if (cli_number(json_object_get(definition, "upgradeStrategy"),
-                   "maximumOverCapacity") > 0) {
-        return NULL;
-    }
-    json_array_foreach (
-        json_object_get(json_object_get(definition, "container"), "volumes"), i, mount) {
-        const char *path = cli_text(mount, "hostPath");
-        mu_auto_free char *name = mu_xstrndup(path, strcspn(path, "/"));
-        if (cli_is(mount, "mode", "RW") &&
-            cli_find(json_object_get(definition, "borrows"), "containerPath", name) !=
-                NULL) {
-            return cli_text(mount, "containerPath");
-        }
-    }
-    return NULL;
-}
-
-int cli_scaling_check(struct cli_session *s, const char *id, const json_t *change)
-{
-    json_auto_t *app = wanted_instances(change) > 1 ? peek_at_app(s, id) : NULL;
-    const char *path = cli_number(app, "instances") <= 1
-                           ? find_shared_path(json_object_get(app, "definition"))
-                           : NULL;
-    if (path != NULL && !cli_has(&s->args, CLI_FORCE)) {
-        cli_error(s,
-                  "A second instance of %s would write to the same volume at %s, which "
-                  "destroys most databases.",
-                  id, path);
-        cli_hint(s, "If the service can share its files, state 'replicas' in its Compose "
-                    "file, or add --force.");
-        return CLI_CONFLICT;
-    }
-    warn_of_new_volumes(s, id, change, app);
-    return CLI_DONE;
-}
-
-void cli_scaling_warn(struct cli_session *s, const char *id, const json_t *change)
-{
-    json_auto_t *app = wanted_instances(change) > 1 ? peek_at_app(s, id) : NULL;
-    warn_of_new_volumes(s, id, change, app);
 }
 
 void cli_scaling_warn_all(struct cli_session *s, const json_t *definitions)

@@ -9,12 +9,6 @@
 
 struct cli_session;
 
-/* Marks a Compose service whose file lets several instances write to one volume. */
-#define CLI_LABEL_WRITERS "MUSTER_COMPOSE_WRITERS"
-
-/* For a command that scales. It warns too, but refuses a second writer on the volume of a
- * Compose service, unless the file or --force asks for one. Returns an exit status. */
-int cli_scaling_check(struct cli_session *s, const char *id, const json_t *change);
 /* `change` is the app's next definition, or a part of it. */
 void cli_scaling_warn(struct cli_session *s, const char *id, const json_t *change);
 /* The same for an array of whole definitions. */

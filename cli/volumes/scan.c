@@ -109,7 +109,7 @@ static void ask_git(struct cli_scan *scan, const char *below, json_t *counted)
 
 /* The innermost rule above the path decides. A directory also counts as the way to a path
  * that does. */
-static bool sends_ignored(const json_t *folder, const char *path)
+bool cli_scan_sends_ignored(const json_t *folder, const char *path)
 {
     bool sends = json_is_true(json_object_get(folder, "sendsIgnored"));
     size_t longest = 0;
@@ -168,11 +168,10 @@ takes_unnamed(struct cli_scan *scan, const json_t *folder, const struct vf_entry
     const char *path = cli_end_join(&scan->end, scan->end.folder, e->path);
     /* git names no empty directories. An empty file that is mounted has nothing to hide.
      */
-    if (e->kind == VF_DIRECTORY ? has_only_directories(path)
-                                : e->size == 0 && cli_is(folder, "only", e->path)) {
-        return true;
-    }
-    if (e->kind == VF_OTHER || !sends_ignored(folder, e->path)) {
+    bool is_empty = e->kind == VF_DIRECTORY
+                        ? has_only_directories(path)
+                        : e->size == 0 && cli_is(folder, "only", e->path);
+    if (!is_empty && (e->kind == VF_OTHER || !cli_scan_sends_ignored(folder, e->path))) {
         json_t *name = json_string(e->path);
         (void)json_array_append_new(scan->withheld,
                                     name != NULL ? name : json_string("?"));
@@ -237,6 +236,21 @@ static void scan_directory(struct cli_scan *scan,
     MU_VEC_RELEASE(&all);
 }
 
+/* Version 0.3.0 too sends a folder of which git ignores every file. */
+static void mark_extras(struct cli_scan *scan)
+{
+    bool has_counted = false;
+    for (size_t i = 0; i < scan->entries.count; i++) {
+        const struct vf_entry *e = &scan->entries.v[i];
+        has_counted |=
+            e->kind != VF_DIRECTORY && json_object_get(scan->ignored, e->path) == NULL;
+    }
+    for (size_t i = 0; has_counted && i < scan->entries.count; i++) {
+        struct vf_entry *e = &scan->entries.v[i];
+        e->is_extra = json_object_get(scan->ignored, e->path) != NULL;
+    }
+}
+
 void cli_scan_read(const json_t *folder, struct cli_scan *out)
 {
     *out = (struct cli_scan){.end = {.folder = cli_text(folder, "folder")},
@@ -267,6 +281,7 @@ void cli_scan_read(const json_t *folder, struct cli_scan *out)
                                      out->end.err.text);
     }
     cli_entries_sort(&out->entries);
+    mark_extras(out);
 }
 
 void cli_scan_release(struct cli_scan *scan)
@@ -285,7 +300,7 @@ static json_t *encode_rights(int64_t mode, int64_t uid, int64_t gid)
                      json_sprintf("%" PRId64 ":%" PRId64, uid, gid));
 }
 
-static json_t *encode_found(const struct vf_entry *e, bool is_extra)
+static json_t *encode_found(const struct vf_entry *e)
 {
     int64_t type = e->kind == VF_DIRECTORY ? S_IFDIR
                    : e->kind == VF_LINK    ? S_IFLNK
@@ -293,7 +308,7 @@ static json_t *encode_found(const struct vf_entry *e, bool is_extra)
     json_t *found = encode_rights(type | e->mode, e->uid, e->gid);
     (void)json_object_set_new(found, "path", json_string(e->path));
     (void)json_object_set_new(found, "link", json_string(e->target));
-    (void)json_object_set_new(found, "isExtra", json_boolean(is_extra));
+    (void)json_object_set_new(found, "isExtra", json_boolean(e->is_extra));
     return found;
 }
 
@@ -309,22 +324,15 @@ static json_t *encode_scan(const struct cli_scan *scan)
     json_t *files = json_array();
     json_t *entries = scan->entries.count <= LISTED_MAX ? json_array() : NULL;
     uint64_t hash = 0, plain_hash = 0;
-    bool has_counted = false;
     for (size_t i = 0; i < scan->entries.count; i++) {
         const struct vf_entry *e = &scan->entries.v[i];
-        has_counted |=
-            e->kind != VF_DIRECTORY && json_object_get(scan->ignored, e->path) == NULL;
-    }
-    for (size_t i = 0; i < scan->entries.count; i++) {
-        const struct vf_entry *e = &scan->entries.v[i];
-        bool is_extra = has_counted && json_object_get(scan->ignored, e->path) != NULL;
         if (e->kind != VF_DIRECTORY) {
             hash = hash_entry(hash, e);
-            plain_hash = is_extra ? plain_hash : hash_entry(plain_hash, e);
+            plain_hash = e->is_extra ? plain_hash : hash_entry(plain_hash, e);
             (void)json_array_append_new(files, json_string(e->path));
         }
         if (entries != NULL) {
-            (void)json_array_append_new(entries, encode_found(e, is_extra));
+            (void)json_array_append_new(entries, encode_found(e));
         }
     }
     return json_pack("{soso*sIsOsbsososo*}", "files", files, "entries", entries, "bytes",

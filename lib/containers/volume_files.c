@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -25,11 +26,12 @@ void vf_set_hash(char out[VF_HASH_SIZE], const char *hash)
 void vf_encode(const struct vf_entry *e, struct mu_buf *out)
 {
     (void)mu_buf_printf(out,
-                        "%c %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64
-                        " %" PRId64 " %zu %s %s",
-                        e->kind, e->mode, e->uid, e->gid, e->size, e->time_s, e->offset,
-                        e->len, e->hash[0] != '\0' ? e->hash : VF_ANY,
-                        e->was[0] != '\0' ? e->was : VF_ANY);
+                        "%c%s %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64
+                        " %" PRId64 " %zu %s %s%s",
+                        e->kind, e->is_extra ? "+" : "", e->mode, e->uid, e->gid, e->size,
+                        e->time_s, e->offset, e->len,
+                        e->hash[0] != '\0' ? e->hash : VF_ANY,
+                        e->was[0] != '\0' ? e->was : VF_ANY, e->is_in_place ? " i" : "");
     const char *const texts[] = {"", e->path, e->target};
     for (size_t i = 0; i < PLUG_COUNT_OF(texts); i++) {
         (void)mu_buf_puts(out, texts[i] != NULL ? texts[i] : "");
@@ -54,6 +56,8 @@ bool vf_decode(const char **io_at, const char *end, struct vf_entry *out)
     int64_t *const numbers[] = {&e.mode,   &e.uid,    &e.gid, &e.size,
                                 &e.time_s, &e.offset, &len};
     const char *word = texts[0] + (e.kind != '\0');
+    e.is_extra = word[0] == '+';
+    word += e.is_extra;
     for (size_t i = 0; i < PLUG_COUNT_OF(numbers); i++) {
         char number[24];
         int used = 0;
@@ -63,10 +67,13 @@ bool vf_decode(const char **io_at, const char *end, struct vf_entry *out)
         }
         word += used;
     }
-    if (sscanf(word, "%16s %16s", e.hash, e.was) != 2 || len < 0 || len > end - at) {
+    char option = 0;
+    if (sscanf(word, "%16s %16s %c", e.hash, e.was, &option) < 2 || len < 0 ||
+        len > end - at) {
         return false;
     }
     e.len = (size_t)len;
+    e.is_in_place = option == 'i';
     *out = e;
     *io_at = at + len;
     return true;
@@ -348,6 +355,32 @@ static int vf_finish_file(struct vf_place *p, const struct vf_entry *e)
     return rc < 0 ? rc : vf_result(fsync(fd));
 }
 
+/* Give the open file the content, the owner and the mode of the order's part. */
+static int vf_overwrite(struct vf_place *p, int to, const struct vf_entry *e)
+{
+    struct stat st;
+    VF_AUTO_FD int from = vf_open_file(p->top, e->target, O_RDONLY, &st);
+    if (from < 0) {
+        return from;
+    }
+    /* A full disk must show before the first byte changes. */
+    if (e->size > 0 && fallocate(to, FALLOC_FL_KEEP_SIZE, 0, e->size) < 0 &&
+        errno != EOPNOTSUPP) {
+        return -errno;
+    }
+    /* The mode comes first, because the old file may be setuid. */
+    int rc = vf_result(fchmod(to, (mode_t)e->mode & 0777));
+    rc = rc < 0 ? rc : vf_set_owner(p, to, "", *e);
+    if (strcmp(e->hash, e->was) != 0 || strcmp(e->was, VF_ANY) == 0) {
+        for (off_t done = 0; rc == 0 && done < e->size;) {
+            ssize_t len = sendfile(to, from, &done, (size_t)(e->size - done));
+            rc = len == 0 ? -ESTALE : vf_result(len);
+        }
+        rc = rc < 0 ? rc : vf_result(ftruncate(to, e->size));
+    }
+    return rc < 0 ? rc : vf_result(fsync(to));
+}
+
 /* Make a file or link under another name, and rename it. */
 static int vf_put(struct vf_place *p, const struct vf_entry *e)
 {
@@ -365,14 +398,22 @@ static int vf_put(struct vf_place *p, const struct vf_entry *e)
         rc = vf_finish_file(p, e);
     }
     /* Through a descriptor, because a task could put a hard link in the link's place. */
-    struct stat st;
+    struct stat st = {0};
     VF_AUTO_FD int fd = openat(p->top, part, O_PATH | O_NOFOLLOW | O_CLOEXEC);
     if (rc == 0 && fd >= 0 && fstat(fd, &st) == 0 && S_ISLNK(st.st_mode)) {
         rc = vf_set_owner(p, fd, "", *e);
     }
     rc = rc < 0 ? rc : vf_check_was(p, e);
-    rc = rc < 0 ? rc : vf_result(renameat(p->top, part, p->dir, p->name));
-    if (rc < 0) {
+    /* What cannot be opened for writing is replaced, such as a running program. */
+    VF_AUTO_FD int old = rc == 0 && e->is_in_place && e->kind == VF_FILE
+                             ? vf_open_file(p->dir, p->name, O_WRONLY, &st)
+                             : -1;
+    bool overwrites = old >= 0 && (geteuid() == 0 || st.st_uid == geteuid());
+    if (rc == 0) {
+        rc = overwrites ? vf_overwrite(p, old, e)
+                        : vf_result(renameat(p->top, part, p->dir, p->name));
+    }
+    if (rc < 0 || overwrites) {
         (void)unlinkat(p->top, part, 0); /* or the next copy removes it */
     }
     return rc < 0 ? rc : vf_result(fsync(p->dir));

@@ -50,6 +50,13 @@ struct vf_entry {
     const char *target;     /* of a link. In an order for a file, the name of its part */
     const char *data;
     size_t len;
+    /* An order writes into the file that is there. A container that mounts this one file
+     * would otherwise go on writing to a file without a name. Version 0.3.0 ignores it.
+     */
+    bool is_in_place;
+    /* Only in the record of `apply`: git does not list the path. Version 0.3.0 would
+     * delete it. That version stops reading at such an entry, so these come last. */
+    bool is_extra;
 };
 
 void vf_set_hash(char out[VF_HASH_SIZE], const char *hash);

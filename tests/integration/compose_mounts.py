@@ -3,8 +3,11 @@ import json
 import os
 import shutil
 import subprocess
+from unittest import mock
 
+import access
 import cluster
+import people_kit
 from cluster import check, wait
 from compose_volumes import project, wish
 from volume_files import put
@@ -55,9 +58,12 @@ def a_stored_service_keeps_what_it_may_rely_on():
         check([f.get("mode") for f in p.apps["a"]["files"]] == ["0600", "0644", None], "the rest comes on request, or with a restart", p.apps)
     with project() as p:
         p.put("text")
-        p.answers["/muster/people/me"] = {"role": "deployer"}
+        p.answers["/muster/people/me"] = {"role": "operator", "apps": "/blog,/shop"}
         check(p.run("diff", a=["./text:/text"]) == 7 and not p.homes() and "cannot change" in p.said, "a deployer gets a copy", p.said)
         p.answers.clear()
+        p.put(".env", "hidden")
+        p.run("diff", a={"volumes": ["./text:/text:rwz", "./.env:/.env"], "deploy": {"replicas": 2, "placement": {"max_replicas_per_node": 1}}})
+        check(not p.homes() and "secret" in files(p.sent["a"])["/.env"] and "no option" not in p.said, "so do replicas on several hosts", p.sent, p.said)
         p.release(a=["./text:/text"])
         check(p.place("a", "/text") and "upgradeStrategy" not in p.apps["a"], "a writable text leaves releases without a gap", p.apps)
         check("stays in the volume" in p.release(a=["./text:/text:ro"]) and "borrows" not in p.apps["a"], ":ro frees the service", p.apps)
@@ -94,8 +100,8 @@ class Shop(Hosts):
         (self.dir / "key").chmod(0o600)
         self.processes[0].args.append(f"--secrets_key={self.dir}/key")
 
-    def apply(self, volumes, mounts=None, verb="apply", code=0):
-        put(self.dir, {"shop/compose.yaml": json.dumps({"services": {"web": wish(volumes, mounts or {}, image="busybox", scale=0, network_mode="none")}})})
+    def apply(self, volumes, mounts=None, verb="apply", code=0, **more):
+        put(self.dir, {"shop/compose.yaml": json.dumps({"services": {"web": wish(volumes, mounts or {}, **{"image": "busybox", "scale": 0, "network_mode": "none", **more})}})})
         return self.run(verb, "-f", self.dir / "shop/compose.yaml", "--network=private", *["--force"] * (verb == "apply"), code=code)
 
     def volume(self, name):
@@ -109,27 +115,95 @@ class Shop(Hosts):
 
 def ignored_files_of_a_writable_mount_travel_only_on_request():
     with Shop() as c:
-        put(c.dir / "shop", {"site/index": "1", "site/var/lib/a": "1", "site/var/local.db": "1", "one.db": "laptop\0"})
+        put(c.dir / "shop", {"site/index": "1", "site/z": "1", "site/var/lib/a": "1", "site/var/local.db": "1", "one.db": "laptop\0"})
         ignore(c.dir / "shop", "var\n*.db")
         volumes = ["./site:/site", "./one.db:/one"]
         said = c.apply(volumes, {"/one": "both"})
         check(all(words in said for words in ("not sent: var", "{/site: {sendIgnored: true}}", "'./one.db' is not sent")), "the files and the setting", said)
-        check((c.content("dir-"), c.content("file-")) == ({"index": "1"}, {"one.db": ""}), "the volumes have nothing else", c.content("dir-"), c.content("file-"))
+        check((c.content("dir-"), c.content("file-")) == ({"index": "1", "z": "1"}, {"one.db": ""}), "the volumes have nothing else", c.content("dir-"), c.content("file-"))
         c.apply(volumes, {"/one": "both"}, verb="diff")
         (c.dir / "shop/site/index").chmod(0o600)
         c.apply(volumes, {"/site": {"sendIgnored": ["var/lib"]}, "/one": {"sendIgnored": True}})
-        check((c.content("dir-"), c.content("file-")) == ({"index": "1", "var/lib/a": "1"}, {"one.db": "laptop\0"}), "the named ones travel", c.content("dir-"))
+        check((c.content("dir-"), c.content("file-")) == ({"index": "1", "z": "1", "var/lib/a": "1"}, {"one.db": "laptop\0"}), "the named ones travel", c.content("dir-"))
         check((c.volume("dir-") / "index").stat().st_mode & 0o777 == 0o600, "a new mode travels")
         put(c.volume("file-"), {"one.db": "orders"})
         put(c.dir / "shop", {"one.db": "again\0"})
         c.apply(volumes, {"/one": {"sendIgnored": True}}, code=5)
+        record = next(p for p in cluster.paths(c.dir, "old/volumes/sent/*/*/.muster-sent") if p.parent.name == c.volume("dir-").name).read_bytes()
+        check([line.split()[0] for line in record.split(b"\0")[:-1:3]] == [b"f", b"f", b"d+", b"d+", b"f+"], "version 0.3.0 reads only the paths that git lists", record)
         c.apply(volumes)
-        check(c.content("file-") == {"one.db": "orders"}, "the service's data stays")
-        check("second instance" in c.run("app", "scale", "shop/web", "2", "--detach", code=5), "no second writer starts unasked")
+        check(c.content("file-") == {"one.db": "orders"} and "var/lib/a" in c.content("dir-"), "the service's data stays, and so does a seed")
+
+
+def no_scaling_starts_a_second_writer():
+    def status(count, query=""):
+        return c.ask("PATCH", f"/v2/apps/shop/web{query}", {"instances": count})[0]
+    with Shop() as c:
+        put(c.dir / "shop", {"site/index": "1", "one": "1"})
+        volumes = ["./site:/site", "./one:/one"]
+        for volume, more in (f"{c.dir}/host:/host", {}), (volumes[0], {"deploy": {"update_config": {"order": "start-first"}}}), (volumes[1], {}):
+            c.apply([volume], **more)
+            check(status(2) == 422, "the API refuses", volume)
+        check("second instance" in c.run("app", "scale", "shop/web", "2", "--detach", code=1), "the command says why")
+        check([status(2, "?force=true"), status(0, "?force=true")] == [200, 200], "force asks for it")
+        c.wait_quiet()
+        check([status(2), status(0, "?force=true")] == [200, 200], "a service may return to several instances")
+        c.wait_quiet()
         c.accepted("DELETE", "/v2/apps/shop/web")
         c.wait_quiet()
         c.apply(volumes, dict.fromkeys(("/site", "/one"), {"shared": True}))
         c.run("app", "scale", "shop/web", "2", "--detach")
+
+
+def an_old_instance_keeps_its_single_file():
+    """An open file stands for the mount of a running container."""
+    with Shop() as c:
+        def release(text):
+            put(c.dir / "shop", dict.fromkeys(("one", "site/inner", "site/run.sh"), text))
+            c.apply(["./one:/one", "./site:/site", "./site/inner:/inner", "./site/run.sh:/run.sh"])
+
+        def seen():
+            return [os.pread(f.fileno(), 99, 0) for f in (one, inner, script)]
+        release("first")
+        with open(c.volume("file-") / "one", "a+") as one, open(c.volume("dir-") / "inner") as inner, open(c.volume("dir-") / "run.sh") as script:
+            release("2")
+            check(seen() == [b"2", b"2", b"first"], "it sees the new version, except of a script", seen())
+            c.run("app", "rollback", "shop/web")
+            check(seen() == [b"first"] * 3, "and the old one after a rollback", seen())
+            one.write(" and late")
+        check(c.content("file-") == {"one": "first and late"}, "its late write is in the volume", c.content("file-"))
+
+
+def an_administrator_locks_no_pipeline_out():
+    def apply(token, *volumes, **more):
+        with mock.patch.dict(os.environ, MUSTER_TOKEN=token):
+            return c.apply(["./site:/site", "./keys:/keys:ro", *volumes], **more)
+    with access.files(users="agent agent-secret\nops ops-secret\n", agent="agent agent-secret") as f, access.signed_in("ops", "ops-secret"):
+        c = Shop()
+        c.processes[0].args += [f"--credentials={f['users']}", *people_kit.CLOSED]
+        c.hosts["old"].args.append(f"--credential=file://{f['agent']}")
+        with c:
+            people_kit.wait_loaded(c.api)
+            put(c.dir / "shop", {"site/key": KEY, "keys/key": KEY, "early": "1", "late": "1"})
+            admin = people_kit.user(c.api, "ann", "admin")["Authorization"].split()[1]
+            people_kit.token(c.api, "other", "deployer", apps="/shopping")
+            check("copy of" in apply(people_kit.token(c.api, "all", "admin"), "./early:/text", verb="diff", code=7), "a token cannot rule out a pipeline")
+            said = apply(admin, "./early:/text")
+            ci = people_kit.token(c.api, "ci", "deployer", apps="/shop")
+            check("once as an administrator" in apply(ci, "./early:/text"), "a later pipeline applies the unchanged file, and learns the way out")
+            secret = c.get("/muster/secrets")["secrets"][0]["name"]
+            people_kit.expect(403, c.api, "PUT", f"/muster/secrets/{secret}?roll=false", b"other", people_kit.bearer(ci))
+            put(c.dir / "shop", {"early": "2"})
+            apply(ci, "./early:/text", code=1)
+            volumes = "./early:/text:ro", "./late:/late"
+            check("copy of" in apply(admin, *volumes), "with a pipeline, a new text is a copy")
+            put(c.dir / "shop", {"site/key": KEY + "2", "keys/key": KEY + "2", "late": "2"})
+            said += apply(ci, *volumes, verb="diff", code=7) + apply(ci, *volumes)
+            app = c.get("/v2/apps/shop/web?embed=app.muster")["app"]
+            check(files(app)["/late"]["text"] == "2" and c.content("dir-") == {"key": KEY + "2"}, "the pipeline releases", app)
+            check("PRIVATE KEY" not in said + json.dumps(app), "no key is shown", said, app)
+            with mock.patch.dict(os.environ, MUSTER_TOKEN=people_kit.token(c.api, "guest", "viewer", apps="/shop")):
+                check("may not" in c.run("volume", "copy", "shop/volumes:dir-site-b9a7ef4d/key", c.dir / "got", code=1), "a viewer gets no key from a volume")
 
 
 def the_record_follows_its_volume():
@@ -184,4 +258,6 @@ if __name__ == "__main__":
     os.umask(0o022)
     cluster.main(keys_are_secrets_and_small_mounts_tie_no_host, a_stored_service_keeps_what_it_may_rely_on, only_stated_replicas_of_a_new_service_share,
                  *cluster.if_docker(ignored_files_of_a_writable_mount_travel_only_on_request), *cluster.if_docker(the_record_follows_its_volume),
+                 *cluster.if_docker(no_scaling_starts_a_second_writer), *cluster.if_docker(an_old_instance_keeps_its_single_file),
+                 *cluster.if_docker(an_administrator_locks_no_pipeline_out),
                  a_correction_runs_no_one_off_service, no_entry_of_files_leads_to_the_host)

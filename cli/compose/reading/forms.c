@@ -143,6 +143,8 @@ static void fill_short_volume(struct cmp_run *r, const char *given, struct cmp_n
             cmp_put_text(r, to, "consistency", option);
         } else if (strcmp(option, "nocopy") == 0) {
             cmp_put_text(r, inner_map(r, to, "volume"), "nocopy", "true");
+        } else if (strcasecmp(option, "roz") == 0 || strcasecmp(option, "rwz") == 0) {
+            cmp_needless(r, option); /* Compose ignores both, so the mount is writable */
         } else if (strchr(option, '/') == NULL) {
             cmp_warn(r, to,
                      "'%s' is no option of a volume, and has no effect, as under "

@@ -271,8 +271,32 @@ static void on_change_result(void *arg, const struct mu_command_result *result)
     free_change(c);
 }
 
+/* Returns false after a refusal. */
+static bool check_wall(const struct change *c)
+{
+    struct plug_viewer viewer;
+    MU_AUTO_BUF(why, 4096);
+    plug_viewer_init(&viewer, c->routes->host, c->routes->core, c->req);
+    int status = plug_wall_secret_refusal(&viewer, c->name.s, &why);
+    if (status != 0) {
+        plug_refuse(c->routes->host, c->x, status, "%s", mu_buf_str(&why));
+    }
+    return status == 0;
+}
+
+/* With the stored value, such a request changes nothing. A deployer sends it to apply an
+ * app of the administrators unchanged, and may use the secret anyway. */
+static bool only_stores(const struct change *c)
+{
+    return !c->is_deletion && !c->rolls && !c->force && !c->has_new_key;
+}
+
 static void submit_change(struct change *c)
 {
+    if (only_stores(c) && c->sealed.len > 0 && !check_wall(c)) {
+        free_change(c);
+        return;
+    }
     const struct mu_core *core = c->routes->core;
     const char *ids[] = {c->name.s, mu_buf_str(&c->sealed)};
     char ip[64];
@@ -323,7 +347,6 @@ static struct change *begin_change(struct sec_routes *r,
         }
     }
     struct plug_viewer viewer;
-    MU_AUTO_BUF(why, 4096);
     plug_viewer_init(&viewer, r->host, r->core, req);
     if (!plug_secret_name(req->params[0], &c.name)) {
         plug_refuse(r->host, x, 400, PLUG_SECRET_NAME_RULE);
@@ -339,12 +362,7 @@ static struct change *begin_change(struct sec_routes *r,
             "allow it with %s.",
             c.name.s,
             plug_remedy(&viewer, "a rule for 'set_secrets' in --acls", "your --apps"));
-    } else {
-        int status = plug_wall_secret_refusal(&viewer, c.name.s, &why);
-        if (status != 0) {
-            plug_refuse(r->host, x, status, "%s", mu_buf_str(&why));
-            return NULL;
-        }
+    } else if (only_stores(&c) || check_wall(&c)) {
         mu_buf_init(&c.sealed, SEC_SEALED_MAX);
         plug_jobs_begin(&r->changes);
         return plug_copy(&c, sizeof(c));

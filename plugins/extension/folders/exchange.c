@@ -76,6 +76,7 @@ static struct vf_entry entry_to_keep(const struct vf_entry *e, const struct vf_e
     }
     kept.path = e->path;
     kept.offset = e->offset;
+    kept.is_extra = e->is_extra;
     vf_set_hash(kept.was, e->was);
     /* The service has made the same change already, so no rollback takes it back. */
     vf_set_hash(kept.hash, is_same_hash(now->hash, e->hash) ? e->hash : e->was);
@@ -188,6 +189,7 @@ static void plan_exchange_of(struct exchange *x, struct vf_entry *e)
         leave_alone(x, e->path);
     } else {
         vf_set_hash(goal.was, now);
+        goal.is_in_place = sent.is_in_place;
         MU_VEC_PUSH(&x->moves, goal);
     }
 }
@@ -201,7 +203,8 @@ static void plan_exchange(struct exchange *x)
         }
     }
     for (size_t i = 0; i < x->goal.count; i++) {
-        const struct vf_entry e = fld_list_get(&x->record, x->goal.v[i].path);
+        struct vf_entry e = fld_list_get(&x->record, x->goal.v[i].path);
+        e.is_extra = x->goal.v[i].is_extra;
         if (is_same_hash(e.hash, VF_ABSENT) && is_same_hash(e.was, VF_ABSENT)) {
             MU_VEC_PUSH(&x->plan, e);
         }

@@ -158,13 +158,15 @@ int fld_list_write(const char *top,
                    struct mu_error *err)
 {
     MU_AUTO_BUF(bytes, FLD_LIST_BYTES_MAX);
+    MU_AUTO_BUF(extras, FLD_LIST_BYTES_MAX);
     for (size_t i = 0; i < list->count; i++) {
         const struct vf_entry *e = &list->v[i];
         if (strcmp(e->hash, VF_ABSENT) != 0 || strcmp(e->was, VF_ABSENT) != 0) {
-            vf_encode(e, &bytes);
+            vf_encode(e, e->is_extra ? &extras : &bytes);
         }
     }
-    if (!mu_buf_ok(&bytes)) {
+    (void)mu_buf_append(&bytes, mu_buf_str(&extras), extras.len);
+    if (!mu_buf_ok(&bytes) || !mu_buf_ok(&extras)) {
         return mu_fail(err, -EFBIG, "the folder has too many files");
     }
     return fld_write(top, path, was, (struct mu_slice){mu_buf_str(&bytes), bytes.len},
