@@ -32,7 +32,7 @@ static inline bool plug_sent_find(const char *volume, struct plug_sent_places *o
     for (int slashes = 0; at > volume && slashes < 4;) {
         slashes += *--at == '/';
     }
-    return strncmp(at, middle, strlen(middle)) == 0 &&
+    return *at == '/' && strncmp(at, middle, strlen(middle)) == 0 &&
            snprintf(out->inside, PLUG_SENT_PATH_MAX, "%s/" PLUG_SENT, volume) <
                PLUG_SENT_PATH_MAX &&
            snprintf(out->directory, PLUG_SENT_PATH_MAX, "%.*s/volumes/sent/%s",

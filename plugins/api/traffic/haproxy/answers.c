@@ -93,8 +93,9 @@ bool hap_read_processes(char *text, bool *lists_early, struct hap_processes *out
     }
     for (char *line; (line = hap_next_line(&text)) != NULL;) {
         char *f[7]; /* the longest line is "7 master 3 [failed: 1] 0d00h00m01s 3.2.1" */
-        size_t count = line[0] != '#' ? hap_split(line, ' ', f, PLUG_COUNT_OF(f)) : 0;
-        if (line[0] == '#') {
+        bool is_heading = line[0] == '#';
+        size_t count = !is_heading ? hap_split(line, ' ', f, PLUG_COUNT_OF(f)) : 0;
+        if (is_heading) {
             is_old = strcmp(line, "# old workers") == 0;
         } else if (count < 3) {
             continue;

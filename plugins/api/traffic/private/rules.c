@@ -197,10 +197,13 @@ static void set_in_scope(struct prv_rules *r,
 }
 
 /* A shared network is a segment of some group, so its pairs meet in that scope. */
-static void
-set_shared_pairs(struct prv_rules *r, struct member *m, struct policy *p, bool exists)
+static void set_shared_pairs(struct prv_rules *r,
+                             const char *text,
+                             struct member *m,
+                             struct policy *p,
+                             bool exists)
 {
-    const char *at = m != NULL ? m->text : p->member;
+    const char *at = text;
     while ((at = svc_next_shared(at)) != NULL) {
         set_in_scope(r, at, svc_group_len(at), m, p, exists);
     }
@@ -208,7 +211,7 @@ set_shared_pairs(struct prv_rules *r, struct member *m, struct policy *p, bool e
 
 static void set_member_pairs(struct prv_rules *r, struct member *m, bool exists)
 {
-    set_shared_pairs(r, m, NULL, exists);
+    set_shared_pairs(r, m->text, m, NULL, exists);
     for (size_t len = svc_member_id_len(m->text); len > 0; len--) {
         if (m->text[len] == '/' || m->text[len] == ' ') {
             set_in_scope(r, m->text, len, m, NULL, exists);
@@ -219,7 +222,7 @@ static void set_member_pairs(struct prv_rules *r, struct member *m, bool exists)
 static void set_policy_pairs(struct prv_rules *r, struct policy *p, bool exists)
 {
     set_in_scope(r, p->key, strcspn(p->key, " "), NULL, p, exists);
-    set_shared_pairs(r, NULL, p, exists);
+    set_shared_pairs(r, p->member, NULL, p, exists);
     for (size_t i = 0; i < p->service.reachable_from.count; i++) {
         const char *listed = p->service.reachable_from.v[i];
         set_in_scope(r, listed, strlen(listed), NULL, p, exists);

@@ -269,8 +269,9 @@ static json_t *explain_failure(const json_t *input, int end)
 static json_t *read_outcome(const json_t *input, int end)
 {
     const char *name = plug_get_text(input, INPUT.name);
+    bool is_wild = name[0] == '*';
     mu_auto_free char *path =
-        mu_xasprintf("certificates/%c%s.crt", name[0] == '*' ? '_' : name[0], name + 1);
+        mu_xasprintf("certificates/%s%s.crt", is_wild ? "_" : "", name + is_wild);
     mu_auto_free char *chain = read_text(path);
     memcpy(strrchr(path, '.'), ".key", sizeof(".key"));
     mu_auto_free char *key = read_text(path);
