@@ -172,8 +172,9 @@ static bool is_plain_parameter(const char *key, const char *value)
          " CHOWN DAC_OVERRIDE FOWNER FSETID KILL NET_BIND_SERVICE SETGID SETUID ", ""},
         {" security-opt ",
          " no-new-privileges no-new-privileges:true no-new-privileges=true ", ""},
-        /* A Compose service has the weight of 0.1 CPUs, but reserves less. */
-        {" cpu-shares ", " 102 ", ""},
+        /* A Compose service has the weight of 0.1 CPUs, but reserves less. It has
+         * Docker's default if an administrator gives another service 'cpu_shares'. */
+        {" cpu-shares ", " 102 1024 ", ""},
         {" log-driver ", " json-file local ", ""},
         {" log-opt ", " max-size max-file compress ", "="},
         {" ulimit ", " nofile nproc stack ", "="},

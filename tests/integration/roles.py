@@ -241,9 +241,9 @@ def a_deployer_applies_a_compose_project():
 
 
 def a_correction_does_not_lock_a_deployer_out():
-    def apply(who, status=0, **more):
+    def apply(who, status=0, release="1", **more):
         service = {"image": "busybox", "scale": 0, "expose": [80]}
-        (C.dir / "old.yaml").write_text(json.dumps({"services": {"own": service, "routed": {**service, "labels": ["traefik.enable=true"], **more}}}))
+        (C.dir / "old.yaml").write_text(json.dumps({"services": {"own": {**service, "command": release}, "routed": {**service, "labels": ["traefik.enable=true"], **more}}}))
         env = {**os.environ, "MUSTER_URL": f"http://ci:{TOKENS[who]}@127.0.0.1:{C.api}", "HOME": str(C.dir)}
         done = subprocess.run([cluster.MUSTER, "apply", "-f", C.dir / "old.yaml", "--name=shop/old", "--network=private", "--force", "--detach"],
                               env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=200)
@@ -259,6 +259,9 @@ def a_correction_does_not_lock_a_deployer_out():
     check("Correction of /shop/old/own:" in said and "/shop/old/routed, so it is tried without" in said, "only the deployer's service is corrected", said)
     check("Only an administrator" in apply("deployer", 1, command="other"), "a change is still refused")
     check("Correction of /shop/old/routed: Traefik" in apply("admin"), "an administrator makes the correction")
+    apply("admin", cpu_shares=512)
+    apply("deployer", release="2", cpu_shares=512)
+    check({"key": "cpu-shares", "value": "1024"} in C.app("shop/old/own")["container"]["docker"]["parameters"], "a neighbour of 'cpu_shares' gets Docker's weight")
     C.accepted("DELETE", "/v2/groups/shop/old?force=true")
 
 

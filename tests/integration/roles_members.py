@@ -35,10 +35,10 @@ LINUX = [*each([{"effectiveCapabilities": ["SYS_ADMIN"]}, {"seccomp": {"unconfin
 PARAMETERS = [*options("""volume=/a:/b v=theirs:/b --volume=/a:/b mount=type=bind,source=/a,target=/b mount=type=volume,target=/b,source=theirs volumes-from=a volume-driver=a
     tmpfs=/a:rbind privileged=true cap-add=SYS_ADMIN cap-add=ALL device=/dev/null device-cgroup-rule=a gpus=all security-opt=seccomp=unconfined pid=host ipc=host uts=host
     userns=host cgroupns=host cgroup-parent=/ net=host network=container:a link=a ip=192.0.2.1 mac-address=02:00:00:00:00:01 publish=8000:80 P=true sysctl=a=1 runtime=a
-    log-driver=syslog log-opt=syslog-address=a ulimit=rtprio=99 oom-score-adj=-1000 cpu-shares=1024 label=traefik.enable=true label=muster.agent=a env-file=/a
+    log-driver=syslog log-opt=syslog-address=a ulimit=rtprio=99 oom-score-adj=-1000 cpu-shares=1025 label=traefik.enable=true label=muster.agent=a env-file=/a
     hook-privileged=true join-pid=a join-ipc=a share-pid=a share-ipc=a""", True),
               *options("user=0 init=true workdir=/a tmpfs=/a:size=1m mount=type=volume,target=/b,readonly cap-drop=ALL cap-add=CHOWN security-opt=no-new-privileges:true "
-                       "log-opt=max-size=1m ulimit=nofile=99 cpu-shares=102 label=a=b hook=pre-stop hook-user=0 share-network=a open-stdin=true", OK)]
+                       "log-opt=max-size=1m ulimit=nofile=99 cpu-shares=102 cpu-shares=1024 unset-env=A label=a=b hook=pre-stop hook-user=0 share-network=a open-stdin=true", OK)]
 SHARED = [*each([["/networks/proxy"], ["/blog/default"], ["/shopping/default"]], "the shared network"), (["/shop/eu/back_end"], OK)]
 PRIVATE = [{"mode": "container", "name": "muster"}]
 ROLE = [("shop", "the role")]
