@@ -332,7 +332,7 @@ version: "3"
 services:
   a: {image: a, volumes: ["d:/d:z", "./data:/e:cached"], ports: [{target: 80, published: 81, name: web}], external_links: [x], develop: {}}
   b: {image: a, deploy: {update_config: {delay: 1s}}, external_links: [y]}
-networks: {default: {driver: bridge, labels: [a]}}
+networks: {default: {driver: bridge, labels: [a], ipam: {driver: default}, driver_opts: {}}}
 volumes: {d: {labels: [a]}}
 """
 
@@ -348,6 +348,8 @@ def only_another_behaviour_gets_a_warning():
         check(all(word in said[1] for word in ("Note: ", "'version'", "selinux", "ports.name", "driver: bridge", "delay")), "one line has the rest", said)
         for other in "driver: macvlan", "enable_ipv4: false":
             check(len(lines(NOISY.replace("driver: bridge", other))) == 3, f"{other} gets a warning")
+        for other in "driver: dhcp", "driver: default, config: [{subnet: 192.0.2.0/24}]":
+            check(len(lines(NOISY.replace("driver: default", other))) == 3, f"ipam with {other} gets a warning")
 
 
 def compose_variables_choose_the_files():

@@ -522,6 +522,18 @@ void cmp_forms_settle(struct cmp_run *r, struct cmp_node *root)
 
 /* ---- judging ---- */
 
+/* Such as `driver_opts: {}` and `ipam: {driver: default}`. */
+static bool asks_for_nothing(const struct cmp_node *n)
+{
+    CMP_EACH(member, n)
+    {
+        if (member != cmp_member(n, "driver") || !cmp_is(n, "driver", "default")) {
+            return false;
+        }
+    }
+    return n->kind != CLI_NODE_SCALAR;
+}
+
 static void
 judge_map(struct cmp_run *r, const struct cmp_key *row, const struct cmp_node *map)
 {
@@ -532,7 +544,8 @@ judge_map(struct cmp_run *r, const struct cmp_key *row, const struct cmp_node *m
         if (n->kind == CLI_NODE_NULL || (is_off && !cmp_value_is_needless(own, "true"))) {
             continue;
         }
-        if (own->effect == CMP_NOTED) {
+        if (own->effect == CMP_NOTED ||
+            (own->effect == CMP_WARNED && asks_for_nothing(n))) {
             cmp_needless(r, key_label(own));
         } else if (cmp_value_is_needless(own, n->text)) {
             cmp_needless(r, mu_arena_printf(&r->arena, "%s: %s", n->key, n->text));
