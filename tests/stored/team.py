@@ -56,10 +56,10 @@ def start(folder, role, made=None):
     return cluster.Process([role, f"--work_dir=/srv/{role}", "--ip=127.0.0.1", f"--hostname=old-{role}", *flags], folder / f"{role}.log", prefix).start()
 
 
-def muster(secret, *words):
+def muster(secret, *words, code=0):
     done = subprocess.run([cluster.MUSTER, *map(str, words)], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120,
                           env={**os.environ, "MUSTER_URL": f"http://127.0.0.1:{API}", "MUSTER_TOKEN": secret})
-    check(done.returncode == 0, f"muster {words} succeeds", done.returncode, done.stdout, done.stderr)
+    check(done.returncode == code, f"muster {words} ends with {code}", done.returncode, done.stdout, done.stderr)
     return done.stdout
 
 

@@ -29,10 +29,11 @@ static inline bool plug_sent_find(const char *volume, struct plug_sent_places *o
 {
     static const char middle[] = "/volumes/roles/";
     const char *at = volume + strlen(volume);
-    for (int slashes = 0; at > volume && slashes < 4;) {
+    int slashes = 0;
+    while (at > volume && slashes < 4) {
         slashes += *--at == '/';
     }
-    return *at == '/' && strncmp(at, middle, strlen(middle)) == 0 &&
+    return slashes == 4 && strncmp(at, middle, strlen(middle)) == 0 &&
            snprintf(out->inside, PLUG_SENT_PATH_MAX, "%s/" PLUG_SENT, volume) <
                PLUG_SENT_PATH_MAX &&
            snprintf(out->directory, PLUG_SENT_PATH_MAX, "%.*s/volumes/sent/%s",
