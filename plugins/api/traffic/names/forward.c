@@ -194,9 +194,7 @@ static void on_forward_tick(uv_timer_t *timer)
 bool forward_start(struct forwarder *f,
                    const struct upstreams *own,
                    const struct query *q,
-                   const uint8_t *message,
-                   size_t len,
-                   bool is_tcp,
+                   const struct forward_message *m,
                    forward_cb cb,
                    void *arg)
 {
@@ -210,7 +208,7 @@ bool forward_start(struct forwarder *f,
     if (now_ms - f->read_at_ms >= REREAD_MS) {
         read_servers(f);
     }
-    struct forward *w = mu_xalloc(sizeof(*w) + len);
+    struct forward *w = mu_xalloc(sizeof(*w) + m->len);
     *w =
         (struct forward){.owner = f, .q = q, .cb = cb, .arg = arg, .servers = f->servers};
     w->is_silent = f->is_silent;
@@ -219,10 +217,10 @@ bool forward_start(struct forwarder *f,
         w->is_silent = w->is_own_silent;
     }
     w->end_at_ms = now_ms + (is_shared ? SHARED_LIMIT_MS : LIMIT_MS);
-    w->is_tcp = is_tcp;
+    w->is_tcp = m->is_tcp;
     w->id = id;
-    w->len = len;
-    memcpy(w->message, message, len);
+    w->len = m->len;
+    memcpy(w->message, m->bytes, m->len);
     w->message[0] = (uint8_t)(id >> 8);
     w->message[1] = (uint8_t)id;
     mu_buf_init(&w->failure, NAMES_MESSAGE_MAX + 1);

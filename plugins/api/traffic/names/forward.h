@@ -36,15 +36,19 @@ void forwarder_open(struct forwarder *f,
                     const char *own_address);
 /* Pending queries get their callbacks in this call. */
 void forwarder_close(struct forwarder *f);
+/* A query as its client has sent it. */
+struct forward_message {
+    const uint8_t *bytes;
+    size_t len;
+    bool is_tcp;
+};
 /* `q` must live until the callback. Returns false, and no callback follows, if too many
  * queries are pending or no server can be asked. If `own` has servers, they replace the
  * host's. */
 bool forward_start(struct forwarder *f,
                    const struct upstreams *own,
                    const struct query *q,
-                   const uint8_t *message,
-                   size_t len,
-                   bool is_tcp,
+                   const struct forward_message *m,
                    forward_cb cb,
                    void *arg);
 

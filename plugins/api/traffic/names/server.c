@@ -118,8 +118,10 @@ static bool defer(struct request *r)
     case QUERY_FOREIGN:
     case QUERY_SHARED:
         answers_own_servers(s->zone, &r->q, &own);
-        return forward_start(s->forwarder, &own, &r->q, r->message, r->len,
-                             r->client != NULL, on_forwarded, r);
+        return forward_start(
+            s->forwarder, &own, &r->q,
+            &(struct forward_message){r->message, r->len, r->client != NULL},
+            on_forwarded, r);
     }
     return false;
 }
