@@ -20,8 +20,8 @@ PLUG_SHAPE(VISIT, VISIT_FIELDS);
     F(FLAG, paid)                                                                        \
     F(MAP, notes)                                                                        \
     F(RECORD, best, PET)                                                                 \
-    F(RECORD, last, VISIT) F(RECORD_LIST, pets, PET) F(RECORD_LIST, visits, VISIT)       \
-        F(RECORD_MAP, vets, VISIT)
+    F(RECORD, last, VISIT)                                                               \
+    F(RECORD_LIST, pets, PET) F(RECORD_LIST, visits, VISIT) F(RECORD_MAP, vets, VISIT)
 PLUG_SHAPE(OWNER, OWNER_FIELDS);
 
 static struct world {
