@@ -8,9 +8,10 @@
 #include "base/nearest.h"
 #include "base/parse.h"
 
-static bool is_allowed(const struct cli_command *command, enum cli_option option)
+bool cli_takes(const struct cli_command *command, enum cli_option option)
 {
-    return ((command->options | CLI_COMMON) & CLI_BIT(option)) != 0;
+    return cli_option_is_in(option, command->options) ||
+           cli_option_is_in(option, CLI_OPTIONS(CLI_COMMON));
 }
 
 /* Compare the name of an option. An underscore matches a hyphen, as in the flags of
@@ -34,7 +35,7 @@ find_long(const struct cli_command *command, const char *text, size_t len)
 {
     enum cli_option o = 0;
     while (o < CLI_OPTION_COUNT &&
-           !(is_allowed(command, o) && is_name(text, len, cli_option_row(o)->name))) {
+           !(cli_takes(command, o) && is_name(text, len, cli_option_row(o)->name))) {
         o++;
     }
     return o;
@@ -46,7 +47,7 @@ static enum cli_option find_letter(const struct cli_command *command, char lette
 {
     enum cli_option o = 0;
     while (o < CLI_OPTION_COUNT &&
-           !(is_allowed(command, o) && cli_option_row(o)->letter == letter)) {
+           !(cli_takes(command, o) && cli_option_row(o)->letter == letter)) {
         o++;
     }
     return o;
@@ -74,7 +75,7 @@ fail_unknown(const struct cli_command *command, const char *arg, struct mu_error
     const char *names[CLI_OPTION_COUNT];
     size_t count = 0;
     for (enum cli_option o = 0; o < CLI_OPTION_COUNT; o++) {
-        if (is_allowed(command, o)) {
+        if (cli_takes(command, o)) {
             names[count++] = cli_option_row(o)->name;
         }
     }
@@ -237,7 +238,7 @@ static int check_count(const struct cli_command *command,
     if (command->most != CLI_ANY_NUMBER && a->words.count > command->most) {
         return mu_fail(err, MU_E_INVALID, "muster %s: '%.60s' is one argument too many%s",
                        command->name, a->words.v[command->most],
-                       (command->options & CLI_BIT(CLI_SOURCE)) != 0
+                       cli_option_is_in(CLI_SOURCE, command->options)
                            ? "; put -f before each file"
                            : "");
     }
@@ -271,6 +272,25 @@ int cli_arguments_parse(const struct cli_command *command,
         }
     }
     return status < 0 ? status : check_count(command, out, err);
+}
+
+int cli_arguments_parse_leading(const struct cli_command *command,
+                                int argc,
+                                const char *const *argv,
+                                struct cli_arguments *out,
+                                struct mu_error *err)
+{
+    mu_auto_free char *name = mu_xstrndup(command->name, strcspn(command->name, " "));
+    const struct cli_command group = {.name = name, .options = command->leading};
+    struct reader r = {.command = &group, .out = out, .argv = argv, .argc = argc};
+    for (; r.at < argc && argv[r.at][0] == '-' && argv[r.at][1] != '\0'; r.at++) {
+        const char *arg = argv[r.at];
+        int status = arg[1] == '-' ? take_long(&r, arg, err) : take_letters(&r, arg, err);
+        if (status < 0) {
+            return status;
+        }
+    }
+    return r.at;
 }
 
 void cli_arguments_release(struct cli_arguments *a)

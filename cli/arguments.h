@@ -26,7 +26,17 @@ MU_NODISCARD int cli_arguments_parse(const struct cli_command *command,
                                      const char *const *argv,
                                      struct cli_arguments *out,
                                      struct mu_error *err);
+/* Parse the options between the group of `command` and its verb. argv begins after the
+ * group. Returns how many words they take, or MU_E_INVALID. */
+MU_NODISCARD int cli_arguments_parse_leading(const struct cli_command *command,
+                                             int argc,
+                                             const char *const *argv,
+                                             struct cli_arguments *out,
+                                             struct mu_error *err);
 void cli_arguments_release(struct cli_arguments *a);
+
+/* True if the option may follow the command's name. */
+bool cli_takes(const struct cli_command *command, enum cli_option option);
 
 bool cli_has(const struct cli_arguments *a, enum cli_option option);
 /* The last value of the option, or NULL. */

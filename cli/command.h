@@ -1,4 +1,4 @@
-/* A row of the table of commands (command_table.c). */
+/* A row of the table of commands (table/). */
 #ifndef MU_CLI_COMMAND_H
 #define MU_CLI_COMMAND_H
 
@@ -12,12 +12,16 @@ struct cli_session;
 enum { CLI_ANY_NUMBER = UINT8_MAX };
 
 struct cli_command {
-    const char *name;       /* with its group: "app create" */
-    const char *arguments;  /* for the help, such as "FILE|-"; "": none */
-    const char *summary;    /* one line without a full stop */
-    const char *text;       /* details and examples for the help, or NULL */
-    cli_option_set options; /* CLI_BIT() of each option, without CLI_COMMON */
-    uint8_t least, most;    /* how many arguments it takes */
+    const char *name;      /* with its group: "app create" */
+    const char *arguments; /* for the help, such as "FILE|-"; "": none */
+    const char *summary;   /* one line without a full stop */
+    const char *text;      /* details and examples for the help, or NULL */
+    /* CLI_OPTIONS(), without CLI_COMMON. */
+    const enum cli_option *options;
+    /* The options between the group and the verb, as in `compose -f FILE logs -f`. All
+     * commands of a group have the same ones. */
+    const enum cli_option *leading;
+    uint8_t least, most; /* how many arguments it takes */
     /* The kind of the first argument, and the kind of all further arguments. */
     enum cli_kind first, rest;
     /* The options of muster end at the first argument, because all later arguments belong

@@ -7,8 +7,11 @@
 
 #include "cli/command.h"
 
-/* All commands, in the order of the help. A row without a name ends the table. */
-const struct cli_command *cli_command_table(void);
+/* All commands, in the order of the help. NULL follows the last one. */
+const struct cli_command *cli_command_first(void);
+const struct cli_command *cli_command_next(const struct cli_command *command);
+/* The first command of the group that the word names, or NULL. */
+const struct cli_command *cli_command_first_of(const char *word);
 /* The command with this name, such as "app create" or "status", or NULL. */
 const struct cli_command *cli_command_find(const char *name);
 /* True for the first word of commands with two words, such as "app". */

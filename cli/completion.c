@@ -133,7 +133,8 @@ static bool is_role(const char *word)
 
 static void propose_first_words(const struct cli_completion *c)
 {
-    for (const struct cli_command *row = cli_command_table(); row->name != NULL; row++) {
+    for (const struct cli_command *row = cli_command_first(); row != NULL;
+         row = cli_command_next(row)) {
         size_t len = strcspn(row->name, " ");
         mu_auto_free char *word = mu_xstrndup(row->name, len);
         if (!is_role(word)) {
@@ -148,7 +149,8 @@ static void propose_first_words(const struct cli_completion *c)
 static void propose_group(const struct cli_completion *c, const char *group)
 {
     size_t len = strlen(group);
-    for (const struct cli_command *row = cli_command_table(); row->name != NULL; row++) {
+    for (const struct cli_command *row = cli_command_first(); row != NULL;
+         row = cli_command_next(row)) {
         if (strncmp(row->name, group, len) == 0 && row->name[len] == ' ') {
             cli_completion_add(c, row->name + len + 1, row->summary);
         }
@@ -160,7 +162,7 @@ static void propose_options(const struct cli_completion *c,
                             const struct cli_command *command)
 {
     for (enum cli_option o = 0; o < CLI_OPTION_COUNT; o++) {
-        if (((command->options | CLI_COMMON) & CLI_BIT(o)) != 0) {
+        if (cli_takes(command, o)) {
             const struct cli_option_row *row = cli_option_row(o);
             mu_auto_free char *name =
                 mu_xasprintf("--%s%s", row->name, row->value != NULL ? "=" : "");
@@ -210,8 +212,7 @@ static enum cli_option find_option(const struct cli_command *command, const char
         bool is_long = strncmp(word, "--", 2) == 0 && strcmp(word + 2, row->name) == 0;
         bool is_letter = word[0] == '-' && word[1] == row->letter && row->letter != 0 &&
                          word[2] == '\0';
-        if (((command->options | CLI_COMMON) & CLI_BIT(o)) != 0 &&
-            (is_long || is_letter)) {
+        if (cli_takes(command, o) && (is_long || is_letter)) {
             break;
         }
     }

@@ -67,7 +67,8 @@ static const char *suggest(const char *word)
             return others[i][1];
         }
     }
-    for (const struct cli_command *c = cli_command_table(); c->name != NULL; c++) {
+    for (const struct cli_command *c = cli_command_first(); c != NULL;
+         c = cli_command_next(c)) {
         /* People leave out the group, as in `muster scale`. */
         const char *blank = strchr(c->name, ' ');
         if (blank != NULL && strcmp(blank + 1, word) == 0) {
@@ -86,7 +87,8 @@ static const char *suggest(const char *word)
         MU_ASSERT(cli_command_is_group(groups[i]));
         MU_VEC_PUSH(&names, groups[i]);
     }
-    for (const struct cli_command *c = cli_command_table(); c->name != NULL; c++) {
+    for (const struct cli_command *c = cli_command_first(); c != NULL;
+         c = cli_command_next(c)) {
         if (strchr(c->name, ' ') == NULL) {
             MU_VEC_PUSH(&names, c->name);
         }

@@ -1,4 +1,4 @@
-/* See help.h. In the texts of command_table.c, lines that begin with a blank are
+/* See help.h. In the texts of table/, lines that begin with a blank are
  * examples, and keep their form. All other lines are wrapped. */
 #include "cli/help.h"
 
@@ -54,7 +54,8 @@ static bool is_in_group(const struct cli_command *c, const char *group)
 
 void cli_help_list(const char *group, struct mu_buf *out)
 {
-    for (const struct cli_command *c = cli_command_table(); c->name != NULL; c++) {
+    for (const struct cli_command *c = cli_command_first(); c != NULL;
+         c = cli_command_next(c)) {
         if (is_in_group(c, group)) {
             (void)mu_buf_printf(out, "  %-*s", COMMAND_WIDTH - 2, c->name);
             if (strlen(c->name) >= COMMAND_WIDTH - 2) {
@@ -107,8 +108,9 @@ void cli_help_command(const struct cli_command *command, struct mu_buf *out)
     /* The command's own options come first. */
     for (unsigned common = 0; common < 2; common++) {
         for (enum cli_option o = 0; o < CLI_OPTION_COUNT; o++) {
-            cli_option_set set = common == 0 ? command->options : CLI_COMMON;
-            if ((set & CLI_BIT(o)) != 0) {
+            const enum cli_option *set =
+                common == 0 ? command->options : CLI_OPTIONS(CLI_COMMON);
+            if (cli_option_is_in(o, set)) {
                 put_option(cli_option_row(o), out);
             }
         }
@@ -197,7 +199,7 @@ static void put_troff_command(struct mu_buf *out, const struct cli_command *c)
     /* All commands have the common options, so only the section OPTIONS lists them. */
     const char *separator = ".br\nOptions: ";
     for (enum cli_option o = 0; o < CLI_OPTION_COUNT; o++) {
-        if ((c->options & CLI_BIT(o)) != 0) {
+        if (cli_option_is_in(o, c->options)) {
             (void)mu_buf_puts(out, separator);
             (void)mu_buf_puts(out, "\\-\\-");
             put_troff(out, cli_option_row(o)->name);
@@ -242,7 +244,8 @@ void cli_help_manual(struct mu_buf *out)
     /* The date is empty, so the page is the same in each build of a version. */
     (void)mu_buf_printf(out, ".TH MUSTER 1 \"\" \"muster %s\" \"\"\n%s", MUSTER_VERSION,
                         manual_head);
-    for (const struct cli_command *c = cli_command_table(); c->name != NULL; c++) {
+    for (const struct cli_command *c = cli_command_first(); c != NULL;
+         c = cli_command_next(c)) {
         put_troff_command(out, c);
     }
     (void)mu_buf_puts(out, ".SH OPTIONS\n");

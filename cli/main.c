@@ -121,7 +121,8 @@ static int refuse_word(struct cli_session *s, const char *group, const char *wor
     const char *names[WORDS_MAX];
     size_t count = 0;
     size_t len = strlen(group);
-    for (const struct cli_command *c = cli_command_table(); c->name != NULL; c++) {
+    for (const struct cli_command *c = cli_command_first(); c != NULL;
+         c = cli_command_next(c)) {
         if (strncmp(c->name, group, len) == 0 && c->name[len] == ' ' &&
             count < WORDS_MAX) {
             names[count++] = c->name + len + 1;
@@ -151,6 +152,18 @@ static int find_command(
     if (!cli_command_is_group(word)) {
         s->command = cli_command_find(word);
         return at + 1;
+    }
+    const struct cli_command *any = cli_command_first_of(word);
+    if (any->leading != NULL) {
+        struct mu_error err;
+        int count = cli_arguments_parse_leading(any, argc - at - 1, argv + at + 1,
+                                                &s->args, &err);
+        if (count < 0) {
+            cli_error(s, "%s", err.text);
+            *out_status = CLI_USAGE;
+            return argc;
+        }
+        at += count;
     }
     const char *second = at + 1 < argc ? argv[at + 1] : "";
     /* A cluster has one network, so its group alone shows it. `muster help` has at 0. */
@@ -308,7 +321,6 @@ static int run(int argc, const char *const *argv)
             MU_VEC_PUSH(&args, argv[i]);
         }
         status = run_command(&s, (int)args.count, args.v);
-        cli_arguments_release(&s.args);
         MU_VEC_RELEASE(&args);
     }
     /* A full disk must not look like success to a script. If the reader of a pipe is
@@ -317,6 +329,7 @@ static int run(int argc, const char *const *argv)
         cli_error(&s, "The output could not be written.");
         status = CLI_FAILED;
     }
+    cli_arguments_release(&s.args);
     free(s.token);
     free(s.profile_key);
     return status;

@@ -1,6 +1,6 @@
 /* The plugins that commands need. A build such as -Dplugins=minimal has all commands,
  * because they may speak to any cluster, but it lacks most plugins. `command` is a name
- * of command_table.c. */
+ * of table/. */
 #ifndef MU_CLI_NEEDS_H
 #define MU_CLI_NEEDS_H
 

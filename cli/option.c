@@ -302,3 +302,13 @@ const struct cli_option_row *cli_option_row(enum cli_option option)
     MU_PRE(option < CLI_OPTION_COUNT);
     return &rows[option];
 }
+
+bool cli_option_is_in(enum cli_option option, const enum cli_option *list)
+{
+    for (; list != NULL && *list != CLI_OPTION_COUNT; list++) {
+        if (*list == option) {
+            return true;
+        }
+    }
+    return false;
+}

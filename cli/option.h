@@ -3,6 +3,7 @@
 #ifndef MU_CLI_OPTION_H
 #define MU_CLI_OPTION_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 /* The kind of an argument, or of an option's value. The shell completion proposes values
@@ -147,13 +148,14 @@ enum cli_option {
     CLI_OPTION_COUNT
 };
 
-__extension__ typedef unsigned __int128 cli_option_set;
-#define CLI_BIT(option) ((cli_option_set)1 << (option))
+/* A list of options. CLI_OPTION_COUNT ends it, and NULL is an empty list. */
+#define CLI_OPTIONS(...) ((const enum cli_option[]){__VA_ARGS__, CLI_OPTION_COUNT})
 /* Every command has these options. */
-#define CLI_COMMON                                                                       \
-    (CLI_BIT(CLI_URL) | CLI_BIT(CLI_CA) | CLI_BIT(CLI_JSON) | CLI_BIT(CLI_HELP))
+#define CLI_COMMON CLI_URL, CLI_CA, CLI_JSON, CLI_HELP
 /* Commands that start a deployment also have these options. */
-#define CLI_DEPLOYS (CLI_BIT(CLI_DETACH) | CLI_BIT(CLI_TIMEOUT) | CLI_BIT(CLI_FORCE))
+#define CLI_DEPLOYS CLI_DETACH, CLI_TIMEOUT, CLI_FORCE
+
+bool cli_option_is_in(enum cli_option option, const enum cli_option *list);
 
 struct cli_option_row {
     const char *name; /* without the hyphens */

@@ -61,7 +61,7 @@ int cli_alert_add(struct cli_session *s)
     for (size_t i = 0; i < s->args.values.count; i++) {
         const struct cli_option_value *v = &s->args.values.v[i];
         const struct cli_option_row *row = cli_option_row(v->option);
-        if ((CLI_BIT(v->option) & CLI_COMMON) != 0) {
+        if (cli_option_is_in(v->option, CLI_OPTIONS(CLI_COMMON))) {
             continue;
         }
         /* Each member has the name of its option, without "-file". */
@@ -103,7 +103,7 @@ int cli_alert_remove(struct cli_session *s)
 
 int cli_alert_mute(struct cli_session *s)
 {
-    bool mutes = (s->command->options & CLI_BIT(CLI_ALERT_FOR)) != 0;
+    bool mutes = cli_option_is_in(CLI_ALERT_FOR, s->command->options);
     const char *span = cli_value(&s->args, CLI_ALERT_FOR);
     uint64_t ms = 0;
     /* The parser has checked the text. */

@@ -56,7 +56,7 @@ send_rights(struct cli_session *s, const char *kind, bool is_new, int *out_statu
                    mu_duration_parse(v->text, &ms, NULL) == 0) {
             rc = json_object_set_new(body, "seconds",
                                      json_integer((json_int_t)(ms / 1000)));
-        } else if ((CLI_BIT(v->option) & CLI_RIGHTS) != 0) {
+        } else if (cli_option_is_in(v->option, CLI_OPTIONS(CLI_RIGHTS))) {
             rc = json_object_set_new(
                 body, member,
                 json_sprintf("%s%s%s", had, had[0] != '\0' ? "," : "", v->text));

@@ -6,9 +6,7 @@
 
 struct cli_session;
 
-#define CLI_RIGHTS                                                                       \
-    (CLI_BIT(CLI_ROLE) | CLI_BIT(CLI_ROLE_APPS) | CLI_BIT(CLI_ROLE_HOSTS) |              \
-     CLI_BIT(CLI_ROLE_PORTS))
+#define CLI_RIGHTS CLI_ROLE, CLI_ROLE_APPS, CLI_ROLE_HOSTS, CLI_ROLE_PORTS
 
 int cli_user_add(struct cli_session *s);
 int cli_user_list(struct cli_session *s);

@@ -131,13 +131,12 @@ static void help_needs_no_other_argument(void **state)
 static void option_letters_are_unique_in_each_command(void **state)
 {
     (void)state;
-    for (const struct cli_command *c = cli_command_table(); c->name != NULL; c++) {
-        cli_option_set options = c->options | CLI_COMMON;
+    for (const struct cli_command *c = cli_command_first(); c != NULL;
+         c = cli_command_next(c)) {
         for (enum cli_option a = 0; a < CLI_OPTION_COUNT; a++) {
             for (enum cli_option b = a + 1; b < CLI_OPTION_COUNT; b++) {
                 char letter = cli_option_row(a)->letter;
-                bool are_both =
-                    (options & CLI_BIT(a)) != 0 && (options & CLI_BIT(b)) != 0;
+                bool are_both = cli_takes(c, a) && cli_takes(c, b);
                 if (are_both && letter != 0 && letter == cli_option_row(b)->letter) {
                     fail_msg("muster %s: -%c has two meanings", c->name, letter);
                 }

@@ -147,7 +147,8 @@ static void completion_finds_the_url_option_in_the_typed_line(void **state)
 static void any_line_can_be_completed(void **state)
 {
     (void)state;
-    for (const struct cli_command *c = cli_command_table(); c->name != NULL; c++) {
+    for (const struct cli_command *c = cli_command_first(); c != NULL;
+         c = cli_command_next(c)) {
         char name[64];
         size_t len = strcspn(c->name, " ");
         memcpy(name, c->name, len);

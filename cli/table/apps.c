@@ -1,0 +1,384 @@
+/* The commands for apps, jobs and tasks. */
+#include "cli/table/areas.h"
+
+#include "cli/apply/apply.h"
+#include "cli/commands/app_changes.h"
+#include "cli/commands/app_views.h"
+#include "cli/commands/cluster.h"
+#include "cli/commands/exec.h"
+#include "cli/commands/files.h"
+#include "cli/commands/logs.h"
+#include "cli/history/commands.h"
+#include "cli/jobs/changes.h"
+#include "cli/jobs/runs.h"
+#include "cli/jobs/views.h"
+
+#define DEFINES CLI_ENV, CLI_LABEL
+#define RUNS                                                                             \
+    CLI_DEPLOYS, DEFINES, CLI_NAME, CLI_INSTANCES, CLI_CPUS, CLI_MEM, CLI_PORT,          \
+        CLI_VOLUME, CLI_IMAGE, CLI_NATIVE
+#define APPLIES                                                                          \
+    CLI_SOURCE, CLI_PRUNE, CLI_OWN_GROUP, CLI_NAME, CLI_ENV_FILE, CLI_PROFILE,           \
+        CLI_NETWORK, CLI_MOVED_PORT, CLI_BUILD, CLI_NO_BUILD
+#define LOGS CLI_FOLLOW, CLI_TAIL, CLI_ONE_STREAM
+#define DEFINES_JOB                                                                      \
+    DEFINES, CLI_JOB_NAME, CLI_CPUS, CLI_MEM, CLI_IMAGE, CLI_LIKE, CLI_LIKE_VOLUMES,     \
+        CLI_TIME_LIMIT, CLI_RETRIES
+#define RUN_TEXT                                                                         \
+    "The exit status is that of the task, or 125 if the run has failed in another way. " \
+    "Ctrl-C stops the task, and a second Ctrl-C leaves at once. With --json, the run "   \
+    "is printed at its end, and all of the task's output goes to standard error."
+#define TASK_TEXT                                                                        \
+    "TASK is a name such as web.3b7e11, an id, the beginning of an id, an app that has " \
+    "a single task, or POD:CONTAINER."
+
+const struct cli_command cli_area_apps[] = {
+    {.name = "status",
+     .arguments = "",
+     .summary = "show the leader, the agents, and what is wrong",
+     .run = cli_status},
+    {.name = "run",
+     .arguments = "IMAGE|COMMAND [ARGUMENT...]",
+     .summary = "start an app from an image or a command",
+     .text = "The first argument is an image if it is the only argument, or if it has a "
+             "tag or a path: redis, redis:7, acme/shop. Anything else is run as a "
+             "command on the host. An argument that has blanks or begins with /, . or ~ "
+             "is always a command. Use --image or --native to override these rules.\n"
+             "\n"
+             "A command on the host gets a free port in $PORT0, and must listen there. "
+             "'muster app show' shows the port.\n"
+             "\n"
+             "  muster run redis:7\n"
+             "  muster run --name web -n 3 -p 80 nginx\n"
+             "  muster run 'python3 -m http.server $PORT0'\n"
+             "  muster run --image debian sleep 1000\n"
+             "  muster run 'while sleep 1; do date; done'",
+     .options = CLI_OPTIONS(RUNS),
+     /* --image alone is enough to run an app. */
+     .least = 0,
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_TEXT,
+     .has_program = true,
+     .run = cli_run_app},
+    {.name = "diff",
+     .arguments = "",
+     .summary = "show what 'muster apply' would change",
+     .text =
+         "It shows each member that changes, which instances would restart, and "
+         "whether the new ones would fit. Values that look like passwords are hidden. "
+         "It builds images, but pushes none. The exit status is 0 if nothing would "
+         "change, and 7 otherwise.\n"
+         "\n"
+         "  muster diff -f deploy/",
+     .options = CLI_OPTIONS(APPLIES, CLI_TIMEOUT),
+     .run = cli_diff},
+    {.name = "apply",
+     .arguments = "",
+     .summary = "make the cluster run what files of YAML or JSON define",
+     .text =
+         "-f names a file, a folder, or - for standard input. The files define apps, "
+         "pods, jobs and groups completely: a member that they lack gets its default. "
+         "One "
+         "deployment makes all changes, and the exit status is 0 only if it succeeds. "
+         "With --timeout, the command first waits for a deployment that is in the way. "
+         "It never undoes an apply that has begun later.\n"
+         "\n"
+         "  muster apply -f shop.yaml\n"
+         "  muster apply -f deploy/ --prune --timeout=10m",
+     .options = CLI_OPTIONS(APPLIES, CLI_DEPLOYS, CLI_EXPECT),
+     .run = cli_apply},
+    {.name = "app list",
+     .arguments = "[GROUP]",
+     .summary = "list the apps and pods, with their state",
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_app_list},
+    {.name = "app show",
+     .arguments = "APP",
+     .summary = "show an app: its definition, its tasks and its last failures",
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_app_show},
+    {.name = "app why",
+     .arguments = "APP",
+     .summary = "explain why an app is not running as it should",
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_app_why},
+    {.name = "app create",
+     .arguments = "FILE|-",
+     .summary = "create an app, a pod, a list of apps or a group from a file",
+     .text = "Definitions have the form of Marathon's API. If FILE is -, the command "
+             "reads standard input. An unknown member is refused in a terminal. Scripts "
+             "get a warning.\n"
+             "\n"
+             "  muster app create web.json\n"
+             "  echo '{\"id\": \"web\", \"cmd\": \"sleep 100\"}' | muster app create -",
+     .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_REPLACE),
+     .least = 1,
+     .most = 1,
+     .first = CLI_FILE,
+     .run = cli_app_create},
+    {.name = "app set",
+     .arguments = "APP [KEY=VALUE...]",
+     .summary = "change an app, instance by instance",
+     .text = "A key is a member of the app's definition. Dots select nested members, "
+             "and [0] the first element of a list. A value may be JSON. A "
+             "hyphen after the name of a variable or label removes it.\n"
+             "\n"
+             "  muster app set web cpus=0.5 mem=1GB\n"
+             "  muster app set web image=nginx:1.25\n"
+             "  muster app set web --env LEVEL=debug --env OLD-\n"
+             "  muster app set web 'healthChecks[0].path=/health'\n"
+             "  muster app set web upgradeStrategy.minimumHealthCapacity=0.5",
+     .options = CLI_OPTIONS(CLI_DEPLOYS, DEFINES),
+     .least = 1,
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_APP,
+     /* The KEY=VALUE arguments are optional, because --env or --label alone also changes
+      * the app. */
+     .rest = CLI_MEMBER,
+     .run = cli_app_set},
+    {.name = "app scale",
+     .arguments = "APP N",
+     .summary = "run N instances of an app; 0 suspends it",
+     .options = CLI_OPTIONS(CLI_DEPLOYS),
+     .least = 2,
+     .most = 2,
+     .first = CLI_APP,
+     .rest = CLI_TEXT,
+     .run = cli_app_scale},
+    {.name = "app restart",
+     .arguments = "APP",
+     .summary = "replace all instances, while enough of them serve users",
+     .options = CLI_OPTIONS(CLI_DEPLOYS),
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_app_restart},
+    {.name = "app stats",
+     .arguments = "APP",
+     .summary = "draw the requests, errors, CPU and memory of an app",
+     .text = CLI_STATS_TEXT,
+     .options = CLI_OPTIONS(CLI_STATS_SINCE),
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_app_stats},
+    {.name = "app versions",
+     .arguments = "APP",
+     .summary = "list the versions of an app, what changed, and which ran well",
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_app_versions},
+    {.name = "app rollback",
+     .arguments = "APP [VERSION]",
+     .summary = "go back to the last version that ran well",
+     .text = "VERSION is a number of 'muster app versions', or the time of a version. "
+             "Without it, each rollback goes further back, and skips the releases that "
+             "failed or were cancelled. The rollback takes the place of a release that "
+             "is still running. The number of instances does not change. The backups "
+             "and the limits on who may reach the app stay too. Secrets get their old "
+             "values.",
+     .options = CLI_OPTIONS(CLI_DEPLOYS),
+     .least = 1,
+     .most = 2,
+     .first = CLI_APP,
+     .rest = CLI_TEXT,
+     .run = cli_app_rollback},
+    {.name = "app delete",
+     .arguments = "APP...",
+     .summary = "stop apps and delete them",
+     .text =
+         "First the command names the apps' volumes, with their hosts and sizes, and "
+         "the apps that depend on the deleted ones. If there are any, it asks in a "
+         "terminal. Scripts are not asked.\n"
+         "\n"
+         "Agents keep the data of persistent volumes for their --volume_retention, and "
+         "'muster volume restore' brings it back. Older agents, and those of Mesos, "
+         "destroy it at once. The command says which is the case.",
+     .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_YES),
+     .least = 1,
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_APP,
+     .rest = CLI_APP,
+     .run = cli_app_delete},
+    {.name = "app logs",
+     .arguments = "APP",
+     .summary = "print the output of all tasks of an app",
+     .text = "With --follow, tasks that start later are shown too. If there are several "
+             "tasks, each line begins with the name of its task.\n"
+             "\n"
+             "--grep and --since search running and ended tasks on all hosts. They print "
+             "the newest 1000 lines, or as many as --tail says.\n"
+             "\n"
+             "  muster app logs -f --tail=20 web\n"
+             "  muster app logs web --grep='error|panic' --since=2h",
+     .options = CLI_OPTIONS(LOGS, CLI_GREP, CLI_LOGS_SINCE, CLI_CONTEXT),
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_app_logs},
+    {.name = "job run",
+     .arguments = "[--] COMMAND [ARGUMENT...]",
+     .summary = "run a command once, and show its output",
+     .text = "Several words reach the program as they are. A single word may be a line "
+             "for the shell. With --image alone, the image's own command runs.\n"
+             "\n" RUN_TEXT "\n"
+             "\n"
+             "  muster job run -- uname -a\n"
+             "  muster job run --image debian 'ls /etc | wc -l'\n"
+             "  muster job run --name shop.migrate --like shop/web -- ./migrate --all",
+     .options = CLI_OPTIONS(DEFINES_JOB, CLI_DETACH),
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_PROGRAM,
+     .has_program = true,
+     .run = cli_job_run},
+    {.name = "job create",
+     .arguments = "[--] COMMAND [ARGUMENT...]",
+     .summary = "store a job that runs on a schedule, or by hand",
+     .text = "The command is read as by 'muster job run'. For all other members of a "
+             "job, write a file for 'muster apply'.\n"
+             "\n"
+             "  muster job create --name tidy --schedule '30 2 * * *' -- /opt/tidy",
+     .options = CLI_OPTIONS(DEFINES_JOB, CLI_SCHEDULE, CLI_TIMEZONE, CLI_REPLACE),
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_PROGRAM,
+     .has_program = true,
+     .run = cli_job_create},
+    {.name = "job list",
+     .arguments = "[GROUP]",
+     .summary = "list the jobs, with their last and their next run",
+     .most = 1,
+     .first = CLI_JOB,
+     .run = cli_job_list},
+    {.name = "job show",
+     .arguments = "JOB",
+     .summary = "show a job: its definition, its next five times and its last run",
+     .text = "JOB is an id such as shop.backup, or a path such as /shop/backup.",
+     .least = 1,
+     .most = 1,
+     .first = CLI_JOB,
+     .run = cli_job_show},
+    {.name = "job start",
+     .arguments = "JOB",
+     .summary = "run a stored job now, and show its output",
+     .text = "The run starts even if another one is active.\n\n" RUN_TEXT,
+     .options = CLI_OPTIONS(CLI_DETACH),
+     .least = 1,
+     .most = 1,
+     .first = CLI_JOB,
+     .run = cli_job_start},
+    {.name = "job stop",
+     .arguments = "JOB [RUN]",
+     .summary = "stop the active runs of a job, or one of them",
+     .text = "The command waits until they have ended. They count as failed, and the "
+             "schedule goes on. After --force, a task on an unreachable host may still "
+             "run until that host returns.",
+     .options = CLI_OPTIONS(CLI_FORCE_RUNS, CLI_DETACH),
+     .least = 1,
+     .most = 2,
+     .first = CLI_JOB,
+     .rest = CLI_TEXT,
+     .run = cli_job_stop},
+    {.name = "job runs",
+     .arguments = "JOB",
+     .summary = "list the runs of a job, and the times that it has missed",
+     .options = CLI_OPTIONS(CLI_LAST),
+     .least = 1,
+     .most = 1,
+     .first = CLI_JOB,
+     .run = cli_job_runs},
+    {.name = "job logs",
+     .arguments = "JOB [RUN]",
+     .summary = "print the output of a job's last run, or of the named one",
+     .text = "The attempts of a run follow each other. Ctrl-C does not stop the run.",
+     .options = CLI_OPTIONS(LOGS),
+     .least = 1,
+     .most = 2,
+     .first = CLI_JOB,
+     .rest = CLI_TEXT,
+     .run = cli_job_logs},
+    {.name = "job delete",
+     .arguments = "JOB...",
+     .summary = "delete jobs, with their history",
+     .text = "A job with an active run is deleted only with --force.",
+     .options = CLI_OPTIONS(CLI_FORCE_RUNS),
+     .least = 1,
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_JOB,
+     .rest = CLI_JOB,
+     .run = cli_job_delete},
+    {.name = "task list",
+     .arguments = "[APP|GROUP]",
+     .summary = "list the tasks, with their hosts and ports",
+     .options = CLI_OPTIONS(CLI_READS_HISTORY, CLI_ENDED),
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_task_list_or_ended},
+    {.name = "task show",
+     .arguments = "TASK",
+     .summary = "show a task of any framework, with its warnings and its history",
+     .text = TASK_TEXT,
+     .least = 1,
+     .most = 1,
+     .first = CLI_TASK,
+     .run = cli_task_show},
+    {.name = "task logs",
+     .arguments = "TASK",
+     .summary = "print the output of a task, even if it has ended",
+     .text = TASK_TEXT,
+     .options = CLI_OPTIONS(LOGS),
+     .least = 1,
+     .most = 1,
+     .first = CLI_TASK,
+     .run = cli_task_logs},
+    {.name = "task files",
+     .arguments = "TASK [PATH]",
+     .summary = "list a directory of a task's sandbox, or print one of its files",
+     .text = TASK_TEXT "\n"
+                       "\n"
+                       "  muster task files web\n"
+                       "  muster task files web core > core",
+     .least = 1,
+     .most = 2,
+     .first = CLI_TASK,
+     .rest = CLI_TEXT,
+     .run = cli_task_files},
+    {.name = "task exec",
+     .arguments = "TASK [COMMAND [ARGUMENT...]]",
+     .summary = "run a command in the container of a task; without COMMAND, a shell",
+     .text = "TASK is a name, an id, the beginning of an id, an app, or POD:CONTAINER. "
+             "If there are "
+             "several tasks, the first one is taken.\n"
+             "\n"
+             "The exit status is that of the command, or 125 if it could not run.\n"
+             "\n"
+             "  muster task exec web\n"
+             "  muster task exec web tar c /data > data.tar",
+     .options = CLI_OPTIONS(CLI_INTERACTIVE, CLI_TTY, CLI_NO_TTY),
+     .least = 1,
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_TASK,
+     .has_program = true,
+     .run = cli_task_exec},
+    {.name = "task kill",
+     .arguments = "TASK...",
+     .summary = "kill tasks; their apps start replacements",
+     .text =
+         "An instance with persistent volumes starts again on the same host, with its "
+         "data. If the host will never come back, give up the data with --wipe. Then "
+         "the instance starts on another host.",
+     /* The options of CLI_DEPLOYS matter only with --scale, because only --scale starts a
+      * deployment. */
+     .options = CLI_OPTIONS(CLI_SCALE, CLI_WIPE, CLI_DEPLOYS),
+     .least = 1,
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_TASK,
+     .rest = CLI_TASK,
+     .run = cli_task_kill},
+    {.name = NULL},
+};

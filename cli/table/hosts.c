@@ -1,0 +1,147 @@
+/* The commands for hosts and their network. */
+#include "cli/table/areas.h"
+
+#include "cli/commands/cluster.h"
+#include "cli/commands/drain.h"
+#include "cli/commands/network.h"
+#include "cli/commands/rebalance.h"
+#include "cli/commands/services.h"
+#include "cli/history/commands.h"
+#include "cli/host/reboot.h"
+
+const struct cli_command cli_area_hosts[] = {
+    {.name = "node list",
+     .arguments = "",
+     .summary = "list the agents' hosts, with what is reserved on them",
+     .run = cli_node_list},
+    {.name = "node show",
+     .arguments = "HOST",
+     .summary = "show a host, its resources and its tasks",
+     .least = 1,
+     .most = 1,
+     .first = CLI_NODE,
+     .run = cli_node_show},
+    {.name = "node stats",
+     .arguments = "HOST",
+     .summary = "draw the requests, errors, CPU and memory of a host",
+     .text = CLI_STATS_TEXT,
+     .options = CLI_OPTIONS(CLI_STATS_SINCE),
+     .least = 1,
+     .most = 1,
+     .first = CLI_NODE,
+     .run = cli_node_stats},
+    {.name = "node drain",
+     .arguments = "HOST",
+     .summary = "move all tasks away from a host, and wait until it is free",
+     .text = "New instances start on other hosts first. An old instance is stopped when "
+             "enough others are healthy. The command shows what the last tasks wait for. "
+             "An instance with volumes cannot start elsewhere first, so it stays if its "
+             "app's minimumHealthCapacity needs it. At the deadline, all tasks that are "
+             "left are stopped. Volumes keep their data.\n"
+             "\n"
+             "  muster node drain host-03\n"
+             "  muster node drain host-03 --move-volumes --gone\n"
+             "  muster node undrain host-03",
+     .options = CLI_OPTIONS(CLI_DEADLINE,
+                            CLI_FORCE,
+                            CLI_GRACE,
+                            CLI_GONE,
+                            CLI_MOVE_VOLUMES,
+                            CLI_YES,
+                            CLI_DETACH,
+                            CLI_TIMEOUT),
+     .least = 1,
+     .most = 1,
+     .first = CLI_NODE,
+     .run = cli_node_drain},
+    {.name = "node reboot",
+     .arguments = "HOST...",
+     .summary = "reboot hosts one after the other, without a failed request",
+     .text =
+         "Before each host, the command waits until all apps are healthy and the masters "
+         "keep a quorum without the host. "
+         "Then it moves the host's instances away, reboots the host, and waits for its "
+         "return. "
+         "Instances that cannot move, such as those with volumes, stop with their host. "
+         "The host on which the command runs comes last. An interrupted command leaves "
+         "no host drained.\n"
+         "\n"
+         "  muster node reboot host-01 host-02 host-03",
+     .options = CLI_OPTIONS(CLI_DEADLINE, CLI_FORCE, CLI_TIMEOUT),
+     .least = 1,
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_NODE,
+     .rest = CLI_NODE,
+     .run = cli_node_reboot},
+    {.name = "node undrain",
+     .arguments = "HOST",
+     .summary = "let tasks start on a host again",
+     .least = 1,
+     .most = 1,
+     .first = CLI_NODE,
+     .run = cli_node_undrain},
+    {.name = "node remove",
+     .arguments = "HOST",
+     .summary = "remove a dead host from the cluster",
+     .text = "Make sure that the host is switched off. Its instances start on other "
+             "hosts, and those with persistent volumes begin with empty volumes. An "
+             "instance with backups waits for 'muster volume restore' instead. In a "
+             "terminal, the command asks first. The host's credential is revoked. To "
+             "remove a host that still runs, use "
+             "'muster node drain --gone'.",
+     .options = CLI_OPTIONS(CLI_YES, CLI_FORCE),
+     .least = 1,
+     .most = 1,
+     .first = CLI_NODE,
+     .run = cli_node_remove},
+    {.name = "rebalance",
+     .arguments = "",
+     .summary = "move instances to emptier hosts",
+     .text = "The load of a host is the share of its CPUs or memory that is reserved, "
+             "whichever is larger. Each move follows its app's upgradeStrategy, as in a "
+             "drain. Apps stay where they are if they have volumes or everyHost, are "
+             "being deployed, or have an instance that is not up.\n"
+             "\n"
+             "  muster rebalance --dry-run",
+     .options = CLI_OPTIONS(CLI_DRY_RUN, CLI_DETACH, CLI_TIMEOUT),
+     .run = cli_rebalance},
+    {.name = "service list",
+     .arguments = "[APP|GROUP]",
+     .summary = "list the addresses of apps, and how many instances get traffic",
+     .text = "Names that end in .muster work inside the cluster. The other addresses are "
+             "those of gateways. Problems of apps and of hosts follow the table. Apps "
+             "without an address are left out, except with --json.\n"
+             "\n"
+             "'muster app show' says which instances get traffic, and why one does not.",
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_service_list},
+    {.name = "network show",
+     .arguments = "",
+     .summary = "show the hosts of the private network, and what is wrong",
+     .text = "'muster network' does the same.",
+     .run = cli_network_show},
+    {.name = "network check",
+     .arguments = "",
+     .summary = "try the tunnel between each pair of hosts",
+     .text = "Each host sends a small and a full packet to each other host. This takes "
+             "up to 10 seconds. The exit status is 7 if a pair fails or cannot be tried.",
+     .run = cli_network_check},
+    {.name = "network why",
+     .arguments = "FROM TO[:PORT[/udp]]",
+     .summary = "say whether one app may reach another, and which rule decides",
+     .text =
+         "FROM is an app or a job, or 'host' for the programs of the cluster's hosts, or "
+         "'outside' for other machines. The command reads the rules, and sends no "
+         "packet. The exit status is 7 if the rules deny it.\n"
+         "\n"
+         "  muster network why /shop/api /shop/db\n"
+         "  muster network why /backoffice/report /shop/db:5432\n"
+         "  muster network why outside /shop/dns:53/udp",
+     .least = 2,
+     .most = 2,
+     .first = CLI_APP,
+     .rest = CLI_APP,
+     .run = cli_network_why},
+    {.name = NULL},
+};

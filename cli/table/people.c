@@ -1,0 +1,142 @@
+/* The commands for users, tokens and credentials. */
+#include "cli/table/areas.h"
+
+#include "cli/people/accounts.h"
+#include "cli/people/clusters.h"
+#include "cli/people/credentials.h"
+#include "cli/people/login.h"
+
+const struct cli_command cli_area_people[] = {
+    {.name = "login",
+     .arguments = "URL [USER]",
+     .summary = "sign in to a secure cluster, for all later commands",
+     .text =
+         "URL names any master, or the console as https://NAME. The command shows the "
+         "fingerprint of an unknown CA, and asks. With --ca=FILE, it trusts that file. "
+         "Then it prints a code to type on Muster's page. With USER, without a "
+         "terminal, or in a cluster without users, it reads the password of USER "
+         "(default: admin) instead. It stores a token for 30 days in ~/.config/muster, "
+         "or the password for a name of --credentials.",
+     .options = CLI_OPTIONS(CLI_CA_SHA256, CLI_AS_CLUSTER),
+     .least = 1,
+     .most = 2,
+     .first = CLI_TEXT,
+     .rest = CLI_TEXT,
+     .is_local = true,
+     .run = cli_login},
+    {.name = "logout",
+     .arguments = "",
+     .summary = "end the login at the current cluster, and forget it",
+     .is_local = true,
+     .run = cli_logout},
+    {.name = "whoami",
+     .arguments = "",
+     .summary = "show your name and your rights",
+     .run = cli_whoami},
+    {.name = "use",
+     .arguments = "[CLUSTER]",
+     .summary = "choose among the clusters of your logins, or list them",
+     .most = 1,
+     .first = CLI_TEXT,
+     .is_local = true,
+     .run = cli_use},
+    {.name = "user add",
+     .arguments = "NAME",
+     .summary = "invite a person",
+     .text =
+         "Prints a link at which the person chooses a password. A viewer sees apps, "
+         "jobs, history and logs. A deployer also changes them, and sets secrets. An "
+         "operator also opens shells and restores volumes. An admin may do everything.\n"
+         "\n"
+         "  muster user add ann --role=deployer --apps=/shop",
+     .options = CLI_OPTIONS(CLI_RIGHTS),
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .run = cli_user_add},
+    {.name = "user list",
+     .arguments = "",
+     .summary = "list the users and their rights",
+     .run = cli_user_list},
+    {.name = "user set",
+     .arguments = "NAME",
+     .summary = "change a user's rights, or reset the password",
+     .text = "Each option replaces its list. An empty one, as in --hosts=, clears it.",
+     .options = CLI_OPTIONS(CLI_RIGHTS, CLI_RESET),
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .run = cli_user_set},
+    {.name = "user remove",
+     .arguments = "NAME",
+     .summary = "remove a user, and end the user's tokens",
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .run = cli_user_remove},
+    {.name = "token create",
+     .arguments = "NAME",
+     .summary = "make a token for a pipeline",
+     .text = "Prints the token, this one time. Commands take it from MUSTER_TOKEN, and "
+             "other clients as a password. It never has more rights than its maker. "
+             "'muster help user add' describes the roles. To invite a host, see 'muster "
+             "agent token'.\n"
+             "\n"
+             "  muster token create ci --role=deployer --apps=/shop",
+     .options = CLI_OPTIONS(CLI_RIGHTS, CLI_EXPIRES),
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .run = cli_token_create},
+    {.name = "token list",
+     .arguments = "",
+     .summary = "list your tokens, or all for an admin",
+     .run = cli_token_list},
+    {.name = "token revoke",
+     .arguments = "NAME|ID",
+     .summary = "end a token, with its streams and shells",
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .run = cli_token_revoke},
+    {.name = "token resume",
+     .arguments = "",
+     .summary = "let users and tokens work again after a restore",
+     .text = "A backup may have users and tokens that you have ended since. So read both "
+             "lists first, and end those again.",
+     .run = cli_token_resume},
+    {.name = "credential list",
+     .arguments = "",
+     .summary = "show with which credential each host signs in",
+     .run = cli_credential_list},
+    {.name = "credential revoke",
+     .arguments = "HOST",
+     .summary = "lock a host out until it joins again",
+     .text =
+         "'muster node remove' does this too. Use this command for a stolen credential, "
+         "or for a host that is no node. HOST may also be the id of a credential. The "
+         "host's tasks keep running, and the host counts as dead.",
+     .least = 1,
+     .most = 1,
+     .first = CLI_NODE,
+     .run = cli_credential_revoke},
+    {.name = "credential end-shared",
+     .arguments = "",
+     .summary = "refuse the credential that all agents used to share",
+     .text = "The command refuses while a host may still need that credential, and names "
+             "the host. With --force, such hosts are locked out until they join again.",
+     .options = CLI_OPTIONS(CLI_FORCE),
+     .run = cli_credential_choose},
+    {.name = "credential share",
+     .arguments = "",
+     .summary = "give all agents one credential, for masters before 0.4.0",
+     .run = cli_credential_choose},
+    {.name = "credential separate",
+     .arguments = "",
+     .summary = "give each host its own credential again",
+     .text = "This undoes 'muster credential share'. With --force, hosts change over "
+             "although some masters do not answer.",
+     .options = CLI_OPTIONS(CLI_FORCE),
+     .run = cli_credential_choose},
+    {.name = NULL},
+};

@@ -1,0 +1,120 @@
+/* The commands for saving, converting and importing. */
+#include "cli/table/areas.h"
+
+#include "cli/commands/backup.h"
+#include "cli/commands/transfer.h"
+#include "cli/compose/compose.h"
+#include "cli/masters/targets.h"
+
+const struct cli_command cli_area_transfers[] = {
+    {.name = "backup save",
+     .arguments = "FILE",
+     .summary = "write the whole state of the cluster to a file",
+     .text = "The file contains the apps' environment variables, which may include "
+             "passwords. Only you can read it. It contains neither the data of volumes "
+             "nor the key of its encrypted secrets.",
+     .least = 1,
+     .most = 1,
+     .first = CLI_FILE,
+     .run = cli_backup_save},
+    {.name = "backup restore",
+     .arguments = "FILE",
+     .summary = "give the cluster the state that a backup holds",
+     .text = "Running tasks keep running. A cluster that has apps or settings is "
+             "restored only with --replace, and loses those that the file lacks.\n"
+             "\n"
+             "  muster backup restore --dry-run cluster.backup\n"
+             "  muster backup restore --replace cluster.backup",
+     .options = CLI_OPTIONS(CLI_YES, CLI_DRY_RUN, CLI_REPLACE),
+     .least = 1,
+     .most = 1,
+     .first = CLI_FILE,
+     .run = cli_backup_restore},
+    {.name = "backup recover",
+     .arguments = "URL",
+     .summary = "bring a lost cluster back from a target",
+     .text = "Run it in a new cluster. It restores apps, jobs, secrets and pushed "
+             "images. 'muster volume restore' then brings the data of each app.\n"
+             "\n"
+             "  muster backup recover /mnt/backups --password-file=password --gone",
+     .options = CLI_OPTIONS(CLI_LOGIN_FILE,
+                            CLI_PASSWORD_FILE,
+                            CLI_SAVE_ID,
+                            CLI_ALL_GONE,
+                            CLI_REPLACE,
+                            CLI_YES),
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .run = cli_backup_recover},
+    {.name = "backup target",
+     .arguments = "add|list|remove [NAME [URL]]",
+     .summary = "add, list or remove the places for backups",
+     .text =
+         "'add' tests the target, and saves the cluster there. For a new target, it "
+         "prints a password once. Keep that outside the cluster. Repeat 'add' to replace "
+         "the login. A directory must be mounted on every host. 'remove' deletes no "
+         "backup.\n"
+         "\n"
+         "  muster backup target add nas /mnt/backups\n"
+         "  muster backup target add box sftp:me@example.com:muster --login=id_ed25519\n"
+         "  muster backup target add s3 s3:https://example.com/bucket --login=keys",
+     .options = CLI_OPTIONS(CLI_LOGIN_FILE, CLI_PASSWORD_FILE, CLI_REPLACE_URL),
+     .least = 1,
+     .most = 3,
+     .first = CLI_TEXT,
+     .rest = CLI_TEXT,
+     .run = cli_backup_target},
+    {.name = "convert",
+     .arguments = "",
+     .summary = "print a Compose file as the definition of a group",
+     .text =
+         "Without -f, it reads compose.yaml and compose.override.yaml of this folder. "
+         "It prints YAML, needs no cluster, and warns of each key that has no effect.\n"
+         "\n"
+         "  muster convert -f compose.yaml -f production.yaml --name shop > shop.yaml",
+     .options = CLI_OPTIONS(
+         CLI_SOURCE, CLI_NAME, CLI_ENV_FILE, CLI_PROFILE, CLI_NETWORK, CLI_MOVED_PORT),
+     .is_local = true,
+     .run = cli_convert},
+    {.name = "export",
+     .arguments = "[FILE]",
+     .summary = "write all apps, jobs and groups to a file, or to standard output",
+     .text = "The file contains the apps' environment variables, which may include "
+             "passwords. Only you can read it.",
+     .most = 1,
+     .first = CLI_FILE,
+     .run = cli_export},
+    {.name = "import",
+     .arguments = "FILE|-|URL",
+     .summary = "create apps and jobs from an export, Marathon, Metronome or Chronos",
+     .text = "It first shows what it will do, and what Muster does differently from "
+             "Marathon. Apps that exist stay as they are.\n"
+             "\n"
+             "A move (--move or --move-back) keeps each app at its number of healthy "
+             "instances. It continues "
+             "only while the command is running. After Ctrl-C or --timeout, repeat it or "
+             "move back.\n"
+             "\n"
+             "From Metronome or Chronos, schedules arrive disabled. --move disables each "
+             "one there, and then enables it here.\n"
+             "\n"
+             "  muster import backup.json\n"
+             "  muster import --dry-run http://old-marathon:8080\n"
+             "  muster import --move --group=/shop http://old-marathon:8080\n"
+             "  muster import --move-back --group=/shop http://old-marathon:8080",
+     .options = CLI_OPTIONS(CLI_DEPLOYS,
+                            CLI_YES,
+                            CLI_DRY_RUN,
+                            CLI_REPLACE,
+                            CLI_SUSPENDED,
+                            CLI_GROUP,
+                            CLI_MOVE,
+                            CLI_MOVE_BACK,
+                            CLI_SETTLE),
+     .least = 1,
+     .most = 1,
+     .first = CLI_FILE,
+     .run = cli_import},
+    {.name = NULL},
+};
