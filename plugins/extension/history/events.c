@@ -160,7 +160,7 @@ void hst_on_agent(void *arg, const char *agent_id)
 
 /* ---- requests ---- */
 
-enum subject { OF_CLUSTER, OF_APP, OF_AGENT, OF_TASK, OF_TASKS, HAS_DRY_RUN };
+enum subject { OF_CLUSTER, OF_APP, OF_AGENT, OF_TASK, OF_TASKS, OF_DATA, HAS_DRY_RUN };
 
 /* The first row that matches counts. The part of the path at the first '*' stands between
  * the two texts. A row without texts changes nothing, or has a better source. */
@@ -183,6 +183,63 @@ static const struct wording {
     {"POST", "/muster/nodes/*/reboot", "The host ", " was told to reboot", OF_AGENT},
     {"*", "/muster/tasks/*/exec", "A command in ", " was asked for", OF_TASK},
     {"GET", "/ui/exec/*", "A terminal in ", " was asked for", OF_TASK},
+    {"PUT", "/muster/alerts/mutes/*", "The alerts of ", " were muted", OF_APP},
+    {"DELETE", "/muster/alerts/mutes/*", "The alerts of ", " were unmuted", OF_APP},
+    {"PUT", "/muster/alerts/receivers/*", "The alert receiver ", " was set", OF_CLUSTER},
+    {"DELETE", "/muster/alerts/receivers/*", "The alert receiver ", " was removed",
+     OF_CLUSTER},
+    {"POST", "/muster/alerts/receivers/*/test", "The alert receiver ", " was tested",
+     OF_CLUSTER},
+    {"PUT", "/muster/backups/targets/*", "The backup target ", " was set", OF_CLUSTER},
+    {"DELETE", "/muster/backups/targets/*", "The backup target ", " was removed",
+     OF_CLUSTER},
+    {"POST", "/muster/backups/operations", "Work on volumes", " was asked for", OF_DATA},
+    {"DELETE", "/muster/backups/operations/*", "The backup, restore or move ",
+     " was cancelled", OF_CLUSTER},
+    {"POST", "/muster/backups/recovery", "A backup of the cluster", " was fetched",
+     OF_CLUSTER},
+    {"POST", "/muster/backup", "A backup of the cluster", " was restored", OF_CLUSTER},
+    {"POST", "/muster/volumes/*/restore", "The kept volume ", " was restored",
+     OF_CLUSTER},
+    {"POST", "/muster/volumes/*/files", "Files of the volume ", " were read or written",
+     OF_CLUSTER},
+    {"DELETE", "/muster/volumes/*", "The volume ", " was destroyed", OF_CLUSTER},
+    {"DELETE", "/muster/orphans/*", "The orphan ", " was deleted", OF_CLUSTER},
+    {"PUT", "/muster/https", "HTTPS", " was enabled", OF_CLUSTER},
+    {"DELETE", "/muster/https", "HTTPS", " was disabled", OF_CLUSTER},
+    {"PUT", "/muster/https/zones/*", "The DNS provider of ", " was set", OF_CLUSTER},
+    {"DELETE", "/muster/https/zones/*", "The DNS provider of ", " was removed",
+     OF_CLUSTER},
+    {"PUT", "/muster/https/console/*", "The console's name ", " was set", OF_CLUSTER},
+    {"DELETE", "/muster/https/console/*", "The console's name ", " was removed",
+     OF_CLUSTER},
+    {"PUT", "/muster/certificates/*", "The certificate of ", " was set", OF_CLUSTER},
+    {"DELETE", "/muster/certificates/*", "The certificate of ", " was removed",
+     OF_CLUSTER},
+    {"POST", "/muster/certificates/*/renew", "A new certificate for ", " was asked for",
+     OF_CLUSTER},
+    {"POST", "/muster/credentials/end-shared", "The hosts' shared credential",
+     " was ended", OF_CLUSTER},
+    {"POST", "/muster/credentials/share", "The hosts",
+     " were told to share one credential", OF_CLUSTER},
+    {"POST", "/muster/credentials/separate", "The hosts",
+     " were told to use their own credentials", OF_CLUSTER},
+    {"DELETE", "/muster/credentials/hosts/*", "The credential of the host ",
+     " was revoked", OF_CLUSTER},
+    {"POST", "/muster/images", "An image", " was pushed", OF_CLUSTER},
+    {"DELETE", "/muster/images", "An image", " was deleted", OF_CLUSTER},
+    {"DELETE", "/muster/masters/*", "The master ", " was told to leave", OF_CLUSTER},
+    {"POST", "/muster/secrets-key/rotate", "The key of the secrets", " was rotated",
+     OF_CLUSTER},
+    {"POST", "/muster/store/*/wipe", "The stored data of the plugin ", " was wiped",
+     OF_CLUSTER},
+    {"DELETE", "/v2/leader", "The leader", " was told to step down", OF_CLUSTER},
+    {"POST", "/v2/eventSubscriptions", "A subscriber of events", " was added",
+     OF_CLUSTER},
+    {"DELETE", "/v2/eventSubscriptions", "A subscriber of events", " was removed",
+     OF_CLUSTER},
+    {"DELETE", "/quota/*", "The quota of the role ", " was removed", OF_CLUSTER},
+    {"DELETE", "/master/quota/*", "The quota of the role ", " was removed", OF_CLUSTER},
     {.method = "*", .path = "/v[12]/@(apps|groups|pods|jobs)*"},
     {.method = "*", .path = "/@(v0/scheduled-jobs|ui/|muster/jobs|muster/images/)*"},
     {.method = "*", .path = "/muster/@(apply|turns|folders|image-facts|network/check)"},
@@ -221,6 +278,27 @@ static void record_worded(struct hst *h,
                has_flag(r, "wipe") ? ", with wipe" : "");
 }
 
+/* Only the body says what happens to the volumes of which app. Returns false if this
+ * plugin does not know the kind. */
+static bool record_operation(struct hst *h, const struct mu_http_request *r)
+{
+    static const char *const kinds[][2] = {{"backup", "A backup of "},
+                                           {"verify", "A trial restore of "},
+                                           {"restore", "A restore of "},
+                                           {"move", "A move of "}};
+    json_auto_t *body =
+        r->body_len < BODY_MAX ? json_loadb(r->body, r->body_len, 0, NULL) : NULL;
+    for (size_t i = 0; i < MU_COUNT_OF(kinds); i++) {
+        if (strcmp(plug_text(body, "kind"), kinds[i][0]) == 0) {
+            const struct wording w = {
+                .before = kinds[i][1], .after = " was asked for", .subject = OF_APP};
+            record_worded(h, r, &w, plug_text(body, "app"));
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The query and the body may hold secrets, so an entry has neither. */
 static void record_request(struct hst *h, const struct mu_http_request *r)
 {
@@ -239,6 +317,9 @@ static void record_request(struct hst *h, const struct mu_http_request *r)
             continue;
         }
         if (w->before == NULL || (w->subject == HAS_DRY_RUN && has_flag(r, "dryRun"))) {
+            return;
+        }
+        if (w->subject == OF_DATA && record_operation(h, r)) {
             return;
         }
         json_auto_t *body = w->subject == OF_TASKS && r->body_len < BODY_MAX

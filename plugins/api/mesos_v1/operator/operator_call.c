@@ -103,12 +103,44 @@ static void *member_named(ProtobufCMessage *m, const char *name)
     return NULL;
 }
 
+/* What the history says of a call. */
+static const char *deed_of(const char *type)
+{
+    static const char *const deeds[][2] = {
+        {"DRAIN_AGENT", "A drain was begun"},
+        {"DEACTIVATE_AGENT", "A host was closed to new tasks"},
+        {"REACTIVATE_AGENT", "A host was reactivated"},
+        {"MARK_AGENT_GONE", "A host was removed"},
+        {"UPDATE_MAINTENANCE_SCHEDULE", "The schedule of maintenance was set"},
+        {"START_MAINTENANCE", "Maintenance was begun"},
+        {"STOP_MAINTENANCE", "Maintenance was ended"},
+        {"RESERVE_RESOURCES", "Resources were reserved"},
+        {"UNRESERVE_RESOURCES", "A reservation was ended"},
+        {"CREATE_VOLUMES", "Volumes were created"},
+        {"DESTROY_VOLUMES", "Volumes were destroyed"},
+        {"GROW_VOLUME", "A volume was made larger"},
+        {"SHRINK_VOLUME", "A volume was made smaller"},
+        {"SET_QUOTA", "A quota was set"},
+        {"UPDATE_QUOTA", "Quotas were changed"},
+        {"REMOVE_QUOTA", "A quota was removed"},
+        {"UPDATE_WEIGHTS", "The weights of roles were changed"},
+        {"TEARDOWN", "A framework was ended"},
+        {"SET_LOGGING_LEVEL", "The level of the log was set"},
+    };
+    for (size_t i = 0; i < sizeof(deeds) / sizeof(deeds[0]); i++) {
+        if (strcmp(deeds[i][0], type) == 0) {
+            return deeds[i][1];
+        }
+    }
+    return "The cluster was changed";
+}
+
 void operator_call_done(struct operator_call *c, int status)
 {
     /* On a master, the calls without a result are those that change something. */
     if (c->role == MU_ROLE_MASTER) {
         void *agent = member_named(member_named(c->message, c->type), "agent_id");
-        mu_auto_free char *text = mu_xasprintf("The call %s was accepted.", c->type);
+        mu_auto_free char *text = mu_xasprintf("%s (%s).", deed_of(c->type), c->type);
         const struct mu_notice n = {sizeof(n), "change", text, .principal = c->principal,
                                     .agent_id = member_named(agent, "value")};
         mu_notice_tell(c->host, &n);
