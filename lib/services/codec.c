@@ -8,6 +8,7 @@
 #include "kit/json_members.h"
 #include "services/reach.h"
 #include "services/traffic/networks.h"
+#include "services/traffic/role_check.h"
 
 static const char *const line_types[] = {
     [SVC_LINE_PING] = "ping",
@@ -30,6 +31,7 @@ static const char *const line_types[] = {
     [SVC_LINE_PROBE] = "probe",
     [SVC_LINE_PATH] = "path",
     [SVC_LINE_REQUESTS] = "requests",
+    [SVC_LINE_ROLE] = "role",
     [SVC_LINE_SITE] = "site",
 };
 static const char *const path_states[] = {[SVC_PATH_UNKNOWN] = "unknown",
@@ -405,6 +407,30 @@ static void decode_udp_ports(const json_t *o, struct svc_service *s, const char 
     }
 }
 
+/* An older host would give the traffic of a port with a role check to all instances. So
+ * it finds the port under an id that no endpoint has. */
+static void encode_port_id(struct mu_jw *w, const struct svc_port *p)
+{
+    if (p->role_path == NULL) {
+        mu_jw_kv_string(w, "id", p->id);
+        return;
+    }
+    mu_auto_free char *closed = mu_xasprintf("closed/%s", p->id);
+    mu_jw_kv_string(w, "id", closed);
+    mu_jw_kv_string(w, "role_of", p->id);
+    mu_jw_kv_string(w, "role_path", p->role_path);
+    mu_jw_kv_string(w, "role_port", p->role_port_id);
+}
+
+static void decode_port_id(const json_t *o, struct svc_port *p, const char **bad)
+{
+    p->role_path = copy_text(o, "role_path", plug_is_role_path, bad);
+    p->id = need_text(o, p->role_path != NULL ? "role_of" : "id", svc_is_id, bad);
+    if (p->role_path != NULL) {
+        p->role_port_id = need_text(o, "role_port", svc_is_id, bad);
+    }
+}
+
 void svc_encode_service(struct mu_buf *out, const struct svc_service *s, uint64_t number)
 {
     struct mu_jw w;
@@ -425,7 +451,7 @@ void svc_encode_service(struct mu_buf *out, const struct svc_service *s, uint64_
     for (size_t k = 0; k < capped(s->port_count); k++) {
         const struct svc_port *p = &s->ports[k];
         mu_jw_object_begin(&w);
-        mu_jw_kv_string(&w, "id", p->id);
+        encode_port_id(&w, p);
         put_flag(&w, "http", p->is_http);
         put_flag(&w, "sticky", p->is_sticky);
         put_flag(&w, "tcp_inside", p->is_tcp_inside);
@@ -471,7 +497,7 @@ static struct svc_service *decode_service(const json_t *o, const char **bad)
     for (size_t k = 0; k < s->port_count; k++) {
         const json_t *port = json_array_get(ports, k);
         struct svc_port *p = &s->ports[k];
-        p->id = need_text(port, "id", svc_is_id, bad);
+        decode_port_id(port, p, bad);
         require(bad, "ports", p->id != NULL && mu_map_put(&ids, p->id, p) == NULL);
         p->is_http = get_flag(port, "http", bad);
         p->is_sticky = get_flag(port, "sticky", bad);
@@ -497,6 +523,12 @@ static const char *endpoints_key(const struct svc_instance *i)
     return i->member == NULL ? "endpoints" : "private_endpoints";
 }
 
+/* While no instance is up, an older host leads all ports to one that runs. */
+static const char *running_key(const struct svc_instance *i)
+{
+    return i->has_role_check ? "role_running" : "running";
+}
+
 static void encode_ports(struct mu_jw *w, const struct svc_instance *i)
 {
     plug_kv_array(w, endpoints_key(i));
@@ -507,6 +539,8 @@ static void encode_ports(struct mu_jw *w, const struct svc_instance *i)
         mu_jw_kv_string(w, "ip", i->endpoints[k].ip);
         put_number(w, "port", i->endpoints[k].port);
         put_number(w, "container_port", i->endpoints[k].container_port);
+        plug_kv_optional(w, "role_path", i->endpoints[k].role_path);
+        put_number(w, "role_port", i->endpoints[k].role_port);
         mu_jw_object_end(w);
     }
     mu_jw_array_end(w);
@@ -540,6 +574,9 @@ static void decode_ports(const json_t *o, struct svc_instance *i, const char **b
         e->port = get_port(item, "port", bad);
         require(bad, "port", e->port != 0);
         e->container_port = get_port(item, "container_port", bad);
+        e->role_path = copy_text(item, "role_path", plug_is_role_path, bad);
+        e->role_port = get_port(item, "role_port", bad);
+        require(bad, "role_port", (e->role_port != 0) == (e->role_path != NULL));
     }
     list = get_list(o, "listed", bad);
     i->listed_count = json_array_size(list);
@@ -577,7 +614,8 @@ void svc_encode_instance(struct mu_buf *out,
     put_flag(&w, "no_label", i->lacks_label);
     plug_kv_optional(&w, "container_ip", i->container_ip);
     plug_kv_optional(&w, "member", i->member);
-    put_flag(&w, "running", i->is_running);
+    put_flag(&w, "role_check", i->has_role_check);
+    put_flag(&w, running_key(i), i->is_running);
     put_flag(&w, "seems_dead", i->seems_dead);
     if (i->has_number) {
         plug_kv_uint(&w, "number", i->number);
@@ -605,7 +643,8 @@ static struct svc_instance *decode_instance(const json_t *o, const char **bad)
     require(bad, "container_ip",
             i->member == NULL ||
                 (i->container_ip != NULL && svc_is_virtual_ip(i->container_ip)));
-    i->is_running = get_flag(o, "running", bad);
+    i->has_role_check = get_flag(o, "role_check", bad);
+    i->is_running = get_flag(o, running_key(i), bad);
     i->seems_dead = get_flag(o, "seems_dead", bad);
     i->has_number = get_member(o, "number") != NULL;
     i->number = (uint32_t)as_number(get_member(o, "number"), "number", UINT32_MAX, bad);
@@ -724,6 +763,9 @@ void svc_encode_line(struct mu_buf *out, const struct svc_line *line)
     plug_kv_optional(&w, "gateway_ip", line->gateway_ip);
     put_number(&w, "http_port", line->http_port);
     put_number(&w, "https_port", line->https_port);
+    put_flag(&w, "roles", line->checks_roles);
+    put_flag(&w, "passes", line->passes);
+    plug_kv_optional(&w, "port_id", line->port_id);
     put_number(&w, "open", line->open);
     put_number(&w, "probe", line->probe);
     plug_kv_optional(&w, "agent", line->agent_id);
@@ -753,6 +795,9 @@ static void decode_plain(const json_t *o, struct svc_line *line, const char **ba
     line->gateway_ip = get_text(o, "gateway_ip", svc_is_ip, bad);
     line->http_port = get_port(o, "http_port", bad);
     line->https_port = get_port(o, "https_port", bad);
+    line->checks_roles = get_flag(o, "roles", bad);
+    line->passes = get_flag(o, "passes", bad);
+    line->port_id = get_text(o, "port_id", svc_is_id, bad);
     line->open = get_number(o, "open", bad);
     line->probe = get_number(o, "probe", bad);
     if (get_member(o, "path") != NULL) {

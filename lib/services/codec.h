@@ -72,6 +72,11 @@ enum svc_line_type {
      * instance, and its agent_id. Or service_id: the requests have found no instance. */
     SVC_LINE_REQUESTS,
 
+    /* From a host; id: an instance; service_id, port_id; is_gateway: which of its proxies
+     * has made the role check; passes, or else text: why not. With neither, the proxy has
+     * no result any more. A new connection starts with none. */
+    SVC_LINE_ROLE,
+
     /* From a gateway; id: a site's name; the thumbprint and the version that it serves;
        text: a phrase that says what is in the way. A new connection starts with none. */
     SVC_LINE_SITE
@@ -102,6 +107,9 @@ struct svc_line {
     /* SVC_LINE_HELLO of a gateway. NULL or 0: all addresses, no such port. */
     const char *gateway_ip;
     uint16_t http_port, https_port;
+    bool checks_roles; /* SVC_LINE_HELLO: the host knows role_path */
+    bool passes;
+    const char *port_id;
     uint64_t open;
     uint64_t requests, bad, slow;
     uint64_t probe, round_trip_us;

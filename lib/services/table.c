@@ -37,11 +37,22 @@ bool svc_has_guarded_route(const struct svc_port *p)
     return has;
 }
 
+bool svc_has_role_check(const struct svc_service *s)
+{
+    bool has = false;
+    for (size_t k = 0; !has && k < s->port_count; k++) {
+        has = s->ports[k].role_path != NULL;
+    }
+    return has;
+}
+
 static bool same_port(const struct svc_port *a, const struct svc_port *b)
 {
     bool is_same = plug_same_text(a->id, b->id) && a->is_http == b->is_http &&
                    a->is_sticky == b->is_sticky && a->is_tcp_inside == b->is_tcp_inside &&
                    a->is_http2 == b->is_http2 && a->sends_proxy == b->sends_proxy &&
+                   plug_same_text(a->role_path, b->role_path) &&
+                   plug_same_text(a->role_port_id, b->role_port_id) &&
                    a->door_count == b->door_count;
     for (size_t k = 0; is_same && k < a->door_count; k++) {
         const struct svc_door *x = &a->doors[k], *y = &b->doors[k];
@@ -108,6 +119,8 @@ struct svc_service *svc_service_clone(const struct svc_service *s)
         struct svc_port *to = &c->ports[k];
         *to = *from;
         to->id = mu_xstrdup(from->id);
+        to->role_path = mu_xstrdup(from->role_path);
+        to->role_port_id = mu_xstrdup(from->role_port_id);
         to->doors = mu_xcalloc(from->door_count, sizeof(*to->doors));
         for (size_t d = 0; d < from->door_count; d++) {
             to->doors[d] = svc_door_copy(&from->doors[d]);
@@ -127,6 +140,8 @@ void svc_service_destroy(struct svc_service *s)
             svc_door_release(&p->doors[d]);
         }
         free(p->doors);
+        free(p->role_path);
+        free(p->role_port_id);
         free(p->id);
     }
     for (size_t k = 0; k < s->udp_port_count; k++) {
@@ -198,15 +213,16 @@ static bool same_instance(const struct svc_instance *a, const struct svc_instanc
         plug_same_text(a->framework_name, b->framework_name) &&
         plug_same_text(a->container_ip, b->container_ip) &&
         plug_same_text(a->member, b->member) && a->is_running == b->is_running &&
-        a->has_number == b->has_number && a->number == b->number &&
-        a->endpoint_count == b->endpoint_count && a->listed_count == b->listed_count &&
-        a->host_port_count == b->host_port_count;
+        a->has_role_check == b->has_role_check && a->has_number == b->has_number &&
+        a->number == b->number && a->endpoint_count == b->endpoint_count &&
+        a->listed_count == b->listed_count && a->host_port_count == b->host_port_count;
     for (size_t k = 0; is_same && k < a->endpoint_count; k++) {
         const struct svc_endpoint *x = &a->endpoints[k], *y = &b->endpoints[k];
         is_same = plug_same_text(x->service, y->service) &&
                   plug_same_text(x->port_id, y->port_id) &&
                   plug_same_text(x->ip, y->ip) && x->port == y->port &&
-                  x->container_port == y->container_port;
+                  plug_same_text(x->role_path, y->role_path) &&
+                  x->role_port == y->role_port && x->container_port == y->container_port;
     }
     for (size_t k = 0; is_same && k < a->listed_count; k++) {
         const struct svc_listed_port *x = &a->listed[k], *y = &b->listed[k];
@@ -228,6 +244,7 @@ void svc_instance_destroy(struct svc_instance *i)
         free(i->endpoints[k].service);
         free(i->endpoints[k].port_id);
         free(i->endpoints[k].ip);
+        free(i->endpoints[k].role_path);
     }
     for (size_t k = 0; k < i->listed_count; k++) {
         free(i->listed[k].name);

@@ -60,6 +60,9 @@ struct svc_port {
     bool is_http2, sends_proxy; /* the instances expect HTTP/2, or the PROXY protocol */
     struct svc_door *doors;
     size_t door_count;
+    /* Only instances that pass GET role_path at their port role_port_id get the traffic.
+     * NULL: the port has no role check. */
+    char *role_path, *role_port_id;
 };
 /* Whether one of the port's routes admits only some clients. The other routes must then
  * pass no request that the instance could take for that one. */
@@ -99,6 +102,7 @@ struct svc_service {
     bool direct_peers, direct_clients;
     bool prefers_own_host; /* a gateway gives direct clients to its own instances */
 };
+bool svc_has_role_check(const struct svc_service *s);
 
 enum svc_state {
     /* The leader cannot tell. A copy of the table keeps the state that it has for this
@@ -114,6 +118,10 @@ struct svc_endpoint {
     char *ip;
     uint16_t port;
     uint16_t container_port; /* behind a host's UDP port; 0: it is the same as `port` */
+    /* The port's role check, at `ip`. It decides in the place of SVC_UP and SVC_DOWN. An
+     * endpoint gets traffic only while it has the same role_path as its port. */
+    uint16_t role_port;
+    char *role_path;
 };
 /* A port of a task's DiscoveryInfo, for the SRV records of Mesos-DNS. */
 struct svc_listed_port {
@@ -142,7 +150,8 @@ struct svc_instance {
     char *member;
     bool is_running; /* healthy or not, on an agent that answers, and not to be ended */
     bool seems_dead; /* its host does. A name lists it only for want of others */
-    bool has_number; /* of an instance with volumes */
+    bool has_role_check; /* its service has */
+    bool has_number;     /* of an instance with volumes */
     uint32_t number;
 };
 

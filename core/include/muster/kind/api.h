@@ -427,6 +427,13 @@ enum mu_silence {
     MU_SILENCE_DISCONNECTED, /* it has closed its link, as at a restart of the agent */
     MU_SILENCE_AWAITED       /* it has not reported to this leader */
 };
+/* Since 0.11. What the hosts find with the first `roleCheck` of an app's `expose`. */
+enum mu_role_check {
+    MU_ROLE_CHECK_NONE = 0, /* the app has none */
+    MU_ROLE_CHECK_UNKNOWN,  /* no host has told this leader */
+    MU_ROLE_CHECK_FAILS,
+    MU_ROLE_CHECK_PASSES /* the instance holds the role */
+};
 struct mu_app_task_row {
     const char *id, *app_id, *agent_id, *host, *ip;
     uint32_t state;
@@ -452,6 +459,9 @@ struct mu_app_task_row {
     bool is_unknown;
     /* Since 0.11. The app does not count the task, and starts another in its place. */
     bool is_replaced;
+    /* Since 0.11. The task must leave its host, and its stop would endanger the role. */
+    bool awaits_turn;
+    uint32_t role_check; /* since 0.11: enum mu_role_check */
 };
 /* Since 0.9. A task of the app scheduler, or the volumes of one instance, that the
  * registry has never known and that no app has adopted. */
