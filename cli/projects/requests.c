@@ -1,0 +1,307 @@
+/* See requests.h. */
+#include "cli/projects/requests.h"
+
+#include <errno.h>
+#include <libgen.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include <muster/task.h>
+
+#include "base/alloc.h"
+#include "cli/commands/progress.h"
+#include "cli/connection/addresses.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/output/status_line.h"
+#include "cli/session.h"
+#include "cli/volumes/replaced.h"
+#include "kit/program_call.h"
+#include "system/clock.h"
+
+enum { OBSTACLE_PATIENCE_MS = 60000, GIT_LIMIT_MS = 5000 };
+
+static char *project_path(const char *id, const char *query)
+{
+    mu_auto_free char *encoded = cli_encode_app(id);
+    return mu_xasprintf("/muster/projects%s%s", encoded, query);
+}
+
+int cli_project_refuse_off(struct cli_session *s)
+{
+    cli_error(s, "The leading master knows no projects. It needs version 0.4.0 or later, "
+                 "without --no-projects.");
+    cli_hint(s, "Until then, name each app, as in 'muster app scale APP 0'.");
+    return CLI_FAILED;
+}
+
+static int explain_project_reply(struct cli_session *s, const struct cli_reply *r)
+{
+    return cli_reply_has_no_route(r) ? cli_project_refuse_off(s)
+                                     : cli_reply_explain(s, r);
+}
+
+static int
+read_projects(struct cli_session *s, const char *path, bool may_lack, json_t **out)
+{
+    struct cli_reply r;
+    int status = cli_ask(s, "GET", path, NULL, &r);
+    *out = cli_reply_is_good(&r) ? json_incref(r.json) : NULL;
+    if (status == CLI_DONE && *out == NULL && !(may_lack && r.status == 404)) {
+        status = explain_project_reply(s, &r);
+    }
+    cli_reply_release(&r);
+    return status;
+}
+
+int cli_project_list(struct cli_session *s, json_t **out)
+{
+    return read_projects(s, "/muster/projects", false, out);
+}
+
+int cli_project_get(struct cli_session *s,
+                    const char *id,
+                    bool with_releases,
+                    json_t **out)
+{
+    mu_auto_free char *path = project_path(id, with_releases ? "?releases=true" : "");
+    return read_projects(s, path, true, out);
+}
+
+/* ---- actions ---- */
+
+struct project_order {
+    struct cli_status_line line;
+    const char *path;
+    const json_t *body;
+    struct cli_reply reply;
+};
+
+/* A callback of cli_wait(). The watch of the last release ends within seconds. */
+static int send_project_order(void *arg)
+{
+    struct project_order *o = arg;
+    struct cli_session *s = o->line.s;
+    cli_reply_release(&o->reply);
+    int status = cli_ask(s, "POST", o->path, o->body, &o->reply);
+    bool is_patient = cli_has(&s->args, CLI_TIMEOUT) ||
+                      rt_clock_now_ms() - o->line.began_ms < OBSTACLE_PATIENCE_MS;
+    if (status == CLI_DONE && is_patient &&
+        json_is_true(json_object_get(o->reply.json, "busy"))) {
+        cli_status_line_show(&o->line, cli_text(o->reply.json, "message"));
+        return CLI_LOOK_AGAIN;
+    }
+    return status;
+}
+
+/* A callback of cli_wait(), for the work that follows the deployment. */
+static int look_at_project(void *arg)
+{
+    struct project_order *o = arg;
+    struct cli_session *s = o->line.s;
+    struct cli_answer a = {0};
+    struct mu_error err;
+    int rc = cli_client_call(s->client, "GET", o->path, NULL, &a, &err);
+    json_auto_t *project = json_loadb(mu_buf_str(&a.body), a.body.len, 0, NULL);
+    mu_buf_release(&a.body);
+    if (rc < 0 || a.status >= 500) {
+        return rc == -ECANCELED ? CLI_INTERRUPTED : CLI_LOOK_NO_ANSWER;
+    }
+    if (json_object_get(project, "why") != NULL) {
+        cli_status_line_show(&o->line, cli_text(project, "why"));
+        return CLI_LOOK_AGAIN;
+    }
+    bool is_gone = json_is_true(json_object_get(project, "missing"));
+    if (is_gone || (a.status == 200 && json_object_get(project, "problem") == NULL)) {
+        return CLI_DONE;
+    }
+    cli_status_line_clear(&o->line);
+    cli_error(s, "The change may be incomplete. %s",
+              cli_text(project, a.status == 200 ? "problem" : "message"));
+    return CLI_FAILED;
+}
+
+static void print_project_plan(struct cli_session *s, const json_t *plan)
+{
+    size_t i, k;
+    const json_t *item, *change;
+    json_array_foreach (json_object_get(plan, "steps"), i, item) {
+        json_auto_t *members = json_array();
+        json_array_foreach (json_object_get(item, "changes"), k, change) {
+            (void)json_array_append(members, json_object_get(change, "member"));
+        }
+        mu_auto_free char *names = cli_joined(members);
+        cli_say(s, "%s the %s %s%s%s", cli_text(item, "action"), cli_text(item, "kind"),
+                cli_text(item, "id"), k > 0 ? ": " : "", k > 0 ? names : "");
+    }
+    json_array_foreach (json_object_get(plan, "kept"), i, item) {
+        cli_say(s, "%s", cli_text(item, "text"));
+    }
+    json_array_foreach (json_object_get(plan, "warnings"), i, item) {
+        cli_hint(s, "Warning: %s", json_is_string(item) ? json_string_value(item) : "");
+    }
+}
+
+static bool confirm_project_folders(struct cli_session *s, const json_t *plan)
+{
+    size_t i;
+    const json_t *step;
+    bool are_back = true;
+    json_array_foreach (json_object_get(plan, "steps"), i, step) {
+        are_back &= cli_replaced_confirm(s, NULL, json_object_get(step, "folders"));
+    }
+    return are_back;
+}
+
+static int follow_project_order(struct project_order *o)
+{
+    struct cli_session *s = o->line.s;
+    json_t *plan = o->reply.json;
+    bool deploys = json_object_get(plan, "deploymentId") != NULL;
+    int status = CLI_DONE;
+    print_project_plan(s, plan);
+    if (deploys) {
+        struct cli_reply copy = {.status = 200, .json = json_incref(plan)};
+        status = cli_follow_change(s, &copy, CLI_OTHER_GOAL, NULL);
+    }
+    if (status != CLI_DONE || cli_has(&s->args, CLI_DETACH)) {
+        return status;
+    }
+    status = cli_wait(&o->line, look_at_project, o);
+    cli_status_line_clear(&o->line);
+    if (status != CLI_DONE && status != CLI_FAILED) {
+        cli_hint(s, "Stopped waiting. The leader goes on with the change.");
+    } else if (status == CLI_DONE && !deploys) {
+        cli_say(s, json_is_true(json_object_get(plan, "changed")) ? "The change is done."
+                                                                  : "Nothing to change.");
+    }
+    return status == CLI_DONE && !confirm_project_folders(s, plan) ? CLI_FAILED : status;
+}
+
+/* With --json, standard output gets one value, when the result is known. */
+static int report_project_order(struct project_order *o)
+{
+    struct cli_session *s = o->line.s;
+    if (!s->wants_json) {
+        return follow_project_order(o);
+    }
+    const struct cli_screen out = s->out;
+    s->out = s->err;
+    s->wants_json = false;
+    int status = follow_project_order(o);
+    s->out = out;
+    s->wants_json = true;
+    bool is_done = status == CLI_DONE && !cli_has(&s->args, CLI_DETACH);
+    (void)json_object_set_new(o->reply.json, "result",
+                              json_string(is_done                ? "done"
+                                          : status == CLI_FAILED ? "failed"
+                                                                 : "running"));
+    cli_print_json(s, json_incref(o->reply.json));
+    return status;
+}
+
+int cli_project_order(struct cli_session *s, const char *id, json_t *order)
+{
+    mu_auto_free char *path = project_path(id, "");
+    struct project_order o = {.path = path, .body = order};
+    (void)json_object_set_new(order, "force", json_boolean(cli_has(&s->args, CLI_FORCE)));
+    cli_status_line_begin(&o.line, s, NULL);
+    int status = cli_wait(&o.line, send_project_order, &o);
+    cli_status_line_clear(&o.line);
+    if (status == CLI_DONE && cli_reply_is_good(&o.reply)) {
+        status = report_project_order(&o);
+    } else if (status == CLI_DONE || status == CLI_TIMED_OUT) {
+        status = explain_project_reply(s, &o.reply);
+    }
+    cli_status_line_release(&o.line);
+    cli_reply_release(&o.reply);
+    return status;
+}
+
+int cli_project_act(struct cli_session *s,
+                    const char *id,
+                    const char *action,
+                    const struct mu_strings *app_ids)
+{
+    json_t *services = app_ids != NULL && app_ids->count > 0 ? json_array() : NULL;
+    for (size_t i = 0; services != NULL && i < app_ids->count; i++) {
+        (void)json_array_append_new(services, json_string(app_ids->v[i]));
+    }
+    json_auto_t *order = json_pack("{s:s, s:o*}", "action", action, "services", services);
+    return cli_project_order(s, id, order);
+}
+
+/* ---- the announcement of an apply ---- */
+
+static void skip_git_line(void *arg, const char *text, bool is_stderr)
+{
+    (void)arg;
+    (void)text;
+    (void)is_stderr;
+}
+
+/* Return "HEX", "HEX-dirty" if tracked files have changed, or NULL outside a checkout. */
+static char *find_git_commit(const char *source)
+{
+    static const char *const argv[] = {
+        "git", "describe", "--always", "--dirty", "--abbrev=64", "--exclude=*", NULL};
+    struct stat st;
+    mu_auto_free char *path = mu_xstrdup(source != NULL ? source : ".");
+    MU_AUTO_BUF(text, 256);
+    struct program_call call = {
+        .argv = argv,
+        .dir = stat(path, &st) == 0 && S_ISDIR(st.st_mode)
+                   ? path
+                   : dirname(path), /* NOLINT(concurrency-mt-unsafe) */
+        .output = &text,
+        .line = skip_git_line,
+        .limit_ms = GIT_LIMIT_MS};
+    if (program_call(&call) != 0 || text.len == 0) {
+        return NULL;
+    }
+    return mu_xstrndup(mu_buf_str(&text), strcspn(mu_buf_str(&text), "\n"));
+}
+
+static void add_applied_ids(const json_t *rows, json_t *ids)
+{
+    size_t i;
+    const json_t *row;
+    json_array_foreach (rows, i, row) {
+        if (!cli_is(row, "action", "unlisted") && !cli_is(row, "action", "missing")) {
+            (void)json_array_append(ids, json_object_get(row, "id"));
+        }
+    }
+}
+
+void cli_project_announce(struct cli_session *s,
+                          const json_t *diff,
+                          const json_t *job_diff,
+                          const json_t *secrets,
+                          bool has_changes)
+{
+    const char *name, *source = NULL;
+    for (size_t i = 0; i < s->args.values.count && source == NULL; i++) {
+        source =
+            s->args.values.v[i].option == CLI_SOURCE ? s->args.values.v[i].text : NULL;
+    }
+    json_t *unused, *ids = json_array(), *names = json_array();
+    json_auto_t *values =
+        json_deep_copy(secrets); /* jansson has no loop for a constant */
+    json_object_foreach (values, name, unused) {
+        (void)json_array_append_new(names, json_string(name));
+    }
+    add_applied_ids(json_object_get(diff, "apps"), ids);
+    add_applied_ids(json_object_get(job_diff, "jobs"), ids);
+    mu_auto_free char *commit = has_changes ? find_git_commit(source) : NULL;
+    json_auto_t *request = json_pack("{s:o, s:o, s:s*, s:b}", "ids", ids, "secrets",
+                                     names, "commit", commit, "changed", has_changes);
+    mu_auto_free char *body = json_dumps(request, JSON_COMPACT);
+    struct cli_answer a = {0};
+    struct mu_error err;
+    int rc = cli_client_call(s->client, "POST", "/muster/projects", body, &a, &err);
+    if (commit != NULL && (rc < 0 || a.status > 501)) {
+        cli_hint(s, "Warning: The release may lack its git commit, because the leader "
+                    "could not store it.");
+    }
+    mu_buf_release(&a.body);
+}

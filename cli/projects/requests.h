@@ -1,0 +1,44 @@
+/* The requests of /muster/projects (docs/reference/projects.md). An id is absolute, such
+ * as "/shop". The functions print their errors, and return an exit status. The caller
+ * owns *out. */
+#ifndef MU_CLI_PROJECTS_REQUESTS_H
+#define MU_CLI_PROJECTS_REQUESTS_H
+
+#include <stdbool.h>
+
+#include <jansson.h>
+
+struct cli_session;
+struct mu_strings;
+
+/* *out is the whole answer, with the member `projects`. */
+int cli_project_list(struct cli_session *s, json_t **out);
+/* If there is no such project, or the leader lacks the plugin (s->lacks_route), this
+ * prints nothing, and returns CLI_DONE with NULL in *out. */
+int cli_project_get(struct cli_session *s,
+                    const char *id,
+                    bool with_releases,
+                    json_t **out);
+/* Say that the leader knows no projects. */
+int cli_project_refuse_off(struct cli_session *s);
+
+/* Do "stop", "start", "restart", "down" or "delete", and wait for the end. app_ids may be
+ * NULL or empty for the whole project. It obeys --detach, --force, --timeout and --json.
+ */
+int cli_project_act(struct cli_session *s,
+                    const char *id,
+                    const char *action,
+                    const struct mu_strings *app_ids);
+/* The same for any body of the route, which gets `force`. */
+int cli_project_order(struct cli_session *s, const char *id, json_t *order);
+
+/* Tell the leader of the `apply` that is about to send its secrets, jobs and apps, or
+ * that has nothing to send. The diffs are the answers of its dry runs, and the keys of
+ * `secrets` are names. job_diff and secrets may be NULL. A failure is only a warning. */
+void cli_project_announce(struct cli_session *s,
+                          const json_t *diff,
+                          const json_t *job_diff,
+                          const json_t *secrets,
+                          bool has_changes);
+
+#endif
