@@ -66,7 +66,9 @@ enum mu_command_type {
     /* Since 0.10. Stop the task of a home and those that borrow its volumes, and start
      * none for hold_ms. ids: the app, the home, a token, and a phrase that says what they
      * wait for. The same token renews the hold, and ends it with a hold_ms of 0. Another
-     * token gets MU_E_CONFLICT. A hold is not stored, so it ends with the leadership. */
+     * token gets MU_E_CONFLICT. A hold is not stored, so it ends with the leadership.
+     * Since 0.11, a fifth id "planned" lets a task with a role check wait for its turn.
+     */
     MU_CMD_HOME_HOLD,
     /* Since 0.10. Find room for the new instance of a VOLUME_RESTORE, and change nothing.
      * ids: the app, the agent or "" for the best one, and the replaced home or "". With
