@@ -127,7 +127,8 @@ static bool has_data_of_its_own(const json_t *app)
  * the service's own volumes, if it has any. */
 static json_t *backup_for_holder(const json_t *service)
 {
-    static const char *const of_dump[] = {"method", "cmd", "path", "maxPauseSeconds"};
+    static const char *const of_dump[] = {"method", "cmd", "path", "maxPauseSeconds",
+                                          "followsRole"};
     json_t *backup = json_deep_copy(json_object_get(service, "backup"));
     if (!has_data_of_its_own(service)) {
         return backup;

@@ -177,7 +177,7 @@ app: reachableFrom dockerStop segments aliases build requirePorts readinessCheck
 app: taskKillGracePeriodSeconds killSelection unreachableStrategy executorResources version versionInfo deployments tasks tasksStaged tasksRunning
 app: tasksHealthy tasksUnhealthy taskStats tasksStats lastTaskFailure readinessCheckResults tty storeUrls taskRateLimit residency $schema
 app.resourceLimits: cpus mem
-app.backup: to schedule timezone method cmd path maxPauseSeconds keep verify
+app.backup: to schedule timezone method cmd path maxPauseSeconds followsRole keep verify
 app.backup.keep: last hourly daily weekly monthly yearly
 app.backup.verify: schedule cmd timeLimitSeconds
 app.borrows: containerPath volume

@@ -12,6 +12,7 @@
 #include "kit/texts.h"
 #include "services/traffic/networks.h"
 #include "services/traffic/public_ports.h"
+#include "services/traffic/role_check.h"
 #include "services/traffic/site.h"
 
 enum { OPTIONS_BYTES_MAX = 16 * 1024 };
@@ -37,6 +38,9 @@ static bool backup_fits(const char *json, const struct mu_app *app)
     const char *dump = strstr(json, key);
     if (dump == NULL) {
         return app->disk_count > 0;
+    }
+    if (strstr(json, ",\"followsRole\":true") != NULL && !plug_has_role_check(app)) {
+        return false;
     }
     dump += strlen(key);
     mu_auto_free char *volume = mu_xstrndup(dump, strcspn(dump, "/\""));

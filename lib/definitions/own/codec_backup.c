@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "cron/cron.h"
 #include "kit/json_members.h"
+#include "services/traffic/role_check.h"
 
 enum { BACKUP_FREEZE, BACKUP_STOP, BACKUP_COMMAND };
 enum { BACKUP_TEXT_MAX = 1024, BACKUP_JSON_MAX = 64 * 1024, BACKUP_SECONDS_MAX = 86400 };
@@ -120,6 +121,14 @@ static void copy_method(const struct mrt_at *at, const json_t *o, struct mu_jw *
         mrt_refuse(at, "path", fault);
     }
     copy_seconds(at, o, "maxPauseSeconds", pauses_s[method], w);
+    /* A pause would cost the holder its role. */
+    bool follows_role = false;
+    if (mrt_read_bool(at, o, "followsRole", &follows_role) && follows_role) {
+        if (!dumps) {
+            mrt_refuse(at, "followsRole", fault);
+        }
+        mu_jw_kv_bool(w, "followsRole", true);
+    }
 }
 
 static void copy_keep(const struct mrt_at *at, const json_t *backup, struct mu_jw *w)
@@ -218,6 +227,10 @@ void mrt_backup_settle(const struct mrt_at *at, const struct mu_app *app, bool i
     } else if (dump != NULL && plug_disk_at(app, volume) == NULL) {
         key = "backup/path";
         fault = "must begin with the containerPath of a persistent volume.";
+    } else if (json_is_true(json_object_get(o, "followsRole")) &&
+               !plug_has_role_check(app)) {
+        key = "backup/followsRole";
+        fault = "needs an entry of 'expose' with a 'roleCheck'.";
     }
     if (fault != NULL) {
         char path[MRT_PATH_MAX];

@@ -54,7 +54,7 @@ PLUG_SHAPE(VERIFY, VERIFY_FIELDS);
 #define POLICY_FIELDS(F) \
     SCHEDULED_FIELDS(F) F(TEXT, to) F(TEXT, timezone) F(TEXT, method) F(TEXT, cmd) \
     F(TEXT, path) F(NUMBER, maxPauseSeconds) F(RECORD, keep, KEEP) \
-    F(RECORD, verify, VERIFY)
+    F(RECORD, verify, VERIFY) F(FLAG, followsRole)
 PLUG_SHAPE(POLICY, POLICY_FIELDS);
 
 /* ---- ledgers and operations (leader/records.h) ---- */

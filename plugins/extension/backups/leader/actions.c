@@ -7,6 +7,7 @@
 #include "kit/alloc.h"
 #include "kit/codec_channel.h"
 #include "leader/coverage.h"
+#include "leader/series.h"
 #include "leader/sizes.h"
 #include "leader/trial.h"
 #include "targets/targets.h"
@@ -117,10 +118,26 @@ static json_t *open_repository(const struct bk_operation *o, struct mu_error *er
                                 plug_get_text(o->ledger, LEDGER.repository), err);
 }
 
+/* The role may have moved while the backup waited. false: it needs a holder, and there is
+ * none. */
+static bool turn_to_holder(struct bk_operation *o, const json_t *homes)
+{
+    if (o->machine.plan >= BK_TRIAL ||
+        !bk_series_is_shared(o->env, plug_get_text(o->record, OPERATION.app))) {
+        return true;
+    }
+    const json_t *holder = bk_series_holder(o->env, homes);
+    if (holder != NULL) {
+        plug_set(o->record, OPERATION.number, plug_share(holder, HOME.number));
+    }
+    return holder != NULL;
+}
+
 static void begin_attempt(struct bk_operation *o, const json_t *homes)
 {
     struct bk_machine *m = &o->machine;
     struct mu_error err;
+    bool has_source = turn_to_holder(o, homes);
     json_t *home = bk_home_of(o, homes), *r = o->record;
     json_t *policy = bk_policy(o->env, plug_get_text(r, OPERATION.app));
     json_decref(o->ledger);
@@ -149,9 +166,12 @@ static void begin_attempt(struct bk_operation *o, const json_t *homes)
     plug_set(r, OPERATION.remark, NULL);
     /* Without its target, a backup would pause the app for nothing. */
     json_auto_t *repository = m->plan != BK_MOVE ? open_repository(o, &err) : json_null();
-    if (repository == NULL || check_source(o, home, &err) < 0 ||
-        (m->plan == BK_MOVE &&
-         bk_coverage_check_move(o->env, r, FACT(o, volumes), &err) < 0)) {
+    if (!has_source) {
+        fail_action(o, "no instance is known to hold the role. See 'muster app why %s'",
+                    plug_get_text(r, OPERATION.app));
+    } else if (repository == NULL || check_source(o, home, &err) < 0 ||
+               (m->plan == BK_MOVE &&
+                bk_coverage_check_move(o->env, r, FACT(o, volumes), &err) < 0)) {
         fail_action(o, "%s", err.text);
     } else if (m->plan != BK_MOVE && !bk_coverage_has_data(FACT(o, volumes))) {
         fail_action(o,

@@ -6,6 +6,7 @@
 #include "kit/alloc.h"
 #include "leader/borrowers.h"
 #include "leader/coverage.h"
+#include "leader/series.h"
 #include "leader/sizes.h"
 #include "targets/targets.h"
 
@@ -108,11 +109,21 @@ static bool is_same_instance(const json_t *a, const json_t *b)
            plug_get_number(a, INSTANCE.number) == plug_get_number(b, INSTANCE.number);
 }
 
+/* Does the operation concern this instance? The backups and trials of a shared series
+ * concern all. */
+static bool concerns(const struct bk_operation *o, const json_t *instance)
+{
+    const char *app = plug_get_text(instance, INSTANCE.app);
+    return is_same_instance(o->record, instance) ||
+           (o->machine.plan <= BK_TRIAL && plug_has_text(o->record, OPERATION.app, app) &&
+            bk_series_is_shared(o->env, app));
+}
+
 struct bk_operation *
 bk_operation_of(const struct bk_env *env, const json_t *home, const char *kind)
 {
     mu_list_each (struct bk_operation, o, &env->leader->operations, link) {
-        if (is_same_instance(o->record, home) &&
+        if (concerns(o, home) &&
             (kind == NULL || plug_has_text(o->record, OPERATION.kind, kind))) {
             return o;
         }
@@ -132,7 +143,7 @@ static bool has_turn(const struct bk_operation *o)
             continue;
         }
         const char *kind = plug_get_text(other->record, OPERATION.kind);
-        bool is_same = is_same_instance(r, other->record);
+        bool is_same = concerns(o, other->record) || concerns(other, r);
         if (is_same ||
             (o->machine.plan != BK_RESTORE && plug_has_text(r, OPERATION.kind, kind) &&
              plug_has_text(r, OPERATION.source,
@@ -183,6 +194,14 @@ static bool has_same_volumes(const json_t *a, const json_t *b)
     return is_same;
 }
 
+/* A new leader learns the roles only after the hosts have come. */
+static bool awaits_holder(const struct bk_operation *o, const json_t *homes)
+{
+    return o->machine.plan < BK_TRIAL &&
+           bk_series_is_shared(o->env, plug_get_text(o->record, OPERATION.app)) &&
+           bk_series_holder(o->env, homes) == NULL;
+}
+
 static struct bk_view view_of(const struct bk_operation *o, const json_t *homes)
 {
     const json_t *r = o->record, *home = bk_home_of(o, homes),
@@ -200,6 +219,7 @@ static struct bk_view view_of(const struct bk_operation *o, const json_t *homes)
         .has_turn = *o->machine.at == BK_AWAIT_TURN && has_turn(o),
         .is_cancelled = !plug_has_text(r, OPERATION.cancelled, ""),
         .is_host_away = (needs_source && is_away(o->env, source)) ||
+                        awaits_holder(o, homes) ||
                         is_away(o->env, plug_get_text(r, OPERATION.target)),
         .is_home_changed =
             is_homeless

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "kit/alloc.h"
+#include "leader/series.h"
 
 static void log_failed_commit(void *arg, int status, const char *text)
 {
@@ -65,9 +66,12 @@ json_t *bk_ledger(struct bk_env *env, const char *target, const json_t *of)
     for (char *c = app; (c = strchr(c, '/')) != NULL;) {
         *c = '_';
     }
+    mu_auto_free char *series =
+        bk_series_is_shared(env, plug_get_text(of, INSTANCE.app))
+            ? mu_xstrdup("role")
+            : mu_xasprintf("%" PRId64, plug_get_number(of, INSTANCE.number));
     mu_auto_free char *name =
-        mu_xasprintf("%s volumes/%s.%" PRId64, target, app + (app[0] == '_'),
-                     plug_get_number(of, INSTANCE.number));
+        mu_xasprintf("%s volumes/%s.%s", target, app + (app[0] == '_'), series);
     if (json_object_get(env->leader->ledgers, name) == NULL) {
         json_object_set_new(env->leader->ledgers, name,
                             json_pack("{s:o,s:s,s:s}", LEDGER.id.key, bk_new_id(env),

@@ -7,6 +7,7 @@
 #include "leader/coverage.h"
 #include "leader/operations.h"
 #include "leader/schedule.h"
+#include "leader/series.h"
 #include "leader/sizes.h"
 #include "rights/walls.h"
 #include "targets/targets.h"
@@ -383,6 +384,17 @@ static int choose_homes(const struct call *c,
     size_t count = json_array_size(homes);
     if (count == 0 && restores && named[0] == '\0') {
         return json_array_append_new(homes, json_pack("{s:s}", HOME.app.key, c->app));
+    }
+    bool is_series =
+        !plug_has_text(wish, WISH.kind, "move") && bk_series_is_shared(c->env, c->app);
+    if (is_series && count > 0 && named[0] == '\0') {
+        bk_series_choose(c->env, wish, homes);
+        return 0;
+    }
+    if (is_series && count > 0 && plug_has_text(wish, WISH.kind, "backup")) {
+        return mu_fail(
+            err, MU_E_CONFLICT,
+            "The backup of %s follows the role, so name the app, and no volume", c->app);
     }
     /* A backup's id belongs to one instance. */
     bool has_id = !plug_has_text(wish, WISH.backup, "") &&

@@ -6,6 +6,7 @@
 #include "cron/cron.h"
 #include "kit/alloc.h"
 #include "leader/operations.h"
+#include "leader/series.h"
 #include "leader/sizes.h"
 #include "targets/targets.h"
 
@@ -118,6 +119,27 @@ static void visit_home(struct bk_env *env,
     }
 }
 
+static void visit_series(struct bk_env *env,
+                         const json_t *policy,
+                         const json_t *homes,
+                         bk_instance_cb cb,
+                         void *arg)
+{
+    const json_t *home = bk_series_speaker(env, homes);
+    if (home == NULL) {
+        return;
+    }
+    /* The next holder has the same data, so the schedule and the proof still hold. */
+    json_t *ledger = bk_ledger(env, plug_get_text(policy, POLICY.to), home);
+    const json_t *former =
+        bk_find(homes, HOME.id, plug_get_text(ledger, LEDGER.instance));
+    if (former != NULL && former != home) {
+        plug_set(ledger, LEDGER.instance, plug_share(home, HOME.id));
+        bk_ledger_store(env, ledger);
+    }
+    visit_home(env, policy, home, cb, arg);
+}
+
 bool bk_instances_each(struct bk_env *env, bk_instance_cb cb, void *arg)
 {
     json_auto_t *policies = json_object();
@@ -126,6 +148,10 @@ bool bk_instances_each(struct bk_env *env, bk_instance_cb cb, void *arg)
     json_t *policy;
     json_object_foreach (policies, app_id, policy) {
         json_auto_t *homes = bk_homes(env, app_id);
+        if (plug_get_flag(policy, POLICY.followsRole)) {
+            visit_series(env, policy, homes, cb, arg);
+            continue;
+        }
         for (size_t i = 0; i < json_array_size(homes); i++) {
             if (plug_get_number(json_array_get(homes, i), HOME.number) != UINT32_MAX) {
                 visit_home(env, policy, json_array_get(homes, i), cb, arg);
@@ -228,6 +254,14 @@ struct complaints {
     size_t count;
 };
 
+/* A finding must keep its key when the role moves. */
+static int number_in_key(const struct bk_instance *i)
+{
+    return plug_get_flag(i->policy, POLICY.followsRole)
+               ? 0
+               : (int)plug_get_number(i->home, HOME.number);
+}
+
 static void complain(void *arg, const struct bk_instance *i)
 {
     struct complaints *c = arg;
@@ -268,8 +302,7 @@ static void complain(void *arg, const struct bk_instance *i)
           plug_get_flag(i->ledger, LEDGER.trialFailedAgain))) {
         return;
     }
-    mu_auto_free char *key =
-        mu_xasprintf("backup%s/%d", app, (int)plug_get_number(i->home, HOME.number));
+    mu_auto_free char *key = mu_xasprintf("backup%s/%d", app, number_in_key(i));
     mu_auto_free char *command = mu_xasprintf("muster volume backups %s", app);
     mu_auto_free char *host = mu_xasprintf("host/%s", plug_get_text(i->home, HOME.host));
     struct mu_finding f = {key, text, command, app, host, i->is_overdue ? i->due_ms : 0};
@@ -292,8 +325,7 @@ static void complain_of_size(void *arg, const struct bk_instance *i)
                                                             MU_ACTION_VIEW_APPS, app))) {
         return;
     }
-    mu_auto_free char *key =
-        mu_xasprintf("backup-size%s/%d", app, (int)plug_get_number(i->home, HOME.number));
+    mu_auto_free char *key = mu_xasprintf("backup-size%s/%d", app, number_in_key(i));
     mu_auto_free char *command = mu_xasprintf("muster volume backups %s", app);
     r->tell(r->arg, &(struct mu_finding){key, text, command, app, NULL, 0}, NULL);
 }
