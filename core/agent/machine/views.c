@@ -65,6 +65,8 @@ static int agent_row(const struct agent *a, mu_row_cb cb, void *arg)
         .drain_marks_gone = a->drain.mark_gone,
         .drain_grace_ms = a->drain.grace_ms,
         .drain_began_ms = a->drain.began_ms,
+        .is_shutting_down = a->shutdown.phase != SHUTDOWN_NONE,
+        .is_retiring = a->retirement != RETIREMENT_NONE,
     };
     cb(arg, &row);
     mu_resources_release(&base);

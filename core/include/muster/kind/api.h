@@ -623,6 +623,9 @@ struct mu_agent_row {
     bool seems_dead;
     /* Wall clock; 0: not silent. The agent's last message, or else the election. */
     int64_t silent_since_ms;
+    /* Since 0.11, in LOCAL_AGENT only. */
+    bool is_shutting_down; /* the host */
+    bool is_retiring;      /* the agent leaves the cluster, or was expelled */
 };
 struct mu_framework_row {
     const char *id, *name, *user, *role, *hostname, *principal, *webui_url;
