@@ -41,6 +41,8 @@ struct plug_viewer {
     bool sees_apps;    /* all of them */
     bool sees_all;     /* all apps, frameworks and tasks */
     bool sees_reasons; /* sees_all, and all quotas */
+    /* NULL, or the caller's list for plug_note_refused() (verdict.h). */
+    struct mu_pairs *refused;
 };
 
 void plug_viewer_init(struct plug_viewer *v,

@@ -47,6 +47,19 @@ void mrt_batch_add_fault(struct mrt_batch *b,
         .text = plug_strdup(text)};
 }
 
+void mrt_batch_add_refusal(struct mrt_batch *b,
+                           const char *path,
+                           const char *text,
+                           struct mu_pairs *settings)
+{
+    size_t count = b->fault_count;
+    mrt_batch_add_fault(b, path, "", text);
+    if (b->fault_count > count) {
+        mu_pairs_copy(&b->faults[count].settings, settings);
+    }
+    mu_pairs_release(settings);
+}
+
 void mrt_batch_add_clash(struct mrt_batch *b,
                          const char *path,
                          const char *other,
@@ -447,6 +460,7 @@ void mrt_batch_release(struct mrt_batch *b)
         free(b->faults[i].path);
         free(b->faults[i].text);
         free(b->faults[i].other_path);
+        mu_pairs_release(&b->faults[i].settings);
     }
     free(b->apps);
     free(b->groups);

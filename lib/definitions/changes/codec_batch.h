@@ -26,6 +26,7 @@ struct mrt_batch_fault {
     char *path, *text;
     char *other_path;       /* a second place that takes part in the fault; NULL: none */
     const char *unknown_in; /* for an unknown member: "apps" and so on; static */
+    struct mu_pairs settings; /* see plug_note_refused() */
 };
 
 struct mrt_batch { /* zeroed: empty */
@@ -58,6 +59,11 @@ void mrt_batch_add_fault(struct mrt_batch *b,
                          const char *path,
                          const char *below,
                          const char *text);
+/* The same for a refusal of rights. This takes the content of `settings`. */
+void mrt_batch_add_refusal(struct mrt_batch *b,
+                           const char *path,
+                           const char *text,
+                           struct mu_pairs *settings);
 /* The same for the ids of two definitions that exclude each other. */
 void mrt_batch_add_clash(struct mrt_batch *b,
                          const char *path,

@@ -160,6 +160,21 @@ void mrt_shown_write(
     mu_jw_array_end(w);
 }
 
+static void write_refused_settings(struct mu_jw *w, const struct mu_pairs *settings)
+{
+    if (settings->count == 0) {
+        return;
+    }
+    plug_kv_array(w, "settings");
+    for (size_t i = 0; i < settings->count; i++) {
+        mu_jw_object_begin(w);
+        mu_jw_kv_string(w, "setting", settings->v[i].key);
+        mu_jw_kv_string(w, "reason", settings->v[i].value);
+        mu_jw_object_end(w);
+    }
+    mu_jw_array_end(w);
+}
+
 void mrt_faults_write(const struct mrt_batch *b, struct mu_buf *out)
 {
     struct mu_jw w;
@@ -174,6 +189,7 @@ void mrt_faults_write(const struct mrt_batch *b, struct mu_buf *out)
         mu_jw_kv_string(&w, "path", b->faults[i].path);
         plug_kv_optional(&w, "otherPath", b->faults[i].other_path);
         plug_kv_optional(&w, "unknownIn", b->faults[i].unknown_in);
+        write_refused_settings(&w, &b->faults[i].settings);
         plug_kv_array(&w, "errors");
         mu_jw_string(&w,
                      strstr(b->faults[i].text, "://") != NULL ? text : b->faults[i].text);
