@@ -38,6 +38,9 @@ find_long(const struct cli_command *command, const char *text, size_t len)
            !(cli_takes(command, o) && is_name(text, len, cli_option_row(o)->name))) {
         o++;
     }
+    if (o == CLI_OPTION_COUNT && is_name(text, len, "host")) {
+        return find_long(command, "node", strlen("node"));
+    }
     return o;
 }
 

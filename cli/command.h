@@ -12,6 +12,8 @@ struct cli_session;
 enum { CLI_ANY_NUMBER = UINT8_MAX };
 
 struct cli_command {
+    /* In the list of all commands, this heading stands above the row. NULL: none. */
+    const char *heading;
     const char *name;      /* with its group: "app create" */
     const char *arguments; /* for the help, such as "FILE|-"; "": none */
     const char *summary;   /* one line without a full stop */

@@ -43,8 +43,30 @@ const struct cli_command *cli_command_find(const char *name)
     return NULL;
 }
 
+const char *cli_command_own_group(const char *word)
+{
+    return strcmp(word, "host") == 0 ? "node" : word;
+}
+
+const struct cli_command *cli_command_find_in(const char *group, const char *verb)
+{
+    static const char *const equals[][2] = {
+        {"delete", "remove"}, {"remove", "delete"}, {"create", "add"}, {"add", "create"}};
+    group = cli_command_own_group(group);
+    mu_auto_free char *name = mu_xasprintf("%s %s", group, verb);
+    const struct cli_command *found = cli_command_find(name);
+    for (size_t i = 0; i < MU_COUNT_OF(equals) && found == NULL; i++) {
+        if (strcmp(equals[i][0], verb) == 0) {
+            mu_auto_free char *other = mu_xasprintf("%s %s", group, equals[i][1]);
+            found = cli_command_find(other);
+        }
+    }
+    return found;
+}
+
 const struct cli_command *cli_command_first_of(const char *word)
 {
+    word = cli_command_own_group(word);
     size_t len = strlen(word);
     for (const struct cli_command *c = cli_command_first(); c != NULL;
          c = cli_command_next(c)) {

@@ -14,6 +14,11 @@ const struct cli_command *cli_command_next(const struct cli_command *command);
 const struct cli_command *cli_command_first_of(const char *word);
 /* The command with this name, such as "app create" or "status", or NULL. */
 const struct cli_command *cli_command_find(const char *name);
+/* The same for two words that a user has typed. "host" works for "node", and "delete" and
+ * "remove" work for each other, as do "create" and "add". */
+const struct cli_command *cli_command_find_in(const char *group, const char *verb);
+/* The table's own name for a group. Any other word is returned as it is. */
+const char *cli_command_own_group(const char *word);
 /* True for the first word of commands with two words, such as "app". */
 bool cli_command_is_group(const char *word);
 

@@ -141,6 +141,7 @@ static void propose_first_words(const struct cli_completion *c)
             cli_completion_add(c, word, row->name[len] == '\0' ? row->summary : "");
         }
     }
+    cli_completion_add(c, "host", "the same as node");
     for (size_t i = 0; i < MU_COUNT_OF(roles); i++) {
         cli_completion_add(c, roles[i][0], roles[i][1]);
     }
@@ -216,7 +217,9 @@ static enum cli_option find_option(const struct cli_command *command, const char
             break;
         }
     }
-    return o;
+    return o == CLI_OPTION_COUNT && strcmp(word, "--host") == 0
+               ? find_option(command, "--node")
+               : o;
 }
 
 static bool takes_value(const struct cli_command *command, const char *word)
@@ -340,11 +343,10 @@ enum cli_kind cli_complete(const char *const *words,
     size_t first = 2;
     if (cli_command_is_group(words[1])) {
         if (index == 2) {
-            propose_group(c, words[1]);
+            propose_group(c, cli_command_own_group(words[1]));
             return CLI_NOTHING;
         }
-        mu_auto_free char *name = mu_xasprintf("%s %s", words[1], words[2]);
-        command = cli_command_find(name);
+        command = count > 2 ? cli_command_find_in(words[1], words[2]) : NULL;
         first = 3;
     }
     /* A command that does not exist has no arguments. Shells never pass an index beyond
@@ -371,6 +373,10 @@ enum cli_kind cli_complete(const char *const *words,
     }
     size_t position = count_arguments(command, words, first, index);
     if (command->most != CLI_ANY_NUMBER && position >= command->most) {
+        return CLI_NOTHING;
+    }
+    if (command->first == CLI_COMMAND && position > 0) {
+        propose_group(c, cli_command_own_group(words[index - 1]));
         return CLI_NOTHING;
     }
     return propose_kind(c, position == 0 ? command->first : command->rest);

@@ -7,13 +7,10 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
-#include "base/check.h"
-#include "base/nearest.h"
-#include "base/vec.h"
-#include "cli/command_table.h"
 #include "cli/connection/host_config.h"
 #include "cli/exit_status.h"
 #include "cli/help.h"
+#include "cli/meant.h"
 #include "kit/texts.h"
 #include "system/programs.h"
 
@@ -34,7 +31,7 @@ static void put_overview(struct mu_buf *out)
     (void)mu_buf_printf(out,
                         "Usage: muster COMMAND [--flag=value ...]\n\n"
                         "A highly available cluster manager with the HTTP APIs of Mesos "
-                        "and Marathon.\n\nMasters and agents:\n%s\nApps:\n",
+                        "and Marathon.\n\nMasters and agents:\n%s",
                         commands_text);
     cli_help_list("", out);
     (void)mu_buf_puts(out, "\nThe options of a command for apps: muster help COMMAND\n");
@@ -51,61 +48,14 @@ static int print(void (*put)(struct mu_buf *out))
     return is_written ? CLI_DONE : CLI_FAILED;
 }
 
-/* Return the command that the user probably means by a first word that is not a command,
- * or NULL. For example, "logs" gives "app logs". */
-static const char *suggest(const char *word)
-{
-    /* Docker, kubectl and Nomad have these names for the same commands. */
-    static const char *const others[][2] = {
-        {"ps", "task list"},     {"get", "app list"},       {"describe", "app show"},
-        {"apply", "app create"}, {"rm", "app delete"},      {"stop", "app scale"},
-        {"jobs", "job list"},    {"cron", "job create"},    {"svc", "service"},
-        {"container", "task"},   {"rollout", "deployment"}, {"version", "--version"},
-    };
-    for (size_t i = 0; i < MU_COUNT_OF(others); i++) {
-        if (strcmp(others[i][0], word) == 0) {
-            return others[i][1];
-        }
-    }
-    for (const struct cli_command *c = cli_command_first(); c != NULL;
-         c = cli_command_next(c)) {
-        /* People leave out the group, as in `muster scale`. */
-        const char *blank = strchr(c->name, ' ');
-        if (blank != NULL && strcmp(blank + 1, word) == 0) {
-            return c->name;
-        }
-    }
-    /* Groups have no rows of their own in the table. */
-    static const char *const groups[] = {"app",        "task",    "node",
-                                         "deployment", "service", "secret",
-                                         "job",        "network", "image"};
-    MU_VEC(const char *) names = {0};
-    for (size_t i = 0; i < MU_COUNT_OF(commands); i++) {
-        MU_VEC_PUSH(&names, commands[i]);
-    }
-    for (size_t i = 0; i < MU_COUNT_OF(groups); i++) {
-        MU_ASSERT(cli_command_is_group(groups[i]));
-        MU_VEC_PUSH(&names, groups[i]);
-    }
-    for (const struct cli_command *c = cli_command_first(); c != NULL;
-         c = cli_command_next(c)) {
-        if (strchr(c->name, ' ') == NULL) {
-            MU_VEC_PUSH(&names, c->name);
-        }
-    }
-    const char *nearest = nearest_name(word, names.v, names.count);
-    MU_VEC_RELEASE(&names);
-    return nearest;
-}
-
 bool cli_daemon_has_command(const char *word)
 {
     return plug_is_among(word, commands, MU_COUNT_OF(commands));
 }
 
-static int refuse(const char *word)
+int cli_daemon_refuse(const char *word)
 {
-    const char *nearest = suggest(word);
+    mu_auto_free char *nearest = cli_meant_by_word(word);
     if (nearest != NULL) {
         (void)fprintf(stderr, "muster: no command '%.40s'; did you mean '%s'?\n", word,
                       nearest);
@@ -133,8 +83,13 @@ static int become_daemon(char **argv)
 int cli_daemon_run(int argc, char **argv)
 {
     bool has_command = argc > 1 && argv[1][0] != '-';
-    if (has_command && !cli_daemon_has_command(argv[1])) {
-        return refuse(argv[1]);
+    /* Of these commands, only `log` takes a word. */
+    if (has_command && argc > 2 && argv[2][0] != '-' && strcmp(argv[1], "log") != 0) {
+        (void)fprintf(stderr,
+                      "muster: unexpected argument '%.40s'; 'muster %s' takes only "
+                      "flags, and runs until it is stopped\n",
+                      argv[2], argv[1]);
+        return CLI_USAGE;
     }
     struct programs_ask ask = {0};
     for (int i = 1; i < argc; i++) {
@@ -152,12 +107,12 @@ int cli_daemon_run(int argc, char **argv)
     if (ask.help == NULL) {
         (void)fputs(
             "muster: no command; 'muster local' starts a cluster on this machine, "
-            "and 'muster --help' lists all commands\n",
+            "and 'muster --help' lists commands\n",
             stderr);
         return CLI_USAGE;
     }
     if (ask.help[0] == '\0') {
-        return print(put_overview);
+        return print(cli_help_everyday);
     }
     /* For --help=all, the daemon adds the flags of the plugins to the overview. */
     int status = strcmp(ask.help, "all") == 0 ? print(put_overview) : CLI_DONE;

@@ -113,9 +113,16 @@ static int check_member(const json_t *current, const char *path, struct mu_error
     json_object_foreach ((json_t *)(uintptr_t)current, key, value) {
         nearest = nearest != NULL ? nearest : nearest_name(name, &key, 1);
     }
-    return mu_fail(err, MU_E_INVALID, "apps have no '%.60s'%s%s%s", name,
-                   nearest != NULL ? "; did you mean '" : "",
-                   nearest != NULL ? nearest : "", nearest != NULL ? "'?" : "");
+    /* No member begins with a capital, but most variables do. */
+    bool is_variable = (name[0] >= 'A' && name[0] <= 'Z') ||
+                       json_object_get(json_object_get(current, "env"), path) != NULL;
+    if (nearest == NULL || is_variable) {
+        return mu_fail(err, MU_E_INVALID,
+                       "apps have no '%.60s'; for a variable, write --env %.60s=VALUE",
+                       name, path);
+    }
+    return mu_fail(err, MU_E_INVALID, "apps have no '%.60s'; did you mean '%s'?", name,
+                   nearest);
 }
 
 /* Return the member `name` of `change`. If `change` does not have it yet, copy it from

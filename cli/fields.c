@@ -49,6 +49,35 @@ bool cli_is_below(const char *id, const char *group)
            (strncmp(id, group, len) == 0 && (id[len] == '\0' || id[len] == '/'));
 }
 
+/* `group` has no slash at either end. */
+static bool has_id_below(const json_t *value, const char *group)
+{
+    const char *id = json_string_value(value);
+    bool has = id != NULL && cli_is_below(id + (id[0] == '/'), group);
+    for (size_t i = 0; i < json_array_size(value) && !has; i++) {
+        has = has_id_below(json_array_get(value, i), group);
+    }
+    return has;
+}
+
+void cli_keep_below(json_t *rows, const char *group, const char *const *members)
+{
+    mu_auto_free char *bare = mu_xstrdup(group + strspn(group, "/"));
+    for (size_t len = strlen(bare); len > 0 && bare[len - 1] == '/'; len--) {
+        bare[len - 1] = '\0';
+    }
+    for (size_t i = json_array_size(rows); i > 0 && bare[0] != '\0'; i--) {
+        const json_t *row = json_array_get(rows, i - 1);
+        bool is_kept = false;
+        for (const char *const *m = members; *m != NULL && !is_kept; m++) {
+            is_kept = has_id_below(json_object_get(row, *m), bare);
+        }
+        if (!is_kept) {
+            (void)json_array_remove(rows, i - 1);
+        }
+    }
+}
+
 const char *cli_why_kind(const json_t *task)
 {
     const char *kind = cli_text(task, "why_kind");

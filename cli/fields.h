@@ -19,6 +19,9 @@ json_t *cli_find(const json_t *array, const char *name, const char *text);
 char *cli_joined(const json_t *array);
 /* True if the absolute id is that of the group, or of something in the group. */
 bool cli_is_below(const char *id, const char *group);
+/* Remove the rows that do not concern the group, as a user has typed it. Each of the
+ * `members` of a row may hold an id or a list of ids. NULL ends `members`. */
+void cli_keep_below(json_t *rows, const char *group, const char *const *members);
 /* The kind of a task's member `why`: "wait", "check" and so on. */
 const char *cli_why_kind(const json_t *task);
 

@@ -56,6 +56,9 @@ void cli_help_list(const char *group, struct mu_buf *out)
 {
     for (const struct cli_command *c = cli_command_first(); c != NULL;
          c = cli_command_next(c)) {
+        if (group[0] == '\0' && c->heading != NULL) {
+            (void)mu_buf_printf(out, "\n%s:\n", c->heading);
+        }
         if (is_in_group(c, group)) {
             (void)mu_buf_printf(out, "  %-*s", COMMAND_WIDTH - 2, c->name);
             if (strlen(c->name) >= COMMAND_WIDTH - 2) {
@@ -64,6 +67,50 @@ void cli_help_list(const char *group, struct mu_buf *out)
             wrap(out, c->summary, COMMAND_WIDTH);
         }
     }
+}
+
+static const char usage_line[] = "Usage: muster COMMAND [OPTION...] [ARGUMENT...]\n";
+
+static const char other_words[] =
+    "'host' works for 'node', also as an option. 'delete' and 'remove' work for each "
+    "other, and so do 'create' and 'add'.";
+
+void cli_help_everyday(struct mu_buf *out)
+{
+    (void)mu_buf_puts(out, usage_line);
+    (void)mu_buf_puts(
+        out,
+        "\n"
+        "Deploy:\n"
+        "  compose up|down|ps|logs     a project, as with docker compose\n"
+        "  diff, apply                 show, and make, the changes that files define\n"
+        "  run, job run                start an app, or run a command once\n"
+        "  app set|scale|rollback      change an app, or go back\n"
+        "Look and debug:\n"
+        "  status, history             what is wrong, and who changed what\n"
+        "  app list|show|why|logs      apps and projects, their faults and output\n"
+        "  task exec, forward          a shell in a task, or its port on this machine\n"
+        "Data:\n"
+        "  secret set|list             passwords and keys for apps\n"
+        "  volume list|backup|restore  the data of apps\n"
+        "Cluster:\n"
+        "  local, init                 try Muster here, or begin a real cluster\n"
+        "  node list|drain|reboot      the hosts\n"
+        "  login, user add             sign in, or invite a person\n"
+        "\n"
+        "All commands: muster help all        One of them: muster help app logs\n"
+        "Flags of daemons: muster master --help, muster agent --help\n");
+}
+
+void cli_help_all(struct mu_buf *out)
+{
+    (void)mu_buf_puts(out, usage_line);
+    cli_help_list("", out);
+    (void)mu_buf_putc(out, '\n');
+    wrap(out, other_words, 0);
+    (void)mu_buf_puts(
+        out, "For the options of a command: muster help COMMAND\n"
+             "Daemons and their tools: muster local|master|agent|scheduler|log --help\n");
 }
 
 /* "list the apps" becomes "List the apps." The caller frees it. */
@@ -244,8 +291,13 @@ void cli_help_manual(struct mu_buf *out)
     /* The date is empty, so the page is the same in each build of a version. */
     (void)mu_buf_printf(out, ".TH MUSTER 1 \"\" \"muster %s\" \"\"\n%s", MUSTER_VERSION,
                         manual_head);
+    put_troff_text(out, other_words);
     for (const struct cli_command *c = cli_command_first(); c != NULL;
          c = cli_command_next(c)) {
+        if (c->heading != NULL) {
+            (void)mu_buf_puts(out, ".SS ");
+            put_troff_text(out, c->heading);
+        }
         put_troff_command(out, c);
     }
     (void)mu_buf_puts(out, ".SH OPTIONS\n");

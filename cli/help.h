@@ -7,7 +7,11 @@
 
 #include "cli/command.h"
 
-/* One line for each command, for `muster --help`. If `group` is not "", such as "app",
+/* The everyday commands, on one screen of 24 lines. */
+void cli_help_everyday(struct mu_buf *out);
+/* All commands under their headings. */
+void cli_help_all(struct mu_buf *out);
+/* One line for each command. If `group` is not "", such as "app",
  * only the commands of that group are listed. */
 void cli_help_list(const char *group, struct mu_buf *out);
 /* Everything about one command. */

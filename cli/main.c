@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
-#include "base/nearest.h"
 #include "cli/command_table.h"
 #include "cli/completion.h"
 #include "cli/connection/connect.h"
@@ -15,6 +14,8 @@
 #include "cli/exit_status.h"
 #include "cli/external.h"
 #include "cli/help.h"
+#include "cli/hints.h"
+#include "cli/meant.h"
 #include "cli/needs.h"
 #include "cli/session.h"
 
@@ -24,8 +25,6 @@
 #endif
 
 #define HELP_MAX ((size_t)1024 * 1024)
-
-enum { WORDS_MAX = 64, NAME_MAX_BYTES = 128 };
 
 /* Return the index of the command's first word. Common options may come before it, as in
  * `muster --url=m1 app list`. */
@@ -48,12 +47,8 @@ static int find_word(int argc, const char *const *argv)
  * but `muster agent join` is a command for users. */
 static bool is_user_command(const char *word, const char *next)
 {
-    char name[NAME_MAX_BYTES];
-    if (strcmp(word, "agent") != 0 && strcmp(word, "master") != 0) {
-        return true;
-    }
-    (void)snprintf(name, sizeof(name), "%s %s", word, next);
-    return cli_command_find(name) != NULL;
+    bool is_role = strcmp(word, "agent") == 0 || strcmp(word, "master") == 0;
+    return !is_role || (next[0] != '\0' && next[0] != '-');
 }
 
 static bool is_for_users(int argc, const char *const *argv)
@@ -71,69 +66,19 @@ static void print_group(struct cli_session *s, const char *group)
     struct mu_buf out;
     mu_buf_init(&out, HELP_MAX);
     (void)mu_buf_printf(&out, "Usage: muster %s COMMAND\n\n", group);
-    cli_help_list(group, &out);
+    cli_help_list(cli_command_own_group(group), &out);
     (void)mu_buf_puts(&out, "\nFor the options of a command: muster help ");
     (void)mu_buf_printf(&out, "%s COMMAND\n", group);
     cli_write(s, mu_buf_str(&out), out.len);
     mu_buf_release(&out);
 }
 
-/* Find the command for a word that other tools use. The spelling would suggest
- * nothing, or the wrong command. */
-static bool find_synonym(const char *group, const char *word, char meant[NAME_MAX_BYTES])
-{
-    static const struct {
-        const char *words, *command, *arguments;
-    } rows[] = {
-        {" ls ps ", "list", ""},
-        {" status inspect info describe get ", "show", ""},
-        {" status inspect info describe get show ", "list", ""},
-        {" ls list ", "show", ""},
-        {" stop suspend pause down kill ", "scale", " APP 0"},
-        {" start resume up ", "scale", " APP 1"},
-        {" rm remove del destroy ", "delete", ""},
-        {" rm remove del destroy delete stop restart ", "kill", ""},
-        {" rm del destroy delete ", "remove", ""},
-        {" rm delete stop abort rollback undo ", "cancel", ""},
-        {" update edit change ", "set", ""},
-        {" add apply deploy run ", "create", ""},
-        {" undo revert ", "rollback", ""},
-        {" history ", "versions", ""},
-        {" history ", "runs", ""},
-        {" kill cancel abort ", "stop", ""},
-        {" shell ssh sh ", "exec", ""},
-    };
-    char wanted[NAME_MAX_BYTES];
-    (void)snprintf(wanted, sizeof(wanted), " %s ", word);
-    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
-        (void)snprintf(meant, NAME_MAX_BYTES, "%s %s", group, rows[i].command);
-        if (strstr(rows[i].words, wanted) != NULL && cli_command_find(meant) != NULL) {
-            (void)snprintf(meant, NAME_MAX_BYTES, "%s%s", rows[i].command,
-                           rows[i].arguments);
-            return true;
-        }
-    }
-    return false;
-}
-
 static int refuse_word(struct cli_session *s, const char *group, const char *word)
 {
-    const char *names[WORDS_MAX];
-    size_t count = 0;
-    size_t len = strlen(group);
-    for (const struct cli_command *c = cli_command_first(); c != NULL;
-         c = cli_command_next(c)) {
-        if (strncmp(c->name, group, len) == 0 && c->name[len] == ' ' &&
-            count < WORDS_MAX) {
-            names[count++] = c->name + len + 1;
-        }
-    }
-    char meant[NAME_MAX_BYTES];
-    const char *nearest =
-        find_synonym(group, word, meant) ? meant : nearest_name(word, names, count);
-    if (nearest != NULL) {
-        cli_error(s, "There is no command 'muster %s %s'. Did you mean 'muster %s %s'?",
-                  group, word, group, nearest);
+    mu_auto_free char *meant = cli_meant_in_group(group, word);
+    if (meant != NULL) {
+        cli_error(s, "There is no command 'muster %s %s'. Did you mean 'muster %s'?",
+                  group, word, meant);
     } else {
         cli_error(s, "There is no command 'muster %s %s'. 'muster help %s' lists them.",
                   group, word, group);
@@ -177,11 +122,7 @@ static int find_command(
         print_group(s, word);
         return argc;
     }
-    char name[NAME_MAX_BYTES];
-    /* A name that does not fit into the buffer is longer than all commands. The truncated
-     * name matches no command either, so it is refused below. */
-    (void)snprintf(name, sizeof(name), "%s %s", word, second);
-    s->command = cli_command_find(name);
+    s->command = cli_command_find_in(word, second);
     if (s->command == NULL) {
         *out_status = refuse_word(s, word, second);
     }
@@ -192,13 +133,14 @@ static int find_command(
 
 static int run_help(struct cli_session *s, const char *const *words, size_t count)
 {
-    if (count == 0) {
+    if (count == 0 || strcmp(words[0], "all") == 0) {
         struct mu_buf out;
         mu_buf_init(&out, HELP_MAX);
-        (void)mu_buf_puts(&out, "Usage: muster COMMAND [OPTION...] [ARGUMENT...]\n\n");
-        cli_help_list("", &out);
-        (void)mu_buf_puts(&out, "\nFor the options of a command: muster help COMMAND\n"
-                                "Commands that run masters and agents: muster --help\n");
+        if (count == 0) {
+            cli_help_everyday(&out);
+        } else {
+            cli_help_all(&out);
+        }
         cli_write(s, mu_buf_str(&out), out.len);
         mu_buf_release(&out);
         return CLI_DONE;
@@ -209,8 +151,12 @@ static int run_help(struct cli_session *s, const char *const *words, size_t coun
         cli_error(s,
                   cli_daemon_has_command(words[0])
                       ? "'muster %s --help' describes this command."
-                      : "There is no command '%s'. 'muster help' lists them.",
+                      : "There is no command '%s'. 'muster help all' lists them.",
                   words[0]);
+        mu_auto_free char *meant = cli_meant_by_word(words[0]);
+        if (meant != NULL && !cli_daemon_has_command(words[0])) {
+            cli_hint(s, "Did you mean 'muster %s'?", meant);
+        }
         return CLI_USAGE;
     }
     int status;
@@ -280,8 +226,10 @@ static int run_command(struct cli_session *s, int argc, const char *const *argv)
     int status =
         cli_connect(s, cli_value(&s->args, CLI_URL), cli_value(&s->args, CLI_CA));
     if (status == CLI_DONE) {
+        cli_hints_before(s);
         status = s->command->run(s);
         name_missing_plugin(s, status);
+        cli_hints_after(s, status);
         cli_disconnect(s, status);
     }
     return status;
@@ -335,12 +283,16 @@ static int run(int argc, const char *const *argv)
     return status;
 }
 
+static bool is_own_word(const char *word)
+{
+    return cli_command_find(word) != NULL || cli_command_is_group(word) ||
+           cli_daemon_has_command(word);
+}
+
 /* The program for a word that is none of Muster's own commands, or NULL. */
 static char *find_external(const char *word)
 {
-    bool is_own = cli_command_find(word) != NULL || cli_command_is_group(word) ||
-                  cli_daemon_has_command(word);
-    return is_own ? NULL : cli_external_find(word);
+    return is_own_word(word) ? NULL : cli_external_find(word);
 }
 
 int main(int argc, char **argv)
@@ -352,6 +304,9 @@ int main(int argc, char **argv)
         char option[] = "--help";
         char *for_help[] = {argv[0], option, argv[at], NULL};
         return cli_external_run(program, is_help ? for_help : argv, at);
+    }
+    if (!is_help && at < argc && !is_own_word(argv[at])) {
+        return cli_daemon_refuse(argv[at]);
     }
     return is_for_users(argc, (const char *const *)argv)
                ? run(argc, (const char *const *)argv)

@@ -660,6 +660,8 @@ int cli_deployment_list(struct cli_session *s)
     if (status != CLI_DONE) {
         return status;
     }
+    const char *group = s->args.words.count > 0 ? s->args.words.v[0] : "";
+    cli_keep_below(all, group, (const char *[]){"affectedApps", "affectedPods", NULL});
     if (s->wants_json) {
         cli_print_json(s, all);
         return CLI_DONE;
@@ -683,7 +685,8 @@ int cli_deployment_list(struct cli_session *s)
     }
     if (json_array_size(all) == 0) {
         cli_table_release(&t);
-        cli_say(s, "No deployment is running.");
+        cli_say(s, "No deployment is running%s%s.", group[0] != '\0' ? " in " : "",
+                group);
     } else {
         cli_print_table(s, &t);
     }

@@ -46,12 +46,17 @@ int cli_orphan_list(struct cli_session *s)
     if (status != CLI_DONE) {
         return status;
     }
+    const char *group = s->args.words.count > 0 ? s->args.words.v[0] : "";
+    cli_keep_below(json_object_get(answer, "orphans"), group,
+                   (const char *[]){"app", NULL});
     if (s->wants_json) {
         cli_print_json(s, answer);
         return CLI_DONE;
     }
     const json_t *orphans = json_object_get(answer, "orphans");
-    if (json_array_size(orphans) == 0) {
+    if (json_array_size(orphans) == 0 && group[0] != '\0') {
+        cli_hint(s, "There are no orphans of '%s'.", group);
+    } else if (json_array_size(orphans) == 0) {
         cli_hint(s, "There are no orphans: the registry knows all tasks and volumes.");
     } else {
         print_orphans(s, orphans);

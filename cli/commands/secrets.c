@@ -230,9 +230,13 @@ int cli_secret_list(struct cli_session *s)
     if (status != CLI_DONE) {
         return status;
     }
-    const json_t *secrets = json_object_get(answer, "secrets");
+    const char *group = s->args.words.count > 0 ? s->args.words.v[0] : "";
+    json_t *secrets = json_object_get(answer, "secrets");
+    cli_keep_below(secrets, group, (const char *[]){"name", "apps", NULL});
     if (s->wants_json) {
         cli_print_json(s, json_incref(answer));
+    } else if (json_array_size(secrets) == 0 && group[0] != '\0') {
+        cli_say(s, "There are no secrets of '%s'.", group);
     } else if (json_array_size(secrets) == 0) {
         cli_say(s, "There are no secrets. 'muster secret set NAME' stores one.");
     } else {

@@ -1,11 +1,14 @@
 /* See client.h. */
 #include "cli/connection/client.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <string.h>
 #include <strings.h>
+
+#include <muster/json_writer.h>
 
 #include "base/alloc.h"
 #include "base/check.h"
@@ -31,12 +34,14 @@ enum {
     READY_MS = 15000,
     READY_PAUSE_MS = 200,
     PEEK_MS = 5000,
+    REASON_MAX = 2000,
     REDIRECTS_MAX = 5
 };
 #define ANSWER_MAX ((size_t)512 * 1024 * 1024)
 
 struct cli_client {
     struct cli_refusal refusal; /* of the answer that is being read */
+    long last_status;
     struct cli_addresses addresses;
     size_t current; /* the address that answered last */
     bool is_hasty;  /* SILENCE_MS counts */
@@ -168,6 +173,11 @@ const char *cli_client_shown_url(const struct cli_client *c)
     return c->addresses.items.v[c->current].shown;
 }
 
+long cli_client_last_status(const struct cli_client *c)
+{
+    return c->last_status;
+}
+
 const char *cli_client_ca(const struct cli_client *c)
 {
     return c->ca;
@@ -242,6 +252,32 @@ void cli_refusal_complete(struct cli_refusal *r, long status, const char *messag
     if (r->s[0] == '\0') {
         (void)snprintf(r->s, sizeof(r->s), "%s", plug_older_refusal(status, message));
     }
+}
+
+void cli_refusal_to_json(long status, const char *type, struct mu_buf *body)
+{
+    static const char plain[] = "text/plain";
+    const char *text = mu_buf_str(body);
+    if (status < 400 || status == 404 || type == NULL ||
+        strncasecmp(type, plain, strlen(plain)) != 0 || text[0] == '{') {
+        return;
+    }
+    /* The server writes "403 Forbidden: " before the reason. */
+    const char *colon = strstr(text, ": ");
+    if (colon != NULL && strtol(text, NULL, 10) == status) {
+        text = colon + 2;
+    }
+    size_t len = strnlen(text, REASON_MAX);
+    while (len > 0 && isspace((unsigned char)text[len - 1])) {
+        len--;
+    }
+    mu_auto_free char *message = mu_xstrndup(text, len);
+    struct mu_jw w;
+    mu_buf_clear(body);
+    mu_jw_init(&w, body);
+    mu_jw_object_begin(&w);
+    mu_jw_kv_string(&w, "message", message);
+    mu_jw_object_end(&w);
 }
 
 /* Keep a master's warning or cookie. libcurl passes one whole line, without a NUL. */
@@ -361,6 +397,10 @@ static CURLcode send_request(struct cli_client *c,
     CURLcode code = curl_easy_perform(c->easy);
     out->refusal = c->refusal;
     (void)curl_easy_getinfo(c->easy, CURLINFO_RESPONSE_CODE, &out->status);
+    c->last_status = out->status;
+    const char *type = NULL;
+    (void)curl_easy_getinfo(c->easy, CURLINFO_CONTENT_TYPE, &type);
+    cli_refusal_to_json(out->status, type, &out->body);
     return code;
 }
 

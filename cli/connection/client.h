@@ -42,6 +42,11 @@ void cli_refusal_read(struct cli_refusal *r, const char *line, size_t len);
 /* Call this when the answer is complete, because an older master sends no code. */
 void cli_refusal_complete(struct cli_refusal *r, long status, const char *message);
 
+/* The port of Mesos refuses in plain text. Turn such a body into {"message": ...}, which
+ * the port of Marathon sends. `type` is the Content-Type, or NULL. A 404 stays as it is,
+ * because its lack of JSON tells that the path is unknown. */
+void cli_refusal_to_json(long status, const char *type, struct mu_buf *body);
+
 struct cli_answer {
     long status;
     struct mu_buf body;
@@ -94,6 +99,8 @@ int cli_client_peek(struct cli_client *c,
 
 /* The address that answered last, for messages. */
 const char *cli_client_shown_url(const struct cli_client *c);
+/* The HTTP status of the last answer, or 0. */
+long cli_client_last_status(const struct cli_client *c);
 /* The file of the authority that the client trusts. NULL: those of the system. */
 const char *cli_client_ca(const struct cli_client *c);
 /* The last session that a master has set as a cookie, or "". */

@@ -86,6 +86,9 @@ static int ask(const struct cli_join_server *server,
     }
     CURLcode result = curl_easy_perform(easy);
     (void)curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &code);
+    const char *type = NULL;
+    (void)curl_easy_getinfo(easy, CURLINFO_CONTENT_TYPE, &type);
+    cli_refusal_to_json(code, type, &answer);
     bool is_wrong_time = result != CURLE_OK && is_about_time(easy);
     curl_easy_cleanup(easy);
     json_t *json = json_loads(mu_buf_str(&answer), 0, NULL);

@@ -176,6 +176,9 @@ static void end(struct cli_streams *ss, struct cli_stream *st, CURLcode code)
 {
     struct cli_stream_end e = {.is_complete = code == CURLE_OK, .refusal = st->code};
     (void)curl_easy_getinfo(st->easy, CURLINFO_RESPONSE_CODE, &e.status);
+    const char *type = NULL;
+    (void)curl_easy_getinfo(st->easy, CURLINFO_CONTENT_TYPE, &type);
+    cli_refusal_to_json(e.status, type, &st->refusal);
     json_t *json = json_loadb(mu_buf_str(&st->refusal), st->refusal.len, 0, NULL);
     e.message = code == CURLE_OK ? cli_text(json, "message") : curl_easy_strerror(code);
     cli_refusal_complete(&e.refusal, e.status, e.message);

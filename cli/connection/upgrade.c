@@ -171,9 +171,12 @@ int cli_upgrade_move(struct cli_upgraded *u)
 }
 
 /* Turn an answer other than 101 into an error. The body may be incomplete. */
-static int refuse(const struct plug_answer *a, struct mu_error *err)
+static int refuse(struct plug_answer *a, struct mu_error *err)
 {
     int status = a->status;
+    /* The headers are not kept. A proxy's error page is no reason to show. */
+    bool is_page = mu_buf_str(&a->body)[0] == '<';
+    cli_refusal_to_json(status, is_page ? "text/html" : "text/plain", &a->body);
     json_t *json =
         json_loadb(mu_buf_str(&a->body), a->body.len, JSON_DISABLE_EOF_CHECK, NULL);
     const char *message = cli_text(json, "message");
@@ -232,6 +235,7 @@ int cli_upgrade_open(const struct cli_client *client,
     struct plug_answer answer;
     plug_answer_init(&answer, HEAD_MAX);
     status = status < 0 ? status : read_answer(out, &answer, err);
+    out->status = answer.status;
     plug_answer_release(&answer);
     return status;
 }

@@ -16,6 +16,7 @@ struct cli_client;
 struct cli_upgraded {
     void *easy;           /* libcurl's handle */
     int fd;               /* for poll() */
+    int status;           /* of the master's answer; 0: there was none */
     struct mu_buf in;     /* bytes that have arrived */
     struct mu_buf out;    /* bytes that wait for space in the socket */
     bool is_over;         /* the master has closed the connection */

@@ -44,7 +44,10 @@ static int ask(const struct cli_local *h,
     int status = cli_units_connect(h, endpoint, &client, why);
     status = status < 0 ? status : cli_client_peek(client, path, &answer, why);
     if (status == 0 && answer.status != 200) {
-        status = mu_fail(why, MU_E_UNAVAILABLE, "%s", mu_buf_str(&answer.body));
+        json_auto_t *refusal = json_loads(mu_buf_str(&answer.body), 0, NULL);
+        const char *message = json_string_value(json_object_get(refusal, "message"));
+        status = mu_fail(why, MU_E_UNAVAILABLE, "%s",
+                         message != NULL ? message : mu_buf_str(&answer.body));
     }
     if (status == 0 && out != NULL) {
         *out = json_loads(mu_buf_str(&answer.body), 0, NULL);

@@ -149,13 +149,32 @@ explain_certificate(struct cli_session *s, const json_t *row, __typeof__(cli_say
     }
 }
 
+/* Like ask_https(), for the certificates of a group. */
+static json_t *
+ask_for_certificates(struct cli_session *s, const char *group, int *out_status)
+{
+    /* With --json, ask_https() would print the rows of all groups. */
+    bool wants_json = s->wants_json;
+    s->wants_json = false;
+    json_t *answer = ask_https(s, "GET", "/muster/certificates", NULL, out_status);
+    s->wants_json = wants_json;
+    cli_keep_below(json_object_get(answer, "certificates"), group,
+                   (const char *[]){"apps", NULL});
+    if (answer != NULL && wants_json) {
+        cli_print_json(s, answer);
+        return NULL;
+    }
+    return answer;
+}
+
 int cli_certificate_list(struct cli_session *s)
 {
     static const struct cli_column columns[] = {
         {.title = "NAME"},    {.title = "STATE"},    {.title = "SOURCE"},
         {.title = "EXPIRES"}, {.title = "GATEWAYS"}, {.title = "NEXT TRY (UTC)"}};
     int status;
-    json_auto_t *answer = ask_https(s, "GET", "/muster/certificates", NULL, &status);
+    const char *group = s->args.words.count > 0 ? s->args.words.v[0] : "";
+    json_auto_t *answer = ask_for_certificates(s, group, &status);
     const json_t *row, *rows = json_object_get(answer, "certificates");
     const char *zone;
     size_t i;
@@ -180,7 +199,8 @@ int cli_certificate_list(struct cli_session *s)
     if (json_is_false(json_object_get(answer, "enabled"))) {
         cli_hint(s, "Muster orders no certificates. See 'muster help https enable'.");
     } else if (answer != NULL && json_array_size(rows) == 0) {
-        cli_hint(s, "No app has a host name in 'expose'.");
+        cli_hint(s, "No app%s%s has a host name in 'expose'.",
+                 group[0] != '\0' ? " of " : "", group);
     }
     if (!cli_is(answer, "directory", "")) {
         cli_say(s, "CA: %s, for %s", cli_text(answer, "directory"),

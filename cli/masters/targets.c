@@ -203,13 +203,16 @@ int cli_backup_target(struct cli_session *s)
     const struct cli_arguments *a = &s->args;
     bool has_options = cli_has(a, CLI_LOGIN_FILE) || cli_has(a, CLI_PASSWORD_FILE) ||
                        cli_has(a, CLI_REPLACE_URL);
-    if (strcmp(a->words.v[0], "add") == 0 && a->words.count == 3) {
+    const char *verb = a->words.v[0];
+    bool adds = strcmp(verb, "add") == 0 || strcmp(verb, "create") == 0;
+    bool removes = strcmp(verb, "remove") == 0 || strcmp(verb, "delete") == 0;
+    if (adds && a->words.count == 3) {
         return target_add(s);
     }
-    if (strcmp(a->words.v[0], "list") == 0 && a->words.count == 1 && !has_options) {
+    if (strcmp(verb, "list") == 0 && a->words.count == 1 && !has_options) {
         return target_list(s);
     }
-    if (strcmp(a->words.v[0], "remove") == 0 && a->words.count == 2 && !has_options) {
+    if (removes && a->words.count == 2 && !has_options) {
         return target_remove(s);
     }
     cli_error(s, "Write 'muster backup target' with 'add NAME URL [OPTION...]', 'list' "

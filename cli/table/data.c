@@ -13,7 +13,8 @@
 #define OPERATES CLI_DETACH, CLI_TIMEOUT
 
 const struct cli_command cli_area_data[] = {
-    {.name = "secret set",
+    {.heading = "Secrets, volumes and images",
+     .name = "secret set",
      .arguments = "NAME [FILE|-]",
      .summary = "store a secret, and release it to the apps that use it",
      .text = "The value comes from the file or from standard input. In a terminal, the "
@@ -30,8 +31,10 @@ const struct cli_command cli_area_data[] = {
      .rest = CLI_FILE,
      .run = cli_secret_set},
     {.name = "secret list",
-     .arguments = "",
+     .arguments = "[APP|GROUP]",
      .summary = "list the names of the secrets, and the apps that use them",
+     .most = 1,
+     .first = CLI_APP,
      .run = cli_secret_list},
     {.name = "secret delete",
      .arguments = "NAME",
@@ -196,10 +199,12 @@ const struct cli_command cli_area_data[] = {
      .first = CLI_PUSHED,
      .run = cli_image_delete},
     {.name = "orphan list",
-     .arguments = "",
+     .arguments = "[APP|GROUP]",
      .summary = "list the tasks and volumes that the registry has never known",
      .text = "Orphans are left when the masters' state is lost, or when an older state "
              "is restored. An app takes its orphans back if it has room for them.",
+     .most = 1,
+     .first = CLI_APP,
      .run = cli_orphan_list},
     {.name = "orphan delete",
      .arguments = "ID|/APP...",

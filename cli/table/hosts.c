@@ -10,7 +10,8 @@
 #include "cli/host/reboot.h"
 
 const struct cli_command cli_area_hosts[] = {
-    {.name = "node list",
+    {.heading = "Hosts and the network",
+     .name = "node list",
      .arguments = "",
      .summary = "list the agents' hosts, with what is reserved on them",
      .run = cli_node_list},

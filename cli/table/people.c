@@ -7,7 +7,8 @@
 #include "cli/people/login.h"
 
 const struct cli_command cli_area_people[] = {
-    {.name = "login",
+    {.heading = "Users, tokens and credentials",
+     .name = "login",
      .arguments = "URL [USER]",
      .summary = "sign in to a secure cluster, for all later commands",
      .text =

@@ -8,7 +8,8 @@
 #include "cli/masters/recover.h"
 
 const struct cli_command cli_area_setup[] = {
-    {.name = "init",
+    {.heading = "Set up a cluster",
+     .name = "init",
      .arguments = "[NAME...]",
      .summary = "make this host the first master of a secure cluster",
      .text =
@@ -114,7 +115,8 @@ const struct cli_command cli_area_setup[] = {
      .options = CLI_OPTIONS(CLI_LOSE, CLI_YES, CLI_TIMEOUT),
      .is_local = true,
      .run = cli_master_recover},
-    {.name = "completion",
+    {.heading = "This program",
+     .name = "completion",
      .arguments = "SHELL",
      .summary = "print the script that completes commands in bash, zsh or fish",
      .text = "The package installs these scripts. To try one:\n"
@@ -129,8 +131,8 @@ const struct cli_command cli_area_setup[] = {
      .has_program = true,
      .run = NULL},
     {.name = "help",
-     .arguments = "[COMMAND...]",
-     .summary = "show the help of a command",
+     .arguments = "[all|COMMAND...]",
+     .summary = "show the help of a command, or list all commands",
      .most = CLI_ANY_NUMBER,
      .first = CLI_COMMAND,
      .rest = CLI_COMMAND},

@@ -4,7 +4,8 @@
 #include "cli/https/certificates.h"
 
 const struct cli_command cli_area_sites[] = {
-    {.name = "https enable",
+    {.heading = "HTTPS",
+     .name = "https enable",
      .arguments = "",
      .summary = "get and renew a certificate for each host name of the apps",
      .text = "With this command you accept the CA's terms of service.",
@@ -38,8 +39,10 @@ const struct cli_command cli_area_sites[] = {
      .first = CLI_TEXT,
      .run = cli_https_change},
     {.name = "certificate list",
-     .arguments = "",
+     .arguments = "[APP|GROUP]",
      .summary = "list the certificates, and say why one is missing",
+     .most = 1,
+     .first = CLI_APP,
      .run = cli_certificate_list},
     {.name = "certificate renew",
      .arguments = "NAME",

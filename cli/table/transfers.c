@@ -7,7 +7,8 @@
 #include "cli/masters/targets.h"
 
 const struct cli_command cli_area_transfers[] = {
-    {.name = "backup save",
+    {.heading = "The cluster's state (for the data of apps, see 'volume')",
+     .name = "backup save",
      .arguments = "FILE",
      .summary = "write the whole state of the cluster to a file",
      .text = "The file contains the apps' environment variables, which may include "

@@ -7,9 +7,12 @@
 #include "cli/history/commands.h"
 
 const struct cli_command cli_area_watching[] = {
-    {.name = "deployment list",
-     .arguments = "",
+    {.heading = "Deployments, history and alerts",
+     .name = "deployment list",
+     .arguments = "[APP|GROUP]",
      .summary = "list the running deployments, and what they wait for",
+     .most = 1,
+     .first = CLI_APP,
      .run = cli_deployment_list},
     {.name = "deployment promote",
      .arguments = "DEPLOYMENT|APP",

@@ -257,9 +257,9 @@ def an_unknown_command_runs_the_program_of_that_name(muster):
 
 def help_has_the_texts_of_both_programs(muster):
     for args, status, *texts in (
-            (["--help"], 0, "Usage: muster COMMAND", "  scheduler ", "app list", "--list_plugins"),
+            (["--help"], 0, "Usage: muster COMMAND", "app list", "muster help all"),
             (["-h"], 0, "Usage: muster COMMAND"),
-            (["--Help=all"], 0, "Usage: muster COMMAND", "app list", "--skeleton_greeting"),
+            (["--Help=all"], 0, "Usage: muster COMMAND", "  scheduler ", "app list", "--list_plugins", "--skeleton_greeting"),
             (["agent", "--help=all"], 0, "Usage: muster agent", "--skeleton_greeting"),
             (["--help=man"], 0, ".TH MUSTER 8"),
             (["--help=man1"], 0, ".TH MUSTER 1"),

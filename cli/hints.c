@@ -1,0 +1,142 @@
+/* See hints.h. */
+#include "cli/hints.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "cli/command_table.h"
+#include "cli/connection/addresses.h"
+#include "cli/connection/api.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/session.h"
+
+static bool is_command(const struct cli_session *s, const char *name)
+{
+    return strcmp(s->command->name, name) == 0;
+}
+
+static const char *verb_of(const struct cli_session *s)
+{
+    const char *blank = strchr(s->command->name, ' ');
+    return blank != NULL ? blank + 1 : "";
+}
+
+/* The answer, or NULL after any failure. */
+static json_t *peek_at(struct cli_session *s, const char *path)
+{
+    struct cli_answer answer = {0};
+    json_t *json = NULL;
+    if (cli_client_peek(s->client, path, &answer, NULL) == 0 && answer.status == 200) {
+        json = json_loads(mu_buf_str(&answer.body), JSON_ALLOW_NUL, NULL);
+    }
+    mu_buf_release(&answer.body);
+    return json;
+}
+
+static bool names_app(struct cli_session *s, const char *word)
+{
+    mu_auto_free char *id = cli_app_id(word);
+    mu_auto_free char *encoded = cli_encode_app(id);
+    mu_auto_free char *path = mu_xasprintf("/muster/apps%s", encoded);
+    json_auto_t *app = peek_at(s, path);
+    return cli_is(app, "id", id);
+}
+
+static bool names_job(struct cli_session *s, const char *word)
+{
+    mu_auto_free char *id = mu_xstrdup(word + (word[0] == '/'));
+    for (char *slash = id; (slash = strchr(slash, '/')) != NULL;) {
+        *slash = '.';
+    }
+    mu_auto_free char *encoded = cli_encode(id);
+    mu_auto_free char *path = mu_xasprintf("/muster/jobs/%s", encoded);
+    json_auto_t *job = id[0] != '\0' ? peek_at(s, path) : NULL;
+    return job != NULL;
+}
+
+/* The same command in another group, or else the one that shows the thing. */
+static const char *counterpart_in(const struct cli_session *s, const char *group)
+{
+    const struct cli_command *same = cli_command_find_in(group, verb_of(s));
+    /* A mistyped command for a volume must not lead to a deleted job. */
+    bool is_alike = strncmp(s->command->name, "volume ", strlen("volume ")) != 0;
+    return same != NULL && is_alike ? verb_of(s) : "show";
+}
+
+static void hint_other_kind(struct cli_session *s, const char *word)
+{
+    enum cli_kind kind = s->command->first;
+    if (is_command(s, "volume restore") && !cli_has(&s->args, CLI_FROM_BACKUP)) {
+        cli_hint(s, "For the data of a backup: muster volume restore %s --backup=latest",
+                 names_app(s, word) ? word : "APP");
+    } else if ((kind == CLI_APP || kind == CLI_TASK) && names_job(s, word) &&
+               !names_app(s, word)) {
+        cli_hint(s, "'%s' is a job. Did you mean 'muster job %s %s'?", word,
+                 counterpart_in(s, "job"), word);
+    } else if (kind == CLI_JOB && names_app(s, word) && !names_job(s, word)) {
+        cli_hint(s, "'%s' is an app. Did you mean 'muster app %s %s'?", word,
+                 counterpart_in(s, "app"), word);
+    }
+}
+
+/* A name without a group lies in the root group, where a role seldom holds. */
+static void hint_own_group(struct cli_session *s, const char *word)
+{
+    bool is_job = cli_takes(s->command, CLI_JOB_NAME);
+    bool has_option = is_job || is_command(s, "run");
+    if (has_option) {
+        word = cli_value(&s->args, is_job ? CLI_JOB_NAME : CLI_NAME);
+        word = word != NULL ? word : "NAME";
+    } else if (s->command->first != CLI_SECRET && s->command->first != CLI_APP) {
+        return;
+    }
+    word += word[0] == '/';
+    if (word[0] == '\0' || strpbrk(word, is_job ? "/." : "/") != NULL) {
+        return;
+    }
+    json_auto_t *me = peek_at(s, "/muster/people/me");
+    const char *groups = cli_text(me, "apps");
+    mu_auto_free char *list = mu_xasprintf(",%s,", groups);
+    mu_auto_free char *item = mu_xasprintf(",/%s,", word);
+    if (groups[0] != '/' || cli_is(me, "role", "viewer") || strstr(list, ",/,") != NULL ||
+        strstr(list, item) != NULL) {
+        return;
+    }
+    mu_auto_free char *name =
+        mu_xasprintf("%.*s/%s", (int)strcspn(groups + 1, ","), groups + 1, word);
+    if (s->command->first != CLI_APP || names_app(s, name)) {
+        cli_hint(s, "Your role holds in %s. Did you mean 'muster %s %s%s'?", groups,
+                 s->command->name, has_option ? "--name=" : "", name);
+    }
+}
+
+void cli_hints_before(struct cli_session *s)
+{
+    bool searches = cli_has(&s->args, CLI_GREP) || cli_has(&s->args, CLI_LOGS_SINCE);
+    if (s->wants_json && strcmp(verb_of(s), "logs") == 0 && !searches) {
+        cli_hint(s, "Warning: --json does not change the output of tasks. A search "
+                    "prints JSON: muster app logs APP --since=1h --json");
+    }
+}
+
+void cli_hints_after(struct cli_session *s, int exit_status)
+{
+    const char *word = s->args.words.count > 0 ? s->args.words.v[0] : "";
+    if (exit_status == CLI_DONE || s->interrupt.caught != 0) {
+        return;
+    }
+    if (cli_client_last_status(s->client) == 403) {
+        hint_own_group(s, word);
+    } else if (is_command(s, "backup restore") && access(word, F_OK) < 0 &&
+               names_app(s, word)) {
+        cli_hint(s,
+                 "This command restores the whole cluster. Did you mean 'muster volume "
+                 "restore %s --backup=latest'?",
+                 word);
+    } else if (exit_status == CLI_NOT_FOUND && !s->command->has_program &&
+               word[0] != '\0') {
+        hint_other_kind(s, word);
+    }
+}
