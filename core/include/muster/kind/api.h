@@ -527,6 +527,8 @@ struct mu_deployment_row {
     const char *awaited_app;
     bool has_canaries;  /* the release of awaited_app waits for its canaries */
     const char *author; /* the principal that has begun it; NULL: not known */
+    bool serves;        /* since 0.11: the new instances have replaced the old ones */
+    bool is_crashing;   /* since 0.11: it waits for instances that crash at their start */
 };
 /* Since 0.2, a key of MU_Q_QUEUE. The answer then also contains apps that have nothing to
  * launch (count 0), but whose instances are starting or are on an agent that cannot be
