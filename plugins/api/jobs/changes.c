@@ -8,6 +8,7 @@
 #include <muster/notices.h>
 
 #include "answers.h"
+#include "apps/applying/projects.h"
 #include "base/alloc.h"
 #include "definitions/codec_request.h"
 #include "definitions/jobs/codec_job.h"
@@ -99,6 +100,16 @@ void jap_audit(const struct jap_request *rq,
     }
 }
 
+void jap_tell_projects(const struct jap_request *rq, const char *job_id, bool is_applied)
+{
+    void *instance;
+    const struct plug_project_calls *projects =
+        plug_projects_find(rq->api->host, &instance);
+    if (projects != NULL) {
+        projects->job_changed(instance, job_id, rq->http->principal, is_applied);
+    }
+}
+
 static void destroy_change(struct jap_change *c)
 {
     plug_jobs_end(&c->rq.api->unfinished);
@@ -148,6 +159,9 @@ static void on_job_result(void *arg, const struct job_result *result)
                   : c->type == JOB_CMD_START ? "start"
                                              : "stop",
                   c->job->id, result->run != NULL ? result->run->id : NULL);
+        if (c->type == JOB_CMD_PUT) {
+            jap_tell_projects(&c->rq, c->job->id, false);
+        }
         c->done(c, result);
     }
     destroy_change(c);

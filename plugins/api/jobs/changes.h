@@ -56,5 +56,7 @@ void jap_audit(const struct jap_request *rq,
                const char *action,
                const char *job_id,
                const char *run_id);
+/* The job was stored or deleted. is_applied: as a part of a batch. */
+void jap_tell_projects(const struct jap_request *rq, const char *job_id, bool is_applied);
 
 #endif

@@ -1,9 +1,11 @@
 /* The api plugin `jobs`: /muster/jobs and Metronome's API. See README.md. */
 #include <muster/locked/plugin.h>
 
+#include "apps/applying/projects.h"
 #include "cron/cron.h"
 #include "kit/alloc.h"
 #include "kit/pieces.h"
+#include "rights.h"
 #include "routes.h"
 #include "troubles.h"
 
@@ -84,12 +86,27 @@ static void jobs_api_destroy(void *instance)
     free(api);
 }
 
+static int refusal_of_job(const struct plug_viewer *v,
+                          const struct job *job,
+                          const struct job *stored,
+                          struct mu_buf *out)
+{
+    struct jap_releases releases = {0};
+    int status = jap_job_refusal(v, job, stored, false, &releases, out);
+    jap_releases_release(&releases);
+    return status;
+}
+
+static const struct plug_job_rights_calls job_rights_calls = {sizeof(job_rights_calls),
+                                                              refusal_of_job};
 static const struct mu_locked_api_ops jobs_api_ops = {
     .api = {.struct_size = sizeof(jobs_api_ops), .attach = jobs_api_attach}};
 static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
                                                       jap_each_problem};
 static const struct mu_interface jobs_api_offers[] = {
-    {MU_PROBLEMS_INTERFACE, &problem_calls}, {0}};
+    {MU_PROBLEMS_INTERFACE, &problem_calls},
+    {PLUG_JOB_RIGHTS_INTERFACE, &job_rights_calls},
+    {0}};
 
 MU_PLUGIN_DEFINE(api_jobs) = {
     MU_LOCKED_HEAD,

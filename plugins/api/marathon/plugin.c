@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/applying/projects.h"
 #include "events/callbacks.h"
 #include "events/streams.h"
 #include "fields/codec_fields.h"
@@ -16,6 +17,7 @@
 #include "marathon.h"
 #include "requests/answer.h"
 #include "requests/calls.h"
+#include "requests/permission.h"
 #include "requests/standby.h"
 #include "routes.h"
 
@@ -190,6 +192,10 @@ static const struct mu_api_ops ops = {
     .struct_size = sizeof(ops),
     .attach = marathon_attach,
 };
+static const struct plug_app_rights_calls rights_calls = {sizeof(rights_calls),
+                                                          mrt_refusal};
+static const struct mu_interface marathon_offers[] = {
+    {PLUG_APP_RIGHTS_INTERFACE, &rights_calls}, {0}};
 
 MU_PLUGIN_DEFINE(api_marathon) = {
     MU_PLUGIN_HEAD,
@@ -203,4 +209,5 @@ MU_PLUGIN_DEFINE(api_marathon) = {
     .start = marathon_start,
     .stop = marathon_stop,
     .destroy = marathon_destroy,
+    .interfaces = marathon_offers,
 };

@@ -1,6 +1,7 @@
 /* The extension `images`: pushed images on masters and agents. See README.md. */
 #include <muster/kind/extension.h>
 
+#include "apps/applying/projects.h"
 #include "containers/images/pushed.h"
 #include "kit/alloc.h"
 #include "readers.h"
@@ -69,6 +70,48 @@ static int refusal_of_image(void *instance,
 static const char *only_copy(void *instance, const char *address)
 {
     return img_records_only_copy(&((struct images *)instance)->records, address);
+}
+
+static bool is_in_group(const char *id, const char *group)
+{
+    return strncmp(id, group, strlen(group)) == 0 && id[strlen(group)] == '/';
+}
+
+static bool knows_users(struct img_records *r)
+{
+    return img_find_users(r) == 0 && img_records_blindness(r) == NULL;
+}
+
+static void
+list_of_group(void *instance, const char *group, bool only_own, struct mu_pairs *out)
+{
+    struct img_records *r = &((struct images *)instance)->records;
+    if (only_own && !knows_users(r)) {
+        return;
+    }
+    mu_map_foreach (e, &r->by_name) {
+        const struct img_record *record = e->value;
+        mu_auto_free char *app_id = plug_format("/%s", record->image.repository);
+        bool is_own = record->need != IMG_AWAITED;
+        for (size_t i = 0; i < record->users.count; i++) {
+            is_own &= is_in_group(record->users.v[i], group);
+        }
+        if (is_in_group(app_id, group) && !record->is_leaving && (is_own || !only_own)) {
+            mu_pairs_add(out, e->key, app_id);
+        }
+    }
+}
+
+static void remove_unused(void *instance, const struct mu_strings *names)
+{
+    struct img_records *r = &((struct images *)instance)->records;
+    size_t count = knows_users(r) ? names->count : 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct img_record *record = mu_map_get(&r->by_name, names->v[i]);
+        if (record != NULL && !record->is_leaving && record->users.count == 0) {
+            img_records_remove(r, names->v[i], NULL, NULL);
+        }
+    }
 }
 
 static void each_problem(void *instance, const struct mu_problem_reader *reader)
@@ -211,8 +254,13 @@ static const struct plug_pushed_calls pushed_calls = {
     trouble_of_image,     refusal_of_image, only_copy};
 static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
                                                       each_problem};
+static const struct plug_group_images_calls group_calls = {sizeof(group_calls),
+                                                           list_of_group, remove_unused};
 static const struct mu_interface images_offers[] = {
-    {PLUG_PUSHED_INTERFACE, &pushed_calls}, {MU_PROBLEMS_INTERFACE, &problem_calls}, {0}};
+    {PLUG_GROUP_IMAGES_INTERFACE, &group_calls},
+    {PLUG_PUSHED_INTERFACE, &pushed_calls},
+    {MU_PROBLEMS_INTERFACE, &problem_calls},
+    {0}};
 
 MU_PLUGIN_DEFINE(extension_images) = {
     MU_PLUGIN_HEAD,

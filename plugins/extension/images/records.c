@@ -6,6 +6,7 @@
 #include <muster/jobs.h>
 
 #include "apps/active_runs.h"
+#include "apps/applying/projects.h"
 #include "base/hash.h"
 #include "containers/images/pins.h"
 #include "containers/images/pushed.h"
@@ -508,6 +509,13 @@ int img_find_users(struct img_records *r)
         }
     }
     rc = rc < 0 ? rc : core->query(core, MU_Q_DEPLOYMENTS, NULL, note_deployment, &w);
+    const struct plug_project_calls *projects =
+        plug_projects_find(r->env->host, &instance);
+    if (projects != NULL && r->by_name.count > 0) {
+        w.runs = false;
+        w.need = IMG_OLD;
+        projects->each_copy(instance, note_run, &w);
+    }
     note_promises(r);
     walk_release(&w);
     return rc < 0 ? rc : 0;
