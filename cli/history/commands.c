@@ -7,6 +7,7 @@
 #include "cli/commands/cluster.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
+#include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/history/graphs.h"
@@ -146,7 +147,9 @@ int cli_task_list_or_ended(struct cli_session *s)
     return cli_task_list(s);
 }
 
-static int show_stats(struct cli_session *s, const char *kind, const char *name)
+/* With --json, the answer goes into `all`, unless that is NULL. */
+static int
+show_stats(struct cli_session *s, const char *kind, const char *name, json_t *all)
 {
     const char *since =
         cli_has(&s->args, CLI_STATS_SINCE) ? cli_value(&s->args, CLI_STATS_SINCE) : "1h";
@@ -162,7 +165,9 @@ static int show_stats(struct cli_session *s, const char *kind, const char *name)
     struct mu_buf text;
     mu_buf_init(&text, HISTORY_TEXT_MAX);
     int status = ask_history(s, path, &stats);
-    if (status == CLI_DONE && s->wants_json) {
+    if (status == CLI_DONE && s->wants_json && all != NULL) {
+        (void)json_object_set(all, name, stats);
+    } else if (status == CLI_DONE && s->wants_json) {
         cli_print_json(s, json_incref(stats));
     } else if (status == CLI_DONE && !cli_graphs_write(stats, s->out.width, &text)) {
         cli_say(s, "Nothing was measured for %s in the last %s.", name, since);
@@ -177,10 +182,30 @@ static int show_stats(struct cli_session *s, const char *kind, const char *name)
 int cli_app_stats(struct cli_session *s)
 {
     mu_auto_free char *app = cli_app_id(s->args.words.v[0]);
-    return show_stats(s, "app", app);
+    json_auto_t *rows = NULL, *all = json_object();
+    int status = cli_view_apps(s, app, &rows);
+    if (status == CLI_DONE &&
+        (json_array_size(rows) == 0 || cli_find(rows, "id", app) != NULL)) {
+        return show_stats(s, "app", app, NULL);
+    }
+    /* A project gets the graphs of each service. */
+    for (size_t i = 0; i < json_array_size(rows) && status == CLI_DONE; i++) {
+        const json_t *row = json_array_get(rows, i);
+        if (json_is_true(json_object_get(row, "holdsOnly"))) {
+            continue;
+        }
+        if (!s->wants_json) {
+            cli_say(s, "%s:", cli_text(row, "id"));
+        }
+        status = show_stats(s, "app", cli_text(row, "id"), all);
+    }
+    if (status == CLI_DONE && s->wants_json) {
+        cli_print_json(s, json_pack("{s:O}", "apps", all));
+    }
+    return status;
 }
 
 int cli_node_stats(struct cli_session *s)
 {
-    return show_stats(s, "host", s->args.words.v[0]);
+    return show_stats(s, "host", s->args.words.v[0], NULL);
 }
