@@ -92,6 +92,8 @@ cli_sources = files(
     'documents/yaml_reader.c',
     'external.c',
     'fields.c',
+    'forward/forward.c',
+    'forward/listeners.c',
     'help.c',
     'hints.c',
     'history/commands.c',
@@ -165,4 +167,4 @@ endforeach
 inc_cli = include_directories('..') # "cli/session.h"
 mu_cli = static_library('mu_cli', cli_sources, include_directories: [inc_public, inc_lib, inc_cli], pic: true, gnu_symbol_visibility: 'hidden',
     c_args: ['-DMUSTER_DAEMON="@0@"'.format(libexecdir / 'muster'), '-DMUSTER_DAEMON_FROM_BINDIR="@0@"'.format(ways['to_daemon'] / 'muster')],
-    link_with: [mu_join, mu_backup, mu_system, json_texts, plug_older_words, plug_volume_files], dependencies: [loaded_deps, dep_http_wire, dep_jansson, dep_yaml, dep_m])
+    link_with: [mu_join, mu_backup, mu_system, json_texts, plug_older_words, plug_tunnel, plug_volume_files], dependencies: [loaded_deps, dep_http_wire, dep_jansson, dep_yaml, dep_m])

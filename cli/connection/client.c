@@ -264,7 +264,8 @@ void cli_refusal_to_json(long status, const char *type, struct mu_buf *body)
     }
     /* The server writes "403 Forbidden: " before the reason. */
     const char *colon = strstr(text, ": ");
-    if (colon != NULL && strtol(text, NULL, 10) == status) {
+    mu_auto_free char *number = mu_xasprintf("%ld ", status);
+    if (colon != NULL && strncmp(text, number, strlen(number)) == 0) {
         text = colon + 2;
     }
     size_t len = strnlen(text, REASON_MAX);

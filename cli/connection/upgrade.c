@@ -236,6 +236,7 @@ int cli_upgrade_open(const struct cli_client *client,
     plug_answer_init(&answer, HEAD_MAX);
     status = status < 0 ? status : read_answer(out, &answer, err);
     out->status = answer.status;
+    out->lacks_route = answer.status == 404 && mu_buf_str(&answer.body)[0] != '{';
     plug_answer_release(&answer);
     return status;
 }

@@ -17,6 +17,7 @@ struct cli_upgraded {
     void *easy;           /* libcurl's handle */
     int fd;               /* for poll() */
     int status;           /* of the master's answer; 0: there was none */
+    bool lacks_route;     /* the master or the agent does not serve the path */
     struct mu_buf in;     /* bytes that have arrived */
     struct mu_buf out;    /* bytes that wait for space in the socket */
     bool is_over;         /* the master has closed the connection */

@@ -8,6 +8,7 @@
 #include "cli/commands/exec.h"
 #include "cli/commands/files.h"
 #include "cli/commands/logs.h"
+#include "cli/forward/forward.h"
 #include "cli/history/commands.h"
 #include "cli/jobs/changes.h"
 #include "cli/jobs/runs.h"
@@ -384,5 +385,20 @@ const struct cli_command cli_area_apps[] = {
      .first = CLI_TASK,
      .rest = CLI_TASK,
      .run = cli_task_kill},
+    {.name = "forward",
+     .arguments = "APP|TASK [LOCAL:]PORT",
+     .summary = "bring a port of an app to this machine, through the master",
+     .text = "PORT is a TCP port inside the task, and need not be published. The command "
+             "listens on loopback only, at LOCAL or else at the same number. A LOCAL of "
+             "0 takes a free port. New connections follow a replaced task, and prefer "
+             "the instance that has the app's role. It needs the same right as 'muster "
+             "task exec'.\n"
+             "\n"
+             "  muster forward shop/db 5432\n"
+             "  muster forward shop/web 8000:80",
+     .least = 2,
+     .most = 2,
+     .first = CLI_APP,
+     .run = cli_forward},
     {.name = NULL},
 };

@@ -7,6 +7,7 @@ subdir('certificates')
 subdir('fetcher')
 subdir('file_access')
 subdir('folders')
+subdir('forward')
 if needs_parts_of['extension_history']
     subdir('history')
 endif

@@ -133,6 +133,7 @@ ARROWS = {
     "plugins/extension/certificates/program": "base common system curl/ ldns/ openssl/",
     "plugins/extension/certificates": "base common jansson.h",
     "plugins/extension/folders": "muster-kit apps containers rights jansson.h",
+    "plugins/extension/forward": "muster-kit peers rights uv.h",
     "plugins/extension/history": "common definitions jansson.h sqlite3.h",
     "plugins/extension/identities": "base common credentials join system",
     "plugins/extension/images": "muster-kit apps containers peers rights uv.h openssl/",

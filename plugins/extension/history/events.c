@@ -299,6 +299,25 @@ static bool record_operation(struct hst *h, const struct mu_http_request *r)
     return false;
 }
 
+/* The path has the task and the port, also if it names the agent first. */
+static bool
+record_forward(struct hst *h, const struct mu_http_request *r, const char *path)
+{
+    static const char tasks[] = "/muster/tasks/";
+    const char *task = strstr(path, tasks);
+    if (task == NULL || fnmatch("/muster/tasks/*/forward/*", task, FNM_PATHNAME) != 0) {
+        return false;
+    }
+    task += strlen(tasks);
+    mu_auto_free char *id = plug_format("%.*s", (int)strcspn(task, "/"), task);
+    mu_auto_free char *before =
+        plug_format("A way to port %.5s of ", strrchr(path, '/') + 1);
+    const struct wording w = {
+        .before = before, .after = " was asked for", .subject = OF_TASK};
+    record_worded(h, r, &w, id);
+    return true;
+}
+
 /* The query and the body may hold secrets, so an entry has neither. */
 static void record_request(struct hst *h, const struct mu_http_request *r)
 {
@@ -310,6 +329,9 @@ static void record_request(struct hst *h, const struct mu_http_request *r)
     }
     for (size_t len = strlen(path); len > 0 && path[len - 1] == '/';) {
         path[--len] = '\0';
+    }
+    if (strcmp(r->method, "GET") == 0 && record_forward(h, r, path)) {
+        return;
     }
     for (const struct wording *w = wordings; w < wordings + MU_COUNT_OF(wordings); w++) {
         if (fnmatch(w->method, r->method, FNM_EXTMATCH) != 0 ||
