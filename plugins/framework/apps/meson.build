@@ -34,6 +34,7 @@ scheduler_sources = files(
     'machine/deployments/converge.c',
     'machine/deployments/deployments.c',
     'machine/deployments/goals.c',
+    'machine/deployments/handover.c',
     'machine/deployments/order.c',
     'machine/deployments/planner.c',
     'machine/deployments/rolling.c',

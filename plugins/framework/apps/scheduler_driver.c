@@ -31,6 +31,7 @@
 #include "machine/commands/forecast.h"
 #include "records/scheduler_json.h"
 #include "remote_checks.h"
+#include "services/traffic/role_check.h"
 #include "store/registry_store.h"
 #include "task_loader.h"
 
@@ -78,6 +79,7 @@ struct scheduler_driver {
     struct scheduler *machine;
     struct task_loader loader;
     struct launch_network network;
+    struct plug_roles roles;
     struct remote_checks *checks;     /* NULL: this process has run no check */
     struct job_watch *job_watch;      /* from the first leadership on; NULL: none */
     struct scheduler_effects effects; /* empty between two steps */
@@ -404,6 +406,25 @@ static void watch_network(struct scheduler_driver *r, bool is_on)
     }
     if (n->hosts != NULL) {
         n->hosts->watch(n->instance, is_on ? on_network_changed : NULL, r);
+    }
+}
+
+/* ---- role checks ---- */
+
+static void on_role_changed(void *arg, const char *app_id)
+{
+    queue(arg, SCHED_EV_ROLE_CHANGED)->text = mu_xstrdup(app_id);
+}
+
+static void watch_role_checks(struct scheduler_driver *r, bool is_on)
+{
+    struct plug_roles *roles = &r->roles;
+    if (is_on && !r->core->has_remote_master) {
+        roles->calls =
+            r->host->find_interface(r->host, PLUG_ROLES_INTERFACE, &roles->instance);
+    }
+    if (roles->calls != NULL) {
+        roles->calls->watch(roles->instance, is_on ? on_role_changed : NULL, r);
     }
 }
 
@@ -777,6 +798,7 @@ void scheduler_driver_attach(struct scheduler_driver *r,
     cfg.find_jobs = find_jobs;
     cfg.explain_arg = r;
     cfg.network = &r->network;
+    cfg.role_checks = &r->roles;
     r->core = core;
     r->host = core->host;
     r->loader = (struct task_loader){.core = core, .loaded = on_tasks_loaded, .arg = r};
@@ -789,6 +811,7 @@ void scheduler_driver_lead(void *instance, uint64_t epoch)
     r->leading = true;
     watch_jobs(r, true);
     watch_network(r, true);
+    watch_role_checks(r, true);
     task_loader_reset(&r->loader, true);
     struct scheduler_event ev = {.type = SCHED_EV_START, .epoch = epoch};
     /* The machine first loads the apps of the last leader, and then subscribes with the
@@ -804,6 +827,7 @@ void scheduler_driver_follow(void *instance)
     }
     r->leading = false;
     watch_network(r, false);
+    watch_role_checks(r, false);
     task_loader_reset(&r->loader, false);
     struct scheduler_event ev = {.type = SCHED_EV_STOP};
     step(r, &ev);

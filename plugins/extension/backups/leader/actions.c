@@ -387,6 +387,9 @@ static void submit_command(struct bk_operation *o, enum bk_action action)
         mu_strings_add(&ids, home);
         mu_strings_add(&ids, plug_get_text(r, OPERATION.id));
         mu_strings_add(&ids, why);
+        if (o->machine.plan == BK_MOVE) {
+            mu_strings_add(&ids, "planned");
+        }
     }
     c.ids = (const char *const *)ids.v;
     c.id_count = ids.count;

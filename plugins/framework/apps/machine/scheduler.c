@@ -552,6 +552,11 @@ static void dispatch(struct scheduler *s, const struct scheduler_event *ev)
         s->demand.new_work = s->demand.new_work || s->demand.awaits_network;
         s->demand.awaits_network = false;
         return;
+    case SCHED_EV_ROLE_CHANGED:
+        if (s->state == SCHED_READY && app_get(s, ev->text) != NULL) {
+            app_mark_dirty(s, app_get(s, ev->text));
+        }
+        return;
     case SCHED_EV_JOB_ANSWERED:
         runs_on_answer(s, ev->token, ev->status, reason_of(ev));
         return;

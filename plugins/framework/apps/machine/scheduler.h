@@ -24,6 +24,7 @@
 struct job_calls;
 struct job_command;
 struct launch_network;
+struct plug_roles;
 struct scheduler;
 
 struct scheduler_config {
@@ -79,6 +80,7 @@ struct scheduler_config {
     void *explain_arg; /* for all three functions */
     /* The driver owns it, and fills it before SCHED_EV_START. May be NULL. */
     const struct launch_network *network;
+    const struct plug_roles *role_checks; /* likewise */
 };
 
 /* The records in the registry. Keys: "framework", "apps/<id>" (current),
@@ -324,6 +326,8 @@ enum scheduler_event_type {
     SCHED_EV_APP_LOADED,
     /* A host may have become able to run tasks of the private network. */
     SCHED_EV_NETWORK_CHANGED,
+    /* text: the id of an app. The role check of one of its tasks has another result. */
+    SCHED_EV_ROLE_CHANGED,
 };
 /* The token of the commands that the scheduler gives itself. A driver never chooses it,
  * and ignores their replies. */

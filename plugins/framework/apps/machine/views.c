@@ -21,6 +21,7 @@
 #include "machine/commands/release_commands.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
+#include "machine/deployments/handover.h"
 #include "machine/deployments/resolving.h"
 #include "machine/health/explain.h"
 #include "machine/health/replacements.h"
@@ -498,7 +499,9 @@ static void show_task(const struct sched_task *t, const struct task_query *q)
     /* row_of_task() sets waiting_for only to strings that already exist. Explanations
      * that depend on the current time are built here, in `text`. */
     bool is_held = task_rare(t)->held_for != NULL;
-    if (!is_held && moves_explain(q->s, t, q->now_ms, &text)) {
+    row.role_check = handover_role(q->s, t);
+    row.awaits_turn = !is_held && handover_put_task(q->s, t, &text);
+    if (row.awaits_turn || (!is_held && moves_explain(q->s, t, q->now_ms, &text))) {
         row.waiting_for = mu_buf_str(&text);
         row.wait = MU_WAIT_OTHER;
     } else if (!is_held && row.waiting_for != NULL &&

@@ -10,6 +10,7 @@
 #include "machine/deployments/ahead.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
+#include "machine/deployments/handover.h"
 #include "machine/deployments/order.h"
 #include "machine/deployments/resolving.h"
 #include "machine/health/explain.h"
@@ -514,6 +515,7 @@ void waiting_put_app(const struct scheduler *s,
     }
     put_starting(lates.starting, now_ms, out);
     put_unreachable(a, lates.unreachable, now_ms, out);
+    handover_put_app(s, a, out);
     replacements_waiting_for(a, out);
     /* A restart replaces the old instances, so their checks do not matter. */
     explain_put_checks(a, g.mode != GOAL_RESTART && g.canaries == 0, now_ms, out);

@@ -55,6 +55,7 @@ struct sched_app {
     /* Monotonic. A silent host has returned, and its stand-ins stay until then. 0: the
      * app has no such surplus. */
     uint64_t stand_ins_until_ms;
+    uint64_t no_holder_since_ms; /* monotonic, or 0: see deployments/handover.h */
     struct sched_timer walk_timer;
     struct sched_timer release_timer;
     int64_t held_version_ms; /* with holdsOnly: the version that its home satisfies */

@@ -12,6 +12,7 @@
 #include "domain/texts.h"
 #include "machine/machine.h"
 #include "services/traffic/evidence.h"
+#include "services/traffic/role_check.h"
 
 static bool uses_secret_volumes(const struct mu_app *a)
 {
@@ -202,6 +203,7 @@ static const struct {
     {uses_site_members, "0.3.0",
      "https, redirectFrom, stripPath, timeoutSeconds, allowFrom, proxyProtocol or http2",
      "/expose"},
+    {plug_has_role_check, "0.4.0", "ports with a 'roleCheck'", "/expose"},
     {uses_files, "0.2.0", "definitions with 'files'", "/files"},
     {uses_file_layout, "0.4.0", "'files' with 'folder', 'link' or 'owner'", "/files"},
     {uses_release, "0.2.0", "definitions with 'release'", "/release"},

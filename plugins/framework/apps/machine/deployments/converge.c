@@ -18,6 +18,7 @@
 #include "machine/deployments/ahead.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
+#include "machine/deployments/handover.h"
 #include "machine/deployments/rolling.h"
 #include "machine/deployments/selection.h"
 #include "machine/health/announce.h"
@@ -115,6 +116,25 @@ static void list_silent(struct selection *sel, uint32_t keep)
     }
 }
 
+/* With a role check, only one of the instances whose turn it is may stop, beside those
+ * that users named. Drop the others from `sel`, and return how many of it must stay. */
+static uint32_t
+narrow_to_turn(struct handover_turn *turn, struct selection *sel, uint32_t keep)
+{
+    if (!turn->is_ordered) {
+        return keep;
+    }
+    bool has_surplus = sel->count > keep;
+    size_t count = 0;
+    for (size_t i = 0; i < sel->count; i++) {
+        if (sel->v[i].listed || handover_allows(turn, sel->v[i].task)) {
+            sel->v[count++] = sel->v[i];
+        }
+    }
+    sel->count = count;
+    return missing((uint32_t)count, has_surplus ? 1 : 0);
+}
+
 /* Kill instances until only `keep` are left. The app's tasks in `named` are always
  * killed. `named` may be NULL. */
 static void kill_surplus(struct scheduler *s,
@@ -127,6 +147,7 @@ static void kill_surplus(struct scheduler *s,
     if (!has_room && (named == NULL || named->count == 0)) {
         return;
     }
+    struct handover_turn turn = handover_begin(s, a);
     struct selection sel = {0};
     MU_VEC_RESERVE(&sel, a->tasks.count);
     TASK_WALK(walk, a);
@@ -136,8 +157,10 @@ static void kill_surplus(struct scheduler *s,
             t->counted_class != CLASS_KILLING && t->counted_class != CLASS_INACTIVE;
         if (t->is_counted && (is_alive || listed)) {
             select_task(&sel, t, listed);
+            handover_name(&turn, t);
         }
     }
+    keep = narrow_to_turn(&turn, &sel, keep);
     /* A kill marks the app as dirty, so the rest of the surplus follows later. */
     uint32_t spared = missing((uint32_t)sel.count, has_room ? s->kills_left : 0);
     if (tally_both(&a->tally, CLASS_SILENT) > 0) {
@@ -151,6 +174,14 @@ static void kill_surplus(struct scheduler *s,
     MU_VEC_RELEASE(&sel);
 }
 
+/* The holder of a role may have lost only its agent. Its kill would arrive when the agent
+ * is back, whatever the state of the others is then. */
+static bool serves_unseen(const struct scheduler *s, const struct sched_task *t)
+{
+    return t->home != NULL && handover_begin(s, t->app).is_ordered &&
+           handover_role(s, t) == MU_ROLE_CHECK_PASSES;
+}
+
 static void kill_class(struct scheduler *s, struct sched_app *a, int old, uint32_t class)
 {
     if (a->tally.n[old][class] == 0 || !kills_have_room(s, a)) {
@@ -159,7 +190,7 @@ static void kill_class(struct scheduler *s, struct sched_app *a, int old, uint32
     TASK_WALK(walk, a);
     for (struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
         if (t->is_counted && t->counted_old == (old == 1) && t->counted_class == class &&
-            resize_may_stop(t)) {
+            resize_may_stop(t) && !serves_unseen(s, t)) {
             if (!kills_have_room(s, a)) {
                 return;
             }
@@ -231,16 +262,20 @@ static uint32_t kill_running(struct scheduler *s,
     }
     bool is_cut = count > s->kills_left;
     count = is_cut ? s->kills_left : count;
+    struct handover_turn turn = handover_begin(s, a);
     struct selection sel = {0};
     MU_VEC_RESERVE(&sel, a->tasks.count);
     TASK_WALK(walk, a);
     for (struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
+        if (runs(t, old, up)) {
+            handover_name(&turn, t);
+        }
         if (runs(t, old, up) && resize_may_stop(t)) {
             select_task(&sel, t, false);
         }
     }
-    size_t victims =
-        selection_pick(def, sel.v, sel.count, missing((uint32_t)sel.count, count));
+    uint32_t keep = narrow_to_turn(&turn, &sel, missing((uint32_t)sel.count, count));
+    size_t victims = selection_pick(def, sel.v, sel.count, keep);
     MU_ASSERT(victims <= sel.count);
     uint32_t held = 0;
     for (size_t i = 0; i < victims; i++) {
@@ -454,6 +489,9 @@ converge_restart(struct scheduler *s, struct sched_app *a, const struct goal *g)
     }
     struct rolling_limits l;
     limits_of(a, g, &l);
+    if (handover_begin(s, a).is_ordered && l.max_capacity > g->count) {
+        l.max_capacity = g->count + 1;
+    }
     uint32_t of_new = missing(g->count, tally_present(&a->tally, 0));
     uint32_t room = missing(l.max_capacity,
                             tally_all_present(&a->tally) - a->tally.n[1][CLASS_SILENT]);
@@ -509,6 +547,7 @@ void converge_app(struct scheduler *s, struct sched_app *a)
     struct goal g;
     goal_of(a, &g);
     a->is_held_back = g.is_held_back;
+    handover_settle(s, a);
     if (partners_are_needed(g.def)) {
         partners_settle(s, a);
     }

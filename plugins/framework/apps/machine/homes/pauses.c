@@ -5,6 +5,7 @@
 
 #include "apps/app_borrows.h"
 #include "jobs/calls.h"
+#include "machine/deployments/handover.h"
 #include "machine/emit.h"
 #include "machine/homes/lending.h"
 #include "machine/homes/resources.h"
@@ -93,7 +94,7 @@ int pauses_command(struct scheduler *s,
                    uint64_t hold_ms,
                    struct mu_error *err)
 {
-    if (ids->count != 4) {
+    if (ids->count != 4 && ids->count != 5) {
         return mu_fail(err, MU_E_INVALID,
                        "A hold needs an app, a home, a token and a phrase.");
     }
@@ -125,6 +126,12 @@ int pauses_command(struct scheduler *s,
     mu_text_set(&h->pause.token, token);
     mu_text_set(&h->pause.phrase, phrase);
     timer_set(s, &h->pause.timer, later_ms(s->now.mono_ms, hold_ms));
+    /* A fifth id marks planned work. Each renewal asks whether the turn has come. */
+    if (ids->count == 5 && h->task != NULL && h->task->kill == KILL_NONE &&
+        !handover_may_stop(s, h->task)) {
+        h->pause.quiet = 0;
+        return 0;
+    }
     /* A renewal finds the orphans that their apps have adopted meanwhile. */
     for (struct sched_task *t; (t = find_user(s, h, true)) != NULL;) {
         task_kill(s, t, false);

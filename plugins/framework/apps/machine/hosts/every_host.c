@@ -10,6 +10,7 @@
 #include "machine/deployments/ahead.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
+#include "machine/deployments/handover.h"
 #include "machine/deployments/rolling.h"
 #include "machine/hosts/slots.h"
 #include "machine/machine.h"
@@ -155,6 +156,17 @@ static void survey_app(struct scheduler *s,
 
 /* ---- kills ---- */
 
+static struct handover_turn turn_of_list(const struct scheduler *s,
+                                         const struct task_list *list)
+{
+    struct handover_turn turn =
+        list->count > 0 ? handover_begin(s, list->v[0]->app) : (struct handover_turn){0};
+    for (size_t i = 0; i < list->count; i++) {
+        handover_name(&turn, list->v[i]);
+    }
+    return turn;
+}
+
 /* Kill the tasks of the list while more than `least` instances serve, beginning with
  * those that are not up. */
 static void kill_down_to(struct scheduler *s,
@@ -162,16 +174,18 @@ static void kill_down_to(struct scheduler *s,
                          uint32_t least,
                          struct survey *v)
 {
+    struct handover_turn turn = turn_of_list(s, list);
     for (int up = 0; up <= 1; up++) {
         for (size_t i = 0; i < list->count; i++) {
             struct sched_task *t = list->v[i];
             bool is_known = does_run(t) || t->counted_class == CLASS_STARTING;
             if (is_known && (t->counted_class == CLASS_UP) == (up == 1) &&
-                (!does_serve(t) || v->serving > least)) {
+                (!does_serve(t) || v->serving > least) && handover_allows(&turn, t)) {
                 if (!kills_have_room(s, t->app)) {
                     return;
                 }
                 v->serving -= does_serve(t);
+                handover_end(&turn);
                 /* A task that waits for the fetching keeps its turn. */
                 if (list != &v->outdated || !does_run(t) || ahead_may_stop(s, t, 0)) {
                     kills_add(s, t);
@@ -245,16 +259,19 @@ static void settle_slots(struct scheduler *s, struct sched_app *a, const struct 
 {
     struct survey v = {0};
     survey_app(s, a, g, &v);
+    a->slots.count = v.open + v.aside;
     bool is_sure = s->link == LINK_SUBSCRIBED && !every_host_awaits_agents(s, a);
     if (is_sure && g->mode != GOAL_HOLD) {
         kill_unwanted(s, a, g, &v);
     }
+    struct handover_turn turn = turn_of_list(s, &v.leaving);
     for (size_t i = 0; i < v.leaving.count && s->link == LINK_SUBSCRIBED; i++) {
-        if (is_last_on_host(s, v.leaving.v[i])) {
+        if (is_last_on_host(s, v.leaving.v[i]) &&
+            handover_allows(&turn, v.leaving.v[i])) {
+            handover_end(&turn);
             task_kill(s, v.leaving.v[i], false);
         }
     }
-    a->slots.count = v.open + v.aside;
     bool is_done = is_sure && v.unfinished + v.unheard + v.extra.count == 0 &&
                    (g->mode == GOAL_SCALE || g->mode == GOAL_RESTART);
     a->slots.done_ms = is_done ? a->deployment->version_ms : 0;

@@ -5,6 +5,7 @@
 
 #include "machine/apps/apps.h"
 #include "machine/deployments/goals.h"
+#include "machine/deployments/handover.h"
 #include "machine/emit.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"
@@ -21,20 +22,38 @@ static bool is_idle(const struct sched_task *t)
            t->counted_class == CLASS_SILENT;
 }
 
+static struct handover_turn turn_of_leaving(const struct scheduler *s,
+                                            const struct sched_app *a)
+{
+    struct handover_turn turn = handover_begin(s, a);
+    for (struct mu_omap_entry *e = a->tasks.first; e != NULL && turn.is_ordered;
+         e = e->next) {
+        const struct sched_task *t = e->value;
+        if (t->is_leaving) {
+            handover_name(&turn, t);
+        }
+    }
+    return turn;
+}
+
 static void kill(struct scheduler *s, struct sched_app *a, uint32_t idle, uint32_t up)
 {
+    struct handover_turn turn = turn_of_leaving(s, a);
     for (struct mu_omap_entry *e = a->tasks.first; e != NULL && idle + up > 0;
          e = e->next) {
         struct sched_task *t = e->value;
-        if (!t->is_counted || !t->is_leaving || agents_must_outlast_others(t)) {
+        if (!t->is_counted || !t->is_leaving || agents_must_outlast_others(t) ||
+            !handover_allows(&turn, t)) {
             continue;
         }
         if (idle > 0 && is_idle(t)) {
             idle--;
             task_kill(s, t, false);
+            handover_end(&turn);
         } else if (up > 0 && t->counted_class == CLASS_UP) {
             up--;
             task_kill(s, t, false);
+            handover_end(&turn);
         }
     }
 }
@@ -85,6 +104,12 @@ void moves_settle(struct scheduler *s, struct sched_app *a, const struct goal *g
     struct moves_plan p;
     moves_plan(&a->tally, g->def, g->count, &p);
     log_hold(s, a, &p);
+    /* Room is of no use while no instance may stop. */
+    struct handover_turn turn = turn_of_leaving(s, a);
+    if (p.asks_for_room && !handover_allows(&turn, turn.first)) {
+        p.asks_for_room = false;
+        p.want = 0;
+    }
     queue_want(s, a, g->def, p.want);
     a->launch.only_checks_room = p.asks_for_room;
 }

@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/vec.h"
 #include "machine/apps/apps.h"
+#include "machine/deployments/handover.h"
 #include "machine/emit.h"
 #include "machine/machine.h"
 #include "machine/moves/balance.h"
@@ -302,6 +303,27 @@ static void begin_move(struct scheduler *s, struct planned_move *m)
     set_leaving(s, old, true);
 }
 
+static bool moves_holder(const struct scheduler *s, const struct planned_move *m)
+{
+    const struct sched_task *t = live_task(s, m->row.task_id);
+    return t != NULL && handover_role(s, t) == MU_ROLE_CHECK_PASSES;
+}
+
+/* The holder of a role moves after the other instances of its app. */
+static bool must_move_later(const struct scheduler *s, const struct planned_move *m)
+{
+    size_t count = moves_holder(s, m) ? s->rebalance.count : 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct planned_move *other = &s->rebalance.moves[i];
+        if (other->row.state == MU_MOVE_PLANNED &&
+            strcmp(other->row.app_id, m->row.app_id) == 0 &&
+            live_task(s, other->row.task_id) != NULL && !moves_holder(s, other)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void rebalance_settle(struct scheduler *s)
 {
     struct rebalance *r = &s->rebalance;
@@ -317,7 +339,7 @@ void rebalance_settle(struct scheduler *s)
         struct planned_move *m = &r->moves[i];
         if (m->row.state == MU_MOVE_PLANNED && running < MOVES_AT_ONCE) {
             const struct sched_app *a = app_get(s, m->row.app_id);
-            if (a == NULL || a->launch.move == NULL) {
+            if (a == NULL || (a->launch.move == NULL && !must_move_later(s, m))) {
                 begin_move(s, m);
                 running += m->row.state == MU_MOVE_RUNNING;
             }

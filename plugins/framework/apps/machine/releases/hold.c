@@ -4,6 +4,7 @@
 #include "domain/app/app.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
+#include "machine/deployments/handover.h"
 #include "machine/machine.h"
 #include "machine/moves/moves.h"
 #include "machine/moves/plan.h"
@@ -35,7 +36,7 @@ kill_strays(struct scheduler *s, struct sched_app *a, const struct mu_app *old)
         struct sched_task *t = e->value;
         bool is_needed =
             t->counted_class == CLASS_UP && a->tally.n[1][CLASS_UP] <= old->instances;
-        if (!is_needed && is_stray(t, old)) {
+        if (!is_needed && is_stray(t, old) && handover_may_stop(s, t)) {
             task_kill(s, t, false);
         }
     }

@@ -9,6 +9,7 @@
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
+#include "machine/deployments/handover.h"
 #include "machine/deployments/order.h"
 #include "machine/health/excuses.h"
 #include "machine/hosts/every_host.h"
@@ -35,7 +36,8 @@ static bool is_blind(struct scheduler *s, const struct sched_app *a)
                                   a->tally.n[0][CLASS_UNREACHABLE] > 0 ||
                                   a->tally.n[0][CLASS_SILENT] > 0;
     return s->link != LINK_SUBSCRIBED || misses_hosts || orphans_hold_launches(s) ||
-           store_slow_ms(s, s->now.mono_ms) > 0;
+           store_slow_ms(s, s->now.mono_ms) > 0 ||
+           (a->tally.n[1][CLASS_UP] > 0 && handover_awaits_holder(s, a));
 }
 
 /* An instance that ends through its own fault fails the release at once. So if fewer new
