@@ -264,6 +264,19 @@ static bool has_address_header(const json_t *app, const json_t *port)
     return false;
 }
 
+static bool has_role_check(const json_t *app, const json_t *port)
+{
+    size_t i;
+    const json_t *entry;
+    json_array_foreach (json_object_get(app, "expose"), i, entry) {
+        if (json_equal(json_object_get(entry, "port"), port) &&
+            json_object_get(entry, "roleCheck") != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Return how the app can see the clients of this entry, or NULL if it does. */
 static const char *
 way_to_clients(const json_t *answer, const json_t *app, const json_t *entry)
@@ -274,6 +287,9 @@ way_to_clients(const json_t *answer, const json_t *app, const json_t *entry)
         json_is_true(json_object_get(entry, "loopback")) ||
         has_address_header(app, json_object_get(entry, "port"))) {
         return NULL;
+    }
+    if (has_role_check(app, json_object_get(entry, "port"))) {
+        return "'roleCheck' needs the gateway's proxy.";
     }
     if (is_tcp && direct == NULL) {
         return "In the private network of version 0.4.0, 'x-muster: {directClients: "

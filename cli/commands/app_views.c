@@ -805,7 +805,8 @@ static void add_task(struct cli_table *t, const json_t *row, bool has_app)
     (void)cli_format_state(cli_text(row, "state"), state);
     bool is_running = strcmp(state, "running") == 0;
     mu_auto_free char *shown =
-        mu_xasprintf("%s%s", plug_task_name(cli_text(row, "id"), &name),
+        mu_xasprintf("%s%s%s", plug_task_name(cli_text(row, "id"), &name),
+                     cli_is(row, "role", "holder") ? " (holder)" : "",
                      json_is_true(json_object_get(row, "canary")) ? " (canary)" : "");
     cli_table_add(t, CLI_PLAIN, shown);
     const char *job = cli_text(row, "job");

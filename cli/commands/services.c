@@ -209,7 +209,16 @@ static void mark_traffic(json_t *tasks, const json_t *service)
     json_array_foreach (tasks, i, task) {
         const json_t *one =
             cli_find(json_object_get(service, "instances"), "task", cli_text(task, "id"));
-        if (cli_is(one, "state", "up")) {
+        bool is_up = cli_is(one, "state", "up");
+        if (cli_is(task, "role", "holder") && !cli_is(one, "state", "leaving")) {
+            (void)json_object_set_new(task, "traffic", json_string("yes"));
+        } else if (is_up && json_object_get(task, "role") != NULL) {
+            (void)json_object_set_new(
+                task, "traffic",
+                json_string(cli_is(task, "role", "standby")
+                                ? "only on other ports: it lacks the role"
+                                : "perhaps: its role is not known"));
+        } else if (is_up) {
             (void)json_object_set_new(task, "traffic", json_string("yes"));
         } else if (one != NULL) {
             /* The task's own reason also has the answer of a failed check. */

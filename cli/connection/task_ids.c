@@ -147,7 +147,9 @@ find_task(struct cli_session *s, const char *text, bool takes_any, char **out_id
         strcmp(plug_task_name(cli_text(json_array_get(fitting, 0), "id"), &name), text) ==
         0;
     if (count == 1 || (takes_any && count > 1 && !is_short)) {
-        *out_id = mu_xstrdup(cli_text(json_array_get(fitting, 0), "id"));
+        const json_t *holder = cli_find(fitting, "role", "holder");
+        *out_id = mu_xstrdup(
+            cli_text(holder != NULL ? holder : json_array_get(fitting, 0), "id"));
         if (count > 1) {
             /* The hint goes to standard error, so it does not mix with the output of a
              * program. */

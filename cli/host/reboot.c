@@ -22,6 +22,7 @@
 enum {
     /* An instance that can move has a successor after this time. */
     QUIET_MS = 5000,
+    ROLES_MS = 60 * 1000, /* for a new leader to learn who holds a role */
     REQUEST_MS = 5000,
     RENEW_MS = 2000, /* each renewal of the drain is a line in the audit log */
     DEFAULT_DEADLINE_MS = 3600 * 1000
@@ -40,6 +41,7 @@ struct reboot {
     struct cli_session *s;
     struct cli_status_line line;
     struct reboot_host *host; /* whose turn it is */
+    size_t hosts_left;        /* `host` and those behind it */
     json_t *answers;          /* owns what the current poll has read */
     json_t *apps_before;      /* the apps before the host's moves */
     size_t masters;           /* the most that a leader has listed */
@@ -297,6 +299,33 @@ static int look_at_cluster(struct reboot *r)
     return status != CLI_DONE ? status : look_at_agent(r);
 }
 
+/* Give the turn to the first host that holds no role. Roles move, so this is decided anew
+ * for each turn. The host of this command stays the last one. */
+static int look_at_roles(struct reboot *r)
+{
+    for (size_t i = 0; r->hosts_left > 1 && i < r->hosts_left && !r->host[i].is_own;
+         i++) {
+        json_t *node;
+        int status = call(r, "GET", r->host[i].path, false, &node);
+        if (status != CLI_DONE) {
+            return status;
+        }
+        const json_t *tasks = json_object_get(node, "task_list");
+        const json_t *unknown = cli_find(tasks, "role", "unknown");
+        if (unknown != NULL && rt_clock_now_ms() - r->began_ms < ROLES_MS) {
+            return wait_for(r, "the hosts to find the holder of the role of %s",
+                            cli_text(unknown, "app"));
+        }
+        if (cli_find(tasks, "role", "holder") == NULL) {
+            const struct reboot_host next = r->host[i];
+            memmove(r->host + 1, r->host, i * sizeof(next));
+            *r->host = next;
+            break;
+        }
+    }
+    return CLI_DONE;
+}
+
 static int look_at_moves(struct reboot *r)
 {
     json_t *node = NULL, *apps = NULL, *task;
@@ -313,6 +342,14 @@ static int look_at_moves(struct reboot *r)
     const json_t *tasks = json_object_get(node, "task_list");
     bool has_time = now_ms - r->began_ms < r->deadline_ms;
     json_array_foreach (tasks, i, task) {
+        if (json_is_true(json_object_get(task, "awaits_turn")) &&
+            !cli_has(&r->s->args, CLI_FORCE)) {
+            r->moved_ms = now_ms;
+            return wait_for(
+                r, "the turn of %s (--force does not). It %s", cli_text(task, "name"),
+                cli_is(task, "why_kind", "wait") ? cli_text(task, "why")
+                                                 : "waits for the other instances");
+        }
         if (has_time && is_leaving(r, task, json_object_get(apps, "apps"))) {
             r->moved_ms = now_ms;
             return wait_for(
@@ -396,7 +433,14 @@ static int run_step(struct reboot *r, int (*look)(struct reboot *r))
 
 static int reboot_host(struct reboot *r)
 {
+    const char *planned = r->host->name;
     int status = run_step(r, look_at_cluster);
+    status = status != CLI_DONE ? status : run_step(r, look_at_roles);
+    if (status == CLI_DONE && r->host->name != planned) {
+        cli_hint(r->s, "An instance on %s holds a role, so %s goes first.", planned,
+                 r->host->name);
+        status = run_step(r, look_at_cluster);
+    }
     status = status != CLI_DONE ? status : run_step(r, look_at_moves);
     status = status != CLI_DONE ? status : run_step(r, look_at_boot);
     r->host->is_done = status == CLI_DONE;
@@ -498,6 +542,7 @@ int cli_node_reboot(struct cli_session *s)
         cli_interrupt_open(&s->interrupt, signals);
         for (size_t i = 0; i < count && status == CLI_DONE; i++) {
             r.host = &hosts[i];
+            r.hosts_left = count - i;
             status = reboot_host(&r);
         }
         status =

@@ -144,6 +144,7 @@ scripts = [
     ['proxy_https', 300, 'root debian_13 haproxy_32'],
     ['published_ports', 600, 'root zookeeper debian_13'],
     ['reboots', 600, 'root zookeeper'],
+    ['role_checks', 600, 'root zookeeper'],
     ['refusals', 600, 'root docker'],
     ['release_0_2', 1200, 'root zookeeper long', {'release': '22b7807b'}],
     ['release_0_3', 1200, 'root zookeeper', {'release': '4e893318'}],

@@ -20,8 +20,8 @@ VOLUME = {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "
 class Rebootable(ThreeHosts):
     """The first agent has the boot of the test, so the command takes it for its own host."""
 
-    def __init__(self):
-        super().__init__(agent_flags=["--allow_reboot"])
+    def __init__(self, flags=()):
+        super().__init__(flags, agent_flags=["--allow_reboot"])
         for agent in self.agents:
             folder = agent.folder = self.dir / f"{agent.name}-host"
             folder.mkdir()

@@ -183,7 +183,8 @@ app.backup.verify: schedule cmd timeLimitSeconds
 app.borrows: containerPath volume
 app.release: canary promote watchSeconds deadlineSeconds onFailure traffic
 app.release.traffic: action minRequests slowMs
-app.expose: port as path protocol https stripPath timeoutSeconds allowFrom proxyProtocol
+app.expose: port as path protocol https stripPath timeoutSeconds allowFrom proxyProtocol roleCheck
+app.expose.roleCheck: path port
 app: directPeers directClients
 pod: directPeers directClients
 app.segments: name internal

@@ -86,15 +86,17 @@ static void set_option(struct mu_app *app,
                        const char *member,
                        const char *value)
 {
-    static const char *const members[] = {"https",     "redirectFrom",
-                                          "stripPath", "timeoutSeconds",
-                                          "allowFrom", "proxyProtocol"};
+    static const char *const members[] = {
+        "https",     "redirectFrom",  "stripPath", "timeoutSeconds",
+        "allowFrom", "proxyProtocol", "roleCheck"};
     MU_AUTO_BUF(json, OPTIONS_BYTES_MAX); /* twice as much as an entry can have */
     for (size_t i = 0; i < MU_COUNT_OF(members); i++) {
         const char *v =
             strcmp(members[i], member) == 0 ? value : option_of(app, e, members[i]);
         if (v != NULL) {
-            size_t len = v[0] == '[' ? strcspn(v, "]") + 1 : strcspn(v, ",}");
+            size_t len = v[0] == '['   ? strcspn(v, "]") + 1
+                         : v[0] == '{' ? strcspn(v, "}") + 1
+                                       : strcspn(v, ",}");
             (void)mu_buf_printf(&json, "%c\"%s\":%.*s", json.len == 0 ? '{' : ',',
                                 members[i], (int)len, v);
         }

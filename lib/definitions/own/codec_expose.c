@@ -13,6 +13,7 @@
 #include "services/traffic/networks.h"
 #include "services/traffic/protocol.h"
 #include "services/traffic/public_ports.h"
+#include "services/traffic/role_check.h"
 #include "services/traffic/routes.h"
 #include "services/traffic/site.h"
 
@@ -150,6 +151,48 @@ copy_switch(const struct mrt_at *in, const json_t *o, const char *key, struct mu
     return is_on;
 }
 
+static void copy_role_check(const struct mrt_at *in,
+                            const json_t *o,
+                            const struct mu_app *app,
+                            struct mu_jw *w)
+{
+    const json_t *check = mrt_read_object(in, o, "roleCheck");
+    if (check == NULL) {
+        return;
+    }
+    char place[MRT_PATH_MAX];
+    mrt_path(in, "roleCheck", place);
+    const struct mrt_at at = {in->problems, place};
+    struct mu_exposed asked = {0};
+    bool has_port = mrt_get(&at, check, "port") != NULL;
+    if (has_port) {
+        read_exposed_port(&at, check, app, &asked);
+    }
+    mu_auto_free char *name = asked.port_name, *path = NULL;
+    if (!mrt_read_word(&at, check, "path", &path) || !plug_is_role_path(path)) {
+        mrt_refuse(&at, "path",
+                   "must be a path such as /primary: at most 255 letters, digits and "
+                   "\"/-._~?=&%+:\"");
+        return;
+    }
+    if (name != NULL && (name[0] == '\0' || strlen(name) > PLUG_PATH_MAX ||
+                         name[strspn(name, PLUG_ROLE_NAME_LETTERS)] != '\0')) {
+        mrt_refuse(
+            &at, "port",
+            "must be the index of a port, or a name of letters, digits and \"-._\"");
+        return;
+    }
+    mu_jw_key(w, "roleCheck");
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "path", path);
+    if (name != NULL) {
+        mu_jw_kv_string(w, "port", name);
+    } else if (has_port) {
+        mu_jw_kv_int(w, "port", asked.port_index);
+    }
+    mu_jw_object_end(w);
+}
+
 /* These members of the app's last entry get the form of services/traffic/site.h. */
 static void read_site(const struct mrt_at *in, const json_t *o, struct mu_app *app)
 {
@@ -168,6 +211,7 @@ static void read_site(const struct mrt_at *in, const json_t *o, struct mu_app *a
     }
     copy_allowed(in, o, e, &w);
     (void)copy_switch(in, o, "proxyProtocol", &w); /* see check_site() */
+    copy_role_check(in, o, app, &w);
     mu_jw_object_end(&w);
     if (text.len > strlen("{}")) {
         char key[24];
@@ -337,6 +381,57 @@ static void check_site(const struct mrt_at *in, const struct mu_app *app, size_t
     }
 }
 
+static bool are_in_one_container(const struct mu_app *app, int port, int other)
+{
+    int end = 0;
+    for (size_t i = 0; app->pod != NULL && i < app->pod->container_count; i++) {
+        end += (int)app->pod->containers[i].endpoint_count;
+        if ((port < end) != (other < end)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Return why the hosts cannot make the entry's role check, or NULL. */
+static const char *role_check_fault(const struct mu_app *app, size_t entry)
+{
+    struct plug_role_check own, first;
+    int port = plug_exposed_port(app, &app->exposed[entry]);
+    if (!plug_role_check_at(app, entry, &own)) {
+        return NULL;
+    }
+    if (plug_exposes_udp(&app->exposed[entry])) {
+        return "works only for TCP and HTTP, and this entry has \"udp\".";
+    }
+    if (own.port < 0 || !plug_port_at(app, (size_t)own.port).has_tcp) {
+        return "has a 'port' that is not the name or the index of one of the app's TCP "
+               "ports. In a Compose file, 'expose: [8008]' makes the port tcp-8008.";
+    }
+    if (!app->is_private && !plug_port_at(app, (size_t)own.port).has_host_port) {
+        return "names a port that other hosts cannot reach. Give that port \"hostPort\": "
+               "0.";
+    }
+    if (!are_in_one_container(app, port, own.port)) {
+        return "must name an endpoint of the container that gets the traffic.";
+    }
+    if (plug_role_check_of(app, port, &first) &&
+        (first.port != own.port || strcmp(first.path, own.path) != 0)) {
+        return "differs from that of an earlier entry of this port. A port has one "
+               "check, so declare another port for this one.";
+    }
+    return NULL;
+}
+
+static void
+check_role_check(const struct mrt_at *in, const struct mu_app *app, size_t entry)
+{
+    const char *fault = role_check_fault(app, entry);
+    if (fault != NULL) {
+        mrt_refuse(in, "roleCheck", fault);
+    }
+}
+
 /* `seen` has the redirected names of the earlier entries, with their paths. */
 static void check_redirects(const struct mrt_at *in,
                             const struct mu_app *app,
@@ -378,6 +473,7 @@ void mrt_expose_settle(const struct mrt_at *at, const struct mu_app *app, bool i
         } else {
             check_earlier(&in, app, &app->exposed[i]);
             check_site(&in, app, i);
+            check_role_check(&in, app, i);
             check_redirects(&in, app, i, &redirected);
         }
     }

@@ -12,6 +12,7 @@
 #include "kit/no_work.h"
 #include "kit/texts.h"
 #include "nodes.h"
+#include "services/traffic/role_check.h"
 #include "traefik/codec_labels.h"
 #include "vips.h"
 
@@ -99,6 +100,9 @@ static bool has_same_ports(const struct mu_app *a, const struct mu_app *b)
     if (a == NULL || plug_port_count(a) != plug_port_count(b) ||
         a->is_private != b->is_private || a->when_unhealthy != b->when_unhealthy ||
         a->has_reachable_from != b->has_reachable_from) {
+        return false;
+    }
+    if (plug_has_role_check(a) || plug_has_role_check(b)) {
         return false;
     }
     if (a->pod != NULL || b->pod != NULL) {
@@ -239,7 +243,7 @@ struct app_vip_reader {
     struct svl_catalog *c;
     struct svl_app *a;
     enum svl_vote vote;
-    bool is_excluded;
+    bool is_excluded, has_role_check;
 };
 
 static void on_app_vip(void *arg, const struct plug_vip *label)
@@ -251,6 +255,10 @@ static void on_app_vip(void *arg, const struct plug_vip *label)
             "Its VIP labels have no effect, because a VIP is open to everybody, and "
             "the app is closed or in segments. Remove the labels, and use its name "
             "or aliases.");
+    } else if (r->has_role_check) {
+        svl_problem(&r->a->problems,
+                    "Its VIP labels have no effect, because they would be a way around "
+                    "its roleCheck. Remove the labels, and use its name or aliases.");
     } else if (svl_vips_use(r->c, &r->a->vips, label, r->vote) == NULL) {
         svl_problem(&r->a->problems, "Only the first %d VIP labels are served.",
                     SVL_PORTS_MAX);
@@ -269,7 +277,7 @@ read_app_vips(struct svl_catalog *c, struct svl_app *a, const struct svc_service
             svl_port_id(a->def, i, &id) ? svl_port_get(s, id.s) : NULL;
         struct app_vip_reader r = {
             c, a, p != NULL && svc_is_http_inside(p) ? SVL_FOR_HTTP : SVL_FOR_TCP,
-            svl_vips_exclude(s->member, s)};
+            svl_vips_exclude(s->member, s), svc_has_role_check(s)};
         plug_vips_read(a->def, i, c->scheduler_name, on_app_vip, &r, &found);
     }
     for (size_t i = 0; i < found.count; i++) {
@@ -398,6 +406,10 @@ static void publish_app(struct svl_catalog *c, struct svl_app *a)
         spare_console(c, a, s);
         if (a->def != NULL) {
             read_app_vips(c, a, s);
+            if (svc_has_role_check(s) && traefik_has_labels(a->def)) {
+                svl_problem(&a->problems, "Traefik gets no instances for a port with a "
+                                          "roleCheck. Use a gateway of Muster.");
+            }
             traefik_part_destroy(a->traefik);
             a->traefik = traefik_part_create(a->def, &a->problems);
         }

@@ -9,6 +9,7 @@
 #include "services/traffic/labels.h"
 #include "services/traffic/protocol.h"
 #include "services/traffic/public_ports.h"
+#include "services/traffic/role_check.h"
 #include "services/traffic/site.h"
 
 enum { PROBLEMS_MAX = 32 };
@@ -263,6 +264,40 @@ static void add_default_door(struct draft *d, size_t index)
     }
 }
 
+static void add_role_check(struct draft *d, size_t index)
+{
+    struct svc_port *p = d->ports[index];
+    struct plug_role_check check;
+    struct svl_port_id id;
+    if (p == NULL || !plug_role_check_of(d->app, (int)index, &check) || check.port < 0) {
+        return;
+    }
+    (void)svl_port_id(d->app, (size_t)check.port, &id); /* or else no instance passes */
+    p->role_path = plug_strdup(check.path);
+    p->role_port_id = plug_strdup(id.s);
+    if (p->is_sticky) {
+        p->is_sticky = false;
+        svl_problem(d->problems,
+                    "HAPROXY_%zu_STICKY has no effect, because port %s has a roleCheck.",
+                    index, p->id);
+    }
+    /* The private network leads a number that it does not know to any instance. */
+    const struct svc_door own = {.kind = SVC_INNER,
+                                 .port = default_number(d->app, index)};
+    mu_auto_free char *text = svl_door_text(&own);
+    if (d->app->is_private && own.port != 0 && mu_map_get(&d->taken, text) == NULL) {
+        add_door(d, p, &own);
+    }
+    for (size_t k = 0; d->app->direct_peers && k < d->app->aliases.count; k++) {
+        if (svc_is_ip(d->app->aliases.v[k])) {
+            svl_problem(d->problems,
+                        "The address %s stays closed, because it would be a way around "
+                        "the roleCheck. Use the app's name.",
+                        d->app->aliases.v[k]);
+        }
+    }
+}
+
 #define NEEDS_HTTP                                                                       \
     "HAPROXY_%zu_%s has no effect, because port %s does not have the protocol http."
 
@@ -407,6 +442,9 @@ struct svc_service *svl_service_of(const struct mu_app *app, struct mu_strings *
     }
     add_membership(app, s);
     read_labels(&d, count);
+    for (size_t i = 0; i < count; i++) {
+        add_role_check(&d, i);
+    }
     mu_map_release(&d.taken);
     return s;
 }

@@ -613,6 +613,7 @@ static void take_hello(struct feed_link *l, const struct svc_line *line)
         (void)mu_map_add(&p->problems, "no-gateway", problem);
     }
     p->takes_sites = line->takes_sites;
+    p->checks_roles = line->checks_roles;
     p->groups = plug_strdup(line->text);
     p->gateway_ip = plug_strdup(line->gateway_ip);
     p->http_port = line->http_port;
@@ -699,6 +700,8 @@ static const char *take_line(struct feed_link *l, const struct svc_line *line)
         l->feed->events->connections(l->feed->arg, &l->peer, line->id, line->open);
     } else if (line->type == SVC_LINE_REQUESTS) {
         l->feed->events->requests(l->feed->arg, line);
+    } else if (line->type == SVC_LINE_ROLE) {
+        l->feed->events->role(l->feed->arg, &l->peer, line);
     } else if (line->type == SVC_LINE_PROBLEM) {
         take_problem(&l->peer, line);
     } else if (line->type == SVC_LINE_SITE) {

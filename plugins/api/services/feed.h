@@ -28,7 +28,7 @@ struct svl_peer_site {
 struct svl_peer {
     char *agent_id;
     char ip[64]; /* from which it has connected */
-    bool has_names, is_gateway, takes_sites;
+    bool has_names, is_gateway, takes_sites, checks_roles;
     char *groups, *gateway_ip; /* as in SVC_LINE_HELLO */
     uint16_t http_port, https_port;
     struct mu_map problems; /* id -> struct svl_host_problem */
@@ -55,6 +55,7 @@ struct svl_feed_events {
     /* A line about the private network: a host's own node, or a path. */
     void (*network)(void *arg, const struct svl_peer *p, const struct svc_line *line);
     void (*requests)(void *arg, const struct svc_line *line);
+    void (*role)(void *arg, const struct svl_peer *p, const struct svc_line *line);
 };
 
 struct svl_feed;

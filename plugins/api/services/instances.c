@@ -61,11 +61,17 @@ static const struct svc_service *service_of_task(const struct svl_catalog *c,
     return s == NULL && t->app != NULL ? t->app->kept : s;
 }
 
+static bool follows_role(const struct svl_catalog *c, const struct svl_task *t)
+{
+    const struct svc_service *s = service_of_task(c, t);
+    return s != NULL && svc_has_role_check(s);
+}
+
 static void read_task_vips(struct svl_catalog *c, struct svl_task *t)
 {
     struct svl_framework *f = t->framework;
     struct vip_reader r = {.c = c, .t = t};
-    if (svl_vips_exclude(t->member, service_of_task(c, t))) {
+    if (svl_vips_exclude(t->member, service_of_task(c, t)) || follows_role(c, t)) {
         return;
     }
     for (; r.port < t->discovery.port_count && f->name != NULL; r.port++) {
@@ -232,6 +238,25 @@ static void add_endpoints(struct svc_instance *i, const struct svl_task *t)
     }
 }
 
+/* A task of a version that lacks the port of the check gets no role_path, and so no
+ * traffic. */
+static void add_role_checks(struct svc_instance *i, const struct svc_service *s)
+{
+    for (size_t k = 0; k < i->endpoint_count; k++) {
+        struct svc_endpoint *e = &i->endpoints[k];
+        const struct svc_port *p = svl_port_get(s, e->port_id);
+        for (size_t n = 0; p != NULL && p->role_path != NULL && n < i->endpoint_count;
+             n++) {
+            const struct svc_endpoint *asked = &i->endpoints[n];
+            if (strcmp(asked->port_id, p->role_port_id) == 0 &&
+                strcmp(asked->ip, e->ip) == 0) {
+                mu_text_set(&e->role_path, p->role_path);
+                e->role_port = asked->port;
+            }
+        }
+    }
+}
+
 /* ---- the entry ---- */
 
 /* A host would drop the whole entry for one text that its decoder refuses. */
@@ -244,7 +269,8 @@ static void add_listing(struct svc_instance *i, const struct svl_task *t)
 {
     i->task_id = plug_strdup(t->task_id);
     uint32_t names = t->app != NULL ? t->app->mesos_names : SVL_BOTH_NAMES;
-    if (names != SVL_NO_NAME) {
+    /* Mesos-DNS' name of an app leads to all of its instances. */
+    if (names != SVL_NO_NAME && !i->has_role_check) {
         /* The task of a pod bears the name of its container, which no claim covers. */
         bool is_of_pod =
             t->app != NULL && t->app->def != NULL && t->app->def->pod != NULL;
@@ -349,17 +375,21 @@ static void put_entry(struct svl_catalog *c, struct svl_task *t)
                     place != SVL_ASTRAY;
     /* Instances with volumes and tasks of other frameworks get no stand-ins. */
     i->seems_dead = t->agent->seems_dead && t->app != NULL && !t->has_number;
+    i->has_role_check = follows_role(c, t);
     add_listing(i, t);
     if (place == SVL_ASTRAY) {
         free(mu_steal(&i->container_ip));
     } else {
         add_endpoints(i, t);
     }
+    if (i->has_role_check && (t->is_own || !t->app->shuns_orphans)) {
+        add_role_checks(i, service_of_task(c, t));
+    }
     /* Before the apps are loaded, any port may turn out to be an endpoint. */
     bool is_served =
         i->endpoint_count > 0 || (!c->has_apps && t->discovery.port_count > 0);
-    t->is_leaving =
-        t->fitness == MU_DOOMED && (t->is_leaving || (t->was_fit && is_served));
+    t->is_leaving = t->fitness == MU_DOOMED &&
+                    (t->is_leaving || ((t->was_fit || i->has_role_check) && is_served));
     i->state = place == SVL_ASTRAY && !t->is_leaving
                    ? SVC_DOWN
                    : svl_resort_state(c, t, state_of_task(t));

@@ -117,6 +117,7 @@ void svl_kept_service(struct svl_catalog *c, const struct svc_service *s)
         a->is_confirmed = a->is_confirmed || t->fitness != MU_DOOMED;
     }
     a->has_new_ports = a->has_new_ports || s->member != NULL; /* see svl_vips_exclude() */
+    a->has_new_ports = a->has_new_ports || svc_has_role_check(s);
     a->kept_ms = c->host->wall_ms(c->host);
     free(mu_steal(&a->kept->address)); /* each host chooses its own */
     svl_apps_unsettle(c, a);

@@ -21,6 +21,8 @@ enum {
     IDLE_MS = 60 * 1000,
     /* While no other instance is up, the wait for connections is downtime. */
     LAST_INSTANCE_MS = 5000,
+    /* No other instance can take a role before its holder has got the signal. */
+    ROLE_HOLDER_MS = 500,
 };
 
 /* The member `hold` of a task. */
@@ -214,6 +216,11 @@ static void on_requests_line(void *arg, const struct svc_line *line)
     svl_requests_tell(l->listeners, &l->catalog, line);
 }
 
+static void on_role_line(void *arg, const struct svl_peer *p, const struct svc_line *line)
+{
+    svl_roles_heard(&((struct svl_leader *)arg)->roles, p->agent_id, line);
+}
+
 static enum svl_place place_of_task(void *arg, const struct svl_agent *a, const char *ip)
 {
     return prl_network_place(&((const struct svl_leader *)arg)->network, a, ip);
@@ -264,6 +271,7 @@ static void on_peer_left(void *arg, const struct svl_peer *p)
     struct svl_leader *l = arg;
     const struct svl_agent *a = mu_map_get(&l->catalog.agents, p->agent_id);
     prl_network_left(&l->network, p->agent_id);
+    svl_roles_forget_host(&l->roles, p->agent_id);
     if (should_have_feed(l, a)) {
         review_agent(l, a); /* its proxy outlives the agent, and still sends traffic */
     } else {
@@ -352,6 +360,13 @@ on_let_go(void *arg, const char *instance, enum svcw_reason why, const char *phr
     hosts_let_go(l, t);
 }
 
+static bool may_hold_role(const struct svl_leader *l, const struct svl_task *t)
+{
+    enum mu_role_check result =
+        svl_roles_result(&l->roles, t->app != NULL ? t->app->def : NULL, t->task_id);
+    return result == MU_ROLE_CHECK_PASSES || result == MU_ROLE_CHECK_UNKNOWN;
+}
+
 /* The limit is chosen after the turn of the loop, because a deletion dooms all instances
  * of an app, one after the other. */
 static void begin_withdrawals(struct svl_leader *l)
@@ -361,6 +376,9 @@ static void begin_withdrawals(struct svl_leader *l)
         bool is_short =
             l->drain_ms > LAST_INSTANCE_MS && svl_instance_was_last(&l->catalog, t);
         uint64_t limit_ms = is_short ? LAST_INSTANCE_MS : l->drain_ms;
+        if (limit_ms > ROLE_HOLDER_MS && may_hold_role(l, t)) {
+            limit_ms = ROLE_HOLDER_MS;
+        }
         traefik_leave(&l->traefik, t, limit_ms);
         const struct svcw_succession succession = {t->served_since,
                                                    svl_instance_heir(&l->catalog, t)};
@@ -529,6 +547,7 @@ static void fall_asleep(struct svl_leader *l)
     l->views_read = 0;
     retire_table(l);
     prl_network_close(&l->network);
+    svl_roles_clear(&l->roles);
     svcw_destroy(l->withdrawal);
     traefik_release(&l->traefik);
     mu_map_release(&l->expected);
@@ -605,7 +624,8 @@ static void wake_up(struct svl_leader *l)
                                                        .told_service = on_told_service,
                                                        .told_node = on_told_node,
                                                        .network = on_network_line,
-                                                       .requests = on_requests_line};
+                                                       .requests = on_requests_line,
+                                                       .role = on_role_line};
     static const struct svcw_outputs outputs = {on_let_go, on_waits_for};
     static const char *const counters[] = {
         "services/withdrawals/drained",     "services/withdrawals/timed_out",

@@ -10,6 +10,7 @@
 #include "feed.h"
 #include "private/obstacles.h"
 #include "requests.h"
+#include "roles.h"
 #include "traefik/provider.h"
 
 /* With at most this many tasks, a request makes the whole table before it is answered. */
@@ -23,6 +24,7 @@ struct svl_leader {
 
     struct prl_network network; /* the owner sets its flags */
     struct prl_askers askers;
+    struct svl_roles roles;         /* the owner sets its callback */
     struct svl_listener *listeners; /* the owner keeps the list */
     struct mu_task_watcher watcher;
     struct mu_watch *watch; /* of the app scheduler */

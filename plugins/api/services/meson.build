@@ -20,6 +20,7 @@ services_api_sources = files(
     'private/why.c',
     'report.c',
     'requests.c',
+    'roles.c',
     'sites.c',
     'traefik/codec_labels.c',
     'traefik/config.c',

@@ -17,6 +17,7 @@
 #include "report.h"
 #include "services/traffic/gateway_keys.h"
 #include "services/traffic/isolation.h"
+#include "services/traffic/role_check.h"
 #include "sites.h"
 #include "traefik/config.h"
 #include "views/supplies.h"
@@ -401,6 +402,20 @@ static void on_listen(void *instance, mu_request_count_cb cb, void *arg)
     svl_requests_listen(&((struct services *)instance)->leader.listeners, cb, arg);
 }
 
+static uint32_t role_result(void *instance, const struct mu_app *app, const char *task_id)
+{
+    return svl_roles_result(&((const struct services *)instance)->leader.roles, app,
+                            task_id);
+}
+
+static void
+watch_roles(void *instance, void (*cb)(void *arg, const char *app_id), void *arg)
+{
+    struct svl_roles *roles = &((struct services *)instance)->leader.roles;
+    roles->changed = cb;
+    roles->arg = arg;
+}
+
 /* ---- certificates ---- */
 
 static void each_gateway(void *instance, const char *name, plug_gateway_cb cb, void *arg)
@@ -560,6 +575,7 @@ static void services_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct services *s = instance;
     s->is_stopping = true;
+    watch_roles(s, NULL, NULL);
     listen_to_sites(&s->leader, NULL);
     plug_to_leader_stop(&s->to_leader);
     plug_pieces_stop(&s->answers);
@@ -596,7 +612,10 @@ static const struct mu_visitor_calls visitor_calls = {sizeof(visitor_calls),
                                                       is_visitor_pass};
 static const struct plug_isolation_calls isolation_calls = {sizeof(isolation_calls),
                                                             isolates_groups};
+static const struct plug_role_calls role_calls = {sizeof(role_calls), role_result,
+                                                  watch_roles};
 static const struct mu_interface services_interfaces[] = {
+    {PLUG_ROLES_INTERFACE, &role_calls},
     {PLUG_ISOLATION_INTERFACE, &isolation_calls},
     {MU_VISITORS_INTERFACE, &visitor_calls},
     {PLUG_GATEWAYS_INTERFACE, &gateway_calls},

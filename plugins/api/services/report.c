@@ -66,6 +66,7 @@ struct report {
     size_t host_count, hosts_written;
     bool has_names;         /* some host has */
     bool has_older_names;   /* such a host does not know sites */
+    char *blind_host;       /* one that knows no role checks, or NULL */
     struct mu_map problems; /* a service's id -> struct mu_pairs: host and text */
     /* Not NULL: the problems go to this reader, and nothing is written. */
     const struct mu_problem_reader *reader;
@@ -277,6 +278,9 @@ static void visit_hosts(struct report *r, host_cb visit)
         visit(r, e->key, p);
         r->has_names = r->has_names || p->has_names;
         r->has_older_names |= p->has_names && !p->takes_sites;
+        if (!p->checks_roles) {
+            mu_text_set(&r->blind_host, host_name(r, e->key));
+        }
         if (p->is_gateway) {
             note_gateway(r, p);
         }
@@ -409,6 +413,26 @@ static const char *outdated_host(const struct report *r, const char *id)
         }
     }
     return sends_proxy && r->has_older_names ? "a host with --services" : NULL;
+}
+
+/* Return a sentence, or NULL. The caller frees it. */
+static char *role_problem(const struct report *r, const char *id)
+{
+    const struct svc_service *s = mu_map_get(&r->leader->catalog.table.services, id);
+    const struct svl_app *a = mu_map_get(&r->leader->catalog.apps, id);
+    if (a == NULL || s == NULL || !svc_has_role_check(s)) {
+        return NULL;
+    }
+    char *vacancy = svl_roles_vacancy(&r->leader->roles, a, s);
+    if (r->blind_host == NULL) {
+        return vacancy;
+    }
+    char *text = plug_format("The agent of %s is too old for a roleCheck, so that port "
+                             "is closed to the clients there. Upgrade it.%s%s",
+                             r->blind_host, vacancy != NULL ? " " : "",
+                             vacancy != NULL ? vacancy : "");
+    free(vacancy);
+    return text;
 }
 
 static bool lacks_udp_gateway(const struct report *r, const char *id)
@@ -782,6 +806,10 @@ static void write_problems(struct report *r,
                         outdated);
         write_problem(r, text, NULL);
     }
+    mu_auto_free char *of_role = role_problem(r, id);
+    if (of_role != NULL) {
+        write_problem(r, of_role, NULL);
+    }
     if (lacks_udp_gateway(r, id)) {
         write_problem(r,
                       "No gateway serves its public UDP ports. Start an agent of the "
@@ -932,11 +960,12 @@ static int write_next_service(struct plug_pieces *p)
 
 static void select_service(struct report *r, const char *id, bool has_own_problem)
 {
+    mu_auto_free char *of_role = r->wants_problems ? role_problem(r, id) : NULL;
     if (!r->wants_problems ||
         ((r->ids.count < BRIEF_PROBLEMS || r->reader != NULL) &&
          ((has_own_problem && tells_of_definitions(r)) ||
           mu_map_get(&r->problems, id) != NULL || unserved_door(r, id) != NULL ||
-          lacks_udp_gateway(r, id) || outdated_host(r, id) != NULL))) {
+          of_role != NULL || lacks_udp_gateway(r, id) || outdated_host(r, id) != NULL))) {
         mu_strings_add(&r->ids, id);
     }
 }
@@ -981,6 +1010,7 @@ static void release_report(struct report *r)
         free(r->gateways[i].groups);
     }
     free(r->gateways);
+    free(r->blind_host);
     free(r->lost_gateway.host);
     free(r->listing.wait);
     free(r->listing.next_id);

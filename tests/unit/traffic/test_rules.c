@@ -344,6 +344,22 @@ static void known_ports_fall_back_only_after_the_gap(void **state)
     close_world(&w);
 }
 
+static void a_service_with_a_role_check_never_falls_back(void **state)
+{
+    (void)state;
+    struct world w;
+    open_world(&w);
+    struct svc_service *s = new_service(0, "open");
+    s->ports = mu_xrealloc_array(s->ports, s->port_count + 1, sizeof(*s->ports));
+    s->ports[s->port_count++] =
+        (struct svc_port){.id = mu_xstrdup("sql"), .role_path = mu_xstrdup("/primary")};
+    svc_table_put_service(&w.table, s);
+    put_instance(&w, 1, FIRST_TASK, 0, "open", SVC_DOWN);
+    (void)apply(&w, 1, false, &w.kernel);
+    assert_null(look(&w, "fallback", trf_ip_format(FIRST_SERVICE).s, NULL));
+    close_world(&w);
+}
+
 static void a_name_avoids_a_mute_host_if_it_can(void **state)
 {
     static const struct {
@@ -473,6 +489,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(differences_lead_to_the_sets_of_the_whole_table),
+        cmocka_unit_test(a_service_with_a_role_check_never_falls_back),
         cmocka_unit_test(known_ports_fall_back_only_after_the_gap),
         cmocka_unit_test(direct_clients_wait_only_for_a_successor),
         cmocka_unit_test(direct_flows_leave_a_mute_host),

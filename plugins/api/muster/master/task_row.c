@@ -74,6 +74,8 @@ void mst_view_app_task(const struct mu_app_task_row *t, struct mst_task_view *ou
         .healthy = t->healthy,
         .is_canary = t->is_canary,
         .is_unknown = t->is_unknown,
+        .awaits_turn = t->awaits_turn,
+        .role_check = t->role_check,
         .staged_ms = t->staged_ms,
         .started_ms = t->started_ms,
         .version_ms = t->version_ms,
@@ -290,6 +292,17 @@ static void write_state(struct mu_jw *w, const struct mst_task_view *v)
     }
 }
 
+static void write_role(struct mu_jw *w, const struct mst_task_view *v)
+{
+    static const char *const names[] = {[MU_ROLE_CHECK_UNKNOWN] = "unknown",
+                                        [MU_ROLE_CHECK_FAILS] = "standby",
+                                        [MU_ROLE_CHECK_PASSES] = "holder"};
+    plug_kv_optional(w, "role", is_over(v->state) ? NULL : names[v->role_check]);
+    if (v->awaits_turn) {
+        mu_jw_kv_bool(w, "awaits_turn", true);
+    }
+}
+
 void mst_write_task_members(struct mu_jw *w, const struct mst_task_view *v)
 {
     struct plug_task_name name;
@@ -312,6 +325,7 @@ void mst_write_task_members(struct mu_jw *w, const struct mst_task_view *v)
     plug_kv_nonempty(w, "ip", v->ip);
     plug_kv_nonempty(w, "framework", v->framework);
     write_state(w, v);
+    write_role(w, v);
     mst_write_time(w, "staged", v->staged_ms);
     mst_write_time(w, "started", v->started_ms);
     mst_write_time(w, "ended", v->ended_ms);
@@ -334,6 +348,8 @@ void mst_write_known_task(struct mu_jw *w,
         both.started_ms = known->started_ms;
     }
     both.version_ms = known->version_ms;
+    both.role_check = known->role_check;
+    both.awaits_turn = known->awaits_turn;
     both.why = known->why;
     both.why_kind = known->why_kind;
     both.named_ports = named_ports;

@@ -11,6 +11,7 @@
 #include "kit/leadership.h"
 #include "rights/viewer.h"
 #include "services/codec.h"
+#include "services/traffic/role_check.h"
 
 enum {
     /* Traefik applies a change up to 2 s after it has fetched it (its option
@@ -115,7 +116,9 @@ static void find_servers(void *arg, size_t port_index, struct mu_strings *out)
     struct svl_port_id id;
     s->port_index = port_index;
     s->out = out;
-    if (!svl_port_id(s->app->def, port_index, &id)) {
+    struct plug_role_check check;
+    if (!svl_port_id(s->app->def, port_index, &id) ||
+        plug_role_check_of(s->app->def, (int)port_index, &check)) {
         return;
     }
     for (struct svl_task *t = s->app->tasks; t != NULL; t = t->next) {

@@ -99,7 +99,8 @@ write_pool_change(struct hap_model *m, struct hap_pool *p, struct hap_batch *b)
         hap_drop_pool(m, p);
         return;
     }
-    if (p->service != NULL && p->number == 0 && spares->first != NULL) {
+    if (p->service != NULL && p->number == 0 && p->role_path == NULL &&
+        spares->first != NULL) {
         give_backend(m, p, spares->first->key, p->kind);
         struct hap_word name = hap_backend_name(p->number);
         (void)mu_map_remove(spares, spares->first->key);
@@ -118,8 +119,59 @@ write_pool_change(struct hap_model *m, struct hap_pool *p, struct hap_batch *b)
     }
 }
 
+static void set_server(struct hap_batch *b, const struct hap_server *s, const char *what)
+{
+    command(b, "set server %s/%s %s", hap_backend_name(s->pool->number).text, s->name,
+            what);
+}
+
+static void add_role_server(struct hap_server *s, struct hap_batch *b)
+{
+    const char *mark = strchr(s->name, HAP_ROLE_MARK);
+    uint32_t kind = s->pool->live_kind;
+    uint64_t port = hap_number(mark + 1);
+    /* A check of the traffic's own port inherits its protocol, unless the port is named.
+     */
+    mu_auto_free char *other = port != hap_number(strrchr(s->name, ':') + 1)
+                                   ? plug_format(" port %" PRIu64 " check-proto h1", port)
+                                   : NULL;
+    s->number = ++s->pool->last_server_number;
+    s->tally = (struct hap_server_tally){0};
+    command(
+        b, "add server %s/%s %.*s id %" PRIu32 " weight 0 " HAP_ROLE_CHECK_OPTIONS "%s%s",
+        hap_backend_name(s->pool->number).text, s->name, (int)(mark - s->name), s->name,
+        s->number, other != NULL ? other : "", hap_kind_options(kind))
+        ->answer = "New server registered";
+}
+
+/* HAProxy takes a server that is enabled for good. So the server has no weight until it
+ * is marked as down, and then only its check can give it traffic. If the agent dies in
+ * between, the next one finds the weight 0, and begins again. */
+static void switch_role_on(struct hap_server *s, struct hap_batch *b)
+{
+    if (s->presence == HAP_ABSENT) {
+        add_role_server(s, b);
+    } else {
+        set_server(b, s, "weight 0");
+    }
+    server_command(b, "enable health", s);
+    server_command(b, "enable server", s);
+    set_server(b, s, "health down");
+    set_server(b, s, "weight 1");
+    s->presence = HAP_ON;
+}
+
+static bool has_role_check(const struct hap_server *s)
+{
+    return strchr(s->name, HAP_ROLE_MARK) != NULL;
+}
+
 static void switch_on(struct hap_model *m, struct hap_server *s, struct hap_batch *b)
 {
+    if (has_role_check(s)) {
+        switch_role_on(s, b);
+        return;
+    }
     struct hap_word backend = hap_backend_name(s->pool->number);
     if (s->presence == HAP_ABSENT) {
         s->number = ++s->pool->last_server_number;
@@ -140,6 +192,14 @@ static void switch_on(struct hap_model *m, struct hap_server *s, struct hap_batc
 
 static void write_deletion(struct hap_server *s, struct hap_batch *b)
 {
+    /* A leaving instance keeps its connections for as long as it passes its role check.
+     */
+    if (has_role_check(s) && s->leaving_count > 0) {
+        return;
+    }
+    if (has_role_check(s)) {
+        server_command(b, "disable server", s);
+    }
     /* The counters go with the server. */
     if (!hap_is_tcp(s->pool->live_kind)) {
         if (!b->has_notes) {
@@ -155,7 +215,11 @@ static void write_deletion(struct hap_server *s, struct hap_batch *b)
 
 static void switch_off(struct hap_model *m, struct hap_server *s, struct hap_batch *b)
 {
-    server_command(b, "disable server", s);
+    if (has_role_check(s)) {
+        set_server(b, s, "weight 0");
+    } else {
+        server_command(b, "disable server", s);
+    }
     write_deletion(s, b);
     s->presence = HAP_OFF;
     s->used = 1; /* until there is proof of the contrary */
@@ -362,7 +426,7 @@ static void learn_entry(struct hap_model *m,
 
 static void learn_server(struct hap_model *m, char *line)
 {
-    enum { BACKEND = 1, NUMBER, NAME, ADMIN_STATE = 6, CHECK_STATE = 13, FIELDS };
+    enum { BACKEND = 1, NUMBER, NAME, ADMIN_STATE = 6, WEIGHT, CHECK_STATE = 13, FIELDS };
     char *f[FIELDS];
     struct hap_pool *p = hap_split(line, ' ', f, FIELDS) == FIELDS
                              ? mu_map_get(&m->backends, f[BACKEND])
@@ -373,6 +437,10 @@ static void learn_server(struct hap_model *m, char *line)
         /* Bit 0 is maintenance by a command. */
         s->presence = (hap_number(f[ADMIN_STATE]) & 1) != 0 ? HAP_OFF : HAP_ON;
         s->sweeps_left = is_checked ? 0 : 1;
+        if (has_role_check(s)) {
+            s->presence = is_checked && hap_number(f[WEIGHT]) > 0 ? s->presence : HAP_OFF;
+            s->sweeps_left = 0;
+        }
         s->number = (uint32_t)hap_number(f[NUMBER]);
         if (s->number > p->last_server_number) {
             p->last_server_number = s->number;

@@ -13,15 +13,19 @@
 
 #define SPARES_MIN 32u
 #define RARE_SPARES 4u /* of the other kinds than plain TCP and HTTP */
+/* The ids of backends with a role check begin here. The script has this number too. */
+#define FIRST_ROLE_ID 1000000000u
 
 /* HAProxy refuses at once when a backend has no server. The action "bridge" waits for one
- * until the gap is ten seconds old. A backend that has never had a server has no gap.
+ * until the gap is ten seconds old. A backend that has never had a server has no gap,
+ * unless it awaits its first role checks.
  * "give_up" answers with 502, which no rule of "tcp-response" can do. */
 const char hap_script[] =
     "core.register_action('bridge', {'tcp-req', 'http-req'}, function(txn)\n"
     "    local name = txn:get_var('txn.to'):match('^[^:]*')\n"
     "    local stats = core.backends[name]:get_stats()\n"
-    "    for _ = 1, stats.chkdown > 0 and (10 - stats.lastchg) * 40 or 0 do\n"
+    "    local has_gap = stats.chkdown > 0 or stats.iid >= 1000000000\n"
+    "    for _ = 1, has_gap and (10 - stats.lastchg) * 40 or 0 do\n"
     "        if txn.f:nbsrv(name) > 0 or txn.f:stopping() == 1 then return end\n"
     "        core.msleep(25)\n"
     "    end\n"
@@ -448,8 +452,18 @@ static void write_pool(const struct hap_pool *p,
 {
     uint32_t kind = p->service != NULL ? p->kind : p->live_kind;
     write_backend(number, kind, config);
+    if (p->role_path != NULL) {
+        (void)mu_buf_printf(
+            config,
+            "    id %" PRIu32 "\n    option httpchk\n"
+            "    http-check send meth GET uri %s ver HTTP/1.1 hdr host localhost\n"
+            "    http-check expect status 200-299\n",
+            FIRST_ROLE_ID + number, p->role_path);
+    }
+    /* A server of this file gets traffic before its first check. So only commands add the
+     * servers that have a role check. */
     mu_map_foreach (e, &p->servers) {
-        if (hap_server_is_wanted(e->value)) {
+        if (p->role_path == NULL && hap_server_is_wanted(e->value)) {
             (void)mu_buf_printf(config, "    server %s %s " HAP_SERVER_OPTIONS "%s\n",
                                 e->key, e->key, hap_kind_options(kind));
         }
@@ -467,6 +481,13 @@ static void write_pool(const struct hap_pool *p,
             (void)mu_buf_printf(map, "%s %s\n", c->door->key, value);
         }
     }
+}
+
+/* A pool that only the worker has told of has its check in its key alone. The table may
+ * ask for it again, and must then not find a backend without that check. */
+static bool lacks_its_check(const struct hap_pool *p)
+{
+    return p->role_path == NULL && strchr(p->key, ',') != strrchr(p->key, ',');
 }
 
 void hap_write_table(const struct hap_model *m,
@@ -490,7 +511,7 @@ void hap_write_table(const struct hap_model *m,
     }
     mu_map_foreach (e, &m->pools) {
         const struct hap_pool *p = e->value;
-        if (p->number != 0 || p->service != NULL) {
+        if (p->service != NULL || (p->number != 0 && !lacks_its_check(p))) {
             write_pool(p, p->number != 0 ? p->number : ++last, out_config, out_map);
         }
     }

@@ -1,5 +1,6 @@
-/* Writes HAProxy's configuration and its map. Users' text is only in the map,
- * which model.c has checked. All paths are relative to HAProxy's directory. No I/O.
+/* Writes HAProxy's configuration and its map. Users' text is only in the map and in
+ * the paths of role checks, which model.c has checked. All paths are relative to
+ * HAProxy's directory. No I/O.
  *
  * The frame is the part that only a reload can change. The map also has keys that no
  * request can match. Through them an agent learns what a running worker has:
@@ -32,6 +33,12 @@
 #define HAP_SERVER_OPTIONS                                                               \
     "check inter 24d fastinter 1s downinter 1s rise 1 fall 1 observe layer4 "            \
     "error-limit 2 on-error mark-down pool-max-conn -1 pool-purge-delay 5s"
+
+/* A server gets a role within half a second. It loses the role, and its connections, 0.2
+ * seconds after the first of three failures. */
+#define HAP_ROLE_CHECK_OPTIONS                                                           \
+    "check inter 500 fastinter 100 downinter 500 rise 1 fall 3 "                         \
+    "on-marked-down shutdown-sessions pool-max-conn -1 pool-purge-delay 5s"
 
 enum hap_role { HAP_INNER = 1, HAP_PUBLIC, HAP_PLAIN, HAP_TLS };
 /* An old worker passes new requests to the socket NAME.sock. */

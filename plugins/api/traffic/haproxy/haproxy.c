@@ -22,13 +22,15 @@
 #include "kit/tree.h"
 #include "process.h"
 #include "program.h"
+#include "roles.h"
 
 enum { PART_MAIN, PART_GATEWAY, PART_JOINT, PARTS };
 
 struct hap_part {
     struct hap *owner;
     struct hap_process *process; /* NULL: this host has no such part */
-    bool is_active;              /* its answers count */
+    struct hap_roles *roles;
+    bool is_active; /* its answers count */
     uint64_t applied;
     struct mu_map gauges; /* a name -> uint64_t, unless that is 0 */
 };
@@ -153,7 +155,8 @@ static void close_part(struct hap_part *part, bool must_end, mu_cb cb)
         on_part_gauge(part, e->key, 0);
     }
     mu_map_release(&part->gauges);
-    part->owner->closing_count++;
+    part->owner->closing_count += 2;
+    hap_roles_close(mu_steal(&part->roles), on_part_closed, part->owner);
     hap_process_close(mu_steal(&part->process), must_end, cb, part->owner);
 }
 
@@ -211,6 +214,7 @@ static void on_step_due(void *arg)
     h->host->log(h->host, MU_INFO, "the gateway has moved to a HAProxy of its own", NULL);
     hap_process_set_giver(gateway->process, NULL);
     hap_process_retract_problems(joint->process);
+    hap_roles_retract(joint->roles);
     h->parts[PART_MAIN].is_active = true;
     close_part(joint, false, on_joint_closed);
 }
@@ -253,7 +257,12 @@ static int open_part(struct hap *h,
         on_part_settled, on_part_requests,    on_part_mute};
     struct hap_part *part = &h->parts[index];
     part->owner = h;
-    return hap_process_open(h->host, options, place, &events, part, &part->process, err);
+    int rc =
+        hap_process_open(h->host, options, place, &events, part, &part->process, err);
+    if (rc == 0) {
+        part->roles = hap_roles_open(h->host, part->process, on_part_requests, part);
+    }
+    return rc;
 }
 
 int hap_open(const struct mu_host *host,
@@ -325,6 +334,7 @@ void hap_service_changed(struct hap *h,
 {
     for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {
         hap_process_service_changed(p->process, before, after, address);
+        hap_roles_wake(p->roles);
     }
 }
 
@@ -364,5 +374,6 @@ void hap_report_again(struct hap *h)
 {
     for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {
         hap_process_report_again(p->process);
+        hap_roles_report_again(p->roles);
     }
 }

@@ -4,8 +4,10 @@
 #include <arpa/inet.h>
 #include <inttypes.h>
 
+#include "base/hash.h"
 #include "kit/alloc.h"
 #include "kit/texts.h"
+#include "services/traffic/role_check.h"
 #include "services/traffic/routes.h"
 #include "site_value.h"
 
@@ -35,6 +37,7 @@ void hap_model_init(struct hap_model *m, uint64_t seed)
     mu_list_init(&m->swept);
     mu_list_init(&m->draining);
     mu_list_init(&m->mute_servers);
+    mu_list_init(&m->role_pools);
 }
 
 static void free_service(struct hap_service *s)
@@ -55,6 +58,15 @@ static void free_server(struct hap_server *s)
     free(s);
 }
 
+static void free_pool(struct hap_pool *p)
+{
+    mu_list_remove(&p->with_role);
+    mu_map_release(&p->servers);
+    free(p->role_path);
+    free(p->port_id);
+    free(p);
+}
+
 void hap_drop_notes(struct hap_model *m)
 {
     mu_map_foreach (e, &m->notes) {
@@ -73,8 +85,7 @@ void hap_model_release(struct hap_model *m)
         mu_map_foreach (s, &p->servers) {
             free_server(s->value);
         }
-        mu_map_release(&p->servers);
-        free(p);
+        free_pool(p);
     }
     mu_map_foreach (e, &m->doors) {
         struct hap_door *d = e->value;
@@ -109,6 +120,7 @@ struct hap_pool *hap_touch_pool(struct hap_model *m, const char *key)
         p->key = mu_map_add(&m->pools, key, p);
         mu_map_init(&p->servers, m->pools.seed);
         mu_list_init(&p->changed);
+        mu_list_init(&p->with_role);
     }
     enlist(&m->changed_pools, &p->changed);
     return p;
@@ -173,8 +185,7 @@ void hap_drop_pool(struct hap_model *m, struct hap_pool *p)
     mu_list_remove(&p->changed);
     (void)mu_map_remove(&m->backends, hap_backend_name(p->number).text);
     (void)mu_map_remove(&m->pools, p->key);
-    mu_map_release(&p->servers);
-    free(p);
+    free_pool(p);
 }
 
 static bool has_answering_server(const struct hap_pool *p)
@@ -246,16 +257,27 @@ static void put_escaped(struct mu_buf *out, const char *text)
 
 /* Returns NULL if the ids are missing or too long. */
 static struct hap_pool *
-pool_of(struct hap_model *m, const char *service, const char *port)
+pool_of(struct hap_model *m, const char *service, const char *port, const char *role_path)
 {
     MU_AUTO_BUF(key, KEY_MAX);
-    if (service == NULL || port == NULL) {
+    if (service == NULL || port == NULL ||
+        (role_path != NULL && !plug_is_role_path(role_path))) {
         return NULL;
     }
     put_escaped(&key, service);
     (void)mu_buf_putc(&key, ',');
     put_escaped(&key, port);
-    return mu_buf_ok(&key) ? hap_touch_pool(m, mu_buf_str(&key)) : NULL;
+    if (role_path != NULL) {
+        (void)mu_buf_putc(&key, ',');
+        put_escaped(&key, role_path);
+    }
+    struct hap_pool *p = mu_buf_ok(&key) ? hap_touch_pool(m, mu_buf_str(&key)) : NULL;
+    if (p != NULL && role_path != NULL && p->role_path == NULL) {
+        p->role_path = plug_strdup(role_path);
+        p->port_id = plug_strdup(port);
+        mu_list_append(&m->role_pools, &p->with_role);
+    }
+    return p;
 }
 
 /* HAProxy reads an address of zeros as "where the client wanted to go", which is HAProxy
@@ -401,8 +423,9 @@ static void claim_doors(struct hap_model *m,
         if (!is_served(m, d, address)) {
             continue;
         }
-        struct hap_pool *p =
-            put_door_key(&key, port, d, address) ? pool_of(m, s->id, port->id) : NULL;
+        struct hap_pool *p = put_door_key(&key, port, d, address)
+                                 ? pool_of(m, s->id, port->id, port->role_path)
+                                 : NULL;
         if (p == NULL) {
             free(s->fault);
             s->fault = plug_format(
@@ -470,18 +493,29 @@ void hap_model_set_service(struct hap_model *m,
 
 /* ---- instances ---- */
 
-static struct hap_server *server_of(struct hap_model *m, const struct svc_endpoint *e)
+static struct hap_server *
+server_of(struct hap_model *m, const char *instance_id, const struct svc_endpoint *e)
 {
     MU_AUTO_BUF(name, KEY_MAX);
-    struct hap_pool *p =
-        put_address(&name, e->ip, e->port) ? pool_of(m, e->service, e->port_id) : NULL;
+    struct hap_pool *p = put_address(&name, e->ip, e->port)
+                             ? pool_of(m, e->service, e->port_id, e->role_path)
+                             : NULL;
+    if (p != NULL && p->role_path != NULL) {
+        uint64_t hash = mu_hash64(mu_hash64(0, p->key, strlen(p->key)), instance_id,
+                                  strlen(instance_id));
+        (void)mu_buf_printf(&name, "%c%u_%08" PRIx32, HAP_ROLE_MARK, e->role_port,
+                            (uint32_t)hash);
+    }
     return p != NULL ? hap_touch_server(m, p, mu_buf_str(&name)) : NULL;
 }
 
 static void count_up(struct hap_model *m, const struct svc_instance *i, int step)
 {
-    for (size_t k = 0; i != NULL && i->state == SVC_UP && k < i->endpoint_count; k++) {
-        struct hap_server *s = server_of(m, &i->endpoints[k]);
+    for (size_t k = 0; i != NULL && k < i->endpoint_count; k++) {
+        /* An unhealthy instance may get the role while no master can tell the hosts. */
+        const struct svc_endpoint *e = &i->endpoints[k];
+        bool is_up = e->role_path != NULL ? i->state != SVC_LEAVING : i->state == SVC_UP;
+        struct hap_server *s = is_up ? server_of(m, i->id, e) : NULL;
         if (s != NULL) {
             s->up_count += (uint32_t)step;
         }
@@ -499,7 +533,7 @@ static void add_leaver(struct hap_model *m, const struct svc_instance *i)
     l->id = mu_map_add(&m->leavers, i->id, l);
     l->servers = plug_alloc_array(i->endpoint_count + 1, sizeof(struct hap_server *));
     for (size_t k = 0; k < i->endpoint_count; k++) {
-        struct hap_server *s = server_of(m, &i->endpoints[k]);
+        struct hap_server *s = server_of(m, i->id, &i->endpoints[k]);
         if (s != NULL) {
             s->leaving_count++;
             l->servers[l->server_count++] = s;

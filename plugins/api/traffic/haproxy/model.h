@@ -67,11 +67,20 @@ struct hap_pool {
     struct hap_pool_tally tally;
     uint32_t live_slow_ms; /* in the worker's map; 0: no entry */
     uint32_t last_server_number;
+    /* Both are NULL without a role check. The path is a part of the key, so no backend
+     * ever changes its check. */
+    char *role_path, *port_id;
+    struct mu_list with_role;
 };
 
+#define HAP_ROLE_MARK '_' /* in the name of a server */
+
+/* With a role check, HAP_OFF is the weight 0, and the check goes on. */
 enum hap_presence { HAP_ABSENT = 0, HAP_OFF, HAP_ON };
 struct hap_server {
-    const char *name; /* "IP:PORT" */
+    /* "IP:PORT". With a role check "IP:PORT_CHECKPORT_HASH", where the hash stands for
+     * the instance and the pool. So no result of a check passes to another instance. */
+    const char *name;
     struct hap_pool *pool;
     uint32_t up_count, leaving_count; /* of the instances that have this address */
     uint32_t presence;                /* in the current worker */
@@ -131,6 +140,7 @@ struct hap_model {
     struct mu_list swept; /* servers that are off, or wait for their health check */
     struct mu_list draining;
     struct mu_list mute_servers;
+    struct mu_list role_pools;
     size_t route_count;
     bool are_ports_changed;
     bool lacks_backends; /* only a reload can give a pool the backend that it needs */

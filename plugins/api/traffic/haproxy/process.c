@@ -17,30 +17,13 @@
 #include "requests.h"
 #include "setup.h"
 #include "socket.h"
+#include "times.h"
 #include "trial.h"
 
 #define BATCH_BYTES_MAX ((size_t)1024 * 1024 * 1024)
 #define PROBLEM_BYTES_MAX 1000
 #define OLD_WEB_WORKERS_MAX 16u /* of a gateway, without a connection to a TCP port */
 #define SPARES_FACTOR_MAX 8u
-
-enum hap_times {
-    HAP_TICK_MS = 1000,
-    HAP_RETRY_MS = 5,
-    HAP_DRAIN_POLL_MS = 4,
-    HAP_FIRST_GAP_MS = 100, /* between reloads; it doubles while they follow closely */
-    HAP_LONGEST_GAP_MS = 2000,
-    HAP_GAP_AFTER_FAILURE_MS = 5000,
-    HAP_MARK_WAITS_MS = 500, /* for a reload that is this near */
-    HAP_STATS_TICKS = 5,
-    HAP_STALE_COUNTS_MS = 30000,
-    HAP_SILENT_TICKS = 3, /* until it is reported */
-    HAP_OLD_DEAD_TICKS = 5,
-    HAP_OLD_INNER_DEAD_TICKS = 60, /* it may be swapped out, and serve a database */
-    HAP_DEAD_TICKS = 10,
-    HAP_LOADING_TICKS = 60, /* the same, while it reads its files */
-    HAP_NAMES_PER_LINE = 200
-};
 
 enum hap_stage {
     STAGE_REST = 0,
@@ -1126,6 +1109,15 @@ void hap_process_report_again(struct hap_process *h)
     hap_https_report_again(&h->setup.https);
     h->has_mark = h->has_round_mark = false; /* they are the last leader's numbers */
     wake_in(h, 0);
+}
+
+struct hap_process_view hap_process_view(const struct hap_process *h)
+{
+    return (struct hap_process_view){.model = &h->model,
+                                     .processes = &h->processes,
+                                     .dir = h->setup.dir,
+                                     .runs = h->runs,
+                                     .is_steady = !h->is_loading && !h->must_learn};
 }
 
 void hap_process_set_giver(struct hap_process *h, const struct hap_process *giver)

@@ -54,6 +54,17 @@ void hap_process_mark(struct hap_process *h, uint64_t mark);
 void hap_process_report_again(struct hap_process *h);
 void hap_process_begin(struct hap_process *h);
 
+/* For those that put questions of their own to HAProxy. Valid in this turn of the loop.
+ */
+struct hap_process_view {
+    const struct hap_model *model;
+    const struct hap_processes *processes;
+    int dir;
+    bool runs;
+    bool is_steady; /* the model describes the current worker */
+};
+struct hap_process_view hap_process_view(const struct hap_process *h);
+
 /* Each start shares the listening sockets of `giver`, which serves the main directory.
  * NULL ends that. */
 void hap_process_set_giver(struct hap_process *h, const struct hap_process *giver);

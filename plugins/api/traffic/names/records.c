@@ -127,6 +127,20 @@ static const char *reachable_ip(const struct svc_instance *i)
                                                               : i->agent_ip;
 }
 
+/* Only the proxy knows which instance has a role, so these SRV records lead there. */
+static void put_role_ports(const struct records_sink *to, const struct svc_service *s)
+{
+    for (size_t i = 0; i < s->port_count; i++) {
+        const struct svc_port *p = &s->ports[i];
+        for (size_t k = 0; p->role_path != NULL && k < p->door_count; k++) {
+            if (p->doors[k].kind == SVC_INNER) {
+                put_record(to, s->name, p->doors[k].port, "_%s._tcp.%s", p->id, s->name);
+                break;
+            }
+        }
+    }
+}
+
 void records_of_service(const struct records_sink *to, const struct svc_service *s)
 {
     if (s->name == NULL) {
@@ -135,6 +149,7 @@ void records_of_service(const struct records_sink *to, const struct svc_service 
     bool is_vip = strncmp(s->id, SVC_VIP_PREFIX, strlen(SVC_VIP_PREFIX)) == 0;
     bool is_winner = !is_vip && strncmp(s->name, NAMES_TASKS, strlen(NAMES_TASKS)) == 0;
     put_record(to, s->address, 0, "%s%s", s->name, is_winner ? NAMES_WINNER_END : "");
+    put_role_ports(to, s);
     /* The label VIP_0=/NAME.muster:PORT gives an app an alias. The access rules must find
      * the same one: see plug_alias_length() in services/traffic/names.h. */
     const char *domain = is_vip ? strstr(s->name, "." SVC_DOMAIN ".") : NULL;
@@ -155,6 +170,15 @@ static const char *peer_ip(const struct svc_instance *i, const struct svc_servic
     return is_known ? reachable_ip(i) : NULL;
 }
 
+static bool is_role_port(const struct svc_service *s, const char *port_id)
+{
+    bool is = false;
+    for (size_t i = 0; !is && i < s->port_count; i++) {
+        is = s->ports[i].role_path != NULL && strcmp(s->ports[i].id, port_id) == 0;
+    }
+    return is;
+}
+
 static void put_lists(const struct records_sink *to,
                       const struct svc_instance *i,
                       const struct svc_service *s,
@@ -168,6 +192,10 @@ static void put_lists(const struct records_sink *to,
         }
         is_listed = true;
         put_record(to, e->ip, 0, "tasks.%s%s", s->name, end);
+        /* The list of the running instances stays, for the instances themselves. */
+        if (end[0] == '\0' && is_role_port(s, e->port_id)) {
+            continue;
+        }
         /* An SRV record needs a name as its target. */
         char label[SVC_LABEL_MAX + 1], target[NAMES_ROOM];
         (void)snprintf(label, sizeof(label), "ip-%s", e->ip);

@@ -298,7 +298,8 @@ on_service(void *arg, const struct svc_service *before, const struct svc_service
     struct zone *z = arg;
     bool keeps_name = before != NULL && after != NULL && before->name != NULL &&
                       after->name != NULL && strcmp(before->name, after->name) == 0 &&
-                      (before->member == NULL) == (after->member == NULL);
+                      (before->member == NULL) == (after->member == NULL) &&
+                      !svc_has_role_check(before) && !svc_has_role_check(after);
     note_names(z, before, false);
     note_names(z, after, true);
     put_service(z, &(struct records_sink){drop_record, z}, before, !keeps_name);

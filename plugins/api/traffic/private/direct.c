@@ -121,7 +121,7 @@ static bool is_direct_door(const struct prv_pool_view *v,
                            const struct svc_port *port,
                            const struct svc_door *d)
 {
-    if (d->kind != v->kind || port->sends_proxy) {
+    if (d->kind != v->kind || port->sends_proxy || port->role_path != NULL) {
         return false;
     }
     if (d->kind == SVC_INNER) {

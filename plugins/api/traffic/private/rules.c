@@ -547,7 +547,7 @@ static const struct svc_instance *lead_private(struct prv_rules *r,
     }
     if (!is_up && now_ms < a->gap_end_ms) {
         mu_map_put(&r->apps_in_gap, a->id, a);
-    } else if (!is_up && i != NULL) {
+    } else if (!is_up && i != NULL && !svc_has_role_check(s)) {
         hold(r, h, PRV_FALLBACK, "", "%s", s->address);
     }
     return i;
@@ -704,7 +704,7 @@ static void settle_app(struct prv_rules *r, struct app *a, uint64_t now_ms)
     const struct svc_instance *chosen =
         has_address && a->member != NULL ? lead_private(r, a, s, now_ms) : NULL;
     if (has_address && a->member != NULL) {
-        lead_fixed(r, a, s, chosen);
+        lead_fixed(r, a, s, svc_has_role_check(s) ? NULL : chosen);
     }
     lead_directly(r, a, s, now_ms);
     for (size_t k = 0; has_address && k < s->udp_port_count; k++) {
