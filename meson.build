@@ -170,7 +170,11 @@ if needs_parts_of['extension_backups']
 endif
 # It sends one message of the extension `alerts`.
 if needs_parts_of['extension_alerts']
-    muster_alert = executable('muster-alert', 'plugins/extension/alerts/program/main.c', sanitizer_hooks, include_directories: inc_plugins,
+    alert_sources = []
+    foreach name : ['mail', 'main', 'smtp', 'transfer', 'web', 'words']
+        alert_sources += 'plugins/extension/alerts/program' / name + '.c'
+    endforeach
+    muster_alert = executable('muster-alert', alert_sources, sanitizer_hooks, include_directories: inc_plugins,
         link_with: mu_base, dependencies: [dep_curl, dep_jansson], install: true, install_dir: libexecdir)
     helper_programs += {'alert': muster_alert}
 endif

@@ -205,8 +205,9 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                              "Delete all other files of the volume."},
     [CLI_REPLACE_HOST] = {"replace", 0, "HOST", CLI_TEXT,
                           "Take the place of this master, which is lost."},
-    [CLI_ALERT_KIND] = {"kind", 0, "KIND", CLI_TEXT,
-                        "webhook, slack, ntfy, mail or heartbeat."},
+    [CLI_ALERT_KIND] =
+        {"kind", 0, "KIND", CLI_TEXT,
+         "webhook, slack, discord, ntfy, mail, alertmanager or heartbeat."},
     [CLI_ALERT_URL] = {"url-file", 0, "FILE", CLI_FILE,
                        "The file with the receiver's URL, or - for standard input."},
     [CLI_ALERT_APPS] =

@@ -146,6 +146,12 @@ int cli_alert_list(struct cli_session *s)
     } else if (answer != NULL) {
         cli_hint(s, "Nobody gets alerts. 'muster alert add' names a receiver.");
     }
+    json_array_foreach (receivers, i, row) {
+        if (!cli_is(row, "answer", "")) {
+            cli_say(s, "The server of %s says: %s", cli_text(row, "name"),
+                    cli_text(row, "answer"));
+        }
+    }
     json_array_foreach (json_object_get(answer, "alerts"), i, row) {
         cli_say(s, "%s, began %s ago: %s",
                 cli_is(row, "until", "") ? cli_text(row, "state") : "ending",

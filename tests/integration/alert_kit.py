@@ -55,6 +55,8 @@ class Webhook(Receiver):
                 length = int(self.headers.get("Content-Length", 0))
                 body, answer = self.rfile.read(length), hook.status
                 hook.calls.append(self.path)
+                refusal = hook.refusal(body.decode())
+                answer = 400 if refusal else answer
                 if answer is None or len(body) < length:
                     hook.ended.wait()
                     return
@@ -63,7 +65,7 @@ class Webhook(Receiver):
                 self.send_response(answer)
                 self.send_header("Location", "/moved")
                 self.end_headers()
-                self.wfile.write(self.path.encode())
+                self.wfile.write(f"{self.path} {refusal}".encode())
 
             do_GET = do_POST
 
@@ -75,6 +77,10 @@ class Webhook(Receiver):
         self.settings = {"kind": kind, "url": f"{'https' if tls_folder else 'http'}://{address}:{self.port}/{SECRET}"}
         if tls_folder:
             self.server.socket = self.certify(tls_folder).wrap_socket(self.server.socket, server_side=True)
+
+    def refusal(self, body):
+        """The text of a 400 for this body, if it gets one."""
+        return ""
 
     def __enter__(self):
         threading.Thread(target=self.server.serve_forever, args=(0.1,), daemon=True).start()

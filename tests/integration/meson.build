@@ -11,6 +11,7 @@ scripts = [
     ['agent_extensions', 300, 'root'],
     ['agent_operator_api', 300, 'root docker'],
     ['alerts', 300, 'root'],
+    ['alerts_strict', 300, 'root'],
     ['app_executors', 300, 'root'],
     ['applying', 300, 'root'],
     ['backup', 600, 'root zookeeper'],

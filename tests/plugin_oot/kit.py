@@ -24,7 +24,7 @@ def build_copy(name, folder, env):
 
 
 def replace_alert_program(tmp, folder, env):
-    must_work("cc -o muster-alert alerts/program/main.c $(pkg-config --cflags --libs muster-kit libcurl)", folder, env)
+    must_work("cc -o muster-alert alerts/program/*.c $(pkg-config --cflags --libs muster-kit libcurl)", folder, env)
     must_work('mv muster-alert "$(pkg-config --variable=programdir muster-kit)"', folder, env)
     find(tmp / "dest", "muster-alert")
 

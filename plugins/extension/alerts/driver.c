@@ -51,27 +51,59 @@ struct al_sending {
     struct program_run *run;
 };
 
-static void end_sending(struct al_sending *s, const char *failure)
+/* The answer of the program. program/transfer.h describes the members. */
+struct al_outcome {
+    const char *failure, *reason;
+    int is_taken, is_refused;
+    json_t *memory;
+};
+
+static void end_message(struct alerts *a, unsigned slot, const struct al_outcome *o)
+{
+    const struct mu_host *h = a->host;
+    struct al_line *line = &a->lines[slot];
+    struct al_receiver *r = &a->book.receivers[slot];
+    bool is_taken = o->failure == NULL || o->is_taken;
+    bool has_arrived = o->failure == NULL || (is_taken && !r->is_reminding);
+    line->message = NULL;
+    line->sent_wall_ms = has_arrived ? h->wall_ms(h) : line->sent_wall_ms;
+    h->counter_add(h, has_arrived ? "alerts/sent" : "alerts/send_failures", 1);
+    if (o->memory != NULL) {
+        json_decref(line->memory);
+        line->memory = json_incref(o->memory);
+        r->is_behind = json_object_size(json_object_get(o->memory, "owed")) > 0;
+    }
+    if (is_taken || !o->is_refused) {
+        al_sent(al_book_now(a), slot, is_taken);
+    } else if (al_refused(al_book_now(a), slot)) {
+        return;
+    }
+    free(line->failure);
+    free(line->reason);
+    line->failure = mu_xstrdup(o->failure);
+    line->reason = mu_xstrdup(o->reason);
+    line->is_partial = is_taken;
+    if (o->failure != NULL) {
+        h->log(h, MU_WARN, "an alert was not sent", "receiver=%s reason=%s", r->name,
+               o->failure);
+    }
+}
+
+static void end_sending(struct al_sending *s, const struct al_outcome *o)
 {
     struct alerts *a = s->owner;
     const struct mu_host *h = a->host;
     struct al_line *line = &a->lines[s->slot];
-    const char *name = a->book.receivers[s->slot].name;
+    const char *name = a->book.receivers[s->slot].name, *failure = o->failure;
     if (s == line->message) {
-        line->message = NULL;
-        free(line->failure);
-        line->failure = mu_xstrdup(failure);
-        line->sent_wall_ms = failure == NULL ? h->wall_ms(h) : line->sent_wall_ms;
-        h->counter_add(h, failure == NULL ? "alerts/sent" : "alerts/send_failures", 1);
-        if (failure != NULL) {
-            h->log(h, MU_WARN, "an alert was not sent", "receiver=%s reason=%s", name,
-                   failure);
-        }
-        al_sent(al_book_now(a), s->slot, failure == NULL);
+        end_message(a, s->slot, o);
     } else if (s == line->test && failure == NULL) {
         plug_reply(h, s->x, 200, json_pack("{s:s}", "tested", name));
     } else if (s == line->test) {
-        plug_refuse(h, s->x, 424, "The test has not reached '%s': %s.", name, failure);
+        bool quotes = line->test_quotes && o->reason != NULL;
+        plug_refuse(h, s->x, 424, "The test has not reached %s'%s': %s.%s%s",
+                    o->is_taken ? "all of " : "", name, failure,
+                    quotes ? " It says: " : "", quotes ? o->reason : "");
     } else if (s->x != NULL) {
         plug_refuse(h, s->x, 409, "The receiver or the leader has changed. Try again.");
     }
@@ -84,10 +116,14 @@ static void on_program_end(void *arg, const struct program_result *result)
     struct alerts *a = ((struct al_sending *)arg)->owner;
     /* The answer counts even if the server hangs while the program says goodbye. */
     json_auto_t *answer = json_loadb(result->answer.data, result->answer.len, 0, NULL);
-    end_sending(arg, answer != NULL
-                         ? json_string_value(json_object_get(answer, "failure"))
-                     : result->status == -ETIMEDOUT ? "no answer within --alerts_timeout"
-                                                    : result->err.text);
+    struct al_outcome o = {0};
+    if (json_unpack(answer, "{s?s,s?s,s?b,s?b,s?o}", "failure", &o.failure, "reason",
+                    &o.reason, "taken", &o.is_taken, "refused", &o.is_refused, "memory",
+                    &o.memory) < 0) {
+        o.failure = result->status == -ETIMEDOUT ? "no answer within --alerts_timeout"
+                                                 : result->err.text;
+    }
+    end_sending(arg, &o);
     al_settle(a);
     plug_jobs_end(&a->jobs);
 }
@@ -107,8 +143,13 @@ begin_sending(struct alerts *a, unsigned slot, json_t *news, struct mu_http_exch
                   plug_string(a->cluster != NULL ? a->cluster : "Muster"), "alerts", news,
                   "dropped", (json_int_t)(x == NULL ? r->dropped_sent : 0));
     if (!json_is_object(json_object_get(order, "receiver"))) {
-        end_sending(s, err.text);
+        end_sending(s, &(struct al_outcome){.failure = err.text});
         return;
+    }
+    if (x == NULL) {
+        (void)json_object_update_new(
+            order, json_pack("{s:i,s:I,s:O*}", "failures", (int)r->failures, "limit_ms",
+                             (json_int_t)a->timeout_ms, "memory", a->lines[slot].memory));
     }
     mu_auto_free char *program = program_beside("muster-alert");
     mu_auto_free char *text = json_dumps(order, JSON_COMPACT);
@@ -123,8 +164,38 @@ begin_sending(struct alerts *a, unsigned slot, json_t *news, struct mu_http_exch
     s->run = program_run_begin(a->host, &run, on_program_end, s);
 }
 
-void al_test(struct alerts *a, unsigned slot, struct mu_http_exchange *x)
+static json_t *alerts_of_message(const struct al_book *b, unsigned slot)
 {
+    const struct al_receiver *r = &b->receivers[slot];
+    json_t *news = json_array();
+    size_t outages = 0; /* they come first */
+    for (size_t i = 0; i < b->news.count; i++) {
+        const struct al_item *n = b->news.v[i];
+        if (al_is_in_message(b, slot, n)) {
+            size_t at = al_is_outage(n) ? outages++ : json_array_size(news);
+            (void)json_array_insert_new(news, at, al_item_json(n));
+        }
+    }
+    if (r->is_bare) {
+        (void)json_object_update_new(
+            json_array_get(news, 0),
+            json_pack("{s:s,s:s}", "text", "an alert whose text this receiver refuses",
+                      "command", "muster history"));
+    }
+    if (r->is_reminding && al_keeps_alerts(r)) {
+        mu_map_foreach (e, &b->alerts) {
+            const struct al_item *open = e->value;
+            if ((open->receivers >> slot & 1) != 0) {
+                (void)json_array_append_new(news, al_item_json(open));
+            }
+        }
+    }
+    return news;
+}
+
+void al_test(struct alerts *a, unsigned slot, struct mu_http_exchange *x, bool quotes)
+{
+    a->lines[slot].test_quotes = quotes;
     json_t *news =
         json_pack("[{s:s,s:s,s:s,s:s,s:o}]", "state", "test", "key", "test", "text",
                   "this receiver gets the alerts of the cluster", "command",
@@ -142,6 +213,9 @@ void al_hang_up(struct alerts *a, unsigned slot)
     if (line->test != NULL) {
         program_run_kill(line->test->run);
     }
+    a->book.receivers[slot].is_behind = false;
+    json_decref(line->memory);
+    free(line->reason);
     free(line->failure);
     *line = (struct al_line){0};
 }
@@ -267,16 +341,7 @@ void al_settle(struct alerts *a)
     for (unsigned slot = 0; slot < AL_RECEIVERS_MAX; slot++) {
         has_work = has_work || b->receivers[slot].name != NULL;
         if (leads && al_begin_message(b, slot)) {
-            json_t *news = json_array();
-            size_t outages = 0; /* they come first */
-            for (size_t i = 0; i < b->news.count; i++) {
-                const struct al_item *n = b->news.v[i];
-                if (al_is_in_message(b, slot, n)) {
-                    size_t at = al_is_outage(n) ? outages++ : json_array_size(news);
-                    (void)json_array_insert_new(news, at, al_item_json(n));
-                }
-            }
-            begin_sending(a, slot, news, NULL);
+            begin_sending(a, slot, alerts_of_message(b, slot), NULL);
         }
     }
     if (has_work && a->timer == NULL) {

@@ -24,7 +24,11 @@ struct alerts {
     uint64_t survey_ms, reseal_ms;
     struct al_line {
         struct al_sending *message, *test;
-        char *failure; /* of the last message; NULL: none */
+        bool test_quotes;
+        char *failure;   /* of the last message; NULL: none */
+        char *reason;    /* the server's words about it, for administrators; NULL: none */
+        bool is_partial; /* other addresses have got that message */
+        json_t *memory;  /* of the program, from one message to the next */
         int64_t sent_wall_ms;
     } lines[AL_RECEIVERS_MAX];
 };
@@ -38,8 +42,10 @@ void al_settle(struct alerts *a);
 /* Seal the secret settings of a receiver. The caller frees the result. NULL: an error. */
 char *
 al_seal(struct alerts *a, const char *name, const char *value, struct mu_error *err);
-/* Send a test, and answer x with the outcome. */
-void al_test(struct alerts *a, unsigned slot, struct mu_http_exchange *x);
+/* Send a test, and answer x with the outcome. `quotes` adds the server's own words. That
+ * is only for administrators, because the URL can name any server that the leader
+ * reaches. */
+void al_test(struct alerts *a, unsigned slot, struct mu_http_exchange *x, bool quotes);
 /* End what is being sent to this receiver, and forget its failure. */
 void al_hang_up(struct alerts *a, unsigned slot);
 

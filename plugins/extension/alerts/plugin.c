@@ -28,7 +28,7 @@ static const struct mu_flag alerts_flags[] = {
     {"retry", MU_FLAG_DURATION, 0, "10secs", NULL,
      "The wait before a failed message is sent again. It doubles five times."},
     {"heartbeat", MU_FLAG_DURATION, 0, "1mins", NULL,
-     "The time between two calls of a receiver of the kind heartbeat."},
+     "The time between two calls of a receiver of the kind heartbeat or alertmanager."},
     {0},
 };
 
@@ -65,9 +65,10 @@ static void each_problem(void *instance, const struct mu_problem_reader *reader)
     const struct alerts *a = instance;
     for (unsigned slot = 0; slot < AL_RECEIVERS_MAX; slot++) {
         if (a->lines[slot].failure != NULL) {
-            mu_auto_free char *text =
-                mu_xasprintf("the receiver '%s' gets no alerts: %s",
-                             a->book.receivers[slot].name, a->lines[slot].failure);
+            mu_auto_free char *text = mu_xasprintf(
+                "the receiver '%s' %s: %s", a->book.receivers[slot].name,
+                a->lines[slot].is_partial ? "does not reach everybody" : "gets no alerts",
+                a->lines[slot].failure);
             mu_auto_free char *key =
                 mu_xasprintf("receiver/%s", a->book.receivers[slot].name);
             const struct mu_finding f = {
@@ -168,7 +169,7 @@ MU_PLUGIN_DEFINE(extension_alerts) = {
     .kind = MU_KIND_EXTENSION,
     .name = "alerts",
     .version = MU_PLUGIN_VERSION,
-    .summary = "sends alerts by webhook, Slack, ntfy and mail, and a heartbeat",
+    .summary = "sends alerts to webhooks, chats, mail and Alertmanager, and a heartbeat",
     .flags = alerts_flags,
     .ops = &alerts_ops,
     .create = alerts_create,

@@ -62,7 +62,6 @@ static void
 on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct alerts *a = arg;
-    (void)req;
     const struct al_book *b = al_book_now(a);
     json_t *receivers = json_array(), *alerts = json_array(), *mutes = json_array();
     for (unsigned slot = 0; slot < AL_RECEIVERS_MAX; slot++) {
@@ -79,6 +78,9 @@ on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
             json_pack("{s:s,s:s,s:s,s:i,s:o*,s:s*}", "name", r->name, "kind", r->kind,
                       "apps", r->apps, "waiting", waiting, "sent",
                       al_time_json(line->sent_wall_ms), "problem", line->failure);
+        if (line->reason != NULL && plug_administers(a->host, req->principal)) {
+            (void)json_object_set_new(row, "answer", json_string(line->reason));
+        }
         (void)json_array_append_new(receivers, row);
     }
     size_t outages = 0; /* they come first */
@@ -125,7 +127,8 @@ static bool is_list(const char *text, bool of_ids)
 
 static const char *fault_of(json_t *body)
 {
-    static const char *const kinds[] = {"webhook", "slack", "ntfy", "mail", "heartbeat"};
+    static const char *const kinds[] = {"webhook", "slack",        "discord",  "ntfy",
+                                        "mail",    "alertmanager", "heartbeat"};
     const char *kind, *url, *apps = NULL, *from = NULL, *to = NULL, *user = NULL,
                             *password = NULL, *trust = NULL;
     if (json_unpack(body, "{s:s,s:s,s?s,s?s,s?s,s?s,s?s,s?s!}", "kind", &kind, "url",
@@ -135,7 +138,8 @@ static const char *fault_of(json_t *body)
                "and perhaps 'apps', 'from', 'to', 'user', 'password' and 'trust'.";
     }
     if (!plug_is_among(kind, kinds, MU_COUNT_OF(kinds))) {
-        return "'kind' must be webhook, slack, ntfy, mail or heartbeat.";
+        return "'kind' must be webhook, slack, discord, ntfy, mail, alertmanager or "
+               "heartbeat.";
     }
     bool is_mail = strcmp(kind, "mail") == 0, is_clear = begins(url, "http://");
     if (is_mail ? !begins(url, "smtp://") && !begins(url, "smtps://")
@@ -258,7 +262,7 @@ static void on_delete_or_test(void *arg,
     } else if (a->lines[slot].test != NULL) {
         plug_refuse(a->host, x, 409, "A test of '%s' is under way.", name);
     } else {
-        al_test(a, slot, x);
+        al_test(a, slot, x, plug_administers(a->host, req->principal));
     }
 }
 

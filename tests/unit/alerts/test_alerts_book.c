@@ -24,7 +24,10 @@ struct ear {
     bool knows[PROBLEMS], has_event[EVENTS];
     int fired[PROBLEMS], messages, repeats, ends_in;
     uint32_t dropped, items, failure_ppm;
-    bool is_taken, hangs, may_repeat;
+    bool is_taken, is_refused, hangs, may_repeat;
+    size_t takes_at_most; /* news in a message; 0: any number */
+    const char *dislikes; /* the key of news whose text it refuses */
+    int bare, reminders;
     struct mu_map heard;
 };
 
@@ -140,6 +143,21 @@ static void hear(unsigned slot)
     e->may_repeat = false;
 }
 
+static bool refuses(unsigned slot)
+{
+    const struct ear *e = &w.ears[slot];
+    size_t count = 0;
+    for (size_t i = 0; i < w.b.news.count && !w.b.receivers[slot].is_bare; i++) {
+        if (al_is_in_message(&w.b, slot, w.b.news.v[i])) {
+            count++;
+            if (e->dislikes != NULL && strcmp(w.b.news.v[i]->key, e->dislikes) == 0) {
+                return true;
+            }
+        }
+    }
+    return e->takes_at_most != 0 && count > e->takes_at_most;
+}
+
 static void survey(void)
 {
     char app[32];
@@ -176,12 +194,20 @@ static void run(int ticks)
         for (unsigned slot = 0; slot < EARS; slot++) {
             struct ear *e = &w.ears[slot];
             if (e->ends_in > 0 && !e->hangs && --e->ends_in == 0) {
-                al_sent(&w.b, slot, e->is_taken);
+                if (e->is_refused) {
+                    (void)al_refused(&w.b, slot);
+                } else {
+                    al_sent(&w.b, slot, e->is_taken);
+                }
             }
             if (al_begin_message(&w.b, slot)) {
                 EXPECT(e->ends_in == 0);
                 e->ends_in = (int)mu_prng_range(&w.prng, 1, 4);
-                e->is_taken = !e->hangs && !mu_prng_chance(&w.prng, e->failure_ppm);
+                e->reminders += w.b.receivers[slot].is_reminding;
+                e->bare += w.b.receivers[slot].is_bare;
+                e->is_refused = refuses(slot);
+                e->is_taken = !w.b.receivers[slot].is_reminding && !e->is_refused &&
+                              !e->hangs && !mu_prng_chance(&w.prng, e->failure_ppm);
                 if (e->is_taken) {
                     hear(slot);
                 }
@@ -320,6 +346,35 @@ static void messages_are_limited_and_wait_for_no_other_receiver(void **state)
     EXPECT(w.ears[SHOP].messages == 19 && w.ears[SHOP].items == 54);
 }
 
+static void no_message_blocks_a_strict_receiver(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 6; seed++) {
+        begin(seed);
+        w.ears[ALL].takes_at_most = 3 + seed;
+        w.ears[ALL].failure_ppm = 100000;
+        w.ears[SHOP].dislikes = "7";
+        memset(w.is_bad + 1, true, PROBLEMS - 1);
+        run(15 * MINUTE);
+        EXPECT(w.ears[ALL].items == 50 && w.ears[ALL].bare == 0);
+        EXPECT(w.ears[SHOP].items == 50 && w.ears[SHOP].bare == 1 &&
+               w.ears[SHOP].messages < 9);
+        EXPECT(w.b.receivers[ALL].portion == 0 && w.b.receivers[SHOP].portion == 0);
+    }
+}
+
+static void reminders_that_fail_delay_no_news(void **state)
+{
+    (void)state;
+    begin(0);
+    w.b.receivers[ALL].is_behind = true;
+    run(60 * MINUTE);
+    EXPECT(w.ears[ALL].reminders > 10 && w.ears[ALL].reminders < 20);
+    w.events[w.event_count++] = w.b.wall_ms;
+    run(MINUTE);
+    EXPECT(w.ears[ALL].has_event[0] && w.ears[SHOP].reminders == 0);
+}
+
 static void the_heartbeat_stops_with_the_registry(void **state)
 {
     (void)state;
@@ -390,6 +445,8 @@ int main(void)
         cmocka_unit_test(a_leader_that_dies_every_minute_still_fires),
         cmocka_unit_test(a_mute_holds_back_an_alert_but_not_its_end),
         cmocka_unit_test(messages_are_limited_and_wait_for_no_other_receiver),
+        cmocka_unit_test(no_message_blocks_a_strict_receiver),
+        cmocka_unit_test(reminders_that_fail_delay_no_news),
         cmocka_unit_test(the_heartbeat_stops_with_the_registry),
         cmocka_unit_test(a_flood_fits_into_the_store_and_is_counted),
         cmocka_unit_test(a_clock_that_was_ahead_hides_no_failed_release),

@@ -147,6 +147,11 @@ bool al_is_heartbeat(const struct al_receiver *r)
     return strcmp(r->kind, "heartbeat") == 0;
 }
 
+bool al_keeps_alerts(const struct al_receiver *r)
+{
+    return strcmp(r->kind, "alertmanager") == 0;
+}
+
 bool al_covers(const char *list, const char *app)
 {
     for (const char *id = list; *id != '\0'; id += *id == ',') {
@@ -441,8 +446,32 @@ void al_event_once(struct al_book *b, const struct mu_finding *f)
 
 bool al_is_in_message(const struct al_book *b, unsigned slot, const struct al_item *news)
 {
-    return (news->receivers >> slot & 1) != 0 &&
-           news->version <= b->receivers[slot].sending;
+    const struct al_receiver *r = &b->receivers[slot];
+    return r->sending != 0 && !r->is_reminding &&
+           ((news->receivers & news->under_way) >> slot & 1) != 0;
+}
+
+static void fill_message(struct al_book *b, unsigned slot)
+{
+    const struct al_receiver *r = &b->receivers[slot];
+    size_t room = r->portion != 0 ? r->portion : SIZE_MAX;
+    for (size_t i = 0; i < b->news.count; i++) {
+        struct al_item *n = b->news.v[i];
+        n->under_way &= ~(1u << slot);
+        if (room > 0 && (n->receivers >> slot & 1) != 0 && n->version <= r->sending) {
+            n->under_way |= 1u << slot;
+            room--;
+        }
+    }
+}
+
+static size_t size_of_message(const struct al_book *b, unsigned slot)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < b->news.count; i++) {
+        count += al_is_in_message(b, slot, b->news.v[i]);
+    }
+    return count;
 }
 
 /* Outages have a second hour of credit, so that lesser alerts cannot hold them up. */
@@ -461,11 +490,10 @@ static bool may_overdraw(const struct al_book *b, unsigned slot)
     return false;
 }
 
-bool al_begin_message(struct al_book *b, unsigned slot)
+static bool begin_news(struct al_book *b, unsigned slot)
 {
     struct al_receiver *r = &b->receivers[slot];
-    if (r->name == NULL || r->sending != 0 ||
-        (b->now_ms < r->due_ms && !may_overdraw(b, slot))) {
+    if (b->now_ms < r->due_ms && !may_overdraw(b, slot)) {
         return false;
     }
     /* A heartbeat proves that the cluster can still store a change. */
@@ -476,40 +504,117 @@ bool al_begin_message(struct al_book *b, unsigned slot)
     bool is_due = r->has_pulse || r->dropped > 0;
     for (size_t i = 0; !is_due && i < b->news.count; i++) {
         const struct al_item *n = b->news.v[i];
-        is_due = (n->receivers >> slot & 1) != 0 && n->due_ms <= b->now_ms &&
-                 n->version <= b->stored;
+        is_due = (n->receivers >> slot & 1) != 0 &&
+                 (n->due_ms <= b->now_ms || r->backlog > 0) && n->version <= b->stored;
     }
     r->sending = is_due && r->needs <= b->stored ? b->stored : 0;
     r->dropped_sent = r->dropped;
     return r->sending != 0;
 }
 
+static bool needs_reminder(const struct al_book *b, unsigned slot)
+{
+    const struct al_receiver *r = &b->receivers[slot];
+    if (b->now_ms < r->remind_ms || r->failures > 0 || b->stored == 0) {
+        return false;
+    }
+    /* Only a stored alert is sure to get its end. */
+    if (al_keeps_alerts(r) && b->version == b->stored) {
+        mu_map_foreach (e, &b->alerts) {
+            if ((((const struct al_item *)e->value)->receivers >> slot & 1) != 0) {
+                return true;
+            }
+        }
+    }
+    return r->is_behind;
+}
+
+bool al_begin_message(struct al_book *b, unsigned slot)
+{
+    struct al_receiver *r = &b->receivers[slot];
+    if (r->name == NULL || r->sending != 0) {
+        return false;
+    }
+    if (begin_news(b, slot)) {
+        fill_message(b, slot);
+    } else if (needs_reminder(b, slot)) {
+        r->is_reminding = true;
+        r->sending = b->stored;
+        r->dropped_sent = 0;
+    }
+    return r->sending != 0;
+}
+
+bool al_refused(struct al_book *b, unsigned slot)
+{
+    struct al_receiver *r = &b->receivers[slot];
+    size_t count = size_of_message(b, slot);
+    if (count == 0 || r->is_bare) {
+        al_sent(b, slot, false);
+        return false;
+    }
+    r->backlog = r->backlog > count ? r->backlog : count;
+    r->portion = (count + 1) / 2;
+    r->is_bare = count == 1;
+    r->sending = r->due_ms = 0;
+    return true;
+}
+
+static void plan_reminder(const struct al_book *b, struct al_receiver *r)
+{
+    if (!al_keeps_alerts(r)) {
+        r->reminders =
+            r->is_reminding ? r->reminders + (r->reminders < DOUBLINGS_MAX) : 0;
+        r->remind_ms = b->now_ms + (b->rules->retry_ms << r->reminders);
+    } else if (r->is_reminding) {
+        r->remind_ms = b->now_ms + b->rules->heartbeat_ms;
+    }
+}
+
+static void take_message(struct al_book *b, unsigned slot)
+{
+    struct al_receiver *r = &b->receivers[slot];
+    for (size_t i = 0; i < b->news.count; i++) {
+        if (al_is_in_message(b, slot, b->news.v[i])) {
+            b->news.v[i]->receivers &= ~(1u << slot);
+            r->backlog -= r->backlog > 0;
+        }
+    }
+    trim_news(b);
+    r->dropped -= r->dropped_sent;
+    r->failures = 0;
+    r->needs = ++b->version;
+    /* Behind an alert whose words were the obstacle, the rest may pass in one part. */
+    r->portion = r->is_bare || r->portion > r->backlog ? r->backlog : r->portion;
+    /* All parts count as one message. Alertmanager has its own limits. */
+    if (r->backlog > 0 || al_keeps_alerts(r)) {
+        return;
+    }
+    /* A leaky bucket: each message costs its share of an hour, and a receiver has one
+     * hour of credit. A fixed window would leave most of an hour without news. */
+    uint64_t cost_ms = HOUR_MS / b->rules->per_hour, credit_ms = HOUR_MS - cost_ms;
+    r->paid_until_ms =
+        cost_ms + (r->paid_until_ms > b->now_ms ? r->paid_until_ms : b->now_ms);
+    r->due_ms = r->paid_until_ms > credit_ms ? r->paid_until_ms - credit_ms : 0;
+}
+
 void al_sent(struct al_book *b, unsigned slot, bool is_taken)
 {
     struct al_receiver *r = &b->receivers[slot];
-    const struct al_rules *rules = b->rules;
     if (r->has_pulse) {
-        r->due_ms = b->now_ms + rules->heartbeat_ms;
-    } else if (!is_taken) {
-        r->due_ms = b->now_ms + (rules->retry_ms << r->failures);
+        r->due_ms = b->now_ms + b->rules->heartbeat_ms;
+    } else if (!r->is_reminding && is_taken) {
+        take_message(b, slot);
+    } else if (!r->is_reminding) {
+        r->due_ms = b->now_ms + (b->rules->retry_ms << r->failures);
         r->failures += r->failures < DOUBLINGS_MAX;
-    } else {
-        for (size_t i = 0; i < b->news.count; i++) {
-            if (al_is_in_message(b, slot, b->news.v[i])) {
-                b->news.v[i]->receivers &= ~(1u << slot);
-            }
+        /* A receiver that refuses even a bare alert has another trouble than the size.
+         * After other failures, such as a limit of requests, the parts stay. */
+        if (r->is_bare) {
+            r->backlog = r->portion = 0;
         }
-        trim_news(b);
-        r->dropped -= r->dropped_sent;
-        r->failures = 0;
-        r->needs = ++b->version;
-        /* A leaky bucket: each message costs its share of an hour, and a receiver has one
-         * hour of credit. A fixed window would leave most of an hour without news. */
-        uint64_t cost_ms = HOUR_MS / rules->per_hour, credit_ms = HOUR_MS - cost_ms;
-        r->paid_until_ms =
-            cost_ms + (r->paid_until_ms > b->now_ms ? r->paid_until_ms : b->now_ms);
-        r->due_ms = r->paid_until_ms > credit_ms ? r->paid_until_ms - credit_ms : 0;
     }
+    plan_reminder(b, r);
     r->sending = 0;
-    r->has_pulse = false;
+    r->has_pulse = r->is_reminding = r->is_bare = false;
 }

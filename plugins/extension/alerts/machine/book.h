@@ -32,6 +32,7 @@ struct al_item {
     /* The other members are not stored. */
     bool is_present, is_found; /* in the last survey, and in the running one */
     bool has_lost_cause;       /* the last finding did not name `cause` */
+    uint32_t under_way;        /* news: the receivers whose present message has it */
     uint64_t good_ms, version, due_ms;
     /* An outage: how long it has lasted without a break, and whether a finding of that
      * time had MU_CAUSE_EXPECTED. */
@@ -51,6 +52,16 @@ struct al_receiver {
     uint64_t needs;   /* the next message waits until this version is stored */
     uint64_t due_ms, paid_until_ms;
     bool has_pulse; /* the commit for the next heartbeat is asked for */
+    /* After a refusal, the backlog goes in parts: how much news it has, and how much a
+     * message takes. 0: there are no parts. */
+    size_t backlog, portion;
+    bool is_bare; /* the message leaves out the text of its one alert */
+    /* A reminder is a message without news. It is free, and its failure delays nothing.
+     */
+    bool is_reminding;
+    uint32_t reminders; /* in a row */
+    uint64_t remind_ms;
+    bool is_behind; /* the driver sets it: one of its addresses lacks news that it took */
 };
 
 struct al_mark {
@@ -110,6 +121,9 @@ int64_t al_floor(const struct al_book *b);
 
 bool al_covers(const char *list, const char *app); /* list: `apps` of a receiver */
 bool al_is_heartbeat(const struct al_receiver *r);
+/* Such a receiver keeps the open alerts, and needs reminders because it may forget them.
+ */
+bool al_keeps_alerts(const struct al_receiver *r);
 bool al_has_listeners(const struct al_book *b); /* receivers other than heartbeats */
 void al_receiver_remove(struct al_book *b, unsigned slot);
 bool al_is_muted(const struct al_book *b, const char *app);
@@ -117,9 +131,12 @@ bool al_is_muted(const struct al_book *b, const char *app);
 bool al_mute(struct al_book *b, const char *app, int64_t until_wall_ms);
 
 /* If this returns true, send the news for which al_is_in_message() is true, and then call
- * al_sent(). */
+ * al_sent() or al_refused(). */
 bool al_begin_message(struct al_book *b, unsigned slot);
 bool al_is_in_message(const struct al_book *b, unsigned slot, const struct al_item *news);
 void al_sent(struct al_book *b, unsigned slot, bool is_taken);
+/* The receiver may dislike the size or the words of the message. Returns true if a
+ * smaller one follows at once. Otherwise it is a failure like any other. */
+bool al_refused(struct al_book *b, unsigned slot);
 
 #endif
