@@ -25,6 +25,7 @@ OF_TASKS = f"""
     /muster/tasks/TASK/usage /muster/tasks/NAME/usage /muster/frameworks /muster/frameworks/FRAMEWORK /muster/roles /muster/volumes /muster/orphans
     /muster/rebalance /muster/secrets /muster/backup /muster/backup/ready
     /muster/traefik /muster/traefik?name=second /muster/services?view=problems /muster/services?view=brief /muster/services /muster/services?app=/service
+    /muster/network /muster/network/why?from=/large&to=/service /muster/network/shared?name=proxy&group=/web /muster/schema
     /metrics/prometheus / /ui /ui/apps /ui/socket
     /v2/apps?{ALL} /v2/apps/large?{ALL} /v2/tasks? /v2/deployments?embed=waitingFor /v1/endpoints/large
     /v2/groups?embed=group.groups&embed=group.pods&embed=group.apps&embed=group.apps.tasks&embed=group.apps.taskStats""".split()
@@ -40,7 +41,7 @@ OF_MARATHON = dict(pair.split("=", 1) for pair in """
 # The Mesos port. views.py asks for its large answers, and makes the calls of the operator API.
 OF_MESOS = """
     /health /version /flags /system/stats.json /files/debug /redirect /registry /registrar(1)/registry /stats.json /quota /weights
-    /maintenance/schedule /maintenance/status""".split()
+    /maintenance/schedule /maintenance/status /muster/directions""".split()
 OF_JOBS = """
     /muster/status /metrics /metrics/prometheus /muster/jobs /muster/jobs/job-0 /muster/jobs/job-0/runs /muster/jobs/job-0/runs/none
     /v1/jobs?embed=activeRuns&embed=schedules&embed=history /v1/jobs/job-0 /v1/jobs/job-0/schedules /v1/jobs/job-0/schedules/none
@@ -49,7 +50,7 @@ OF_MESOS_WITH_JOBS = ["/metrics/snapshot", "/stats.json"]
 STREAMS = {"/v2/events": [], "/ui/socket": ["Connection: Upgrade", "Upgrade: websocket", "Sec-WebSocket-Version: 13", "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA=="]}
 # Routes that only change something, routes that an agent answers, files, and routes of the jobs' own port.
 NOT_ASKED = re.compile(r"/ui/(exec|files)|/v2/(tasks/delete|queue/|deployments/)|/muster/apply|/\{rest|/(files/(browse|read|download)|logging|quota/)|"
-                       r"/muster/(usage|nodes/\{id\}/agent|tasks/\{task\}/)|/info|/leader|/v1/metrics")
+                       r"/muster/(usage|reboot|nodes/\{id\}/(agent|reboot)|tasks/\{task\}/)|/info|/leader|/v1/metrics")
 
 
 def patterns():
