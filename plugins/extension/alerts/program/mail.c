@@ -19,6 +19,7 @@ struct round {
 static int64_t now_ms(void)
 {
     struct timespec now;
+    /* NOLINT(banned): this program has no host */
     (void)clock_gettime(CLOCK_MONOTONIC, &now);
     return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }

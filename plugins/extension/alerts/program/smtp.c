@@ -36,6 +36,7 @@ static bool begins(const char *line, const char *word)
 
 static void hear_reply(struct dialogue *d, const char *line)
 {
+    /* NOLINT(banned): the text of the reply follows its code */
     long status = strtol(line, NULL, 10);
     if (begins(line, "250-AUTH") || begins(line, "250 AUTH")) {
         for (size_t i = 0; i < MU_COUNT_OF(mechanisms); i++) {
@@ -72,10 +73,10 @@ static int on_dialogue(CURL *curl, curl_infotype type, char *data, size_t len, v
         return 0;
     }
     mu_buf_clear(&d->reply);
-    d->step = begins(line, "MAIL FROM:") ? AT_SENDER
-              : begins(line, "RCPT TO:") ? AT_RECIPIENT
-              : begins(line, "DATA\r")   ? AT_DATA
-                                         : AT_OTHER;
+    d->step = begins(line, "MAIL ")    ? AT_SENDER
+              : begins(line, "RCPT ")  ? AT_RECIPIENT
+              : begins(line, "DATA\r") ? AT_DATA
+                                       : AT_OTHER;
     d->named += d->step == AT_RECIPIENT;
     return 0;
 }
