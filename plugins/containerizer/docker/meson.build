@@ -38,6 +38,7 @@ dkr_driver_sources = dkr_log_files + files(
     'container/orphans.c',
     'container/owner.c',
     'container/partner.c',
+    'container/parts.c',
     'container/private.c',
     'container/usage.c',
     'containerizer.c',

@@ -67,6 +67,13 @@ static const struct mu_flag flags[] = {
      .default_text = "false",
      .help = "Let all groups run the images that 'muster apply' builds on this host, by "
              "names such as shop-web. An open cluster always allows that."},
+    {.name = "docker_trust_tasks",
+     .type = MU_FLAG_BOOL,
+     .bits = MU_FLAG_GLOBAL_NAME,
+     .default_text = "false",
+     .help = "Give the engine the plain paths of subfolders of volumes, and let Traefik "
+             "obey the labels of images. A deployer can then take over this host. An "
+             "open cluster always does both."},
     PLUG_FLAG_DOCKER_CONFIG,
     PLUG_FLAG_SANDBOX_DIRECTORY,
     PLUG_FLAG_ENABLE_CFS,
@@ -168,6 +175,7 @@ static int dkr_create(const struct mu_host *host,
     in->output_max = output_max;
     in->rlimits = rlimits;
     in->guards_builds = !mu_flags_bool(values, "docker_share_builds");
+    in->guards_host = !mu_flags_bool(values, "docker_trust_tasks");
     in->limits_swap = mu_flags_bool(values, "cgroups_limit_swap");
     in->has_own_prefix = dkr_equal(prefix, DKR_OWN_PREFIX);
     in->enable_cfs = mu_flags_bool(values, "cgroups_enable_cfs");
@@ -200,6 +208,7 @@ static int dkr_start(void *instance, struct mu_error *err)
     struct dkr_instance *in = instance;
     (void)err;
     in->guards_builds = in->guards_builds && may_have_roles(in->host);
+    in->guards_host = in->guards_host && may_have_roles(in->host);
     /* The engine may be unavailable. That is not an error: the agent refuses Docker tasks
      * until the engine answers. */
     dkr_engine_start(in->engine);

@@ -14,6 +14,7 @@
 #include "agent/driver/sandbox.h"
 #include "apps/local_volume.h"
 #include "base/alloc.h"
+#include "containers/volume_parts.h"
 #include "system/file.h"
 
 enum making { MAKE_NOTHING, MAKE_DIRECTORY, MAKE_FILE };
@@ -127,8 +128,10 @@ static int find_source(const struct planned_mount *m,
         mu_auto_free char *path =
             mu_xasprintf("%s%s%s", w.at, w.rest[0] != '\0' ? "/" : "", w.rest);
         mu_auto_free char *below = mu_xstrdup(mount_path_below(path, w.base));
-        *out_path =
-            mount_place_format(&(struct mount_place){p->base, below, p->way, false});
+        *out_path = !is_sandbox && below[0] != '\0'
+                        ? mu_xasprintf("%s" PLUG_PART_MARK "%s", p->base, below)
+                        : mount_place_format(
+                              &(struct mount_place){p->base, below, p->way, false});
     }
     walk_end(&w);
     return rc < 0 ? refuse(m, rc, err) : 0;

@@ -50,6 +50,7 @@ struct dkr_container {
      * the container's log has a size limit. */
     char created_id[DKR_ENGINE_ID_SIZE];
     struct dkr_folder_wait *folder_wait; /* NULL: none */
+    struct dkr_pinning *pinning;         /* NULL: none is under way */
     struct dkr_logs *logs;
     char *user_parameter;    /* the value of the parameter `user`; NULL: none */
     struct dkr_owner *owner; /* while owner.c looks for the user */

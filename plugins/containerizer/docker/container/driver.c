@@ -26,6 +26,7 @@
 #include "output/logs.h"
 #include "owner.h"
 #include "partner.h"
+#include "parts.h"
 #include "private.h"
 #include "settings/hooks.h"
 #include "settings/spec.h"
@@ -160,6 +161,7 @@ static void cancel_call(struct dkr_container *c)
     c->call = NULL;
     c->is_waiting_for_log = false;
     dkr_folders_cancel(c);
+    dkr_parts_cancel(c);
     dkr_private_cancel(c);
     dkr_owner_cancel(c);
     dkr_submounts_cancel(c);
@@ -252,6 +254,12 @@ static void prepare_container(struct dkr_container *c)
     dkr_private_prepare(c, create_container);
 }
 
+/* This follows the folders, because a rollback may replace the files. */
+static void pin_parts(struct dkr_container *c)
+{
+    dkr_parts_pin(c, prepare_container);
+}
+
 static void on_hooks_done(struct dkr_container *c, const char *failure)
 {
     run(c, &(struct dkr_event){.type = DKR_EV_ANSWER,
@@ -268,7 +276,7 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         have_image(c, fx->force);
         break;
     case DKR_FX_CREATE:
-        dkr_folders_await(c, prepare_container);
+        dkr_folders_await(c, pin_parts);
         break;
     case DKR_FX_INSPECT_NAME:
     case DKR_FX_INSPECT:
@@ -331,6 +339,7 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         break;
     case DKR_FX_FORGET:
         dkr_naming_pass_on(c);
+        dkr_parts_unpin(c);
         let_go(c, true);
         break;
     }
@@ -385,6 +394,7 @@ static struct dkr_spec_options spec_options(const struct dkr_instance *in,
     bool has_partner = dkr_partner_find(in, task, &partner, NULL) == 0;
     return (struct dkr_spec_options){.sandbox_directory = sandbox_directory_for(in, task),
                                      .dns = in->dns,
+                                     .pins_parts = in->guards_host,
                                      .partner = has_partner ? partner : NULL,
                                      .enable_cfs = in->enable_cfs,
                                      .limits_swap = in->limits_swap,

@@ -9,6 +9,7 @@
 #include "kit/alloc.h"
 #include "machine.h"
 #include "naming.h"
+#include "parts.h"
 #include "private.h"
 #include "text.h"
 
@@ -127,6 +128,8 @@ static void on_reply(void *arg, const struct dkr_reply *reply)
     reply_to_event(&ev, reply);
     if (c->call_type == DKR_FX_CREATE && dkr_calls_is_clash(reply)) {
         ev.http_status = 409;
+    } else if (c->call_type == DKR_FX_CREATE && reply->outcome == DKR_REFUSED) {
+        ev.text = dkr_parts_explain(reply->text);
     }
     if (reply->outcome == DKR_OK && c->call_type == DKR_FX_CREATE) {
         ev.id = id;

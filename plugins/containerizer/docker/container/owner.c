@@ -354,6 +354,24 @@ static bool warn_of_volumes(struct dkr_owner *o)
     return o->warnings.count > 0;
 }
 
+/* The masters judge a definition's labels, but do not see those of its image. Returns
+ * true if there are warnings. */
+static bool review_image(struct dkr_owner *o, const struct dkr_reply *reply)
+{
+    struct dkr_container *c = o->c;
+    bool warns = warn_of_volumes(o);
+    if (!c->in->guards_host) {
+        return warns;
+    }
+    (void)dkr_encode_unrouted(&c->bounded_body, reply->body, reply->len); /* as below */
+    if (dkr_encode_unrouted(&c->create_body, reply->body, reply->len)) {
+        mu_strings_add(&o->warnings,
+                       "Traefik ignores the labels of this image, until the service "
+                       "itself has the label traefik.enable=true.");
+    }
+    return o->warnings.count > 0;
+}
+
 /* See judge_present() in pulls.c, which has the last word. */
 static bool is_image_of_other_group(const struct dkr_container *c,
                                     const struct dkr_reply *reply)
@@ -382,7 +400,7 @@ static void on_image_seen(void *arg, const struct dkr_reply *reply)
     } else if (dkr_decode_image_user(reply->body, reply->len, &o->image_id,
                                      &o->image_user, &o->image_volumes, &o->err) < 0) {
         owner_fail(o, DKR_UNREACHED, 0, o->err.text);
-    } else if (warn_of_volumes(o) || may_be_of_task(o) || needs_handover(o)) {
+    } else if (review_image(o, reply) || may_be_of_task(o) || needs_handover(o)) {
         const struct dkr_known_image *known = known_image(o);
         o->has_files = known != NULL;
         o->files = known != NULL ? copy_files(&known->files) : o->files;

@@ -3,6 +3,7 @@
 #include <jansson.h>
 
 #include "kit/alloc.h"
+#include "kit/texts.h"
 
 /* The layout of a header in the format "ustar" (POSIX, pax). */
 enum {
@@ -129,4 +130,44 @@ void dkr_encode_user(char **io_body, const struct plug_user *user)
     }
     free(*io_body);
     *io_body = dump_body(root);
+}
+
+static bool has_traefik_routes(json_t *labels)
+{
+    const char *key;
+    const json_t *value;
+    json_object_foreach (labels, key, value) {
+        bool opts_out = strcmp(key, "traefik.enable") == 0 &&
+                        plug_same_text(json_string_value(value), "false");
+        if (strncasecmp(key, "traefik.", 8) == 0 && !opts_out) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool dkr_encode_unrouted(char **io_body, const char *image, size_t len)
+{
+    json_auto_t *seen = json_loadb(image, len, JSON_DECODE_INT_AS_REAL, NULL);
+    json_t *of_image = json_object_get(json_object_get(seen, "Config"), "Labels");
+    json_auto_t *root = *io_body != NULL && has_traefik_routes(of_image)
+                            ? json_loads(*io_body, 0, NULL)
+                            : NULL;
+    json_t *own = json_object_get(root, "Labels");
+    if (own == NULL || has_traefik_routes(own)) {
+        return false;
+    }
+    bool is_news = json_object_get(own, "traefik.enable") == NULL;
+    (void)json_object_set_new(own, "traefik.enable", json_string("false"));
+    /* Traefik ignores the case of a key. */
+    for (void *at = json_object_iter(of_image); at != NULL;
+         at = json_object_iter_next(of_image, at)) {
+        if (strcasecmp(json_object_iter_key(at), "traefik.enable") == 0) {
+            (void)json_object_set_new(own, json_object_iter_key(at),
+                                      json_string("false"));
+        }
+    }
+    free(*io_body);
+    *io_body = dump_body(root);
+    return is_news;
 }

@@ -24,5 +24,8 @@ char *dkr_encode_reader(const char *create_body, const char *image_id);
 /* Replace *io_body, unless it is NULL, with a body whose container runs with these ids.
  * The engine then looks up no name, so the image cannot change the ids. */
 void dkr_encode_user(char **io_body, const struct plug_user *user);
+/* Likewise, give the container traefik.enable=false if only its image has labels for
+ * Traefik. `image` is the answer to an inspect call. Returns true if that is news. */
+bool dkr_encode_unrouted(char **io_body, const char *image, size_t len);
 
 #endif

@@ -11,6 +11,7 @@
 #include "containers/codec_dns.h"
 #include "containers/partners.h"
 #include "containers/task_network.h"
+#include "containers/volume_parts.h"
 #include "hooks.h"
 #include "kit/alloc.h"
 #include "params.h"
@@ -51,6 +52,11 @@ void dkr_spec_name(const struct mu_container_id *id,
 {
     const char *prefix = has_own_prefix ? DKR_OWN_PREFIX : DKR_MESOS_PREFIX;
     (void)snprintf(out, DKR_NAME_MAX, "%s%s", prefix, id->s); /* fits */
+}
+
+char *dkr_spec_pins(const char *work_dir, const char *container_id)
+{
+    return plug_format("%s" DKR_PINS "%s", work_dir, container_id);
 }
 
 char *dkr_image_with_tag(const char *image)
@@ -240,6 +246,17 @@ void dkr_spec_limits(const struct mu_resources *resources,
     }
 }
 
+static void
+add_bind_mount(struct build *b, const char *host, const char *target, bool read_only)
+{
+    dkr_fields_string(b->fields, "HostConfig.Mounts.+.Type", NULL, "bind");
+    dkr_fields_string(b->fields, "HostConfig.Mounts.$.Source", NULL, host);
+    dkr_fields_string(b->fields, "HostConfig.Mounts.$.Target", NULL, target);
+    if (read_only) {
+        dkr_fields_bool(b->fields, "HostConfig.Mounts.$.ReadOnly", true);
+    }
+}
+
 /* Bind a host path to a path in the container. A Bind (as in "docker run -v") creates a
  * missing host directory. But its syntax allows no colon in a path, so such paths become
  * a Mount. */
@@ -248,12 +265,7 @@ add_bind(struct build *b, const char *host, const char *target, bool read_only)
 {
     bool has_colon = strchr(host, ':') != NULL || strchr(target, ':') != NULL;
     if (has_colon && b->options->api_version >= 125) {
-        dkr_fields_string(b->fields, "HostConfig.Mounts.+.Type", NULL, "bind");
-        dkr_fields_string(b->fields, "HostConfig.Mounts.$.Source", NULL, host);
-        dkr_fields_string(b->fields, "HostConfig.Mounts.$.Target", NULL, target);
-        if (read_only) {
-            dkr_fields_bool(b->fields, "HostConfig.Mounts.$.ReadOnly", true);
-        }
+        add_bind_mount(b, host, target, read_only);
         return;
     }
     struct mu_buf bind;
@@ -344,7 +356,13 @@ build_volume(struct build *b, const struct mu_volume *volume, struct mu_error *e
     char *host = *outside == '/' ? plug_strdup(outside) : join(b->in->sandbox, outside);
     char *target = *inside == '/' ? plug_strdup(inside)
                                   : join(b->options->sandbox_directory, inside);
-    if (!add_filled(b, host, target, volume->read_only)) {
+    if (b->options->pins_parts && plug_part_of(outside) != NULL) {
+        mu_auto_free char *pins = dkr_spec_pins(b->in->agent_label, b->in->id.s);
+        mu_auto_free char *pin =
+            plug_format("%s/%td", pins, volume - b->container->volumes.v);
+        (b->options->api_version >= 125 ? add_bind_mount : add_bind)(b, pin, target,
+                                                                     volume->read_only);
+    } else if (!add_filled(b, host, target, volume->read_only)) {
         add_bind(b, host, target, volume->read_only);
     }
     free(host);

@@ -36,7 +36,12 @@ struct dkr_spec_options {
     unsigned api_version;        /* 141 is 1.41 */
     bool limits_swap;            /* --cgroups_limit_swap */
     struct plug_rlimits rlimits; /* --rlimits */
+    bool pins_parts;             /* see container/parts.h */
 };
+
+#define DKR_PINS "/volume_parts/"
+/* The directory with a container's pins. The caller frees it. */
+char *dkr_spec_pins(const char *work_dir, const char *container_id);
 
 struct dkr_spec {
     struct dkr_fields fields;

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "containers/nest.h"
+#include "containers/volume_parts.h"
 #include "fault.h"
 #include "inside.h"
 #include "kit/files.h"
@@ -183,6 +184,11 @@ static int open_source(const struct nat_spec *spec, const struct nat_volume *v)
     const char *in_parent = below_parent(spec->sandbox, v->host, dir, sizeof(dir));
     if (in_parent != NULL) {
         return open_in_parent(spec, dir, in_parent);
+    }
+    const char *part = plug_part_of(v->host);
+    if (part != NULL) {
+        (void)snprintf(dir, sizeof(dir), "%.*s", (int)(part - v->host), v->host);
+        return open_in_parent(spec, dir, part);
     }
     if (v->host[0] == '/') {
         if ((spec->flags & NAT_IMAGE) != 0 && access(v->host, F_OK) < 0) {
@@ -372,7 +378,10 @@ static int bind_volume(const struct nat_spec *spec,
     if (target < 0) {
         rc = volume_fault(fault, v, errno, "container path");
     } else {
-        bool is_for_devices = !S_ISDIR(st.st_mode) || strcmp(v->host, "/dev") == 0 ||
+        /* A single file of a volume may be a device or a setuid program of a task. */
+        bool is_of_host = plug_part_of(v->host) == NULL;
+        bool is_for_devices = (is_of_host && !S_ISDIR(st.st_mode)) ||
+                              strcmp(v->host, "/dev") == 0 ||
                               strncmp(v->host, "/dev/", 5) == 0;
         rc = bind_fds(source, target, v,
                       (spec->flags & NAT_NO_SETUID) != 0 && !is_for_devices);

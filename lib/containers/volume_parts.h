@@ -1,0 +1,22 @@
+/* A *part* is a subfolder or a single file of a volume, as the source of a mount.
+ *
+ * The agent resolves its links, but a task can plant a new one before the mount. So the
+ * agent writes the host path as VOLUME///BELOW, and a containerizer follows no link below
+ * the volume. To all other readers, that is an ordinary path. Pure. */
+#ifndef PLUG_VOLUME_PARTS_H
+#define PLUG_VOLUME_PARTS_H
+
+#include <string.h>
+
+#define PLUG_PART_MARK "///"
+
+/* Return where the volume's own path ends, or NULL if this is no part. */
+static inline const char *plug_part_of(const char *host_path)
+{
+    const char *at = host_path != NULL && host_path[0] == '/'
+                         ? strstr(host_path + 1, PLUG_PART_MARK)
+                         : NULL;
+    return at != NULL && at[strspn(at, "/")] != '\0' ? at : NULL;
+}
+
+#endif
