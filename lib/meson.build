@@ -34,7 +34,7 @@ common_sources = []
 foreach folder : ['kit', 'apps', 'containers', 'peers', 'rights', 'services/traffic', 'views']
     subdir(folder)
 endforeach
-plug_common = static_library('plug_common', common_sources, kwargs: lib_kwargs, link_with: plug_kit)
+plug_common = static_library('plug_common', common_sources, kwargs: lib_kwargs, link_with: [plug_kit, plug_settings])
 dep_common = declare_dependency(link_with: [plug_common, plug_older_words], dependencies: dep_kit)
 dep_images = declare_dependency(link_with: plug_images, dependencies: [dep_common, dep_jansson])
 dep_json_routes = declare_dependency(dependencies: [dep_common, dep_jansson, dep_http_wire])

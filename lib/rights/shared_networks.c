@@ -3,6 +3,7 @@
 
 #include "kit/alloc.h"
 #include "kit/texts.h"
+#include "rights/verdict.h"
 #include "rights/walls.h"
 
 char *plug_network_right(const char *network)
@@ -36,6 +37,7 @@ int plug_networks_refusal(const struct plug_viewer *v,
                 "id to %s, or apply this definition once.",
                 id,
                 plug_remedy(v, "your rule for 'change_apps' in --acls", "your --apps"));
+            plug_note_refused(v, "networks", mu_buf_str(out));
             return 403;
         }
     }

@@ -7,16 +7,23 @@
 #include "apps/app_secrets.h"
 #include "apps/secret_names.h"
 #include "apps/task_key.h"
+#include "containers/compose_labels.h"
 #include "containers/docker_options.h"
 #include "containers/images/pins.h"
 #include "kit/alloc.h"
 #include "kit/no_work.h"
 #include "kit/texts.h"
-#include "rights/harmless.h"
 #include "rights/job_rights.h"
+#include "rights/settings.h"
+#include "rights/verdict.h"
 #include "services/traffic/isolation.h"
 
 #define HIDDEN_VALUE "(hidden)"
+#define REACHES_TOO_FAR "Your role may not reach hosts or other groups."
+#define IS_NOT_YOURS                                                                     \
+    "Only an administrator may change a service that is stored with this."
+
+enum { WHY_MAX = 4096 };
 
 /* ---- looking things up ---- */
 
@@ -61,43 +68,30 @@ static bool is_steered(const struct steering *s, const struct mu_app *app)
     return is;
 }
 
-/* An administrator may have given a definition the secrets or volumes of other groups. */
-static bool
-has_only_own(const struct plug_viewer *v, const struct mu_app *app, struct mu_buf *why)
-{
-    struct mu_strings sources = {0};
-    plug_app_secrets(app, PLUG_SECRETS_NAMED, &sources);
-    for (size_t i = 0; why->len == 0 && i < sources.count; i++) {
-        if (!plug_may(v, MU_ACTION_USE_SECRETS, sources.v[i])) {
-            (void)mu_buf_printf(why, "has the secret '%.200s', which your --apps lack.",
-                                sources.v[i]);
-        }
-    }
-    mu_strings_release(&sources);
-    for (size_t i = 0; why->len == 0 && i < app->borrows.count; i++) {
-        const struct plug_borrow b = plug_borrow_at(app, i);
-        if (!plug_may(v, MU_ACTION_CHANGE_APPS, b.lender)) {
-            (void)mu_buf_printf(why, "borrows from '%s', which you may not change.",
-                                b.lender);
-        }
-    }
-    return why->len == 0;
-}
-
 static void judge_steered(struct steering *s,
                           const struct mu_app *app,
                           const struct mu_app *like,
                           const char *job_id)
 {
-    MU_AUTO_BUF(why, 1024);
-    /* Another group may use this group's data or secrets without locking it out. */
-    bool sets_program = plug_same_text((like != NULL ? like : app)->id, s->app_id);
-    if (s->status != 0 || ((like != NULL ? plug_is_harmless_like(app, like, &why)
-                                         : plug_is_harmless(app, &why)) &&
-                           (!sets_program || has_only_own(s->v, app, &why)))) {
+    if (s->status != 0) {
         return;
     }
-    s->status = 403;
+    MU_AUTO_BUF(why, WHY_MAX);
+    bool is_itself =
+        job_id == NULL && s->next != NULL && plug_same_text(app->id, s->app_id);
+    const struct plug_case c = {.v = s->v,
+                                .id = app->id,
+                                .is_job = job_id != NULL,
+                                .like = like != NULL ? like->id : NULL,
+                                .why = &why,
+                                .lead = is_itself ? IS_NOT_YOURS : NULL};
+    int status = like != NULL ? plug_verdict_like(&c, app, like) : plug_verdict(&c, app);
+    /* Another group may use this group's data or secrets without locking it out. */
+    bool sets_program = plug_same_text((like != NULL ? like : app)->id, s->app_id);
+    if (status == 0 && (!sets_program || plug_has_only_own(s->v, app, &why))) {
+        return;
+    }
+    s->status = status != 0 ? status : 403;
     (void)mu_buf_printf(s->out,
                         "Only an administrator may change '%s' or use its data, because "
                         "that could reach a host or another group",
@@ -233,6 +227,7 @@ static bool stays_in_group(const struct plug_viewer *v,
             (i >= plug_image_count(had) ||
              !plug_same_text(name, plug_image_at(had, i).name))) {
             (void)mu_buf_puts(why, "has an 'image' of another group. Push your own.");
+            plug_note_refused(v, "image", "It belongs to another group. Push your own.");
         }
     }
     for (size_t i = 0; why->len == 0 && i < app->mapping_count; i++) {
@@ -242,18 +237,52 @@ static bool stays_in_group(const struct plug_viewer *v,
             !has_host_port(had, port)) {
             (void)mu_buf_printf(
                 why, "has the 'hostPort' %s, which your --ports lack. Write 0.", text);
+            mu_auto_free char *setting = plug_setting_format("ports", text);
+            plug_note_refused(v, setting,
+                              "An administrator can add this port to your --ports.");
         }
     }
-    return has_only_own(v, app, why);
+    if (why->len == 0 && !plug_has_only_own(v, app, why)) {
+        mu_auto_free char *reason = plug_format("The service %s", mu_buf_str(why));
+        plug_note_refused(v, "secrets", reason);
+    }
+    return why->len == 0;
 }
 
-static int
-refuse_for_role(const char *kind, const char *id, struct mu_buf *why, struct mu_buf *out)
+/* All groups share the names of a host's containers. A definition keeps its name. */
+static int name_verdict(const struct plug_case *c,
+                        const struct mu_app *app,
+                        const struct mu_app *had)
 {
-    (void)mu_buf_printf(out,
-                        "Your role may not reach hosts or other groups. The %s '%s' %s",
-                        kind, id, mu_buf_str(why));
-    return 403;
+    const char *name = mu_pairs_get(&app->labels, PLUG_LABEL_CONTAINER_NAME);
+    if (name == NULL || plug_is_own_container_name(app->id, name) ||
+        (had != NULL &&
+         plug_same_text(name, mu_pairs_get(&had->labels, PLUG_LABEL_CONTAINER_NAME)))) {
+        return 0;
+    }
+    mu_auto_free char *setting = plug_setting_format("container_name", name);
+    return plug_verdict_of_harm(
+        c, &(struct plug_harm){PLUG_HARM_SETTING, setting, "the container name", name,
+                               "Take the group's name and one more word."});
+}
+
+/* `status` is the verdict on the definition's harms. */
+static int role_refusal(const struct plug_case *c,
+                        int status,
+                        const struct mu_app *app,
+                        const struct mu_app *had,
+                        const char *job_id,
+                        struct mu_buf *out)
+{
+    status = status != 0 ? status : name_verdict(c, app, had);
+    if (status == 0 && stays_in_group(c->v, app, had, c->why)) {
+        return 0;
+    }
+    const char *kind = app->pod != NULL ? "pod" : "app";
+    (void)mu_buf_printf(out, REACHES_TOO_FAR " The %s '%s' %s",
+                        job_id != NULL ? "job" : kind, job_id != NULL ? job_id : app->id,
+                        mu_buf_str(c->why));
+    return status != 0 ? status : 403;
 }
 
 static int
@@ -275,16 +304,29 @@ int plug_wall_app_refusal(const struct plug_viewer *v,
     if (!plug_is_walled(v)) {
         return 0;
     }
-    MU_AUTO_BUF(why, 1024);
+    MU_AUTO_BUF(why, WHY_MAX);
     PLUG_AUTO_APP *had = present_app(v->core, app->id);
+    const struct plug_case c = {
+        .v = v, .id = app->id, .why = &why, .lead = REACHES_TOO_FAR};
     /* Advice is of no use if the app belongs to the administrators. */
-    if ((had == NULL || plug_is_harmless(had, NULL)) &&
-        (!plug_is_harmless(app, &why) || !stays_in_group(v, app, had, &why))) {
-        return refuse_for_role(app->pod != NULL ? "pod" : "app", app->id, &why, out);
+    bool is_own =
+        had == NULL || plug_verdict(&(struct plug_case){.v = v, .id = app->id}, had) == 0;
+    int status =
+        is_own ? role_refusal(&c, plug_verdict(&c, app), app, had, NULL, out) : 0;
+    if (status != 0) {
+        return status;
     }
-    int status = steering_refusal(
+    status = steering_refusal(
         &(struct steering){.v = v, .app_id = app->id, .next = app, .out = out});
     return status != 0 ? status : lenders_refusal(v, app, out);
+}
+
+static int
+job_verdict(struct plug_case c, const struct plug_job_row *job, const struct mu_app *like)
+{
+    c.like = job->like;
+    return job->like != NULL ? plug_verdict_like(&c, job->task, like)
+                             : plug_verdict(&c, job->task);
 }
 
 int plug_wall_job_refusal(const struct plug_viewer *v,
@@ -295,25 +337,24 @@ int plug_wall_job_refusal(const struct plug_viewer *v,
     if (!plug_is_walled(v)) {
         return 0;
     }
-    MU_AUTO_BUF(why, 1024);
+    MU_AUTO_BUF(why, WHY_MAX);
+    struct plug_case c = {.v = v, .id = job->task->id, .is_job = true, .why = &why};
     /* Active runs keep the stored definition, which no later check would see. */
-    if (had != NULL && (!(had->like != NULL ? plug_is_harmless_like(had->task, NULL, &why)
-                                            : plug_is_harmless(had->task, &why)) ||
-                        !has_only_own(v, had->task, &why))) {
+    int status = had != NULL ? job_verdict(c, had, NULL) : 0;
+    if (status != 0 || (had != NULL && !plug_has_only_own(v, had->task, &why))) {
         (void)mu_buf_printf(out,
                             "Only an administrator may change the job '%s', but you may "
                             "delete it. Its stored definition %s",
                             job->id, mu_buf_str(&why));
-        return 403;
+        return status != 0 ? status : 403;
     }
+    c.lead = REACHES_TOO_FAR;
     PLUG_AUTO_APP *like = job->like != NULL ? present_app(v->core, job->like) : NULL;
     /* The app may change later, so the job scheduler judges each run again. */
-    bool ok = job->like != NULL ? plug_is_harmless_like(job->task, like, &why)
-                                : plug_is_harmless(job->task, &why);
-    if (!ok || !stays_in_group(v, job->task, had != NULL ? had->task : NULL, &why)) {
-        return refuse_for_role("job", job->id, &why, out);
-    }
-    int status = like != NULL ? plug_wall_data_refusal(v, like->id, out) : 0;
+    status = role_refusal(&c, job_verdict(c, job, like), job->task,
+                          had != NULL ? had->task : NULL, job->id, out);
+    status =
+        status != 0 || like == NULL ? status : plug_wall_data_refusal(v, like->id, out);
     status = status != 0 || like == NULL ? status : lenders_refusal(v, like, out);
     return status != 0 ? status : lenders_refusal(v, job->task, out);
 }
@@ -367,7 +408,10 @@ bool plug_wall_admits_shell(const struct plug_viewer *v, const struct mu_task_in
     MU_AUTO_BUF(why, 4096);
     if (plug_is_task_of_run(t->id.s)) {
         const char *like = plug_like_of_task(t);
-        return plug_run_is_harmless(t) && may_write_borrowed(v, t, &why) &&
+        struct plug_app_id path;
+        const struct plug_case c = {.v = v, .id = path.s, .is_job = true, .like = like};
+        return plug_app_of_task(t->id.s, &path) && plug_verdict_of_run(&c, t) == 0 &&
+               may_write_borrowed(v, t, &why) &&
                (like == NULL || plug_wall_data_refusal(v, like, &why) == 0);
     }
     /* The task's own version counts, because the app may have lost a member since. */
@@ -377,7 +421,10 @@ bool plug_wall_admits_shell(const struct plug_viewer *v, const struct mu_task_in
                          plug_container_of_task(t->id.s) != NULL ? MU_Q_POD_INSTANCES
                                                                  : MU_Q_APP_TASKS,
                          plug_task_key(t->id.s, &key), on_entered_task, &app);
-    return app != NULL && plug_is_harmless(app, NULL) &&
+    /* A deployer chooses the command of a run anyway. An app's task needs an operator,
+     * which is the role that may restore. */
+    return app != NULL && plug_may(v, MU_ACTION_RESTORE_VOLUMES, app->id) &&
+           plug_verdict(&(struct plug_case){.v = v, .id = app->id}, app) == 0 &&
            plug_wall_data_refusal(v, app->id, &why) == 0 &&
            lenders_refusal(v, app, &why) == 0;
 }

@@ -1,6 +1,7 @@
 # One folder for each extension, in alphabetical order.
 subdir('acl_review')
 subdir('alerts')
+subdir('approvals')
 subdir('autoscale')
 subdir('backups')
 subdir('certificates')

@@ -436,6 +436,7 @@ static void look_up_launch(void *arg,
                            struct jobs_launch *out)
 {
     struct jobs_driver *d = arg;
+    d->cache.host = d->host;
     resolve_launch(&d->core->api(d->core)->core, &d->cache, job, release, out);
 }
 

@@ -16,7 +16,7 @@
 #include "domain/texts.h"
 #include "like.h"
 #include "records/job_json.h"
-#include "rights/harmless.h"
+#include "rights/verdict.h"
 
 struct resolution {
     const struct mu_core *core;
@@ -368,9 +368,16 @@ static bool find_role(struct resolution *r)
 /* The app that the job is like may have changed since the job's author was checked. */
 static bool stays_behind_walls(struct resolution *r)
 {
-    MU_AUTO_BUF(why, 1024);
-    if (r->job->is_walled && r->model != NULL &&
-        (!plug_is_harmless(r->model, &why) || !plug_is_harmless(r->changed, &why))) {
+    if (!r->job->is_walled || r->model == NULL) {
+        return r->out->waits_for == NULL;
+    }
+    MU_AUTO_BUF(why, 4096);
+    const struct plug_viewer v = {
+        .host = r->cache->host, .core = r->core, .is_process = true};
+    const struct plug_case app = {.v = &v, .id = r->model->id, .why = &why};
+    const struct plug_case run = {
+        .v = &v, .id = r->job->task->id, .is_job = true, .like = app.id, .why = &why};
+    if (plug_verdict(&app, r->model) != 0 || plug_verdict(&run, r->changed) != 0) {
         r->out->waits_for = mu_xasprintf("The run waits, because the author of its job "
                                          "may not reach hosts. Like %s, it %s",
                                          r->model->id, mu_buf_str(&why));

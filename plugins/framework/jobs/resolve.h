@@ -10,7 +10,8 @@
 /* The view of a secret takes time for each app, and one step may launch thousands of
  * runs. So answers are kept until resolve_cache_release(). A zeroed struct is empty. */
 struct resolve_cache {
-    struct mu_map secrets; /* name -> the newest version, or "" if none is stored */
+    struct mu_map secrets;      /* name -> the newest version, or "" if none is stored */
+    const struct mu_host *host; /* has the approvals; NULL: there are none */
 };
 void resolve_cache_release(struct resolve_cache *cache);
 

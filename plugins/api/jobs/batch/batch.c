@@ -158,7 +158,10 @@ static int make_job_plan(struct jap_batch *b)
 static int check_batch_rights(struct jap_batch *b)
 {
     MU_AUTO_BUF(why, BATCH_REFUSAL_MAX);
-    const struct plug_viewer *v = &b->rq.viewer;
+    struct mu_pairs settings = {0};
+    struct plug_viewer viewer = b->rq.viewer;
+    viewer.refused = &settings;
+    const struct plug_viewer *v = &viewer;
     struct jap_releases releases = {0};
     int worst = 0;
     for (size_t i = 0; i < b->items.count; i++) {
@@ -173,8 +176,8 @@ static int check_batch_rights(struct jap_batch *b)
             jap_audit(&b->rq, "refuse", item->id, NULL);
         }
         if (status != 0) {
-            mrt_batch_add_fault(&b->refusal, item->path != NULL ? item->path : "/jobs",
-                                "", mu_buf_str(&why));
+            mrt_batch_add_refusal(&b->refusal, item->path != NULL ? item->path : "/jobs",
+                                  mu_buf_str(&why), &settings);
             worst = status > worst ? status : worst;
         }
     }

@@ -228,11 +228,15 @@ static void check_rights(struct mrt_call *c, struct mrt_batch *b)
         const struct mu_command_request cmd = {
             .type = MU_CMD_APPS_PUT, .apps = &app, .app_count = 1, .dry_run = true};
         mu_buf_clear(&why);
-        int status = mrt_refusal(&c->rq.viewer, &cmd, &why);
+        struct mu_pairs settings = {0};
+        struct plug_viewer viewer = c->rq.viewer;
+        viewer.refused = &settings;
+        int status = mrt_refusal(&viewer, &cmd, &why);
         /* 503 is no fault of the file. mrt_call_submit() answers with it. */
         if (status != 0 && status != 503) {
-            mrt_batch_add_fault(b, b->apps[i].path, "", mu_buf_str(&why));
+            mrt_batch_add_refusal(b, b->apps[i].path, mu_buf_str(&why), &settings);
         }
+        mu_pairs_release(&settings);
     }
     mu_buf_release(&why);
 }

@@ -6,6 +6,7 @@
 #include "kit/list.h"
 #include "requests/name_rights.h"
 #include "requests/task_users.h"
+#include "rights/verdict.h"
 #include "rights/walls.h"
 #include "services/traffic/labels.h"
 
@@ -178,6 +179,15 @@ static void on_new_claim(void *arg, const struct plug_claim *claim)
         claim->is_port
             ? plug_remedy(c->v, "a rule for 'claim_ports' in --acls", "your --ports")
             : plug_remedy(c->v, "a rule for 'claim_hosts' in --acls", "your --hosts"));
+    if (claim->is_port && claim->object != NULL && !is_chosen && plug_is_walled(c->v)) {
+        mu_auto_free char *setting = plug_format("ports=%s", claim->object);
+        plug_note_refused(c->v, setting,
+                          "All groups share the public ports. An administrator can add "
+                          "this one to your --ports.");
+    } else if (plug_is_walled(c->v)) {
+        bool is_label = strcasestr(claim->member, "traefik.") != NULL;
+        plug_note_refused(c->v, is_label ? "labels" : "x-muster", mu_buf_str(c->out));
+    }
 }
 
 static void check_definition(struct claim_check *c, const struct mu_app *app)

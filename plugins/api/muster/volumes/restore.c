@@ -62,11 +62,6 @@ static bool find_app(struct restore *r, const struct plug_viewer *viewer)
     }
     const char *name = given[0] != '\0' ? given : r->kept->app_id;
     (void)snprintf(id, sizeof(id), "%s%s", name[0] == '/' ? "" : "/", name);
-    if (plug_is_walled(viewer) && !plug_may(viewer, MU_ACTION_RESTORE_VOLUMES, id)) {
-        mst_refuse(r->m, r->x, 403, "Only an operator of %s may restore its volumes.",
-                   id);
-        return false;
-    }
     if (!mst_may_change(r->m, r->x, viewer, r->kept->app_id) ||
         !mst_may_change(r->m, r->x, viewer, id)) {
         return false;
