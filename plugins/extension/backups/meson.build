@@ -4,7 +4,7 @@ backups_sources += files('run.c', 'agent/steps.c', 'agent/tunnel.c', 'agent/work
 
 backups_sources += files('targets/address.c', 'targets/errands.c', 'targets/records.c', 'targets/targets.c')
 
-backups_sources += files('leader/actions.c', 'leader/cluster.c', 'leader/leader.c', 'leader/operations.c', 'leader/records.c', 'leader/routes.c',
+backups_sources += files('leader/actions.c', 'leader/cluster.c', 'leader/leader.c', 'leader/operations.c', 'leader/origins.c', 'leader/records.c', 'leader/routes.c',
     'leader/schedule.c', 'leader/start.c', 'leader/trial.c', 'machine/operation.c')
 backups_sources += files('leader/advice.c', 'leader/borrowers.c', 'leader/coverage.c', 'leader/series.c', 'leader/sizes.c')
 

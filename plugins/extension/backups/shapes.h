@@ -87,7 +87,7 @@ PLUG_SHAPE(LEDGER, LEDGER_FIELDS);
     F(TEXT, work) F(NUMBER, attempts) F(MAP, earlier) F(TEXT, stamp) F(LIST, borrowers) \
     F(TEXT, cancelled) F(TEXT, state) F(TEXT, note) F(TEXT, remark) F(TEXT, reason) \
     F(TEXT, backup) F(NUMBER, bytes) F(NUMBER, pauseMs) F(FLAG, down) F(NUMBER, began) \
-    F(FLAG, ending) F(NUMBER, ended)
+    F(FLAG, ending) F(NUMBER, ended) F(TEXT, of) F(TEXT, ofTarget) F(NUMBER, ofNumber)
 PLUG_SHAPE(OPERATION, OPERATION_FIELDS);
 
 /* Of one attempt (leader/actions.h). They are not stored. */
@@ -182,7 +182,7 @@ PLUG_SHAPE(RESTIC_LINE, RESTIC_LINE_FIELDS);
 
 #define WISH_FIELDS(F) \
     F(TEXT, kind) F(TEXT, app) F(TEXT, instance) F(TEXT, backup) F(TEXT, node) \
-    F(FLAG, force) F(FLAG, acceptSize) F(FLAG, emptyRest)
+    F(FLAG, force) F(FLAG, acceptSize) F(FLAG, emptyRest) F(TEXT, of)
 PLUG_SHAPE(WISH, WISH_FIELDS);
 
 #define REFUSAL_FIELDS(F) F(TEXT, message)

@@ -1,9 +1,7 @@
 /* See defaults.h. */
 #include "requests/defaults.h"
 
-#include <string.h>
-
-#include <muster/kind/election.h>
+#include "peers/older/masters.h"
 
 static void ignore_row(void *arg, const void *row)
 {
@@ -11,25 +9,11 @@ static void ignore_row(void *arg, const void *row)
     (void)row;
 }
 
-/* This is the rule of the scheduler's version_check.h. */
-static void note_older_master(void *arg, const void *row)
-{
-    bool *has_older = arg;
-    const struct mu_member_row *listed = row;
-    const char *version = listed->member->version;
-    if (listed->state != MU_MEMBER_AWAY && version != NULL && version[0] != '\0' &&
-        strverscmp(version, "0.4.0") < 0) {
-        *has_older = true;
-    }
-}
-
 bool mrt_defaults_are_possible(const struct mu_core *core)
 {
-    bool has_older = false;
     /* Only `muster scheduler` lacks the first view. */
     return core->query(core, MU_Q_RETENTION, "", ignore_row, NULL) != MU_E_UNSUPPORTED &&
-           core->query(core, MU_Q_MASTERS, NULL, note_older_master, &has_older) >= 0 &&
-           !has_older;
+           !plug_has_older_master(core, "0.4.0");
 }
 
 void mrt_defaults_add(struct mrt_defaults wanted,

@@ -7,6 +7,7 @@
 #include "kit/alloc.h"
 #include "kit/codec_channel.h"
 #include "leader/coverage.h"
+#include "leader/origins.h"
 #include "leader/series.h"
 #include "leader/sizes.h"
 #include "leader/trial.h"
@@ -139,9 +140,12 @@ static void begin_attempt(struct bk_operation *o, const json_t *homes)
     struct mu_error err;
     bool has_source = turn_to_holder(o, homes);
     json_t *home = bk_home_of(o, homes), *r = o->record;
-    json_t *policy = bk_policy(o->env, plug_get_text(r, OPERATION.app));
+    bool has_origin = !plug_has_text(r, OPERATION.of, "");
+    json_t *policy = has_origin ? bk_origin_policy(o->env, r)
+                                : bk_policy(o->env, plug_get_text(r, OPERATION.app));
     json_decref(o->ledger);
-    o->ledger = policy != NULL
+    o->ledger = has_origin ? json_incref(bk_origin_ledger(o->env, r))
+                : policy != NULL
                     ? json_incref(bk_ledger(o->env, plug_get_text(policy, POLICY.to), r))
                     : NULL;
     if (m->plan < BK_TRIAL) {
@@ -450,6 +454,14 @@ static void take_download(struct bk_operation *o, const json_t *line)
     json_auto_t *homes = bk_homes(o->env, plug_get_text(o->record, OPERATION.app));
     if (homes == NULL) {
         answer_with(o, BK_UNSURE);
+        return;
+    }
+    if (!plug_has_text(o->record, OPERATION.of, "") &&
+        json_object_size(plug_get(line, RESULT.directories)) == 0) {
+        fail_action(o,
+                    "the backup has none of this app's volumes. Give them the names that "
+                    "they have in %s",
+                    plug_get_text(o->record, OPERATION.of));
         return;
     }
     /* An agent of 0.3.0 does not tell whether the backup is a dump. */

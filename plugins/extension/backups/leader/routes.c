@@ -3,9 +3,11 @@
 
 #include <muster/time.h>
 
+#include "kit/administrator.h"
 #include "kit/alloc.h"
 #include "leader/coverage.h"
 #include "leader/operations.h"
+#include "leader/origins.h"
 #include "leader/schedule.h"
 #include "leader/series.h"
 #include "leader/sizes.h"
@@ -40,6 +42,12 @@ static bool may_order(const struct call *c, const json_t *wish, const char *app)
                           : replaces && !is_allowed(c, MU_ACTION_RESTORE_VOLUMES, app)
                               ? "restore_volumes"
                               : NULL;
+    if (lacking != NULL && plug_has_role(c->principal)) {
+        bk_refuse(c->env, c->x, 403,
+                  "You need the role %s for %s. 'muster whoami' shows your role.",
+                  replaces ? "operator" : "deployer", app);
+        return false;
+    }
     if (lacking != NULL) {
         bk_refuse(c->env, c->x, 403, "You need the right %s for %s.", lacking, app);
         return false;
@@ -85,7 +93,7 @@ static json_t *public_part(const json_t *record)
         OPERATION.state.key,    OPERATION.note.key,   OUTCOME.ok.key,
         OPERATION.reason.key,   OPERATION.backup.key, OPERATION.bytes.key,
         OPERATION.pauseMs.key,  OUTCOME.pruning.key,  OUTCOME.host.key,
-        OUTCOME.checked.key,    OPERATION.down.key};
+        OUTCOME.checked.key,    OPERATION.down.key,   OPERATION.of.key};
     const char *const times[] = {OUTCOME.time.key, OPERATION.began.key,
                                  OPERATION.ended.key};
     json_t *out = record != NULL ? json_object() : NULL;
@@ -151,6 +159,25 @@ static void list_instance(void *arg, const struct bk_instance *i)
     json_array_append_new(c->out, row);
 }
 
+/* The backups of apps that are deleted, or that have lost their member `backup`. */
+static json_t *list_former(const struct call *c)
+{
+    const char *name;
+    json_t *ledger, *rows = json_array();
+    json_object_foreach (c->env->leader->ledgers, name, ledger) {
+        json_auto_t *row = bk_origin_of_ledger(ledger);
+        if (json_array_size(plug_get(ledger, LEDGER.backups)) > 0 && is_listed(c, row) &&
+            bk_find(c->out, INSTANCE_ROW.repository,
+                    plug_get_text(ledger, LEDGER.repository)) == NULL) {
+            plug_set(row, INSTANCE_ROW.repository, plug_share(ledger, LEDGER.repository));
+            plug_set(row, INSTANCE_ROW.backups,
+                     public_parts(plug_get(ledger, LEDGER.backups), NULL));
+            json_array_append(rows, row);
+        }
+    }
+    return rows;
+}
+
 static void
 on_backups(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
@@ -170,8 +197,8 @@ on_backups(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
         bk_refuse(arg, x, 503, "The leader has not loaded the apps. Try again.");
     } else {
         bk_reply(arg, x, 200,
-                 json_pack("{s:O,s:o}", "instances", instances, "operations",
-                           public_parts(records, &c)));
+                 json_pack("{s:O,s:o,s:o}", "instances", instances, "former",
+                           list_former(&c), "operations", public_parts(records, &c)));
     }
 }
 
@@ -271,6 +298,7 @@ static const char *useless_member(const json_t *wish, const char *kind)
                    {WISH.node.key, "verify restore move"},
                    {WISH.force.key, "restore move"},
                    {WISH.acceptSize.key, "backup"},
+                   {WISH.of.key, "restore"},
                    {WISH.emptyRest.key, "restore"}};
     for (size_t i = 0; i < MU_COUNT_OF(members); i++) {
         const json_t *value = json_object_get(wish, members[i].key);
@@ -290,15 +318,16 @@ static int check_wish(json_t *wish, struct mu_error *err)
     if (wish == NULL) {
         return mu_fail(err, MU_E_INVALID, "The body must be JSON of at most 8 KiB");
     }
-    if (json_unpack_ex(wish, &why, JSON_STRICT, "{s:s,s:s,s?s,s?s,s?s,s?b,s?b,s?b}",
+    if (json_unpack_ex(wish, &why, JSON_STRICT, "{s:s,s:s,s?s,s?s,s?s,s?b,s?b,s?b,s?s}",
                        WISH.kind.key, &kind, WISH.app.key, &other, WISH.instance.key,
                        &other, WISH.backup.key, &backup, WISH.node.key, &node,
                        WISH.force.key, &flag, WISH.acceptSize.key, &flag,
-                       WISH.emptyRest.key, &flag) < 0) {
+                       WISH.emptyRest.key, &flag, WISH.of.key, &other) < 0) {
         return mu_fail(
             err, MU_E_INVALID,
             "The body needs the texts 'kind' and 'app', and may have the texts "
-            "'instance', 'backup' and 'node', and the booleans 'force', 'acceptSize' and "
+            "'instance', 'backup', 'of' and 'node', and the booleans 'force', "
+            "'acceptSize' and "
             "'emptyRest': %s",
             why.text);
     }
@@ -355,7 +384,8 @@ static int check_app(const struct call *c, const json_t *wish, struct mu_error *
     if (app == NULL) {
         return mu_fail(err, MU_E_NOT_FOUND, "App '%s' does not exist", c->app);
     }
-    bool has_backup = app->backup_json != NULL;
+    bool has_backup = app->backup_json != NULL ||
+                      (plug_get(wish, WISH.of) != NULL && app->disk_count > 0);
     mu_app_unref(app);
     json_auto_t *lenders = bk_coverage_lenders(c->env, c->app);
     const char *lender = json_object_iter_key(json_object_iter(lenders));
@@ -365,12 +395,18 @@ static int check_app(const struct call *c, const json_t *wish, struct mu_error *
                        "with %s, so name that app",
                        c->app, lender);
     }
+    if (!has_backup && plug_get(wish, WISH.of) != NULL) {
+        return mu_fail(
+            err, MU_E_CONFLICT,
+            "%s has no volume of its own. Name the app that 'muster volume list' shows",
+            c->app);
+    }
     return has_backup || plug_has_text(wish, WISH.kind, "move")
                ? 0
-               : mu_fail(
-                     err, MU_E_CONFLICT,
-                     "%s has no member 'backup', which names the target of its backups",
-                     c->app);
+               : mu_fail(err, MU_E_CONFLICT,
+                         "%s has no member 'backup', which names the target of its "
+                         "backups. 'muster volume backups' shows the apps that have some",
+                         c->app);
 }
 
 /* Remove the homes that the wish does not mean. */
@@ -501,6 +537,25 @@ static int check_queue(const struct call *c,
                : 0;
 }
 
+/* The person gets the origin's data, and so needs the same rights there. */
+static bool may_take_origin(const struct call *c, json_t *wish)
+{
+    if (plug_get(wish, WISH.of) == NULL) {
+        return true;
+    }
+    struct call origin = *c;
+    set_app(&origin, plug_get_text(wish, WISH.of));
+    plug_set(wish, WISH.of, bk_string(origin.app));
+    if (!is_allowed(c, MU_ACTION_VIEW_APPS, origin.app)) {
+        bk_refuse(c->env, c->x, 403,
+                  "You may not see %s. A restore into another app needs the same rights "
+                  "for both.",
+                  origin.app);
+        return false;
+    }
+    return may_order(c, wish, origin.app);
+}
+
 static void
 on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
@@ -515,7 +570,7 @@ on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_req
         return;
     }
     set_app(&c, plug_get_text(wish, WISH.app));
-    if (!may_order(&c, wish, c.app)) {
+    if (!may_order(&c, wish, c.app) || !may_take_origin(&c, wish)) {
         return;
     }
     json_auto_t *homes = bk_homes(arg, c.app), *records = json_array();
@@ -526,11 +581,7 @@ on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_req
     }
     int rc = resolve_wish(&c, wish, homes, &err);
     rc = rc < 0 ? rc : check_queue(&c, wish, homes, &err);
-    if (rc < 0) {
-        bk_refuse(arg, x, rc == MU_E_NOT_FOUND ? 404 : 409, "%s.", err.text);
-        return;
-    }
-    for (size_t i = 0; i < json_array_size(homes); i++) {
+    for (size_t i = 0; rc == 0 && i < json_array_size(homes); i++) {
         json_t *r = bk_operation_record(arg, plug_get_text(wish, WISH.kind),
                                         json_array_get(homes, i));
         plug_set(r, OPERATION.backup,
@@ -546,8 +597,16 @@ on_new_operation(void *arg, struct mu_http_exchange *x, const struct mu_http_req
         plug_set(r, OPERATION.acceptSize, plug_share(wish, WISH.acceptSize));
         plug_set(r, OPERATION.emptyRest, plug_share(wish, WISH.emptyRest));
         plug_set(r, OPERATION.user, json_string(req->principal));
-        bk_operations_add(arg, r, true);
+        plug_set(r, OPERATION.of, plug_share(wish, WISH.of));
+        rc = plug_get(wish, WISH.of) != NULL ? bk_origin_choose(arg, r, &err) : 0;
         json_array_append_new(records, r);
+    }
+    if (rc < 0) {
+        bk_refuse(arg, x, rc == MU_E_NOT_FOUND ? 404 : 409, "%s.", err.text);
+        return;
+    }
+    for (size_t i = 0; i < json_array_size(records); i++) {
+        bk_operations_add(arg, json_array_get(records, i), true);
     }
     reply_when_stored(&c, records, 202,
                       json_pack("{s:o}", "operations", public_parts(records, NULL)));

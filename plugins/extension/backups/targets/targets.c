@@ -258,16 +258,37 @@ static json_t *describe(const struct bk_env *env, const char *name)
                      problem);
 }
 
+/* A definition must name a target. Its address is of no use for that. */
+static json_t *
+describe_briefly(const struct bk_env *env, const char *name, const char *principal)
+{
+    json_t *apps = json_array();
+    (void)find_users(env, name, apps); /* none while the scheduler loads */
+    for (size_t i = json_array_size(apps); i-- > 0;) {
+        if (!env->host->may(env->host, principal, MU_ACTION_VIEW_APPS,
+                            json_string_value(json_array_get(apps, i)))) {
+            (void)json_array_remove(apps, i);
+        }
+    }
+    return json_pack("{s:s, s:o}", TARGET_ROW.name.key, name, TARGET_ROW.apps.key, apps);
+}
+
 static void
 on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct bk_env *env = arg;
-    (void)req;
+    bool is_brief =
+        plug_has_role(req->principal) && !plug_administers(env->host, req->principal);
+    if (!(is_brief ? bk_admit : admit)(env, x, req)) {
+        return;
+    }
     const char *name;
     json_t *state, *list = json_array();
     json_auto_t *states = json_copy(env->targets->states);
     json_object_foreach (states, name, state) {
-        (void)json_array_append_new(list, describe(env, name));
+        (void)json_array_append_new(list,
+                                    is_brief ? describe_briefly(env, name, req->principal)
+                                             : describe(env, name));
     }
     bk_reply(env, x, 200, json_pack("{s:o}", "targets", list));
 }
@@ -468,14 +489,19 @@ static int targets_start(struct bk_env *env, struct mu_error *err)
     struct bk_targets *t = env->targets = PLUG_NEW(struct bk_targets);
     t->states = json_object();
     static const char one[] = BK_PATH "/targets/{name}";
+    static const struct plug_route lists[] = {
+        {"GET", BK_PATH "/targets", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER, on_list},
+    };
     static const struct plug_route rows[] = {
-        {"GET", BK_PATH "/targets", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_list},
         {"PUT", one, MU_ACTION_CHANGE, PLUG_AT_LEADER, on_put},
         {"DELETE", one, MU_ACTION_CHANGE, PLUG_AT_LEADER, on_delete},
         {"POST", BK_PATH "/recovery", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_recover},
     };
-    const struct plug_route_table table = {PLUG_ROWS(rows), .arg = env, .admit = admit};
-    return plug_routes_add(&env->routes, &table, err);
+    const struct plug_route_table tables[] = {
+        {PLUG_ROWS(lists), .arg = env},
+        {PLUG_ROWS(rows), .arg = env, .admit = admit},
+    };
+    return plug_routes_add_all(&env->routes, tables, MU_COUNT_OF(tables), err);
 }
 
 /* Each new leader saves, because the one before it may have owed a save. */
