@@ -4,6 +4,7 @@
 #include "kit/administrator.h"
 #include "kit/no_work.h"
 #include "kit/texts.h"
+#include "teams.h"
 
 #define RECEIVER "/muster/alerts/receivers/{name}"
 #define MUTE "/muster/alerts/mutes/{id...}"
@@ -32,7 +33,7 @@ admit(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
     if (!has_book(arg, x, req)) {
         return false;
     }
-    if (!plug_administers(a->host, req->principal)) {
+    if (!plug_administers(a->host, req->principal) && !plug_has_role(req->principal)) {
         plug_refuse(a->host, x, 403,
                     "Receivers are only for administrators: your role or --acls does not "
                     "allow it.");
@@ -62,12 +63,13 @@ static void
 on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct alerts *a = arg;
+    const char *who = req->principal;
     const struct al_book *b = al_book_now(a);
     json_t *receivers = json_array(), *alerts = json_array(), *mutes = json_array();
     for (unsigned slot = 0; slot < AL_RECEIVERS_MAX; slot++) {
         const struct al_receiver *r = &b->receivers[slot];
         const struct al_line *line = &a->lines[slot];
-        if (r->name == NULL) {
+        if (r->name == NULL || !al_may_with_apps(a, who, MU_ACTION_VIEW_APPS, r->apps)) {
             continue;
         }
         int waiting = 0;
@@ -86,14 +88,16 @@ on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     size_t outages = 0; /* they come first */
     mu_map_foreach (e, &b->alerts) {
         const struct al_item *item = e->value;
-        if (item->is_present || item->state == AL_FIRING) {
+        if ((item->is_present || item->state == AL_FIRING) &&
+            al_may_with_apps(a, who, MU_ACTION_VIEW_APPS, item->app)) {
             size_t at = al_is_outage(item) ? outages++ : json_array_size(alerts);
             (void)json_array_insert_new(alerts, at, al_item_json(item));
         }
     }
     for (size_t i = 0; i < b->mutes.count; i++) {
         const struct al_mark *m = &b->mutes.v[i];
-        if (m->wall_ms > b->wall_ms) {
+        if (m->wall_ms > b->wall_ms &&
+            al_may_with_apps(a, who, MU_ACTION_VIEW_APPS, m->app)) {
             (void)json_array_append_new(
                 mutes,
                 json_pack("{s:s,s:o}", "app", m->app, "until", al_time_json(m->wall_ms)));
@@ -214,9 +218,21 @@ on_put(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
             ? "A receiver's name has up to 63 small letters, digits and hyphens."
         : slot == AL_RECEIVERS_MAX ? "A cluster has at most 16 receivers."
                                    : fault_of(body);
+    const char *obstacle =
+        fault == NULL ? al_team_put_obstacle(a, req->principal, &a->book.receivers[slot],
+                                             plug_text(body, "apps"))
+                      : NULL;
+    if (obstacle != NULL) {
+        plug_refuse(a->host, x, 403, "%s", obstacle);
+        return;
+    }
+    if (al_is_of_team(a, req->principal)) {
+        (void)json_object_set_new(body, AL_PUBLIC_ONLY, json_true());
+    }
+    mu_auto_free char *settings = json_dumps(body, JSON_COMPACT);
     struct mu_error err = {0, "Receivers need 'muster' and 'secrets' in --api."};
     char *sealed = fault == NULL && a->records.sealing != NULL && a->findings != NULL
-                       ? al_seal(a, name, req->body, &err)
+                       ? al_seal(a, name, settings, &err)
                        : NULL;
     if (sealed == NULL) {
         plug_refuse(a->host, x, fault != NULL ? 400 : 409, "%s",
@@ -253,8 +269,14 @@ static void on_delete_or_test(void *arg,
     struct alerts *a = arg;
     const char *name = req->params[0];
     unsigned slot = slot_of(a, name);
+    const char *obstacle =
+        slot < AL_RECEIVERS_MAX
+            ? al_team_obstacle(a, req->principal, &a->book.receivers[slot])
+            : NULL;
     if (slot == AL_RECEIVERS_MAX) {
         plug_refuse(a->host, x, 404, "There is no receiver '%s'.", name);
+    } else if (obstacle != NULL) {
+        plug_refuse(a->host, x, 403, "%s", obstacle);
     } else if (strcmp(req->method, "DELETE") == 0) {
         al_hang_up(a, slot);
         al_receiver_remove(&a->book, slot);
@@ -305,10 +327,11 @@ on_mute(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
 int al_routes_add(struct alerts *a, struct mu_error *err)
 {
     static const struct plug_route receivers[] = {
-        {"GET", "/muster/alerts", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_list},
-        {"PUT", RECEIVER, MU_ACTION_CHANGE, PLUG_AT_LEADER, on_put},
-        {"DELETE", RECEIVER, MU_ACTION_CHANGE, PLUG_AT_LEADER, on_delete_or_test},
-        {"POST", RECEIVER "/test", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_delete_or_test},
+        {"GET", "/muster/alerts", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER, on_list},
+        {"PUT", RECEIVER, MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER, on_put},
+        {"DELETE", RECEIVER, MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER, on_delete_or_test},
+        {"POST", RECEIVER "/test", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER,
+         on_delete_or_test},
     };
     static const struct plug_route mutes[] = {
         {"PUT", MUTE, MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER, on_mute},

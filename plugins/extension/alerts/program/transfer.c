@@ -1,9 +1,44 @@
 /* See transfer.h. */
 #include "transfer.h"
 
+#include <netinet/in.h>
+
 #include "base/utf8.h"
 
 enum { QUOTE_MAX = 300, TOKEN_MIN = 8 };
+
+static bool is_public_address(const struct curl_sockaddr *address)
+{
+    /* The first two bytes of the ranges of RFC 6890 that lead into a host or its site. */
+    static const struct {
+        unsigned first, last;
+    } inner[] = {{0x0000, 0x00ff}, {0x0a00, 0x0aff}, {0x6440, 0x647f},
+                 {0x7f00, 0x7fff}, {0xa9fe, 0xa9fe}, {0xac10, 0xac1f},
+                 {0xc0a8, 0xc0a8}, {0xc612, 0xc613}, {0xe000, 0xffff}};
+    const unsigned char *bytes = (const unsigned char *)&address->addr;
+    if (address->family == AF_INET6) {
+        return bytes[offsetof(struct sockaddr_in6, sin6_addr)] >> 5 == 1; /* 2000::/3 */
+    }
+    bytes += offsetof(struct sockaddr_in, sin_addr);
+    unsigned start = (unsigned)bytes[0] << 8 | bytes[1];
+    bool is_public = address->family == AF_INET;
+    for (size_t i = 0; i < PLUG_COUNT_OF(inner); i++) {
+        is_public &= start < inner[i].first || start > inner[i].last;
+    }
+    return is_public;
+}
+
+/* The check follows the lookup, because a name can lead anywhere. */
+static curl_socket_t
+on_public_socket(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
+{
+    (void)purpose;
+    if (!is_public_address(address)) {
+        ((struct transfer *)arg)->is_barred = true;
+        return CURL_SOCKET_BAD;
+    }
+    return socket(address->family, address->socktype, address->protocol);
+}
 
 void transfer_open(struct transfer *t, const json_t *receiver)
 {
@@ -14,6 +49,11 @@ void transfer_open(struct transfer *t, const json_t *receiver)
     /* The master has checked the scheme, and libcurl follows no redirect by default. */
     SET(t, URL, plug_text(t->receiver, "url"));
     SET(t, USERAGENT, "Muster");
+    if (json_is_true(json_object_get(t->receiver, "publicOnly"))) { /* see teams.h */
+        SET(t, PROXY, "");
+        SET(t, OPENSOCKETFUNCTION, on_public_socket);
+        SET(t, OPENSOCKETDATA, t);
+    }
     if (blob.len > 0) {
         SET(t, CAINFO_BLOB, &blob);
     }
@@ -31,6 +71,10 @@ char *transfer_perform(struct transfer *t)
     t->code = t->code != CURLE_OK ? t->code : curl_easy_perform(t->curl);
     (void)curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE,
                             &t->status); /* or it stays 0 */
+    if (t->is_barred && t->code == CURLE_COULDNT_CONNECT) {
+        return mu_xstrdup(
+            "only an administrator may add a receiver whose address is not public");
+    }
     if (t->code == CURLE_USE_SSL_FAILED) {
         return mu_xstrdup("the mail server offers no TLS");
     }

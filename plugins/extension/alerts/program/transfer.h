@@ -17,6 +17,7 @@ struct transfer {
     CURL *curl;
     CURLcode code;
     long status;
+    bool is_barred; /* an address was not public */
     const json_t *receiver;
     struct curl_slist *list; /* headers, or the recipients of a mail */
 };
