@@ -10,6 +10,7 @@
 #include "hashes.h"
 #include "kit/master_calls.h"
 
+#define PPL_BURIED_MS (3660 * PPL_DAY_MS)
 #define PPL_WRONG_TOKEN "the token is wrong, or has been revoked"
 #define PPL_IS_SUSPENDED                                                                 \
     "users and tokens are suspended, because a backup was restored. The admin of "       \
@@ -55,7 +56,8 @@ struct people {
     char last_asker[128];
     struct ppl_rights last_rights[2];
 
-    json_t *approvals; /* sign_in.c */
+    json_t *approvals;     /* sign_in.c */
+    struct mu_map guesses; /* passwords.c */
     struct ppl_hex code_key;
     struct mu_map guests, known; /* peers.c */
     struct plug_calls questions;

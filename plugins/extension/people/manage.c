@@ -6,7 +6,6 @@
 #include "sign_in.h"
 
 enum { USERS_MAX = 1000, TOKENS_MAX = 10000, OWN_TOKENS_MAX = 100, DAY_S = 24 * 3600 };
-#define BURIED_MS (3660 * PPL_DAY_MS)
 
 bool ppl_may_manage_users(const struct people *p, const char *principal)
 {
@@ -129,7 +128,7 @@ static void store_user(struct ppl_call *c, json_t *user, bool is_new)
     bool invites = is_new || json_is_true(json_object_get(c->body, "reset"));
     json_t *change = json_object(), *notes = notes_on(c->p, user);
     if (invites && !is_new) {
-        ppl_bury_password(change, user, ppl_now(c->p) + BURIED_MS);
+        ppl_bury_password(change, user, ppl_now(c->p) + PPL_BURIED_MS);
         note_tokens(c->p, user, notes);
     }
     json_t *link = invites ? ppl_invite(c->p, user) : NULL;
@@ -196,7 +195,7 @@ void ppl_remove_user(struct ppl_call *c)
         const char *name = plug_get_text(user, USER.name);
         json_t *change = json_object();
         ppl_put(change, PPL_USERS, name, NULL);
-        ppl_bury(change, user, ppl_now(c->p) + BURIED_MS);
+        ppl_bury(change, user, ppl_now(c->p) + PPL_BURIED_MS);
         ppl_answer_stored(c, change, 200, json_pack("{s:s}", "removed", name),
                           mu_xasprintf("The user %s was removed.", name));
     }

@@ -6,6 +6,7 @@
 
 #include "credentials/digest.h"
 #include "manage.h"
+#include "passwords.h"
 #include "peers.h"
 #include "routes.h"
 #include "sign_in.h"
@@ -231,6 +232,7 @@ static void people_destroy(void *instance)
     json_decref(p->makers);
     json_decref(p->uses);
     json_decref(p->approvals);
+    ppl_guesses_release(p);
     json_decref(p->able_masters);
     free(p->turns.v);
     free(p->hasher.queue.v);

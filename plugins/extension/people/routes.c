@@ -2,6 +2,7 @@
 #include "routes.h"
 
 #include "manage.h"
+#include "passwords.h"
 #include "peers.h"
 #include "sign_in.h"
 
@@ -52,6 +53,8 @@ static const struct ppl_route routes[] = {
      .members = " invitation password "},
     {"POST", "/muster/people/login", STRANGER, ppl_login, .members = " secret "},
     {"POST", "/muster/people/approve", SIGNED_IN, ppl_approve, .members = " code "},
+    {"POST", "/muster/people/password", SIGNED_IN, ppl_change_password,
+     .members = " old password "},
     {"POST", PPL_PEER_PATH, MASTER, answer_peer, .members = " ask name secret "},
     {"GET", "/muster/users", ADMIN, ppl_list_users, .members = ""},
     {"POST", "/muster/users", ADMIN, ppl_add_user, .members = " name" RIGHTS},
