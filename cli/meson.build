@@ -60,6 +60,7 @@ cli_sources = files(
     'compose/mounts.c',
     'compose/networks.c',
     'compose/paths.c',
+    'compose/places.c',
     'compose/ports.c',
     'compose/reading/project.c',
     'compose/stores.c',
@@ -139,9 +140,12 @@ cli_sources = files(
     'output/table.c',
     'output/yaml_text.c',
     'people/accounts.c',
+    'people/approvals.c',
     'people/clusters.c',
     'people/credentials.c',
+    'people/defaults.c',
     'people/login.c',
+    'people/password.c',
     'session.c',
     'table/apps.c',
     'table/data.c',
@@ -157,6 +161,7 @@ cli_sources = files(
     'volumes/ends.c',
     'volumes/folders.c',
     'volumes/operations.c',
+    'volumes/origins.c',
     'volumes/replaced.c',
     'volumes/scaling.c',
     'volumes/scan.c',
@@ -167,4 +172,4 @@ endforeach
 inc_cli = include_directories('..') # "cli/session.h"
 mu_cli = static_library('mu_cli', cli_sources, include_directories: [inc_public, inc_lib, inc_cli], pic: true, gnu_symbol_visibility: 'hidden',
     c_args: ['-DMUSTER_DAEMON="@0@"'.format(libexecdir / 'muster'), '-DMUSTER_DAEMON_FROM_BINDIR="@0@"'.format(ways['to_daemon'] / 'muster')],
-    link_with: [mu_join, mu_backup, mu_system, json_texts, plug_older_words, plug_tunnel, plug_volume_files], dependencies: [loaded_deps, dep_http_wire, dep_jansson, dep_yaml, dep_m])
+    link_with: [mu_join, mu_backup, mu_system, json_texts, plug_older_words, plug_settings, plug_tunnel, plug_volume_files], dependencies: [loaded_deps, dep_http_wire, dep_jansson, dep_yaml, dep_m])

@@ -15,6 +15,7 @@ const char *cli_needed_plugin(const char *command)
         {"alert", "extension_alerts"},
         {"app logs", "extension_logs"},
         {"app stats", "extension_history"},
+        {"approval", "extension_approvals"},
         {"backup recover", "extension_backups"},
         {"backup target", "extension_backups"},
         {"certificate", "extension_certificates"},

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/parse.h"
+#include "cli/compose/places.h"
 #include "cli/documents/document.h"
 #include "cli/fields.h"
 #include "cli/session.h"
@@ -123,6 +124,24 @@ const char *cli_fault_service(const struct cli_sources *all, const json_t *detai
     return cli_text(json_array_get(apps, skip_index(&path, "apps")), "id");
 }
 
+/* Returns false unless the fault lists the refused settings of a Compose service. */
+static bool
+print_settings(struct cli_session *s, const struct cli_sources *all, const json_t *detail)
+{
+    const char *id = cli_fault_service(all, detail);
+    const json_t *one, *settings = json_object_get(all->stack.places, id) != NULL
+                                       ? json_object_get(detail, "settings")
+                                       : NULL;
+    size_t i;
+    json_array_foreach (settings, i, one) {
+        mu_auto_free char *quote =
+            cmp_places_quote(all->stack.places, id, cli_text(one, "setting"));
+        cli_hint(s, "%s", quote);
+        cli_hint(s, "  %s", cli_text(one, "reason"));
+    }
+    return json_array_size(settings) > 0;
+}
+
 void cli_faults_print(struct cli_session *s,
                       const struct cli_sources *all,
                       const json_t *details)
@@ -130,6 +149,9 @@ void cli_faults_print(struct cli_session *s,
     size_t i;
     json_t *one;
     json_array_foreach (details, i, one) {
+        if (print_settings(s, all, one)) {
+            continue;
+        }
         const char *path = cli_text(one, "path"),
                    *other_path = cli_text(one, "otherPath");
         mu_auto_free char *place = place_of_path(all, &path);

@@ -21,6 +21,7 @@
 #include "cli/documents/document.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/people/defaults.h"
 #include "cli/session.h"
 #include "cli/volumes/scaling.h"
 
@@ -175,6 +176,7 @@ int cli_run_app(struct cli_session *s)
     json_auto_t *app = NULL;
     mu_auto_free char *note = NULL;
     int status = define_run(s, &app, &note);
+    status = status != CLI_DONE ? status : cli_choose_network(s, app);
     if (status != CLI_DONE) {
         return status;
     }

@@ -13,6 +13,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/status_line.h"
+#include "cli/people/defaults.h"
 #include "cli/session.h"
 #include "system/clock.h"
 
@@ -271,13 +272,39 @@ read_mount_limits(struct cmp_choice *c, const struct cmp_apps *all, json_t *stor
         return;
     }
     struct cli_reply r;
-    ask_about_form(c, "/muster/people/me", &r);
-    cmp_json_set(stored, "hasDeployers", find_deployers(c, all, r.json));
-    cli_reply_release(&r);
+    /* Only older hosts keep a deployer from a single file of a volume. */
+    if (json_object_get(stored, "olderMaster") != NULL ||
+        json_object_get(stored, "olderAgent") != NULL) {
+        ask_about_form(c, "/muster/people/me", &r);
+        cmp_json_set(stored, "hasDeployers", find_deployers(c, all, r.json));
+        cli_reply_release(&r);
+    }
     ask_about_form(c, "/muster/secrets", &r);
     cmp_json_set(
         stored, "lacksSecrets",
         json_boolean(r.status == 404 || (r.status == 200 && cli_is(r.json, "key", ""))));
+    cli_reply_release(&r);
+}
+
+/* "approvals" stays absent for a caller who may take any container name. */
+static void
+read_name_limits(struct cmp_choice *c, const struct cmp_apps *all, json_t *stored)
+{
+    bool has_name = false;
+    for (size_t i = 0; i < all->count; i++) {
+        has_name |= cmp_get(all->v[i].service, "container_name") != NULL;
+    }
+    struct cli_reply r = {0};
+    if (has_name) {
+        ask_about_form(c, "/muster/people/me", &r);
+    }
+    if (cli_is_below_admin(r.json)) {
+        cli_reply_release(&r);
+        ask_about_form(c, "/muster/approvals", &r);
+        json_t *list = json_object_get(r.json, "approvals");
+        cmp_json_set(stored, "approvals",
+                     list != NULL ? json_incref(list) : json_array());
+    }
     cli_reply_release(&r);
 }
 
@@ -304,6 +331,7 @@ json_t *cmp_read_stored(void *arg, const struct cmp_apps *all)
         cmp_json_set(stored, "networks", read_shared_networks(arg, all));
         read_hosts(arg, stored);
         read_mount_limits(arg, all, stored);
+        read_name_limits(arg, all, stored);
     }
     return stored;
 }

@@ -445,7 +445,7 @@ static enum path_kind kind_of_file(struct path_plan *p, struct local_path *path)
     if (looks_like_data(p, path)) {
         return PATH_BOTH;
     }
-    /* A deployer may mount no single file of a volume (rights/harmless.c). */
+    /* Beside older hosts, a deployer may mount no single file of a volume. */
     bool stays_copy = has_deployers(p) ||
                       json_is_null(json_object_get(p->all->stored, "hasDeployers")) ||
                       !S_ISREG(p->r->world->find(p->r->world->arg, path->local, &real));
@@ -472,8 +472,7 @@ static void review_text(struct path_plan *p, struct local_path *path)
     } else if (has_deployers(p)) {
         cmp_warn(p->r, path->at,
                  "A deployer cannot release a service that may write to the single file "
-                 "'%s'. Add ':ro', or mount a folder, and apply that once as an "
-                 "administrator.",
+                 "'%s', until all hosts have version 0.4.0.",
                  path->key);
     }
 }

@@ -17,6 +17,7 @@
 #include "cli/compose/jobs.h"
 #include "cli/compose/mounts.h"
 #include "cli/compose/networks.h"
+#include "cli/compose/places.h"
 #include "cli/compose/ports.h"
 #include "cli/compose/reading/forms.h"
 #include "cli/compose/starts/order.h"
@@ -307,6 +308,7 @@ static void translate_services(struct cmp_apps *all,
         mu_auto_free char *place =
             mu_xasprintf(CLI_PLACE, CLI_PLACE_OF(a->service->place));
         cmp_json_set(out->places, a->id, json_string_nocheck(place));
+        cmp_places_note(all, a, out->places);
         cmp_json_add(out->group, a->is_job ? "jobs" : "apps", a->json);
         MU_VEC_RELEASE(&a->ports);
     }

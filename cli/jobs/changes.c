@@ -9,6 +9,7 @@
 #include "cli/fields.h"
 #include "cli/jobs/requests.h"
 #include "cli/jobs/views.h"
+#include "cli/people/defaults.h"
 #include "cli/session.h"
 
 /* People try a command with `job run` first, so such a job is not in the way. */
@@ -51,6 +52,8 @@ int cli_job_create(struct cli_session *s)
     struct cli_reply r = {0};
     int status =
         cli_has(&s->args, CLI_REPLACE) ? CLI_DONE : check_id_is_free(s, id, path);
+    status =
+        status != CLI_DONE ? status : cli_choose_network(s, json_object_get(job, "run"));
     status = status == CLI_DONE ? cli_ask(s, "PUT", path, job, &r) : status;
     if (status == CLI_DONE && !cli_reply_is_good(&r)) {
         cli_job_name_options(&r);

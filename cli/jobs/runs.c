@@ -25,6 +25,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/jobs/requests.h"
+#include "cli/people/defaults.h"
 #include "cli/session.h"
 #include "system/clock.h"
 
@@ -508,6 +509,8 @@ int cli_job_run(struct cli_session *s)
     mu_auto_free char *app_id = like != NULL ? cli_app_id(like) : NULL;
     json_auto_t *app = NULL;
     int status = like != NULL ? cli_view_app(s, app_id, &app) : CLI_DONE;
+    status =
+        status != CLI_DONE ? status : cli_choose_network(s, json_object_get(job, "run"));
     if (status != CLI_DONE) {
         return cli_has(&s->args, CLI_DETACH) ? status : CLI_NOT_RUN;
     }

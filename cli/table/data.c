@@ -107,10 +107,11 @@ const struct cli_command cli_area_data[] = {
          "with the data, on the host that keeps it. If that instance replaces another "
          "one, the other one's data is kept in turn.\n"
          "\n"
-         "With --backup, name only the app, or a volume of one of its instances. The "
-         "data can go to any host, and the command waits for it. The replaced data is "
-         "kept.\n"
+         "With --backup, name the app, or a volume of one of its instances. The data can "
+         "go to any host, and the command waits for it. The replaced data is kept. With "
+         "two apps or projects, the second gets the backup of the first.\n"
          "\n"
+         "  muster volume restore shop staging --backup=latest\n"
          "  muster volume restore shop/db\n"
          "  muster volume restore shop/db --backup=latest",
      .options = CLI_OPTIONS(CLI_INSTEAD_OF,

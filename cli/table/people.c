@@ -2,9 +2,11 @@
 #include "cli/table/areas.h"
 
 #include "cli/people/accounts.h"
+#include "cli/people/approvals.h"
 #include "cli/people/clusters.h"
 #include "cli/people/credentials.h"
 #include "cli/people/login.h"
+#include "cli/people/password.h"
 
 const struct cli_command cli_area_people[] = {
     {.heading = "Users, tokens and credentials",
@@ -68,6 +70,12 @@ const struct cli_command cli_area_people[] = {
      .most = 1,
      .first = CLI_TEXT,
      .run = cli_user_set},
+    {.name = "user password",
+     .arguments = "",
+     .summary = "change your own password",
+     .text = "Asks for the old and the new one, or reads them as two lines. Your "
+             "sessions end, and the tokens of your pipelines stay.",
+     .run = cli_user_password},
     {.name = "user remove",
      .arguments = "NAME",
      .summary = "remove a user, and end the user's tokens",
@@ -75,6 +83,36 @@ const struct cli_command cli_area_people[] = {
      .most = 1,
      .first = CLI_TEXT,
      .run = cli_user_remove},
+    {.name = "approval add",
+     .arguments = "SERVICE SETTING",
+     .summary = "let the deployers of a service use a refused setting",
+     .text = "Says what the setting gives to them, and asks on a terminal. A deployer's "
+             "refusal prints the whole command.\n"
+             "\n"
+             "  muster approval add shop/vpn cap_add=NET_ADMIN\n"
+             "  muster approval add shop/web volumes=/srv/media:ro",
+     .options = CLI_OPTIONS(CLI_DRY_RUN, CLI_YES),
+     .least = 2,
+     .most = 2,
+     .first = CLI_APP,
+     .rest = CLI_TEXT,
+     .run = cli_approval_add},
+    {.name = "approval list",
+     .arguments = "[GROUP]",
+     .summary = "list the approved settings, and what they give",
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_approval_list},
+    {.name = "approval remove",
+     .arguments = "SERVICE SETTING",
+     .summary = "withdraw an approval",
+     .text = "A service that has the setting keeps running, and only an administrator "
+             "may change it.",
+     .least = 2,
+     .most = 2,
+     .first = CLI_APP,
+     .rest = CLI_TEXT,
+     .run = cli_approval_remove},
     {.name = "token create",
      .arguments = "NAME",
      .summary = "make a token for a pipeline",

@@ -270,8 +270,15 @@ int cli_volume_backups(struct cli_session *s)
     }
     if (is_named) {
         print_snapshots(s, instances);
+        print_snapshots(s, json_object_get(answer, "former"));
     }
     size_t i;
+    json_array_foreach (json_object_get(answer, "former"), i, one) {
+        cli_say(s,
+                "A former instance of %s has backups: muster volume restore %s APP "
+                "--backup=latest",
+                cli_text(one, "app"), cli_text(one, "app"));
+    }
     json_array_foreach (instances, i, one) {
         print_backup_reasons(s, one);
     }

@@ -15,6 +15,7 @@
 #include "cli/output/status_line.h"
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
+#include "cli/volumes/origins.h"
 
 /* ---- following ---- */
 
@@ -152,13 +153,34 @@ static bool is_of_instance(const json_t *row)
            !cli_is(row, "state", "dropped");
 }
 
+static int finish_operations(struct cli_session *s, json_t *answer)
+{
+    struct cli_status_line line;
+    cli_status_line_begin(&line, s, "The operation");
+    int status = follow_operations(&line, json_object_get(answer, "operations"),
+                                   !cli_has(&s->args, CLI_DETACH));
+    cli_status_line_release(&line);
+    if (s->wants_json) {
+        cli_print_json(s, json_incref(answer));
+    }
+    return status;
+}
+
+static int restore_elsewhere(struct cli_session *s)
+{
+    json_t *begun = json_array();
+    json_auto_t *answer = json_pack("{s:o}", "operations", begun);
+    int status = cli_origins_restore(s, begun);
+    int end = json_array_size(begun) > 0 ? finish_operations(s, answer) : CLI_DONE;
+    return status != CLI_DONE ? status : end;
+}
+
 int cli_volume_operate(struct cli_session *s)
 {
     const char *word = s->args.words.v[0],
                *instance = cli_value(&s->args, CLI_INSTEAD_OF);
     if (s->args.words.count > 1) {
-        cli_error(s, "A backup returns to its own app, so name only that app.");
-        return CLI_USAGE;
+        return restore_elsewhere(s);
     }
     json_auto_t *list = NULL;
     int status = cli_view_own(s, "/muster/volumes", &list);
@@ -195,18 +217,7 @@ int cli_volume_operate(struct cli_session *s)
         (void)json_object_set_new(order, "emptyRest", json_true());
     }
     status = cli_backups_ask(s, "POST", "/operations", order, &answer);
-    if (status != CLI_DONE) {
-        return status;
-    }
-    struct cli_status_line line;
-    cli_status_line_begin(&line, s, "The operation");
-    status = follow_operations(&line, json_object_get(answer, "operations"),
-                               !cli_has(&s->args, CLI_DETACH));
-    cli_status_line_release(&line);
-    if (s->wants_json) {
-        cli_print_json(s, json_incref(answer));
-    }
-    return status;
+    return status != CLI_DONE ? status : finish_operations(s, answer);
 }
 
 /* From the switch on, only the end of an operation shows what a cancel has done. */

@@ -10,6 +10,7 @@
 #include "cli/compose/values.h"
 #include "cli/fields.h"
 #include "containers/compose_labels.h"
+#include "rights/settings.h"
 
 #define LABEL_PROJECT "com.docker.compose.project"
 #define LABEL_SERVICE "com.docker.compose.service"
@@ -189,6 +190,29 @@ static void write_for_watchers(struct cmp_apps *all, struct cmp_app *a)
     }
 }
 
+/* This is the rule of rights/walls.c. Few services need their name in the engine, so a
+ * deployer's service runs without it. */
+static bool may_take_name(struct cmp_apps *all, const struct cmp_app *a, const char *name)
+{
+    size_t i;
+    const json_t *row, *approvals = json_object_get(all->stored, "approvals");
+    mu_auto_free char *setting = plug_setting_format("container_name", name);
+    bool may = approvals == NULL || plug_is_own_container_name(a->id, name) ||
+               cli_is(json_object_get(cmp_stored(all, a), "labels"),
+                      PLUG_LABEL_CONTAINER_NAME, name);
+    json_array_foreach (approvals, i, row) {
+        may |= cli_is(row, "app", a->id) && cli_is(row, "setting", setting);
+    }
+    if (!may) {
+        mu_auto_free char *command = plug_setting_command(a->id, setting);
+        cmp_warn(all->r, cmp_get(a->service, "container_name"),
+                 "Services reach '%s', but 'docker exec' on the host does not, because "
+                 "all groups share those names. An administrator can approve it: %s",
+                 name, command);
+    }
+    return may;
+}
+
 void cmp_settings_write(struct cmp_apps *all, struct cmp_app *a)
 {
     const char *name = cmp_text(a->service, "container_name", "");
@@ -204,7 +228,7 @@ void cmp_settings_write(struct cmp_apps *all, struct cmp_app *a)
         return;
     }
     write_for_watchers(all, a);
-    if (name[0] != '\0' &&
+    if (name[0] != '\0' && may_take_name(all, a, name) &&
         cmp_rides_along(all, a, has_stored_label(all, a, PLUG_LABEL_CONTAINER_NAME))) {
         cmp_json_set(json_object_get(a->json, "labels"), PLUG_LABEL_CONTAINER_NAME,
                      json_string(name));

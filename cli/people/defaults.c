@@ -1,0 +1,46 @@
+/* See defaults.h. */
+#include "cli/people/defaults.h"
+
+#include "cli/connection/api.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+
+bool cli_is_below_admin(const json_t *me)
+{
+    return cli_is(me, "role", "deployer") || cli_is(me, "role", "operator");
+}
+
+static bool has_private_network(const json_t *network)
+{
+    size_t i;
+    const json_t *host;
+    bool has = json_is_true(json_object_get(network, "is_pending"));
+    json_array_foreach (json_object_get(network, "hosts"), i, host) {
+        has |= cli_text(host, "obstacle")[0] == '\0';
+    }
+    return has && !json_is_false(json_object_get(network, "enabled"));
+}
+
+int cli_choose_network(struct cli_session *s, json_t *task)
+{
+    if (json_object_get(task, "container") == NULL &&
+        json_object_get(task, "docker") == NULL &&
+        json_object_get(task, "like") == NULL) {
+        return CLI_DONE;
+    }
+    struct cli_reply r;
+    int status = cli_ask(s, "GET", "/muster/people/me", NULL, &r);
+    bool is_walled = status == CLI_DONE && cli_is_below_admin(r.json);
+    cli_reply_release(&r);
+    if (!is_walled) {
+        return status;
+    }
+    status = cli_ask(s, "GET", "/muster/network", NULL, &r);
+    (void)json_object_set_new(
+        task, "networks",
+        has_private_network(r.json)
+            ? json_pack("[{s:s, s:s}]", "mode", "container", "name", "muster")
+            : json_pack("[{s:s}]", "mode", "container/bridge"));
+    cli_reply_release(&r);
+    return status;
+}

@@ -1,0 +1,114 @@
+/* See origins.h. */
+#include "cli/volumes/origins.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "cli/connection/addresses.h"
+#include "cli/connection/api.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/session.h"
+#include "cli/volumes/backups.h"
+
+/* Map each app below `from` that has a backup to the app with its name below `to`. */
+static void
+add_counterparts(const json_t *rows, const char *from, const char *to, json_t *pairs)
+{
+    size_t i, len = strlen(from);
+    const json_t *row;
+    json_array_foreach (rows, i, row) {
+        const char *app = cli_text(row, "app");
+        if (strncmp(app, from, len) == 0 && app[len] == '/' &&
+            json_array_size(json_object_get(row, "backups")) > 0) {
+            (void)json_object_set_new(pairs, app, json_sprintf("%s%s", to, app + len));
+        }
+    }
+}
+
+/* A project must not get only some of its data. A deleted service may lack its
+ * counterpart, because it may have left the file long ago. */
+static int
+check_counterparts(struct cli_session *s, const json_t *instances, json_t *pairs)
+{
+    json_auto_t *list = NULL;
+    int status = cli_get(s, "/v2/apps", &list);
+    const char *from;
+    const json_t *to;
+    void *next;
+    json_object_foreach_safe (pairs, next, from, to) {
+        const char *id = json_string_value(to);
+        if (status != CLI_DONE ||
+            cli_find(json_object_get(list, "apps"), "id", id) != NULL) {
+            continue;
+        }
+        cli_hint(s, "%s has a backup, but there is no app %s.", from, id);
+        if (cli_find(instances, "app", from) != NULL || json_object_size(pairs) == 1) {
+            cli_error(
+                s, "Nothing is restored. Apply that project first, or name single apps.");
+            status = CLI_NOT_FOUND;
+        }
+        (void)json_object_del(pairs, from);
+    }
+    return status;
+}
+
+static int
+begin_restore(struct cli_session *s, const char *from, const char *to, json_t *out)
+{
+    const struct cli_arguments *args = &s->args;
+    json_auto_t *answer = NULL;
+    json_auto_t *order = json_pack(
+        "{s:s, s:s, s:s, s:s*, s:s, s:s*, s:b, s:b}", "kind", "restore", "app", to, "of",
+        from, "instance", cli_value(args, CLI_INSTEAD_OF), "backup",
+        cli_value(args, CLI_FROM_BACKUP), "node", cli_value(args, CLI_AT_NODE), "force",
+        cli_has(args, CLI_FORCE_MOVE), "emptyRest", cli_has(args, CLI_EMPTY_REST));
+    if (order == NULL) {
+        cli_error(s, "The arguments are not valid UTF-8.");
+        return CLI_USAGE;
+    }
+    int status = cli_backups_ask(s, "POST", "/operations", order, &answer);
+    (void)json_array_extend(out, json_object_get(answer, "operations")); /* or none */
+    return status;
+}
+
+int cli_origins_restore(struct cli_session *s, json_t *out_operations)
+{
+    mu_auto_free char *from = cli_app_id(s->args.words.v[0]);
+    mu_auto_free char *to = cli_app_id(s->args.words.v[1]);
+    json_auto_t *all = NULL, *pairs = json_object();
+    int status = cli_backups_ask(s, "GET", "", NULL, &all);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    if (json_object_get(all, "former") == NULL) {
+        cli_error(s, "A restore into another app needs version 0.4.0 on all masters.");
+        return CLI_FAILED;
+    }
+    add_counterparts(json_object_get(all, "instances"), from, to, pairs);
+    add_counterparts(json_object_get(all, "former"), from, to, pairs);
+    if (json_object_size(pairs) == 0) {
+        return begin_restore(s, from, to, out_operations);
+    }
+    if (json_object_size(pairs) > 1 &&
+        (cli_has(&s->args, CLI_INSTEAD_OF) ||
+         strcmp(cli_value(&s->args, CLI_FROM_BACKUP), "latest") != 0)) {
+        cli_error(s,
+                  "Several apps of %s have backups. Name one of them, or give only "
+                  "--backup=latest.",
+                  from);
+        return CLI_USAGE;
+    }
+    status = check_counterparts(s, json_object_get(all, "instances"), pairs);
+    const char *origin;
+    const json_t *app;
+    json_object_foreach (pairs, origin, app) {
+        status = status != CLI_DONE
+                     ? status
+                     : begin_restore(s, origin, json_string_value(app), out_operations);
+        if (status != CLI_DONE && json_array_size(out_operations) > 0) {
+            cli_hint(s, "%s keeps its present data.", json_string_value(app));
+        }
+    }
+    return status;
+}
