@@ -176,7 +176,8 @@ int cli_run_app(struct cli_session *s)
     json_auto_t *app = NULL;
     mu_auto_free char *note = NULL;
     int status = define_run(s, &app, &note);
-    status = status != CLI_DONE ? status : cli_choose_network(s, app);
+    status = status != CLI_DONE ? status
+                                : cli_fit_to_role(s, app, !cli_has(&s->args, CLI_NAME));
     if (status != CLI_DONE) {
         return status;
     }

@@ -52,8 +52,7 @@ int cli_job_create(struct cli_session *s)
     struct cli_reply r = {0};
     int status =
         cli_has(&s->args, CLI_REPLACE) ? CLI_DONE : check_id_is_free(s, id, path);
-    status =
-        status != CLI_DONE ? status : cli_choose_network(s, json_object_get(job, "run"));
+    status = status != CLI_DONE ? status : cli_fit_to_role(s, job, false);
     status = status == CLI_DONE ? cli_ask(s, "PUT", path, job, &r) : status;
     if (status == CLI_DONE && !cli_reply_is_good(&r)) {
         cli_job_name_options(&r);

@@ -175,6 +175,11 @@ static int target_list(struct cli_session *s)
         cli_print_json(s, json_incref(answer));
     } else if (status == CLI_DONE && json_array_size(rows) == 0) {
         cli_hint(s, "There is no target. 'muster backup target add' makes one.");
+    } else if (status == CLI_DONE && cli_is(json_array_get(rows, 0), "url", "")) {
+        /* A deployer gets only the names. */
+        for (size_t i = 0; i < json_array_size(rows); i++) {
+            cli_say(s, "%s", cli_text(json_array_get(rows, i), "name"));
+        }
     } else if (status == CLI_DONE) {
         struct cli_table t;
         char age[CLI_AMOUNT_TEXT];

@@ -10,9 +10,9 @@ struct cli_session;
 
 /* `me` is the answer to GET /muster/people/me, or NULL. */
 bool cli_is_below_admin(const json_t *me);
-/* `task` is an app with an image, or the `run` of a job. A caller who may not use the
- * host's network gets the private one, or a bridge if no host has that. Returns an exit
- * status. */
-int cli_choose_network(struct cli_session *s, json_t *task);
+/* Fit a new app or job to a caller below `admin`. It gets the private network, or a
+ * bridge if no host has that. With `is_unnamed`, its id moves into the caller's first
+ * group. Returns an exit status. */
+int cli_fit_to_role(struct cli_session *s, json_t *definition, bool is_unnamed);
 
 #endif

@@ -49,7 +49,7 @@ const struct cli_command cli_area_people[] = {
      .text =
          "Prints a link at which the person chooses a password. A viewer sees apps, "
          "jobs, history and logs. A deployer also changes them, and sets secrets. An "
-         "operator also opens shells and restores volumes. An admin may do everything.\n"
+         "operator also opens shells and restores backups. An admin may do everything.\n"
          "\n"
          "  muster user add ann --role=deployer --apps=/shop",
      .options = CLI_OPTIONS(CLI_RIGHTS),
