@@ -59,7 +59,8 @@ def a_stored_service_keeps_what_it_may_rely_on():
     with project() as p:
         p.put("text")
         p.answers["/muster/people/me"] = {"role": "operator", "apps": "/blog,/shop"}
-        check(p.run("diff", a=["./text:/text"]) == 7 and not p.homes() and "cannot change" in p.said, "a deployer gets a copy", p.said)
+        p.answers["/muster/nodes"] = {"nodes": [{"hostname": "old", "version": "0.3.0"}]}
+        check(p.run("diff", a=["./text:/text"]) == 7 and not p.homes() and "cannot change" in p.said, "beside an older agent, a deployer gets a copy", p.said)
         p.answers.clear()
         p.put(".env", "hidden")
         p.run("diff", a={"volumes": ["./text:/text:rwz", "./.env:/.env"], "deploy": {"replicas": 2, "placement": {"max_replicas_per_node": 1}}})
@@ -186,17 +187,12 @@ def an_administrator_locks_no_pipeline_out():
             people_kit.wait_loaded(c.api)
             put(c.dir / "shop", {"site/key": KEY, "keys/key": KEY, "early": "1", "late": "1"})
             admin = people_kit.user(c.api, "ann", "admin")["Authorization"].split()[1]
-            people_kit.token(c.api, "other", "deployer", apps="/shopping")
-            check("copy of" in apply(people_kit.token(c.api, "all", "admin"), "./early:/text", verb="diff", code=7), "a token cannot rule out a pipeline")
             said = apply(admin, "./early:/text")
             ci = people_kit.token(c.api, "ci", "deployer", apps="/shop")
-            check("once as an administrator" in apply(ci, "./early:/text"), "a later pipeline applies the unchanged file, and learns the way out")
-            secret = c.get("/muster/secrets")["secrets"][0]["name"]
-            people_kit.expect(403, c.api, "PUT", f"/muster/secrets/{secret}?roll=false", b"other", people_kit.bearer(ci))
             put(c.dir / "shop", {"early": "2"})
-            apply(ci, "./early:/text", code=1)
-            volumes = "./early:/text:ro", "./late:/late"
-            check("copy of" in apply(admin, *volumes), "with a pipeline, a new text is a copy")
+            apply(ci, "./early:/text")
+            check(c.content("file-") == {"early": "2"}, "a later pipeline releases a writable file", c.content("file-"))
+            volumes = "./early:/text:ro", "./late:/late:ro"
             put(c.dir / "shop", {"site/key": KEY + "2", "keys/key": KEY + "2", "late": "2"})
             said += apply(ci, *volumes, verb="diff", code=7) + apply(ci, *volumes)
             app = c.get("/v2/apps/shop/web?embed=app.muster")["app"]

@@ -23,20 +23,25 @@ IMAGES = [*each(["sha256:ab", "a" * 64, f"127.0.0.1:5052/blog/web@{DIGEST}", f"l
           (f"localhost:5052/blog/web@{DIGEST}", "another group"), (f"localhost:5052/shop/web@{DIGEST}", OK)]
 USERS = [*each([None, "", "root", "0", "00000", "daemon", "1000", "10001:0", "10001:docker", "4294967296"], NATIVE), *each(["nobody", "10001", "10001:10001"], OK)]
 LABELS = [*(({key: "true"}, key) for key in ("MUSTER_SHARES_VOLUMES", "Traefik.enable", "HAPROXY_0_BACKEND_HEAD")), ({"team": "a", "MUSTER_FILLS_VOLUMES": "/data"}, OK)]
+LABELS += [({"MUSTER_COMPOSE_CONTAINER_NAME": name}, refusal) for name, refusal in (("blog-db", "container name"), ("shop_db", OK))]
 VARIABLES = [({"MESOS_DIRECTORY": "/"}, "MESOS_DIRECTORY"), ({"MARATHON_APP_ID": "/blog/web"}, "MARATHON_APP_ID"), ({"MUSTER_URL": "x"}, OK)]
 NETWORKS = [(None, ON_HOST), ([{"mode": "host"}], ON_HOST), ([{"mode": "container", "name": "theirs"}], "'networks'"), ([{"mode": "container", "name": "muster"}], OK)]
 FETCH = each([[{"uri": "/no/such/file"}], [{"uri": "http://files.example/a"}]], "'fetch'")
 SECRETS = [*(({"s": {"source": name}}, "the secret") for name in ("blog/key", "/blog/key", "shopping/key", "key")), ({"s": {"source": "shop/key"}}, OK)]
 FILES = [([{"path": "a", "secret": "blog/key"}], "the secret"), ([{"path": "/etc/a", "secret": "shop/key"}], OK)]
 BORROWS = [([{"containerPath": "b", "app": app, "volume": "data"}], refusal) for app, refusal in (("/blog/web", "may not change"), ("/shop/mighty", "administrator"), ("/shop/web", OK))]
-VOLUMES = [*each([mount("/no/such/folder"), mount("data/inner"), mount("/."), mount("data/./inner")], "'hostPath'"), (mount("data"), OK), (mount("data/."), OK)]
+VOLUMES = [*each(map(mount, ["/no/such/folder", "/.", "/usr/share/zoneinfo/../../../etc", "/etc/localtime2"]), "'hostPath'"),
+           ([{**mount("/etc/localtime")[0], "mode": "RW"}], "':ro'"),
+           *each(map(mount, ["data", "data/.", "data/inner", "data/./inner", "/etc/localtime", "/usr/share/zoneinfo/Asia/Tokyo"]), OK)]
 LINUX = [*each([{"effectiveCapabilities": ["SYS_ADMIN"]}, {"seccomp": {"unconfined": True}}, {"seccomp": {"profileName": "a.json"}}, {"ipcInfo": {"mode": "SHARE_PARENT"}}], "'linuxInfo'"),
          ({"boundingCapabilities": ["KILL"], "ipcInfo": {"mode": "PRIVATE", "shmSize": 8}}, OK)]
 PARAMETERS = [*options("""volume=/a:/b v=theirs:/b --volume=/a:/b mount=type=bind,source=/a,target=/b mount=type=volume,target=/b,source=theirs volumes-from=a volume-driver=a
     tmpfs=/a:rbind privileged=true cap-add=SYS_ADMIN cap-add=ALL device=/dev/null device-cgroup-rule=a gpus=all security-opt=seccomp=unconfined pid=host ipc=host uts=host
     userns=host cgroupns=host cgroup-parent=/ net=host network=container:a link=a ip=192.0.2.1 mac-address=02:00:00:00:00:01 publish=8000:80 P=true sysctl=a=1 runtime=a
-    log-driver=syslog log-opt=syslog-address=a ulimit=rtprio=99 oom-score-adj=-1000 cpu-shares=1025 label=traefik.enable=true label=muster.agent=a env-file=/a
-    hook-privileged=true join-pid=a join-ipc=a share-pid=a share-ipc=a""", True),
+    log-driver=syslog log-opt=syslog-address=a ulimit=rtprio=99 oom-score-adj=-1000 cap-add=cap_net_admin label=traefik.enable=true label=muster.agent=a env-file=/a
+    hook-privileged=true sysctl=kernel.core_pattern=a sysctl=net.core.rmem_max=1 label=Traefik.enable=true oom-kill-disable=true""", True),
+              *options("cpu-shares=2048 cpuset-cpus=0 log-driver=none log-opt=tag=a label=traefik.enable=false cap-add=cap_net_raw ulimit=memlock=-1 ulimit=core=0 "
+                       "sysctl=net.core.somaxconn=1024 oom-score-adj=500 ipc=shareable share-pid=a share-ipc=a", OK),
               *options("user=0 init=true workdir=/a tmpfs=/a:size=1m mount=type=volume,target=/b,readonly cap-drop=ALL cap-add=CHOWN security-opt=no-new-privileges:true "
                        "log-opt=max-size=1m ulimit=nofile=99 cpu-shares=102 cpu-shares=1024 unset-env=A label=a=b hook=pre-stop hook-user=0 share-network=a open-stdin=true", OK)]
 SHARED = [*each([["/networks/proxy"], ["/blog/default"], ["/shopping/default"]], "the shared network"), (["/shop/eu/back_end"], OK)]

@@ -114,12 +114,19 @@ GET /muster/backups/operations/{id} =404
 GET /muster/session
 POST /muster/session =400
 GET /muster/people/me
+GET /muster/approvals
 POST /muster/people/login =400
 POST /muster/people/welcome =400,403
 """, "viewer of all": """
 GET /muster/nodes/{id}/agent/metrics/prometheus /muster/nodes/%node/agent/metrics/prometheus
 """, "deployer": """
 GET /muster/turns
+GET /muster/backups/targets
+GET /muster/alerts
+PUT,DELETE /muster/alerts/receivers/{name} =400,404
+POST /muster/alerts/receivers/{name}/test =404
+GET,POST /ui/exec/{task} ~ =200,204,400,426
+POST /muster/volumes/{id}/restore /muster/volumes/$kept/restore?app=/$g/none =404,409
 POST /muster/turns =400
 POST /muster/folders =400
 GET /muster/tasks/{task}/file /muster/tasks/$task/file?path=copy
@@ -175,8 +182,6 @@ DELETE /muster/backups/operations/{id} =404
 """, "operator": """
 GET,POST /muster/tasks/{task}/{rest...} /muster/tasks/$task/exec?arg=id =405,426
 GET /muster/nodes/{id}/agent/{rest...} /muster/nodes/%node/agent/muster/tasks/$task/exec?arg=id =426
-GET,POST /ui/exec/{task} ~ =200,204,400,426
-POST /muster/volumes/{id}/restore /muster/volumes/$kept/restore?app=/$g/none =404,409
 POST /muster/backups/operations <restore =409
 """, "admin": """
 GET /muster/nodes/{id}/agent/state /muster/nodes/%node/agent/state
@@ -211,12 +216,10 @@ GET,POST /roles
 GET /muster/roles
 POST,DELETE /v2/eventSubscriptions
 GET,POST /muster/rebalance
-GET /muster/alerts
-PUT,DELETE /muster/alerts/receivers/{name}
-POST /muster/alerts/receivers/{name}/test
+POST /muster/approvals
+POST /muster/approvals/withdraw
 GET,POST /muster/backup
 POST /muster/backups/recovery
-GET /muster/backups/targets
 PUT,DELETE /muster/backups/targets/{name}
 PUT,DELETE /muster/certificates/{name}
 POST /muster/certificates/{name}/renew
@@ -234,6 +237,7 @@ DELETE /muster/session
 GET,POST /muster/tokens
 DELETE /muster/tokens/{id}
 POST /muster/people/approve
+POST /muster/people/password
 POST /muster/people/peer
 GET,POST,PUT,DELETE /api/v1/scheduler
 GET /api/v1/agent-channel
