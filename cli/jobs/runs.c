@@ -509,8 +509,9 @@ int cli_job_run(struct cli_session *s)
     mu_auto_free char *app_id = like != NULL ? cli_app_id(like) : NULL;
     json_auto_t *app = NULL;
     int status = like != NULL ? cli_view_app(s, app_id, &app) : CLI_DONE;
-    status = status != CLI_DONE ? status
-                                : cli_fit_to_role(s, job, !cli_has(&s->args, CLI_NAME));
+    status = status != CLI_DONE
+                 ? status
+                 : cli_fit_to_role(s, job, !cli_has(&s->args, CLI_JOB_NAME));
     if (status != CLI_DONE) {
         return cli_has(&s->args, CLI_DETACH) ? status : CLI_NOT_RUN;
     }

@@ -64,13 +64,14 @@ static const struct plug_approval_calls *approvals_of(const struct mu_host *host
                : NULL;
 }
 
-/* Compose copies a service's settings into the jobs SERVICE-run and SERVICE-pre-start-N.
- * Return that service's id, or else the case's own. The caller frees it. */
+/* Compose copies a service's settings into the jobs SERVICE-run-X and
+ * SERVICE-pre-start-N. Return that service's id, or else the case's own. The caller frees
+ * it. */
 static char *service_of(const struct plug_case *c)
 {
     for (const char *at = strrchr(c->id, '/'); c->is_job && at != NULL;
          at = strchr(at + 1, '-')) {
-        if (strcmp(at, "-run") == 0 || strncmp(at, "-pre-start-", 11) == 0) {
+        if (strncmp(at, "-run-", 5) == 0 || strncmp(at, "-pre-start-", 11) == 0) {
             return plug_copy(c->id, (size_t)(at - c->id));
         }
     }

@@ -421,9 +421,7 @@ bool plug_wall_admits_shell(const struct plug_viewer *v, const struct mu_task_in
                          plug_container_of_task(t->id.s) != NULL ? MU_Q_POD_INSTANCES
                                                                  : MU_Q_APP_TASKS,
                          plug_task_key(t->id.s, &key), on_entered_task, &app);
-    /* A deployer chooses the command of a run anyway. An app's task needs an operator,
-     * which is the role that may restore. */
-    return app != NULL && plug_may(v, MU_ACTION_RESTORE_VOLUMES, app->id) &&
+    return app != NULL &&
            plug_verdict(&(struct plug_case){.v = v, .id = app->id}, app) == 0 &&
            plug_wall_data_refusal(v, app->id, &why) == 0 &&
            lenders_refusal(v, app, &why) == 0;

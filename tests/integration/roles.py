@@ -171,7 +171,7 @@ def an_app_that_reaches_the_host_stays_the_administrators():
         expect(who, "PUT", "/muster/secrets/shop/might", b"y", "'hostPath'")
         expect(who, "POST", f"/muster/volumes/{volume}/files", None, "'hostPath'")
         expect(who, "GET", f"/muster/tasks/{task}/exec?arg=id", None, "your role")
-    check(ask("deployer", "GET", f"/muster/tasks/{THINGS['shop']['run_task']}/exec?arg=id")[0] == 426, "a harmless run has a shell")
+    check(ask("operator", "GET", f"/muster/tasks/{THINGS['shop']['run_task']}/exec?arg=id")[0] == 426, "a harmless run has a shell")
     expect("deployer", "POST", "/muster/apply", {"definitions": [mighty()]})
     expect("deployer", "PUT", path, {"instances": 0})
     expect("deployer", "POST", "/v2/apps/shop/mighty/restart?force=true")

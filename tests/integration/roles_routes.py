@@ -125,7 +125,6 @@ GET /muster/backups/targets
 GET /muster/alerts
 PUT,DELETE /muster/alerts/receivers/{name} =400,404
 POST /muster/alerts/receivers/{name}/test =404
-GET,POST /ui/exec/{task} ~ =200,204,400,426
 POST /muster/volumes/{id}/restore /muster/volumes/$kept/restore?app=/$g/none =404,409
 POST /muster/turns =400
 POST /muster/folders =400
@@ -182,6 +181,7 @@ DELETE /muster/backups/operations/{id} =404
 """, "operator": """
 GET,POST /muster/tasks/{task}/{rest...} /muster/tasks/$task/exec?arg=id =405,426
 GET /muster/nodes/{id}/agent/{rest...} /muster/nodes/%node/agent/muster/tasks/$task/exec?arg=id =426
+GET,POST /ui/exec/{task} ~ =200,204,400,426
 POST /muster/backups/operations <restore =409
 """, "admin": """
 GET /muster/nodes/{id}/agent/state /muster/nodes/%node/agent/state

@@ -77,9 +77,9 @@ static void an_approval_covers_its_service_and_the_copies_of_it(void **state)
     world.may_change = true;
     assert_int_equal(verdict_on_mount("/shop/web", false, "/srv"), 0);
     assert_int_equal(verdict_on_mount("/shop/web", false, "/srv:ro"), 403);
-    assert_int_equal(verdict_on_mount("/shop/web-run", true, "/srv"), 0);
+    assert_int_equal(verdict_on_mount("/shop/web-run-a", true, "/srv"), 0);
     assert_int_equal(verdict_on_mount("/shop/web-pre-start-1", true, "/srv"), 0);
-    assert_int_equal(verdict_on_mount("/shop/web-run", false, "/srv"), 403);
+    assert_int_equal(verdict_on_mount("/shop/web-run-a", false, "/srv"), 403);
     assert_int_equal(verdict_on_mount("/shop/web-runner", true, "/srv"), 403);
     world.is_loading = true;
     assert_int_equal(verdict_on_mount("/shop/web", false, "/srv"), 503);

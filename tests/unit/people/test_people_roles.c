@@ -30,8 +30,8 @@ static enum ppl_role least_role(unsigned action)
     case MU_ACTION_SET_SECRETS:
     case MU_ACTION_CLAIM_HOSTS:
     case MU_ACTION_CLAIM_PORTS:
-    case MU_ACTION_RUN_IN_CONTAINERS:
         return PPL_DEPLOYER;
+    case MU_ACTION_RUN_IN_CONTAINERS:
     case MU_ACTION_RESTORE_VOLUMES:
         return PPL_OPERATOR;
     default:
