@@ -286,13 +286,15 @@ read_mount_limits(struct cmp_choice *c, const struct cmp_apps *all, json_t *stor
     cli_reply_release(&r);
 }
 
-/* "approvals" stays absent for a caller who may take any container name. */
+/* "approvals" stays absent for a caller who may take any name of a container or a volume.
+ */
 static void
 read_name_limits(struct cmp_choice *c, const struct cmp_apps *all, json_t *stored)
 {
     bool has_name = false;
     for (size_t i = 0; i < all->count; i++) {
-        has_name |= cmp_get(all->v[i].service, "container_name") != NULL;
+        has_name |= cmp_get(all->v[i].service, "container_name") != NULL ||
+                    cmp_is_global(&all->v[i]);
     }
     struct cli_reply r = {0};
     if (has_name) {

@@ -15,6 +15,7 @@
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
+#include "rights/settings.h"
 
 enum {
     /* A volume can grow later, but it cannot shrink. */
@@ -606,6 +607,41 @@ static void put_mount_member(struct mu_buf *out, const char *key, const char *va
     (void)mu_buf_puts(out, needs_quotes ? "\"" : "");
 }
 
+static bool is_mounted_now(const struct cmp_apps *all, const char *name)
+{
+    size_t i, k;
+    const json_t *app, *parameter;
+    mu_auto_free char *member = mu_xasprintf(",source=%s,", name);
+    bool is = false;
+    json_array_foreach (json_object_get(all->stored, "apps"), i, app) {
+        const json_t *docker =
+            json_object_get(json_object_get(app, "container"), "docker");
+        json_array_foreach (json_object_get(docker, "parameters"), k, parameter) {
+            mu_auto_free char *value = mu_xasprintf("%s,", cli_text(parameter, "value"));
+            is |= strstr(value, member) != NULL;
+        }
+    }
+    return is;
+}
+
+/* Compose's name may be that of any volume on a host. So a deployer's new volume gets a
+ * name that only its group can have. */
+static const char *engine_volume_name(const struct mounting *m,
+                                      const struct cmp_node *volume)
+{
+    const char *usual =
+        mu_arena_printf(&m->r->arena, "%s_%s", m->all->project, volume->key);
+    if (m->a->is_job || cmp_get(volume, "driver_opts") != NULL ||
+        strcmp(cmp_text(volume, "driver", "local"), "local") != 0) {
+        return usual;
+    }
+    mu_auto_free char *own = plug_own_volume_name(m->a->id, volume->key);
+    bool is_walled = json_object_get(m->all->stored, "approvals") != NULL;
+    return is_mounted_now(m->all, own) || (is_walled && !is_mounted_now(m->all, usual))
+               ? mu_arena_strdup(&m->r->arena, own)
+               : usual;
+}
+
 /* A volume that Docker keeps on each host. `volume` is NULL if it has no name. */
 static void mount_engine_volume(struct mounting *m,
                                 const struct cmp_node *entry,
@@ -616,10 +652,9 @@ static void mount_engine_volume(struct mounting *m,
     (void)mu_buf_puts(&text, "type=volume");
     put_mount_member(&text, "target", target);
     if (volume != NULL) {
-        const char *usual =
-            cmp_is(volume, "external", "true")
-                ? volume->key
-                : mu_arena_printf(&m->r->arena, "%s_%s", m->all->project, volume->key);
+        const char *usual = cmp_is(volume, "external", "true")
+                                ? volume->key
+                                : engine_volume_name(m, volume);
         put_mount_member(&text, "source", cmp_text(volume, "name", usual));
         m->a->must_stop_first |= !cmp_is(entry, "read_only", "true");
     }

@@ -42,12 +42,15 @@ static json_t *read_passwords(void)
     if (cli_read_input("-", &lines) < 0) {
         return NULL;
     }
-    cli_secret_trim(&lines);
-    const char *old = mu_buf_str(&lines), *end = strchr(old, '\n');
-    return end != NULL && strchr(end + 1, '\n') == NULL
-               ? json_pack("{s:s%, s:s}", "old", old, strcspn(old, "\r\n"), "password",
-                           end + 1)
-               : NULL;
+    const char *old = mu_buf_str(&lines), *next = strchr(old, '\n');
+    if (next == NULL) {
+        return NULL;
+    }
+    size_t len = strcspn(++next, "\r\n");
+    bool is_last = next[len + strspn(next + len, "\r\n")] == '\0';
+    return is_last ? json_pack("{s:s%, s:s%}", "old", old, strcspn(old, "\r\n"),
+                               "password", next, len)
+                   : NULL;
 }
 
 int cli_user_password(struct cli_session *s)

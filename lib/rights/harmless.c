@@ -259,8 +259,8 @@ static void judge_parameters(const struct mu_app *app, const struct plug_harm_re
                   strchr(key, '_') != NULL ? "'linuxInfo' with" : "the Docker parameter",
                   key,
                   plug_option_is_in(" mount ", key)
-                      ? "Use a volume that Muster keeps. That excludes 'external', "
-                        "'driver', 'driver_opts' and global services."
+                      ? "Docker's volumes belong to no group. Use one without "
+                        "'external', 'name', 'driver' and 'driver_opts'."
                       : "Leave it out.");
     }
     if (app->privileged) {

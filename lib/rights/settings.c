@@ -127,10 +127,12 @@ static char *setting_of_mount(const char *mount)
     }
     const char *name = mount + strlen(source);
     const char *rest = name + strspn(name, WORD_LETTERS "_.-");
+    static const char usual_driver[] = ",volume-driver=local";
+    int len = (int)(rest - name);
+    rest += setting_begins(rest, usual_driver) ? strlen(usual_driver) : 0;
     bool is_read_only = plug_option_is_in(" ,readonly ,readonly,volume-nocopy ", rest);
     if (is_read_only || rest[0] == '\0' || strcmp(rest, ",volume-nocopy") == 0) {
-        return plug_format("volumes=%.*s%s", (int)(rest - name), name,
-                           is_read_only ? ":ro" : "");
+        return plug_format("volumes=%.*s%s", len, name, is_read_only ? ":ro" : "");
     }
     /* Refusals end in the logs of pipelines, so this form has no value to approve. */
     bool has_password =
@@ -184,6 +186,17 @@ bool plug_is_own_container_name(const char *app_id, const char *name)
     return end > app_id &&
            (name[0] == '\0' || ((name[0] == '-' || name[0] == '_') &&
                                 name[1 + strspn(name + 1, WORD_LETTERS)] == '\0'));
+}
+
+/* No id has an underscore, so the names of two groups never meet. */
+char *plug_own_volume_name(const char *app_id, const char *key)
+{
+    char *name =
+        plug_format("muster%.*s__%s", (int)(strrchr(app_id, '/') - app_id), app_id, key);
+    for (char *c = name; (c = strchr(c, '/')) != NULL;) {
+        *c = '_';
+    }
+    return name;
 }
 
 /* ---- what they give ---- */

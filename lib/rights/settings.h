@@ -22,5 +22,7 @@ char *plug_setting_widen(const char *setting);
 char *plug_setting_command(const char *app_id, const char *setting);
 /* Return true for the name of the app's group, perhaps with one more word: shop_db. */
 bool plug_is_own_container_name(const char *app_id, const char *name);
+/* The name of a volume that Docker keeps only for the app's group: muster_shop__KEY. */
+char *plug_own_volume_name(const char *app_id, const char *key);
 
 #endif

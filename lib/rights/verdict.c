@@ -127,11 +127,34 @@ static bool are_parts_safe(struct hearing *h)
 
 static void hear_harm(void *arg, const struct plug_harm *harm);
 
+/* Does the harm only lead to other containers of this app's group? */
+static bool leads_to_partners(const char *app_id, const struct plug_harm *harm)
+{
+    mu_auto_free char *name = plug_own_volume_name(app_id, "");
+    mu_auto_free char *start = plug_setting_format("volumes", name);
+    return harm->kind == PLUG_HARM_PARTNER ||
+           (harm->kind == PLUG_HARM_SETTING &&
+            strncmp(harm->setting, start, strlen(start)) == 0);
+}
+
+struct partner_search {
+    const char *app_id;
+    bool is_partner;
+};
+
+static void note_partner(void *arg, const struct plug_harm *harm)
+{
+    struct partner_search *s = arg;
+    s->is_partner |= leads_to_partners(s->app_id, harm);
+}
+
 static void hear_partner(struct hearing *h, const struct mu_app *other, bool is_job)
 {
-    if (plug_option_find(&other->parameters, " join-pid join-ipc share-pid share-ipc ") ==
-            NULL ||
-        strcmp(plug_sibling_id(other->id, "").s, plug_sibling_id(h->c->id, "").s) != 0) {
+    struct partner_search s = {.app_id = other->id};
+    if (strcmp(plug_sibling_id(other->id, "").s, plug_sibling_id(h->c->id, "").s) == 0) {
+        plug_harms_find(other, &(struct plug_harm_reader){note_partner, &s});
+    }
+    if (!s.is_partner) {
         return;
     }
     MU_AUTO_BUF(why, 2048);
@@ -154,8 +177,9 @@ static void on_heard_job(void *arg, const void *row)
     hear_partner(arg, ((const struct plug_job_row *)row)->task, true);
 }
 
-/* Containers that share processes or memory control each other. Both sides have such a
- * parameter, so it is enough that the person controls all of the group that have one. */
+/* Containers that share processes, memory or a volume control each other. Both sides have
+ * such a parameter, so it is enough that the person controls all of the group that have
+ * one. */
 static bool are_partners_safe(struct hearing *h)
 {
     const struct mu_core *core = h->c->v->core;
@@ -225,7 +249,7 @@ static void hear_harm(void *arg, const struct plug_harm *harm)
 {
     struct hearing *h = arg;
     if ((harm->kind == PLUG_HARM_PART && are_parts_safe(h)) ||
-        (harm->kind == PLUG_HARM_PARTNER && are_partners_safe(h))) {
+        (leads_to_partners(h->c->id, harm) && are_partners_safe(h))) {
         return;
     }
     int status = is_approvable(harm) ? approval_status(h->c, harm->setting) : 403;

@@ -70,7 +70,7 @@ def parts_of_volumes_are_mounted_and_lead_nowhere_else():
     check((C.dir / "copy").read_text() == "own\n", "the engine does not follow the link")
     muster("deployer", "app", "scale", "shop/parts/web", "0")
     wait(lambda: not list(stale.parent.iterdir()), "the pins end with the container")
-    check(cluster.paths(C.dir, "agent/volumes/**/a/c/note"), "the data stays")
+    check(list(C.dir.glob("agent/volumes/**/a/c/note")), "the data stays")
 
 
 def a_refusal_quotes_the_file_and_an_approval_ends_it():
@@ -109,6 +109,15 @@ def processes_are_shared_only_among_own_services():
     apply("shop/mixed", services, "admin")
     services["debug"]["command"] = "other"
     check("pid: service:web" in apply("shop/mixed", services, status=1), "the joiner of a privileged service is refused")
+
+
+def a_global_service_has_a_volume_of_its_group():
+    service = {**SERVICE, "deploy": {"mode": "global", "placement": {"constraints": ["node.hostname == none"]}}, "volumes": ["data:/data"]}
+    for who in "deployer", "admin":
+        apply("shop/all", {"log": service}, who, volumes={"data": {}})
+        check("source=muster_shop_all__data" in str(C.app("shop/all/log")), f"the {who} gets the group's volume")
+    theirs = {"data": {"external": True, "name": "muster_shop_all__data"}}
+    check("volumes: data:/data" in apply("staging/all", {"log": service}, "stranger", 1, volumes=theirs), "no other group gets it")
 
 
 def a_run_gets_the_network_of_its_role():
@@ -191,7 +200,7 @@ if __name__ == "__main__":
             try:
                 cluster.main(a_run_gets_the_network_of_its_role, processes_are_shared_only_among_own_services, a_backup_goes_to_another_project,
                              a_group_has_its_own_receivers, a_user_changes_the_own_password, parts_of_volumes_are_mounted_and_lead_nowhere_else,
-                             a_refusal_quotes_the_file_and_an_approval_ends_it)
+                             a_global_service_has_a_volume_of_its_group, a_refusal_quotes_the_file_and_an_approval_ends_it)
             except SystemExit as end:
                 if end.code:  # the cluster then prints its log
                     raise

@@ -23,7 +23,7 @@ IMAGES = [*each(["sha256:ab", "a" * 64, f"127.0.0.1:5052/blog/web@{DIGEST}", f"l
           (f"localhost:5052/blog/web@{DIGEST}", "another group"), (f"localhost:5052/shop/web@{DIGEST}", OK)]
 USERS = [*each([None, "", "root", "0", "00000", "daemon", "1000", "10001:0", "10001:docker", "4294967296"], NATIVE), *each(["nobody", "10001", "10001:10001"], OK)]
 LABELS = [*(({key: "true"}, key) for key in ("MUSTER_SHARES_VOLUMES", "Traefik.enable", "HAPROXY_0_BACKEND_HEAD")), ({"team": "a", "MUSTER_FILLS_VOLUMES": "/data"}, OK)]
-LABELS += [({"MUSTER_COMPOSE_CONTAINER_NAME": name}, refusal) for name, refusal in (("blog-db", "container name"), ("shop_db", OK))]
+NAMES = [({"MUSTER_COMPOSE_CONTAINER_NAME": name}, refusal) for name, refusal in (("blog-db", "container name"), ("shop_db", OK))]
 VARIABLES = [({"MESOS_DIRECTORY": "/"}, "MESOS_DIRECTORY"), ({"MARATHON_APP_ID": "/blog/web"}, "MARATHON_APP_ID"), ({"MUSTER_URL": "x"}, OK)]
 NETWORKS = [(None, ON_HOST), ([{"mode": "host"}], ON_HOST), ([{"mode": "container", "name": "theirs"}], "'networks'"), ([{"mode": "container", "name": "muster"}], OK)]
 FETCH = each([[{"uri": "/no/such/file"}], [{"uri": "http://files.example/a"}]], "'fetch'")
@@ -66,7 +66,7 @@ TRIED = [
     ("app.container.type", [("MESOS", NATIVE)]),
     ("app.user", USERS, MESOS),
     ("app.env", VARIABLES),
-    ("app.labels", LABELS),
+    ("app.labels", LABELS + NAMES),
     ("app.secrets", SECRETS),
     ("app.files", FILES),
     ("app.dependencies", [(["/blog/web"], "'dependencies'"), (["/shop/web"], OK)]),
@@ -118,7 +118,7 @@ TRIED = [
     ("pod.containers.image", [(None, "no 'image'")]),
     ("pod.containers.image.id", IMAGES),
     ("job.id", [("blog.new", "may not change")]),
-    ("job.labels", LABELS),
+    ("job.labels", LABELS + NAMES),
     ("job.dependencies", [(["blog.job"], "may not see")]),
     ("job.run.user", USERS, UCR),
     ("job.run.env", VARIABLES),

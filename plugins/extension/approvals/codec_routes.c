@@ -136,10 +136,11 @@ struct group_search {
     bool is_found;
 };
 
-static void on_named_group(void *arg, const void *row)
+static void on_group_member(void *arg, const void *row)
 {
     struct group_search *s = arg;
-    s->is_found |= strcmp(((const struct mu_group_row *)row)->id, s->id) == 0;
+    const char *id = ((const struct mu_app_row *)row)->app->id;
+    s->is_found |= strncmp(id, s->id, strlen(s->id)) == 0 && id[strlen(s->id)] == '/';
 }
 
 /* People may copy "cap_add: NET_ADMIN" from the file. The caller frees the result. */
@@ -175,7 +176,7 @@ static void read_change(struct approval_change *c, const struct mu_http_request 
     mu_auto_free char *setting = parse_setting(given);
     struct group_search group = {.id = app};
     /* Without the view, a group counts as a service that does not exist yet. */
-    (void)c->a->core->query(c->a->core, MU_Q_GROUPS, NULL, on_named_group, &group);
+    (void)c->a->core->query(c->a->core, MU_Q_APPS, NULL, on_group_member, &group);
     c->record = apv_read(c->a, app, setting);
     if (c->record != NULL) {
         return;
