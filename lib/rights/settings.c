@@ -235,8 +235,9 @@ const char *plug_setting_gives(const char *setting)
     for (const char *c = value; *c != '\0'; c++) {
         is_line &= !iscntrl((unsigned char)*c);
     }
-    if (!is_line || setting_begins(setting, "volumes=.") ||
-        setting_begins(setting, "volumes=~")) {
+    bool is_relative =
+        setting_begins(setting, "volumes=") && strchr(".~", value[0]) != NULL;
+    if (!is_line || is_relative) {
         return NULL;
     }
     if (setting_begins(setting, "volumes=/")) {

@@ -190,7 +190,7 @@ static void read_change(struct approval_change *c, const struct mu_http_request 
                     "refusal does, such as cap_add=NET_ADMIN or volumes=/srv/media:ro. "
                     "For 'ports', give the user or the token --ports.");
     } else if (group.is_found) {
-        plug_refuse(h, c->x, 409, "%s is a group. Name one service, such as %s/web.", app,
+        plug_refuse(h, c->x, 400, "%s is a group. Name one service, such as %s/web.", app,
                     app);
     } else {
         c->record = json_object();
