@@ -25,7 +25,7 @@ endif
 has_tests = get_option('tests') and not is_minimal
 # A library or a helper program that only one plugin needs is left out with that plugin. The tests use the parts of all plugins.
 needs_parts_of = {}
-foreach name : ['api_traffic', 'extension_alerts', 'extension_backups', 'extension_certificates', 'extension_history', 'extension_people']
+foreach name : ['api_traffic', 'extension_alerts', 'extension_backups', 'extension_certificates', 'extension_floating', 'extension_history', 'extension_people']
     needs_parts_of += {name: name in chosen_plugins or 'all' in chosen_plugins or has_tests or get_option('fuzz')}
 endforeach
 
@@ -183,6 +183,12 @@ if needs_parts_of['extension_certificates']
     muster_certificate = executable('muster-certificate', certificate_sources, sanitizer_hooks, include_directories: inc_plugins,
         link_with: mu_system, dependencies: [loaded_deps, dep_json_routes, dep_ssl, dep_ldns], install: true, install_dir: libexecdir)
     helper_programs += {'certificate': muster_certificate}
+endif
+# It keeps one address of the extension `floating`.
+if needs_parts_of['extension_floating']
+    muster_address = executable('muster-address', keeper_sources, sanitizer_hooks, include_directories: inc_plugins,
+        link_with: mu_system, dependencies: dep_floating, install: true, install_dir: libexecdir)
+    helper_programs += {'address': muster_address}
 endif
 subdir('cli/modes')
 subdir('core')

@@ -93,6 +93,7 @@ cli_sources = files(
     'documents/yaml_reader.c',
     'external.c',
     'fields.c',
+    'floating/addresses.c',
     'forward/forward.c',
     'forward/listeners.c',
     'help.c',

@@ -12,6 +12,7 @@ const char *cli_needed_plugin(const char *command)
         const char *name; /* of a command, or of a whole group */
         const char *plugin;
     } rows[] = {
+        {"address", "extension_floating"},
         {"alert", "extension_alerts"},
         {"app logs", "extension_logs"},
         {"app stats", "extension_history"},

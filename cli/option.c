@@ -154,6 +154,12 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_AT_NODE] = {"node", 0, "NODE", CLI_NODE, "Restore the data on this host."},
     [CLI_TO_NODE] = {"to", 0, "NODE", CLI_NODE,
                      "The new host. Default: the leader chooses one."},
+    [CLI_BY_PROVIDER] = {"provider", 0, NULL, CLI_NOTHING,
+                         "Your provider moves the address. Each new holder asks for that "
+                         "with its program /etc/muster/move-address."},
+    [CLI_FORCE_ADDRESS] = {"force", 0, NULL, CLI_NOTHING,
+                           "Go on although some gateways cannot hold the address, or "
+                           "another machine answers there."},
     [CLI_FORCE_MOVE] =
         {"force", 0, NULL, CLI_NOTHING,
          "Go on although a borrower must then wait until its other "

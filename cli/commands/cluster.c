@@ -19,6 +19,7 @@
 #include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/floating/addresses.h"
 #include "cli/jobs/views.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
@@ -109,6 +110,7 @@ static void say_status(struct cli_session *s, const json_t *status)
         cli_say(s, "%-12s %d%s%s", "Agents", (int)cli_integer(agents, "active"), away,
                 lost);
     }
+    cli_address_say_all(s, status);
     cli_say(s, "%-12s %d, with %d of %d instances running%s", "Apps",
             (int)cli_integer(status, "apps"), (int)cli_integer(instances, "running"),
             (int)cli_integer(instances, "wanted"), unknown);

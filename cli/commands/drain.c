@@ -180,6 +180,10 @@ static void show(struct drain *d, const json_t *node)
         (void)mu_buf_printf(&text, ". Its agent is away, and %s", cli_text(node, "why"));
     }
     put_reasons(json_object_get(node, "task_list"), &text);
+    if (json_object_get(node, "address_wait") != NULL) {
+        (void)mu_buf_printf(&text, "\nThe drain waits for %s.",
+                            cli_text(node, "address_wait"));
+    }
     if (d->deadline_ms != 0) {
         (void)mu_buf_printf(
             &text, "\nThe deadline %s %s. Then the master stops the tasks that are left.",
@@ -221,7 +225,8 @@ static int judge(struct drain *d, long http_status, const json_t *node)
         d->is_late || (d->tasks > 0 && (is_over || cli_has(&d->s->args, CLI_FORCE)));
     d->tasks = (int)cli_integer(node, "tasks");
     if (strcmp(status, "drained") == 0) {
-        return cli_has(&d->s->args, CLI_GONE) ? CLI_LOOK_AGAIN : CLI_DONE;
+        bool has_visitors = json_object_get(node, "address_wait") != NULL;
+        return cli_has(&d->s->args, CLI_GONE) || has_visitors ? CLI_LOOK_AGAIN : CLI_DONE;
     }
     return json_is_true(json_object_get(node, "deactivated")) ? CLI_LOOK_AGAIN
                                                               : CLI_FAILED;

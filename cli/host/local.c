@@ -23,6 +23,7 @@
 #include "cli/host/systemctl.h"
 #include "cli/session.h"
 #include "system/file.h"
+#include "system/floating_mark.h"
 
 static const char *const roles[] = {"master", "agent"};
 
@@ -180,7 +181,7 @@ static void add_addresses(struct mu_strings *out)
                          : family == AF_INET6 ? sizeof(struct sockaddr_in6)
                                               : 0;
         char text[NI_MAXHOST];
-        if (size != 0 &&
+        if (size != 0 && !floating_is_marked(i) &&
             getnameinfo(i->ifa_addr, size, text, sizeof(text), NULL, 0, NI_NUMERICHOST) ==
                 0 &&
             strchr(text, '%') == NULL) { /* fe80::1%eth0 */

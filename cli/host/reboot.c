@@ -357,6 +357,9 @@ static int look_at_moves(struct reboot *r)
                 cli_text(task, "name"), (int)cli_integer(node, "tasks"));
         }
     }
+    if (has_time && json_object_get(node, "address_wait") != NULL) {
+        return wait_for(r, "%s", cli_text(node, "address_wait"));
+    }
     if (has_time && json_array_size(tasks) > 0 && now_ms - r->moved_ms < QUIET_MS) {
         return wait_for(r, "other hosts to take its instances");
     }

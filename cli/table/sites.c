@@ -1,6 +1,7 @@
-/* The commands for HTTPS. */
+/* The commands for HTTPS and floating addresses. */
 #include "cli/table/areas.h"
 
+#include "cli/floating/addresses.h"
 #include "cli/https/certificates.h"
 
 const struct cli_command cli_area_sites[] = {
@@ -67,5 +68,31 @@ const struct cli_command cli_area_sites[] = {
      .most = 1,
      .first = CLI_TEXT,
      .run = cli_https_change},
+    {.heading = "Floating addresses",
+     .name = "address add",
+     .arguments = "IP",
+     .summary = "give the gateways an address that survives a dead host",
+     .text = "IP is a free IPv4 or IPv6 address in the gateways' network. Each gateway "
+             "needs the package keepalived, and must accept VRRP (IP protocol 112) from "
+             "the others.\n"
+             "\n"
+             "  muster address add 192.0.2.10",
+     .options = CLI_OPTIONS(CLI_BY_PROVIDER, CLI_FORCE_ADDRESS, CLI_DETACH, CLI_TIMEOUT),
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .run = cli_address_add},
+    {.name = "address list",
+     .arguments = "",
+     .summary = "show which host holds each floating address",
+     .run = cli_address_list},
+    {.name = "address remove",
+     .arguments = "IP",
+     .summary = "take a floating address off all gateways",
+     .options = CLI_OPTIONS(CLI_DETACH, CLI_TIMEOUT),
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .run = cli_address_remove},
     {.name = NULL},
 };

@@ -12,6 +12,7 @@
 
 #include "base/alloc.h"
 #include "system/file.h"
+#include "system/floating_mark.h"
 
 #define ROUTES_MAX (1024u * 1024)
 
@@ -92,6 +93,7 @@ char *host_address_find(void)
     for (int i = 0; i < count; i++) {
         const uv_interface_address_t *a = &list[i];
         if (!a->is_internal && a->address.address4.sin_family == AF_INET &&
+            strcmp(a->name, FLOATING_LABEL) != 0 &&
             uv_ip4_name(&a->address.address4, ips[used], sizeof(ips[used])) == 0) {
             interfaces[used] = (struct host_interface){a->name, ips[used]};
             used++;

@@ -6,6 +6,7 @@ system_sources = files(
     'curl_loop.c',
     'default_dir.c',
     'file.c',
+    'floating_mark.c',
     'host_address.c',
     'huge_pages.c',
     'log_sinks.c',

@@ -7,6 +7,7 @@ subdir('backups')
 subdir('certificates')
 subdir('fetcher')
 subdir('file_access')
+subdir('floating')
 subdir('folders')
 subdir('forward')
 if needs_parts_of['extension_history']

@@ -108,6 +108,7 @@ GET /muster/network
 POST /muster/network/check
 GET /muster/network/shared /muster/network/shared?name=proxy&group=/shop
 GET /muster/network/why /muster/network/why?from=host&to=/$g/web
+GET /muster/addresses
 GET /muster/backup/ready =200,409
 GET /muster/backups
 GET /muster/backups/operations/{id} =404
@@ -223,6 +224,7 @@ POST /muster/backups/recovery
 PUT,DELETE /muster/backups/targets/{name}
 PUT,DELETE /muster/certificates/{name}
 POST /muster/certificates/{name}/renew
+PUT,DELETE /muster/addresses/{address}
 PUT,DELETE /muster/https
 PUT,DELETE /muster/https/console/{name}
 PUT,DELETE /muster/https/zones/{name}

@@ -555,6 +555,27 @@ static void start_hap(struct trf_duties *d)
     }
 }
 
+struct plug_gateway_facts trf_duties_describe_gateway(const struct trf_duties *d)
+{
+    const struct hap_front *front = d->settings.edge.front;
+    const char *ip = d->settings.gateway_ip;
+    if (!d->table.hello.is_gateway || front == NULL) {
+        return (struct plug_gateway_facts){0};
+    }
+    bool has_table = d->table.copy.is_complete || d->table.is_behind;
+    return (struct plug_gateway_facts){
+        .dir = d->hap_dir,
+        .is_on_loopback = strncmp(ip, "127.", 4) == 0 || strcmp(ip, "::1") == 0,
+        .is_ready = has_table && !front->lacks_web_port && !front->awaits_keys};
+}
+
+void trf_duties_front_changed(const struct trf_duties *d)
+{
+    if (d->table.hap != NULL) {
+        hap_keepers_changed(d->table.hap); /* it chooses its listeners again */
+    }
+}
+
 /* ---- the private network ---- */
 
 const char *trf_duties_refusal(const struct trf_settings *settings)

@@ -7,6 +7,7 @@
 #include <muster/kind/api.h>
 
 #include "haproxy/edge.h"
+#include "haproxy/front.h"
 #include "netlink.h"
 #include "private/leases.h"
 
@@ -40,6 +41,9 @@ void trf_duties_resolver(const struct trf_duties *d,
                          const struct mu_task_info *task,
                          struct mu_buf *out_server,
                          struct mu_buf *out_search);
+struct plug_gateway_facts trf_duties_describe_gateway(const struct trf_duties *d);
+/* The floating addresses in edge.front of the settings have changed. */
+void trf_duties_front_changed(const struct trf_duties *d);
 void trf_duties_close(struct trf_duties *d, mu_cb closed_cb, void *arg);
 
 #endif

@@ -19,6 +19,7 @@ struct traffic {
     const struct mu_flags *flags;
     uint32_t roles;
     struct trf_settings settings;
+    struct hap_front front;
     char *certificates_dir;
     struct mu_traffic_host traffic_host;
     bool has_duties;
@@ -349,9 +350,39 @@ static const struct plug_transit_calls transit_calls = {
     .end = transit_end,
 };
 
+/* ---- the interface "gateway" ---- */
+
+static void gateway_wish(void *instance, const struct plug_gateway_wishes *wishes)
+{
+    struct traffic *t = instance;
+    bool has_changed = wishes->address_count != t->front.wishes.address_count;
+    for (size_t i = 0; i < wishes->address_count; i++) {
+        has_changed |= !hap_front_is_floating(&t->front, wishes->addresses[i]);
+    }
+    t->front.wishes = *wishes;
+    t->settings.edge.front = &t->front;
+    if (has_changed && t->duties != NULL) {
+        trf_duties_front_changed(t->duties);
+    }
+}
+
+static struct plug_gateway_facts gateway_describe(void *instance)
+{
+    const struct traffic *t = instance;
+    return t->duties != NULL ? trf_duties_describe_gateway(t->duties)
+                             : (struct plug_gateway_facts){.is_unknown = t->has_duties};
+}
+
+static const struct plug_gateway_calls gateway_calls = {
+    .struct_size = sizeof(gateway_calls),
+    .wish = gateway_wish,
+    .describe = gateway_describe,
+};
+
 static const struct mu_interface traffic_interfaces[] = {
     {MU_NETWORK_INTERFACE, &network_calls},
     {PLUG_TRANSIT_INTERFACE, &transit_calls},
+    {PLUG_GATEWAY_INTERFACE, &gateway_calls},
     {0}};
 
 static const struct mu_api_ops traffic_ops = {

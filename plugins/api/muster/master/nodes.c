@@ -10,6 +10,7 @@
 #include "peers/refusal.h"
 #include "requests/answers.h"
 #include "views/absence.h"
+#include "views/floating.h"
 #include "views/supplies.h"
 #include "views/version_member.h"
 
@@ -149,6 +150,9 @@ static void write_members(void *arg, const void *row)
     mst_write_resources(w, "reserved", a->used);
     write_used(w, n);
     write_disks(w, l->survey.m->host, a->id);
+    if (a->drain != MU_DRAIN_NONE) {
+        plug_floating_write_wait(l->survey.m->host, a->id, w);
+    }
     mst_write_resources(w, "offered", a->offered);
     mu_jw_kv_int(w, "tasks", n != NULL ? n->tasks : 0);
     plug_kv_version(w, "version", "build", a->version);

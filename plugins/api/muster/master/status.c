@@ -30,6 +30,7 @@
 #include "verdict/exposure.h"
 #include "verdict/findings.h"
 #include "verdict/words.h"
+#include "views/floating.h"
 #include "views/problem_keys.h"
 #include "views/supplies.h"
 #include "views/version_member.h"
@@ -747,6 +748,7 @@ static enum mst_progress answer(struct mst_survey *survey)
     plug_kv_array(&o.w, "registries");
     (void)plug_view(&s.viewer, MU_Q_REGISTRY, NULL, write_registry, &o.w);
     mu_jw_array_end(&o.w);
+    plug_floating_write_addresses(m->host, &o.w);
     mu_jw_kv_int(&o.w, "apps", s.apps);
     plug_kv_object(&o.w, "instances");
     mu_jw_kv_int(&o.w, "running", s.running);

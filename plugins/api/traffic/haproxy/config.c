@@ -6,6 +6,7 @@
 #include <muster/request_counts.h>
 
 #include "base/hash.h"
+#include "front.h"
 #include "kit/alloc.h"
 #include "own_answers.h"
 #include "requests.h"
@@ -150,6 +151,7 @@ static void write_global(const struct hap_frame *f, struct mu_buf *out)
                             "\n",
                             f->buffer_bytes, mu_hash64(0, trusted, strlen(trusted)));
     }
+    hap_front_write_description(f->edge.front, out);
     (void)mu_buf_printf(out, "defaults tcp\n%s    balance leastconn\n", common_defaults);
     if (f->is_gateway) {
         hap_write_pages(out);
@@ -278,6 +280,7 @@ static void write_site_rules(const struct hap_frame *f, uint32_t role, struct mu
 static void write_web_rules(const struct hap_frame *f, uint32_t role, struct mu_buf *out)
 {
     (void)mu_buf_puts(out, "    mode http\n");
+    hap_front_write_rules(f->edge.front, out);
     write_site_rules(f, role, out);
     /* Nearly all requests need none of the rules behind this one. */
     mu_auto_free char *shortcut = plug_format(
@@ -347,7 +350,8 @@ static void write_frontend(const struct hap_frame *f, uint32_t role, struct mu_b
         const struct hap_listener *l = &f->listeners[i];
         if (l->role == role) {
             (void)mu_buf_printf(
-                out, "    bind %s:%u%s%s\n", l->ip, l->port,
+                out, "    bind %s:%u%s%s%s\n", l->ip, l->port,
+                hap_front_is_floating(f->edge.front, l->ip) ? " transparent" : "",
                 role == HAP_TLS ? " ssl crt-list " HAP_CERTIFICATES " alpn h2,http/1.1"
                                 : "",
                 role == HAP_TLS && !f->has_default_certificate ? " strict-sni" : "");

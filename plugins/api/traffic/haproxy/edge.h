@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct hap_front;
+
 /* The strings must outlive the gateway. */
 struct hap_edge {
     const char *trusted; /* checked networks, with commas; NULL: none */
@@ -12,6 +14,7 @@ struct hap_edge {
     uint32_t header_bytes;
     const char *log_path; /* NULL: no access log */
     uint64_t log_bytes;
+    struct hap_front *front; /* outlives the gateway too; NULL: none */
 };
 
 #endif

@@ -13,6 +13,7 @@
 #include <uv.h>
 
 #include "base/hash.h"
+#include "front.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "services/codec.h"
@@ -147,7 +148,10 @@ static int hold_port(struct hap_setup *s, const char *ip, uint16_t port)
         return rc;
     }
     int fd = socket(at.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    int is_floating = hap_front_is_floating(s->frame.edge.front, ip);
     if (fd < 0 || set_socket_flag(fd, SO_REUSEADDR, 1) < 0 ||
+        (is_floating && setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &is_floating,
+                                   sizeof(is_floating)) < 0) ||
         bind(fd, &at.any, is_v6 ? sizeof(at.v6) : sizeof(at.v4)) < 0 ||
         set_socket_flag(fd, SO_REUSEADDR, 0) < 0 ||
         set_socket_flag(fd, SO_REUSEPORT, 1) < 0) {
@@ -292,6 +296,31 @@ static void tell_public_ports(struct hap_setup *s)
     s->options.tell_ports(s->options.keeper_arg, &ports);
 }
 
+/* Open the gateway's ports on a floating address too. Returns false if host names would
+ * not be served there. */
+static bool add_floating_listeners(struct hap_setup *s,
+                                   const struct hap_model *m,
+                                   const struct hap_facts *facts,
+                                   const char *address)
+{
+    const char *own = s->options.gateway_ip;
+    size_t count = hap_front_is_covered(own, address) ? 0 : s->frame.listener_count;
+    bool is_served = true;
+    for (size_t i = 0; i < count; i++) {
+        struct hap_listener l = s->listeners[i];
+        if (l.role == HAP_INNER || strcmp(l.ip, own) != 0) {
+            continue;
+        }
+        l.ip = address;
+        mu_auto_free char *refusal = add_listener(s, facts, l, NULL);
+        if (refusal != NULL) {
+            (void)mu_buf_printf(&s->problems, "At %s: %s ", address, refusal);
+            is_served &= l.role == HAP_PUBLIC || m->route_count == 0;
+        }
+    }
+    return is_served;
+}
+
 static void add_gateway_listeners(struct hap_setup *s,
                                   struct hap_model *m,
                                   const struct hap_facts *facts,
@@ -306,11 +335,15 @@ static void add_gateway_listeners(struct hap_setup *s,
     size_t held_count = s->held_count;
     bool has_https =
         tls != 0 && add_own_listener(s, facts, (struct hap_listener){HAP_TLS, ip, tls});
+    bool lacks_web_port =
+        (plain != 0 && !has_http) || (tls != 0 && !has_https && has_certificates(s));
+    bool awaits_keys = false;
     /* A client tries the next gateway after a refusal, but not after a bad handshake.
      * Only a port that the worker lacks is held. */
     if (s->held_count > held_count && hap_https_await_keys(&s->https)) {
         s->frame.listener_count--;
         has_https = false;
+        awaits_keys = true;
     }
     hap_model_set_web(m, has_http, has_https);
     mu_map_foreach (e, &m->doors) {
@@ -331,11 +364,24 @@ static void add_gateway_listeners(struct hap_setup *s,
     if (s->options.tell_ports != NULL) {
         tell_public_ports(s);
     }
+    struct hap_front *front = s->frame.edge.front;
+    if (front != NULL) {
+        front->lacks_web_port = lacks_web_port && m->route_count > 0;
+        front->awaits_keys = awaits_keys;
+        for (size_t i = 0; i < front->wishes.address_count; i++) {
+            front->is_served[i] =
+                add_floating_listeners(s, m, facts, front->wishes.addresses[i]) &&
+                !front->lacks_web_port;
+        }
+    }
 }
 
 static int by_role_and_port(const void *a, const void *b)
 {
     const struct hap_listener *x = a, *y = b;
+    if (x->role == y->role && x->port == y->port) {
+        return strcmp(x->ip, y->ip);
+    }
     return x->role != y->role ? (int)x->role - (int)y->role : x->port - y->port;
 }
 
@@ -431,6 +477,7 @@ int hap_setup_write(struct hap_setup *s, const struct hap_model *m, struct mu_er
     MU_AUTO_BUF(sites, CONFIG_BYTES_MAX);
     hap_write_table(m, &s->frame, s->frame_hash, &s->config, &map);
     hap_console_write_backend(&s->https.console, &s->config);
+    hap_front_write_health(s->frame.edge.front, &s->config);
     hap_https_write(&s->https, m->has_https, &s->certificate_list, &sites);
     const char *networks = s->frame.edge.trusted;
     mu_auto_free char *trusted = plug_format("%s\n", networks != NULL ? networks : "");
