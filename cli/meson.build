@@ -147,6 +147,8 @@ cli_sources = files(
     'people/defaults.c',
     'people/login.c',
     'people/password.c',
+    'projects/commands.c',
+    'projects/requests.c',
     'session.c',
     'table/apps.c',
     'table/data.c',

@@ -48,6 +48,8 @@ struct cli_session {
     bool has_compose;    /* the command has read Compose files */
     bool lacks_route;    /* the master does not serve the path of the last request */
     bool is_output_lost; /* standard output could not be written */
+    /* The next cli_refuse_unknown_app() prints nothing, and only clears this. */
+    bool may_mean_project;
 };
 
 /* Each of these functions prints one line. cli_error() and cli_hint() write to standard

@@ -99,6 +99,10 @@ static const char *find_similar(const char *id, const char *const *ids, size_t c
 
 int cli_refuse_unknown_app(struct cli_session *s, const char *id)
 {
+    if (s->may_mean_project) {
+        s->may_mean_project = false;
+        return CLI_NOT_FOUND;
+    }
     json_t *rows;
     int status = cli_view_apps(s, NULL, &rows);
     if (status != CLI_DONE) {

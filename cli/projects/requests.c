@@ -159,6 +159,10 @@ static int follow_project_order(struct project_order *o)
     json_t *plan = o->reply.json;
     bool deploys = json_object_get(plan, "deploymentId") != NULL;
     int status = CLI_DONE;
+    if (cli_integer(plan, "restores") > 0) {
+        cli_hint(s, "The project goes back to release %d.",
+                 (int)cli_integer(plan, "restores"));
+    }
     print_project_plan(s, plan);
     if (deploys) {
         struct cli_reply copy = {.status = 200, .json = json_incref(plan)};
@@ -299,7 +303,7 @@ void cli_project_announce(struct cli_session *s,
     struct cli_answer a = {0};
     struct mu_error err;
     int rc = cli_client_call(s->client, "POST", "/muster/projects", body, &a, &err);
-    if (commit != NULL && (rc < 0 || a.status > 501)) {
+    if (commit != NULL && (rc < 0 || a.status == 409 || a.status > 501)) {
         cli_hint(s, "Warning: The release may lack its git commit, because the leader "
                     "could not store it.");
     }

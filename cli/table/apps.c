@@ -13,6 +13,7 @@
 #include "cli/jobs/changes.h"
 #include "cli/jobs/runs.h"
 #include "cli/jobs/views.h"
+#include "cli/projects/commands.h"
 
 #define DEFINES CLI_ENV, CLI_LABEL
 #define RUNS                                                                             \
@@ -97,19 +98,19 @@ const struct cli_command cli_area_apps[] = {
      .first = CLI_APP,
      .run = cli_app_list},
     {.name = "app show",
-     .arguments = "APP",
+     .arguments = "APP|PROJECT",
      .summary = "show an app: its definition, its tasks and its last failures",
      .least = 1,
      .most = 1,
      .first = CLI_APP,
-     .run = cli_app_show},
+     .run = cli_show_app_or_project},
     {.name = "app why",
-     .arguments = "APP",
+     .arguments = "APP|PROJECT",
      .summary = "explain why an app is not running as it should",
      .least = 1,
      .most = 1,
      .first = CLI_APP,
-     .run = cli_app_why},
+     .run = cli_why_app_or_project},
     {.name = "app create",
      .arguments = "FILE|-",
      .summary = "create an app, a pod, a list of apps or a group from a file",
@@ -154,15 +155,15 @@ const struct cli_command cli_area_apps[] = {
      .rest = CLI_TEXT,
      .run = cli_app_scale},
     {.name = "app restart",
-     .arguments = "APP",
+     .arguments = "APP|PROJECT",
      .summary = "replace all instances, while enough of them serve users",
      .options = CLI_OPTIONS(CLI_DEPLOYS),
      .least = 1,
      .most = 1,
      .first = CLI_APP,
-     .run = cli_app_restart},
+     .run = cli_restart_app_or_project},
     {.name = "app stats",
-     .arguments = "APP",
+     .arguments = "APP|PROJECT",
      .summary = "draw the requests, errors, CPU and memory of an app",
      .text = CLI_STATS_TEXT,
      .options = CLI_OPTIONS(CLI_STATS_SINCE),
@@ -171,27 +172,28 @@ const struct cli_command cli_area_apps[] = {
      .first = CLI_APP,
      .run = cli_app_stats},
     {.name = "app versions",
-     .arguments = "APP",
+     .arguments = "APP|PROJECT",
      .summary = "list the versions of an app, what changed, and which ran well",
      .least = 1,
      .most = 1,
      .first = CLI_APP,
-     .run = cli_app_versions},
+     .run = cli_versions_app_or_project},
     {.name = "app rollback",
-     .arguments = "APP [VERSION]",
+     .arguments = "APP|PROJECT [VERSION]",
      .summary = "go back to the last version that ran well",
      .text = "VERSION is a number of 'muster app versions', or the time of a version. "
              "Without it, each rollback goes further back, and skips the releases that "
              "failed or were cancelled. The rollback takes the place of a release that "
              "is still running. The number of instances does not change. The backups "
              "and the limits on who may reach the app stay too. Secrets get their old "
-             "values.",
+             "values. A project goes back to a whole release, with its jobs and its "
+             "replicas. A service that was added since stops, and keeps its volumes.",
      .options = CLI_OPTIONS(CLI_DEPLOYS),
      .least = 1,
      .most = 2,
      .first = CLI_APP,
      .rest = CLI_TEXT,
-     .run = cli_app_rollback},
+     .run = cli_rollback_app_or_project},
     {.name = "app delete",
      .arguments = "APP...",
      .summary = "stop apps and delete them",

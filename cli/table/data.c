@@ -71,7 +71,7 @@ const struct cli_command cli_area_data[] = {
      .first = CLI_APP,
      .run = cli_volume_list},
     {.name = "volume backup",
-     .arguments = "APP|VOLUME",
+     .arguments = "APP|PROJECT|VOLUME",
      .summary = "save the volumes of an app now",
      .text = "The member 'backup' of the app's definition says where to, and how. The id "
              "of a volume selects one instance.",

@@ -175,6 +175,64 @@ static int restore_elsewhere(struct cli_session *s)
     return status != CLI_DONE ? status : end;
 }
 
+/* Has an app inside this group an instance with volumes? */
+static bool is_project_with_volumes(const json_t *volumes, const char *id)
+{
+    size_t i;
+    const json_t *row;
+    bool is = false;
+    json_array_foreach (volumes, i, row) {
+        is |= is_of_instance(row) && cli_is_below(cli_text(row, "app"), id) &&
+              !cli_is(row, "app", id);
+    }
+    return is;
+}
+
+/* Begin a backup of each instance. One refusal does not hold the others back. */
+static int back_up_project(struct cli_session *s,
+                           const json_t *volumes,
+                           const char *id,
+                           json_t *order)
+{
+    size_t i;
+    const json_t *row;
+    json_auto_t *known = NULL, *begun = json_array();
+    int status = cli_backups_ask(s, "GET", "", NULL, &known);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    const json_t *instances = json_object_get(known, "instances");
+    json_array_foreach (volumes, i, row) {
+        const char *app = cli_text(row, "app");
+        if (is_of_instance(row) && cli_is_below(app, id) &&
+            cli_find(instances, "app", app) == NULL) {
+            cli_hint(s,
+                     "Warning: The volume %s of %s is not saved, because that app has no "
+                     "member 'backup'.",
+                     cli_text(row, "path"), app);
+        }
+    }
+    json_array_foreach (instances, i, row) {
+        json_auto_t *answer = NULL;
+        if (cli_is_below(cli_text(row, "app"), id) && status != CLI_UNREACHABLE) {
+            (void)json_object_set(order, "app", json_object_get(row, "app"));
+            (void)json_object_set_new(order, "instance",
+                                      json_string(cli_text(row, "instance")));
+            int result = cli_backups_ask(s, "POST", "/operations", order, &answer);
+            status = result != CLI_DONE ? result : status;
+            (void)json_array_extend(
+                begun, json_object_get(answer, "operations")); /* none after a refusal */
+        }
+    }
+    if (json_array_size(begun) == 0) {
+        cli_error(s, "No volume of %s is saved.", id);
+        return status != CLI_DONE ? status : CLI_FAILED;
+    }
+    json_auto_t *all = json_pack("{s:O}", "operations", begun);
+    int result = finish_operations(s, all);
+    return result != CLI_DONE ? result : status;
+}
+
 int cli_volume_operate(struct cli_session *s)
 {
     const char *word = s->args.words.v[0],
@@ -215,6 +273,10 @@ int cli_volume_operate(struct cli_session *s)
     }
     if (cli_has(&s->args, CLI_EMPTY_REST)) {
         (void)json_object_set_new(order, "emptyRest", json_true());
+    }
+    if (cli_is(order, "kind", "backup") &&
+        is_project_with_volumes(json_object_get(list, "volumes"), app)) {
+        return back_up_project(s, json_object_get(list, "volumes"), app, order);
     }
     status = cli_backups_ask(s, "POST", "/operations", order, &answer);
     return status != CLI_DONE ? status : finish_operations(s, answer);
