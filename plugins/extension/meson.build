@@ -22,6 +22,7 @@ subdir('masters')
 if needs_parts_of['extension_people']
     subdir('people')
 endif
+subdir('projects')
 subdir('skeleton')
 subdir('store')
 subdir('supplies')

@@ -110,6 +110,8 @@ GET /muster/network/shared /muster/network/shared?name=proxy&group=/shop
 GET /muster/network/why /muster/network/why?from=host&to=/$g/web
 GET /muster/addresses
 GET /muster/backup/ready =200,409
+GET /muster/projects
+GET /muster/projects/{id...} /muster/projects/$g
 GET /muster/backups
 GET /muster/backups/operations/{id} =404
 GET /muster/session
@@ -129,6 +131,8 @@ POST /muster/alerts/receivers/{name}/test =404
 POST /muster/volumes/{id}/restore /muster/volumes/$kept/restore?app=/$g/none =404,409
 POST /muster/turns =400
 POST /muster/folders =400
+POST /muster/projects =400
+POST /muster/projects/{id...} =400
 GET /muster/tasks/{task}/file /muster/tasks/$task/file?path=copy
 POST /v2/apps <app
 PUT,PATCH /v2/apps /v2/apps?force=true <apps

@@ -156,6 +156,7 @@ ARROWS = {
     "plugins/framework/skeleton": f"locked {PURE}",
 
     "plugins/extension/fetcher": f"locked {PURE} common system",
+    "plugins/extension/projects": f"locked {PURE} common codec definitions jobs records jansson.h",
     "plugins/extension/usage": f"locked {PURE} system",
 
     "plugins/api/jobs": f"locked {PURE} common definitions cron jobs",

@@ -1,4 +1,4 @@
-foreach name : dep_cmocka.found() ? ['folders', 'turns'] : []
+foreach name : dep_cmocka.found() ? ['folders', 'projects', 'turns'] : []
     test('applying_' + name, executable('test_' + name, 'test_' + name + '.c', link_with: plugin_parts['extension_' + name], include_directories: '../base', c_args: test_args,
         link_args: name == 'folders' ? '-Wl,--wrap=fsync' : [], dependencies: [test_dep, plugin_list['extension_' + name]['deps']]), suite: 'unit', timeout: 180)
 endforeach

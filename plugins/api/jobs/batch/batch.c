@@ -254,6 +254,11 @@ static void on_batch_result(void *arg, const struct job_result *r)
         refuse_batch_result(b, r);
         destroy_batch(b);
     } else {
+        for (size_t i = 0; i < b->items.count && !b->is_dry; i++) {
+            if (jap_item_changes(&b->items.v[i])) {
+                jap_tell_projects(&b->rq, b->items.v[i].id, true);
+            }
+        }
         conclude_batch(b);
     }
     plug_jobs_end(&api->unfinished);

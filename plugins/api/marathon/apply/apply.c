@@ -6,6 +6,7 @@
 
 #include "apply/codec_report.h"
 #include "apply/plan.h"
+#include "apps/applying/projects.h"
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_shown.h"
 #include "endpoints/lookup.h"
@@ -30,8 +31,40 @@ static void refuse_faults(struct mrt_call *c, int status)
     mrt_call_end(c);
 }
 
+static void tell_projects(const struct mrt_call *c, const struct mu_command_result *r)
+{
+    void *instance;
+    const struct mrt_plan *p = c->state;
+    const struct plug_project_calls *projects =
+        plug_projects_find(c->rq.viewer.host, &instance);
+    if (projects == NULL || p->is_dry) {
+        return;
+    }
+    const struct mu_app **apps = plug_alloc_array(p->item_count + 1, sizeof(void *));
+    struct plug_applied applied = {
+        .principal = c->rq.http->principal, .apps = apps, .result = r};
+    for (size_t i = 0; i < p->item_count; i++) {
+        if (i < p->batch.app_count) {
+            apps[applied.app_count++] = p->batch.apps[i].app;
+        } else if (plug_may(&c->rq.viewer, MU_ACTION_CHANGE_APPS, p->items[i].id)) {
+            mu_strings_add(&applied.unlisted, p->items[i].id);
+        }
+    }
+    /* A request may name the group of other people, if it changes nothing there. */
+    for (size_t i = 0; i < p->named_groups.count; i++) {
+        if (plug_may(&c->rq.viewer, MU_ACTION_CHANGE_APPS, p->named_groups.v[i])) {
+            mu_strings_add(&applied.groups, p->named_groups.v[i]);
+        }
+    }
+    projects->applied(instance, &applied);
+    mu_strings_release(&applied.unlisted);
+    mu_strings_release(&applied.groups);
+    free(apps);
+}
+
 static void answer_plan(struct mrt_call *c, const struct mu_command_result *r)
 {
+    tell_projects(c, r);
     mrt_report_write(c->state, &c->rq.viewer, r, &c->body);
     mrt_answer(c->rq.m, c->rq.x, 200, &c->body);
 }

@@ -1,0 +1,125 @@
+/* The book of a project: its releases, and what the leader remembers of its apps and
+ * jobs. The functions turn facts into releases. They are pure, and copy their arguments.
+ *
+ * A *member* is an app, a pod or a job. Only the ids of jobs lack the first slash. A
+ * release names versions, and holds no definitions. Times are those of the wall clock. */
+#ifndef PRJ_BOOK_H
+#define PRJ_BOOK_H
+
+#include <muster/task.h>
+
+#include "base/vec.h"
+
+enum {
+    PRJ_RELEASES_MAX = 30,
+    PRJ_ANNOUNCED_MS = 30000, /* from an announcement to the last of its requests */
+};
+
+enum prj_kind { PRJ_CHANGE, PRJ_APPLY, PRJ_EDIT, PRJ_RESTART, PRJ_ROLLBACK };
+enum prj_outcome {
+    PRJ_UNKNOWN,
+    PRJ_RUNNING,
+    PRJ_PAUSED,
+    PRJ_SUCCEEDED,
+    PRJ_FAILED,
+    PRJ_CANCELLED,
+    PRJ_INTERRUPTED
+};
+enum prj_event {
+    PRJ_UPDATED,
+    PRJ_CREATED,
+    PRJ_RESTARTED,
+    PRJ_DELETED,
+    /* The next ones are in no release. */
+    PRJ_SCALED, /* also a job that was paused or resumed */
+    PRJ_FOUND,  /* a job that is older than the book */
+    PRJ_CLOSED  /* the last request of an apply or a rollback; it has no id */
+};
+/* The work that waits until the project has no deployment. */
+enum prj_chore { PRJ_NO_CHORE, PRJ_RESUME_JOBS, PRJ_DROP_JOBS, PRJ_REMOVE_REST };
+
+struct prj_change {
+    char *id;
+    enum prj_event event;
+    int64_t before_ms, after_ms; /* versions; 0: none, or not known */
+    uint32_t count_before, count_after;
+};
+
+struct prj_release {
+    uint32_t number, restores;
+    enum prj_kind kind;
+    enum prj_outcome outcome;
+    int64_t at_ms, version_ms; /* of its first and its last step */
+    char *author, *commit, *deployment, *reason;
+    bool is_partial; /* its last request has not arrived */
+    bool is_undone;  /* the scheduler has taken its apps back */
+    MU_VEC(struct prj_change) changes;
+};
+
+struct prj_member {
+    char *id;
+    int64_t version_ms; /* the newest version that the book knows */
+    int64_t config_ms;  /* the version that has brought its configuration */
+    int64_t applied_ms; /* the version that the last apply has left; 0: none */
+    uint32_t count;     /* its instances, unless a person has suspended it */
+    bool is_stopped;    /* by `stop` or `down` */
+    bool is_doomed;     /* the chore deletes it, or waits for its deletion */
+};
+
+/* An apply or a rollback has several requests. They all belong to one release. */
+struct prj_intent {
+    enum prj_kind kind; /* PRJ_CHANGE: there is none */
+    char *author, *commit;
+    int64_t at_ms;
+    uint32_t number, restores; /* number 0: it has changed nothing yet */
+    bool is_announced, is_closed;
+    bool has_only_jobs; /* the announcement has named no app; this is not stored */
+};
+
+struct prj_book {                        /* zeroed: empty */
+    MU_VEC(struct prj_release) releases; /* oldest first */
+    MU_VEC(struct prj_member) members;   /* by id */
+    struct prj_intent intent;
+    struct mu_pairs secrets; /* name -> the version that a Compose file has stored */
+    int64_t since_ms;        /* when the book was begun */
+    int64_t seen_ms;         /* the newest version of any app */
+    uint32_t last_number;
+    bool is_down;
+    enum prj_chore chore;
+    char *chore_author;
+    char *problem; /* why the last chore has failed */
+};
+
+struct prj_fact {
+    enum prj_event event;
+    enum prj_kind source; /* PRJ_CHANGE: nobody has seen the request */
+    const char *id, *author, *deployment;
+    const char *undoes; /* the deployment that this one takes back */
+    int64_t at_ms;      /* also the member's new version */
+    uint32_t count_before, count;
+    bool is_prelude; /* the holders of an apply, which go ahead of its services */
+};
+
+static inline bool prj_is_job(const char *id)
+{
+    return id[0] != '/';
+}
+
+/* The pointers are valid until the book changes. NULL: there is none. */
+struct prj_member *prj_book_member(const struct prj_book *b, const char *id);
+struct prj_release *prj_book_numbered(const struct prj_book *b, uint32_t number);
+
+/* Give the facts in the order of their times. */
+void prj_book_record(struct prj_book *b, const struct prj_fact *f);
+void prj_book_announce(struct prj_book *b,
+                       enum prj_kind kind,
+                       const char *author,
+                       const char *commit,
+                       int64_t now_ms);
+/* This also forgets the last chore, its problem and its doomed members. */
+void prj_book_set_chore(struct prj_book *b, enum prj_chore chore, const char *author);
+void prj_book_drop_oldest(struct prj_book *b);
+bool prj_book_is_sound(const struct prj_book *b);
+void prj_book_release(struct prj_book *b);
+
+#endif

@@ -1,0 +1,423 @@
+/* See codec_answers.h. */
+#include "codec_answers.h"
+
+#include <muster/time.h>
+
+#include "apps/app_borrows.h"
+#include "apps/app_fields.h"
+#include "apps/applying/folders.h"
+#include "codec_records.h"
+#include "definitions/changes/codec_differences.h"
+#include "definitions/changes/codec_shown.h"
+#include "kit/codec_routes.h"
+#include "kit/texts.h"
+#include "removal.h"
+#include "rights/walls.h"
+#include "rollback.h"
+
+/* All clients wait while definitions are compared. Further changes get no details. */
+enum { COMPARISONS_MAX = 60 };
+
+struct answering {
+    const struct prj_project *j;
+    const struct plug_viewer *v;
+    struct mrt_shown shown;
+    size_t comparisons;
+};
+
+static json_t *optional_text(const char *text)
+{
+    return text != NULL ? plug_string(text) : NULL;
+}
+
+static json_t *optional_number(uint32_t number)
+{
+    return number != 0 ? json_integer(number) : NULL;
+}
+
+static json_t *time_value(int64_t wall_ms)
+{
+    char text[MU_TIME_TEXT];
+    mu_time_format(wall_ms, text);
+    return json_string(text);
+}
+
+/* ---- differences ---- */
+
+/* Takes both sides. */
+static json_t *differences(struct answering *a, json_t *before, json_t *after)
+{
+    struct mu_jw w;
+    MU_AUTO_BUF(text, MU_HTTP_BODY_MAX);
+    mu_jw_init(&w, &text);
+    mu_jw_object_begin(&w);
+    mrt_shown_write(&w, &a->shown, before, after, false);
+    mu_jw_object_end(&w);
+    json_decref(before);
+    json_decref(after);
+    json_auto_t *o = json_loadb(mu_buf_str(&text), text.len, JSON_ALLOW_NUL, NULL);
+    return json_incref(json_object_get(o, "changes"));
+}
+
+static json_t *
+comparable_app(const struct answering *a, const struct mu_app *app, uint32_t count)
+{
+    PLUG_AUTO_APP *shown = plug_app_shown(a->v, app);
+    json_t *c = mrt_comparable_create(shown);
+    json_object_set_new(c, "instances", json_integer(count));
+    return c;
+}
+
+static json_t *comparable_shown_job(const struct answering *a, const struct job *job)
+{
+    PLUG_AUTO_APP *task = plug_app_shown(a->v, job->task);
+    struct job shown = *job; /* borrows all members */
+    shown.task = task;
+    return prj_job_comparable(&shown);
+}
+
+static json_t *app_differences(struct answering *a,
+                               const struct mu_app *before,
+                               uint32_t count_before,
+                               const struct mu_app *after,
+                               uint32_t count)
+{
+    if (before == NULL || after == NULL || a->comparisons++ >= COMPARISONS_MAX) {
+        return NULL;
+    }
+    return differences(a, comparable_app(a, before, count_before),
+                       comparable_app(a, after, count));
+}
+
+static json_t *
+job_differences(struct answering *a, const struct job *before, const struct job *after)
+{
+    if (before == NULL || after == NULL || a->comparisons++ >= COMPARISONS_MAX) {
+        return NULL;
+    }
+    return differences(a, comparable_shown_job(a, before),
+                       comparable_shown_job(a, after));
+}
+
+/* Takes `changes`, which may be NULL. */
+static json_t *
+step_value(const char *kind, const char *id, const char *action, json_t *changes)
+{
+    return json_pack("{s:s, s:o, s:s, s:o*}", "kind", kind, "id", plug_string(id),
+                     "action", action, "changes", changes);
+}
+
+/* ---- releases ---- */
+
+static json_t *change_value(struct answering *a, const struct prj_change *c)
+{
+    const struct prj_project *j = a->j;
+    json_t *changes =
+        prj_is_job(c->id)
+            ? job_differences(a, prj_job_at(j, c->id, c->before_ms),
+                              prj_job_at(j, c->id, c->after_ms))
+            : app_differences(a, prj_app_at(j, c->id, c->before_ms), c->count_before,
+                              prj_app_at(j, c->id, c->after_ms), c->count_after);
+    return step_value(prj_is_job(c->id) ? "job" : "app", c->id, prj_event_names[c->event],
+                      changes);
+}
+
+/* NULL: the release has changed only what the reader may not see. */
+static json_t *
+release_value(struct answering *a, const struct prj_release *r, bool with_changes)
+{
+    json_auto_t *changes = with_changes ? json_array() : NULL;
+    size_t hidden = 0;
+    for (size_t i = 0; i < r->changes.count; i++) {
+        if (!prj_may_see(a->v, r->changes.v[i].id)) {
+            hidden++;
+        } else if (with_changes) {
+            json_array_append_new(changes, change_value(a, &r->changes.v[i]));
+        }
+    }
+    if (hidden > 0 && hidden == r->changes.count) {
+        return NULL;
+    }
+    return json_pack("{s:o, s:o, s:s, s:o*, s:o*, s:o*, s:s*, s:s, s:o*, s:b, s:O*}",
+                     "number", json_integer(r->number), "at", time_value(r->at_ms),
+                     "kind", prj_kind_names[r->kind], "author", optional_text(r->author),
+                     "commit", optional_text(r->commit), "restores",
+                     optional_number(r->restores), "deploymentId", r->deployment,
+                     "outcome", prj_outcome_names[r->outcome], "reason",
+                     optional_text(hidden == 0 ? r->reason : NULL), "rolledBack",
+                     r->is_undone, "changes", changes);
+}
+
+/* ---- projects ---- */
+
+static const char *state_of(const struct prj_book *b, const struct prj_tally *t)
+{
+    bool has_paused = false;
+    for (size_t i = 0; i < b->members.count; i++) {
+        has_paused |= b->members.v[i].is_stopped;
+    }
+    if (b->chore == PRJ_REMOVE_REST) {
+        return "removing";
+    }
+    if (t->wanted == 0 && b->is_down) {
+        return "down";
+    }
+    return t->wanted > 0 || (t->services == 0 && t->jobs > 0 && !has_paused) ? "running"
+                                                                             : "stopped";
+}
+
+json_t *prj_row_answer(const struct prj_project *j,
+                       const struct prj_tally *t,
+                       const struct plug_viewer *v)
+{
+    struct answering a = {.j = j, .v = v};
+    const struct prj_release *last = prj_book_numbered(&j->book, j->book.last_number);
+    return json_pack("{s:o, s:s, s:b, s:i, s:i, s:i, s:o*}", "id", plug_string(j->id),
+                     "state", state_of(&j->book, t), "compose", t->is_compose, "services",
+                     (int)t->services, "active", (int)t->active, "jobs", (int)t->jobs,
+                     "release", last != NULL ? release_value(&a, last, false) : NULL);
+}
+
+static void name_edit(void *arg, const char *member, json_t *before, json_t *after)
+{
+    (void)before;
+    (void)after;
+    json_array_append_new(arg, plug_string(member));
+}
+
+/* A secret's new value stays at the next apply, unless the file has its own. */
+static json_t *comparable_for_edits(const struct mu_app *app)
+{
+    json_t *c = mrt_configuration_create(app);
+    json_object_del(c, "secretVersions");
+    mrt_files_by_path(c);
+    return c;
+}
+
+/* The members that the next apply of the same files would change, or NULL. */
+static json_t *edits_of(const struct prj_project *j,
+                        const struct prj_member *m,
+                        const struct mu_app *now)
+{
+    const struct mu_app *applied = prj_app_at(j, m->id, m->applied_ms);
+    json_auto_t *names = json_array();
+    if (applied != NULL && !mu_app_same_config(applied, now)) {
+        json_auto_t *before = comparable_for_edits(applied),
+                    *after = comparable_for_edits(now);
+        mrt_differences_each(before, after, name_edit, names);
+    }
+    if (applied != NULL && plug_instances_owner(now) == NULL &&
+        applied->instances != (m->is_stopped ? m->count : now->instances)) {
+        json_array_append_new(names, json_string("instances"));
+    }
+    return json_array_size(names) > 0 ? json_incref(names) : NULL;
+}
+
+static json_t *app_value(const struct prj_project *j, const struct prj_app *app)
+{
+    const struct prj_member *m = prj_book_member(&j->book, app->now->id);
+    return json_pack("{s:s, s:i, s:i, s:b, s:b, s:b, s:o*}", "id", m->id, "instances",
+                     app->now->holds_only ? 0 : (int)app->instances, "running",
+                     (int)app->running, "holder", app->now->holds_only, "stopped",
+                     m->is_stopped, "applied",
+                     m->applied_ms != 0 || prj_is_of_compose(app->now), "edited",
+                     edits_of(j, m, app->now));
+}
+
+static void add_volume_values(void *arg, const void *row)
+{
+    const struct mu_home_row *h = row;
+    for (size_t i = 0; i < h->volume_count; i++) {
+        json_array_append_new(arg, json_pack("{s:o, s:s, s:o, s:o*}", "id",
+                                             plug_string(h->volumes[i].persistence_id),
+                                             "app", h->app_id, "path",
+                                             plug_string(h->volumes[i].container_path),
+                                             "host", optional_text(h->host)));
+    }
+}
+
+static json_t *secret_values(const struct prj *p, const struct answering *a)
+{
+    json_t *all = json_array();
+    struct mu_strings names = {0};
+    prj_secrets_list(p, a->j->id, &names);
+    for (size_t i = 0; i < names.count; i++) {
+        mu_auto_free char *as_app = mu_xasprintf("/%s", names.v[i]);
+        if (prj_may_see(a->v, as_app)) {
+            json_array_append_new(
+                all, json_pack("{s:s, s:b}", "name", names.v[i], "applied",
+                               mu_pairs_get(&a->j->book.secrets, names.v[i]) != NULL));
+        }
+    }
+    mu_strings_release(&names);
+    return all;
+}
+
+static json_t *image_values(const struct prj *p, const struct answering *a)
+{
+    json_t *all = json_array();
+    struct mu_pairs images = {0};
+    prj_images_list(p, a->j->id, false, &images);
+    for (size_t i = 0; i < images.count; i++) {
+        if (prj_may_see(a->v, images.v[i].value)) {
+            json_array_append_new(all, json_string(images.v[i].key));
+        }
+    }
+    mu_pairs_release(&images);
+    return all;
+}
+
+static json_t *wait_of(const struct answering *a)
+{
+    const struct prj_book *b = &a->j->book;
+    for (size_t i = 0; i < a->j->survey.jobs.count; i++) {
+        const struct prj_job *job = &a->j->survey.jobs.v[i];
+        const struct prj_member *m = prj_book_member(b, job->now->id);
+        if (job->active_count > 0 && (b->is_down || (m != NULL && m->is_doomed)) &&
+            prj_may_see(a->v, job->now->id)) {
+            return json_sprintf("The project waits for a run of the job %s to end.",
+                                job->now->id);
+        }
+    }
+    if (b->chore == PRJ_NO_CHORE) {
+        return NULL;
+    }
+    return json_string(a->j->survey.deployments.count > 0
+                           ? "The project waits for its deployment to end."
+                           : "The leader finishes the project's last change.");
+}
+
+json_t *prj_project_answer(const struct prj *p,
+                           const struct prj_project *j,
+                           const struct plug_viewer *v,
+                           bool with_releases)
+{
+    struct answering a = {.j = j, .v = v};
+    struct prj_tally t = {0};
+    json_t *apps = json_array(), *jobs = json_array(), *volumes = json_array();
+    json_t *releases = with_releases ? json_array() : NULL;
+    for (size_t i = 0; i < j->book.members.count; i++) {
+        const struct prj_member *m = &j->book.members.v[i];
+        const struct prj_app *app = prj_survey_app(&j->survey, m->id);
+        if (!prj_may_see(v, m->id)) {
+            continue;
+        }
+        if (app != NULL) {
+            prj_tally_app(&t, app->now, app->running);
+            json_array_append_new(apps, app_value(j, app));
+            (void)plug_view(v, MU_Q_HOMES, m->id, add_volume_values, volumes);
+        } else {
+            t.jobs++;
+            json_array_append_new(
+                jobs, json_pack("{s:s, s:b}", "id", m->id, "paused", m->is_stopped));
+        }
+    }
+    for (size_t i = with_releases ? j->book.releases.count : 0; i-- > 0;) {
+        json_array_append_new(releases, release_value(&a, &j->book.releases.v[i], true));
+    }
+    json_t *o = prj_row_answer(j, &t, v);
+    json_auto_t *rest =
+        json_pack("{s:b, s:o*, s:o*, s:o, s:o, s:o, s:o, s:o, s:o*, s:o*}", "mayChange",
+                  prj_may_change(v, j->id), "why", wait_of(&a), "problem",
+                  optional_text(j->book.problem), "apps", apps, "jobs", jobs, "volumes",
+                  volumes, "secrets", secret_values(p, &a), "images", image_values(p, &a),
+                  "releases", releases, "rollback",
+                  optional_number(with_releases ? prj_rollback_default(j) : 0));
+    json_object_update(o, rest);
+    return o;
+}
+
+/* ---- actions ---- */
+
+/* What a client needs to ask the extension `folders` whether the files are back. */
+static json_t *folders_value(const struct prj_app_step *s)
+{
+    json_auto_t *labels = json_object(), *borrows = json_array();
+    for (size_t i = 0; i < s->after->labels.count; i++) {
+        const struct mu_pair *label = &s->after->labels.v[i];
+        if (plug_is_files_label(label) &&
+            (s->before == NULL ||
+             !plug_same_text(mu_pairs_get(&s->before->labels, label->key),
+                             label->value))) {
+            json_object_set_new(labels, label->key, plug_string(label->value));
+        }
+    }
+    for (size_t i = 0; i < s->after->borrows.count; i++) {
+        const struct plug_borrow b = plug_borrow_at(s->after, i);
+        json_array_append_new(
+            borrows, json_pack("{s:s, s:s}", "app", b.lender, "volume", b.volume));
+    }
+    return json_object_size(labels) > 0 ? json_pack("{s:s, s:O, s:O}", "id", s->after->id,
+                                                    "labels", labels, "borrows", borrows)
+                                        : NULL;
+}
+
+static json_t *app_step_value(struct answering *a, const struct prj_app_step *s)
+{
+    static const char *const verbs[] = {"stop", "start",  "restart",
+                                        "stop", "update", "delete"};
+    if (s->verb != PRJ_VERB_RESTORE) {
+        return step_value("app", prj_app_step_id(s), verbs[s->verb], NULL);
+    }
+    json_t *o = s->before == NULL
+                    ? step_value("app", s->after->id, "create", NULL)
+                    : step_value("app", s->after->id, verbs[s->verb],
+                                 app_differences(a, s->before, s->before->instances,
+                                                 s->after, s->after->instances));
+    json_object_set_new(o, "folders", folders_value(s));
+    return o;
+}
+
+static json_t *job_step_value(struct answering *a, const struct prj_job_step *s)
+{
+    static const char *const verbs[] = {[PRJ_VERB_STOP] = "pause",
+                                        [PRJ_VERB_START] = "resume",
+                                        [PRJ_VERB_RESTORE] = "update",
+                                        [PRJ_VERB_DELETE] = "delete"};
+    return step_value(
+        "job", prj_job_step_id(s), s->before != NULL ? verbs[s->verb] : "create",
+        s->verb == PRJ_VERB_RESTORE ? job_differences(a, s->before, s->after) : NULL);
+}
+
+json_t *prj_plan_answer(const struct prj_project *j,
+                        const struct prj_plan *plan,
+                        const struct plug_viewer *v,
+                        const char *deployment,
+                        int64_t version_ms)
+{
+    struct answering a = {.j = j, .v = v};
+    json_t *steps = json_array(), *kept = json_array(), *warnings = json_array();
+    for (size_t i = 0; i < plan->apps.count; i++) {
+        json_array_append_new(steps, app_step_value(&a, &plan->apps.v[i]));
+    }
+    for (size_t i = 0; i < plan->jobs.count; i++) {
+        json_array_append_new(steps, job_step_value(&a, &plan->jobs.v[i]));
+    }
+    for (size_t i = 0; i < plan->removed.count; i++) {
+        json_array_append_new(
+            steps,
+            step_value(plan->removed.v[i].key, plan->removed.v[i].value, "delete", NULL));
+    }
+    for (size_t i = 0; i < plan->kept.count; i++) {
+        const struct prj_kept *k = &plan->kept.v[i];
+        json_array_append_new(kept, json_pack("{s:s, s:o, s:o}", "kind", k->kind, "name",
+                                              plug_string(k->name), "text",
+                                              plug_string(k->text)));
+    }
+    for (size_t i = 0; i < plan->warnings.count; i++) {
+        json_array_append_new(warnings, plug_string(plan->warnings.v[i]));
+    }
+    return json_pack("{s:b, s:s*, s:o*, s:o*, s:o*, s:o, s:o, s:o}", "changed",
+                     prj_plan_changes(plan), "deploymentId", deployment, "version",
+                     deployment != NULL ? time_value(version_ms) : NULL, "restores",
+                     optional_number(plan->restores), "newest",
+                     optional_number(j->book.last_number), "steps", steps, "kept", kept,
+                     "warnings", warnings);
+}
+
+json_t *prj_refusal_answer(const char *text, bool is_busy, const char *deployment)
+{
+    return json_pack("{s:o, s:o*, s:o*}", "message", plug_string(text), "busy",
+                     is_busy ? json_true() : NULL, "deployments",
+                     deployment != NULL ? json_pack("[{s:s}]", "id", deployment) : NULL);
+}

@@ -1,0 +1,24 @@
+/* The answers of /muster/projects (docs/reference/projects.md), with only what their
+ * reader may see. The caller owns each result. Loop thread. */
+#ifndef PRJ_CODEC_ANSWERS_H
+#define PRJ_CODEC_ANSWERS_H
+
+#include "plan.h"
+
+/* One row of the list. */
+json_t *prj_row_answer(const struct prj_project *j,
+                       const struct prj_tally *t,
+                       const struct plug_viewer *v);
+json_t *prj_project_answer(const struct prj *p,
+                           const struct prj_project *j,
+                           const struct plug_viewer *v,
+                           bool with_releases);
+/* In both, `deployment` may be NULL. */
+json_t *prj_plan_answer(const struct prj_project *j,
+                        const struct prj_plan *plan,
+                        const struct plug_viewer *v,
+                        const char *deployment,
+                        int64_t version_ms);
+json_t *prj_refusal_answer(const char *text, bool is_busy, const char *deployment);
+
+#endif

@@ -1,0 +1,626 @@
+/* See operation.h. Both dry runs pass before anything is stored. The marks are stored
+ * before the commands, so that the next leader knows what was meant. The jobs change
+ * before the apps, whose releases may run them. */
+#include "operation.h"
+
+#include <inttypes.h>
+
+#include <muster/notices.h>
+
+#include "apps/secret_names.h"
+#include "base/sm.h"
+#include "codec_answers.h"
+#include "codec_records.h"
+#include "kit/codec_routes.h"
+#include "kit/hops.h"
+#include "kit/texts.h"
+#include "notes.h"
+#include "removal.h"
+#include "rights/walls.h"
+#include "rollback.h"
+
+enum stage {
+    PLANNED,
+    TRYING_APPS,
+    TRYING_JOBS,
+    MARKING,
+    CHANGING_JOBS,
+    CHANGING_APPS,
+    STOPPING_RUNS,
+    STAGE_COUNT
+};
+
+static const struct mu_sm_state stage_rows[] = {
+    [PLANNED] = {"planned", MU_SM_INITIAL, MU_SM_TO(TRYING_APPS)},
+    [TRYING_APPS] = {"trying apps", 0, MU_SM_TO(TRYING_JOBS)},
+    [TRYING_JOBS] = {"trying jobs", 0, MU_SM_TO(MARKING)},
+    [MARKING] = {"marking", 0, MU_SM_TO(CHANGING_JOBS)},
+    [CHANGING_JOBS] = {"changing jobs", 0, MU_SM_TO(CHANGING_APPS)},
+    [CHANGING_APPS] = {"changing apps", 0, MU_SM_TO(STOPPING_RUNS)},
+    [STOPPING_RUNS] = {"stopping runs", MU_SM_FINAL, 0},
+};
+static const struct mu_sm stages = {"operation of a project", stage_rows, STAGE_COUNT};
+
+struct prj_operation {
+    struct prj *p;
+    struct prj_project *j; /* NULL: the leadership has ended */
+    struct mu_http_exchange *x;
+    struct plug_viewer viewer;
+    struct prj_order order;
+    struct prj_plan plan;
+    enum stage stage;
+    size_t awaited; /* commands without an answer */
+    uint64_t marks_version;
+    bool replaces; /* the running deployments */
+    bool has_changed_jobs;
+    char *deployment;
+    int64_t version_ms;
+    /* The refusal. `deployment` is then the one that is in the way, or NULL. */
+    int status;
+    char *text;
+    bool is_busy;
+};
+
+static void advance(struct prj_operation *o);
+
+static void refuse_operation(struct prj_operation *o, int status, const char *text)
+{
+    if (o->status == 0) {
+        o->status = status;
+        o->text = mu_xasprintf(
+            "%s%s", text,
+            o->has_changed_jobs ? " The jobs are changed already, so repeat the command."
+                                : "");
+    }
+}
+
+static void refuse_for_code(struct prj_operation *o, int code, const char *text)
+{
+    /* Clients repeat a request after 503, and a second restart is not the same as one. */
+    int status = code == MU_E_NOT_FOUND ? 404
+                 : code == MU_E_INVALID ? 422
+                 : code == MU_E_CONFLICT || code == MU_E_EXISTS || code == MU_E_LIMIT
+                     ? 409
+                 : o->stage <= MARKING ? 503
+                                       : 504;
+    refuse_operation(o, status, text != NULL ? text : mu_strerror(code));
+}
+
+static bool is_for_all(const struct prj_operation *o)
+{
+    return o->order.services.count == 0;
+}
+
+static bool is_chosen(const struct prj_operation *o, const char *path)
+{
+    return is_for_all(o) || plug_is_listed(&o->order.services, path);
+}
+
+/* ---- apps ---- */
+
+struct app_command {
+    MU_VEC(const struct mu_app *) apps;
+    MU_VEC(const char *) ids;
+    struct mu_pairs expected;
+};
+
+static void expect_version(struct mu_pairs *expected, const char *id, int64_t version_ms)
+{
+    mu_auto_free char *text = mu_xasprintf("%" PRId64, version_ms);
+    mu_pairs_add(expected, id, text);
+}
+
+static bool is_in_the_way(const struct prj_operation *o, const struct prj_deployment *d)
+{
+    bool is = false;
+    for (size_t i = 0; i < d->affected.count && !is; i++) {
+        is = prj_plan_step_of(&o->plan, d->affected.v[i]) != NULL;
+    }
+    return is;
+}
+
+/* The new deployment finishes the work of one that it replaces. */
+static void add_unfinished_apps(const struct prj_operation *o, struct app_command *c)
+{
+    const struct prj_survey *s = &o->j->survey;
+    for (size_t i = 0; i < s->deployments.count; i++) {
+        const struct prj_deployment *d = &s->deployments.v[i];
+        size_t count = is_in_the_way(o, d) ? d->affected.count : 0;
+        for (size_t k = 0; k < count; k++) {
+            const struct prj_app *a = prj_survey_app(s, d->affected.v[k]);
+            if (a != NULL && mu_pairs_get(&c->expected, a->now->id) == NULL) {
+                MU_VEC_PUSH(&c->apps, mu_app_ref(a->now));
+                expect_version(&c->expected, a->now->id, a->now->version_ms);
+            }
+        }
+    }
+}
+
+static void fill_app_command(const struct prj_operation *o, struct app_command *c)
+{
+    for (size_t i = 0; i < o->plan.apps.count; i++) {
+        const struct prj_app_step *s = &o->plan.apps.v[i];
+        expect_version(&c->expected, prj_app_step_id(s),
+                       s->before != NULL ? s->before->version_ms : 0);
+        if (s->after == NULL) {
+            MU_VEC_PUSH(&c->ids, prj_app_step_id(s));
+            continue;
+        }
+        struct mu_app *app = mu_app_clone(s->after);
+        if (s->pins_of_ms != 0) {
+            plug_wish_pins_of(app, s->pins_of_ms);
+        }
+        MU_VEC_PUSH(&c->apps, app);
+    }
+    if (o->replaces && o->order.action != PRJ_DO_RESTART) {
+        add_unfinished_apps(o, c);
+    }
+}
+
+static void on_apps_answered(void *arg, const struct mu_command_result *r)
+{
+    struct prj_operation *o = arg;
+    o->awaited--;
+    if (r->conflict_count > 0) {
+        o->is_busy = true;
+        mu_text_set(&o->deployment, r->conflicts[0]);
+        refuse_operation(o, 409,
+                         "A running deployment is in the way. Wait for its end, or add "
+                         "--force to cancel it.");
+    } else if (r->status < 0) {
+        refuse_for_code(o, r->status, plug_view_text(&o->viewer, r->text, r->named));
+    } else if (o->stage == CHANGING_APPS && o->plan.apps.count > 0) {
+        mu_text_set(&o->deployment, r->deployment_id);
+        o->version_ms = r->version_ms;
+    }
+    advance(o);
+}
+
+static void submit_if_allowed(struct prj_operation *o, struct mu_command_request *cmd)
+{
+    void *unused;
+    struct mu_error err;
+    MU_AUTO_BUF(why, 4096);
+    const struct plug_app_rights_calls *rights =
+        o->p->host->find_interface(o->p->host, PLUG_APP_RIGHTS_INTERFACE, &unused);
+    if (rights == NULL) {
+        refuse_operation(o, 501, "The leader needs 'marathon' in --api to change apps.");
+        return;
+    }
+    /* A dry run would not check that the images exist. */
+    int status = rights->refusal(&o->viewer, cmd, &why);
+    cmd->dry_run = o->stage == TRYING_APPS;
+    if (status != 0) {
+        refuse_operation(o, status, mu_buf_str(&why));
+    } else if (cmd->dry_run && cmd->type == MU_CMD_APP_RESTART) {
+        return; /* it is the operation's only command */
+    } else if (o->p->from.core->submit(o->p->from.core, cmd, on_apps_answered, o, &err) <
+               0) {
+        refuse_for_code(o, err.code, err.text);
+    } else {
+        o->awaited++;
+    }
+}
+
+static void submit_apps(struct prj_operation *o)
+{
+    const struct mu_http_request *req = o->p->host->http_request_of(o->x);
+    const char *group = o->j->id;
+    struct app_command c = {0};
+    char ip[64];
+    plug_hops_peer_ip(req->peer, ip, sizeof(ip));
+    fill_app_command(o, &c);
+    struct mu_command_request cmd = {
+        .struct_size = sizeof(cmd),
+        .type = o->order.action == PRJ_DO_RESTART ? MU_CMD_APP_RESTART : MU_CMD_APPS_PUT,
+        .apps = c.apps.v,
+        .app_count = c.apps.count,
+        .ids = c.ids.v,
+        .id_count = c.ids.count,
+        .expected = &c.expected,
+        .gone_groups = &group,
+        .gone_group_count = o->plan.removes_group,
+        .force = o->replaces,
+        .client_ip = ip,
+        .uri = req->path,
+        .principal = req->principal};
+    if (o->plan.apps.count > 0 || o->plan.removes_group) {
+        submit_if_allowed(o, &cmd);
+    }
+    for (size_t i = 0; i < c.apps.count; i++) {
+        mu_app_unref(c.apps.v[i]);
+    }
+    MU_VEC_RELEASE(&c.apps);
+    MU_VEC_RELEASE(&c.ids);
+    mu_pairs_release(&c.expected);
+}
+
+/* ---- jobs ---- */
+
+static void on_jobs_answered(void *arg, const struct job_result *r)
+{
+    struct prj_operation *o = arg;
+    o->awaited--;
+    bool is_refused = r->status == MU_E_INVALID || r->status == MU_E_CONFLICT;
+    if (o->stage == STOPPING_RUNS && (is_refused || r->status == MU_E_NOT_FOUND)) {
+        /* The run has just ended. */
+    } else if (r->status < 0) {
+        /* The scheduler's sentences name other jobs, which may be hidden. */
+        refuse_for_code(o, r->status,
+                        is_refused && !o->viewer.sees_apps
+                            ? "A job has just changed, depends on one that is missing, "
+                              "or is needed by another project."
+                            : r->text);
+    } else if (o->stage == CHANGING_JOBS && o->j != NULL) {
+        o->has_changed_jobs = true;
+        for (size_t i = 0; i < o->plan.jobs.count; i++) {
+            prj_on_own_job(o->p, o->j,
+                           o->order.action == PRJ_DO_ROLLBACK ? PRJ_ROLLBACK : PRJ_EDIT,
+                           prj_job_step_id(&o->plan.jobs.v[i]), o->viewer.principal);
+        }
+    }
+    advance(o);
+}
+
+static void submit_to_jobs(struct prj_operation *o, const struct job_command *cmd)
+{
+    struct mu_error err;
+    if (o->p->from.jobs == NULL) {
+        refuse_operation(o, 501,
+                         "The leader needs 'jobs' in --frameworks to change jobs.");
+    } else if (o->p->from.jobs->submit(o->p->from.scheduler, cmd, on_jobs_answered, o,
+                                       &err) < 0) {
+        refuse_for_code(o, err.code, err.text);
+    } else {
+        o->awaited++;
+    }
+}
+
+/* A pause changes nothing that a run gets, so it needs only the right to the job. */
+static void check_restored_job(struct prj_operation *o, const struct prj_job_step *s)
+{
+    void *unused;
+    MU_AUTO_BUF(why, 4096);
+    const struct plug_job_rights_calls *rights =
+        o->p->host->find_interface(o->p->host, PLUG_JOB_RIGHTS_INTERFACE, &unused);
+    int status =
+        rights != NULL ? rights->refusal(&o->viewer, s->after, s->before, &why) : 501;
+    if (status != 0) {
+        refuse_operation(o, status,
+                         rights != NULL
+                             ? mu_buf_str(&why)
+                             : "The leader needs 'jobs' in --api to change jobs.");
+    }
+    s->after->is_walled |= plug_is_walled(&o->viewer);
+}
+
+static void submit_jobs(struct prj_operation *o)
+{
+    MU_VEC(const struct job *) jobs = {0};
+    MU_VEC(const char *) ids = {0};
+    struct mu_pairs expected = {0};
+    bool is_dry = o->stage == TRYING_JOBS;
+    for (size_t i = 0; i < o->plan.jobs.count; i++) {
+        const struct prj_job_step *s = &o->plan.jobs.v[i];
+        if (is_dry && s->verb == PRJ_VERB_RESTORE) {
+            check_restored_job(o, s);
+        }
+        if (is_dry && s->verb == PRJ_VERB_DELETE) {
+            MU_VEC_PUSH(&ids, prj_job_step_id(s));
+        } else if (s->after != NULL) {
+            MU_VEC_PUSH(&jobs, s->after);
+            expect_version(&expected, s->after->id,
+                           s->before != NULL ? s->before->version_ms : 0);
+        }
+    }
+    const struct job_command cmd = {.type = JOB_CMD_PUT,
+                                    .jobs = jobs.v,
+                                    .job_count = jobs.count,
+                                    .ids = ids.v,
+                                    .id_count = ids.count,
+                                    .expected = &expected,
+                                    .dry_run = is_dry,
+                                    .force = is_dry};
+    if (o->status == 0 && jobs.count + ids.count > 0) {
+        submit_to_jobs(o, &cmd);
+    }
+    MU_VEC_RELEASE(&jobs);
+    MU_VEC_RELEASE(&ids);
+    mu_pairs_release(&expected);
+}
+
+static void list_active_run(void *arg, const struct job_run_row *run)
+{
+    if (run->state == JOB_RUN_STARTING || run->state == JOB_RUN_ACTIVE) {
+        mu_pairs_add(arg, run->job_id, run->id);
+    }
+}
+
+static void stop_runs(struct prj_operation *o)
+{
+    const struct prj_sources *from = &o->p->from;
+    struct mu_pairs runs = {0};
+    for (size_t i = 0; i < o->j->survey.jobs.count; i++) {
+        const struct job *job = o->j->survey.jobs.v[i].now;
+        if (is_chosen(o, job->task->id) && prj_may_change(&o->viewer, job->id)) {
+            (void)from->jobs->runs(from->scheduler, job->id, NULL, 0, list_active_run,
+                                   &runs); /* it may be gone */
+        }
+    }
+    for (size_t i = 0; i < runs.count; i++) {
+        submit_to_jobs(o, &(struct job_command){.type = JOB_CMD_STOP,
+                                                .job_id = runs.v[i].key,
+                                                .run_id = runs.v[i].value,
+                                                .reason = "Its project was taken down.",
+                                                .is_by_user = true});
+    }
+    mu_pairs_release(&runs);
+}
+
+/* ---- the book ---- */
+
+static void mark_member(struct prj_book *b, const char *id, bool stops, bool goes)
+{
+    struct prj_member *m = prj_book_member(b, id);
+    if (m != NULL) {
+        m->is_stopped |= stops;
+        m->is_doomed |= goes;
+    }
+}
+
+static void store_marks(struct prj_operation *o)
+{
+    struct prj_book *b = &o->j->book;
+    enum prj_action action = o->order.action;
+    int64_t now_ms = o->p->host->wall_ms(o->p->host);
+    mu_text_set(&b->problem, NULL);
+    if (action == PRJ_DO_ROLLBACK && prj_plan_changes(&o->plan)) {
+        prj_book_announce(b, PRJ_ROLLBACK, o->viewer.principal, NULL, now_ms);
+        const struct prj_release *target = prj_book_numbered(b, o->plan.restores);
+        mu_text_set(&b->intent.commit, target != NULL ? target->commit : NULL);
+        b->intent.restores = o->plan.restores;
+        prj_book_set_chore(b, PRJ_DROP_JOBS, o->viewer.principal);
+    } else if (action == PRJ_DO_DELETE && prj_plan_changes(&o->plan)) {
+        prj_book_set_chore(b, PRJ_REMOVE_REST, o->viewer.principal);
+    } else if (b->chore == PRJ_RESUME_JOBS && is_for_all(o) && action != PRJ_DO_RESTART) {
+        prj_book_set_chore(b, PRJ_NO_CHORE, NULL);
+    }
+    for (size_t i = 0; i < o->plan.apps.count; i++) {
+        const struct prj_app_step *s = &o->plan.apps.v[i];
+        mark_member(b, prj_app_step_id(s), s->verb == PRJ_VERB_STOP,
+                    s->verb == PRJ_VERB_DELETE);
+    }
+    for (size_t i = 0; i < o->plan.jobs.count; i++) {
+        const struct prj_job_step *s = &o->plan.jobs.v[i];
+        bool goes = s->verb == PRJ_VERB_DELETE;
+        mark_member(b, prj_job_step_id(s),
+                    s->verb == PRJ_VERB_STOP || (goes && s->after != NULL), goes);
+    }
+    if (is_for_all(o) &&
+        (action == PRJ_DO_DOWN || action == PRJ_DO_DELETE || action == PRJ_DO_START)) {
+        b->is_down = action != PRJ_DO_START;
+    }
+    prj_records_write(o->p, o->j, NULL);
+    o->marks_version = o->j->version;
+    if (o->j->lacks_room) {
+        prj_plan_warn(&o->plan,
+                      mu_xstrdup("The store of the projects is full, so the next leader "
+                                 "will not know of this action. Remove some projects."));
+    }
+}
+
+static void record_success(struct prj_operation *o)
+{
+    static const char *const deeds[PRJ_ACTION_COUNT] = {
+        "stopped",    "started", "restarted", "taken down", "removed with its volumes",
+        "rolled back"};
+    if (!prj_plan_changes(&o->plan)) {
+        return;
+    }
+    for (size_t i = 0; i < o->plan.apps.count; i++) {
+        const struct prj_app_step *s = &o->plan.apps.v[i];
+        struct prj_member *m = prj_book_member(&o->j->book, prj_app_step_id(s));
+        /* No version tells the book that a stopped app has retired. */
+        if (m != NULL && s->verb == PRJ_VERB_RETIRE && s->before->instances == 0) {
+            m->is_stopped = false;
+        }
+    }
+    if (o->order.action == PRJ_DO_ROLLBACK) {
+        struct prj_note *n =
+            prj_note_add(o->p, o->j, PRJ_NOTE_CLOSING, PRJ_ROLLBACK, o->viewer.principal);
+        n->deployment = mu_xstrdup(o->deployment);
+        n->at_ms = o->deployment != NULL ? o->version_ms : n->at_ms;
+    }
+    mu_auto_free char *target = mu_xasprintf(" to release %u", o->plan.restores);
+    mu_auto_free char *text = mu_xasprintf(
+        "%s project %s was %s%s.", is_for_all(o) ? "The" : "A part of the", o->j->id,
+        deeds[o->order.action], o->plan.restores != 0 ? target : "");
+    const struct mu_notice notice = {sizeof(notice), "change", text, o->j->id,
+                                     .principal = o->viewer.principal};
+    mu_notice_tell(o->p->host, &notice);
+}
+
+/* ---- the order of the stages ---- */
+
+/* A repeated request lets its client wait for the deployment of the first one. */
+static void adopt_deployment(struct prj_operation *o)
+{
+    const struct prj_survey *s = &o->j->survey;
+    if (o->deployment == NULL && s->deployments.count > 0 && is_for_all(o) &&
+        !o->order.is_dry && o->order.action != PRJ_DO_START) {
+        o->deployment = mu_xstrdup(s->deployments.v[0].id);
+        o->version_ms = s->deployments.v[0].version_ms;
+    }
+}
+
+static void end_operation(struct prj_operation *o)
+{
+    struct prj *p = o->p;
+    if (o->status != 0) {
+        plug_reply(
+            p->host, o->x, o->status,
+            prj_refusal_answer(o->text, o->is_busy, o->is_busy ? o->deployment : NULL));
+    } else {
+        adopt_deployment(o);
+        plug_reply(
+            p->host, o->x, 200,
+            prj_plan_answer(o->j, &o->plan, &o->viewer, o->deployment, o->version_ms));
+    }
+    if (o->j != NULL && o->j->operation == o) {
+        o->j->operation = NULL;
+        prj_look_within(p, o->j, 0);
+    }
+    prj_plan_release(&o->plan);
+    mu_strings_release(&o->order.services);
+    free(o->deployment);
+    free(o->text);
+    free(o);
+    plug_jobs_end(&p->commands);
+}
+
+static void enter_stage(struct prj_operation *o)
+{
+    switch (o->stage) {
+    case TRYING_APPS:
+    case CHANGING_APPS:
+        submit_apps(o);
+        break;
+    case TRYING_JOBS:
+    case CHANGING_JOBS:
+        submit_jobs(o);
+        break;
+    case MARKING:
+        store_marks(o);
+        break;
+    case STOPPING_RUNS:
+        record_success(o);
+        if (o->order.action == PRJ_DO_DOWN || o->order.action == PRJ_DO_DELETE) {
+            stop_runs(o);
+        }
+        break;
+    case PLANNED:
+    case STAGE_COUNT:
+        MU_ASSERT(false);
+    }
+}
+
+static void advance(struct prj_operation *o)
+{
+    const struct plug_records *store = &o->p->records;
+    while (o->awaited == 0) {
+        if (o->status != 0 ||
+            o->stage == (o->order.is_dry ? TRYING_JOBS : STOPPING_RUNS)) {
+            end_operation(o);
+            return;
+        }
+        if (store->saved_version >= o->marks_version) {
+            o->stage = mu_sm_move(&stages, o->stage, o->stage + 1);
+            enter_stage(o);
+        } else if (store->failure.code != 0) {
+            refuse_operation(o, 503, store->failure.text);
+        } else {
+            return;
+        }
+    }
+}
+
+void prj_operation_resume(struct prj_operation *o)
+{
+    if (o != NULL) {
+        advance(o);
+    }
+}
+
+void prj_operation_abandon(struct prj_operation *o)
+{
+    if (o != NULL) {
+        o->j->operation = NULL;
+        o->j = NULL;
+        refuse_for_code(o, MU_E_NOT_LEADER,
+                        "The leader has changed, so the action may be incomplete.");
+        advance(o);
+    }
+}
+
+/* ---- the beginning ---- */
+
+static void check_members(struct prj_operation *o)
+{
+    const struct prj_project *j = o->j;
+    bool may = !is_for_all(o) || prj_may_change(&o->viewer, j->id);
+    for (size_t i = 0; i < o->order.services.count; i++) {
+        may &= prj_may_change(&o->viewer, o->order.services.v[i]);
+    }
+    for (size_t i = 0; is_for_all(o) && i < j->book.members.count; i++) {
+        may &= prj_may_change(&o->viewer, j->book.members.v[i].id);
+    }
+    if (!may) {
+        refuse_operation(o, 403,
+                         "You may not change all of these apps and jobs: your role or "
+                         "--acls does not allow it.");
+        return;
+    }
+    /* Each question reads all turns, and an apply has its turn for all of its members. */
+    enum { ASKED_MAX = 8 };
+    o->is_busy = j->operation != NULL || j->is_at_chore;
+    for (size_t i = 0; !o->order.is_dry && i < j->book.members.count;
+         i += 1 + j->book.members.count / ASKED_MAX) {
+        o->is_busy = o->is_busy || prj_is_being_applied(o->p, j->book.members.v[i].id);
+    }
+    if (o->is_busy) {
+        refuse_operation(
+            o, 409, "Another command is changing the project. Try again in a moment.");
+    }
+}
+
+/* People stop a project, or roll it back, because its release is stuck. But the watch of
+ * other services, and the release of other projects, must not end unasked. */
+static bool replaces_deployments(const struct prj_operation *o)
+{
+    bool does = o->order.action != PRJ_DO_START && o->order.action != PRJ_DO_RESTART,
+         has_any = false;
+    for (size_t i = 0; i < o->j->survey.deployments.count; i++) {
+        const struct prj_deployment *d = &o->j->survey.deployments.v[i];
+        if (is_in_the_way(o, d)) {
+            has_any = true;
+            does &= !d->has_others && (is_for_all(o) || d->affected.count == 1 ||
+                                       d->phase == MU_PHASE_ROLLING);
+        }
+    }
+    return o->order.forces || (has_any && does);
+}
+
+static void make_plan(struct prj_operation *o)
+{
+    struct mu_error err;
+    int rc = o->order.action == PRJ_DO_ROLLBACK
+                 ? prj_plan_rollback(o->j, &o->order, &o->plan, &err)
+             : o->order.action == PRJ_DO_DELETE
+                 ? prj_plan_removal(o->p, o->j, &o->viewer, &o->plan, &err)
+                 : prj_plan_switch(o->j, &o->order, &o->plan, &err);
+    if (rc < 0) {
+        refuse_for_code(o, rc, err.text);
+    } else if (o->order.action == PRJ_DO_DOWN && is_for_all(o)) {
+        prj_plan_down(o->j, &o->plan);
+    }
+    o->replaces = replaces_deployments(o);
+}
+
+void prj_operation_begin(struct prj *p,
+                         struct prj_project *j,
+                         struct mu_http_exchange *x,
+                         const struct prj_order *order)
+{
+    struct prj_operation *o = MU_NEW(struct prj_operation);
+    *o = (struct prj_operation){.p = p, .j = j, .x = x, .order = *order};
+    o->order.services = (struct mu_strings){0};
+    mu_strings_copy(&o->order.services, &order->services);
+    plug_viewer_init(&o->viewer, p->host, p->from.core, p->host->http_request_of(x));
+    plug_jobs_begin(&p->commands);
+    check_members(o);
+    if (o->status == 0) {
+        j->operation = o;
+        make_plan(o);
+    }
+    advance(o);
+}

@@ -1,0 +1,195 @@
+/* See plan.h. */
+#include "plan.h"
+
+#include "kit/texts.h"
+
+struct prj_app_step *prj_plan_app(struct prj_plan *plan,
+                                  enum prj_verb verb,
+                                  const struct mu_app *before,
+                                  const struct mu_app *model)
+{
+    const struct prj_app_step s = {.verb = verb,
+                                   .before = before != NULL ? mu_app_ref(before) : NULL,
+                                   .after = model != NULL ? mu_app_clone(model) : NULL};
+    MU_VEC_PUSH(&plan->apps, s);
+    return &plan->apps.v[plan->apps.count - 1];
+}
+
+struct prj_job_step *prj_plan_job(struct prj_plan *plan,
+                                  enum prj_verb verb,
+                                  const struct job *before,
+                                  const struct job *model)
+{
+    const struct prj_job_step s = {.verb = verb,
+                                   .before = before != NULL ? job_ref(before) : NULL,
+                                   .after = model != NULL ? job_clone(model) : NULL};
+    MU_VEC_PUSH(&plan->jobs, s);
+    return &plan->jobs.v[plan->jobs.count - 1];
+}
+
+void prj_plan_doom_job(struct prj_plan *plan, const struct job *job)
+{
+    struct prj_job_step *s =
+        prj_plan_job(plan, PRJ_VERB_DELETE, job, job->schedule.is_enabled ? job : NULL);
+    if (s->after != NULL) {
+        s->after->schedule.is_enabled = false;
+    }
+}
+
+void prj_plan_retire(struct prj_plan *plan, const struct mu_app *app)
+{
+    struct mu_app *after = prj_plan_app(plan, PRJ_VERB_RETIRE, app, app)->after;
+    after->instances = 0;
+    for (size_t i = 0; i < plan->jobs.count; i++) {
+        if (plan->jobs.v[i].verb == PRJ_VERB_DELETE &&
+            plug_is_listed(&after->jobs_before, prj_job_step_id(&plan->jobs.v[i]))) {
+            mu_strings_release(&after->jobs_before);
+            mu_app_clear_depends_on(after);
+        }
+    }
+}
+
+void prj_plan_keep(struct prj_plan *plan, const char *kind, const char *name, char *text)
+{
+    for (size_t i = 0; i < plan->kept.count; i++) {
+        if (strcmp(plan->kept.v[i].text, text) == 0) {
+            free(text);
+            return;
+        }
+    }
+    MU_VEC_PUSH(&plan->kept, ((struct prj_kept){kind, mu_xstrdup(name), text}));
+}
+
+void prj_plan_warn(struct prj_plan *plan, char *text)
+{
+    if (!plug_is_listed(&plan->warnings, text)) {
+        mu_strings_add(&plan->warnings, text);
+    }
+    free(text);
+}
+
+const struct prj_app_step *prj_plan_step_of(const struct prj_plan *plan, const char *id)
+{
+    for (size_t i = 0; i < plan->apps.count; i++) {
+        if (strcmp(prj_app_step_id(&plan->apps.v[i]), id) == 0) {
+            return &plan->apps.v[i];
+        }
+    }
+    return NULL;
+}
+
+void prj_plan_release(struct prj_plan *plan)
+{
+    for (size_t i = 0; i < plan->apps.count; i++) {
+        mu_app_unref(plan->apps.v[i].before);
+        mu_app_unref(plan->apps.v[i].after);
+    }
+    for (size_t i = 0; i < plan->jobs.count; i++) {
+        job_unref(plan->jobs.v[i].before);
+        job_unref(plan->jobs.v[i].after);
+    }
+    for (size_t i = 0; i < plan->kept.count; i++) {
+        free(plan->kept.v[i].name);
+        free(plan->kept.v[i].text);
+    }
+    MU_VEC_RELEASE(&plan->apps);
+    MU_VEC_RELEASE(&plan->jobs);
+    MU_VEC_RELEASE(&plan->kept);
+    mu_pairs_release(&plan->removed);
+    mu_strings_release(&plan->warnings);
+    *plan = (struct prj_plan){0};
+}
+
+/* ---- stop, start, restart and down ---- */
+
+/* Somebody has scaled the whole group to 0, as with Marathon's API. */
+static bool is_suspended_by_hand(const struct prj_project *j)
+{
+    bool is = true;
+    for (size_t i = 0; i < j->survey.apps.count; i++) {
+        const struct mu_app *app = j->survey.apps.v[i].now;
+        is &= app->holds_only ||
+              (app->instances == 0 && !prj_book_member(&j->book, app->id)->is_stopped);
+    }
+    return is;
+}
+
+static void plan_start(const struct prj_member *m,
+                       const struct mu_app *app,
+                       bool is_named,
+                       bool starts_all,
+                       struct prj_plan *plan)
+{
+    if (is_named || (m->count > 0 && (m->is_stopped || starts_all))) {
+        prj_plan_app(plan, PRJ_VERB_START, app, app)->after->instances =
+            m->count > 0 ? m->count : 1;
+    } else if (m->count > 0) {
+        prj_plan_warn(plan, mu_xasprintf("%s stays stopped, because somebody has scaled "
+                                         "it to 0. To start it, name it.",
+                                         app->id));
+    }
+}
+
+static void plan_schedule(const struct prj_project *j,
+                          const struct job *job,
+                          enum prj_action action,
+                          struct prj_plan *plan)
+{
+    if (job->is_once || job->schedule.id == NULL || action == PRJ_DO_RESTART) {
+        return;
+    }
+    bool starts = action == PRJ_DO_START;
+    if (job->schedule.is_enabled != starts &&
+        (!starts || prj_book_member(&j->book, job->id)->is_stopped)) {
+        prj_plan_job(plan, starts ? PRJ_VERB_START : PRJ_VERB_STOP, job, job)
+            ->after->schedule.is_enabled = starts;
+    }
+}
+
+static int check_named_services(const struct prj_project *j,
+                                const struct mu_strings *ids,
+                                struct mu_error *err)
+{
+    for (size_t i = 0; i < ids->count; i++) {
+        bool exists = prj_survey_app(&j->survey, ids->v[i]) != NULL;
+        for (size_t k = 0; k < j->survey.jobs.count && !exists; k++) {
+            exists = strcmp(j->survey.jobs.v[k].now->task->id, ids->v[i]) == 0;
+        }
+        if (!exists) {
+            return mu_fail(err, MU_E_NOT_FOUND,
+                           "The project %.60s has no service %.100s.", j->id, ids->v[i]);
+        }
+    }
+    return 0;
+}
+
+int prj_plan_switch(const struct prj_project *j,
+                    const struct prj_order *order,
+                    struct prj_plan *plan,
+                    struct mu_error *err)
+{
+    const struct mu_strings *named = &order->services;
+    bool starts_all = is_suspended_by_hand(j);
+    for (size_t i = 0; i < j->survey.apps.count; i++) {
+        const struct mu_app *app = j->survey.apps.v[i].now;
+        if (app->holds_only || (named->count > 0 && !plug_is_listed(named, app->id)) ||
+            (app->instances == 0) != (order->action == PRJ_DO_START)) {
+            continue;
+        }
+        if (order->action == PRJ_DO_START) {
+            plan_start(prj_book_member(&j->book, app->id), app, named->count > 0,
+                       starts_all, plan);
+        } else if (order->action == PRJ_DO_RESTART) {
+            (void)prj_plan_app(plan, PRJ_VERB_RESTART, app, NULL);
+        } else {
+            prj_plan_app(plan, PRJ_VERB_STOP, app, app)->after->instances = 0;
+        }
+    }
+    for (size_t i = 0; i < j->survey.jobs.count; i++) {
+        const struct job *job = j->survey.jobs.v[i].now;
+        if (named->count == 0 || plug_is_listed(named, job->task->id)) {
+            plan_schedule(j, job, order->action, plan);
+        }
+    }
+    return check_named_services(j, named, err);
+}

@@ -1,0 +1,103 @@
+/* What an action does to the apps and jobs of a project. The functions are pure: they
+ * read the book and the survey. A plan owns its texts and references. */
+#ifndef PRJ_PLAN_H
+#define PRJ_PLAN_H
+
+#include "project.h"
+
+enum prj_action {
+    PRJ_DO_STOP,
+    PRJ_DO_START,
+    PRJ_DO_RESTART,
+    PRJ_DO_DOWN,
+    PRJ_DO_DELETE,
+    PRJ_DO_ROLLBACK,
+    PRJ_ACTION_COUNT
+};
+
+struct prj_order {
+    enum prj_action action;
+    struct mu_strings services; /* empty: the whole project */
+    uint32_t release;           /* to go back to; 0: the default */
+    bool is_dry, forces;
+};
+
+enum prj_verb {
+    PRJ_VERB_STOP, /* of a job: its schedule */
+    PRJ_VERB_START,
+    PRJ_VERB_RESTART,
+    PRJ_VERB_RETIRE, /* it stops, and `start` leaves it alone */
+    PRJ_VERB_RESTORE,
+    PRJ_VERB_DELETE, /* of a job: by the chore */
+};
+
+struct prj_app_step {
+    enum prj_verb verb;
+    struct mu_app *before, *after; /* either may be NULL */
+    int64_t pins_of_ms;            /* the version whose secrets and digests it gets */
+};
+
+struct prj_job_step {
+    enum prj_verb verb;
+    struct job *before, *after; /* after NULL: nothing is stored */
+};
+
+struct prj_kept {
+    const char *kind;
+    char *name, *text;
+};
+
+struct prj_plan { /* zeroed: empty */
+    MU_VEC(struct prj_app_step) apps;
+    MU_VEC(struct prj_job_step) jobs;
+    struct mu_pairs removed; /* "secret", "volume" or "image" -> its name */
+    MU_VEC(struct prj_kept) kept;
+    struct mu_strings warnings;
+    uint32_t restores;
+    bool removes_group;
+};
+
+/* For stop, start, restart and down. MU_E_NOT_FOUND: the order names an unknown service.
+ */
+int prj_plan_switch(const struct prj_project *j,
+                    const struct prj_order *order,
+                    struct prj_plan *plan,
+                    struct mu_error *err);
+void prj_plan_release(struct prj_plan *plan);
+
+/* These add a step. Its `after` is a copy of `model`, which may be NULL. */
+struct prj_app_step *prj_plan_app(struct prj_plan *plan,
+                                  enum prj_verb verb,
+                                  const struct mu_app *before,
+                                  const struct mu_app *model);
+struct prj_job_step *prj_plan_job(struct prj_plan *plan,
+                                  enum prj_verb verb,
+                                  const struct job *before,
+                                  const struct job *model);
+/* The job starts no more runs, and goes with the chore. */
+void prj_plan_doom_job(struct prj_plan *plan, const struct job *job);
+/* The app stops, and lets go of the jobs that the plan deletes. */
+void prj_plan_retire(struct prj_plan *plan, const struct mu_app *app);
+/* This takes `text`, and names each thing once. */
+void prj_plan_keep(struct prj_plan *plan, const char *kind, const char *name, char *text);
+/* This takes `text`. */
+void prj_plan_warn(struct prj_plan *plan, char *text);
+const struct prj_app_step *prj_plan_step_of(const struct prj_plan *plan, const char *id);
+
+static inline const char *prj_app_step_id(const struct prj_app_step *s)
+{
+    return s->before != NULL ? s->before->id : s->after->id;
+}
+
+static inline const char *prj_job_step_id(const struct prj_job_step *s)
+{
+    return s->before != NULL ? s->before->id : s->after->id;
+}
+
+static inline bool prj_plan_changes(const struct prj_plan *plan)
+{
+    return plan->apps.count + plan->jobs.count + plan->removed.count > 0 ||
+           plan->removes_group;
+}
+
+#endif

@@ -1,0 +1,328 @@
+/* See removal.h. */
+#include "removal.h"
+
+#include <muster/time.h>
+
+#include "apps/app_borrows.h"
+#include "apps/app_secrets.h"
+#include "apps/applying/projects.h"
+#include "apps/backups/pins.h"
+#include "apps/retention.h"
+#include "apps/secret_names.h"
+#include "definitions/app_id.h"
+#include "kit/texts.h"
+
+struct removal {
+    const struct prj *p;
+    const struct prj_project *j;
+    const struct plug_viewer *v;
+    struct prj_plan *plan;
+    struct mu_strings lenders, secrets; /* of the project, which others need */
+};
+
+struct secret_listing {
+    const char *project;
+    struct mu_strings *out;
+};
+
+static bool is_secret_of(const char *name, const char *project)
+{
+    size_t len = strlen(project + 1);
+    return strncmp(name, project + 1, len) == 0 && name[len] == '/';
+}
+
+static void list_secret(void *arg, const void *row)
+{
+    const struct secret_listing *l = arg;
+    const char *name = ((const struct mu_secret_row *)row)->name;
+    if (is_secret_of(name, l->project)) {
+        mu_strings_add(l->out, name);
+    }
+}
+
+void prj_secrets_list(const struct prj *p, const char *project, struct mu_strings *out)
+{
+    (void)p->from.core->query(p->from.core, MU_Q_SECRETS, NULL, list_secret,
+                              &(struct secret_listing){project, out});
+    plug_texts_sort(out); /* each value has a row */
+}
+
+void prj_images_list(const struct prj *p,
+                     const char *project,
+                     bool only_own,
+                     struct mu_pairs *out)
+{
+    void *instance;
+    const struct plug_group_images_calls *images =
+        p->host->find_interface(p->host, PLUG_GROUP_IMAGES_INTERFACE, &instance);
+    if (images != NULL) {
+        images->list(instance, project, only_own, out);
+    }
+}
+
+/* ---- what others need ---- */
+
+static void need_lender(struct removal *r, const char *id)
+{
+    if (prj_survey_app(&r->j->survey, id) != NULL && !plug_is_listed(&r->lenders, id)) {
+        mu_strings_add(&r->lenders, id);
+    }
+}
+
+static void note_needs_of(struct removal *r, const struct mu_app *app)
+{
+    struct mu_strings sources = {0};
+    struct plug_secret_name name;
+    for (size_t i = 0; i < app->borrows.count; i++) {
+        need_lender(r, plug_borrow_at(app, i).lender);
+    }
+    plug_app_secrets(app, PLUG_SECRETS_NAMED, &sources);
+    for (size_t i = 0; i < sources.count; i++) {
+        if (plug_secret_name(sources.v[i], &name) && is_secret_of(name.s, r->j->id)) {
+            mu_strings_add(&r->secrets, name.s);
+        }
+    }
+    mu_strings_release(&sources);
+}
+
+static void note_other_app(void *arg, const void *row)
+{
+    struct removal *r = arg;
+    const struct mu_app *app = ((const struct mu_app_row *)row)->app;
+    if (!mrt_is_below(app->id, r->j->id)) {
+        note_needs_of(r, app);
+    }
+}
+
+static void note_other_job(void *arg, const struct job_row *row)
+{
+    struct removal *r = arg;
+    const struct job *job = row->job;
+    if (mrt_is_below(job->task->id, r->j->id) ||
+        (job->is_once && row->active_count == 0)) {
+        return;
+    }
+    note_needs_of(r, job->task);
+    if (job->has_like_volumes && job->like != NULL) {
+        need_lender(r, job->like);
+    }
+}
+
+static int find_needs(struct removal *r)
+{
+    const struct prj_sources *from = &r->p->from;
+    int rc = from->core->query(from->core, MU_Q_APPS, NULL, note_other_app, r);
+    rc = rc < 0 ? rc : from->core->query(from->core, MU_Q_PODS, NULL, note_other_app, r);
+    rc = rc < 0 || from->jobs == NULL
+             ? rc
+             : from->jobs->jobs(from->scheduler, NULL, SIZE_MAX, note_other_job, r);
+    /* The list grows, because a lender that stays needs its own lenders. */
+    for (size_t i = 0; i < r->lenders.count; i++) {
+        note_needs_of(r, prj_survey_app(&r->j->survey, r->lenders.v[i])->now);
+    }
+    return rc;
+}
+
+/* ---- data ---- */
+
+static void name_home(void *arg, const void *row)
+{
+    struct removal *r = arg;
+    const struct mu_home_row *h = row;
+    struct plug_retention retention;
+    char until[MU_TIME_TEXT];
+    plug_retention_of(r->p->from.core, h->agent_id, h->host, &retention);
+    mu_time_format(r->p->host->wall_ms(r->p->host) + (int64_t)retention.ms, until);
+    for (size_t i = 0; i < h->volume_count; i++) {
+        const struct mu_local_volume *volume = &h->volumes[i];
+        if (plug_is_pin(volume->container_path, volume->size_milli)) {
+            continue;
+        }
+        mu_auto_free char *name =
+            mu_xasprintf("%s of %s", volume->container_path, h->app_id);
+        mu_pairs_add(&r->plan->removed, "volume", name);
+        if (retention.is_known && retention.ms > 0) {
+            prj_plan_keep(r->plan, "data", volume->persistence_id,
+                          mu_xasprintf("%s keeps the data of the volume %s until %.16sZ, "
+                                       "for 'muster volume restore'.",
+                                       h->host, name, until));
+        } else {
+            prj_plan_warn(r->plan,
+                          mu_xasprintf("%s may not keep the data of the volume %s. %s",
+                                       h->host, name, retention.why_not));
+        }
+    }
+}
+
+static void keep_external(struct prj_plan *plan, const char *name)
+{
+    prj_plan_keep(plan, "external", name,
+                  mu_xasprintf("The external volume %s stays.", name));
+}
+
+/* Compose's external volumes are parameters such as "type=volume,source=NAME,...". */
+static void name_engine_volumes(struct prj_plan *plan, const struct mu_app *app)
+{
+    for (size_t i = 0; i < app->parameters.count; i++) {
+        const struct mu_pair *option = &app->parameters.v[i];
+        const char *source =
+            strcmp(option->key, "mount") == 0 ? strstr(option->value, "source=") : NULL;
+        if (source != NULL) {
+            source += strlen("source=");
+            mu_auto_free char *name = mu_xstrndup(source, strcspn(source, ",\""));
+            keep_external(plan, name);
+        }
+    }
+}
+
+static void name_foreign_data(struct removal *r, const struct mu_app *app)
+{
+    for (size_t i = 0;
+         i < (app->pod != NULL ? app->pod->volume_count : app->volumes.count); i++) {
+        const char *path = app->pod != NULL ? app->pod->volumes[i].host_path
+                                            : app->volumes.v[i].host_path;
+        if (path != NULL && path[0] == '/' && plug_may_hold_data(path)) {
+            prj_plan_keep(r->plan, "path", path,
+                          mu_xasprintf("The host path %s stays.", path));
+        }
+    }
+    for (size_t i = 0; i < app->externals.count; i++) {
+        keep_external(r->plan, app->externals.v[i].name);
+    }
+    name_engine_volumes(r->plan, app);
+    for (size_t i = 0; i < app->borrows.count; i++) {
+        const struct plug_borrow b = plug_borrow_at(app, i);
+        if (!mrt_is_below(b.lender, r->j->id)) {
+            prj_plan_keep(r->plan, "lent", b.lender,
+                          mu_xasprintf("The volume %s stays, because it belongs to %s.",
+                                       b.volume, b.lender));
+        }
+    }
+}
+
+/* ---- the plan ---- */
+
+static void plan_app_removal(struct removal *r, const struct mu_app *app)
+{
+    name_foreign_data(r, app);
+    if (app->backup_json != NULL) {
+        prj_plan_keep(r->plan, "backup", app->id,
+                      mu_xasprintf("The backups of %s stay at their target.", app->id));
+    }
+    if (!plug_is_listed(&r->lenders, app->id)) {
+        (void)prj_plan_app(r->plan, PRJ_VERB_DELETE, app, NULL);
+        (void)r->p->from.core->query(r->p->from.core, MU_Q_HOMES, app->id, name_home, r);
+        return;
+    }
+    if (!app->holds_only && app->instances + app->jobs_before.count > 0) {
+        prj_plan_retire(r->plan, app);
+    }
+    prj_plan_keep(r->plan, "lent", app->id,
+                  mu_xasprintf("%s stays with its volumes and without a task, because it "
+                               "lends one to another project.",
+                               app->id));
+}
+
+static void plan_secret_removal(struct removal *r)
+{
+    struct mu_strings names = {0};
+    prj_secrets_list(r->p, r->j->id, &names);
+    for (size_t i = 0; i < names.count; i++) {
+        const char *name = names.v[i];
+        mu_auto_free char *as_app = mu_xasprintf("/%s", name);
+        const char *why =
+            mu_pairs_get(&r->j->book.secrets, name) == NULL
+                ? "it was set by hand, or before the project's records began"
+            : plug_is_listed(&r->secrets, name) ? "an app or job that stays names it"
+            : !plug_may(r->v, MU_ACTION_SET_SECRETS, name) ? "you may not delete it"
+                                                           : NULL;
+        if (why == NULL) {
+            mu_pairs_add(&r->plan->removed, "secret", name);
+        } else if (prj_may_see(r->v, as_app)) {
+            prj_plan_keep(r->plan, "secret", name,
+                          mu_xasprintf("The secret %s stays, because %s.", name, why));
+        }
+    }
+    mu_strings_release(&names);
+}
+
+static void plan_image_removal(struct removal *r)
+{
+    struct mu_pairs images = {0};
+    prj_images_list(r->p, r->j->id, true, &images);
+    for (size_t i = 0; i < images.count; i++) {
+        if (prj_may_change(r->v, images.v[i].value) &&
+            !plug_is_listed(&r->lenders, images.v[i].value)) {
+            mu_pairs_add(&r->plan->removed, "image", images.v[i].key);
+        }
+    }
+    mu_pairs_release(&images);
+}
+
+/* A Compose file has no subgroups. So the user of /team does not mean /team/shop. */
+static int check_inner_projects(const struct prj_project *j, struct mu_error *err)
+{
+    for (size_t i = 0; i < j->survey.apps.count; i++) {
+        const struct mu_app *app = j->survey.apps.v[i].now;
+        size_t len = (size_t)(strrchr(app->id, '/') - app->id);
+        if (len > strlen(j->id) && prj_is_of_compose(app)) {
+            return mu_fail(err, MU_E_CONFLICT,
+                           "The project %.*s lies inside this one. Remove it first.",
+                           (int)len, app->id);
+        }
+    }
+    return 0;
+}
+
+int prj_plan_removal(const struct prj *p,
+                     const struct prj_project *j,
+                     const struct plug_viewer *v,
+                     struct prj_plan *plan,
+                     struct mu_error *err)
+{
+    struct removal r = {.p = p, .j = j, .v = v, .plan = plan};
+    int rc = check_inner_projects(j, err);
+    if (rc == 0 && find_needs(&r) < 0) {
+        rc = mu_fail(err, MU_E_UNAVAILABLE, "The leader has changed. Try again.");
+    }
+    for (size_t i = 0; rc == 0 && i < j->survey.jobs.count; i++) {
+        prj_plan_doom_job(plan, j->survey.jobs.v[i].now);
+        name_foreign_data(&r, j->survey.jobs.v[i].now->task);
+    }
+    for (size_t i = 0; rc == 0 && i < j->survey.apps.count; i++) {
+        plan_app_removal(&r, j->survey.apps.v[i].now);
+    }
+    if (rc == 0) {
+        plan_secret_removal(&r);
+        plan_image_removal(&r);
+        plan->removes_group = j->survey.has_group && r.lenders.count == 0;
+    }
+    mu_strings_release(&r.lenders);
+    mu_strings_release(&r.secrets);
+    return rc;
+}
+
+void prj_plan_down(const struct prj_project *j, struct prj_plan *plan)
+{
+    for (size_t i = 0; i < j->survey.apps.count; i++) {
+        const struct mu_app *app = j->survey.apps.v[i].now;
+        if (app->disk_count > 0) {
+            prj_plan_keep(
+                plan, "volume", app->id,
+                mu_xasprintf(
+                    "The volumes of %s keep their data until somebody deletes them.",
+                    app->id));
+        }
+        for (size_t k = 0; k < app->exposed_count; k++) {
+            const struct mu_exposed *e = &app->exposed[k];
+            mu_auto_free char *name = e->host != NULL
+                                          ? mu_xasprintf("name %s", e->host)
+                                          : mu_xasprintf("port %u", e->public_port);
+            if (e->host != NULL || e->public_port != 0) {
+                prj_plan_keep(
+                    plan, "address", name,
+                    mu_xasprintf("The %s stays reserved for %s.", name, app->id));
+            }
+        }
+    }
+}

@@ -1,0 +1,25 @@
+/* Decides what goes with a project and what stays, and says so. It reads the volumes, the
+ * secrets, the images and the other projects, and changes nothing. Loop thread. */
+#ifndef PRJ_REMOVAL_H
+#define PRJ_REMOVAL_H
+
+#include "plan.h"
+
+/* MU_E_CONFLICT: another project lies inside this one. */
+int prj_plan_removal(const struct prj *p,
+                     const struct prj_project *j,
+                     const struct plug_viewer *v,
+                     struct prj_plan *plan,
+                     struct mu_error *err);
+/* Name what a project keeps while it is down. */
+void prj_plan_down(const struct prj_project *j, struct prj_plan *plan);
+
+/* Add the names of the stored secrets below the project's name. */
+void prj_secrets_list(const struct prj *p, const char *project, struct mu_strings *out);
+/* Add name -> app's id for each pushed image. only_own: that no other project needs. */
+void prj_images_list(const struct prj *p,
+                     const char *project,
+                     bool only_own,
+                     struct mu_pairs *out);
+
+#endif

@@ -1,0 +1,329 @@
+/* See rollback.h. */
+#include "rollback.h"
+
+#include "apps/app_borrows.h"
+#include "apps/app_fields.h"
+#include "apps/rollback/protection.h"
+#include "codec_records.h"
+#include "kit/texts.h"
+#include "rights/walls.h"
+
+struct way_back {
+    const struct prj_project *j;
+    struct prj_plan *plan;
+    /* id -> its first change after the target, and the first one with another count. */
+    struct mu_omap first, first_count;
+};
+
+static void collect_later_changes(struct way_back *w, uint32_t target)
+{
+    const struct prj_book *b = &w->j->book;
+    for (size_t i = b->releases.count; i-- > 0 && b->releases.v[i].number > target;) {
+        for (size_t k = 0; k < b->releases.v[i].changes.count; k++) {
+            struct prj_change *c = &b->releases.v[i].changes.v[k];
+            (void)mu_omap_put(&w->first, c->id, c);
+            if (c->count_before != c->count_after) {
+                (void)mu_omap_put(&w->first_count, c->id, c);
+            }
+        }
+    }
+}
+
+/* ---- single members ---- */
+
+/* This and the next such function return false if the old definition is not kept. */
+static bool take_job_back(struct way_back *w, const struct prj_change *c)
+{
+    const struct job *now = prj_survey_job(&w->j->survey, c->id);
+    const struct job *old = prj_job_at(w->j, c->id, c->before_ms);
+    const struct prj_member *m = prj_book_member(&w->j->book, c->id);
+    bool is_paused = m != NULL && m->is_stopped;
+    if (c->event == PRJ_CREATED && now != NULL) {
+        prj_plan_doom_job(w->plan, now);
+    } else if (old != NULL && (now == NULL || !prj_jobs_are_alike(old, now, is_paused))) {
+        prj_plan_job(w->plan, PRJ_VERB_RESTORE, now, old)->after->schedule.is_enabled &=
+            !is_paused;
+    }
+    return c->event == PRJ_CREATED || old != NULL;
+}
+
+/* The definition that an app of the survey has after the rollback, apart from details. */
+static const struct mu_app *rough_result(const struct way_back *w,
+                                         const struct mu_app *now)
+{
+    const struct prj_change *c = mu_omap_get(&w->first, now->id);
+    const struct mu_app *old = c != NULL ? prj_app_at(w->j, c->id, c->before_ms) : NULL;
+    return old != NULL ? old : now;
+}
+
+static bool
+stays_borrowed(const struct way_back *w, const char *lender, const char *volume)
+{
+    bool stays = false;
+    for (size_t i = 0; i < w->j->survey.apps.count && !stays; i++) {
+        stays = plug_borrows_from(rough_result(w, w->j->survey.apps.v[i].now), lender,
+                                  volume);
+    }
+    return stays;
+}
+
+/* Give `app` the volumes of `other` that it lacks, and that somebody will borrow. */
+static void
+add_lent_volumes(const struct way_back *w, struct mu_app *app, const struct mu_app *other)
+{
+    for (size_t i = 0; i < other->disk_count; i++) {
+        const struct mu_persistent_volume *from = &other->disks[i];
+        if (plug_disk_at(app, from->container_path) != NULL ||
+            !(app->holds_only || stays_borrowed(w, app->id, from->container_path))) {
+            continue;
+        }
+        struct mu_persistent_volume *to = mu_app_add_disk(app);
+        *to = (struct mu_persistent_volume){.container_path =
+                                                mu_xstrdup(from->container_path),
+                                            .disk = from->disk,
+                                            .size_milli = from->size_milli,
+                                            .max_size_milli = from->max_size_milli};
+        for (size_t k = 0; k < from->constraint_count; k++) {
+            const struct mu_constraint *rule = &from->constraints[k];
+            *mu_persistent_volume_add_constraint(to) = (struct mu_constraint){
+                mu_xstrdup(rule->field), rule->op, mu_xstrdup(rule->value)};
+        }
+        mu_text_set(&app->volume_order, NULL);
+    }
+}
+
+static bool is_route_needed(const void *arg, const struct mu_exposed *route)
+{
+    const struct way_back *w = arg;
+    mu_omap_foreach (e, &w->first) {
+        const struct mu_app *old =
+            prj_app_at(w->j, e->key, ((const struct prj_change *)e->value)->before_ms);
+        for (size_t i = 0; old != NULL && i < old->exposed_count; i++) {
+            const struct mu_exposed *own = &old->exposed[i];
+            if ((route->public_port != 0 && own->public_port == route->public_port) ||
+                (route->host != NULL && plug_same_text(own->host, route->host) &&
+                 plug_same_text(own->path, route->path))) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static void retire_added_app(struct way_back *w, const struct mu_app *now)
+{
+    prj_plan_retire(w->plan, now);
+    struct prj_app_step *s = &w->plan->apps.v[w->plan->apps.count - 1];
+    for (size_t i = 0; i < now->exposed_count; i++) {
+        if (is_route_needed(w, &now->exposed[i])) {
+            mu_app_clear_exposed(s->after);
+        }
+    }
+    if (now->instances == 0 && !prj_book_member(&w->j->book, now->id)->is_stopped &&
+        mu_app_same_config(now, s->after)) {
+        mu_app_unref(s->before);
+        mu_app_unref(s->after);
+        w->plan->apps.count--;
+    } else if (now->disk_count + now->borrows.count > 0) {
+        prj_plan_keep(
+            w->plan, "volume", now->id,
+            mu_xasprintf("%s stays with 0 instances, and keeps its volumes.", now->id));
+    }
+}
+
+/* `now` may be NULL. */
+static struct mu_app *
+restored_app(const struct way_back *w, const struct mu_app *old, const struct mu_app *now)
+{
+    /* A holder has no task, and must keep the volumes of the added services. */
+    if (now != NULL && now->holds_only) {
+        struct mu_app *holder = mu_app_clone(now);
+        add_lent_volumes(w, holder, old);
+        return holder;
+    }
+    const struct mu_app *guarded =
+        now != NULL ? plug_protected_version(old, now, is_route_needed, w)
+                    : mu_app_ref(old);
+    struct mu_app *app = mu_app_clone(guarded);
+    const struct prj_change *counted = mu_omap_get(&w->first_count, old->id);
+    mu_app_unref(guarded);
+    app->instances = counted != NULL ? counted->count_before
+                     : now != NULL   ? now->instances
+                                     : 0;
+    if (now != NULL) {
+        bool is_suspended =
+            now->instances == 0 && prj_book_member(&w->j->book, now->id)->count > 0;
+        app->instances = is_suspended ? 0 : plug_instances_after(now, app);
+        add_lent_volumes(w, app, now);
+    }
+    return app;
+}
+
+static bool take_app_back(struct way_back *w, const struct prj_change *c)
+{
+    const struct prj_app *present = prj_survey_app(&w->j->survey, c->id);
+    const struct mu_app *now = present != NULL ? present->now : NULL;
+    const struct mu_app *old = prj_app_at(w->j, c->id, c->before_ms);
+    if (c->event == PRJ_CREATED && now != NULL && !now->holds_only) {
+        retire_added_app(w, now);
+    }
+    if (old == NULL) {
+        return c->event == PRJ_CREATED;
+    }
+    PLUG_AUTO_APP *app = restored_app(w, old, now);
+    if (now != NULL && now->instances == app->instances && mu_app_same_config(now, app) &&
+        mu_pairs_equal(&now->image_digests, &app->image_digests)) {
+        return true;
+    }
+    struct prj_app_step *s = prj_plan_app(w->plan, PRJ_VERB_RESTORE, now, app);
+    if (prj_survey_version(&w->j->survey, c->id, c->before_ms) != NULL) {
+        s->pins_of_ms = c->before_ms;
+    } else if (old->secret_versions.count + old->image_digests.count > 0) {
+        prj_plan_warn(
+            w->plan,
+            mu_xasprintf("%s gets the present values of its secrets and the present "
+                         "image of its tag, because only its definition was kept.",
+                         c->id));
+    }
+    if (now != NULL) {
+        plug_protection_lost(now, app, &w->plan->warnings);
+    }
+    return true;
+}
+
+/* ---- the whole project ---- */
+
+static int plan_way_back(const struct prj_project *j,
+                         uint32_t target,
+                         struct prj_plan *plan,
+                         struct mu_error *err)
+{
+    struct way_back w = {.j = j, .plan = plan};
+    int rc = 0;
+    plan->restores = target;
+    collect_later_changes(&w, target);
+    /* The jobs come first, because a retired app must let go of the doomed ones. */
+    for (const struct mu_omap_entry *e = w.first.last; e != NULL && rc == 0;
+         e = e->prev) {
+        if (!(prj_is_job(e->key) ? take_job_back : take_app_back)(&w, e->value)) {
+            rc = mu_fail(err, MU_E_CONFLICT,
+                         "The definition that %.100s had in release %u is not kept. "
+                         "Apply the files of that release.",
+                         e->key, target);
+        }
+    }
+    mu_omap_release(&w.first);
+    mu_omap_release(&w.first_count);
+    return rc;
+}
+
+uint32_t prj_rollback_default(const struct prj_project *j)
+{
+    const struct prj_release *r = prj_book_numbered(&j->book, j->book.last_number);
+    /* A rollback that has not reached its target is repeated. */
+    if (r != NULL && r->restores != 0 && (r->is_partial || r->outcome == PRJ_RUNNING)) {
+        return r->restores;
+    }
+    while (r != NULL) {
+        bool is_good =
+            !r->is_undone && (r->outcome == PRJ_SUCCEEDED || r->outcome == PRJ_UNKNOWN);
+        struct prj_plan plan = {0};
+        bool differs = is_good && (plan_way_back(j, r->number, &plan, NULL) < 0 ||
+                                   plan.apps.count + plan.jobs.count > 0);
+        prj_plan_release(&plan);
+        if (differs) {
+            return r->number;
+        }
+        r = prj_book_numbered(
+            &j->book, (is_good && r->restores != 0 ? r->restores : r->number) - 1);
+    }
+    return 0;
+}
+
+static bool runs_on_volume(const struct mu_app *app, const struct plug_borrow *b)
+{
+    return app != NULL && app->instances > 0 && !app->holds_only &&
+           (strcmp(app->id, b->lender) == 0
+                ? plug_disk_at(app, b->volume) != NULL
+                : plug_borrows_from(app, b->lender, b->volume));
+}
+
+/* One deployment stops and starts its apps at the same time. So a database that has been
+ * renamed would run twice on its files. */
+static int check_handover(const struct prj_plan *plan,
+                          const struct mu_app *borrower,
+                          struct mu_error *err)
+{
+    for (size_t i = 0; borrower != NULL && i < borrower->borrows.count; i++) {
+        const struct plug_borrow b = plug_borrow_at(borrower, i);
+        const char *leaving = NULL, *coming = NULL;
+        for (size_t k = 0; k < plan->apps.count; k++) {
+            const struct prj_app_step *s = &plan->apps.v[k];
+            bool did = runs_on_volume(s->before, &b), will = runs_on_volume(s->after, &b);
+            leaving = did && !will ? prj_app_step_id(s) : leaving;
+            coming = will && !did ? prj_app_step_id(s) : coming;
+        }
+        if (leaving != NULL && coming != NULL) {
+            return mu_fail(err, MU_E_CONFLICT,
+                           "%.50s and %.50s could write to the volume %.40s at the same "
+                           "time. Scale the first one to 0, or add --force.",
+                           leaving, coming, b.volume);
+        }
+    }
+    return 0;
+}
+
+/* An app that has been deleted has given up its volumes. */
+static int check_data(const struct prj_plan *plan, struct mu_error *err)
+{
+    int rc = 0;
+    for (size_t i = 0; i < plan->apps.count && rc == 0; i++) {
+        const struct prj_app_step *s = &plan->apps.v[i];
+        if (s->before == NULL && s->after->disk_count > 0) {
+            return mu_fail(err, MU_E_CONFLICT,
+                           "%.80s was deleted, and would come back with empty volumes. "
+                           "Add --force, and then use 'muster volume restore'.",
+                           s->after->id);
+        }
+        rc = check_handover(plan, s->before, err);
+        rc = rc != 0 ? rc : check_handover(plan, s->after, err);
+    }
+    return rc;
+}
+
+int prj_plan_rollback(const struct prj_project *j,
+                      const struct prj_order *order,
+                      struct prj_plan *plan,
+                      struct mu_error *err)
+{
+    uint32_t target = order->release != 0 ? order->release : prj_rollback_default(j);
+    const struct prj_release *r = prj_book_numbered(&j->book, target);
+    if (target == 0) {
+        return mu_fail(err, MU_E_NOT_FOUND,
+                       "%.60s has no earlier release that ran well. 'muster app versions "
+                       "%.60s' lists its releases.",
+                       j->id, j->id + 1);
+    }
+    if (r == NULL) {
+        return mu_fail(
+            err, MU_E_NOT_FOUND,
+            "%.60s has no release %u. 'muster app versions %.60s' lists its releases.",
+            j->id, target, j->id + 1);
+    }
+    if (r->is_undone) {
+        return mu_fail(err, MU_E_CONFLICT,
+                       "Release %u was rolled back before its end. To try it again, "
+                       "apply its files.",
+                       target);
+    }
+    const struct prj_release *next = prj_book_numbered(&j->book, target + 1);
+    if (next != NULL && next->kind == PRJ_CHANGE && next->at_ms < j->book.since_ms) {
+        prj_plan_warn(
+            plan,
+            mu_xasprintf("Release %u is older than the project's records, so its jobs "
+                         "and the apps that were deleted then do not come back.",
+                         target));
+    }
+    int rc = plan_way_back(j, target, plan, err);
+    return rc != 0 || order->forces ? rc : check_data(plan, err);
+}

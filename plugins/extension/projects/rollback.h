@@ -1,0 +1,17 @@
+/* Plans the way back to an earlier release. Each member that a later release has changed
+ * gets what it had before the first of these changes. The functions are pure. */
+#ifndef PRJ_ROLLBACK_H
+#define PRJ_ROLLBACK_H
+
+#include "plan.h"
+
+/* The newest release that ran well and differs from the present state. A repeated
+ * rollback goes further back. 0: there is none. */
+uint32_t prj_rollback_default(const struct prj_project *j);
+/* Errors: MU_E_NOT_FOUND, MU_E_CONFLICT. The caller releases the plan in any case. */
+int prj_plan_rollback(const struct prj_project *j,
+                      const struct prj_order *order,
+                      struct prj_plan *plan,
+                      struct mu_error *err);
+
+#endif
