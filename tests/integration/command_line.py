@@ -203,7 +203,7 @@ def mistakes_get_a_hint_and_an_exit_status():
         user.run("run", "--name", "/shop/web", "--mem=32", SLEEP)
         check("Did you mean '/shop/web'?" in user.error("app", "show", "shop/wbe", code=4), "a similar app is named")
         check("Did you mean '/shop/web'?" in user.error("app", "why", "web", code=4), "an app name without its group gets a hint")
-        check("'/shop' is a group with 1 app." in user.error("app", "show", "shop", code=4), "app show of a group reports that the id is a group")
+        check("'/shop' is a group with 1 app." in user.error("app", "scale", "shop", "2", code=4), "app scale of a group reports that the id is a group")
         check("no node 'nowhere'" in user.error("task", "list", "--node=nowhere", code=4), "a wrong host is named")
         check("  deployment promote accept" in user.out("help", "all"), "the longest command stands apart from its summary")
         check(user.out("help", "app").count("Usage:") == 1, "the help for the app commands contains no other help")

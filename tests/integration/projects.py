@@ -152,6 +152,22 @@ def a_removal_outlasts_its_leader_and_spares_a_lender():
         has((project(c), act(c, "delete")["changed"], c.ask("GET", "/v2/groups/shop")[0]), (None, False, 404), "the project is gone")
 
 
+def a_renamed_service_does_not_run_twice():
+    with Cluster(docker="") as c:
+        r = Repository(c, "shop")
+        project(c)
+        volume = {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 1}}]}
+        site = {"portDefinitions": [{"name": "http", "port": 0}], "expose": [{"port": "http", "host": "shop.example.org"}]}
+        apply(r, [app("db", container=volume, **site)])
+        renamed = app("pg", borrows=[{"app": "/shop/db", "volume": "data", "containerPath": "data"}], release={"before": "migrate"}, **site)
+        apply(r, [app("db", container=volume, instances=0), renamed], [job("migrate", "true")])
+        r.run("app rollback shop", 5, "/shop/pg and /shop/db could write")
+        act(c, "stop", services=["/shop/pg"])
+        r.run("app rollback shop", 0)
+        act(c, "start")
+        has((counts(c), jobs(c)), ({"db": 1, "pg": 0}, {}), "the new name gives up its address and its job, and does not start again")
+
+
 @contextlib.contextmanager
 def closed_cluster():
     with access.files(users=access.USERS, agent="agent a-secret", key="k" * 32, seal="ab" * 32) as f, access.signed_in("ops", "o-secret"):
@@ -258,5 +274,6 @@ def a_command_that_dies_leaves_an_interrupted_release():
 
 if __name__ == "__main__":
     cluster.main(a_rollback_takes_back_a_whole_release, an_existing_group_stops_and_starts, a_removal_outlasts_its_leader_and_spares_a_lender,
+                 a_renamed_service_does_not_run_twice,
                  *cluster.if_docker(a_deployer_runs_a_compose_project), *cluster.if_docker(old_jobs_keep_their_images_until_the_removal),
                  *cluster.if_long(a_backup_saves_each_service, a_command_that_dies_leaves_an_interrupted_release))

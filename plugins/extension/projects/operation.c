@@ -423,6 +423,7 @@ static void record_success(struct prj_operation *o)
         /* No version tells the book that a stopped app has retired. */
         if (m != NULL && s->verb == PRJ_VERB_RETIRE && s->before->instances == 0) {
             m->is_stopped = false;
+            m->count = 0;
         }
     }
     if (o->order.action == PRJ_DO_ROLLBACK) {
