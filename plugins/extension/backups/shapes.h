@@ -87,7 +87,7 @@ PLUG_SHAPE(LEDGER, LEDGER_FIELDS);
     F(TEXT, work) F(NUMBER, attempts) F(MAP, earlier) F(TEXT, stamp) F(LIST, borrowers) \
     F(TEXT, cancelled) F(TEXT, state) F(TEXT, note) F(TEXT, remark) F(TEXT, reason) \
     F(TEXT, backup) F(NUMBER, bytes) F(NUMBER, pauseMs) F(FLAG, down) F(NUMBER, began) \
-    F(FLAG, ending) F(NUMBER, ended) F(TEXT, of) F(TEXT, ofTarget) F(NUMBER, ofNumber)
+    F(FLAG, ending) F(NUMBER, ended) F(TEXT, of) F(TEXT, ofLedger)
 PLUG_SHAPE(OPERATION, OPERATION_FIELDS);
 
 /* Of one attempt (leader/actions.h). They are not stored. */

@@ -2,7 +2,6 @@
 #include "leader/origins.h"
 
 #include "kit/alloc.h"
-#include "kit/files.h"
 #include "peers/older/masters.h"
 
 /* This undoes the naming of bk_ledger(). */
@@ -17,9 +16,7 @@ json_t *bk_origin_of_ledger(const json_t *ledger)
     for (char *c = app; (c = strchr(c, '_')) != NULL;) {
         *c = '/';
     }
-    const char *digits = dot + 1;
-    return json_pack("{s:s,s:I,s:s%}", INSTANCE.app.key, app, INSTANCE.number.key,
-                     (json_int_t)plug_scan_u64(&digits), INSTANCE_ROW.to.key, name,
+    return json_pack("{s:s,s:s%}", INSTANCE.app.key, app, INSTANCE_ROW.to.key, name,
                      strcspn(name, " "));
 }
 
@@ -53,8 +50,9 @@ int bk_origin_choose(struct bk_env *env, json_t *record, struct mu_error *err)
         if (ms == 0 || !plug_has_text(origin, INSTANCE.app, of)) {
             continue;
         }
-        if (best_ms != 0 && plug_get_number(origin, INSTANCE.number) !=
-                                plug_get_number(record, OPERATION.ofNumber)) {
+        if (best_ms != 0 && !plug_has_text(ledger, LEDGER.repository,
+                                           plug_get_text(bk_origin_ledger(env, record),
+                                                         LEDGER.repository))) {
             return mu_fail(err, MU_E_CONFLICT,
                            "Several instances of %s have backups. Give the id of one "
                            "that 'muster volume backups' shows",
@@ -62,8 +60,7 @@ int bk_origin_choose(struct bk_env *env, json_t *record, struct mu_error *err)
         }
         if (ms > best_ms) {
             best_ms = ms;
-            plug_set(record, OPERATION.ofTarget, plug_share(origin, INSTANCE_ROW.to));
-            plug_set(record, OPERATION.ofNumber, plug_share(origin, INSTANCE.number));
+            plug_set(record, OPERATION.ofLedger, json_string(name));
         }
     }
     return best_ms != 0 ? 0
@@ -80,14 +77,13 @@ json_t *bk_origin_policy(const struct bk_env *env, const json_t *record)
     policy =
         policy != NULL ? policy : bk_policy(env, plug_get_text(record, OPERATION.app));
     policy = policy != NULL ? policy : json_object();
-    plug_set(policy, POLICY.to, plug_share(record, OPERATION.ofTarget));
+    json_auto_t *origin = bk_origin_of_ledger(bk_origin_ledger(env, record));
+    plug_set(policy, POLICY.to, plug_share(origin, INSTANCE_ROW.to));
     return policy;
 }
 
-json_t *bk_origin_ledger(struct bk_env *env, const json_t *record)
+json_t *bk_origin_ledger(const struct bk_env *env, const json_t *record)
 {
-    json_auto_t *origin = json_object();
-    plug_set(origin, INSTANCE.app, plug_share(record, OPERATION.of));
-    plug_set(origin, INSTANCE.number, plug_share(record, OPERATION.ofNumber));
-    return bk_ledger(env, plug_get_text(record, OPERATION.ofTarget), origin);
+    return json_object_get(env->leader->ledgers,
+                           plug_get_text(record, OPERATION.ofLedger));
 }
