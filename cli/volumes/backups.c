@@ -246,6 +246,16 @@ static void print_backup_reasons(struct cli_session *s, const json_t *one)
     warn_of_target(s, one);
 }
 
+/* The row of a standby repeats the backups of the role's holder. */
+static void drop_standbys(json_t *instances)
+{
+    for (size_t i = json_array_size(instances); i-- > 0;) {
+        if (json_is_true(json_object_get(json_array_get(instances, i), "standby"))) {
+            (void)json_array_remove(instances, i); /* the index is valid */
+        }
+    }
+}
+
 int cli_volume_backups(struct cli_session *s)
 {
     bool is_named = s->args.words.count > 0;
@@ -261,6 +271,7 @@ int cli_volume_backups(struct cli_session *s)
         cli_print_json(s, json_incref(answer));
         return CLI_DONE;
     }
+    drop_standbys(json_object_get(answer, "instances"));
     const json_t *one, *instances = json_object_get(answer, "instances");
     if (json_array_size(instances) == 0) {
         cli_hint(s, "No instance%s%s has the member 'backup' in its definition.",

@@ -128,6 +128,30 @@ static json_t *public_parts(const json_t *records, const struct call *c)
     return out;
 }
 
+static void name_home(json_t *row, const json_t *home)
+{
+    plug_set(row, INSTANCE_ROW.app, plug_share(home, HOME.app));
+    plug_set(row, INSTANCE_ROW.instance, plug_share(home, HOME.id));
+    plug_set(row, INSTANCE_ROW.number, plug_share(home, HOME.number));
+    plug_set(row, INSTANCE_ROW.host, plug_share(home, HOME.host));
+    plug_set(row, INSTANCE_ROW.lost, plug_share(home, HOME.lost));
+}
+
+/* Without rows, the other instances of a shared series would seem to have no backup. */
+static void list_standbys(const struct call *c, json_t *row)
+{
+    json_auto_t *homes = bk_homes(c->env, plug_get_text(row, INSTANCE_ROW.app));
+    for (size_t i = 0; i < json_array_size(homes); i++) {
+        const json_t *home = json_array_get(homes, i);
+        if (!plug_has_text(home, HOME.id, plug_get_text(row, INSTANCE_ROW.instance))) {
+            json_t *copy = json_copy(row);
+            name_home(copy, home);
+            plug_set(copy, INSTANCE_ROW.standby, json_true());
+            json_array_append_new(c->out, copy);
+        }
+    }
+}
+
 static void list_instance(void *arg, const struct bk_instance *i)
 {
     const struct call *c = arg;
@@ -135,11 +159,7 @@ static void list_instance(void *arg, const struct bk_instance *i)
         return;
     }
     json_t *row = json_object();
-    plug_set(row, INSTANCE_ROW.app, plug_share(i->home, HOME.app));
-    plug_set(row, INSTANCE_ROW.instance, plug_share(i->home, HOME.id));
-    plug_set(row, INSTANCE_ROW.number, plug_share(i->home, HOME.number));
-    plug_set(row, INSTANCE_ROW.host, plug_share(i->home, HOME.host));
-    plug_set(row, INSTANCE_ROW.lost, plug_share(i->home, HOME.lost));
+    name_home(row, i->home);
     plug_set(row, INSTANCE_ROW.to, plug_share(i->policy, POLICY.to));
     plug_set(row, INSTANCE_ROW.path, plug_share(i->policy, POLICY.path));
     plug_set(row, INSTANCE_ROW.targetExists,
@@ -157,6 +177,9 @@ static void list_instance(void *arg, const struct bk_instance *i)
     plug_set(row, INSTANCE_ROW.lacks,
              bk_coverage_gaps(c->env, plug_get_text(i->home, HOME.app)));
     json_array_append_new(c->out, row);
+    if (plug_get_flag(i->policy, POLICY.followsRole)) {
+        list_standbys(c, row);
+    }
 }
 
 /* The backups of apps that are deleted, or that have lost their member `backup`. */
