@@ -293,6 +293,7 @@ bool prj_jobs_are_alike(const struct job *a, const struct job *b, bool ignores_p
 
 static void encode_copy(const struct prj_copy *c, struct mu_buf *out)
 {
+    MU_PRE(c->app != NULL || c->job != NULL);
     struct mu_jw w;
     mu_jw_init(&w, out);
     mu_jw_object_begin(&w);
