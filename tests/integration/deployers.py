@@ -73,6 +73,19 @@ def parts_of_volumes_are_mounted_and_lead_nowhere_else():
     check(list(C.dir.glob("agent/volumes/**/a/c/note")), "the data stays")
 
 
+def an_engine_that_misses_the_pins_starts_nothing():
+    agent = C.processes[1]
+    web = {**SERVICE, "volumes": [{"type": "volume", "source": "data", "target": "/part", "volume": {"subpath": "a"}}]}
+    agent.prefix = ("unshare", "--mount")
+    restart(agent)
+    apply("shop/hidden", {"web": {**web, "scale": 0, "network_mode": "none"}}, volumes={"data": {}})
+    muster("deployer", "app", "scale", "shop/hidden/web", "1", "--detach")
+    wait(lambda: "--docker_trust_tasks" in str(C.app("shop/hidden/web").get("lastTaskFailure")), "the launch fails with advice")
+    agent.args.append("--docker_trust_tasks")
+    restart(agent)
+    C.wait_running("shop/hidden/web", 1)
+
+
 def a_refusal_quotes_the_file_and_an_approval_ends_it():
     media = f"{C.dir}/media"
     vpn = {**IDLE, "cap_add": ["CHOWN", "net_admin"], "network_mode": "host", "labels": {"traefik.enable": "true"}, "volumes": [f"{media}/:/m:ro", "old:/old", "disk:/disk"]}
@@ -200,7 +213,8 @@ if __name__ == "__main__":
             try:
                 cluster.main(a_run_gets_the_network_of_its_role, processes_are_shared_only_among_own_services, a_backup_goes_to_another_project,
                              a_group_has_its_own_receivers, a_user_changes_the_own_password, parts_of_volumes_are_mounted_and_lead_nowhere_else,
-                             a_global_service_has_a_volume_of_its_group, a_refusal_quotes_the_file_and_an_approval_ends_it)
+                             a_global_service_has_a_volume_of_its_group, a_refusal_quotes_the_file_and_an_approval_ends_it,
+                             *cluster.if_long(an_engine_that_misses_the_pins_starts_nothing))
             except SystemExit as end:
                 if end.code:  # the cluster then prints its log
                     raise

@@ -46,7 +46,7 @@ static void command_names_are_completed(void **state)
 {
     (void)state;
     check_words((const char *const[]){"muster", "a", NULL}, CLI_NOTHING,
-                "apply app alert agent ");
+                "apply app alert approval agent ");
     check_words((const char *const[]){"muster", "app", "s", NULL}, CLI_NOTHING,
                 "show set scale stats ");
     check_words((const char *const[]){"muster", "nothing", "", NULL}, CLI_NOTHING, "");
@@ -89,7 +89,7 @@ static void options_may_come_before_the_command(void **state)
         enum cli_kind kind;
         const char *wanted;
     } cases[] = {
-        {{"muster", "--url=http://m1:80", "ap"}, CLI_NOTHING, "apply app "},
+        {{"muster", "--url=http://m1:80", "ap"}, CLI_NOTHING, "apply app approval "},
         {{"muster", "--url=m1", "--json", "app", "sh"}, CLI_NOTHING, "show "},
         {{"muster", "--url", "m1", "app", "show", ""}, CLI_APP, ""},
         {{"muster", "--url", "m"}, CLI_NOTHING, ""},
