@@ -252,9 +252,9 @@ const char *plug_setting_gives(const char *setting)
         return "the addresses, routes and firewall of the service's network, and more of "
                "the kernel to attack. With network_mode=host, that is the host's network";
     }
+    mu_auto_free char *key = plug_copy(setting, len);
     for (size_t i = 0; i < PLUG_COUNT_OF(setting_keys); i++) {
-        if (strlen(setting_keys[i].key) == len &&
-            setting_begins(setting, setting_keys[i].key)) {
+        if (strcmp(key, setting_keys[i].key) == 0) {
             return setting_keys[i].gives;
         }
     }

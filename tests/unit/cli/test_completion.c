@@ -46,7 +46,7 @@ static void command_names_are_completed(void **state)
 {
     (void)state;
     check_words((const char *const[]){"muster", "a", NULL}, CLI_NOTHING,
-                "apply app alert approval agent ");
+                "apply app alert address approval agent ");
     check_words((const char *const[]){"muster", "app", "s", NULL}, CLI_NOTHING,
                 "show set scale stats ");
     check_words((const char *const[]){"muster", "nothing", "", NULL}, CLI_NOTHING, "");
