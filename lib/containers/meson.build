@@ -1,4 +1,4 @@
-containers_libc_sources = files('output_limit.c', 'stop_plan.c')
+containers_libc_sources = files('output_limit.c', 'output_times.c', 'stop_plan.c')
 plug_libc_sources = kit_libc_sources + containers_libc_sources # muster-container compiles these files without the library
 common_sources += containers_libc_sources + files('cgroup_usage.c', 'handover.c', 'sandbox_file.c', 'sandboxes.c', 'users.c')
 

@@ -30,7 +30,7 @@ SERVICES_HEADERS = {"lib/base/hash.h", "lib/base/list.h", "lib/base/map.h"}  # l
 # and a view. older/words.h and rollback/protection.h are pure, and rights/verdict.h only reads views. Each user of lib/domain may include them.
 PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "lib/containers/docker_options.h", "lib/containers/linux_info.h", "lib/peers/mesos_release.h",
                      "lib/services/traffic/role_check.h",
-                     "lib/containers/nest.h", "lib/containers/volume_parts.h",
+                     "lib/containers/nest.h", "lib/containers/output_times.h", "lib/containers/volume_parts.h",
                      "lib/apps/app_borrows.h", "lib/apps/app_network.h", "lib/apps/app_of_task.h", "lib/apps/app_ports.h", "lib/apps/app_secrets.h", "lib/apps/job_view.h",
                      "lib/apps/home_keys.h", "lib/apps/local_volume.h", "lib/containers/may_finish.h", "lib/apps/moves.h", "lib/containers/rlimits.h", "lib/services/traffic/evidence.h",
                      "lib/services/traffic/site.h", "lib/apps/active_runs.h", "lib/rights/verdict.h", "lib/apps/rollback/protection.h", "lib/apps/app_failover.h",

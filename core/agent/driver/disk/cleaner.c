@@ -13,6 +13,7 @@
 #include "agent/driver/disk/remove_tree.h"
 #include "agent/driver/mounts/stranded.h"
 #include "base/alloc.h"
+#include "containers/output_times.h"
 
 struct cleaner {
     const struct mu_host *host;
@@ -75,6 +76,13 @@ static void work_remove(void *arg)
     j->status = stranded_check(j->of->stranded, j->sandbox, &j->err);
     if (j->status == 0) {
         j->status = remove_tree(j->sandbox, &j->of->is_cancelled, &j->err);
+    }
+    const char *name = strrchr(j->sandbox, '/');
+    for (int i = 0; j->status == 0 && i < 2; i++) {
+        mu_auto_free char *times =
+            mu_xasprintf("%.*s/" PLUG_TIMES_NAME, (int)(name - j->sandbox), j->sandbox,
+                         name + 1, i == 0 ? "stdout" : "stderr");
+        (void)unlink(times); /* a silent task has none */
     }
     if (j->status == 0) {
         remove_empty_parents(j->of, j->sandbox);

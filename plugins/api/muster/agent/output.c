@@ -6,15 +6,21 @@
 #include "agent/output.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
+
+#include <muster/time.h>
 
 #include "agent/output_file.h"
 #include "agent/sandbox.h"
 #include "agent/transfer.h"
+#include "containers/output_times.h"
 #include "kit/alloc.h"
+#include "kit/files.h"
 #include "peers/refusal.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
@@ -22,6 +28,7 @@
 /* While a task writes nothing, its file is polled. After this many polls, ask the core
  * whether the task has ended. */
 #define LOOKS_PER_QUESTION 5
+#define YEAR_10000_MS INT64_C(253402300800000)
 
 struct output {
     /* the request */
@@ -30,8 +37,12 @@ struct output {
     const char *name;        /* "stdout" or "stderr" */
     bool follows, has_offset, has_tail;
     uint64_t offset, tail, limit;
+    bool has_times;
+    uint64_t since_ms;
     /* the work */
     struct mst_output_file file;
+    int times_fd;    /* -1: not open yet */
+    bool is_in_line; /* the last line of the answer has no end yet */
     /* The file did not exist when the request arrived, so the client gets the whole
      * file. */
     bool was_missing;
@@ -42,6 +53,62 @@ struct output {
     bool has_ended;
     unsigned looks;
 };
+
+/* The file appears with the first output. */
+static void open_times(struct output *o)
+{
+    if (o->times_fd < 0) {
+        mu_auto_free char *sandbox = plug_format("%s%s", o->sandbox, o->old.below);
+        int folder = plug_times_open_folder(sandbox);
+        o->times_fd = plug_times_open(folder, sandbox, o->name, O_RDONLY);
+        plug_close(folder);
+    }
+}
+
+static void skip_older(struct output *o)
+{
+    /* The size comes first, because the task may write during the search. */
+    int64_t size = lseek(o->file.fd, 0, SEEK_END);
+    open_times(o);
+    int64_t from = plug_times_find(o->times_fd, (int64_t)o->since_ms);
+    from = from < size ? from : size;
+    if (from > o->file.offset) {
+        mst_output_seek(&o->file, from);
+    }
+}
+
+/* Like mst_output_read(), with the time before each line. */
+static int64_t read_with_times(struct output *o, struct mu_buf *out, size_t max)
+{
+    MU_AUTO_BUF(text, 2 * max + 1);
+    int64_t n = mst_output_read(&o->file, &text, max);
+    if (n <= 0) {
+        return n;
+    }
+    open_times(o);
+    int64_t start = o->file.offset - n, wall_ms = 0;
+    mu_auto_free struct plug_moment *moments =
+        plug_alloc_array(text.len, sizeof(*moments));
+    size_t count = plug_times_read(o->times_fd, start, moments, text.len), next = 0;
+    for (size_t at = 0, len; at < text.len; at += len) {
+        const char *end = memchr(text.data + at, '\n', text.len - at);
+        len = end != NULL ? (size_t)(end + 1 - text.data) - at : text.len - at;
+        while (next < count && moments[next].offset <= start + (int64_t)at) {
+            wall_ms = moments[next++].wall_ms;
+        }
+        char time[MU_TIME_TEXT] = "";
+        if (wall_ms > 0 && wall_ms < YEAR_10000_MS) {
+            mu_time_format(wall_ms, time);
+        }
+        if (!o->is_in_line) {
+            (void)mu_buf_puts(out, time);
+            (void)mu_buf_puts(out, time[0] != '\0' ? " " : PLUG_NO_TIME);
+        }
+        (void)mu_buf_append(out, text.data + at, len);
+        o->is_in_line = end == NULL;
+    }
+    return n;
+}
 
 static void place(struct output *o)
 {
@@ -54,6 +121,9 @@ static void place(struct output *o)
         mst_output_seek(&o->file, (int64_t)o->offset);
     } else if (o->has_tail) {
         mst_output_tail(&o->file, o->tail);
+    }
+    if (o->since_ms > 0) {
+        skip_older(o);
     }
     o->begin = o->file.offset;
 }
@@ -95,8 +165,12 @@ static enum mst_more read_output(void *source, struct mu_buf *out)
         return MST_BROKEN;
     }
     uint64_t left = o->limit - o->sent;
-    size_t max = left < MST_PIECE_BYTES ? (size_t)left : MST_PIECE_BYTES;
-    int64_t n = o->file.fd >= 0 ? mst_output_read(&o->file, out, max) : 0;
+    /* Each byte may be a line. */
+    size_t room = MST_PIECE_BYTES / (o->has_times ? PLUG_TIME_PREFIX + 1 : 1);
+    size_t max = left < room ? (size_t)left : room;
+    int64_t n = o->file.fd < 0 ? 0
+                : o->has_times ? read_with_times(o, out, max)
+                               : mst_output_read(&o->file, out, max);
     if (n < 0) {
         return MST_BROKEN;
     }
@@ -143,10 +217,12 @@ static bool begin(void *source, struct mst *m, struct mu_http_exchange *x)
         {"Cache-Control", "no-store"},
         {"X-Content-Type-Options", "nosniff"},
         {"Muster-Offset", offset},
+        {"Muster-Times", "true"},
     };
     /* Do not compress output that the client follows, because a compressor would hold
      * back the newest lines. */
-    m->host->http_stream_begin(x, 200, headers, PLUG_COUNT_OF(headers), !o->follows);
+    m->host->http_stream_begin(x, 200, headers, PLUG_COUNT_OF(headers) - !o->has_times,
+                               !o->follows);
     return true;
 }
 
@@ -154,6 +230,7 @@ static void release(void *source)
 {
     struct output *o = source;
     mst_output_close(&o->file);
+    plug_close(o->times_fd);
     free(o->task_id);
     free(o->sandbox);
     free(o->old.work_dir);
@@ -179,6 +256,8 @@ static bool read_request(struct mst *m, struct mu_http_exchange *x, struct outpu
         !mst_get_number(m, x, "offset", INT64_MAX, &o->offset) ||
         !mst_get_number(m, x, "tail", MST_TAIL_MAX, &o->tail) ||
         !mst_get_number(m, x, "limit", INT64_MAX, &o->limit) ||
+        !mst_get_number(m, x, "since_ms", INT64_MAX, &o->since_ms) ||
+        !mst_get_flag(m, x, "times", &o->has_times) ||
         !mst_get_flag(m, x, "follow", &o->follows)) {
         return false;
     }
@@ -209,6 +288,7 @@ void mst_on_output(void *arg,
     struct output *o = PLUG_NEW(struct output);
     (void)req;
     o->file.fd = -1;
+    o->times_fd = -1;
     if (!read_request(m, x, o) ||
         (!mst_old_task_wanted(m, x, &o->old) &&
          !mst_sandbox_wanted(m, x, MU_ACTION_ACCESS_SANDBOXES, &sandbox))) {

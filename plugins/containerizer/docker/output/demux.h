@@ -58,7 +58,7 @@ struct dkr_demux {
     /* The first bytes of the message, which may be its time. */
     char start[DKR_TIME_MAX + 1];
     size_t start_len;
-    char stamp[DKR_STAMP_LEN + 1]; /* the time of the message */
+    char stamp[DKR_STAMP_LEN + 1]; /* the time of the message; on_bytes may read it */
     bool has_stamp, in_message, is_dropped;
     int stream;
     /* The bytes that are left in the frame. Without frames, the bytes that are left until

@@ -14,6 +14,7 @@
 #include "containers/output_limit.h"
 #include "containers/sandbox_file.h"
 #include "kit/alloc.h"
+#include "kit/files.h"
 #include "settings/values.h"
 #include "text.h"
 
@@ -313,6 +314,28 @@ int dkr_log_files_append(const struct dkr_log_files *f,
     limit_size(fd, f->max);
     close(fd);
     return rc;
+}
+
+void dkr_log_files_time(const struct dkr_log_files *f,
+                        int stream,
+                        struct plug_moment *moments,
+                        size_t count)
+{
+    uint64_t size[DKR_STREAMS];
+    int dir = open_sandbox(f, NULL);
+    if (dir < 0) {
+        return; /* dkr_log_files_append() reports that */
+    }
+    file_sizes(dir, size);
+    close(dir);
+    for (size_t i = 0; i < count; i++) {
+        moments[i].offset += (int64_t)size[stream];
+    }
+    int folder = plug_times_open_folder(f->sandbox);
+    int fd = plug_times_open(folder, f->sandbox, names[stream], O_RDWR | O_CREAT);
+    plug_times_append(fd, moments, count, f->max / 4);
+    plug_close(fd);
+    plug_close(folder);
 }
 
 int dkr_log_files_note(const struct dkr_log_files *f,

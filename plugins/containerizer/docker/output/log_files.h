@@ -11,6 +11,7 @@
 
 #include <muster/error.h>
 
+#include "containers/output_times.h"
 #include "demux.h"
 
 struct dkr_log_files {
@@ -36,6 +37,12 @@ int dkr_log_files_append(const struct dkr_log_files *f,
                          size_t len,
                          size_t *out_written,
                          struct mu_error *err);
+/* Note the times of the output that is appended next. The offsets count from its
+ * beginning, and are changed. */
+void dkr_log_files_time(const struct dkr_log_files *f,
+                        int stream,
+                        struct plug_moment *moments,
+                        size_t count);
 /* Write the positions into the note. */
 int dkr_log_files_note(const struct dkr_log_files *f,
                        const struct dkr_position pos[DKR_STREAMS],

@@ -39,12 +39,20 @@ enum {
 
 enum job_type { JOB_OPEN, JOB_WRITE, JOB_FORGET };
 
+/* The times of the output in one buffer. */
+struct dkr_moments {
+    struct plug_moment *v;
+    size_t count, cap;
+    char last[sizeof("2014-05-06T07:08:09.012") - 1];
+};
+
 /* A job for the worker thread. While it runs, only the worker touches it. */
 struct job {
     enum job_type type;
     const struct dkr_log_files *files;
     bool is_resumed;
     struct mu_buf data[DKR_STREAMS];
+    struct dkr_moments moments[DKR_STREAMS];
     struct dkr_position pos[DKR_STREAMS]; /* after this data; JOB_OPEN: the result */
     size_t written[DKR_STREAMS];
     int rc;
@@ -62,6 +70,7 @@ struct dkr_logs {
     struct dkr_demux demux;
     struct dkr_position committed[DKR_STREAMS]; /* everything before it is in the files */
     struct mu_buf pending[DKR_STREAMS];
+    struct dkr_moments moments[DKR_STREAMS];
     struct job job;
     bool is_busy;
 
@@ -119,6 +128,7 @@ static void logs_free(struct dkr_logs *logs)
 {
     for (int i = 0; i < DKR_STREAMS; i++) {
         mu_buf_release(&logs->pending[i]);
+        free(logs->moments[i].v);
         mu_buf_release(&logs->job.data[i]);
     }
     dkr_log_files_release(&logs->files);
@@ -169,6 +179,7 @@ static void job_write(struct job *job)
 {
     for (int i = 0; i < DKR_STREAMS && job->rc == 0; i++) {
         if (job->data[i].len > 0) {
+            dkr_log_files_time(job->files, i, job->moments[i].v, job->moments[i].count);
             job->rc = dkr_log_files_append(job->files, i, mu_buf_str(&job->data[i]),
                                            job->data[i].len, &job->written[i], &job->err);
         }
@@ -211,6 +222,7 @@ static void fall_back(struct dkr_logs *logs)
     logs->final_done = false;
     for (int i = 0; i < DKR_STREAMS; i++) {
         mu_buf_clear(&logs->pending[i]);
+        logs->moments[i].count = 0;
         logs->demux.pos[i] = logs->committed[i];
     }
     retry_later(logs);
@@ -278,6 +290,7 @@ static void on_work_done(void *arg)
     }
     for (int i = 0; i < DKR_STREAMS; i++) {
         mu_buf_release(&job->data[i]);
+        free(mu_steal(&job->moments[i].v));
     }
     tick(logs);
 }
@@ -293,6 +306,8 @@ static void start_job(struct dkr_logs *logs, enum job_type type)
         /* While the job runs, new output goes into fresh buffers. */
         for (int i = 0; i < DKR_STREAMS; i++) { /* the job takes over the buffers */
             job->data[i] = logs->pending[i];
+            job->moments[i] = logs->moments[i];
+            logs->moments[i] = (struct dkr_moments){0};
             mu_buf_init(&logs->pending[i], PENDING_ROOM);
         }
     }
@@ -317,6 +332,19 @@ static void say_missing(struct dkr_logs *logs, const char *why)
                         "\n[muster: output may be missing here, because %s]\n", why);
 }
 
+static void note_moment(struct dkr_logs *logs, int stream)
+{
+    struct dkr_moments *all = &logs->moments[stream];
+    struct plug_moment now = {.offset = (int64_t)logs->pending[stream].len};
+    const char *stamp = logs->demux.stamp;
+    bool is_same = all->count > 0 && memcmp(all->last, stamp, sizeof(all->last)) == 0;
+    if (!is_same && mu_time_parse(stamp, &now.wall_ms, NULL) == 0) {
+        memcpy(all->last, stamp, sizeof(all->last));
+        all->v = plug_grow(all->v, all->count, &all->cap, sizeof(*all->v));
+        all->v[all->count++] = now;
+    }
+}
+
 static void on_bytes(void *arg, int stream, const char *data, size_t len)
 {
     struct dkr_logs *logs = arg;
@@ -324,6 +352,7 @@ static void on_bytes(void *arg, int stream, const char *data, size_t len)
         logs->demux.has_gap = false;
         say_missing(logs, "the Docker engine rotated its log before the agent read it");
     }
+    note_moment(logs, stream);
     logs->read_bytes += len;
     logs->has_new_bytes = true;
     logs->has_stream_ended = false;

@@ -6,9 +6,11 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "containers/output_limit.h"
+#include "containers/output_times.h"
 
 /* The time until the next check, after much output, some output, and none. */
 #define FLOOD_MS 100
@@ -24,9 +26,13 @@
 int nat_outputs_open(struct nat_outputs *o,
                      struct nat_terminal *terminal,
                      const struct nat_spec *spec,
+                     int times_folder,
                      struct nat_fault *fault)
 {
-    *o = (struct nat_outputs){.max = spec->output_max, .terminal = terminal};
+    *o = (struct nat_outputs){.max = spec->output_max,
+                              .terminal = terminal,
+                              .sandbox = spec->sandbox,
+                              .times_folder = times_folder};
     /* These pages cost memory only while they are in use. */
     o->piece = mmap(NULL, PIECE_SIZE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS,
                     -1, 0);
@@ -82,6 +88,24 @@ static bool mention_loss(struct nat_output *out)
     return true;
 }
 
+static void note_time(struct nat_outputs *o, int i)
+{
+    struct nat_output *out = &o->v[i];
+    struct timespec t;
+    (void)clock_gettime(CLOCK_REALTIME, &t); /* NOLINT(banned): libc is all we have */
+    int64_t wall_ms = (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
+    if (wall_ms == out->noted_ms) {
+        return;
+    }
+    if (out->noted_ms == 0) {
+        out->times_fd = plug_times_open(o->times_folder, o->sandbox,
+                                        i == 0 ? "stdout" : "stderr", O_RDWR | O_CREAT);
+    }
+    out->noted_ms = wall_ms;
+    const struct plug_moment now = {lseek(out->file_fd, 0, SEEK_END), wall_ms};
+    plug_times_append(out->times_fd, &now, 1, o->max / 4);
+}
+
 size_t nat_outputs_copy(struct nat_outputs *o, int i)
 {
     struct nat_output *out = &o->v[i];
@@ -89,6 +113,7 @@ size_t nat_outputs_copy(struct nat_outputs *o, int i)
     if (len <= 0) {
         return 0;
     }
+    note_time(o, i);
     /* A file takes only a part of the data if there is no room for the rest. */
     ssize_t written = mention_loss(out) ? write(out->file_fd, o->piece, (size_t)len) : 0;
     out->lost_bytes += (uint64_t)(written > 0 ? len - written : len);

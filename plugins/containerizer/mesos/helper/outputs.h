@@ -26,11 +26,15 @@ struct nat_output {
     /* `cut` is where the hole ends. `seen` is the file's size at the last check. */
     off_t cut, seen;
     uint64_t lost_bytes; /* not yet mentioned in the file */
+    int times_fd;        /* containers/output_times.h */
+    int64_t noted_ms;    /* its last time; 0: it is not open yet */
 };
 
 struct nat_outputs { /* zeroed: no pipes and no files */
     uint64_t max;    /* bytes per file; 0: no limit */
     struct nat_terminal *terminal;
+    const char *sandbox;
+    int times_folder;
     bool has_files;
     char *piece; /* the buffer for copying */
     bool has_used_buffer;
@@ -45,10 +49,11 @@ struct nat_outputs { /* zeroed: no pipes and no files */
 /* Create the pipes. Their ends for writing become the descriptors 1 and 2 of this
  * process. The command inherits them, and /proc/1/fd/1 leads to them if the supervisor is
  * process 1. If `terminal` is open, it takes the place of the first pipe, and there is no
- * second one. */
+ * second one. times_folder is from plug_times_open_folder(). */
 int nat_outputs_open(struct nat_outputs *o,
                      struct nat_terminal *terminal,
                      const struct nat_spec *spec,
+                     int times_folder,
                      struct nat_fault *fault);
 /* Take over the descriptors of the files. */
 void nat_outputs_take(struct nat_outputs *o, const int fds[NAT_OUTPUTS]);

@@ -33,6 +33,7 @@
 #include <unistd.h>
 
 #include "channel.h"
+#include "containers/output_times.h"
 #include "enter.h"
 #include "fault.h"
 #include "groups.h"
@@ -596,6 +597,8 @@ static int open_signals(struct supervisor *s)
 static int set_up(struct supervisor *s)
 {
     uint64_t start_ticks = 0;
+    /* The mounts may hide this directory. */
+    int times_folder = plug_times_open_folder(s->spec.sandbox);
     int rc = learn_own_pid(s, &start_ticks);
     if (rc == 0) {
         rc = open_signals(s);
@@ -610,7 +613,8 @@ static int set_up(struct supervisor *s)
         send_fault(s, NAT_WARNING);
     }
     if (rc == 0) {
-        rc = nat_outputs_open(&s->outputs, &s->terminal, &s->spec, &s->fault);
+        rc = nat_outputs_open(&s->outputs, &s->terminal, &s->spec, times_folder,
+                              &s->fault);
     }
     if (rc < 0) {
         return rc;
