@@ -270,6 +270,8 @@ static void find_running(void *arg, const void *row)
         o->is_running = d->phase != MU_PHASE_PAUSED;
         o->is_cancelled = !o->is_running; /* the failed app may be hidden */
         mst_write_phase(&o->answer.w, d);
+        mu_jw_kv_bool(&o->answer.w, "serves", d->serves);
+        mu_jw_kv_bool(&o->answer.w, "crashing", d->is_crashing);
         plug_kv_optional(&o->answer.w, "why", d->waiting_for);
     }
 }

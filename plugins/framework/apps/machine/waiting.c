@@ -577,6 +577,8 @@ void waiting_put_deployment(const struct scheduler *s,
             id, id + 1, id + 1);
         return;
     }
+    row->serves = goal_all_serve(s, d);
+    row->is_crashing = goal_any_crashes(s, d);
     /* Describe only one app, because a step may have thousands of apps. */
     const struct sched_app *a = first_awaited_app(s, d);
     if (a != NULL) {

@@ -634,7 +634,8 @@ bool release_yields(const struct scheduler *s,
                     const struct proposal *p,
                     const struct deployment *d)
 {
-    if (release_phase(d) < MU_PHASE_AWAITS_PROMOTION && MU_ID_EMPTY(d->release.undoes)) {
+    if (release_phase(d) < MU_PHASE_AWAITS_PROMOTION && MU_ID_EMPTY(d->release.undoes) &&
+        !goal_any_crashes(s, d)) {
         return false;
     }
     struct mu_map named = {0};

@@ -206,3 +206,43 @@ bool goal_has_its_instances(const struct sched_app *a)
     }
     return true;
 }
+
+static bool new_version_serves(const struct sched_app *a)
+{
+    struct goal g;
+    if (a->deployment != NULL && release_holds(a)) {
+        return false;
+    }
+    if (goal_has_its_instances(a)) {
+        return true;
+    }
+    goal_of(a, &g);
+    const uint32_t *n = a->tally.n[0];
+    return (g.mode == GOAL_RESTART || g.mode == GOAL_SCALE) && g.count > 0 &&
+           !slots_are_wanted(g.def) && n[CLASS_UP] + n[CLASS_FRESH] == g.count &&
+           tally_alive(&a->tally) == g.count;
+}
+
+bool goal_all_serve(const struct scheduler *s, const struct deployment *d)
+{
+    bool serves = d->current > 0 && d->current == d->plan.step_count &&
+                  d->release.halt == HALT_NONE;
+    for (size_t i = 0; serves && i < d->change_count; i++) {
+        const struct sched_app *a = app_get(s, d->changes[i].app_id);
+        serves = a == NULL || new_version_serves(a);
+    }
+    return serves;
+}
+
+bool goal_any_crashes(const struct scheduler *s, const struct deployment *d)
+{
+    for (size_t i = 0; i < d->change_count; i++) {
+        const struct mu_app *to = d->changes[i].to;
+        const struct sched_app *a =
+            to != NULL && to->may_end_at_start ? app_get(s, to->id) : NULL;
+        if (a != NULL && failure_tolerated(a) != NULL && !goal_has_its_instances(a)) {
+            return true;
+        }
+    }
+    return false;
+}

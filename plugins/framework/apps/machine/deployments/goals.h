@@ -9,6 +9,7 @@
 #include <muster/app.h>
 
 struct sched_app;
+struct scheduler;
 
 enum goal_mode {
     /* The app's step is over, or there is no deployment. The app stays as it is
@@ -39,5 +40,11 @@ bool goal_is_reached(const struct sched_app *a);
 bool goal_has_its_instances(const struct sched_app *a);
 /* May the app's deployment leave the current step, as far as this app is concerned? */
 bool goal_ends_step(const struct sched_app *a);
+
+struct deployment;
+/* Do the new instances have all traffic, so that only watches and stops are left? */
+bool goal_all_serve(const struct scheduler *s, const struct deployment *d);
+/* Does d wait for an app whose new instances have crashed, as mayEndAtStart allows? */
+bool goal_any_crashes(const struct scheduler *s, const struct deployment *d);
 
 #endif
