@@ -7,5 +7,8 @@
 #define PLUG_LABEL_DOCKER_STOP "MUSTER_COMPOSE_DOCKER_STOP"
 /* The container gets this name in the engine as soon as the name is free. */
 #define PLUG_LABEL_CONTAINER_NAME "MUSTER_COMPOSE_CONTAINER_NAME"
+/* The container starts only when a client has attached to it. The value is a
+ * plug_attach_lock() of entrance.h. */
+#define PLUG_LABEL_ATTACHED "MUSTER_COMPOSE_ATTACHED"
 
 #endif

@@ -17,6 +17,8 @@ struct plug_facts_calls {
      * MU_E_NOT_FOUND (only without `may_pull`), MU_E_INVALID (the pull has failed),
      * MU_E_UNAVAILABLE. */
     int (*ask)(void *instance, const char *image, bool may_pull, struct mu_buf *out);
+    /* The same, after a pull even if the engine has the image. */
+    int (*refresh)(void *instance, const char *image, struct mu_buf *out);
 };
 
 #endif

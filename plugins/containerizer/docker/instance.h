@@ -54,7 +54,8 @@ struct dkr_instance {
     struct dkr_stop *stops; /* stop.c: containers that were asked to stop */
 
     struct mu_exec *execs;      /* exec/driver.c: health checks and shells */
-    struct plug_jobs exec_jobs; /* one job for each entry of execs */
+    struct dkr_client *clients; /* container/client.c */
+    struct plug_jobs exec_jobs; /* one job for each entry of execs and clients */
 
     /* the recovery, while it is under way */
     size_t recover_left;

@@ -27,6 +27,7 @@ dkr_codec_sources = files(
 )
 dkr_log_files = files('output/log_files.c')
 dkr_driver_sources = dkr_log_files + files(
+    'container/client.c',
     'container/codec_submounts.c',
     'container/container.c',
     'container/driver.c',
@@ -43,6 +44,7 @@ dkr_driver_sources = dkr_log_files + files(
     'container/usage.c',
     'containerizer.c',
     'engine/engine.c',
+    'entrance.c',
     'exec/attach.c',
     'exec/driver.c',
     'exec/terminal.c',
@@ -60,5 +62,5 @@ dkr_driver_sources = dkr_log_files + files(
 )
 plugin_list += {'containerizer_docker': {
     'sources': dkr_pure_sources + dkr_codec_sources + dkr_driver_sources,
-    'deps': [dep_images, dep_http_wire, dep_common, dep_jansson, dep_uv, declare_dependency(include_directories: '.')],
+    'deps': [dep_images, dep_http_wire, dep_map, dep_common, dep_jansson, dep_uv, declare_dependency(include_directories: '.')],
 }}

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "container/client.h"
 #include "container/container.h"
 #include "container/driver.h"
 #include "container/orphans.h"
@@ -25,6 +26,7 @@
 #include "containers/images/credentials.h"
 #include "containers/images/facts.h"
 #include "engine/engine.h"
+#include "entrance.h"
 #include "exec/driver.h"
 #include "images/ahead.h"
 #include "images/dirs.h"
@@ -242,6 +244,7 @@ static void dkr_stop(void *instance, mu_cb stopped_cb, void *arg)
     dkr_facts_stop(in);
     dkr_stops_end(in);
     dkr_containers_stop(in);
+    dkr_clients_stop(in);
     dkr_report_recovery_over(in, -ECANCELED, "stopping");
     /* The engine's client stops last, because it is needed to end the programs that run
      * beside tasks (health checks and shells). */
@@ -268,11 +271,15 @@ static void dkr_destroy(void *instance)
     }
 }
 
-static const struct plug_facts_calls facts_calls = {sizeof(facts_calls), dkr_facts_ask};
+static const struct plug_facts_calls facts_calls = {sizeof(facts_calls), dkr_facts_ask,
+                                                    dkr_facts_refresh};
 static const struct plug_engine_dirs_calls dirs_calls = {sizeof(dirs_calls),
                                                          dkr_dirs_each};
 static const struct mu_interface dkr_offers[] = {
-    {PLUG_ENGINE_DIRS_INTERFACE, &dirs_calls}, {PLUG_FACTS_INTERFACE, &facts_calls}, {0}};
+    {PLUG_ENTRANCE_INTERFACE, &dkr_entrance_calls},
+    {PLUG_ENGINE_DIRS_INTERFACE, &dirs_calls},
+    {PLUG_FACTS_INTERFACE, &facts_calls},
+    {0}};
 
 MU_PLUGIN_DEFINE(containerizer_docker) = {
     MU_PLUGIN_HEAD,

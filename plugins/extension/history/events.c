@@ -185,6 +185,8 @@ static const struct wording {
     {"POST", "/muster/nodes/*/vacate", "The host ", " was told to vacate", OF_AGENT},
     {"POST", "/muster/nodes/*/reboot", "The host ", " was told to reboot", OF_AGENT},
     {"*", "/muster/tasks/*/exec", "A command in ", " was asked for", OF_TASK},
+    {"*", "/muster/tasks/*/enter", "A command in ", " was asked for", OF_TASK},
+    {"*", "/muster/tasks/*/copy", "Files of ", " were read or written", OF_TASK},
     {"GET", "/ui/exec/*", "A terminal in ", " was asked for", OF_TASK},
     {"PUT", "/muster/alerts/mutes/*", "The alerts of ", " were muted", OF_APP},
     {"DELETE", "/muster/alerts/mutes/*", "The alerts of ", " were unmuted", OF_APP},

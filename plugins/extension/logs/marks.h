@@ -1,4 +1,4 @@
-/* Output has no times. So the agent notes how long each output file was at which time.
+/* Not all output has times. So the agent notes how long each file was at which time.
  *
  * A file of marks is an array of struct lg_mark, in the host's byte order. It is not
  * synced, because a lost mark only makes a search show more. The halving of an output

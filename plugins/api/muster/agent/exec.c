@@ -15,6 +15,7 @@
 
 #include "agent/exec_frames.h"
 #include "agent/sandbox.h"
+#include "containers/entrance.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
 #include "requests/answers.h"
@@ -32,11 +33,12 @@
 struct mst_session {
     struct mst_session *next;
     struct mst *m;
-    struct mu_exec_call *program;
-    struct mu_stream *stream; /* NULL: the connection has ended */
-    struct mu_buf input;      /* frames that are not handled yet */
-    bool is_full;             /* the program accepts no input at the moment */
-    bool is_paused;           /* the output is paused for a slow client */
+    struct plug_program program;
+    struct mu_exec_call *of_core; /* NULL: the program is from containers/entrance.h */
+    struct mu_stream *stream;     /* NULL: the connection has ended */
+    struct mu_buf input;          /* frames that are not handled yet */
+    bool is_full;                 /* the program accepts no input at the moment */
+    bool is_paused;               /* the output is paused for a slow client */
 };
 
 static void hang_up(struct mst_session *s)
@@ -50,23 +52,51 @@ static void hang_up(struct mst_session *s)
     }
 }
 
+/* ---- a program that the core runs; its handle is the session ---- */
+
+static int write_through_core(void *handle, const void *data, size_t len)
+{
+    const struct mst_session *s = handle;
+    return s->m->core->exec_write(s->of_core, data, len);
+}
+
+static void kill_through_core(void *handle)
+{
+    const struct mst_session *s = handle;
+    s->m->core->exec_kill(s->of_core);
+}
+
+static void pause_through_core(void *handle, bool is_paused)
+{
+    const struct mst_session *s = handle;
+    s->m->core->exec_pause(s->of_core, is_paused);
+}
+
+static void resize_through_core(void *handle, uint16_t rows, uint16_t columns)
+{
+    const struct mst_session *s = handle;
+    s->m->core->exec_resize(s->of_core, rows, columns);
+}
+
+static const struct plug_program_calls through_core = {
+    write_through_core, kill_through_core, pause_through_core, resize_through_core};
+
 /* ---- from the client to the program ---- */
 
 /* Returns false if the program cannot accept the frame yet. */
 static bool handle(struct mst_session *s, const struct mst_frame *f)
 {
-    const struct mu_core *core = s->m->core;
     switch (f->type) {
     case MST_FRAME_STDIN:
         /* After -EPIPE, the program has closed its input. It may still write output, so
          * drop the frame and continue. */
-        return core->exec_write(s->program, f->data, f->len) != -EAGAIN;
+        return s->program.calls->write(s->program.handle, f->data, f->len) != -EAGAIN;
     case MST_FRAME_SIZE:
-        core->exec_resize(s->program, f->rows, f->columns);
+        s->program.calls->resize(s->program.handle, f->rows, f->columns);
         return true;
     default:
         /* mst_frame_read() accepts only these three types, so this is MST_FRAME_KILL. */
-        core->exec_kill(s->program);
+        s->program.calls->kill(s->program.handle);
         return true;
     }
 }
@@ -88,7 +118,7 @@ static void handle_input(struct mst_session *s)
     if (n < 0) {
         /* The client does not speak this protocol. */
         hang_up(s);
-        s->m->core->exec_kill(s->program);
+        s->program.calls->kill(s->program.handle);
     } else if (s->stream != NULL) {
         /* While the program does not read, leave the input in the connection. TCP then
          * slows the client down. */
@@ -103,7 +133,7 @@ static void on_data(void *arg, const char *data, size_t len)
      * safeguard. */
     if (mu_buf_append(&s->input, data, len) < 0) {
         hang_up(s);
-        s->m->core->exec_kill(s->program);
+        s->program.calls->kill(s->program.handle);
     } else if (!s->is_full) {
         handle_input(s);
     }
@@ -145,7 +175,7 @@ static void on_output(void *arg, int fd, const char *data, size_t len)
         s->is_paused = true;
         /* The program blocks when its pipe is full. So a slow client needs little memory
          * here. */
-        s->m->core->exec_pause(s->program, true);
+        s->program.calls->pause(s->program.handle, true);
     }
 }
 
@@ -154,7 +184,7 @@ static void on_room(void *arg)
     struct mst_session *s = arg;
     if (s->is_paused) {
         s->is_paused = false;
-        s->m->core->exec_pause(s->program, false);
+        s->program.calls->pause(s->program.handle, false);
     }
 }
 
@@ -164,7 +194,7 @@ static void on_closed(void *arg, int status, const char *why)
     (void)status;
     (void)why;
     s->stream = NULL;
-    s->m->core->exec_kill(s->program); /* on_ended() follows */
+    s->program.calls->kill(s->program.handle); /* on_ended() follows */
 }
 
 static void send_end(struct mst_session *s, const struct mu_exec_exit *how)
@@ -214,7 +244,14 @@ static const struct mu_stream_events stream_events = {.struct_size =
 
 /* ---- the request ---- */
 
+enum session_kind { SESSION_EXEC, SESSION_ENTER, SESSION_ATTACH };
+
 struct wanted {
+    enum session_kind kind;
+    struct mu_container_id container;
+    char user[MST_TEXT_MAX], workdir[MST_TEXT_MAX];
+    struct mu_pairs env;
+    uint64_t key[2];
     struct mu_task_id task_id;
     struct mu_strings args;
     const char **argv; /* points into args, and ends with NULL */
@@ -250,6 +287,28 @@ static bool read_args(struct mst *m, struct mu_http_exchange *x, struct wanted *
     return true;
 }
 
+static bool read_entry(struct mst *m, struct mu_http_exchange *x, struct wanted *out)
+{
+    const char *query = m->host->http_request_of(x)->query;
+    size_t cap = strlen(query) + 1;
+    mu_auto_free char *text = plug_alloc(cap);
+    int len;
+    while ((len = mu_http_query_get(query, "env", out->env.count, text, cap)) !=
+           MU_E_NOT_FOUND) {
+        char *sign = len > 0 ? strchr(text + 1, '=') : NULL;
+        if (sign == NULL || out->env.count == ARGS_MAX) {
+            mst_refuse(m, x, 400, "Give each variable as env=NAME=VALUE, at most %d.",
+                       ARGS_MAX);
+            return false;
+        }
+        *sign = '\0';
+        mu_pairs_add(&out->env, text, sign + 1);
+    }
+    out->spec.env = &out->env;
+    return mst_get_text(m, x, "user", out->user) &&
+           mst_get_text(m, x, "workdir", out->workdir);
+}
+
 static bool read_request(struct mst *m, struct mu_http_exchange *x, struct wanted *out)
 {
     const struct mu_http_request *req = m->host->http_request_of(x);
@@ -268,7 +327,14 @@ static bool read_request(struct mst *m, struct mu_http_exchange *x, struct wante
     if (!mst_get_flag(m, x, "tty", &spec->has_terminal) ||
         !mst_get_flag(m, x, "stdin", &spec->has_stdin) ||
         !mst_get_number(m, x, "rows", UINT16_MAX, &rows) ||
-        !mst_get_number(m, x, "columns", UINT16_MAX, &columns) || !read_args(m, x, out)) {
+        !mst_get_number(m, x, "columns", UINT16_MAX, &columns) ||
+        (out->kind != SESSION_ATTACH && !read_args(m, x, out)) ||
+        (out->kind == SESSION_ENTER && !read_entry(m, x, out))) {
+        return false;
+    }
+    if (out->kind == SESSION_ATTACH &&
+        (!mst_get_number(m, x, "key0", INT64_MAX, &out->key[0]) ||
+         !mst_get_number(m, x, "key1", INT64_MAX, &out->key[1]))) {
         return false;
     }
     /* A terminal is one device for both directions, so it always has an input. */
@@ -292,6 +358,32 @@ static void refuse_exec(struct mst *m,
     mst_refuse(m, x, status, "The program cannot run: %s.", err->text);
 }
 
+static int
+open_program(struct mst_session *s, const struct wanted *wanted, struct mu_error *err)
+{
+    const struct mst *m = s->m;
+    if (wanted->kind == SESSION_EXEC) {
+        s->program = (struct plug_program){&through_core, s};
+        return m->core->exec(m->core, wanted->task_id.s, &wanted->spec, &program_events,
+                             s, &s->of_core, err);
+    }
+    void *instance;
+    const struct plug_entrance_calls *docker =
+        m->host->find_interface(m->host, PLUG_ENTRANCE_INTERFACE, &instance);
+    if (docker == NULL) {
+        return mu_fail(err, MU_E_UNSUPPORTED, "the agent runs no Docker containers");
+    }
+    const struct plug_entry entry = {.container_id = wanted->container.s,
+                                     .spec = &wanted->spec,
+                                     .user = wanted->user,
+                                     .workdir = wanted->workdir,
+                                     .key = {wanted->key[0], wanted->key[1]},
+                                     .events = &program_events,
+                                     .arg = s};
+    return (wanted->kind == SESSION_ENTER ? docker->exec : docker->attach)(
+        instance, &entry, &s->program, err);
+}
+
 static void begin(struct mst *m, struct mu_http_exchange *x, const struct wanted *wanted)
 {
     static const char head[] = "HTTP/1.1 101 Switching Protocols\r\n"
@@ -301,8 +393,7 @@ static void begin(struct mst *m, struct mu_http_exchange *x, const struct wanted
     *s = (struct mst_session){.m = m};
     /* Start the program first. As long as the connection speaks HTTP, a failure can still
      * be reported with an HTTP status. */
-    int rc = m->core->exec(m->core, wanted->task_id.s, &wanted->spec, &program_events, s,
-                           &s->program, &err);
+    int rc = open_program(s, wanted, &err);
     if (rc < 0) {
         free(s);
         refuse_exec(m, x, rc, &err);
@@ -323,19 +414,23 @@ static bool may_run(struct mst *m, struct mu_http_exchange *x, struct wanted *wa
 {
     struct mst_sandbox sandbox;
     /* The sandbox itself is not needed. */
-    bool may = mst_sandbox_wanted(m, x, MU_ACTION_RUN_IN_CONTAINERS, &sandbox);
+    bool may =
+        mst_sandbox_wanted(m, x,
+                           wanted->kind == SESSION_ATTACH ? MU_ACTION_ACCESS_SANDBOXES
+                                                          : MU_ACTION_RUN_IN_CONTAINERS,
+                           &sandbox);
     if (may) {
         free(sandbox.directory);
         wanted->task_id = sandbox.task_id;
+        wanted->container = sandbox.container;
     }
     return may;
 }
 
-void mst_on_exec(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+static void
+serve_session(struct mst *m, struct mu_http_exchange *x, enum session_kind kind)
 {
-    struct mst *m = arg;
-    struct wanted wanted = {0};
-    (void)req;
+    struct wanted wanted = {.kind = kind};
     /* Limit the number of sessions, because each one runs a process in a container of
      * this host. */
     if (m->is_stopping || m->session_count >= SESSIONS_MAX) {
@@ -348,12 +443,35 @@ void mst_on_exec(void *arg, struct mu_http_exchange *x, const struct mu_http_req
         begin(m, x, &wanted);
     }
     free(wanted.argv);
+    mu_pairs_release(&wanted.env);
     mu_strings_release(&wanted.args);
+}
+
+void mst_on_exec(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    (void)req;
+    serve_session(arg, x, SESSION_EXEC);
+}
+
+void mst_on_enter(void *arg,
+                  struct mu_http_exchange *x,
+                  const struct mu_http_request *req)
+{
+    (void)req;
+    serve_session(arg, x, SESSION_ENTER);
+}
+
+void mst_on_attach(void *arg,
+                   struct mu_http_exchange *x,
+                   const struct mu_http_request *req)
+{
+    (void)req;
+    serve_session(arg, x, SESSION_ATTACH);
 }
 
 void mst_exec_stop(struct mst *m)
 {
     for (struct mst_session *s = m->sessions; s != NULL; s = s->next) {
-        m->core->exec_kill(s->program);
+        s->program.calls->kill(s->program.handle);
     }
 }

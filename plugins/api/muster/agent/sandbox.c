@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "apps/app_of_task.h"
+#include "containers/entrance.h"
 #include "containers/sandboxes.h"
 #include "kit/alloc.h"
 #include "kit/no_work.h"
@@ -28,6 +29,8 @@ static void on_task(void *arg, const void *row)
     if (s->found.directory == NULL || s->found.has_ended) {
         free(s->found.directory);
         s->found.directory = plug_strdup(t->sandbox);
+        s->found.container =
+            t->container != NULL ? *t->container : (struct mu_container_id){0};
         s->found.has_ended =
             t->completed || mu_task_state_is_terminal((enum mu_task_state)t->state);
         s->is_allowed = plug_may_with_local_task(s->viewer, s->action, t);
@@ -73,7 +76,8 @@ bool mst_sandbox_wanted(struct mst *m,
                    task_id);
         return false;
     }
-    if (!s.is_allowed) {
+    if (!s.is_allowed ||
+        (plug_entry_needs_root(req->query) && !plug_may(&viewer, action, "root"))) {
         free(s.found.directory);
         mst_refuse(m, x, 403, MST_TASK_FORBIDDEN);
         return false;

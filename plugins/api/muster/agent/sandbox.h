@@ -7,6 +7,7 @@
 struct mst_sandbox {
     char *directory; /* the caller frees it */
     bool has_ended;
+    struct mu_container_id container;
     struct mu_task_id task_id; /* the request may have only its short name */
 };
 

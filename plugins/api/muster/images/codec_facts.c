@@ -22,7 +22,7 @@ enum { FACTS_IMAGE_MAX = 1024, FACTS_ANSWER_MAX = 1024 * 1024 };
 struct facts_wish {
     char app[MU_APP_ID_MAX];
     const char *image;
-    int may_pull, host;
+    int may_pull, is_fresh, host;
 };
 
 /* Return the body, which owns out->image. NULL: the request is refused. */
@@ -36,8 +36,8 @@ read_facts_wish(struct mst *m, struct mu_http_exchange *x, struct facts_wish *ou
     struct plug_viewer viewer;
     mst_viewer_init(m, req, &viewer);
     *out = (struct facts_wish){0};
-    if (json_unpack(body, "{sssss?bs?i}", "app", &app, "image", &out->image, "pull",
-                    &out->may_pull, "host", &out->host) < 0 ||
+    if (json_unpack(body, "{sssss?bs?bs?i}", "app", &app, "image", &out->image, "pull",
+                    &out->may_pull, "fresh", &out->is_fresh, "host", &out->host) < 0 ||
         mrt_app_id_normalise(app, NULL, out->app, sizeof(out->app)) < 0 ||
         out->host < 0 || out->image[0] == '\0' || strlen(out->image) > FACTS_IMAGE_MAX ||
         strstr(out->image, "..") != NULL) {
@@ -135,7 +135,9 @@ void mst_on_local_image_facts(void *arg,
     }
     struct mu_buf text;
     mu_buf_init(&text, FACTS_ANSWER_MAX);
-    int rc = docker->ask(instance, wish.image, wish.may_pull != 0, &text);
+    int rc = wish.is_fresh && MU_HAS(struct plug_facts_calls, docker, refresh)
+                 ? docker->refresh(instance, wish.image, &text)
+                 : docker->ask(instance, wish.image, wish.may_pull != 0, &text);
     if (rc == 0 && mu_buf_ok(&text)) {
         m->host->http_reply(x, 200, &type, 1, text.data, text.len);
     } else {

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "apps/app_of_task.h"
+#include "containers/entrance.h"
 #include "master/leader.h"
 #include "peers/refusal.h"
 #include "requests/answers.h"
@@ -102,10 +103,9 @@ static enum mu_action action_of(const char *what)
         const char *what;
         enum mu_action action;
     } known[] = {
-        {"usage", MU_ACTION_VIEW_TASKS},
-        {"output", MU_ACTION_ACCESS_SANDBOXES},
-        {"files", MU_ACTION_ACCESS_SANDBOXES},
-        {"file", MU_ACTION_ACCESS_SANDBOXES},
+        {"usage", MU_ACTION_VIEW_TASKS},        {"output", MU_ACTION_ACCESS_SANDBOXES},
+        {"files", MU_ACTION_ACCESS_SANDBOXES},  {"file", MU_ACTION_ACCESS_SANDBOXES},
+        {"attach", MU_ACTION_ACCESS_SANDBOXES}, /* see plug_attach_lock() */
     };
     for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
         if (strcmp(known[i].what, what) == 0) {
@@ -147,6 +147,10 @@ static enum plug_permission may_ask_task(const struct plug_viewer *v,
     enum plug_permission p = plug_task_place(v, task_id, action_of(what), out);
     if (p == PLUG_ALLOWED && strcmp(what, "file") == 0 &&
         !may_read_file(v, task_id, query)) {
+        return PLUG_FORBIDDEN;
+    }
+    if (p == PLUG_ALLOWED && plug_entry_needs_root(query) &&
+        !plug_may(v, action_of(what), "root")) {
         return PLUG_FORBIDDEN;
     }
     /* The permission does not hold for another framework's sandbox with the same id. */

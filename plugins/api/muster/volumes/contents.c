@@ -3,10 +3,13 @@
 
 #include <errno.h>
 
+#include "agent/container_root.h"
+#include "agent/sandbox.h"
 #include "apps/home_keys.h"
 #include "apps/local_volume.h"
 #include "containers/volume_files.h"
 #include "kit/alloc.h"
+#include "kit/files.h"
 #include "master/agents.h"
 #include "master/leader.h"
 #include "requests/arguments.h"
@@ -82,6 +85,8 @@ struct file_job {
     struct mst *m;
     struct mu_http_exchange *x; /* NULL: the client has left */
     atomic_bool is_abandoned;   /* the same, for the worker */
+    struct plug_first_process
+        first; /* of the container with `directory`; zeroed: a volume */
     char *directory, *orders;
     size_t len;
     struct mu_buf answer;
@@ -131,6 +136,18 @@ static void run_orders(void *arg)
         vf_run(j->directory, j->orders, j->len, &j->is_abandoned, &j->answer, &j->err);
 }
 
+static void run_orders_in_container(void *arg)
+{
+    struct file_job *j = arg;
+    int fd =
+        mst_container_folder_open(&j->first, j->directory, j->orders, j->len, &j->err);
+    mu_auto_free char *path = plug_format("/proc/self/fd/%d", fd);
+    j->status =
+        fd < 0 ? fd
+               : vf_run(path, j->orders, j->len, &j->is_abandoned, &j->answer, &j->err);
+    plug_close(fd);
+}
+
 static void on_client_left(void *arg)
 {
     struct file_job *j = arg;
@@ -144,8 +161,8 @@ static void on_orders_done(void *arg)
                                                "application/octet-stream"};
     struct file_job *j = arg;
     if (j->x != NULL && j->status < 0) {
-        mst_refuse(j->m, j->x, j->status == -EINVAL ? 400 : 409, "In the volume, %s.",
-                   j->err.text);
+        mst_refuse(j->m, j->x, j->status == -EINVAL ? 400 : 409, "In the %s, %s.",
+                   j->first.mark[0] != '\0' ? "container" : "volume", j->err.text);
     } else if (j->x != NULL) {
         j->m->host->http_reply(j->x, 200, &type, 1, mu_buf_str(&j->answer),
                                j->answer.len);
@@ -155,6 +172,35 @@ static void on_orders_done(void *arg)
     free(j->directory);
     free(j->orders);
     free(j);
+}
+
+/* `first` is NULL for a volume. */
+static void begin_file_job(struct mst *m,
+                           struct mu_http_exchange *x,
+                           const char *directory,
+                           const struct plug_first_process *first)
+{
+    const struct mu_http_request *req = m->host->http_request_of(x);
+    if (m->is_stopping || m->has_file_job) {
+        /* One request at a time: the orders of two users must not mix, and the agent
+         * needs its other workers for launches. */
+        mst_refuse(m, x, 429, "The agent is busy with other files. Try again.");
+        return;
+    }
+    struct file_job *j = PLUG_NEW(struct file_job);
+    *j = (struct file_job){.m = m,
+                           .x = x,
+                           .directory = plug_strdup(directory),
+                           .orders = plug_copy(req->body, req->body_len),
+                           .len = req->body_len,
+                           .answer = {.max = VF_ANSWER_MAX}};
+    if (first != NULL) {
+        j->first = *first;
+    }
+    m->has_file_job = true;
+    m->host->http_on_close(x, on_client_left, j);
+    plug_jobs_work(&m->jobs, first != NULL ? run_orders_in_container : run_orders,
+                   on_orders_done, j);
 }
 
 void mst_on_local_volume_files(void *arg,
@@ -179,22 +225,37 @@ void mst_on_local_volume_files(void *arg,
                    "The agent does not have this volume, or its disk is not mounted.");
     } else if (s.task_id != NULL) {
         mst_refuse(m, x, 423, "The task %s uses the volume.", s.task_id);
-    } else if (m->is_stopping || m->has_file_job) {
-        /* One request at a time: the orders of two users must not mix, and the agent
-         * needs its other workers for launches. */
-        mst_refuse(m, x, 429, "The agent is busy with other files. Try again.");
     } else {
-        struct file_job *j = PLUG_NEW(struct file_job);
-        *j = (struct file_job){.m = m,
-                               .x = x,
-                               .directory = mu_steal(&s.directory),
-                               .orders = plug_copy(req->body, req->body_len),
-                               .len = req->body_len,
-                               .answer = {.max = VF_ANSWER_MAX}};
-        m->has_file_job = true;
-        m->host->http_on_close(x, on_client_left, j);
-        plug_jobs_work(&m->jobs, run_orders, on_orders_done, j);
+        begin_file_job(m, x, s.directory, NULL);
     }
     free(s.directory);
     free(s.task_id);
+}
+
+void mst_on_container_files(void *arg,
+                            struct mu_http_exchange *x,
+                            const struct mu_http_request *req)
+{
+    struct mst *m = arg;
+    struct mst_sandbox sandbox;
+    struct plug_first_process first;
+    struct mu_error err = {.text = "the agent runs no Docker containers"};
+    char folder[MST_TEXT_MAX];
+    (void)req;
+    if (!mst_get_text(m, x, "folder", folder) ||
+        !mst_sandbox_wanted(m, x, MU_ACTION_RUN_IN_CONTAINERS, &sandbox)) {
+        return;
+    }
+    free(sandbox.directory);
+    void *instance;
+    const struct plug_entrance_calls *docker =
+        m->host->find_interface(m->host, PLUG_ENTRANCE_INTERFACE, &instance);
+    if (folder[0] != '/') {
+        mst_refuse(m, x, 400, "The parameter 'folder' must be an absolute path.");
+    } else if (docker == NULL ||
+               docker->find_process(instance, sandbox.container.s, &first, &err) < 0) {
+        mst_refuse(m, x, 409, "No file can be copied: %s.", err.text);
+    } else {
+        begin_file_job(m, x, folder, &first);
+    }
 }

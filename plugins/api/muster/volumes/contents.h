@@ -12,5 +12,9 @@ void mst_on_volume_files(void *arg,
 void mst_on_local_volume_files(void *arg,
                                struct mu_http_exchange *x,
                                const struct mu_http_request *req);
+/* POST /muster/tasks/{task}/copy on an agent: the same orders in a running container. */
+void mst_on_container_files(void *arg,
+                            struct mu_http_exchange *x,
+                            const struct mu_http_request *req);
 
 #endif

@@ -23,6 +23,7 @@ struct dkr_container *dkr_container_create(struct dkr_instance *in,
 
     *c = (struct dkr_container){.in = in, .next = in->containers, .id = spec->id};
     c->task = mu_task_info_ref(spec->task);
+    c->has_tty = has_tty;
     c->agent_label = plug_strdup(label);
     c->sandbox = plug_strdup(spec->sandbox);
     dkr_spec_name(&spec->id, in->has_own_prefix, c->name);

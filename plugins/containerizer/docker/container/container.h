@@ -58,6 +58,10 @@ struct dkr_container {
     /* See look_at_events() in engine_calls.c. */
     bool has_seen_events, was_stopped;
     struct dkr_hook_run *hook_run; /* NULL: none */
+    /* See client.h. The timer runs while the start waits. */
+    struct dkr_client *client;
+    struct mu_timer *client_wait;
+    bool had_client, has_tty;
     /* See signals/stop_order.h. */
     bool has_begun_stop;
     struct mu_timer *kill_timer;

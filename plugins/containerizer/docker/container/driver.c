@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "client.h"
 #include "codec_submounts.h"
 #include "container.h"
 #include "containers/images/credentials.h"
@@ -61,6 +62,7 @@ static void let_go(struct dkr_container *c, bool is_removed)
     /* From here on, dkr_container_find() does not return the container. So the agent can
      * launch another container with the same id while the files are being closed. */
     c->is_gone = true;
+    dkr_client_on_launched(c, "the container has not started");
     dkr_hooks_cancel(c);
     c->in->host->timer_cancel(c->in->host, mu_steal(&c->kill_timer));
     dkr_private_close(c, is_removed);
@@ -160,6 +162,7 @@ static void cancel_call(struct dkr_container *c)
     dkr_engine_cancel(c->call);
     c->call = NULL;
     c->is_waiting_for_log = false;
+    dkr_client_cancel(c);
     dkr_folders_cancel(c);
     dkr_parts_cancel(c);
     dkr_private_cancel(c);
@@ -267,6 +270,18 @@ static void on_hooks_done(struct dkr_container *c, const char *failure)
                                .text = failure});
 }
 
+static void end_launch(struct dkr_container *c, const struct dkr_effect *fx)
+{
+    /* The start counts as a use of the image. */
+    dkr_image_gc_on_used(c->in->image_gc, c->image);
+    if (fx->status == 0) {
+        dkr_terminal_begin(c->in, c->machine.id, c->task);
+        dkr_naming_claim(c);
+    }
+    dkr_client_on_launched(c, fx->status == 0 ? NULL : fx->text);
+    dkr_report_launched(c, fx->status, fx->text);
+}
+
 /* Carry out one effect. The callbacks of calls and timers run later, never inside this
  * function. */
 static void apply(struct dkr_container *c, const struct dkr_effect *fx)
@@ -280,10 +295,12 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         break;
     case DKR_FX_INSPECT_NAME:
     case DKR_FX_INSPECT:
-    case DKR_FX_START:
     case DKR_FX_KILL:
     case DKR_FX_REMOVE:
         dkr_calls_begin(c, fx->type);
+        break;
+    case DKR_FX_START:
+        dkr_client_start(c);
         break;
     case DKR_FX_HOOKS:
         dkr_hooks_run(c, DKR_POST_START, 0, on_hooks_done);
@@ -316,13 +333,7 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         stop_timer(c);
         break;
     case DKR_FX_LAUNCHED:
-        /* The start counts as a use of the image. */
-        dkr_image_gc_on_used(c->in->image_gc, c->image);
-        if (fx->status == 0) {
-            dkr_terminal_begin(c->in, c->machine.id, c->task);
-            dkr_naming_claim(c);
-        }
-        dkr_report_launched(c, fx->status, fx->text);
+        end_launch(c, fx);
         break;
     case DKR_FX_RECOVERED:
         dkr_naming_claim(c);

@@ -292,5 +292,9 @@ char *dkr_recode_facts(const char *name, const char *text, size_t len)
                   "healthcheck", check, "exposed_ports",
                   keys_of(json_object_get(config, "ExposedPorts")), "user",
                   text_of(config, "User"), "built", is_built_as(root, name));
+    json_t *digests = json_object_get(root, "RepoDigests");
+    if (json_array_size(digests) > 0) {
+        (void)json_object_set(facts, "digests", digests);
+    }
     return root != NULL ? json_dumps(facts, JSON_COMPACT) : NULL;
 }

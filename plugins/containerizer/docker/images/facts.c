@@ -18,7 +18,7 @@ struct dkr_question {
     struct dkr_question *next;
     struct dkr_instance *in;
     char *image;
-    bool may_pull;
+    bool may_pull, must_pull;
     /* At most one of these three is set. */
     struct plug_credentials_search *search;
     struct dkr_image_wait *wait;
@@ -104,6 +104,7 @@ static void on_question_credentials(void *arg, const struct plug_credentials *fo
 {
     struct dkr_question *q = arg;
     const struct dkr_image_ask ask = {.ref = q->image,
+                                      .force = q->must_pull,
                                       .credentials = found->login.header,
                                       .credentials_origin = found->origin};
     q->search = NULL;
@@ -111,13 +112,14 @@ static void on_question_credentials(void *arg, const struct plug_credentials *fo
 }
 
 static struct dkr_question *
-question_create(struct dkr_instance *in, const char *image, bool may_pull)
+question_create(struct dkr_instance *in, const char *image, bool may_pull, bool must_pull)
 {
     struct dkr_question *q = PLUG_NEW(struct dkr_question);
     *q = (struct dkr_question){.next = in->questions,
                                .in = in,
                                .image = plug_strdup(image),
-                               .may_pull = may_pull};
+                               .may_pull = may_pull,
+                               .must_pull = must_pull};
     in->questions = q;
     hold_pushed(q, true);
     if (may_pull) {
@@ -130,13 +132,18 @@ question_create(struct dkr_instance *in, const char *image, bool may_pull)
     return q;
 }
 
-int dkr_facts_ask(void *instance, const char *image, bool may_pull, struct mu_buf *out)
+static int pose_question(struct dkr_instance *in,
+                         const char *image,
+                         bool may_pull,
+                         bool must_pull,
+                         struct mu_buf *out)
 {
-    struct dkr_instance *in = instance;
     mu_auto_free char *ref = dkr_image_with_tag(image);
     struct dkr_question *q = in->questions;
     size_t count = 0;
-    for (; q != NULL && (q->may_pull != may_pull || !dkr_equal(q->image, ref)); count++) {
+    for (; q != NULL && (q->may_pull != may_pull || q->must_pull != must_pull ||
+                         !dkr_equal(q->image, ref));
+         count++) {
         q = q->next;
     }
     const char *trouble = in->is_stopping          ? "the agent is stopping"
@@ -146,7 +153,7 @@ int dkr_facts_ask(void *instance, const char *image, bool may_pull, struct mu_bu
         (void)mu_buf_puts(out, trouble);
         return MU_E_UNAVAILABLE;
     }
-    q = q != NULL ? q : question_create(in, ref, may_pull);
+    q = q != NULL ? q : question_create(in, ref, may_pull, must_pull);
     if (q->answer != NULL) {
         /* The answer is not kept, because the tag may move. */
         int status = q->status;
@@ -162,6 +169,16 @@ int dkr_facts_ask(void *instance, const char *image, bool may_pull, struct mu_bu
     q->timer =
         in->host->timer_start(in->host, QUESTION_PATIENCE_MS, on_question_forgotten, q);
     return -EAGAIN;
+}
+
+int dkr_facts_ask(void *instance, const char *image, bool may_pull, struct mu_buf *out)
+{
+    return pose_question(instance, image, may_pull, false, out);
+}
+
+int dkr_facts_refresh(void *instance, const char *image, struct mu_buf *out)
+{
+    return pose_question(instance, image, true, true, out);
 }
 
 void dkr_facts_stop(struct dkr_instance *in)

@@ -6,6 +6,7 @@
 #include "instance.h"
 
 int dkr_facts_ask(void *instance, const char *image, bool may_pull, struct mu_buf *out);
+int dkr_facts_refresh(void *instance, const char *image, struct mu_buf *out);
 void dkr_facts_stop(struct dkr_instance *in);
 
 #endif

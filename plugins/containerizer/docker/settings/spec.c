@@ -9,6 +9,7 @@
 #include "apps/app_network.h"
 #include "apps/local_volume.h"
 #include "containers/codec_dns.h"
+#include "containers/compose_labels.h"
 #include "containers/partners.h"
 #include "containers/task_network.h"
 #include "containers/volume_parts.h"
@@ -579,6 +580,10 @@ static int build_all(struct build *b, struct dkr_spec *out, struct mu_error *err
     if (b->task->has_terminal) {
         dkr_fields_bool(b->fields, "Tty", true);
         dkr_fields_bool(b->fields, "OpenStdin", true);
+    }
+    if (mu_pairs_get(&b->task->labels, PLUG_LABEL_ATTACHED) != NULL) {
+        dkr_fields_bool(b->fields, "OpenStdin", true);
+        dkr_fields_bool(b->fields, "StdinOnce", true);
     }
     target.network = b->network;
     /* The user's docker parameters come after the task's other settings, because a later
