@@ -89,6 +89,12 @@ fail_unknown(const struct cli_command *command, const char *arg, struct mu_error
     for (size_t i = 0; i < count && nearest == NULL; i++) {
         nearest = is_other_name(name, names[i]) ? names[i] : NULL;
     }
+    /* It is probably a flag of the other program, and a similar one means something else.
+     */
+    if (command->fails_with_one) {
+        return mu_fail(err, MU_E_INVALID, "muster %s has no option '%.40s'",
+                       command->name, arg);
+    }
     if (nearest != NULL) {
         return mu_fail(err, MU_E_INVALID, "no option '--%.40s'; did you mean '--%s'?",
                        name, nearest);

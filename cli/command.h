@@ -32,6 +32,7 @@ struct cli_command {
     /* The command works on this host's files, and does not use the master that --url
      * names. */
     bool is_local;
+    bool fails_with_one; /* also for a wrong command line, as Docker Compose does */
     /* Returns the exit status. It is NULL for `help` and `completion`, which cli.c runs
      * directly. */
     int (*run)(struct cli_session *s);

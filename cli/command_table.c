@@ -8,8 +8,9 @@
 
 /* The help lists the commands in this order. */
 static const struct cli_command *const areas[] = {
-    cli_area_apps,  cli_area_hosts,     cli_area_data,   cli_area_watching,
-    cli_area_sites, cli_area_transfers, cli_area_people, cli_area_setup,
+    cli_area_apps,      cli_area_compose,  cli_area_hosts,
+    cli_area_data,      cli_area_watching, cli_area_sites,
+    cli_area_transfers, cli_area_people,   cli_area_setup,
 };
 
 const struct cli_command *cli_command_first(void)

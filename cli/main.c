@@ -105,7 +105,7 @@ static int find_command(
                                                 &s->args, &err);
         if (count < 0) {
             cli_error(s, "%s", err.text);
-            *out_status = CLI_USAGE;
+            *out_status = any->fails_with_one ? CLI_FAILED : CLI_USAGE;
             return argc;
         }
         at += count;
@@ -124,7 +124,8 @@ static int find_command(
     }
     s->command = cli_command_find_in(word, second);
     if (s->command == NULL) {
-        *out_status = refuse_word(s, word, second);
+        int status = refuse_word(s, word, second);
+        *out_status = any->fails_with_one ? CLI_FAILED : status;
     }
     return at + 2;
 }
@@ -194,7 +195,7 @@ static int run_command(struct cli_session *s, int argc, const char *const *argv)
     if (cli_arguments_parse(s->command, argc, argv, &s->args, &err) < 0) {
         cli_error(s, "%s", err.text);
         cli_hint(s, "'muster help %s' describes the command.", s->command->name);
-        return CLI_USAGE;
+        return s->command->fails_with_one ? CLI_FAILED : CLI_USAGE;
     }
     s->wants_json = cli_has(&s->args, CLI_JSON);
     if (cli_has(&s->args, CLI_HELP)) {

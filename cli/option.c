@@ -186,6 +186,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_LOGS_SINCE] = {"since", 0, "TIME", CLI_DURATION,
                         "Only lines of the last TIME, such as 2h."},
     [CLI_CONTEXT] = {"context", 0, "N", CLI_COUNT, "Also N lines around each match."},
+    [CLI_TIMESTAMPS] = {"timestamps", 't', NULL, CLI_NOTHING,
+                        "Begin each line with the time at which it was written."},
     [CLI_INTERACTIVE] = {"interactive", 'i', NULL, CLI_NOTHING,
                          "Accepted as in Docker. The input is always passed on."},
     [CLI_TTY] = {"tty", 't', NULL, CLI_NOTHING,
@@ -193,6 +195,9 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                  "and standard output are terminals."},
     /* `docker compose exec` uses the same letter. */
     [CLI_NO_TTY] = {"no-tty", 'T', NULL, CLI_NOTHING, "Give the program no terminal."},
+#define VERB_FLAG(id, ...) [id] = {__VA_ARGS__},
+#include "cli/verbs/flags.inc"
+#undef VERB_FLAG
     [CLI_DIR] = {"dir", 0, "DIR", CLI_FILE,
                  "The folder with the configuration of this host. Default: /etc/muster."},
     [CLI_START] = {"start", 0, NULL, CLI_NOTHING,

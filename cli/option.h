@@ -93,6 +93,7 @@ enum cli_option {
     CLI_FOLLOW,
     CLI_TAIL,
     CLI_LAST,
+    CLI_TIMESTAMPS,
     CLI_ONE_STREAM,
     CLI_GREP,
     CLI_LOGS_SINCE,
@@ -100,6 +101,9 @@ enum cli_option {
     CLI_INTERACTIVE,
     CLI_TTY,
     CLI_NO_TTY,
+#define VERB_FLAG(id, ...) id,
+#include "cli/verbs/flags.inc"
+#undef VERB_FLAG
     CLI_DIR,
     CLI_START,
     CLI_ADDRESS,

@@ -14,6 +14,7 @@
 #include "cli/output/table.h"
 
 struct cli_client;
+struct cmp_wishes;
 
 /* Standard output and standard error: whether each is a terminal, its width, colours, and
  * a status line that is rewritten in place. */
@@ -44,6 +45,8 @@ struct cli_session {
     char *profile_key;      /* says which profile cli_connect() has read */
     struct cli_interrupt interrupt;
     struct cli_screen out, err;
+    const struct cmp_wishes *wishes; /* only for `muster compose` */
+    bool skips_watch; /* the wait for a deployment ends when its new version serves */
     bool wants_json;
     bool has_compose;    /* the command has read Compose files */
     bool lacks_route;    /* the master does not serve the path of the last request */

@@ -33,6 +33,7 @@
 #include "cli/fields.h"
 #include "cli/https/certificates.h"
 #include "cli/output/status_line.h"
+#include "cli/projects/requests.h"
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
 #include "cli/volumes/folders.h"
@@ -362,10 +363,6 @@ static bool is_changed(const json_t *diff)
 
 static int make_dry_runs(struct applying *a)
 {
-    if (!cli_has(&a->s->args, CLI_SOURCE)) {
-        cli_error(a->s, "muster %s needs -f FILE or -f FOLDER.", a->s->command->name);
-        return CLI_USAGE;
-    }
     if (cli_has(&a->s->args, CLI_BUILD) && cli_has(&a->s->args, CLI_NO_BUILD)) {
         cli_error(a->s, "Give --build or --no-build, not both.");
         return CLI_USAGE;
@@ -539,7 +536,8 @@ static int check_before_storing(struct applying *a)
             !cli_is(app, "action", "none") && !cli_is(app, "action", "unlisted");
         if (changes && json_object_get(app, "deployment") != NULL &&
             !cli_has(&a->s->args, CLI_FORCE) &&
-            !may_try_fix(a, cli_text(app, "deployment"))) {
+            !may_try_fix(a, cli_text(app, "deployment")) &&
+            !cli_turn_may_replace(&a->turn, a->diff, cli_text(app, "deployment"))) {
             return cli_turn_await(&a->turn, cli_text(app, "deployment"));
         }
     }
@@ -840,6 +838,11 @@ static json_t *warn_of_lost_hosts(struct cli_session *s, const json_t *answer)
     return ids;
 }
 
+static bool only_prepares_run(const struct applying *a)
+{
+    return !has_changes(a) && json_object_get(a->sources.stack.storage, "oneOff") != NULL;
+}
+
 static int finish_applying(struct applying *a)
 {
     struct cli_session *s = a->s;
@@ -865,7 +868,7 @@ static int finish_applying(struct applying *a)
                                     has_failed       ? "failed"
                                     : has_changes(a) ? "done"
                                                      : "unchanged"));
-    } else if (!has_failed) {
+    } else if (!has_failed && !only_prepares_run(a)) {
         cli_say(s, has_changes(a) ? "The change is done." : "Nothing to change.");
     }
     return status == CLI_DONE && has_failed ? CLI_FAILED : status;
@@ -1122,10 +1125,14 @@ static int attempt_change(struct applying *a)
         status = cli_folders_bring(s, folders_of(a),
                                    (struct cli_permit){cli_turn_confirm, &a->turn});
     }
+    if (status == CLI_DONE && !only_prepares_run(a)) {
+        cli_project_announce(s, a->diff, a->job_diff, a->sources.stack.secrets,
+                             has_changes(a));
+    }
     return status != CLI_DONE || !has_changes(a) ? status : send_change(a);
 }
 
-int cli_apply(struct cli_session *s)
+int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out)
 {
     struct applying a = {.s = s};
     int status;
@@ -1133,6 +1140,10 @@ int cli_apply(struct cli_session *s)
     while ((status = attempt_change(&a)) == CLI_START_OVER) {
         forget_dry_runs(&a);
     }
+    *out =
+        (struct cli_applied){json_incref(a.sources.stack.storage), json_incref(a.diff),
+                             json_incref(a.job_diff),
+                             json_incref(json_object_get(a.reply.json, "deploymentId"))};
     cli_turn_end(&a.turn);
     if (status != CLI_DONE) {
         report_partial_change(&a);
@@ -1148,12 +1159,28 @@ int cli_apply(struct cli_session *s)
         cli_replaced_report(s, folders_of(&a));
     }
     status = status != CLI_DONE ? status : cli_gateways_confirm(s, a.sources.stack.group);
-    if (status == CLI_DONE && a.sources.stack.group == NULL) {
+    if (status == CLI_DONE && (a.sources.stack.group == NULL || s->skips_watch)) {
         cli_gateways_await(s, a.diff);
     }
     if (status == CLI_DONE) {
         cli_certificates_report(s, json_object_get(a.diff, "apps"));
     }
     end_applying(&a);
+    return status;
+}
+
+void cli_applied_release(struct cli_applied *applied)
+{
+    json_decref(applied->storage);
+    json_decref(applied->diff);
+    json_decref(applied->job_diff);
+    json_decref(applied->deployment);
+}
+
+int cli_apply(struct cli_session *s)
+{
+    struct cli_applied applied;
+    int status = cli_apply_and_tell(s, &applied);
+    cli_applied_release(&applied);
     return status;
 }

@@ -2,9 +2,20 @@
 #ifndef MU_CLI_APPLY_APPLY_H
 #define MU_CLI_APPLY_APPLY_H
 
+#include <jansson.h>
+
 struct cli_session;
 
 int cli_diff(struct cli_session *s);
 int cli_apply(struct cli_session *s);
+
+/* What an apply has worked with. The caller releases all members, which may be NULL. */
+struct cli_applied {
+    json_t *storage; /* of struct cli_stack */
+    json_t *diff, *job_diff;
+    json_t *deployment; /* the id of its own one */
+};
+int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out);
+void cli_applied_release(struct cli_applied *applied);
 
 #endif

@@ -397,7 +397,8 @@ void cli_gateways_await(struct cli_session *s, const json_t *diff)
 {
     size_t i, k;
     const json_t *app, *change;
-    bool exposes = false;
+    /* A deployment ends only when the gateways have its instances. */
+    bool exposes = s->skips_watch && json_is_true(json_object_get(diff, "changed"));
     json_array_foreach (json_object_get(diff, "apps"), i, app) {
         json_array_foreach (json_object_get(app, "changes"), k, change) {
             exposes = exposes || strncmp(cli_text(change, "member"), "expose", 6) == 0;

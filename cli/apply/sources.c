@@ -8,11 +8,13 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/utf8.h"
 #include "cli/collection.h"
+#include "cli/compose/reading/project.h"
 #include "cli/documents/document.h"
 #include "cli/exit_status.h"
 #include "cli/images/members.h"
@@ -366,7 +368,7 @@ static void add_definition(struct gathering *g, const struct cli_node *node)
 static int add_stack(struct gathering *g, const char *const *paths, size_t count)
 {
     const struct cli_arguments *args = &g->s->args;
-    if (count == 0) {
+    if (count == 0 && g->s->wishes == NULL) {
         if (cli_has(args, CLI_NAME) || cli_has(args, CLI_ENV_FILE) ||
             cli_has(args, CLI_PROFILE) || cli_has(args, CLI_NETWORK) ||
             cli_has(args, CLI_MOVED_PORT)) {
@@ -411,6 +413,11 @@ gather_definitions(struct cli_session *s, struct cli_sources *out, bool has_fail
             visit_definitions(&g, f, add_definition);
         }
     }
+    for (size_t i = 0; s->wishes != NULL && i < s->args.values.count; i++) {
+        if (s->args.values.v[i].option == CLI_SOURCE) {
+            MU_VEC_PUSH(&stack, s->args.values.v[i].text);
+        }
+    }
     int status = g.has_failed ? CLI_FAILED : add_stack(&g, stack.v, stack.count);
     MU_VEC_RELEASE(&stack);
     status = status != CLI_DONE ? status : cli_members_fill(s, &out->images, wishes);
@@ -421,14 +428,55 @@ gather_definitions(struct cli_session *s, struct cli_sources *out, bool has_fail
     return status;
 }
 
+static int refuse_no_source(struct cli_session *s)
+{
+    static const char *const names[] = {"compose.yaml", "compose.yml",
+                                        "docker-compose.yml", "docker-compose.yaml"};
+    const char *verb = s->command->name;
+    cli_error(s, "muster %s needs -f FILE or -f FOLDER.", verb);
+    for (size_t i = 0; i < MU_COUNT_OF(names); i++) {
+        if (access(names[i], F_OK) == 0) {
+            cli_hint(s, "Did you mean 'muster compose up %s', or 'muster %s -f %s'?",
+                     strcmp(verb, "diff") == 0 ? "--dry-run" : "-d", verb, names[i]);
+            break;
+        }
+    }
+    return CLI_USAGE;
+}
+
+static void note_skipped_override(struct cli_session *s, const char *path)
+{
+    const char *dot = strrchr(path, '.');
+    for (int i = 0; dot != NULL && i < 2; i++) {
+        mu_auto_free char *other = mu_xasprintf("%.*s.override.%s", (int)(dot - path),
+                                                path, i == 0 ? "yml" : "yaml");
+        if (access(other, F_OK) == 0) {
+            cli_hint(s,
+                     "Note: %s is not read. Name it with another -f, or use 'muster "
+                     "compose up'.",
+                     other);
+        }
+    }
+}
+
 int cli_sources_read(struct cli_session *s, struct cli_sources *out)
 {
     struct gathering g = {.s = s, .out = out};
+    if (s->wishes != NULL) {
+        *out = (struct cli_sources){.inputs = json_incref(s->wishes->inputs)};
+        return gather_definitions(s, out, false);
+    }
+    if (!cli_has(&s->args, CLI_SOURCE)) {
+        return refuse_no_source(s);
+    }
     *out = (struct cli_sources){.inputs = json_object()};
     for (size_t i = 0; i < s->args.values.count; i++) {
         if (s->args.values.v[i].option == CLI_SOURCE) {
             add_argument(&g, s->args.values.v[i].text);
         }
+    }
+    if (out->files.count == 1 && out->files.v[0]->is_compose) {
+        note_skipped_override(s, out->files.v[0]->path);
     }
     return gather_definitions(s, out, g.has_failed);
 }

@@ -236,8 +236,9 @@ static int look_at_obstacle(void *arg)
     if (status != CLI_DONE) {
         return status;
     }
-    bool is_halted =
-        cli_is(row, "phase", "paused") || cli_is(row, "phase", "awaiting_promotion");
+    bool is_halted = cli_is(row, "phase", "paused") ||
+                     cli_is(row, "phase", "awaiting_promotion") ||
+                     json_is_true(json_object_get(row, "crashing"));
     if (json_object_get(row, "phase") == NULL) {
         c->over_ms = c->asked_ms;
     } else if (is_halted &&
@@ -254,6 +255,25 @@ static int look_at_obstacle(void *arg)
     return CLI_LOOK_AGAIN;
 }
 
+bool cli_turn_may_replace(struct cli_turn *t, const json_t *diff, const char *deployment)
+{
+    size_t i;
+    const json_t *app;
+    bool has_fix = false;
+    json_array_foreach (json_object_get(diff, "apps"), i, app) {
+        const json_t *changes = json_object_get(app, "changes");
+        size_t scalings = cli_find(changes, "member", "instances") != NULL;
+        has_fix |=
+            cli_is(app, "deployment", deployment) && json_array_size(changes) > scalings;
+    }
+    struct turn_call c = {.t = t};
+    mu_auto_free char *path = mu_xasprintf("/muster/deployments/%s", deployment);
+    bool may = has_fix && call_leader(&c, path, NULL) == CLI_DONE &&
+               json_is_true(json_object_get(c.reply.json, "crashing"));
+    cli_reply_release(&c.reply);
+    return may;
+}
+
 int cli_turn_await(struct cli_turn *t, const char *deployment)
 {
     struct cli_session *s = t->s;
@@ -262,7 +282,7 @@ int cli_turn_await(struct cli_turn *t, const char *deployment)
     if (t->state == CLI_TURN_ABSENT) {
         return cli_refuse_locked(s);
     }
-    if (!cli_has(&s->args, CLI_TIMEOUT)) {
+    if (!cli_has(&s->args, CLI_TIMEOUT) && s->wishes == NULL) {
         int status = cli_refuse_locked(s);
         cli_hint(s, "To wait for its end, add --timeout.");
         return status;

@@ -159,7 +159,7 @@ static void on_end(void *arg, const struct cli_stream_end *end)
 int cli_events(struct cli_session *s)
 {
     static const int signals[] = {SIGINT, SIGTERM, 0};
-    static const struct cli_stream_user user = {on_begin, on_data, on_end};
+    static const struct cli_stream_user user = {on_begin, on_data, on_end, NULL};
     struct events e = {.s = s, .answered_ms = rt_clock_now_ms(), .is_over = true};
     e.status = cli_find_master(s);
     if (e.status != CLI_DONE) {

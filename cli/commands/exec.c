@@ -2,6 +2,7 @@
 #include "cli/commands/exec.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
@@ -32,6 +33,7 @@ struct exec {
     struct cli_session *s;
     struct cli_upgraded u;
     bool has_terminal;
+    bool is_attached; /* to the task's own command, which a signal does not kill */
     bool is_raw;
     struct termios before; /* the terminal's settings, to restore */
     bool is_input_over;
@@ -128,6 +130,8 @@ static bool take_signal(struct exec *e)
          * match the user's window. */
         struct winsize size = window();
         cli_frame_write_size(&e->u.out, size.ws_row, size.ws_col);
+    } else if (number != 0 && e->is_attached) {
+        return false;
     } else if (number != 0) {
         /* After a second signal, do not wait for the program. Do not wait either if input
          * is still unsent, because the kill frame would be stuck behind that input. The
@@ -180,16 +184,22 @@ static int run(struct exec *e)
 
 /* ---- the request ---- */
 
-static char *make_path(const struct exec *e, const char *task)
+static char *make_path(const struct exec *e, const char *task, const char *more)
 {
     struct mu_buf path;
     mu_buf_init(&path, (size_t)1024 * 1024);
     mu_auto_free char *id = cli_encode(task);
-    (void)mu_buf_printf(&path, "/muster/tasks/%s/exec?stdin=true&tty=%s", id,
-                        e->has_terminal ? "true" : "false");
+    (void)mu_buf_printf(&path, "/muster/tasks/%s/%s?stdin=true&tty=%s%s", id,
+                        e->is_attached    ? "attach"
+                        : more[0] != '\0' ? "enter"
+                                          : "exec",
+                        e->has_terminal ? "true" : "false", more);
     if (e->has_terminal) {
         struct winsize size = window();
         (void)mu_buf_printf(&path, "&rows=%u&columns=%u", size.ws_row, size.ws_col);
+    }
+    if (e->is_attached) {
+        return mu_buf_take(&path);
     }
     /* Without a command, start a shell. */
     if (e->s->args.words.count == 1) {
@@ -205,7 +215,7 @@ static char *make_path(const struct exec *e, const char *task)
 
 /* If the input or the output is a pipe, the program gets no terminal by default. A
  * terminal would change the bytes, for example the line breaks. */
-static bool wants_terminal(const struct cli_session *s)
+bool cli_exec_wants_terminal(const struct cli_session *s)
 {
     if (cli_has(&s->args, CLI_NO_TTY)) {
         return false;
@@ -216,8 +226,6 @@ static bool wants_terminal(const struct cli_session *s)
 
 int cli_task_exec(struct cli_session *s)
 {
-    static const int signals[] = {SIGWINCH, SIGINT, SIGTERM, SIGHUP, 0};
-    struct exec e = {.s = s, .has_terminal = wants_terminal(s)};
     mu_auto_free char *task = NULL;
     /* For a complete task id, cli_find_any_task() sends no request, so no address has
      * been tried yet. cli_upgrade_open() tries only one address, so first find an address
@@ -226,13 +234,50 @@ int cli_task_exec(struct cli_session *s)
         cli_find_master(s) != CLI_DONE) {
         return CLI_NOT_RUN;
     }
-    mu_auto_free char *path = make_path(&e, task);
+    return cli_exec_in_task(s, task, "");
+}
+
+enum cli_attach_end
+cli_exec_attach(struct cli_session *s, const char *task, const uint64_t key[2])
+{
+    struct exec e = {
+        .s = s, .has_terminal = cli_exec_wants_terminal(s), .is_attached = true};
+    mu_auto_free char *more =
+        mu_xasprintf("&key0=%" PRIu64 "&key1=%" PRIu64, key[0], key[1]);
+    mu_auto_free char *path = make_path(&e, task, more);
+    struct mu_error err;
+    enum cli_attach_end end = CLI_ATTACH_EARLY;
+    int opened = cli_upgrade_open(s->client, path, "muster-exec", &e.u, &err);
+    if (opened == 0) {
+        make_raw(&e);
+        int status = run(&e);
+        restore(&e);
+        end = s->interrupt.caught != 0 ? CLI_ATTACH_LEFT
+              : status == 0            ? CLI_ATTACH_WHOLE
+                                       : CLI_ATTACH_BROKEN;
+    } else if (opened == MU_E_INVALID) {
+        cli_error(s, "%s", err.text);
+        end = CLI_ATTACH_BROKEN;
+    }
+    cli_upgrade_close(&e.u);
+    return end;
+}
+
+int cli_exec_in_task(struct cli_session *s, const char *task, const char *more)
+{
+    static const int signals[] = {SIGWINCH, SIGINT, SIGTERM, SIGHUP, 0};
+    struct exec e = {.s = s, .has_terminal = cli_exec_wants_terminal(s)};
+    mu_auto_free char *path = make_path(&e, task, more);
     struct mu_error err;
     int opened = cli_upgrade_open(s->client, path, "muster-exec", &e.u, &err);
     if (opened < 0) {
         cli_error(s, "%s", err.text);
+        if (opened == MU_E_NOT_FOUND && more[0] != '\0') {
+            cli_hint(s, "--user, --env and --workdir need Docker, and an agent of "
+                        "version 0.4.0 or later.");
+        }
         cli_upgrade_close(&e.u);
-        return CLI_NOT_RUN;
+        return s->wishes != NULL ? CLI_FAILED : CLI_NOT_RUN;
     }
     /* Catch the signals before the terminal changes. Otherwise one of them could end this
      * process and leave the user's shell in raw mode. */

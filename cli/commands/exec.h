@@ -8,6 +8,20 @@
 struct cli_session;
 
 int cli_task_exec(struct cli_session *s);
+/* The same for a whole id. `more` has parameters of .../enter, each after a '&', or is
+ * "". */
+int cli_exec_in_task(struct cli_session *s, const char *task, const char *more);
+bool cli_exec_wants_terminal(const struct cli_session *s);
+
+enum cli_attach_end {
+    CLI_ATTACH_EARLY, /* the agent does not have the container yet */
+    CLI_ATTACH_WHOLE,
+    CLI_ATTACH_LEFT,   /* after a signal */
+    CLI_ATTACH_BROKEN, /* the reason is printed */
+};
+/* Carry the streams of the task's own command. The caller has opened s->interrupt. */
+enum cli_attach_end
+cli_exec_attach(struct cli_session *s, const char *task, const uint64_t key[2]);
 
 /* The frames of `muster task exec`: 1 byte type, 4 bytes length (big-endian), data. These
  * functions do no I/O. */

@@ -29,6 +29,7 @@
 #include "cli/fields.h"
 #include "cli/output/plain_text.h"
 #include "cli/session.h"
+#include "containers/output_times.h"
 #include "peers/refusal.h"
 #include "system/clock.h"
 
@@ -57,6 +58,13 @@ struct source {
     uint64_t answered_ms;
     bool is_lost;      /* the user has been notified of the retries */
     bool is_forgotten; /* the leader or the agent does not know the task */
+    /* Only with `on_line`. */
+    void *tag;
+    char *start;
+    bool has_times, has_failed;
+    char stamp[PLUG_TIME_PREFIX];
+    size_t stamp_len;
+    int64_t line_ms;
 };
 
 struct cli_logs {
@@ -70,6 +78,8 @@ struct cli_logs {
     /* For the task of a run (logs.h), and otherwise NULL. */
     const struct cli_run_task *of_run;
     uint64_t retries_until_ms;
+    cli_line_cb on_line; /* NULL: this file prints */
+    bool will_follow;
     int status;
 };
 
@@ -106,6 +116,12 @@ static void write_directly(struct source *so, const char *data, size_t len)
 
 static void write_line(struct source *so)
 {
+    if (so->l->on_line != NULL) {
+        so->l->on_line(&(struct cli_log_line){so->tag, so->screen == &so->l->s->err,
+                                              so->line_ms, so->line.data, so->line.len});
+        mu_buf_clear(&so->line);
+        return;
+    }
     struct mu_buf out;
     mu_buf_init(&out, 8 * so->line.len + 256);
     (void)mu_buf_puts(&out, so->prefix);
@@ -119,9 +135,8 @@ static void write_line(struct source *so)
     mu_buf_release(&out);
 }
 
-static void on_data(void *arg, const char *data, size_t len)
+static void take_output(struct source *so, const char *data, size_t len)
 {
-    struct source *so = arg;
     so->position += (int64_t)len;
     if (so->prefix == NULL) {
         write_directly(so, data, len);
@@ -148,6 +163,38 @@ static void on_data(void *arg, const char *data, size_t len)
     }
 }
 
+/* Returns how many bytes belong to the time before a line. */
+static size_t take_time(struct source *so, const char *data, size_t len)
+{
+    size_t missing = sizeof(so->stamp) - so->stamp_len;
+    size_t piece = len < missing ? len : missing;
+    memcpy(so->stamp + so->stamp_len, data, piece);
+    so->stamp_len += piece;
+    /* A new connection may begin within a line, which keeps its time. */
+    if (piece == missing && so->line.len == 0) {
+        so->stamp[sizeof(so->stamp) - 1] = '\0';
+        if (mu_time_parse(so->stamp, &so->line_ms, NULL) < 0) {
+            so->line_ms = 0;
+        }
+    }
+    return piece;
+}
+
+static void on_data(void *arg, const char *data, size_t len)
+{
+    struct source *so = arg;
+    for (size_t piece; len > 0; data += piece, len -= piece) {
+        if (so->has_times && so->stamp_len < sizeof(so->stamp)) {
+            piece = take_time(so, data, len);
+            continue;
+        }
+        const char *newline = so->has_times ? memchr(data, '\n', len) : NULL;
+        piece = newline != NULL ? (size_t)(newline - data) + 1 : len;
+        so->stamp_len = newline != NULL ? 0 : so->stamp_len;
+        take_output(so, data, piece);
+    }
+}
+
 /* Print the rest of the output, which has no line break at its end. */
 static void finish(struct source *so)
 {
@@ -168,11 +215,19 @@ static void on_begin(void *arg, int64_t offset)
 {
     struct source *so = arg;
     so->is_lost = false;
+    so->has_times = false;
     if (offset >= 0) {
         so->position = offset;
     } else if (so->position < 0) {
         so->position = 0;
     }
+}
+
+static void on_times(void *arg)
+{
+    struct source *so = arg;
+    so->has_times = true;
+    so->stamp_len = 0;
 }
 
 /* The caller knows from the run whether more output can come, and tells the user what the
@@ -234,13 +289,20 @@ static void on_end(void *arg, const struct cli_stream_end *end)
     bool is_late = rt_clock_now_ms() - so->answered_ms >
                    (l->follows ? PATIENCE_MS : SHORT_PATIENCE_MS);
     /* If the source is given up, the user still gets all output that has arrived. */
-    if (is_answered || is_late) {
+    if ((is_answered || is_late) && !l->will_follow) {
         finish(so);
     }
     if (end->is_complete && end->status == 200) {
         return;
     }
-    if (is_answered) {
+    so->has_failed = is_answered;
+    if (is_answered && l->on_line != NULL && end->status == 404 &&
+        strcmp(end->refusal.s, PLUG_NO_ROUTE) != 0) {
+        /* One of many tasks has lost its sandbox. Say so for one of its streams. */
+        if (so->screen == &l->s->out || cli_has(&l->s->args, CLI_ONE_STREAM)) {
+            cli_hint(l->s, "Warning: %s: %s", so->task, end->message);
+        }
+    } else if (is_answered) {
         if (l->status != CLI_DONE) {
             /* Another source has already printed an error. */
         } else if (strcmp(end->refusal.s, PLUG_NO_ROUTE) == 0 ||
@@ -266,7 +328,7 @@ static void on_end(void *arg, const struct cli_stream_end *end)
     }
 }
 
-static const struct cli_stream_user user = {on_begin, on_data, on_end};
+static const struct cli_stream_user user = {on_begin, on_data, on_end, on_times};
 
 static void open_source(struct source *so)
 {
@@ -278,11 +340,14 @@ static void open_source(struct source *so)
      * first attempt. */
     if (so->position >= 0) {
         (void)snprintf(from, sizeof(from), "&offset=%" PRId64, so->position);
+    } else if (so->start != NULL) {
+        (void)snprintf(from, sizeof(from), "%s", so->start);
     } else if (tail != NULL) {
         (void)snprintf(from, sizeof(from), "&tail=%s", tail);
     }
     mu_auto_free char *query =
-        mu_xasprintf("stream=%s%s%s", so->stream, l->follows ? "&follow=true" : "", from);
+        mu_xasprintf("stream=%s%s%s%s", so->stream, l->follows ? "&follow=true" : "",
+                     from, l->on_line != NULL ? "&times=true" : "");
     mu_auto_free char *path = NULL;
     json_auto_t *place = so->is_forgotten ? cli_find_sandbox(l->s, so->task) : NULL;
     if (l->of_run == NULL && place == NULL) {
@@ -442,6 +507,7 @@ static void close_sources(struct cli_logs *l)
         }
         free(so->task);
         free(so->prefix);
+        free(so->start);
         mu_buf_release(&so->line);
         free(so);
     }
@@ -608,6 +674,45 @@ int cli_logs_close(struct cli_logs *l)
     close_sources(l);
     free(l);
     return status;
+}
+
+/* ---- whole lines ---- */
+
+struct cli_logs *
+cli_logs_open_lines(struct cli_session *s, cli_line_cb cb, bool will_follow)
+{
+    struct cli_logs *l = MU_NEW(struct cli_logs);
+    *l = (struct cli_logs){.s = s,
+                           .streams = cli_streams_create(s->client),
+                           .on_line = cb,
+                           .will_follow = will_follow};
+    return l;
+}
+
+void cli_logs_add(struct cli_logs *l, const char *task, const char *start, void *tag)
+{
+    size_t first = l->sources.count;
+    add_task(l, task, true);
+    for (size_t i = first; i < l->sources.count; i++) {
+        l->sources.v[i]->tag = tag;
+        l->sources.v[i]->start = mu_xstrdup(start);
+    }
+}
+
+bool cli_logs_are_over(struct cli_logs *l)
+{
+    return !open_sources(l);
+}
+
+void cli_logs_follow(struct cli_logs *l)
+{
+    l->follows = true;
+    l->will_follow = false;
+    for (size_t i = 0; i < l->sources.count; i++) {
+        struct source *so = l->sources.v[i];
+        so->answered_ms = rt_clock_now_ms();
+        so->retry_ms = so->has_failed ? 0 : so->answered_ms;
+    }
 }
 
 /* ---- the last output ---- */

@@ -4,6 +4,7 @@
 #define MU_CLI_LOGS_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct cli_logs;
@@ -30,6 +31,25 @@ void cli_logs_read_rest(struct cli_logs *l, uint64_t patience_ms);
 bool cli_logs_step(struct cli_logs *l, uint64_t ms);
 /* Returns the exit status. Errors have been printed. */
 int cli_logs_close(struct cli_logs *l);
+
+/* Whole lines with their times, for merged_logs.c. The steps and the end are as above. */
+struct cli_log_line {
+    void *tag;
+    bool is_stderr;
+    int64_t wall_ms;  /* 0: unknown */
+    const char *text; /* ends with a line break */
+    size_t len;
+};
+typedef void (*cli_line_cb)(const struct cli_log_line *line);
+/* The steps first read up to the present end. With will_follow, cli_logs_follow() goes on
+ * from there. */
+struct cli_logs *
+cli_logs_open_lines(struct cli_session *s, cli_line_cb cb, bool will_follow);
+/* `start` has the parameters that say where to begin, each after a '&'. */
+void cli_logs_add(struct cli_logs *l, const char *task, const char *start, void *tag);
+void cli_logs_follow(struct cli_logs *l);
+/* Whether all streams have come to their end. */
+bool cli_logs_are_over(struct cli_logs *l);
 
 /* To explain why a task failed, print the last lines of the task's stderr, or of its
  * stdout if stderr is empty. If the task's agent cannot be reached, print nothing,

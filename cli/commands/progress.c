@@ -31,7 +31,9 @@ enum {
     UNKNOWN_MS = 10 * 1000,
     UNKNOWN_PAUSE_MS = 500,
     /* How long the command waits for the last output of a failed release. */
-    OUTPUT_MS = 3000
+    OUTPUT_MS = 3000,
+    CRASHES_EVERY_MS = 2000,
+    CRASHES_ASKED_MAX = 20
 };
 
 struct follow {
@@ -43,6 +45,9 @@ struct follow {
     struct cli_status_line status;
     json_t *outcome;    /* the answer of GET /muster/deployments/ID; NULL: none */
     uint64_t failed_ms; /* when the command learnt that the release has failed */
+    bool is_watched;    /* the wait has ended early, for `skips_watch` */
+    json_t *crashed;    /* the keys are the apps whose crash was shown */
+    uint64_t crashes_asked_ms;
 };
 
 /* Say what the deployment waits for. Marathon has no such text, only the current actions.
@@ -172,6 +177,69 @@ static int look_at_outcome(struct follow *f)
                                                                     : CLI_DONE;
 }
 
+/* Returns NULL after any failure, and prints nothing. */
+static json_t *glance_at(struct cli_session *s, const char *path)
+{
+    struct cli_answer answer = {0};
+    struct mu_error err;
+    bool is_good = cli_client_call(s->client, "GET", path, NULL, &answer, &err) == 0 &&
+                   answer.status == 200;
+    json_t *json =
+        is_good ? json_loadb(mu_buf_str(&answer.body), answer.body.len, 0, NULL) : NULL;
+    mu_buf_release(&answer.body);
+    return json;
+}
+
+static void show_crash(struct follow *f, const char *id)
+{
+    struct cli_session *s = f->s;
+    mu_auto_free char *encoded = cli_encode_app(id);
+    mu_auto_free char *path = mu_xasprintf("/v2/apps%s", encoded);
+    json_auto_t *answer = glance_at(s, path);
+    const json_t *failure = failure_of(f, json_object_get(answer, "app"));
+    if (failure == NULL) {
+        return;
+    }
+    (void)json_object_set_new(f->crashed, id, json_true());
+    cli_status_line_clear(&f->status);
+    cli_hint(s, "An instance of %s has failed: %s", id, cli_text(failure, "message"));
+    const struct cli_screen out = s->out;
+    s->out = s->err;
+    cli_say_last_output(s, cli_text(failure, "taskId"));
+    s->out = out;
+    cli_client_reset_patience(s->client);
+}
+
+/* A deployment may wait for minutes while an app crashes. Show the output, once for each
+ * app. */
+static void show_crashes(struct follow *f, const json_t *deployment)
+{
+    size_t i;
+    const json_t *action;
+    if (f->crashed == NULL ||
+        rt_clock_now_ms() - f->crashes_asked_ms < CRASHES_EVERY_MS) {
+        return;
+    }
+    json_array_foreach (json_object_get(deployment, "currentActions"), i, action) {
+        const char *id = cli_text(action, "app");
+        if (i < CRASHES_ASKED_MAX && id[0] != '\0' &&
+            json_object_get(f->crashed, id) == NULL) {
+            show_crash(f, id);
+        }
+    }
+    f->crashes_asked_ms = rt_clock_now_ms();
+}
+
+/* An older leader does not say, so the command waits for the end. */
+static bool only_watch_is_left(struct follow *f)
+{
+    mu_auto_free char *path = mu_xasprintf("/muster/deployments/%s", f->deployment);
+    json_auto_t *row =
+        f->s->skips_watch && f->goal == CLI_OTHER_GOAL ? glance_at(f->s, path) : NULL;
+    return json_is_true(json_object_get(row, "serves")) &&
+           !json_is_true(json_object_get(row, "crashing"));
+}
+
 /* Poll the deployment. cli_wait() calls this function. */
 static int look_at_deployment(void *arg)
 {
@@ -192,7 +260,11 @@ static int look_at_deployment(void *arg)
         const json_t *own = cli_find(all, "id", f->deployment);
         if (own == NULL || json_is_true(json_object_get(own, "paused"))) {
             result = look_at_outcome(f);
+        } else if (only_watch_is_left(f)) {
+            f->is_watched = true;
+            result = CLI_DONE;
         } else {
+            show_crashes(f, own);
             mu_auto_free char *text = explain(f, own);
             cli_status_line_show(&f->status, text);
             /* After a failure, stop waiting. report() prints the reason. */
@@ -516,6 +588,14 @@ static int report(struct follow *f, int status)
 {
     struct cli_session *s = f->s;
     const json_t *failure = json_object_get(f->outcome, "failure");
+    if (f->is_watched) {
+        if (s->wants_json) {
+            print_result(f, "serving");
+        }
+        cli_hint(s, "The new version serves. The watch goes on in the cluster, and "
+                    "'muster compose up --wait' waits for its end.");
+        return status;
+    }
     report_images(s, json_object_get(f->outcome, "warnings"));
     if (status == CLI_DONE && failure != NULL) {
         return report_failed_release(f, failure);
@@ -598,6 +678,9 @@ static int follow_reply(struct follow f, struct cli_reply *reply)
     f.deployment = deployment_of(reply->json);
     f.version = cli_text(reply->json, "version");
     cli_status_line_begin(&f.status, s, "The deployment");
+    json_auto_t *crashed = json_object();
+    f.crashed = f.goal == CLI_APP_STAYS ? NULL : crashed;
+    f.crashes_asked_ms = f.status.began_ms;
     if (cli_has(&s->args, CLI_DETACH)) {
         status = CLI_DONE;
         if (s->wants_json) {
@@ -615,7 +698,7 @@ static int follow_reply(struct follow f, struct cli_reply *reply)
         if (!s->wants_json) {
             report_traffic(&f);
         }
-        if (is_over && f.goal != CLI_APP_STAYS) {
+        if (is_over && !f.is_watched && f.goal != CLI_APP_STAYS) {
             cli_warn_of_hosts_behind(s);
         }
         cli_interrupt_close(&s->interrupt);

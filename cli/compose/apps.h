@@ -29,10 +29,12 @@ struct cmp_app {
     bool calls[CMP_SERVICES_MAX], needs[CMP_SERVICES_MAX];
     bool is_implied[CMP_SERVICES_MAX]; /* the file does not state that need */
     bool is_job;                       /* see jobs.h */
-    const struct cmp_app *lender; /* the job uses the volumes of this app; NULL: none */
-    bool is_database;             /* by the name of its image */
-    bool is_private;              /* see networks.h */
-    const json_t *image_facts;    /* NULL: unknown */
+    const struct cmp_app *lender;   /* the job uses the volumes of this app; NULL: none */
+    bool is_left_out;               /* see wishes/part.h */
+    const struct cmp_app *original; /* of the one-off copy; NULL for all others */
+    bool is_database;               /* by the name of its image */
+    bool is_private;                /* see networks.h */
+    const json_t *image_facts;      /* NULL: unknown */
     bool has_persistent_volume;
     bool must_stop_first; /* two instances on one host would share data or a port */
 };
@@ -57,6 +59,7 @@ struct cmp_apps {
      * cluster was asked. */
     const json_t *stored;
     const json_t *restarting; /* see struct cmp_request */
+    const char *one_off;      /* see struct cmp_wishes */
     bool withholds;           /* cmp_is_withheld() of the service being written */
     json_t *storage;          /* see volumes.h */
     struct cmp_store *stores; /* see stores.h */

@@ -236,12 +236,16 @@ void cmp_builds_write(struct cmp_apps *all, const struct cmp_request *request)
     json_auto_t *wishes = json_object();
     bool *built = mu_arena_calloc(&all->r->arena, all->count, sizeof(*built));
     for (size_t i = 0; i < all->count; i++) {
-        built[i] = is_built(all, &all->v[i], request);
+        built[i] = all->v[i].original == NULL && is_built(all, &all->v[i], request);
     }
     for (size_t i = 0; i < all->count; i++) {
         struct cmp_app *a = &all->v[i];
-        const struct cmp_app *maker = find_maker(all, a, built);
-        if (maker != a && cmp_get(a->service, "platform") != NULL) {
+        if (a->is_left_out) {
+            continue;
+        }
+        const struct cmp_app *owner = a->original != NULL ? a->original : a;
+        const struct cmp_app *maker = find_maker(all, owner, built);
+        if (maker != owner && cmp_get(a->service, "platform") != NULL) {
             cmp_warn(all->r, cmp_get(a->service, "platform"),
                      "'platform' has no effect. Each host pulls the image for its own "
                      "platform.");
@@ -249,7 +253,7 @@ void cmp_builds_write(struct cmp_apps *all, const struct cmp_request *request)
         if (maker != NULL && request->get_image == NULL) {
             leave_unbuilt(all, a, built_name(all, maker, '-'));
         } else if (maker != NULL) {
-            json_t *wish = wish_for(all, a, maker);
+            json_t *wish = wish_for(all, owner, maker);
             cmp_json_set(wish, "build", order_of_build(all, maker->service));
             cmp_json_set(wishes, a->id, wish);
         }

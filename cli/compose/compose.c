@@ -147,6 +147,21 @@ static void print_notes(struct cli_session *s, const struct cmp_result *result)
     }
 }
 
+static void add_options_to_request(const struct cli_session *s,
+                                   struct cmp_request *request)
+{
+    for (size_t i = 0; i < s->args.values.count; i++) {
+        const struct cli_option_value *given = &s->args.values.v[i];
+        if (given->option == CLI_ENV_FILE) {
+            MU_VEC_PUSH(&request->env_files, given->text);
+        } else if (given->option == CLI_MOVED_PORT) {
+            MU_VEC_PUSH(&request->moved_ports, given->text);
+        } else if (given->option == CLI_PROFILE) {
+            MU_VEC_PUSH(&request->profiles, given->text);
+        }
+    }
+}
+
 /* `images` is NULL for `muster convert`, which builds nothing and reads no secrets. */
 static int read_stack(struct cli_session *s,
                       const char *const *paths,
@@ -179,19 +194,13 @@ static int read_stack(struct cli_session *s,
         .builds_all = cli_has(&s->args, CLI_BUILD) || cli_has(&s->args, CLI_NO_BUILD),
         .read_facts = s->command->is_local ? NULL : cmp_read_facts,
         .arg = &choice};
+    if (s->wishes != NULL) {
+        request.wishes = *s->wishes;
+    }
     for (size_t i = 0; i < count; i++) {
         MU_VEC_PUSH(&request.paths, paths[i]);
     }
-    for (size_t i = 0; i < s->args.values.count; i++) {
-        const struct cli_option_value *given = &s->args.values.v[i];
-        if (given->option == CLI_ENV_FILE) {
-            MU_VEC_PUSH(&request.env_files, given->text);
-        } else if (given->option == CLI_MOVED_PORT) {
-            MU_VEC_PUSH(&request.moved_ports, given->text);
-        } else if (given->option == CLI_PROFILE) {
-            MU_VEC_PUSH(&request.profiles, given->text);
-        }
-    }
+    add_options_to_request(s, &request);
     struct cmp_result result;
     const char *message;
     const json_t *nothing;

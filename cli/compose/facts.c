@@ -157,7 +157,7 @@ void cmp_read_facts(void *arg, struct cmp_apps *all)
         const struct cmp_app *a = &all->v[i];
         const char *image = cmp_text(a->service, "x-muster.container.docker.image",
                                      cli_text(a->docker, "image"));
-        if (a->image_facts != NULL || image[0] == '\0') {
+        if (a->is_left_out || a->image_facts != NULL || image[0] == '\0') {
             continue;
         }
         struct image_search *q = w.v;

@@ -186,7 +186,12 @@ static void choose_owner(struct cmp_apps *all, struct cmp_store *store)
 {
     const json_t *keeper = cmp_store_keeper(all, store->name, store->users);
     const struct cmp_app *only = only_user(all, store);
-    if (store->is_pin && !is_holder(keeper)) {
+    /* A one-off run must move nothing. */
+    bool has_one_off = false;
+    for (size_t i = 0; i < all->count; i++) {
+        has_one_off |= store->users[i] && all->v[i].original != NULL;
+    }
+    if (store->is_pin && !is_holder(keeper) && !(has_one_off && keeper != NULL)) {
         /* A pin has no data, so it may change its app. Only a holder can be sent to the
          * host of a service that runs without a home. */
         bool can_own =

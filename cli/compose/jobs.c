@@ -10,6 +10,7 @@
 
 void cmp_job_begin(struct cmp_apps *all, struct cmp_app *a)
 {
+    a->is_job = all->one_off != NULL && strcmp(a->service->key, all->one_off) == 0;
     CMP_EACH(other, cmp_get(all->root, "services"))
     {
         a->is_job |= cmp_is(cmp_member(cmp_get(other, "depends_on"), a->service->key),

@@ -24,6 +24,8 @@
 #include "cli/compose/starts/restarts.h"
 #include "cli/compose/values.h"
 #include "cli/compose/volumes.h"
+#include "cli/compose/wishes/outline.h"
+#include "cli/compose/wishes/part.h"
 
 /* ---- the container ---- */
 
@@ -277,6 +279,7 @@ static void translate_services(struct cmp_apps *all,
     }
     /* Without this, a service with a bad name would be reported as missing, too. */
     if (all->count == cmp_get(all->root, "services")->count) {
+        cmp_part_choose(all, &request->wishes);
         cmp_networks_begin(all, request->choose_form(request->arg, all));
         cmp_builds_write(all, request);
         if (request->read_stored != NULL) {
@@ -315,6 +318,7 @@ static void translate_services(struct cmp_apps *all,
     cmp_holders_write(all, out->group);
     if (!cmp_has_failed(all->r)) {
         cmp_backups_write(all, out->group);
+        cmp_part_cut(all, out->group, out->inactive);
     }
 }
 
@@ -353,12 +357,17 @@ void cmp_translate(const struct cmp_world *world,
                            .reads_secrets = reads_secrets,
                            .secrets = out->secrets,
                            .restarting = request->restarting,
+                           .one_off = request->wishes.one_off,
                            .storage = out->storage};
     if (cmp_project_read(&r, request, &project) && name_group(&all, project.name)) {
         all.root = project.root;
         all.folder = project.folder;
         all.inactive = project.inactive;
-        translate_project(&all, request, out);
+        if (request->wishes.only_reads) {
+            out->group = cmp_outline(&r, &project, all.group);
+        } else {
+            translate_project(&all, request, out);
+        }
         CMP_EACH(service, project.inactive)
         {
             const char *name = cmp_app_name(&r, service->text);

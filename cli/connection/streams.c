@@ -27,7 +27,7 @@ struct cli_stream {
     CURL *easy;
     struct curl_slist *headers;
     int64_t offset; /* of the header Muster-Offset; -1: none */
-    bool has_begun;
+    bool has_begun, has_times;
     struct cli_refusal code;
     struct mu_buf refusal; /* the body of an answer whose status is not 200 */
 };
@@ -73,6 +73,8 @@ static size_t on_header(char *line, size_t size, size_t count, void *arg)
     struct cli_stream *st = arg;
     size_t len = size * count;
     cli_refusal_read(&st->code, line, len);
+    static const char times[] = "Muster-Times:";
+    st->has_times |= len > strlen(times) && strncasecmp(line, times, strlen(times)) == 0;
     /* The names of headers are case-insensitive (RFC 9110, section 5.1). */
     if (len > strlen(name) && strncasecmp(line, name, strlen(name)) == 0) {
         const char *value = line + strlen(name);
@@ -91,6 +93,9 @@ static void begin(struct cli_stream *st)
         st->has_begun = true;
         if (st->user->on_begin != NULL) {
             st->user->on_begin(st->arg, st->offset);
+        }
+        if (st->has_times && st->user->on_times != NULL) {
+            st->user->on_times(st->arg);
         }
     }
 }

@@ -33,6 +33,8 @@ struct cli_stream_user {
     /* Called when the stream ends. The stream is freed afterwards. cli_streams_destroy()
      * frees open streams without calling on_end. */
     void (*on_end)(void *arg, const struct cli_stream_end *end);
+    /* Called after on_begin() if the answer has the header Muster-Times. May be NULL. */
+    void (*on_times)(void *arg);
 };
 
 /* The streams use the master's address from which `client` got its last answer. */

@@ -12,11 +12,14 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/random.h>
+#include <unistd.h>
 
 #include <muster/time.h>
 
 #include "base/alloc.h"
+#include "cli/commands/exec.h"
 #include "cli/commands/logs.h"
 #include "cli/connection/api.h"
 #include "cli/connection/client.h"
@@ -51,6 +54,8 @@ struct follower {
     const char *job, *run_id;
     bool owns_run; /* the command has started the run, so Ctrl-C stops it */
     bool shows_output;
+    const uint64_t
+        *key;         /* for cli_exec_attach(); NULL: the output comes from the sandbox */
     bool waits;       /* until the run has ended */
     bool is_stopping; /* after the first Ctrl-C */
     bool is_unsure;   /* a master may have got a change that it did not answer */
@@ -318,7 +323,8 @@ static void open_follower(struct follower *f)
     /* A run goes on if the reader of its output has gone, and its exit status still
      * matters. So only a command that owns no run dies of SIGPIPE. */
     const int signals[] = {SIGINT, SIGTERM, f->owns_run ? SIGPIPE : 0, 0};
-    cli_interrupt_open(&f->s->interrupt, signals);
+    static const int when_attached[] = {SIGINT, SIGTERM, SIGPIPE, SIGHUP, SIGWINCH, 0};
+    cli_interrupt_open(&f->s->interrupt, f->key != NULL ? when_attached : signals);
     cli_client_set_patience(f->s->client, REQUEST_MS);
     f->shown = json_object();
 }
@@ -451,8 +457,41 @@ static int conclude_run(struct follower *f, int status)
     return failure == CLI_NOT_RUN && code > 0 && code <= UINT8_MAX ? (int)code : failure;
 }
 
-/* `definition` is NULL for a stored job. */
-static int start_run(struct cli_session *s, const char *job, json_t *definition)
+/* The container waits for this. The run then has the exit status. */
+static int attach_to_run(struct follower *f)
+{
+    uint64_t began_ms = rt_clock_now_ms();
+    int status = CLI_DONE;
+    while (status == CLI_DONE && cli_run_is_active(f->run)) {
+        const json_t *tasks = json_object_get(f->run, "tasks");
+        const char *task =
+            cli_text(json_array_get(tasks, json_array_size(tasks) - 1), "id");
+        switch (task[0] != '\0' ? cli_exec_attach(f->s, task, f->key)
+                                : CLI_ATTACH_EARLY) {
+        case CLI_ATTACH_WHOLE:
+            return CLI_DONE;
+        case CLI_ATTACH_LEFT:
+            return CLI_INTERRUPTED;
+        case CLI_ATTACH_BROKEN:
+            f->output_status = CLI_FAILED;
+            cli_hint(f->s, "Waiting for the end of the run. Ctrl-C stops it.");
+            return CLI_DONE;
+        case CLI_ATTACH_EARLY:
+            break;
+        }
+        say_waiting(f);
+        uint64_t pause_ms = POLL_MIN_MS + (rt_clock_now_ms() - began_ms) / 10;
+        status = pass_time(f, pause_ms < POLL_MAX_MS ? pause_ms : POLL_MAX_MS);
+        status = status == CLI_DONE ? ask_about_run(f, "GET", "") : status;
+    }
+    f->output_status = CLI_FAILED;
+    return status;
+}
+
+int cli_run_and_follow(struct cli_session *s,
+                       const char *job,
+                       json_t *definition,
+                       const uint64_t *key)
 {
     char run_id[RUN_ID_TEXT];
     make_run_id(run_id);
@@ -460,7 +499,8 @@ static int start_run(struct cli_session *s, const char *job, json_t *definition)
                          .job = job,
                          .run_id = run_id,
                          .owns_run = true,
-                         .shows_output = true,
+                         .key = key,
+                         .shows_output = key == NULL,
                          .waits = true};
     bool detaches = cli_has(&s->args, CLI_DETACH);
     mu_auto_free char *path = cli_job_path(job, NULL, "/runs");
@@ -469,7 +509,7 @@ static int start_run(struct cli_session *s, const char *job, json_t *definition)
     open_follower(&f);
     int status = insist(&f, "POST", path, body, &r);
     f.is_unsure = f.is_unsure && status != CLI_DONE;
-    if (status == CLI_DONE && definition != NULL) {
+    if (status == CLI_DONE && definition != NULL && s->wishes == NULL) {
         cli_job_name_options(&r);
     }
     status = take_run(&f, status, &r);
@@ -485,6 +525,7 @@ static int start_run(struct cli_session *s, const char *job, json_t *definition)
         cli_say(s, "%s", run_id);
         cli_hint(s, "'muster job logs -f %s %s' follows the run.", job, run_id);
     } else if (!detaches || f.is_unsure) {
+        status = status == CLI_DONE && key != NULL ? attach_to_run(&f) : status;
         status = status == CLI_DONE ? follow_run(&f) : status;
         if (status == CLI_INTERRUPTED &&
             (f.run == NULL ? f.is_unsure : cli_run_is_active(f.run))) {
@@ -515,13 +556,20 @@ int cli_job_run(struct cli_session *s)
     if (status != CLI_DONE) {
         return cli_has(&s->args, CLI_DETACH) ? status : CLI_NOT_RUN;
     }
-    return start_run(s, cli_text(job, "id"), job);
+    status = cli_run_and_follow(s, cli_text(job, "id"), job, NULL);
+    int unread = 0;
+    if (isatty(STDIN_FILENO) != 1 && ioctl(STDIN_FILENO, FIONREAD, &unread) == 0 &&
+        unread > 0) {
+        cli_hint(s, "Warning: The run has not got this command's input. 'muster compose "
+                    "run' and 'muster task exec' pass it on.");
+    }
+    return status;
 }
 
 int cli_job_start(struct cli_session *s)
 {
     mu_auto_free char *job = cli_job_id(s->args.words.v[0]);
-    return start_run(s, job, NULL);
+    return cli_run_and_follow(s, job, NULL, NULL);
 }
 
 /* ---- muster job stop, and logs ---- */

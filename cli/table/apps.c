@@ -7,12 +7,12 @@
 #include "cli/commands/cluster.h"
 #include "cli/commands/exec.h"
 #include "cli/commands/files.h"
-#include "cli/commands/logs.h"
 #include "cli/forward/forward.h"
 #include "cli/history/commands.h"
 #include "cli/jobs/changes.h"
 #include "cli/jobs/runs.h"
 #include "cli/jobs/views.h"
+#include "cli/logs/commands.h"
 #include "cli/projects/commands.h"
 
 #define DEFINES CLI_ENV, CLI_LABEL
@@ -22,7 +22,7 @@
 #define APPLIES                                                                          \
     CLI_SOURCE, CLI_PRUNE, CLI_OWN_GROUP, CLI_NAME, CLI_ENV_FILE, CLI_PROFILE,           \
         CLI_NETWORK, CLI_MOVED_PORT, CLI_BUILD, CLI_NO_BUILD
-#define LOGS CLI_FOLLOW, CLI_TAIL, CLI_ONE_STREAM
+#define LOGS CLI_FOLLOW, CLI_TAIL, CLI_TIMESTAMPS, CLI_ONE_STREAM
 #define DEFINES_JOB                                                                      \
     DEFINES, CLI_JOB_NAME, CLI_CPUS, CLI_MEM, CLI_IMAGE, CLI_LIKE, CLI_LIKE_VOLUMES,     \
         CLI_TIME_LIMIT, CLI_RETRIES
@@ -213,7 +213,7 @@ const struct cli_command cli_area_apps[] = {
      .run = cli_app_delete},
     {.name = "app logs",
      .arguments = "APP",
-     .summary = "print the output of all tasks of an app",
+     .summary = "print the output of all tasks of an app or a project",
      .text = "With --follow, tasks that start later are shown too. If there are several "
              "tasks, each line begins with the name of its task.\n"
              "\n"
@@ -226,7 +226,7 @@ const struct cli_command cli_area_apps[] = {
      .least = 1,
      .most = 1,
      .first = CLI_APP,
-     .run = cli_app_logs},
+     .run = cli_logs_of_path},
     {.heading = "Jobs",
      .name = "job run",
      .arguments = "[--] COMMAND [ARGUMENT...]",
@@ -342,7 +342,7 @@ const struct cli_command cli_area_apps[] = {
      .least = 1,
      .most = 1,
      .first = CLI_TASK,
-     .run = cli_task_logs},
+     .run = cli_logs_of_task},
     {.name = "task files",
      .arguments = "TASK [PATH]",
      .summary = "list a directory of a task's sandbox, or print one of its files",

@@ -15,6 +15,7 @@
     "measured. ^ marks a release, and x a failed one."
 
 extern const struct cli_command cli_area_apps[];
+extern const struct cli_command cli_area_compose[];
 extern const struct cli_command cli_area_hosts[];
 extern const struct cli_command cli_area_data[];
 extern const struct cli_command cli_area_watching[];

@@ -28,9 +28,13 @@ void cli_end_release(struct cli_end *e)
 
 static int post_orders(struct cli_end *e)
 {
-    mu_auto_free char *id = cli_encode(cli_text(e->volume, "id"));
+    mu_auto_free char *id =
+        cli_encode(e->task != NULL ? e->task : cli_text(e->volume, "id"));
+    mu_auto_free char *folder = cli_encode(e->task != NULL ? e->folder : "");
     mu_auto_free char *path =
-        mu_xasprintf("/muster/volumes/%s/files?idle=%d", id, e->must_be_idle);
+        e->task != NULL
+            ? mu_xasprintf("/muster/tasks/%s/copy?folder=%s", id, folder)
+            : mu_xasprintf("/muster/volumes/%s/files?idle=%d", id, e->must_be_idle);
     struct cli_reply r = {0};
     int status = CLI_DONE;
     for (int i = 0; i < BUSY_TRIES && status == CLI_DONE &&
@@ -50,6 +54,13 @@ static int post_orders(struct cli_end *e)
                  cli_text(r.json, "message"));
         e->must_be_idle = e->only_warns = false;
         status = post_orders(e);
+    } else if (status == CLI_DONE && e->task != NULL && cli_reply_has_no_route(&r)) {
+        cli_error(
+            e->s,
+            "To copy the files of a container, its agent needs version 0.4.0 or later.");
+        status = CLI_FAILED;
+    } else if (status == CLI_DONE && e->task != NULL && r.status != 200) {
+        status = cli_reply_explain(e->s, &r);
     } else if (status == CLI_DONE && cli_reply_has_no_route(&r)) {
         cli_error(e->s, "The master or the agent on %s is too old to copy files.",
                   cli_text(e->volume, "host"));
@@ -75,7 +86,7 @@ static int send_orders(struct cli_end *e, struct cli_entries *out)
     if (e->status != CLI_DONE || e->order_count == 0) {
         return e->status;
     }
-    if (e->folder == NULL) {
+    if (e->folder == NULL || e->task != NULL) {
         e->status = post_orders(e);
     } else if (vf_run(e->folder, mu_buf_str(&e->orders), e->orders.len, NULL, &e->answer,
                       &e->err) < 0) {
@@ -208,7 +219,10 @@ int cli_end_copy(struct cli_end *from,
         if (cli_end_ask(from, &read, &got) != CLI_DONE) {
             break;
         }
-        if (got.v->size != entry.size || got.v->time_s != entry.time_s ||
+        /* A container's log file grows all the time. */
+        bool has_grown = from->task != NULL && got.v->size > entry.size;
+        if ((!has_grown &&
+             (got.v->size != entry.size || got.v->time_s != entry.time_s)) ||
             (got.v->len == 0 && entry.size > 0)) {
             cli_error(to->s, "'%s' has changed during the copy.", path);
             from->status = CLI_CONFLICT;
@@ -221,6 +235,7 @@ int cli_end_copy(struct cli_end *from,
     } while (piece.offset < entry.size && to->status == CLI_DONE);
     MU_VEC_RELEASE(&got);
     entry.target = piece.path;
+    entry.size = from->task != NULL ? piece.offset : entry.size;
     /* Servers compare times to find a changed file, so `apply` gives it the present. */
     entry.time_s = strcmp(entry.was, VF_ANY) == 0 ? entry.time_s : 0;
     return from->status != CLI_DONE ? from->status : cli_end_order(to, &entry);

@@ -26,10 +26,11 @@ struct cli_end {
     struct cli_session *s; /* NULL: a local end keeps its error in `err` */
     const char *folder;    /* NULL: the end is a volume */
     const json_t *volume;  /* a row of /muster/volumes */
-    bool must_be_idle;     /* no task may use the volume */
-    bool only_warns;       /* if one does */
-    bool is_optional;      /* a missing right prints no error */
-    bool is_forbidden;     /* and sets this */
+    const char *task;  /* if it is not NULL, `folder` is in the container of this task */
+    bool must_be_idle; /* no task may use the volume */
+    bool only_warns;   /* if one does */
+    bool is_optional;  /* a missing right prints no error */
+    bool is_forbidden; /* and sets this */
     bool is_in_use, has_lost_owners;
     struct cli_permit permit;
     int status;

@@ -1,4 +1,4 @@
-"""How long a person waits for `muster apply`: beside Docker Compose on the same engine, and for the tutorial's shop.
+"""How long a person waits for `muster apply` and `muster compose up -d`: beside Docker Compose on the same engine, and for the tutorial's shop.
 
 With MUSTER_BENCH_TRACE=FILE, the daemons' logs and the clients' time stamps are appended to that file. `sort` makes a timeline of it."""
 import collections
@@ -78,7 +78,7 @@ def delete_group(c, name):
 
 
 def beside_compose(table, c, rounds):
-    ways = {"muster": [MUSTER, "apply", "-f", "compose.yaml"], **({"peer": [PEER, "up", "-d"]} if PEER else {})}
+    ways = {"muster": [MUSTER, "apply", "-f", "compose.yaml"], "up": [MUSTER, "compose", "up", "-d"], **({"peer": [PEER, "up", "-d"]} if PEER else {})}
     runs, port = collections.defaultdict(list), 8100
     for is_chain, rows in PROJECTS * rounds:
         for way, words in ways.items():
@@ -90,6 +90,7 @@ def beside_compose(table, c, rounds):
                 pages = {port + n: f"v{version}\n" for n, version in enumerate(versions) if not before or before[n] != version}
                 runs[row, way].append(change(folder, words, pages, not before))
                 before = versions
+                cluster.wait(lambda: not c.get("/v2/deployments"), "the watch is over", 120, every=0.1)
             if way == "peer":
                 command(folder, PEER, "down")
             else:
@@ -103,6 +104,7 @@ def beside_compose(table, c, rounds):
                 if n and not column:
                     notes.append(f"failed requests: {failed['muster']}" + (f", with Compose {failed['peer']}" if PEER else ""))
                 table.row(f"{row}: {until}", f"{took['muster']:.2f} s", f"< {1.2 * took['peer'] + watch_s:.2f} s" if PEER else "", "; ".join(notes))
+            table.row(f"{row}: compose up -d ends", f"{took['up']:.2f} s", f"< {1.2 * took['peer']:.2f} s" if PEER else "", "; ".join(notes))
     if not PEER:
         table.skip("the same with docker compose up", "set COMPOSE_PEER, or install docker-compose")
 

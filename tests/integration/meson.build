@@ -32,6 +32,7 @@ scripts = [
     ['compose_starts', 300, 'root docker'],
     ['compose_story', 600, 'root docker zookeeper docker_28'],
     ['compose_upgrade', 1200, 'root docker', {'release': '4e893318'}],
+    ['compose_verbs', 900, 'root docker compose_peer'],
     ['compose_volumes', 300, 'root'],
     ['confinement', 300, 'root'],
     ['crashes', 900, 'root docker'],

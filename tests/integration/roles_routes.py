@@ -92,6 +92,7 @@ GET /muster/nodes/{id}/agent/muster/tasks/{task}/output /muster/nodes/%node/agen
 GET /muster/tasks
 GET /muster/tasks/{task}
 GET /muster/tasks/{task}/output
+GET /muster/tasks/{task}/attach =426
 GET /muster/tasks/{task}/output /muster/tasks/$run_task/output
 GET /muster/tasks/{task}/usage
 GET /muster/tasks/{task}/files
@@ -186,6 +187,8 @@ DELETE /muster/backups/operations/{id} =404
 """, "operator": """
 GET,POST /muster/tasks/{task}/{rest...} /muster/tasks/$task/exec?arg=id =405,426
 GET /muster/nodes/{id}/agent/{rest...} /muster/nodes/%node/agent/muster/tasks/$task/exec?arg=id =426
+GET /muster/tasks/{task}/{rest...} /muster/tasks/$task/enter?arg=id&user=0 =426
+POST /muster/tasks/{task}/{rest...} /muster/tasks/$task/copy?folder=/ =200,400,409
 GET,POST /ui/exec/{task} ~ =200,204,400,426
 POST /muster/backups/operations <restore =409
 """, "admin": """

@@ -311,7 +311,7 @@ list_in_variable(const struct file_set *f, const char *name, const char *separat
     return list;
 }
 
-static struct cmp_node *usual_files(struct cmp_run *r)
+static struct cmp_node *usual_files_in(struct cmp_run *r, const char *folder)
 {
     static const char *const names[][4] = {
         {"compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"},
@@ -321,15 +321,29 @@ static struct cmp_node *usual_files(struct cmp_run *r)
     size_t count = 0;
     for (size_t row = 0; row < 2; row++) {
         for (size_t i = 0; i < 4 && count == row; i++) {
-            if (is_a_file(r, names[row][i])) {
-                found[count++] = names[row][i];
+            const char *path = cmp_path(r, folder, names[row][i]);
+            if (is_a_file(r, path)) {
+                found[count++] = path;
             }
         }
     }
-    if (count == 0) {
-        cmp_error(r, NULL, "This folder has no compose.yaml. Name a file with -f.");
-    }
     return list_of_texts(r, found, count);
+}
+
+static struct cmp_node *usual_files(struct cmp_run *r, const char *folder)
+{
+    struct cmp_node *found = usual_files_in(r, folder);
+    folder = cmp_absolute(r, folder);
+    while (found->count == 0 && strlen(folder) > 1) {
+        folder = folder_of(r, folder);
+        found = usual_files_in(r, folder);
+    }
+    if (found->count == 0) {
+        cmp_error(r, NULL,
+                  "This folder has no compose.yaml, nor has one above it. Name a file "
+                  "with -f.");
+    }
+    return found;
 }
 
 static struct cmp_node *choose_files(const struct file_set *f,
@@ -339,7 +353,7 @@ static struct cmp_node *choose_files(const struct file_set *f,
     struct cmp_node *named = list_in_variable(
         f, "COMPOSE_FILE", separator != NULL && separator[0] != '\0' ? separator : ":");
     if (request->paths.count == 0) {
-        return named->count > 0 ? named : usual_files(f->r);
+        return named->count > 0 ? named : usual_files(f->r, f->folder);
     }
     if (named->count > request->paths.count) {
         cmp_warn(f->r, NULL,
@@ -458,9 +472,22 @@ static void choose_services(struct file_set *f,
         }
     }
     struct cmp_node *services = cmp_get(root, "services");
+    for (size_t i = 0; i < request->wishes.service_count; i++) {
+        CMP_EACH(profile,
+                 cmp_get(cmp_member(services, request->wishes.services[i]), "profiles"))
+        {
+            (void)mu_buf_printf(&active, "%s,", profile->text);
+        }
+    }
+    project->profiles = cmp_new(f->r, CLI_NODE_MAP, NULL);
     cmp_sort(services, "");
     CMP_EACH(service, services)
     {
+        CMP_EACH(profile,
+                 request->wishes.only_reads ? cmp_get(service, "profiles") : NULL)
+        {
+            cmp_put_text(f->r, project->profiles, profile->text, "");
+        }
         if (is_active(service, mu_buf_str(&active))) {
             read_pair_files(f, service, "env_file", "environment");
             read_pair_files(f, service, "label_file", "labels");
@@ -469,7 +496,7 @@ static void choose_services(struct file_set *f,
             cmp_remove(services, service);
         }
     }
-    if (cmp_first(services) == NULL) {
+    if (cmp_first(services) == NULL && !request->wishes.only_reads) {
         cmp_error(f->r, root,
                   "The project has no services, or only some that need a --profile.");
     }
@@ -485,6 +512,8 @@ bool cmp_project_read(struct cmp_run *r,
                              request->paths.count > 0 ? folder_of(r, request->paths.v[0])
                                                       : "",
                              0};
+    const char *given = request->wishes.folder;
+    start.folder = given != NULL ? given : start.folder;
     const struct cmp_node *env_files =
         request->env_files.count > 0
             ? list_of_texts(r, request->env_files.v, request->env_files.count)
@@ -494,7 +523,10 @@ bool cmp_project_read(struct cmp_run *r,
     if (paths->first == NULL) {
         return false;
     }
-    struct file_set f = {r, {&start.scope, NULL}, folder_of(r, paths->first->text), 0};
+    struct file_set f = {r,
+                         {&start.scope, NULL},
+                         given != NULL ? given : folder_of(r, paths->first->text),
+                         0};
     /* COMPOSE_FILE may lead to another folder, which has its own .env. */
     if (env_files->count == 0 && strcmp(f.folder, start.folder) != 0) {
         read_variables(&f, NULL);
@@ -510,6 +542,9 @@ bool cmp_project_read(struct cmp_run *r,
     out->root = merge_documents(&f, documents);
     if (!cmp_has_failed(r)) {
         choose_services(&f, request, out);
+    }
+    if (!cmp_has_failed(r) && request->wishes.edit != NULL) {
+        request->wishes.edit(request->wishes.arg, r, out);
     }
     return !cmp_has_failed(r);
 }

@@ -7,11 +7,31 @@
 #include "cli/compose/reading/variables.h"
 
 struct cmp_apps;
+struct cmp_project;
+
+/* What `muster compose` asks beyond `muster apply`. It borrows all members. */
+struct cmp_wishes {
+    const char *folder; /* the project's; NULL: that of the first file */
+    json_t *inputs;     /* as for cli_compose_read() */
+    bool only_reads;    /* the result is that of wishes/outline.h */
+    /* The next members choose a part of the project (wishes/part.h). Named services
+     * switch their profiles on. */
+    const char *const *services;
+    size_t service_count; /* 0: all */
+    bool skips_needs;
+    const json_t *untouched; /* the keys are ids that stay as they are; may be NULL */
+    const char *
+        one_off; /* the name of a copy of the first service, which `edit` adds; or NULL */
+    /* Changes the project before its translation. It may be NULL. */
+    void (*edit)(void *arg, struct cmp_run *r, const struct cmp_project *project);
+    void *arg;
+};
 
 /* The vectors borrow their texts. */
 struct cmp_request {
-    MU_VEC(const char *) paths; /* none: the usual names in the current folder */
+    MU_VEC(const char *) paths; /* none: the usual names, here or above */
     MU_VEC(const char *) env_files, profiles;
+    struct cmp_wishes wishes;
     MU_VEC(const char *) moved_ports; /* "8080=8081" */
     const char *name;                 /* NULL: as Compose chooses it */
     /* The keys are the ids of services that restart anyway (corrections.h), or NULL. */
@@ -37,6 +57,7 @@ struct cmp_project {
      * config has its `value`. */
     struct cmp_node *root;
     struct cmp_node *inactive; /* a list: the names of services whose profiles are off */
+    struct cmp_node *profiles; /* a map, whose keys are all profiles */
     const char *name, *folder;
 };
 

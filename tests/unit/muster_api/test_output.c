@@ -7,11 +7,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "agent/output_file.h"
 #include "containers/output_limit.h"
+#include "containers/output_times.h"
 
 struct sandbox {
     char directory[64];
@@ -176,12 +178,38 @@ static void only_regular_files_of_the_sandbox_are_read(void **state)
     end(&s);
 }
 
+static int64_t time_of_byte(int fd, int64_t offset)
+{
+    struct plug_moment m;
+    return plug_times_read(fd, offset, &m, 1) == 1 && m.offset <= offset ? m.wall_ms : 0;
+}
+
+static void times_follow_a_file_that_is_cut_or_emptied(void **state)
+{
+    (void)state;
+    int fd = memfd_create("times", MFD_CLOEXEC);
+    assert_int_equal(plug_times_find(fd, 5), 0);
+    for (int64_t i = 1; i <= 10000; i++) {
+        plug_times_append(fd, &(struct plug_moment){10 * i, 1000 + i}, 1, 32768);
+    }
+    assert_int_equal(time_of_byte(fd, 15), 0);
+    assert_int_equal(time_of_byte(fd, 90000), 10000);
+    assert_int_equal(time_of_byte(fd, 90009), 10000);
+    assert_int_equal(plug_times_find(fd, 1001), 0);
+    assert_int_equal(plug_times_find(fd, 10000), 90000);
+    assert_int_equal(plug_times_find(fd, 11001), INT64_MAX);
+    plug_times_append(fd, &(struct plug_moment){0, 20000}, 1, 32768);
+    assert_int_equal(time_of_byte(fd, 90000), 20000);
+    close(fd);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_last_lines_are_found),
         cmocka_unit_test(the_last_lines_are_found_across_several_read_chunks),
         cmocka_unit_test(reading_continues_when_the_file_grows_or_is_truncated),
+        cmocka_unit_test(times_follow_a_file_that_is_cut_or_emptied),
         cmocka_unit_test(a_cut_off_part_is_skipped),
         cmocka_unit_test(only_regular_files_of_the_sandbox_are_read),
     };

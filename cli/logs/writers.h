@@ -1,0 +1,29 @@
+/* Finds the tasks whose output belongs to some apps, jobs or groups. */
+#ifndef MU_CLI_LOGS_WRITERS_H
+#define MU_CLI_LOGS_WRITERS_H
+
+#include <jansson.h>
+
+#include <muster/task.h>
+
+struct cli_session;
+
+struct cli_writer {
+    const char *task, *host;
+    bool is_away; /* its host does not answer */
+    bool is_past; /* it has ended, and tells nothing about the present version */
+};
+typedef void (*cli_writer_cb)(void *arg, const struct cli_writer *w);
+
+/* Call cb for each task that has started, at or below these absolute paths. Returns the
+ * exit status. With is_repeated, a leader that does not answer is no error. */
+int cli_writers_each(struct cli_session *s,
+                     const struct mu_strings *paths,
+                     bool is_repeated,
+                     cli_writer_cb cb,
+                     void *arg);
+/* The rows of /muster/jobs?brief=true at or below the path, each with its "path". The
+ * caller owns the list. */
+json_t *cli_jobs_below(struct cli_session *s, const char *path);
+
+#endif

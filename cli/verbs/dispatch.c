@@ -1,0 +1,166 @@
+/* See dispatch.h. */
+#include "cli/verbs/dispatch.h"
+
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "cli/exit_status.h"
+#include "cli/verbs/config.h"
+#include "cli/verbs/copy.h"
+#include "cli/verbs/exec.h"
+#include "cli/verbs/images.h"
+#include "cli/verbs/lists.h"
+#include "cli/verbs/logs.h"
+#include "cli/verbs/project.h"
+#include "cli/verbs/run.h"
+#include "cli/verbs/states.h"
+#include "cli/verbs/up.h"
+
+enum verb_traits {
+    NEEDS_PROJECT = 1 << 0,
+    NEEDS_FILE = 1 << 1 | NEEDS_PROJECT,
+    TAKES_SERVICES = 1 << 2,
+    TAKES_PROGRAM = 1 << 3, /* behind one service */
+    /* As under Compose, its progress goes to standard error. */
+    REPORTS = 1 << 4,
+    HAS_JSON = 1 << 5,
+    CHANGES = NEEDS_PROJECT | TAKES_SERVICES | REPORTS | HAS_JSON,
+};
+
+static const struct verb_row {
+    const char *name;
+    int (*run)(struct verb *v);
+    unsigned traits;
+} verb_rows[] = {
+    {"up", verb_up, CHANGES | NEEDS_FILE},
+    {"down", verb_down, CHANGES},
+    {"ls", verb_ls, HAS_JSON},
+    {"ps", verb_ps, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON},
+    {"logs", verb_logs, NEEDS_PROJECT | TAKES_SERVICES},
+    {"exec", verb_exec, NEEDS_PROJECT | TAKES_PROGRAM},
+    {"run", verb_run, NEEDS_FILE | TAKES_PROGRAM | REPORTS},
+    {"restart", verb_restart, CHANGES},
+    {"stop", verb_stop, CHANGES},
+    {"start", verb_start, CHANGES},
+    {"pull", verb_pull, NEEDS_FILE | TAKES_SERVICES | REPORTS},
+    {"build", verb_build, NEEDS_FILE | TAKES_SERVICES | REPORTS},
+    {"cp", verb_copy, NEEDS_PROJECT},
+    {"config", verb_config, NEEDS_FILE | TAKES_SERVICES | HAS_JSON},
+};
+
+static bool has_verb_value(const struct verb *v, enum cli_option option, const char *text)
+{
+    return verb_has(v, option) && strcmp(cli_value(&v->s->args, option), text) == 0;
+}
+
+static int take_common_flags(struct verb *v, const struct verb_row *row)
+{
+    static const enum cli_option same[][2] = {{VERB_FORCE, CLI_FORCE},
+                                              {VERB_ORPHANS, CLI_PRUNE},
+                                              {VERB_NO_TTY, CLI_NO_TTY},
+                                              {VERB_TIMESTAMPS, CLI_TIMESTAMPS}};
+    struct cli_session *s = v->s;
+    if (s->wants_json && (row->traits & HAS_JSON) == 0) {
+        cli_error(s, "muster %s has no option '--json'", s->command->name);
+        return CLI_USAGE;
+    }
+    if (!verb_allows(v, VERB_ANSI, "auto, always, never") ||
+        !verb_allows(v, VERB_PROGRESS, "auto, tty, plain, quiet") ||
+        !verb_allows(v, VERB_PULL, "always, missing, policy")) {
+        return CLI_USAGE;
+    }
+    for (size_t i = 0; i < MU_COUNT_OF(same); i++) {
+        if (verb_has(v, same[i][0])) {
+            verb_pass(v, same[i][1], NULL);
+        }
+    }
+    uint64_t seconds = cli_count(&s->args, VERB_WAIT_TIMEOUT, 0);
+    if (seconds > 0 && seconds <= INT32_MAX) {
+        verb_pass(v, CLI_TIMEOUT, mu_arena_printf(&v->texts.arena, "%ds", (int)seconds));
+    }
+    bool is_plain = verb_has(v, VERB_NO_COLOR) || has_verb_value(v, VERB_ANSI, "never");
+    if (is_plain || has_verb_value(v, VERB_ANSI, "always")) {
+        s->out.has_colour = s->err.has_colour = !is_plain;
+    }
+    /* The status line would be rewritten in place. */
+    s->err.is_terminal &= !has_verb_value(v, VERB_PROGRESS, "plain") &&
+                          !has_verb_value(v, VERB_ANSI, "never");
+    return CLI_DONE;
+}
+
+static int prepare_and_run(struct verb *v, const struct verb_row *row)
+{
+    struct cli_session *s = v->s;
+    int status = CLI_DONE;
+    v->wishes.folder = cli_value(&s->args, VERB_FOLDER);
+    v->wishes.skips_needs = verb_has(v, VERB_NO_DEPS);
+    v->wishes.services = s->args.words.v;
+    v->wishes.service_count = (row->traits & TAKES_SERVICES) != 0
+                                  ? s->args.words.count
+                                  : (row->traits & TAKES_PROGRAM) != 0;
+    if ((row->traits & NEEDS_PROJECT) != 0) {
+        status = verb_find_project(v, (row->traits & NEEDS_FILE) == NEEDS_FILE,
+                                   row->run == verb_config);
+    }
+    for (size_t i = 0; status == CLI_DONE && i < v->wishes.service_count; i++) {
+        const char *unused;
+        status = verb_service_id(v, v->wishes.services[i], &unused);
+    }
+    v->out = s->out;
+    if ((row->traits & REPORTS) != 0 && !s->wants_json) {
+        s->out = s->err;
+    }
+    return status != CLI_DONE ? status : row->run(v);
+}
+
+/* Hold the messages back, and print them only after a failure. */
+static int run_quietly(struct verb *v, const struct verb_row *row)
+{
+    struct cli_screen real = v->s->err;
+    int held = memfd_create("messages", MFD_CLOEXEC);
+    if (held < 0) {
+        return prepare_and_run(v, row);
+    }
+    v->s->err = (struct cli_screen){.fd = held};
+    int status = prepare_and_run(v, row);
+    char piece[4096];
+    ssize_t len;
+    for (off_t at = 0;
+         status != CLI_DONE && (len = pread(held, piece, sizeof(piece), at)) > 0;
+         at += len) {
+        (void)cli_screen_write(&real, piece, (size_t)len);
+    }
+    (void)close(held); /* it was only in memory */
+    v->s->err = real;
+    return status;
+}
+
+int verb_dispatch(struct cli_session *s)
+{
+    const struct verb_row *row = verb_rows;
+    while (strcmp(row->name, strchr(s->command->name, ' ') + 1) != 0) {
+        row++;
+        MU_ASSERT(row < verb_rows + MU_COUNT_OF(verb_rows));
+    }
+    struct verb v = {.s = s, .wishes = {.inputs = json_object()}, .out = s->out};
+    s->wishes = &v.wishes;
+    int status = take_common_flags(&v, row);
+    v.err = s->err;
+    bool is_quiet =
+        (row->traits & REPORTS) != 0 &&
+        (verb_has(&v, VERB_QUIET) || has_verb_value(&v, VERB_PROGRESS, "quiet"));
+    if (status == CLI_DONE) {
+        status = is_quiet ? run_quietly(&v, row) : prepare_and_run(&v, row);
+    }
+    s->wishes = NULL;
+    s->out = v.out;
+    json_decref(v.outline);
+    json_decref(v.wishes.inputs);
+    mu_arena_release(&v.texts.arena);
+    bool is_kept =
+        v.has_program_status || status == CLI_DONE || status == CLI_INTERRUPTED;
+    return is_kept ? status : CLI_FAILED;
+}

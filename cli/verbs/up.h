@@ -1,0 +1,9 @@
+/* `muster compose up`: an apply, perhaps a restart, and the output. */
+#ifndef MU_CLI_VERBS_UP_H
+#define MU_CLI_VERBS_UP_H
+
+#include "cli/verbs/project.h"
+
+int verb_up(struct verb *v);
+
+#endif

@@ -1,0 +1,254 @@
+"""`muster compose` on one secure host, with the tokens of a deployer and an operator. Run under with-dockerd. tests/daily/README.md explains --record."""
+import contextlib
+import datetime
+import difflib
+import fcntl
+import json
+import os
+import pathlib
+import select
+import shutil
+import signal
+import struct
+import subprocess
+import sys
+import termios
+
+import cluster
+from cluster import check, wait
+from differential_kit import PEER, one_host, prepare_host
+from registry import Registry, busybox, entry, save_image
+
+DAILY = pathlib.Path(__file__).resolve().parents[1] / "daily"
+MUSTER = os.path.abspath(cluster.MUSTER)
+HOST = one_host()
+CONFIG = HOST.dir / "admin/muster"
+USERS = {"admin": {"XDG_CONFIG_HOME": str(CONFIG.parent)}}
+os.environ.update(DOCKER_BUILDKIT="0", LC_ALL="C")
+os.umask(0o022)
+
+
+def muster(*words, who="deployer", status=0, cwd=None, given="", **env):
+    done = subprocess.run([MUSTER, *map(str, words)], cwd=cwd, env={**os.environ, **USERS[who], **env}, input=given, capture_output=True, text=True, timeout=200, check=False)
+    check(status in (None, done.returncode), f"{words} exits with {status}", done.returncode, done.stdout, done.stderr)
+    return done
+
+
+def service(script="true", **more):
+    return {"image": "busybox", "init": True, "command": ["sh", "-c", f"{script}; exec sleep 900"], "x-muster": {"release": {"watchSeconds": 0}}, **more}
+
+
+class Project:
+    def __init__(self, name, top=None, **services):
+        self.dir, self.top, self.services = HOST.dir / name, top or {}, services
+        shutil.rmtree(self.dir, ignore_errors=True)
+        self.dir.mkdir()
+        self.change()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, kind, *error):
+        self("down", "-v", status=None if kind else 0)
+
+    def change(self, **services):
+        self.services.update(services)
+        (self.dir / "compose.yaml").write_text(json.dumps({**self.top, "services": self.services}))
+
+    def __call__(self, *words, **more):
+        return muster("compose", *words, **{"cwd": self.dir, **more})
+
+    @contextlib.contextmanager
+    def begin(self, *words, **streams):
+        streams = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, **streams}
+        with subprocess.Popen([MUSTER, "compose", *words], cwd=self.dir, env={**os.environ, **USERS["deployer"]}, bufsize=0, **streams) as process:
+            try:
+                yield process
+            finally:
+                process.kill()
+
+    def ids(self, *services):
+        return self("ps", "-q", *services).stdout.split()
+
+
+def read_until(fd, text):
+    seen = b""
+    while text.encode() not in seen:
+        piece = os.read(fd, 1) if select.select([fd], [], [], 120)[0] else b""
+        check(piece, f"the command prints {text!r}", seen)
+        seen += piece
+    return seen.decode()
+
+
+def day(compose, enter, env):
+    folder = HOST.dir / "shop"
+    shutil.rmtree(folder, ignore_errors=True)
+    shutil.copytree(DAILY / "shop", folder)
+    done = subprocess.run([DAILY / "day.sh"], cwd=folder, env={**os.environ, **env, "COMPOSE": compose, "ENTER": enter}, stdin=subprocess.DEVNULL,
+                          stdout=subprocess.PIPE, stderr=None if os.environ.get("VERBOSE") else subprocess.PIPE, text=True, timeout=600, check=False)
+    check(done.returncode == 0, f"the day ends with {compose}:\n{done.stdout}\n{done.stderr}")
+    return done
+
+
+def a_day_gives_the_results_of_compose():
+    own = f"{MUSTER} compose"
+    for way in [(PEER, PEER, {})] * bool(PEER) + [(own, f"env MUSTER_TOKEN={USERS['operator']['MUSTER_TOKEN']} {own}", USERS["deployer"])]:
+        done = day(*way)
+        lines = list(difflib.unified_diff((DAILY / "day.txt").read_text().splitlines(), done.stdout.splitlines(), lineterm=""))
+        check(not lines, "\n".join([f"{way[0]} gives the recorded results", *lines, done.stderr or ""]))
+
+
+def the_project_is_found_as_by_compose():
+    p = Project("Find.Me", web=service(environment={"A": "${A:-none}", "B": "$$B"}, stop_grace_period="1m30s", ports=["81:80"], volumes=["./data:/data"]))
+    (p.dir / "below").mkdir()
+    (p.dir / ".env").write_text("A=env\n")
+    (p.dir / "other.env").write_text("A=other\nCOMPOSE_PROJECT_NAME=named\n")
+    (p.dir / "more.yaml").write_text("name: more\nservices: {web: {environment: {A: more}}}")
+    for words, more, wanted in [([], {"cwd": p.dir / "below"}, "findme env"), (["--env-file", "other.env"], {}, "named other"),
+                                (["-p", "given"], {"COMPOSE_PROJECT_NAME": "loses"}, "given env"), ([], {"COMPOSE_FILE": "compose.yaml:more.yaml"}, "more more"),
+                                (["--project-directory", p.dir], {"cwd": "/"}, "findme env"), (["-f", "compose.yaml", "--project-directory=below"], {}, "below none"),
+                                (["-f", "-"], {"given": (p.dir / "compose.yaml").read_text()}, "findme env")]:
+        found = json.loads(p(*words, "config", "--format=json", **more).stdout)
+        check(f"{found['name']} {found['services']['web']['environment']['A']}" == wanted, f"{words} {more} gives {wanted}", found)
+    p("config", "-o", "whole.yaml")
+    check(len({muster("convert", "--network=private", "-f", name, cwd=p.dir).stdout for name in ("whole.yaml", "compose.yaml")}) == 1, "the printed file means the same")
+    for line in "up --watch", "down --rmi", "run --service-ports", "exec --privileged", "--parallel", "logs --json", "up --pull=never":
+        check(line.split()[-1].split("=")[0] in p(*line.split(), status=1).stderr, f"{line} is refused by name")
+    check("muster compose up -d" in muster("apply", cwd=p.dir, status=2).stderr, "apply names the command that was meant")
+    (p.dir / "compose.override.yaml").write_text("services: {}")
+    check("compose.override.yaml is not read" in muster("diff", "-f", "compose.yaml", cwd=p.dir, status=7).stderr, "a skipped override is named")
+
+
+def up_leaves_the_watch_and_the_services_to_the_cluster():
+    with Project("watch", web=service("echo first"), other=service()) as p:
+        with p.begin("up") as up:
+            read_until(up.stdout.fileno(), "| first")
+            other = p.ids("other")
+            p.change(web=service("echo second", **{"x-muster": {"release": {"watchSeconds": 600}}}), other=service("echo changed"))
+            check("watch goes on" in p("up", "-d", "--remove-orphans", "web").stderr, "the command says that the watch goes on")
+            check("/watch/web" in muster("deployment", "list", "--json").stdout and len(p.ids("web")) == 1, "it does")
+            read_until(up.stdout.fileno(), "| second")
+            up.send_signal(signal.SIGINT)
+            check(up.wait(60) == 130 and b"Detached" in up.stdout.read(), "Ctrl-C detaches")
+        check(p.ids("other") == other, "the other service runs on unchanged")
+        check("Timed out" in p("up", "--wait", "--wait-timeout=1", "web", status=1).stderr, "--wait waits for the watch")
+        p.change(other=service())
+        p("up", "-d", "--force-recreate", "other")
+        check(p.ids("other") not in ([], other), "--force-recreate restarts")
+
+
+def a_first_release_that_crashes_shows_why_and_takes_a_fix():
+    db = service("grep right /run/secrets/word || { echo wrong-word; exit 1; }", restart="always", secrets=["word"],
+                 healthcheck={"test": "grep right /run/secrets/word", "interval": "1s", "retries": 99})
+    with Project("crash", {"secrets": {"word": {"file": "word"}}}, db=db) as p:
+        (p.dir / "word").write_text("wrong")
+        with p.begin("up", "--wait") as up:
+            read_until(up.stdout.fileno(), "  wrong-word")
+        (p.dir / "word").write_text("right")
+        muster("apply", "-f", "compose.yaml", cwd=p.dir)
+        check("(healthy)" in p("ps").stdout, "the fix runs")
+
+
+def a_run_has_a_terminal_and_takes_no_cut_input():
+    shared = {"image": "busybox", "volumes": ["./code:/code"]}
+    with Project("runs", seed={**shared, "command": "sh -c 'echo seeded | tee -a /code/log'"},
+                 web=service(**shared, depends_on={"seed": {"condition": "service_completed_successfully"}})) as p:
+        (p.dir / "code").mkdir()
+        (p.dir / "code/file").write_text("old\n")
+        ours, theirs = os.openpty()
+        fcntl.ioctl(ours, termios.TIOCSWINSZ, struct.pack("4H", 31, 99, 0, 0))
+        with p.begin("run", "--rm", "web", "sh", stdin=theirs, stdout=theirs) as run:
+            read_until(ours, "/ # ")
+            os.write(ours, b"until stty size | grep 99; do sleep .1; done; exit 5\n")
+            read_until(ours, "31 99")
+            check(run.wait(60) == 5 and termios.tcgetattr(ours)[3] & termios.ECHO, "the status is the shell's, and the terminal is restored")
+        with p.begin("run", "--name=cut", "web", "sh", "-c", "cat; echo whole >> /code/log") as run:
+            run.stdin.write(b"half\n")
+            read_until(run.stdout.fileno(), "half")
+        wait(lambda: "web-run-cut" in p("ps", "-a", "--services", "--status=exited").stdout, "the run ends with its client", every=0.3)
+        (p.dir / "code/file").write_text("new\n")
+        said = p("run", "--rm", "web", "sh", "-c", "cat /code/log /code/file; head -n1", given="unread\n" * 3000000).stdout
+        check(said == "seeded\nnew\nunread\n" and not p.ids(), "the job has run once, the files are current, and no service has started", said)
+        for path in "runs", "runs/seed":
+            check("| seeded" in muster("app", "logs", path).stdout, f"{path} has the output of the job")
+
+
+def a_copy_stays_in_its_container():
+    with Project("copy", web=service(f"ln -s {HOST.dir} /out; ln -s /tmp /in; echo ready", volumes=["./note:/etc/note:ro"])) as p:
+        (p.dir / "note").write_text("mine")
+        p("up", "-d", "--scale", "web=2")
+        wait(lambda: p("logs").stdout.count("ready") == 2, "both instances run", every=0.3)
+        p("cp", "note", "web:/in/../../in", who="operator")
+        check(p("exec", "--index=2", "web", "cat", "/tmp/note", who="operator").stdout == "mine", "each instance gets the file, behind its own link")
+        for source, target, text in ("web:/out/local.log", ".", "does not exist"), ("web:/proc/1/environ", ".", "kernel"), ("note", "web:/etc/note", "is mounted"):
+            check(text in p("cp", source, target, who="operator", status=1).stderr, f"the copy from {source} to {target} is refused")
+        p("cp", "note", "web:/tmp", who="viewer", status=1)
+        p("exec", "-u", "root", "web", "true", who="viewer", status=1)
+
+
+def pull_and_up_release_a_tag_that_has_moved():
+    with Registry(has_password=False) as r:
+        def push(word):
+            return r.push(save_image(r.dir / "image.tar", [busybox(), [entry("word", f"{word}\n".encode())]]), "shop:live")
+        with Project("tags", web=service("cat /word", image=push("first"))) as p:
+            p("up", "--wait")
+            first = p.ids()
+            push("second")
+            p("up", "-d")
+            check(p.ids() == first, "without a pull, the image stays")
+            check(p("pull", "-q").stderr == "" and p.ids() == first, "a pull changes no service")
+            p("up", "--wait")
+            wait(lambda: p("logs", "--no-log-prefix").stdout == "second\n", "the new image runs", every=0.3)
+            second = p.ids()
+            p("up", "-d", "--pull=always")
+            check(p.ids() == second, "the newest image restarts nothing")
+            r.process.kill()
+            check("is not pulled" in p("pull", "-q", status=1).stderr, "a failed pull says so")
+
+
+def lines_have_the_times_at_which_they_were_written():
+    script = "for n in 1 2 1; do date +%s >&$n; sleep 1.1; done; printf end"
+    with Project("times", docker=service(script.replace("$", "$$") + "; echo")) as p:
+        muster("run", "-d", "--name=times/native", script + "; exec sleep 900", who="admin")
+        p("up", "-d")
+        wait(lambda: p("logs").stdout.count("end\n") == 2, "both have written", every=0.5)
+        rows = [line.split()[2:] for line in p("logs", "-t").stdout.splitlines()]
+        times = [datetime.datetime.fromisoformat(time.replace("Z", "+00:00")).timestamp() for time, _ in rows]
+        check(len(rows) == 8 and times == sorted(times) and times[-1] - times[0] > 1, "the lines are in the order of their times", rows)
+        check(all(text == "end" or int(text) <= time for time, (_, text) in zip(times, rows)), "no line is older than its text", rows)
+        later = [line.split()[2:] for line in p("logs", "-t", "--since", rows[4][0]).stdout.splitlines()]
+        check(later == [row for row in rows if row[0] >= rows[4][0]], "--since is exact", rows, later)
+        check(p("logs", "-n1", "--no-log-prefix").stdout == "end\nend\n", "--tail counts both streams together")
+        check(muster("app", "logs", "-t", "times/native").stderr.split()[2:] in rows, "app logs has the same times")
+        muster("app", "delete", "times/native", who="admin")
+
+
+def is_ready():
+    return '"is_ready": true' in muster("network", "--json", who="admin", status=None).stdout and muster("token", "list", who="admin", status=None).returncode == 0
+
+
+def main():
+    if sys.argv[1:] == ["--record"]:
+        prepare_host()
+        (DAILY / "day.txt").write_text(day(PEER, PEER, {}).stdout)
+        return shutil.rmtree(HOST.dir)
+    CONFIG.parent.mkdir()
+    muster("init", f"--dir={CONFIG}", who="admin")
+    own = HOST.processes[0].args
+    own[1:] = [flag for flag in own if flag.startswith(("--work_dir", "--cgroups_root", "--resources", "--docker_socket", "--services", "--gateway"))]
+    own += [f"--{line}" for line in (CONFIG / "master.conf").read_text().splitlines() if line[:1].islower()]
+    HOST.is_ready = is_ready
+    with HOST:
+        for role in "viewer", "deployer", "operator":
+            ports = ["--ports=81,8400"] * (role != "viewer")
+            token = muster("token", "create", role, f"--role={role}", "--apps=/shop,/findme,/watch,/crash,/runs,/copy,/tags,/times", *ports, who="admin").stdout.strip()
+            USERS[role] = {"MUSTER_TOKEN": token, "MUSTER_URL": "https://127.0.0.1:8080", "MUSTER_CA": str(CONFIG / "secure/ca.pem"), "XDG_CONFIG_HOME": str(HOST.dir / role)}
+        try:
+            cluster.main(a_day_gives_the_results_of_compose, the_project_is_found_as_by_compose, up_leaves_the_watch_and_the_services_to_the_cluster,
+                         a_first_release_that_crashes_shows_why_and_takes_a_fix, a_run_has_a_terminal_and_takes_no_cut_input, a_copy_stays_in_its_container,
+                         pull_and_up_release_a_tag_that_has_moved, lines_have_the_times_at_which_they_were_written)
+        except SystemExit as end:
+            return end.code
+
+
+sys.exit(main())
