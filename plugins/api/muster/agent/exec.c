@@ -3,7 +3,9 @@
  * A session owns two things: the program and the connection. When the connection ends,
  * the program is killed. When the program ends, the client gets the last frame, and the
  * connection is closed. The session is freed in on_ended(), because the core always calls
- * that function, even for a killed program. */
+ * that function, even for a killed program. Only a client that is still sending input
+ * keeps it a little longer. Closing would reset that connection, and lose the last
+ * frames. */
 #include "agent/exec.h"
 
 #include <errno.h>
@@ -23,6 +25,7 @@
 
 #define ARGS_MAX 1024
 #define SESSIONS_MAX 256
+#define LINGER_MS 60000
 /* The status of a program that could not run. Docker uses the same status for its own
  * errors. */
 #define STATUS_NOT_RUN 125
@@ -39,6 +42,10 @@ struct mst_session {
     struct mu_buf input;          /* frames that are not handled yet */
     bool is_full;                 /* the program accepts no input at the moment */
     bool is_paused;               /* the output is paused for a slow client */
+    /* Input since its beginning; 0 after its end. From linger_bytes on, more is expected.
+     */
+    uint64_t open_bytes, linger_bytes;
+    struct mu_timer *linger; /* not NULL: the program has ended */
 };
 
 static void hang_up(struct mst_session *s)
@@ -49,6 +56,29 @@ static void hang_up(struct mst_session *s)
         struct mu_stream *stream = s->stream;
         s->stream = NULL;
         s->m->host->stream_close(stream);
+    }
+}
+
+static void end_session(struct mst_session *s)
+{
+    struct mst *m = s->m;
+    PLUG_UNLINK(&m->sessions, s);
+    m->session_count--;
+    if (s->linger != NULL) {
+        m->host->timer_cancel(m->host, s->linger);
+    }
+    hang_up(s);
+    mu_buf_release(&s->input);
+    free(s);
+    plug_jobs_end(&m->jobs);
+}
+
+static void give_up_session(struct mst_session *s)
+{
+    if (s->linger != NULL) {
+        end_session(s);
+    } else {
+        s->program.calls->kill(s->program.handle); /* on_ended() follows */
     }
 }
 
@@ -88,6 +118,7 @@ static bool handle(struct mst_session *s, const struct mst_frame *f)
 {
     switch (f->type) {
     case MST_FRAME_STDIN:
+        s->open_bytes = f->len > 0 ? s->open_bytes + f->len : 0;
         /* After -EPIPE, the program has closed its input. It may still write output, so
          * drop the frame and continue. */
         return s->program.calls->write(s->program.handle, f->data, f->len) != -EAGAIN;
@@ -129,6 +160,9 @@ static void handle_input(struct mst_session *s)
 static void on_data(void *arg, const char *data, size_t len)
 {
     struct mst_session *s = arg;
+    if (s->linger != NULL) {
+        return;
+    }
     /* The stream is paused long before INPUT_MAX bytes wait, so this is only a
      * safeguard. */
     if (mu_buf_append(&s->input, data, len) < 0) {
@@ -182,7 +216,7 @@ static void on_output(void *arg, int fd, const char *data, size_t len)
 static void on_room(void *arg)
 {
     struct mst_session *s = arg;
-    if (s->is_paused) {
+    if (s->is_paused && s->linger == NULL) {
         s->is_paused = false;
         s->program.calls->pause(s->program.handle, false);
     }
@@ -194,7 +228,7 @@ static void on_closed(void *arg, int status, const char *why)
     (void)status;
     (void)why;
     s->stream = NULL;
-    s->program.calls->kill(s->program.handle); /* on_ended() follows */
+    give_up_session(s);
 }
 
 static void send_end(struct mst_session *s, const struct mu_exec_exit *how)
@@ -219,19 +253,26 @@ static void send_end(struct mst_session *s, const struct mu_exec_exit *how)
     mu_buf_release(&text);
 }
 
+static void on_lingered(void *arg)
+{
+    struct mst_session *s = arg;
+    s->linger = NULL;
+    end_session(s);
+}
+
 static void on_ended(void *arg, const struct mu_exec_exit *how)
 {
     struct mst_session *s = arg;
     struct mst *m = s->m;
-    PLUG_UNLINK(&m->sessions, s);
-    m->session_count--;
     if (s->stream != NULL) {
         send_end(s, how);
-        hang_up(s);
     }
-    mu_buf_release(&s->input);
-    free(s);
-    plug_jobs_end(&m->jobs);
+    if (s->stream != NULL && s->open_bytes >= s->linger_bytes && !m->is_stopping) {
+        s->linger = m->host->timer_start(m->host, LINGER_MS, on_lingered, s);
+        m->host->stream_pause(s->stream, false);
+    } else {
+        end_session(s);
+    }
 }
 
 static const struct mu_exec_events program_events = {
@@ -390,7 +431,9 @@ static void begin(struct mst *m, struct mu_http_exchange *x, const struct wanted
                                "Connection: Upgrade\r\nUpgrade: muster-exec\r\n\r\n";
     struct mu_error err = {.text = "no reason given"};
     struct mst_session *s = PLUG_NEW(struct mst_session);
-    *s = (struct mst_session){.m = m};
+    /* Older clients of /exec may wait for the end of the connection. */
+    *s = (struct mst_session){
+        .m = m, .linger_bytes = wanted->kind == SESSION_EXEC ? MST_FRAME_MAX : 0};
     /* Start the program first. As long as the connection speaks HTTP, a failure can still
      * be reported with an HTTP status. */
     int rc = open_program(s, wanted, &err);
@@ -471,7 +514,8 @@ void mst_on_attach(void *arg,
 
 void mst_exec_stop(struct mst *m)
 {
-    for (struct mst_session *s = m->sessions; s != NULL; s = s->next) {
-        s->program.calls->kill(s->program.handle);
+    for (struct mst_session *s = m->sessions, *next; s != NULL; s = next) {
+        next = s->next;
+        give_up_session(s);
     }
 }
