@@ -571,11 +571,13 @@ static const struct {
     /* tests/integration/jobs.py */
     {"/muster/nodes/{id}/agent/muster/tasks/{task}/output", {NULL}},
     {"/muster/nodes/{id}/agent/{rest...}", {"/muster/nodes/S0/agent/x"}},
-    /* The next four routes read files or run a program, and are tested below. */
+    /* The next six routes read files or run a program, and are tested below. */
     {"/muster/tasks/{task}/output", {NULL}},
     {"/muster/tasks/{task}/files", {NULL}},
     {"/muster/tasks/{task}/file", {NULL}},
     {"/muster/tasks/{task}/exec", {NULL}},
+    {"/muster/tasks/{task}/enter", {NULL}},
+    {"/muster/tasks/{task}/attach", {NULL}},
     {"/muster/tasks/{task}/usage", {"/muster/tasks/team-a_web" UUID "/usage"}},
     {"/muster/usage", {"/muster/usage"}},
     {"/muster/reboot", {"/muster/reboot"}},
