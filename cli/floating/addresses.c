@@ -78,6 +78,10 @@ static void say_address(struct cli_session *s, const json_t *a)
     cli_print_table(s, &t);
     if (cli_is(a, "state", "several")) {
         cli_hint(s, "Let the gateways' firewalls accept VRRP, which is IP protocol 112.");
+    } else if (cli_is(a, "state", "held") &&
+               cli_find(json_object_get(a, "gateways"), "state", "standby") == NULL) {
+        cli_hint(s, "No other gateway is known to stand by, so the address may fail with "
+                    "its holder.");
     }
 }
 

@@ -165,9 +165,12 @@ def refusals_change_nothing(s):
     check(not any((g.dir / "floating").exists() for g in s.gateways), "no host has changed")
 
 
-def planned_work_moves_the_address(address=V4):
+def planned_work_moves_the_address(address=V6):
     with Site(started=2) as s:
         refusals_change_nothing(s)
+        for verb, health in ("drain", 503), ("undrain", 200):
+            s.muster("node", verb, "h3")
+            wait(lambda: status_at(s.gateways[1].host.ip) == health, "the health address needs no floating one", every=0.2)
         added = json.loads(s.muster("address", "add", address.upper(), "--json", "--timeout=60s"))
         first = s.holder(address)
         check(added["holders"] == [first.name], "the command names the holder", added)
@@ -200,13 +203,14 @@ def planned_work_moves_the_address(address=V4):
         last = s.holder(address)
         s.muster("node", "drain", last.name)
         check(last.holds(address), "the last gateway keeps the address")
+        s.muster("address", "list", says="No other gateway")
         s.muster("address", "remove", address)
         check(not last.holds(address) and not last.pids("muster-address", "keepalived"), "nothing is left")
         second.start()
         wait(lambda: not (second.dir / "floating" / address).exists(), "a host that was away drops the address")
 
 
-def faults_move_the_address(address=V6):
+def faults_move_the_address(address=V4):
     with Site() as s:
         s.muster("address", "add", address, "--timeout=60s")
         old = s.holder(address)
@@ -274,8 +278,8 @@ def a_program_tells_the_provider(address=RENTED):
 
 
 def the_other_families_work_too():
-    planned_work_moves_the_address(V6)
-    faults_move_the_address(V4)
+    planned_work_moves_the_address(V4)
+    faults_move_the_address(V6)
     a_program_tells_the_provider("2001:db8::10")
 
 

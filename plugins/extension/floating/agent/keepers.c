@@ -41,6 +41,7 @@ static void on_keeper_ended(void *arg, const struct program_result *r)
     struct flo_handle *h = arg;
     h->run = NULL;
     if (r->status < 0) {
+        h->was_told_to_end = false; /* another keeper must clean up */
         set_unfit(h, r->status == -EIO ? mu_strerror(-r->exit_status) : r->err.text);
     }
     plug_jobs_end(h->jobs);
