@@ -73,10 +73,12 @@ static int query_twins(
     const struct mu_core *c, uint32_t type, const char *key, mu_row_cb cb, void *arg)
 {
     (void)c;
-    char id[] = "/db", policy[] = "{\"to\":\"safe\"}";
-    struct mu_app app = {.id = id, .backup_json = policy};
     if (type == MU_Q_APPS) {
-        cb(arg, &(struct mu_app_row){.app = &app});
+        struct mu_app *app = mu_app_create();
+        mu_text_set(&app->id, "/db");
+        mu_text_set(&app->backup_json, "{\"to\":\"safe\"}");
+        cb(arg, &(struct mu_app_row){.app = app});
+        mu_app_unref(app);
     }
     for (int i = 0; type == MU_Q_HOMES && i < 2; i++) {
         cb(arg, &(struct mu_home_row){.app_id = key,
