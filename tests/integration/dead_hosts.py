@@ -76,7 +76,7 @@ def drain_agent_has_the_default_deadline():
         check("host-03 takes tasks again" in text, "the host is given back", text)
 
         curl = f'curl() {{ set -- "${{@/10.0.0.3/127.0.0.1}}"; command curl -fsS "${{@/MASTER:5050/127.0.0.1:{c.port}}}"; }}'
-        check("draining_machines" in PAGE.run("START_MAINTENANCE", before=curl), "the host is in the schedule")
+        check("draining_machines" in Page("mesos-api.md").run("START_MAINTENANCE", before=curl), "the host is in the schedule")
         wait(lambda: host.popen.poll() is not None, "the maintenance has ended the agent")
 
 

@@ -15,7 +15,7 @@ test('rules_selftest', lint_python, suite: 'lint', timeout: 60, args: files('tes
 flake8 = find_program('flake8', required: false)
 if flake8.found()
     test('python', flake8, suite: 'lint', timeout: 120, workdir: test_source_root,
-        args: ['--max-line-length=190', 'scripts/batch-sources', 'tests', 'tests/integration/with-zookeeper', 'tests/package/boot',
+        args: ['--max-line-length=190', 'docs/examples', 'scripts/batch-sources', 'tests', 'tests/integration/with-zookeeper', 'tests/package/boot',
             'tests/platforms/with-debian-13', 'tests/platforms/with-docker-28'])
 endif
 mypy = find_program('mypy', required: false)

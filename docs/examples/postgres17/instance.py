@@ -1,0 +1,75 @@
+"""The names, files and passwords of an instance, and its connections to PostgreSQL and to the other instances."""
+import base64
+import contextlib
+import http.client
+import json
+import os
+import pathlib
+import urllib.request
+
+import psycopg2
+
+SERVICE = os.environ.get("MARATHON_APP_ID", "db").split("/")[-1]
+NAMES = [f"{number}.{SERVICE}" for number in range(3)]
+NAME = f"{os.environ.get('MUSTER_INSTANCE_NUMBER')}.{SERVICE}"
+PEERS = [name for name in NAMES if name != NAME]
+PATRONI_PORT, SUPERVISOR_PORT = 8008, 8009
+
+USER, DATABASE = os.environ["POSTGRES_USER"], os.environ["POSTGRES_DB"]
+DATA = pathlib.Path("/data")
+PGDATA = DATA / "postgres"
+# A server is a dictionary of libpq's parameters.
+LOCAL = {"host": "/run/postgresql", "user": USER}
+
+
+def say(text):
+    print(text, flush=True)
+
+
+def password(name):
+    return pathlib.Path(f"/run/secrets/{name}-password").read_text().rstrip("\n")
+
+
+def login():
+    """The header with which Patroni and the supervisors accept changes."""
+    return {"Authorization": "Basic " + base64.b64encode(f"patroni:{password('patroni')}".encode()).decode()}
+
+
+def primary():
+    return {"host": ",".join([NAME, *PEERS]), "user": "patroni", "password": password("patroni"), "target_session_attrs": "primary"}
+
+
+def has_data():
+    return (PGDATA / "global/pg_control").exists()
+
+
+def query(server, statement, values=None, database="postgres"):
+    """Returns the first column. Several statements are one transaction."""
+    with contextlib.closing(psycopg2.connect(**server, dbname=database, connect_timeout=5)) as connection:
+        connection.autocommit = True
+        cursor = connection.cursor()
+        cursor.execute(statement, values)
+        return [row[0] for row in cursor] if cursor.description else []
+
+
+def request(name, port, path, body=None, seconds=3, **options):
+    # Docker may have given the container a proxy for the outside.
+    opener = urllib.request.OpenerDirector()
+    for handler in urllib.request.HTTPHandler, urllib.request.HTTPErrorProcessor, urllib.request.HTTPDefaultErrorHandler:
+        opener.add_handler(handler())
+    data = None if body is None else json.dumps(body).encode()
+    return opener.open(urllib.request.Request(f"http://{name}:{port}{path}", data, **options), timeout=seconds)
+
+
+def ask(name, port, path, body=None, **options):
+    """The JSON of a good answer, or None."""
+    try:
+        with request(name, port, path, body, **options) as answer:
+            return json.load(answer)
+    except (OSError, ValueError, http.client.HTTPException):
+        return None
+
+
+def states(names):
+    """What the supervisors say of their volumes. A supervisor that does not answer is left out."""
+    return {name: state for name in names if (state := ask(name, SUPERVISOR_PORT, "/state"))}

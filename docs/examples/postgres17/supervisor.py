@@ -1,0 +1,239 @@
+"""The container's first process. It starts etcd and then Patroni, stops them in the other order, and ends if one of them does.
+
+It also answers Muster's checks and the other instances. Patroni alone chooses the primary."""
+import contextlib
+import hmac
+import http.server
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import socket
+import sys
+import threading
+import time
+
+import psutil
+import psycopg2
+
+import dumps
+import store
+from instance import (LOCAL, NAME, NAMES, PATRONI_PORT, PEERS, PGDATA, SERVICE, SUPERVISOR_PORT, USER,
+                      ask, has_data, login, password, primary, query, request, say, states)
+
+STUCK_SECONDS = 60
+# The store keeps these from the first start on. `patronictl edit-config` changes them.
+FIRST_SETTINGS = {
+    "ttl": 20, "loop_wait": 1, "retry_timeout": 9, "primary_start_timeout": 30,
+    # A commit waits for either standby, also while there is none.
+    "synchronous_mode": "quorum", "synchronous_mode_strict": True,
+    "postgresql": {"use_pg_rewind": True, "remove_data_directory_on_rewind_failure": True, "parameters": {
+        "wal_retrieve_retry_interval": "250ms", "wal_sender_timeout": "15s", "wal_receiver_timeout": "15s", "max_slot_wal_keep_size": "4GB",
+        # The clients on a dead host must not keep their locks.
+        "tcp_keepalives_idle": 10, "tcp_keepalives_interval": 5, "tcp_keepalives_count": 3}}}
+
+
+def own_address():
+    """Patroni remembers the address of a name for ten minutes, and each container gets a new one. Without the other standby's answer, none takes over."""
+    return next(entry.address for link, entries in psutil.net_if_addrs().items() for entry in entries if link != "lo" and entry.family == socket.AF_INET)
+
+
+def patroni_command(may_initialize):
+    own = {"username": "patroni", "password": password("patroni")}
+    settings = {
+        "scope": SERVICE, "name": NAME, "log": {"level": "WARNING"}, "watchdog": {"mode": "off"},
+        "restapi": {"listen": f"0.0.0.0:{PATRONI_PORT}", "connect_address": f"{own_address()}:{PATRONI_PORT}", "authentication": own, "request_queue_size": 128},
+        # Patroni asks only its own member, so it never waits for a dead host.
+        "etcd3": {"hosts": [f"127.0.0.1:{store.PORT}"], "use_proxies": True},
+        "postgresql": {
+            "listen": "0.0.0.0:5432", "connect_address": f"{NAME}:5432", "data_dir": str(PGDATA), "pgpass": "/run/postgresql/pgpass",
+            "use_unix_socket": True, "use_unix_socket_repl": True, "parameters": {"unix_socket_directories": LOCAL["host"]},
+            "authentication": {"superuser": {"username": USER}, "replication": own, "rewind": own}, "basebackup": {"checkpoint": "fast"},
+            # md5 means SCRAM, except for a role that has come from a dump with an old hash.
+            "pg_hba": ["local all all trust", "local replication all trust", "host all all all md5", "host replication patroni all scram-sha-256"]}}
+    if may_initialize:
+        settings["bootstrap"] = {"dcs": FIRST_SETTINGS, "initdb": ["data-checksums"], "post_bootstrap": "sh -c 'database initialize'"}
+    path = pathlib.Path(os.environ["PATRONICTL_CONFIG_FILE"])
+    path.write_text(json.dumps(settings, ensure_ascii=False))
+    return ["patroni", str(path)]
+
+
+def has_standby(status):
+    return any(row["sync_state"] in ("quorum", "sync") for row in status.get("replication", []))
+
+
+def replayed_file():
+    """The file of the log that PostgreSQL replays or waits for. Its title tells that even while it takes no connections."""
+    titles = (" ".join(process.info["cmdline"] or []) for process in psutil.process_iter(["cmdline"]))
+    return next((found[1] for title in titles if (found := re.search(r"startup .*\b([0-9A-F]{24})\b", title))), None)
+
+
+class Supervisor:
+    def __init__(self):
+        self.children = {}  # name -> process id
+        self.fault = "starts"  # None: healthy
+        self.is_stopping = False
+        self.has_set_password = False
+        self.position, self.position_since = None, 0
+        self.synchronous_term = None
+
+    def tell(self, fault):
+        if fault != self.fault:
+            say(f"{NAME} {fault or 'is healthy'}")
+        self.fault = fault
+        self.end_if_due()
+
+    def start(self, command):
+        self.children[command[0]] = os.posix_spawnp(command[0], command, os.environ)
+
+    def end_if_due(self):
+        if self.is_stopping:
+            self.stop()
+        # The first process also inherits PostgreSQL's processes.
+        while self.children and (pid := os.waitpid(-1, os.WNOHANG)[0]):
+            for name in self.children:
+                if self.children[name] == pid:
+                    sys.exit(f"{name} has ended")
+
+    def stop_child(self, name):
+        if name in self.children:
+            os.kill(self.children[name], signal.SIGTERM)
+            while os.wait()[0] != self.children[name]:
+                pass
+
+    def stop(self):
+        self.fault = "stops"
+        was_primary = ask("127.0.0.1", PATRONI_PORT, "/primary")
+        self.stop_child("patroni")
+        # An election in the store would delay that of the next primary.
+        deadline = time.monotonic() + 5
+        while was_primary and time.monotonic() < deadline and not any(ask(peer, SUPERVISOR_PORT, "/primary") for peer in PEERS):
+            time.sleep(0.2)
+        self.stop_child("etcd")
+        dumps.tidy()
+        sys.exit(0)
+
+    def is_first_database(self):
+        """A new store does not know that another instance has data."""
+        while not has_data():
+            known = states(PEERS)
+            if any(state["hasData"] for state in known.values()):
+                break
+            if len(known) == len(PEERS):
+                return True
+            self.tell("waits for the other instances, which may have data")
+            time.sleep(1)
+        return False
+
+    def renew_if_stuck(self):
+        """After a long absence, the primary has deleted the log that this standby needs. Patroni would wait for ever."""
+        position = replayed_file()
+        if position is None or position != self.position:
+            self.position, self.position_since = position, time.monotonic()
+        elif time.monotonic() - self.position_since > STUCK_SECONDS:
+            self.position = None
+            # This copy may go only while there are two good ones.
+            streaming = query(primary(), "select application_name from pg_stat_replication where state = 'streaming'")
+            if NAME not in streaming and set(streaming) & set(PEERS):
+                say(f"{NAME} cannot catch up, and copies the primary's data")
+                request("127.0.0.1", PATRONI_PORT, "/reinitialize", {}, headers=login()).close()
+
+    def holds_role(self):
+        """Patroni 4.0 lets a first or lone primary commit by itself until a standby has come, even in strict mode. So clients must wait for that."""
+        status = ask("127.0.0.1", PATRONI_PORT, "/primary") or {}
+        if status.get("role") != "primary":
+            return False
+        term = status.get("postmaster_start_time"), status.get("timeline")
+        if has_standby(status):
+            self.synchronous_term = term
+        return term == self.synchronous_term
+
+    def look(self):
+        """Returns the fault. Planned work stops an instance while the others are healthy, so a healthy standby must be able to take over."""
+        status = ask("127.0.0.1", PATRONI_PORT, "/patroni") or {}
+        if status.get("role") == "primary" and status["state"] == "running":
+            if not self.has_set_password:
+                dumps.set_password(LOCAL, USER, "postgres")
+                self.has_set_password = True
+            return None if has_standby(status) else "is the primary, but writes wait for a standby"
+        self.has_set_password = False
+        if status.get("replication_state") == "streaming":
+            self.position = None
+            return None if status.get("quorum_standby") else "catches up with the primary"
+        self.renew_if_stuck()
+        return f"follows no primary (PostgreSQL: {status.get('state', 'not started')})"
+
+    def run(self):
+        self.start(store.command(self.tell))
+        while not store.has_majority("127.0.0.1"):
+            self.tell("waits for a majority of the store")
+            time.sleep(0.2)
+        store.FORMED.touch()
+        self.start(patroni_command(self.is_first_database()))
+        while True:
+            try:
+                fault = self.look()
+            except (OSError, psycopg2.Error) as error:
+                fault = f"cannot ask PostgreSQL: {error}"
+            self.tell(fault)
+            for _ in range(10):
+                time.sleep(0.1)
+                self.end_if_due()
+
+
+class Requests(http.server.BaseHTTPRequestHandler):
+    timeout = 600
+
+    def handle(self):
+        with contextlib.suppress(ConnectionError):  # checks hang up early
+            super().handle()
+
+    def answer(self, status, value):
+        self.send_response_only(status)
+        self.end_headers()
+        self.wfile.write(json.dumps(value).encode())
+
+    def may_have_dump(self):
+        is_allowed = self.path == "/restored" and hmac.compare_digest(self.headers.get("Authorization", "").encode(), login()["Authorization"].encode())
+        if not is_allowed:
+            self.answer(403, "forbidden")
+        return is_allowed
+
+    def do_GET(self):
+        if self.path == "/health":
+            fault = self.server.supervisor.fault
+            self.answer(503 if fault else 200, fault)
+        elif self.path == "/primary":
+            holds = self.server.supervisor.holds_role()
+            self.answer(200 if holds else 503, holds)
+        elif self.path == "/state":
+            self.answer(200, {"hasStore": store.FORMED.exists(), "hasData": has_data(), "restored": dumps.restored_times()})
+        elif self.may_have_dump():
+            with dumps.RESTORED.open("rb") as file:
+                self.send_response_only(200)
+                self.end_headers()
+                shutil.copyfileobj(file, self.wfile)
+
+    def do_DELETE(self):
+        if self.may_have_dump():
+            dumps.RESTORED.unlink(missing_ok=True)
+            self.answer(200, "deleted")
+
+
+def run():
+    if NAME not in NAMES:
+        sys.exit("This service needs Muster, and exactly three instances.")
+    if not password("postgres") or not password("patroni") or USER == "patroni":
+        sys.exit("POSTGRES_PASSWORD and PATRONI_PASSWORD must not be empty, and POSTGRES_USER must not be 'patroni'.")
+    os.umask(0o077)
+    dumps.tidy()
+    # In a new container, the process id in this file may be that of another program.
+    (PGDATA / "postmaster.pid").unlink(missing_ok=True)
+    server = http.server.ThreadingHTTPServer(("", SUPERVISOR_PORT), Requests)
+    server.socket.listen(128)  # each host checks the role
+    server.supervisor = Supervisor()
+    signal.signal(signal.SIGTERM, lambda *_: setattr(server.supervisor, "is_stopping", True))
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    server.supervisor.run()
