@@ -147,18 +147,19 @@ def measure(table, parts, quick):
                 table.row(f"{whose}: Muster's time by Swarm's", f"{statistics.median(ours[whose]) / statistics.median(theirs):.2f}", "at most 0.50")
 
 
-def section(*parts):
+def section(*parts, program=__file__):
     """For bench.py. The hosts need a program that can start itself again in new namespaces."""
     def run_parts(table, quick):
         if "/beside/" in os.environ["MUSTER_BENCH_BUILD"]:
             table.skip("hosts with systemd", "they get only this tree's package")
         else:
-            subprocess.run([sys.executable, __file__, *parts, *(["--quick"] if quick else [])], check=True)
+            subprocess.run([sys.executable, program, *parts, *(["--quick"] if quick else [])], check=True)
     return run_parts
 
 
 run = section("cuts", "upgrade", "saturated", "swarm")
 only_cuts, only_upgrade, only_saturated, only_busy, only_swarm = map(section, PARTS)
+only_standby = section(program=TESTS / "bench/dead_host_standby.py")
 
 if __name__ == "__main__":
     wanted = set(sys.argv[1:]) - {"--quick"}

@@ -177,6 +177,8 @@ scripts = [
     ['small_system', 600, 'root docker zookeeper', {'script': 'small_core', 'args': ['the_minimal_build_runs_the_story_of_2014']}],
     ['spreading', 300, 'root'],
     ['story', 600, 'root docker docker_28'],
+    ['standby', 3000, 'root package long', {'script': '../package/standby'}],
+    ['standby_short', 1200, 'root docker zookeeper', {'script': '../package/standby_short', 'downloads': true}],
     ['story_of_2014', 1200, 'root package'],
     ['task_containers', 300, 'root docker docker_28'],
     ['task_resolvers', 300, 'root docker docker_28'],
@@ -279,6 +281,7 @@ foreach row : scripts
         continue
     endif
     command = [python.full_path(), meson.current_source_dir() / options.get('script', row[0]) + '.py', options.get('args', [])]
+    script = [command[0], command[1]]
     if 'release' in options
         # Meson names this build's libraries in LD_LIBRARY_PATH, and the older programs would load them instead of their own.
         command = ['sh', '-c', 'unset LD_LIBRARY_PATH && MUSTER_TEST_OLD_BINARY=$("$0" "$1" "$2") && export MUSTER_TEST_OLD_BINARY && shift 2 && exec "$@"',
@@ -299,6 +302,11 @@ foreach row : scripts
     if 'docker' in suites
         command = ['zookeeper' in suites ? files('with-zookeeper') : [], command]
         program = with_dockerd
+    endif
+    if 'downloads' in options
+        # The wrappers leave the script no way to Debian's mirror.
+        command = ['-c', '"$0" "$1" --download && shift && exec "$@"', script, program.full_path(), command]
+        program = find_program('sh')
     endif
     # The longest tests begin first, so that no long test runs alone at the end.
     test(row[0], program, args: command, suite: ['integration'] + suites, timeout: row[1], priority: row[1], env: env,

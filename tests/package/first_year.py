@@ -27,7 +27,6 @@ from customers import SITE, Customers
 from registry import save_image
 from volume_story import sftp_server
 
-RECOMMENDED = "restic", "rsync", "lego", "openssh-client"
 WORLD = pathlib.Path("/run/world")
 REGISTRY = "registry.example.org"
 TARGET = f"sftp://root@{VISITOR}:2222/{WORLD}/sftp/store"
@@ -293,6 +292,6 @@ def a_teams_first_year():
 
 
 if __name__ == "__main__":
-    machines.isolate(*RECOMMENDED)
+    machines.isolate()
     provide_package()
     cluster.main(a_teams_first_year)

@@ -28,7 +28,8 @@ from cluster import Failed, check, wait  # noqa: E402
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache", "muster-hosts")
 PACKAGES = """systemd systemd-sysv dbus ifupdown iproute2 procps curl ca-certificates
     libuv1 libltdl7 libjansson4 libyaml-0-2 libprotobuf-c1 libzookeeper-mt2 libldns3 libseccomp2 libsqlite3-0 libwslay1 libcmocka0 haproxy nftables tzdata
-    wireguard-tools wireguard-go zookeeper docker.io containernetworking-plugins ufw python3 redis-server busybox-static""".split()
+    wireguard-tools wireguard-go zookeeper docker.io containernetworking-plugins ufw python3 redis-server busybox-static
+    keepalived restic rsync lego openssh-client""".split()
 # Each release's suite, and the parts of PACKAGES that it has in packages of their own.
 RELEASES = {"12": ("bookworm", []), "13": ("trixie", ["docker-cli", "docker-buildx"])}
 # A package that is built on Debian 13 cannot be installed on Debian 12.
@@ -119,19 +120,21 @@ def is_isolated():
     return "MUSTER_TEST_GROUPS" in os.environ
 
 
-def isolate(*more_packages):
-    """Start this program again in namespaces of its own, and return only there, with the bridge in place."""
+def isolate(*downloads):
+    """Start this program again in namespaces of its own, and return only there, with the bridge in place. The `downloads` are functions that run while there is a network."""
     if is_isolated():
         call("mount", "-t", "tmpfs", "-o", "size=16g,mode=755", "tmpfs", "/run")
         (WORK / "base").mkdir(parents=True)
-        call("tar", "-C", WORK / "base", "-xf", base_system([*PACKAGES, *more_packages]))
+        call("tar", "-C", WORK / "base", "-xf", base_system(PACKAGES))
         call("ip", "link", "add", "br0", "address", "02:00:00:00:00:01", "up", "type", "bridge")
         call("ip", "address", "add", f"{VISITOR}/16", "dev", "br0")
         return
     if os.geteuid() != 0 or not all(shutil.which(program) for program in ("mmdebstrap", "systemd-nspawn")):
         print("the hosts need root, and the packages mmdebstrap and systemd-container", file=sys.stderr)
         sys.exit(1 if "docker" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
-    base_system([*PACKAGES, *more_packages])
+    base_system(PACKAGES)
+    for download in downloads:
+        download()
     name = f"muster-hosts-{uuid.uuid4().hex[:8]}"  # the same in both hierarchies, because systemd-nspawn copies the path from one to the other
     groups = [str(group / name) for group in own_groups()]
     # Control groups outlive all namespaces. This shell deletes them when its input ends, which also happens when the test is killed.

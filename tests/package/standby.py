@@ -1,0 +1,164 @@
+#!/usr/bin/env python3
+"""The site's address and its database survive a dead host, with nobody awake. README.md tells the story. The commands are those of how-to/postgres.md."""
+import json
+import pathlib
+
+import machines
+from machines import VISITOR
+import cluster
+from both_servers import postgres_image
+from cluster import check, wait
+from cluster_life import ask, join, provide_package, step, with_hosts
+from first_year import REGISTRY
+from howto import Page
+from power_cuts import without
+from standby_site import WEB, Site, debian_image, load_image, new_host
+from volume_story import sftp_server
+
+HOW_TO = Page("postgres.md", "how-to")
+SFTP = pathlib.Path("/run/sftp")
+
+
+def take_orders(site):
+    with site.client():
+        pass
+
+
+def a_single_database_takes_orders(site):
+    load_image(site.desk, "postgres", postgres_image("bin/pg_isready", "bin/pg_dump", "bin/pg_dumpall"))
+    single = {"build": {"context": "app", "dockerfile_inline": f"FROM {REGISTRY}/postgres"}, "volumes": ["data:/var/lib/postgresql/data"], "expose": [5432],
+              "healthcheck": {"test": "pg_isready -h 127.0.0.1", "start_period": "5m"}}
+    site.desk.write("shop/compose.yaml", json.dumps({"services": {"web": WEB, "db": single}, "volumes": {"data": {}},
+                                                     "secrets": {"postgres-password": {"environment": "POSTGRES_PASSWORD"}}}))
+    site.deploy()
+    take_orders(site)
+
+
+def volumes(site, state):
+    return [volume["id"] for volume in ask(site.desk, "volume list shop/db") if volume["state"] == state]
+
+
+def the_orders_move_to_three_instances(site):
+    site.desk.run("cd shop\n" + HOW_TO.block("pg_dumpall"))
+    site.write_file(scale=0)
+    print(site.desk.run("cd shop\n" + HOW_TO.block("database load"), 600))
+    site.write_file()
+    site.deploy()
+    site.wait_until_whole()
+    dropped, = volumes(site, "dropped")
+    site.desk.run(f"muster volume delete {dropped}")
+
+
+def other_groups_reach_no_port(site):
+    probe = "for host in db 0.db; do for port in 5432 8008 8009 2379 2380; do nc -w 3 $host.shop.muster $port -e true && echo open; done; done; true"
+    site.desk.write("other/compose.yaml", json.dumps({"services": {"probe": {"build": "../shop/app", "command": "sleep 1000", "stop_signal": "SIGKILL"}}}))
+    site.desk.run("muster apply -f other/compose.yaml")
+    opened = [site.desk.run(f"muster task exec {app} sh -c '{probe}'").count("open") for app in ("shop/web", "other/probe")]
+    check(opened == [10, 0], "only the own group reaches the ports", opened)
+    site.desk.run("muster app delete other/probe")
+
+
+def series(site):
+    row, = (row for row in ask(site.desk, "volume backups shop/db")["instances"] if not row.get("standby"))
+    return row
+
+
+def the_backup_proves_itself(site):
+    site.desk.copy(SFTP / "backup-key", "backup-key")
+    site.desk.run(f"muster backup target add offsite sftp://root@{VISITOR}:2222/{SFTP}/store --login=backup-key")
+    print(site.deploy(HOW_TO.block("volume verify")))
+    row = series(site)
+    check(row["host"] == site.primary().name and len(row["backups"]) == 1 and row["trial"]["checked"], "the primary's backup is proven", row)
+
+
+def cut(site, roles, is_partition):
+    victim = site.choose(roles)
+    outage = site.cut(victim, is_partition)
+    check(outage.promotion, "a standby was promoted")
+    site.book.audit()
+    print(f"NUMBER gap: {outage.gap:.1f} s, promotion: {outage.promotion:.1f} s, gap at the return: {site.bring_back(victim):.1f} s", flush=True)
+
+
+def leader_holder_and_primary_lose_their_power(site):
+    cut(site, "all", False)
+
+
+def the_primary_is_cut_off(site):
+    cut(site, "primary", True)
+
+
+def planned_work_needs_one_switchover_each(site):
+    def timeline():
+        return int(max(site.promotions(site.hosts))[:8], 16)
+    for name, work in ("a release", lambda _: site.release()), ("muster node reboot", site.reboot), ("a plain reboot", lambda host: host.reboot()):
+        host = site.holder()
+        site.move_primary(host)
+        before = timeline()
+        client = site.planned(lambda: work(host))
+        print(f"NUMBER gap of {name}: {client.gap():.1f} s", flush=True)
+        check(timeline() == before + 1 and not client.refused(), f"{name} needs one switchover, and refuses no connection", before, timeline(), client.refused())
+
+
+def a_bad_dump_changes_nothing(site):
+    for edit, reason in ("head -n -20", "not the complete output"), ("sed s/integer/itneger/", "itneger"):
+        status, output = site.desk.attempt(f"{edit} shop/all.sql | muster task exec shop/db database load")
+        check(status == 1 and reason in output, "the load is refused", output)
+
+
+def a_restore_brings_deleted_orders_back(site):
+    site.desk.run("muster volume backup shop/db")
+    saved = site.book.stored()
+    site.desk.run("muster task exec shop/db psql -c 'delete from orders; insert into orders values (-1)'")
+    print(site.desk.run(HOW_TO.block("database restore")))
+    check(site.book.stored() == saved, "the database has just the orders of the backup")
+    site.wait_until_whole()
+
+
+def the_primarys_disk_is_lost(site):
+    dead = without(site.hosts, site.desk)[0]
+    site.move_primary(dead)
+    site.cut(dead, False)
+    count = len(series(site)["backups"])
+    wait(lambda: site.primary().name != dead.name, "the leader knows the next primary", every=0.5)
+    site.desk.run(f"muster volume backup shop/db; muster node remove {dead} --force")
+    check(len(series(site)["backups"]) == count + 1, "the next primary continues the series", series(site))
+    join("master", site.desk, new_host(dead.name), f"--replace={dead}")
+    lost, = volumes(site, "waiting")
+    site.desk.run(f"LOST={lost}\n" + HOW_TO.block("$LOST"))
+    site.wait_until_whole()
+    # Without the new member of the store and the new copy, this would stop all writes.
+    cut(site, "primary", False)
+
+
+def two_disks_are_lost(site):
+    survivor = site.primary()
+    kept, *others = sorted(site.tasks(), key=lambda task: task["host"] != survivor.name)
+    check("Nothing has changed" in site.desk.attempt(f"muster task exec {kept['id']} database survive")[1], "the command is refused while the others have data")
+    site.desk.run("muster task kill --wipe --detach " + " ".join(task["id"] for task in others))
+    wait(lambda: site.desk.attempt("muster app logs shop/db")[1].count("run 'database survive'") >= 2, "both empty instances name the way on", 180, every=2)
+    site.desk.run(f"muster task exec {kept['id']} database survive")
+    site.wait_until_whole()
+    take_orders(site)
+
+
+STEPS = (a_single_database_takes_orders, the_orders_move_to_three_instances, other_groups_reach_no_port, the_backup_proves_itself,
+         leader_holder_and_primary_lose_their_power, the_primary_is_cut_off, planned_work_needs_one_switchover_each, a_bad_dump_changes_nothing,
+         a_restore_brings_deleted_orders_back, the_primarys_disk_is_lost, two_disks_are_lost)
+
+
+@with_hosts
+def address_and_database_survive_a_dead_host():
+    site = Site(rate=4)
+    with sftp_server(SFTP, VISITOR), site.logs_after_failure():
+        with step("three masters and a floating address"):
+            site.set_up()
+        for part in STEPS:
+            with step(part.__name__.replace("_", " ")):
+                part(site)
+                site.book.audit()
+
+
+if __name__ == "__main__":
+    machines.isolate(debian_image)
+    provide_package()
+    cluster.main(address_and_database_survive_a_dead_host)
