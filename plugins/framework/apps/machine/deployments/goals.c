@@ -40,6 +40,14 @@ hold_version(const struct sched_app *a, const struct mu_app *old, struct goal *o
     out->count = out->def != NULL ? out->def->instances : 0;
 }
 
+/* An app that was suspended during its release has an older version as its way back. That
+ * one must not start while the app waits: a migration may have run since, and a step that
+ * only scales would never replace its instances. */
+static const struct mu_app *version_meanwhile(const struct scheduler_change *c)
+{
+    return c->from != NULL && c->from->instances == 0 ? c->from : release_old_version(c);
+}
+
 /* If the held version has the wanted configuration, its instances count as new ones. */
 static bool launches_old(const struct sched_app *a, const struct mu_app *held)
 {
@@ -50,7 +58,7 @@ static void hold_back(const struct sched_app *a, struct goal *out)
 {
     const struct scheduler_change *c = &a->deployment->changes[a->change];
     const uint32_t *n = a->tally.n[0];
-    hold_version(a, release_old_version(c), out);
+    hold_version(a, version_meanwhile(c), out);
     out->is_held_back = true;
     if (out->def == NULL || release_is_early(a)) {
         return;
@@ -95,7 +103,7 @@ static void find_goal(const struct sched_app *a, struct goal *out)
     if (st->step > a->deployment->current) {
         /* The app already has its new definition. But until its step begins, it keeps
          * running the old one. */
-        hold_version(a, release_old_version(&a->deployment->changes[a->change]), out);
+        hold_version(a, version_meanwhile(&a->deployment->changes[a->change]), out);
         return;
     }
     out->mode = st->kind == MU_ACTION_STOP      ? GOAL_STOP
