@@ -152,6 +152,20 @@ def a_removal_outlasts_its_leader_and_spares_a_lender():
         has((project(c), act(c, "delete")["changed"], c.ask("GET", "/v2/groups/shop")[0]), (None, False, 404), "the project is gone")
 
 
+def a_stop_during_a_release_starts_no_older_version():
+    with Cluster(docker="") as c:
+        r, starts = Repository(c, "shop"), c.dir / "starts"
+        project(c)
+        large = app("db", cpus=5)  # It finds no room beside the old instance.
+        web = {"cmd": f"echo $V >> {starts}; exec sleep 1000", "dependencies": ["db"], "release": {"watchSeconds": 0}}
+        apply(r, [app("db", cpus=4), app("web", **web)])
+        c.accepted("POST", "/muster/apply", {"definitions": [{"id": "/shop", "apps": [large, app("web", "2", **web)]}]})
+        act(c, "down")
+        has(story(c)[1:], ["2 apply cancelled"], "the stop replaces the release")
+        act(c, "start")
+        has((starts.read_text().split(), story(c)[1:]), (["1", "2"], ["2 apply succeeded"]), "the start completes it")
+
+
 def a_renamed_service_does_not_run_twice():
     with Cluster(docker="") as c:
         r = Repository(c, "shop")
@@ -159,7 +173,7 @@ def a_renamed_service_does_not_run_twice():
         volume = {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 1}}]}
         site = {"portDefinitions": [{"name": "http", "port": 0}], "expose": [{"port": "http", "host": "shop.example.org"}]}
         apply(r, [app("db", container=volume, **site)])
-        renamed = app("pg", borrows=[{"app": "/shop/db", "volume": "data", "containerPath": "data"}], release={"before": "migrate"}, **site)
+        renamed = app("pg", borrows=[{"app": "/shop/db", "volume": "data", "containerPath": "data"}], release={"before": "migrate", "watchSeconds": 0}, **site)
         apply(r, [app("db", container=volume, instances=0), renamed], [job("migrate", "true")])
         r.run("app rollback shop", 5, "/shop/pg and /shop/db could write")
         act(c, "stop", services=["/shop/pg"])
@@ -274,6 +288,6 @@ def a_command_that_dies_leaves_an_interrupted_release():
 
 if __name__ == "__main__":
     cluster.main(a_rollback_takes_back_a_whole_release, an_existing_group_stops_and_starts, a_removal_outlasts_its_leader_and_spares_a_lender,
-                 a_renamed_service_does_not_run_twice,
+                 a_renamed_service_does_not_run_twice, a_stop_during_a_release_starts_no_older_version,
                  *cluster.if_docker(a_deployer_runs_a_compose_project), *cluster.if_docker(old_jobs_keep_their_images_until_the_removal),
                  *cluster.if_long(a_backup_saves_each_service, a_command_that_dies_leaves_an_interrupted_release))

@@ -376,6 +376,23 @@ static void judge_release(const struct recording *w, struct prj_release *r)
     }
 }
 
+/* A `stop` during the watch cancels a release, and the next `start` completes it. */
+static bool was_completed_later(const struct prj_survey *s, const struct prj_release *r)
+{
+    bool was = r->outcome == PRJ_CANCELLED && !r->is_undone && !r->is_partial &&
+               s->deployments.count == 0;
+    bool has_later = false;
+    for (size_t i = 0; was && i < r->changes.count; i++) {
+        const struct prj_app *a = prj_survey_app(s, r->changes.v[i].id);
+        if (a != NULL && r->changes.v[i].count_after > 0) {
+            was =
+                a->now->instances > 0 && a->versions.v[0].result == MU_RELEASE_SUCCEEDED;
+            has_later |= a->now->version_ms > r->version_ms;
+        }
+    }
+    return was && has_later;
+}
+
 /* ---- all of it ---- */
 
 static void settle_existence(const struct recording *w)
@@ -414,6 +431,9 @@ int prj_catch_up(struct prj *p, struct prj_project *j)
         struct prj_release *r = &j->book.releases.v[i];
         if (r->outcome == PRJ_RUNNING || r->outcome == PRJ_PAUSED) {
             judge_release(&w, r);
+        }
+        if (r->number == j->book.last_number && was_completed_later(&j->survey, r)) {
+            r->outcome = PRJ_SUCCEEDED;
         }
     }
     if (j->operation == NULL) {
