@@ -164,6 +164,8 @@ def a_stop_during_a_release_starts_no_older_version():
         has(story(c)[1:], ["2 apply cancelled"], "the stop replaces the release")
         act(c, "start")
         has((starts.read_text().split(), story(c)[1:]), (["1", "2"], ["2 apply succeeded"]), "the start completes it")
+        act(c, "delete")
+        has(c.get("/muster/projects")["projects"], [], "a removal leaves no empty group")
 
 
 def a_renamed_service_does_not_run_twice():

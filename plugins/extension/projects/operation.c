@@ -379,7 +379,11 @@ static void store_marks(struct prj_operation *o)
         const struct prj_release *target = prj_book_numbered(b, o->plan.restores);
         mu_text_set(&b->intent.commit, target != NULL ? target->commit : NULL);
         b->intent.restores = o->plan.restores;
-        prj_book_set_chore(b, PRJ_DROP_JOBS, o->viewer.principal);
+        for (size_t i = 0; i < o->plan.jobs.count; i++) {
+            if (o->plan.jobs.v[i].verb == PRJ_VERB_DELETE) {
+                prj_book_set_chore(b, PRJ_DROP_JOBS, o->viewer.principal);
+            }
+        }
     } else if (action == PRJ_DO_DELETE && prj_plan_changes(&o->plan)) {
         prj_book_set_chore(b, PRJ_REMOVE_REST, o->viewer.principal);
     } else if (b->chore == PRJ_RESUME_JOBS && is_for_all(o) && action != PRJ_DO_RESTART) {

@@ -295,7 +295,9 @@ int prj_plan_removal(const struct prj *p,
     if (rc == 0) {
         plan_secret_removal(&r);
         plan_image_removal(&r);
-        plan->removes_group = j->survey.has_group && r.lenders.count == 0;
+        /* Otherwise the scheduler keeps the group of the last app, as an empty one. */
+        plan->removes_group =
+            (j->survey.has_group || plan->apps.count > 0) && r.lenders.count == 0;
     }
     mu_strings_release(&r.lenders);
     mu_strings_release(&r.secrets);
