@@ -74,7 +74,7 @@ void prj_on_event(void *prj, const struct mu_event *ev)
 void prj_on_applied(void *prj, const struct plug_applied *applied)
 {
     const struct mu_app *of_compose = NULL;
-    bool is_prelude = applied->groups.count == 0;
+    bool is_prelude = applied->groups.count == 0 && applied->app_count > 0;
     for (size_t i = 0; i < applied->app_count; i++) {
         const struct mu_app *app = applied->apps[i];
         of_compose = prj_is_of_compose(app) ? app : of_compose;
