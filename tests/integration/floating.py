@@ -201,6 +201,7 @@ def planned_work_moves_the_address(address=V6):
             s.muster("node", "drain", third.name, "--gone")
             wait(lambda: not third.pids("muster-address", "keepalived"), "a removed host takes no part", every=0.2)
         last = s.holder(address)
+        s.wait_standbys(0)
         s.muster("node", "drain", last.name)
         check(last.holds(address), "the last gateway keeps the address")
         s.muster("address", "list", says="No other gateway")

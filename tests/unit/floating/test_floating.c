@@ -172,6 +172,7 @@ static void the_states_give_a_verdict_and_a_wait(void **state)
         {FLO_HOLDING, FLO_UNFIT, FLO_HELD, false},
         {FLO_HOLDING, FLO_UNKNOWN, FLO_HELD, false},
         {FLO_HOLDING, FLO_HOLDING, FLO_SEVERAL, true},
+        {FLO_STANDBY, FLO_HOLDING, FLO_HELD, true},
         {FLO_LEAVING, FLO_STANDBY, FLO_NOT_KNOWN, true},
         {FLO_LEAVING, FLO_HOLDING, FLO_HELD, false},
         {FLO_UNFIT, FLO_UNKNOWN, FLO_NOT_KNOWN, false},

@@ -107,6 +107,9 @@ bool flo_rules_must_wait(const struct mu_map *hosts,
     if (state == FLO_HOLDING) {
         return o.able + o.starting > 0;
     }
+    if (state == FLO_STANDBY) { /* it may have taken over since its report */
+        return o.able > 0;
+    }
     /* A silent gateway may be the holder. */
     return state == FLO_LEAVING && o.able > 0 &&
            (o.unsettled_holders > 0 || o.holders + o.silent == 0);
