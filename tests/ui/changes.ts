@@ -54,8 +54,8 @@ export const changeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await settled(cluster, "/talk");
     await page.goto(`${cluster.url}/ui/apps/talk`);
     const lines = (text: RegExp) => page.getByRole("log").locator("div > div", { hasText: text });
-    await lines(/^talk\.\w{6} hello$/).nth(1).waitFor();
-    await lines(/^talk\.\w{6} request$/).nth(1).waitFor();
+    await lines(/^[\d :-]+ talk\.\w{6} hello$/).nth(1).waitFor();
+    await lines(/^[\d :-]+ talk\.\w{6} request$/).nth(1).waitFor();
     await page.getByLabel("Stream").selectOption("stderr");
     await lines(/hello/).first().waitFor({ state: "detached" });
     assert.equal(await lines(/request$/).count(), 2);

@@ -11,8 +11,10 @@ import { historyTests } from "./history";
 import { jobTests } from "./jobs";
 import { Masters, PASSWORD } from "./masters";
 import { peopleTests } from "./people";
+import { projectTests } from "./project";
 import { Proxy } from "./proxy";
 import { releaseTests } from "./releases";
+import { Shop } from "./shop";
 import { ClosedCluster, signIn, signInTests, useTerminal } from "./signin";
 import { texts } from "./texts";
 import { volumeTests } from "./volumes";
@@ -343,6 +345,7 @@ const tests: Tests<Cluster> = [
     try {
       await page.getByRole("button", { name: "Follow", exact: true }).click();
       await log.getByText("later").waitFor();
+      await page.getByRole("button", { name: "Times" }).click();
       assert.deepEqual((await rows.allTextContents()).slice(-3), ["half", "Output is missing here. The host deleted it before the page could read it.", "later"]);
     } finally {
       await page.unrouteAll({ behavior: "ignoreErrors" });
@@ -412,7 +415,8 @@ const tests: Tests<Cluster> = [
 const ONLY_LONG = [
   "a host shows what is offered", "a new image changes nothing else in a MESOS", "an app whose image is removed", "a terminal takes a paste",
   "the output shows where a part is missing", "the squares in the picture", "the first deployment has one step", "a dialog notices",
-  "the form sets volumes", "the list of 10,000 jobs",
+  "the form sets volumes", "the list of 10,000 jobs", "an admin approves a setting", "a user changes their password", "all other screens are accessible",
+  "a failed release says why, and an order", "without the plugin",
 ];
 
 function testTexts(): number {
@@ -514,7 +518,7 @@ async function testAll(): Promise<number> {
   return testTexts() + (await testPage(new Cluster(), [...tests, ...changeTests, ...historyTests, ...releaseTests, ...volumeTests, ...jobTests])) + (await testPage(new ClosedCluster(), [...signInTests, ...peopleTests]));
 }
 
-(process.argv[2] === "failover" ? testFailover() : testAll()).then(
+(process.argv[2] === "failover" ? testFailover() : process.argv[2] === "project" ? testPage(new Shop(), projectTests) : testAll()).then(
   (failed) => process.exit(failed > 0 ? 1 : 0),
   (error: Error) => {
     console.log(error.stack);

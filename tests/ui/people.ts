@@ -30,7 +30,7 @@ export const peopleTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
     await page.getByText("The two passwords differ.").waitFor();
     await page.getByLabel("Once more").fill("a long password");
     await page.keyboard.press("Enter");
-    await button(page, "Signed in as ann").waitFor();
+    await button(page, "Signed in as ann deployer").waitFor();
     await page.goto(link);
     await page.getByRole("alert").getByText("This link is").waitFor();
   }],
@@ -42,7 +42,7 @@ export const peopleTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
     await button(page, "Approve").click();
     await page.getByText("The code is approved").waitFor();
     assert.equal((await poll()).name, "ann");
-    await button(page, "Signed in as ann").click();
+    await button(page, "Signed in as ann deployer").click();
     await page.getByRole("menuitem", { name: "Tokens", exact: true }).click();
     await button(page, "Create token").click();
     await page.getByLabel("Name", { exact: true }).fill("ci");
@@ -59,7 +59,7 @@ export const peopleTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
     for (const [role, counts] of [["viewer", "0000"], ["deployer", "1110"], ["operator", "1111"]]) {
       await cluster.ask("PATCH", "/muster/users/ann", { role });
       await page.goto(`${cluster.url}/ui/apps/clock`);
-      await button(page, "Signed in as ann").getByText(role).waitFor();
+      await button(page, `Signed in as ann ${role}`).waitFor();
       await page.getByRole("log").getByText("good morning").waitFor();
       await until(`the offers to a ${role}`, async () => (await Promise.all(offers.map((one) => one.count()))).join("") === counts);
     }

@@ -11,12 +11,14 @@ import { withoutCommands } from "../../plugins/api/ui/page/text/commands";
 import { dependentsOf, fateOf } from "../../plugins/api/ui/page/text/deletion";
 import { factsOf } from "../../plugins/api/ui/page/text/definition";
 import { differences, inBrief, secretsBack, versionText } from "../../plugins/api/ui/page/text/differences";
+import { entryFor, portsOf, withoutDomain } from "../../plugins/api/ui/page/text/domains";
 import { duration, number, sentence, shortTask, size, sizeOf, webAddress, whole } from "../../plugins/api/ui/page/text/format";
 import { jobOfTask, verdictOf, zoneTime } from "../../plugins/api/ui/page/text/jobs";
 import { addressOn, servingMaster } from "../../plugins/api/ui/page/text/masters";
 import { splitAtRuns } from "../../plugins/api/ui/page/text/older";
 import { sortedBy } from "../../plugins/api/ui/page/text/order";
-import { MAX_ROWS, type Source, withGap, withText } from "../../plugins/api/ui/page/text/output";
+import { MAX_ROWS, type Source, withGap, withoutTimes, withText } from "../../plugins/api/ui/page/text/output";
+import { conditionOf } from "../../plugins/api/ui/page/text/projects";
 import { canPromote } from "../../plugins/api/ui/page/text/releases";
 import { secretName, trimmedValue } from "../../plugins/api/ui/page/text/secrets";
 import { gapsOf, rate, roundUp, timeTicks } from "../../plugins/api/ui/page/text/graphs";
@@ -312,5 +314,31 @@ export const texts: [string, () => void][] = [
       assert.deepEqual([verdict.state, verdict.needsAttention], [state, needsAttention]);
     }
     assert.equal(zoneTime("2026-03-29T00:30:00+05:45", Date.parse("2026-03-01")), "Sun 29 Mar, 00:30");
+  }],
+
+  ["lines are sorted by their times, but never within one stream", () => {
+    const [a, b]: Source[] = [{ task: "a", stream: "stdout" }, { task: "b", stream: "stdout" }];
+    const at = (second: number) => `2026-01-05T03:00:0${second}.000Z`;
+    const { bytes, times } = withoutTimes(Buffer.from(`${"-".repeat(24)} old\n${at(2)} \n${at(1)} clock set back\n${at(4)} h€`));
+    assert.deepEqual([Buffer.from(bytes).toString(), times], ["old\n\nclock set back\nh€", ["", at(2), at(1), at(4)]]);
+    const rows = withText(withText(withText([], b, "three\nfive\n", [at(3), at(5)]), a, Buffer.from(bytes).toString(), times), a, "lf\n", [at(6)]);
+    assert.deepEqual(withText(rows, { ...a, task: "c" }, "older agent\n").map((row) => row.text), ["old", "", "clock set back", "three", "h€lf", "five", "older agent"]);
+  }],
+
+  ["a project is as well as its worst app", () => {
+    const cases: [Parameters<typeof conditionOf>[0], Partial<AppRow>, string][] = [
+      ["running", {}, "Running"], ["running", { status: "suspended", holdsOnly: true }, "Running"], ["running", { status: "suspended" }, "Partly running"], [undefined, { status: "unhealthy" }, "Failing"],
+      ["running", { status: "waiting", outage: "down" }, "Failing"], ["running", { failingCertificate: "a.example.org" }, "Certificate fails"], ["stopped", {}, "Stopping"],
+    ];
+    for (const [state, other, word] of cases) assert.equal(conditionOf(state, [app("/a/well"), app("/a/other", other)])[1], word);
+  }],
+
+  ["a domain takes the protocol of its port, and leaves a public port with its guard", () => {
+    const guarded = { port: 1, public: 81, allowFrom: ["10.0.0.0/8"], protocol: "http2" };
+    const web = { container: { portMappings: [{ containerPort: 53, protocol: "udp" }, { containerPort: 80 }] }, expose: [{ ...guarded, host: "a.org", https: "redirect" }, { port: 1, host: "a.org", path: "/b" }] };
+    assert.deepEqual(portsOf(web).map((port) => entryFor(web, port, "c.org")), [{ host: "c.org", port: 1, protocol: "http2" }]);
+    assert.deepEqual(withoutDomain(web, "a.org"), [guarded, web.expose[1]]);
+    assert.equal(withoutDomain({ expose: [web.expose[1]] }, "a.org/b"), null);
+    assert.throws(() => withoutDomain(web, "label.org"), /Edit the service/);
   }],
 ];

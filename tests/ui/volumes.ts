@@ -49,7 +49,7 @@ export const volumeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await page.getByRole("button", { name: "Save and deploy" }).click();
     await warning.waitFor();
     await page.goto(`${cluster.url}/ui/apps?group=/store`);
-    await page.getByRole("button", { name: "Change /store" }).click();
+    await page.getByRole("button", { name: "Change group /store" }).click();
     await page.getByRole("menuitem", { name: "Scale all apps" }).click();
     await warning.waitFor();
   }],
@@ -88,7 +88,7 @@ export const volumeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     const [{ instance = "" }] = await volumes(cluster);
     const time = new Date(Date.now() - 3 * 86_400_000).toISOString();
     const json: BackupList = {
-      instances: [{ instance, to: "offsite", overdue: true, shrunk: "it has 0 bytes", backups: [{ id: "0a1b2c3d", time }], last: { ok: false, reason: "the <b>target</b> is full" }, trial: { ok: true, time, host: "host2", checked: true } }],
+      instances: [{ app: "/store/db", instance, to: "offsite", overdue: true, shrunk: "it has 0 bytes", backups: [{ id: "0a1b2c3d", time }], last: { ok: false, reason: "the <b>target</b> is full" }, trial: { ok: true, time, host: "host2", checked: true } }],
       operations: [{ id: "1", kind: "move", instance, to: "host3", state: "copying", note: "pass 2" }, { id: "2", kind: "restore", instance, state: "done" }],
     };
     await page.route(/muster\/backups/, (route) => route.fulfill({ json }));
@@ -108,7 +108,7 @@ export const volumeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
       assert.match(await page.getByRole("list", { name: "Dependent apps" }).innerText(), dependents);
     };
     await page.goto(`${cluster.url}/ui/apps?group=/store`);
-    await page.getByRole("button", { name: "Change /store" }).click();
+    await page.getByRole("button", { name: "Change group /store" }).click();
     await page.getByRole("menuitem", { name: "Delete the group" }).click();
     await names(/^1 app depends .*: \/report$/);
     await page.goto(`${cluster.url}/ui/apps/store/db`);

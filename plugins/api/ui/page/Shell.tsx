@@ -15,10 +15,11 @@ import { jobOfTask } from "./text/jobs";
 
 const TABS: [string, string, RegExp][] = [
   ["/apps", "Apps", /^\/(apps|create|edit|tasks)/],
+  ["/projects", "Projects", /^\/projects/],
   ["/jobs", "Jobs", /^\/jobs/],
   ["/deployments", "Deployments", /^\/deployments/],
   ["/secrets", "Secrets", /^\/secrets/],
-  ["/cluster", "Cluster", /^\/(cluster|nodes|frameworks|volumes)/],
+  ["/cluster", "Cluster", /^\/(cluster|nodes|frameworks|volumes|alerts)/],
 ];
 
 /* A search is a filter of the list of apps, and can be started from every screen. On the
@@ -120,7 +121,7 @@ export function Shell({ children }: { children: ReactNode }) {
           {TABS.filter(([to]) => hasSecrets || to !== "/secrets").map(([to, name, where]) => (
             <Link key={to} to={to} className={where.test(tab) ? "on" : ""} aria-current={where.test(tab) ? "page" : undefined}>
               {name}
-              {to === "/deployments" && (status?.deployments ?? 0) > 0 && <b aria-label={`${status?.deployments} running`}>{status?.deployments}</b>}
+              {to === "/deployments" && (status?.deployments ?? 0) > 0 && <b>{status?.deployments}<span className="sr-only"> running</span></b>}
             </Link>
           ))}
         </nav>

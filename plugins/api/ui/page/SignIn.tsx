@@ -3,13 +3,14 @@
 import { type FormEvent, useEffect, useLayoutEffect, useRef, useState } from "react";
 import { ask, askOnce, Failed, postOnce, send } from "./data/http";
 import { useMe } from "./data/people";
-import { endWaiting, person, SESSION, typedName, waiting } from "./data/session";
+import { endWaiting, isUser, person, SESSION, typedName, waiting } from "./data/session";
 import { useShared } from "./data/store";
 import { afterFrame } from "./frame";
 import { Logo } from "./parts/basics";
 import { Menu } from "./parts/menu";
 import { say } from "./parts/toast";
 import { go } from "./router";
+import { ChangePassword } from "./screens/people/Password";
 import { sentence } from "./text/format";
 
 interface Session {
@@ -125,6 +126,7 @@ export function SignIn() {
 export function Person() {
   const name = useShared(person);
   const me = useMe();
+  const [isChanging, setChanging] = useState(false);
   useEffect(
     () =>
       afterFrame(() => {
@@ -136,7 +138,13 @@ export function Person() {
   );
   const items = [
     ...(me?.may_manage_users || me?.may_make_tokens ? [{ text: me.may_manage_users ? "Users and tokens" : "Tokens", act: () => go("/people") }] : []),
+    ...(isUser(name) ? [{ text: "Change password", act: () => setChanging(true) }] : []),
     { text: "Sign out", act: () => void signOut() },
   ];
-  return name === null ? null : <Menu label={`Signed in as ${typedName(name)}`} items={items}><span className="person">{typedName(name)}</span>{me?.role && <span className="muted wide">{me.role}</span>}</Menu>;
+  return name === null ? null : (
+    <>
+      <Menu label={`Signed in as ${typedName(name)}${me?.role ? ` ${me.role}` : ""}`} items={items}><span className="person">{typedName(name)}</span> {me?.role && <span className="muted wide">{me.role}</span>}</Menu>
+      {isChanging && <ChangePassword name={typedName(name)} onClose={() => setChanging(false)} />}
+    </>
+  );
 }

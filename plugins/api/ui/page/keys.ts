@@ -8,6 +8,7 @@ export const SHORTCUTS: [string, string][] = [
   ["c", "Create an app"],
   ["e", "Edit the app on the screen"],
   ["g a", "Go to the apps"],
+  ["g p", "Go to the projects"],
   ["g j", "Go to the jobs"],
   ["g d", "Go to the deployments"],
   ["g s", "Go to the secrets"],
@@ -18,7 +19,7 @@ export const SHORTCUTS: [string, string][] = [
   ["?", "Show this help"],
 ];
 
-const PLACES: Record<string, string> = { a: "/apps", j: "/jobs", d: "/deployments", s: "/secrets", c: "/cluster", f: "/frameworks" };
+const PLACES: Record<string, string> = { a: "/apps", p: "/projects", j: "/jobs", d: "/deployments", s: "/secrets", c: "/cluster", f: "/frameworks" };
 const SECOND_KEY_MS = 1_500;
 
 function isTyping(event: KeyboardEvent): boolean {

@@ -8,6 +8,7 @@ import { readEarly } from "./data/store";
 import { Notice } from "./parts/basics";
 import { For } from "./parts/role";
 import { go, usePlace } from "./router";
+import { Alerts } from "./screens/alerts/Alerts";
 import { App } from "./screens/app/App";
 import { Apps } from "./screens/apps/Apps";
 import { Cluster } from "./screens/Cluster";
@@ -21,6 +22,8 @@ import { Node } from "./screens/Node";
 import { Approve } from "./screens/people/Approve";
 import { People } from "./screens/people/People";
 import { Welcome } from "./screens/people/Welcome";
+import { Project } from "./screens/project/Project";
+import { Projects } from "./screens/project/Projects";
 import { Secrets } from "./screens/secrets/Secrets";
 import { Task } from "./screens/Task";
 import { Volumes } from "./screens/Volumes";
@@ -56,6 +59,10 @@ function screenOf(path: string): [string, ReactNode] {
   switch (kind) {
     case "apps":
       return tail === "" ? ["Apps", <Apps />] : [nameOf(id), <App key={id} id={id} />];
+    case "projects":
+      return tail === "" ? ["Projects", <Projects />] : [tail, <Project key={id} id={id} />];
+    case "alerts":
+      return ["Alerts", <Alerts />];
     case "create":
       return ["Create app", <For least="deployer" otherwise={ONLY_READS}><Create /></For>];
     case "edit":

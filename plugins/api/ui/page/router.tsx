@@ -54,6 +54,7 @@ export function go(to: string, replacesEntry = false): void {
 }
 
 export const toApp = (id: string) => `/apps${inUrl(id)}`;
+export const toProject = (id: string, tab = "") => `/projects${inUrl(id)}${tab === "" ? "" : `?tab=${tab}`}`;
 export const toTask = (id: string) => `/tasks/${encodeURIComponent(id)}`;
 export const toJob = (id: string, run?: string) => `/jobs/${encodeURIComponent(id)}${run === undefined ? "" : `?run=${encodeURIComponent(run)}`}`;
 export const toRunOfTask = (job: string, task: string) => `${toJob(job)}?task=${encodeURIComponent(task)}`;

@@ -1,6 +1,6 @@
 /* Everything that the user can change. Apps are changed through Marathon's API, and hosts through
  * Mesos' operator API, so that the page can do no more than a script. */
-import type { AppRow, Definition, SecretChange, Volume } from "./types";
+import type { AppPage, AppRow, Definition, SecretChange, Volume } from "./types";
 import { readAgain } from "./feed";
 import { ask, Failed, send } from "./http";
 import { jobUrl, runUrl } from "./jobs";
@@ -24,7 +24,7 @@ export const isPod = (definition: Definition): boolean => Array.isArray(definiti
 export const versionsUrl = ({ id, containers }: Target): string => (containers === undefined ? `/v2/apps${inUrl(id)}/versions` : `/v2/pods${inUrl(id)}::versions`);
 export const versionUrl = (app: Target, version: string): string => `${versionsUrl(app)}/${encodeURIComponent(version)}?embed=app.muster`;
 
-async function change(method: string, path: string, body?: unknown, force = false): Promise<Started> {
+export async function change(method: string, path: string, body?: unknown, force = false): Promise<Started> {
   const url = force ? path + (path.includes("?") ? "&" : "?") + "force=true" : path;
   let warnings: string[] = [];
   const answer = await send<Started>(method, url, body, (texts) => (warnings = texts));
@@ -49,6 +49,14 @@ export function saveApp(id: string, before: Definition, after: Definition, force
   const differs = (key: string) => JSON.stringify(before[key]) !== JSON.stringify(after[key]);
   const changed = Object.fromEntries(Object.entries(after).filter(([key]) => key !== "id" && differs(key)));
   return change("PUT", `/v2/apps${inUrl(id)}`, changed, force);
+}
+
+/* Change some top-level members of an app. membersOf() gets the definition of this moment, so a
+ * dialog that was open for long undoes nobody else's change. */
+export async function changeMembers(id: string, membersOf: (now: Definition) => Definition, force: boolean): Promise<Started> {
+  const { definition } = (await (await ask(`/muster/apps${inUrl(id)}`)).json()) as AppPage;
+  if (isPod(definition)) throw new Error(`${id} is a pod. This dialog changes only apps.`);
+  return change("PUT", `/v2/apps${inUrl(id)}`, membersOf(definition), force);
 }
 
 export const scaleApp = ({ id, containers }: Target, instances: number, force = false) =>

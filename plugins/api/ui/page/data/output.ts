@@ -1,6 +1,6 @@
 /* Follows the output of a task: reads its last lines first, and then polls for new
  * output. */
-import type { Source, Stream } from "../text/output";
+import { type Source, type Stream, withoutTimes } from "../text/output";
 import { inUrl } from "./changes";
 import { ask, Failed } from "./http";
 import { inRoot } from "./root";
@@ -13,7 +13,8 @@ const BRISK_STREAMS = 6;
 export interface Follower {
   /* How many streams the screen follows at this moment. */
   streams: () => number;
-  onText: (text: string) => void;
+  /* `times` has the time of each line. It is missing if the agent is too old to know them. */
+  onText: (text: string, times?: string[]) => void;
   /* The beginning of a longer output is not shown, or a part was deleted meanwhile. */
   onGap: () => void;
   onProblem: (error: Failed | null) => void;
@@ -46,16 +47,17 @@ export function follow({ task, stream }: Source, to: Follower, origin?: Origin):
       return;
     }
     try {
-      const answer = await ask(urlOf(task, stream, next === null ? `tail=${Math.round(FIRST_LINES / share)}` : `offset=${next}`, origin));
+      const answer = await ask(urlOf(task, stream, `times=true&${next === null ? `tail=${Math.round(FIRST_LINES / share)}` : `offset=${next}`}`, origin));
       const from = Number(answer.headers.get("Muster-Offset") ?? next ?? 0);
-      const bytes = await answer.arrayBuffer();
+      const body = new Uint8Array(await answer.arrayBuffer());
+      const { bytes, times } = answer.headers.has("Muster-Times") ? withoutTimes(body) : { bytes: body, times: undefined };
       if (isStopped) return;
       if (from > (next ?? 0)) {
         decoder.decode(); /* drops the first half of a character whose rest is in the gap */
         to.onGap();
       }
       next = from + bytes.byteLength;
-      if (bytes.byteLength > 0) to.onText(decoder.decode(bytes, { stream: true }));
+      if (bytes.byteLength > 0) to.onText(decoder.decode(bytes, { stream: true }), times);
       to.onProblem(null);
     } catch (error) {
       if (isStopped) return;

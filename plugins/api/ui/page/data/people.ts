@@ -3,7 +3,7 @@
 import { readAgain } from "./feed";
 import { send } from "./http";
 import { isUser, ME, person } from "./session";
-import { useAnswer, useShared } from "./store";
+import { APPROVALS, useAnswer, useShared } from "./store";
 
 export const USERS = "/muster/users";
 export const TOKENS = "/muster/tokens";
@@ -58,3 +58,16 @@ export async function changePeople(method: string, path: string, body?: unknown)
   readAgain();
   return made;
 }
+
+export interface Approval {
+  app: string;
+  setting: string;
+  /* What the deployers of the app gain. */
+  gives: string;
+  by?: string;
+  time?: string;
+}
+
+export const tryApproval = (app: string, setting: string) => send<Approval>("POST", APPROVALS, { app, setting, dryRun: true });
+export const approve = ({ app, setting }: Approval) => changePeople("POST", APPROVALS, { app, setting });
+export const withdrawApproval = ({ app, setting }: Approval) => changePeople("POST", `${APPROVALS}/withdraw`, { app, setting });

@@ -1,8 +1,9 @@
 /* A cache of the master's answers, shared by all components that show them. A component
  * calls useAnswer(path) and is drawn again when the answer changes. */
-import { useCallback, useState, useSyncExternalStore } from "react";
+import { useCallback, useEffect, useState, useSyncExternalStore } from "react";
+import { ALERTS } from "./alerts";
 import { APPS, areCalm, type Changes, changesUrl, withChanges } from "./apps";
-import { keepFresh, type Outcome } from "./feed";
+import { keepFresh, type Outcome, readAgain } from "./feed";
 import { STATS, TIMELINE, withStart } from "./history";
 import { ask, Failed } from "./http";
 import { JOBS } from "./jobs";
@@ -32,6 +33,8 @@ const KEEP_MS = 60_000;
 export const SERVICES = "/muster/services";
 export const BACKUPS = "/muster/backups";
 export const CERTIFICATES = "/muster/certificates";
+export const APPROVALS = "/muster/approvals";
+export const PROJECTS = "/muster/projects";
 const NOTHING: Answer<never> = {};
 const entries = new Map<string, Entry>();
 
@@ -83,6 +86,7 @@ async function readData(path: string, e: Entry): Promise<unknown> {
 /* Return true if the master sends news (see feed.ts) for every important change of this
  * answer. The page can poll such an answer rarely. */
 function isCalm(path: string, data: unknown): boolean {
+  if (path === CERTIFICATES) return (data as { certificates: { state: string }[] }).certificates.every(({ state }) => ["valid", "impossible", "unused"].includes(state));
   return path === APPS ? areCalm(data as AppList) : path === "/muster/status" ? !(data as { outages?: number }).outages : path === ME;
 }
 
@@ -95,9 +99,9 @@ async function read(path: string, e: Entry): Promise<Outcome> {
   } catch (error) {
     const failed = error instanceof Failed ? error : new Failed(0, `The answer is not valid: ${String(error)}`);
     /* A new leader answers everything else before it has its table of services, its backups, its certificates and its users. */
-    if (failed.status === 503 && [SERVICES, BACKUPS, CERTIFICATES, ME].some((start) => path.startsWith(start))) return "moving";
+    if (failed.status === 503 && [SERVICES, BACKUPS, CERTIFICATES, ME, APPROVALS].some((start) => path.startsWith(start))) return "moving";
     /* It also answers before it has loaded the jobs, and while its history is damaged. Their screens say so. */
-    if (failed.status === 503 && [JOBS, STATS, TIMELINE].some((start) => path.startsWith(start))) {
+    if (failed.status === 503 && [JOBS, STATS, TIMELINE, PROJECTS, ALERTS].some((start) => path.startsWith(start))) {
       publish(e, { data: e.answer.data, error: failed });
       return "failed";
     }
@@ -106,7 +110,7 @@ async function read(path: string, e: Entry): Promise<Outcome> {
     if (!isAway(failed) || e.answer.data === undefined) {
       publish(e, { data: failed.status === 404 ? undefined : e.answer.data, error: failed });
     }
-    return isAway(failed) ? "failed" : "moving";
+    return isAway(failed) ? "failed" : path === CERTIFICATES ? "calm" : "moving";
   }
 }
 
@@ -154,6 +158,28 @@ export function useAnswer<T>(path: string | null): Answer<T> {
   const subscribe = useCallback((tell: () => void) => (path === null ? () => undefined : subscribeTo(path, tell)), [path]);
   const snapshot = () => (path === null ? NOTHING : entries.get(path)?.answer ?? NOTHING);
   return useSyncExternalStore(subscribe, snapshot) as Answer<T>;
+}
+
+/* Like useAnswer(), for a list of paths. */
+export function useAnswers<T>(paths: string[]): Answer<T>[] {
+  const [, redraw] = useState(0);
+  const key = JSON.stringify(paths);
+  useEffect(() => {
+    const stops = (JSON.parse(key) as string[]).map((path) => subscribeTo(path, () => redraw((n) => n + 1)));
+    return () => stops.forEach((stop) => stop());
+  }, [key]);
+  return paths.map((path) => (entries.get(path)?.answer ?? NOTHING) as Answer<T>);
+}
+
+const BRISK_MS = 1_500;
+
+/* Poll often while the user waits for something of which no news tells. */
+export function useBrisk(isAwaited: boolean): void {
+  useEffect(() => {
+    if (!isAwaited) return undefined;
+    const timer = setInterval(() => document.hidden || readAgain(), BRISK_MS);
+    return () => clearInterval(timer);
+  }, [isAwaited]);
 }
 
 /* Like useAnswer(), but when the path changes, the old answer stays until the new one has come. */

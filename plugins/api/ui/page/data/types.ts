@@ -77,6 +77,8 @@ export interface AppRow extends Wait {
   changed?: string;
   has_checks?: boolean;
   deployments?: string[];
+  /* The page adds this: a host name of the app whose certificate fails. */
+  failingCertificate?: string;
 }
 
 export interface AppList {
@@ -154,9 +156,21 @@ export interface Volume {
   keptUntil?: string;
 }
 
+export interface SavedBackup {
+  id: string;
+  time: string;
+  bytes?: number;
+}
+
 /* An instance of an app that has the member `backup`. */
 export interface SavedInstance {
+  app: string;
   instance: string;
+  host?: string;
+  /* Its backups are those of another instance, because they follow a role. */
+  standby?: boolean;
+  next?: string;
+  lacks?: { path: string; message: string }[];
   to: string;
   targetExists?: boolean;
   /* Only this path is saved. It begins with the name of a volume. */
@@ -165,14 +179,16 @@ export interface SavedInstance {
   shrunk?: string;
   overdue?: boolean;
   lost?: boolean;
-  backups: { id: string; time: string }[];
+  backups: SavedBackup[];
   last?: { ok: boolean; reason?: string };
   trial?: { ok: boolean; time: string; host?: string; checked?: boolean; reason?: string };
 }
 
 export interface BackupList {
   instances: SavedInstance[];
-  operations: { id: string; kind: string; instance: string; to?: string; state: string; note?: string }[];
+  /* The backups of instances that are gone. */
+  former?: { app: string; to: string; backups: SavedBackup[] }[];
+  operations: { id: string; kind: string; app?: string; instance: string; to?: string; state: string; note?: string; ended?: string; reason?: string; down?: boolean }[];
 }
 
 export interface VolumeList {
@@ -278,6 +294,37 @@ export interface VersionList {
   versions: Version[];
   /* The number of the last version that ran well. */
   rollback?: number;
+}
+
+/* What a release has done to one thing, or what an order would do. */
+export interface Step {
+  id: string;
+  kind: string;
+  action: string;
+  changes?: { member: string; before?: unknown; after?: unknown; lines?: unknown }[];
+}
+
+export interface ProjectRelease {
+  number: number;
+  at: string;
+  kind: string;
+  author?: string;
+  commit?: string;
+  restores?: number;
+  deploymentId?: string;
+  outcome: string;
+  reason?: string;
+  /* Such a release cannot be the target of a rollback. */
+  rolledBack?: boolean;
+  changes?: Step[];
+}
+
+export interface ProjectRow {
+  id: string;
+  /* "running" only says that some service is wanted. */
+  state: "running" | "stopped" | "down" | "removing";
+  compose?: boolean;
+  release?: ProjectRelease;
 }
 
 export interface EndedDeployment {

@@ -54,6 +54,16 @@ export function Meter({ part, whole, second }: { part: number; whole: number; se
   );
 }
 
+/* A card with a title, and perhaps a button beside it. */
+export function Card({ title, action, className = "", children }: { title: string; action?: ReactNode; className?: string; children: ReactNode }) {
+  return (
+    <section className={`card pad titled ${className}`} aria-label={title}>
+      <div className="over"><h2 className="grow">{title}</h2>{action}</div>
+      {children}
+    </section>
+  );
+}
+
 export function Notice({ tone = "busy", title, children, action }: { tone?: Tone; title: ReactNode; children?: ReactNode; action?: ReactNode }) {
   return (
     <div className={`notice ${tone}`} role={tone === "bad" ? "alert" : "status"}>

@@ -14,7 +14,7 @@ export function Changes({ changes }: { changes: Difference[] }) {
     <p className="muted">Both definitions are the same.</p>
   ) : (
     <>
-      <dl className="changes">
+      <dl className="changes" tabIndex={0}>
         {changes.map((d) => (isShown ? { ...d, ...d.values } : d)).map((d) => (
           <div key={d.member} className={d.line === undefined ? undefined : "lines"}>
             <dt><Breakable text={d.member} />{d.line !== undefined && `, from line ${d.line}`}</dt>

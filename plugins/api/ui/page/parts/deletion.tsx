@@ -11,7 +11,7 @@ function Affected({ volumes, externals, dependents }: Consequences) {
   return (
     <>
       {volumes.length + externals.length > 0 && (
-        <ul className="affected" aria-label="Data">
+        <ul className="affected" aria-label="Data" tabIndex={0}>
           {volumes.map((v) => (
             <li key={`${v.node} ${v.id}`}>
               <b>{v.app}</b> has the volume <b>{v.path}</b> of {size(v.size)} on <b>{v.host}</b>.

@@ -1,6 +1,6 @@
 /* Dialogs that ask for confirmation before a change. The browser's own dialog keeps the
  * focus inside and closes with Escape. */
-import { type FormEvent, type ReactNode, useEffect, useLayoutEffect, useRef, useState } from "react";
+import { type FormEvent, type InputHTMLAttributes, type ReactNode, useEffect, useLayoutEffect, useRef, useState } from "react";
 import { keepFresh } from "../data/feed";
 import { ask, Failed } from "../data/http";
 import { sentence } from "../text/format";
@@ -29,6 +29,21 @@ export function Dialog({ title, onClose, children }: DialogProps) {
         {children}
       </div>
     </dialog>
+  );
+}
+
+/* The dialog that a component has open, if any. It keeps the values with which it was opened. */
+export function useDialog(): { dialog: ReactNode; open: (dialog: ReactNode) => void; close: () => void } {
+  const [dialog, open] = useState<ReactNode>(null);
+  return { dialog, open, close: () => open(null) };
+}
+
+export function Input({ label, onChange, ...rest }: { label: string; onChange: (text: string) => void } & Omit<InputHTMLAttributes<HTMLInputElement>, "onChange">) {
+  return (
+    <label className="field">
+      {label}
+      <input type="text" className="mono" autoComplete="off" autoCapitalize="off" spellCheck={false} onChange={(e) => onChange(e.target.value)} {...rest} />
+    </label>
   );
 }
 
@@ -97,7 +112,7 @@ export function ChangeDialog(p: ChangeProps) {
       p.onClose();
       p.onDone?.();
     } catch (e) {
-      const failed = e instanceof Failed ? e : new Failed(0, String(e));
+      const failed = e instanceof Failed ? e : new Failed(0, e instanceof Error ? e.message : String(e));
       setError(failed);
       setBusy(false);
       if (p.onRefused !== undefined && failed.deployments.length === 0) {

@@ -39,5 +39,5 @@ export function Inside({ task, together, origin, isTall = false, onTab }: Props)
   if (tab === "files") return <Files key={task.id} task={task.id} tabs={bar} />;
   if (tab === "shell") return <Shell key={task.id} task={task.id} isTall={isTall} tabs={bar} />;
   const tasks = together ?? [task];
-  return <Output key={together ? "" : task.id} tasks={tasks.map((t) => t.id)} origin={origin} isTall={isTall} hasEnded={tasks.every(hasEnded)} tabs={bar} />;
+  return <Output key={together ? "" : task.id} tasks={tasks.map((t) => t.id)} origins={{ [task.id]: origin }} isTall={isTall} hasEnded={tasks.every(hasEnded)} tabs={bar} />;
 }

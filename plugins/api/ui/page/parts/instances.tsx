@@ -21,8 +21,9 @@ export function wordOf(status: string): string {
   return WORDS[status as AppStatus]?.[1] ?? status;
 }
 
-export function AppStatusMark({ app: { status, symptom, outage } }: { app: AppRow }) {
+export function AppStatusMark({ app: { status, symptom, outage, failingCertificate } }: { app: AppRow }) {
   if (outage) return <Status tone={outage === "down" ? "bad" : "busy"}>{capital(outage)}</Status>;
+  if (status === "running" && failingCertificate !== undefined) return <Status tone="bad">Certificate fails</Status>;
   const [tone, word] = WORDS[status] ?? ["off", status];
   return <Status tone={tone}>{symptom ? capital(symptom) : word}</Status>;
 }

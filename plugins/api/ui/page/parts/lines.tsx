@@ -1,6 +1,7 @@
 /* Lines that a program wrote, with its colours. */
 import { useLayoutEffect, useRef } from "react";
 import { spansOf } from "../text/ansi";
+import { lineTime } from "../text/format";
 
 /* Show the text, and highlight every occurrence of `find`. */
 function Marked({ text, find }: { text: string; find: string }) {
@@ -21,13 +22,17 @@ interface LineProps {
   isHit?: boolean;
   /* The name of the task, where the lines of several tasks are mixed. */
   from?: string;
+  /* The number of that name's colour, from 1 to 6. */
+  colour?: number;
+  at?: string;
   kind?: "stdout" | "stderr" | "gap";
 }
 
-export function Line({ line, find = "", isHit = false, from, kind = "stdout" }: LineProps) {
+export function Line({ line, find = "", isHit = false, from, colour = 0, at, kind = "stdout" }: LineProps) {
   return (
     <div className={isHit ? `${kind} hit` : kind} title={kind === "stderr" ? "The program wrote this line to stderr." : undefined}>
-      {from !== undefined && <span className="from">{from} </span>}
+      {at !== undefined && <time dateTime={at} title={at}>{lineTime(at)} </time>}
+      {from !== undefined && <span className={`from c${colour}`}>{from} </span>}
       {spansOf(line).map((span, n) => (
         <span key={n} className={span.style || undefined}><Marked text={span.text} find={find} /></span>
       ))}

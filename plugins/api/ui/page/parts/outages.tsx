@@ -2,8 +2,8 @@
 import { useAnswer } from "../data/store";
 import type { Status as ClusterStatus } from "../data/types";
 import { Link, toApp } from "../router";
-import { sentence } from "../text/format";
-import { Notice } from "./basics";
+import { count, sentence } from "../text/format";
+import { Notice, Status } from "./basics";
 
 /* A sentence begins with its app, and has its commands in single quotes. */
 export function OutageText({ text }: { text: string }) {
@@ -26,4 +26,10 @@ export function Outages() {
       {texts.map((text, n) => <OutageText key={n} text={text} />)}
     </Notice>
   );
+}
+
+/* Apps can all run while a backup fails or a disk fills up. */
+export function Attention() {
+  const n = useAnswer<ClusterStatus>("/muster/status").data?.problems.length ?? 0;
+  return n === 0 ? null : <Link className="attention" to="/cluster"><Status tone="busy">{count(n, "thing needs", "things need")} attention</Status></Link>;
 }

@@ -14,10 +14,16 @@ const PADDING = 10;
 const SPARE = 150;
 const STREAMS: Stream[] = ["stdout", "stderr"];
 
+/* For the names of tasks. Red is left out, because it would look like an error. */
+const COLOURS = [4, 2, 5, 3, 6];
+
 const GAPS: Record<string, string> = {
   earlier: "Earlier output is not shown. Use Download to get all output that the host still has.",
   missing: "Output is missing here. The host deleted it before the page could read it.",
 };
+
+/* By the id of the task. */
+type Origins = Record<string, Origin | undefined>;
 
 interface Lines {
   rows: Row[];
@@ -26,28 +32,28 @@ interface Lines {
 }
 
 /* Follow both streams of each task. The lines of a task stay when it leaves the list. */
-function useLines(tasks: string[], origin?: Origin): Lines {
+function useLines(tasks: string[], origins: Origins): Lines {
   const [rows, setRows] = useState<Row[]>([]);
   const [problems, setProblems] = useState<Lines["problems"]>({});
   const [followed] = useState(() => new Map<string, (() => void)[]>());
   useEffect(() => {
     const begin = (source: Source) => follow(source, {
       streams: () => [...followed.values()].flat().length || tasks.length * STREAMS.length,
-      onText: (text) => setRows((old) => withText(old, source, text)),
+      onText: (text, times) => setRows((old) => withText(old, source, text, times)),
       onGap: () => setRows((old) => withGap(old, source)),
       onProblem: (error) => {
         const text = error?.message ?? "";
         /* Both streams have the same problems, so stdout speaks for the task. */
         if (source.stream === "stdout") setProblems((old) => (old[source.task] === text ? old : { ...old, [source.task]: text }));
       },
-    }, origin);
+    }, origins[source.task]);
     followed.forEach((stops, task) => !tasks.includes(task) && stops.splice(0).forEach((stop) => stop()));
     const fresh = tasks.filter((task) => !followed.get(task)?.length).map((task) => ({ task, stops: STREAMS.map((stream) => begin({ task, stream })) }));
     /* A task that comes back into the list is read anew, so its old lines would stand twice. */
     const back = fresh.map(({ task }) => task).filter((task) => followed.has(task));
     if (back.length > 0) setRows((old) => old.filter((row) => !back.includes(row.task)));
     fresh.forEach(({ task, stops }) => followed.set(task, stops));
-  }, [tasks, origin, followed]);
+  }, [tasks, origins, followed]);
   useEffect(() => () => [...followed.values()].flat().forEach((stop) => stop()), [followed]);
   return { rows, problems };
 }
@@ -58,17 +64,19 @@ function download(task: string, stream: Stream, origin?: Origin): void {
 
 interface OutputProps {
   tasks: string[];
-  origin?: Origin;
+  origins: Origins;
   isTall: boolean;
   hasEnded: boolean;
   /* The first part of the bar above the output. */
   tabs: ReactNode;
 }
 
-export function Output({ tasks, origin, isTall, hasEnded, tabs }: OutputProps) {
-  const { rows, problems } = useLines(tasks, origin);
+export function Output({ tasks, origins, isTall, hasEnded, tabs }: OutputProps) {
+  const { rows, problems } = useLines(tasks, origins);
   const [only, setOnly] = useState("");
   const [search, setSearch] = useState("");
+  /* A phone has little room beside the text. */
+  const [hasTimes, setTimes] = useState(() => !matchMedia("(max-width: 760px)").matches);
   const [hit, setHit] = useState(0);
   const [isFollowing, setFollowing] = useState(true);
   const [top, setTop] = useState(0);
@@ -76,6 +84,8 @@ export function Output({ tasks, origin, isTall, hasEnded, tabs }: OutputProps) {
 
   const all = useMemo(() => (only === "" ? rows : rows.filter((row) => row.stream === only)), [rows, only]);
   const isMixed = useMemo(() => tasks.length > 1 || rows.some((row) => row.task !== tasks[0]), [rows, tasks]);
+  const writers = useMemo(() => [...new Set(rows.map((row) => row.task))], [rows]);
+  const width = Math.max(0, ...writers.map((task) => shortTask(task).length));
   const find = search.toLowerCase();
   const hits = useMemo(() => (find === "" ? [] : all.flatMap((row, n) => (row.text.toLowerCase().includes(find) ? [n] : []))), [all, find]);
   const current = hits.length === 0 ? -1 : hits[((hit % hits.length) + hits.length) % hits.length];
@@ -109,9 +119,10 @@ export function Output({ tasks, origin, isTall, hasEnded, tabs }: OutputProps) {
           <option value="">Both streams</option>
           {STREAMS.map((stream) => <option key={stream}>{stream}</option>)}
         </select>
+        {rows.some((row) => row.at) && <button type="button" className={hasTimes ? "chip on" : "chip"} aria-pressed={hasTimes} onClick={() => setTimes(!hasTimes)}>Times</button>}
         <input type="search" aria-label="Search in the output" placeholder="Search" value={search} onChange={(e) => { setSearch(e.target.value); setHit(0); }} onKeyDown={(e) => e.key === "Enter" && setHit(hit + (e.shiftKey ? -1 : 1))} />
         {find !== "" && <span className="muted">{hits.length === 0 ? "none" : `${hits.indexOf(current) + 1} of ${hits.length}`}</span>}
-        <Menu label="Download" items={tasks.flatMap((task) => STREAMS.map((stream) => ({ text: `${stream} of ${shortTask(task)}`, act: () => download(task, stream, origin) })))}>Download</Menu>
+        <Menu label="Download" items={tasks.flatMap((task) => STREAMS.map((stream) => ({ text: `${stream} of ${shortTask(task)}`, act: () => download(task, stream, origins[task]) })))}>Download</Menu>
         {hasEnded ? (
           <span className="muted">Ended</span>
         ) : (
@@ -122,10 +133,12 @@ export function Output({ tasks, origin, isTall, hasEnded, tabs }: OutputProps) {
       </div>
       <div className={`log ${isTall ? "tall" : ""}`} ref={box} onScroll={onScroll} tabIndex={0} role="log" aria-live="off" aria-label="Output">
         {tasks.filter((task) => problems[task]).map((task) => <p key={task} className="hint">{isMixed && `${shortTask(task)}: `}{problems[task]}</p>)}
-        {all.length === 0 && tasks.every((task) => problems[task] === "") && <p className="hint">The program has written nothing{only !== "" && ` to ${only}`}{!hasEnded && " yet"}.</p>}
+        {all.length + tasks.length === 0 && <p className="hint">Nothing runs, and the leader knows no task that has ended.</p>}
+        {all.length === 0 && tasks.length > 0 && tasks.every((task) => problems[task] === "") && <p className="hint">The program has written nothing{only !== "" && ` to ${only}`}{!hasEnded && " yet"}.</p>}
         <div style={{ paddingTop: first * LINE_HEIGHT, height: all.length * LINE_HEIGHT + (all.length > 0 ? PADDING : 0) }}>
           {all.slice(first, end).map((row, n) => (
-            <Line key={first + n} line={GAPS[row.kind] ?? row.text} find={find} isHit={first + n === current} from={isMixed ? shortTask(row.task) : undefined} kind={row.kind in GAPS ? "gap" : row.stream} />
+            <Line key={first + n} line={GAPS[row.kind] ?? row.text} find={find} isHit={first + n === current} at={hasTimes ? row.at : undefined}
+              from={isMixed ? shortTask(row.task).padEnd(width) : undefined} colour={COLOURS[writers.indexOf(row.task) % COLOURS.length]} kind={row.kind in GAPS ? "gap" : row.stream} />
           ))}
         </div>
       </div>

@@ -56,7 +56,7 @@ export function StatsCard({ of }: { of: Subject }) {
         <h2>Graphs</h2>
         <div role="group" aria-label="Range">
           {RANGES.map(([key, words]) => (
-            <button key={key} type="button" className={key === chosen ? "chip on" : "chip"} aria-label={words} aria-pressed={key === chosen} onClick={() => go(`${encodeURI(path)}?range=${key}`, true)}>{key}</button>
+            <button key={key} type="button" className={key === chosen ? "chip on" : "chip"} aria-label={`${key}: ${words}`} aria-pressed={key === chosen} onClick={() => go(`${encodeURI(path)}?range=${key}`, true)}>{key}</button>
           ))}
         </div>
       </div>

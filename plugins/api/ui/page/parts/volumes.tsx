@@ -1,5 +1,6 @@
 /* A table of persistent volumes, with their backups, and the buttons that restore and destroy them. */
 import { useState } from "react";
+import { backupsUrl } from "../data/backups";
 import { destroyVolume, restoreVolume } from "../data/changes";
 import { BACKUPS, useAnswer } from "../data/store";
 import type { BackupList, Volume } from "../data/types";
@@ -62,7 +63,7 @@ function State({ volume: v }: { volume: Volume }) {
 }
 
 /* An empty volume that stands for a path of the host (lib/apps/backups/pins.h). */
-const PIN = /^host-(.*-)?[0-9a-f]{8}$/;
+export const PIN = /^host-(.*-)?[0-9a-f]{8}$/;
 
 function Backup({ volume: v, all }: { volume: Volume; all: BackupList }) {
   const saved = all.instances.find((one) => one.instance === v.instance && v.state !== "dropped" && !PIN.test(v.path) && `${one.path ?? v.path}/`.startsWith(`${v.path}/`));
@@ -87,13 +88,13 @@ function Backup({ volume: v, all }: { volume: Volume; all: BackupList }) {
   );
 }
 
-/* `without` is the column that would be the same in all rows. */
-export function VolumeTable({ volumes, without }: { volumes: Volume[]; without?: "app" | "host" }) {
+/* `without` is the column that would be the same in all rows. `group` has all their apps. */
+export function VolumeTable({ volumes, without, group }: { volumes: Volume[]; without?: "app" | "host"; group?: string }) {
   const [isLong, setLong] = useState(false);
   const [question, setQuestion] = useState<[typeof Restore, Volume] | null>(null);
   const [Question, asked] = question ?? [];
   /* An older leader knows no backups, and then the table says nothing about them. */
-  const backups = useAnswer<BackupList>(without === "app" ? `${BACKUPS}?app=${encodeURIComponent(volumes[0]?.app ?? "")}` : BACKUPS).data;
+  const backups = useAnswer<BackupList>(without === "app" ? `${BACKUPS}?app=${encodeURIComponent(volumes[0]?.app ?? "")}` : group === undefined ? BACKUPS : backupsUrl(group)).data;
   const shown = isLong ? volumes : volumes.slice(0, FIRST_ROWS);
   const app = (v: Volume) => (v.app === undefined ? v.role && `role ${v.role}` : <Link to={toApp(v.app)}>{v.app}</Link>);
   const host = (v: Volume) => <Link to={toNode(v.node)}>{v.host}</Link>;
@@ -123,7 +124,7 @@ export function VolumeTable({ volumes, without }: { volumes: Volume[]; without?:
                     <State volume={v} />
                     {backups && v.instance !== undefined && v.state !== "kept" && v.state !== "releasing" && <Backup volume={v} all={backups} />}
                   </div>
-                  {v.state === "kept" && v.app !== undefined && <For least="operator"><button type="button" onClick={() => setQuestion([Restore, v])}>Restore</button></For>}
+                  {v.state === "kept" && v.app !== undefined && <For least="deployer"><button type="button" onClick={() => setQuestion([Restore, v])}>Restore</button></For>}
                   {(v.state === "kept" || v.state === "idle" || v.state === "dropped") && <For least="deployer"><button type="button" onClick={() => setQuestion([Destroy, v])}>Destroy</button></For>}
                 </div>
               </td>

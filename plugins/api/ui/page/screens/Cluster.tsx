@@ -6,7 +6,8 @@ import { SERVICES, useAnswer, useIsSilent, useLostSince } from "../data/store";
 import type { Amounts, Master, Node, NodeList, ServiceList, Status as ClusterStatus } from "../data/types";
 import { Age, Empty, Loading, Meter, Notice, Status, type Tone } from "../parts/basics";
 import { Certificates } from "../parts/certificates";
-import { ChangeDialog, TypeToConfirm } from "../parts/dialog";
+import { ChangeDialog, TypeToConfirm, useDialog } from "../parts/dialog";
+import { HowToAddHost } from "../parts/instructions";
 import { Outages } from "../parts/outages";
 import { For } from "../parts/role";
 import { Link, toApp, toNode } from "../router";
@@ -187,6 +188,7 @@ export function Cluster() {
   const { data, error } = useAnswer<NodeList>("/muster/nodes");
   /* A leader before 0.4.0 leaves the problems of services to its clients. */
   const { data: services } = useAnswer<ServiceList>(status === undefined || status.problems_complete ? null : `${SERVICES}?view=problems`);
+  const { dialog, open, close } = useDialog();
   if (data === undefined) {
     return error === undefined ? <Loading /> : <Notice tone="bad" title="The cluster cannot be shown."><p>{error.message}</p></Notice>;
   }
@@ -203,7 +205,9 @@ export function Cluster() {
         <span className="grow" />
         <div className="actions">
           <Link className="button" to="/volumes">Volumes</Link>
+          <For least="deployer"><Link className="button" to="/alerts">Alerts</Link></For>
           <For least="admin"><Link className="button" to="/frameworks">Frameworks</Link></For>
+          <For least="admin"><button type="button" onClick={() => open(<HowToAddHost onClose={close} />)}>Add host</button></For>
         </div>
       </div>
       <Outages />
@@ -230,6 +234,7 @@ export function Cluster() {
         <Hosts nodes={data.nodes} />
       )}
       <Certificates />
+      {dialog}
     </>
   );
 }

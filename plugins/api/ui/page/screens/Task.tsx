@@ -4,6 +4,7 @@ import { inUrl, stopTask } from "../data/changes";
 import { useAnswer } from "../data/store";
 import type { CheckResult, TaskPage } from "../data/types";
 import { useVersions } from "../data/versions";
+import { ApplyNote } from "../parts/applied";
 import { Age, Empty, Loading, Notice, Status, type Tone, Warnings } from "../parts/basics";
 import { ChangeDialog } from "../parts/dialog";
 import { Inside } from "../parts/inside";
@@ -51,6 +52,7 @@ function Stop({ task, onClose }: { task: TaskPage; onClose: () => void }) {
       <label className="check">
         <input type="checkbox" checked={isScaled} onChange={(e) => setScaled(e.target.checked)} /> Do not replace it
       </label>
+      {isScaled && task.app && <ApplyNote id={task.app} />}
     </ChangeDialog>
   );
 }

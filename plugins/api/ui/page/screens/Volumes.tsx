@@ -3,8 +3,10 @@ import { useAnswer } from "../data/store";
 import type { VolumeList } from "../data/types";
 import { VOLUMES } from "../data/volumes";
 import { Empty, Loading, Notice } from "../parts/basics";
+import { For } from "../parts/role";
 import { VolumeTable } from "../parts/volumes";
 import { Link } from "../router";
+import { TargetsCard } from "./backups/Targets";
 
 export function Volumes() {
   const { data, error } = useAnswer<VolumeList>(VOLUMES);
@@ -32,6 +34,7 @@ export function Volumes() {
         {data.volumes.length === 0 && <Empty title="No volumes yet"><p>An app gets a volume for each instance if its definition has a volume with the member <code>persistent</code>.</p></Empty>}
         {others.length > 0 && <VolumeTable volumes={others} />}
         {kept.length > 0 && <section><h2>Kept after a deletion, restore or move</h2><VolumeTable volumes={kept} /></section>}
+        <For least="admin"><TargetsCard /></For>
       </div>
     </>
   );

@@ -74,6 +74,13 @@ export function moment(iso: string): string {
   return at.getFullYear() === now.getFullYear() ? day(at) : dayOfYear(at);
 }
 
+/* "14:02:09" in the time zone of the reader, and "12-28 14:02:09" on another day. */
+export function lineTime(iso: string): string {
+  const local = (at: Date) => new Date(at.getTime() - at.getTimezoneOffset() * 60_000).toISOString();
+  const text = local(new Date(iso));
+  return text.slice(text.startsWith(local(new Date()).slice(0, 10)) ? 11 : 5, 19).replace("T", " ");
+}
+
 export const exactMoment = (iso: string): string => exact(new Date(iso));
 
 /* "/shop/eu/cart" is the app "cart" in the group "/shop/eu". */

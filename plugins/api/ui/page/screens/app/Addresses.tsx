@@ -1,4 +1,5 @@
 /* Where clients reach an app, and what keeps them from it. */
+import type { ReactNode } from "react";
 import { SERVICES, useAnswer } from "../../data/store";
 import type { AppPage, Service, ServiceAddress, ServiceList } from "../../data/types";
 import { Notice } from "../../parts/basics";
@@ -29,13 +30,14 @@ function reach({ kind, served }: ServiceAddress): string {
 }
 
 /* Only tasks can look up an inner name, so the browser gets no link to it. */
-function Address({ address, hasPort }: { address: ServiceAddress; hasPort: boolean }) {
+export function Address({ address, hasPort, service, children }: { address: ServiceAddress; hasPort: boolean; service?: string; children?: ReactNode }) {
   const link = address.served && address.kind !== "inner" ? webAddress(address.url ?? "") : null;
   const text = address.url ?? address.text.replace(/^:/, "public port ");
   return (
     <li>
       {link === null ? <code>{text}</code> : <a className="port" href={link} target="_blank" rel="noreferrer">{text}</a>}
-      <span className="why">{hasPort && `port ${address.port}, `}{reach(address)}</span>
+      <span className="why">{service && `${service}, `}{hasPort && `port ${address.port}, `}{reach(address)}</span>
+      {children}
     </li>
   );
 }

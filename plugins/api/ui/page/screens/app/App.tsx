@@ -1,13 +1,15 @@
 /* The screen of one app: its problems, its instances, their output, and its history. */
 import { useEffect, useState } from "react";
+import { APPS } from "../../data/apps";
 import { inUrl } from "../../data/changes";
-import { readAgain } from "../../data/feed";
-import { useAnswer } from "../../data/store";
-import type { AppPage, Service, TaskRow, VolumeList } from "../../data/types";
+import { projectUrl } from "../../data/projects";
+import { useAnswer, useBrisk } from "../../data/store";
+import type { AppList, AppPage, Service, TaskRow, VolumeList } from "../../data/types";
 import { useVersions } from "../../data/versions";
 import { olderVolumes, volumesUrl } from "../../data/volumes";
+import { EditsOfApp } from "../../parts/applied";
 import { Empty, Loading, Notice } from "../../parts/basics";
-import { Certificates } from "../../parts/certificates";
+import { Certificates, useWithCertificate } from "../../parts/certificates";
 import { HistoryCard } from "../../parts/history";
 import { AppStatusMark } from "../../parts/instances";
 import { Inside } from "../../parts/inside";
@@ -19,10 +21,11 @@ import { StatsCard } from "../../parts/stats";
 import { Steps } from "../../parts/steps";
 import { TaskTable } from "../../parts/tasks";
 import { VolumeTable } from "../../parts/volumes";
-import { Link } from "../../router";
+import { go, Link, toProject } from "../../router";
 import { count, groupOf, nameOf, sentence, shortTask } from "../../text/format";
 import { failureText, phaseText } from "../../text/releases";
 import { detailsOf, waitOf, withoutStep } from "../../text/sentences";
+import { BackupsCard } from "../backups/Backups";
 import { Actions, isSuspended } from "./actions";
 import { Addresses, isServed, ServiceProblems, useServices } from "./Addresses";
 import { Facts } from "./Facts";
@@ -114,7 +117,7 @@ function Instances({ app, service }: { app: AppPage; service?: Service }) {
 function Volumes({ id, app }: { id: string; app?: AppPage }) {
   const { data, error } = useAnswer<VolumeList>(volumesUrl(id));
   const volumes = data?.volumes.filter((v) => v.app === id) ?? (error !== undefined && app !== undefined ? olderVolumes(app) : []);
-  return volumes.length === 0 ? null : <VolumeTable volumes={volumes} without="app" />;
+  return volumes.length === 0 ? null : <><VolumeTable volumes={volumes} without="app" />{app?.containers === undefined && <BackupsCard id={id} volumes={volumes} />}</>;
 }
 
 /* The instance whose files or shell are most likely wanted: the newest unhealthy instance, else
@@ -155,30 +158,32 @@ export function Crumbs({ id }: { id: string }) {
     <nav className="crumbs" aria-label="Groups">
       <Link to="/apps">Apps</Link>
       {parts.map((part, n) => (
-        <span key={part + String(n)}> / <Link to={`/apps?group=${encodeURIComponent(`/${parts.slice(0, n + 1).join("/")}`)}`}>{part}</Link></span>
+        <span key={part + String(n)}> / <Link to={toProject(`/${parts.slice(0, n + 1).join("/")}`)}>{part}</Link></span>
       ))}
     </nav>
   );
 }
 
-const WATCH_POLL_MS = 1_500;
-
-/* No news says that canaries are up or that their watch has ended, and the user waits for that. */
-function useWatch(app?: AppPage): void {
-  const isWatched = app?.deployment?.phase === "canaries" || app?.deployment?.phase === "watching";
+/* If no app has the id, go to the project that has it. Returns true until it is known that none has. */
+function useProjectInstead(id: string, isMissing: boolean): boolean {
+  const project = useAnswer(isMissing ? projectUrl(id) : null);
+  const list = useAnswer<AppList>(isMissing ? APPS : null);
+  const isProject = project.data !== undefined || list.data?.apps.some((app) => app.id.startsWith(`${id}/`)) === true;
   useEffect(() => {
-    if (!isWatched) return undefined;
-    const timer = setInterval(() => document.hidden || readAgain(), WATCH_POLL_MS);
-    return () => clearInterval(timer);
-  }, [isWatched]);
+    if (isProject) go(toProject(id), true);
+  }, [id, isProject]);
+  return isMissing && (isProject || [project, list].some(({ data, error }) => (data ?? error) === undefined));
 }
 
 export function App({ id }: { id: string }) {
   const { data: app, error } = useAnswer<AppPage>(`/muster/apps${inUrl(id)}`);
   const { services, gateways } = useServices(id, app);
-  useWatch(app);
+  const marked = useWithCertificate(app);
+  const mayBeProject = useProjectInstead(id, error?.status === 404);
+  /* No news says that canaries are up or that their watch has ended, and the user waits for that. */
+  useBrisk(app?.deployment?.phase === "canaries" || app?.deployment?.phase === "watching");
   if (app === undefined) {
-    if (error === undefined) return <Loading />;
+    if (error === undefined || mayBeProject) return <Loading />;
     return error.status === 404 ? (
       <>
         <Empty title={`There is no app ${id}`}>
@@ -198,7 +203,7 @@ export function App({ id }: { id: string }) {
       <div className="top">
         <div>
           <Crumbs id={id} />
-          <h1>{nameOf(id)} <AppStatusMark app={app} /></h1>
+          <h1>{nameOf(id)} <AppStatusMark app={marked ?? app} /></h1>
         </div>
         <span className="grow" />
         <Actions app={app} />
@@ -206,6 +211,7 @@ export function App({ id }: { id: string }) {
       <Why app={app} />
       <FailedRelease app={app} />
       <AppWarnings app={app} />
+      <EditsOfApp id={id} />
       <ServiceProblems services={services} />
       <div className="two">
         <div className="stack">

@@ -5,6 +5,7 @@ import { inUrl, replaceApp } from "../../data/changes";
 import { ask, Failed } from "../../data/http";
 import type { AppPage, Version } from "../../data/types";
 import { readWayBack, useVersions, type WayBack } from "../../data/versions";
+import { ApplyNote } from "../../parts/applied";
 import { Breakable, Fold, Status, type Tone } from "../../parts/basics";
 import { Changes } from "../../parts/changes";
 import { ChangeDialog } from "../../parts/dialog";
@@ -57,6 +58,7 @@ function GoBack({ app: atFirst, versions, to, onClose }: { app: AppPage; version
       {next && <Changes changes={[...differences(app.definition, next), ...secrets]} />}
       {kept.length > 0 && <p>What stays, because it protects the app: {kept.join(", ")}.</p>}
       {answer.back?.warnings.map((text) => <p key={text} className="problem">{text}</p>)}
+      <ApplyNote id={app.id} />
     </ChangeDialog>
   );
 }

@@ -3,6 +3,7 @@ import { type ReactNode, useEffect, useState } from "react";
 import { deleteApp, inUrl, resetDelay, restartApp, scaleApp } from "../../data/changes";
 import { useAnswer } from "../../data/store";
 import type { AppPage, AppRow } from "../../data/types";
+import { ApplyNote, ReturnNote } from "../../parts/applied";
 import { DeleteDialog } from "../../parts/deletion";
 import { ChangeDialog } from "../../parts/dialog";
 import { Menu } from "../../parts/menu";
@@ -19,7 +20,7 @@ interface AskProps {
   onClose: () => void;
 }
 
-function Scale({ app, onClose }: AskProps) {
+export function Scale({ app, onClose }: AskProps) {
   const [text, setText] = useState(String(app.instances));
   const wanted = /^\d{1,7}$/.test(text) ? Number(text) : null;
   /* A row of the list has no definition. */
@@ -39,6 +40,7 @@ function Scale({ app, onClose }: AskProps) {
       <p className="muted">{count(app.instances, "instance")} currently requested, {app.running} running.</p>
       {owner && <p>“{owner.name}” sets the number of instances, so it may change yours again. 0 stops the app.</p>}
       {splits && <SplitWarning ids={[app.id]} isUnsure={!definition} />}
+      {!owner && <ApplyNote id={app.id} />}
     </ChangeDialog>
   );
 }
@@ -47,6 +49,7 @@ function Delete({ app, onClose }: AskProps) {
   return (
     <DeleteDialog id={app.id} name={nameOf(app.id)} run={(force) => deleteApp(app, force)} onClose={onClose}>
       <p>This stops {app.running === 0 ? "nothing, because no instance runs," : count(app.running, "instance")} and removes the definition with its old versions. It cannot be undone.</p>
+      <ReturnNote id={app.id} />
     </DeleteDialog>
   );
 }
@@ -68,6 +71,7 @@ function dialogOf(question: Question, app: AppRow, onClose: () => void): ReactNo
       return (
         <ChangeDialog title={`Suspend ${name}?`} verb="Suspend" run={(force) => scaleApp(app, 0, force)} done={`${name} is being suspended.`} onClose={onClose}>
           <p>All instances stop. The definition stays, and you can start the app again at any time.</p>
+          <ApplyNote id={app.id} />
         </ChangeDialog>
       );
     case "resume":

@@ -2,13 +2,15 @@
 import { useMemo, useRef, useState } from "react";
 import { inRoot } from "../../data/root";
 import { useAnswer } from "../../data/store";
-import type { AppList, AppRow, Node } from "../../data/types";
+import type { AppRow, Node } from "../../data/types";
 import { Empty, Loading, Notice } from "../../parts/basics";
+import { FailingCertificates, useAppsWithCertificates } from "../../parts/certificates";
 import { wordOf } from "../../parts/instances";
-import { Outages } from "../../parts/outages";
+import { DeployCommands } from "../../parts/instructions";
+import { Attention, Outages } from "../../parts/outages";
 import { For } from "../../parts/role";
 import { onArrow, useMedia, usePart } from "../../parts/window";
-import { go, Link, toNode, usePlace } from "../../router";
+import { go, Link, toNode, toProject, usePlace } from "../../router";
 import { count, nameOf, whole } from "../../text/format";
 import { sortedBy } from "../../text/order";
 import { sumUpApps } from "../../text/sentences";
@@ -123,6 +125,8 @@ function NoApps() {
       <p>An app is a program or a container image that Muster keeps running on your hosts.</p>
       <For least="deployer">
         <p><Link className="button first" to="/create">Create app</Link></p>
+        <p>Or, in the folder of a Compose file:</p>
+        <DeployCommands />
       </For>
       <For least="admin">
         <p>Or from a terminal:</p>
@@ -136,9 +140,8 @@ export function Apps() {
   const { query } = usePlace();
   const key = query.toString();
   const filter = useMemo(() => filterOf(new URLSearchParams(key)), [key]);
-  const { data, error } = useAnswer<AppList>("/muster/apps");
+  const { apps, error } = useAppsWithCertificates();
   const [closed, setClosed] = useState<ReadonlySet<string>>(new Set());
-  const apps = data?.apps;
   const words = useMemo(() => wordsOf(filter.text), [filter.text]);
   const inGroup = useMemo(() => (apps ?? []).filter((app) => filter.group === "" || app.id.startsWith(`${filter.group}/`)), [apps, filter.group]);
   const shown = useMemo(() => inGroup.filter((app) => isShown(app, filter, words)), [inGroup, filter, words]);
@@ -158,13 +161,15 @@ export function Apps() {
       <div className="top">
         <div>
           <h1>{filter.group === "" ? "Apps" : filter.group}</h1>
-          {apps.length > 0 && <p>{sumUpApps(inGroup)}</p>}
+          {apps.length > 0 && <p>{sumUpApps(inGroup)} <Attention /></p>}
         </div>
         <span className="grow" />
+        {filter.group !== "" && <Link className="button" to={toProject(filter.group)}>Open project</Link>}
         {filter.group !== "" && <For least="deployer" group={filter.group}><GroupActions group={filter.group} apps={inGroup} /></For>}
         {apps.length > 0 && <For least="deployer"><Link className="button first" to={filter.group === "" ? "/create" : `/create?id=${encodeURIComponent(`${filter.group}/`)}`}>Create app</Link></For>}
       </div>
       <Outages />
+      <FailingCertificates />
       {apps.length > 0 && <Chips apps={inGroup} filter={filter} />}
       <FoundHosts words={words} />
       {apps.length === 0 && <NoApps />}

@@ -1,14 +1,20 @@
 /* Changes of a whole group of apps. The buttons appear when the list shows one group. */
 import { useState } from "react";
-import { deleteGroup, scaleGroup } from "../../data/changes";
+import { deleteGroup, scaleGroup, SECRETS } from "../../data/changes";
+import { type BriefJob, JOBS } from "../../data/jobs";
+import { projectUrl } from "../../data/projects";
 import { useAnswer } from "../../data/store";
-import type { AppRow, VolumeList } from "../../data/types";
+import type { AppRow, SecretList, VolumeList } from "../../data/types";
 import { volumesUrl } from "../../data/volumes";
+import { GroupApplyNote } from "../../parts/applied";
 import { DeleteDialog } from "../../parts/deletion";
 import { ChangeDialog } from "../../parts/dialog";
 import { Menu } from "../../parts/menu";
 import { isMore, SplitWarning } from "../../parts/scaling";
+import { Link, toProject } from "../../router";
+import { isWithin } from "../../text/deletion";
 import { count } from "../../text/format";
+import { pathOfJob } from "../../text/projects";
 
 interface Props {
   group: string;
@@ -36,14 +42,21 @@ function Scale({ group, apps, onClose }: Props & { onClose: () => void }) {
       </label>
       <p className="muted">{isReady ? `${count(before, "instance becomes", "instances become")} ${after.toLocaleString("en")}.` : "Type a number, such as 2 or 0.5."}</p>
       <SplitWarning ids={split} isUnsure={!data} />
+      <GroupApplyNote group={group} />
     </ChangeDialog>
   );
 }
 
 function Delete({ group, apps, onClose }: Props & { onClose: () => void }) {
+  const jobs = useAnswer<{ jobs: BriefJob[] }>(`${JOBS}?brief=true`).data?.jobs.map((job) => job.id).filter((id) => isWithin(pathOfJob(id), group)) ?? [];
+  const secrets = useAnswer<SecretList>(SECRETS).data?.secrets.map((secret) => secret.name).filter((name) => isWithin(`/${name}`, group)) ?? [];
+  const isProject = useAnswer(projectUrl(group)).data !== undefined;
   return (
     <DeleteDialog id={group} name={group} run={(force) => deleteGroup(group, force)} onClose={onClose}>
       <p>This stops and removes {count(apps.length, "app")} in this group and its subgroups. It cannot be undone.</p>
+      {jobs.length > 0 && <p className="problem">These jobs stay, with their schedules: {jobs.join(", ")}.</p>}
+      {secrets.length > 0 && <p className="problem">These secrets stay: {secrets.join(", ")}.</p>}
+      {isProject && jobs.length + secrets.length > 0 && <p>To remove more than the apps, delete <Link to={toProject(group)}>the project</Link>.</p>}
     </DeleteDialog>
   );
 }
@@ -57,7 +70,7 @@ export function GroupActions({ group, apps }: Props) {
   ];
   return (
     <>
-      <Menu label={`Change ${group}`} items={items}>Change group</Menu>
+      <Menu label={`Change group ${group}`} items={items}>Change group</Menu>
       {question === "scale" && <Scale group={group} apps={apps} onClose={close} />}
       {question === "delete" && <Delete group={group} apps={apps} onClose={close} />}
     </>

@@ -4,7 +4,7 @@ import { memo } from "react";
 import type { AppRow } from "../../data/types";
 import { Age, Meter } from "../../parts/basics";
 import { AppStatusMark, Instances, wordOf } from "../../parts/instances";
-import { Link, toApp } from "../../router";
+import { Link, toApp, toProject } from "../../router";
 import { count, nameOf, number, sentence, size, sizeOf } from "../../text/format";
 import { whyText } from "../../text/sentences";
 import { labelText, type Line } from "./filter";
@@ -118,7 +118,8 @@ export function GroupLine({ line, index, width, onFold }: { line: GroupEntry; in
           <span className="arrow" aria-hidden="true" />
           {line.group}
         </button>
-        <Link className="only" to={`/apps?group=${encodeURIComponent(line.group)}`} aria-label={`Show only ${line.group}`}>only this</Link>
+        <Link className="open" to={toProject(line.group)} aria-label={`Open project ${line.group}`}>Open project</Link>
+        <Link className="only wide" to={`/apps?group=${encodeURIComponent(line.group)}`} aria-label={`Show only this group: ${line.group}`}>only this</Link>
         {line.isClosed && <span className="muted">{[count(line.apps.length, "app"), ...urgent].join(", ")}</span>}
       </td>
     </tr>

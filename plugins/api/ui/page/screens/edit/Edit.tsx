@@ -3,6 +3,7 @@ import { type KeyboardEvent, useEffect, useMemo, useState } from "react";
 import { createApp, inUrl, isPod, saveApp } from "../../data/changes";
 import { ask, Failed } from "../../data/http";
 import type { Definition } from "../../data/types";
+import { ApplyNote } from "../../parts/applied";
 import { Breakable, Empty, Loading, Notice } from "../../parts/basics";
 import { Changes } from "../../parts/changes";
 import { ChangeDialog } from "../../parts/dialog";
@@ -124,6 +125,7 @@ function Editor({ start, id }: EditorProps) {
         <ChangeDialog title={`Deploy these changes of ${nameOf(id)}?`} verb="Deploy" run={async (force) => rememberWarnings(id, (await saveApp(id, start, definition, force)).warnings)} done={`${nameOf(id)} is being updated.`} onDone={() => go(toApp(id))} onRefused={refuse} onClose={() => setAsking(false)}>
           {splitsData(start, definition) && <SplitWarning ids={[id]} />}
           <Changes changes={differences(start, definition)} />
+          <ApplyNote id={id} />
         </ChangeDialog>
       )}
     </>

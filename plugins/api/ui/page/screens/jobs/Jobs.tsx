@@ -32,7 +32,7 @@ function choose(show: string): void {
   go(`/jobs${text === "" ? "" : `?${text}`}`, true);
 }
 
-function When({ job: { schedule, dependencyCount, once } }: { job: BriefJob }) {
+export function When({ job: { schedule, dependencyCount, once } }: { job: BriefJob }) {
   if (schedule === undefined) return <span className="muted">{dependencyCount ? `after ${count(dependencyCount, "job")}` : once ? "one-off" : "on demand"}</span>;
   return <span title={`${schedule.cron} ${schedule.timezone}`}><span className="mono">{schedule.cron}</span> <span className="muted">{schedule.timezone}</span></span>;
 }

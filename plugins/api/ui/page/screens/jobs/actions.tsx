@@ -1,7 +1,7 @@
 /* The dialogs that start and delete a job, and stop a run. */
 import { useState } from "react";
 import { deleteJob, startJob, stopRun } from "../../data/changes";
-import type { JobPage } from "../../data/jobs";
+import type { BriefRun, JobPage } from "../../data/jobs";
 import { ChangeDialog, TypeToConfirm } from "../../parts/dialog";
 import { go, toJob } from "../../router";
 import { count } from "../../text/format";
@@ -12,7 +12,7 @@ interface Props {
   onClose: () => void;
 }
 
-function Start({ job: { id, activeRuns }, onClose }: Props) {
+export function Start({ job: { id, activeRuns }, onClose }: { job: { id: string; activeRuns: BriefRun[] }; onClose: () => void }) {
   /* If the answer gets lost in a failover, a second click starts no second run. */
   const [run] = useState(newRunId);
   return (

@@ -9,7 +9,7 @@ import { Choice } from "../edit/fields";
 const MEANINGS: Record<Role, string> = {
   viewer: "sees apps, jobs, history and logs",
   deployer: "also changes them, and sets secrets",
-  operator: "also opens shells, and restores volumes",
+  operator: "also opens shells, and restores backups",
   admin: "may do everything",
 };
 

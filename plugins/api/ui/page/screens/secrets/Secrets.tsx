@@ -24,7 +24,7 @@ function UserLinks({ ids }: { ids: string[] }) {
 
 const usersOf = ({ apps, jobs = [] }: Secret): string[] => [...apps, ...jobs];
 
-function Users({ secret }: { secret: Secret }) {
+export function Users({ secret }: { secret: Secret }) {
   const [users, { outdated }] = [usersOf(secret), secret];
   return (
     <>

@@ -3,6 +3,7 @@
 import { type FormEvent, type KeyboardEvent, useRef, useState } from "react";
 import { setSecret, trySecret } from "../../data/changes";
 import type { Secret, SecretChange } from "../../data/types";
+import { SecretApplyNote } from "../../parts/applied";
 import { ChangeDialog, Dialog } from "../../parts/dialog";
 import { count, sentence, size } from "../../text/format";
 import { NAME_RULE, secretName, trimmedValue, VALUE_MAX_BYTES } from "../../text/secrets";
@@ -15,6 +16,8 @@ interface Plan extends SecretChange {
 interface Props {
   /* "": the user types the name. */
   fixedName: string;
+  /* The proposed beginning of a new name. */
+  prefix?: string;
   secrets: Secret[];
   onClose: () => void;
 }
@@ -29,8 +32,8 @@ async function planOf(typedName: string, source: Blob, isExact: boolean): Promis
   return { ...(await trySecret(name, value)), value, isTrimmed: value !== given };
 }
 
-function AskValue({ fixedName, onPlan, onClose }: Omit<Props, "secrets"> & { onPlan: (plan: Plan) => void }) {
-  const [name, setName] = useState(fixedName);
+function AskValue({ fixedName, prefix = "", onPlan, onClose }: Omit<Props, "secrets"> & { onPlan: (plan: Plan) => void }) {
+  const [name, setName] = useState(fixedName || prefix);
   /* React would copy a value that it controls into the document. */
   const typed = useRef<HTMLTextAreaElement>(null);
   const [file, setFile] = useState<File>();
@@ -81,9 +84,9 @@ function AskValue({ fixedName, onPlan, onClose }: Omit<Props, "secrets"> & { onP
   );
 }
 
-export function SetSecret({ fixedName, secrets, onClose }: Props) {
+export function SetSecret({ fixedName, prefix, secrets, onClose }: Props) {
   const [plan, setPlan] = useState<Plan | null>(null);
-  if (plan === null) return <AskValue fixedName={fixedName} onPlan={setPlan} onClose={onClose} />;
+  if (plan === null) return <AskValue fixedName={fixedName} prefix={prefix} onPlan={setPlan} onClose={onClose} />;
   const { name, value, changed, apps } = plan;
   const rolls = apps.length > 0;
   const what = `${size(value.length)}${plan.isTrimmed ? ", as one line without its end" : ""}`;
@@ -93,8 +96,9 @@ export function SetSecret({ fixedName, secrets, onClose }: Props) {
     <ChangeDialog title={`Store the secret ${name}?`} verb={changed || !rolls ? "Store" : "Release"} isReady={changed || rolls} locked="an app that uses this secret" run={(force) => setSecret(name, value, force)} done={`The secret ${name} is stored${rolls ? ", and is being released" : ""}.`} doneLink={rolls ? "/deployments" : undefined} onClose={onClose}>
       <p>{!changed ? "The secret has this value already." : stored ? `The new value (${what}) replaces the stored one.` : `The value has ${what}.`}</p>
       <p>{rolls ? `It is released to ${count(apps.length, "app")}, whose instances are replaced:` : "No app is restarted."}</p>
-      {rolls && <ul className="affected">{apps.map((id) => <li key={id}>{id}</li>)}</ul>}
+      {rolls && <ul className="affected" tabIndex={0}>{apps.map((id) => <li key={id}>{id}</li>)}</ul>}
       {changed && jobs.length > 0 && <p>The next runs of {jobs.length === 1 ? `the job ${jobs[0]}` : count(jobs.length, "job")} get the new value.</p>}
+      {changed && <SecretApplyNote name={name} />}
     </ChangeDialog>
   );
 }

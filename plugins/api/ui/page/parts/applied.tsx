@@ -1,0 +1,57 @@
+/* Says that the next `muster apply` undoes a change that was made by hand. */
+import { type ProjectApp, type ProjectPage, projectUrl } from "../data/projects";
+import { useAnswer } from "../data/store";
+import { groupOf, nameOf } from "../text/format";
+import { shortMembers } from "../text/projects";
+import { Notice } from "./basics";
+import { Copyable } from "./copy";
+
+/* The project of an app or a secret. isUnknown: no record says what comes from a file. */
+function useProjectOf(id: string): { project?: ProjectPage; isUnknown: boolean } {
+  const group = groupOf(id);
+  const { data, error } = useAnswer<ProjectPage>(group === "/" ? null : projectUrl(group));
+  return { project: data, isUnknown: group === "/" || (data === undefined && error !== undefined) };
+}
+
+/* For each dialog that changes an app. `member` is the same change in YAML. */
+export function ApplyNote({ id, member }: { id: string; member?: string }) {
+  const { project, isUnknown } = useProjectOf(id);
+  if (isUnknown) return <p className="hint">If this app comes from a file, the next apply undoes this change.</p>;
+  if (!project?.apps.some((app) => app.id === id && app.applied)) return null;
+  return (
+    <div className="undone" role="note">
+      <b>The next apply undoes this change,</b> because {nameOf(id)} comes from a file. To keep it, {member === undefined ? "change the file too." : `add this to ${nameOf(id)} there:`}
+      {member !== undefined && <Copyable text={project.compose ? `x-muster:\n${member.replace(/^/gm, "  ")}` : member} />}
+    </div>
+  );
+}
+
+/* For the deletion of an app. An apply brings back the app, but not its data. */
+export function ReturnNote({ id }: { id: string }) {
+  const isApplied = useProjectOf(id).project?.apps.some((app) => app.id === id && app.applied);
+  return isApplied ? <div className="undone" role="note"><b>The next apply creates {nameOf(id)} anew,</b> unless you take it out of its file.</div> : null;
+}
+
+/* `deed` is what that apply does. */
+export function GroupApplyNote({ group, deed = "undoes this change" }: { group: string; deed?: string }) {
+  const isApplied = useAnswer<ProjectPage>(projectUrl(group)).data?.apps.some((app) => app.applied);
+  return isApplied ? <div className="undone" role="note"><b>The next apply {deed},</b> because {nameOf(group)} comes from a file.</div> : null;
+}
+
+export function SecretApplyNote({ name }: { name: string }) {
+  const isApplied = useProjectOf(`/${name}`).project?.secrets?.some((secret) => secret.name === name && secret.applied);
+  return isApplied ? <div className="undone" role="note"><b>The next apply undoes this change,</b> because it takes this secret from the project&apos;s files.</div> : null;
+}
+
+export function Edits({ apps }: { apps: ProjectApp[] }) {
+  const edited = apps.filter((app) => app.applied && app.edited?.length);
+  return edited.length === 0 ? null : (
+    <Notice title="The next apply undoes these changes, unless the file gets them too.">
+      {edited.map((app) => <p key={app.id}>{nameOf(app.id)}: <code>{shortMembers(app.edited ?? []).join(", ")}</code></p>)}
+    </Notice>
+  );
+}
+
+export function EditsOfApp({ id }: { id: string }) {
+  return <Edits apps={useProjectOf(id).project?.apps.filter((app) => app.id === id) ?? []} />;
+}

@@ -1,0 +1,54 @@
+/* The dialogs that give an app regular backups, and that restore one. */
+import { useState } from "react";
+import { type BackupTarget, orderOperation, TARGETS } from "../../data/backups";
+import { changeMembers } from "../../data/changes";
+import { useRole } from "../../data/people";
+import { useAnswer } from "../../data/store";
+import type { SavedBackup, SavedInstance } from "../../data/types";
+import { ApplyNote } from "../../parts/applied";
+import { ChangeDialog, TypeToConfirm } from "../../parts/dialog";
+import { exactMoment, nameOf } from "../../text/format";
+import { Choice } from "../edit/fields";
+import { AddTarget } from "./Targets";
+
+const SCHEDULES: [string, string][] = [["0 3 * * *", "Each day at 03:00 UTC"], ["0 * * * *", "Each hour"], ["0 3 * * 0", "Each Sunday at 03:00 UTC"]];
+
+export function SetUpBackups({ app, onClose }: { app: string; onClose: () => void }) {
+  const { data, error } = useAnswer<{ targets: BackupTarget[] }>(TARGETS);
+  const names = data?.targets.map((one) => one.name) ?? [];
+  const isAdmin = useRole("admin");
+  const [isAdding, setAdding] = useState(false);
+  const [chosen, setChosen] = useState<string>();
+  const [schedule, setSchedule] = useState(SCHEDULES[0][0]);
+  const to = chosen ?? names[0];
+  if (isAdding) return <AddTarget taken={names} onClose={() => setAdding(false)} />;
+  return (
+    <ChangeDialog title={`Set up backups of ${nameOf(app)}`} verb="Save" isReady={names.length > 0} run={(force) => changeMembers(app, () => ({ backup: { to, schedule } }), force)} done={`${nameOf(app)} gets backups.`} onClose={onClose}>
+      {error && <p className="problem" role="alert">{error.message}</p>}
+      {data && names.length === 0 && (
+        <p>The cluster has no place for backups yet. {isAdmin ? <button type="button" className="quiet" onClick={() => setAdding(true)}>Add target</button> : "Ask an admin to add a target."}</p>
+      )}
+      {names.length > 0 && (
+        <>
+          <Choice label="Target" value={to} choices={names.map((name) => [name, name])} onChange={setChosen} />
+          <Choice label="When" value={schedule} choices={SCHEDULES} onChange={setSchedule} />
+          <p>No instance restarts. Each backup pauses the app for at most 10 seconds.</p>
+          <ApplyNote id={app} member={`backup:\n  to: "${to}"\n  schedule: "${schedule}"`} />
+        </>
+      )}
+    </ChangeDialog>
+  );
+}
+
+export function RestoreBackup({ saved: { app, path, lost }, instance, backup, onClose }: { saved: SavedInstance; instance?: string; backup: SavedBackup; onClose: () => void }) {
+  const [typed, setTyped] = useState("");
+  const name = nameOf(app);
+  return (
+    <ChangeDialog title={`Restore ${name} from a backup?`} verb="Restore" isGrave isReady={typed === name} run={() => orderOperation({ kind: "restore", app, instance, backup: backup.id })} done={`The restore of ${name} has begun.`} onClose={onClose}>
+      <p>{instance === undefined && "One standby, or each lost instance, of "}{app} gets the data of <b>{exactMoment(backup.time)}</b>, without anything that was written since.</p>
+      {!lost && <p>It stops when the download is complete, and starts again. Its present data becomes a kept volume, which can be restored in turn.</p>}
+      {path && <p className="problem">This backup has only the dump {path}. The app must still load it.</p>}
+      <TypeToConfirm name={name} typed={typed} onChange={setTyped} />
+    </ChangeDialog>
+  );
+}

@@ -1,0 +1,25 @@
+/* A user changes their own password. */
+import { useState } from "react";
+import { postOnce } from "../../data/http";
+import { endWaiting, SESSION } from "../../data/session";
+import { ChangeDialog, Input } from "../../parts/dialog";
+
+export function ChangePassword({ name, onClose }: { name: string; onClose: () => void }) {
+  const [old, setOld] = useState("");
+  const [password, setPassword] = useState("");
+  const [again, setAgain] = useState("");
+  const run = async () => {
+    if (password !== again) throw new Error("The two passwords differ.");
+    await postOnce("/muster/people/password", { old, password });
+    /* The change has ended this session too. If the new one fails, the page asks for the password. */
+    await postOnce(SESSION, { principal: name, secret: password }).then(() => endWaiting(true), () => undefined);
+  };
+  return (
+    <ChangeDialog title="Change your password" verb="Change" run={run} done="Your password is changed." onClose={onClose}>
+      <p>Choose at least 12 characters. Your other sessions end.</p>
+      <Input label="Present password" type="password" autoComplete="current-password" required onChange={setOld} />
+      <Input label="New password" type="password" autoComplete="new-password" required minLength={12} onChange={setPassword} />
+      <Input label="Once more" type="password" autoComplete="new-password" required onChange={setAgain} />
+    </ChangeDialog>
+  );
+}

@@ -1,0 +1,79 @@
+/* Where visitors reach a project, and the dialogs that add and remove a domain. */
+import { useState } from "react";
+import { changeMembers, inUrl } from "../../data/changes";
+import { CERTIFICATES, SERVICES, useAnswer, useAnswers } from "../../data/store";
+import type { AppPage, AppRow, ServiceList } from "../../data/types";
+import { ApplyNote } from "../../parts/applied";
+import { Card, Fold } from "../../parts/basics";
+import { ChangeDialog, Input, useDialog } from "../../parts/dialog";
+import { entryFor, exposedOf, hostOf, portsOf, withoutDomain } from "../../text/domains";
+import { nameIn } from "../../text/projects";
+import { Address, ServiceProblems } from "../app/Addresses";
+import { Choice } from "../edit/fields";
+
+function AddDomain({ id, apps, first, onClose }: { id: string; apps: AppRow[]; first: string; onClose: () => void }) {
+  const [text, setText] = useState("");
+  const [{ app, index }, choose] = useState({ app: first, index: 0 });
+  const { data, error } = useAnswer<AppPage>(`/muster/apps${inUrl(app)}`);
+  const hasHttps = useAnswer<{ enabled: boolean }>(CERTIFICATES).data?.enabled;
+  const ports = portsOf(data?.definition ?? {});
+  const host = hostOf(text);
+  const entry = data && ports[index] && entryFor(data.definition, ports[index], host || "DOMAIN");
+  const run = (force: boolean) => changeMembers(app, (now) => ({ expose: [...exposedOf(now), entry] }), force);
+  return (
+    <ChangeDialog title="Add a domain" verb="Add" isReady={entry !== undefined && host !== ""} run={run} done={`${host} is added.`} onClose={onClose}>
+      <Input label="Domain" placeholder="shop.example.org" value={text} onChange={setText} />
+      <div className="row two-fields">
+        <Choice label="Service" value={app} choices={apps.map((one) => [one.id, nameIn(id, one.id)])} onChange={(next) => choose({ app: next, index: 0 })} />
+        {ports.length > 0 && <Choice label="Port" value={String(index)} choices={ports.map((port, n) => [String(n), port.text])} onChange={(n) => choose({ app, index: Number(n) })} />}
+      </div>
+      {error && <p className="problem" role="alert">{error.message}</p>}
+      {data && ports.length === 0 && <p className="problem">This service names no port. In a Compose file, give it one such as <code>expose: [80]</code>.</p>}
+      <p>
+        Point the domain&apos;s DNS records to the cluster&apos;s gateways. No instance restarts.{" "}
+        {hasHttps ? "Muster orders its certificate." : hasHttps === false && <>It gets a certificate once an admin has run <code>muster https enable</code>.</>}
+      </p>
+      {entry && <ApplyNote id={app} member={`expose:\n- ${Object.entries(entry).map(([key, value]) => `${key}: ${JSON.stringify(value)}`).join("\n  ")}`} />}
+    </ChangeDialog>
+  );
+}
+
+/* `address` is a host name with any path. */
+function RemoveDomain({ app, address, onClose }: { app: string; address: string; onClose: () => void }) {
+  const run = (force: boolean) => changeMembers(app, (now) => ({ expose: withoutDomain(now, address) }), force);
+  return (
+    <ChangeDialog title={`Remove ${address}?`} verb="Remove" isGrave run={run} done={`${address} is removed.`} onClose={onClose}>
+      <p>Visitors no longer reach {app} at this address.</p>
+      <ApplyNote id={app} />
+    </ChangeDialog>
+  );
+}
+
+export function Domains({ id, apps, mayChange }: { id: string; apps: AppRow[]; mayChange: boolean }) {
+  const answers = useAnswers<ServiceList>(apps.map((app) => `${SERVICES}?app=${encodeURIComponent(app.id)}&view=brief`));
+  const { dialog, open, close } = useDialog();
+  const services = answers.flatMap(({ data }) => data?.services.slice(0, 1) ?? []);
+  const all = services.flatMap((service) => (service.addresses ?? []).map((address) => ({ app: service.id, address })));
+  const outer = ["route", "public"].flatMap((kind) => all.filter(({ address }) => address.kind === kind));
+  const inner = all.filter(({ address }) => address.kind === "inner" && address.served);
+  const choices = apps.filter((app) => app.containers === undefined);
+  const first = [...outer, ...all].find(({ app }) => choices.some((one) => one.id === app))?.app ?? choices[0]?.id;
+  const error = answers.find((answer) => answer.error)?.error;
+  return apps.length === 0 ? null : (
+    <>
+      <ServiceProblems services={services} />
+      <Card title="Addresses" className="addresses" action={mayChange && choices.length > 0 && <button type="button" onClick={() => open(<AddDomain id={id} apps={choices} first={first} onClose={close} />)}>Add domain</button>}>
+        {outer.length === 0 && <p className="muted">{error ? "The addresses are not known, because the leader lists no services." : answers.every(({ data }) => data) ? "No service has a domain or a public port." : "…"}</p>}
+        <ul className="plain">
+          {outer.map(({ app, address }, n) => (
+            <Address key={n} address={address} hasPort={false} service={nameIn(id, app)}>
+              {mayChange && address.kind === "route" && <button type="button" className="quiet faint" aria-label={`Remove ${address.text}`} onClick={() => open(<RemoveDomain app={app} address={address.text} onClose={close} />)}>Remove</button>}
+            </Address>
+          ))}
+        </ul>
+        {inner.length > 0 && <Fold title="Names inside the cluster"><ul className="plain">{inner.map(({ address }, n) => <li key={n}><code>{address.text}</code></li>)}</ul></Fold>}
+        {dialog}
+      </Card>
+    </>
+  );
+}

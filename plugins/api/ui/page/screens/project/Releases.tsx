@@ -1,0 +1,59 @@
+/* The releases of a project, and the buttons that go back to one. */
+import { useState } from "react";
+import type { Order, ProjectPage } from "../../data/projects";
+import { typedName } from "../../data/session";
+import type { ProjectRelease } from "../../data/types";
+import { Card, Fold, Status, type Tone } from "../../parts/basics";
+import { WithRuns } from "../../parts/jobs";
+import { FailureOf, useOutcome } from "../../parts/releases";
+import { exactMoment, moment, sentence } from "../../text/format";
+import { releaseText, shortCommit } from "../../text/projects";
+import { capital } from "../../text/sentences";
+import { StepList } from "./orders";
+
+const FIRST_SHOWN = 5;
+const TONES: Record<string, Tone> = { running: "busy", succeeded: "good", failed: "bad", paused: "bad", interrupted: "bad" };
+
+export function OutcomeMark({ release: { outcome } }: { release: ProjectRelease }) {
+  return <Status tone={TONES[outcome] ?? "off"}>{outcome === "running" ? "Deploying" : capital(outcome)}</Status>;
+}
+
+/* The deployment has the whole reason and the last output, as long as its versions are kept. */
+export function Reason({ release: { deploymentId, reason } }: { release: ProjectRelease }) {
+  const failure = useOutcome(deploymentId || null).data?.failure;
+  if (deploymentId && failure) return <FailureOf id={deploymentId} />;
+  return reason ? <p className="why"><WithRuns text={sentence(reason)} /></p> : null;
+}
+
+/* onOrder is missing if the user may not change the project. */
+export function Releases({ project: { id, releases = [], rollback }, onOrder }: { project: ProjectPage; onOrder?: (order: Order) => void }) {
+  const [isLong, setLong] = useState(false);
+  const shown = releases.filter((r, n) => isLong || n < FIRST_SHOWN || r.number === rollback);
+  const current = releases.find((r) => !r.rolledBack);
+  return (
+    <Card title="Releases">
+      {releases.length === 0 && <p className="muted">The next change becomes the first release.</p>}
+      <ol className="plain versions">
+        {shown.map((r) => (
+          <li key={r.number}>
+            <div className="over">
+              <span className={r === current ? "name" : ""}>Release {r.number}</span>
+              <OutcomeMark release={r} />
+              <span className="grow" />
+              {r === current || r.rolledBack ? <span className="muted">{r.rolledBack ? "rolled back" : "current"}</span> : onOrder && (
+                <button type="button" className="quiet" aria-label={`Roll back to release ${r.number}`} onClick={() => onOrder({ action: "rollback", release: r.number })}>Roll back</button>
+              )}
+            </div>
+            <div className="why">{releaseText(id, r)}</div>
+            {r.reason && <Fold title={r.outcome === "failed" ? "Why it failed" : "Why"}><Reason release={r} /></Fold>}
+            {r.changes?.some((step) => step.action === "update") && <Fold title="Differences"><StepList project={id} steps={r.changes} hasDetails /></Fold>}
+            <div className="hint" title={exactMoment(r.at)}>
+              {moment(r.at)}{r.kind === "edit" && ", edited"}{r.author && `${r.kind === "edit" ? "" : ","} by ${typedName(r.author)}`}{r.commit && <>, commit <code>{shortCommit(r.commit)}</code></>}
+            </div>
+          </li>
+        ))}
+      </ol>
+      {releases.length > shown.length && <button type="button" className="quiet" onClick={() => setLong(true)}>Show older ones</button>}
+    </Card>
+  );
+}

@@ -1,0 +1,65 @@
+/* The dialog that stops, starts, restarts, rolls back or deletes a project. It shows the leader's
+ * plan, and cannot be confirmed before that. */
+import { useEffect, useState } from "react";
+import { Failed } from "../../data/http";
+import { giveOrder, type Order, type Plan, planOrder } from "../../data/projects";
+import type { Step } from "../../data/types";
+import { GroupApplyNote } from "../../parts/applied";
+import { Changes } from "../../parts/changes";
+import { ChangeDialog, TypeToConfirm } from "../../parts/dialog";
+import { go } from "../../router";
+import { nameOf, sentence } from "../../text/format";
+import { differencesOf, stepLine } from "../../text/projects";
+
+const WORDS: Record<Order["action"], [verb: string, done: string, effect: string]> = {
+  stop: ["Stop", "stopped", "The data stays. Start brings back the same number of instances."],
+  start: ["Start", "started", "It gets its data, and the instances that it had."],
+  restart: ["Restart", "restarted", "New instances replace the running ones step by step."],
+  rollback: ["Roll back", "rolled back", "Services and jobs become as they were in that release. The data in volumes does not go back."],
+  delete: ["Delete", "deleted", "This removes the project with its own volumes. To keep everything, stop it instead."],
+};
+
+export function StepList({ project, steps, hasDetails }: { project: string; steps: Step[]; hasDetails: boolean }) {
+  return steps.length === 0 ? null : (
+    <ul className="affected" aria-label="Changes" tabIndex={0}>
+      {steps.map((step, n) => <li key={n}>{stepLine(project, step)}{hasDetails && step.action === "update" && differencesOf(step).length > 0 && <Changes changes={differencesOf(step)} />}</li>)}
+    </ul>
+  );
+}
+
+export function OrderDialog({ id, order, onClose }: { id: string; order: Order; onClose: () => void }) {
+  const [answer, setAnswer] = useState<Plan | Error>();
+  const [typed, setTyped] = useState("");
+  const [attempt, setAttempt] = useState(0);
+  useEffect(() => void planOrder(id, order).then(setAnswer, setAnswer), [id, order, attempt]);
+  const plan = answer instanceof Error ? undefined : answer;
+  const [verb, done, effect] = WORDS[order.action];
+  const name = nameOf(order.services?.[0] ?? id);
+  const deletes = order.action === "delete";
+  const run = async (force: boolean) => {
+    try {
+      if (plan !== undefined) await giveOrder(id, order, plan, force);
+    } catch (error) {
+      const fresh = error instanceof Failed && error.status === 409 ? await planOrder(id, order) : plan;
+      if (fresh?.newest === plan?.newest) throw error;
+      setAnswer(fresh);
+      throw new Failed(409, "The project has changed since this dialog opened, so nothing was done. Read the changes again, and confirm if you still want them.");
+    }
+  };
+  return (
+    <ChangeDialog title={`${verb} ${name}${order.release === undefined ? "" : ` to release ${order.release}`}?`} verb={verb} isGrave={deletes || order.action === "stop"} locked="this project"
+      isReady={plan?.changed === true && (!deletes || typed === name)} run={run} done={`${name} is being ${done}.`} onDone={() => deletes && go("/projects")} onClose={onClose}>
+      <p>{effect}</p>
+      {answer === undefined && <p role="status">Asking what this would change…</p>}
+      {answer instanceof Error && <p className="problem" role="alert">{sentence(answer.message)} <button type="button" className="quiet" onClick={() => setAttempt(attempt + 1)}>Ask again</button></p>}
+      {answer instanceof Error && order.action === "rollback" && <p className="hint">In a terminal, this is <code>muster app rollback {id.slice(1)} {order.release}</code>.</p>}
+      {plan?.changed === false && <p role="status"><b>This would change nothing.</b></p>}
+      <StepList project={id} steps={plan?.steps ?? []} hasDetails={order.action === "rollback"} />
+      {plan?.kept !== undefined && plan.kept.length > 0 && <ul className="affected why" aria-label="What is kept" tabIndex={0}>{plan.kept.map(({ text }, n) => <li key={n}>{text}</li>)}</ul>}
+      {plan?.warnings?.map((text) => <p key={text} className="problem">{text}</p>)}
+      {order.action === "stop" && <GroupApplyNote group={id} deed="starts it again" />}
+      {order.action === "rollback" && <GroupApplyNote group={id} deed="sets the services anew" />}
+      {deletes && <TypeToConfirm name={name} typed={typed} onChange={setTyped} />}
+    </ChangeDialog>
+  );
+}

@@ -1,0 +1,48 @@
+/* Adds domains to the member `expose` of an app, and takes them out. */
+import type { Definition } from "../data/types";
+
+interface Entry {
+  port?: string | number;
+  host?: string;
+  path?: string;
+  protocol?: string;
+  public?: number;
+}
+
+interface Port {
+  index: number;
+  name?: string;
+  text: string;
+}
+
+export const exposedOf = (app: Definition): Entry[] => (app.expose ?? []) as Entry[];
+
+/* People paste addresses from their browser. */
+export const hostOf = (typed: string): string => typed.trim().toLowerCase().replace(/^https?:\/\/|\/$/g, "");
+
+/* The ports to which a domain can lead. */
+export function portsOf(app: Definition): Port[] {
+  const lists = [(app.container as Definition | undefined)?.portMappings, app.portDefinitions];
+  const ports = (lists.find((list) => Array.isArray(list) && list.length > 0) ?? []) as { name?: string; containerPort?: number; protocol?: string }[];
+  return ports.flatMap(({ name, containerPort, protocol }, index) => (protocol === "udp" ? [] : [{ index, name, text: String(containerPort || name || `number ${index + 1}`) }]));
+}
+
+/* All entries of a port must agree on its protocol. */
+export function entryFor(app: Definition, { index, name }: Port, host: string): Entry {
+  const protocol = exposedOf(app).find((entry) => [index, name].includes(entry.port ?? 0) && entry.protocol)?.protocol ?? "http";
+  return { host, port: name ?? index, protocol };
+}
+
+const OF_A_DOMAIN = ["host", "path", "https", "redirectFrom", "stripPath", "timeoutSeconds"];
+
+/* The new value of `expose`. An entry that also has a public port or an inner one keeps those. */
+export function withoutDomain(app: Definition, address: string): Entry[] | null {
+  const isIt = ({ host = "", path = "" }: Entry) => hostOf(host + path) === hostOf(address);
+  if (!exposedOf(app).some(isIt)) throw new Error("This address comes from a label or a redirect. Edit the service to remove it.");
+  const rest = exposedOf(app).flatMap((entry): Entry[] => {
+    if (!isIt(entry)) return [entry];
+    const gone = entry.public === undefined ? [...OF_A_DOMAIN, "allowFrom"] : OF_A_DOMAIN;
+    return "public" in entry || "as" in entry ? [Object.fromEntries(Object.entries(entry).filter(([key]) => !gone.includes(key)))] : [];
+  });
+  return rest.length === 0 ? null : rest;
+}
