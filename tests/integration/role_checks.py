@@ -144,6 +144,7 @@ def the_role_moves_without_health_masters_and_agents(c):
     give_role(c, second)
     await_closed(files, "the connections to the former holder are closed")
     await_traffic(c, second)
+    files = [dial(*way)[0] for way in c.ways]
     for task in everyone:
         (c.shared / f"sick-{task}").unlink()
     for daemon in *c.masters, c.agents[1]:
@@ -151,6 +152,21 @@ def the_role_moves_without_health_masters_and_agents(c):
     c.wait_ready()
     wait(lambda: [t.get("healthy") for t in tasks(c).values()] == [True] * 3, "all are healthy")
     check(not (c.shared / "stops").exists(), "the check has stopped nothing")
+    c.wait_hosts()
+    await_holder(c, second)
+    check(all(map(echoes, files)), "a new leader and a new agent close no connection")
+
+
+def a_drain_waits_for_the_others(c):
+    sick, leaving = task_on(c, c.agents[1]), task_on(c, c.agents[2])
+    (c.shared / f"sick-{sick}").touch()
+    wait(lambda: tasks(c)[sick].get("healthy") is False, "an instance is unhealthy")
+    c.muster("node", "drain", c.agents[2].ip, "--detach")
+    wait(lambda: tasks(c)[leaving].get("awaits_turn") and f"{c.agents[1].ip} to be ready" in tasks(c)[leaving]["why"], "the task says what it waits for")
+    c.muster("node", "undrain", c.agents[2].ip)
+    wait(lambda: not tasks(c)[leaving].get("awaits_turn"), "the task may stay")
+    (c.shared / f"sick-{sick}").unlink()
+    wait(lambda: tasks(c)[sick].get("healthy"), "the instance is healthy again")
 
 
 def a_restart_takes_the_holder_last(c):
@@ -186,7 +202,8 @@ def start(c):
     (c.shared / "server.pl").write_text(SERVER)
     database = app("/shop/db", 0, cmd=f"exec perl {c.shared}/server.pl {c.shared}", instances=3, constraints=[["hostname", "UNIQUE"]], taskKillGracePeriodSeconds=60,
                    container={**VOLUME, "portMappings": PORTS}, expose=PLAIN, directPeers=True, directClients=True,
-                   healthChecks=[{"protocol": "MESOS_HTTP", "path": "/ready", "portIndex": 1, "delaySeconds": 0, **PATIENT}], upgradeStrategy={"minimumHealthCapacity": 0, "maximumOverCapacity": 0})
+                   healthChecks=[{"protocol": "MESOS_HTTP", "path": "/ready", "portIndex": 1, "delaySeconds": 0, **PATIENT}],
+                   upgradeStrategy={"minimumHealthCapacity": 0, "maximumOverCapacity": 0})
     c.accepted("PUT", "/v2/apps", [database, app("/shop/client", 0)])
     c.wait_quiet(180)
     c.wait_hosts()
@@ -198,7 +215,7 @@ def start(c):
 def a_port_follows_its_role():
     with Rebootable(flags=["--drain_connections_timeout=10mins"]) as c:
         for step in (start, a_new_check_leaves_only_the_holder, a_reload_gives_standbys_nothing, the_role_moves_without_health_masters_and_agents,
-                     a_restart_takes_the_holder_last, reboots_take_the_holder_last):
+                     a_drain_waits_for_the_others, a_restart_takes_the_holder_last, reboots_take_the_holder_last):
             step(c)
             print("done", step.__name__, flush=True)
 
