@@ -575,17 +575,19 @@ static void services_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct services *s = instance;
     s->is_stopping = true;
-    watch_roles(s, NULL, NULL);
+    s->leader.roles.changed = NULL;
     listen_to_sites(&s->leader, NULL);
     plug_to_leader_stop(&s->to_leader);
     plug_pieces_stop(&s->answers);
-    while (s->polls != NULL) {
-        answer_poll(s->polls, stopping_text);
+    for (struct traefik_request *r = s->polls, *next; r != NULL; r = next) {
+        next = r->next;
+        answer_poll(r, stopping_text);
     }
     svl_leader_stop(&s->leader);
-    while (s->checks != NULL) {
-        s->leader.host->timer_cancel(s->leader.host, s->checks->timer);
-        continue_check(s->checks);
+    for (struct check_request *r = s->checks, *next; r != NULL; r = next) {
+        next = r->next;
+        s->leader.host->timer_cancel(s->leader.host, r->timer);
+        continue_check(r);
     }
     (void)s->leader.host->timer_start(s->leader.host, 0, stopped_cb, arg);
 }
