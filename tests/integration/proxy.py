@@ -39,7 +39,7 @@ class Web(http.server.BaseHTTPRequestHandler):
             self.wfile.write(b"HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: echo\r\nOffered: %s\r\n\r\n" % ",".join(self.headers.get_all("Upgrade")).encode())
             for line in self.rfile:
                 self.wfile.write(line)
-        if self.headers["Upgrade"] or self.path in ("/crash", "/reset", f"/crash/{self.server.server_port}"):
+        if self.headers["Upgrade"] or self.path in ("/crash", "/reset", f"/crash/{self.server.server_port}", self.server.lacked_role):
             if self.path == "/reset":
                 self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
                 os.close(self.connection.detach())
@@ -65,6 +65,7 @@ class Web(http.server.BaseHTTPRequestHandler):
 
 class Server(http.server.ThreadingHTTPServer):
     request_queue_size = 128
+    lacked_role = None  # a path that it does not answer
 
     def __init__(self, listens=True):
         super().__init__(("127.0.0.1", 0), Web, bind_and_activate=False)
@@ -725,13 +726,38 @@ def haproxy_outlives_the_agent_and_is_watched():
         check(ask(PLAIN, "new.test").port == b.server_port and p.open_connections(leaving) == "0", "it has the newest table", p.said)
 
 
+def only_the_holder_of_a_role_gets_and_keeps_connections():
+    def member(server):
+        line = instance("/db", server)
+        line["endpoints"][0].update(role_path="/primary", role_port=server.server_port)
+        return line
+
+    def is_closed(s):
+        with contextlib.suppress(ConnectionError):
+            return not echoes(s)
+        return True
+    a, b, at = Server(), Server(), ("127.0.0.1", 7001)
+    b.lacked_role = "/primary"
+    db = service("/db", public(7001), is_http=False)
+    db["ports"][0].update(role_of="p", role_path="/primary", role_port="p")
+    with Proxy(db, member(b), member(a)) as p:
+        links = [tunnel(at)]
+        p.apply(service("/reload", public(7002)))
+        wait(lambda: socket.socket().connect_ex(("127.0.0.1", 7002)) == 0, "HAProxy has reloaded")
+        links += [tunnel(at) for _ in range(4)]
+        check(all(map(echoes, links)) and "/" not in b.paths, "the holder has all connections")
+        a.lacked_role, b.lacked_role = "/primary", None
+        wait(lambda: all(map(is_closed, links)), "the old and the new worker close them")
+        check(ask(at).port == b.server_port, "the next holder gets the traffic")
+
+
 if __name__ == "__main__":
     if os.geteuid() != 0 or b"with-own-network" not in pathlib.Path("/proc/1/cmdline").read_bytes() or not HAPROXY or not shutil.which("nft"):
         print("skipped: this test needs HAProxy, nft, and a network namespace of its own")
         sys.exit(77)
     cluster.main(requests_find_their_app_without_a_reload, a_path_is_routed_as_the_instance_will_read_it, an_instance_is_drained_in_old_workers_too,
                  no_request_is_lost_in_replacements_and_reloads, a_crash_and_a_gap_are_bridged, a_request_is_repeated_once_but_refusals_do_not_count,
-                 no_request_gets_an_idle_connection_to_a_dead_host,
+                 no_request_gets_an_idle_connection_to_a_dead_host, only_the_holder_of_a_role_gets_and_keeps_connections,
                  only_connections_to_a_dead_host_are_ended, a_valid_certificate_wins_and_an_end_is_announced, a_bad_certificate_or_a_taken_port_stops_nothing_else,
                  visitors_do_not_block_inner_traffic, no_change_cuts_a_connection_to_a_database, the_gateway_moves_to_its_own_process_without_a_loss,
                  a_stalled_old_worker_keeps_its_connections_and_holds_up_no_change, each_request_is_counted_once_for_its_instance, haproxy_outlives_the_agent_and_is_watched)
