@@ -28,7 +28,8 @@ SHARED_SOURCES = ("/sanitizer_hooks.c", "/docs/definition.schema.json")  # the s
 # A build without tests compiles these folders in groups (lib/meson.build), so the daemon that users get links all their files.
 LINKED_WHOLE = ("base", "codec", "domain")
 # Extensions use the stable ABI, except those that are named here.
-LOCKED = ("framework_", "api_mesos_v", "api_jobs", "extension_fetcher", "extension_store", "extension_usage")
+# `projects` stores and deletes whole jobs, and the stable interface "jobs" can only list them and run one once.
+LOCKED = ("framework_", "api_mesos_v", "api_jobs", "extension_fetcher", "extension_projects", "extension_store", "extension_usage")
 
 
 def output(*args, **options):

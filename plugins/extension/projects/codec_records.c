@@ -17,30 +17,41 @@
 
 #define CHANGE_FIELDS(F)                                                                 \
     F(TEXT_ID, id)                                                                       \
-    F(TEXT, event) F(NUMBER, before) F(NUMBER, after) F(NUMBER, countBefore)             \
-        F(NUMBER, countAfter)
+    F(TEXT, event)                                                                       \
+    F(NUMBER, before) F(NUMBER, after) F(NUMBER, countBefore) F(NUMBER, countAfter)
 PLUG_SHAPE(CHANGE, CHANGE_FIELDS);
 #define RELEASE_FIELDS(F)                                                                \
     F(NUMBER_ID, number)                                                                 \
-    F(NUMBER, restores) F(TEXT, kind) F(TEXT, outcome) F(NUMBER, at) F(NUMBER, version)  \
-        F(TEXT, author) F(TEXT, commit) F(TEXT, deployment) F(TEXT, reason)              \
-            F(FLAG, partial) F(FLAG, undone) F(RECORD_LIST, changes, CHANGE)
+    F(NUMBER, restores)                                                                  \
+    F(TEXT, kind)                                                                        \
+    F(TEXT, outcome)                                                                     \
+    F(NUMBER, at)                                                                        \
+    F(NUMBER, version)                                                                   \
+    F(TEXT, author)                                                                      \
+    F(TEXT, commit)                                                                      \
+    F(TEXT, deployment)                                                                  \
+    F(TEXT, reason) F(FLAG, partial) F(FLAG, undone) F(RECORD_LIST, changes, CHANGE)
 PLUG_SHAPE(RELEASE, RELEASE_FIELDS);
 #define MEMBER_FIELDS(F)                                                                 \
     F(TEXT_ID, id)                                                                       \
-    F(NUMBER, version) F(NUMBER, config) F(NUMBER, applied) F(NUMBER, count)             \
-        F(FLAG, stopped) F(FLAG, doomed)
+    F(NUMBER, version)                                                                   \
+    F(NUMBER, config) F(NUMBER, applied) F(NUMBER, count) F(FLAG, stopped) F(FLAG, doomed)
 PLUG_SHAPE(MEMBER, MEMBER_FIELDS);
 #define INTENT_FIELDS(F)                                                                 \
     F(TEXT, kind)                                                                        \
-    F(TEXT, author) F(TEXT, commit) F(NUMBER_ID, at) F(NUMBER, number)                   \
-        F(NUMBER, restores) F(FLAG, announced) F(FLAG, closed)
+    F(TEXT, author)                                                                      \
+    F(TEXT, commit)                                                                      \
+    F(NUMBER_ID, at)                                                                     \
+    F(NUMBER, number) F(NUMBER, restores) F(FLAG, announced) F(FLAG, closed)
 PLUG_SHAPE(INTENT, INTENT_FIELDS);
 #define BOOK_FIELDS(F)                                                                   \
     F(RECORD_LIST, releases, RELEASE)                                                    \
-    F(RECORD_LIST, members, MEMBER) F(RECORD, intent, INTENT) F(MAP, secrets)            \
-        F(NUMBER, since) F(NUMBER, seen) F(NUMBER, last) F(FLAG, down) F(TEXT, chore)    \
-            F(TEXT, choreAuthor) F(TEXT, problem)
+    F(RECORD_LIST, members, MEMBER)                                                      \
+    F(RECORD, intent, INTENT)                                                            \
+    F(MAP, secrets)                                                                      \
+    F(NUMBER, since)                                                                     \
+    F(NUMBER, seen)                                                                      \
+    F(NUMBER, last) F(FLAG, down) F(TEXT, chore) F(TEXT, choreAuthor) F(TEXT, problem)
 PLUG_SHAPE(BOOK, BOOK_FIELDS);
 
 /* A copy is written once, so a newer version's fields stay without a declaration. */
