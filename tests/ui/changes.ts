@@ -60,7 +60,7 @@ export const changeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await lines(/hello/).first().waitFor({ state: "detached" });
     assert.equal(await lines(/request$/).count(), 2);
     await page.getByLabel("Instance", { exact: true }).selectOption({ index: 1 });
-    await lines(/^hello$/).waitFor();
+    await lines(/^[\d :-]+ hello$/).waitFor();
     assert.equal(await lines(/hello/).count(), 1);
   }],
 
