@@ -63,9 +63,15 @@ def series(site):
     return row
 
 
+def target(host):
+    """Returns the arguments that open it on this host."""
+    host.copy(SFTP / "backup-key", "backup-key")
+    host.write("password", "the password of the backups")
+    return f"sftp://root@{VISITOR}:2222/{SFTP}/store --login=backup-key --password-file=password"
+
+
 def the_backup_proves_itself(site):
-    site.desk.copy(SFTP / "backup-key", "backup-key")
-    site.desk.run(f"muster backup target add offsite sftp://root@{VISITOR}:2222/{SFTP}/store --login=backup-key")
+    site.desk.run(f"muster backup target add offsite {target(site.desk)}")
     print(site.deploy(HOW_TO.block("volume verify")))
     row = series(site)
     check(row["host"] == site.primary().name and len(row["backups"]) == 1 and row["trial"]["checked"], "the primary's backup is proven", row)
@@ -99,6 +105,24 @@ def planned_work_needs_one_switchover_each(site):
         check(timeline() == before + 1 and not client.refused(), f"{name} needs one switchover, and refuses no connection", before, timeline(), client.refused())
 
 
+def both_passwords_change(site):
+    site.desk.run("muster task exec shop/db psql", text="alter role patroni password 'second'")
+    site.deploy("sed -i 's/_PASSWORD=.*/_PASSWORD=second/' .env")
+    site.deploy()
+    site.wait_until_whole()
+    login = "muster task exec shop/db psql 'host=db password={}' -c select"
+    check([site.desk.attempt(login.format(word))[0] for word in ("correct-horse", "second")] == [2, 0], "only the new password works")
+
+
+def a_standby_misses_more_than_the_primary_keeps(site):
+    away = without(site.hosts[1:], site.primary())[0]
+    site.desk.run("muster task exec shop/db patronictl edit-config --force -p max_slot_wal_keep_size=128MB")
+    away.cut_power()
+    fill = "select pg_logical_emit_message(true, '', ''); select pg_switch_wal(); checkpoint; select wal_status from pg_replication_slots"
+    wait(lambda: "lost" in site.desk.attempt("muster task exec shop/db psql", text=fill)[1], "the primary deletes the log that the standby needs", 180, every=0.5)
+    site.bring_back(away)
+
+
 def a_bad_dump_changes_nothing(site):
     for edit, reason in ("head -n -20", "not the complete output"), ("sed s/integer/itneger/", "itneger"):
         status, output = site.desk.attempt(f"{edit} shop/all.sql | muster task exec shop/db database load")
@@ -108,7 +132,10 @@ def a_bad_dump_changes_nothing(site):
 def a_restore_brings_deleted_orders_back(site):
     site.desk.run("muster volume backup shop/db")
     saved = site.book.stored()
-    site.desk.run("muster task exec shop/db psql -c 'delete from orders; insert into orders values (-1)'")
+    site.desk.run("muster task exec shop/db psql -c 'delete from orders'")
+    status, output = site.desk.attempt("muster task exec shop/db sh -c 'database dump && database verify'")
+    check(status == 1 and "is not true" in output, "a dump without orders would fail its trial", output)
+    site.desk.run("muster task exec shop/db psql -c 'insert into orders values (-1)'")
     print(site.desk.run(HOW_TO.block("database restore")))
     check(site.book.stored() == saved, "the database has just the orders of the backup")
     site.wait_until_whole()
@@ -141,9 +168,20 @@ def two_disks_are_lost(site):
     take_orders(site)
 
 
+def all_hosts_are_lost(site):
+    site.desk.run("muster volume backup shop/db")
+    machines.cut_power(*site.hosts)
+    site.begin_cluster()
+    site.desk.run(f"muster backup recover {target(site.desk)} --gone")
+    site.join_others()
+    site.desk.run("muster volume restore shop/db --backup=latest", 600)
+    site.wait_until_whole()
+
+
 STEPS = (a_single_database_takes_orders, the_orders_move_to_three_instances, other_groups_reach_no_port, the_backup_proves_itself,
-         leader_holder_and_primary_lose_their_power, the_primary_is_cut_off, planned_work_needs_one_switchover_each, a_bad_dump_changes_nothing,
-         a_restore_brings_deleted_orders_back, the_primarys_disk_is_lost, two_disks_are_lost)
+         leader_holder_and_primary_lose_their_power, the_primary_is_cut_off, planned_work_needs_one_switchover_each, both_passwords_change,
+         a_standby_misses_more_than_the_primary_keeps, a_bad_dump_changes_nothing, a_restore_brings_deleted_orders_back,
+         the_primarys_disk_is_lost, two_disks_are_lost, all_hosts_are_lost)
 
 
 @with_hosts

@@ -60,12 +60,18 @@ class Site:
         self.hosts, self.book, self.rate = [Machine(f"host{number}") for number in (1, 2, 3)], Book(ADDRESS), rate
         self.desk = self.hosts[0]
 
-    def set_up(self):
+    def begin_cluster(self):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             list(pool.map(new_host, map(str, self.hosts)))
         self.desk.run("muster init --start")
+
+    def join_others(self):
         for host in self.hosts[1:]:
             join("master", self.desk, host)
+
+    def set_up(self):
+        self.begin_cluster()
+        self.join_others()
         self.desk.run(f"muster address add {ADDRESS}")
         self.check_out()
 
