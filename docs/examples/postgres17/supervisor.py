@@ -138,6 +138,8 @@ class Supervisor:
             streaming = query(primary(), "select application_name from pg_stat_replication where state = 'streaming'")
             if NAME not in streaming and set(streaming) & set(PEERS):
                 say(f"{NAME} cannot catch up, and copies the primary's data")
+                # Such a slot would never keep the log again. Patroni makes a new one.
+                query(primary(), "select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_type = 'physical' and wal_status = 'lost'")
                 request("127.0.0.1", PATRONI_PORT, "/reinitialize", {}, headers=login()).close()
 
     def holds_role(self):
