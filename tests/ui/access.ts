@@ -29,6 +29,7 @@ let turn = 0;
 export async function checkAccess(page: Page, name: string): Promise<void> {
   const faults: string[] = [];
   await page.mouse.move(0, 0);
+  if (process.env.UI_SHOTS) await page.locator(".toasts p").first().waitFor({ state: "detached" });
   for (const [size, colorScheme] of process.env.TEST_SHORT ? [FORMS[turn++ % FORMS.length]] : FORMS) {
     await page.setViewportSize(SIZES[size]);
     await page.emulateMedia({ colorScheme });

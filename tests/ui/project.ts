@@ -181,6 +181,7 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     await cluster.run("https", "enable", "--email=ops@example.org", `--directory=${RECEIVER.replace("http", "https")}/directory`);
     await button(page, "Add domain").click();
     await page.getByLabel("Domain", { exact: true }).fill("https://Shop.example.org/");
+    assert.ok(await button(dialog(page), "Add").isDisabled(), "the database is not proposed");
     await page.getByLabel("Service", { exact: true }).selectOption("web");
     await warnsOfApply(page);
     cluster.keepEdit("web", await dialog(page).locator("pre").innerText());

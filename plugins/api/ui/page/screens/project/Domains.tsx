@@ -14,7 +14,7 @@ import { Choice } from "../edit/fields";
 function AddDomain({ id, apps, first, onClose }: { id: string; apps: AppRow[]; first: string; onClose: () => void }) {
   const [text, setText] = useState("");
   const [{ app, index }, choose] = useState({ app: first, index: 0 });
-  const { data, error } = useAnswer<AppPage>(`/muster/apps${inUrl(app)}`);
+  const { data, error } = useAnswer<AppPage>(app === "" ? null : `/muster/apps${inUrl(app)}`);
   const hasHttps = useAnswer<{ enabled: boolean }>(CERTIFICATES).data?.enabled;
   const ports = portsOf(data?.definition ?? {});
   const host = hostOf(text);
@@ -24,13 +24,13 @@ function AddDomain({ id, apps, first, onClose }: { id: string; apps: AppRow[]; f
     <ChangeDialog title="Add a domain" verb="Add" isReady={entry !== undefined && host !== ""} run={run} done={`${host} is added.`} onClose={onClose}>
       <Input label="Domain" placeholder="shop.example.org" value={text} onChange={setText} />
       <div className="row two-fields">
-        <Choice label="Service" value={app} choices={apps.map((one) => [one.id, nameIn(id, one.id)])} onChange={(next) => choose({ app: next, index: 0 })} />
+        <Choice label="Service" value={app} choices={[["", "Choose one"], ...apps.map((one): [string, string] => [one.id, nameIn(id, one.id)])]} onChange={(next) => choose({ app: next, index: 0 })} />
         {ports.length > 0 && <Choice label="Port" value={String(index)} choices={ports.map((port, n) => [String(n), port.text])} onChange={(n) => choose({ app, index: Number(n) })} />}
       </div>
       {error && <p className="problem" role="alert">{error.message}</p>}
       {data && ports.length === 0 && <p className="problem">This service names no port. In a Compose file, give it one such as <code>expose: [80]</code>.</p>}
       <p>
-        Point the domain&apos;s DNS records to the cluster&apos;s gateways. No instance restarts.{" "}
+        The port must speak HTTP. Point the domain&apos;s DNS records to the cluster&apos;s gateways. No instance restarts.{" "}
         {hasHttps ? "Muster orders its certificate." : hasHttps === false && <>It gets a certificate once an admin has run <code>muster https enable</code>.</>}
       </p>
       {entry && <ApplyNote id={app} member={`expose:\n- ${Object.entries(entry).map(([key, value]) => `${key}: ${JSON.stringify(value)}`).join("\n  ")}`} />}
@@ -57,7 +57,8 @@ export function Domains({ id, apps, mayChange }: { id: string; apps: AppRow[]; m
   const outer = ["route", "public"].flatMap((kind) => all.filter(({ address }) => address.kind === kind));
   const inner = all.filter(({ address }) => address.kind === "inner" && address.served);
   const choices = apps.filter((app) => app.containers === undefined);
-  const first = [...outer, ...all].find(({ app }) => choices.some((one) => one.id === app))?.app ?? choices[0]?.id;
+  /* Only a service that is known to speak HTTP is proposed. A domain would break the port of a database. */
+  const first = [...outer, ...all].find(({ app, address }) => address.url !== undefined && choices.some((one) => one.id === app))?.app ?? "";
   const error = answers.find((answer) => answer.error)?.error;
   return apps.length === 0 ? null : (
     <>
