@@ -364,6 +364,8 @@ def each_role_makes_its_changes():
                 port, spelling = places[turn % len(places)]
                 try_route(wrong, who, port, row.request(spelling, "shop"), row.statuses)
     check(not wrong, "each answer is as its row says\n" + "\n".join(wrong))
+    raw = {e["text"] for e in C.get("/muster/timeline?kind=change&limit=1000")["entries"] if e["text"].startswith("The request ")}
+    check(not raw, "each change has a row in `wordings` of the extension history", raw)
 
 
 def events_have_no_values_for_viewers():

@@ -323,6 +323,23 @@ record_forward(struct hst *h, const struct mu_http_request *r, const char *path)
     return true;
 }
 
+/* Only the agent knows what such a request does, so the entry keeps its path. */
+static bool
+record_passed_on(struct hst *h, const struct mu_http_request *r, const char *path)
+{
+    static const char nodes[] = "/muster/nodes/";
+    if (fnmatch("/muster/nodes/*/agent/*", path, FNM_PATHNAME | FNM_LEADING_DIR) != 0) {
+        return false;
+    }
+    const char *node = path + strlen(nodes), *rest = strchr(node, '/');
+    mu_auto_free char *id = plug_format("%.*s", (int)(rest - node), node);
+    mu_auto_free char *after = plug_format(" was called at %s", rest + strlen("/agent"));
+    const struct wording w = {
+        .before = "The agent of the host ", .after = after, .subject = OF_AGENT};
+    record_worded(h, r, &w, id);
+    return true;
+}
+
 /* The query and the body may hold secrets, so an entry has neither. */
 static void record_request(struct hst *h, const struct mu_http_request *r)
 {
@@ -364,6 +381,9 @@ static void record_request(struct hst *h, const struct mu_http_request *r)
         if (body == NULL) {
             record_worded(h, r, w, path + star);
         }
+        return;
+    }
+    if (record_passed_on(h, r, path)) {
         return;
     }
     hst_record(&h->worker, &(struct hst_entry){.kind = "change", .user = r->principal},
