@@ -853,7 +853,7 @@ static int finish_applying(struct applying *a)
     if (status != CLI_DONE) {
         return status;
     }
-    if (a->has_sent_files && !has_changes(a)) {
+    if (a->has_sent_files && !has_changes(a) && !only_prepares_run(a)) {
         cli_hint(s, "Warning: Files have changed, but no definition has, so no service "
                     "restarts. If one has read the old files: muster app restart APP");
     }
@@ -922,12 +922,13 @@ int cli_diff(struct cli_session *s)
     } else if (status == CLI_DONE) {
         print_changes(&a, false);
         bool has_failed = report_failed_apps(&a, a.diff);
-        if (has_changes(&a)) {
+        if (has_changes(&a) && s->wishes == NULL) {
             cli_say(
                 s, "To apply this only if nobody changes these %s first, add --expect=%s",
                 json_array_size(jobs) > 0 ? "definitions" : "apps",
                 cli_text(a.diff, "token"));
-        } else if (!has_failed && !files_differ && files_status == CLI_DONE) {
+        } else if (!has_changes(&a) && !has_failed && !files_differ &&
+                   files_status == CLI_DONE) {
             cli_say(s, "Nothing to change.");
         }
         print_unlisted(&a);

@@ -203,7 +203,8 @@ static bool store_as_secret(struct mounting *m,
                      : "the masters store no secrets. See 'muster secret key create'");
         return false;
     }
-    const char *place = mu_arena_printf(&m->r->arena, "%s:%s", m->a->name, at.target);
+    const struct cmp_app *owner = m->a->original != NULL ? m->a->original : m->a;
+    const char *place = mu_arena_printf(&m->r->arena, "%s:%s", owner->name, at.target);
     const char *name = mu_arena_printf(&m->r->arena, "%s/%s", m->all->group + 1,
                                        cmp_store_name(m->r, "file", place));
     cmp_json_set(m->all->secrets, name,

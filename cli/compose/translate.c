@@ -318,7 +318,7 @@ static void translate_services(struct cmp_apps *all,
     cmp_holders_write(all, out->group);
     if (!cmp_has_failed(all->r)) {
         cmp_backups_write(all, out->group);
-        cmp_part_cut(all, out->group, out->inactive);
+        cmp_part_cut(all, &request->wishes, out->group, out->inactive);
     }
 }
 

@@ -96,6 +96,13 @@ static int print_rows(struct verb *v, json_t *rows, const struct list_form *form
         }
     } else if (format != NULL && strcmp(format, "table") != 0) {
         return print_by_template(s, rows, format);
+    } else if (json_array_size(rows) == 0) {
+        /* A table leaves out its empty columns. */
+        for (size_t i = 0; i < form->count; i++) {
+            const char *gap = i + 1 < form->count ? "  " : "\n";
+            cli_write(s, form->columns[i].title, strlen(form->columns[i].title));
+            cli_write(s, gap, strlen(gap));
+        }
     } else {
         struct cli_table t;
         cli_table_init(&t, form->columns, form->count);

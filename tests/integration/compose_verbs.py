@@ -169,6 +169,10 @@ def a_run_has_a_terminal_and_takes_no_cut_input():
         (p.dir / "code/file").write_text("new\n")
         said = p("run", "--rm", "web", "sh", "-c", "cat /code/log /code/file; head -n1", given="unread\n" * 3000000).stdout
         check(said == "seeded\nnew\nunread\n" and not p.ids(), "the job has run once, the files are current, and no service has started", said)
+        p("up", "-d")
+        (p.dir / "code/file").write_text("newer\n")
+        check("Release them first" in p("run", "web", "true", status=1).stderr, "a run neither changes the files of a service, nor takes old ones in silence")
+        check(p("run", "--rm", "--no-build", "web", "cat", "/code/file").stdout == "new\n", "--no-build takes the released files")
         for path in "runs", "runs/seed":
             check("| seeded" in muster("app", "logs", path).stdout, f"{path} has the output of the job")
 

@@ -105,20 +105,41 @@ static void cut_secrets(const struct cmp_apps *all)
     }
 }
 
-static void cut_folders(const struct cmp_apps *all)
+static bool has_unreleased_files(const json_t *folder)
 {
-    json_t *id, *folders = json_object_get(all->storage, "folders");
-    for (size_t i = json_array_size(folders), k; i-- > 0;) {
-        bool is_used = false;
-        json_array_foreach (json_object_get(json_array_get(folders, i), "services"), k,
-                            id) {
-            const struct cmp_app *a = part_with_id(all, json_string_value(id));
-            is_used |= a != NULL && !a->is_left_out;
-        }
-        if (!is_used) {
-            (void)json_array_remove(folders, i);
-        }
+    const char *label;
+    const json_t *hash;
+    bool has = false;
+    json_object_foreach (json_object_get(folder, "before"), label, hash) {
+        has |=
+            !json_equal(hash, json_object_get(json_object_get(folder, "labels"), label));
     }
+    return has;
+}
+
+/* A folder has the files of its services' version (docs/design/applying.md). So the
+ * leader would take back what comes for a job alone. */
+static bool
+is_folder_sent(const struct cmp_apps *all, const json_t *folder, bool takes_released)
+{
+    size_t i;
+    const json_t *id;
+    bool has_job = false;
+    json_array_foreach (json_object_get(folder, "services"), i, id) {
+        const struct cmp_app *a = part_with_id(all, json_string_value(id));
+        if (a != NULL && !a->is_left_out && !a->is_job) {
+            return true;
+        }
+        has_job |= a != NULL && !a->is_left_out;
+    }
+    if (has_job && !takes_released && has_unreleased_files(folder)) {
+        cmp_error(all->r, NULL,
+                  "%s has changed since the release of the services that mount it. "
+                  "Release them first with 'muster compose up -d', or add --no-build to "
+                  "use the released files and image.",
+                  cli_text(folder, "folder"));
+    }
+    return has_job && json_object_size(json_object_get(folder, "before")) == 0;
 }
 
 /* A one-off run leaves a holder alone that has all it needs. */
@@ -156,7 +177,10 @@ static void cut_list(const struct cmp_apps *all, json_t *list, json_t *kept)
     }
 }
 
-void cmp_part_cut(struct cmp_apps *all, json_t *group, json_t *kept)
+void cmp_part_cut(struct cmp_apps *all,
+                  const struct cmp_wishes *wishes,
+                  json_t *group,
+                  json_t *kept)
 {
     bool is_whole = true;
     for (size_t i = 0; i < all->count; i++) {
@@ -172,7 +196,12 @@ void cmp_part_cut(struct cmp_apps *all, json_t *group, json_t *kept)
     cmp_json_add(all->storage, "whole", json_copy(json_object_get(group, "apps")));
     cmp_json_add(all->storage, "whole", json_copy(json_object_get(group, "jobs")));
     cut_secrets(all);
-    cut_folders(all);
+    json_t *folders = json_object_get(all->storage, "folders");
+    for (size_t i = json_array_size(folders); i-- > 0;) {
+        if (!is_folder_sent(all, json_array_get(folders, i), wishes->takes_released)) {
+            (void)json_array_remove(folders, i);
+        }
+    }
     cut_list(all, json_object_get(all->storage, "oneOffs"), NULL);
     cut_list(all, json_object_get(group, "apps"), kept);
     cut_list(all, json_object_get(group, "jobs"), kept);

@@ -13,6 +13,9 @@ void cmp_part_choose(struct cmp_apps *all, const struct cmp_wishes *wishes);
 /* Remove what is left out, with its holders, folders and secrets, and add its paths to
  * `kept`. The one-off copy moves to "oneOff" of all->storage, and "awaited" there lists
  * the jobs that it needs. */
-void cmp_part_cut(struct cmp_apps *all, json_t *group, json_t *kept);
+void cmp_part_cut(struct cmp_apps *all,
+                  const struct cmp_wishes *wishes,
+                  json_t *group,
+                  json_t *kept);
 
 #endif

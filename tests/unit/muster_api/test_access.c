@@ -703,6 +703,11 @@ static void a_master_checks_permissions_before_it_forwards_to_an_agent(void **st
         {"ann", "/muster/tasks/team-b_web" UUID "/output", 404},
         {"ann", "/muster/tasks/team-b_web" UUID "/exec", 404},
         {"ann", "/muster/tasks/same/exec", 404},
+        {"ann", "/muster/tasks/team-a_web" UUID "/enter?workdir=/", 503},
+        {"ann", "/muster/tasks/team-a_web" UUID "/enter?%75ser=0", 403},
+        {"ann", "/muster/tasks/team-a_web" UUID "/copy?folder=/", 403},
+        {"guard", "/muster/tasks/team-a_web" UUID "/enter", 403},
+        {"ben", "/muster/tasks/team-a_web" UUID "/attach", 403},
         {"ben", "/muster/tasks/team-a_web" UUID "/usage", 503},
         {"ben", "/muster/tasks/team-a_web" UUID "/output", 403},
         {"ben", "/muster/tasks/team-a_web" UUID "/file", 403},
@@ -771,7 +776,8 @@ static void every_exec_route_has_the_action_run_in_containers(void **state)
 static void an_agent_checks_permissions_for_each_task(void **state)
 {
     (void)state;
-    static const char *const parts[] = {"output", "files", "file?path=x", "exec?arg=sh"};
+    static const char *const parts[] = {"output",      "files",        "file?path=x",
+                                        "exec?arg=sh", "enter?arg=sh", "attach"};
     static const struct {
         const char *principal, *task;
         int status;
