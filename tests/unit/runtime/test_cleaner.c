@@ -201,6 +201,8 @@ static void removing_a_sandbox_also_removes_its_empty_parent_directories(void **
     make(x, TASK "t2/runs/c2");
     mu_auto_free char *first = in(x, TASK "t1/runs/c1"),
                       *second = in(x, TASK "t2/runs/c2");
+    mu_auto_free char *times = in(x, TASK "t1/runs/.c1.stderr-times");
+    assert_int_equal(mknod(times, S_IFREG | 0600, 0), 0);
     cleaner_remove(x->cleaner, first);
     assert_true(test_host_run_until(x->th, &x->is_done, WAIT_MS));
     assert_int_equal(x->status, 0);
