@@ -1149,6 +1149,12 @@ int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out)
     if (status != CLI_DONE) {
         report_partial_change(&a);
     }
+    /* The leader learns of a project's secrets from its apps, and a part may have none.
+     */
+    if (status == CLI_DONE && a.has_sent_secrets &&
+        json_array_size(json_object_get(a.sources.stack.group, "apps")) == 0) {
+        cli_project_announce(s, NULL, NULL, a.sources.stack.secrets, false);
+    }
     status = status != CLI_DONE ? status : finish_applying(&a);
     if (status == CLI_DONE && !cli_has(&s->args, CLI_DETACH)) {
         const struct cli_dry_runs runs = dry_runs_of(&a);

@@ -265,6 +265,29 @@ static void end_of_run_source(struct source *so, const struct cli_stream_end *en
     l->status = is_gone ? CLI_NOT_FOUND : is_final ? CLI_FAILED : CLI_UNREACHABLE;
 }
 
+static void refuse_source(struct source *so, const struct cli_stream_end *end)
+{
+    struct cli_logs *l = so->l;
+    so->has_failed = true;
+    if (l->on_line != NULL && end->status == 404 &&
+        strcmp(end->refusal.s, PLUG_NO_ROUTE) != 0) {
+        /* One of many tasks has lost its sandbox. Say so for one of its streams. */
+        if (so->screen == &l->s->out || cli_has(&l->s->args, CLI_ONE_STREAM)) {
+            cli_hint(l->s, "Warning: %s: %s", so->task, end->message);
+        }
+        return;
+    }
+    if (l->status != CLI_DONE) {
+        /* Another source has already printed an error. */
+    } else if (strcmp(end->refusal.s, PLUG_NO_ROUTE) == 0 || end->message[0] == '\0') {
+        cli_error(l->s, "Reading the output needs a newer master, or one that has "
+                        "'muster' in --api.");
+    } else {
+        cli_error(l->s, "%s: %s", so->task, end->message);
+    }
+    l->status = end->status == 404 ? CLI_NOT_FOUND : CLI_FAILED;
+}
+
 static void on_end(void *arg, const struct cli_stream_end *end)
 {
     struct source *so = arg;
@@ -295,24 +318,8 @@ static void on_end(void *arg, const struct cli_stream_end *end)
     if (end->is_complete && end->status == 200) {
         return;
     }
-    so->has_failed = is_answered;
-    if (is_answered && l->on_line != NULL && end->status == 404 &&
-        strcmp(end->refusal.s, PLUG_NO_ROUTE) != 0) {
-        /* One of many tasks has lost its sandbox. Say so for one of its streams. */
-        if (so->screen == &l->s->out || cli_has(&l->s->args, CLI_ONE_STREAM)) {
-            cli_hint(l->s, "Warning: %s: %s", so->task, end->message);
-        }
-    } else if (is_answered) {
-        if (l->status != CLI_DONE) {
-            /* Another source has already printed an error. */
-        } else if (strcmp(end->refusal.s, PLUG_NO_ROUTE) == 0 ||
-                   end->message[0] == '\0') {
-            cli_error(l->s, "Reading the output needs a newer master, or one that has "
-                            "'muster' in --api.");
-        } else {
-            cli_error(l->s, "%s: %s", so->task, end->message);
-        }
-        l->status = end->status == 404 ? CLI_NOT_FOUND : CLI_FAILED;
+    if (is_answered) {
+        refuse_source(so, end);
     } else if (is_late) {
         cli_error(l->s, "%s: %s", so->task, end->message);
         l->status = CLI_UNREACHABLE;

@@ -584,18 +584,20 @@ static void report_images(struct cli_session *s, const json_t *warnings)
     }
 }
 
+static int report_watched(struct follow *f)
+{
+    if (f->s->wants_json) {
+        print_result(f, "serving");
+    }
+    cli_hint(f->s, "The new version serves. The watch goes on in the cluster, and "
+                   "'muster compose up --wait' waits for its end.");
+    return CLI_DONE;
+}
+
 static int report(struct follow *f, int status)
 {
     struct cli_session *s = f->s;
     const json_t *failure = json_object_get(f->outcome, "failure");
-    if (f->is_watched) {
-        if (s->wants_json) {
-            print_result(f, "serving");
-        }
-        cli_hint(s, "The new version serves. The watch goes on in the cluster, and "
-                    "'muster compose up --wait' waits for its end.");
-        return status;
-    }
     report_images(s, json_object_get(f->outcome, "warnings"));
     if (status == CLI_DONE && failure != NULL) {
         return report_failed_release(f, failure);
@@ -694,7 +696,7 @@ static int follow_reply(struct follow f, struct cli_reply *reply)
         /* The report takes the place of the status line. */
         cli_status_line_clear(&f.status);
         bool is_over = status == CLI_DONE;
-        status = report(&f, status);
+        status = f.is_watched ? report_watched(&f) : report(&f, status);
         if (!s->wants_json) {
             report_traffic(&f);
         }

@@ -221,8 +221,8 @@ static int run_one_off(struct verb *v, const json_t *storage, const uint64_t key
     struct cli_session *s = v->s;
     json_t *job = json_object_get(storage, "oneOff");
     const json_t *stored = json_object_get(storage, "stored");
-    bool is_old = cli_text(stored, "olderAgent")[0] != '\0' ||
-                  cli_text(stored, "olderMaster")[0] != '\0';
+    bool is_old = json_object_get(stored, "olderAgent") != NULL ||
+                  json_object_get(stored, "olderMaster") != NULL;
     bool detaches = verb_has(v, VERB_RUN_DETACH), attaches = !detaches && !is_old;
     s->out = v->out;
     s->err = v->err;

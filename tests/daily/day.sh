@@ -78,7 +78,8 @@ see exec -u 1000 -w /tmp -e A=b web sh -c 'echo "$(id -u) $PWD $A $GREETING"'
 see run --rm tool
 see run --rm -u 1000 -w /tmp -e GREETING=hi --entrypoint 'sh -c' web 'echo "$(id -u) $PWD $GREETING $STAGE"; wget -qO- http://db/orders; exit 7'
 seq 200000 | gzip >dump.gz
-compose run --rm -T --no-deps db cat <dump.gz | cmp - dump.gz
+compose run --rm -T --no-deps db cat <dump.gz >back.gz
+cmp back.gz dump.gz
 
 echo "# files"
 mkdir -p in/deep

@@ -197,7 +197,8 @@ static bool reruns_by_default(const struct cmp_apps *all, const struct cmp_app *
 
 void cmp_rerun_write(struct cmp_apps *all, struct cmp_app *a)
 {
-    if (!all->is_private || cmp_get(a->service, CMP_PRE_START) != NULL) {
+    if (!all->is_private || a->original != NULL ||
+        cmp_get(a->service, CMP_PRE_START) != NULL) {
         return;
     }
     const struct cmp_node *own = cmp_member(cmp_get(a->service, "x-muster"), "rerun");

@@ -218,7 +218,7 @@ bool goal_has_its_instances(const struct sched_app *a)
 static bool new_version_serves(const struct sched_app *a)
 {
     struct goal g;
-    if (a->deployment != NULL && release_holds(a)) {
+    if (release_holds(a)) {
         return false;
     }
     if (goal_has_its_instances(a)) {
@@ -237,7 +237,7 @@ bool goal_all_serve(const struct scheduler *s, const struct deployment *d)
                   d->release.halt == HALT_NONE;
     for (size_t i = 0; serves && i < d->change_count; i++) {
         const struct sched_app *a = app_get(s, d->changes[i].app_id);
-        serves = a == NULL || new_version_serves(a);
+        serves = a == NULL || a->deployment != d || new_version_serves(a);
     }
     return serves;
 }
@@ -248,7 +248,8 @@ bool goal_any_crashes(const struct scheduler *s, const struct deployment *d)
         const struct mu_app *to = d->changes[i].to;
         const struct sched_app *a =
             to != NULL && to->may_end_at_start ? app_get(s, to->id) : NULL;
-        if (a != NULL && failure_tolerated(a) != NULL && !goal_has_its_instances(a)) {
+        if (a != NULL && a->deployment == d && failure_tolerated(a) != NULL &&
+            !goal_has_its_instances(a)) {
             return true;
         }
     }
