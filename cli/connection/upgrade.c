@@ -228,6 +228,8 @@ int cli_upgrade_open(const struct cli_client *client,
     *out = (struct cli_upgraded){.fd = -1};
     mu_buf_init(&out->in, IN_MAX + PIECE);
     mu_buf_init(&out->out, OUT_MAX);
+    /* OpenSSL repeats a write that has blocked only from the same address. */
+    (void)mu_buf_reserve(&out->out, OUT_MAX);
     int status = connect_to(client, path, out, err);
     if (status == 0) {
         status = put_request(out, protocol, err);
