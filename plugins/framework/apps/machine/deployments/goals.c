@@ -198,7 +198,7 @@ bool goal_has_its_instances(const struct sched_app *a)
         return true;
     }
     if (slots_are_wanted(g.def) && (g.mode == GOAL_SCALE || g.mode == GOAL_RESTART)) {
-        return a->slots.done_ms == a->deployment->version_ms;
+        return a->deployment != NULL && a->slots.done_ms == a->deployment->version_ms;
     }
     switch (g.mode) {
     case GOAL_KEEP:
