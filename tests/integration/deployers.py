@@ -39,6 +39,10 @@ def shell(app, line):
     return call("docker", "exec", container(app)["Id"], "sh", "-ec", line)
 
 
+def switches(seen):
+    return [seen["Config"]["Labels"].get(key) for key in ("traefik.enable", "Traefik.Enable")]
+
+
 def restart(process):
     process.stop()
     process.start()
@@ -59,11 +63,12 @@ def parts_of_volumes_are_mounted_and_lead_nowhere_else():
     seen = container("shop/parts/web")
     labels = C.app("shop/parts/web")["labels"]
     check("container_name=blog-db" in said and "blog-db" not in labels.values(), "another group's name stays free", said, labels)
-    check([seen["Config"]["Labels"].get(key) for key in ("traefik.enable", "Traefik.Enable")] == ["false"] * 2, "Traefik skips the image's labels", seen["Config"])
+    check(switches(seen) == [None, "true"], "the image's labels count by default", seen["Config"])
     # `docker cp` looks the sources of the mounts up again, as a start does.
     shell("shop/parts/web", f"mv /all/a/b /all/a/c; ln -s {C.dir}/outside /all/a/b")
     stale = C.dir / "agent/volume_parts/stale"
     stale.mkdir(parents=True)
+    C.processes[1].args.append("--docker_guard_traefik")
     restart(C.processes[1])
     wait(lambda: not stale.exists(), "a new agent removes unknown pins")
     call("docker", "cp", f"{seen['Id']}:/part/note", C.dir / "copy")
@@ -71,6 +76,8 @@ def parts_of_volumes_are_mounted_and_lead_nowhere_else():
     muster("deployer", "app", "scale", "shop/parts/web", "0")
     wait(lambda: not list(stale.parent.iterdir()), "the pins end with the container")
     check(list(C.dir.glob("agent/volumes/**/a/c/note")), "the data stays")
+    apply("shop/routed", {"web": {**SERVICE, "image": "routed", "network_mode": "none"}})
+    check(switches(container("shop/routed/web")) == ["false"] * 2, "with the flag, Traefik skips them")
 
 
 def an_engine_that_misses_the_pins_starts_nothing():
@@ -103,7 +110,8 @@ def a_refusal_quotes_the_file_and_an_approval_ends_it():
     muster("admin", "approval", "add", "shop/net/vpn", "cap-ad=NET_ADMIN", status=1)
     for words in commands:
         check("They get " in muster("admin", *words), "the administrator learns what it gives")
-    restart(C.processes[0])
+    for master in cluster.if_long(C.processes[0]):
+        restart(master)
     for command in "first", "second":
         apply("shop/net", {"vpn": {**vpn, "command": command}}, **top)
     muster("deployer", "app", "rollback", "shop/net/vpn", "1")
@@ -137,7 +145,8 @@ def a_run_gets_the_network_of_its_role():
     for who, more, mode in ("deployer", [], "container"), ("operator", ["--port=80"], "container"), ("admin", [], "host"):
         muster(who, "run", f"--name=shop/{who}", "--instances=0", *more, "--image=busybox", "true")
         check(C.app(f"shop/{who}")["networks"][0]["mode"] == mode, f"the {who} gets the mode {mode}")
-    check("inet 10." in muster("deployer", "job", "run", "--image=busybox", "ip addr"), "a job gets the private network, and a name in the group")
+    for line in cluster.if_long("ip addr"):
+        check("inet 10." in muster("deployer", "job", "run", "--image=busybox", line), "a job gets the private network, and a name in the group")
 
 
 def a_backup_goes_to_another_project():

@@ -23,8 +23,9 @@ struct dkr_instance {
     bool enable_cfs;
     bool has_own_prefix; /* --docker_name_prefix=muster- */
     bool limits_swap;
-    bool guards_builds; /* against the tasks of other groups */
-    bool guards_host;   /* against links in volumes, and the labels of images */
+    bool guards_builds;  /* against the tasks of other groups */
+    bool guards_host;    /* against links in volumes */
+    bool guards_traefik; /* against the labels of images */
     struct plug_rlimits rlimits;
     uint64_t output_max; /* --max_sandbox_log_size; 0: no bound */
     /* Whether the engine's logs have a size limit by default. See engine_calls.c. */

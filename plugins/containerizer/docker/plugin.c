@@ -73,9 +73,13 @@ static const struct mu_flag flags[] = {
      .type = MU_FLAG_BOOL,
      .bits = MU_FLAG_GLOBAL_NAME,
      .default_text = "false",
-     .help = "Give the engine the plain paths of subfolders of volumes, and let Traefik "
-             "obey the labels of images. A deployer can then take over this host. An "
-             "open cluster always does both."},
+     .help = "Give the engine the plain paths of subfolders of volumes. A deployer can "
+             "then take over this host. An open cluster always does that."},
+    {.name = "docker_guard_traefik",
+     .type = MU_FLAG_BOOL,
+     .bits = MU_FLAG_GLOBAL_NAME,
+     .default_text = "false",
+     .help = "Hide a container from Traefik if only its image has labels for Traefik."},
     PLUG_FLAG_DOCKER_CONFIG,
     PLUG_FLAG_SANDBOX_DIRECTORY,
     PLUG_FLAG_ENABLE_CFS,
@@ -178,6 +182,7 @@ static int dkr_create(const struct mu_host *host,
     in->rlimits = rlimits;
     in->guards_builds = !mu_flags_bool(values, "docker_share_builds");
     in->guards_host = !mu_flags_bool(values, "docker_trust_tasks");
+    in->guards_traefik = mu_flags_bool(values, "docker_guard_traefik");
     in->limits_swap = mu_flags_bool(values, "cgroups_limit_swap");
     in->has_own_prefix = dkr_equal(prefix, DKR_OWN_PREFIX);
     in->enable_cfs = mu_flags_bool(values, "cgroups_enable_cfs");

@@ -360,7 +360,7 @@ static bool review_image(struct dkr_owner *o, const struct dkr_reply *reply)
 {
     struct dkr_container *c = o->c;
     bool warns = warn_of_volumes(o);
-    if (!c->in->guards_host) {
+    if (!c->in->guards_traefik) {
         return warns;
     }
     (void)dkr_encode_unrouted(&c->bounded_body, reply->body, reply->len); /* as below */
