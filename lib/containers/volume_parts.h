@@ -19,4 +19,13 @@ static inline const char *plug_part_of(const char *host_path)
     return at != NULL && at[strspn(at, "/")] != '\0' ? at : NULL;
 }
 
+/* Shorten each run of slashes that looks like the mark to one. `path` may be NULL. */
+static inline void plug_part_unmark(char *path)
+{
+    for (char *at = path; at != NULL && (at = strstr(at, PLUG_PART_MARK)) != NULL;) {
+        const char *rest = at + strspn(at, "/");
+        memmove(at + 1, rest, strlen(rest) + 1);
+    }
+}
+
 #endif

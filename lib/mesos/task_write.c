@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "containers/volume_parts.h"
 #include "domain/mesos_checks.h"
 #include "mesos/container_read.h"
 #include "mesos/fields.h"
@@ -78,12 +77,7 @@ static Mesos__V1__Volume *create_volume(const struct mu_volume *v)
     m->container_path = mu_xstrdup(v->container_path);
     m->mode = v->read_only ? MESOS__V1__VOLUME__MODE__RO : MESOS__V1__VOLUME__MODE__RW;
     if (v->host_path == NULL || strncmp(v->host_path, shared, strlen(shared)) != 0) {
-        /* An external containerizer gets a plain path. */
-        const char *part = plug_part_of(v->host_path);
-        m->host_path = part != NULL
-                           ? mu_xasprintf("%.*s/%s", (int)(part - v->host_path),
-                                          v->host_path, part + strlen(PLUG_PART_MARK))
-                           : mu_xstrdup(v->host_path);
+        m->host_path = mu_xstrdup(v->host_path);
         return m;
     }
     /* A directory that all tasks of a group share: see struct mu_volume. */

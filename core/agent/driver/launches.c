@@ -15,6 +15,7 @@
 #include "base/alloc.h"
 #include "base/map.h"
 #include "containers/images/pushed.h"
+#include "containers/volume_parts.h"
 #include "domain/resource_forms.h"
 #include "domain/task.h"
 
@@ -214,7 +215,11 @@ static void work_resolve(void *arg)
         list_volumes(l, &t->executor->resources, t);
     }
     for (size_t i = 0; i < t->own_volumes.count; i++) {
+        plug_part_unmark(t->own_volumes.v[i]); /* to match the sources of the mounts */
         plug_sent_put_aside(t->own_volumes.v[i]);
+    }
+    for (size_t i = 0; i < t->shared_volumes.count; i++) {
+        plug_part_unmark(t->shared_volumes.v[i]);
     }
 }
 

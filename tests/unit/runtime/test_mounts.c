@@ -206,6 +206,8 @@ static void links_stay_in_their_volume_or_sandbox(void **state)
     } cases[] = {
         {"/db=data/a/b data=@/v", "/db=@/v///a/b data=@/v", NULL},
         {"/db=data/near/file data=@/v", "/db=@/v///real/file data=@/v", NULL},
+        {"/db=@///v////up", "/db=@/v/up", NULL},
+        {"/db=data///a///b data=@///v", "/db=@/v///a/b data=@/v", NULL},
         {"/db=current/new", "/db=v1/new", NULL},
         {"!/all=. data=@/v", "!/all=@/box !/all/data=@/v data=@/v", NULL},
         {"/db/wal=@/outside !/db=data data=@/v", "!/db=@/v /db/wal=@/outside data=@/v",

@@ -190,6 +190,7 @@ int mount_paths_resolve(struct mu_task_info *task,
     for (size_t i = 0; rc == 0 && i < plan.mounts.count; i++) {
         const struct planned_mount *m = &plan.mounts.v[i];
         mu_auto_free char *source = NULL;
+        plug_part_unmark(m->source.base); /* only find_source() may mark a part */
         rc = find_source(m, &user, &source, err);
         /* The engine fills only a volume that is empty, and then makes the mount point.
          */
