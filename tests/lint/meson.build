@@ -22,6 +22,9 @@ mypy = find_program('mypy', required: false)
 if mypy.found()
     test('python_types', mypy, suite: 'lint', timeout: 120, args: ['--strict', '--cache-dir=/dev/null', test_source_root / 'scripts' / 'batch-sources',
         files('../runner/passes.py', '../runner/phase.py', '../runner/summary.py', '../swaps/swaps.py')])
+    # Only the image has psycopg2 and psutil.
+    test('python_types_postgres', mypy, suite: 'lint', timeout: 120,
+        args: ['--strict', '--cache-dir=/dev/null', '--disable-error-code=import', test_source_root / 'docs/examples/postgres17'])
 endif
 shellcheck = find_program('shellcheck', required: false)
 if shellcheck.found()

@@ -8,11 +8,13 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
+from typing import Any, BinaryIO
 
 import psycopg2
 from psycopg2.sql import SQL, Identifier, Literal
 
-from instance import DATA, DATABASE, LOCAL, NAMES, SUPERVISOR_PORT, USER, ask, login, password, primary, query, request, say, states
+from instance import DATA, DATABASE, LOCAL, NAMES, SUPERVISOR_PORT, USER, Server, ask, login, password, primary, query, request, say, states
 
 DUMP = DATA / "dump/all.sql"
 OWN_STAMP = DATA / "dump.stamp"  # tells this instance's dump from a restored one
@@ -22,37 +24,37 @@ LAST_LINE = b"-- PostgreSQL database cluster dump complete"
 PSQL = "psql", "--no-psqlrc", "--quiet", "--output=/dev/null"
 
 
-def variables(server, database="postgres"):
+def variables(server: Server, database: str = "postgres") -> dict[str, str]:
     return {**os.environ, "PGDATABASE": database, **{"PG" + key.upper().replace("_", ""): value for key, value in server.items()}}
 
 
-def named(statement, *names):
+def named(statement: str, *names: str) -> Any:
     return SQL(statement).format(*map(Identifier, names))
 
 
-def set_password(server, role, secret):
+def set_password(server: Server, role: str, secret: str) -> None:
     # A new primary may have no standby yet. A failed statement must not bring the password into the log.
     query(server, named("set synchronous_commit = local; set log_min_error_statement = panic; alter role {} superuser login password ", role) + Literal(password(secret)))
 
 
-def set_logins(server):
+def set_logins(server: Server) -> None:
     if not query(server, "select 1 from pg_roles where rolname = 'patroni'"):
         query(server, "create role patroni replication")
     set_password(server, "patroni", "patroni")
     set_password(server, USER, "postgres")
 
 
-def databases(server):
+def databases(server: Server) -> list[str]:
     return query(server, "select datname from pg_database where datallowconn order by 1")
 
 
 # ---- the files ----
 
-def stamp():
+def stamp() -> str:
     return f"{DUMP.stat().st_ino} {DUMP.stat().st_ctime_ns}"
 
 
-def tidy():
+def tidy() -> None:
     """Call this while no command runs. It puts a restored dump where the next backup does not overwrite it."""
     shutil.rmtree(SCRATCH, ignore_errors=True)
     if DUMP.exists() and OWN_STAMP.exists() and OWN_STAMP.read_text() == stamp():
@@ -61,18 +63,18 @@ def tidy():
         DUMP.rename(RESTORED)
 
 
-def restored_times():
+def restored_times() -> dict[str, float] | None:
     return {"arrived": RESTORED.stat().st_ctime, "written": RESTORED.stat().st_mtime} if RESTORED.exists() else None
 
 
 @contextlib.contextmanager
-def scratch_folder():
+def scratch_folder() -> Iterator[pathlib.Path]:
     SCRATCH.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(dir=SCRATCH) as folder:
         yield pathlib.Path(folder)
 
 
-def dump():
+def dump() -> None:
     DUMP.parent.mkdir(exist_ok=True)
     DUMP.unlink(missing_ok=True)
     with scratch_folder() as folder:
@@ -83,7 +85,7 @@ def dump():
 
 # ---- reading a dump ----
 
-def replay(path, server):
+def replay(path: pathlib.Path, server: Server) -> None:
     """Every dump creates a role that exists. Any other error is a failure."""
     with path.open("rb") as file:
         file.seek(max(0, path.stat().st_size - 500))
@@ -96,10 +98,10 @@ def replay(path, server):
 
 
 @contextlib.contextmanager
-def scratch_server(path):
+def scratch_server(path: pathlib.Path) -> Iterator[Server]:
     """Yields a private server that has loaded the dump."""
     with scratch_folder() as folder:
-        def call(*words):
+        def call(*words: str) -> None:
             subprocess.run([*words, f"--pgdata={folder}/data"], stdout=subprocess.DEVNULL, check=True)
         call("initdb", "--no-sync", "--auth=trust", f"--username={USER}")
         call("pg_ctl", "start", f"--log={folder}/log", f"--options=-k {folder} -h '' -c fsync=off -c autovacuum=off -c max_locks_per_transaction=1024")
@@ -111,7 +113,7 @@ def scratch_server(path):
             call("pg_ctl", "stop", "--mode=immediate")
 
 
-def verify():
+def verify() -> None:
     check = os.environ.get("POSTGRES_BACKUP_CHECK")
     with scratch_server(DUMP) as server:
         if check and query(server, check, database=DATABASE) != [True]:
@@ -121,7 +123,7 @@ def verify():
     say("The backup loads, and has data.")
 
 
-def initialize():
+def initialize() -> None:
     """Patroni calls this once, before the first primary gets traffic."""
     if RESTORED.exists():
         replay(RESTORED, LOCAL)
@@ -131,13 +133,13 @@ def initialize():
         for path in sorted(pathlib.Path("/docker-entrypoint-initdb.d").glob("*")):
             if path.suffix not in (".sql", ".sh"):
                 sys.exit(f"{path} must end with .sql or .sh.")
-            subprocess.run(["bash", "-e", path] if path.suffix == ".sh" else [*PSQL, "--set=ON_ERROR_STOP=1", f"--file={path}"], env=variables(LOCAL, DATABASE), check=True)
+            subprocess.run(["bash", "-e", str(path)] if path.suffix == ".sh" else [*PSQL, "--set=ON_ERROR_STOP=1", f"--file={path}"], env=variables(LOCAL, DATABASE), check=True)
     set_logins(LOCAL)
 
 
 # ---- replacing the databases ----
 
-def copy_database(source, name):
+def copy_database(source: Server, name: str) -> None:
     with subprocess.Popen(["pg_dump", "--create"], env=variables(source, name), stdout=subprocess.PIPE) as reader:
         subprocess.run([*PSQL, "--set=ON_ERROR_STOP=1"], env=variables(primary()), stdin=reader.stdout, check=True)
     if reader.returncode:
@@ -145,7 +147,7 @@ def copy_database(source, name):
     query(primary(), "analyze", database=name)
 
 
-def exchange(staged, kept):
+def exchange(staged: dict[str, str], kept: dict[str, str]) -> None:
     """Rename all databases in one transaction. Both arguments map the real names to others."""
     steps = []
     for name in staged:
@@ -161,7 +163,7 @@ def exchange(staged, kept):
     sys.exit("Clients keep connecting, so no database was replaced. Stop them, and try again.")
 
 
-def load(source):
+def load(source: BinaryIO) -> None:
     """The dump passes a scratch server. So a bad one changes nothing, and its databases can arrive under other names, with all their settings."""
     now = time.strftime("%Y%m%d_%H%M%S", time.gmtime())
     with scratch_folder() as folder:
@@ -183,13 +185,13 @@ def load(source):
     say(f"Loaded: {', '.join(staged)}. The replaced data stays until you drop these databases: {', '.join(kept.values())}.")
 
 
-def load_input():
+def load_input() -> None:
     if sys.stdin.isatty():
         sys.exit("Give the output of pg_dumpall as the input: database load <FILE")
     load(sys.stdin.buffer)
 
 
-def restore():
+def restore() -> None:
     # The instance with the dump has just been restarted.
     deadline = time.monotonic() + 20
     while len(known := states(NAMES)) < len(NAMES) and time.monotonic() < deadline:
@@ -197,7 +199,7 @@ def restore():
     found = {name: state["restored"] for name, state in known.items() if state["restored"]}
     if not found:
         sys.exit("No instance has a restored dump. First run 'muster volume restore APP --backup=latest'.")
-    last = max(found, key=lambda name: found[name]["arrived"])
+    last = max(found, key=lambda name: float(found[name]["arrived"]))
     say(f"Loading the dump of {time.strftime('%F %T', time.gmtime(found[last]['written']))} UTC.")
     with request(last, SUPERVISOR_PORT, "/restored", seconds=60, headers=login()) as source:
         load(source)

@@ -6,6 +6,7 @@ import json
 import os
 import pathlib
 import urllib.request
+from typing import Any
 
 import psycopg2
 
@@ -18,41 +19,41 @@ PATRONI_PORT, SUPERVISOR_PORT = 8008, 8009
 USER, DATABASE = os.environ["POSTGRES_USER"], os.environ["POSTGRES_DB"]
 DATA = pathlib.Path("/data")
 PGDATA = DATA / "postgres"
-# A server is a dictionary of libpq's parameters.
+Server = dict[str, str]  # libpq's parameters
 LOCAL = {"host": "/run/postgresql", "user": USER}
 
 
-def say(text):
+def say(text: str) -> None:
     print(text, flush=True)
 
 
-def password(name):
+def password(name: str) -> str:
     return pathlib.Path(f"/run/secrets/{name}-password").read_text().rstrip("\n")
 
 
-def login():
+def login() -> dict[str, str]:
     """The header with which Patroni and the supervisors accept changes."""
     return {"Authorization": "Basic " + base64.b64encode(f"patroni:{password('patroni')}".encode()).decode()}
 
 
-def primary():
+def primary() -> Server:
     return {"host": ",".join([NAME, *PEERS]), "user": "patroni", "password": password("patroni"), "target_session_attrs": "primary"}
 
 
-def has_data():
+def has_data() -> bool:
     return (PGDATA / "global/pg_control").exists()
 
 
-def query(server, statement, values=None, database="postgres"):
+def query(server: Server, statement: Any, database: str = "postgres") -> list[Any]:
     """Returns the first column. Several statements are one transaction."""
     with contextlib.closing(psycopg2.connect(**server, dbname=database, connect_timeout=5)) as connection:
         connection.autocommit = True
         cursor = connection.cursor()
-        cursor.execute(statement, values)
+        cursor.execute(statement)
         return [row[0] for row in cursor] if cursor.description else []
 
 
-def request(name, port, path, body=None, seconds=3, **options):
+def request(name: str, port: int, path: str, body: Any = None, seconds: int = 3, **options: Any) -> Any:
     # Docker may have given the container a proxy for the outside.
     opener = urllib.request.OpenerDirector()
     for handler in urllib.request.HTTPHandler, urllib.request.HTTPErrorProcessor, urllib.request.HTTPDefaultErrorHandler:
@@ -61,7 +62,7 @@ def request(name, port, path, body=None, seconds=3, **options):
     return opener.open(urllib.request.Request(f"http://{name}:{port}{path}", data, **options), timeout=seconds)
 
 
-def ask(name, port, path, body=None, **options):
+def ask(name: str, port: int, path: str, body: Any = None, **options: Any) -> Any:
     """The JSON of a good answer, or None."""
     try:
         with request(name, port, path, body, **options) as answer:
@@ -70,6 +71,6 @@ def ask(name, port, path, body=None, **options):
         return None
 
 
-def states(names):
+def states(names: list[str]) -> dict[str, Any]:
     """What the supervisors say of their volumes. A supervisor that does not answer is left out."""
     return {name: state for name in names if (state := ask(name, SUPERVISOR_PORT, "/state"))}

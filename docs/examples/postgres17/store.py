@@ -7,6 +7,7 @@ import shutil
 import signal
 import sys
 import time
+from collections.abc import Callable
 
 from instance import DATA, NAME, NAMES, PEERS, ask, has_data, say, states
 
@@ -16,15 +17,15 @@ FORMED = FOLDER / "formed"  # this member has been part of a majority
 DISCARD = DATA / "discard-etcd"
 
 
-def peer_url(name):
+def peer_url(name: str) -> str:
     return f"http://{name}:2380"
 
 
-def has_majority(name):
+def has_majority(name: str) -> bool:
     return ask(name, PORT, "/v3/kv/range", {"key": "AA=="}) is not None
 
 
-def enter_through(peer):
+def enter_through(peer: str) -> str | None:
     """Returns etcd's --initial-cluster-state, or None if the store cannot take this member now."""
     listed = has_majority(peer) and ask(peer, PORT, "/v3/cluster/member/list", {})
     if not listed:
@@ -38,7 +39,7 @@ def enter_through(peer):
     return "existing" if ask(peer, PORT, "/v3/cluster/member/add", {"peerURLs": [peer_url(NAME)]}) else None
 
 
-def enter(tell):
+def enter(tell: Callable[[str], None]) -> str:
     while not (FOLDER / "member/wal").exists():
         known = states(PEERS)
         members = [peer for peer, state in known.items() if state["hasStore"]]
@@ -55,7 +56,7 @@ def enter(tell):
     return "existing"
 
 
-def command(tell):
+def command(tell: Callable[[str], None]) -> list[str]:
     """Wait until this member may start. tell() gets the reason for each wait."""
     if DISCARD.exists():
         shutil.rmtree(FOLDER, ignore_errors=True)
@@ -66,7 +67,7 @@ def command(tell):
             "--initial-cluster=" + ",".join(f"{name}={peer_url(name)}" for name in NAMES), f"--initial-cluster-state={enter(tell)}"]
 
 
-def survive():
+def survive() -> None:
     empty = [peer for peer, state in states(PEERS).items() if not state["hasStore"] and not state["hasData"]]
     if empty != PEERS or not has_data():
         sys.exit("Nothing has changed. This instance must have the data, and both others must run with empty volumes.")

@@ -14,6 +14,7 @@ import socket
 import sys
 import threading
 import time
+from typing import Any
 
 import psutil
 import psycopg2
@@ -35,12 +36,12 @@ FIRST_SETTINGS = {
         "tcp_keepalives_idle": 10, "tcp_keepalives_interval": 5, "tcp_keepalives_count": 3}}}
 
 
-def own_address():
+def own_address() -> str:
     """Patroni remembers the address of a name for ten minutes, and each container gets a new one. Without the other standby's answer, none takes over."""
-    return next(entry.address for link, entries in psutil.net_if_addrs().items() for entry in entries if link != "lo" and entry.family == socket.AF_INET)
+    return next(str(entry.address) for link, entries in psutil.net_if_addrs().items() for entry in entries if link != "lo" and entry.family == socket.AF_INET)
 
 
-def patroni_command(may_initialize):
+def patroni_command(may_initialize: bool) -> list[str]:
     own = {"username": "patroni", "password": password("patroni")}
     settings = {
         "scope": SERVICE, "name": NAME, "log": {"level": "WARNING"}, "watchdog": {"mode": "off"},
@@ -60,35 +61,36 @@ def patroni_command(may_initialize):
     return ["patroni", str(path)]
 
 
-def has_standby(status):
+def has_standby(status: dict[str, Any]) -> bool:
     return any(row["sync_state"] in ("quorum", "sync") for row in status.get("replication", []))
 
 
-def replayed_file():
+def replayed_file() -> str | None:
     """The file of the log that PostgreSQL replays or waits for. Its title tells that even while it takes no connections."""
     titles = (" ".join(process.info["cmdline"] or []) for process in psutil.process_iter(["cmdline"]))
     return next((found[1] for title in titles if (found := re.search(r"startup .*\b([0-9A-F]{24})\b", title))), None)
 
 
 class Supervisor:
-    def __init__(self):
-        self.children = {}  # name -> process id
-        self.fault = "starts"  # None: healthy
+    def __init__(self) -> None:
+        self.children: dict[str, int] = {}  # name -> process id
+        self.fault: str | None = "starts"  # None: healthy
         self.is_stopping = False
         self.has_set_password = False
-        self.position, self.position_since = None, 0
-        self.synchronous_term = None
+        self.position: str | None = None
+        self.position_since = 0.0
+        self.synchronous_term: tuple[Any, Any] | None = None
 
-    def tell(self, fault):
+    def tell(self, fault: str | None) -> None:
         if fault != self.fault:
             say(f"{NAME} {fault or 'is healthy'}")
         self.fault = fault
         self.end_if_due()
 
-    def start(self, command):
+    def start(self, command: list[str]) -> None:
         self.children[command[0]] = os.posix_spawnp(command[0], command, os.environ)
 
-    def end_if_due(self):
+    def end_if_due(self) -> None:
         if self.is_stopping:
             self.stop()
         # The first process also inherits PostgreSQL's processes.
@@ -97,13 +99,13 @@ class Supervisor:
                 if self.children[name] == pid:
                     sys.exit(f"{name} has ended")
 
-    def stop_child(self, name):
+    def stop_child(self, name: str) -> None:
         if name in self.children:
             os.kill(self.children[name], signal.SIGTERM)
             while os.wait()[0] != self.children[name]:
                 pass
 
-    def stop(self):
+    def stop(self) -> None:
         self.fault = "stops"
         was_primary = ask("127.0.0.1", PATRONI_PORT, "/primary")
         self.stop_child("patroni")
@@ -115,7 +117,7 @@ class Supervisor:
         dumps.tidy()
         sys.exit(0)
 
-    def is_first_database(self):
+    def is_first_database(self) -> bool:
         """A new store does not know that another instance has data."""
         while not has_data():
             known = states(PEERS)
@@ -127,7 +129,7 @@ class Supervisor:
             time.sleep(1)
         return False
 
-    def renew_if_stuck(self):
+    def renew_if_stuck(self) -> None:
         """After a long absence, the primary has deleted the log that this standby needs. Patroni would wait for ever."""
         position = replayed_file()
         if position is None or position != self.position:
@@ -142,7 +144,7 @@ class Supervisor:
                 query(primary(), "select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_type = 'physical' and wal_status = 'lost'")
                 request("127.0.0.1", PATRONI_PORT, "/reinitialize", {}, headers=login()).close()
 
-    def holds_role(self):
+    def holds_role(self) -> bool:
         """Patroni 4.0 lets a first or lone primary commit by itself until a standby has come, even in strict mode. So clients must wait for that."""
         status = ask("127.0.0.1", PATRONI_PORT, "/primary") or {}
         if status.get("role") != "primary":
@@ -152,7 +154,7 @@ class Supervisor:
             self.synchronous_term = term
         return term == self.synchronous_term
 
-    def look(self):
+    def look(self) -> str | None:
         """Returns the fault. Planned work stops an instance while the others are healthy, so a healthy standby must be able to take over."""
         status = ask("127.0.0.1", PATRONI_PORT, "/patroni") or {}
         if status.get("role") == "primary" and status["state"] == "running":
@@ -167,7 +169,7 @@ class Supervisor:
         self.renew_if_stuck()
         return f"follows no primary (PostgreSQL: {status.get('state', 'not started')})"
 
-    def run(self):
+    def run(self) -> None:
         self.start(store.command(self.tell))
         while not store.has_majority("127.0.0.1"):
             self.tell("waits for a majority of the store")
@@ -186,29 +188,30 @@ class Supervisor:
 
 
 class Requests(http.server.BaseHTTPRequestHandler):
+    supervisor: Supervisor
     timeout = 600
 
-    def handle(self):
+    def handle(self) -> None:
         with contextlib.suppress(ConnectionError):  # checks hang up early
             super().handle()
 
-    def answer(self, status, value):
+    def answer(self, status: int, value: Any) -> None:
         self.send_response_only(status)
         self.end_headers()
         self.wfile.write(json.dumps(value).encode())
 
-    def may_have_dump(self):
+    def may_have_dump(self) -> bool:
         is_allowed = self.path == "/restored" and hmac.compare_digest(self.headers.get("Authorization", "").encode(), login()["Authorization"].encode())
         if not is_allowed:
             self.answer(403, "forbidden")
         return is_allowed
 
-    def do_GET(self):
+    def do_GET(self) -> None:
         if self.path == "/health":
-            fault = self.server.supervisor.fault
+            fault = self.supervisor.fault
             self.answer(503 if fault else 200, fault)
         elif self.path == "/primary":
-            holds = self.server.supervisor.holds_role()
+            holds = self.supervisor.holds_role()
             self.answer(200 if holds else 503, holds)
         elif self.path == "/state":
             self.answer(200, {"hasStore": store.FORMED.exists(), "hasData": has_data(), "restored": dumps.restored_times()})
@@ -218,13 +221,13 @@ class Requests(http.server.BaseHTTPRequestHandler):
                 self.end_headers()
                 shutil.copyfileobj(file, self.wfile)
 
-    def do_DELETE(self):
+    def do_DELETE(self) -> None:
         if self.may_have_dump():
             dumps.RESTORED.unlink(missing_ok=True)
             self.answer(200, "deleted")
 
 
-def run():
+def run() -> None:
     if NAME not in NAMES:
         sys.exit("This service needs Muster, and exactly three instances.")
     if not password("postgres") or not password("patroni") or USER == "patroni":
@@ -235,7 +238,7 @@ def run():
     (PGDATA / "postmaster.pid").unlink(missing_ok=True)
     server = http.server.ThreadingHTTPServer(("", SUPERVISOR_PORT), Requests)
     server.socket.listen(128)  # each host checks the role
-    server.supervisor = Supervisor()
-    signal.signal(signal.SIGTERM, lambda *_: setattr(server.supervisor, "is_stopping", True))
+    Requests.supervisor = Supervisor()
+    signal.signal(signal.SIGTERM, lambda *_: setattr(Requests.supervisor, "is_stopping", True))
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    server.supervisor.run()
+    Requests.supervisor.run()
