@@ -118,6 +118,9 @@ def a_standby_misses_more_than_the_primary_keeps(site):
     away = without(site.hosts[1:], site.primary())[0]
     site.desk.run("muster task exec shop/db patronictl edit-config --force -p max_slot_wal_keep_size=128MB")
     away.cut_power()
+    # A checkpoint would wait for a sender whose connection is full.
+    senders = "muster task exec shop/db psql -Atc 'select count(*) from pg_stat_replication' 2>/dev/null"
+    wait(lambda: site.desk.attempt(senders)[1].strip() == "1", "the primary gives the standby up", 180, every=1)
     fill = "select pg_logical_emit_message(true, '', ''); select pg_switch_wal(); checkpoint; select wal_status from pg_replication_slots"
     wait(lambda: "lost" in site.desk.attempt("muster task exec shop/db psql", text=fill)[1], "the primary deletes the log that the standby needs", 180, every=0.5)
     site.bring_back(away)

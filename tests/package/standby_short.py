@@ -59,7 +59,7 @@ def orders_and_backups_go_on_without_the_host_of_address_and_primary():
             victim, = (host for host in c.hosts if c.get("/muster/addresses")["addresses"][0]["holders"] == [host.ip])
             move_primary(c, victim)
             with Client(book, rate=2) as client:
-                call("ip", "link", "set", f"muv{victim.number}", "nomaster")
+                call("ip", "link", "set", f"muv{victim.number}", "down")  # without only the bridge, the tunnel could still reach this host
                 client.wait_for_orders()
             book.audit()
             wait(lambda: primary(c) not in ([], [victim.ip]), "the leader knows the next primary")
@@ -76,4 +76,5 @@ if __name__ == "__main__":
         debian_image()
     else:
         cluster.use_cheaper_programs()
+        tempfile.tempdir = "/dev/shm"  # the image is written five times
         cluster.main(orders_and_backups_go_on_without_the_host_of_address_and_primary)
