@@ -386,6 +386,65 @@ static void the_move_of_volumes_waits_for_the_others(void **state)
     close_database(&d);
 }
 
+static void a_drain_stops_all_instances_whose_volumes_share_the_host(void **state)
+{
+    struct database d;
+    (void)state;
+    struct mu_app *a = database_app(RESIDENT, 2, "one");
+    a->constraints[0].op = MU_OP_CLUSTER;
+    open_with(&d, a, 1);
+    d.wanted = 0;
+    fake_drain(&d.w, fake_task(&d.w, d.holder)->agent);
+    live_for(&d, 10000);
+    assert_int_equal(d.holder_stopped_as, 2);
+    close_database(&d);
+}
+
+static void a_start_with_fewer_instances_has_the_data_of_the_last_holder(void **state)
+{
+    static const char *const shrinks_as[] = {NULL, "one", "two"};
+    (void)state;
+    for (size_t n = 0; n < 3 * COUNT_OF(shrinks_as); n++) {
+        struct database d;
+        open_database(&d, RESIDENT, 1);
+        d.is_judged = false;
+        (void)snprintf(d.holder, sizeof(d.holder), "%s", fake_nth(&d.w, "/db", n % 3));
+        mu_auto_free char *volume = mu_xstrdup(volume_of(&d.w, d.holder));
+        if (shrinks_as[n / 3] != NULL) {
+            put_database(&d, database_app(RESIDENT, 1, shrinks_as[n / 3]));
+            live_for(&d, 20000);
+            d.holder[0] = '\0'; /* the stop finds no holder */
+        }
+        put_database(&d, database_app(RESIDENT, 0, "one"));
+        live_for(&d, 5000);
+        fail_over(&d, 0);
+        put_database(&d, database_app(RESIDENT, 1, "one"));
+        live_for(&d, 10000);
+        assert_string_equal(volume_of(&d.w, fake_nth(&d.w, "/db", 0)), volume);
+        close_database(&d);
+    }
+}
+
+static void canaries_and_strategies_end_with_the_holder(void **state)
+{
+    (void)state;
+    for (uint32_t n = 0; n < 9; n++) {
+        struct database d;
+        open_database(&d, STATELESS, n);
+        struct mu_app *a = database_app(STATELESS, 3, "two");
+        a->upgrade.min_health_ppm = n / 3 * 500000;
+        a->release.is_set = true;
+        a->release.canaries = n % 3;
+        a->release.watch_ms = 1000;
+        a->release.deadline_ms = MINUTE_MS;
+        put_database(&d, a);
+        live_for(&d, MINUTE_MS);
+        assert_false(view_deployment(&d.w).found);
+        assert_int_equal(d.holder_stopped_as, 3);
+        close_database(&d);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -397,6 +456,9 @@ int main(void)
         cmocka_unit_test(a_holder_without_its_agent_is_not_taken_first),
         cmocka_unit_test(a_single_server_makes_way_for_a_cluster_that_stops_as_a_whole),
         cmocka_unit_test(the_move_of_volumes_waits_for_the_others),
+        cmocka_unit_test(a_drain_stops_all_instances_whose_volumes_share_the_host),
+        cmocka_unit_test(a_start_with_fewer_instances_has_the_data_of_the_last_holder),
+        cmocka_unit_test(canaries_and_strategies_end_with_the_holder),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -238,6 +238,7 @@ struct scheduler_home_record {
     bool has_data;    /* a task may have written data there */
     bool is_given_up; /* its volumes must be destroyed */
     bool is_kept;     /* no instance is wanted there, but the data is kept */
+    bool is_behind;   /* as in struct sched_home */
     bool keeps_data;  /* with is_given_up: the agent keeps the data for a while */
     struct mu_pairs restore, restore_roots; /* as in struct sched_home */
     struct mu_strings added, doomed;        /* likewise */

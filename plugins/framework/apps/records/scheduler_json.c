@@ -417,6 +417,7 @@ static void home_state_encode(struct mu_jw *w, const struct scheduler_home_recor
     mu_jw_opt_true(w, "made", h->has_data);
     mu_jw_opt_true(w, "given_up", h->is_given_up);
     mu_jw_opt_true(w, "kept", h->is_kept);
+    mu_jw_opt_true(w, "behind", h->is_behind);
 }
 
 static void home_encode(struct mu_jw *w, const struct scheduler_home_record *h)
@@ -490,6 +491,7 @@ static struct scheduler_home_record *home_decode(struct mu_jr *r, const struct m
     h->has_data = mu_jr_bool(r, o, "made");
     h->is_given_up = mu_jr_bool(r, o, "given_up");
     h->is_kept = mu_jr_bool(r, o, "kept");
+    h->is_behind = mu_jr_bool(r, o, "behind");
     if (MU_ID_EMPTY(h->id) || h->app_id == NULL) {
         mu_jr_fail(r, "id", "the home of an instance needs an id and an app");
     }

@@ -194,6 +194,7 @@ static int propose_switch(struct scheduler *s,
     }
     r->is_switched = true;
     r->is_kept = old != NULL ? !old->is_wanted : app->instances == 0;
+    r->is_behind = old != NULL && c->create_only && old->is_behind;
     r->is_hidden = old != NULL ? old->is_hidden : home_must_hide(app);
     ids_draw(s, old != NULL ? old->number : 0, &r->id);
     return 0;

@@ -1,6 +1,8 @@
 /* See handover.h. */
 #include "machine/deployments/handover.h"
 
+#include <string.h>
+
 #include "base/check.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/goals.h"
@@ -161,6 +163,20 @@ must_await(const struct scheduler *s, enum stop_rank rank, const struct sched_ta
     return rank != RANK_UNREADY_HOLDER || stop_rank_of(s, other) != rank;
 }
 
+/* Count the instances that have stopped for the drain of the host of t. Their volumes are
+ * there, so they return only after t has stopped too. */
+static uint32_t count_drained_beside(const struct scheduler *s,
+                                     const struct sched_task *t)
+{
+    uint32_t count = 0;
+    for (const struct sched_home *h = homes_first(s, t->app->id);
+         h != NULL && t->is_leaving; h = homes_next(s, h)) {
+        count += h->is_wanted && (h->task == NULL || h->task->phase == TASK_ENDED) &&
+                 strcmp(h->agent_id.s, t->agent->id.s) == 0;
+    }
+    return count;
+}
+
 static struct stop_obstacle find_obstacle(const struct scheduler *s,
                                           const struct sched_task *t)
 {
@@ -181,7 +197,7 @@ static struct stop_obstacle find_obstacle(const struct scheduler *s,
     }
     struct goal g;
     goal_of(a, &g);
-    if (tally_alive(&a->tally) < g.count) {
+    if (tally_alive(&a->tally) + count_drained_beside(s, t) < g.count) {
         return (struct stop_obstacle){OBSTACLE_MISSING, NULL};
     }
     return (struct stop_obstacle){

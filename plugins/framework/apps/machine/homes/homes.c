@@ -156,6 +156,7 @@ void homes_load(struct scheduler *s, const struct scheduler_home_record *r)
     /* is_kept means that the home is kept without an instance. Check is_given_up too,
      * because a wipe writes a record that sets only is_given_up. */
     h->is_wanted = !r->is_kept && !r->is_given_up;
+    h->is_behind = r->is_behind;
     h->has_data = h->is_data_stored = r->has_data;
     h->is_loaded = true;
     h->is_hidden = r->is_hidden;

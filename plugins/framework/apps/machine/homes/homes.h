@@ -78,6 +78,8 @@ struct sched_home {
     /* The app wants an instance here. After scaling down, the home is kept without an
      * instance. */
     bool is_wanted;
+    /* It is idle, and the holder of a role may have newer data in another home. */
+    bool is_behind;
     /* A task may have written data there. Without data, the home can be replaced. */
     bool has_data;
     bool is_loaded;          /* from a record, which may be older than the data */

@@ -9,6 +9,7 @@
 #include "domain/texts.h"
 #include "launch/task_info.h"
 #include "machine/apps/apps.h"
+#include "machine/deployments/handover.h"
 #include "machine/emit.h"
 #include "machine/homes/resources.h"
 #include "machine/machine.h"
@@ -17,6 +18,7 @@
 #include "machine/store/batch.h"
 #include "machine/tasks/reconcile.h"
 #include "machine/tasks/tasks.h"
+#include "services/traffic/role_check.h"
 
 /* If no offer contains a new home within this time, the request may have been lost. The
  * scheduler then gives up the home and makes a new one. Marathon has the same timeout
@@ -217,11 +219,17 @@ static void set_wanted(struct scheduler *s, struct sched_home *h, bool wanted)
                  h->app_id, h->host, h->restore.v[0].value);
     }
     h->is_wanted = wanted;
+    h->is_behind = h->is_behind && !wanted;
     store_home(s, h);
 }
 
-/* Give instances to idle homes, until the app has `count` homes with instances. The
- * lowest numbers come first. */
+static bool is_wanted_before(const struct sched_home *h, const struct sched_home *other)
+{
+    return h->is_behind != other->is_behind ? other->is_behind
+                                            : h->number < other->number;
+}
+
+/* Give instances to idle homes, until the app has `count` homes with instances. */
 static void
 want_idle(struct scheduler *s, const char *app_id, uint32_t count, bool only_restores)
 {
@@ -231,7 +239,7 @@ want_idle(struct scheduler *s, const char *app_id, uint32_t count, bool only_res
              h = homes_next(s, h)) {
             if (!h->is_wanted && h->state != HOME_GIVEN_UP &&
                 (!only_restores || h->restore.count > 0) &&
-                (lowest == NULL || h->number < lowest->number)) {
+                (lowest == NULL || is_wanted_before(h, lowest))) {
                 lowest = h;
             }
         }
@@ -254,6 +262,30 @@ static int rank_of(const struct sched_home *h)
                                                           : 3;
 }
 
+static bool houses_holder(const struct scheduler *s, const struct sched_home *h)
+{
+    return h->task != NULL && h->task->is_counted &&
+           handover_role(s, h->task) == MU_ROLE_CHECK_PASSES;
+}
+
+/* Scaling down keeps the holder of a role, whatever its number. So after a stop, the
+ * lowest number may have old data. Mark the idle homes that must not start first. */
+static void mark_behind(struct scheduler *s, const char *app_id, bool is_stopping)
+{
+    bool has_newer = !is_stopping;
+    for (struct sched_home *h = homes_first(s, app_id); h != NULL; h = homes_next(s, h)) {
+        has_newer = has_newer || houses_holder(s, h);
+    }
+    for (struct sched_home *h = homes_first(s, app_id); h != NULL && has_newer;
+         h = homes_next(s, h)) {
+        if (!h->is_wanted && !h->is_behind && h->state != HOME_GIVEN_UP &&
+            !(is_stopping && houses_holder(s, h))) {
+            h->is_behind = true;
+            store_home(s, h);
+        }
+    }
+}
+
 void homes_settle(struct scheduler *s, struct sched_app *a, uint32_t count)
 {
     for (struct sched_home *h = homes_first(s, a->id); h != NULL; h = homes_next(s, h)) {
@@ -266,6 +298,7 @@ void homes_settle(struct scheduler *s, struct sched_app *a, uint32_t count)
     want_idle(s, a->id, count, true);
     want_idle(s, a->id, count, false);
     uint32_t wanted = count_wanted(s, a->id);
+    bool was_in_use = wanted > 0;
     for (int rank = 0; rank < 3 && wanted > count; rank++) {
         for (struct sched_home *h = homes_first(s, a->id); h != NULL && wanted > count;
              h = homes_next(s, h)) {
@@ -279,6 +312,9 @@ void homes_settle(struct scheduler *s, struct sched_app *a, uint32_t count)
                 set_wanted(s, h, false);
             }
         }
+    }
+    if (was_in_use && plug_has_role_check(a->def)) {
+        mark_behind(s, a->id, count == 0);
     }
 }
 

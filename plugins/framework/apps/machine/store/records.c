@@ -192,6 +192,7 @@ void record_home(struct record_list *l, const struct sched_home *h)
     r->has_data = h->has_data;
     r->is_given_up = h->state == HOME_GIVEN_UP;
     r->is_kept = !h->is_wanted;
+    r->is_behind = h->is_behind;
     r->keeps_data = h->keeps_data;
     r->is_hidden = h->is_hidden;
     r->is_lost = h->is_lost;
