@@ -319,6 +319,21 @@ char *cli_completion_url(const char *const *words, size_t end)
     return mu_buf_take(&url);
 }
 
+static enum cli_kind propose_argument(const struct cli_completion *c,
+                                      const struct cli_command *command,
+                                      size_t position,
+                                      const char *before)
+{
+    if (command->most != CLI_ANY_NUMBER && position >= command->most) {
+        return CLI_NOTHING;
+    }
+    if (command->first == CLI_COMMAND && position > 0) {
+        propose_group(c, cli_command_own_group(before));
+        return CLI_NOTHING;
+    }
+    return propose_kind(c, position == 0 ? command->first : command->rest);
+}
+
 enum cli_kind cli_complete(const char *const *words,
                            size_t count,
                            size_t index,
@@ -340,14 +355,24 @@ enum cli_kind cli_complete(const char *const *words,
         return CLI_NOTHING;
     }
     const struct cli_command *command = cli_command_find(words[1]);
+    struct cli_command group = {0};
     size_t first = 2;
     if (cli_command_is_group(words[1])) {
-        if (index == 2) {
-            propose_group(c, cli_command_own_group(words[1]));
+        group.options = cli_command_first_of(words[1])->leading;
+        /* The verb is the first word that belongs to no option of the group. */
+        size_t verb = first;
+        while (verb < index && verb < count &&
+               count_arguments(&group, words, first, verb + 1) == 0) {
+            verb++;
+        }
+        command = &group;
+        if (verb < index && verb < count) {
+            command = cli_command_find_in(words[1], words[verb]);
+            first = verb + 1;
+        }
+        if (group.options == NULL && (verb > 2 || (index == 2 && c->word[0] == '-'))) {
             return CLI_NOTHING;
         }
-        command = count > 2 ? cli_command_find_in(words[1], words[2]) : NULL;
-        first = 3;
     }
     /* A command that does not exist has no arguments. Shells never pass an index beyond
      * the end of the line, but a person who runs `completion words` may do so. */
@@ -371,15 +396,12 @@ enum cli_kind cli_complete(const char *const *words,
         propose_options(c, command);
         return CLI_NOTHING;
     }
-    size_t position = count_arguments(command, words, first, index);
-    if (command->most != CLI_ANY_NUMBER && position >= command->most) {
+    if (command == &group) {
+        propose_group(c, cli_command_own_group(words[1]));
         return CLI_NOTHING;
     }
-    if (command->first == CLI_COMMAND && position > 0) {
-        propose_group(c, cli_command_own_group(words[index - 1]));
-        return CLI_NOTHING;
-    }
-    return propose_kind(c, position == 0 ? command->first : command->rest);
+    return propose_argument(c, command, count_arguments(command, words, first, index),
+                            words[index - 1]);
 }
 
 /* ---- the command ---- */

@@ -141,6 +141,18 @@ static void put_option(const struct cli_option_row *row, struct mu_buf *out)
     wrap(out, row->help, OPTION_INDENT);
 }
 
+void cli_help_leading(const struct cli_command *command, struct mu_buf *out)
+{
+    if (command->leading == NULL) {
+        return;
+    }
+    (void)mu_buf_printf(out, "\nOptions directly after '%.*s':\n",
+                        (int)strcspn(command->name, " "), command->name);
+    for (const enum cli_option *o = command->leading; *o != CLI_OPTION_COUNT; o++) {
+        put_option(cli_option_row(*o), out);
+    }
+}
+
 void cli_help_command(const struct cli_command *command, struct mu_buf *out)
 {
     (void)mu_buf_printf(out, "Usage: muster %s [OPTION...]%s%s\n\n", command->name,
@@ -162,6 +174,7 @@ void cli_help_command(const struct cli_command *command, struct mu_buf *out)
             }
         }
     }
+    cli_help_leading(command, out);
 }
 
 /* ---- manual page ---- */
@@ -231,6 +244,22 @@ static void put_troff_option(struct mu_buf *out, const struct cli_option_row *ro
     (void)mu_buf_putc(out, '\n');
 }
 
+static void
+put_troff_names(struct mu_buf *out, const char *title, const enum cli_option *options)
+{
+    const char *separator = title;
+    for (enum cli_option o = 0; o < CLI_OPTION_COUNT; o++) {
+        if (cli_option_is_in(o, options)) {
+            (void)mu_buf_puts(out, separator);
+            (void)mu_buf_puts(out, "\\-\\-");
+            put_troff(out, cli_option_row(o)->name);
+            separator = ", ";
+        }
+    }
+    /* The separator is a comma if there was at least one option. */
+    (void)mu_buf_puts(out, separator[0] == ',' ? ".\n" : "");
+}
+
 static void put_troff_command(struct mu_buf *out, const struct cli_command *c)
 {
     (void)mu_buf_printf(out, ".TP\n.B muster %s ", c->name);
@@ -244,17 +273,8 @@ static void put_troff_command(struct mu_buf *out, const struct cli_command *c)
         put_troff_text(out, c->text);
     }
     /* All commands have the common options, so only the section OPTIONS lists them. */
-    const char *separator = ".br\nOptions: ";
-    for (enum cli_option o = 0; o < CLI_OPTION_COUNT; o++) {
-        if (cli_option_is_in(o, c->options)) {
-            (void)mu_buf_puts(out, separator);
-            (void)mu_buf_puts(out, "\\-\\-");
-            put_troff(out, cli_option_row(o)->name);
-            separator = ", ";
-        }
-    }
-    /* The separator is a comma if there was at least one option. */
-    (void)mu_buf_puts(out, separator[0] == ',' ? ".\n" : "");
+    put_troff_names(out, ".br\nOptions: ", c->options);
+    put_troff_names(out, ".br\nBefore the verb: ", c->leading);
 }
 
 static const char manual_head[] =

@@ -14,6 +14,8 @@ void cli_help_all(struct mu_buf *out);
 /* One line for each command. If `group` is not "", such as "app",
  * only the commands of that group are listed. */
 void cli_help_list(const char *group, struct mu_buf *out);
+/* The options between the group and the verb, if the command has any. */
+void cli_help_leading(const struct cli_command *command, struct mu_buf *out);
 /* Everything about one command. */
 void cli_help_command(const struct cli_command *command, struct mu_buf *out);
 /* The sections about the commands in the manual page muster(1). */

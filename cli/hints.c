@@ -115,7 +115,7 @@ static void hint_own_group(struct cli_session *s, const char *word)
 void cli_hints_before(struct cli_session *s)
 {
     bool searches = cli_has(&s->args, CLI_GREP) || cli_has(&s->args, CLI_LOGS_SINCE);
-    if (s->wants_json && strcmp(verb_of(s), "logs") == 0 && !searches) {
+    if (s->wants_json && cli_takes(s->command, CLI_ONE_STREAM) && !searches) {
         cli_hint(s, "Warning: --json does not change the output of tasks. A search "
                     "prints JSON: muster app logs APP --since=1h --json");
     }

@@ -67,6 +67,7 @@ static void print_group(struct cli_session *s, const char *group)
     mu_buf_init(&out, HELP_MAX);
     (void)mu_buf_printf(&out, "Usage: muster %s COMMAND\n\n", group);
     cli_help_list(cli_command_own_group(group), &out);
+    cli_help_leading(cli_command_first_of(group), &out);
     (void)mu_buf_puts(&out, "\nFor the options of a command: muster help ");
     (void)mu_buf_printf(&out, "%s COMMAND\n", group);
     cli_write(s, mu_buf_str(&out), out.len);

@@ -332,6 +332,10 @@ static int admit_waiting(struct forwarding *f)
             return give_up(f, &o);
         }
         say_trouble(f, o.err.text);
+        /* Such a refusal of the agent lasts, and each one is an entry of the history. */
+        if ((o.status == 500 || o.status == 501) && f->waiting_since_ms == 0) {
+            f->retry_at_ms = rt_clock_now_ms() + QUIET_MS;
+        }
     }
     bool is_overdue =
         f->waiting_since_ms != 0 && rt_clock_now_ms() - f->waiting_since_ms >= WAIT_MS;

@@ -114,6 +114,8 @@ def bad_frames_end_the_stream(c, task, port):
     upgrade = {"Connection": "Upgrade", "Upgrade": "muster-forward"}
     for end in "0", "65536", "x", "1?host=x":
         check(c.ask("GET", f"/muster/tasks/{task}/forward/{end}", headers=upgrade)[0] == 400, "a bad port is refused", end)
+    for end in "forward//1", "/forward/1", "forward/1/x", "forward/1" + "/" * 3000:
+        check(c.ask("GET", f"/muster/tasks/{task}/{end}", headers=upgrade)[0] in (400, 404), "a path that the history would miss opens nothing", end)
     for bad in frame(9), frame(0), frame(1, 65537), frame(3, 1), frame(2) + frame(1, 1) + b"x":
         with cluster.connect(c.api) as s:
             s.sendall(f"GET /muster/tasks/{task}/forward/{port} HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: muster-forward\r\n\r\n".encode())

@@ -27,6 +27,7 @@ def the_help_fits_on_a_screen():
         group, _, verbs = name.rpartition(" ")
         for verb in verbs.split("|"):
             says(f"{group} {verb} --help", 0, "Usage:")
+    says("help compose", 0, "--project-name")
     says("help all", 0, "\nJobs:\n  job run ")
 
 
@@ -40,7 +41,8 @@ def other_words_work_or_get_a_hint():
                          "port-forward": "forward", "help logs": "app logs"}.items():
         says(typed, 2, f"{meant}'?")
     says("local start", 2, "only flags")
-    for line, word in {"2 muster host dr": "drain", "3 muster app remove --y": "--yes", "3 muster help app ro": "rollback", "1 muster forw": "forward"}.items():
+    for line, word in {"2 muster host dr": "drain", "3 muster app remove --y": "--yes", "3 muster help app ro": "rollback", "1 muster forw": "forward",
+                       "4 muster compose -p shop do": "down", "3 muster compose -f": ":files", "5 muster compose -f a logs --fo": "--follow"}.items():
         says(f"completion words {line}", 0, word)
 
 
