@@ -334,6 +334,17 @@ static enum cli_kind propose_argument(const struct cli_completion *c,
     return propose_kind(c, position == 0 ? command->first : command->rest);
 }
 
+/* The index of the first word that belongs to no option of the group, or `end`. */
+static size_t
+find_verb(const struct cli_command *group, const char *const *words, size_t end)
+{
+    size_t verb = 2;
+    while (verb < end && count_arguments(group, words, 2, verb + 1) == 0) {
+        verb++;
+    }
+    return verb;
+}
+
 enum cli_kind cli_complete(const char *const *words,
                            size_t count,
                            size_t index,
@@ -359,14 +370,9 @@ enum cli_kind cli_complete(const char *const *words,
     size_t first = 2;
     if (cli_command_is_group(words[1])) {
         group.options = cli_command_first_of(words[1])->leading;
-        /* The verb is the first word that belongs to no option of the group. */
-        size_t verb = first;
-        while (verb < index && verb < count &&
-               count_arguments(&group, words, first, verb + 1) == 0) {
-            verb++;
-        }
+        size_t verb = find_verb(&group, words, end - skipped);
         command = &group;
-        if (verb < index && verb < count) {
+        if (verb < end - skipped) {
             command = cli_command_find_in(words[1], words[verb]);
             first = verb + 1;
         }

@@ -270,16 +270,16 @@ static void take_open(struct plug_tunnel *t, uint32_t id)
 static bool take_frame(struct plug_tunnel *t, const struct frame *f)
 {
     struct plug_lane *l = find_lane(t, f->lane);
-    if (l == NULL && f->type != FRAME_OPEN) {
-        return true; /* it has crossed our reset */
+    if (l == NULL && f->type == FRAME_OPEN && t->owner.dial != NULL) {
+        take_open(t, f->lane);
+        return true;
+    }
+    if (l == NULL) {
+        return f->type != FRAME_OPEN; /* other frames may cross our reset */
     }
     switch ((enum frame_type)f->type) {
     case FRAME_OPEN:
-        if (l != NULL || t->owner.dial == NULL) {
-            return false;
-        }
-        take_open(t, f->lane);
-        return true;
+        return false;
     case FRAME_DATA:
         if (l->has_got_end || mu_buf_append(&l->pending, f->data, f->size) < 0) {
             return false;

@@ -1,6 +1,7 @@
 """`muster forward`. Run under with-dockerd and with-zookeeper."""
 import contextlib
 import os
+import pathlib
 import re
 import signal
 import socket
@@ -193,6 +194,23 @@ def new_connections_follow_the_leader():
             wait(lambda: f.ask() == task, "the new leader leads to the task")
 
 
+def new_connections_follow_the_role():
+    with Cluster(docker="") as c:
+        c.accepted("POST", "/v2/apps", {
+            "id": "db", "instances": 2, "cmd": "echo $MESOS_TASK_ID > id; exec busybox httpd -f -p 80", **SMALL, "networks": [{"mode": "container", "name": "muster"}],
+            "container": {"type": "MESOS", "portMappings": [{"containerPort": 80, "name": "http"}]}, "expose": [{"port": "http", "as": 80, "roleCheck": {"path": "/primary"}}]})
+        tasks = [task["id"] for task in c.wait_running("db", 2)]
+        with Forward({"MUSTER_URL": f"127.0.0.1:{c.api}"}, "db", 80) as f:
+            def answerer():
+                with contextlib.suppress(OSError):
+                    return cluster.request(f.port, "GET", "/id")[2].strip()
+            for task in tasks:
+                mark = pathlib.Path(c.executor_of(task)["directory"], "primary")
+                mark.touch()
+                wait(lambda: answerer() == task, "the holder of the role gets the connection")
+                mark.unlink()
+
+
 def the_extension_can_be_off():
     with Cluster(docker="", flags=["--no-forward"]) as c:
         _, port = start_echo(c)
@@ -200,4 +218,5 @@ def the_extension_can_be_off():
 
 
 if __name__ == "__main__":
-    cluster.main(bytes_reach_a_native_task, *cluster.if_docker(a_token_reaches_only_its_container), new_connections_follow_the_leader, the_extension_can_be_off)
+    cluster.main(bytes_reach_a_native_task, *cluster.if_docker(a_token_reaches_only_its_container), new_connections_follow_the_leader, new_connections_follow_the_role,
+                 the_extension_can_be_off)
