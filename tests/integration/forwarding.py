@@ -195,7 +195,7 @@ def new_connections_follow_the_leader():
 
 
 def new_connections_follow_the_role():
-    with Cluster(docker="") as c:
+    with Cluster(docker="", flags=["--services"]) as c:
         c.accepted("POST", "/v2/apps", {
             "id": "db", "instances": 2, "cmd": "echo $MESOS_TASK_ID > id; exec busybox httpd -f -p 80", **SMALL, "networks": [{"mode": "container", "name": "muster"}],
             "container": {"type": "MESOS", "portMappings": [{"containerPort": 80, "name": "http"}]}, "expose": [{"port": "http", "as": 80, "roleCheck": {"path": "/primary"}}]})

@@ -67,7 +67,7 @@ def refusals_have_reasons_and_lists_take_groups():
                 (url, "events", 1, "please sign in"),
                 (deployer, "secret set password", 1, "'muster secret set shop/password'"),
                 (deployer, "run --name=one redis", 1, "--name=shop/one"),
-                (deployer, "job run --image=redis", 125, "--name=shop/NAME"),
+                (deployer, "job run -d --name=one --image=redis", 1, "--name=shop/one"),
                 (admin, "app set shop/db LEVEL=x", 2, "--env LEVEL="),
                 (admin, "volume restore shop/db", 4, "shop/db --backup=latest"),
                 (admin, "backup restore shop/db", 1, "volume restore shop/db"),

@@ -265,7 +265,7 @@ static void set_refuses_members_that_apps_do_not_have(void **state)
     assert_int_equal(cli_definition_set(change, current, "colour.sky=blue", &err),
                      MU_E_INVALID);
     assert_string_equal(
-        err.text, "apps have no 'colour'; for a variable, write --env colour=VALUE");
+        err.text, "apps have no 'colour'; for a variable, write --env colour.sky=VALUE");
     /* A member that the command does not know is accepted if the current app has it,
      * because the master may be newer than the command. */
     assert_int_equal(cli_definition_set(change, current, "brandNew=2", &err), 0);
