@@ -217,7 +217,7 @@ static char *make_path(const struct exec *e, const char *task, const char *more)
  * terminal would change the bytes, for example the line breaks. */
 bool cli_exec_wants_terminal(const struct cli_session *s)
 {
-    if (cli_has(&s->args, CLI_NO_TTY)) {
+    if (cli_has(&s->args, CLI_NO_TTY) || cli_has(&s->args, VERB_EXEC_DETACH)) {
         return false;
     }
     return isatty(STDIN_FILENO) == 1 &&
@@ -266,15 +266,18 @@ cli_exec_attach(struct cli_session *s, const char *task, const uint64_t key[2])
 int cli_exec_in_task(struct cli_session *s, const char *task, const char *more)
 {
     static const int signals[] = {SIGWINCH, SIGINT, SIGTERM, SIGHUP, 0};
-    struct exec e = {.s = s, .has_terminal = cli_exec_wants_terminal(s)};
+    struct exec e = {.s = s,
+                     .has_terminal = cli_exec_wants_terminal(s),
+                     .is_input_over = cli_has(&s->args, VERB_EXEC_DETACH)};
     mu_auto_free char *path = make_path(&e, task, more);
     struct mu_error err;
     int opened = cli_upgrade_open(s->client, path, "muster-exec", &e.u, &err);
     if (opened < 0) {
         cli_error(s, "%s", err.text);
         if (opened == MU_E_NOT_FOUND && more[0] != '\0') {
-            cli_hint(s, "--user, --env and --workdir need Docker, and an agent of "
-                        "version 0.4.0 or later.");
+            cli_hint(s,
+                     "--detach, --user, --env and --workdir need Docker, and an agent of "
+                     "version 0.4.0 or later.");
         }
         cli_upgrade_close(&e.u);
         return s->wishes != NULL ? CLI_FAILED : CLI_NOT_RUN;

@@ -21,6 +21,7 @@
 #include "base/alloc.h"
 #include "cli/commands/exec.h"
 #include "cli/commands/logs.h"
+#include "cli/compose/apps.h"
 #include "cli/connection/api.h"
 #include "cli/connection/client.h"
 #include "cli/connection/views.h"
@@ -30,6 +31,8 @@
 #include "cli/jobs/requests.h"
 #include "cli/people/defaults.h"
 #include "cli/session.h"
+#include "containers/compose_labels.h"
+#include "containers/entrance.h"
 #include "system/clock.h"
 
 enum {
@@ -537,6 +540,45 @@ int cli_run_and_follow(struct cli_session *s,
     return status;
 }
 
+void cli_run_make_attachable(struct cli_session *s, json_t *job, const uint64_t key[2])
+{
+    json_t *docker = json_object_get(json_object_get(job, "run"), "docker");
+    if (json_object_get(job, "labels") == NULL) {
+        cmp_json_set(job, "labels", json_object());
+    }
+    cmp_json_set(json_object_get(job, "labels"), PLUG_LABEL_ATTACHED,
+                 json_string(plug_attach_lock(key).s));
+    /* An older agent would ignore the label, but it refuses this parameter. */
+    cmp_json_add(docker, "parameters",
+                 json_pack("{ssss}", "key", "open-stdin", "value", "true"));
+    if (cli_exec_wants_terminal(s)) {
+        cmp_json_add(docker, "parameters",
+                     json_pack("{ssss}", "key", "tty", "value", "true"));
+    }
+}
+
+/* Only on request, because a script's loop may read the same input. */
+static int run_with_input(struct cli_session *s, json_t *job)
+{
+    uint64_t key[2];
+    const json_t *run = json_object_get(job, "run");
+    if (json_object_get(run, "docker") == NULL ||
+        cli_count(&s->args, CLI_RETRIES, 0) > 0 || cli_has(&s->args, CLI_DETACH) ||
+        s->wants_json) {
+        cli_error(s, "--interactive needs --image with Docker, and excludes --detach, "
+                     "--retries and --json.");
+        return CLI_USAGE;
+    }
+    if (getrandom(key, sizeof(key), 0) != (ssize_t)sizeof(key)) {
+        cli_error(s, "The system gives no random numbers.");
+        return CLI_NOT_RUN;
+    }
+    key[0] &= INT64_MAX;
+    key[1] &= INT64_MAX;
+    cli_run_make_attachable(s, job, key);
+    return cli_run_and_follow(s, cli_text(job, "id"), job, key);
+}
+
 int cli_job_run(struct cli_session *s)
 {
     json_auto_t *job = NULL;
@@ -556,12 +598,16 @@ int cli_job_run(struct cli_session *s)
     if (status != CLI_DONE) {
         return cli_has(&s->args, CLI_DETACH) ? status : CLI_NOT_RUN;
     }
+    if (cli_has(&s->args, VERB_INPUT)) {
+        return run_with_input(s, job);
+    }
     status = cli_run_and_follow(s, cli_text(job, "id"), job, NULL);
     int unread = 0;
     if (isatty(STDIN_FILENO) != 1 && ioctl(STDIN_FILENO, FIONREAD, &unread) == 0 &&
         unread > 0) {
-        cli_hint(s, "Warning: The run has not got this command's input. 'muster compose "
-                    "run' and 'muster task exec' pass it on.");
+        cli_hint(s,
+                 "Warning: The run has not got this command's input. -i, 'muster compose "
+                 "run' and 'muster task exec' pass it on.");
     }
     return status;
 }

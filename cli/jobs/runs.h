@@ -14,6 +14,9 @@ int cli_job_start(struct cli_session *s);
 int cli_job_stop(struct cli_session *s);
 int cli_job_logs(struct cli_session *s);
 
+/* Make the container of a Docker job wait for the client with this key. */
+void cli_run_make_attachable(struct cli_session *s, json_t *job, const uint64_t key[2]);
+
 /* Start a run, and follow it. `definition` is NULL for a stored job. With the `key` of a
  * job that has PLUG_LABEL_ATTACHED, the run gets this command's input and terminal.
  * Otherwise `key` is NULL. */

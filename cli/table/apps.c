@@ -238,7 +238,7 @@ const struct cli_command cli_area_apps[] = {
              "  muster job run -- uname -a\n"
              "  muster job run --image debian 'ls /etc | wc -l'\n"
              "  muster job run --name shop.migrate --like shop/web -- ./migrate --all",
-     .options = CLI_OPTIONS(DEFINES_JOB, CLI_DETACH),
+     .options = CLI_OPTIONS(DEFINES_JOB, CLI_DETACH, VERB_INPUT),
      .most = CLI_ANY_NUMBER,
      .first = CLI_PROGRAM,
      .has_program = true,

@@ -217,6 +217,12 @@ copy_path(struct copying *c, const char *source, const char *target, bool follow
         cli_error(c->s, "There is no folder '%s'.", target);
         return CLI_FAILED;
     }
+    /* Root would put a plain file in the place of /dev/null. */
+    if (status == CLI_DONE && to.entry.kind == VF_OTHER && !is_absent(&to)) {
+        cli_error(c->s, "'%s' is a socket, pipe or device. Name a file or a folder.",
+                  to.name);
+        return CLI_FAILED;
+    }
     status = status != CLI_DONE ? status : copy_spot(c, &from, to, 0);
     return status != CLI_DONE ? status : cli_end_flush(&c->to);
 }

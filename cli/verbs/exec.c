@@ -30,6 +30,7 @@ int verb_exec(struct verb *v)
     const char *text;
     add_exec_parameter(&more, "user", cli_value(&s->args, VERB_USER));
     add_exec_parameter(&more, "workdir", cli_value(&s->args, VERB_WORKDIR));
+    add_exec_parameter(&more, "detach", verb_has(v, VERB_EXEC_DETACH) ? "true" : NULL);
     for (size_t i = 0; (text = verb_value_at(v, CLI_ENV, i)) != NULL; i++) {
         add_exec_parameter(&more, "env", verb_variable(v, text));
     }

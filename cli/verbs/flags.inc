@@ -42,6 +42,8 @@ VERB_FLAG(VERB_FORCE, "force", 0, NULL, CLI_NOTHING,
           "guards.")
 VERB_FLAG(VERB_VOLUMES, "volumes", 'v', NULL, CLI_NOTHING,
           "Remove the project with its own volumes.")
+VERB_FLAG(VERB_GRACE, "timeout", 't', "SECONDS", CLI_COUNT,
+          "Refuse if a service has less time to end. Each keeps its stop_grace_period.")
 VERB_FLAG(VERB_ALL, "all", 'a', NULL, CLI_NOTHING,
           "Also list what has stopped.")
 VERB_FLAG(VERB_NAMES, "quiet", 'q', NULL, CLI_NOTHING,
@@ -97,6 +99,10 @@ VERB_FLAG(VERB_RM, "rm", 0, NULL, CLI_NOTHING,
           "Forget the run at its end. Default: after a week.")
 VERB_FLAG(VERB_RUN_DETACH, "detach", 'd', NULL, CLI_NOTHING,
           "Print the id of the run, and return.")
+VERB_FLAG(VERB_EXEC_DETACH, "detach", 'd', NULL, CLI_NOTHING,
+          "Return when the command has started. Its output is dropped.")
+VERB_FLAG(VERB_INPUT, "interactive", 'i', NULL, CLI_NOTHING,
+          "Pass this command's input on. It needs --image.")
 VERB_FLAG(VERB_RUN_NAME, "name", 0, "NAME", CLI_TEXT,
           "The end of the job's name.")
 VERB_FLAG(VERB_ENTRYPOINT, "entrypoint", 0, "COMMAND", CLI_TEXT,

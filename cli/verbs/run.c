@@ -9,7 +9,6 @@
 #include "base/alloc.h"
 #include "base/utf8.h"
 #include "cli/apply/apply.h"
-#include "cli/commands/exec.h"
 #include "cli/compose/apps.h"
 #include "cli/compose/reading/forms.h"
 #include "cli/connection/api.h"
@@ -19,8 +18,6 @@
 #include "cli/jobs/runs.h"
 #include "cli/logs/writers.h"
 #include "cli/verbs/images.h"
-#include "containers/compose_labels.h"
-#include "containers/entrance.h"
 
 /* ---- the copy of the service ---- */
 
@@ -202,20 +199,6 @@ static bool is_input_null(void)
             input.st_rdev == null.st_rdev);
 }
 
-static void make_attachable(struct cli_session *s, json_t *job, const uint64_t key[2])
-{
-    json_t *docker = json_object_get(json_object_get(job, "run"), "docker");
-    cmp_json_set(json_object_get(job, "labels"), PLUG_LABEL_ATTACHED,
-                 json_string(plug_attach_lock(key).s));
-    /* An older agent would ignore the label, but it refuses this parameter. */
-    cmp_json_add(docker, "parameters",
-                 json_pack("{ssss}", "key", "open-stdin", "value", "true"));
-    if (cli_exec_wants_terminal(s)) {
-        cmp_json_add(docker, "parameters",
-                     json_pack("{ssss}", "key", "tty", "value", "true"));
-    }
-}
-
 static int run_one_off(struct verb *v, const json_t *storage, const uint64_t key[2])
 {
     struct cli_session *s = v->s;
@@ -232,7 +215,7 @@ static int run_one_off(struct verb *v, const json_t *storage, const uint64_t key
         return CLI_FAILED;
     }
     if (attaches) {
-        make_attachable(s, job, key);
+        cli_run_make_attachable(s, job, key);
     } else if (detaches) {
         verb_pass(v, CLI_DETACH, NULL);
     }

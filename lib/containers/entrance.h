@@ -30,7 +30,8 @@ struct plug_entry {
     const char *container_id;
     const struct mu_exec_spec *spec;
     const char *user, *workdir; /* "": those of the container */
-    uint64_t key[2];            /* for attach */
+    bool detaches;   /* for exec: ended() follows the start, and the program goes on */
+    uint64_t key[2]; /* for attach */
     const struct mu_exec_events *events;
     void *arg;
 };

@@ -3,12 +3,14 @@ import contextlib
 import datetime
 import difflib
 import fcntl
+import http.client
 import json
 import os
 import pathlib
 import select
 import shutil
 import signal
+import ssl
 import struct
 import subprocess
 import sys
@@ -92,7 +94,7 @@ def day(compose, enter, env):
 
 def a_day_gives_the_results_of_compose():
     own = f"{MUSTER} compose"
-    for way in [(PEER, PEER, {})] * bool(PEER) + [(own, f"env MUSTER_TOKEN={USERS['operator']['MUSTER_TOKEN']} {own}", USERS["deployer"])]:
+    for way in [*cluster.if_long((PEER, PEER, {}))] * bool(PEER) + [(own, f"env MUSTER_TOKEN={USERS['operator']['MUSTER_TOKEN']} {own}", USERS["deployer"])]:
         done = day(*way)
         lines = list(difflib.unified_diff((DAILY / "day.txt").read_text().splitlines(), done.stdout.splitlines(), lineterm=""))
         check(not lines, "\n".join([f"{way[0]} gives the recorded results", *lines, done.stderr or ""]))
@@ -188,6 +190,42 @@ def a_copy_stays_in_its_container():
             check(text in p("cp", source, target, who="operator", status=1).stderr, f"the copy from {source} to {target} is refused")
         p("cp", "note", "web:/tmp", who="viewer", status=1)
         p("exec", "-u", "root", "web", "true", who="viewer", status=1)
+        os.mkfifo(p.dir / "pipe")
+        check("device" in p("cp", "web:/tmp/note", "pipe", who="operator", status=1).stderr and (p.dir / "pipe").is_fifo(), "a copy replaces no special file")
+        p("exec", "-d", "-e", "A=late", "web", "sh", "-c", "until [ -e /go ]; do sleep .1; done; seq 99999 && echo $A > /proc/1/fd/1", who="operator")
+        p("cp", "note", "web:/go", who="operator")
+        wait(lambda: "| late" in p("logs").stdout, "a detached program outlives its command", every=0.3)
+        p("exec", "-d", "web", "missing", who="operator", status=125)
+        check("more time" in p("stop", "-t", "11", status=1).stderr and len(p.ids()) == 2, "no service gets less time than was asked for")
+        check("up to 10 s" in p("down", "-t", "0").stderr and not p.ids(), "a shorter time only gets a warning")
+
+
+def a_folder_removes_no_foreign_group():
+    p = Project("foreign", web=service())
+    muster("run", "-d", "--name=foreign/db", "exec sleep 900", who="admin")
+    for words in ["down", "-v"], ["stop"]:
+        check("-p foreign" in p(*words, who="admin", status=1).stderr, f"{words} asks for the name")
+    muster("app", "show", "foreign/db", who="admin")
+    p("-p", "foreign", "down", "-v", who="admin")
+
+
+def only_its_starter_gives_a_run_input():
+    check(muster("job", "run", "-i", "--name=runs.piped", "--image=busybox", "cat; exit 3", given="tea\n", status=3).stdout == "tea\n", "the job gets the input")
+    muster("job", "run", "-i", "cat", who="admin", status=2)
+    muster("job", "run", "-d", "--name=runs.locked", "--image=busybox", "--label=MUSTER_COMPOSE_ATTACHED=0123456789abcdef", "cat")
+
+    def ask(path, **headers):
+        trust = ssl.create_default_context(cafile=USERS["operator"]["MUSTER_CA"])
+        with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", 8080, context=trust, timeout=60)) as master:
+            master.request("GET", path, headers={"Authorization": f"Bearer {USERS['operator']['MUSTER_TOKEN']}", **headers})
+            return master.getresponse().read().decode()
+
+    def is_refused():
+        tasks = json.loads(muster("job", "runs", "--json", "runs.locked").stdout)[0]["tasks"]
+        return tasks and "another client" in ask(f"/muster/tasks/{tasks[0]['id']}/attach?key0=1&key1=2", Connection="Upgrade", Upgrade="muster-exec")
+    wait(is_refused, "a wrong key is refused", every=0.3)
+    muster("job", "stop", "runs.locked")
+    muster("compose", "-p", "runs", "down", "-v")
 
 
 def pull_and_up_release_a_tag_that_has_moved():
@@ -249,8 +287,9 @@ def main():
             USERS[role] = {"MUSTER_TOKEN": token, "MUSTER_URL": "https://127.0.0.1:8080", "MUSTER_CA": str(CONFIG / "secure/ca.pem"), "XDG_CONFIG_HOME": str(HOST.dir / role)}
         try:
             cluster.main(a_day_gives_the_results_of_compose, the_project_is_found_as_by_compose, up_leaves_the_watch_and_the_services_to_the_cluster,
-                         a_first_release_that_crashes_shows_why_and_takes_a_fix, a_run_has_a_terminal_and_takes_no_cut_input, a_copy_stays_in_its_container,
-                         pull_and_up_release_a_tag_that_has_moved, lines_have_the_times_at_which_they_were_written)
+                         a_copy_stays_in_its_container, a_folder_removes_no_foreign_group, only_its_starter_gives_a_run_input,
+                         *cluster.if_long(a_first_release_that_crashes_shows_why_and_takes_a_fix, a_run_has_a_terminal_and_takes_no_cut_input,
+                                          pull_and_up_release_a_tag_that_has_moved, lines_have_the_times_at_which_they_were_written))
         except SystemExit as end:
             return end.code
 

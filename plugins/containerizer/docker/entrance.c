@@ -5,6 +5,7 @@
 
 #include "container/client.h"
 #include "container/container.h"
+#include "exec/detached.h"
 #include "exec/driver.h"
 
 static int write_to_exec(void *handle, const void *data, size_t len)
@@ -62,9 +63,10 @@ static int enter_container(void *instance,
         dkr_fields_string(&fields, "WorkingDir", NULL, e->workdir);
     }
     const struct dkr_exec_place place = {first.mark, first.pid, &fields};
-    rc = dkr_exec(instance, &place, e->spec, e->events, e->arg, &x, err);
+    rc = e->detaches ? dkr_exec_detached(instance, &place, e, out, err)
+                     : dkr_exec(instance, &place, e->spec, e->events, e->arg, &x, err);
     dkr_fields_release(&fields);
-    if (rc == 0) {
+    if (x != NULL) {
         *out = (struct plug_program){&calls, x};
     }
     return rc;

@@ -46,6 +46,7 @@ dkr_driver_sources = dkr_log_files + files(
     'engine/engine.c',
     'entrance.c',
     'exec/attach.c',
+    'exec/detached.c',
     'exec/driver.c',
     'exec/terminal.c',
     'exec/tree.c',

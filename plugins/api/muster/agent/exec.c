@@ -292,6 +292,7 @@ struct wanted {
     struct mu_container_id container;
     char user[MST_TEXT_MAX], workdir[MST_TEXT_MAX];
     struct mu_pairs env;
+    bool detaches;
     uint64_t key[2];
     struct mu_task_id task_id;
     struct mu_strings args;
@@ -346,7 +347,8 @@ static bool read_entry(struct mst *m, struct mu_http_exchange *x, struct wanted 
         mu_pairs_add(&out->env, text, sign + 1);
     }
     out->spec.env = &out->env;
-    return mst_get_text(m, x, "user", out->user) &&
+    return mst_get_flag(m, x, "detach", &out->detaches) &&
+           mst_get_text(m, x, "user", out->user) &&
            mst_get_text(m, x, "workdir", out->workdir);
 }
 
@@ -418,6 +420,7 @@ open_program(struct mst_session *s, const struct wanted *wanted, struct mu_error
                                      .spec = &wanted->spec,
                                      .user = wanted->user,
                                      .workdir = wanted->workdir,
+                                     .detaches = wanted->detaches,
                                      .key = {wanted->key[0], wanted->key[1]},
                                      .events = &program_events,
                                      .arg = s};
