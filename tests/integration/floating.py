@@ -306,8 +306,26 @@ def one_gateway_keeps_what_the_masters_have_lost():
         wait(lambda: not only.pids(), "a former gateway takes no part", every=0.2)
 
 
+def a_restore_neither_claims_nor_drops_an_address():
+    with Site(started=1) as s:
+        only, = s.started
+        for words in ("address", "add", V4), ("address", "add", V6, "--detach"), ("address", "remove", V6), ("backup", "save", s.dir / "backup"):
+            s.muster(*words)
+        s.muster("address", "remove", V4)
+        s.muster("address", "add", V6, "--timeout=60s")
+        s.muster("backup", "restore", "--replace", s.dir / "backup")
+        s.wait_problem(f"{V4} comes from a backup")
+        s.wait_problem(f"{V6}, which the masters do not know")
+        check(only.holds(V6) and not only.holds(V4), "the gateway has the same addresses as before")
+        hosts.run("ip", "addr", "add", f"{V4}/24", "dev", "mubr0")
+        s.muster("address", "add", V4, status=1, says="Another machine")
+        hosts.run("ip", "addr", "delete", f"{V4}/24", "dev", "mubr0")
+        s.muster("address", "add", V4, "--timeout=60s")
+        s.holder(V4)
+
+
 if __name__ == "__main__":
     if os.geteuid() != 0 or not shutil.which("keepalived"):
         sys.exit("this test needs root, and the package keepalived")
-    cluster.main(planned_work_moves_the_address, faults_move_the_address, a_program_tells_the_provider,
+    cluster.main(planned_work_moves_the_address, faults_move_the_address, a_program_tells_the_provider, a_restore_neither_claims_nor_drops_an_address,
                  *cluster.if_long(the_other_families_work_too, one_gateway_keeps_what_the_masters_have_lost))

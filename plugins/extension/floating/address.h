@@ -50,6 +50,9 @@ struct flo_address {
     uint32_t router_id;   /* of VRRP, from 1 to 255 */
     bool is_provided;     /* the operator's program moves it */
     struct flo_ips peers; /* the addresses from which the gateways speak VRRP */
+    /* It comes from a backup, and no gateway has it. The cluster may be a copy whose
+     * original still uses it, so no host is told of it. */
+    bool is_suspended;
     /* The leader sets these for each host. */
     bool may_join;       /* the holder sends its advertisements to this host */
     bool must_stay;      /* no other gateway could take the address */

@@ -13,16 +13,16 @@ PLUG_SHAPE(TRIAL, TRIAL_FIELDS);
 #define STATUS_FIELDS(F)                                                                 \
     F(TEXT, address)                                                                     \
     F(TEXT, source)                                                                      \
-    F(TEXT, state) F(NUMBER, peers_hash) F(FLAG, awaits_provider) F(TEXT, why)           \
-        F(TEXT, output)
+    F(TEXT, state)                                                                       \
+    F(NUMBER, peers_hash) F(FLAG, awaits_provider) F(TEXT, why) F(TEXT, output)
 PLUG_SHAPE(STATUS, STATUS_FIELDS);
 #define REPORT_FIELDS(F) F(FLAG, ok) F(FLAG, gateway) F(LIST, addresses) F(MAP, trial)
 PLUG_SHAPE(REPORT, REPORT_FIELDS);
 #define ORDER_FIELDS(F)                                                                  \
     F(MAP, address)                                                                      \
     F(NUMBER, wish)                                                                      \
-    F(FLAG, hears_leader) F(TEXT, gateway_dir) F(TEXT, program) F(TEXT, hostname)        \
-        F(TEXT, own_ip)
+    F(FLAG, hears_leader)                                                                \
+    F(TEXT, gateway_dir) F(TEXT, program) F(TEXT, hostname) F(TEXT, own_ip)
 PLUG_SHAPE(ORDER, ORDER_FIELDS);
 
 /* ---- plans ---- */
@@ -57,6 +57,7 @@ static json_t *encode_address(const struct flo_address *a)
     plug_set(json, FLO_ADDRESS.router_id, json_integer(a->router_id));
     plug_set(json, FLO_ADDRESS.provider, json_boolean(a->is_provided));
     plug_set(json, FLO_ADDRESS.peers, encode_ips(&a->peers));
+    plug_set(json, FLO_ADDRESS.suspended, a->is_suspended ? json_true() : NULL);
     plug_set(json, FLO_ADDRESS.may_join, a->may_join ? json_true() : NULL);
     plug_set(json, FLO_ADDRESS.must_stay, a->must_stay ? json_true() : NULL);
     plug_set(json, FLO_ADDRESS.may_have_rival, a->may_have_rival ? json_true() : NULL);
@@ -68,6 +69,7 @@ static bool decode_address(const json_t *json, struct flo_address *out)
     int64_t id = plug_get_number(json, FLO_ADDRESS.router_id);
     out->router_id = (uint32_t)id;
     out->is_provided = plug_get_flag(json, FLO_ADDRESS.provider);
+    out->is_suspended = plug_get_flag(json, FLO_ADDRESS.suspended);
     out->may_join = plug_get_flag(json, FLO_ADDRESS.may_join);
     out->must_stay = plug_get_flag(json, FLO_ADDRESS.must_stay);
     out->may_have_rival = plug_get_flag(json, FLO_ADDRESS.may_have_rival);

@@ -208,6 +208,36 @@ static void a_gateway_joins_when_the_holder_knows_it(void **state)
     mu_map_release(&p->map);
 }
 
+static void no_gateway_joins_while_the_holder_has_no_agent(void **state)
+{
+    (void)state;
+    mu_auto_free struct pair *p = pair_of(FLO_STANDBY, FLO_STARTING);
+    struct flo_address *a = flo_plan_add(&p->plan, &site);
+    assert_true(flo_rules_learn(&p->plan, &p->map, NULL, &p->reports[1]));
+    flo_rules_address(&p->map, &p->hosts[1], a);
+    assert_false(a->may_join);
+    p->hosts[0].is_fresh = false; /* all others may be dead */
+    flo_rules_address(&p->map, &p->hosts[1], a);
+    assert_true(a->may_join);
+    mu_map_release(&p->map);
+}
+
+static void a_restored_address_waits_for_a_gateway_that_has_it(void **state)
+{
+    (void)state;
+    mu_auto_free struct pair *p = pair_of(FLO_HOLDING, FLO_STARTING);
+    flo_plan_add(&p->plan, &site)->is_suspended = true;
+    json_auto_t *stored = flo_plan_encode(&p->plan);
+    memset(&p->plan, 0, sizeof(p->plan));
+    assert_true(flo_plan_decode(stored, &p->plan));
+    p->reports[1].count = 0;
+    assert_false(flo_rules_learn(&p->plan, &p->map, NULL, &p->reports[1]));
+    assert_true(p->plan.v[0].is_suspended);
+    assert_true(flo_rules_learn(&p->plan, &p->map, NULL, &p->reports[0]));
+    assert_false(p->plan.v[0].is_suspended);
+    mu_map_release(&p->map);
+}
+
 static void a_plan_has_only_plain_addresses(void **state)
 {
     (void)state;
@@ -232,6 +262,8 @@ int main(void)
         cmocka_unit_test(a_drain_outlasts_a_registration),
         cmocka_unit_test(the_states_give_a_verdict_and_a_wait),
         cmocka_unit_test(a_gateway_joins_when_the_holder_knows_it),
+        cmocka_unit_test(no_gateway_joins_while_the_holder_has_no_agent),
+        cmocka_unit_test(a_restored_address_waits_for_a_gateway_that_has_it),
         cmocka_unit_test(a_plan_has_only_plain_addresses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -120,7 +120,10 @@ static void on_tried(void *arg)
                    json_pack("{s:o}", "message", plug_string(mu_buf_str(&why))));
         return;
     }
-    struct flo_address *a = flo_plan_add(&l->plan, &l->trial.ip);
+    size_t at = flo_plan_find(&l->plan, &l->trial.ip);
+    struct flo_address *a =
+        at < l->plan.count ? &l->plan.v[at] : flo_plan_add(&l->plan, &l->trial.ip);
+    a->is_suspended = false;
     a->is_provided = l->trial.is_provided;
     a->peers = peers;
     flo_leader_save(l, add->x);
@@ -140,13 +143,14 @@ on_put(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
                             : json_loads(req->body_len > 0 ? req->body : "{}", 0, NULL);
     mu_auto_free char *owner = find_owner(l->core, &ip);
     size_t at = flo_plan_find(&l->plan, &ip);
+    bool is_in_use = at < l->plan.count && !l->plan.v[at].is_suspended;
     if (json_unpack(body, "{s?b, s?b !}", "provider", &is_provided, "force", &is_forced) <
         0) {
         plug_refuse(l->host, x, 400,
                     "The body may only have 'provider' and 'force', each true or false.");
-    } else if (at < l->plan.count && l->plan.v[at].is_provided == (is_provided != 0)) {
+    } else if (is_in_use && l->plan.v[at].is_provided == (is_provided != 0)) {
         plug_records_answer(&l->records, x, l->version, json_object());
-    } else if (at < l->plan.count) {
+    } else if (is_in_use) {
         plug_refuse(l->host, x, 422,
                     "%s was added %s --provider. To change that, remove it first.", ip.s,
                     is_provided ? "without" : "with");
@@ -154,7 +158,7 @@ on_put(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
         plug_refuse(l->host, x, 422,
                     "%s is the own address of the host %s. Choose a free one.", ip.s,
                     owner);
-    } else if (l->plan.count == FLO_ADDRESSES_MAX) {
+    } else if (at == FLO_ADDRESSES_MAX) {
         plug_refuse(l->host, x, 422,
                     "A cluster has at most %d floating addresses. Remove one first.",
                     FLO_ADDRESSES_MAX);

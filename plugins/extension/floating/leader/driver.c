@@ -2,6 +2,7 @@
 #include "leader/driver.h"
 
 #include "base/check.h"
+#include "base/vec.h"
 #include "codec.h"
 #include "kit/alloc.h"
 #include "kit/codec_channel.h"
@@ -98,8 +99,12 @@ static void ask_host(struct flo_leader *l, const char *id, struct flo_member *m)
     /* No host acts on a change that the next leader may not know. */
     if (l->records.saved_version == l->version) {
         q->plan = l->plan;
-        for (size_t i = 0; i < q->plan.count; i++) {
-            flo_rules_address(&l->hosts, &m->host, &q->plan.v[i]);
+        for (size_t i = q->plan.count; i-- > 0;) {
+            if (q->plan.v[i].is_suspended) {
+                MU_VEC_REMOVE(&q->plan, i);
+            } else {
+                flo_rules_address(&l->hosts, &m->host, &q->plan.v[i]);
+            }
         }
     }
     json_auto_t *body = flo_question_encode(q);
@@ -209,11 +214,23 @@ static bool decode_record(void *arg, const char *key, const char *value, size_t 
     return flo_plan_decode(json, &((struct flo_leader *)arg)->plan);
 }
 
+/* A restore neither gives the gateways an address, nor takes one from them. */
+static void suspend_plan(struct flo_leader *l)
+{
+    for (size_t i = 0; i < l->plan.count; i++) {
+        l->plan.v[i].is_suspended = true;
+    }
+    l->plan.removed.count = 0;
+    plug_records_save(&l->records, ++l->version);
+}
+
 static void on_plan_loaded(void *arg, bool is_restored)
 {
     struct flo_leader *l = arg;
-    (void)is_restored;
     if (plug_records_load(&l->records, PLAN_KEY, decode_record, l, NULL)) {
+        if (is_restored && l->plan.count + l->plan.removed.count > 0) {
+            suspend_plan(l);
+        }
         l->timer = l->host->timer_start(l->host, LEADER_TICK_MS, on_leader_tick, l);
     }
 }

@@ -46,6 +46,10 @@ bool flo_rules_learn(struct flo_plan *plan,
         struct flo_address *a = &plan->v[i];
         const struct flo_ip *was = &find_status(before, &a->ip)->source;
         const struct flo_ip *source = &find_status(now, &a->ip)->source;
+        if (a->is_suspended && now->is_gateway && source->s[0] != '\0') {
+            a->is_suspended = false;
+            has_changed = true;
+        }
         if (!now->is_gateway || (source->s[0] != '\0' && !flo_ip_equals(was, source))) {
             has_changed |= flo_ips_remove(&a->peers, was);
         }
@@ -92,7 +96,9 @@ void flo_rules_address(const struct mu_map *hosts,
                        struct flo_address *a)
 {
     const struct others o = count_others(hosts, to, &a->ip, flo_ips_hash(&a->peers));
-    a->may_join = o.outdated_holders == 0 &&
+    /* A standby hears a holder. Without its agent, that one learns of no new peer. */
+    bool is_holder_hidden = o.holders == 0 && o.able > 0;
+    a->may_join = o.outdated_holders == 0 && !is_holder_hidden &&
                   flo_ips_has(&a->peers, &flo_status_of(to, &a->ip)->source);
     a->must_stay = o.able == 0;
     a->may_have_rival = o.silent > 0;

@@ -22,7 +22,8 @@ struct flo_host {
 /* Never NULL. The state is FLO_UNKNOWN unless a fresh report has the address. */
 const struct flo_status *flo_status_of(const struct flo_host *h, const struct flo_ip *ip);
 
-/* Enter a host's sources as peers. `before` may be NULL. Returns true after a change. */
+/* Enter a host's sources as peers, and end the suspension of its addresses. `before` may
+ * be NULL. Returns true after a change. */
 bool flo_rules_learn(struct flo_plan *plan,
                      const struct mu_map *hosts,
                      const struct flo_report *before,

@@ -164,7 +164,14 @@ static void tell_of_holders(const struct flo_leader *l,
         return;
     }
     MU_AUTO_BUF(text, FLO_MESSAGE_BYTES);
-    if (found->verdict == FLO_SEVERAL) {
+    const struct flo_address *a = &l->plan.v[flo_plan_find(&l->plan, &found->ip)];
+    if (a->is_suspended) {
+        (void)mu_buf_printf(&text,
+                            "the floating address %s comes from a backup, and no gateway "
+                            "has it. Unless another cluster still uses it, run 'muster "
+                            "address add %s%s'",
+                            ip, ip, a->is_provided ? " --provider" : "");
+    } else if (found->verdict == FLO_SEVERAL) {
         (void)mu_buf_printf(&text,
                             "more than one host holds the floating address %s: ", ip);
         put_holders(l, &found->ip, &text);
