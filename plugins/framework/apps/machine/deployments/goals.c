@@ -43,9 +43,22 @@ hold_version(const struct sched_app *a, const struct mu_app *old, struct goal *o
 /* An app that was suspended during its release has an older version as its way back. That
  * one must not start while the app waits: a migration may have run since, and a step that
  * only scales would never replace its instances. */
-static const struct mu_app *version_meanwhile(const struct scheduler_change *c)
+static const struct mu_app *version_meanwhile(const struct sched_app *a)
 {
-    return c->from != NULL && c->from->instances == 0 ? c->from : release_old_version(c);
+    const struct scheduler_change *c = &a->deployment->changes[a->change];
+    if (c->back == NULL || (c->from != NULL && c->from->instances == 0)) {
+        return c->from;
+    }
+    /* A forced change may have replaced the start that followed the suspension. */
+    bool waits = a->deployment->states[a->change].step > a->deployment->current ||
+                 release_is_early(a);
+    for (size_t i = 0; waits && a->tasks.count == 0 && i < a->versions.count; i++) {
+        const struct mu_app *v = a->versions.v[i];
+        if (v->version_ms > c->back->version_ms && v->instances == 0) {
+            return v;
+        }
+    }
+    return c->back;
 }
 
 /* If the held version has the wanted configuration, its instances count as new ones. */
@@ -58,7 +71,7 @@ static void hold_back(const struct sched_app *a, struct goal *out)
 {
     const struct scheduler_change *c = &a->deployment->changes[a->change];
     const uint32_t *n = a->tally.n[0];
-    hold_version(a, version_meanwhile(c), out);
+    hold_version(a, version_meanwhile(a), out);
     out->is_held_back = true;
     if (out->def == NULL || release_is_early(a)) {
         return;
@@ -103,7 +116,7 @@ static void find_goal(const struct sched_app *a, struct goal *out)
     if (st->step > a->deployment->current) {
         /* The app already has its new definition. But until its step begins, it keeps
          * running the old one. */
-        hold_version(a, version_meanwhile(&a->deployment->changes[a->change]), out);
+        hold_version(a, version_meanwhile(a), out);
         return;
     }
     out->mode = st->kind == MU_ACTION_STOP      ? GOAL_STOP
