@@ -159,6 +159,28 @@ static void warn_of_docker_volumes(struct cli_session *s, const json_t *fresh)
     }
 }
 
+/* Outside the private form, a volume does not follow a service that is renamed. */
+static void
+warn_of_renaming(struct cli_session *s, const struct cli_stack *stack, const json_t *old)
+{
+    size_t i, k;
+    const json_t *volume, *app,
+        *stored = json_object_get(json_object_get(stack->storage, "stored"), "apps");
+    json_array_foreach (json_object_get(json_object_get(old, "container"), "volumes"), i,
+                        volume) {
+        const char *name = cli_text(volume, "containerPath");
+        json_array_foreach (json_object_get(stack->group, "apps"), k, app) {
+            if (json_object_get(cmp_stored_volume(app, name), "persistent") != NULL &&
+                cli_find(stored, "id", cli_text(app, "id")) == NULL) {
+                cli_hint(s,
+                         "Warning: The volume %s of %s starts empty. The data stays with "
+                         "%s, and 'muster volume copy' can bring it over.",
+                         name, cli_text(app, "id"), cli_text(old, "id"));
+            }
+        }
+    }
+}
+
 /* Return true if an app would run beside its successor on the same files. */
 static bool
 explain_twins(struct cli_session *s, const struct cli_stack *stack, const json_t *diff)
@@ -208,6 +230,9 @@ int cli_losses_check(struct cli_session *s,
         const json_t *is_unnamed,
             *change = cli_find(json_object_get(diff, "apps"), "id", id);
         const json_t *now = cli_find(json_object_get(stack->group, "apps"), "id", id);
+        if (now == NULL && !json_is_true(json_object_get(stored, "isPrivate"))) {
+            warn_of_renaming(s, stack, old);
+        }
         if (now != NULL && cli_integer(now, "instances") > 0) {
             loses |=
                 explain_unmounted(s, old, now,
