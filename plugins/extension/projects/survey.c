@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "apps/applying/project_keys.h"
 #include "definitions/app_id.h"
 #include "kit/first_clause.h"
 #include "kit/texts.h"
@@ -152,11 +153,12 @@ int prj_survey_take(const struct prj_sources *from,
 {
     const struct mu_core *core = from->core;
     struct surveying w = {.project = project};
+    mu_auto_free char *below = mu_xasprintf(PLUG_KEY_BELOW "%s", project);
     int rc = core->query(core, MU_Q_APPS_BELOW, project, survey_app, &w);
-    rc = rc < 0 ? rc : core->query(core, MU_Q_PODS, NULL, survey_app, &w);
+    rc = rc < 0 ? rc : core->query(core, MU_Q_PODS, below, survey_app, &w);
     rc = rc < 0 ? rc : survey_jobs(from, &w);
     rc = w.member_count > PRJ_MEMBERS_MAX ? -E2BIG : rc;
-    rc = rc < 0 ? rc : core->query(core, MU_Q_DEPLOYMENTS, NULL, survey_deployment, &w);
+    rc = rc < 0 ? rc : core->query(core, MU_Q_DEPLOYMENTS, below, survey_deployment, &w);
     rc = rc < 0 ? rc : core->query(core, MU_Q_GROUPS, NULL, survey_group, &w);
     for (size_t i = 0; rc >= 0 && i < w.s.apps.count; i++) {
         struct prj_app *a = &w.s.apps.v[i];

@@ -8,6 +8,7 @@
 #include <muster/buf.h>
 #include <muster/kind/api.h>
 
+#include "apps/applying/project_keys.h"
 #include "apps/home_keys.h"
 #include "apps/job_view.h"
 #include "apps/moves.h"
@@ -666,11 +667,36 @@ query_homes(const struct scheduler *s, const char *key, mu_row_cb cb, void *arg)
     return rows;
 }
 
-static int
-query_deployments(const struct scheduler *s, uint64_t now_ms, mu_row_cb cb, void *arg)
+/* Return NULL if the key names no group. */
+static const char *group_of_key(const char *key)
+{
+    size_t len = strlen(PLUG_KEY_BELOW);
+    return key != NULL && strncmp(key, PLUG_KEY_BELOW, len) == 0 ? key + len : NULL;
+}
+
+static bool affects_group(const struct deployment *d, const char *group)
+{
+    size_t len = strlen(group);
+    for (size_t i = 0; i < d->plan.affected_count; i++) {
+        const char *id = d->plan.affected[i];
+        if (strncmp(id, group, len) == 0 && id[len] == '/') {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int query_deployments(const struct scheduler *s,
+                             const char *group,
+                             uint64_t now_ms,
+                             mu_row_cb cb,
+                             void *arg)
 {
     int rows = 0;
     mu_list_each (const struct deployment, d, &s->deployments, link) {
+        if (group != NULL && !affects_group(d, group)) {
+            continue;
+        }
         struct mu_deployment_row row;
         struct mu_buf text;
         mu_buf_init(&text, WAITING_TEXT_MAX);
@@ -835,8 +861,9 @@ int scheduler_query(const struct scheduler *s,
     switch (type) {
     case MU_Q_APPS:
     case MU_Q_PODS:
-        return key != NULL ? query_app(s, key, pods, cb, arg)
-                           : query_apps_below(s, NULL, pods, cb, arg);
+        return key != NULL && group_of_key(key) == NULL
+                   ? query_app(s, key, pods, cb, arg)
+                   : query_apps_below(s, group_of_key(key), pods, cb, arg);
     case MU_Q_APPS_BELOW:
         return query_apps_below(s, key, pods, cb, arg);
     case MU_Q_APP_VERSIONS:
@@ -854,7 +881,7 @@ int scheduler_query(const struct scheduler *s,
     case MU_Q_ORPHANS:
         return orphans_query(s, key, cb, arg);
     case MU_Q_DEPLOYMENTS:
-        return query_deployments(s, now->mono_ms, cb, arg);
+        return query_deployments(s, group_of_key(key), now->mono_ms, cb, arg);
     case MU_Q_QUEUE:
         return query_queue(s, key, now->mono_ms, cb, arg);
     case MU_Q_GROUPS:
