@@ -168,6 +168,45 @@ def a_stop_during_a_release_starts_no_older_version():
         has(c.get("/muster/projects")["projects"], [], "a removal leaves no empty group")
 
 
+def a_forced_change_of_a_start_starts_no_older_version():
+    with Cluster(docker="") as c:
+        r, starts = Repository(c, "shop"), c.dir / "starts"
+        project(c)
+        web = {"cmd": f"echo $V >> {starts}; exec sleep 1000", "dependencies": ["db"], "release": {"watchSeconds": 0}}
+        apply(r, [app("db"), app("web", **web)])
+        c.accepted("PUT", "/v2/groups/shop", {"apps": [app("db", cpus=50), app("web", "2", **web)]})
+        act(c, "down")
+        c.accepted("POST", SHOP, {"action": "start"})
+        c.accepted("PUT", "/v2/groups/shop?force=true", {"apps": [app("db", cpus=51), app("web", "3", **web)]})
+        c.accepted("POST", "/v2/apps", app("/witness"))
+        wait(lambda: c.running("witness"), "a later app has got its offer")
+        has(c.tasks("shop/web"), [], "the service still waits")
+        c.accepted("PUT", "/v2/groups/shop?force=true", {"apps": [app("db"), app("web", "4", **web)]})
+        wait(lambda: starts.read_text().split()[-1:] == ["4"], "the newest version starts")
+
+
+def pods_belong_to_a_project_and_its_neighbours_do_not():
+    with Cluster(docker="") as c:
+        project(c)
+        containers = [{"name": "c", "resources": {"cpus": 0.1, "mem": 32}, "exec": {"command": {"shell": "exec sleep 1000"}}}]
+        for name in "/shop/pod", "/shop2/pod":
+            c.accepted("POST", "/v2/pods", {"id": name, "containers": containers, "environment": {"V": "1"}})
+        c.accepted("PUT", "/v2/pods/shop/pod", {"id": "/shop/pod", "containers": containers, "environment": {"V": "2"}})
+        settle(c)
+        act(c, "rollback")
+        act(c, "down")
+        has([(p["environment"]["V"], p["scaling"]["instances"]) for p in c.get("/v2/pods")], [("1", 0), ("1", 1)], "only its own pod goes back and stops")
+        c.accepted("POST", "/v2/apps", app("/shop/inner/db", labels={"MUSTER_PORT_VARIABLES": "false"}))  # as from a Compose file
+        settle(c)
+        for action in "down", "rollback":
+            check("/shop/inner" in act(c, action, want=409)["message"], "the inner project is named")
+        c.accepted("PUT", "/v2/apps/shop/inner/db", {"labels": {}})
+        act(c, "down")
+        act(c, "delete", want=409)
+        act(c, "delete", force=True)
+        has((counts(c), [p["id"] for p in c.get("/v2/pods")]), ({}, ["/shop2/pod"]), "the neighbour stays")
+
+
 def a_renamed_service_does_not_run_twice():
     with Cluster(docker="") as c:
         r = Repository(c, "shop")
@@ -250,6 +289,22 @@ def a_deployer_runs_a_compose_project():
         wait(lambda: {v["state"] for v in c.get("/muster/volumes")["volumes"]} == {"kept"}, "the hosts keep the data", every=0.1)
 
 
+def a_service_is_renamed_while_its_project_is_down():
+    with Cluster() as c:
+        r = Repository(c, "shop")
+        project(c)
+        db = {"image": "busybox", "network_mode": "none", "stop_signal": "SIGKILL", "volumes": ["data:/data"],
+              "command": ["sh", "-c", IDLE], "x-muster": {"release": {"watchSeconds": 0}}}
+        for form, owners in ("private", ["/shop/db"]), ("bridge", ["/shop/db", "/shop/pg"]):
+            for name in "db", "pg":
+                r.write("compose.yaml", json.dumps({"services": {name: db}, "volumes": {"data": {}}}))
+                shown = r.run(f"apply -f compose.yaml --network={form}", 0)
+                act(c, "down")
+            has(sorted(v["app"] for v in project(c)["volumes"]), owners, "the old data stays")
+            has("data of /shop/pg starts empty" in shown, form == "bridge", "an empty volume is named")
+            act(c, "delete")
+
+
 def old_jobs_keep_their_images_until_the_removal():
     with Cluster() as c:
         r = Repository(c, "shop")
@@ -291,5 +346,7 @@ def a_command_that_dies_leaves_an_interrupted_release():
 if __name__ == "__main__":
     cluster.main(a_rollback_takes_back_a_whole_release, an_existing_group_stops_and_starts, a_removal_outlasts_its_leader_and_spares_a_lender,
                  a_renamed_service_does_not_run_twice, a_stop_during_a_release_starts_no_older_version,
+                 a_forced_change_of_a_start_starts_no_older_version, pods_belong_to_a_project_and_its_neighbours_do_not,
                  *cluster.if_docker(a_deployer_runs_a_compose_project), *cluster.if_docker(old_jobs_keep_their_images_until_the_removal),
+                 *cluster.if_docker(a_service_is_renamed_while_its_project_is_down),
                  *cluster.if_long(a_backup_saves_each_service, a_command_that_dies_leaves_an_interrupted_release))

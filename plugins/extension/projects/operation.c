@@ -7,6 +7,7 @@
 
 #include <muster/notices.h>
 
+#include "apps/applying/project_keys.h"
 #include "apps/secret_names.h"
 #include "base/sm.h"
 #include "codec_answers.h"
@@ -149,6 +150,8 @@ static void fill_app_command(const struct prj_operation *o, struct app_command *
         struct mu_app *app = mu_app_clone(s->after);
         if (s->pins_of_ms != 0) {
             plug_wish_pins_of(app, s->pins_of_ms);
+        } else if (s->verb == PRJ_VERB_RESTORE && app->image_digests.count > 0) {
+            mu_pairs_set(&app->secret_versions, PLUG_PINS_OWN_DIGESTS, "");
         }
         MU_VEC_PUSH(&c->apps, app);
     }
@@ -603,6 +606,7 @@ static void make_plan(struct prj_operation *o)
              : o->order.action == PRJ_DO_DELETE
                  ? prj_plan_removal(o->p, o->j, &o->viewer, &o->plan, &err)
                  : prj_plan_switch(o->j, &o->order, &o->plan, &err);
+    rc = rc < 0 ? rc : prj_plan_check_subgroups(o->j, &o->order, &o->plan, &err);
     if (rc < 0) {
         refuse_for_code(o, rc, err.text);
     } else if (o->order.action == PRJ_DO_DOWN && is_for_all(o)) {

@@ -100,6 +100,46 @@ void prj_plan_release(struct prj_plan *plan)
     *plan = (struct prj_plan){0};
 }
 
+/* ---- subgroups ---- */
+
+static int check_direct_member(const char *project, const char *id, struct mu_error *err)
+{
+    size_t len = (size_t)(strrchr(id, '/') - id);
+    if (len == strlen(project)) {
+        return 0;
+    }
+    return mu_fail(err, MU_E_CONFLICT,
+                   "Nothing is changed, because this would also change the project %.*s. "
+                   "If you mean that, add --force.",
+                   (int)len, id);
+}
+
+/* The name of a folder is enough for `muster compose down`, and no Compose file has
+ * subgroups. The subgroups of other groups are their parts, unless data would go. */
+int prj_plan_check_subgroups(const struct prj_project *j,
+                             const struct prj_order *order,
+                             const struct prj_plan *plan,
+                             struct mu_error *err)
+{
+    if (order->forces || order->services.count > 0) {
+        return 0;
+    }
+    bool removes = order->action == PRJ_DO_DELETE;
+    int rc = 0;
+    for (size_t i = 0; i < plan->apps.count && rc == 0; i++) {
+        const struct prj_app_step *s = &plan->apps.v[i];
+        const struct mu_app *app = s->before != NULL ? s->before : s->after;
+        if (removes || prj_is_of_compose(app)) {
+            rc = check_direct_member(j->id, app->id, err);
+        }
+    }
+    for (size_t i = 0; removes && i < plan->jobs.count && rc == 0; i++) {
+        const struct job *job = plan->jobs.v[i].before;
+        rc = job->is_once ? 0 : check_direct_member(j->id, job->task->id, err);
+    }
+    return rc;
+}
+
 /* ---- stop, start, restart and down ---- */
 
 /* Somebody has scaled the whole group to 0, as with Marathon's API. */

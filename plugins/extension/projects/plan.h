@@ -63,6 +63,11 @@ int prj_plan_switch(const struct prj_project *j,
                     const struct prj_order *order,
                     struct prj_plan *plan,
                     struct mu_error *err);
+/* MU_E_CONFLICT: the plan reaches into a subgroup that its author may not mean. */
+int prj_plan_check_subgroups(const struct prj_project *j,
+                             const struct prj_order *order,
+                             const struct prj_plan *plan,
+                             struct mu_error *err);
 void prj_plan_release(struct prj_plan *plan);
 
 /* These add a step. Its `after` is a copy of `model`, which may be NULL. */

@@ -178,11 +178,15 @@ static bool take_app_back(struct way_back *w, const struct prj_change *c)
     struct prj_app_step *s = prj_plan_app(w->plan, PRJ_VERB_RESTORE, now, app);
     if (prj_survey_version(&w->j->survey, c->id, c->before_ms) != NULL) {
         s->pins_of_ms = c->before_ms;
-    } else if (old->secret_versions.count + old->image_digests.count > 0) {
+    } else if (old->secret_versions.count > 0) {
+        prj_plan_warn(w->plan, mu_xasprintf("%s gets the present values of its secrets, "
+                                            "because only its definition was kept.",
+                                            c->id));
+    }
+    if (w->j->book.is_down && app->instances > 0 && !app->holds_only) {
         prj_plan_warn(
             w->plan,
-            mu_xasprintf("%s gets the present values of its secrets and the present "
-                         "image of its tag, because only its definition was kept.",
+            mu_xasprintf("%s comes back and starts, although the project is down.",
                          c->id));
     }
     if (now != NULL) {

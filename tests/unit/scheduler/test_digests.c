@@ -2,6 +2,7 @@
  * w.digest is what the registry has under it. */
 #include "residents_kit.h"
 
+#include "apps/applying/project_keys.h"
 #include "apps/secret_names.h"
 
 #define HEX(c) c c c c c c c c c c c c c c c c
@@ -443,6 +444,24 @@ static void an_app_that_is_defined_anew_takes_the_digest_of_its_orphans(void **s
     }
 }
 
+static void the_copy_of_a_forgotten_version_keeps_its_digest(void **state)
+{
+    (void)state;
+    for (int is_wished = 0; is_wished <= 1; is_wished++) {
+        struct world w;
+        world_open(&w);
+        w.digest = B;
+        struct mu_app *copy = version(ROLLING, "1");
+        mu_pairs_add(&copy->image_digests, "", A);
+        if (is_wished) {
+            mu_pairs_add(&copy->secret_versions, PLUG_PINS_OWN_DIGESTS, "");
+        }
+        deploy(&w, copy);
+        assert_all_run(&w, is_wished ? "i:1@" A : "i:1@" B, 2);
+        world_close(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -454,6 +473,7 @@ int main(void)
         cmocka_unit_test(each_answer_of_the_agent_has_its_result),
         cmocka_unit_test(an_agent_without_the_fetcher_is_asked_last),
         cmocka_unit_test(a_silent_registry_does_not_hold_a_release_for_long),
+        cmocka_unit_test(the_copy_of_a_forgotten_version_keeps_its_digest),
         cmocka_unit_test(only_releases_and_compose_get_digests),
         cmocka_unit_test(a_version_without_instances_needs_no_digest),
         cmocka_unit_test(adding_release_restarts_nothing_and_warns),

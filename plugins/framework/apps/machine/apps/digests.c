@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "apps/applying/project_keys.h"
 #include "apps/secret_names.h"
 #include "base/alloc.h"
 #include "base/parse.h"
@@ -104,6 +105,9 @@ void digests_choose(const struct scheduler *s,
                     const struct mu_app *given,
                     struct mu_app *app)
 {
+    if (mu_pairs_get(&given->secret_versions, PLUG_PINS_OWN_DIGESTS) != NULL) {
+        return;
+    }
     const struct sched_app *a = app_get(s, app->id);
     const struct mu_app *model =
         a != NULL && a->def != NULL ? find_digest_model(a, given, app) : NULL;
