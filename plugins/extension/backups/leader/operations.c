@@ -133,6 +133,23 @@ bk_operation_of(const struct bk_env *env, const json_t *home, const char *kind)
 
 /* ---- what the machine sees ---- */
 
+/* The scheduler counts a restored instance for the constraints only from its switch on.
+ * Until then, a second restore would choose the same host. */
+static bool competes_for_host(const struct bk_operation *o,
+                              const struct bk_operation *other)
+{
+    const char *app_id = plug_get_text(o->record, OPERATION.app);
+    if (o->machine.plan != BK_RESTORE || other->machine.plan != BK_RESTORE ||
+        !plug_has_text(other->record, OPERATION.app, app_id) ||
+        other->start.home != NULL) {
+        return false;
+    }
+    struct mu_app *app = bk_app(o->env, app_id);
+    bool competes = app != NULL && app->constraint_count > 0;
+    mu_app_unref(app);
+    return competes;
+}
+
 /* An instance has one operation at a time. A host has one of each kind, so that its disk
  * needs room for only one copy. Restores are too urgent for that. */
 static bool has_turn(const struct bk_operation *o)
@@ -141,6 +158,12 @@ static bool has_turn(const struct bk_operation *o)
     mu_list_each (struct bk_operation, other, &o->env->leader->operations, link) {
         if (*other->machine.at == BK_AWAIT_TURN) {
             continue;
+        }
+        if (competes_for_host(o, other)) {
+            plug_set(o->facts, FACTS.note,
+                     json_sprintf("it waits until the restore %s has taken a host",
+                                  plug_get_text(other->record, OPERATION.id)));
+            return false;
         }
         const char *kind = plug_get_text(other->record, OPERATION.kind);
         bool is_same = concerns(o, other->record) || concerns(other, r);
