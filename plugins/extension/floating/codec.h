@@ -10,8 +10,8 @@
     F(TEXT_ID, address)                                                                  \
     F(NUMBER, router_id)                                                                 \
     F(FLAG, provider)                                                                    \
-    F(LIST, peers) F(FLAG, suspended) F(FLAG, may_join) F(FLAG, must_stay)               \
-        F(FLAG, may_have_rival)
+    F(LIST, peers)                                                                       \
+    F(FLAG, suspended) F(FLAG, may_join) F(FLAG, must_stay) F(FLAG, may_have_rival)
 PLUG_SHAPE(FLO_ADDRESS, FLO_ADDRESS_FIELDS);
 #define FLO_PLAN_FIELDS(F) F(RECORD_LIST, addresses, FLO_ADDRESS) F(LIST, removed)
 PLUG_SHAPE(FLO_PLAN, FLO_PLAN_FIELDS);

@@ -51,7 +51,8 @@ move(struct bench *b, const char *id, const char *ip, uint32_t from, uint32_t to
     char service[] = "/web", port_id[] = "p";
     mu_auto_free char *own_id = plug_strdup(id);
     mu_auto_free char *own_ip = plug_strdup(ip);
-    struct svc_endpoint e = {service, port_id, own_ip, 80, 0};
+    struct svc_endpoint e = {
+        .service = service, .port_id = port_id, .ip = own_ip, .port = 80};
     struct svc_instance before = {
         .id = own_id, .state = from, .endpoints = &e, .endpoint_count = 1};
     struct svc_instance after = before;
