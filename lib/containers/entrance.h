@@ -14,15 +14,15 @@
 #define PLUG_ENTRANCE_INTERFACE "container_entrance"
 
 /* As exec_write and the calls behind it in struct mu_containerizer_ops. */
-struct plug_program_calls {
+struct plug_entered_calls {
     int (*write)(void *handle, const void *data, size_t len);
     void (*kill)(void *handle);
     void (*pause)(void *handle, bool is_paused);
     void (*resize)(void *handle, uint16_t rows, uint16_t columns);
 };
 
-struct plug_program { /* valid until ended() */
-    const struct plug_program_calls *calls;
+struct plug_entered { /* valid until ended() */
+    const struct plug_entered_calls *calls;
     void *handle;
 };
 
@@ -47,7 +47,7 @@ struct plug_entrance_calls {
     /* Run a program in a running container. */
     int (*exec)(void *instance,
                 const struct plug_entry *e,
-                struct plug_program *out,
+                struct plug_entered *out,
                 struct mu_error *err);
     /* Connect to the command of a container with PLUG_LABEL_ATTACHED that has not
      * started. Of `spec`, only the terminal's size counts. The status 0 says only that
@@ -55,7 +55,7 @@ struct plug_entrance_calls {
      * part of its input from a pipe. */
     int (*attach)(void *instance,
                   const struct plug_entry *e,
-                  struct plug_program *out,
+                  struct plug_entered *out,
                   struct mu_error *err);
     int (*find_process)(void *instance,
                         const char *container_id,

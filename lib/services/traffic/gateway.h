@@ -33,7 +33,7 @@ struct plug_gateway_facts {
     bool is_ready;
 };
 
-struct plug_gateway_calls {
+struct plug_own_gateway_calls {
     uint32_t struct_size;
     /* The first call must come before `traffic` starts. */
     void (*wish)(void *instance, const struct plug_gateway_wishes *wishes);

@@ -373,7 +373,7 @@ static struct plug_gateway_facts gateway_describe(void *instance)
                              : (struct plug_gateway_facts){.is_unknown = t->has_duties};
 }
 
-static const struct plug_gateway_calls gateway_calls = {
+static const struct plug_own_gateway_calls gateway_calls = {
     .struct_size = sizeof(gateway_calls),
     .wish = gateway_wish,
     .describe = gateway_describe,

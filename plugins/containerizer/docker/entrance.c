@@ -44,10 +44,10 @@ static int find_first_process(void *instance,
 
 static int enter_container(void *instance,
                            const struct plug_entry *e,
-                           struct plug_program *out,
+                           struct plug_entered *out,
                            struct mu_error *err)
 {
-    static const struct plug_program_calls calls = {write_to_exec, kill_exec, pause_exec,
+    static const struct plug_entered_calls calls = {write_to_exec, kill_exec, pause_exec,
                                                     resize_exec};
     struct plug_first_process first = {0};
     struct dkr_fields fields = {0};
@@ -67,7 +67,7 @@ static int enter_container(void *instance,
                      : dkr_exec(instance, &place, e->spec, e->events, e->arg, &x, err);
     dkr_fields_release(&fields);
     if (x != NULL) {
-        *out = (struct plug_program){&calls, x};
+        *out = (struct plug_entered){&calls, x};
     }
     return rc;
 }

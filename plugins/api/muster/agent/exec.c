@@ -36,7 +36,7 @@
 struct mst_session {
     struct mst_session *next;
     struct mst *m;
-    struct plug_program program;
+    struct plug_entered program;
     struct mu_exec_call *of_core; /* NULL: the program is from containers/entrance.h */
     struct mu_stream *stream;     /* NULL: the connection has ended */
     struct mu_buf input;          /* frames that are not handled yet */
@@ -108,7 +108,7 @@ static void resize_through_core(void *handle, uint16_t rows, uint16_t columns)
     s->m->core->exec_resize(s->of_core, rows, columns);
 }
 
-static const struct plug_program_calls through_core = {
+static const struct plug_entered_calls through_core = {
     write_through_core, kill_through_core, pause_through_core, resize_through_core};
 
 /* ---- from the client to the program ---- */
@@ -406,7 +406,7 @@ open_program(struct mst_session *s, const struct wanted *wanted, struct mu_error
 {
     const struct mst *m = s->m;
     if (wanted->kind == SESSION_EXEC) {
-        s->program = (struct plug_program){&through_core, s};
+        s->program = (struct plug_entered){&through_core, s};
         return m->core->exec(m->core, wanted->task_id.s, &wanted->spec, &program_events,
                              s, &s->of_core, err);
     }

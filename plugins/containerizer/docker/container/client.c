@@ -226,10 +226,10 @@ static bool wants_client(const struct dkr_container *c)
 
 int dkr_client_attach(void *instance,
                       const struct plug_entry *e,
-                      struct plug_program *out,
+                      struct plug_entered *out,
                       struct mu_error *err)
 {
-    static const struct plug_program_calls calls = {write_to_command, drop_client,
+    static const struct plug_entered_calls calls = {write_to_command, drop_client,
                                                     pause_command, resize_command};
     static const struct dkr_attach_events events = {
         on_client_attached, on_command_data, on_command_writable, on_command_silent};
@@ -262,7 +262,7 @@ int dkr_client_attach(void *instance,
     if (c->client_wait != NULL) {
         connect_client(k);
     }
-    *out = (struct plug_program){&calls, k};
+    *out = (struct plug_entered){&calls, k};
     return 0;
 }
 

@@ -13,7 +13,7 @@
 /* See `attach` of struct plug_entrance_calls. */
 int dkr_client_attach(void *instance,
                       const struct plug_entry *e,
-                      struct plug_program *out,
+                      struct plug_entered *out,
                       struct mu_error *err);
 /* Carry out DKR_FX_START, at once or when the client is there. */
 void dkr_client_start(struct dkr_container *c);

@@ -87,10 +87,10 @@ static void resize_detached(void *handle, uint16_t rows, uint16_t columns)
 int dkr_exec_detached(struct dkr_instance *in,
                       const struct dkr_exec_place *place,
                       const struct plug_entry *e,
-                      struct plug_program *out,
+                      struct plug_entered *out,
                       struct mu_error *err)
 {
-    static const struct plug_program_calls calls = {write_to_detached, leave_detached,
+    static const struct plug_entered_calls calls = {write_to_detached, leave_detached,
                                                     pause_detached, resize_detached};
     const struct mu_exec_spec spec = {
         .struct_size = sizeof(spec), .argv = e->spec->argv, .env = e->spec->env};
@@ -105,6 +105,6 @@ int dkr_exec_detached(struct dkr_instance *in,
     plug_jobs_begin(&in->exec_jobs);
     mu_auto_free char *path = plug_format("/containers/%s/exec", place->engine_id);
     ask_for_detached(d, path, body, on_detached_created);
-    *out = (struct plug_program){&calls, d};
+    *out = (struct plug_entered){&calls, d};
     return 0;
 }

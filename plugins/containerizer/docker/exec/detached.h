@@ -9,7 +9,7 @@
 int dkr_exec_detached(struct dkr_instance *in,
                       const struct dkr_exec_place *place,
                       const struct plug_entry *e,
-                      struct plug_program *out,
+                      struct plug_entered *out,
                       struct mu_error *err);
 
 #endif

@@ -17,7 +17,7 @@ enum { AGENT_TICK_MS = 250, IDLE_TICK_MS = 1000, HANDOVER_MS = 5000 };
 struct flo_agent {
     const struct mu_host *host;
     const struct mu_core *core;
-    const struct plug_gateway_calls *gateway; /* NULL: --api lacks `traffic` */
+    const struct plug_own_gateway_calls *gateway; /* NULL: --api lacks `traffic` */
     void *traffic;
     struct plug_gateway_wishes wishes;
     char *dir, *gateway_dir, *hostname, *own_ip;
