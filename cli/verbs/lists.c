@@ -17,6 +17,13 @@
 
 /* ---- formats ---- */
 
+static void append_title(struct mu_buf *out, const char *member, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        (void)mu_buf_putc(out, (char)toupper((unsigned char)member[i]));
+    }
+}
+
 /* Of Go's templates, this knows only {{.Member}}. A NULL row gives the titles. */
 static bool fill_template(const char *text, const json_t *row, struct mu_buf *out)
 {
@@ -36,10 +43,11 @@ static bool fill_template(const char *text, const json_t *row, struct mu_buf *ou
                 (row != NULL && !json_is_string(value))) {
                 return false;
             }
-            for (size_t i = 1; row == NULL && i < len; i++) {
-                (void)mu_buf_putc(out, (char)toupper((unsigned char)text[i]));
+            if (row == NULL) {
+                append_title(out, text + 1, len - 1);
+            } else {
+                cli_plain_append(out, json_string_value(value));
             }
-            cli_plain_append(out, row != NULL ? json_string_value(value) : "");
             text = end + 2;
         }
     }
