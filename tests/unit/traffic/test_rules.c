@@ -174,11 +174,17 @@ static void put_instance(struct world *w,
     i->is_running = state != SVC_LEAVING;
     i->endpoints = mu_xrealloc_array(NULL, 2, sizeof(*i->endpoints));
     if (app % 2 == 0) {
-        i->endpoints[i->endpoint_count++] = (struct svc_endpoint){
-            mu_xstrdup(apps[app]), mu_xstrdup("0"), mu_xstrdup(i->container_ip), 8080, 0};
+        i->endpoints[i->endpoint_count++] =
+            (struct svc_endpoint){.service = mu_xstrdup(apps[app]),
+                                  .port_id = mu_xstrdup("0"),
+                                  .ip = mu_xstrdup(i->container_ip),
+                                  .port = 8080};
     }
-    i->endpoints[i->endpoint_count++] = (struct svc_endpoint){
-        mu_xstrdup(apps[app]), mu_xstrdup("udp/0"), mu_xstrdup(i->container_ip), 53, 0};
+    i->endpoints[i->endpoint_count++] =
+        (struct svc_endpoint){.service = mu_xstrdup(apps[app]),
+                              .port_id = mu_xstrdup("udp/0"),
+                              .ip = mu_xstrdup(i->container_ip),
+                              .port = 53};
     svc_table_put_instance(&w->table, i);
 }
 
