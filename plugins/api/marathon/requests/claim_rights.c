@@ -133,6 +133,20 @@ static void check_name(struct claim_check *c, const char *alias, const char *mem
     }
 }
 
+static void
+note_refused_claim(struct claim_check *c, const struct plug_claim *claim, bool is_chosen)
+{
+    if (claim->is_port && claim->object != NULL && !is_chosen) {
+        mu_auto_free char *setting = plug_format("ports=%s", claim->object);
+        plug_note_refused(c->v, setting,
+                          "All groups share the public ports. An administrator can add "
+                          "this one to your --ports.");
+    } else {
+        bool is_label = strcasestr(claim->member, "traefik.") != NULL;
+        plug_note_refused(c->v, is_label ? "labels" : "x-muster", mu_buf_str(c->out));
+    }
+}
+
 static void on_new_claim(void *arg, const struct plug_claim *claim)
 {
     struct claim_check *c = arg;
@@ -179,14 +193,8 @@ static void on_new_claim(void *arg, const struct plug_claim *claim)
         claim->is_port
             ? plug_remedy(c->v, "a rule for 'claim_ports' in --acls", "your --ports")
             : plug_remedy(c->v, "a rule for 'claim_hosts' in --acls", "your --hosts"));
-    if (claim->is_port && claim->object != NULL && !is_chosen && plug_is_walled(c->v)) {
-        mu_auto_free char *setting = plug_format("ports=%s", claim->object);
-        plug_note_refused(c->v, setting,
-                          "All groups share the public ports. An administrator can add "
-                          "this one to your --ports.");
-    } else if (plug_is_walled(c->v)) {
-        bool is_label = strcasestr(claim->member, "traefik.") != NULL;
-        plug_note_refused(c->v, is_label ? "labels" : "x-muster", mu_buf_str(c->out));
+    if (plug_is_walled(c->v)) {
+        note_refused_claim(c, claim, is_chosen);
     }
 }
 
