@@ -49,8 +49,8 @@ const struct cli_command cli_area_compose[] = {
      .first = CLI_TEXT,
      .rest = CLI_TEXT,
      .summary = "stop the project, and keep its data",
-     .text = "The next 'up' has the data again. --volumes removes the project, and names "
-             "what it keeps.",
+     .text = "The next 'up' has the data again. --volumes removes the project, also "
+             "what it has written to paths such as ./data, and names what it keeps.",
      .options = CLI_OPTIONS(VERB_VOLUMES, VERB_DOWN_ORPHANS, VERB_GRACE, VERB_FORCE),
      VERB},
     {.name = "compose ls",

@@ -305,6 +305,19 @@ def a_service_is_renamed_while_its_project_is_down():
             act(c, "delete")
 
 
+def a_removal_loses_no_relative_path_unasked():
+    with Cluster(["--volume_retention=0secs"]) as c:
+        r = Repository(c, "shop")
+        db = {"image": "busybox", "network_mode": "none", "stop_signal": "SIGKILL", "volumes": ["./rows:/rows", "named:/named"],
+              "command": ["sh", "-c", IDLE], "x-muster": {"release": {"watchSeconds": 0}}}
+        r.write("compose.yaml", json.dumps({"name": "shop", "services": {"db": db}, "volumes": {"named": {}}}))
+        r.run("apply -f compose.yaml --network=private", 0)
+        r.run("compose down -v", 1, "the data in ./rows could be lost")
+        has((counts(c), len(project(c)["volumes"])), ({"db": 1}, 2), "the refusal changes nothing")
+        shown = r.run("compose down -v --force", 0, "written to ./rows goes with")
+        has((shown.count("Docker Compose would keep"), project(c)), (1, None), "a named volume needs no such warning")
+
+
 def old_jobs_keep_their_images_until_the_removal():
     with Cluster() as c:
         r = Repository(c, "shop")
@@ -348,5 +361,5 @@ if __name__ == "__main__":
                  a_renamed_service_does_not_run_twice, a_stop_during_a_release_starts_no_older_version,
                  a_forced_change_of_a_start_starts_no_older_version, pods_belong_to_a_project_and_its_neighbours_do_not,
                  *cluster.if_docker(a_deployer_runs_a_compose_project), *cluster.if_docker(old_jobs_keep_their_images_until_the_removal),
-                 *cluster.if_docker(a_service_is_renamed_while_its_project_is_down),
+                 *cluster.if_docker(a_service_is_renamed_while_its_project_is_down), *cluster.if_docker(a_removal_loses_no_relative_path_unasked),
                  *cluster.if_long(a_backup_saves_each_service, a_command_that_dies_leaves_an_interrupted_release))

@@ -206,7 +206,7 @@ step_with_rest(struct prj *p, struct prj_project *j, const struct plug_viewer *v
 {
     struct prj_plan plan = {0};
     struct mu_error err;
-    int rc = prj_plan_removal(p, j, v, &plan, &err);
+    int rc = prj_plan_removal(p, j, v, false, &plan, &err);
     if (rc == MU_E_UNAVAILABLE) {
         prj_look_within(p, j, CHORE_LOOK_MS);
     } else if (rc < 0 || plan.jobs.count > 0 || plan.apps.count > 0) {

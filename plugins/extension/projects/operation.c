@@ -601,11 +601,12 @@ static bool replaces_deployments(const struct prj_operation *o)
 static void make_plan(struct prj_operation *o)
 {
     struct mu_error err;
-    int rc = o->order.action == PRJ_DO_ROLLBACK
-                 ? prj_plan_rollback(o->j, &o->order, &o->plan, &err)
-             : o->order.action == PRJ_DO_DELETE
-                 ? prj_plan_removal(o->p, o->j, &o->viewer, &o->plan, &err)
-                 : prj_plan_switch(o->j, &o->order, &o->plan, &err);
+    int rc =
+        o->order.action == PRJ_DO_ROLLBACK
+            ? prj_plan_rollback(o->j, &o->order, &o->plan, &err)
+        : o->order.action == PRJ_DO_DELETE
+            ? prj_plan_removal(o->p, o->j, &o->viewer, o->order.forces, &o->plan, &err)
+            : prj_plan_switch(o->j, &o->order, &o->plan, &err);
     rc = rc < 0 ? rc : prj_plan_check_subgroups(o->j, &o->order, &o->plan, &err);
     if (rc < 0) {
         refuse_for_code(o, rc, err.text);

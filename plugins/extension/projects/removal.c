@@ -18,6 +18,7 @@ struct removal {
     const struct plug_viewer *v;
     struct prj_plan *plan;
     struct mu_strings lenders, secrets; /* of the project, which others need */
+    const char *unkept_path;            /* a relative one whose host may keep nothing */
 };
 
 struct secret_listing {
@@ -125,6 +126,22 @@ static int find_needs(struct removal *r)
 
 /* ---- data ---- */
 
+/* The relative path of a Compose file that has become this volume, or NULL. Its label
+ * ends like the volume's name, and has the value "KIND PATH" (cli/compose/paths.c). The
+ * kind `files` is only a copy. */
+static const char *written_path_of(const struct prj_app *owner, const char *volume)
+{
+    const char *dash = strrchr(volume, '-');
+    if (owner == NULL || dash == NULL) {
+        return NULL;
+    }
+    mu_auto_free char *label = mu_xasprintf("MUSTER_COMPOSE_PATH_%s", dash + 1);
+    const char *value = mu_pairs_get(&owner->now->labels, label);
+    const char *blank = value != NULL ? strchr(value, ' ') : NULL;
+    return blank != NULL && strncmp(value, "files ", strlen("files ")) != 0 ? blank + 1
+                                                                            : NULL;
+}
+
 static void name_home(void *arg, const void *row)
 {
     struct removal *r = arg;
@@ -141,12 +158,22 @@ static void name_home(void *arg, const void *row)
         mu_auto_free char *name =
             mu_xasprintf("%s of %s", volume->container_path, h->app_id);
         mu_pairs_add(&r->plan->removed, "volume", name);
+        /* Docker Compose never removes such a path, so its users do not expect this. */
+        const char *path = written_path_of(prj_survey_app(&r->j->survey, h->app_id),
+                                           volume->container_path);
+        if (path != NULL) {
+            prj_plan_warn(r->plan,
+                          mu_xasprintf("What the services have written to %s goes with "
+                                       "the volume %s. Docker Compose would keep it.",
+                                       path, name));
+        }
         if (retention.is_known && retention.ms > 0) {
             prj_plan_keep(r->plan, "data", volume->persistence_id,
                           mu_xasprintf("%s keeps the data of the volume %s until %.16sZ, "
                                        "for 'muster volume restore'.",
                                        h->host, name, until));
         } else {
+            r->unkept_path = path != NULL ? path : r->unkept_path;
             prj_plan_warn(r->plan,
                           mu_xasprintf("%s may not keep the data of the volume %s. %s",
                                        h->host, name, retention.why_not));
@@ -277,6 +304,7 @@ static int check_inner_projects(const struct prj_project *j, struct mu_error *er
 int prj_plan_removal(const struct prj *p,
                      const struct prj_project *j,
                      const struct plug_viewer *v,
+                     bool forces,
                      struct prj_plan *plan,
                      struct mu_error *err)
 {
@@ -291,6 +319,12 @@ int prj_plan_removal(const struct prj *p,
     }
     for (size_t i = 0; rc == 0 && i < j->survey.apps.count; i++) {
         plan_app_removal(&r, j->survey.apps.v[i].now);
+    }
+    if (rc == 0 && r.unkept_path != NULL && !forces) {
+        rc = mu_fail(err, MU_E_CONFLICT,
+                     "Nothing is changed, because the data in %.60s could be lost for "
+                     "good. If you mean that, use 'muster compose down -v --force'.",
+                     r.unkept_path);
     }
     if (rc == 0) {
         plan_secret_removal(&r);

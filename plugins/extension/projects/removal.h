@@ -5,10 +5,12 @@
 
 #include "plan.h"
 
-/* MU_E_CONFLICT: another project lies inside this one. */
+/* MU_E_CONFLICT: another project lies inside this one, or the data of a relative path
+ * could be lost at once, and `forces` is false. */
 int prj_plan_removal(const struct prj *p,
                      const struct prj_project *j,
                      const struct plug_viewer *v,
+                     bool forces,
                      struct prj_plan *plan,
                      struct mu_error *err);
 /* Name what a project keeps while it is down. */
