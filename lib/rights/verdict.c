@@ -236,7 +236,8 @@ static void explain_harm(const struct hearing *h, const struct plug_harm *harm)
     }
     /* The advice for a network is in the words of an app. */
     const char *key = harm->setting != NULL ? harm->setting : "x-muster";
-    const char *advice = strncmp(key, "network", 7) == 0
+    const char *advice = c->is_stored ? "Ask one to apply the file without it."
+                         : strncmp(key, "network", 7) == 0
                              ? "Leave it out, and publish 'ports'."
                              : harm->advice;
     mu_auto_free char *reason =

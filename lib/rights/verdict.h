@@ -18,6 +18,7 @@ struct plug_case {
     struct mu_buf *why;
     /* NULL, or the first sentence of each reason for plug_note_refused(). */
     const char *lead;
+    bool is_stored; /* so no change of the person's file can help */
 };
 
 /* For an app, a pod, or all that a run executes. */

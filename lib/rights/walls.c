@@ -84,7 +84,8 @@ static void judge_steered(struct steering *s,
                                 .is_job = job_id != NULL,
                                 .like = like != NULL ? like->id : NULL,
                                 .why = &why,
-                                .lead = is_itself ? IS_NOT_YOURS : NULL};
+                                .lead = is_itself ? IS_NOT_YOURS : NULL,
+                                .is_stored = true};
     int status = like != NULL ? plug_verdict_like(&c, app, like) : plug_verdict(&c, app);
     /* Another group may use this group's data or secrets without locking it out. */
     bool sets_program = plug_same_text((like != NULL ? like : app)->id, s->app_id);

@@ -122,6 +122,8 @@ def a_refusal_quotes_the_file_and_an_approval_ends_it():
     check("cap_add=NET_ADMIN" in muster("deployer", "approval", "list", "shop") and "NET_ADMIN" not in muster("stranger", "approval", "list"), "only the group sees it")
     check("still has" in muster("admin", "approval", "remove", "shop/net/vpn", "cap_add: net_admin"), "a withdrawal says what stays")
     check("Only an administrator" in apply("shop/net", {"vpn": vpn}, status=1, **top), "the service is the administrators' again")
+    said = apply("shop/net", {"vpn": {**vpn, "cap_add": []}}, status=1, **top)
+    check("Ask one to apply" in said and "Leave it out" not in said, "nobody is told to leave out what the file lacks", said)
 
 
 def processes_are_shared_only_among_own_services():
