@@ -1,6 +1,8 @@
 /* See scaling.h. */
 #include "cli/volumes/scaling.h"
 
+#include <string.h>
+
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "cli/connection/addresses.h"
@@ -36,6 +38,31 @@ static bool has_own_volumes(const json_t *definition)
     return false;
 }
 
+/* Such instances copy their data to each other, and clients reach only the holder. */
+static bool has_role_check(const json_t *present, const json_t *change)
+{
+    size_t i;
+    const json_t *entry, *changed = json_object_get(change, "expose");
+    /* The change may be a row of a diff. */
+    json_array_foreach (json_object_get(change, "changes"), i, entry) {
+        const char *member = cli_text(entry, "member");
+        const json_t *after = json_object_get(entry, "after");
+        if (strcmp(member, "expose") == 0) {
+            changed = after != NULL ? after : json_null();
+        } else if (after != NULL && strncmp(member, "expose[", strlen("expose[")) == 0 &&
+                   strstr(member, "].roleCheck") != NULL) {
+            return true;
+        }
+    }
+    json_array_foreach (changed != NULL ? changed : json_object_get(present, "expose"), i,
+                        entry) {
+        if (json_is_object(json_object_get(entry, "roleCheck"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* NULL after any failure, which the change itself then reports. */
 static json_t *peek_at_app(struct cli_session *s, const char *id)
 {
@@ -58,6 +85,7 @@ void cli_scaling_warn(struct cli_session *s, const char *id, const json_t *chang
     const json_t *present = json_object_get(app, "definition");
     if (wanted <= 1 || wanted <= cli_number(app, "instances") ||
         json_is_true(json_object_get(present, "holdsOnly")) ||
+        has_role_check(present, change) ||
         !(has_own_volumes(present) || has_own_volumes(change))) {
         return;
     }

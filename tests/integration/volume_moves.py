@@ -241,6 +241,11 @@ def more_instances_are_announced():
         check(warns("apply", "-f", file({**app, "instances": 6})), "apply")
         check(warns("apply", "-f", file(pod(scaling={"instances": 3}))), "apply of a pod")
         check(not warns("app", "scale", "shop/db", "5"), "fewer instances")
+        copies = {**app, "instances": 7, "portDefinitions": [{"port": 0, "name": "sql"}], "expose": [{"port": "sql", "as": 5432, "roleCheck": {"path": "/primary"}}]}
+        check(not warns("apply", "-f", file(copies)) and not warns("app", "scale", "shop/db", "8"), "clients of an app with a role reach only the holder")
+        check(warns("apply", "-f", file({**copies, "instances": 9, "expose": []})), "the check goes")
+        c.run("apply", "-f", file({**copies, "expose": [{"port": "sql", "as": 5432}]}), "--force", "--detach")
+        check(not warns("apply", "-f", file({**copies, "instances": 8})), "an entry gets the check")
 
 
 if __name__ == "__main__":
