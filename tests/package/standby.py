@@ -12,7 +12,7 @@ from cluster_life import ask, join, provide_package, step, with_hosts
 from first_year import REGISTRY
 from howto import Page
 from power_cuts import without
-from standby_site import WEB, Site, debian_image, load_image, new_host
+from standby_site import ADDRESS, WEB, Site, debian_image, load_image, new_host
 from volume_story import sftp_server
 
 HOW_TO = Page("postgres.md", "how-to")
@@ -121,7 +121,7 @@ def a_standby_misses_more_than_the_primary_keeps(site):
     # A checkpoint would wait for a sender whose connection is full.
     senders = "muster task exec shop/db psql -Atc 'select count(*) from pg_stat_replication' 2>/dev/null"
     wait(lambda: site.desk.attempt(senders)[1].strip() == "1", "the primary gives the standby up", 180, every=1)
-    fill = "select pg_logical_emit_message(true, '', ''); select pg_switch_wal(); checkpoint; select wal_status from pg_replication_slots"
+    fill = "select pg_logical_emit_message(true, '', repeat('x', 16000000)); select pg_switch_wal(); checkpoint; select wal_status from pg_replication_slots"
     wait(lambda: "lost" in site.desk.attempt("muster task exec shop/db psql", text=fill)[1], "the primary deletes the log that the standby needs", 180, every=0.5)
     site.bring_back(away)
 
@@ -177,6 +177,7 @@ def all_hosts_are_lost(site):
     site.begin_cluster()
     site.desk.run(f"muster backup recover {target(site.desk)} --gone")
     site.join_others()
+    site.desk.run(f"muster address add {ADDRESS}")
     site.desk.run("muster volume restore shop/db --backup=latest", 600)
     site.wait_until_whole()
 

@@ -58,6 +58,8 @@ def orders_and_backups_go_on_without_the_host_of_address_and_primary():
             c.muster("address", "add", ADDRESS)
             victim, = (host for host in c.hosts if c.get("/muster/addresses")["addresses"][0]["holders"] == [host.ip])
             move_primary(c, victim)
+            sizes = c.muster("task", "exec", "shop/db", "psql", "-Atc", "select current_setting('wal_segment_size'), current_setting('max_wal_size')")
+            check("1MB|1GB" in sizes, "a standby has little to fetch after a promotion, and checkpoints stay rare", sizes)
             with Client(book, rate=2) as client:
                 call("ip", "link", "set", f"muv{victim.number}", "down")  # without only the bridge, the tunnel could still reach this host
                 client.wait_for_orders()

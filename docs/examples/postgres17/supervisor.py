@@ -32,6 +32,8 @@ FIRST_SETTINGS = {
     "synchronous_mode": "quorum", "synchronous_mode_strict": True,
     "postgresql": {"use_pg_rewind": True, "remove_data_directory_on_rewind_failure": True, "parameters": {
         "wal_retrieve_retry_interval": "250ms", "wal_sender_timeout": "15s", "wal_receiver_timeout": "15s", "max_slot_wal_keep_size": "4GB",
+        # These are PostgreSQL's defaults. initdb would shrink them with the log's files.
+        "min_wal_size": "80MB", "max_wal_size": "1GB",
         # The clients on a dead host must not keep their locks.
         "tcp_keepalives_idle": 10, "tcp_keepalives_interval": 5, "tcp_keepalives_count": 3}}}
 
@@ -55,7 +57,8 @@ def patroni_command(may_initialize: bool) -> list[str]:
             # md5 means SCRAM, except for a role that has come from a dump with an old hash.
             "pg_hba": ["local all all trust", "local replication all trust", "host all all all md5", "host replication patroni all scram-sha-256"]}}
     if may_initialize:
-        settings["bootstrap"] = {"dcs": FIRST_SETTINGS, "initdb": ["data-checksums"], "post_bootstrap": "sh -c 'database initialize'"}
+        # After a promotion, a standby fetches the log's current file again, up to twice, and commits wait for that. So the files are small.
+        settings["bootstrap"] = {"dcs": FIRST_SETTINGS, "initdb": ["data-checksums", {"wal-segsize": "1"}], "post_bootstrap": "sh -c 'database initialize'"}
     path = pathlib.Path(os.environ["PATRONICTL_CONFIG_FILE"])
     path.write_text(json.dumps(settings, ensure_ascii=False))
     return ["patroni", str(path)]
