@@ -25,6 +25,7 @@ from instance import (LOCAL, NAME, NAMES, PATRONI_PORT, PEERS, PGDATA, SERVICE, 
                       ask, has_data, login, password, primary, query, request, say, states)
 
 STUCK_SECONDS = 60
+ETCD_STOP_SECONDS = 10
 # The store keeps these from the first start on. `patronictl edit-config` changes them.
 FIRST_SETTINGS = {
     "ttl": 20, "loop_wait": 1, "retry_timeout": 9, "primary_start_timeout": 30,
@@ -116,7 +117,12 @@ class Supervisor:
         deadline = time.monotonic() + 5
         while was_primary and time.monotonic() < deadline and not any(ask(peer, SUPERVISOR_PORT, "/primary") for peer in PEERS):
             time.sleep(0.2)
+        # Without a majority, etcd may not end for many minutes. Its files survive a kill.
+        if "etcd" in self.children:
+            signal.signal(signal.SIGALRM, lambda *_: os.kill(self.children["etcd"], signal.SIGKILL))
+            signal.alarm(ETCD_STOP_SECONDS)
         self.stop_child("etcd")
+        signal.alarm(0)
         dumps.tidy()
         sys.exit(0)
 
