@@ -25,6 +25,7 @@ from instance import (LOCAL, NAME, NAMES, PATRONI_PORT, PEERS, PGDATA, SERVICE, 
                       ask, has_data, login, password, primary, query, request, say, states)
 
 STUCK_SECONDS = 60
+ETCD_STOP_SECONDS = 10
 # The store keeps these from the first start on. `patronictl edit-config` changes them.
 FIRST_SETTINGS = {
     "ttl": 20, "loop_wait": 1, "retry_timeout": 9, "primary_start_timeout": 30,
@@ -32,6 +33,8 @@ FIRST_SETTINGS = {
     "synchronous_mode": "quorum", "synchronous_mode_strict": True,
     "postgresql": {"use_pg_rewind": True, "remove_data_directory_on_rewind_failure": True, "parameters": {
         "wal_retrieve_retry_interval": "250ms", "wal_sender_timeout": "15s", "wal_receiver_timeout": "15s", "max_slot_wal_keep_size": "4GB",
+        # These are PostgreSQL's defaults. initdb would shrink them with the log's files.
+        "min_wal_size": "80MB", "max_wal_size": "1GB",
         # The clients on a dead host must not keep their locks.
         "tcp_keepalives_idle": 10, "tcp_keepalives_interval": 5, "tcp_keepalives_count": 3}}}
 
@@ -55,7 +58,8 @@ def patroni_command(may_initialize: bool) -> list[str]:
             # md5 means SCRAM, except for a role that has come from a dump with an old hash.
             "pg_hba": ["local all all trust", "local replication all trust", "host all all all md5", "host replication patroni all scram-sha-256"]}}
     if may_initialize:
-        settings["bootstrap"] = {"dcs": FIRST_SETTINGS, "initdb": ["data-checksums"], "post_bootstrap": "sh -c 'database initialize'"}
+        # After a promotion, a standby fetches the log's current file again, up to twice, and commits wait for that. So the files are small.
+        settings["bootstrap"] = {"dcs": FIRST_SETTINGS, "initdb": ["data-checksums", {"wal-segsize": "1"}], "post_bootstrap": "sh -c 'database initialize'"}
     path = pathlib.Path(os.environ["PATRONICTL_CONFIG_FILE"])
     path.write_text(json.dumps(settings, ensure_ascii=False))
     return ["patroni", str(path)]
@@ -113,7 +117,12 @@ class Supervisor:
         deadline = time.monotonic() + 5
         while was_primary and time.monotonic() < deadline and not any(ask(peer, SUPERVISOR_PORT, "/primary") for peer in PEERS):
             time.sleep(0.2)
+        # Without a majority, etcd may not end for many minutes. Its files survive a kill.
+        if "etcd" in self.children:
+            signal.signal(signal.SIGALRM, lambda *_: os.kill(self.children["etcd"], signal.SIGKILL))
+            signal.alarm(ETCD_STOP_SECONDS)
         self.stop_child("etcd")
+        signal.alarm(0)
         dumps.tidy()
         sys.exit(0)
 
