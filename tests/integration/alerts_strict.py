@@ -16,7 +16,7 @@ MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/failures.
 
 
 class StrictMail(Mail):
-    """The rules of RFC 5321: a whole name or an address in EHLO (4.1.4), and a verdict for each recipient (3.3). aiosmtpd checks the order and the lines.
+    """The rules of RFC 5321: a whole name or an address in EHLO (4.1.4), and a verdict for each recipient (3.3), after which a 421 ends the connection (3.8). aiosmtpd checks the order and the lines.
 
     It lists mechanisms that do not work, as servers beside a directory do (curl's issue 7156). It takes its time for each mail."""
 
@@ -35,6 +35,9 @@ class StrictMail(Mail):
 
     async def handle_RCPT(self, server, session, envelope, address, options):
         verdict = self.verdicts.get(address.partition("@")[0])
+        if verdict and verdict.startswith("421"):
+            await server.push(verdict)
+            server.transport.close()
         envelope.rcpt_tos += [] if verdict else [address]
         return verdict or "250 OK"
 
@@ -97,6 +100,9 @@ def no_address_and_no_text_stops_the_mail():
         break_apps(c, "casino", "shop")
         wait(lambda: "/shop" in mail.box("ops") and "this receiver refuses" in mail.box("ops"), "a refused text holds up no other alert")
         check([mail.box(name).count("why /blog") for name in ("ops", "grey", "former")] == [1, 1, 0], "nobody has got an alert twice", mail.boxes)
+        mail.verdicts["former"] = "421 4.7.0 Too many errors"
+        break_apps(c, "wiki")
+        wait(lambda: "/wiki" in mail.box("ops") and "/wiki" in mail.box("grey"), "a server that hangs up at one address takes the mail of the others")
 
 
 def chats_and_alertmanager_hear_of_many_problems():

@@ -82,6 +82,23 @@ static void send_one(struct round *r, const struct smtp_mail *m)
     free(o.reason);
 }
 
+/* A server may hang up after it has refused an address, as with 421 (RFC 5321, section
+ * 3.8). The other addresses then get a mail without that one. */
+static void send_to_all(struct round *r, struct smtp_mail m)
+{
+    for (size_t tried = 0;
+         m.count > 0 && m.count != tried && !r->out->is_taken && !r->out->is_refused;) {
+        send_one(r, &m);
+        tried = m.count;
+        m.count = 0;
+        for (size_t i = 0; i < tried; i++) {
+            if (m.to[i].status == 0) {
+                m.to[m.count++] = (struct smtp_recipient){.address = m.to[i].address};
+            }
+        }
+    }
+}
+
 /* These mails end before the master's time does, or the others would get theirs again. */
 static void catch_up(struct round *r, json_t *owed)
 {
@@ -146,9 +163,7 @@ void mail_send(struct transfer *t, const json_t *order, struct outcome *out)
             m.to[m.count++].address = address;
         }
     }
-    if (m.count > 0) {
-        send_one(&r, &m);
-    }
+    send_to_all(&r, m);
     free(m.to);
     catch_up(&r, owed);
     /* News that nobody has taken stays in the master's queue, so nobody is owed it here.
