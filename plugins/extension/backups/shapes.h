@@ -153,7 +153,8 @@ PLUG_SHAPE(PEAK, PEAK_FIELDS);
     F(TEXT, snapshot) F(NUMBER, time) F(NUMBER, bytes) \
     F(RECORD_LIST, snapshots, BACKUP) F(RECORD_LIST, peaks, PEAK) F(MAP, volumes) \
     F(MAP, directories) F(MAP, kept) F(TEXT, dump) F(TEXT, maybeDump) F(TEXT, stamp) \
-    F(TEXT, volume) F(FLAG, last) F(TEXT, hostKey) F(TEXT, target) F(TEXT, pruning)
+    F(TEXT, volume) F(FLAG, last) F(TEXT, hostKey) F(TEXT, target) F(TEXT, pruning) \
+    F(TEXT, warning)
 PLUG_SHAPE(RESULT, RESULT_FIELDS);
 
 /* How to undo a freeze (program/freeze.c). */

@@ -503,6 +503,9 @@ static void take_results(struct bk_operation *o, const json_t *line)
         plug_set(o->facts, FACTS.kept, plug_share(line, RESULT.kept));
         plug_set(o->record, OPERATION.stamp, plug_share(line, RESULT.stamp));
     }
+    if (plug_get(line, RESULT.warning) != NULL) {
+        bk_remark(o->record, "%s", plug_get_text(line, RESULT.warning));
+    }
     if (action == BK_UPLOAD) {
         take_upload(o, line);
     } else if (action == BK_DOWNLOAD && plug_has_text(o->record, OPERATION.named, "") &&

@@ -159,6 +159,11 @@ static int watch_progress(void *arg)
     struct watch *w = arg;
     const struct child *c = w->child;
     uint64_t silence_ms = c->silence_ms > 0 ? c->silence_ms : usual_silence_ms;
+    int rc = c->guard != NULL ? c->guard(c->arg, w->err) : 0;
+    if (rc < 0) {
+        child_end_all(getpid());
+        return rc;
+    }
     if (w->sampled_ms == 0) {
         w->progress_ms = w->sampled_ms = child_now_ms();
     } else if (child_now_ms() - w->sampled_ms > silence_ms / 4) {

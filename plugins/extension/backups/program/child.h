@@ -25,6 +25,9 @@ struct child {
     bool (*on_line)(void *arg, const char *line, bool is_stderr);
     /* Runs in the new process before the program. Returns 0 or a negative errno. */
     int (*prepare)(void *arg);
+    /* Is asked often. An error ends the child, and child_run() returns it. May be NULL.
+     */
+    int (*guard)(void *arg, struct mu_error *err);
     void *arg;
     uint64_t silence_ms;                    /* 0: the order's silenceMs */
     char first_error[200], last_error[200]; /* results: lines of stderr */

@@ -2,14 +2,17 @@
 #include "program/repository.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "kit/alloc.h"
 #include "kit/files.h"
+#include "kit/tree.h"
 #include "parts.h"
 #include "program/child.h"
+#include "program/scratch.h"
 
 enum { FIRST_SILENCE_MS = 60000 };
 
@@ -31,9 +34,23 @@ static const struct {
      "the target's host has another key: if that is right, repeat 'muster backup target "
      "add'"},
     {"Permission denied (", NO_LOGIN},
-    {"Access Denied", NO_LOGIN},
     {"Access Key Id", NO_LOGIN},
     {"signature we calculated", NO_LOGIN},
+    {"between the request time", "this host's clock differs too much from the target's"},
+    {"authorization header is malformed",
+     "the bucket may be in another region: give the login AWS_DEFAULT_REGION"},
+    /* restic's issue 4085. `init` runs only after the login has read its folder. */
+    {"BucketExists: Access Denied",
+     "restic before 0.15 needs the right s3:ListBucket for the whole bucket: grant it, "
+     "or give all hosts a later restic"},
+    {"PutObject: Access Denied", "the login lacks the right s3:PutObject"},
+    {"RemoveObject: Access Denied", "the login lacks the right s3:DeleteObject"},
+    /* The answer to HEAD has no body that could tell the two apart. */
+    {"Access Denied",
+     "the target refuses the login, or it lacks s3:GetObject or s3:ListBucket: 'muster "
+     "backup target add' replaces it"},
+    {"object's storage class", "the provider has archived the data: fetch it back there"},
+    {"x509:", "this host does not trust the target's certificate"},
     {"\"ssh\": executable file not found",
      "ssh is not installed: apt-get install openssh-client"},
     {"bucket does not exist", "the bucket is missing: create it first"},
@@ -96,10 +113,13 @@ int repository_open(struct repository *r,
     }
     (void)snprintf(r->origin, sizeof(r->origin), "muster-%013lld",
                    (long long)plug_get_number(spec, REPOSITORY.origin));
-    /* ssh closes the descriptors that it inherits, so it opens those of this process. */
+    /* ssh closes the descriptors that it inherits, so it opens those of this process.
+     * Servers close a connection that is idle while restic reads unchanged data. The two
+     * values against that are from restic's manual. */
     (void)snprintf(
         r->ssh, sizeof(r->ssh),
         "--option=sftp.command=ssh -F /dev/null -oBatchMode=yes -oIdentitiesOnly=yes "
+        "-oServerAliveInterval=60 -oServerAliveCountMax=240 "
         "-oIdentityAgent=none -oLogLevel=ERROR -oUpdateHostKeys=no -oHostKeyAlias=" ALIAS
         " -oGlobalKnownHostsFile=/dev/null -oUserKnownHostsFile=/proc/%d/fd/%d "
         "-oStrictHostKeyChecking=%s -i /proc/%d/fd/%d -E /proc/%d/fd/%d -l %s -p %s -s "
@@ -183,6 +203,16 @@ static json_t *environment_of(const struct repository *r)
     return env;
 }
 
+/* Nobody knows the size of a cache beforehand, so it gives way when the disk gets full.
+ */
+static int guard_room(void *arg, struct mu_error *err)
+{
+    struct repository *r = arg;
+    int rc = scratch_check_room(r->dir, 0, err);
+    r->is_short_of_room = r->is_short_of_room || rc < 0;
+    return rc;
+}
+
 static int run_once(struct repository *r,
                     const char *const *words,
                     const json_t *more,
@@ -192,9 +222,9 @@ static int run_once(struct repository *r,
     /* In S3, a second slash would be a part of the objects' names. */
     const char *url = plug_get_text(r->spec, REPOSITORY.url),
                *slash = url[0] != '\0' && url[strlen(url) - 1] == '/' ? "" : "/";
-    /* A cache would hide damage from a trial restore, and outlive the volume. */
     json_auto_t *args = json_pack(
-        "[s, s, o, o, s*]", "restic", "--no-cache",
+        "[s, s+, o, o, s*]", "restic", r->cache != NULL ? "--cache-dir=" : "--no-cache",
+        r->cache != NULL ? r->cache : "",
         json_sprintf("--repo=%s%s%s", url, slash,
                      plug_get_text(r->spec, REPOSITORY.name)),
         json_sprintf("--password-file=/proc/%d/fd/%d", getpid(), r->password_fd),
@@ -212,6 +242,7 @@ static int run_once(struct repository *r,
                       .dir = r->dir[0] != '\0' ? r->dir : NULL,
                       .output = is_backup ? NULL : &r->output,
                       .on_line = on_line,
+                      .guard = r->cache != NULL ? guard_room : NULL,
                       .silence_ms = r->silence_ms,
                       .arg = r};
     mu_buf_clear(&r->output);
@@ -281,4 +312,30 @@ int repository_run(struct repository *r,
         status = status != 0 ? status : run_once(r, words, more, err);
     }
     return status == 0 ? 0 : explain(r, status, err);
+}
+
+int repository_run_cached(struct repository *r,
+                          const char *const *words,
+                          const json_t *more,
+                          struct mu_error *err)
+{
+    r->is_short_of_room = false;
+    if (guard_room(r, err) < 0) {
+        return -ENOSPC;
+    }
+    /* If this process is killed, the cache goes with the directory of the work. */
+    mu_auto_free char *cache = mu_xasprintf("%s/cache", r->dir);
+    int rc = plug_tree_remove(AT_FDCWD, cache, NULL, NULL);
+    if (rc < 0) {
+        return mu_fail(err, -EIO, "remove '%s': %s", cache, mu_strerror(rc));
+    }
+    r->cache = cache;
+    rc = repository_run(r, words, more, err);
+    r->cache = NULL;
+    /* restic may have met the full disk before the guard did. */
+    if (rc < 0 && (r->is_short_of_room || guard_room(r, NULL) < 0)) {
+        rc = -ENOSPC;
+    }
+    (void)plug_tree_remove(AT_FDCWD, cache, NULL, NULL); /* or it goes with the work */
+    return rc;
 }

@@ -22,6 +22,8 @@ struct repository {
     int log_fd; /* of ssh, because restic may end before it has passed on ssh's errors */
     uint64_t silence_ms; /* 0: that of the order */
     char ssh[1024];
+    char *cache; /* only within repository_run_cached() */
+    bool is_short_of_room;
     /* Of the last call: */
     struct mu_buf output, errors;
     char snapshot[9]; /* that `backup` has written, even if it has failed */
@@ -40,6 +42,14 @@ int repository_run(struct repository *r,
                    const char *const *words,
                    const json_t *more,
                    struct mu_error *err);
+/* The same for a command that walks through folders. Without a cache, restic asks the
+ * target for each folder by itself. The cache begins empty and ends with the command, so
+ * it hides no damage. -ENOSPC: the disk has no room for it. The command may then be half
+ * done, and the caller goes on with repository_run(). */
+int repository_run_cached(struct repository *r,
+                          const char *const *words,
+                          const json_t *more,
+                          struct mu_error *err);
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 /* The key that the SFTP server has shown, or "". */
 json_t *repository_host_key(const struct repository *r);

@@ -5,7 +5,8 @@
  * muster/pushed_images. Its tags have the size of each part. restic also writes a
  * snapshot if it could not read some files. We forget that one at once, but may die
  * first, so each download compares the sizes. The tag depth= is that of a dump (dump.h),
- * or 0 for whole volumes. */
+ * or 0 for whole volumes. The tag rawlinks= counts the links to names that are not UTF-8.
+ */
 #include "program/restic.h"
 
 #include <dirent.h>
@@ -18,6 +19,7 @@
 
 #include <muster/time.h>
 
+#include "base/utf8.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "kit/tree.h"
@@ -32,11 +34,18 @@
 
 enum { LISTED_MAX = 200 };
 
+/* A file with several names counts once. */
+struct total {
+    json_int_t bytes, disk_bytes; /* with and without holes */
+    json_int_t raw_links;         /* to names that are not UTF-8 */
+};
+
 struct step {
     struct repository r;
     const json_t *order;
     json_t *result;
     json_t *snapshots; /* as restic lists them, but newest first */
+    struct total restored;
     struct mu_error *err;
 };
 
@@ -213,10 +222,33 @@ static json_t *sizes_of_parts(const json_t *snapshot)
     return sizes;
 }
 
-/* A file with several names counts once. */
-struct total {
-    json_int_t bytes, disk_bytes; /* with and without holes */
-};
+static bool is_raw_link(const char *path)
+{
+    char name[PATH_MAX];
+    ssize_t len = readlink(path, name, sizeof(name));
+    return len > 0 && !mu_utf8_is_valid(name, (size_t)len);
+}
+
+/* restic's issue 3311. */
+static void warn_of_links(struct step *s, json_int_t count)
+{
+    plug_set(s->result, RESULT.warning,
+             json_sprintf("restic before 0.16 changes links to names that are not UTF-8, "
+                          "and this backup has %lld: give all hosts a later restic, and "
+                          "make a new backup",
+                          count));
+}
+
+static bool keeps_raw_links(struct step *s)
+{
+    static const char prefix[] = "restic 0.";
+    if (repository_run(&s->r, WORDS("version"), NULL, &(struct mu_error){0}) < 0) {
+        return false;
+    }
+    const char *at = mu_buf_str(&s->r.output);
+    return strncmp(at, prefix, strlen(prefix)) != 0 ||
+           plug_scan_u64(&(const char *){at + strlen(prefix)}) >= 16;
+}
 
 /* Return "FILES:BYTES" for the regular files below path, and add to *total. */
 static char *measure(const char *path, struct total *total)
@@ -234,6 +266,7 @@ static char *measure(const char *path, struct total *total)
             total->bytes += e->fts_statp->st_size / names;
             total->disk_bytes += e->fts_statp->st_blocks * 512 / names;
         }
+        total->raw_links += e->fts_info == FTS_SL && is_raw_link(e->fts_path);
         child_note(NULL, "counts the files");
     }
     if (walk != NULL) {
@@ -257,6 +290,13 @@ static int back_up(struct step *s, const char *top, json_t *parts, json_t *optio
         }
         mu_auto_free char *label = label_of(name), *size = measure(at, &sum);
         (void)json_array_append_new(options, json_sprintf("--tag=%s%s", label, size));
+    }
+    if (sum.raw_links > 0) {
+        (void)json_array_append_new(options,
+                                    json_sprintf("--tag=rawlinks=%lld", sum.raw_links));
+        if (!keeps_raw_links(s)) {
+            warn_of_links(s, sum.raw_links);
+        }
     }
     mu_auto_free char *total =
         mu_xasprintf("--tag=bytes=%lld,disk=%lld", sum.bytes, sum.disk_bytes);
@@ -287,6 +327,34 @@ static json_t *include_option(const char *top, const char *name)
     return json_sprintf("--include=/%s/%s", top, mu_buf_str(&pattern));
 }
 
+static int fill_stage(struct step *s,
+                      const char *id,
+                      const char *stage,
+                      uint64_t bytes,
+                      const json_t *options)
+{
+    /* restic checks the hash of each piece that it reads. Without a lock, this also works
+     * with a target that is full or read-only. */
+    const char *const *words =
+        WORDS("restore", "--quiet", "--no-lock", "--verify", "--target", stage, id);
+    int rc = scratch_make_dir(stage, s->err);
+    rc = rc < 0 ? rc : scratch_claim_room(stage, 0, bytes, s->err);
+    if (rc < 0) {
+        return rc;
+    }
+    child_note(NULL, "restores the backup %.8s", id);
+    rc = repository_run_cached(&s->r, words, options, s->err);
+    if (rc != -ENOSPC) {
+        return rc;
+    }
+    /* restic 0.14 does not restore a link over an existing one. */
+    rc = plug_tree_remove(AT_FDCWD, stage, NULL, NULL);
+    rc = rc < 0 ? fail_at(s, rc, stage) : scratch_make_dir(stage, s->err);
+    rc = rc < 0 ? rc : scratch_claim_room(stage, 0, bytes, s->err);
+    child_note(NULL, "restores slowly, because the disk has no room for a cache");
+    return rc < 0 ? rc : repository_run(&s->r, words, options, s->err);
+}
+
 /* Restore parts whose paths have one parent. `stage` lies beside them, on their disk. */
 static int restore_beside(struct step *s,
                           const json_t *snapshot,
@@ -307,20 +375,10 @@ static int restore_beside(struct step *s,
         (void)json_array_append_new(options, include_option(top, name));
     }
     bytes = MIN(bytes, size_of(snapshot, has_holes ? "disk=" : "bytes="));
-    rc = rc < 0 ? rc : scratch_make_dir(stage, s->err);
-    rc = rc < 0 ? rc : scratch_claim_room(stage, 0, bytes, s->err);
-    child_note(NULL, "restores the backup %.8s", id);
-    /* restic checks the hash of each piece that it reads. Without a lock, this also works
-     * with a target that is full or read-only. */
-    rc = rc < 0 ? rc
-                : repository_run(&s->r,
-                                 WORDS("restore", "--quiet", "--no-lock", "--verify",
-                                       "--target", stage, id),
-                                 options, s->err);
+    rc = rc < 0 ? rc : fill_stage(s, id, stage, bytes, options);
     json_object_foreach (rc == 0 ? parts : NULL, name, path) {
         mu_auto_free char *from = mu_xasprintf("%s/%s/%s", stage, top, name);
-        mu_auto_free char *label = label_of(name),
-                          *size = measure(from, &(struct total){0});
+        mu_auto_free char *label = label_of(name), *size = measure(from, &s->restored);
         const char *saved_size = tag_of(snapshot, label);
         struct stat st;
         bool exists = lstat(from, &st) == 0 && S_ISDIR(st.st_mode);
@@ -467,6 +525,19 @@ static int upload(struct step *s)
     return rc < 0 ? rc : mu_fail(s->err, -EIO, "the target does not list the new backup");
 }
 
+static int prune(struct step *s, const json_t *ids)
+{
+    int rc =
+        repository_run_cached(&s->r, WORDS("forget", "--quiet", "--prune"), ids, s->err);
+    if (rc != -ENOSPC) {
+        return rc;
+    }
+    /* The snapshots may be gone already, and then `forget --prune` would prune nothing.
+     */
+    rc = repository_run(&s->r, WORDS("forget", "--quiet"), ids, s->err);
+    return rc < 0 ? rc : repository_run(&s->r, WORDS("prune", "--quiet"), NULL, s->err);
+}
+
 /* restic cannot spare a snapshot by its id, so a dry run applies the rules. */
 static int forget(struct step *s)
 {
@@ -503,10 +574,7 @@ static int forget(struct step *s)
     const char *saved =
         plug_get_text(s->result, RESULT.snapshot); /* in the step `save` */
     rc = rc < 0 || saved[0] == '\0' ? rc : expect_latest(s, saved);
-    return rc < 0 || json_array_size(ids) == 0
-               ? rc
-               : repository_run(&s->r, WORDS("forget", "--quiet", "--prune"), ids,
-                                s->err);
+    return rc < 0 || json_array_size(ids) == 0 ? rc : prune(s, ids);
 }
 
 /* A snapshot of 0.3.0 lacks the tag. It counts as a dump if it has nothing but the path
@@ -547,6 +615,13 @@ static int download(struct step *s)
     }
     (void)json_object_set_new(s->result, RESULT.volumes.key, sizes_of_parts(wanted));
     rc = restore(s, wanted, "volumes", plug_get(s->order, ORDER.directories));
+    /* The tag counts for all volumes. Either host's restic may have changed the links. */
+    json_int_t raw_links = (json_int_t)size_of(wanted, "rawlinks=");
+    if (s->restored.raw_links < raw_links &&
+        json_object_size(plug_get(s->result, RESULT.directories)) ==
+            json_object_size(plug_get(s->result, RESULT.volumes))) {
+        warn_of_links(s, raw_links);
+    }
     return rc < 0 ? rc : report_dump(s, wanted);
 }
 
