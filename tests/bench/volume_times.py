@@ -1,5 +1,6 @@
 """A backup, a restore and a move of PostgreSQL under light load in a secure cluster, beside rsync and restic by hand. Runs inside `tests/integration/with-own-network`."""
 import contextlib
+import datetime
 import os
 import re
 import shutil
@@ -8,8 +9,9 @@ import threading
 import time
 
 from both_servers import POSTGRES, run as command
-from cluster import check
-from volume_kit import ADDRESSES, Postgres, postgres_app, site
+from cluster import check, wait
+from s3_kit import KEYS, Bucket, fill_folders, tree_of
+from volume_kit import ADDRESSES, Postgres, postgres_app, site, volume
 
 APP, RARELY = "/shop/db", "0 0 29 2 *"
 
@@ -104,3 +106,50 @@ def run(table, quick):
             table.row("the wait during such a move, beyond a restart", f"{pause - own:.2f} s", "< 3 s")
         turns = [int(ms) for log, seen in logs.items() for ms in re.findall(rb"long turn of the event loop.*?processor_ms=(\d+)", log.read_bytes()[seen:])]
         table.row("the agents' longest turn meanwhile", f"{max(turns)} ms" if turns else "< 3 ms", "< 20 ms")
+
+
+def distant_by_hand(data, folder, bucket, measured):
+    """(seconds, requests) of a later backup, a trial and a restore. Each has an empty cache, as on a new host, and does the work that Muster does."""
+    folder.mkdir()
+    (folder / "password").write_text("bench")
+    restic = ["env", *KEYS.split(), "restic", "-q", "-r", f"{bucket.url}/by-hand", "--password-file", folder / "password", "--cache-dir", folder / "cache"]
+    rsync = ["rsync", "-aHAXS", "--numeric-ids", "--delete", "--modify-window=-1", f"{data}/", folder / "copy"]
+    backup = [rsync, rsync, [*restic, "backup", "--force", folder / "copy"], [*restic, "forget", "--keep-last=3", "--prune"], ["rm", "-r", folder / "copy", folder / "cache"]]
+    download = [*restic, "restore", "latest", "--verify", "--target", folder / "back"]
+    trial = [download, ["rm", "-r", folder / "back", folder / "cache"]]
+    for words in [*restic, "init"], *backup:
+        command(*words)
+    return [measured(lambda: [command(*words) for words in steps]) for steps in (backup, trial, [download, ["sync", "-f", folder]])]
+
+
+def distant_target(table, quick):
+    count = 500 if quick else 10000
+    with site() as s, Bucket(s.root / "s3", delay=0.03) as bucket:
+        def measured(work):
+            bucket.requests.clear()
+            return timed(work), sum(not key.startswith("cluster/") for _, key in bucket.requests)
+
+        def is_saved():
+            return not any(target.get("saving") for target in s.json("backup", "target", "list")["targets"])
+
+        (s.root / "login").write_text(KEYS)
+        s.run("backup", "target", "add", "bench", bucket.url, f"--login={s.root}/login")
+        s.apply({"id": APP, "cmd": "exec sleep 9999", "cpus": 0.1, "mem": 32, "container": {"type": "MESOS", "volumes": [volume(500)]},
+                 "backup": {"to": "bench", "schedule": RARELY, "verify": {"schedule": RARELY}}})
+        data = s.directory(s.volumes(APP)[0])
+        fill_folders(data, count)
+        saved = tree_of(data)
+        s.run("volume", "backup", APP)
+        s.wait_for_proof(APP)
+        bare = distant_by_hand(data, s.root / "bare", bucket, measured)
+        for name, words, (bare_took, bare_requests) in zip(("a backup", "a trial", "a restore"), (["backup"], ["verify"], ["restore", "--backup=latest"]), bare):
+            wait(is_saved, "the cluster's own save is over", 120, every=0.5)
+            answers = []
+            whole, requests = measured(lambda: answers.append(s.json("volume", words[0], APP, *words[1:])))
+            took, remark = whole, ""
+            if words == ["backup"]:  # the command also waits for the save of the cluster's state
+                began, ended = (datetime.datetime.fromisoformat(answers[0]["operations"][0][key]) for key in ("began", "ended"))
+                took, remark = (ended - began).total_seconds(), f"; {whole:.1f} s with the cluster's save"
+            table.row(f"{name} of {count:,} folders at 30 ms, over restic by hand", f"{took / bare_took:.2f} x", "< 1.3 x",
+                      f"{took:.1f} s and {requests} requests, by hand {bare_took:.1f} s and {bare_requests}{remark}")
+        check(tree_of(s.directory(s.volumes(APP)[0])) == saved, "the restore has each file")

@@ -16,6 +16,7 @@ scripts = [
     ['applying', 300, 'root'],
     ['backup', 600, 'root zookeeper'],
     ['backup_contents', 900, 'root docker'],
+    ['backups_over_s3', 600, 'root debian_13'],
     ['building', 600, 'root docker zookeeper docker_28'],
     ['callbacks_tls', 300, 'root'],
     ['certificate_orders', 300, 'root debian_13'],

@@ -1,9 +1,10 @@
 """Encrypt the key of a new repository again, with the lowest cost of scrypt. The arguments are those that Muster gives to `restic init`.
 
-restic has no option for that cost, and pays it at each start. An SFTP server must have its files on this machine."""
+restic has no option for that cost, and pays it at each start. An SFTP server must have its files on this machine, and s3_kit.py names the folder of its bucket."""
 import base64
 import hashlib
 import json
+import os
 import pathlib
 import subprocess
 import sys
@@ -37,5 +38,7 @@ def rewrite(path, password):
 
 if __name__ == "__main__":
     options = dict(word.split("=", 1) for word in sys.argv if "=" in word)
-    for old in list(pathlib.Path(urllib.parse.urlsplit(options["--repo"]).path, "keys").glob("*")):
+    folder = urllib.parse.urlsplit(options["--repo"].removeprefix("s3:")).path
+    top = os.environ.get("MUSTER_TEST_S3_FOLDER", "") if options["--repo"].startswith("s3:") else ""
+    for old in list(pathlib.Path(top + folder, "keys").glob("*")):
         rewrite(old, pathlib.Path(options["--password-file"]).read_bytes().strip())
