@@ -16,7 +16,7 @@ MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/failures.
 
 
 class StrictMail(Mail):
-    """The rules of RFC 5321: a whole name or an address in EHLO (4.1.4), and a verdict for each recipient (3.3), after which a 421 ends the connection (3.8). aiosmtpd checks the order and the lines.
+    """The rules of RFC 5321: a whole name or an address in EHLO (4.1.4), and a verdict for each recipient (3.3). A 421 ends the connection (3.8). aiosmtpd checks the order and the lines.
 
     It lists mechanisms that do not work, as servers beside a directory do (curl's issue 7156). It takes its time for each mail."""
 

@@ -80,7 +80,7 @@ def sftp_is_kept_alive():
         ssh = pathlib.Path(name, "ssh")
         ssh.write_text(f'#!/bin/sh\n{shutil.which("ssh")} -G "$@" >{name}/settings\n')
         ssh.chmod(0o755)
-        with mock.patch.dict(os.environ, PATH=f"{name}:{os.environ['PATH']}"):
+        with mock.patch.dict(os.environ, PATH=os.environ["PATH"].replace(":", f":{name}:", 1)):  # behind the wrapper of restic
             Steps(ssh.parent).run("check", "restic has failed", repository={"url": "sftp:me@127.0.0.1:x", "login": "-----BEGIN"})
         check("serveraliveinterval 60\n" in ssh.with_name("settings").read_text(), "ssh sends keep-alives")
 
