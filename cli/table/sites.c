@@ -25,7 +25,8 @@ const struct cli_command cli_area_sites[] = {
      .arguments = "ZONE",
      .summary = "prove a zone's names through its DNS, as wildcards need",
      .text = "Providers: cloudflare, desec, digitalocean, exec, gandiv5, godaddy, "
-             "hetzner, infomaniak, ionos, netcup, ovh, pdns, rfc2136, route53.",
+             "hetzner, infomaniak, ionos, netcup, ovh, pdns, rfc2136, route53. "
+             "gandiv5 needs lego 4.31, and hetzner 4.27.",
      .options = CLI_OPTIONS(CLI_HTTPS_PROVIDER, CLI_HTTPS_LOGIN, CLI_HTTPS_REMOVE),
      .least = 1,
      .most = 1,

@@ -29,7 +29,7 @@ class Authority:
             "httpPort": http_port, "certificateValidityPeriod": lifetime_seconds, "domainBlocklist": list(blocked)}}))
         (self.dir / "orders").touch()
         # This name server has no NS records, so lego cannot ask the zone's own servers.
-        self.script("lego", f"""case "$*" in *--server={self.directory}*) ;; *) echo "this is not the test's CA"; exit 1;; esac
+        self.script("lego", f"""case "$*" in --version) exec lego --version;; *--server={self.directory}*) ;; *) echo "this is not the test's CA"; exit 1;; esac
 echo "$*" >>{self.dir}/orders
 EXEC_POLLING_INTERVAL=1 lego --dns.disable-cp "$@" || exit
 while [ -e {self.hold} ]; do sleep 0.1; done""")

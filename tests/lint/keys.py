@@ -9,7 +9,7 @@ import re
 import sys
 
 FOLDERS = ("plugins/extension/backups", "plugins/extension/certificates")
-FOREIGN = {"cloudflare.c"}  # it has only the members of another's API
+FOREIGN = {"authority.c", "cloudflare.c"}  # they have the members of another's API
 # The second argument of these functions is a key. A function that passes its parameter on to them counts too.
 KEYED = ("json_object_get", "json_object_set", "json_object_set_new", "json_object_del", "plug_text", "plug_number", "plug_shape_set")
 FORMAT_AT = {"json_pack": 0, "json_unpack": 1, "json_pack_ex": 2, "json_unpack_ex": 3}

@@ -191,7 +191,7 @@ MAY_MATCH_WORDS = {
     "cli/documents/yaml_reader.c": "libyaml's errors",
     "plugins/extension/backups/program/repository.c": "the errors of restic and ssh",
     "plugins/extension/backups/program/restic.c": "restic's warnings",
-    "plugins/extension/certificates/program/lego.c": "lego's log",
+    "plugins/extension/certificates/program/lego_log.c": "lego's log",
     "core/agent/machine/retirement.c": "Mesos' 'marked gone', which Muster's masters repeat",
     "core/http/client/http_call.c": "OpenSSL's errors",
     "core/journal/journal_file.c": "/proc/locks",

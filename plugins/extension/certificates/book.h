@@ -1,8 +1,8 @@
 /* Decides when a name is checked and ordered. Pure: the caller sets the time.
  *
- * An order starts only after its attempt is stored. The attempt counts as a failure and
- * as an issued certificate until its outcome is stored. So no crash hides anything from
- * the limits. All times are of the wall clock, because other leaders read them. */
+ * An order starts only after its attempt is stored. The attempt counts as a failure
+ * until its outcome is stored. So no crash hides an order from the hourly limits. All
+ * times are of the wall clock, because other leaders read them. */
 #ifndef CERTIFICATES_BOOK_H
 #define CERTIFICATES_BOOK_H
 
@@ -15,7 +15,15 @@
 
 enum { CRT_NAMES_MAX = 500, CRT_GATEWAYS_PATIENCE_MS = 30 * 1000 };
 
-enum crt_phase { CRT_IDLE, CRT_CHECKING, CRT_CHECKED, CRT_STORING, CRT_ORDERING };
+/* CRT_ASKING: the leader asks the CA when to renew the certificate. */
+enum crt_phase {
+    CRT_IDLE,
+    CRT_ASKING,
+    CRT_CHECKING,
+    CRT_CHECKED,
+    CRT_STORING,
+    CRT_ORDERING
+};
 enum crt_outcome { CRT_UNKNOWN = 0, CRT_REFUSED = 1, CRT_ISSUED = 2 }; /* stored */
 enum crt_verdict { CRT_REACHED, CRT_UNSURE, CRT_WRONG };
 
@@ -37,6 +45,7 @@ struct crt_name {
 
     /* Set by crt_settings_apply(). */
     bool is_wanted, may_order, is_impossible;
+    bool is_covered; /* an ordered wildcard serves the name, or soon will */
     const char *obstacle;
     char *zone; /* NULL: the challenge goes over HTTP */
 
@@ -44,6 +53,10 @@ struct crt_name {
     uint64_t version; /* the book's version at the last change */
     int64_t check_ms, checks, waits_since_ms;
     bool is_unsure, skips_check;
+
+    /* The CA's own times, or 0. A new leader asks again, and finds held_ms in due_ms. */
+    int64_t held_ms;          /* its Retry-After */
+    int64_t renew_ms, ask_ms; /* its renewal information, and the next question */
 };
 
 struct crt_book {
@@ -58,7 +71,8 @@ struct crt_effects {
     /* Return NULL if the gateways answer the name's challenges, or else a text to free.
      * With `is_late`, one gateway is enough. */
     char *(*ask_gateways)(void *arg, const struct crt_name *n, bool is_late);
-    /* Begin the work of the phase. Call crt_checked() or crt_ordered() at its end. */
+    /* Begin the work of the phase. At its end, call crt_advised(), crt_checked() or
+     * crt_ordered(). */
     void (*begin)(void *arg, struct crt_name *n);
     void *arg;
 };
@@ -79,12 +93,22 @@ void crt_ordered(struct crt_book *b,
                  enum crt_outcome outcome,
                  const char *reason,
                  const char *quote);
+/* After crt_ordered(): the CA wants no new order before `until_ms`. */
+void crt_defer(struct crt_book *b, struct crt_name *n, int64_t until_ms);
+/* The CA's renewal information. Each number is 0 if the CA has not given it. */
+void crt_advised(struct crt_book *b,
+                 struct crt_name *n,
+                 int64_t renew_ms,
+                 int64_t wait_ms);
 void crt_step(struct crt_book *b, const struct crt_effects *effects);
 
 bool crt_is_from(const json_t *certificate, const char *source);
 /* True if the name needs no record in the store. */
 bool crt_is_blank(const struct crt_name *n);
-/* The name's certificate, or an own wildcard that covers the name, or NULL. */
+/* The wildcard that matches the name, or NULL. A wildcard matches no wildcard. */
+const struct crt_name *crt_wildcard_of(const struct crt_book *b,
+                                       const struct crt_name *n);
+/* The name's certificate, or that of its wildcard, or NULL. */
 json_t *crt_served(const struct crt_book *b, const struct crt_name *n);
 /* The time at which 1/part of the lifetime is left. 0 for NULL. */
 int64_t crt_left_ms(const json_t *certificate, int part);

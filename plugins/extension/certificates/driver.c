@@ -11,7 +11,9 @@ enum {
     TICK_MS = 500,
     SURVEY_MS = 30 * 1000,
     RESEAL_MS = 5 * 1000,
-    RUN_MS = 11 * 60 * 1000, /* the program ends lego after 10 minutes */
+    RUN_MS = 11 * 60 * 1000,
+    /* The program ends lego earlier. */
+    ORDER_MS = (CRT_PROPAGATION_MAX_SECONDS + 2 * CRT_ORDER_SECONDS) * 1000,
 };
 
 /* ---- secrets ---- */
@@ -103,7 +105,7 @@ struct crt_run {
     struct mu_http_exchange *x;
     struct crt_name *name;
     crt_run_cb cb; /* NULL: the leadership has ended */
-    /* SIGTERM lets the program remove its keys, and say how far the order has come. */
+    /* SIGTERM lets the program remove its keys. */
     struct program_run *program;
 };
 
@@ -118,8 +120,7 @@ static void on_program_end(void *arg, const struct program_result *result)
     }
     json_auto_t *answer = json_loadb(result->answer.data, result->answer.len, 0, NULL);
     if (answer == NULL) {
-        answer = json_pack("{s:o,s:b}", ANSWER.failure.key, plug_string(result->err.text),
-                           ANSWER.may_be_issued.key, result->status != -ENOEXEC);
+        answer = json_pack("{s:o}", ANSWER.failure.key, plug_string(result->err.text));
     }
     if (r->cb != NULL) {
         c->book.now_ms = c->host->wall_ms(c->host);
@@ -148,7 +149,8 @@ void crt_run(struct certificates *c,
                                         .verb = verb,
                                         .input = &bytes,
                                         .answer_max = CRT_TEXT_MAX,
-                                        .limit_ms = RUN_MS};
+                                        .limit_ms = strcmp(verb, "order") == 0 ? ORDER_MS
+                                                                               : RUN_MS};
     struct crt_run *r = mu_xmemdup(&(struct crt_run){c, x, n, cb, NULL}, sizeof(*r));
     MU_VEC_PUSH(&c->runs, r);
     plug_jobs_begin(&c->jobs);
@@ -228,12 +230,19 @@ static void on_ordered(struct certificates *c, void *subject, json_t *answer)
     h->counter_add(
         h, certificate != NULL ? "certificates/issued" : "certificates/order_failures",
         1);
+    if (n->name[0] == '*') {
+        c->survey_ms = 0; /* the names below it depend on the outcome */
+    }
     if (certificate == NULL) {
-        bool is_unknown = failure == NULL || plug_get_flag(answer, ANSWER.may_be_issued);
         json_auto_t *why = plug_string(failure != NULL ? failure : err.text);
-        crt_ordered(&c->book, n, is_unknown ? CRT_UNKNOWN : CRT_REFUSED,
-                    json_string_value(why),
+        crt_ordered(&c->book, n, CRT_REFUSED, json_string_value(why),
                     json_string_value(plug_get(answer, ANSWER.quote)));
+        int64_t wait_ms = plug_get_number(answer, ANSWER.wait);
+        int64_t until_ms = wait_ms > 0 ? c->book.now_ms + wait_ms
+                                       : plug_get_number(answer, ANSWER.retry_at);
+        if (until_ms > c->book.now_ms) {
+            crt_defer(&c->book, n, until_ms);
+        }
         h->log(h, MU_WARN, "an order of a certificate has failed", "name=%s reason=%s",
                n->name, n->reason);
         return;
@@ -258,9 +267,42 @@ static bool add_secret(struct certificates *c,
             json_object_set_new(input, member, json_string(mu_buf_str(&value))) == 0);
 }
 
+static void on_advised(struct certificates *c, void *subject, json_t *answer)
+{
+    struct crt_name *n = subject;
+    int64_t renew_ms = plug_get_number(answer, ANSWER.renew_at);
+    if (plug_get(answer, ANSWER.failure) != NULL) {
+        c->host->log(c->host, MU_INFO, "the CA gives no renewal information",
+                     "name=%s reason=%s", n->name, plug_get_text(answer, ANSWER.failure));
+    } else if (renew_ms != 0 && renew_ms != n->renew_ms && renew_ms <= c->book.now_ms) {
+        c->host->log(c->host, MU_INFO, "the CA advises a renewal", "name=%s", n->name);
+    }
+    crt_advised(&c->book, n, renew_ms, plug_get_number(answer, ANSWER.wait));
+}
+
+static void ask_authority(struct certificates *c, struct crt_name *n)
+{
+    MU_AUTO_BUF(pem, CRT_TEXT_MAX);
+    struct mu_error err = {0};
+    if (crt_open(c, "certificate", n->name,
+                 plug_get_text(n->certificate, CERTIFICATE.sealed), &pem, &err) < 0) {
+        json_auto_t *answer =
+            json_pack("{s:o}", ANSWER.failure.key, plug_string(err.text));
+        on_advised(c, n, answer);
+        return;
+    }
+    json_t *input = json_pack("{s:s}", INPUT.pem.key, mu_buf_str(&pem));
+    (void)json_object_update(input, plug_get(c->settings, SETTINGS.authority));
+    crt_run(c, "advice", input, NULL, n, on_advised);
+}
+
 static void begin_phase(void *arg, struct crt_name *n)
 {
     struct certificates *c = arg;
+    if (n->phase == CRT_ASKING) {
+        ask_authority(c, n);
+        return;
+    }
     if (n->phase == CRT_CHECKING) {
         crt_run(c, "check",
                 json_pack("{s:s,s:s,s:o}", INPUT.name.key, n->name, INPUT.thumbprint.key,

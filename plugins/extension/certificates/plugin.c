@@ -22,8 +22,8 @@ static const struct mu_flag certificates_flags[] = {
      "The wait after a failed order. The other waits and the hourly limits scale with "
      "it, so shorten it only for a private CA."},
     {"per_week", MU_FLAG_INT, 0, "4", NULL,
-     "A name gets at most this many certificates in a week. Raise it only for a private "
-     "CA."},
+     "After this many certificates of a name in a week, further ones are up to 6 hours "
+     "apart. Raise it only for a private CA."},
     {0},
 };
 

@@ -116,6 +116,10 @@ static void on_account(struct certificates *c, void *x, json_t *answer)
                                         plug_get_text(body, BODY.email),
                                         AUTHORITY.directory.key, url, AUTHORITY.trust.key,
                                         plug_get(body, BODY.trust)));
+    mu_map_foreach (e, &c->book.names) { /* this may be another CA */
+        struct crt_name *n = e->value;
+        n->held_ms = n->ask_ms = 0;
+    }
     retry_failed(c, "");
     confirm(c, x, json_sprintf("HTTPS is enabled. Certificates come from %s.", url));
 }
@@ -134,6 +138,31 @@ on_https(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
         plug_refuse(c->host, x, 400, "%s", crt_authority_fault(body));
     } else {
         crt_run(c, "account", json_incref(body), x, NULL, on_account);
+    }
+}
+
+static void on_provider(struct certificates *c, void *x, json_t *answer)
+{
+    const struct mu_http_request *req = c->host->http_request_of(x);
+    json_auto_t *body = body_of(req);
+    const char *zone = req->params[0], *provider = plug_get_text(body, BODY.provider);
+    json_t *zones = plug_get(c->settings, SETTINGS.zones);
+    struct mu_error err = {0};
+    if (plug_get(answer, ANSWER.failure) != NULL) {
+        plug_refuse(c->host, x, 409, "Nothing is changed: %s.",
+                    plug_get_text(answer, ANSWER.failure));
+    } else if (json_object_get(zones, zone) == NULL &&
+               json_object_size(zones) >= ZONES_MAX) {
+        plug_refuse(c->host, x, 409, "A cluster has at most %d zones.", ZONES_MAX);
+    } else if (json_object_set_new(plug_get(c->settings, SETTINGS.sealed), zone,
+                                   crt_seal(c, "setting", zone,
+                                            plug_get_text(body, BODY.variables), &err)) <
+               0) {
+        plug_refuse(c->host, x, 409, "%s", err.text);
+    } else {
+        (void)json_object_set_new(zones, zone, json_string(provider));
+        retry_failed(c, zone);
+        confirm(c, x, json_sprintf("Names in %s are proved through %s.", zone, provider));
     }
 }
 
@@ -168,16 +197,11 @@ on_zone(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         plug_refuse(
             c->host, x, 409,
             "The provider 'exec' needs --certificates_dns_program on the masters.");
-    } else if (json_object_get(zones, zone) == NULL &&
-               json_object_size(zones) >= ZONES_MAX) {
-        plug_refuse(c->host, x, 409, "A cluster has at most %d zones.", ZONES_MAX);
-    } else if (json_object_set_new(sealed, zone,
-                                   crt_seal(c, "setting", zone, lines, &err)) < 0) {
-        plug_refuse(c->host, x, 409, "%s", err.text);
     } else {
-        (void)json_object_set_new(zones, zone, json_string(provider));
-        retry_failed(c, zone);
-        confirm(c, x, json_sprintf("Names in %s are proved through %s.", zone, provider));
+        crt_run(c, "provider",
+                json_pack("{s:s,s:O}", INPUT.provider.key, provider, INPUT.variables.key,
+                          variables),
+                x, NULL, on_provider);
     }
 }
 
@@ -308,6 +332,10 @@ on_renew(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
         plug_refuse(c->host, x, 409, "Run 'muster https enable' first.");
     } else if (n == NULL || !n->is_wanted) {
         plug_refuse(c->host, x, 404, "No app wants a certificate for '%s'.", name);
+    } else if (n->is_covered) {
+        plug_refuse(c->host, x, 409,
+                    "Nothing is ordered: a wildcard covers the name. Renew '%s'.",
+                    crt_wildcard_of(&c->book, n)->name);
     } else if (!n->may_order || limit != NULL) {
         plug_refuse(c->host, x, 409, "Nothing is ordered: %s.",
                     n->may_order          ? limit

@@ -60,9 +60,9 @@ static const struct {
     {"desec", "DESEC_", "TOKEN,TTL"},
     {"digitalocean", "DO_", "AUTH_TOKEN,TTL"},
     {"exec", "EXEC_", "TOKEN"},
-    {"gandiv5", "GANDIV5_", "API_KEY,TTL"},
+    {"gandiv5", "GANDIV5_", "PERSONAL_ACCESS_TOKEN,API_KEY,TTL"},
     {"godaddy", "GODADDY_", "API_KEY,API_SECRET,TTL"},
-    {"hetzner", "HETZNER_", "API_KEY,TTL"},
+    {"hetzner", "HETZNER_", "API_TOKEN,API_KEY,TTL"},
     {"infomaniak", "INFOMANIAK_", "ACCESS_TOKEN,TTL"},
     {"ionos", "IONOS_", "API_KEY,TTL"},
     {"netcup", "NETCUP_", "CUSTOMER_NUMBER,API_KEY,API_PASSWORD,TTL"},
@@ -149,6 +149,57 @@ static const char *why_impossible(const char *name, bool is_private_ca)
     return NULL;
 }
 
+/* A name orders for itself if its wildcard has failed to get a certificate in time. */
+static bool is_covered(const struct crt_book *b, const struct crt_name *n)
+{
+    const struct crt_name *w = crt_wildcard_of(b, n);
+    if (w == NULL || !w->may_order ||
+        (crt_is_from(n->certificate, "ordered") &&
+         (b->is_staging || crt_is_from(w->certificate, "staging")))) {
+        return false;
+    }
+    return crt_left_ms(w->certificate, 6) > b->now_ms ||
+           (w->certificate == NULL && n->certificate == NULL && w->reason == NULL);
+}
+
+/* *count has the names that have a place in the store. */
+static void apply_to(const json_t *settings,
+                     const json_t *wanted,
+                     const struct crt_book *b,
+                     struct crt_name *n,
+                     size_t *count)
+{
+    const json_t *authority = plug_get(settings, SETTINGS.authority);
+    const char *zone = n->name;
+    while (zone != NULL &&
+           json_object_get(plug_get(settings, SETTINGS.zones), zone) == NULL) {
+        zone = strchr(zone, '.') != NULL ? strchr(zone, '.') + 1 : NULL;
+    }
+    free(n->zone);
+    n->zone = mu_xstrdup(zone);
+    n->is_wanted = json_object_get(wanted, n->name) != NULL;
+    bool needs =
+        n->is_wanted && authority != NULL && !crt_is_from(crt_served(b, n), "own");
+    n->is_covered = needs && is_covered(b, n);
+    needs = needs && !n->is_covered;
+    n->obstacle =
+        needs ? why_impossible(n->name, plug_get(authority, AUTHORITY.trust) != NULL)
+              : NULL;
+    n->is_impossible = n->obstacle != NULL;
+    if (needs && !n->is_impossible && n->name[0] == '*' && zone == NULL) {
+        n->obstacle = "a wildcard needs a DNS provider: see 'muster help https dns'";
+    } else if (needs && !n->is_impossible && b->is_staging &&
+               crt_is_from(n->certificate, "ordered") &&
+               plug_get_number(n->certificate, CERTIFICATE.until) > b->now_ms) {
+        n->obstacle = "browsers would not trust the new certificate: run 'muster "
+                      "https enable' without --staging";
+    } else if (needs && !n->is_impossible && crt_is_blank(n) &&
+               ++*count > CRT_NAMES_MAX) {
+        n->obstacle = "a cluster has certificates for at most 500 names";
+    }
+    n->may_order = needs && n->obstacle == NULL;
+}
+
 void crt_settings_apply(const json_t *settings, json_t *wanted, struct crt_book *b)
 {
     const json_t *authority = plug_get(settings, SETTINGS.authority), *apps;
@@ -162,33 +213,15 @@ void crt_settings_apply(const json_t *settings, json_t *wanted, struct crt_book 
     mu_map_foreach (e, &b->names) {
         count += !crt_is_blank(e->value);
     }
+    /* The wildcards come first, because the other names depend on them. */
     mu_map_foreach (e, &b->names) {
-        struct crt_name *n = e->value;
-        const char *zone = e->key;
-        while (zone != NULL &&
-               json_object_get(plug_get(settings, SETTINGS.zones), zone) == NULL) {
-            zone = strchr(zone, '.') != NULL ? strchr(zone, '.') + 1 : NULL;
+        if (e->key[0] == '*') {
+            apply_to(settings, wanted, b, e->value, &count);
         }
-        free(n->zone);
-        n->zone = mu_xstrdup(zone);
-        n->is_wanted = json_object_get(wanted, n->name) != NULL;
-        bool needs =
-            n->is_wanted && authority != NULL && !crt_is_from(crt_served(b, n), "own");
-        n->obstacle =
-            needs ? why_impossible(n->name, plug_get(authority, AUTHORITY.trust) != NULL)
-                  : NULL;
-        n->is_impossible = n->obstacle != NULL;
-        if (needs && !n->is_impossible && n->name[0] == '*' && zone == NULL) {
-            n->obstacle = "a wildcard needs a DNS provider: see 'muster help https dns'";
-        } else if (needs && !n->is_impossible && b->is_staging &&
-                   crt_is_from(n->certificate, "ordered") &&
-                   plug_get_number(n->certificate, CERTIFICATE.until) > b->now_ms) {
-            n->obstacle = "browsers would not trust the new certificate: run 'muster "
-                          "https enable' without --staging";
-        } else if (needs && !n->is_impossible && crt_is_blank(n) &&
-                   ++count > CRT_NAMES_MAX) {
-            n->obstacle = "a cluster has certificates for at most 500 names";
+    }
+    mu_map_foreach (e, &b->names) {
+        if (e->key[0] != '*') {
+            apply_to(settings, wanted, b, e->value, &count);
         }
-        n->may_order = needs && n->obstacle == NULL;
     }
 }

@@ -49,8 +49,11 @@ PLUG_SHAPE(GATEWAY, GATEWAY_FIELDS);
 PLUG_SHAPE(FLAGS, FLAGS_FIELDS);
 
 /* The variables of a zone that the program reads itself. */
-#define VARIABLES_FIELDS(F) F(TEXT, CLOUDFLARE_PROPAGATION_TIMEOUT)
+#define VARIABLES_FIELDS(F) F(TEXT, HETZNER_API_KEY) F(TEXT, HETZNER_API_TOKEN)
 PLUG_SHAPE(VARIABLES, VARIABLES_FIELDS);
+
+/* The longest wait for a TXT record. An order may take 10 minutes more. */
+enum { CRT_PROPAGATION_MAX_SECONDS = 2 * 3600, CRT_ORDER_SECONDS = 600 };
 
 #define INPUT_FIELDS(F) \
     FLAGS_FIELDS(F) AUTHORITY_FIELDS(F) F(TEXT, name) F(TEXT, thumbprint) \
@@ -58,10 +61,11 @@ PLUG_SHAPE(VARIABLES, VARIABLES_FIELDS);
     F(TEXT, lines) F(MAP, variables) F(TEXT, pem)
 PLUG_SHAPE(INPUT, INPUT_FIELDS);
 
+/* `wait` (ms) or `retry_at` is the CA's Retry-After. */
 #define ANSWER_FIELDS(F) \
-    F(TEXT, failure) F(TEXT, quote) F(FLAG, unsure) F(FLAG, may_be_issued) F(TEXT, key) \
+    F(TEXT, failure) F(TEXT, quote) F(FLAG, unsure) F(TEXT, key) \
     F(TEXT, thumbprint) F(TEXT, pem) F(TEXT, version) F(NUMBER, from) F(NUMBER, until) \
-    F(TEXT, directory)
+    F(TEXT, directory) F(NUMBER, wait) F(NUMBER, retry_at) F(NUMBER, renew_at)
 PLUG_SHAPE(ANSWER, ANSWER_FIELDS);
 
 /* ---- the API ---- */

@@ -52,11 +52,14 @@ static json_t *row_of(const struct certificates *c,
                       bool sees_all)
 {
     const struct crt_book *b = &c->book;
+    const char *name = n->name;
     /* Show a certificate only when it is stored. */
     const json_t *entry = json_object_get(c->published, n->name);
     const json_t *served =
         entry != NULL ? plug_get(entry, PUBLISHED.certificate) : n->certificate;
     json_auto_t *apps = visible_apps(c, n, principal, sees_all);
+    /* A covered name has the state of its wildcard. */
+    n = n->is_covered ? crt_wildcard_of(b, n) : n;
     bool is_used = n->may_order || n->obstacle != NULL || entry != NULL;
     if ((!sees_all && json_array_size(apps) == 0) || (!is_used && served == NULL)) {
         return NULL;
@@ -65,7 +68,7 @@ static json_t *row_of(const struct certificates *c,
     int64_t next_ms = n->may_order ? crt_next_ms(b, n, &limit) : 0;
     int64_t until_ms = plug_get_number(served, CERTIFICATE.until);
     bool is_ordering =
-        n->phase >= CRT_CHECKED || (n->may_order && served != n->certificate);
+        n->phase >= CRT_CHECKED || (n->may_order && served != crt_served(b, n));
     if (crt_is_from(served, "own") && crt_left_ms(served, 6) <= b->now_ms) {
         why = "Muster does not renew your own certificate: see 'muster help certificate "
               "set'";
@@ -81,7 +84,7 @@ static json_t *row_of(const struct certificates *c,
     bool is_alarming = is_used && !n->is_impossible && reason != NULL &&
                        crt_left_ms(served, 6) <= b->now_ms;
     return json_pack("{s:s,s:s,s:b,s:O,s:o*,s:s*,s:O*,s:O*,s:o*,s:o*}", ROW.name.key,
-                     n->name, ROW.state.key, state, ROW.alarming.key, is_alarming,
+                     name, ROW.state.key, state, ROW.alarming.key, is_alarming,
                      ROW.apps.key, apps, ROW.reason.key, reason, ROW.detail.key,
                      sees_all && n->may_order ? n->quote : NULL, ROW.source.key,
                      plug_get(served, CERTIFICATE.source), ROW.version.key,

@@ -1,6 +1,6 @@
 /* A simulation of the orders with the default waits. The CA counts by its own clock, and
- * fails the test beyond the limits of Let's Encrypt. Leaders die, commits get lost, and
- * each new leader gets the book through the real codec. */
+ * fails the test beyond the hourly limits of Let's Encrypt. Leaders die, commits get
+ * lost, and each new leader gets the book through the real codec. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -27,6 +27,7 @@ static struct world {
     int64_t now_ms, skew_ms;
     uint32_t crash_ppm;
     bool dies_in_orders;
+    int64_t life_ms, advice_ms; /* of a certificate, and the age at which to renew it */
     enum site sites[NAMES];
     struct {
         int name;
@@ -70,7 +71,9 @@ static void begin_phase(void *arg, struct crt_name *n)
         assert_true(w.orders < LOG_MAX);
         w.log[w.orders].name = i;
         w.log[w.orders++].at_ms = w.now_ms;
-        assert_in_range(orders_within(i, w.sites[i] == GOOD ? 7 * DAY : HOUR), 1, 4);
+        if (w.life_ms > HOUR) {
+            assert_in_range(orders_within(i, HOUR), 1, w.sites[i] == GOOD ? 8 : 4);
+        }
         assert_in_range(orders_within(-1, 3 * HOUR), 1, 299);
         assert_int_not_equal(w.sites[i], ELSEWHERE);
     }
@@ -99,13 +102,16 @@ static void maybe_crash(void)
 static json_t *certificate_from(const char *source)
 {
     return json_pack("{s:s,s:I,s:I}", "source", source, "from", (json_int_t)w.now_ms,
-                     "until", (json_int_t)(w.now_ms + 9 * DAY));
+                     "until", (json_int_t)(w.now_ms + w.life_ms));
 }
 
 static void end_work(struct crt_name *n)
 {
     enum site site = w.sites[number_of(n)];
-    if (n->phase == CRT_CHECKING) {
+    if (n->phase == CRT_ASKING) {
+        int64_t from_ms = plug_number(n->certificate, "from");
+        crt_advised(&w.book, n, w.advice_ms != 0 ? from_ms + w.advice_ms : 0, 0);
+    } else if (n->phase == CRT_CHECKING) {
         enum crt_verdict v = site == ELSEWHERE ? CRT_WRONG
                              : site >= SILENT  ? CRT_UNSURE
                                                : CRT_REACHED;
@@ -131,7 +137,8 @@ static void pass(int64_t ms)
         }
         is_busy = w.book.version > w.book.stored || w.orders > orders;
         mu_map_foreach (e, &w.book.names) {
-            is_busy = is_busy || ((struct crt_name *)e->value)->phase == CRT_CHECKING;
+            enum crt_phase phase = ((struct crt_name *)e->value)->phase;
+            is_busy = is_busy || phase == CRT_CHECKING || phase == CRT_ASKING;
             end_work(e->value);
         }
         maybe_crash();
@@ -166,6 +173,7 @@ static void begin(uint64_t seed, int names)
     (void)end(NULL);
     mu_prng_seed(&w.prng, seed);
     w.now_ms = 20000 * DAY;
+    w.life_ms = 9 * DAY;
     w.book = (struct crt_book){.retry_ms = 15 * MINUTE, .per_week = 4};
     w.settings = json_pack("{s:{s:s},s:{s:s}}", "authority", "directory",
                            "https://ca.test/", "zones", "zone.org", "exec");
@@ -393,6 +401,116 @@ static void a_hanging_order_does_not_close_its_lane(void **state)
     assert_int_equal(w.orders, 1 + 4);
 }
 
+static void orders_without_an_outcome_lock_no_name(void **state)
+{
+    (void)state;
+    begin(1, 1);
+    w.dies_in_orders = true;
+    while (w.orders < 8) {
+        pass(15 * MINUTE);
+    }
+    w.dies_in_orders = false;
+    pass(6 * HOUR + 5 * MINUTE);
+    assert_non_null(name_at(0)->certificate);
+}
+
+static void a_name_is_never_without_a_certificate_of_any_lifetime(void **state)
+{
+    static const int64_t lives_ms[] = {10 * MINUTE, HOUR, DAY, 160 * HOUR, 45 * DAY};
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(lives_ms); i++) {
+        begin(1, 1);
+        w.life_ms = lives_ms[i];
+        w.skew_ms = 0;
+        pass(0);
+        while (w.orders < 12) {
+            assert_true(plug_number(name_at(0)->certificate, "until") >
+                        w.now_ms + w.life_ms / 5);
+            pass(w.life_ms / 20);
+        }
+    }
+}
+
+static void the_advice_of_the_ca_wins_within_bounds(void **state)
+{
+    /* The advised age, and the age at the renewal. The lifetime is 216 hours. */
+    static const int hours[][2] = {{24, 24}, {160, 160}, {500, 180}, {0, 144}};
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(hours); i++) {
+        begin(1, 1);
+        w.advice_ms = hours[i][0] * HOUR;
+        pass(0);
+        pass((hours[i][1] - 1) * HOUR);
+        elect();
+        pass(0);
+        assert_int_equal(w.orders, 1);
+        pass(HOUR);
+        assert_int_equal(w.orders, 2);
+    }
+}
+
+static void endless_advice_to_renew_is_slowed_down(void **state)
+{
+    (void)state;
+    begin(1, 1);
+    w.advice_ms = -HOUR;
+    for (int i = 0; i < 23 * 4; i++) {
+        pass(15 * MINUTE);
+    }
+    assert_int_equal(w.orders, 4 + 3);
+}
+
+static void retry_after_outlasts_impatience_and_a_leader(void **state)
+{
+    static const int64_t waits_ms[][2] = {
+        {2000, 2000}, {28 * HOUR, 28 * HOUR}, {400 * DAY, 7 * DAY}};
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(waits_ms); i++) {
+        begin(1, 1);
+        w.sites[0] = REFUSED;
+        pass(0);
+        const char *limit;
+        int64_t now_ms = w.book.now_ms;
+        crt_defer(&w.book, name_at(0), now_ms + waits_ms[i][0]);
+        assert_int_equal(crt_next_ms(&w.book, name_at(0), &limit),
+                         now_ms + waits_ms[i][1]);
+        crt_hurry(&w.book, name_at(0));
+        pass(0);
+        elect();
+        assert_int_equal(crt_next_ms(&w.book, name_at(0), &limit),
+                         now_ms + waits_ms[i][1]);
+    }
+}
+
+static void a_wildcard_covers_its_names_while_it_is_sound(void **state)
+{
+    (void)state;
+    begin(1, 0);
+    struct crt_name *n = crt_name_add(&w.book, "a.zone.org");
+    struct crt_name *deep = crt_name_add(&w.book, "b.a.zone.org");
+    struct crt_name *wildcard = crt_name_add(&w.book, "*.zone.org");
+    mu_map_foreach (e, &w.book.names) {
+        (void)json_object_set_new(w.wanted, e->key, json_integer(0));
+    }
+    crt_settings_apply(w.settings, w.wanted, &w.book);
+    assert_true(!n->may_order && deep->may_order && wildcard->may_order);
+    wildcard->reason = mu_xstrdup("refused");
+    crt_settings_apply(w.settings, w.wanted, &w.book);
+    assert_true(n->may_order);
+    crt_set(&w.book, wildcard, certificate_from("ordered"));
+    crt_settings_apply(w.settings, w.wanted, &w.book);
+    assert_true(!n->may_order && crt_served(&w.book, n) == wildcard->certificate);
+    w.book.now_ms += 8 * DAY;
+    crt_settings_apply(w.settings, w.wanted, &w.book);
+    assert_true(n->may_order && crt_served(&w.book, n) == wildcard->certificate);
+    w.book.now_ms -= 8 * DAY;
+    (void)json_object_del(w.wanted, wildcard->name);
+    crt_settings_apply(w.settings, w.wanted, &w.book);
+    assert_true(n->may_order && crt_served(&w.book, n) == wildcard->certificate);
+    crt_set(&w.book, n, certificate_from("ordered"));
+    assert_ptr_equal(crt_served(&w.book, n), n->certificate);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -410,6 +528,12 @@ int main(void)
         cmocka_unit_test(no_worse_certificate_replaces_a_trusted_one),
         cmocka_unit_test(a_file_for_a_shell_gives_the_bare_value),
         cmocka_unit_test(a_hanging_order_does_not_close_its_lane),
+        cmocka_unit_test(orders_without_an_outcome_lock_no_name),
+        cmocka_unit_test(a_name_is_never_without_a_certificate_of_any_lifetime),
+        cmocka_unit_test(the_advice_of_the_ca_wins_within_bounds),
+        cmocka_unit_test(endless_advice_to_renew_is_slowed_down),
+        cmocka_unit_test(retry_after_outlasts_impatience_and_a_leader),
+        cmocka_unit_test(a_wildcard_covers_its_names_while_it_is_sound),
     };
     return cmocka_run_group_tests(tests, NULL, end);
 }

@@ -149,12 +149,12 @@ static void a_limit_is_named_until_it_ends(void **state)
         enum crt_outcome outcome;
         int count, wait_ms;
         const char *word;
-    } rows[] = {{CRT_ISSUED, 2, WEEK_MS, "per_week"},
+    } rows[] = {{CRT_ISSUED, 2, HOUR_MS / 2, "per_week"},
                 {CRT_REFUSED, 4, HOUR_MS + RETRY_MS, "failed"}};
     for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
         reset(state);
         const char *limit;
-        struct crt_name *n = want(CRT_IDLE);
+        struct crt_name *n = certify(want(CRT_IDLE), "ordered");
         add_attempts(n, rows[i].count, 0, rows[i].outcome);
         assert_int_equal(crt_next_ms(&b, n, &limit), b.now_ms + rows[i].wait_ms);
         assert_non_null(strstr(limit, rows[i].word));

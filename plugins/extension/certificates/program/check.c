@@ -3,58 +3,11 @@
 #include "steps.h"
 
 #include <curl/curl.h>
-#include <ldns/ldns.h>
 
-#include "base/parse.h"
+#include "dns.h"
 #include "system/curl_library.h"
 
-enum { ADDRESSES_MAX = 16, ANSWER_SECONDS = 10 };
-
-/* The CA does not know /etc/hosts, where a host's own name is often 127.0.1.1. */
-static ldns_resolver *open_resolver(const char *flag)
-{
-    ldns_resolver *r = NULL;
-    if (flag[0] == '\0') {
-        return ldns_resolver_new_frm_file(&r, NULL) == LDNS_STATUS_OK ? r : NULL;
-    }
-    bool is_v6 = flag[0] == '[';
-    const char *colon = strrchr(flag, ':');
-    mu_auto_free char *ip =
-        mu_xstrndup(flag + is_v6, strcspn(flag + is_v6, is_v6 ? "]" : ":"));
-    ldns_rdf *server =
-        ldns_rdf_new_frm_str(is_v6 ? LDNS_RDF_TYPE_AAAA : LDNS_RDF_TYPE_A, ip);
-    uint64_t port = 53;
-    if (server != NULL && (colon == NULL || mu_parse_u64(colon + 1, &port, NULL) == 0) &&
-        port <= UINT16_MAX) {
-        r = ldns_resolver_new();
-        ldns_resolver_set_port(r, (uint16_t)port);
-        (void)ldns_resolver_push_nameserver(r, server); /* or no query gets an answer */
-    }
-    ldns_rdf_deep_free(server);
-    return r;
-}
-
-static bool look_up(ldns_resolver *r, const char *name, ldns_rr_type type, json_t *out)
-{
-    ldns_rdf *owner = ldns_dname_new_frm_str(name);
-    ldns_pkt *p = NULL;
-    bool is_answered = ldns_resolver_send(&p, r, owner, type, LDNS_RR_CLASS_IN,
-                                          LDNS_RD) == LDNS_STATUS_OK &&
-                       p != NULL &&
-                       (ldns_pkt_get_rcode(p) == LDNS_RCODE_NOERROR ||
-                        ldns_pkt_get_rcode(p) == LDNS_RCODE_NXDOMAIN);
-    for (size_t i = 0; is_answered && i < ldns_pkt_ancount(p) && i < ADDRESSES_MAX; i++) {
-        const ldns_rr *rr = ldns_rr_list_rr(ldns_pkt_answer(p), i);
-        if (ldns_rr_get_type(rr) == type && ldns_rr_rd_count(rr) == 1) {
-            mu_auto_free char *ip = ldns_rdf2str(ldns_rr_rdf(rr, 0));
-            (void)json_array_append_new(
-                out, json_sprintf(type == LDNS_RR_TYPE_A ? "%s" : "[%s]", ip));
-        }
-    }
-    ldns_pkt_free(p);
-    ldns_rdf_deep_free(owner);
-    return is_answered;
-}
+enum { ANSWER_SECONDS = 10 };
 
 static json_t *unsure(json_t *failure)
 {
@@ -113,14 +66,14 @@ json_t *crt_check(const json_t *input)
 {
     struct mu_error err;
     const char *name = plug_get_text(input, INPUT.name);
-    ldns_resolver *r = open_resolver(plug_get_text(input, INPUT.resolver));
+    ldns_resolver *r = crt_resolver_open(plug_get_text(input, INPUT.resolver));
     if (r == NULL) {
         return CRT_FAILURE(
             "the leader has no name server: give --certificates_resolver as IP:PORT");
     }
     json_auto_t *addresses = json_array();
-    bool is_answered = look_up(r, name, LDNS_RR_TYPE_A, addresses) &&
-                       look_up(r, name, LDNS_RR_TYPE_AAAA, addresses);
+    bool is_answered = crt_look_up(r, name, LDNS_RR_TYPE_A, addresses) &&
+                       crt_look_up(r, name, LDNS_RR_TYPE_AAAA, addresses);
     ldns_resolver_deep_free(r);
     if (json_array_size(addresses) == 0) {
         return is_answered

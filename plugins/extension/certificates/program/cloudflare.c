@@ -74,8 +74,10 @@ int crt_cloudflare(bool adds, const char *record, const char *value)
         return 1;
     }
     mu_auto_free char *name = mu_xstrndup(record, strlen(record) - 1); /* ends with '.' */
-    for (const char *dot = strchr(name, '.'); dot != NULL; dot = strchr(dot + 1, '.')) {
-        mu_auto_free char *search = mu_xasprintf("?name=%s", dot + 1);
+    /* A CNAME may delegate the challenge to the zone's own name. */
+    for (const char *rest = name; strchr(rest, '.') != NULL;
+         rest = strchr(rest, '.') + 1) {
+        mu_auto_free char *search = mu_xasprintf("?name=%s", rest);
         json_auto_t *zones = ask_cloudflare("GET", search, NULL);
         if (zones == NULL || json_array_size(zones) > 0) {
             return zones == NULL ||

@@ -9,36 +9,35 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "dns.h"
 #include "kit/files.h"
 #include "kit/program_call.h"
+#include "kit/texts.h"
 #include "kit/tree.h"
+#include "lego_log.h"
+#include "lego_version.h"
 
 #define FOLDER "/dev/shm/muster-certificate-"
 
-enum { ORDER_MS = 600 * 1000, FILE_MAX = 1024 * 1024, QUOTE_MAX = 600, LIST_MAX = 256 };
+enum { FILE_MAX = 1024 * 1024, LIST_MAX = 256, PUBLISH_SECONDS = 120 };
 
-static char *find_lego(const json_t *input)
-{
-    const char *name = plug_get_text(input, INPUT.lego), *path = crt_variable("PATH");
-    mu_auto_free char *all = mu_xstrdup(name[0] == '/' ? ""
-                                        : path != NULL ? path
-                                                       : "/usr/bin");
-    for (char *rest = all; rest != NULL;) {
-        mu_auto_free char *file = mu_xasprintf("%s/%s", strsep(&rest, ":"), name);
-        if (file[0] == '/' && access(file, X_OK) == 0) {
-            return mu_steal(&file);
-        }
-    }
-    return NULL;
-}
+struct crt_words {
+    char *v[LIST_MAX + 1];
+    size_t count;
+};
 
-json_t *crt_lego_lack(const json_t *input)
+struct crt_job {
+    const json_t *input;
+    const char *folder;
+    struct crt_lego lego;
+    struct crt_words env;
+    uint64_t limit_ms;
+    struct crt_log log;
+};
+
+static bool is_lego_5(const struct crt_job *j)
 {
-    mu_auto_free char *lego = find_lego(input);
-    return lego != NULL ? NULL
-                        : CRT_FAILURE("the leader lacks the program '%s': install the "
-                                      "package lego on all masters",
-                                      plug_get_text(input, INPUT.lego));
+    return j->lego.version >= CRT_LEGO(5, 0);
 }
 
 /* ---- the folder ---- */
@@ -65,15 +64,19 @@ static void sweep(void)
     globfree(&found);
 }
 
-static int fill_folder(const json_t *input)
+static int write_text(const char *path, const char *text)
+{
+    return plug_replace_file(AT_FDCWD, "new", path, 0600, text, strlen(text));
+}
+
+/* Write accounts/SERVER/EMAIL/FILE, or with a `text` of NULL remove it. */
+static int put_account_file(const json_t *input, const char *file, const char *text)
 {
     const char *server = strchrnul(plug_get_text(input, INPUT.directory), '/');
-    const char *email = plug_get_text(input, INPUT.email),
-               *key = plug_get_text(input, INPUT.account);
-    const char *trust = plug_get_text(input, INPUT.trust);
     server += strspn(server, "/");
-    mu_auto_free char *path = mu_xasprintf(
-        "accounts/%.*s/%s/keys/%s.key", (int)strcspn(server, "/"), server, email, email);
+    mu_auto_free char *path =
+        mu_xasprintf("accounts/%.*s/%s/%s", (int)strcspn(server, "/"), server,
+                     plug_get_text(input, INPUT.email), file);
     if (strstr(path, "../") != NULL) { /* the settings may come from a backup */
         return -EINVAL;
     }
@@ -86,10 +89,29 @@ static int fill_folder(const json_t *input)
             *at = '/';
         }
     }
-    int rc = plug_replace_file(AT_FDCWD, "new", path, 0600, key, strlen(key));
-    return rc < 0
-               ? rc
-               : plug_replace_file(AT_FDCWD, "new", "trust", 0600, trust, strlen(trust));
+    if (text == NULL) {
+        return unlink(path) < 0 ? -errno : 0;
+    }
+    return write_text(path, text);
+}
+
+static int fill_folder(const struct crt_job *j)
+{
+    const char *email = plug_get_text(j->input, INPUT.email);
+    const char *key = plug_get_text(j->input, INPUT.account);
+    mu_auto_free char *file =
+        mu_xasprintf("%s%s.key", is_lego_5(j) ? "" : "keys/", email);
+    int rc = put_account_file(j->input, file, key);
+    if (rc == 0 && is_lego_5(j)) {
+        /* Without this file, lego 5 replaces the key. With it, lego looks the account up
+         * by the key. The address has no character that JSON would escape. */
+        mu_auto_free char *account =
+            mu_xasprintf("{\"id\":\"%s\",\"email\":\"%s\"}", email, email);
+        rc = put_account_file(j->input, "account.json", account);
+        rc = rc < 0 ? rc : write_text("key", key);
+        rc = rc < 0 ? rc : write_text("yes", "Y\n");
+    }
+    return rc < 0 ? rc : write_text("trust", plug_get_text(j->input, INPUT.trust));
 }
 
 static char *read_text(const char *path)
@@ -99,12 +121,7 @@ static char *read_text(const char *path)
     return text;
 }
 
-/* ---- the process ---- */
-
-struct crt_words {
-    char *v[LIST_MAX + 1];
-    size_t count;
-};
+/* ---- arguments and variables ---- */
 
 /* Add NAME=VALUE, unless the value is missing. */
 static void add_pair(struct crt_words *w, const char *name, const char *value)
@@ -121,154 +138,212 @@ static void release_words(struct crt_words *w)
     }
 }
 
-/* crt_order() has blocked the signal. */
-static int watch_for_sigterm(void *arg)
+/* lego 4.9 refuses a HMAC with padding, and all versions take one without. */
+static void add_binding(const struct crt_job *j,
+                        struct crt_words *w,
+                        const char *id_name,
+                        const char *hmac_name)
 {
-    sigset_t pending;
-    (void)arg;
-    return sigpending(&pending) == 0 && sigismember(&pending, SIGTERM) == 1 ? -EINTR : 0;
+    const char *eab = plug_get_text(j->input, INPUT.eab), *colon = strchr(eab, ':');
+    if (colon != NULL) {
+        mu_auto_free char *id = mu_xstrndup(eab, (size_t)(colon - eab));
+        mu_auto_free char *hmac = mu_xstrndup(colon + 1, strcspn(colon + 1, "="));
+        add_pair(w, id_name, id);
+        add_pair(w, hmac_name, hmac);
+    }
 }
 
-/* Return -EINTR after SIGTERM, and -ETIMEDOUT after the time limit. Otherwise the files
- * tell the outcome. */
-static int run_lego(const json_t *input, const char *folder)
+/* This also extends the time limit, so that lego lives to remove its TXT record. */
+static void add_zone_variables(struct crt_job *j)
+{
+    /* A wildcard's CNAME is no delegation, and a TXT record at the challenge's own name
+     * ends it. But lego's resolver may remember the CNAME until its TTL is over. */
+    int64_t ttl = crt_wildcard_alias_ttl(plug_get_text(j->input, INPUT.resolver),
+                                         plug_get_text(j->input, INPUT.name));
+    mu_auto_free char *variable = NULL;
+    int64_t seconds = crt_propagation_seconds(j->input, ttl + PUBLISH_SECONDS, &variable);
+    mu_auto_free char *text = mu_xasprintf("%lld", (long long)seconds);
+    j->limit_ms += (uint64_t)seconds * 1000;
+    if (variable != NULL) {
+        add_pair(&j->env, variable, text);
+    }
+    const char *name;
+    const json_t *value;
+    json_object_foreach (plug_get(j->input, INPUT.variables), name, value) {
+        if (!plug_same_text(name, variable)) {
+            add_pair(&j->env, name, json_string_value(value));
+        }
+    }
+    add_pair(&j->env, "LEGO_DISABLE_CNAME_SUPPORT", ttl >= 0 ? "true" : NULL);
+}
+
+static bool is_cloudflare(const struct crt_job *j)
+{
+    return strcmp(plug_get_text(j->input, INPUT.provider), "cloudflare") == 0;
+}
+
+/* The first of two equal names counts. */
+static void fill_environment(struct crt_job *j)
 {
     static const char *const inherited[] = {"PATH", "HTTPS_PROXY", "https_proxy",
                                             "NO_PROXY", "no_proxy"};
-    struct crt_words args = {{find_lego(input)}, 1}, env = {0};
-    const char *provider = plug_get_text(input, INPUT.provider),
-               *eab = plug_get_text(input, INPUT.eab), *name;
-    json_t *value, *variables = plug_get(input, INPUT.variables);
-    json_object_foreach (variables, name,
-                         value) { /* the first of two equal names counts */
-        add_pair(&env, name, json_string_value(value));
+    struct crt_words *env = &j->env;
+    if (plug_get(j->input, INPUT.provider) != NULL) {
+        add_zone_variables(j);
     }
     for (size_t i = 0; i < MU_COUNT_OF(inherited); i++) {
-        add_pair(&env, inherited[i], crt_variable(inherited[i]));
+        add_pair(env, inherited[i], crt_variable(inherited[i]));
     }
     /* lego must not find the credentials of the master's user or machine. */
-    add_pair(&env, "HOME", folder);
-    add_pair(&env, "AWS_EC2_METADATA_DISABLED", "true");
-    add_pair(&env, "LEGO_CA_CERTIFICATES",
-             plug_get(input, INPUT.trust) != NULL ? "trust" : NULL);
-    bool is_cloudflare = strcmp(provider, "cloudflare") == 0;
+    add_pair(env, "HOME", j->folder);
+    add_pair(env, "AWS_EC2_METADATA_DISABLED", "true");
+    add_pair(env, "LEGO_CA_CERTIFICATES",
+             plug_get(j->input, INPUT.trust) != NULL ? "trust" : NULL);
     mu_auto_free char *own = realpath("/proc/self/exe", NULL);
-    add_pair(&env, "EXEC_PATH",
-             is_cloudflare ? own : plug_get_text(input, INPUT.dns_program));
-    add_pair(&env, "EXEC_PROPAGATION_TIMEOUT",
-             plug_get_text(variables, VARIABLES.CLOUDFLARE_PROPAGATION_TIMEOUT));
-    add_pair(&args, "--accept-tos", "true");
-    add_pair(&args, "--path", folder);
-    add_pair(&args, "--server", plug_get_text(input, INPUT.directory));
-    add_pair(&args, "--email", plug_get_text(input, INPUT.email));
-    add_pair(&args, "--domains", plug_get_text(input, INPUT.name));
-    add_pair(&args, "--cert.timeout", "180");
-    add_pair(&args, "--dns", is_cloudflare ? "exec" : provider);
-    add_pair(&args, "--dns.resolvers", plug_get_text(input, INPUT.resolver));
+    add_pair(env, "EXEC_PATH",
+             is_cloudflare(j) ? own : plug_get_text(j->input, INPUT.dns_program));
+    /* Since 4.21, lego sleeps through a Retry-After, and says so only in this log. */
+    add_pair(env, "LEGO_DEBUG_ACME_HTTP_CLIENT", "true");
+    if (is_lego_5(j)) {
+        add_pair(env, "LEGO_LOG_LEVEL", "debug");
+        add_pair(env, "LEGO_LOG_FORMAT", "text");
+    }
+    add_binding(j, env, "LEGO_EAB_KID", "LEGO_EAB_HMAC");
+}
+
+static void add_word(struct crt_words *w, const char *word)
+{
+    w->v[w->count++] = mu_xstrdup(word);
+}
+
+static void add_account_flags(const struct crt_job *j, struct crt_words *args)
+{
+    add_pair(args, "--path", j->folder);
+    add_pair(args, "--server", plug_get_text(j->input, INPUT.directory));
+    add_pair(args, "--email", plug_get_text(j->input, INPUT.email));
+    add_pair(args, "--eab",
+             strchr(plug_get_text(j->input, INPUT.eab), ':') != NULL ? "true" : NULL);
+    if (j->lego.version < CRT_LEGO(4, 14)) { /* it does not read the variables */
+        add_binding(j, args, "--kid", "--hmac");
+    }
+}
+
+static void add_order_flags(const struct crt_job *j, struct crt_words *args)
+{
+    const char *provider = plug_get_text(j->input, INPUT.provider);
+    add_pair(args, "--accept-tos", "true");
+    add_pair(args, "--domains", plug_get_text(j->input, INPUT.name));
+    add_pair(args, "--cert.timeout", "180");
+    add_pair(args, "--dns", is_cloudflare(j) ? "exec" : provider);
+    add_pair(args, "--dns.resolvers", plug_get_text(j->input, INPUT.resolver));
     if (provider[0] == '\0') { /* nobody reads the file: the gateways know the answer */
-        add_pair(&args, "--http", "true");
-        add_pair(&args, "--http.webroot", folder);
+        add_pair(args, "--http", "true");
+        add_pair(args, "--http.webroot", j->folder);
     }
-    if (strchr(eab, ':') != NULL) {
-        mu_auto_free char *id = mu_xstrndup(eab, strcspn(eab, ":"));
-        add_pair(&args, "--eab", "true");
-        add_pair(&args, "--kid", id);
-        add_pair(&args, "--hmac", strchr(eab, ':') + 1);
+}
+
+/* ---- the process ---- */
+
+/* A long sleep of lego would close its lane. crt_order() has blocked the signal. */
+static int watch_lego(void *arg)
+{
+    const struct crt_job *j = arg;
+    sigset_t pending;
+    if (sigpending(&pending) == 0 && sigismember(&pending, SIGTERM) == 1) {
+        return -EINTR;
     }
-    args.v[args.count] = mu_xstrdup("run");
-    int log = open("log", O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    struct program_call call = {.argv = (const char *const *)args.v,
-                                .env = env.v,
-                                .output_fd = log,
-                                .errors_fd = log,
-                                .limit_ms = ORDER_MS,
+    return j->log.wait_ms > 0 ? -EAGAIN : 0;
+}
+
+/* One pipe keeps the order of the lines. */
+static int join_outputs(void *arg)
+{
+    (void)arg;
+    return dup2(STDOUT_FILENO, STDERR_FILENO) < 0 ? -errno : 0;
+}
+
+static void on_line(void *arg, const char *text, bool is_stderr)
+{
+    (void)is_stderr;
+    crt_log_add(&((struct crt_job *)arg)->log, text);
+}
+
+/* This releases `args`. The result is that of program_call(). */
+static int call_lego(struct crt_job *j, struct crt_words *args, int input_fd)
+{
+    struct program_call call = {.argv = (const char *const *)args->v,
+                                .env = j->env.v,
+                                .input_fd = input_fd,
+                                .limit_ms = j->limit_ms,
                                 .has_own_group = true,
-                                .watch = watch_for_sigterm};
-    int rc = args.v[0] != NULL && log >= 0 ? program_call(&call) : 0;
+                                .line = on_line,
+                                .prepare = join_outputs,
+                                .watch = watch_lego,
+                                .arg = j};
+    j->log.is_in_progress = false;
+    int rc = program_call(&call);
     if (rc < 0 && call.pid == 0) {
-        (void)dprintf(log, "start lego: %s\n", mu_strerror(rc));
+        (void)mu_buf_printf(&j->log.errors, "start lego: %s", mu_strerror(rc));
     }
-    plug_close(log);
-    release_words(&args);
-    release_words(&env);
+    release_words(args);
     return rc;
 }
 
-/* ---- the outcome ---- */
-
-/* lego's errors, without its progress, its advice, and the values of the variables. */
-static json_t *quote_of(const json_t *input, char *log)
+/* lego 4 takes its flags before the command, and lego 5 behind it. */
+static int run_order(struct crt_job *j)
 {
-    enum { STAMP = sizeof("2026/01/01 00:00:00") };
-    MU_AUTO_BUF(quote, FILE_MAX);
-    const char *name;
-    const json_t *value;
-    json_object_foreach (plug_get(input, INPUT.variables), name, value) {
-        size_t len = json_string_length(value);
-        for (char *at = log;
-             len > 4 && (at = strstr(at, json_string_value(value))) != NULL; at += len) {
-            memset(at, '*', len);
-        }
+    struct crt_words args = {0};
+    add_word(&args, j->lego.path);
+    if (is_lego_5(j)) {
+        add_word(&args, "run");
     }
-    for (bool is_error = true; log != NULL;) {
-        const char *line = strsep(&log, "\n");
-        if (strlen(line) > STAMP && line[4] == '/') {
-            line += STAMP;
-            is_error = strncmp(line, "[INFO]", 6) != 0 && strncmp(line, "[WARN]", 6) != 0;
-        }
-        if (is_error && line[0] != '\0') {
-            (void)mu_buf_printf(&quote, "%s%s", quote.len > 0 ? " " : "",
-                                line + strspn(line, "\t"));
-        }
+    add_account_flags(j, &args);
+    add_order_flags(j, &args);
+    if (!is_lego_5(j)) {
+        add_word(&args, "run");
     }
-    return quote.len > 0
-               ? plug_stringn(quote.data, quote.len < QUOTE_MAX ? quote.len : QUOTE_MAX)
-               : NULL;
+    return call_lego(j, &args, 0);
 }
 
-static json_t *explain_failure(const json_t *input, int end)
+static int
+run_on_account(struct crt_job *j, const char *verb, const char *flag, int input_fd)
 {
-    /* The first match counts. The types of errors are those of RFC 8555, section 6.7. */
-    static const char *const causes[][2] = {
-        {"error:rateLimited", "the CA refuses: one of its rate limits is reached"},
-        {"error:rejectedIdentifier", "the CA refuses this name"},
-        {"error:caa", "the CA refuses: a CAA record of the name forbids it"},
-        {"error:connection", "the CA cannot connect to the name's address"},
-        {"error:dns", "the CA does not find the name's records in the DNS"},
-        {"External Account Binding", "the CA needs --eab-file"},
-        {"complete registration", "the CA refuses the account"},
-        {"error:unauthorized", "the CA has got a wrong answer to its challenge"},
-        {"acme:error:", "the CA refuses the order"},
-        {"get directory", "the leader cannot reach the CA, or does not trust it"},
-        {"unrecognized DNS provider", "this lego lacks the DNS provider"},
-        {"credentials information", "the zone lacks a variable of its DNS provider"},
-        {"error presenting token", "the DNS provider has not taken the record"},
-        {"time limit exceeded", "the DNS record or the certificate has not come in time"},
-        {"", "lego has failed"},
-    };
-    mu_auto_free char *log = read_text("log");
-    /* lego writes this line before it asks for the certificate. */
-    const char *last_step = strstr(log, "requesting certificates");
-    bool may_be_issued = last_step != NULL || strlen(log) == FILE_MAX - 1;
-    json_t *quote = quote_of(input, log);
-    const char *words = quote != NULL ? json_string_value(quote) : "";
-    size_t i = 0;
-    while (strstr(words, causes[i][0]) == NULL) {
-        i++;
-    }
-    may_be_issued = may_be_issued && strstr(words, "error:rateLimited") == NULL &&
-                    strstr(words, "error:caa") == NULL &&
-                    strstr(words, "error:badCSR") == NULL;
-    return json_pack("{s:s,s:o*,s:b}", ANSWER.failure.key,
-                     end == -EINTR       ? "the order was interrupted"
-                     : end == -ETIMEDOUT ? "the order has not ended within 10 minutes"
-                                         : causes[i][1],
-                     ANSWER.quote.key, quote, ANSWER.may_be_issued.key, may_be_issued);
+    struct crt_words args = {0};
+    add_word(&args, j->lego.path);
+    add_word(&args, "accounts");
+    add_word(&args, verb);
+    add_word(&args, flag);
+    add_account_flags(j, &args);
+    return call_lego(j, &args, input_fd);
 }
 
-static json_t *read_outcome(const json_t *input, int end)
+/* lego 5 registers only a key that it has made itself, but the gateways answer for the
+ * cluster's key. So the new account changes to that key (RFC 8555, section 7.3.5). */
+static int register_and_order(struct crt_job *j)
 {
-    const char *name = plug_get_text(input, INPUT.name);
+    mu_buf_clear(&j->log.errors);
+    int rc = put_account_file(j->input, "account.json", NULL);
+    rc = rc != 0 ? rc : run_on_account(j, "register", "--accept-tos=true", 0);
+    if (rc != 0) {
+        return rc;
+    }
+    int yes = open("yes", O_RDONLY | O_CLOEXEC);
+    rc = run_on_account(j, "keyrollover", "--private-key=key", yes);
+    plug_close(yes);
+    /* The change fails if an order in another lane was quicker. Then the account exists.
+     */
+    rc = rc < 0 ? rc : fill_folder(j);
+    return rc < 0 ? rc : run_order(j);
+}
+
+static json_t *obtain(struct crt_job *j)
+{
+    fill_environment(j);
+    int end = run_order(j);
+    if (end > 0 && is_lego_5(j) && crt_log_lacks_account(&j->log)) {
+        end = register_and_order(j);
+    }
+    const char *name = plug_get_text(j->input, INPUT.name);
     bool is_wild = name[0] == '*';
     mu_auto_free char *path =
         mu_xasprintf("certificates/%s%s.crt", is_wild ? "_" : "", name + is_wild);
@@ -276,13 +351,19 @@ static json_t *read_outcome(const json_t *input, int end)
     memcpy(strrchr(path, '.'), ".key", sizeof(".key"));
     mu_auto_free char *key = read_text(path);
     return key[0] != '\0' ? json_pack("{s:s+}", ANSWER.pem.key, chain, key)
-                          : explain_failure(input, end);
+                          : crt_log_explain(&j->log, j->input, end);
 }
 
 json_t *crt_order(const json_t *input)
 {
-    json_t *answer = crt_lego_lack(input);
+    char folder[] = FOLDER "XXXXXX";
+    struct crt_job j = {.input = input,
+                        .folder = folder,
+                        .limit_ms = (uint64_t)CRT_ORDER_SECONDS * 1000,
+                        .log = {.errors = {.max = CRT_LOG_MAX}}};
+    json_t *answer = crt_lego_find(input, &j.lego);
     if (answer != NULL) {
+        free(j.lego.path);
         return answer;
     }
     sigset_t signals;
@@ -290,14 +371,16 @@ json_t *crt_order(const json_t *input)
     (void)sigaddset(&signals, SIGTERM);
     (void)pthread_sigmask(SIG_BLOCK, &signals, NULL);
     (void)sigaction(SIGCHLD, &(struct sigaction){.sa_flags = SA_NOCLDSTOP}, NULL);
-    char folder[] = FOLDER "XXXXXX";
     int fd = mkdtemp(folder) != NULL ? open(folder, O_DIRECTORY | O_CLOEXEC) : -1;
     int rc =
-        fd < 0 || flock(fd, LOCK_EX) < 0 || fchdir(fd) < 0 ? -errno : fill_folder(input);
+        fd < 0 || flock(fd, LOCK_EX) < 0 || fchdir(fd) < 0 ? -errno : fill_folder(&j);
     answer = rc < 0
                  ? CRT_FAILURE("the leader cannot write to /dev/shm: %s", mu_strerror(rc))
-                 : read_outcome(input, run_lego(input, folder));
+                 : obtain(&j);
     plug_close(fd);
     sweep();
+    release_words(&j.env);
+    mu_buf_release(&j.log.errors);
+    free(j.lego.path);
     return answer;
 }

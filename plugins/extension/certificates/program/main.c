@@ -1,5 +1,5 @@
-/* `muster-certificate account|inspect|check|order` does one step for the leader. It reads
- * JSON from standard input, and prints JSON. lego runs it with `present` or `cleanup`. */
+/* `muster-certificate VERB` does one step for the leader. It reads JSON
+ * from standard input, and prints JSON. lego runs it with `present` or `cleanup`. */
 #include <signal.h>
 #include <sys/prctl.h>
 #include <unistd.h>
@@ -9,7 +9,9 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
+#include "authority.h"
 #include "base/base64.h"
+#include "lego_version.h"
 #include "steps.h"
 
 #define END_LINE "-----END " PEM_STRING_X509 "-----"
@@ -89,9 +91,11 @@ static json_t *thumbprint_of(const unsigned char *point)
 static json_t *make_account(const json_t *input, BIO *out)
 {
     X509 *trusted = read_chain(plug_get_text(input, INPUT.trust), out, &(bool){false});
+    struct crt_lego lego = {0};
     json_t *answer = trusted == NULL && plug_get(input, INPUT.trust) != NULL
                          ? CRT_FAILURE("'trust' must be certificates as PEM")
-                         : crt_lego_lack(input);
+                         : crt_lego_find(input, &lego);
+    free(lego.path);
     X509_free(trusted);
     unsigned char point[1 + 2 * COORDINATE];
     EVP_PKEY *key = EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256");
@@ -167,8 +171,15 @@ static json_t *order(const json_t *input, BIO *out)
     }
     json_t *answer = inspect(plug_get_text(input, INPUT.name),
                              plug_get_text(outcome, ANSWER.pem), out);
-    plug_set(answer, ANSWER.may_be_issued, json_true());
     (void)json_object_set(answer, ANSWER.directory.key, plug_get(input, INPUT.directory));
+    return answer;
+}
+
+static json_t *advise(const json_t *input, BIO *out)
+{
+    X509 *leaf = read_chain(plug_get_text(input, INPUT.pem), out, &(bool){false});
+    json_t *answer = crt_advice(input, leaf);
+    X509_free(leaf);
     return answer;
 }
 
@@ -182,9 +193,11 @@ int main(int argc, char **argv)
         argc == 2 && argv[1][0] != '-' ? json_loadf(stdin, 0, NULL) : NULL;
     const char *verb = input != NULL ? argv[1] : "";
     BIO *out = BIO_new(BIO_s_mem());
-    json_auto_t *answer = strcmp(verb, "account") == 0 ? make_account(input, out)
-                          : strcmp(verb, "check") == 0 ? crt_check(input)
-                          : strcmp(verb, "order") == 0 ? order(input, out)
+    json_auto_t *answer = strcmp(verb, "account") == 0    ? make_account(input, out)
+                          : strcmp(verb, "check") == 0    ? crt_check(input)
+                          : strcmp(verb, "order") == 0    ? order(input, out)
+                          : strcmp(verb, "advice") == 0   ? advise(input, out)
+                          : strcmp(verb, "provider") == 0 ? crt_provider_check(input)
                           : strcmp(verb, "inspect") == 0
                               ? inspect(plug_get_text(input, INPUT.name),
                                         plug_get_text(input, INPUT.pem), out)

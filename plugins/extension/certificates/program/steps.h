@@ -11,10 +11,8 @@
 
 /* Ask each address of the name for a challenge. "unsure": the CA may still succeed. */
 json_t *crt_check(const json_t *input);
-/* Run lego. The answer has "pem". A failure may have "quote" and "may_be_issued". */
+/* Run lego. The answer has "pem". A failure may have "quote", "wait" and "retry_at". */
 json_t *crt_order(const json_t *input);
-/* Return NULL if lego is installed. */
-json_t *crt_lego_lack(const json_t *input);
 /* Add or remove a TXT record at Cloudflare. Returns an exit status. */
 int crt_cloudflare(bool adds, const char *record, const char *value);
 
