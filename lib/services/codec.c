@@ -763,6 +763,7 @@ void svc_encode_line(struct mu_buf *out, const struct svc_line *line)
     plug_kv_optional(&w, "gateway_ip", line->gateway_ip);
     put_number(&w, "http_port", line->http_port);
     put_number(&w, "https_port", line->https_port);
+    put_flag(&w, "spares_ipv6", line->spares_ipv6);
     put_flag(&w, "roles", line->checks_roles);
     put_flag(&w, "passes", line->passes);
     plug_kv_optional(&w, "port_id", line->port_id);
@@ -795,6 +796,7 @@ static void decode_plain(const json_t *o, struct svc_line *line, const char **ba
     line->gateway_ip = get_text(o, "gateway_ip", svc_is_ip, bad);
     line->http_port = get_port(o, "http_port", bad);
     line->https_port = get_port(o, "https_port", bad);
+    line->spares_ipv6 = get_flag(o, "spares_ipv6", bad);
     line->checks_roles = get_flag(o, "roles", bad);
     line->passes = get_flag(o, "passes", bad);
     line->port_id = get_text(o, "port_id", svc_is_id, bad);

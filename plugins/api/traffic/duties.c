@@ -2,6 +2,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <ifaddrs.h>
+#include <netinet/in.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -27,6 +29,7 @@ struct trf_duties {
     struct trf_claim claim;
     int names_lock, gateway_lock;
     bool had_strays;
+    bool spares_ipv6; /* the host has it, and only its past keeps the gateway from it */
     bool is_network_ours; /* no other agent has route and rules */
     bool is_network_well, is_walled;
     struct mu_timer *retiring_timer;
@@ -442,13 +445,15 @@ void trf_duties_resolver(const struct trf_duties *d,
 static bool may_be_gateway(struct trf_duties *d)
 {
     int pid = 0;
-    mu_auto_free char *what = plug_format("gateway/%s", d->settings.gateway_ip);
+    const char *ip = d->settings.gateway_ip;
+    bool is_everywhere = strspn(ip, "0.:") == strlen(ip);
+    mu_auto_free char *what = plug_format("gateway/%s", is_everywhere ? "0.0.0.0" : ip);
     if (d->settings.wants_gateway && !trf_claim_lock(what, &d->gateway_lock, &pid)) {
         complain(
             d, "gateway",
             "This agent is no gateway, because another agent (pid %d) is the gateway "
             "at %s. Give each its own --gateway_ip, or give --no-gateway.",
-            pid, d->settings.gateway_ip);
+            pid, ip);
         return false;
     }
     return d->settings.wants_gateway;
@@ -552,6 +557,7 @@ static void start_hap(struct trf_duties *d)
         t->hello.https_port = s->https_port;
         t->hello.text = s->groups;
         t->hello.takes_sites = true;
+        t->hello.spares_ipv6 = d->spares_ipv6;
     }
 }
 
@@ -622,8 +628,43 @@ static void start_private(struct trf_duties *d, struct prv_leases *leases)
 
 /* ---- the start ---- */
 
-/* HAProxy gives up root, and still has to reach its own directory. */
-static void make_dir(struct trf_duties *d)
+static bool has_ipv6_address(void)
+{
+    struct ifaddrs *all = NULL;
+    bool has = false;
+    (void)getifaddrs(&all); /* without the list, the host only gets no advice */
+    for (const struct ifaddrs *a = all; a != NULL && !has; a = a->ifa_next) {
+        const struct sockaddr_in6 *at = (const void *)a->ifa_addr;
+        has = at != NULL && at->sin6_family == AF_INET6 &&
+              !IN6_IS_ADDR_LOOPBACK(&at->sin6_addr) &&
+              !IN6_IS_ADDR_LINKLOCAL(&at->sin6_addr);
+    }
+    freeifaddrs(all);
+    return has;
+}
+
+/* The firewall of an upgraded host may have rules for IPv4 alone. So only a directory
+ * that has had the mark from its beginning gets IPv6 by default. */
+static void choose_gateway_ip(struct trf_duties *d, bool is_new)
+{
+    mu_auto_free char *mark = d->dir != NULL ? plug_format("%s/ipv6", d->dir) : NULL;
+    if (is_new && mark != NULL) {
+        mu_auto_free char *fresh = plug_format("%s.new", mark);
+        /* After a failure the host counts as upgraded, and the advice says so. */
+        (void)plug_replace_file(AT_FDCWD, fresh, mark, 0600, "", 0);
+    }
+    if (d->settings.gateway_ip == NULL) {
+        bool is_marked = mark != NULL && access(mark, F_OK) == 0;
+        int probe = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        d->settings.gateway_ip = is_marked && probe >= 0 ? "::" : "0.0.0.0";
+        d->spares_ipv6 = !is_marked && has_ipv6_address();
+        plug_close(probe);
+    }
+}
+
+/* HAProxy gives up root, and still has to reach its own directory. Returns true if the
+ * directory is new. */
+static bool make_dir(struct trf_duties *d)
 {
     mu_auto_free char *dir = traffic_dir(d->host);
     bool is_new = dir != NULL && mkdir(dir, 0711) == 0;
@@ -635,7 +676,7 @@ static void make_dir(struct trf_duties *d)
                  "This host serves neither names nor a gateway, because the directory "
                  "'traffic' cannot be made: %s. Check --work_dir.",
                  mu_strerror(dir != NULL ? -errno : -ENOENT));
-        return;
+        return false;
     }
     d->hap_dir = plug_format("%s/haproxy", d->dir);
     /* People delete a work directory to start afresh. Its programs would keep the ports,
@@ -648,6 +689,7 @@ static void make_dir(struct trf_duties *d)
         d->host->log(d->host, MU_INFO,
                      "the programs of a deleted work directory are ended", NULL);
     }
+    return is_new;
 }
 
 struct trf_duties *trf_duties_open(const struct mu_host *host,
@@ -661,7 +703,7 @@ struct trf_duties *trf_duties_open(const struct mu_host *host,
     d->core = core;
     d->settings = *settings;
     d->names_lock = d->gateway_lock = -1;
-    make_dir(d);
+    choose_gateway_ip(d, make_dir(d));
     if (d->dir == NULL) {
         t->addresses.range = settings->range;
         trf_table_load(t, NULL, false);

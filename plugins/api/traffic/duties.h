@@ -19,7 +19,8 @@ struct trf_settings {
      */
     bool is_local;
     struct trf_range range;
-    const char *gateway_ip, *groups, *certificates_dir;
+    const char *gateway_ip; /* NULL: trf_duties_open() chooses it */
+    const char *groups, *certificates_dir;
     uint16_t http_port, https_port, private_port;
     struct hap_edge edge;
 };

@@ -44,8 +44,9 @@ static const struct mu_flag traffic_flags[] = {
      "Serve the public ports and the host names of apps on this host. Needs HAProxy. In "
      "'muster local' it is on, unless you give --no-gateway."},
     {"gateway_ip", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "IP",
-     "The address at which the gateway listens. By default 0.0.0.0, and 127.0.0.1 in "
-     "'muster local'."},
+     "The address at which the gateway listens. :: is all addresses, and 0.0.0.0 all of "
+     "IPv4. By default ::, but 0.0.0.0 on a host that was upgraded from a version with "
+     "that default, and 127.0.0.1 in 'muster local'."},
     {"gateway_http_port", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, "80", "PORT",
      "The gateway's port for HTTP. 0: none."},
     {"gateway_https_port", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, "443", "PORT",
@@ -206,8 +207,8 @@ static void traffic_attach(void *instance, uint32_t roles, const struct mu_core 
     s->wants_names = is_switched_on(t, "services", is_local);
     s->wants_gateway = is_switched_on(t, "gateway", is_local);
     s->is_local = is_local;
-    if (s->gateway_ip == NULL) {
-        s->gateway_ip = is_local ? "127.0.0.1" : "0.0.0.0";
+    if (s->gateway_ip == NULL && is_local) {
+        s->gateway_ip = "127.0.0.1";
     }
     prv_leases_set_obstacle(t->leases, trf_duties_refusal(s));
     t->has_duties = (roles & MU_ROLE_AGENT) != 0 && trf_duties_exist(t->host, s);

@@ -440,8 +440,28 @@ void prl_problems(const struct prl_network *n, struct mu_strings *out)
     }
 }
 
+static void advise_on_ipv6(const struct prl_network *n, struct mu_strings *out)
+{
+    struct group spared = {0};
+    mu_map_foreach (e, svl_feed_peers(n->feed)) {
+        if (((const struct svl_peer *)e->value)->spares_ipv6) {
+            group_add(&spared, e->key);
+        }
+    }
+    if (spared.count > 0) {
+        MU_AUTO_BUF(text, TEXT_MAX);
+        (void)mu_buf_puts(&text, "visitors over IPv6 are refused on ");
+        put_names(n, &spared, 0, &text);
+        (void)mu_buf_puts(&text, ". Check the firewall's rules for IPv6, and start the "
+                                 "agent with --gateway_ip=:: to serve them, or with "
+                                 "--gateway_ip=0.0.0.0 to end this advice");
+        mu_strings_add(out, mu_buf_str(&text));
+    }
+}
+
 void prl_advice(const struct prl_network *n, struct mu_strings *out)
 {
+    advise_on_ipv6(n, out);
     struct group slow = {0};
     mu_map_foreach (e, &n->peers) {
         const struct svc_node *report = report_of(n, e->key);

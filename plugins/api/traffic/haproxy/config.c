@@ -350,7 +350,8 @@ static void write_frontend(const struct hap_frame *f, uint32_t role, struct mu_b
         const struct hap_listener *l = &f->listeners[i];
         if (l->role == role) {
             (void)mu_buf_printf(
-                out, "    bind %s:%u%s%s%s\n", l->ip, l->port,
+                out, "    bind %s:%u%s%s%s%s\n", l->ip, l->port,
+                strcmp(l->ip, HAP_ALL_IPV6) == 0 ? " v6only" : "",
                 hap_front_is_floating(f->edge.front, l->ip) ? " transparent" : "",
                 role == HAP_TLS ? " ssl crt-list " HAP_CERTIFICATES " alpn h2,http/1.1"
                                 : "",

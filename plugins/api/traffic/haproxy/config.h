@@ -40,6 +40,11 @@
     "check inter 500 fastinter 100 downinter 500 rise 1 fall 3 "                         \
     "on-marked-down shutdown-sessions pool-max-conn -1 pool-purge-delay 5s"
 
+/* A gateway at this address has a second socket for IPv4. Those clients then keep their
+ * plain addresses, and their socket stays when IPv6 is switched on or off. */
+#define HAP_ALL_IPV6 "::"
+#define HAP_ALL_IPV4 "0.0.0.0"
+
 enum hap_role { HAP_INNER = 1, HAP_PUBLIC, HAP_PLAIN, HAP_TLS };
 /* An old worker passes new requests to the socket NAME.sock. */
 extern const char *const hap_frontend_names[HAP_TLS + 1];

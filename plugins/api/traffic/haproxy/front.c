@@ -9,9 +9,8 @@
 
 bool hap_front_is_covered(const char *gateway_ip, const char *address)
 {
-    bool is_everywhere = gateway_ip[strspn(gateway_ip, "0.:")] == '\0';
-    return is_everywhere ? strchr(gateway_ip, ':') != NULL || strchr(address, ':') == NULL
-                         : strcmp(gateway_ip, address) == 0;
+    return strcmp(gateway_ip, "0.0.0.0") == 0 ? strchr(address, ':') == NULL
+                                              : strcmp(gateway_ip, address) == 0;
 }
 
 bool hap_front_is_floating(const struct hap_front *f, const char *ip)

@@ -23,7 +23,7 @@ struct hap_options {
      * NULL: this host serves no names. */
     const char *inner_ip;
     uint16_t inner_port;
-    const char *gateway_ip;         /* "0.0.0.0", "127.0.0.1"; NULL: not a gateway */
+    const char *gateway_ip;         /* "::", "127.0.0.1"; NULL: not a gateway */
     uint16_t http_port, https_port; /* 0: none */
     bool spares_web_ports;          /* open these two only while there is a route */
     const char *certificates_dir;   /* NULL: none */

@@ -70,7 +70,9 @@ int hap_setup_init(struct hap_setup *s, const struct hap_options *o, struct mu_e
     s->options.program = plug_strdup(o->program);
     s->options.dir = plug_strdup(o->dir);
     s->options.inner_ip = plug_strdup(o->inner_ip);
-    s->options.gateway_ip = plug_strdup(o->gateway_ip);
+    s->has_ipv6 = o->gateway_ip != NULL && strchr(o->gateway_ip, ':') != NULL &&
+                  o->gateway_ip[strspn(o->gateway_ip, "0.:")] == '\0';
+    s->options.gateway_ip = plug_strdup(s->has_ipv6 ? HAP_ALL_IPV4 : o->gateway_ip);
     s->options.certificates_dir = plug_strdup(o->certificates_dir);
     s->https.console.ca_path = plug_strdup(o->ca_file);
     s->https.files = &s->certificates;
@@ -149,7 +151,10 @@ static int hold_port(struct hap_setup *s, const char *ip, uint16_t port)
     }
     int fd = socket(at.any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
     int is_floating = hap_front_is_floating(s->frame.edge.front, ip);
+    const int on = 1;
     if (fd < 0 || set_socket_flag(fd, SO_REUSEADDR, 1) < 0 ||
+        (strcmp(ip, HAP_ALL_IPV6) == 0 &&
+         setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on)) < 0) ||
         (is_floating && setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &is_floating,
                                    sizeof(is_floating)) < 0) ||
         bind(fd, &at.any, is_v6 ? sizeof(at.v6) : sizeof(at.v4)) < 0 ||
@@ -183,6 +188,29 @@ static int spare_owner(struct hap_setup *s, struct hap_door *d, int rc)
     return rc;
 }
 
+/* Whether the worker has this listener, or one that hold_port() would take for another
+ * program. An older worker's socket for all of IPv6 also has IPv4. */
+static bool is_workers_port(const struct hap_facts *facts, struct hap_listener l)
+{
+    mu_auto_free char *key = plug_format("%s:%u", l.ip, l.port);
+    mu_auto_free char *wide = plug_format(HAP_ALL_IPV6 ":%u", l.port);
+    if (mu_map_get(&facts->listeners, key) != NULL ||
+        mu_map_get(&facts->listeners, wide) != NULL) {
+        return true;
+    }
+    if (strcmp(key, wide) != 0) {
+        return false;
+    }
+    /* A floating address of IPv6. */
+    mu_map_foreach (e, &facts->listeners) {
+        const char *port = strrchr(e->key, ':');
+        if (port != strchr(e->key, ':') && strcmp(port, strrchr(key, ':')) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns NULL, or a sentence that the caller frees. patient: the door of a port that is
  * not taken over at once, or NULL. */
 static char *add_listener(struct hap_setup *s,
@@ -194,9 +222,8 @@ static char *add_listener(struct hap_setup *s,
                                         [HAP_PUBLIC] = "public port",
                                         [HAP_PLAIN] = "gateway's HTTP port",
                                         [HAP_TLS] = "gateway's HTTPS port"};
-    mu_auto_free char *key = plug_format("%s:%u", l.ip, l.port);
     int rc = 0;
-    if (mu_map_get(&facts->listeners, key) == NULL) {
+    if (!is_workers_port(facts, l)) {
         rc = hold_port(s, l.ip, l.port);
         rc = patient != NULL ? spare_owner(s, patient, rc) : rc;
     }
@@ -296,12 +323,12 @@ static void tell_public_ports(struct hap_setup *s)
     s->options.tell_ports(s->options.keeper_arg, &ports);
 }
 
-/* Open the gateway's ports on a floating address too. Returns false if host names would
- * not be served there. */
-static bool add_floating_listeners(struct hap_setup *s,
-                                   const struct hap_model *m,
-                                   const struct hap_facts *facts,
-                                   const char *address)
+/* Open the gateway's ports on a further address. Returns false if host names would not be
+ * served there. */
+static bool add_further_listeners(struct hap_setup *s,
+                                  const struct hap_model *m,
+                                  const struct hap_facts *facts,
+                                  const char *address)
 {
     const char *own = s->options.gateway_ip;
     size_t count = hap_front_is_covered(own, address) ? 0 : s->frame.listener_count;
@@ -364,14 +391,17 @@ static void add_gateway_listeners(struct hap_setup *s,
     if (s->options.tell_ports != NULL) {
         tell_public_ports(s);
     }
+    bool serves_ipv6 = s->has_ipv6 && add_further_listeners(s, m, facts, HAP_ALL_IPV6);
     struct hap_front *front = s->frame.edge.front;
     if (front != NULL) {
         front->lacks_web_port = lacks_web_port && m->route_count > 0;
         front->awaits_keys = awaits_keys;
         for (size_t i = 0; i < front->wishes.address_count; i++) {
-            front->is_served[i] =
-                add_floating_listeners(s, m, facts, front->wishes.addresses[i]) &&
-                !front->lacks_web_port;
+            const char *address = front->wishes.addresses[i];
+            bool is_served = s->has_ipv6 && strchr(address, ':') != NULL
+                                 ? serves_ipv6
+                                 : add_further_listeners(s, m, facts, address);
+            front->is_served[i] = is_served && !front->lacks_web_port;
         }
     }
 }

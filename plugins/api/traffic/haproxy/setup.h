@@ -11,6 +11,7 @@
 
 struct hap_setup {
     struct hap_options options; /* it owns the strings */
+    bool has_ipv6; /* beside options.gateway_ip, which is then HAP_ALL_IPV4 */
     int dir;
     struct hap_certificates certificates;
     struct hap_https https;
