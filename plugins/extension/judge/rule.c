@@ -38,6 +38,8 @@ void jdg_score_init(struct jdg_score *s,
         .min_requests =
             app->traffic_min_requests > 0 ? app->traffic_min_requests : MIN_REQUESTS,
         .judges_speed = app->traffic_slow_ms > 0,
+        .instances = app->instances,
+        .canaries = app->release.canaries,
         .is_pooled = app->release.canaries == 0};
     if (earlier != NULL) {
         s->all = s->counted = (struct jdg_period){
@@ -127,6 +129,18 @@ static double chance_of(const struct jdg_period *sum, size_t fault, double mean)
     return first / (1 - rest / (k + 1) * p / (1 - p));
 }
 
+/* A cookie keeps a busy visitor's good requests with the old instances, but faults are
+ * spread over all. So the new instances are allowed at least the share of the canaries.
+ */
+static struct jdg_period with_fair_share(const struct jdg_score *s, struct jdg_period p)
+{
+    if (s->canaries > 0 && s->instances > 0) {
+        uint64_t old_per_new = (s->instances + s->canaries - 1) / s->canaries;
+        p.old.requests = within(p.old.requests, 0, p.young.requests * old_per_new);
+    }
+    return p;
+}
+
 /* Each period has its own share of new instances. With one share for all, an outage late
  * in a roll would be blamed on the new instances, which then get most requests. */
 static bool is_worse(const struct jdg_score *s, size_t fault)
@@ -140,7 +154,8 @@ static bool is_worse(const struct jdg_score *s, size_t fault)
             jdg_counts_add(&sum.young, &p->young);
             jdg_counts_add(&sum.old, &p->old);
             faulty += p->young.faults[fault] > 0;
-            mean += tolerated(p, fault);
+            const struct jdg_period fair = with_fair_share(s, *p);
+            mean += tolerated(&fair, fault);
         }
     }
     if (s->is_pooled) {

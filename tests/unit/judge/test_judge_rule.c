@@ -155,6 +155,25 @@ static void each_kind_of_release_gets_its_verdict(void **state)
     }
 }
 
+/* Both versions fail a fifth of the balanced requests, unless the canary fails all. */
+static void a_busy_visitor_of_the_old_version_changes_no_verdict(void **state)
+{
+    (void)state;
+    const struct mu_app app = {
+        .instances = 3, .release = {.is_set = true, .canaries = 1, .watch_ms = 60000}};
+    for (int is_bad = 0; is_bad < 2; is_bad++) {
+        const struct jdg_counts young = {5, {is_bad ? 5 : 1, 0}},
+                                old = {15 + 500, {3, 0}};
+        struct jdg_score score;
+        jdg_score_init(&score, &app, NULL);
+        for (uint64_t now_ms = 1000; now_ms <= 60000; now_ms += 1000) {
+            jdg_score_add_old(&score, &old, now_ms);
+            jdg_score_add_new(&score, &young, 1000, now_ms);
+        }
+        assert_int_equal(jdg_score_judge(&score).verdict == MU_VERDICT_WORSE, is_bad);
+    }
+}
+
 static void the_next_leader_keeps_the_evidence(void **state)
 {
     (void)state;
@@ -174,6 +193,7 @@ int main(void)
         cmocka_unit_test(good_releases_are_not_failed),
         cmocka_unit_test(a_canary_that_always_fails_is_stopped_soon),
         cmocka_unit_test(each_kind_of_release_gets_its_verdict),
+        cmocka_unit_test(a_busy_visitor_of_the_old_version_changes_no_verdict),
         cmocka_unit_test(the_next_leader_keeps_the_evidence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
