@@ -442,6 +442,7 @@ void svc_encode_service(struct mu_buf *out, const struct svc_service *s, uint64_
     put_texts(&w, "reachable_from", &s->reachable_from);
     put_texts(&w, "aliases", &s->aliases);
     put_number(&w, "slow_ms", s->slow_ms);
+    put_number(&w, "config", s->version);
     put_flag(&w, "release", s->has_release);
     put_flag(&w, "direct_peers", s->direct_peers);
     put_flag(&w, "direct_clients", s->direct_clients);
@@ -481,6 +482,7 @@ static struct svc_service *decode_service(const json_t *o, const char **bad)
     copy_texts(o, "aliases", svc_is_name, &s->aliases, bad);
     s->slow_ms =
         (uint32_t)as_number(get_member(o, "slow_ms"), "slow_ms", UINT32_MAX, bad);
+    s->version = get_number(o, "config", bad);
     s->has_release = get_flag(o, "release", bad);
     s->direct_peers = get_flag(o, "direct_peers", bad);
     s->direct_clients = get_flag(o, "direct_clients", bad);
@@ -617,6 +619,7 @@ void svc_encode_instance(struct mu_buf *out,
     put_flag(&w, "role_check", i->has_role_check);
     put_flag(&w, running_key(i), i->is_running);
     put_flag(&w, "seems_dead", i->seems_dead);
+    put_number(&w, "config", i->version);
     if (i->has_number) {
         plug_kv_uint(&w, "number", i->number);
     }
@@ -646,6 +649,7 @@ static struct svc_instance *decode_instance(const json_t *o, const char **bad)
     i->has_role_check = get_flag(o, "role_check", bad);
     i->is_running = get_flag(o, running_key(i), bad);
     i->seems_dead = get_flag(o, "seems_dead", bad);
+    i->version = get_number(o, "config", bad);
     i->has_number = get_member(o, "number") != NULL;
     i->number = (uint32_t)as_number(get_member(o, "number"), "number", UINT32_MAX, bad);
     decode_ports(o, i, bad);

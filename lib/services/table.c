@@ -75,8 +75,9 @@ static bool same_service(const struct svc_service *a, const struct svc_service *
         a->port_count == b->port_count && a->udp_port_count == b->udp_port_count &&
         mu_strings_equal(&a->aliases, &b->aliases) &&
         plug_same_text(a->member, b->member) && a->is_closed == b->is_closed &&
-        a->slow_ms == b->slow_ms && a->has_release == b->has_release &&
-        a->direct_peers == b->direct_peers && a->direct_clients == b->direct_clients &&
+        a->slow_ms == b->slow_ms && a->version == b->version &&
+        a->has_release == b->has_release && a->direct_peers == b->direct_peers &&
+        a->direct_clients == b->direct_clients &&
         a->prefers_own_host == b->prefers_own_host &&
         mu_strings_equal(&a->reachable_from, &b->reachable_from);
     for (size_t k = 0; is_same && k < a->udp_port_count; k++) {
@@ -100,6 +101,7 @@ struct svc_service *svc_service_clone(const struct svc_service *s)
     c->member = mu_xstrdup(s->member);
     c->is_closed = s->is_closed;
     c->slow_ms = s->slow_ms;
+    c->version = s->version;
     c->has_release = s->has_release;
     c->direct_peers = s->direct_peers;
     c->direct_clients = s->direct_clients;
@@ -214,8 +216,9 @@ static bool same_instance(const struct svc_instance *a, const struct svc_instanc
         plug_same_text(a->container_ip, b->container_ip) &&
         plug_same_text(a->member, b->member) && a->is_running == b->is_running &&
         a->has_role_check == b->has_role_check && a->has_number == b->has_number &&
-        a->number == b->number && a->endpoint_count == b->endpoint_count &&
-        a->listed_count == b->listed_count && a->host_port_count == b->host_port_count;
+        a->number == b->number && a->version == b->version &&
+        a->endpoint_count == b->endpoint_count && a->listed_count == b->listed_count &&
+        a->host_port_count == b->host_port_count;
     for (size_t k = 0; is_same && k < a->endpoint_count; k++) {
         const struct svc_endpoint *x = &a->endpoints[k], *y = &b->endpoints[k];
         is_same = plug_same_text(x->service, y->service) &&

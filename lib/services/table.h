@@ -96,6 +96,7 @@ struct svc_service {
     bool is_closed;
     struct mu_strings reachable_from;
     uint32_t slow_ms; /* a later answer counts as slow; 0: MU_SLOW_MS */
+    uint64_t version; /* of the instances that fit its definition; 0: not known */
     bool has_release; /* hosts report its requests each second */
     /* The kernel leads plain TCP to the instances: that of the tasks which may reach all
      * ports, and that of the public ports. An older host uses its proxies. */
@@ -153,6 +154,7 @@ struct svc_instance {
     bool has_role_check; /* its service has */
     bool has_number;     /* of an instance with volumes */
     uint32_t number;
+    uint64_t version; /* the same for instances that run the same; 0: not known */
 };
 
 /* Addresses of the private network that belong to one host. */

@@ -9,7 +9,6 @@
 #include "instances.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
-#include "kit/no_work.h"
 #include "kit/texts.h"
 #include "nodes.h"
 #include "services/traffic/role_check.h"
@@ -35,17 +34,44 @@ void svl_apps_unsettle(struct svl_catalog *c, struct svl_app *a)
 
 /* ---- orphans ---- */
 
-bool svl_apps_has_record(const struct svl_catalog *c,
-                         const struct svl_app *a,
-                         const char *task_id)
+struct task_record {
+    int64_t config_ms;  /* of the definition that it was launched from */
+    int64_t version_ms; /* a later one, if the task also fits the current definition */
+};
+
+static void on_record(void *arg, const void *data)
+{
+    const struct mu_app_task_row *row = data;
+    *(struct task_record *)arg = (struct task_record){
+        row->app != NULL ? row->app->last_config_ms : 0, row->version_ms};
+}
+
+/* The scheduler may have a newer definition than the catalog. */
+static bool is_current(const struct svl_app *a, const struct task_record *r)
+{
+    return r->config_ms <= a->config_ms && r->version_ms >= a->config_ms;
+}
+
+static bool read_record(const struct svl_catalog *c,
+                        const struct svl_app *a,
+                        const char *task_id,
+                        struct task_record *out_record)
 {
     const struct mu_core *core = c->core;
     struct plug_task_key key;
     (void)plug_task_key(task_id, &key);
     bool is_pod = a->def != NULL && a->def->pod != NULL;
     return (!is_pod &&
-            core->query(core, MU_Q_APP_TASKS, key.s, plug_ignore_row, NULL) > 0) ||
-           core->query(core, MU_Q_POD_INSTANCES, key.s, plug_ignore_row, NULL) > 0;
+            core->query(core, MU_Q_APP_TASKS, key.s, on_record, out_record) > 0) ||
+           core->query(core, MU_Q_POD_INSTANCES, key.s, on_record, out_record) > 0;
+}
+
+bool svl_apps_has_record(const struct svl_catalog *c,
+                         const struct svl_app *a,
+                         const char *task_id)
+{
+    struct task_record r;
+    return read_record(c, a, task_id, &r);
 }
 
 static void shun_orphans(struct svl_catalog *c, struct svl_app *a)
@@ -63,7 +89,9 @@ void svl_apps_review(struct svl_catalog *c, struct svl_task *t)
     if (a == NULL) {
         return;
     }
-    if (!t->is_own && svl_apps_has_record(c, a, t->task_id)) {
+    struct task_record r = {0};
+    if (!t->is_own && read_record(c, a, t->task_id, &r)) {
+        t->version = is_current(a, &r) ? a->version : (uint64_t)r.config_ms;
         t->is_own = true;
         a->orphan_count--;
         a->own_count++;
@@ -92,6 +120,26 @@ static void find_adopted(struct svl_catalog *c, struct svl_app *a)
 }
 
 /* ---- definitions ---- */
+
+/* A rollback gives the old configuration a new time, and keeps the tasks that run it. The
+ * app then takes their version, because visitors have it in their cookies. */
+static void choose_version(struct svl_catalog *c, struct svl_app *a)
+{
+    if (a->def == NULL || a->config_ms == a->def->last_config_ms) {
+        return;
+    }
+    a->config_ms = a->def->last_config_ms;
+    a->version = 0;
+    for (struct svl_task *t = a->tasks; t != NULL; t = t->next) {
+        struct task_record r = {0};
+        if (t->is_own && read_record(c, a, t->task_id, &r) && is_current(a, &r)) {
+            a->version = a->version != 0 ? a->version : t->version;
+            a->has_new_ports |= t->version != a->version;
+            t->version = a->version;
+        }
+    }
+    a->version = a->version != 0 ? a->version : (uint64_t)a->config_ms;
+}
 
 /* Return true if tasks get the same endpoints under both definitions. Scaling an app then
  * does not visit its tasks. */
@@ -180,6 +228,7 @@ int svl_apps_read(struct svl_catalog *c, const char *id)
     rows = rows != 0 ? rows : core->query(core, MU_Q_PODS, id, on_definition, c);
     struct svl_app *a = mu_map_get(&c->apps, id);
     if (a != NULL) {
+        choose_version(c, a);
         find_adopted(c, a);
     }
     if (rows != 0 || a == NULL) {
@@ -401,6 +450,7 @@ static void publish_app(struct svl_catalog *c, struct svl_app *a)
         count_private(c, a, s->member != NULL);
         s->is_closed = s->is_closed || (s->member != NULL && c->isolates_groups);
         s->has_release = a->has_release;
+        s->version = a->def != NULL ? a->version : s->version;
         svl_claims_apply(a, s);
         spare_masters(c, a, s);
         spare_console(c, a, s);

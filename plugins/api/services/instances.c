@@ -371,6 +371,7 @@ static void put_entry(struct svl_catalog *c, struct svl_task *t)
     i->member = place == SVL_INSIDE ? plug_strdup(t->member) : NULL;
     i->has_number = t->has_number;
     i->number = t->number;
+    i->version = t->version;
     i->is_running = t->has_run && t->agent->is_listed && t->fitness != MU_DOOMED &&
                     place != SVL_ASTRAY;
     /* Instances with volumes and tasks of other frameworks get no stand-ins. */

@@ -70,6 +70,8 @@ struct svl_app {
     bool has_new_ports; /* its tasks must be published again */
     bool is_private;    /* it counts in private_count */
     bool has_release;   /* a version is replacing another */
+    uint64_t version;   /* see svc_service */
+    int64_t config_ms;  /* last_config_ms of the definition for which that was chosen */
     uint32_t mesos_names;
     struct svl_task *tasks;
     struct mu_map bids; /* a claim's text -> struct svl_bid of claims.c */
@@ -104,6 +106,7 @@ struct svl_task {
     char *member; /* from its label, as is the number */
     uint32_t number;
     bool has_number, has_run;
+    uint64_t version; /* see svc_instance */
     struct svl_discovery discovery;
     uint16_t *host_ports;
     size_t host_port_count;

@@ -6,6 +6,7 @@
 #include "answers.h"
 #include "config.h"
 #include "kit/alloc.h"
+#include "pins.h"
 #include "requests.h"
 #include "site_value.h"
 
@@ -86,6 +87,29 @@ static void write_slow_limit(struct hap_pool *p, struct hap_batch *b)
     p->live_slow_ms = slow_ms;
 }
 
+static void write_pins(const struct hap_model *m, struct hap_pool *p, struct hap_batch *b)
+{
+    struct hap_word backend = hap_backend_name(p->number);
+    struct mu_map pins = {0};
+    if (p->number != 0) {
+        hap_pins_list(m, p, &pins);
+    }
+    mu_map_foreach (e, &pins) {
+        const char *live = mu_map_get(&p->live_pins, e->key), *value = e->value;
+        if (live == NULL || strcmp(live, value) != 0) {
+            command(b, "%s map " HAP_MAP " %s.%s %s", live == NULL ? "add" : "set",
+                    backend.text, e->key, value);
+        }
+    }
+    mu_map_foreach (e, &p->live_pins) {
+        if (mu_map_get(&pins, e->key) == NULL) {
+            command(b, "del map " HAP_MAP " %s.%s", backend.text, e->key);
+        }
+    }
+    hap_drop_pins(&p->live_pins);
+    p->live_pins = pins;
+}
+
 static void
 write_pool_change(struct hap_model *m, struct hap_pool *p, struct hap_batch *b)
 {
@@ -96,6 +120,7 @@ write_pool_change(struct hap_model *m, struct hap_pool *p, struct hap_batch *b)
             command(b, "del map " HAP_MAP " pool:%s", p->key);
         }
         write_slow_limit(p, b);
+        write_pins(m, p, b);
         hap_drop_pool(m, p);
         return;
     }
@@ -289,8 +314,10 @@ static void write_sweep(struct hap_model *m, struct hap_batch *b)
 
 void hap_write_changes(struct hap_model *m, bool is_sweep, struct hap_batch *b)
 {
+    struct mu_map touched = {0}; /* the keys of pools */
     mu_list_each_safe (struct hap_pool, p, &m->changed_pools, changed) {
         mu_list_remove(&p->changed);
+        (void)mu_map_put(&touched, p->key, m);
         write_pool_change(m, p, b);
     }
     /* Whether a mute server is wanted depends on the others of its pool. */
@@ -306,7 +333,16 @@ void hap_write_changes(struct hap_model *m, bool is_sweep, struct hap_batch *b)
         if (s->pool->is_fed && hap_server_is_wanted(s) && s->presence != HAP_ON) {
             switch_on(m, s, b);
         }
+        (void)mu_map_put(&touched, s->pool->key, m);
     }
+    /* Now the new servers are on, and the leaving ones not yet off. */
+    mu_map_foreach (e, &touched) {
+        struct hap_pool *p = mu_map_get(&m->pools, e->key);
+        if (p != NULL) {
+            write_pins(m, p, b);
+        }
+    }
+    mu_map_release(&touched);
     write_door_changes(m, b);
     mu_list_each_safe (struct hap_server, s, &m->changed_servers, changed) {
         mu_list_remove(&s->changed);
@@ -367,6 +403,7 @@ static void forget_all(struct hap_model *m)
         struct hap_pool *p = hap_touch_pool(m, e->key);
         p->number = p->live_slow_ms = 0;
         p->live_kind = HAP_NO_KIND;
+        hap_drop_pins(&p->live_pins);
         mu_map_foreach (se, &p->servers) {
             struct hap_server *s = hap_touch_server(m, p, se->key);
             s->presence = HAP_ABSENT;
@@ -404,11 +441,15 @@ static void learn_entry(struct hap_model *m,
                         struct hap_facts *facts)
 {
     const char *colon = strchr(value, ':');
-    struct hap_pool *limited = mu_map_get(&m->backends, key);
+    const char *dot = strchrnul(key, '.');
+    mu_auto_free char *backend = plug_format("%.*s", (int)(dot - key), key);
+    struct hap_pool *p = mu_map_get(&m->backends, backend);
     if (strcmp(key, "frame") == 0) {
         (void)snprintf(facts->frame, sizeof(facts->frame), "%.16s", value);
-    } else if (limited != NULL) {
-        limited->live_slow_ms = (uint32_t)hap_number(value);
+    } else if (p != NULL && *dot != '\0') {
+        free(mu_map_put(&p->live_pins, dot + 1, plug_strdup(value)));
+    } else if (p != NULL) {
+        p->live_slow_ms = (uint32_t)hap_number(value);
     } else if (strncmp(key, "listen:", 7) == 0) {
         (void)mu_map_put(&facts->listeners, key + 7, facts);
     } else if (strncmp(key, "spare:", 6) == 0) {

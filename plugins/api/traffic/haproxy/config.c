@@ -9,6 +9,7 @@
 #include "front.h"
 #include "kit/alloc.h"
 #include "own_answers.h"
+#include "pins.h"
 #include "requests.h"
 #include "site_rules.h"
 
@@ -416,6 +417,7 @@ write_http_defaults(const struct hap_frame *f, uint32_t kind, struct mu_buf *out
         hap_write_departure(&f->edge, out);
         hap_write_pages(out);
         hap_write_failure_counts(out);
+        (void)mu_buf_puts(out, hap_pins_answer_rules);
     }
 }
 
@@ -440,23 +442,30 @@ uint64_t hap_write_frame(const struct hap_frame *f, struct mu_buf *out_config)
     uint64_t hash = mu_hash64(0, hap_script, sizeof(hap_script));
     hash = mu_hash64(hash, HAP_SERVER_OPTIONS, sizeof(HAP_SERVER_OPTIONS));
     hash = mu_hash64(hash, one_repeat, sizeof(one_repeat));
+    if (f->is_gateway) {
+        hash = mu_hash64(hash, hap_pins_backend_rules, strlen(hap_pins_backend_rules));
+    }
     return mu_hash64(hash, out_config->data, out_config->len);
 }
 
-static void write_backend(uint32_t number, size_t kind, struct mu_buf *out)
+static void
+write_backend(const struct hap_model *m, uint32_t number, size_t kind, struct mu_buf *out)
 {
     size_t base = kind == HAP_HTTP2 ? HAP_HTTP : kind == HAP_PROXIED ? HAP_TCP : kind;
     (void)mu_buf_printf(out, "backend b%" PRIu32 " from %s\n%s", number,
                         hap_kind_names[base], base != HAP_TCP ? one_repeat : "");
+    (void)mu_buf_puts(out,
+                      m->is_gateway && base == HAP_HTTP ? hap_pins_backend_rules : "");
 }
 
-static void write_pool(const struct hap_pool *p,
+static void write_pool(const struct hap_model *m,
+                       const struct hap_pool *p,
                        uint32_t number,
                        struct mu_buf *config,
                        struct mu_buf *map)
 {
     uint32_t kind = p->service != NULL ? p->kind : p->live_kind;
-    write_backend(number, kind, config);
+    write_backend(m, number, kind, config);
     if (p->role_path != NULL) {
         (void)mu_buf_printf(
             config,
@@ -479,6 +488,13 @@ static void write_pool(const struct hap_pool *p,
         (void)mu_buf_printf(map, "b%" PRIu32 " %" PRIu32 "\n", number,
                             p->service->slow_ms);
     }
+    struct mu_map pins = {0};
+    hap_pins_list(m, p, &pins);
+    mu_map_foreach (e, &pins) {
+        (void)mu_buf_printf(map, "b%" PRIu32 ".%s %s\n", number, e->key,
+                            (const char *)e->value);
+    }
+    hap_drop_pins(&pins);
     for (size_t i = 0; p->service != NULL && i < p->service->claim_count; i++) {
         const struct hap_claim *c = &p->service->claims[i];
         if (c->pool == p && hap_door_winner(c->door) == c) {
@@ -517,7 +533,7 @@ void hap_write_table(const struct hap_model *m,
     mu_map_foreach (e, &m->pools) {
         const struct hap_pool *p = e->value;
         if (p->service != NULL || (p->number != 0 && !lacks_its_check(p))) {
-            write_pool(p, p->number != 0 ? p->number : ++last, out_config, out_map);
+            write_pool(m, p, p->number != 0 ? p->number : ++last, out_config, out_map);
         }
     }
     /* No command adds a backend, so new services take spare ones. */
@@ -526,7 +542,7 @@ void hap_write_table(const struct hap_model *m,
             counts[kind] / 4 +
             (size_t)f->spares_factor * (kind >= HAP_STICKY ? RARE_SPARES : SPARES_MIN);
         for (size_t i = 0; i < count; i++) {
-            write_backend(++last, kind, out_config);
+            write_backend(m, ++last, kind, out_config);
             (void)mu_buf_printf(out_map, "spare:b%" PRIu32 " %s\n", last,
                                 hap_kind_names[kind]);
         }

@@ -58,8 +58,17 @@ static void free_server(struct hap_server *s)
     free(s);
 }
 
+void hap_drop_pins(struct mu_map *pins)
+{
+    mu_map_foreach (e, pins) {
+        free(e->value);
+    }
+    mu_map_release(pins);
+}
+
 static void free_pool(struct hap_pool *p)
 {
+    hap_drop_pins(&p->live_pins);
     mu_list_remove(&p->with_role);
     mu_map_release(&p->servers);
     free(p->role_path);
@@ -479,6 +488,7 @@ void hap_model_set_service(struct hap_model *m,
     own->claim_count = 0;
     own->is_gone = s == NULL;
     own->slow_ms = s != NULL ? s->slow_ms : 0;
+    own->version = s != NULL ? s->version : 0;
     own->has_release = s != NULL && s->has_release;
     free(mu_steal(&own->fault));
     for (size_t i = 0; i < port_count; i++) {
@@ -518,6 +528,7 @@ static void count_up(struct hap_model *m, const struct svc_instance *i, int step
         struct hap_server *s = is_up ? server_of(m, i->id, e) : NULL;
         if (s != NULL) {
             s->up_count += (uint32_t)step;
+            s->version = step > 0 ? i->version : s->version;
         }
         if (s != NULL && step > 0 && !plug_same_text(s->instance_id, i->id)) {
             s->tally.is_mixed = s->presence == HAP_ON;

@@ -65,7 +65,8 @@ struct hap_pool {
     struct mu_list changed;
     struct hap_totals counted; /* the worker's counters at the last look */
     struct hap_pool_tally tally;
-    uint32_t live_slow_ms; /* in the worker's map; 0: no entry */
+    uint32_t live_slow_ms;   /* in the worker's map; 0: no entry */
+    struct mu_map live_pins; /* likewise, as hap_pins_list() gives them */
     uint32_t last_server_number;
     /* Both are NULL without a role check. The path is a part of the key, so no backend
      * ever changes its check. */
@@ -90,6 +91,7 @@ struct hap_server {
     struct mu_list mute;          /* linked while it answers no packet */
     uint32_t number;              /* its id in the worker's backend */
     char *instance_id, *agent_id; /* of the last instance here; NULL: not known */
+    uint64_t version;             /* of that instance; 0: not known */
     struct hap_server_tally tally;
 };
 
@@ -115,6 +117,7 @@ struct hap_service {
     struct hap_claim *claims;
     size_t claim_count;
     uint32_t slow_ms;
+    uint64_t version;
     bool is_gone, has_release;
     char *fault;    /* a value that cannot be used */
     char *reported; /* the problem that the owner knows */
@@ -183,6 +186,7 @@ void hap_drop_unused_server(struct hap_model *m, struct hap_server *s);
 void hap_drop_pool(struct hap_model *m, struct hap_pool *p);
 
 void hap_drop_notes(struct hap_model *m);
+void hap_drop_pins(struct mu_map *pins);
 
 bool hap_server_is_wanted(const struct hap_server *s);
 /* The claim that the door serves, or NULL. */

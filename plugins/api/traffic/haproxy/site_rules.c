@@ -3,6 +3,7 @@
 
 #include "kit/alloc.h"
 #include "own_answers.h"
+#include "pins.h"
 #include "site_value.h"
 
 #define PROXIES_MAX 4 /* in a row */
@@ -185,14 +186,15 @@ void hap_write_departure(const struct hap_edge *e, struct mu_buf *out)
             "%[var(txn.outer),regsub(https,443),regsub(http,80)]"
             " if { var(txn.outer) -m found } { req.hdr_cnt(x-forwarded-port) eq 0 }\n");
     }
-    (void)mu_buf_printf(
-        out,
-        "    http-request add-header X-Forwarded-Port %%[dst_port]%s\n"
-        "    http-request add-header X-Forwarded-Proto %%[fe_name,field(1,.)]%s\n"
-        "    http-request allow if !" IS_SITE "\n",
-        trusts ? " if { req.hdr_cnt(x-forwarded-port) eq 0 }" : "",
-        trusts ? " if { req.hdr_cnt(x-forwarded-proto) eq 0 }" : "");
+    (void)mu_buf_printf(out,
+                        "    http-request add-header X-Forwarded-Port %%[dst_port]%s\n"
+                        "    http-request add-header X-Forwarded-Proto "
+                        "%%[fe_name,field(1,.)]%s\n" HAP_PINS_LOOKUP
+                        "    http-request allow if !" IS_SITE " !" HAP_HAS_PINS "\n",
+                        trusts ? " if { req.hdr_cnt(x-forwarded-port) eq 0 }" : "",
+                        trusts ? " if { req.hdr_cnt(x-forwarded-proto) eq 0 }" : "");
     hap_write_refusal(out, HAP_NOT_ALLOWED, IS_PUBLIC " " IS_GUARDED " !" IS_LISTED);
+    (void)mu_buf_puts(out, hap_pins_request_rules);
     /* The route has matched, so the path begins with the prefix to the letter. One slash
      * stays, because a server may take "//name" for a host. */
     (void)mu_buf_puts(
