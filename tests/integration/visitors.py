@@ -106,7 +106,7 @@ def each_stays(browsers, *versions):
 
 @contextlib.contextmanager
 def browsing(browsers, leaving):
-    """Only a page of the version that leaves may miss its script, when the last such instance goes between the two requests."""
+    """Only a page of the version that leaves may miss its script, because its last instance does not leave both gateways at once."""
     done = threading.Event()
 
     def browse():
@@ -121,7 +121,7 @@ def browsing(browsers, leaving):
         finally:
             done.set()
         missed = result.result()
-        check(all(load == (leaving, 404) for _, load in missed) and len(missed) == len(set(missed)), "no other request fails", missed)
+        check(all(load == (leaving, 404) for _, load in missed), "no other request fails", missed)
 
 
 def a_canary_keeps_its_visitors_and_gets_its_share(c, second, browsers):
