@@ -9,6 +9,7 @@
  *     listen:IP:PORT a port that it has bound
  *     pool:KEY       the backend of a pool, a colon, and its kind
  *     BACKEND        its service's slow_ms, if that is set; it follows the pool
+ *     BACKEND.KEY    see pins.h; these follow the pool too
  *     spare:BACKEND  the kind of a backend that no pool has had yet */
 #ifndef HAP_CONFIG_H
 #define HAP_CONFIG_H
@@ -39,6 +40,11 @@
 #define HAP_ROLE_CHECK_OPTIONS                                                           \
     "check inter 500 fastinter 100 downinter 500 rise 1 fall 3 "                         \
     "on-marked-down shutdown-sessions pool-max-conn -1 pool-purge-delay 5s"
+
+/* A gateway at this address has a second socket for IPv4. Those clients then keep their
+ * plain addresses, and their socket stays when IPv6 is switched on or off. */
+#define HAP_ALL_IPV6 "::"
+#define HAP_ALL_IPV4 "0.0.0.0"
 
 enum hap_role { HAP_INNER = 1, HAP_PUBLIC, HAP_PLAIN, HAP_TLS };
 /* An old worker passes new requests to the socket NAME.sock. */
