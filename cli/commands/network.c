@@ -88,9 +88,12 @@ static void add_network_host(struct cli_table *t, const json_t *host)
 {
     mu_auto_free char *blocks = cli_joined(json_object_get(host, "blocks"));
     bool has_obstacle = cli_text(host, "obstacle")[0] != '\0';
+    bool is_native_only = cli_text(host, "engine_obstacle")[0] != '\0';
     cli_table_add(t, CLI_BOLD, cli_text(host, "hostname"));
-    cli_table_add(t, has_obstacle ? CLI_RED : CLI_GREEN,
-                  has_obstacle ? "not ready" : "ready");
+    cli_table_add(t, has_obstacle || is_native_only ? CLI_RED : CLI_GREEN,
+                  has_obstacle     ? "not ready"
+                  : is_native_only ? "native only"
+                                   : "ready");
     cli_table_addf(t, CLI_PLAIN, "%d", (int)cli_integer(host, "tasks"));
     cli_table_add(t, CLI_PLAIN, blocks);
     cli_table_add(t, CLI_PLAIN, cli_text(host, "endpoint"));
@@ -128,6 +131,7 @@ static void say_network(struct cli_session *s, const json_t *answer)
     for (json_t **host = hosts; *host != NULL; host++) {
         add_network_host(&t, *host);
         add_sentence(problems, json_object_get(*host, "obstacle"));
+        add_sentence(problems, json_object_get(*host, "engine_obstacle"));
     }
     if (t.cells.count > 0) {
         cli_say(s, "%s", "");
@@ -189,6 +193,7 @@ int cli_network_check(struct cli_session *s)
         add_sentence(problems, json_object_get(*pair, "text"));
         status = cli_is(*pair, "state", "good") ? status : CLI_DIFFERENT;
     }
+    status = cli_integer(answer, "hindered_hosts") > 0 ? CLI_DIFFERENT : status;
     if (answer == NULL || s->wants_json) {
         cli_table_release(&t);
         return status;

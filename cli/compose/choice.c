@@ -349,6 +349,8 @@ static char *find_network_obstacle(struct cmp_choice *c, bool *out_is_absent)
     const char *text = NULL;
     json_array_foreach (json_object_get(r.json, "hosts"), index, host) {
         text = text != NULL ? text : json_string_value(json_object_get(host, "obstacle"));
+        text = text != NULL ? text
+                            : json_string_value(json_object_get(host, "engine_obstacle"));
     }
     if (text == NULL) {
         text = json_string_value(json_array_get(json_object_get(r.json, "problems"), 0));

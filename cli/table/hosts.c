@@ -124,9 +124,10 @@ const struct cli_command cli_area_hosts[] = {
      .run = cli_network_show},
     {.name = "network check",
      .arguments = "",
-     .summary = "try the tunnel between each pair of hosts",
-     .text = "Each host sends a small and a full packet to each other host. This takes "
-             "up to 10 seconds. The exit status is 7 if a pair fails or cannot be tried.",
+     .summary = "try the way from each host to the others and their tasks",
+     .text = "Each host sends a small and a full packet to each other host, and a ping "
+             "to its tasks. This takes up to 10 seconds. The exit status is 7 if a pair "
+             "fails or cannot be tried, or if a host reports a fault.",
      .run = cli_network_check},
     {.name = "network why",
      .arguments = "FROM TO[:PORT[/udp]]",

@@ -7,6 +7,7 @@
 #include "apps/app_network.h"
 #include "apps/app_ports.h"
 #include "base/alloc.h"
+#include "containers/engine_network.h"
 
 void launch_network_find(struct launch_network *out,
                          const struct mu_host *host,
@@ -17,6 +18,9 @@ void launch_network_find(struct launch_network *out,
         out->why_off = "the masters have --no-private_network";
     }
     out->hosts = host->find_interface(host, MU_NETWORK_HOSTS_INTERFACE, &out->instance);
+    void *same_instance;
+    out->engine_hosts =
+        host->find_interface(host, PLUG_ENGINE_HOSTS_INTERFACE, &same_instance);
 }
 
 bool launch_network_bars(const struct launch_network *n,
@@ -35,7 +39,10 @@ bool launch_network_bars(const struct launch_network *n,
         return true;
     }
     MU_AUTO_BUF(text, 4096);
-    if (!n->hosts->obstacle(n->instance, agent_id, &text)) {
+    bool is_of_engine =
+        app->container_type == MU_CONTAINER_DOCKER && n->engine_hosts != NULL;
+    if (!(is_of_engine ? n->engine_hosts : n->hosts)
+             ->obstacle(n->instance, agent_id, &text)) {
         return false;
     }
     size_t len = text.len - (text.len > 0 && mu_buf_str(&text)[text.len - 1] == '.');

@@ -11,7 +11,8 @@
 struct launch_network {
     /* The cluster has no private network, for this reason. NULL: it has one. */
     const char *why_off;
-    const struct mu_network_host_calls *hosts; /* NULL: no plugin offers them */
+    const struct mu_network_host_calls *hosts;        /* NULL: no plugin offers them */
+    const struct mu_network_host_calls *engine_hosts; /* for Docker's tasks, or NULL */
     void *instance;
 };
 

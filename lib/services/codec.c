@@ -660,6 +660,7 @@ static void encode_peer(struct mu_jw *w, const struct svc_node *n)
     put_number(w, "mtu", n->mtu);
     put_free_text(w, "obstacle", n->obstacle);
     put_free_text(w, "tunnel_obstacle", n->tunnel_obstacle);
+    put_free_text(w, "engine_obstacle", n->engine_obstacle);
     put_number(w, "wanted_blocks", n->wanted_blocks);
     put_flag(w, "no_module", n->lacks_module);
     plug_kv_array(w, "blocks");
@@ -683,6 +684,7 @@ static void decode_peer(const json_t *o, struct svc_node *n, const char **bad)
     n->mtu = get_port(o, "mtu", bad);
     n->obstacle = copy_text(o, "obstacle", is_free_text, bad);
     n->tunnel_obstacle = copy_text(o, "tunnel_obstacle", is_free_text, bad);
+    n->engine_obstacle = copy_text(o, "engine_obstacle", is_free_text, bad);
     n->wanted_blocks = get_port(o, "wanted_blocks", bad);
     n->lacks_module = get_flag(o, "no_module", bad);
     const json_t *list = get_list(o, "blocks", bad);

@@ -64,8 +64,9 @@ enum svc_line_type {
     /* The private network. A host reports about itself with an SVC_LINE_NODE of the kind
      * SVC_PEER, after its hello and after each change. */
     SVC_LINE_PROBE, /* from the leader; probe: try all peers, and answer with this */
-    /* From a host; id: the peer's agent; path, mtu, round_trip_us; probe (0: the host has
-     * noticed a change by itself). A new connection starts with all paths unknown. */
+    /* From a host; id: the peer's agent; path, mtu, round_trip_us; text (the address of a
+     * task there that has not answered the probe); probe (0: the host has noticed a
+     * change by itself). A new connection starts with all paths unknown. */
     SVC_LINE_PATH,
 
     /* From a host: requests, bad and slow since its last such line. Either id: an

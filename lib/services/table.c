@@ -299,6 +299,7 @@ static bool same_peer(const struct svc_node *a, const struct svc_node *b)
     bool is_same = plug_same_text(a->key, b->key) && a->mtu == b->mtu &&
                    plug_same_text(a->obstacle, b->obstacle) &&
                    plug_same_text(a->tunnel_obstacle, b->tunnel_obstacle) &&
+                   plug_same_text(a->engine_obstacle, b->engine_obstacle) &&
                    a->wanted_blocks == b->wanted_blocks &&
                    a->lacks_module == b->lacks_module && a->block_count == b->block_count;
     for (size_t k = 0; is_same && k < a->block_count; k++) {
@@ -333,6 +334,7 @@ struct svc_node *svc_node_clone(const struct svc_node *n)
     c->key = mu_xstrdup(n->key);
     c->obstacle = mu_xstrdup(n->obstacle);
     c->tunnel_obstacle = mu_xstrdup(n->tunnel_obstacle);
+    c->engine_obstacle = mu_xstrdup(n->engine_obstacle);
     c->blocks = mu_xcalloc(n->block_count, sizeof(*c->blocks));
     for (size_t k = 0; k < n->block_count; k++) {
         c->blocks[k] = n->blocks[k];
@@ -359,6 +361,7 @@ void svc_node_destroy(struct svc_node *n)
         free(n->key);
         free(n->obstacle);
         free(n->tunnel_obstacle);
+        free(n->engine_obstacle);
         free(n->blocks);
         free(n->id);
         free(n->name);

@@ -196,8 +196,9 @@ struct svc_node {
     struct svc_block *blocks;
     size_t block_count;
     /* Only in a host's report about itself. obstacle is a phrase that says why no task
-     * can join the network there, and tunnel_obstacle why the host has no tunnel. */
-    char *obstacle, *tunnel_obstacle;
+     * can join the network there, and tunnel_obstacle why the host has no tunnel.
+     * engine_obstacle concerns only the tasks of its Docker engine. */
+    char *obstacle, *tunnel_obstacle, *engine_obstacle;
     uint16_t wanted_blocks; /* in all */
     bool lacks_module;      /* it runs wireguard-go */
 };

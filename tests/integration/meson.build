@@ -47,6 +47,7 @@ scripts = [
     ['docker_and_native', 600, 'root docker docker_28'],
     ['drain_under_load', 600, 'root zookeeper'],
     ['draining', 300, 'root'],
+    ['engine_changes', 300, 'root docker docker_28'],
     ['examples', 300, 'root docker'],
     ['executor_plugins', 300, 'root'],
     ['executors', 300, 'root'],

@@ -96,6 +96,16 @@ def a_narrow_path_is_measured(c):
     c.agents[2].host.heal()
 
 
+def a_task_that_gets_no_packets_is_named(c, task):
+    second = c.agents[1]
+    rule = ["PREROUTING", "-d", task.ip, "-j", "DROP"]
+    second.host.run("iptables", "-w", "-t", "raw", "-A", *rule)
+    pairs = c.accepted("POST", "/muster/network/check")["pairs"]
+    bad = [(pair["state"], pair["to"], task.ip in pair["text"]) for pair in pairs if pair["state"] != "good"]
+    check(bad == [("silent_task", host_of(c, second)["hostname"], True)] * 2, "the check fails on the way to the task", pairs)
+    second.host.run("iptables", "-w", "-t", "raw", "-D", *rule)
+
+
 def a_host_leaves(c):
     second, third = c.agents[1:]
     key = key_of(third)
@@ -112,6 +122,7 @@ def three_hosts():
         it_sleeps_and_names_its_obstacles(c)
         task = it_wakes_and_repairs(c)
         a_restart_disturbs_no_session(c, task)
+        a_task_that_gets_no_packets_is_named(c, task)
         a_narrow_path_is_measured(c)
         a_host_leaves(c)
 

@@ -835,13 +835,17 @@ bool svl_leader_is_worth_waking(const struct svl_leader *l)
            has_at_most_tasks(l, SVL_ASKED_TASKS_MAX);
 }
 
-bool svl_leader_obstacle(struct svl_leader *l, const char *agent_id, struct mu_buf *text)
+bool svl_leader_obstacle(struct svl_leader *l,
+                         const char *agent_id,
+                         bool is_for_engine,
+                         struct mu_buf *text)
 {
     /* After a failover, an agent that routes no traffic may be the first to return. */
     if (l->feed == NULL && l->network.is_enabled && prl_network_is_stored(&l->network)) {
         wake_up(l);
     }
-    return l->feed != NULL && prl_askers_ask(&l->askers, &l->network, agent_id, text);
+    return l->feed != NULL &&
+           prl_askers_ask(&l->askers, &l->network, agent_id, is_for_engine, text);
 }
 
 const char *svl_leader_feed(struct svl_leader *l, struct mu_http_exchange *x)

@@ -69,7 +69,10 @@ bool svl_leader_wake(struct svl_leader *l);
  * one only because somebody looks at an app. */
 bool svl_leader_is_worth_waking(const struct svl_leader *l);
 /* As `obstacle` of <muster/network.h>. */
-bool svl_leader_obstacle(struct svl_leader *l, const char *agent_id, struct mu_buf *text);
+bool svl_leader_obstacle(struct svl_leader *l,
+                         const char *agent_id,
+                         bool is_for_engine,
+                         struct mu_buf *text);
 /* Answer a request for the feed. This master must lead. Returns NULL, or a sentence with
  * which the caller refuses the request. */
 const char *svl_leader_feed(struct svl_leader *l, struct mu_http_exchange *x);

@@ -7,6 +7,7 @@
 #include <muster/problems.h>
 #include <muster/visitors.h>
 
+#include "containers/engine_network.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
 #include "kit/to_leader.h"
@@ -331,7 +332,13 @@ on_check(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
 static bool on_obstacle(void *instance, const char *agent_id, struct mu_buf *text)
 {
     struct services *s = instance;
-    return !s->is_stopping && svl_leader_obstacle(&s->leader, agent_id, text);
+    return !s->is_stopping && svl_leader_obstacle(&s->leader, agent_id, false, text);
+}
+
+static bool on_engine_obstacle(void *instance, const char *agent_id, struct mu_buf *text)
+{
+    struct services *s = instance;
+    return !s->is_stopping && svl_leader_obstacle(&s->leader, agent_id, true, text);
 }
 
 static void
@@ -605,6 +612,8 @@ static const struct mu_api_ops services_ops = {.struct_size = sizeof(services_op
 static const struct mu_request_count_calls count_calls = {sizeof(count_calls), on_listen};
 static const struct mu_network_host_calls host_calls = {sizeof(host_calls), on_obstacle,
                                                         on_watch};
+static const struct mu_network_host_calls engine_host_calls = {
+    sizeof(engine_host_calls), on_engine_obstacle, on_watch};
 static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
                                                       each_problem};
 static const struct plug_gateway_calls gateway_calls = {sizeof(gateway_calls),
@@ -624,6 +633,7 @@ static const struct mu_interface services_interfaces[] = {
     {PLUG_KEY_KEEPER_INTERFACE, &keeper_calls},
     {MU_REQUEST_COUNTS_INTERFACE, &count_calls},
     {MU_NETWORK_HOSTS_INTERFACE, &host_calls},
+    {PLUG_ENGINE_HOSTS_INTERFACE, &engine_host_calls},
     {MU_PROBLEMS_INTERFACE, &problem_calls},
     {0}};
 

@@ -19,6 +19,7 @@
 #include "container/driver.h"
 #include "container/orphans.h"
 #include "container/owner.h"
+#include "container/private.h"
 #include "containerizer.h"
 #include "containers/codec_dns.h"
 #include "containers/codec_rlimits.h"
@@ -283,6 +284,7 @@ static const struct plug_engine_dirs_calls dirs_calls = {sizeof(dirs_calls),
 static const struct mu_interface dkr_offers[] = {
     {PLUG_ENTRANCE_INTERFACE, &dkr_entrance_calls},
     {PLUG_ENGINE_DIRS_INTERFACE, &dirs_calls},
+    {PLUG_ENGINE_NETWORK_INTERFACE, &dkr_private_engine_calls},
     {PLUG_FACTS_INTERFACE, &facts_calls},
     {0}};
 

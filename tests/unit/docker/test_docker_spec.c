@@ -513,6 +513,10 @@ static void the_engines_private_network_is_compared_with_the_lease(void **state)
         assert_int_equal(dkr_decode_private_network(is, strlen(is), wanted, id),
                          cases[i].verdict);
     }
+    mu_auto_free char *used = mu_xasprintf("{\"Containers\":{\"c\":{}},%s", is + 1);
+    mu_auto_free char *newer = dkr_encode_private_network(&lease, 148);
+    assert_int_equal(dkr_decode_private_network(used, strlen(used), newer, id),
+                     DKR_NETWORK_SERVES);
     const char *other = "{\"Id\":\"abc\"}";
     assert_int_equal(dkr_decode_private_network(other, strlen(other), made, id),
                      DKR_NETWORK_FOREIGN);

@@ -137,7 +137,7 @@ static const char *obstacle(int n)
     char id[16];
     (void)snprintf(id, sizeof(id), "a%d", n);
     mu_buf_clear(&w.text);
-    bool has = svl_leader_obstacle(&w.leader, id, &w.text);
+    bool has = svl_leader_obstacle(&w.leader, id, false, &w.text);
     assert_int_equal(has, w.text.len > 0);
     return mu_buf_str(&w.text);
 }

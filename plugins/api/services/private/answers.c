@@ -65,8 +65,11 @@ write_network_host(const struct prl_network *n, struct mu_jw *w, const char *id)
     MU_AUTO_BUF(text, SENTENCE_MAX);
     enum prl_obstacle obstacle = prl_obstacle_of(n, id, &text);
     mu_jw_kv_string(w, "obstacle", text.data);
+    MU_AUTO_BUF(of_engine, SENTENCE_MAX);
+    bool is_native_only = prl_engine_obstacle_of(n, id, &of_engine);
+    mu_jw_kv_string(w, "engine_obstacle", of_engine.data);
     mu_jw_object_end(w);
-    return obstacle;
+    return obstacle == PRL_NO_OBSTACLE && is_native_only ? PRL_OWN : obstacle;
 }
 
 void prl_write_network(const struct prl_network *n, struct mu_jw *w)
@@ -163,10 +166,20 @@ static void write_pair(const struct prl_network *n,
                                 prl_network_name(n, from));
         }
     }
+    bool lacks_task = path->state == SVC_PATH_GOOD && path->silent_task != 0;
+    if (lacks_task && !explain_end(n, to, &text)) {
+        (void)mu_buf_printf(&text,
+                            "%s answers through the tunnel, but its task at %s does not. "
+                            "Look for a firewall rule on that host or in the task that "
+                            "drops packets for this address",
+                            prl_network_name(n, to), prl_format_ip(path->silent_task).s);
+    }
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "from", prl_network_name(n, from));
     mu_jw_kv_string(w, "to", prl_network_name(n, to));
-    mu_jw_kv_string(w, "state", states[prl_path_state(n, from, to, path)]);
+    mu_jw_kv_string(w, "state",
+                    lacks_task ? "silent_task"
+                               : states[prl_path_state(n, from, to, path)]);
     mu_jw_kv_milli(w, "round_trip_ms", (int64_t)path->round_trip_us);
     plug_kv_uint(w, "mtu", path->mtu);
     mu_jw_kv_string(w, "text", text.data);
@@ -190,5 +203,12 @@ void prl_write_check(const struct prl_network *n, struct mu_jw *w)
     }
     mu_jw_array_end(w);
     mu_jw_kv_bool(w, "is_in_use", n->is_in_use);
+    size_t hindered = 0;
+    mu_map_foreach (e, &n->peers) {
+        const struct prl_host *host = mu_map_get(&n->hosts, e->key);
+        hindered += host != NULL && host->report != NULL &&
+                    prl_is_hindered(n, e->key, host->report);
+    }
+    plug_kv_uint(w, "hindered_hosts", hindered);
     write_sentences(n, w, "problems", prl_host_problems);
 }

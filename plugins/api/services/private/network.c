@@ -223,13 +223,20 @@ take_path(struct prl_network *n, struct prl_host *host, const struct svc_line *l
     bool is_answer = line->probe != 0 && line->probe == n->probe;
     bool had_answer = old != NULL && old->probe != 0 && old->probe == n->probe;
     bool is_fault = line->path != SVC_PATH_GOOD && line->path != SVC_PATH_UNKNOWN;
+    struct in_addr task = {0};
+    if (is_answer && line->text != NULL) {
+        (void)inet_pton(AF_INET, line->text, &task); /* after an error it stays 0 */
+    }
+    uint32_t silent_task =
+        had_answer && !is_answer ? old->silent_task : ntohl(task.s_addr);
     host->answers += is_answer && !had_answer;
     free(old);
     if (mu_map_get(&n->peers, line->id) != NULL &&
-        (is_fault ||
+        (is_fault || silent_task != 0 ||
          ((is_answer || had_answer) && n->peers.count <= PRL_LISTED_PEERS_MAX))) {
         const struct prl_path path = {line->path, line->mtu, line->round_trip_us,
-                                      is_answer || had_answer ? n->probe : 0};
+                                      is_answer || had_answer ? n->probe : 0,
+                                      silent_task};
         (void)mu_map_put(&host->paths, line->id, plug_copy(&path, sizeof(path)));
     }
     (void)mu_map_put(&n->touched, host->id, n);

@@ -17,6 +17,7 @@ struct prl_path {
     uint32_t state; /* enum svc_path */
     uint16_t mtu;
     uint64_t round_trip_us, probe;
+    uint32_t silent_task; /* the address of one that has not answered the probe, or 0 */
 };
 /* A host with a feed. */
 struct prl_host {

@@ -19,6 +19,11 @@ static const struct svc_node *report_of(const struct prl_network *n, const char 
     return host != NULL ? host->report : NULL;
 }
 
+static const char *address_of(const struct svc_node *peer)
+{
+    return peer->ip != NULL ? peer->ip : "its address";
+}
+
 bool prl_is_hindered(const struct prl_network *n,
                      const char *id,
                      const struct svc_node *report)
@@ -188,8 +193,8 @@ static void put_reason(const struct prl_network *n,
         (void)mu_buf_printf(
             text,
             "its tunnel has no handshake with any other host. Open UDP port "
-            "%u between the hosts",
-            report->port);
+            "%u at %s for the other hosts",
+            report->port, address_of(report));
     } else {
         (void)mu_buf_puts(text, obstacle == PRL_OWN ? report->obstacle
                                                     : report->tunnel_obstacle);
@@ -213,6 +218,20 @@ prl_obstacle_of(const struct prl_network *n, const char *agent_id, struct mu_buf
         put_reason(n, agent_id, obstacle, text);
     }
     return obstacle;
+}
+
+bool prl_engine_obstacle_of(const struct prl_network *n,
+                            const char *agent_id,
+                            struct mu_buf *text)
+{
+    const struct svc_node *report = report_of(n, agent_id);
+    if (report == NULL || report->engine_obstacle == NULL) {
+        return false;
+    }
+    (void)mu_buf_printf(text,
+                        "%s runs only native tasks in the private network, because %s",
+                        prl_network_name(n, agent_id), report->engine_obstacle);
+    return true;
 }
 
 /* ---- paths ---- */
@@ -251,10 +270,11 @@ static void put_remedy(const struct prl_network *n,
     uint32_t state = prl_path_state(n, from, to, path);
     /* A handshake stays valid for minutes after the port has been closed. */
     if (state != SVC_PATH_TOO_NARROW) {
-        (void)mu_buf_printf(text, ". Open UDP port %u of %s", a->port,
-                            prl_network_name(n, from));
-        (void)mu_buf_printf(text, " and UDP port %u of %s in the firewalls between them",
-                            b->port, prl_network_name(n, to));
+        (void)mu_buf_printf(text, ". Open UDP port %u of %s at %s", a->port,
+                            prl_network_name(n, from), address_of(a));
+        (void)mu_buf_printf(text,
+                            " and UDP port %u of %s at %s in the firewalls between them",
+                            b->port, prl_network_name(n, to), address_of(b));
         (void)mu_buf_puts(text, state == SVC_PATH_NO_ANSWER
                                     ? ". If they are open, let the hosts' firewalls "
                                       "accept packets on the interface muster-wg+"
@@ -463,22 +483,26 @@ void prl_advice(const struct prl_network *n, struct mu_strings *out)
 
 /* A cluster may have a CNI or Docker network of that name. Only the host can tell, so the
  * task goes there if the private network is out of the question. */
-static void
-put_refusal(const struct prl_network *n, const char *agent_id, struct mu_buf *text)
+static void put_refusal(const struct prl_network *n,
+                        const char *agent_id,
+                        bool is_for_engine,
+                        struct mu_buf *text)
 {
     if (n->is_enabled &&
-        (n->hosts.count + n->expected->count > 0 || prl_network_is_stored(n))) {
-        (void)prl_obstacle_of(n, agent_id, text);
+        (n->hosts.count + n->expected->count > 0 || prl_network_is_stored(n)) &&
+        prl_obstacle_of(n, agent_id, text) == PRL_NO_OBSTACLE && is_for_engine) {
+        (void)prl_engine_obstacle_of(n, agent_id, text);
     }
 }
 
 bool prl_askers_ask(struct prl_askers *a,
                     const struct prl_network *n,
                     const char *agent_id,
+                    bool is_for_engine,
                     struct mu_buf *text)
 {
     MU_AUTO_BUF(own, TEXT_MAX);
-    put_refusal(n, agent_id, &own);
+    put_refusal(n, agent_id, is_for_engine, &own);
     if (own.len > 0 && mu_map_get(&a->refused, agent_id) == NULL) {
         (void)mu_map_add(&a->refused, agent_id, plug_strdup(own.data));
     }
@@ -506,7 +530,7 @@ void prl_askers_tell(struct prl_askers *a, struct prl_network *n, bool of_all)
         const char *former = mu_map_get(&a->refused, e->key);
         mu_buf_clear(&text);
         if (former != NULL && mu_map_get(&n->catalog->agents, e->key) != NULL) {
-            put_refusal(n, e->key, &text);
+            put_refusal(n, e->key, true, &text); /* this covers native tasks too */
         }
         if (former != NULL && strcmp(former, mu_buf_str(&text)) != 0) {
             mu_strings_add(&ids, e->key);

@@ -25,6 +25,10 @@ enum prl_obstacle {
 /* Append a sentence without its full stop, unless the result is PRL_NO_OBSTACLE. */
 enum prl_obstacle
 prl_obstacle_of(const struct prl_network *n, const char *agent_id, struct mu_buf *text);
+/* The same for a host whose engine cannot join. Returns whether it has appended one. */
+bool prl_engine_obstacle_of(const struct prl_network *n,
+                            const char *agent_id,
+                            struct mu_buf *text);
 /* Whether the report's obstacle is a fault. That of a gateway without names is none. */
 bool prl_is_hindered(const struct prl_network *n,
                      const char *id,
@@ -60,6 +64,7 @@ struct prl_askers {
 bool prl_askers_ask(struct prl_askers *a,
                     const struct prl_network *n,
                     const char *agent_id,
+                    bool is_for_engine,
                     struct mu_buf *text);
 void prl_askers_watch(struct prl_askers *a, struct prl_watch watch);
 /* Look at the touched agents, or at all that were refused. */

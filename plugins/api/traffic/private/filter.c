@@ -4,6 +4,7 @@
 #include "kit/alloc.h"
 #include "kit/jobs.h"
 #include "private/chains.h"
+#include "private/engine_rules.h"
 #include "private/forwarding.h"
 #include "private/rules.h"
 #include "program.h"
@@ -38,6 +39,7 @@ struct kernel_side {
     bool must_rewrite, was_removed, is_walled;
     int status, flows_status, iptables_status;
     struct mu_error error, iptables_error;
+    struct prv_engine_rules engine;
 };
 
 struct prv_filter {
@@ -158,6 +160,7 @@ static void remove_all(void *arg)
 {
     struct kernel_side *k = arg;
     prv_forwarding_remove();
+    prv_engine_rules_remove(&k->engine);
     k->status =
         trf_rules_count(PRV_TABLE) > 0 ? run_nft(PRV_DELETE_TABLES, &k->error) : 0;
     k->guarded_range = (struct trf_range){0};
@@ -174,6 +177,7 @@ static void apply_change(void *arg)
     }
     if (k->change.is_whole && k->range.prefix_bits == 0) {
         prv_forwarding_remove();
+        prv_engine_rules_remove(&k->engine);
         k->guarded_range = k->range;
     }
     if (k->change.is_whole) {
@@ -193,6 +197,7 @@ static void apply_change(void *arg)
         k->status = prv_forwarding_keep(k->range, is_new, &k->error);
         k->guarded_range = k->status == 0 ? k->range : (struct trf_range){0};
         watch_firewalls(k);
+        prv_engine_rules_keep(&k->engine, k->range, k->is_slow_check);
         watch_direct_flows(k);
     }
 }
@@ -228,6 +233,9 @@ static char *format_problem(const struct kernel_side *k)
                                ? "The rules of the private network cannot be set"
                                : "The UDP ports of services cannot be reached",
                            k->error.text);
+    }
+    if (k->engine.status < 0) {
+        return plug_strdup(k->engine.error.text);
     }
     if (k->is_walled) {
         struct trf_ip range = trf_range_format(k->range);

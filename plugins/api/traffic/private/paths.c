@@ -23,6 +23,7 @@ enum {
     /* A peer that gets our packets sends a keep-alive after 10 seconds at the latest. */
     HEARD_MS = 15000,
     PROBES_MAX = 64,
+    TASKS_MAX = 2048, /* that a probe tries. The peers share this number */
     BUFFER_BYTES = 4 * 1024 * 1024,
     RAW_ICMP_FILTER = 1 /* of <linux/icmp.h>, which collides with the C library */
 };
@@ -33,6 +34,8 @@ struct path {
     /* The current round. passed is the largest size that has got an answer. */
     uint32_t passed, stride;
     uint64_t round_trip_us;
+    size_t task_count;
+    uint32_t silent_task; /* 0: none */
     unsigned bad_rounds;
     unsigned open_beats; /* sent since the last answer */
     bool is_mute;
@@ -49,6 +52,7 @@ struct prv_paths {
     void *arg;
     struct mu_map paths; /* the peer's address -> struct path */
     struct mu_map ids;   /* the node's id -> the same */
+    struct mu_map tasks; /* a task's address -> its peer's id, until it answers a probe */
     uint32_t mtu;
     int fd; /* -1: none yet */
     uv_poll_t poll;
@@ -76,7 +80,7 @@ static uint64_t now_ns(void)
 }
 
 static void
-send_packet(const struct prv_paths *p, const struct path *to, uint32_t size, uint16_t id)
+send_packet(const struct prv_paths *p, uint32_t address, uint32_t size, uint16_t id)
 {
     struct echo echo = {.head = {.type = ICMP_ECHO, .un.echo = {id, p->round}},
                         .sent_ns = now_ns()};
@@ -92,7 +96,7 @@ send_packet(const struct prv_paths *p, const struct path *to, uint32_t size, uin
     mu_auto_free char *packet = plug_alloc(size);
     memcpy(packet, &echo, sizeof(echo));
     const struct sockaddr_in at = {.sin_family = AF_INET,
-                                   .sin_addr.s_addr = htonl(to->address)};
+                                   .sin_addr.s_addr = htonl(address)};
     /* A packet that cannot be sent gets no answer, which is the result. */
     (void)sendto(p->fd, packet, size - sizeof(struct iphdr), 0,
                  (const struct sockaddr *)&at, sizeof(at));
@@ -100,7 +104,7 @@ send_packet(const struct prv_paths *p, const struct path *to, uint32_t size, uin
 
 static void send_echo(const struct prv_paths *p, const struct path *to, uint32_t size)
 {
-    send_packet(p, to, size, p->echo_id);
+    send_packet(p, to->address, size, p->echo_id);
 }
 
 static void on_echoes(uv_poll_t *poll, int status, int events)
@@ -119,6 +123,9 @@ static void on_echoes(uv_poll_t *poll, int status, int events)
         memcpy(&ip, data, sizeof(ip));
         memcpy(&echo, data + sizeof(ip), sizeof(echo));
         struct path *from = mu_map_get(&p->paths, trf_ip_format(ntohl(ip.saddr)).s);
+        if (from == NULL && echo.head.un.echo.id == p->echo_id) {
+            prv_paths_spare(p, trf_ip_format(ntohl(ip.saddr)).s);
+        }
         if (from != NULL && echo.head.un.echo.id == p->beat_id) {
             from->open_beats = 0;
         }
@@ -176,6 +183,46 @@ static void try_path(const struct prv_paths *p, struct path *to)
     send_echo(p, to, p->mtu);
 }
 
+/* Returns whether a task has yet to answer. */
+static bool try_tasks(const struct prv_paths *p)
+{
+    mu_map_foreach (e, &p->tasks) {
+        send_packet(p, trf_ip_parse(e->key), SMALL_BYTES, p->echo_id);
+    }
+    return p->tasks.count > 0;
+}
+
+static void choose_tasks(struct prv_paths *p, const struct svc_table *table)
+{
+    mu_map_foreach (e, &p->paths) {
+        ((struct path *)e->value)->task_count = 0;
+    }
+    mu_map_foreach (e, &table->instances) {
+        const struct svc_instance *i = e->value;
+        if (i->member == NULL || !i->is_running || i->container_ip == NULL ||
+            i->agent_id == NULL || mu_map_get(&p->tasks, i->container_ip) != NULL) {
+            continue;
+        }
+        mu_auto_free char *id = plug_format(SVC_PEER_PREFIX "%s", i->agent_id);
+        struct path *path = mu_map_get(&p->ids, id);
+        if (path != NULL && path->task_count++ <= TASKS_MAX / p->paths.count) {
+            (void)mu_map_put(&p->tasks, i->container_ip, mu_steal(&id));
+        }
+    }
+}
+
+static void give_up_tasks(struct prv_paths *p)
+{
+    mu_map_foreach (e, &p->tasks) {
+        struct path *path = mu_map_get(&p->ids, e->value);
+        if (path != NULL) {
+            path->silent_task = trf_ip_parse(e->key);
+        }
+        free(e->value);
+    }
+    mu_map_release(&p->tasks);
+}
+
 static enum svc_path judge(const struct prv_paths *p, const struct path *path)
 {
     if (p->fd < 0) {
@@ -205,7 +252,9 @@ static void conclude(struct prv_paths *p, struct path *path)
     }
     bool is_sure = path->bad_rounds == 0 || path->bad_rounds >= BAD_ROUNDS;
     if (p->probe_count > 0 || (is_sure && line.path != path->reported.path)) {
+        const struct trf_ip task = trf_ip_format(path->silent_task);
         path->reported = line;
+        line.text = path->silent_task != 0 ? task.s : NULL;
         for (size_t i = 0; i == 0 || i < p->probe_count; i++) {
             line.probe = i < p->probe_count ? p->probes[i] : 0;
             p->events->send(p->arg, &line);
@@ -223,6 +272,7 @@ static void plan_step(struct prv_paths *p, uint64_t delay_ms)
 
 static void end_round(struct prv_paths *p)
 {
+    give_up_tasks(p);
     mu_map_foreach (e, &p->paths) {
         conclude(p, e->value);
     }
@@ -247,12 +297,13 @@ static void on_step(void *arg)
         p->round++;
         p->began_ms = p->host->now_ms(p->host);
     }
-    bool is_open = false, has_silent = false;
+    bool is_open = p->step < STEPS && p->fd >= 0 && try_tasks(p), has_silent = false;
     mu_map_foreach (e, &p->paths) {
         struct path *path = e->value;
         if (p->step == 0) {
             path->passed = 0;
             path->round_trip_us = 0;
+            path->silent_task = 0;
         }
         if (path->passed < p->mtu && p->step < STEPS && p->fd >= 0) {
             is_open = true;
@@ -300,7 +351,7 @@ static void on_beat(void *arg)
         struct path *path = e->value;
         set_mute(p, path, path->open_beats >= MUTE_BEATS);
         path->open_beats++;
-        send_packet(p, path, SMALL_BYTES, p->beat_id);
+        send_packet(p, path->address, SMALL_BYTES, p->beat_id);
     }
 }
 
@@ -388,13 +439,19 @@ void prv_paths_take_sessions(struct prv_paths *p,
     }
 }
 
-void prv_paths_probe(struct prv_paths *p, uint64_t probe)
+void prv_paths_spare(struct prv_paths *p, const char *task_ip)
+{
+    free(mu_map_remove(&p->tasks, task_ip));
+}
+
+void prv_paths_probe(struct prv_paths *p, uint64_t probe, const struct svc_table *table)
 {
     if (p->paths.count == 0 || p->probe_count >= PROBES_MAX) {
         return;
     }
     /* A further probe shares the round, which a new start would delay. */
     if (p->probe_count == 0) {
+        choose_tasks(p, table);
         p->step = 0;
         plan_step(p, 0);
     }
@@ -418,6 +475,7 @@ static void on_paths_closed(void *arg)
     mu_cb cb = p->closed_cb;
     void *cb_arg = p->closed_arg;
     plug_close(p->fd);
+    give_up_tasks(p);
     release_paths(&p->ids);
     mu_map_release(&p->paths);
     free(p);

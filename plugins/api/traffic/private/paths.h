@@ -4,6 +4,9 @@
  * packets, and searches for the largest size that passes. The leader learns of a bad path
  * after three such rounds, and of a good one at once.
  *
+ * A probe also sends a small echo to the peers' tasks. It passes the same rules and links
+ * there as the packets of other tasks.
+ *
  * Beside the rounds, each peer gets a small echo twice a second: a beat. A peer that
  * misses several in a row is mute. Loop thread only. */
 #ifndef PRV_PATHS_H
@@ -35,7 +38,9 @@ void prv_paths_take_sessions(struct prv_paths *p,
                              const struct prv_plan *plan,
                              const struct prv_session *sessions);
 /* Send a line with this number for each peer, within four seconds. */
-void prv_paths_probe(struct prv_paths *p, uint64_t probe);
+void prv_paths_probe(struct prv_paths *p, uint64_t probe, const struct svc_table *table);
+/* The task with this address ends, so a probe expects no answer from it. */
+void prv_paths_spare(struct prv_paths *p, const char *task_ip);
 /* Send all that is known, for a new leader. */
 void prv_paths_report_again(struct prv_paths *p);
 void prv_paths_close(struct prv_paths *p, mu_cb closed_cb, void *arg);

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "claims.h"
+#include "containers/engine_network.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "kit/jobs.h"
@@ -76,6 +77,10 @@ struct prv_network {
 
     struct svc_node report; /* it has the last check's results; mtu 0: none yet */
     char *sent_report;
+    const struct plug_engine_network_calls *engine_calls; /* NULL: no engine */
+    void *engine;
+    uint64_t opened_ms;
+    bool awaits_engine;
 
     bool is_closing, must_end;
     mu_cb closed_cb;
@@ -194,7 +199,7 @@ static void send_report(struct prv_network *n)
 {
     /* A report without the key would make the peers drop this host. */
     if (n->own_id == NULL || n->table->feed == NULL || n->must_forget_key ||
-        (n->dir != NULL && n->report.mtu == 0)) {
+        n->awaits_engine || (n->dir != NULL && n->report.mtu == 0)) {
         return;
     }
     struct svc_node node = n->report;
@@ -223,6 +228,18 @@ static void note_obstacle(const struct prv_network *n,
     mu_text_set(old, text);
 }
 
+/* `muster apply` chooses a project's form for good, so the first report of an idle host
+ * waits a little for the engine. */
+static void ask_engine(struct prv_network *n)
+{
+    if (n->engine_calls != NULL) {
+        n->awaits_engine = n->held.count == 0 && n->engine_calls->is_pending(n->engine) &&
+                           n->host->now_ms(n->host) - n->opened_ms < PATIENCE_MS;
+        note_obstacle(n, "engine", &n->report.engine_obstacle,
+                      n->engine_calls->obstacle(n->engine));
+    }
+}
+
 static void update_report(struct prv_network *n)
 {
     const struct check *c = &n->check;
@@ -243,6 +260,7 @@ static void update_report(struct prv_network *n)
     mu_text_set(&r->key, has_key ? c->tunnel.public_key : NULL);
     r->mtu = (uint16_t)c->own_mtu;
     r->lacks_module = c->tunnel.is_userspace;
+    ask_engine(n);
     send_report(n);
     if (obstacle == NULL && n->held.range.prefix_bits == 0) {
         obstacle = "the leader has no private network. Upgrade the masters, and start "
@@ -563,7 +581,7 @@ static void on_check_done(void *arg)
     n->inspect_ms =
         must_retry || (c->has_sessions && c->tunnel.is_unfinished) ? 0 : n->inspect_ms;
     plan_tick(n, n->has_news || n->wants_sessions ? 0
-                 : must_retry                     ? RETRY_MS
+                 : must_retry || n->awaits_engine ? RETRY_MS
                  : is_awake                       ? TICK_MS
                                                   : INSPECT_MS);
 }
@@ -644,6 +662,10 @@ static void on_instance_changed(void *arg,
                                 const struct svc_instance *after)
 {
     struct prv_network *n = arg;
+    if (before != NULL && before->container_ip != NULL && n->paths != NULL &&
+        (after == NULL || !after->is_running)) {
+        prv_paths_spare(n->paths, before->container_ip);
+    }
     if (n->filter != NULL) {
         prv_filter_instance(n->filter, before, after);
         prv_drains_instance(&n->drains, before, after);
@@ -692,7 +714,7 @@ static void on_leader_line(void *arg, const struct svc_line *line)
         prv_drains_report_again(&n->drains);
         on_news(n);
     } else if (line->type == SVC_LINE_PROBE) {
-        prv_paths_probe(n->paths, line->probe);
+        prv_paths_probe(n->paths, line->probe, &n->table->copy.table);
         mu_map_foreach (e, &n->table->copy.table.nodes) {
             const struct svc_node *peer = e->value;
             if (peer->kind == SVC_PEER && strcmp(peer->id, n->own_id) != 0 &&
@@ -743,6 +765,9 @@ struct prv_network *prv_network_open(struct trf_table *table,
     n->table = table;
     n->options = *options;
     n->lock = n->watch = -1;
+    n->opened_ms = n->host->now_ms(n->host);
+    n->engine_calls =
+        n->host->find_interface(n->host, PLUG_ENGINE_NETWORK_INTERFACE, &n->engine);
     n->refusal = plug_strdup(options->refusal);
     n->report = (struct svc_node){
         .kind = SVC_PEER, .port = options->port, .obstacle = plug_strdup(n->refusal)};
@@ -787,6 +812,7 @@ static void on_all_closed(void *arg)
                             n->report.key,
                             n->report.obstacle,
                             n->report.tunnel_obstacle,
+                            n->report.engine_obstacle,
                             n->sent_report,
                             n->filter_problem,
                             n->own_id,

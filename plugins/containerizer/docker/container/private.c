@@ -34,7 +34,8 @@ struct dkr_private {
     void (*next)(struct dkr_container *c);
     char *body, *bounded_body; /* until they replace the container's */
     char *resolvers;           /* the text of resolv.conf */
-    char *address, *network_body;
+    char *address, *gateway, *range, *network_body;
+    uint32_t mtu;
     bool is_own;
     unsigned changes;
     struct mu_timer *pause;
@@ -43,6 +44,27 @@ struct dkr_private {
     char found_ip[46];
     char *failure; /* of a change of the engine's network, or of connecting */
 };
+
+static bool is_engine_pending(void *instance)
+{
+    const struct dkr_instance *in = instance;
+    return !in->is_engine_ready && dkr_engine_trouble(in->engine) == NULL;
+}
+
+/* Podman refuses a network whose range overlaps a route of the host. */
+static const char *engine_obstacle(void *instance)
+{
+    const struct dkr_instance *in = instance;
+    return dkr_engine_is_podman(in->engine)
+               ? "its engine is Podman, whose containers cannot join that network. "
+                 "Install Docker there, or use 'muster apply --network=bridge'"
+               : NULL;
+}
+
+const struct plug_engine_network_calls dkr_private_engine_calls = {
+    .struct_size = sizeof(dkr_private_engine_calls),
+    .is_pending = is_engine_pending,
+    .obstacle = engine_obstacle};
 
 static char *resolvers_path(const struct dkr_container *c)
 {
@@ -199,9 +221,9 @@ on_leased(void *arg, int status, const char *text, const struct mu_network_lease
         return;
     }
     mu_text_set(&p->address, lease->address);
-    free(p->network_body);
-    p->network_body =
-        dkr_encode_private_network(lease, dkr_engine_newest_version(c->in->engine));
+    mu_text_set(&p->gateway, lease->gateway);
+    mu_text_set(&p->range, lease->range);
+    p->mtu = lease->mtu;
     p->changes = 0;
     look_for_network(c);
 }
@@ -217,6 +239,8 @@ static void on_own_network(struct dkr_container *c, bool exists)
         go_on(c);
     } else if (p->calls == NULL) {
         refuse_create(c, DKR_REFUSED, PLUG_LACKS_NETWORK);
+    } else if (engine_obstacle(c->in) != NULL) {
+        refuse_create(c, DKR_REFUSED, engine_obstacle(c->in));
     } else {
         p->step = PRIVATE_LEASE;
         p->calls->lease(p->instance, c->id.s, c->task, on_leased, c);
@@ -227,11 +251,19 @@ static void on_network_seen(struct dkr_container *c, const struct dkr_reply *rep
 {
     struct dkr_private *p = c->private_net;
     char id[DKR_ENGINE_ID_SIZE] = "";
+    /* The engine may have been upgraded since the lease, as during a pull. */
+    const struct mu_network_lease lease = {.struct_size = sizeof(lease),
+                                           .mtu = p->mtu,
+                                           .gateway = p->gateway,
+                                           .range = p->range};
+    free(p->network_body);
+    p->network_body =
+        dkr_encode_private_network(&lease, dkr_engine_newest_version(c->in->engine));
     enum dkr_network_verdict verdict =
         reply->outcome == DKR_OK
             ? dkr_decode_private_network(reply->body, reply->len, p->network_body, id)
             : DKR_NETWORK_OUTDATED;
-    if (verdict == DKR_NETWORK_FITS) {
+    if (verdict == DKR_NETWORK_FITS || verdict == DKR_NETWORK_SERVES) {
         on_network_fits(c);
     } else if (verdict == DKR_NETWORK_FOREIGN) {
         refuse_create(c, DKR_REFUSED,
@@ -398,6 +430,8 @@ void dkr_private_close(struct dkr_container *c, bool is_removed)
     free(p->bounded_body);
     free(p->resolvers);
     free(p->address);
+    free(p->gateway);
+    free(p->range);
     free(p->network_body);
     free(p->failure);
     free(p);

@@ -7,6 +7,10 @@
 #define DKR_CONTAINER_PRIVATE_H
 
 #include "container.h"
+#include "containers/engine_network.h"
+
+/* Their instance is the struct dkr_instance. */
+extern const struct plug_engine_network_calls dkr_private_engine_calls;
 
 /* Set c->private_net, if the task belongs into the private network. */
 void dkr_private_open(struct dkr_container *c);

@@ -128,6 +128,12 @@ int dkr_decode_version(const char *body,
                        newest == NULL ? "" : newest);
     }
     copy_text(v.engine, sizeof(v.engine), json_object_get(root, "Version"));
+    size_t i;
+    const json_t *part;
+    json_array_foreach (json_object_get(root, "Components"), i, part) {
+        const char *name = json_string_value(json_object_get(part, "Name"));
+        v.is_podman |= name != NULL && dkr_starts_with(name, "Podman");
+    }
     *out = v;
     return 0;
 }

@@ -14,6 +14,7 @@ struct dkr_version {
     /* 141 means 1.41. `oldest` is 0 if the engine does not report it. */
     unsigned newest, oldest;
     char engine[64]; /* "20.10.24" */
+    bool is_podman;
 };
 
 struct dkr_inspect {

@@ -8,6 +8,7 @@
 
 #define BRIDGE_OPTION "com.docker.network.bridge."
 #define MTU_OPTION "com.docker.network.driver.mtu"
+#define MODE_OPTION BRIDGE_OPTION "gateway_mode_ipv4"
 #define RESOLV_CONF "/etc/resolv.conf"
 
 enum { API_OF_DOCKER_28 = 148 };
@@ -21,8 +22,7 @@ char *dkr_encode_private_network(const struct mu_network_lease *lease, unsigned 
                                 json_sprintf("%u", lease->mtu));
     /* Such an engine drops packets for a container that do not come from its bridge. */
     if (version >= API_OF_DOCKER_28) {
-        json_object_set_new(options, BRIDGE_OPTION "gateway_mode_ipv4",
-                            json_string("nat-unprotected"));
+        json_object_set_new(options, MODE_OPTION, json_string("nat-unprotected"));
     }
     json_auto_t *root = json_pack(
         "{s:s, s:b, s:s, s:b, s:{s:[{s:s, s:s}]}, s:o}", "Name", DKR_PRIVATE_NETWORK,
@@ -55,8 +55,14 @@ enum dkr_network_verdict dkr_decode_private_network(const char *body,
     bool fits = json_equal(subnet_of(is), subnet_of(want));
     json_object_foreach (options, key, value) {
         /* `connect` sets the MTU of each link, so running containers need not go. */
-        fits &=
-            dkr_equal(key, MTU_OPTION) || json_equal(value, json_object_get(has, key));
+        fits &= dkr_equal(key, MTU_OPTION) || dkr_equal(key, MODE_OPTION) ||
+                json_equal(value, json_object_get(has, key));
+    }
+    const json_t *mode = json_object_get(options, MODE_OPTION);
+    if (fits && mode != NULL && !json_equal(mode, json_object_get(has, MODE_OPTION))) {
+        return json_object_size(json_object_get(is, "Containers")) > 0
+                   ? DKR_NETWORK_SERVES
+                   : DKR_NETWORK_OUTDATED;
     }
     return fits ? DKR_NETWORK_FITS : DKR_NETWORK_OUTDATED;
 }

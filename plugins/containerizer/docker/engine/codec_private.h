@@ -14,7 +14,14 @@
 /* The body that creates the network. `version` is the engine's newest API version. */
 char *dkr_encode_private_network(const struct mu_network_lease *lease, unsigned version);
 
-enum dkr_network_verdict { DKR_NETWORK_FITS, DKR_NETWORK_OUTDATED, DKR_NETWORK_FOREIGN };
+enum dkr_network_verdict {
+    DKR_NETWORK_FITS,
+    /* It was made for an older engine, and containers use it. See engine_rules.h of
+       api/traffic. */
+    DKR_NETWORK_SERVES,
+    DKR_NETWORK_OUTDATED,
+    DKR_NETWORK_FOREIGN
+};
 /* Compare the description of an existing network with the body that would create it. */
 enum dkr_network_verdict dkr_decode_private_network(const char *body,
                                                     size_t len,

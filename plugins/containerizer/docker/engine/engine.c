@@ -9,6 +9,7 @@
 #include "codec_answers.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
+#include "text.h"
 
 enum {
     /* The newest API version that Muster is tested with. */
@@ -59,6 +60,8 @@ struct dkr_engine {
 
     enum engine_state state;
     unsigned api_version, newest_version;
+    bool is_podman;
+    char server[64]; /* "Docker/28.5.2 (linux)". Empty: no answer has named it */
     char trouble[DKR_TEXT_SIZE];
     struct dkr_call *calls;
     struct mu_http_call *probe;
@@ -265,6 +268,23 @@ static void answer_failure(struct dkr_call *call, const struct mu_http_answer *a
     call_answer(call, &reply);
 }
 
+/* Returns true if the answer is from another engine than the one before. Behind systemd's
+ * docker.socket, no connection fails during an upgrade, so nothing else shows it. A proxy
+ * may put its own name into some answers. */
+static bool note_server(struct dkr_engine *e, const struct mu_http_answer *answer)
+{
+    const char *name =
+        mu_http_header_get(answer->headers, answer->header_count, "Server");
+    if (name == NULL ||
+        !(dkr_starts_with(name, "Docker/") || dkr_starts_with(name, "Libpod/"))) {
+        return false;
+    }
+    bool is_other =
+        e->server[0] != '\0' && strncmp(name, e->server, sizeof(e->server) - 1) != 0;
+    (void)snprintf(e->server, sizeof(e->server), "%s", name); /* may be cut */
+    return is_other;
+}
+
 /* The HTTP exchange is over, with an answer, an error or a cancellation. This function
  * runs once for each request that was sent. */
 static void on_http_done(void *arg, const struct mu_http_answer *answer)
@@ -286,6 +306,12 @@ static void on_http_done(void *arg, const struct mu_http_answer *answer)
     if (answer->status < 0) {
         answer_failure(call, answer);
         return;
+    }
+    if (e->state == ENGINE_READY && !e->is_stopping && note_server(e, answer)) {
+        e->state = ENGINE_UNASKED;
+        call->is_over = true;
+        start_probe(e);
+        call->is_over = false; /* it may be sent again below */
     }
     if (answer->status < 300 || answer->status == 304) {
         /* 304 means that the container is already in the wanted state. The engine sends
@@ -450,6 +476,7 @@ static int choose_version(struct dkr_engine *e, const struct dkr_version *v)
     }
     e->api_version = chosen;
     e->newest_version = v->newest;
+    e->is_podman = v->is_podman;
     return 0;
 }
 
@@ -489,6 +516,7 @@ static void on_probed(void *arg, const struct mu_http_answer *answer)
         return;
     }
     if (answer->status == 200) {
+        (void)note_server(e, answer); /* this answer has the version */
         if (dkr_decode_version(answer->body, answer->body_len, &version, &err) < 0) {
             became_away(e, err.text);
         } else if (choose_version(e, &version) < 0) {
@@ -570,6 +598,11 @@ const char *dkr_engine_trouble(const struct dkr_engine *e)
 unsigned dkr_engine_newest_version(const struct dkr_engine *e)
 {
     return e->newest_version;
+}
+
+bool dkr_engine_is_podman(const struct dkr_engine *e)
+{
+    return e->is_podman;
 }
 
 unsigned dkr_engine_api_version(const struct dkr_engine *e)

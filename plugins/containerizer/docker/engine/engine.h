@@ -1,12 +1,12 @@
 /* Calls to the Docker engine over its unix socket.
  *
  * Before the first call, the client negotiates an API version with the engine (GET
- * /version). It negotiates again if the engine refuses the version. Calls wait until the
- * negotiation has finished. While the engine is away (unreachable or unusable), every
- * call fails at once with DKR_UNREACHED. The client then probes the engine with growing
- * delays, and on_change reports when the engine is available again. The number of
- * simultaneous calls has no limit: the engine works in parallel, and long polls must not
- * delay short calls. Loop thread. */
+ * /version). It negotiates again if the engine refuses the version, or if an answer comes
+ * from another engine. Calls wait until the negotiation has finished. While the engine is
+ * away (unreachable or unusable), every call fails at once with DKR_UNREACHED. The client
+ * then probes the engine with growing delays, and on_change reports when the engine is
+ * available again. The number of simultaneous calls has no limit: the engine works in
+ * parallel, and long polls must not delay short calls. Loop thread. */
 #ifndef DKR_ENGINE_H
 #define DKR_ENGINE_H
 
@@ -71,6 +71,8 @@ const char *dkr_engine_trouble(const struct dkr_engine *e);
 unsigned dkr_engine_api_version(const struct dkr_engine *e);
 /* The newest API version of the engine itself. 0: not known yet. */
 unsigned dkr_engine_newest_version(const struct dkr_engine *e);
+/* Whether the engine that has last reported its version is Podman. */
+bool dkr_engine_is_podman(const struct dkr_engine *e);
 
 /* Append text percent-encoded, for a value in a path or query. */
 void dkr_url_encode(struct mu_buf *out, const char *text);
