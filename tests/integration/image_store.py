@@ -1,11 +1,17 @@
 """Native containers that run in images, without a Docker engine. The images come from an open registry, a registry with a password, or a folder. Needs root."""
+import contextlib
+import http.client
+import http.server
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
 import tempfile
+import threading
+import urllib.parse
 
 import cluster
 from cluster import Cluster, check, mounts_below, paths, processes_with, request, wait
@@ -48,6 +54,10 @@ def check_clean(c):
     wait(lambda: not list((store_of(c) / "work").iterdir()), "nothing is left of the pulls")
 
 
+def fetched_manifests(r):
+    return re.findall(r'"GET /v2/\S+/manifests/(\S+) HTTP', (r.dir / "log").read_text())
+
+
 def an_image_comes_from_an_open_registry():
     with Registry(has_password=False) as r, Cluster(docker="") as c:
         image = r.push(save_image(r.dir / "a.tar", [busybox(), HELLO]), "team/app:1")
@@ -55,7 +65,11 @@ def an_image_comes_from_an_open_registry():
         check(run(c, "two", image) == "from the image\n", "the image is shared")
         check(len(list((store_of(c) / "images").iterdir())) == 1, "the image is unpacked once")
         image = r.push(save_oci(r.dir / "b.tar", {"b:1": layers_of("mixed")}), "team/mixed:1", "--all", "--preserve-digests", form="oci-archive")
+        before = len(fetched_manifests(r))
         check(run(c, "mixed", image) == "mixed", "an index with an attestation and all forms of layers runs")
+        check(run(c, "forced", image, forcePullImage=True) == "mixed", "the image runs again")
+        fetched = fetched_manifests(r)[before:]
+        check(len(fetched) == len(set(fetched)) == 2, "the index and the platform's manifest are fetched once", fetched)
         text = failure_of(c, "typo", f"{r.host}/team/typo:1")
         check(f"image '{r.host}/team/typo:1' cannot be pulled: " in text and "manifest unknown" in text, "the failure quotes the registry's error", text)
         check_clean(c)
@@ -75,6 +89,47 @@ def a_registry_with_a_password_gets_the_credentials_of_the_app():
         for log in c.dir.glob("*.log"):
             for secret in (PASSWORD, login(PASSWORD)["auth"]):
                 check(secret not in log.read_text(errors="replace"), "no log contains the password", log)
+
+
+def a_registry_with_tokens_counts_one_pull():
+    """The front follows the "Token Authentication Specification" of CNCF's Distribution. Docker Hub counts each GET of a manifest ("Pull usage and limits")."""
+    class Front(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            given = self.headers["Authorization"]
+            if self.path.startswith("/token?"):
+                query = urllib.parse.parse_qs(self.path.split("?")[1])
+                is_good = given == "Basic " + login(PASSWORD)["auth"] and (query["scope"], query["service"]) == (["repository:team/app:pull"], ["a registry"])
+                self.answer(200 if is_good else 401, {}, b'{"token": "good"}' if is_good else b"{}")
+            elif given != "Bearer good":
+                self.answer(401, {"WWW-Authenticate": f'Bearer realm="http://{host}/token",service="a registry"'}, b"{}")
+            else:
+                with contextlib.closing(http.client.HTTPConnection(r.host)) as behind:
+                    behind.request(self.command, self.path, headers={"Accept": ", ".join(self.headers.get_all("Accept", ["*/*"]))})
+                    got = behind.getresponse()
+                    self.answer(got.status, got.headers, got.read())
+
+        do_HEAD = do_GET
+
+        def answer(self, status, headers, body):
+            self.send_response_only(status)
+            for name, value in headers.items():
+                self.send_header(name, value)
+            self.end_headers()
+            self.wfile.write(body if self.command == "GET" else b"")
+
+        def log_message(self, *_):
+            pass
+
+    with Registry(has_password=False) as r, Cluster(docker="") as c, http.server.ThreadingHTTPServer(("127.0.0.1", 0), Front) as front:
+        threading.Thread(target=front.serve_forever, daemon=True).start()
+        host = f"127.0.0.1:{front.server_port}"
+        r.push(save_image(r.dir / "a.tar", [busybox(), HELLO]), "team/app:1")
+        image, archive = f"{host}/team/app:1", r.archive("good", {"auths": {host: login(PASSWORD)}})
+        for name in "first", "second":
+            check(run(c, name, image, archive, forcePullImage=True) == "from the image\n", "the task runs")
+        check(len(fetched_manifests(r)) == 1, "the manifest is fetched once", fetched_manifests(r))
+        check("cannot be pulled" in failure_of(c, "none", image, forcePullImage=True), "a forced pull without credentials is refused")
+        front.shutdown()
 
 
 def the_hosts_rules_about_signatures_apply():
@@ -227,6 +282,6 @@ if __name__ == "__main__":
         print("missing:", *missing, "" if os.geteuid() == 0 else "root")
         sys.exit(1 if "images" in os.environ.get("MU_REQUIRE", "").split(",") else 77)
     cluster.main(an_image_comes_from_an_open_registry, a_registry_with_a_password_gets_the_credentials_of_the_app, images_can_be_files_of_a_folder,
-                 the_hosts_rules_about_signatures_apply,
+                 a_registry_with_tokens_counts_one_pull, the_hosts_rules_about_signatures_apply,
                  an_image_cannot_reach_out_of_its_directory, an_agent_that_is_killed_during_a_pull_repeats_the_pull, image_gc_removes_only_unused_images_that_are_not_excluded,
                  operators_can_remove_images, a_pull_onto_a_full_disk_fails_with_the_reason)

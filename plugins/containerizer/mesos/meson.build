@@ -36,6 +36,7 @@ native_sources = native_shared_sources + files(
     'images/ahead.c',
     'images/codec_image.c',
     'images/collector.c',
+    'images/head.c',
     'images/images.c',
     'images/name.c',
     'images/pull.c',

@@ -23,6 +23,16 @@ extern const struct mu_plugin mu_plugin; /* linked into the test */
 
 static struct kit *current; /* the host's work_dir() has no other way to find the kit */
 
+/* The names of the tests' images would lead to real registries. */
+static int refuse_request(const struct mu_host *h,
+                          const struct mu_http_ask *ask,
+                          struct mu_http_call **out,
+                          struct mu_error *err)
+{
+    (void)h, (void)ask, (void)out;
+    return mu_fail(err, MU_E_UNAVAILABLE, "this host has no network");
+}
+
 static const char *kit_work_dir(const struct mu_host *h)
 {
     (void)h;
@@ -137,6 +147,7 @@ struct kit *kit_open(const char *launcher, const char *work_dir, const char *ext
     k->work_dir = mu_xstrdup(work_dir != NULL ? work_dir : k->th->work_dir);
     k->host = *k->th->host;
     k->host.work_dir = kit_work_dir;
+    k->host.http_request = refuse_request;
     k->host.descriptor_limit = kit_descriptor_limit;
     current = k;
     k->plugin = &mu_plugin;

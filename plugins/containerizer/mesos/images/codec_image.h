@@ -25,6 +25,11 @@ MU_NODISCARD int nat_decode_manifest(const char *text,
                                      char out[static NAT_DIGEST_SIZE],
                                      struct mu_error *err);
 
+/* These return the value of the header Authorization, which the caller frees, or NULL.
+ * They read the answer of a registry's token server, and an auth.json with one entry. */
+char *nat_decode_token(const char *text, size_t len);
+char *nat_decode_login(const char *text);
+
 /* How containers of the image start. See struct nat_image. */
 struct nat_image_config { /* zeroed: empty */
     struct mu_strings entrypoint, cmd;

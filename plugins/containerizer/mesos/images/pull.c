@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "containers/images/disk.h"
+#include "head.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "kit/jobs.h"
@@ -44,7 +45,8 @@ struct nat_pull {
     nat_pull_cb cb; /* NULL: cancelled */
     void *arg;
 
-    bool only_asks;
+    bool only_asks, may_head;
+    struct nat_head *head; /* NULL: none is under way */
     enum step step;
     enum form form;
     struct nat_tool *tool; /* NULL: this step runs no program */
@@ -183,6 +185,7 @@ static void prepare(void *arg)
 {
     struct nat_pull *p = arg;
     p->code = nat_shelf_make_work(&p->s->shelf, &p->dir, &p->err);
+    p->may_head = p->folder == NULL && nat_head_is_allowed();
     if (p->code == 0) {
         p->code = p->folder != NULL ? link_archive(p, &p->err) : write_login(p, &p->err);
     }
@@ -379,8 +382,27 @@ static void run(struct nat_pull *p, const struct args *a, nat_tool_cb cb)
     p->tool = nat_tool_start(p->s->n, &ask, cb, p);
 }
 
+static void on_headed(void *arg, const char *digest)
+{
+    struct nat_pull *p = arg;
+    p->head = NULL;
+    p->may_head = false;
+    if (digest == NULL || p->cb == NULL) {
+        go_on(p, 0, "", ASK);
+        return;
+    }
+    mu_auto_free char *text = plug_format("sha256:%s", digest);
+    on_asked(p, 0, text);
+}
+
 static void ask_registry(struct nat_pull *p)
 {
+    if (p->may_head) {
+        p->head = nat_head_start(host_of(p), &p->name, p->login, on_headed, p);
+    }
+    if (p->head != NULL) {
+        return;
+    }
     struct args a = {0};
     char *image = plug_format("docker://%s", p->name.full);
     put_skopeo(&a);
@@ -611,6 +633,9 @@ struct nat_pull *nat_pull_start(struct nat_store *s,
 void nat_pull_cancel(struct nat_pull *p)
 {
     p->cb = NULL;
+    if (p->head != NULL) {
+        nat_head_abort(p->head);
+    }
     if (p->tool != NULL) {
         nat_tool_kill(p->tool);
     }

@@ -2,7 +2,8 @@
  * (shelf.h), and runs these steps:
  *
  *   prepare  Write the credentials into a file that only the agent's user can read.
- *   ask      Ask the registry for the digest. If the store has that image, go to "save".
+ *   ask      Ask the registry for the digest (head.h). If the store has that image, go to
+ *            "save".
  *   copy     skopeo copies the image from the registry, or from an archive.
  *   read     Find out which image this is. The store may have it under another name.
  *   unpack   umoci unpacks the image.
