@@ -7,7 +7,7 @@
 #include <muster/problems.h>
 #include <muster/visitors.h>
 
-#include "containers/engine_network.h"
+#include "apps/engine_network.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
 #include "kit/to_leader.h"
