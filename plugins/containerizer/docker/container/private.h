@@ -6,7 +6,11 @@
 #ifndef DKR_CONTAINER_PRIVATE_H
 #define DKR_CONTAINER_PRIVATE_H
 
+#include "apps/engine_network.h"
 #include "container.h"
+
+/* Their instance is the struct dkr_instance. */
+extern const struct plug_engine_network_calls dkr_private_engine_calls;
 
 /* Set c->private_net, if the task belongs into the private network. */
 void dkr_private_open(struct dkr_container *c);
