@@ -102,6 +102,7 @@ cli_sources = files(
     'hints.c',
     'history/commands.c',
     'history/graphs.c',
+    'host/address.c',
     'host/init.c',
     'host/join.c',
     'host/local.c',

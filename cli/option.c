@@ -210,8 +210,9 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                         "The host may be no gateway, and gets no keys of sites."},
     [CLI_ADDRESS] =
         {"address", 0, "IP", CLI_TEXT,
-         "The address at which other hosts reach this one. Default: the master's flag "
-         "advertise_ip or ip, or else the address on the way to the other host."},
+         "The address at which other hosts reach this one, also behind 1:1 NAT. Default: "
+         "the flag advertise_ip or ip, or else the address on the way to the other "
+         "host."},
     [CLI_REPLACE_CONTENT] = {"replace", 0, NULL, CLI_NOTHING,
                              "Delete all other files of the volume."},
     [CLI_REPLACE_HOST] = {"replace", 0, "HOST", CLI_TEXT,

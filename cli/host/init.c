@@ -3,16 +3,15 @@
 
 #include <errno.h>
 #include <netdb.h>
-#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include <muster/task.h>
 
 #include "base/alloc.h"
 #include "cli/exit_status.h"
+#include "cli/host/address.h"
 #include "cli/host/local.h"
 #include "cli/host/systemctl.h"
 #include "cli/host/units.h"
@@ -26,11 +25,60 @@
 #include "join/secure_dir.h"
 #include "system/clock.h"
 
-static bool is_in_certificate(const struct cli_local *h, const char *name)
+/* ---- the master's address ---- */
+
+/* A master keeps its address while others know it by that. */
+static void check_listed(struct cli_local *h,
+                         const struct roster *r,
+                         uint32_t id,
+                         const char *address)
 {
-    mu_auto_free char *cert = NULL;
-    return secure_dir_read(h->secure, "host.pem", &cert, NULL) == 0 &&
-           authority_has_name(cert, name);
+    const struct roster_member *own = roster_get(r, id);
+    if (own != NULL && r->count > 1 && strcmp(own->address, address) != 0) {
+        cli_local_lack(h,
+                       "The other masters know this one at %s. To change that, run "
+                       "'muster master token %s' on one of them, and its join here with "
+                       "--replace=%s --address=%s.",
+                       own->address, own->host, own->host, address);
+    }
+}
+
+/* Put the address into the roster of the only master. ZooKeeper's data names the old one,
+ * and a new epoch discards that data. The cluster's state is in the log. */
+static int relist(const struct cli_local *h, const char *address, struct mu_error *err)
+{
+    __attribute__((cleanup(roster_release))) struct roster r = {0};
+    uint32_t id = 0;
+    int status = roster_dir_read(h->secure, &r, &id, err);
+    if (status < 0 || id == 0 || strcmp(roster_get(&r, id)->address, address) == 0) {
+        return status == -ENOENT ? 0 : status;
+    }
+    if (r.count > 1) {
+        return mu_fail(err, MU_E_CONFLICT, "another master has joined meanwhile");
+    }
+    status = cli_systemctl("stop", "muster-master", err);
+    status = status < 0 ? status : cli_systemctl("stop", "muster-zookeeper", err);
+    mu_text_set(&r.members[0].address, address);
+    r.epoch++;
+    return status < 0 ? status : roster_dir_install(h->secure, &r, err);
+}
+
+/* Is this host the only one that the cluster knows? */
+static bool is_alone(const struct cli_local *h)
+{
+    json_auto_t *answer = cli_units_ask(h, "/muster/nodes");
+    return answer != NULL && json_array_size(json_object_get(answer, "nodes")) <= 1;
+}
+
+static void warn_of_two_addresses(const struct cli_local *h, const char *address)
+{
+    mu_auto_free char *agents = cli_address_of(h, CLI_AGENT);
+    if (cli_address_is_ip(address) && strcmp(agents, address) != 0) {
+        cli_hint(h->s,
+                 "Warning: The tunnel and moves of volumes reach this host at %s. To use "
+                 "%s for them too: muster init --start --address=%s",
+                 agents, address, address);
+    }
 }
 
 /* ---- tokens ---- */
@@ -57,34 +105,12 @@ static int make_token(const struct cli_local *h,
                                         rt_clock_wall_ms() / 1000, out, err);
 }
 
-/* The address from which this host would send to `host`, or NULL. Nothing is sent. */
-static char *route_to(const char *host)
-{
-    const struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_DGRAM};
-    struct addrinfo *to = NULL;
-    struct sockaddr_in own;
-    socklen_t size = sizeof(own);
-    char text[NI_MAXHOST];
-    if (getaddrinfo(host, "5050", &hints, &to) != 0) {
-        return NULL;
-    }
-    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    bool is_known = connect(fd, to->ai_addr, to->ai_addrlen) == 0 &&
-                    getsockname(fd, (struct sockaddr *)&own, &size) == 0 &&
-                    getnameinfo((struct sockaddr *)&own, size, text, sizeof(text), NULL,
-                                0, NI_NUMERICHOST) == 0 &&
-                    strncmp(text, "127.", 4) != 0;
-    (void)close(fd); /* nothing was written */
-    freeaddrinfo(to);
-    return is_known ? mu_xstrdup(text) : NULL;
-}
-
 /* The address at which `host` reaches the only master of a managed cluster. Fresh hosts
  * cannot resolve each other's names, so this is never a name. */
 static char *choose_address(struct cli_local *h, const char *host)
 {
-    const char *chosen = cli_local_chosen_address(h);
-    char *address = chosen != NULL ? mu_xstrdup(chosen) : route_to(host);
+    char *address = cli_address_chosen(h);
+    address = address != NULL ? address : cli_address_towards(host);
     if (address == NULL) {
         /* The master has chosen the interface with the default route. */
         json_auto_t *status = cli_units_ask(h, "/muster/status");
@@ -94,12 +120,6 @@ static char *choose_address(struct cli_local *h, const char *host)
     }
     if (address == NULL) {
         cli_local_lack(h, "The master does not answer. 'muster init --start' starts it.");
-    } else if (!is_in_certificate(h, address)) {
-        cli_local_lack(h,
-                       "The address %s is not in %s/host.pem. Name another one with "
-                       "--address, or sign a new certificate as docs/how-to/passwords.md "
-                       "shows.",
-                       address, h->secure);
     }
     return address;
 }
@@ -125,6 +145,29 @@ static int make_roster(const struct cli_local *h,
     return status;
 }
 
+/* Restart the services that lack the roster or the address, which may be NULL. */
+static int restart_for_token(struct cli_local *h, bool is_master, const char *address)
+{
+    /* Each start of the master starts ZooKeeper too. So if ZooKeeper runs, the master has
+     * been started with the roster. */
+    bool lacks_zookeeper = is_master && !cli_local_runs("muster-zookeeper");
+    bool moves_master = address != NULL && cli_address_needs_restart(CLI_MASTER, address);
+    bool moves_agent = address != NULL && cli_address_needs_restart(CLI_AGENT, address);
+    if (lacks_zookeeper) {
+        cli_hint(h->s,
+                 "Starting ZooKeeper, and restarting the master. Tasks keep running.");
+    }
+    if (moves_master || moves_agent) {
+        cli_hint(h->s, "This host's services restart at %s. Tasks keep running.",
+                 address);
+    }
+    int result = is_master || moves_master
+                     ? cli_units_start(h, CLI_MASTER, lacks_zookeeper || moves_master)
+                     : CLI_DONE;
+    return result == CLI_DONE && moves_agent ? cli_units_start(h, CLI_AGENT, true)
+                                             : result;
+}
+
 /* Make this master of a managed cluster ready for a new host, and find its address. */
 static int
 prepare(struct cli_local *h, const char *host, bool is_master, char **out_address)
@@ -145,34 +188,52 @@ prepare(struct cli_local *h, const char *host, bool is_master, char **out_addres
         cli_local_check_services(h, CLI_MASTER);
     } else {
         cli_local_read_flags(h, CLI_MASTER);
+        cli_local_read_flags(h, CLI_AGENT);
     }
-    *out_address =
-        id != 0 ? mu_xstrdup(roster_get(&r, id)->address) : choose_address(h, host);
-    if (id != 0 && option != NULL && strcmp(option, *out_address) != 0) {
-        cli_local_lack(h, "This master has the address %s for good. Leave out --address.",
-                       *out_address);
-    }
-    if (is_master && *out_address != NULL) {
-        cli_local_check_zookeeper(h, *out_address);
-    }
-    if (h->has_lacks || !is_master) {
+    char *address = *out_address = id != 0 && option == NULL
+                                       ? mu_xstrdup(roster_get(&r, id)->address)
+                                       : choose_address(h, host);
+    if (address == NULL) {
         return cli_local_verdict(h);
     }
-    status = id == 0 ? make_roster(h, *out_address, &r, &err) : 0;
-    status = status < 0 ? status : roster_dir_install(h->secure, &r, &err);
+    /* Other hosts may depend on the present address, and an agent's token may only name
+     * the way for one of them. So the address of a host that has company changes only at
+     * the wish of a master's token. */
+    mu_auto_free char *agents = cli_address_of(h, CLI_AGENT);
+    bool adopts = option != NULL
+                      ? cli_address_is_ip(option) && (is_master || is_alone(h))
+                      : is_master && id == 0 && strcmp(agents, address) != 0 &&
+                            cli_local_ip(h, CLI_AGENT, NULL) == NULL && is_alone(h);
+    check_listed(h, &r, id, address);
+    if (adopts || is_master || id != 0) {
+        cli_address_check(h, address);
+    }
+    if (!adopts && !cli_address_is_certified(h, address)) {
+        cli_local_lack(h,
+                       "The address %s is not in %s/host.pem. Name another one with "
+                       "--address, or run 'muster init --start --address=%s'.",
+                       address, h->secure, address);
+    }
+    if (is_master) {
+        cli_local_check_zookeeper(h, address);
+    }
+    if (h->has_lacks) {
+        return cli_local_verdict(h);
+    }
+    status = adopts ? cli_address_adopt(h, CLI_MASTER, address, &err) : 0;
+    if (status == 0 && is_master) {
+        status = id == 0 ? make_roster(h, address, &r, &err) : 0;
+        status = status < 0 ? status : roster_dir_install(h->secure, &r, &err);
+    }
+    status = status < 0 || !adopts ? status : relist(h, address, &err);
     if (status < 0) {
         return cli_local_report(h->s, status, &err);
     }
-    /* Each start of the master starts ZooKeeper too. So if ZooKeeper runs, the master has
-     * been started with the roster. */
-    bool is_moved = cli_local_runs("muster-zookeeper");
-    if (!is_moved) {
-        cli_hint(
-            h->s,
-            "Starting ZooKeeper on %s, and restarting the master. Tasks keep running.",
-            *out_address);
+    if (!adopts && (is_master || option != NULL)) {
+        warn_of_two_addresses(h, address);
     }
-    return cli_units_start(h, CLI_MASTER, !is_moved);
+    return restart_for_token(h, is_master || (adopts && id != 0),
+                             adopts ? address : NULL);
 }
 
 static int invite(struct cli_local *h, bool is_master)
@@ -245,6 +306,10 @@ static int create(const struct cli_local *h, char **out_password, struct mu_erro
     for (size_t i = 0; i < h->s->args.words.count; i++) {
         mu_strings_add(&names, h->s->args.words.v[i]);
     }
+    const char *address = cli_value(&h->s->args, CLI_ADDRESS);
+    if (address != NULL) {
+        mu_strings_add(&names, address);
+    }
     /* The agent's default is wrong if the master listens somewhere else. */
     mu_auto_free char *master = cli_local_endpoint(
         cli_local_ip(h, CLI_MASTER, "127.0.0.1"), cli_local_port(h, CLI_MASTER));
@@ -287,11 +352,29 @@ static void say_next_steps(struct cli_session *s)
     cli_say(s, "  muster https console NAME");
 }
 
+static void check_first_address(struct cli_local *h)
+{
+    struct mu_error err;
+    __attribute__((cleanup(roster_release))) struct roster r = {0};
+    uint32_t id = 0;
+    const char *address = cli_value(&h->s->args, CLI_ADDRESS);
+    (void)!roster_dir_read(h->secure, &r, &id, &err); /* most first hosts have none */
+    if (address != NULL) {
+        cli_address_check(h, address);
+        check_listed(h, &r, id, address);
+    } else if (id != 0) {
+        cli_address_check(h, roster_get(&r, id)->address);
+    } else if (cli_address_is_lost(h)) {
+        cli_address_check(h, cli_local_flag(h, CLI_AGENT, "advertise_ip", ""));
+    }
+}
+
 static void check_first_host(struct cli_local *h)
 {
     const struct cli_arguments *args = &h->s->args;
     bool is_secure = cli_local_has(h, "host.pem");
     cli_local_check_services(h, CLI_MASTER);
+    check_first_address(h);
     if (!cli_local_runs("muster-master")) {
         cli_local_check_agent(h);
     }
@@ -311,7 +394,7 @@ static void check_first_host(struct cli_local *h)
     for (size_t i = 0; i < args->words.count; i++) {
         if (!authority_is_name(args->words.v[i])) {
             cli_local_lack(h, "'%s' is not a host name or IP address.", args->words.v[i]);
-        } else if (is_secure && !is_in_certificate(h, args->words.v[i])) {
+        } else if (is_secure && !cli_address_is_certified(h, args->words.v[i])) {
             cli_local_lack(h, "The host has a certificate already, without the name %s.",
                            args->words.v[i]);
         }
@@ -361,12 +444,18 @@ static int start_cluster(struct cli_local *h)
                      ? secure_dir_write_profile(h->secure, h->config, NULL, &err)
                      : 0;
     status = status < 0 ? status : roster_dir_set_managed(h->secure, &err);
+    const char *address = cli_value(&s->args, CLI_ADDRESS);
+    if (status == 0 && address != NULL) {
+        status = cli_address_adopt(h, CLI_MASTER, address, &err);
+        status = status < 0 ? status : relist(h, address, &err);
+    }
     if (status < 0) {
         return cli_local_report(s, status, &err);
     }
     /* A master from before the certificates still runs without them. */
     json_auto_t *answer = cli_units_ask(h, "/muster/join");
-    int result = cli_units_start(h, CLI_MASTER, answer == NULL);
+    bool moves = address != NULL && cli_address_needs_restart(CLI_MASTER, address);
+    int result = cli_units_start(h, CLI_MASTER, answer == NULL || moves);
     result = result != CLI_DONE ? result : cli_units_start(h, CLI_AGENT, true);
     if (result == CLI_DONE && h->gets_one_port) {
         result =
@@ -387,6 +476,7 @@ static int start_cluster(struct cli_local *h)
         say_next_steps(s);
     }
     cli_local_describe_network(h, true);
+    cli_local_describe_gateway(h);
     name_absent_agents(h);
     return CLI_DONE;
 }
@@ -400,7 +490,19 @@ int cli_init(struct cli_session *s)
     if (cli_has(&s->args, CLI_START)) {
         return start_cluster(&h);
     }
-    int status = create(&h, &password, &err);
+    const char *address = cli_value(&s->args, CLI_ADDRESS);
+    if (address != NULL) {
+        cli_address_check(&h, address);
+    }
+    if (h.has_lacks) {
+        return cli_local_verdict(&h);
+    }
+    /* A folder with a certificate cannot be set up again, so the address comes first. */
+    int status = secure_dir_check(h.secure, &err);
+    if (status == 0 && address != NULL) {
+        status = cli_address_adopt(&h, CLI_MASTER, address, &err);
+    }
+    status = status < 0 ? status : create(&h, &password, &err);
     if (status < 0) {
         return cli_local_report(s, status, &err);
     }

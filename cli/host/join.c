@@ -8,7 +8,9 @@
  *   5. Delete `joining`, start the services, and wait.
  *
  * A second run repeats all steps, or only the last one if `joining` is gone. A member
- * whose credential the masters refuse uses its new token only for another one. */
+ * whose credential the masters refuse uses its new token only for another one. An agent
+ * whose certificate lacks its address repeats all steps, and so does a master that takes
+ * its own place at a new address. */
 #include "cli/host/join.h"
 
 #include <errno.h>
@@ -26,9 +28,11 @@
 #include "cli/connection/client.h"
 #include "cli/connection/join_request.h"
 #include "cli/exit_status.h"
+#include "cli/host/address.h"
 #include "cli/host/local.h"
 #include "cli/host/systemctl.h"
 #include "cli/host/units.h"
+#include "cli/masters/list.h"
 #include "cli/people/credentials.h"
 #include "cli/session.h"
 #include "join/as_owner.h"
@@ -51,7 +55,9 @@ struct join {
     bool is_master;
     char *claim;
     json_t *offer; /* the answer of step 1, which owns the next two strings */
-    const char *host, *address;
+    const char *host, *address; /* the address from which the master gets the requests */
+    char *wanted;         /* the address that --address or the flags choose, or NULL */
+    char *adopted;        /* the address that this join gives the host, or NULL */
     struct roster roster; /* the newest one that is known; it may be empty */
     char *identity;       /* the certificate of this host's ZooKeeper, or NULL */
     size_t turn;          /* counts the requests for a row */
@@ -63,6 +69,8 @@ static void release(struct join *j)
 {
     cli_join_close(&j->server);
     free(j->claim);
+    free(j->wanted);
+    free(j->adopted);
     free(j->identity);
     json_decref(j->offer);
     json_decref(j->masters);
@@ -110,6 +118,7 @@ static int sign_all_names(const struct join *j,
 {
     struct mu_strings names = {0};
     mu_strings_add(&names, j->host);
+    mu_strings_add(&names, j->address);
     cli_local_names(j->h, &names);
     int status =
         authority_issue(text_of(files, "ca.pem"), text_of(files, "ca.key"), public_key,
@@ -181,6 +190,15 @@ static int renew_credential(struct join *j, struct mu_error *err)
     return status < 0 ? status : follow_limit(j, answer, err);
 }
 
+static int adopt(const struct join *j, struct mu_error *err)
+{
+    bool has_master = j->is_master || cli_local_has(j->h, "ca.key");
+    return j->adopted != NULL
+               ? cli_address_adopt(j->h, has_master ? CLI_MASTER : CLI_AGENT, j->adopted,
+                                   err)
+               : 0;
+}
+
 /* Use the token, and store the answer. */
 static int use_token(struct join *j, struct mu_error *err)
 {
@@ -210,6 +228,7 @@ static int use_token(struct join *j, struct mu_error *err)
     /* Write the flags before the files, for the reason given in init.c. */
     status = secure_dir_configure(h->secure, h->config, j->is_master, masters, err);
     status = status < 0 ? status : follow_limit(j, answer, err);
+    status = status < 0 ? status : adopt(j, err);
     status = status < 0 ? status : secure_dir_import(h->secure, key, cert, files, err);
     if (status < 0 || !j->is_master) {
         return status;
@@ -243,6 +262,13 @@ static int join_by_hand(struct join *j)
         cli_error(s, "--replace needs a cluster that 'muster init --start' has made.");
         return CLI_USAGE;
     }
+    if (j->wanted != NULL && cli_address_is_ip(j->wanted)) {
+        j->adopted = mu_xstrdup(j->wanted);
+        cli_address_check(j->h, j->adopted);
+    }
+    if (j->h->has_lacks) {
+        return cli_local_verdict(j->h);
+    }
     /* The request uses up the token, so check first that the answer can be stored. */
     int status = secure_dir_check(j->h->secure, &err);
     if (status == 0) {
@@ -255,6 +281,12 @@ static int join_by_hand(struct join *j)
     }
     if (status < 0) {
         return cli_local_report(s, status, &err);
+    }
+    if (j->adopted != NULL && !cli_address_is_certified(j->h, j->adopted)) {
+        cli_hint(s,
+                 "Warning: The certificate lacks %s, because the master has seen another "
+                 "address. Other hosts need this host's name for moves of volumes.",
+                 j->adopted);
     }
     if (wants_master != j->is_master) {
         cli_hint(s, "The token was for %s, so this host is one now.",
@@ -374,6 +406,114 @@ static void check_rows(const struct join *j)
     }
 }
 
+/* The master puts only the address that it sees into a certificate or into the roster. So
+ * the request is also the proof that the address is right. */
+static void check_address(struct join *j, bool is_new)
+{
+    struct cli_local *h = j->h;
+    bool is_asked = cli_has(&h->s->args, CLI_ADDRESS);
+    if (j->wanted != NULL && cli_address_is_ip(j->wanted) &&
+        strcmp(j->wanted, j->address) != 0) {
+        cli_local_lack(h,
+                       "The master sees this host at %s, and not at %s. Use "
+                       "--address=%s, or a URL that this host reaches from %s.",
+                       j->address, j->wanted, j->address, j->wanted);
+        return;
+    }
+    if (j->is_master || j->wanted != NULL) {
+        cli_address_check(h, j->address);
+    }
+    /* A new host with several networks uses the one that leads to the master. Other
+     * agents go on finding their address at each start, so they follow a change. */
+    mu_auto_free char *agents = cli_address_of(h, CLI_AGENT);
+    bool has_flag = cli_local_flag(h, CLI_AGENT, "advertise_ip",
+                                   cli_local_ip(h, CLI_AGENT, NULL)) != NULL;
+    if (is_asked ||
+        (is_new && !has_flag && strcmp(agents, j->address) != 0 &&
+         strncmp(j->address, "127.", 4) != 0 && strchr(j->address, ':') == NULL &&
+         cli_address_is_on_link(j->address))) {
+        j->adopted = mu_xstrdup(j->address);
+    } else if (!has_flag && strcmp(agents, j->address) != 0) {
+        cli_hint(h->s,
+                 "Warning: The master sees this host at %s, but its agent names %s to "
+                 "other hosts. If they reach it only at %s, join with --address=%s.",
+                 j->address, agents, j->address, j->address);
+    }
+}
+
+/* Does this master's row have an address that the host has lost, or shall give up? */
+static bool has_moved(const struct join *j, const struct roster_member *own)
+{
+    const char *option = cli_value(&j->h->s->args, CLI_ADDRESS);
+    return own != NULL && own->seat != ROSTER_LEAVING &&
+           (option != NULL && cli_address_is_ip(option)
+                ? strcmp(option, own->address) != 0
+                : !cli_address_is_own(j->h, own->address));
+}
+
+/* Returns the HTTP status, or a negative code. */
+static int call(const struct join *j,
+                const char *endpoint,
+                const char *path,
+                const char *body,
+                json_t **out,
+                struct mu_error *err)
+{
+    struct cli_client *client = NULL;
+    struct cli_answer answer = {0};
+    int status = cli_units_connect(j->h, endpoint, &client, err);
+    status = status < 0     ? status
+             : body == NULL ? cli_client_peek(client, path, &answer, err)
+                            : cli_client_call(client, "POST", path, body, &answer, err);
+    *out = json_loads(mu_buf_str(&answer.body), 0, NULL);
+    if (status == 0) {
+        status = (int)answer.status;
+        (void)mu_fail(err, MU_E_INVALID, "%s",
+                      *out != NULL ? text_of(*out, "message") : mu_buf_str(&answer.body));
+    }
+    mu_buf_release(&answer.body);
+    cli_client_destroy(client);
+    return status;
+}
+
+/* A master at a new address is a new master, whose log begins empty. So the others must
+ * have a quorum without the old one. */
+static void check_move(struct join *j, const struct roster_member *own)
+{
+    struct mu_error err;
+    json_auto_t *list = NULL;
+    if (!is_replaced(j, own)) {
+        cli_local_lack(j->h,
+                       "The other masters know this one at %s. To give it another "
+                       "address, add --replace=%s --address=%s. Its tasks keep running.",
+                       own->address, own->host, j->offer != NULL ? j->address : "NEW");
+        return;
+    }
+    (void)call(j, j->server.address, "/muster/masters", NULL, &list, &err); /* no rows */
+    mu_auto_free char *id = mu_xasprintf("%u", own->id);
+    const json_t *row = cli_master_find(json_object_get(list, "masters"), id);
+    if (!json_is_true(json_object_get(row, "may_stop"))) {
+        cli_local_lack(j->h,
+                       "The other masters have no quorum without this one. Give it %s "
+                       "back, or see 'muster help master recover'.",
+                       own->address);
+    }
+}
+
+/* The masters may have other addresses than at the first join. */
+static int learn_master(const struct join *j, struct mu_error *err)
+{
+    const char *known = cli_local_flag(j->h, CLI_AGENT, "master", "");
+    mu_auto_free char *all = mu_xasprintf(",%s,", known);
+    mu_auto_free char *one = mu_xasprintf(",%s,", j->server.address);
+    if (j->offer == NULL || cli_local_has(j->h, "ca.key") || known[0] == '\0' ||
+        strstr(known, "://") != NULL || strstr(all, one) != NULL) {
+        return 0;
+    }
+    mu_auto_free char *masters = mu_xasprintf("%s,%s", j->server.address, known);
+    return secure_dir_set_flag(j->h->config, false, "master", masters, err);
+}
+
 static void check_host(const struct join *j)
 {
     struct cli_local *h = j->h;
@@ -424,31 +564,6 @@ static int leave_the_past(struct join *j, struct mu_error *err)
     if (status == 0 && cli_local_has(j->h, "masters/roster.json")) {
         status = set_aside(j, j->h->secure, "masters", err);
     }
-    return status;
-}
-
-/* Returns the HTTP status, or a negative code. */
-static int call(const struct join *j,
-                const char *endpoint,
-                const char *path,
-                const char *body,
-                json_t **out,
-                struct mu_error *err)
-{
-    struct cli_client *client = NULL;
-    struct cli_answer answer = {0};
-    int status = cli_units_connect(j->h, endpoint, &client, err);
-    status = status < 0     ? status
-             : body == NULL ? cli_client_peek(client, path, &answer, err)
-                            : cli_client_call(client, "POST", path, body, &answer, err);
-    *out = json_loads(mu_buf_str(&answer.body), 0, NULL);
-    if (status == 0) {
-        status = (int)answer.status;
-        (void)mu_fail(err, MU_E_INVALID, "%s",
-                      *out != NULL ? text_of(*out, "message") : mu_buf_str(&answer.body));
-    }
-    mu_buf_release(&answer.body);
-    cli_client_destroy(client);
     return status;
 }
 
@@ -570,37 +685,105 @@ static void describe_masters(const struct join *j)
     }
 }
 
-static int join_and_start(struct join *j)
+/* A request can leave only from an address of a link. NAT changes it on the way. */
+static void choose_source(struct join *j, char *wanted)
+{
+    free(j->wanted);
+    j->wanted = wanted;
+    bool is_nat =
+        wanted != NULL && cli_address_is_ip(wanted) && !cli_address_is_on_link(wanted);
+    j->server.source = is_nat ? NULL : wanted;
+}
+
+/* A member needs no token, unless its certificate lacks its address. */
+static bool has_entered(const struct join *j)
+{
+    const struct cli_local *h = j->h;
+    const struct roster_member *own = own_row(j);
+    if (j->claim != NULL || !cli_local_has(h, "host.pem")) {
+        return false;
+    }
+    if (j->is_master) {
+        return own != NULL && own->seat != ROSTER_LEAVING && !has_moved(j, own) &&
+               cli_local_has(h, "masters/settings");
+    }
+    mu_auto_free char *agents = cli_address_of(h, CLI_AGENT);
+    const char *address = j->wanted != NULL                 ? j->wanted
+                          : j->offer == NULL                ? NULL
+                          : strcmp(agents, j->address) == 0 ? agents
+                                                            : NULL;
+    return cli_local_has(h, "ca.key") || address == NULL ||
+           cli_address_is_certified(h, address);
+}
+
+/* A member may need another credential, address or master. */
+static int update_member(struct join *j)
+{
+    struct cli_local *h = j->h;
+    struct mu_error err;
+    const char *option = cli_value(&h->s->args, CLI_ADDRESS);
+    check_late_replace(j, own_row(j));
+    if (option != NULL && !j->is_master && cli_local_has(h, "ca.key")) {
+        cli_local_lack(h,
+                       "This host is a master, so use 'muster master join --address'.");
+    } else if (option != NULL && cli_address_is_ip(option)) {
+        j->adopted = mu_xstrdup(option);
+        cli_address_check(h, option);
+    } else if (cli_address_is_lost(h)) {
+        cli_address_check(h, cli_local_flag(h, CLI_AGENT, "advertise_ip", ""));
+    }
+    if (h->has_lacks) {
+        return cli_local_verdict(h);
+    }
+    int status = 0;
+    if (j->offer != NULL && needs_credential(j)) {
+        status = renew_credential(j, &err);
+    } else {
+        cli_hint(h->s, "This host has joined already, and needs no token.");
+    }
+    status = status < 0 ? status : adopt(j, &err);
+    status = status < 0 ? status : learn_master(j, &err);
+    return status < 0 ? cli_local_report(h->s, status, &err) : CLI_DONE;
+}
+
+/* Steps 1 to 4. */
+static int become_member(struct join *j)
 {
     struct cli_local *h = j->h;
     struct mu_error err;
     cli_local_check_services(h, j->is_master ? CLI_MASTER : CLI_AGENT);
-    j->server.source = j->is_master ? cli_local_chosen_address(h) : NULL;
+    choose_source(j, cli_address_chosen(h));
     int status = read_own_files(j, &err);
     status = status < 0 ? status : ask_for_offer(j, &err);
-    const struct roster_member *own = own_row(j);
-    bool has_entered = j->claim == NULL && cli_local_has(h, "host.pem") &&
-                       (!j->is_master || (own != NULL && own->seat != ROSTER_LEAVING &&
-                                          cli_local_has(h, "masters/settings")));
-    if (has_entered && status == 0 && needs_credential(j)) {
-        status = renew_credential(j, &err);
-        if (status < 0) {
-            return cli_local_report(h->s, status, &err);
-        }
-        check_late_replace(j, own);
-    } else if (has_entered) {
-        cli_hint(h->s, "This host has joined already, and needs no token.");
-        check_late_replace(j, own);
-    } else if (status < 0) {
-        return cli_local_report(h->s, status, &err);
-    } else {
-        check_host(j);
+    if (has_entered(j)) {
+        return update_member(j);
     }
+    if (j->is_master && has_moved(j, own_row(j))) {
+        check_move(j, own_row(j));
+        if (h->has_lacks) {
+            return cli_local_verdict(h);
+        }
+        free(mu_steal(&j->identity)); /* without it, no row is this host's own */
+    }
+    if (status < 0 && cli_local_has(h, "host.pem") && j->claim == NULL) {
+        (void)mu_wrap(&err, status, "this join needs a new token");
+    }
+    if (status < 0) {
+        return cli_local_report(h->s, status, &err);
+    }
+    check_host(j);
+    check_address(j, !cli_local_has(h, "host.pem") && !cli_local_runs("muster-agent"));
     int result = cli_local_verdict(h);
     if (result != CLI_DONE && !j->is_master) {
         cli_hint(h->s, "With --dir=%s, the join only writes the files.", h->config);
     }
-    result = result != CLI_DONE || has_entered ? result : enter(j);
+    return result != CLI_DONE ? result : enter(j);
+}
+
+static int join_and_start(struct join *j)
+{
+    struct cli_local *h = j->h;
+    int result = become_member(j);
     if (result == CLI_DONE && j->is_master) {
         result = cli_units_start(h, CLI_MASTER, false);
     }
@@ -610,6 +793,9 @@ static int join_and_start(struct join *j)
     }
     if (result == CLI_DONE && j->replaced != NULL) {
         cli_credential_warn_of_master(h->s, j->replaced);
+    }
+    if (result == CLI_DONE) {
+        cli_local_describe_gateway(h);
     }
     if (result != CLI_DONE || say_role(j)) {
         return result;
@@ -630,8 +816,9 @@ static int join(struct cli_session *s, bool is_master)
         .h = &h,
         .token = s->args.words.v[1],
         .replaced = cli_value(&s->args, CLI_REPLACE_HOST),
-        .server.source = cli_value(&s->args, CLI_ADDRESS),
         .is_master = is_master};
+    const char *option = cli_value(&s->args, CLI_ADDRESS);
+    choose_source(&j, option != NULL ? mu_xstrdup(option) : NULL);
     const char *fingerprint = join_token_fingerprint(j.token);
     char own[AUTHORITY_FINGERPRINT_SIZE] = "";
     mu_auto_free char *ca = NULL;

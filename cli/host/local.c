@@ -20,6 +20,7 @@
 #include "cli/connection/client.h"
 #include "cli/connection/host_config.h"
 #include "cli/exit_status.h"
+#include "cli/host/address.h"
 #include "cli/host/systemctl.h"
 #include "cli/session.h"
 #include "system/file.h"
@@ -82,6 +83,7 @@ void cli_local_read_flags(struct cli_local *h, enum cli_role role)
         cli_local_lack(h, "Muster's package cannot read the %s's flags: %s", roles[role],
                        err.text);
     }
+    json_decref(h->flags[role]);
     h->flags[role] = json_object();
     for (char *rest = text; rest != NULL;) {
         char *value = strsep(&rest, "\n");
@@ -124,14 +126,6 @@ cli_local_ip(const struct cli_local *h, enum cli_role role, const char *otherwis
 {
     const char *ip = cli_local_flag(h, role, "ip", "::");
     return strcmp(ip, "0.0.0.0") == 0 || strcmp(ip, "::") == 0 ? otherwise : ip;
-}
-
-const char *cli_local_chosen_address(const struct cli_local *h)
-{
-    const char *option = cli_value(&h->s->args, CLI_ADDRESS);
-    return option != NULL ? option
-                          : cli_local_flag(h, CLI_MASTER, "advertise_ip",
-                                           cli_local_ip(h, CLI_MASTER, NULL));
 }
 
 char *cli_local_endpoint(const char *host, uint32_t port)
@@ -249,14 +243,18 @@ static int try_port(const char *address, uint32_t port)
     return rc;
 }
 
-static void
-check_port(struct cli_local *h, const char *unit, const char *address, uint32_t port)
+/* `other_way` continues the sentence of the remedy. It may be empty. */
+static void check_port(struct cli_local *h,
+                       const char *unit,
+                       const char *address,
+                       uint32_t port,
+                       const char *other_way)
 {
     if (try_port(address, port) == EADDRINUSE && !cli_local_runs(unit)) {
         cli_local_lack(h,
                        "Port %u is in use, and %s needs it. 'ss -ltnp sport = %u' names "
-                       "the program.",
-                       port, unit, port);
+                       "the program. Stop it%s.",
+                       port, unit, port, other_way);
     }
 }
 
@@ -300,14 +298,18 @@ void cli_local_check_services(struct cli_local *h, enum cli_role role)
         check_unit(h, cli_local_unit(r));
         cli_local_read_flags(h, r);
         check_port(h, cli_local_unit(r), cli_local_ip(h, r, "0.0.0.0"),
-                   cli_local_port(h, r));
+                   cli_local_port(h, r),
+                   r == CLI_MASTER ? ", or set another port in master.conf"
+                                   : ", or set another port in agent.conf");
     }
     if (role == CLI_AGENT) {
         return;
     }
     if (!h->gets_one_port && !cli_host_has_one_port()) {
         check_port(h, "muster-master", cli_local_ip(h, role, "0.0.0.0"),
-                   port_of(h, role, "marathon_port", 8080));
+                   port_of(h, role, "marathon_port", 8080),
+                   ", or leave the port to it: 'muster init --start --one-port' in a new "
+                   "cluster, or 'muster master one-port on' on a master");
     }
     if (has_own_zookeeper(h)) {
         cli_local_lack(h,
@@ -357,24 +359,11 @@ void cli_local_check_zookeeper(struct cli_local *h, const char *address)
                        "Several masters need ZooKeeper and Java: apt install zookeeper");
     }
     check_unit(h, unit);
-    check_port(h, unit, "127.0.0.1", 2181);
-    check_port(h, unit, address, 2888);
-    check_port(h, unit, address, 3888);
-    if (try_port(address, 0) != 0 || strncmp(address, "127.", 4) == 0 ||
-        address[strspn(address, "0.:")] == '\0' || strcmp(address, "::1") == 0) {
-        cli_local_lack(
-            h,
-            "%s is no address of this host that other hosts can reach. Name one "
-            "with --address.",
-            address);
-    }
-    const char *ip = cli_local_ip(h, CLI_MASTER, address);
-    const char *advertised = cli_local_flag(h, CLI_MASTER, "advertise_ip", ip);
-    if (strcmp(ip, address) != 0 || strcmp(advertised, address) != 0) {
-        cli_local_lack(
-            h, "The master's flag ip or advertise_ip names another address than %s.",
-            address);
-    }
+    /* Behind NAT, ZooKeeper listens on all addresses. */
+    const char *inner = cli_address_is_on_link(address) ? address : "0.0.0.0";
+    check_port(h, unit, "127.0.0.1", 2181, "");
+    check_port(h, unit, inner, 2888, "");
+    check_port(h, unit, inner, 3888, "");
     for (size_t i = 0; i < MU_COUNT_OF(needed); i++) {
         const char *value = cli_local_flag(h, CLI_MASTER, needed[i][0], needed[i][1]);
         if (strcmp(value, needed[i][1]) != 0) {
@@ -415,6 +404,58 @@ static void warn_of_missing_programs(const struct cli_local *h)
     if (!has_module && access("/dev/net/tun", F_OK) < 0) {
         cli_hint(h->s, "Warning: The private network needs the kernel's module "
                        "wireguard, or /dev/net/tun.");
+    }
+}
+
+/* Does the agent listen there, or its HAProxy, which runs below the work_dir? */
+static bool is_agents_port(const struct cli_local *h, uint32_t port)
+{
+    mu_auto_free char *filter = mu_xasprintf("sport = :%u", port);
+    mu_auto_free char *agent = NULL;
+    mu_auto_free char *sockets = NULL;
+    const char *const list[] = {"ss", "-Hltnp", filter, NULL};
+    if (cli_unit_property("muster-agent", "MainPID", &agent, NULL) < 0 ||
+        cli_program_run(list, &sockets, NULL) < 0) {
+        return false;
+    }
+    mu_auto_free char *work_dir =
+        realpath(cli_local_flag(h, CLI_AGENT, "work_dir", ""), NULL);
+    for (const char *at = sockets; (at = strstr(at, "pid=")) != NULL;) {
+        at += strlen("pid=");
+        mu_auto_free char *pid = mu_xstrndup(at, strspn(at, "0123456789"));
+        mu_auto_free char *link = mu_xasprintf("/proc/%s/cwd", pid);
+        mu_auto_free char *dir = realpath(link, NULL);
+        if (strcmp(pid, agent) == 0 || (dir != NULL && work_dir != NULL &&
+                                        strncmp(dir, work_dir, strlen(work_dir)) == 0)) {
+            return true;
+        }
+    }
+    return sockets[0] == '\0'; /* the agent has only tried the port */
+}
+
+void cli_local_describe_gateway(struct cli_local *h)
+{
+    static const struct {
+        const char *flag, *use;
+        uint32_t port;
+    } ports[] = {{"gateway_http_port", "HTTP", 80}, {"gateway_https_port", "HTTPS", 443}};
+    cli_local_read_flags(h, CLI_AGENT); /* the command may have switched the gateway on */
+    const char *wish = cli_local_flag(h, CLI_AGENT, "gateway", "false");
+    if (strcasecmp(wish, "true") != 0 && strcmp(wish, "1") != 0) {
+        return;
+    }
+    const char *ip = cli_local_flag(h, CLI_AGENT, "gateway_ip", "0.0.0.0");
+    for (size_t i = 0; i < MU_COUNT_OF(ports); i++) {
+        uint32_t port = port_of(h, CLI_AGENT, ports[i].flag, ports[i].port);
+        if (try_port(ip, port) == EADDRINUSE && !is_agents_port(h, port)) {
+            cli_hint(
+                h->s,
+                "Warning: Port %u is in use, so this host's gateway cannot serve %s. "
+                "'ss -ltnp sport = %u' names the program. Stop it, and the gateway "
+                "takes the port by itself. Or write another %s into %s/agent.conf, "
+                "and restart muster-agent.",
+                port, ports[i].use, port, ports[i].flag, h->config);
+        }
     }
 }
 

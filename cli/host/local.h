@@ -34,7 +34,8 @@ bool cli_local_has(const struct cli_local *h, const char *name);
 const char *cli_local_unit(enum cli_role role);
 /* Does the unit have a process? That is also true while it starts or stops. */
 bool cli_local_runs(const char *unit);
-/* Read the flags of the role's service. cli_local_check_services() does that too. */
+/* Read the flags of the role's service. cli_local_check_services() does that too. It
+ * frees the values that were read before. */
 void cli_local_read_flags(struct cli_local *h, enum cli_role role);
 /* The value that the role's service gets for a flag, or `otherwise`. */
 const char *cli_local_flag(const struct cli_local *h,
@@ -62,13 +63,13 @@ void cli_local_check_services(struct cli_local *h, enum cli_role role);
 void cli_local_check_agent(struct cli_local *h);
 /* Check that ZooKeeper can run at this address, and the master on that ZooKeeper. */
 void cli_local_check_zookeeper(struct cli_local *h, const char *address);
-/* The master's address, as --address and its flags choose it, or NULL. */
-const char *cli_local_chosen_address(const struct cli_local *h);
 /* End the checks. Returns the exit status. */
 int cli_local_verdict(const struct cli_local *h);
 
 /* Print the error of a step with files. Returns the exit status. */
 int cli_local_report(struct cli_session *s, int status, const struct mu_error *err);
+/* Warn if another program has a port of the gateway. The agent works without them. */
+void cli_local_describe_gateway(struct cli_local *h);
 /* Say which port the private network needs, and what this host lacks for it. Nothing of
  * that stops a join, because the other networks work without it. */
 void cli_local_describe_network(const struct cli_local *h, bool is_first_host);

@@ -17,7 +17,7 @@ const struct cli_command cli_area_setup[] = {
          "needs a password. Each NAME is an additional host name or address by which "
          "clients and other hosts reach this host. With --start, the command can be run "
          "again, and it also takes over a cluster with one master that runs already.",
-     .options = CLI_OPTIONS(CLI_DIR, CLI_START, CLI_ONE_PORT, CLI_TIMEOUT),
+     .options = CLI_OPTIONS(CLI_DIR, CLI_START, CLI_ADDRESS, CLI_ONE_PORT, CLI_TIMEOUT),
      .most = CLI_ANY_NUMBER,
      .first = CLI_TEXT,
      .rest = CLI_TEXT,
@@ -38,7 +38,7 @@ const struct cli_command cli_area_setup[] = {
      .summary = "make this host an agent of a secure cluster",
      .text = "In a cluster of 'muster init --start', this also starts the agent and "
              "waits for it, unless --dir is given. Run it again if it was interrupted.",
-     .options = CLI_OPTIONS(CLI_DIR, CLI_TIMEOUT),
+     .options = CLI_OPTIONS(CLI_DIR, CLI_ADDRESS, CLI_TIMEOUT),
      .least = 2,
      .most = 2,
      .first = CLI_TEXT,

@@ -258,6 +258,68 @@ int authority_issue(const char *ca_cert,
     return write_cert(cert, is_made, out_cert, err, "the host's certificate");
 }
 
+/* Returns the name as text, or NULL for a kind that authority_issue() does not write. */
+static char *format_name(const GENERAL_NAME *name)
+{
+    char text[INET6_ADDRSTRLEN];
+    if (name->type == GEN_DNS) {
+        return mu_xstrndup((const char *)ASN1_STRING_get0_data(name->d.dNSName),
+                           (size_t)ASN1_STRING_length(name->d.dNSName));
+    }
+    int len = name->type == GEN_IPADD ? ASN1_STRING_length(name->d.iPAddress) : 0;
+    return (len == 4 || len == 16) && inet_ntop(len == 4 ? AF_INET : AF_INET6,
+                                                ASN1_STRING_get0_data(name->d.iPAddress),
+                                                text, sizeof(text)) != NULL
+               ? mu_xstrdup(text)
+               : NULL;
+}
+
+static char *public_key_of(const char *key_text)
+{
+    EVP_PKEY *key = read_key(key_text, false);
+    BIO *bio = BIO_new(BIO_s_mem());
+    if (key != NULL) {
+        (void)PEM_write_bio_PUBKEY(bio, key); /* after an error, there is no text */
+    }
+    EVP_PKEY_free(key);
+    return take_text(bio);
+}
+
+int authority_add_name(const char *ca_cert,
+                       const char *ca_key,
+                       const char *cert_text,
+                       const char *key,
+                       const char *name,
+                       char **out_cert,
+                       struct mu_error *err)
+{
+    int status = start(err);
+    if (status < 0) {
+        return status;
+    }
+    mu_auto_free char *public_key = public_key_of(key);
+    X509 *cert = public_key != NULL ? read_cert(cert_text) : NULL;
+    if (cert == NULL) {
+        return fail(err, "the host's key or certificate");
+    }
+    GENERAL_NAMES *old = X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL);
+    char *names[NAMES_MAX + 1];
+    size_t count = 0;
+    for (int i = 0; i < sk_GENERAL_NAME_num(old) && count < NAMES_MAX; i++) {
+        names[count] = format_name(sk_GENERAL_NAME_value(old, i));
+        count += names[count] != NULL;
+    }
+    GENERAL_NAMES_free(old);
+    X509_free(cert);
+    names[count++] = mu_xstrdup(name);
+    status = authority_issue(ca_cert, ca_key, public_key, (const char *const *)names,
+                             count, out_cert, err);
+    while (count > 0) {
+        free(names[--count]);
+    }
+    return status;
+}
+
 bool authority_has_name(const char *cert_text, const char *name)
 {
     X509 *cert = start(NULL) == 0 ? read_cert(cert_text) : NULL;

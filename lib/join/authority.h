@@ -33,6 +33,16 @@ MU_NODISCARD int authority_issue(const char *ca_cert,
                                  char **out_cert,
                                  struct mu_error *err);
 
+/* Sign a host's certificate again, with one more name. `key` is the host's private key.
+ */
+MU_NODISCARD int authority_add_name(const char *ca_cert,
+                                    const char *ca_key,
+                                    const char *cert,
+                                    const char *key,
+                                    const char *name,
+                                    char **out_cert,
+                                    struct mu_error *err);
+
 /* Returns whether a certificate can have this host name or IP address. */
 bool authority_is_name(const char *name);
 

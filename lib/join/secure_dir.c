@@ -238,6 +238,22 @@ int secure_dir_sign(const char *dir,
                                         out_cert, err);
 }
 
+int secure_dir_add_name(const char *dir, const char *name, struct mu_error *err)
+{
+    mu_auto_free char *ca = NULL;
+    mu_auto_free char *ca_key = NULL;
+    mu_auto_free char *old = NULL;
+    mu_auto_free char *key = NULL;
+    mu_auto_free char *cert = NULL;
+    int status = secure_dir_read(dir, "ca.pem", &ca, err);
+    status = status < 0 ? status : secure_dir_read(dir, "ca.key", &ca_key, err);
+    status = status < 0 ? status : secure_dir_read(dir, "host.pem", &old, err);
+    status = status < 0 ? status : secure_dir_read(dir, "host.key", &key, err);
+    status =
+        status < 0 ? status : authority_add_name(ca, ca_key, old, key, name, &cert, err);
+    return status < 0 ? status : write_one(dir, "host.pem", cert, MODE_PUBLIC, err);
+}
+
 static int write_acls(const char *dir, struct mu_error *err)
 {
     json_t *file = json_pack("{s:b}", "permissive", true);
@@ -648,6 +664,18 @@ int secure_dir_configure(const char *dir,
     status = status < 0 ? status : add_flags(path, mu_buf_str(&flags), true, err);
     mu_buf_release(&flags);
     return status;
+}
+
+int secure_dir_set_flag(const char *config_dir,
+                        bool is_master,
+                        const char *name,
+                        const char *value,
+                        struct mu_error *err)
+{
+    mu_auto_free char *path =
+        mu_xasprintf("%s/%s.conf", config_dir, is_master ? "master" : "agent");
+    mu_auto_free char *line = mu_xasprintf("%s=%s\n", name, value);
+    return add_flags(path, line, false, err);
 }
 
 int secure_dir_end_gateway(const char *config_dir, struct mu_error *err)

@@ -73,6 +73,9 @@ MU_NODISCARD int secure_dir_sign(const char *dir,
                                  size_t name_count,
                                  char **out_cert,
                                  struct mu_error *err);
+/* On a master: add a name to the host's own certificate. Its key stays. */
+MU_NODISCARD int
+secure_dir_add_name(const char *dir, const char *name, struct mu_error *err);
 /* Return the files that another host gets, as an object {NAME: TEXT}. */
 MU_NODISCARD int secure_dir_export(const char *dir,
                                    bool is_master,
@@ -107,6 +110,12 @@ MU_NODISCARD int secure_dir_configure(const char *dir,
                                       bool is_master,
                                       const char *master,
                                       struct mu_error *err);
+/* Set one flag in master.conf or agent.conf. The value must be one word. */
+MU_NODISCARD int secure_dir_set_flag(const char *config_dir,
+                                     bool is_master,
+                                     const char *name,
+                                     const char *value,
+                                     struct mu_error *err);
 /* Switch that --gateway off. */
 MU_NODISCARD int secure_dir_end_gateway(const char *config_dir, struct mu_error *err);
 

@@ -103,7 +103,7 @@ def an_open_cluster_becomes_managed(h1, h2):
 
 def the_first_token_starts_zookeeper(h1):
     (h1.root / "usr/share/java").unlink()
-    refused(h1, "muster master token host2 --address=10.78.0.99", "apt install zookeeper", "not in", "no address of this host")
+    refused(h1, "muster master token host2 --address=10.78.0.99", "apt install zookeeper", "no address of this host")
     (h1.root / "usr/share/java").symlink_to("/usr/share/java")
     interrupt(h1, "muster master token host2", ["secure/masters/trust.pem"], ["restart muster-master"])
     join = invite(h1, "master", "host2")

@@ -478,7 +478,7 @@ void membership_problems(const struct membership_facts *f,
                          const void *arg)
 {
     const struct roster *r = f->roster;
-    char text[2 * MEMBERSHIP_TEXT_MAX + 200];
+    char text[3 * MEMBERSHIP_TEXT_MAX + 200];
     struct membership_step step;
     uint32_t voters = size_of(membership_seated(r, ROSTER_VOTING));
     bool is_explained = false;
@@ -489,6 +489,13 @@ void membership_problems(const struct membership_facts *f,
             (void)snprintf(text, sizeof(text),
                            "%s. If it will not come back, run 'muster master remove %s'",
                            step.text, m->host);
+            if ((f->up & BIT(i)) == 0) {
+                size_t len = strlen(text);
+                (void)snprintf(text + len, sizeof(text) - len,
+                               ". If it has lost that address, run 'muster master token "
+                               "%s', and the join on it with --replace=%s --address=NEW",
+                               m->host, m->host);
+            }
             char key[300];
             (void)snprintf(key, sizeof(key), "host/%s", m->host);
             cb(arg, key, text);
