@@ -20,7 +20,6 @@
 #include "cli/connection/client.h"
 #include "cli/connection/host_config.h"
 #include "cli/exit_status.h"
-#include "cli/host/address.h"
 #include "cli/host/systemctl.h"
 #include "cli/session.h"
 #include "system/file.h"
@@ -360,7 +359,7 @@ void cli_local_check_zookeeper(struct cli_local *h, const char *address)
     }
     check_unit(h, unit);
     /* Behind NAT, ZooKeeper listens on all addresses. */
-    const char *inner = cli_address_is_on_link(address) ? address : "0.0.0.0";
+    const char *inner = try_port(address, 0) == 0 ? address : "0.0.0.0";
     check_port(h, unit, "127.0.0.1", 2181, "");
     check_port(h, unit, inner, 2888, "");
     check_port(h, unit, inner, 3888, "");
