@@ -485,7 +485,7 @@ static void check_move(struct join *j, const struct roster_member *own)
     if (!is_replaced(j, own)) {
         cli_local_lack(j->h,
                        "The other masters know this one at %s. To give it another "
-                       "address, add --replace=%s --address=%s. Its tasks keep running.",
+                       "address, add --replace=%s --address=%s.",
                        own->address, own->host, j->offer != NULL ? j->address : "NEW");
         return;
     }

@@ -107,8 +107,9 @@ def a_taken_port_is_named(host, command):
     wait(lambda: "haproxy" in host.run("ss -Hltnp sport = 80"), "the gateway takes the free port", every=0.5)
 
 
-def reboot(host):
+def reboot(host, meanwhile):
     host.stop()
+    meanwhile()
     host.run("; ".join(f"systemctl start {unit}" for unit in host.enabled()))
 
 
@@ -128,8 +129,7 @@ def two_cards(site):
     hosts_reach_each_other([h1, h2])
     work = naps(h1)
 
-    network.renumber(h2, 12)
-    reboot(h2)
+    reboot(h2, lambda: network.renumber(h2, 12))
     wait(lambda: "waits for the address 10.78.0.2" in log_of(h2, "muster-agent"), "the agent names its lost address")
     refused(h2, f"{join} --address={h2.ip}", "needs a new token")
     join = invite(h1, "agent", "host2")
@@ -181,8 +181,7 @@ def three_masters(network, h1, h2):
     work = naps(h1)
 
     old = h3.ip
-    network.renumber(h3, 13)
-    reboot(h3)
+    reboot(h3, lambda: network.renumber(h3, 13))
     wait(lambda: "--replace=host3 --address=NEW" in h1.run("muster status", code=None), "the status names the remedy", every=0.5)
     if isinstance(network, TwoCards):
         wait(lambda: f"waits for the address {old}" in log_of(h3, "muster-zookeeper"), "ZooKeeper names the lost address")
