@@ -171,6 +171,7 @@ static void apply_to(const json_t *settings,
 {
     const json_t *authority = plug_get(settings, SETTINGS.authority);
     const char *zone = n->name;
+    MU_ASSERT(zone != NULL);
     while (zone != NULL &&
            json_object_get(plug_get(settings, SETTINGS.zones), zone) == NULL) {
         zone = strchr(zone, '.') != NULL ? strchr(zone, '.') + 1 : NULL;
