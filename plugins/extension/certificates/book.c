@@ -99,8 +99,10 @@ json_t *crt_served(const struct crt_book *b, const struct crt_name *n)
     }
     /* A wildcard that covers the name no more still serves it until its own order ends.
      */
-    bool fills_gap =
-        end_ms(n->certificate) <= b->now_ms && end_ms(w->certificate) > b->now_ms;
+    bool is_lacking =
+        end_ms(n->certificate) <= b->now_ms || (crt_is_from(n->certificate, "staging") &&
+                                                crt_is_from(w->certificate, "ordered"));
+    bool fills_gap = is_lacking && end_ms(w->certificate) > b->now_ms;
     return crt_is_from(w->certificate, "own") || n->is_covered || fills_gap
                ? w->certificate
                : n->certificate;
@@ -435,11 +437,15 @@ static void advance(struct crt_book *b,
     }
 }
 
-/* The name that has waited longest comes first, so that failing names starve no other. */
+/* The name that has waited longest comes first, so that failing names starve no other.
+ * But one order of a wildcard may spare the orders of all names below it. */
 static int by_wait(const void *left, const void *right)
 {
     const struct crt_name *l = *(struct crt_name *const *)left;
     const struct crt_name *r = *(struct crt_name *const *)right;
+    if ((l->name[0] == '*') != (r->name[0] == '*')) {
+        return l->name[0] == '*' ? -1 : 1;
+    }
     int64_t gap_ms = later_of(l->due_ms, l->check_ms) - later_of(r->due_ms, r->check_ms);
     return gap_ms == 0 ? strcmp(l->name, r->name) : gap_ms < 0 ? -1 : 1;
 }

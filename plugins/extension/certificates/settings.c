@@ -189,8 +189,8 @@ static void apply_to(const json_t *settings,
     if (needs && !n->is_impossible && n->name[0] == '*' && zone == NULL) {
         n->obstacle = "a wildcard needs a DNS provider: see 'muster help https dns'";
     } else if (needs && !n->is_impossible && b->is_staging &&
-               crt_is_from(n->certificate, "ordered") &&
-               plug_get_number(n->certificate, CERTIFICATE.until) > b->now_ms) {
+               crt_is_from(crt_served(b, n), "ordered") &&
+               plug_get_number(crt_served(b, n), CERTIFICATE.until) > b->now_ms) {
         n->obstacle = "browsers would not trust the new certificate: run 'muster "
                       "https enable' without --staging";
     } else if (needs && !n->is_impossible && crt_is_blank(n) &&

@@ -511,6 +511,46 @@ static void a_wildcard_covers_its_names_while_it_is_sound(void **state)
     assert_ptr_equal(crt_served(&w.book, n), n->certificate);
 }
 
+static struct crt_name *want(const char *name)
+{
+    (void)json_object_set_new(w.wanted, name,
+                              json_integer((json_int_t)json_object_size(w.wanted)));
+    return crt_name_add(&w.book, name);
+}
+
+static void staging_replaces_no_trusted_wildcard(void **state)
+{
+    (void)state;
+    begin(1, 0);
+    struct crt_name *wildcard = want("*.zone.org"), *bare = want("a.zone.org"),
+                    *tried = want("b.zone.org");
+    crt_set(&w.book, tried, certificate_from("staging"));
+    crt_set(&w.book, wildcard, certificate_from("ordered"));
+    (void)json_object_set_new(json_object_get(w.settings, "authority"), "directory",
+                              json_string(CRT_STAGING));
+    crt_settings_apply(w.settings, w.wanted, &w.book);
+    pass(HOUR);
+    assert_int_equal(w.orders, 0);
+    assert_ptr_equal(crt_served(&w.book, bare), wildcard->certificate);
+    assert_ptr_equal(crt_served(&w.book, tried), wildcard->certificate);
+}
+
+static void a_wildcard_tries_again_before_the_names_below_it(void **state)
+{
+    (void)state;
+    begin(1, 0);
+    (void)want("*.zone.org");
+    w.sites[0] = REFUSED;
+    crt_settings_apply(w.settings, w.wanted, &w.book);
+    pass(0);
+    w.sites[0] = GOOD;
+    (void)want("a.zone.org");
+    crt_settings_apply(w.settings, w.wanted, &w.book);
+    pass(16 * MINUTE);
+    assert_in_range(w.orders, 2, 3);
+    assert_int_equal(w.log[1].name, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -534,6 +574,8 @@ int main(void)
         cmocka_unit_test(endless_advice_to_renew_is_slowed_down),
         cmocka_unit_test(retry_after_outlasts_impatience_and_a_leader),
         cmocka_unit_test(a_wildcard_covers_its_names_while_it_is_sound),
+        cmocka_unit_test(staging_replaces_no_trusted_wildcard),
+        cmocka_unit_test(a_wildcard_tries_again_before_the_names_below_it),
     };
     return cmocka_run_group_tests(tests, NULL, end);
 }
