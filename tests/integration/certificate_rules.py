@@ -5,6 +5,7 @@ import pathlib
 import socket
 import ssl
 import subprocess
+import tempfile
 import time
 
 import cluster
@@ -41,6 +42,26 @@ def the_time_of_a_refusal_is_found():
         ca.refusals = {"order-plz": refusal(400, "rejectedIdentifier", retry_after=HOURS_28)}
         got = order("a.example.org")
         check(got["wait"] == got["retry_at"] == 0 and "DEBUG" not in got["quote"], "another refusal has no time", got)
+
+
+def only_the_ca_names_a_time():
+    """The lines have the forms of lego 4 and 5. lego's client for deSEC logs its waits as the client for the CA does."""
+    with tempfile.TemporaryDirectory() as name:
+        lego = pathlib.Path(name, "lego")
+
+        def order(line, then):
+            lego.write_text(f"#!/bin/sh\n[ $1 = --version ] && exit\necho '{line}'\n{then}\nexit 1\n")
+            lego.chmod(0o755)
+            return step("order", name="a.example.org", account="key", email="ops@example.org", directory="https://127.0.0.1:1/dir", lego=str(lego))
+
+        for form in ("2026/01/01 00:00:00 [DEBUG] POST {} (status: 429): retrying in 45s (4 left)",
+                     'time=2026-01-01T00:00:00.000Z level=DEBUG msg="retrying request" request="POST {} (status: 429)" timeout=45s remaining=4'):
+            got = order(form.format("https://127.0.0.1:1/order"), "sleep 600")
+            check(got["wait"] == 45000, "lego does not sleep through a wait of the CA", got)
+            got = order(form.format("https://127.0.0.1:2/rrsets"), "sleep 0.2; echo 2026/01/01 00:00:45 it went on")
+            check(got["wait"] == 0 and got.get("quote") == "it went on", "lego may wait for a DNS provider", got)
+        got = order('2026/01/01 00:00:00 acme: error: 403 :: urn:ietf:params:acme:error:unauthorized :: Invalid response: "retry after 2100-01-01 00:00:00"', "")
+        check(got["retry_at"] == 0 and "wrong answer" in got["failure"], "a page that the CA quotes holds no name back", got)
 
 
 def only_a_delegation_is_followed():
@@ -121,4 +142,5 @@ def a_cluster_follows_the_ca():
 if __name__ == "__main__":
     for variable in [name for name in os.environ if name.lower().endswith("_proxy")]:
         del os.environ[variable]
-    cluster.main(the_time_of_a_refusal_is_found, a_cluster_follows_the_ca, *cluster.if_long(only_a_delegation_is_followed, each_lego_is_called_in_its_way))
+    cluster.main(the_time_of_a_refusal_is_found, only_the_ca_names_a_time, a_cluster_follows_the_ca,
+                 *cluster.if_long(only_a_delegation_is_followed, each_lego_is_called_in_its_way))

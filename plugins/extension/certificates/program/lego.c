@@ -360,7 +360,8 @@ json_t *crt_order(const json_t *input)
     struct crt_job j = {.input = input,
                         .folder = folder,
                         .limit_ms = (uint64_t)CRT_ORDER_SECONDS * 1000,
-                        .log = {.errors = {.max = CRT_LOG_MAX}}};
+                        .log = {.directory = plug_get_text(input, INPUT.directory),
+                                .errors = {.max = CRT_LOG_MAX}}};
     json_t *answer = crt_lego_find(input, &j.lego);
     if (answer != NULL) {
         free(j.lego.path);

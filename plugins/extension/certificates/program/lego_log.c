@@ -24,6 +24,14 @@ static const char *behind(const char *text, const char *mark)
     return at != NULL ? at + strlen(mark) : "";
 }
 
+/* The first URL of the CA's server in the text, or NULL. */
+static const char *find_url(const char *text, const char *directory)
+{
+    size_t len = strlen(directory) - strlen(behind(behind(directory, "//"), "/"));
+    mu_auto_free char *server = mu_xstrndup(directory, len);
+    return strstr(text, server);
+}
+
 /* The whole seconds of a duration as Go prints it, such as 28h0m1.5s or 500ms. */
 static int64_t duration_ms(const char *text)
 {
@@ -55,7 +63,8 @@ void crt_log_add(struct crt_log *log, const char *line)
         log->is_in_progress =
             !begins_with(line, "ERROR") && strstr(line, "Cloudflare: ") == NULL;
     }
-    if (duration_ms(wait) > OWN_WAIT_MAX_MS) {
+    /* The clients of some DNS providers log their waits in the same words. */
+    if (duration_ms(wait) > OWN_WAIT_MAX_MS && find_url(line, log->directory) != NULL) {
         log->wait_ms = duration_ms(wait);
     }
     /* Before lego repeats a request, only a warning has the CA's words. */
@@ -113,11 +122,12 @@ static const char *cause_of(const char *words)
     return causes[i][1];
 }
 
-/* Let's Encrypt repeats its Retry-After as "retry after 2026-01-02 03:04:05 UTC". */
+/* Let's Encrypt repeats its Retry-After as "retry after 2026-01-02 03:04:05 UTC". Other
+ * errors may quote a site or a DNS provider, so only the first error's type counts. */
 static int64_t written_time_ms(const char *words)
 {
-    const char *at = behind(words, "retry after ");
-    if (strlen(at) < 19) {
+    const char *error = behind(words, "acme:error:"), *at = behind(error, "retry after ");
+    if (!begins_with(error, "rateLimited") || strlen(at) < 19) {
         return 0;
     }
     mu_auto_free char *text = mu_xasprintf("%.10sT%.8sZ", at, at + 11);
@@ -128,10 +138,7 @@ static int64_t written_time_ms(const char *words)
 /* lego 4.9 drops all headers of an answer, so ask the same URL for its Retry-After. */
 static int64_t asked_wait_ms(const json_t *input, const char *words)
 {
-    const char *directory = plug_get_text(input, INPUT.directory);
-    size_t len = strlen(directory) - strlen(behind(behind(directory, "//"), "/"));
-    mu_auto_free char *server = mu_xstrndup(directory, len);
-    const char *at = strstr(words, server);
+    const char *at = find_url(words, plug_get_text(input, INPUT.directory));
     if (at == NULL ||
         (strstr(words, " 429 ") == NULL && strstr(words, " 503 ") == NULL)) {
         return 0;

@@ -12,9 +12,10 @@
 enum { CRT_LOG_MAX = 256 * 1024 };
 
 struct crt_log {
-    struct mu_buf errors; /* without lego's progress and advice */
-    bool is_in_progress;  /* the last line with a time was no error */
-    int64_t wait_ms;      /* not 0: lego sleeps this long, because the CA has said so */
+    const char *directory; /* the CA's URL */
+    struct mu_buf errors;  /* without lego's progress and advice */
+    bool is_in_progress;   /* the last line with a time was no error */
+    int64_t wait_ms;       /* not 0: lego sleeps this long, because the CA has said so */
 };
 
 void crt_log_add(struct crt_log *log, const char *line);
