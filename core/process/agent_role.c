@@ -22,6 +22,7 @@
 #include "process/plugin_life.h"
 #include "process/version.h"
 #include "system/file.h"
+#include "system/host_address.h"
 
 /* If no leader is known, the agent keeps its last master. That master may still work
  * while only ZooKeeper is unreachable. */
@@ -200,6 +201,7 @@ static struct agent_config machine_config(const struct roles *r,
         .lacks_executor_api = !transports->has_executor_api,
         .environment = *environment,
         .has_local_ip = !mu_flags_is_set(f, "advertise_ip") ||
+                        host_address_is_local(rt->options->advertise_ip) ||
                         strcmp(rt->options->advertise_ip, rt->options->listen_ip) == 0,
     };
 }

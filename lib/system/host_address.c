@@ -1,6 +1,7 @@
 /* See host_address.h. */
 #include "system/host_address.h"
 
+#include <ifaddrs.h>
 #include <net/if.h>
 #include <net/route.h>
 #include <netinet/in.h>
@@ -109,4 +110,21 @@ char *host_address_find(void)
     free(interfaces);
     free(ips);
     return out;
+}
+
+bool host_address_is_local(const char *ip)
+{
+    struct ifaddrs *all = NULL;
+    if (getifaddrs(&all) < 0) {
+        return false;
+    }
+    bool is_found = false;
+    for (const struct ifaddrs *i = all; i != NULL && !is_found; i = i->ifa_next) {
+        char text[INET6_ADDRSTRLEN];
+        is_found = i->ifa_addr != NULL &&
+                   uv_ip_name(i->ifa_addr, text, sizeof(text)) == 0 &&
+                   strcmp(text, ip) == 0;
+    }
+    freeifaddrs(all);
+    return is_found;
 }

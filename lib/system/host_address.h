@@ -1,8 +1,9 @@
 /* Finds the address at which other hosts reach this host. Muster calls this module only
- * during start-up, and only if no flag sets the address. */
+ * during start-up. */
 #ifndef MU_SYSTEM_HOST_ADDRESS_H
 #define MU_SYSTEM_HOST_ADDRESS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /* An interface with its IPv4 address. It is never a loopback address. */
@@ -21,5 +22,7 @@ const char *host_address_pick(const char *routes,
 /* Apply host_address_pick() to the routes and interfaces of this host. Return "127.0.0.1"
  * if the host has no other address. The caller frees the result. */
 char *host_address_find(void);
+/* Does an interface have this address, even one that has no carrier yet? */
+bool host_address_is_local(const char *ip);
 
 #endif
