@@ -50,8 +50,12 @@ static int relist(const struct cli_local *h, const char *address, struct mu_erro
     __attribute__((cleanup(roster_release))) struct roster r = {0};
     uint32_t id = 0;
     int status = roster_dir_read(h->secure, &r, &id, err);
-    if (status < 0 || id == 0 || strcmp(roster_get(&r, id)->address, address) == 0) {
+    if (status < 0 || id == 0) {
         return status == -ENOENT ? 0 : status;
+    }
+    if (strcmp(roster_get(&r, id)->address, address) == 0) {
+        /* An earlier run may have ended between the roster and the services' files. */
+        return roster_dir_install(h->secure, &r, err);
     }
     if (r.count > 1) {
         return mu_fail(err, MU_E_CONFLICT, "another master has joined meanwhile");

@@ -13,8 +13,8 @@ from cluster import check, wait
 from managed_joins import invite, refused, states, work_of
 
 NAP = {"id": "/nap", "cmd": "exec sleep 1000", "cpus": 0.1, "mem": 16, "everyHost": True, "networks": [{"mode": "container", "name": "muster"}]}
-DB = {"id": "/db", "cmd": "hostname >>data/hosts; exec python3 -m http.server -d data $PORT0", "cpus": 0.1, "mem": 64, "portDefinitions": [{"port": 0}],
-      "healthChecks": [{"protocol": "TCP", "intervalSeconds": 1, "timeoutSeconds": 1}],
+DB = {"id": "/db", "cmd": "echo $LIBPROCESS_IP >data/ip; hostname >>data/hosts; exec python3 -m http.server -d data $PORT0",
+      "cpus": 0.1, "mem": 64, "portDefinitions": [{"port": 0}], "healthChecks": [{"protocol": "TCP", "intervalSeconds": 1, "timeoutSeconds": 1}],
       "container": {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}]}}
 
 
@@ -96,6 +96,8 @@ def a_volume_moves(master, hosts):
     target = next(host for host in reversed(hosts) if host.name != first)
     master.run(f"muster volume move /db --to={target.name}")
     wait(lambda: [path.read_text().split() for path in target.root.glob("agent/volumes/**/hosts")] == [[first, target.name]], "the data has moved")
+    told = next(target.root.glob("agent/volumes/**/ip")).read_text().strip()
+    check(told == ("" if hasattr(target, "inner") else target.ip), "a task gets LIBPROCESS_IP if it can listen there", told)
 
 
 def a_taken_port_is_named(host, command):
@@ -159,8 +161,14 @@ def behind_nat(site):
 def the_only_master_moves(network, h1, h2):
     work = naps(h1)
     invite(h1, "master", "unused")
+    settings = h1.secure / "masters/settings"
+    before = settings.read_text()
     network.renumber(h1, 11)
     h1.run(f"muster init --start --address={h1.ip}")
+    h1.run("systemctl stop muster-master; systemctl stop muster-zookeeper")
+    settings.write_text(before)  # as if the command had ended before it wrote this file
+    h1.run(f"muster init --start --address={h1.ip}")
+    check(f"address={h1.ip}\n" in settings.read_text(), "a second run completes the first")
     h2.run(invite(h1, "agent", "host2"))
     hosts_reach_each_other([h1, h2])
     check(naps(h1) == work, "no task has restarted")
@@ -176,6 +184,8 @@ def three_masters(network, h1, h2):
     refused(h2, f"{join} --replace=host2 --address=10.78.0.77", "sees this host")
     text = h3.run(f"{join} --address={h3.ip}")
     check("3 voting masters, and 1 may fail" in text, "the masters reach each other", text)
+    clients = h3.run("ss -Hltn sport = 2181")
+    check(clients.count("127.0.0.1") == len(clients.splitlines()) == 1, "ZooKeeper serves clients only on loopback", clients)
     hosts_reach_each_other(hosts)
     wait(lambda: [task[2] for task in naps(h1)] == ["running"] * 3, "the new host has its task", every=0.5)
     work = naps(h1)
