@@ -93,6 +93,8 @@ def a_registry_with_a_password_gets_the_credentials_of_the_app():
 
 def a_registry_with_tokens_counts_one_pull():
     """The front follows the "Token Authentication Specification" of CNCF's Distribution. Docker Hub counts each GET of a manifest ("Pull usage and limits")."""
+    named, wrong = [], None
+
     class Front(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
             given = self.headers["Authorization"]
@@ -106,6 +108,9 @@ def a_registry_with_tokens_counts_one_pull():
                 with contextlib.closing(http.client.HTTPConnection(r.host)) as behind:
                     behind.request(self.command, self.path, headers={"Accept": ", ".join(self.headers.get_all("Accept", ["*/*"]))})
                     got = behind.getresponse()
+                    named.append(got.headers["Docker-Content-Digest"] if "/manifests/" in self.path else None)
+                    if wrong and self.command == "HEAD":
+                        got.headers.replace_header("Docker-Content-Digest", wrong)
                     self.answer(got.status, got.headers, got.read())
 
         do_HEAD = do_GET
@@ -129,6 +134,11 @@ def a_registry_with_tokens_counts_one_pull():
             check(run(c, name, image, archive, forcePullImage=True) == "from the image\n", "the task runs")
         check(len(fetched_manifests(r)) == 1, "the manifest is fetched once", fetched_manifests(r))
         check("cannot be pulled" in failure_of(c, "none", image, forcePullImage=True), "a forced pull without credentials is refused")
+        r.push(save_oci(r.dir / "b.tar", {"b:1": layers_of("other")}), "team/app:2", "--all", "--preserve-digests", form="oci-archive")
+        before = len(named)
+        check(run(c, "other", f"{host}/team/app:2", archive) == "other", "another image runs")
+        wrong = named[before]
+        check(run(c, "pinned", f"{host}/team/app@{named[0]}", archive, forcePullImage=True) == "from the image\n", "a registry cannot replace the digest in a name")
         front.shutdown()
 
 

@@ -156,7 +156,12 @@ static void on_head_answer(void *arg, const struct mu_http_answer *answer)
                             ? mu_http_header_get(answer->headers, answer->header_count,
                                                  "Docker-Content-Digest")
                             : NULL;
-    h->cb(h->arg, named != NULL && nat_digest_find(named, digest) ? digest : NULL);
+    /* Nothing proves this header, so it must not replace a digest in the image's name. */
+    char wanted[NAT_DIGEST_SIZE];
+    bool is_good =
+        named != NULL && nat_digest_find(named, digest) &&
+        (!nat_digest_find(strrchr(h->url, '/'), wanted) || strcmp(wanted, digest) == 0);
+    h->cb(h->arg, is_good ? digest : NULL);
     head_free(h);
 }
 
