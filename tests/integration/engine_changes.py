@@ -90,6 +90,8 @@ def a_network_of_an_older_engine_serves_until_it_is_unused(c):
     options = {"name": "muster-wait", "inhibit_ipv4": "true", "enable_ip_masquerade": "false", "enable_icc": "false"}
     old = docker("POST", "/networks/create", {"Name": "muster-private", "IPAM": {"Config": [{"Subnet": RANGE, "Gateway": "10.56.0.1"}]},
                                               "Options": {f"com.docker.network.bridge.{key}": value for key, value in options.items()}})[1]["Id"]
+    own_rule = ["PREROUTING", "-d", RANGE, "-p", "sctp", "-j", "DROP"]
+    raw("-I", *own_rule)
     survivor = docker("POST", "/containers/create", {"Image": "busybox", "Cmd": ["sleep", "100000"], "HostConfig": {"NetworkMode": "muster-private"},
                                                      "NetworkingConfig": {"EndpointsConfig": {"muster-private": {"IPAMConfig": {"IPv4Address": "10.63.0.2"}}}}})[1]["Id"]
     check(docker("POST", f"/containers/{survivor}/start")[0] == 204, "a container holds the old network")
@@ -98,7 +100,9 @@ def a_network_of_an_older_engine_serves_until_it_is_unused(c):
     if not is_new:
         raw("-A", *drop)
     wait(lambda: reaches(peer, web), "packets arrive")
-    check(PASS in raw("-S") and "DROP" in raw("-S"), "they pass the engine's rule", raw("-S"))
+    rules = raw("-S")
+    check(0 < rules.find("sctp") < rules.find(PASS) < rules.find("muster-wait -j DROP"), "they pass the engine's rule, but not the operator's before it", rules)
+    raw("-D", *own_rule)
     check(docker("GET", "/networks/muster-private")[1]["Id"] == old and "lastTaskFailure" not in c.app("shop/web"), "nothing was stopped or has failed")
     if not is_new:
         raw("-D", *drop)

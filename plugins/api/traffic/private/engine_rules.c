@@ -20,6 +20,7 @@ enum { LISTING_MAX = 16 * 1024 * 1024 };
 
 struct raw_chain {
     bool has_drop;
+    unsigned earlier;  /* the operator's rules before the first of the engine */
     char pass[32];     /* the range of our rule. Empty: there is none */
     bool is_pass_late; /* it comes behind a rule of the engine */
 };
@@ -35,19 +36,29 @@ static int read_raw_chain(struct raw_chain *out, struct mu_error *err)
         if (strstr(line, NOT_FROM_BRIDGE "-j ACCEPT") != NULL &&
             sscanf(line, "-A PREROUTING -d %31s", out->pass) == 1) {
             out->is_pass_late = out->has_drop;
-        } else if (strstr(line, NOT_FROM_BRIDGE) != NULL) {
-            out->has_drop |= strstr(line, " -j DROP") != NULL;
+        } else if (strncmp(line, "-A ", strlen("-A ")) == 0) {
+            out->has_drop |=
+                strstr(line, NOT_FROM_BRIDGE) != NULL && strstr(line, " -j DROP") != NULL;
+            out->earlier += !out->has_drop;
         }
     }
     return rc;
 }
 
-static int change_pass(const char *verb, const char *range, struct mu_error *err)
+#define IN_RAW "iptables", "-w", "2", "-t", "raw"
+#define PASS_RULE(range) "-d", range, "!", "-i", PRV_WAITING_BRIDGE, "-j", "ACCEPT"
+
+static int insert_pass(const char *range, unsigned earlier, struct mu_error *err)
 {
-    const char *const argv[] = {"iptables", "-w",     "2",          "-t",
-                                "raw",      verb,     "PREROUTING", "-d",
-                                range,      "!",      "-i",         PRV_WAITING_BRIDGE,
-                                "-j",       "ACCEPT", NULL};
+    mu_auto_free char *place = plug_format("%u", earlier + 1);
+    const char *const argv[] = {IN_RAW,           "-I", "PREROUTING", place,
+                                PASS_RULE(range), NULL};
+    return trf_program_run(argv, NULL, NULL, err);
+}
+
+static int delete_pass(const char *range, struct mu_error *err)
+{
+    const char *const argv[] = {IN_RAW, "-D", "PREROUTING", PASS_RULE(range), NULL};
     return trf_program_run(argv, NULL, NULL, err);
 }
 
@@ -64,10 +75,10 @@ static void settle_pass(struct prv_engine_rules *e, const char *range)
     e->has_pass = chain.pass[0] != '\0';
     bool fits = is_wanted && !chain.is_pass_late && strcmp(chain.pass, range) == 0;
     if (e->has_pass && !fits) {
-        e->has_pass = change_pass("-D", chain.pass, &err) < 0;
+        e->has_pass = delete_pass(chain.pass, &err) < 0;
     }
     if (is_wanted && !fits) {
-        int rc = change_pass("-I", range, &err);
+        int rc = insert_pass(range, chain.earlier, &err);
         e->has_pass |= rc == 0;
         if (rc < 0) {
             e->status = mu_fail(&e->error, rc, CUT_OFF ", and %.200s. " REMEDY, err.text);
