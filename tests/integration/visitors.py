@@ -106,7 +106,8 @@ def each_stays(browsers, *versions):
 
 @contextlib.contextmanager
 def browsing(browsers, leaving):
-    """Only a page of the version that leaves may miss its script, because its last instance does not leave both gateways at once."""
+    """Only a page of the version that leaves may miss its script, because its last instance does not leave both gateways at once.
+    That can happen many times: a gateway lags for seconds if HAProxy leaves a question unanswered after a reload."""
     done = threading.Event()
 
     def browse():
