@@ -462,6 +462,9 @@ void prl_problems(const struct prl_network *n, struct mu_strings *out)
 
 static void advise_on_ipv6(const struct prl_network *n, struct mu_strings *out)
 {
+    if (n->feed == NULL) {
+        return;
+    }
     struct group spared = {0};
     mu_map_foreach (e, svl_feed_peers(n->feed)) {
         if (((const struct svl_peer *)e->value)->spares_ipv6) {
