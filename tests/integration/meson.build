@@ -206,7 +206,7 @@ scripts = [
     ['volume_moves', 600, 'root docker debian_13'],
     ['volume_story', 900, 'root docker debian_13'],
     ['volumes', 300, 'root docker docker_28'],
-    ['visitors', 300, 'root debian_13'],
+    ['gateway_visitors', 300, 'root debian_13'],
     ['watching_story', 600, 'root zookeeper debian_13'],
     ['without_root', 600, 'root zookeeper'],
     ['zk_access', 600, 'root zookeeper'],
