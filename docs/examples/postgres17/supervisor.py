@@ -173,8 +173,11 @@ class Supervisor:
             return None if has_standby(status) else "is the primary, but writes wait for a standby"
         self.has_set_password = False
         if status.get("replication_state") == "streaming":
+            # A stuck standby streams for a moment at each try, so only its place in the quorum proves progress.
+            if not status.get("quorum_standby"):
+                return "catches up with the primary"
             self.position = None
-            return None if status.get("quorum_standby") else "catches up with the primary"
+            return None
         self.renew_if_stuck()
         return f"follows no primary (PostgreSQL: {status.get('state', 'not started')})"
 
