@@ -77,7 +77,8 @@ static void withdraw(struct trf_range range)
 {
     char id[] = "/web", member[] = "/web open", ip[] = "10.56.1.2";
     char tcp[] = "0", udp[] = SVC_UDP_PREFIX "1";
-    struct svc_endpoint ends[] = {{id, tcp, ip, 80, 0}, {id, udp, ip, 53, 0}};
+    struct svc_endpoint ends[] = {{.service = id, .port_id = tcp, .ip = ip, .port = 80},
+                                  {.service = id, .port_id = udp, .ip = ip, .port = 53}};
     const struct svc_instance i = {.id = id,
                                    .service = id,
                                    .member = member,
