@@ -7,7 +7,7 @@
 #     env      more variables
 scripts = [
     ['access', 300, 'root docker'],
-    ['addresses', 600, 'root'],
+    ['addresses', 900, 'root'],
     ['agent_channels', 600, 'root zookeeper', {'script': 'channels'}],
     ['agent_extensions', 300, 'root'],
     ['agent_operator_api', 300, 'root docker'],
