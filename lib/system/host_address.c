@@ -1,6 +1,7 @@
 /* See host_address.h. */
 #include "system/host_address.h"
 
+#include <arpa/inet.h>
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <net/route.h>
@@ -8,8 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <uv.h>
 
 #include "base/alloc.h"
 #include "system/file.h"
@@ -80,23 +79,43 @@ const char *host_address_pick(const char *routes,
     return count > 0 ? interfaces[0].ip : NULL;
 }
 
+/* The command line links this file, and has no libuv. */
+static bool format_address(const struct sockaddr *a, char *out, socklen_t size)
+{
+    if (a == NULL || (a->sa_family != AF_INET && a->sa_family != AF_INET6)) {
+        return false;
+    }
+    const struct sockaddr_in *v4 = (const void *)a;
+    const struct sockaddr_in6 *v6 = (const void *)a;
+    const void *bytes = a->sa_family == AF_INET ? (const void *)&v4->sin_addr
+                                                : (const void *)&v6->sin6_addr;
+    return inet_ntop(a->sa_family, bytes, out, size) != NULL;
+}
+
+static bool is_candidate(const struct ifaddrs *i)
+{
+    const unsigned working = IFF_UP | IFF_RUNNING;
+    return (i->ifa_flags & (working | IFF_LOOPBACK)) == working && i->ifa_addr != NULL &&
+           i->ifa_addr->sa_family == AF_INET && strcmp(i->ifa_name, FLOATING_LABEL) != 0;
+}
+
 char *host_address_find(void)
 {
-    uv_interface_address_t *list = NULL;
-    int count = 0;
-    if (uv_interface_addresses(&list, &count) != 0) {
+    struct ifaddrs *all = NULL;
+    if (getifaddrs(&all) < 0) {
         return mu_xstrdup("127.0.0.1");
     }
-    struct host_interface *interfaces =
-        mu_xcalloc((size_t)count + 1, sizeof(*interfaces));
-    char(*ips)[INET_ADDRSTRLEN] = mu_xcalloc((size_t)count + 1, sizeof(*ips));
+    size_t count = 0;
+    for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
+        count++;
+    }
+    struct host_interface *interfaces = mu_xcalloc(count + 1, sizeof(*interfaces));
+    char(*ips)[INET_ADDRSTRLEN] = mu_xcalloc(count + 1, sizeof(*ips));
     size_t used = 0;
-    for (int i = 0; i < count; i++) {
-        const uv_interface_address_t *a = &list[i];
-        if (!a->is_internal && a->address.address4.sin_family == AF_INET &&
-            strcmp(a->name, FLOATING_LABEL) != 0 &&
-            uv_ip4_name(&a->address.address4, ips[used], sizeof(ips[used])) == 0) {
-            interfaces[used] = (struct host_interface){a->name, ips[used]};
+    for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
+        if (is_candidate(i) &&
+            format_address(i->ifa_addr, ips[used], sizeof(ips[used]))) {
+            interfaces[used] = (struct host_interface){i->ifa_name, ips[used]};
             used++;
         }
     }
@@ -106,7 +125,7 @@ char *host_address_find(void)
     int status = file_read_text("/proc/net/route", ROUTES_MAX, &routes, &err);
     const char *ip = host_address_pick(status < 0 ? "" : routes, interfaces, used);
     char *out = mu_xstrdup(ip != NULL ? ip : "127.0.0.1");
-    uv_free_interface_addresses(list, count);
+    freeifaddrs(all);
     free(interfaces);
     free(ips);
     return out;
@@ -121,9 +140,8 @@ bool host_address_is_local(const char *ip)
     bool is_found = false;
     for (const struct ifaddrs *i = all; i != NULL && !is_found; i = i->ifa_next) {
         char text[INET6_ADDRSTRLEN];
-        is_found = i->ifa_addr != NULL &&
-                   uv_ip_name(i->ifa_addr, text, sizeof(text)) == 0 &&
-                   strcmp(text, ip) == 0;
+        is_found =
+            format_address(i->ifa_addr, text, sizeof(text)) && strcmp(text, ip) == 0;
     }
     freeifaddrs(all);
     return is_found;
