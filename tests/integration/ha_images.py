@@ -192,7 +192,8 @@ def retention(c, web):
     c.accepted("PUT", "/v2/apps/shop/idle", {"container": web.app("")["container"]})
     c.wait_quiet()
     nightly = Image("shop/web", b"nightly").push(c.ask)
-    c.accepted("POST", "/v1/jobs", {"id": "shop.nightly", "run": {"cmd": "true", "docker": {"image": nightly.name}}})
+    # In a project, an old release would keep the job and its image for a rollback.
+    c.accepted("POST", "/v1/jobs", {"id": "nightly", "run": {"cmd": "true", "docker": {"image": nightly.name}}})
     expect(web.put(c.ask, b"stray", 0), 200)
     args = c.processes[0].args
     for more in ["--frameworks=apps"], []:
@@ -202,7 +203,7 @@ def retention(c, web):
         c.wait_ready()
         wait(lambda: not file_of(c.dir / "work", b"stray").exists(), "the leader tidies up")
         check(listed(c, nightly), "a job keeps its image", more)
-    wait(lambda: c.ask("DELETE", "/v1/jobs/shop.nightly")[0] == 200, "the job is deleted")
+    wait(lambda: c.ask("DELETE", "/v1/jobs/nightly")[0] == 200, "the job is deleted")
     wait(lambda: not listed(c, nightly), "its image goes")
     wait(lambda: not file_of(c.dir / "work", unused.manifest).exists(), "an image without users goes")
     check([i["name"] for i in c.get("/muster/images")["images"] if i["state"] == "complete"] in ([web.name, old.name], [old.name, web.name]),
