@@ -191,7 +191,7 @@ def retention(c, web):
     idle = c.accepted("POST", "/v2/apps", {**old.app("/shop/idle"), "instances": 0})
     c.accepted("PUT", "/v2/apps/shop/idle", {"container": web.app("")["container"]})
     c.wait_quiet()
-    nightly = Image("shop/web", b"nightly").push(c.ask)
+    nightly = Image("nightly", b"nightly").push(c.ask)
     # In a project, an old release would keep the job and its image for a rollback.
     c.accepted("POST", "/v1/jobs", {"id": "nightly", "run": {"cmd": "true", "docker": {"image": nightly.name}}})
     expect(web.put(c.ask, b"stray", 0), 200)
