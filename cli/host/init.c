@@ -172,6 +172,47 @@ static int restart_for_token(struct cli_local *h, bool is_master, const char *ad
                                              : result;
 }
 
+/* Other hosts may depend on the present address, and an agent's token may only name the
+ * way for one of them. So the address of a host that has company changes only at the
+ * wish of a master's token. */
+static bool
+adopts_address(struct cli_local *h, const char *address, bool is_master, bool is_listed)
+{
+    const char *option = cli_value(&h->s->args, CLI_ADDRESS);
+    mu_auto_free char *agents = cli_address_of(h, CLI_AGENT);
+    if (option != NULL) {
+        return cli_address_is_ip(option) && (is_master || is_alone(h));
+    }
+    return is_master && !is_listed && strcmp(agents, address) != 0 &&
+           cli_local_ip(h, CLI_AGENT, NULL) == NULL && is_alone(h);
+}
+
+static void check_own_address(struct cli_local *h,
+                              const char *address,
+                              bool adopts,
+                              bool is_in_roster)
+{
+    if (adopts || is_in_roster) {
+        cli_address_check(h, address);
+    }
+    if (!adopts && !cli_address_is_certified(h, address)) {
+        cli_local_lack(h,
+                       "The address %s is not in %s/host.pem. Name another one with "
+                       "--address, or run 'muster init --start --address=%s'.",
+                       address, h->secure, address);
+    }
+}
+
+static int install_roster(const struct cli_local *h,
+                          char *address,
+                          bool is_listed,
+                          struct roster *r,
+                          struct mu_error *err)
+{
+    int status = is_listed ? 0 : make_roster(h, address, r, err);
+    return status < 0 ? status : roster_dir_install(h->secure, r, err);
+}
+
 /* Make this master of a managed cluster ready for a new host, and find its address. */
 static int
 prepare(struct cli_local *h, const char *host, bool is_master, char **out_address)
@@ -200,24 +241,9 @@ prepare(struct cli_local *h, const char *host, bool is_master, char **out_addres
     if (address == NULL) {
         return cli_local_verdict(h);
     }
-    /* Other hosts may depend on the present address, and an agent's token may only name
-     * the way for one of them. So the address of a host that has company changes only at
-     * the wish of a master's token. */
-    mu_auto_free char *agents = cli_address_of(h, CLI_AGENT);
-    bool adopts = option != NULL
-                      ? cli_address_is_ip(option) && (is_master || is_alone(h))
-                      : is_master && id == 0 && strcmp(agents, address) != 0 &&
-                            cli_local_ip(h, CLI_AGENT, NULL) == NULL && is_alone(h);
+    bool adopts = adopts_address(h, address, is_master, id != 0);
     check_listed(h, &r, id, address);
-    if (adopts || is_master || id != 0) {
-        cli_address_check(h, address);
-    }
-    if (!adopts && !cli_address_is_certified(h, address)) {
-        cli_local_lack(h,
-                       "The address %s is not in %s/host.pem. Name another one with "
-                       "--address, or run 'muster init --start --address=%s'.",
-                       address, h->secure, address);
-    }
+    check_own_address(h, address, adopts, is_master || id != 0);
     if (is_master) {
         cli_local_check_zookeeper(h, address);
     }
@@ -226,8 +252,7 @@ prepare(struct cli_local *h, const char *host, bool is_master, char **out_addres
     }
     status = adopts ? cli_address_adopt(h, CLI_MASTER, address, &err) : 0;
     if (status == 0 && is_master) {
-        status = id == 0 ? make_roster(h, address, &r, &err) : 0;
-        status = status < 0 ? status : roster_dir_install(h->secure, &r, &err);
+        status = install_roster(h, address, id != 0, &r, &err);
     }
     status = status < 0 || !adopts ? status : relist(h, address, &err);
     if (status < 0) {
