@@ -245,7 +245,10 @@ static uint32_t kinds(void *instance)
         in->next_ping_ms = UINT64_MAX;
         (void)dkr_engine_ask(in->engine, &ask, on_pinged, in); /* ends with the engine */
     }
-    return in->is_engine_ready && !in->is_engine_silent ? MU_RUNS_DOCKER : 0u;
+    /* A launch waits for the engine's first answer, so the engine counts until it fails.
+     * Otherwise the master would take back its first offers after each start. */
+    bool has_failed = dkr_engine_trouble(in->engine) != NULL || in->is_engine_silent;
+    return has_failed ? 0u : MU_RUNS_DOCKER;
 }
 
 const struct mu_containerizer_ops dkr_ops = {

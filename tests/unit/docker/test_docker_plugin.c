@@ -337,6 +337,18 @@ static void a_launch_without_an_engine_names_the_socket_at_once(void **state)
     assert_int_equal(x->host.engine_available, 1);
 }
 
+static void the_engine_counts_from_the_start_until_it_fails(void **state)
+{
+    struct fixture *x = *state;
+    assert_int_equal(x->ops->kinds(x->instance), MU_RUNS_DOCKER);
+    fake_fail(fake_take(&x->host, "GET /version"), -ENOENT);
+    assert_int_equal(x->ops->kinds(x->instance), 0);
+    fake_advance(&x->host, 300);
+    assert_int_equal(x->ops->kinds(x->instance), 0); /* also while it is asked again */
+    be_ready(x);
+    assert_int_equal(x->ops->kinds(x->instance), MU_RUNS_DOCKER);
+}
+
 static void can_run_accepts_only_valid_docker_tasks(void **state)
 {
     struct fixture *x = *state;
@@ -812,6 +824,7 @@ int main(void)
         TEST(a_container_starts_exits_and_is_removed),
         TEST(an_old_container_with_the_same_name_is_replaced),
         TEST(a_launch_without_an_engine_names_the_socket_at_once),
+        TEST(the_engine_counts_from_the_start_until_it_fails),
         TEST(can_run_accepts_only_valid_docker_tasks),
         TEST(the_files_of_an_image_are_read_once_and_the_engine_gets_numbers),
         TEST(a_container_for_reading_the_image_is_not_left_behind),
