@@ -31,6 +31,8 @@ struct record {
     char *file; /* path, or "linked in" */
     uint32_t kind;
     const struct mu_plugin *plugin;
+    lt_dlhandle handle;
+    void *now; /* dlopen()'s handle; NULL if the plugin is linked in */
 };
 
 struct loader {
@@ -113,40 +115,46 @@ static lt_dlhandle open_ltdl(const char *path)
     return handle;
 }
 
+/* This is safe only while no function of the plugin has run. */
+static void unload(const struct record *r)
+{
+    if (r->handle != NULL) {
+        (void)lt_dlclose(r->handle);
+    }
+    if (r->now != NULL) {
+        (void)dlclose(r->now);
+    }
+}
+
 /* If is_linked is true, the plugin is linked into the executable, and `path` is only its
  * file name. */
 static int load(const char *path,
                 bool is_linked,
-                uint32_t kind,
                 const char *name,
-                const struct mu_plugin **out,
+                struct record *r,
                 struct mu_error *err)
 {
-    void *now = NULL;
     if (!is_linked) {
-        now = dlopen(path, RTLD_NOW | RTLD_LOCAL);
-        if (now == NULL) {
+        r->now = dlopen(path, RTLD_NOW | RTLD_LOCAL);
+        if (r->now == NULL) {
             return explain_dl_failure(path, err);
         }
     }
-    lt_dlhandle handle = open_ltdl(path);
-    if (handle == NULL) {
+    r->handle = open_ltdl(path);
+    if (r->handle == NULL) {
         (void)mu_fail(err, MU_E_PLUGIN, "libltdl: %s", lt_dlerror());
     } else {
-        const struct mu_plugin *p = lt_dlsym(handle, "mu_plugin");
+        const struct mu_plugin *p = lt_dlsym(r->handle, "mu_plugin");
         if (p == NULL) {
             (void)mu_fail(err, MU_E_PLUGIN,
                           "not a Muster plugin: it has no symbol mu_plugin; use "
                           "MU_PLUGIN_DEFINE");
-        } else if (loader_check(p, kind, name, err) == 0) {
-            *out = p; /* both handles stay open, so the plugin stays loaded */
+        } else if (loader_check(p, r->kind, name, err) == 0) {
+            r->plugin = p; /* both handles stay open, so the plugin stays loaded */
             return 0;
         }
-        (void)lt_dlclose(handle); /* none of its functions has run */
     }
-    if (now != NULL) {
-        (void)dlclose(now);
-    }
+    unload(r);
     return MU_E_PLUGIN;
 }
 
@@ -190,7 +198,7 @@ static int load_file(const struct loader *l,
         if (access(path, F_OK) != 0) {
             continue;
         }
-        status = load(path, false, r->kind, name, &r->plugin, err);
+        status = load(path, false, name, r, err);
         if (status < 0) {
             return mu_wrap(err, status, "plugin '%s'", path);
         }
@@ -235,7 +243,7 @@ int loader_open(struct loader *l,
     mu_auto_free char *file_name = mu_xasprintf("%s_%s.so", loader_kind_name(kind), name);
     struct record r = {.kind = kind};
     bool is_linked = is_linked_in(file_name);
-    int status = is_linked ? load(file_name, true, kind, name, &r.plugin, err)
+    int status = is_linked ? load(file_name, true, name, &r, err)
                            : load_file(l, file_name, name, &r, err);
     if (status < 0) {
         return is_linked ? mu_wrap(err, status, "plugin '%s'", file_name) : status;
@@ -244,6 +252,16 @@ int loader_open(struct loader *l,
     MU_VEC_PUSH(&l->records, r);
     *out = r.plugin;
     return 0;
+}
+
+void loader_close(struct loader *l, const struct mu_plugin *p)
+{
+    MU_PRE(l->records.count > 0 && l->records.v[l->records.count - 1].plugin == p);
+    struct record *r = &l->records.v[--l->records.count];
+    if (p->abi_minor >= 11) { /* older ones may start a thread when they are loaded */
+        unload(r);
+    }
+    free(r->file);
 }
 
 /* ---- scan ---- */

@@ -12,8 +12,8 @@
  * If a plugin of this source tree is locked, the search passes over unlocked files of its
  * name, which are of an older version.
  *
- * The loader never unloads a plugin, because threads of the plugin may still execute its
- * code. Use the loader only on the main thread, because libltdl is not
+ * The loader never unloads a plugin that has run, because threads of the plugin may still
+ * execute its code. Use the loader only on the main thread, because libltdl is not
  * thread-safe. */
 #ifndef MU_LOADER_LOADER_H
 #define MU_LOADER_LOADER_H
@@ -35,13 +35,15 @@ struct loader_config {
 struct loader *loader_create(const struct loader_config *config, struct mu_error *err);
 void loader_destroy(struct loader *l);
 
-/* Load a plugin. *out stays valid until the process ends. A second call gives the same
+/* Load a plugin. *out stays valid until loader_close(). A second call gives the same
  * descriptor. Errors: MU_E_NOT_FOUND (no such file), MU_E_PLUGIN. */
 MU_NODISCARD int loader_open(struct loader *l,
                              uint32_t kind,
                              const char *name,
                              const struct mu_plugin **out,
                              struct mu_error *err);
+/* Unload the plugin that was loaded last. None of its functions may have run. */
+void loader_close(struct loader *l, const struct mu_plugin *p);
 
 /* Append the names of the installed plugins of a kind, sorted. This loads nothing. */
 void loader_list(const struct loader *l, uint32_t kind, struct mu_strings *out);

@@ -243,6 +243,7 @@ static int choose_extensions(struct startup *s,
         if (!is_switched_off(s->command, name, in, a)) {
             int one = loader_open(s->loader, MU_KIND_EXTENSION, name, &p, &err);
             if (one == 0 && (p->roles & roles) == 0) {
+                loader_close(s->loader, p); /* it and its libraries would take memory */
                 continue;
             }
             if (one < 0 || add_plugin(s, p, &err) < 0) {

@@ -49,6 +49,13 @@ def extensions_of_the_role_start_before_the_apis_and_find_each_other():
                     "skeleton ready", "gives stop hi", "asks stop hi"], seen
 
 
+def an_extension_of_another_role_takes_no_memory():
+    with master(["gives", "of_agents"]) as m:
+        m.wait_until_ready()
+        mapped = pathlib.Path(f"/proc/{m.process.pid}/maps").read_text()
+        assert "extension_gives.so" in mapped and "extension_of_agents.so" not in mapped, mapped
+
+
 def a_master_without_apps_lacks_the_role_of_the_scheduler():
     assert "of_apps start nothing" in lives(["of_apps"])
     assert lives(["of_apps"], "--frameworks=") == ["skeleton ready"]
@@ -80,6 +87,6 @@ def a_broken_extension_stops_the_start_unless_it_is_off():
 if __name__ == "__main__":
     for case in (extensions_of_the_role_start_before_the_apis_and_find_each_other, a_master_without_apps_lacks_the_role_of_the_scheduler,
                  a_flag_or_a_variable_switches_an_extension_off, the_flags_of_an_extension_that_is_off_are_refused, only_one_plugin_may_offer_a_name,
-                 a_broken_extension_stops_the_start_unless_it_is_off):
+                 a_broken_extension_stops_the_start_unless_it_is_off, an_extension_of_another_role_takes_no_memory):
         case()
         print("ok", case.__name__)
