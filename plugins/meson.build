@@ -2,6 +2,7 @@
 # Each folder adds: plugin_list += {'kind_name': {'sources': files(...), 'deps': [...]}}
 # A plugin links only libmuster and the libraries in its 'deps'. With 'locked': true, it links lib/base and lib/domain statically instead.
 # With 'always': true, it is built unless -Dplugins says minimal, because every master or agent is expected to have its feature.
+# A plugin with the file openapi.json gets the header <kind>_<name>_openapi.h, for plug_openapi_add().
 plugin_list = {}
 subdir('election')
 subdir('registry')
@@ -25,11 +26,18 @@ static_plugin_libs = []
 static_declarations = ''
 static_entries = ''
 locked_files = ' ' # for the loader, whether they are built or not
+embed_openapi = find_program('../scripts/embed-openapi')
+install_data('../scripts/embed-openapi', install_dir: examplesdir)
 foreach name, p : plugin_list
     plugin_args = ['-DMU_PLUGIN_VERSION="@0@"'.format(meson.project_version())]
     is_locked = p.get('locked', false)
     locked_files += is_locked ? name + '.so ' : ''
     plugin_deps = [p['deps'], is_locked ? dep_locked : []]
+    kind = name.split('_')[0]
+    openapi = ('/' + name).replace('/' + kind + '_', kind + '/') / 'openapi.json'
+    if import('fs').exists(openapi)
+        plugin_deps += declare_dependency(sources: custom_target(output: name + '_openapi.h', input: openapi, command: [embed_openapi, '@INPUT@'], capture: true))
+    endif
     # The source of a skeleton is installed as an example. The compiled skeleton stays in the build tree, unless -Dplugins names it.
     is_skeleton = name.endswith('_skeleton')
     if is_skeleton

@@ -3,6 +3,7 @@
 
 #include "kit/alloc.h"
 #include "kit/codec_routes.h"
+#include "kit/openapi.h"
 #include "kit/records.h"
 #include "kit/route_table.h"
 
@@ -75,6 +76,14 @@ static const struct plug_route rows[] = {
     {"GET", "/notes/{name}", MU_ACTION_READ, PLUG_AT_LEADER, on_get},
     {"PUT", "/notes/{name}", MU_ACTION_CHANGE, PLUG_AT_LEADER, on_put},
 };
+/* For /muster/openapi.json. `embed-openapi` makes such a text of a file. */
+static const char openapi_part[] =
+    "{\"paths\": {\"/notes/{name}\": {"
+    "\"parameters\": [{\"name\": \"name\", \"in\": \"path\", \"required\": true,"
+    "  \"schema\": {\"type\": \"string\"}}],"
+    "\"get\": {\"responses\": {\"200\": {\"description\": \"The note\"}}},"
+    "\"put\": {\"requestBody\": {\"content\": {\"text/plain\": {}}},"
+    "  \"responses\": {\"200\": {\"description\": \"It is stored\"}}}}}}";
 static const struct plug_record_kind kinds[] = {{"note/", PLUG_FIELDS(NOTE)}, {0}};
 
 static int notes_create(const struct mu_host *host,
@@ -93,6 +102,7 @@ static void notes_attach(void *instance, uint32_t roles, const struct mu_core *c
 {
     struct notes *n = instance;
     plug_routes_init(&n->routes, n->host, core, roles);
+    plug_openapi_add(n->host, "notes", openapi_part);
 }
 
 static int notes_start(void *instance, struct mu_error *err)

@@ -74,6 +74,7 @@ GET /muster/jobs/{id}/runs
 GET /muster/jobs/{id}/runs/{run}
 GET /muster/status
 GET /muster/schema
+GET /muster/openapi.json
 GET /muster/apps
 GET /muster/apps/{id...} /muster/apps/$g/web
 GET /muster/apps/{id...} /muster/apps/$g/pod

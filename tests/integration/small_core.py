@@ -252,6 +252,8 @@ def run_story(folder, stack):
     second.wait_logged("elected as the leading master")
     story.everything_works(first)
     check("/ubuntu" in story.shell("muster app list"), "the commands work")
+    paths = request(5054, "GET", "/muster/openapi.json")[2]["paths"]
+    check("/muster/apply" in paths and "/muster/tokens" not in paths, "the specification has only the routes of this build", list(paths))
 
 
 def the_minimal_build_runs_the_story_of_2014():

@@ -18,6 +18,8 @@ def must_work(command, folder, env):
 def build_copy(name, folder, env):
     """Build a copy of one of Muster's extensions with the guide's command."""
     shutil.copytree(SOURCE / "plugins/extension" / name, folder / name)
+    if (folder / name / "openapi.json").exists():
+        must_work(f'"$(pkg-config --variable=examplesdir muster)/embed-openapi" {name}/openapi.json >{name}/extension_{name}_openapi.h', folder, env)
     sources = " ".join(str(path) for path in (folder / name).rglob("*.c") if path.parent.name != "program")
     must_work(guide("cc ", "extension_notes").replace("extension_notes.c", sources).replace("extension_notes", f"extension_{name}"), folder, env)
     check_loads([f"extension_{name}"], folder, env, r"0.\d+")
@@ -68,3 +70,19 @@ def check_kit(tmp, env):
         expect(note["text"] == "kept", "the note has outlived its master", note)
         when_loaded(ask, "/muster/alerts/receivers/ops/test", b"", "POST")
         expect(any("this receiver gets the alerts" in body for body in received), "the copy of alerts sends a message", received)
+        paths = when_loaded(ask, "/muster/openapi.json")["paths"]
+        expect({"/notes/{name}", "/muster/alerts"} <= set(paths), "both plugins describe their routes", str(list(paths)))
+    check_wrong_parts(folder, env, flags)
+
+
+def check_wrong_parts(folder, env, flags):
+    source = (folder / "extension_notes.c").read_text()
+    for wrong, reason in ("/muster/alerts", "another plugin has"), ('\\"', "expected"):
+        (folder / "extension_notes.c").write_text(source.replace('\\"/notes/{name}', '\\"' + wrong))
+        must_work(guide("cc ", "extension_notes"), folder, env)
+        with running(folder, folder / "work", env, *flags) as ask:
+            try:
+                said = ask("/muster/openapi.json")[:200]
+            except urllib.error.HTTPError as error:
+                said = error.read().decode()
+            expect("describes its routes wrongly" in said and reason in said, "a wrong part is named", said)

@@ -4,10 +4,13 @@
 #include "apps/applying/projects.h"
 #include "cron/cron.h"
 #include "kit/alloc.h"
+#include "kit/openapi.h"
 #include "kit/pieces.h"
 #include "rights.h"
 #include "routes.h"
 #include "troubles.h"
+
+#include "api_jobs_openapi.h" /* NOLINT(include): the build makes it */
 
 static const struct mu_flag jobs_api_flags[] = {
     {"metronome_port", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, NULL, "PORT",
@@ -47,6 +50,7 @@ static int jobs_api_create(const struct mu_host *host,
 static void jobs_api_attach(void *instance, uint32_t roles, const struct mu_core *core)
 {
     struct jap *api = instance;
+    plug_openapi_add(api->host, "jobs", openapi_part);
     api->roles = roles;
     api->core = core;
 }

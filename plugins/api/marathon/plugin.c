@@ -13,6 +13,7 @@
 #include "events/streams.h"
 #include "fields/codec_fields.h"
 #include "kit/alloc.h"
+#include "kit/openapi.h"
 #include "kit/pieces.h"
 #include "marathon.h"
 #include "requests/answer.h"
@@ -20,6 +21,8 @@
 #include "requests/permission.h"
 #include "requests/standby.h"
 #include "routes.h"
+
+#include "api_marathon_openapi.h" /* NOLINT(include): the build makes it */
 
 static const struct mu_flag flags[] = {
     {"access_control_allow_origin", MU_FLAG_LIST, MU_FLAG_GLOBAL_NAME, NULL, "ORIGIN,...",
@@ -156,6 +159,7 @@ static int marathon_create(const struct mu_host *host,
 static void marathon_attach(void *instance, uint32_t roles, const struct mu_core *core)
 {
     struct mrt *m = instance;
+    plug_openapi_add(m->host, "marathon", openapi_part);
     m->roles = roles;
     m->core = core;
 }

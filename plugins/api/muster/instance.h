@@ -25,6 +25,8 @@ struct mst {
     struct plug_pieces *long_answers;    /* answers being sent in pieces */
     struct mst_upload *upload;           /* backup/backup.c; NULL: none */
     uint64_t last_turn_ms;               /* master/directions.c */
+    /* fields/codec_openapi.c */
+    struct mst_openapi_part *openapi_parts;
     /* master/survey.c */
     struct mst_survey *surveys;    /* in the order of their turns */
     struct mu_timer *survey_timer; /* NULL: no turn is due */

@@ -10,6 +10,7 @@ muster_api_sources = muster_api_pure + files(
     'agent/transfer.c',
     'agent/usage.c',
     'fields/codec_fields.c',
+    'fields/codec_openapi.c',
     'images/codec_facts.c',
     'backup/backup.c',
     'master/agents.c',

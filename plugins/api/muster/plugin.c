@@ -8,8 +8,10 @@
 #include "agent/transfer.h"
 #include "backup/backup.h"
 #include "fields/codec_fields.h"
+#include "fields/codec_openapi.h"
 #include "instance.h"
 #include "kit/alloc.h"
+#include "kit/openapi.h"
 #include "master/agents.h"
 #include "master/changes.h"
 #include "master/history.h"
@@ -85,6 +87,7 @@ static void muster_stop(void *instance, mu_cb stopped_cb, void *arg)
 
 static void muster_destroy(void *instance)
 {
+    mst_openapi_release(instance);
     free(instance);
 }
 
@@ -95,8 +98,12 @@ static const struct mu_api_ops ops = {
 
 static const struct mu_finding_calls finding_calls = {sizeof(finding_calls),
                                                       mst_survey_findings};
+static const struct plug_openapi_calls openapi_calls = {sizeof(openapi_calls),
+                                                        mst_openapi_add};
 static const struct mu_interface muster_offers[] = {
-    {MU_FINDINGS_INTERFACE, &finding_calls}, {0}};
+    {MU_FINDINGS_INTERFACE, &finding_calls},
+    {PLUG_OPENAPI_INTERFACE, &openapi_calls},
+    {0}};
 
 MU_PLUGIN_DEFINE(api_muster) = {
     MU_PLUGIN_HEAD,

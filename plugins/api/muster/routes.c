@@ -10,6 +10,7 @@
 #include "agent/usage.h"
 #include "backup/backup.h"
 #include "fields/codec_fields.h"
+#include "fields/codec_openapi.h"
 #include "images/codec_facts.h"
 #include "kit/alloc.h"
 #include "master/agents.h"
@@ -48,6 +49,7 @@ static const struct endpoint directions = {"GET", "/muster/directions", mst_on_d
 static const struct endpoint of_master[] = {
     {"GET", "/muster/status", mst_on_status, MU_ACTION_READ},
     {"GET", "/muster/schema", mst_on_schema, MU_ACTION_READ},
+    {"GET", "/muster/openapi.json", mst_on_openapi, MU_ACTION_READ},
     {"GET", "/muster/apps", mst_on_apps, MU_ACTION_VIEW_APPS},
     {"GET", "/muster/apps/{id...}", mst_on_app, MU_ACTION_VIEW_APPS},
     {"GET", "/muster/versions/{id...}", mst_on_versions, MU_ACTION_VIEW_APPS},

@@ -5,11 +5,14 @@
 #include "codec.h"
 #include "delivery.h"
 #include "kit/alloc.h"
+#include "kit/openapi.h"
 #include "kit/route_table.h"
 #include "kit/sealing.h"
 #include "ring.h"
 #include "rotation.h"
 #include "services/traffic/gateway_keys.h"
+
+#include "api_secrets_openapi.h" /* NOLINT(include): the build makes it */
 
 enum { SECRETS_TICK_MS = 5000, LEADER_WAIT_MS = 10 * 1000 };
 
@@ -61,6 +64,7 @@ static int secrets_create(const struct mu_host *host,
 static void secrets_attach(void *instance, uint32_t roles, const struct mu_core *core)
 {
     struct secrets *s = instance;
+    plug_openapi_add(s->host, "secrets", openapi_part);
     s->roles = roles;
     s->keys = (struct sec_keys){.host = s->host, .core = core, .key_path = s->key_path};
     s->delivery =

@@ -10,6 +10,7 @@
 #include "apps/engine_network.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
+#include "kit/openapi.h"
 #include "kit/to_leader.h"
 #include "leader.h"
 #include "private/answers.h"
@@ -22,6 +23,8 @@
 #include "sites.h"
 #include "traefik/config.h"
 #include "views/supplies.h"
+
+#include "api_services_openapi.h" /* NOLINT(include): the build makes it */
 
 enum {
     SERVICES_LEADER_WAIT_MS = 10 * 1000,
@@ -522,6 +525,7 @@ static int services_create(const struct mu_host *host,
 static void services_attach(void *instance, uint32_t roles, const struct mu_core *core)
 {
     struct services *s = instance;
+    plug_openapi_add(s->leader.host, "services", openapi_part);
     s->roles = roles;
     s->leader.core = core;
     s->to_leader = (struct plug_to_leader){.host = s->leader.host,

@@ -3,7 +3,10 @@
 #include <muster/notices.h>
 #include <muster/problems.h>
 
+#include "kit/openapi.h"
 #include "routes.h"
+
+#include "extension_alerts_openapi.h" /* NOLINT(include): the build makes it */
 
 #ifndef MU_PLUGIN_VERSION /* in a build outside Muster's tree */
 #define MU_PLUGIN_VERSION "1"
@@ -124,6 +127,7 @@ static void alerts_attach(void *instance, uint32_t roles, const struct mu_core *
     struct alerts *a = instance;
     a->core = core;
     plug_routes_init(&a->routes, a->host, core, roles);
+    plug_openapi_add(a->host, "alerts", openapi_part);
     /* A test may take that long. */
     a->routes.to_leader.relays.answer_ms = a->timeout_ms + 30000;
 }

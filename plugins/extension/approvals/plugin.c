@@ -3,6 +3,9 @@
 
 #include "codec_routes.h"
 #include "kit/alloc.h"
+#include "kit/openapi.h"
+
+#include "extension_approvals_openapi.h" /* NOLINT(include): the build makes it */
 
 static int approvals_create(const struct mu_host *host,
                             const struct mu_flags *values,
@@ -20,6 +23,7 @@ static void approvals_attach(void *instance, uint32_t roles, const struct mu_cor
     struct approvals *a = instance;
     a->core = core;
     plug_routes_init(&a->routes, a->host, core, roles);
+    plug_openapi_add(a->host, "approvals", openapi_part);
 }
 
 static int approvals_start(void *instance, struct mu_error *err)

@@ -4,11 +4,14 @@
 #include "agent/works.h"
 #include "apps/last_backup.h"
 #include "kit/alloc.h"
+#include "kit/openapi.h"
 #include "leader/advice.h"
 #include "leader/leader.h"
 #include "leader/schedule.h"
 #include "targets/records.h"
 #include "targets/targets.h"
+
+#include "extension_backups_openapi.h" /* NOLINT(include): the build makes it */
 
 enum { ANSWER_MS = 3600 * 1000 };
 
@@ -92,6 +95,7 @@ static void backups_attach(void *instance, uint32_t roles, const struct mu_core 
     env->roles = roles;
     env->core = core;
     plug_routes_init(&env->routes, env->host, core, roles);
+    plug_openapi_add(env->host, "backups", openapi_part);
     env->routes.to_leader.relays.answer_ms = ANSWER_MS;
 }
 

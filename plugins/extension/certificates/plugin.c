@@ -1,8 +1,11 @@
 /* The extension `certificates` orders and renews certificates. See README.md. */
 #include <muster/kind/extension.h>
 
+#include "kit/openapi.h"
 #include "routes.h"
 #include "views.h"
+
+#include "extension_certificates_openapi.h" /* NOLINT(include): the build makes it */
 
 static const struct mu_flag certificates_flags[] = {
     {"lego", MU_FLAG_STRING, 0, "lego", "PROGRAM",
@@ -100,6 +103,7 @@ certificates_attach(void *instance, uint32_t roles, const struct mu_core *core)
     struct certificates *c = instance;
     c->core = core;
     plug_routes_init(&c->routes, c->host, core, roles);
+    plug_openapi_add(c->host, "certificates", openapi_part);
 }
 
 static int certificates_start(void *instance, struct mu_error *err)

@@ -3,9 +3,12 @@
 
 #include "agent/driver.h"
 #include "kit/alloc.h"
+#include "kit/openapi.h"
 #include "leader/codec_routes.h"
 #include "leader/views.h"
 #include "views/floating.h"
+
+#include "extension_floating_openapi.h" /* NOLINT(include): the build makes it */
 
 struct floating {
     struct plug_jobs jobs;
@@ -44,6 +47,7 @@ static void floating_attach(void *instance, uint32_t roles, const struct mu_core
     struct floating *f = instance;
     f->leader.core = core;
     plug_routes_init(&f->routes, f->jobs.host, core, roles);
+    plug_openapi_add(f->jobs.host, "floating", openapi_part);
     if ((roles & MU_ROLE_AGENT) != 0) {
         f->agent =
             flo_agent_create(core, &f->jobs, f->program, (roles & MU_ROLE_MASTER) != 0);

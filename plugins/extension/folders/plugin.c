@@ -4,7 +4,10 @@
 
 #include "agent.h"
 #include "apps/applying/folders.h"
+#include "kit/openapi.h"
 #include "leader.h"
+
+#include "extension_folders_openapi.h" /* NOLINT(include): the build makes it */
 
 struct folders {
     uint32_t roles;
@@ -40,6 +43,7 @@ static void folders_attach(void *instance, uint32_t roles, const struct mu_core 
     f->roles = roles;
     f->leader.core = f->agent.core = core;
     plug_routes_init(&f->routes, f->leader.host, core, roles);
+    plug_openapi_add(f->leader.host, "folders", openapi_part);
 }
 
 static int folders_start(void *instance, struct mu_error *err)

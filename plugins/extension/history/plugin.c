@@ -4,9 +4,12 @@
 #include "copies.h"
 #include "events.h"
 #include "kit/alloc.h"
+#include "kit/openapi.h"
 #include "routes.h"
 #include "series.h"
 #include "versions.h"
+
+#include "extension_history_openapi.h" /* NOLINT(include): the build makes it */
 
 static const struct mu_flag history_flags[] = {
     {"size", MU_FLAG_BYTES, 0, "512MB", NULL,
@@ -72,6 +75,7 @@ static void history_attach(void *instance, uint32_t roles, const struct mu_core 
     h->core = core;
     h->calls = (struct plug_calls){h->host, core, .jobs = &h->worker.jobs};
     plug_routes_init(&h->routes, h->host, core, roles);
+    plug_openapi_add(h->host, "history", openapi_part);
     if (core->watch_tasks(core, &h->watcher) < 0) {
         h->host->log(
             h->host, MU_ERROR,

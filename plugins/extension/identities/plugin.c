@@ -6,9 +6,12 @@
 #include "copies.h"
 #include "handout.h"
 #include "join/secure_dir.h"
+#include "kit/openapi.h"
 #include "peers.h"
 #include "routes.h"
 #include "seats.h"
+
+#include "extension_identities_openapi.h" /* NOLINT(include): the build makes it */
 
 enum { TICK_MS = 1000 };
 
@@ -225,6 +228,7 @@ static void identities_attach(void *instance, uint32_t roles, const struct mu_co
     s->roles = roles;
     s->calls = (struct plug_calls){s->host, core, .jobs = &s->jobs};
     plug_routes_init(&s->routes, s->host, core, roles);
+    plug_openapi_add(s->host, "identities", openapi_part);
     s->watcher = (struct mu_task_watcher){sizeof(s->watcher), s, on_leading,
                                           .agent = idn_seats_on_agent};
     if ((roles & MU_ROLE_MASTER) != 0 &&

@@ -4,10 +4,13 @@
 #include "apps/applying/projects.h"
 #include "containers/images/pushed.h"
 #include "kit/alloc.h"
+#include "kit/openapi.h"
 #include "readers.h"
 #include "registry.h"
 #include "room.h"
 #include "routes.h"
+
+#include "extension_images_openapi.h" /* NOLINT(include): the build makes it */
 
 enum { HURRY_MS = 100, STEP_MS = 2000, TIDY_MS = 60 * 1000, STOP_POLL_MS = 5 };
 
@@ -193,6 +196,7 @@ static void images_attach(void *instance, uint32_t roles, const struct mu_core *
     m->env.core = core;
     m->env.calls = (struct plug_calls){.host = m->env.host, .core = core};
     plug_routes_init(&m->env.routes, m->env.host, core, roles);
+    plug_openapi_add(m->env.host, "images", openapi_part);
 }
 
 static int images_start(void *instance, struct mu_error *err)

@@ -30,7 +30,10 @@
 #include "join/roster_dir.h"
 #include "join/secure_dir.h"
 #include "kit/codec_routes.h"
+#include "kit/openapi.h"
 #include "rights/identities.h"
+
+#include "extension_join_server_openapi.h" /* NOLINT(include): the build makes it */
 
 #define PATH "/muster/join"
 
@@ -291,6 +294,7 @@ static void join_attach(void *instance, uint32_t roles, const struct mu_core *co
 {
     struct join_server *s = instance;
     plug_routes_init(&s->routes, s->host, core, roles);
+    plug_openapi_add(s->host, "join_server", openapi_part);
     s->core = core;
 }
 

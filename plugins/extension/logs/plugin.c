@@ -5,9 +5,12 @@
 #include "kit/alloc.h"
 #include "kit/hops.h"
 #include "kit/jobs.h"
+#include "kit/openapi.h"
 #include "leader.h"
 #include "marks.h"
 #include "search.h"
+
+#include "extension_logs_openapi.h" /* NOLINT(include): the build makes it */
 
 enum { NOTE_MS = 15000, NOTES_PER_SWEEP = 240 };
 
@@ -187,6 +190,7 @@ static void logs_attach(void *instance, uint32_t roles, const struct mu_core *co
     l->core = core;
     l->leader = (struct lg_leader){.host = l->host, .core = core};
     plug_routes_init(&l->routes, l->host, core, roles);
+    plug_openapi_add(l->host, "logs", openapi_part);
 }
 
 static void take_work_dir(void *arg, const void *row)

@@ -10,8 +10,11 @@
 #include "base/alloc.h"
 #include "driver.h"
 #include "join/roster_dir.h"
+#include "kit/openapi.h"
 #include "routes.h"
 #include "survey.h"
+
+#include "extension_masters_openapi.h" /* NOLINT(include): the build makes it */
 
 _Static_assert((int)PLUG_SEATS_MAX == (int)ROSTER_MEMBERS_MAX, "each master has a row");
 
@@ -129,6 +132,7 @@ static void masters_attach(void *instance, uint32_t roles, const struct mu_core 
     m->core = core;
     m->calls = (struct plug_calls){.host = m->host, .core = core};
     plug_routes_init(&m->routes, m->host, core, roles);
+    plug_openapi_add(m->host, "masters", openapi_part);
 }
 
 static int masters_start(void *instance, struct mu_error *err)

@@ -5,11 +5,14 @@
 #include <muster/problems.h>
 
 #include "credentials/digest.h"
+#include "kit/openapi.h"
 #include "manage.h"
 #include "passwords.h"
 #include "peers.h"
 #include "routes.h"
 #include "sign_in.h"
+
+#include "extension_people_openapi.h" /* NOLINT(include): the build makes it */
 
 enum { TICK_MS = 250, PROBLEMS_MAX = 20 };
 
@@ -188,6 +191,7 @@ static void people_attach(void *instance, uint32_t roles, const struct mu_core *
     p->core = core;
     p->questions = (struct plug_calls){p->host, core, .jobs = &p->jobs};
     plug_routes_init(&p->routes, p->host, core, roles);
+    plug_openapi_add(p->host, "people", openapi_part);
 }
 
 static int people_start(void *instance, struct mu_error *err)

@@ -6,9 +6,12 @@
 #include "chores.h"
 #include "codec_records.h"
 #include "codec_requests.h"
+#include "kit/openapi.h"
 #include "notes.h"
 #include "operation.h"
 #include "recorder.h"
+
+#include "extension_projects_openapi.h" /* NOLINT(include): the build makes it */
 
 /* A new leader has more urgent work than the census. Requests do not wait for it. */
 enum { CENSUS_DELAY_MS = 300, UNREADY_MS = 500, SLICE_PAUSE_MS = 10 };
@@ -142,6 +145,7 @@ static void projects_attach(void *instance, uint32_t roles, const struct mu_core
     struct prj *p = instance;
     p->from.core = core;
     plug_routes_init(&p->routes, p->host, core, roles);
+    plug_openapi_add(p->host, "projects", openapi_part);
 }
 
 static int projects_start(void *instance, struct mu_error *err)

@@ -8,8 +8,11 @@
 
 #include "kit/administrator.h"
 #include "kit/alloc.h"
+#include "kit/openapi.h"
 #include "kit/route_table.h"
 #include "parts.h"
+
+#include "extension_store_openapi.h" /* NOLINT(include): the build makes it */
 
 struct store {
     struct sto_parts parts; /* first, because it is the instance of the interfaces */
@@ -69,6 +72,7 @@ static void store_attach(void *instance, uint32_t roles, const struct mu_core *c
     struct store *s = instance;
     s->parts.plugin_of = mu_locked_core_of(core)->plugin_of;
     plug_routes_init(&s->routes, s->parts.host, core, roles);
+    plug_openapi_add(s->parts.host, "store", openapi_part);
     s->routes.to_leader.wait_ms = 5000;
     s->routes.to_leader.refuse = plug_refuse_with_reason;
 }

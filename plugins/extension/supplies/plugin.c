@@ -5,8 +5,11 @@
 #include "kit/alloc.h"
 #include "kit/codec_routes.h"
 #include "kit/hops.h"
+#include "kit/openapi.h"
 #include "members.h"
 #include "views/supplies.h"
+
+#include "extension_supplies_openapi.h" /* NOLINT(include): the build makes it */
 
 struct supplies {
     const struct mu_host *host;
@@ -153,6 +156,7 @@ static void supplies_attach(void *instance, uint32_t roles, const struct mu_core
     s->meter.core = core;
     s->members.calls = (struct plug_calls){s->host, core, .jobs = &s->jobs};
     plug_routes_init(&s->routes, s->host, core, roles);
+    plug_openapi_add(s->host, "supplies", openapi_part);
 }
 
 static int supplies_start(void *instance, struct mu_error *err)

@@ -5,6 +5,9 @@
 #include "apps/applying/turns.h"
 #include "codec_route.h"
 #include "kit/alloc.h"
+#include "kit/openapi.h"
+
+#include "extension_turns_openapi.h" /* NOLINT(include): the build makes it */
 
 static int is_turn_taken(void *instance, const char *app_id)
 {
@@ -39,6 +42,7 @@ static void turns_attach(void *instance, uint32_t roles, const struct mu_core *c
     struct trn *t = instance;
     t->core = core;
     plug_routes_init(&t->routes, t->host, core, roles);
+    plug_openapi_add(t->host, "turns", openapi_part);
 }
 
 static int turns_start(void *instance, struct mu_error *err)

@@ -36,7 +36,7 @@ static void add_to_schema(json_t *schema, const struct mu_field *f)
     }
 }
 
-static json_t *create_schema(const struct mu_host *host)
+json_t *mst_schema_create(const struct mu_host *host)
 {
     json_auto_t *schema =
         json_loadb((const char *)own_schema, sizeof(own_schema), 0, NULL);
@@ -69,27 +69,31 @@ int mst_fields_check(const struct mu_host *host, struct mu_error *err)
     return 0;
 }
 
-void mst_on_schema(void *arg,
-                   struct mu_http_exchange *x,
-                   const struct mu_http_request *req)
+void mst_reply_json(struct mst *m, struct mu_http_exchange *x, json_t *object)
 {
-    (void)req;
-    struct mst *m = arg;
-    if (!mst_lead(m, x, mst_on_schema)) {
-        return;
-    }
-    json_auto_t *schema = create_schema(m->host);
     struct mst_object o;
     const char *key;
     json_t *value;
     mst_object_begin(&o);
-    json_object_foreach (schema, key, value) {
+    json_object_foreach (object, key, value) {
         mu_auto_free char *text =
             json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY | JSON_REAL_PRECISION(15));
         mu_jw_key(&o.w, key);
         mu_jw_raw(&o.w, text, strlen(text));
     }
     mst_object_reply(&o, m, x);
+}
+
+void mst_on_schema(void *arg,
+                   struct mu_http_exchange *x,
+                   const struct mu_http_request *req)
+{
+    (void)req;
+    struct mst *m = arg;
+    if (mst_lead(m, x, mst_on_schema)) {
+        json_auto_t *schema = mst_schema_create(m->host);
+        mst_reply_json(m, x, schema);
+    }
 }
 
 void mst_write_fields(struct mu_jw *w,
