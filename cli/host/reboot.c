@@ -209,6 +209,16 @@ static int check_masters(struct reboot *r)
 
 /* ---- the apps ---- */
 
+/* Without a query, masters take the command for an older one, and hide symptoms. */
+#define ALL_APPS "/muster/apps?group=/"
+
+/* The reboot of one host may cause symptoms, which must not hold up the next one. */
+static bool has_status(const json_t *app, const char *status)
+{
+    return cli_is(app, json_object_get(app, "symptom") != NULL ? "status_now" : "status",
+                  status);
+}
+
 static bool has_unchecked(const json_t *app)
 {
     return json_is_true(json_object_get(app, "has_checks")) &&
@@ -220,18 +230,16 @@ static int look_at_apps(struct reboot *r)
 {
     json_t *answer, *app;
     size_t i;
-    int status = call(r, "GET", "/muster/apps", false, &answer);
+    int status = call(r, "GET", ALL_APPS, false, &answer);
     json_t *apps = json_object_get(answer, "apps");
     json_array_foreach (apps, i, app) {
-        bool is_well = cli_is(app, "status", "suspended") ||
-                       cli_is(app, "status", "finished") ||
-                       (cli_is(app, "status", "running") && !has_unchecked(app));
+        bool is_well = has_status(app, "suspended") || has_status(app, "finished") ||
+                       (has_status(app, "running") && !has_unchecked(app));
         if (!is_well && !cli_has(&r->s->args, CLI_FORCE)) {
-            return wait_for(r, "healthy apps (--force does not).\n%s is %s. %s",
-                            cli_text(app, "id"),
-                            cli_is(app, "status", "running") ? "not yet healthy"
-                                                             : cli_text(app, "status"),
-                            cli_text(app, "why"));
+            return wait_for(
+                r, "healthy apps (--force does not).\n%s is %s. %s", cli_text(app, "id"),
+                has_status(app, "running") ? "not yet healthy" : cli_text(app, "status"),
+                cli_text(app, "why"));
         }
     }
     json_decref(r->apps_before);
@@ -266,7 +274,7 @@ static bool is_leaving(const struct reboot *r, const json_t *task, const json_t 
     return app == NULL || cli_is(task, "state", "killing") ||
            cli_integer(app, "staged") > 0 || has_unchecked(app) ||
            cli_integer(app, "running") > cli_integer(before, "running") ||
-           (cli_is(app, "status", "failing") && !cli_is(before, "status", "failing"));
+           (has_status(app, "failing") && !has_status(before, "failing"));
 }
 
 /* ---- the steps for one host ---- */
@@ -332,7 +340,7 @@ static int look_at_moves(struct reboot *r)
     size_t i;
     int status = keep_draining(r);
     status = status != CLI_DONE ? status : call_host(r, "GET", "", &node);
-    status = status != CLI_DONE ? status : call(r, "GET", "/muster/apps", false, &apps);
+    status = status != CLI_DONE ? status : call(r, "GET", ALL_APPS, false, &apps);
     status = status != CLI_DONE ? status : check_masters(r);
     uint64_t now_ms = rt_clock_now_ms();
     if (status != CLI_DONE) {

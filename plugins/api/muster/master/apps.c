@@ -10,6 +10,7 @@
 #include "kit/alloc.h"
 #include "kit/json_members.h"
 #include "kit/list.h"
+#include "kit/texts.h"
 #include "master/app_row.h"
 #include "master/changes.h"
 #include "master/leader.h"
@@ -183,6 +184,17 @@ static enum mst_progress answer(struct mst_survey *s)
     return MST_ANSWERED;
 }
 
+/* Up to version 0.4.0, `muster node reboot` waits while this list has a failing app. The
+ * reboot of one host may cause symptoms, which must not hold up the next one. Later
+ * builds read `status_now`, and send a query. */
+static bool is_from_older_reboot(const struct mu_http_request *req)
+{
+    const char *client =
+        mu_http_header_get(req->headers, req->header_count, "User-Agent");
+    return req->query[0] == '\0' &&
+           (mst_is_older_command(req) || plug_same_text(client, "muster/0.4.0"));
+}
+
 void mst_on_apps(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
     struct mst *m = arg;
@@ -204,12 +216,7 @@ void mst_on_apps(void *arg, struct mu_http_exchange *x, const struct mu_http_req
         mst_survey_destroy(&l->survey);
         return;
     }
-    /* `muster node reboot` of any build waits while this list has a failing app. The
-     * reboot of one host may cause symptoms, which must not hold up the next one. */
-    const char *client =
-        mu_http_header_get(req->headers, req->header_count, "User-Agent");
-    if (client != NULL && strncmp(client, "muster/", strlen("muster/")) == 0 &&
-        req->query[0] == '\0') {
+    if (is_from_older_reboot(req)) {
         l->survey.cluster.tallies = NULL;
     }
     if (l->group[0] == '\0') {
