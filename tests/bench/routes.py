@@ -25,7 +25,7 @@ OF_TASKS = f"""
     /muster/tasks/TASK/usage /muster/tasks/NAME/usage /muster/frameworks /muster/frameworks/FRAMEWORK /muster/roles /muster/volumes /muster/orphans
     /muster/rebalance /muster/secrets /muster/backup /muster/backup/ready
     /muster/traefik /muster/traefik?name=second /muster/services?view=problems /muster/services?view=brief /muster/services /muster/services?app=/service
-    /muster/network /muster/network/why?from=/large&to=/service /muster/network/shared?name=proxy&group=/web /muster/schema
+    /muster/network /muster/network/why?from=/large&to=/service /muster/network/shared?name=proxy&group=/web /muster/schema /muster/openapi.json
     /metrics/prometheus / /ui /ui/apps /ui/socket
     /v2/apps?{ALL} /v2/apps/large?{ALL} /v2/tasks? /v2/deployments?embed=waitingFor /v1/endpoints/large
     /v2/groups?embed=group.groups&embed=group.pods&embed=group.apps&embed=group.apps.tasks&embed=group.apps.taskStats""".split()

@@ -543,6 +543,7 @@ static const struct {
     {"/metrics/prometheus", {"/metrics/prometheus"}},
     {"/muster/status", {"/muster/status"}},
     {"/muster/schema", {"/muster/schema"}},
+    {"/muster/openapi.json", {"/muster/openapi.json"}},
     {"/muster/directions", {NULL}}, /* for agents: tests/integration/ha_reach.py */
     {"/muster/apps", {"/muster/apps", "/muster/apps?since=", "/muster/apps?search=web"}},
     {"/muster/apps/{id...}", {"/muster/apps/team-a/web", "/muster/apps/"}},

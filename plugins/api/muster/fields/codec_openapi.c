@@ -83,28 +83,53 @@ static int merge_part(json_t *document, const char *text, struct mu_error *err)
                : merge_section(json_object_get(document, "components"), components, err);
 }
 
-/* The schema of definitions is of the draft 2019-09. OpenAPI has the draft 2020-12, in
- * which a list of `items` has another name. */
-static void adapt_schema(json_t *node)
+/* What follows "#/$defs/" in the node's reference. NULL: it has no such reference. */
+static const char *referred_path(const json_t *node)
 {
+    const char *ref = json_string_value(json_object_get(node, "$ref"));
+    bool is_own =
+        ref != NULL && strncmp(ref, DEFINITION_REF, strlen(DEFINITION_REF)) == 0;
+    return is_own ? ref + strlen(DEFINITION_REF) : NULL;
+}
+
+static json_t *node_at(json_t *node, const char *path)
+{
+    while (*path != '\0') {
+        size_t len = strcspn(path, "/");
+        node = json_object_getn(node, path, len);
+        path += len + (path[len] == '/');
+    }
+    return node;
+}
+
+/* Turn a node of the schema of definitions into one of the document. `kinds` is "$defs".
+ */
+static void adapt_schema(json_t *kinds, json_t *node)
+{
+    /* Generators of clients follow only references to whole components. */
+    const char *path;
+    while ((path = referred_path(node)) != NULL && strchr(path, '/') != NULL) {
+        json_t *target = node_at(kinds, path);
+        (void)json_object_del(node, "$ref");
+        (void)json_object_update_missing(node, target);
+    }
+    if (path != NULL) {
+        (void)json_object_set_new(
+            node, "$ref",
+            json_sprintf("#/components/schemas/" DEFINITION_PREFIX "%s", path));
+    }
+    /* The schema is of the draft 2019-09, and OpenAPI has the draft 2020-12. */
     if (json_is_array(json_object_get(node, "items"))) {
         (void)json_object_set(node, "prefixItems", json_object_get(node, "items"));
         (void)json_object_del(node, "items");
     }
-    const char *ref = json_string_value(json_object_get(node, "$ref"));
-    if (ref != NULL && strncmp(ref, DEFINITION_REF, strlen(DEFINITION_REF)) == 0) {
-        (void)json_object_set_new(node, "$ref",
-                                  json_sprintf("#/components/schemas/" DEFINITION_PREFIX
-                                               "%s",
-                                               ref + strlen(DEFINITION_REF)));
-    }
     const char *key;
     json_t *child;
     json_object_foreach (node, key, child) {
-        adapt_schema(child);
+        adapt_schema(kinds, child);
     }
     for (size_t i = 0; i < json_array_size(node); i++) {
-        adapt_schema(json_array_get(node, i));
+        adapt_schema(kinds, json_array_get(node, i));
     }
 }
 
@@ -112,10 +137,11 @@ static void add_definitions(json_t *document, const struct mu_host *host)
 {
     json_auto_t *schema = mst_schema_create(host);
     json_t *schemas = json_object_get(json_object_get(document, "components"), "schemas");
+    json_t *kinds = json_object_get(schema, "$defs");
     const char *kind;
     json_t *definition;
-    adapt_schema(schema);
-    json_object_foreach (json_object_get(schema, "$defs"), kind, definition) {
+    json_object_foreach (kinds, kind, definition) {
+        adapt_schema(kinds, definition);
         mu_auto_free char *name = plug_format(DEFINITION_PREFIX "%s", kind);
         (void)json_object_set(schemas, name, definition);
     }
