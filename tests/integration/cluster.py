@@ -19,6 +19,8 @@ import sys
 import tempfile
 import time
 
+import api_contract
+
 MUSTER = os.environ.get("MUSTER_TEST_BINARY", "build/muster")
 # `muster local` would change the machine's routes and rules, and take its port 80. A test in a network of its own gives --services or --gateway.
 os.environ.update(MUSTER_SERVICES="false", MUSTER_GATEWAY="false")
@@ -93,6 +95,7 @@ def request(port, method, path, body=None, headers=None, timeout=60, host="127.0
             value = json.loads(raw)
         except ValueError:
             value = raw.decode("utf-8", "replace")
+        api_contract.check(method, path, answer, raw)
         return answer.status, dict(answer.getheaders()), value
     finally:
         connection.close()

@@ -10,6 +10,7 @@ import json
 import pathlib
 import subprocess
 
+import api_contract
 import cluster
 from access import ACLS, USERS, basic, files, signed_in
 from cluster import check, main, request, wait
@@ -28,7 +29,9 @@ def send(port, method, path, body, headers, source="127.0.0.1"):
     try:
         connection.request(method, path, body, headers)
         answer = connection.getresponse()
-        return answer.status, answer.read()
+        raw = answer.read()
+        api_contract.check(method, path, answer, raw)
+        return answer.status, raw
     finally:
         connection.close()
 

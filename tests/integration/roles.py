@@ -12,6 +12,7 @@ import subprocess
 import sys
 import urllib.parse
 
+import api_contract
 import cluster
 import roles_members as members
 from access import files, signed_in, status_of
@@ -299,7 +300,7 @@ def routes_of(process):
     ports, found = {"master": C.port, "marathon": C.api, "metronome": METRONOME, "agent": C.agent_port}, {}
     for listener, method, spelling, action in sorted(set(re.findall(r"listener=(\w+) method=(\w+) pattern=(\S+) action=(\d+)", process.log.read_text(errors="replace")))):
         if listener != "agent" or action != "1":  # the open routes of an agent take no sign-in
-            found.setdefault((method, re.sub(r"^/master(?=/)|\.json$|/(?=/)", "", spelling)), []).append((ports[listener], spelling))
+            found.setdefault((method, re.sub(r"^/master(?=/)|(?<!/openapi)\.json$|/(?=/)", "", spelling)), []).append((ports[listener], spelling))
     return found
 
 
@@ -315,6 +316,7 @@ def every_route_has_a_row():
     routes, wrong = routes_of(C.processes[0]), []
     listed = {(row.method, row.pattern) for row in ROWS} | LAST
     check(listed <= set(routes), "each row has a route", listed - set(routes))
+    api_contract.check_entries([*routes, *routes_of(C.processes[1])])
     for method, pattern in set(routes) - listed:
         if method != "OPTIONS" and not re.search(LIBMESOS, pattern):
             # Marathon's API has each of its patterns for all methods, only to answer 405.

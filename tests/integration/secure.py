@@ -15,6 +15,7 @@ import subprocess
 import tempfile
 import threading
 
+import api_contract
 import cluster
 from cluster import Process, check, wait
 from howto import Page
@@ -71,7 +72,9 @@ def ask(port, path, ca, user=None, method="GET", body=None):
     with contextlib.closing(connection):
         connection.request(method, path, body, headers)
         answer = connection.getresponse()
-        return answer.status, "" if path == "/v2/events" and answer.status == 200 else answer.read().decode()
+        raw = b"" if path == "/v2/events" and answer.status == 200 else answer.read()
+        api_contract.check(method, path, answer, raw)
+        return answer.status, raw.decode()
 
 
 def requests_without_a_valid_password_are_refused(ca):
