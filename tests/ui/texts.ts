@@ -1,6 +1,7 @@
 /* Tests of the page's pure functions. They need no browser. */
 import { strict as assert } from "node:assert";
 import { withChanges } from "../../plugins/api/ui/page/data/apps";
+import type { MarkedApp } from "../../plugins/api/ui/page/data/apps";
 import type { AppPage, AppRow, Master, Volume } from "../../plugins/api/ui/page/data/types";
 import { afterImageChange, cloned, editable, member, openProblems, problemsAt, restored, withMember } from "../../plugins/api/ui/page/screens/edit/members";
 import { readable } from "../../plugins/api/ui/page/data/http";
@@ -26,8 +27,8 @@ import { amountsText, detailsOf, historyOf, ownReason, problemText, rollBackText
 
 const MB = 1024 ** 2;
 
-function app(id: string, more: Partial<AppRow> = {}): AppRow {
-  return { id, status: "running", instances: 2, running: 2, healthy: 0, unhealthy: 0, staged: 0, cpus: 1, mem: 1, version: "2026-01-01T00:00:00.000Z", ...more };
+function app(id: string, more: Partial<MarkedApp> = {}): MarkedApp {
+  return { id, status: "running", instances: 2, running: 2, healthy: 0, unhealthy: 0, staged: 0, cpus: 1, mem: 1, labels: {}, has_checks: false, deployments: [], version: "2026-01-01T00:00:00.000Z", ...more };
 }
 
 export const texts: [string, () => void][] = [
@@ -326,7 +327,7 @@ export const texts: [string, () => void][] = [
   }],
 
   ["a project is as well as its worst app", () => {
-    const cases: [Parameters<typeof conditionOf>[0], Partial<AppRow>, string][] = [
+    const cases: [Parameters<typeof conditionOf>[0], Partial<MarkedApp>, string][] = [
       ["running", {}, "Running"], ["running", { status: "suspended", holdsOnly: true }, "Running"], ["running", { status: "suspended" }, "Partly running"], [undefined, { status: "unhealthy" }, "Failing"],
       ["running", { status: "waiting", outage: "down" }, "Failing"], ["running", { failingCertificate: "a.example.org" }, "Certificate fails"], ["stopped", {}, "Stopping"],
     ];

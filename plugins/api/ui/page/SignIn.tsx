@@ -5,6 +5,7 @@ import { ask, askOnce, Failed, postOnce, send } from "./data/http";
 import { useMe } from "./data/people";
 import { endWaiting, isUser, person, SESSION, typedName, waiting } from "./data/session";
 import { useShared } from "./data/store";
+import type { Session } from "./data/types";
 import { afterFrame } from "./frame";
 import { Logo } from "./parts/basics";
 import { Menu } from "./parts/menu";
@@ -12,10 +13,6 @@ import { say } from "./parts/toast";
 import { go } from "./router";
 import { ChangePassword } from "./screens/people/Password";
 import { sentence } from "./text/format";
-
-interface Session {
-  principal: string | null;
-}
 
 /* Return the user name of the browser's current session, or null if there is no session.
  * Returns ifMissing if the request fails for another reason, for example because the user

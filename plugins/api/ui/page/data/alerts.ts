@@ -3,22 +3,6 @@ import { change, inUrl } from "./changes";
 
 export const ALERTS = "/muster/alerts";
 
-export interface Receiver {
-  name: string;
-  kind: string;
-  /* Apps and groups, with commas between them. "": the whole cluster. */
-  apps: string;
-  waiting: number;
-  sent?: string;
-  problem?: string;
-}
-
-export interface AlertList {
-  receivers: Receiver[];
-  alerts: { key: string; state: string; text: string; since?: string; app?: string }[];
-  mutes: { app: string; until: string }[];
-}
-
 const receiverUrl = (name: string) => `${ALERTS}/receivers/${encodeURIComponent(name)}`;
 
 export const setReceiver = (name: string, settings: Record<string, string>) => change("PUT", receiverUrl(name), settings);

@@ -5,20 +5,14 @@ import type { AppList, AppRow } from "./types";
 
 export const APPS = "/muster/apps";
 
-/* The answer to APPS?since=VERSION. A master of an older version answers with the whole
- * list, without the member `version`. */
-export interface Changes {
-  version?: string;
-  complete?: boolean;
-  apps: AppRow[];
-  gone?: string[];
-}
+/* The page adds a host name of the app whose certificate fails. */
+export type MarkedApp = AppRow & { failingCertificate?: string };
 
 export const changesUrl = (before?: AppList) => `${APPS}?since=${encodeURIComponent(before?.version ?? "")}`;
 
 /* Apply the changes to the list. Returns the same object if nothing has changed, so that
  * nothing is drawn again. */
-export function withChanges(before: AppList | undefined, { version, complete, apps, gone = [] }: Changes): AppList {
+export function withChanges(before: AppList | undefined, { version, complete, apps, gone = [] }: AppList): AppList {
   if (before === undefined || complete !== false) return { version, apps };
   if (apps.length === 0 && gone.length === 0) return before;
   const changed = new Map(apps.map((app) => [app.id, app]));

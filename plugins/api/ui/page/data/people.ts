@@ -4,42 +4,15 @@ import { readAgain } from "./feed";
 import { send } from "./http";
 import { isUser, ME, person } from "./session";
 import { APPROVALS, useAnswer, useShared } from "./store";
+import type { Approval, Me, NewToken, UserChange, UserRole } from "./types";
 
 export const USERS = "/muster/users";
 export const TOKENS = "/muster/tokens";
 /* Each role includes those before it. */
-export const ROLES = ["viewer", "deployer", "operator", "admin"] as const;
-export type Role = (typeof ROLES)[number];
-
-/* The lists have commas between their items. */
-export interface Rights {
-  role: Role;
-  apps?: string;
-  hosts?: string;
-  ports?: string;
-}
-
-/* A name of --credentials has no role. */
-export interface Me extends Partial<Rights> {
-  may_manage_users: boolean;
-  may_make_tokens: boolean;
-}
-
-export interface Account extends Rights {
-  name: string;
-  state: "invited" | "active" | "expiring" | "expired" | "revoked" | "suspended";
-  id?: string;
-  /* Only tokens have these. */
-  maker?: string;
-  expires?: string;
-  used?: string;
-}
-
-export interface Made {
-  link?: string;
-  secret?: string;
-  notes?: string[];
-}
+export const ROLES: UserRole[] = ["viewer", "deployer", "operator", "admin"];
+export type Role = UserRole;
+/* What the page shows of a new user or token. */
+export type Made = Partial<UserChange & NewToken>;
 
 export function useMe(): Me | undefined {
   return useAnswer<Me>(useShared(person) === null ? null : ME).data;
@@ -57,15 +30,6 @@ export async function changePeople(method: string, path: string, body?: unknown)
   const made = await send<Made>(method, path, body);
   readAgain();
   return made;
-}
-
-export interface Approval {
-  app: string;
-  setting: string;
-  /* What the deployers of the app gain. */
-  gives: string;
-  by?: string;
-  time?: string;
 }
 
 export const tryApproval = (app: string, setting: string) => send<Approval>("POST", APPROVALS, { app, setting, dryRun: true });

@@ -2,7 +2,7 @@
  * calls useAnswer(path) and is drawn again when the answer changes. */
 import { useCallback, useEffect, useState, useSyncExternalStore } from "react";
 import { ALERTS } from "./alerts";
-import { APPS, areCalm, type Changes, changesUrl, withChanges } from "./apps";
+import { APPS, areCalm, changesUrl, withChanges } from "./apps";
 import { keepFresh, type Outcome, readAgain } from "./feed";
 import { STATS, TIMELINE, withStart } from "./history";
 import { ask, Failed } from "./http";
@@ -73,7 +73,7 @@ async function readData(path: string, e: Entry): Promise<unknown> {
   if (path === APPS) {
     const before = e.answer.data;
     const answer = await ask(changesUrl(before as AppList | undefined));
-    return withChanges(before as AppList | undefined, (await answer.json()) as Changes);
+    return withChanges(before as AppList | undefined, (await answer.json()) as AppList);
   }
   const text = await (await ask(path.startsWith(STATS) ? withStart(path) : path)).text();
   /* If the answer has not changed, return the same object, so that nothing is drawn

@@ -1,6 +1,7 @@
 /* Says that the next `muster apply` undoes a change that was made by hand. */
-import { type ProjectApp, type ProjectPage, projectUrl } from "../data/projects";
+import { projectUrl } from "../data/projects";
 import { useAnswer } from "../data/store";
+import type { ProjectApp, ProjectPage } from "../data/types";
 import { groupOf, nameOf } from "../text/format";
 import { shortMembers } from "../text/projects";
 import { Notice } from "./basics";

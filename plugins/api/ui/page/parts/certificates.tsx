@@ -3,24 +3,10 @@ import { useMemo } from "react";
 import { APPS } from "../data/apps";
 import type { Failed } from "../data/http";
 import { CERTIFICATES, useAnswer } from "../data/store";
-import type { AppList, AppRow } from "../data/types";
+import type { AppList, AppRow, Certificate, CertificateList } from "../data/types";
 import { isWithin } from "../text/deletion";
 import { count, sentence } from "../text/format";
 import { Age, Notice, Status, type Tone } from "./basics";
-
-interface Certificate {
-  name: string;
-  state: string;
-  /* It is missing, or will soon expire, and the last attempt has failed. */
-  alarming?: boolean;
-  apps: string[];
-  gateways: { host: string; serves: boolean; problem?: string }[];
-  source?: string;
-  reason?: string;
-  detail?: string;
-  expires?: string;
-  next_try?: string;
-}
 
 const TONES: Record<string, Tone | undefined> = { valid: "good", failing: "bad", expired: "bad", impossible: "off", unused: "off" };
 const SOURCES: Record<string, string | undefined> = { own: "your own, ", staging: "from the test CA, " };
@@ -41,7 +27,7 @@ function Row({ c }: { c: Certificate }) {
 }
 
 export function Certificates({ app }: { app?: string }) {
-  const all = useAnswer<{ certificates: Certificate[] }>(CERTIFICATES).data?.certificates ?? [];
+  const all = useAnswer<CertificateList>(CERTIFICATES).data?.certificates ?? [];
   const rows = all.filter((c) => app === undefined || c.apps.some((id) => isWithin(id, app))).sort((a, b) => (a.name < b.name ? -1 : 1));
   if (rows.length === 0) return null;
   return (
@@ -55,7 +41,7 @@ export function Certificates({ app }: { app?: string }) {
 const faultOfGateway = (c: Certificate) => c.gateways.find((g) => g.problem !== undefined)?.problem;
 
 function useFailing(): Certificate[] {
-  const { data } = useAnswer<{ certificates: Certificate[] }>(CERTIFICATES);
+  const { data } = useAnswer<CertificateList>(CERTIFICATES);
   return useMemo(() => data?.certificates.filter((c) => TONES[c.state] !== "off" && (c.alarming || TONES[c.state] === "bad" || faultOfGateway(c))) ?? [], [data]);
 }
 

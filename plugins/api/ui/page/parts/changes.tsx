@@ -1,7 +1,7 @@
 /* What a change does: the differences of two definitions, and the rollback of a deployment. */
 import { useState } from "react";
 import { stopDeployment } from "../data/changes";
-import type { Deployment } from "../data/types";
+import type { SomeDeployment } from "../data/partial";
 import type { Difference } from "../text/differences";
 import { rollBackText } from "../text/sentences";
 import { Breakable } from "./basics";
@@ -27,7 +27,7 @@ export function Changes({ changes }: { changes: Difference[] }) {
   );
 }
 
-export function RollBackDialog({ deployment, onClose }: { deployment: Deployment; onClose: () => void }) {
+export function RollBackDialog({ deployment, onClose }: { deployment: SomeDeployment; onClose: () => void }) {
   const { text, deletes } = rollBackText(deployment);
   return (
     <ChangeDialog title="Roll back the deployment?" verb={deletes ? "Roll back and delete" : "Roll back"} isGrave={deletes} run={() => stopDeployment(deployment.id, false)} done="The deployment is being rolled back." onClose={onClose}>

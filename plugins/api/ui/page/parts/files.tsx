@@ -3,19 +3,13 @@ import { type ReactNode, useState } from "react";
 import { inUrl } from "../data/changes";
 import { downloadUrl } from "../data/output";
 import { useAnswer } from "../data/store";
+import type { FileList } from "../data/types";
 import { Age, Loading } from "./basics";
 import { size } from "../text/format";
 
-interface Entry {
-  name: string;
-  type: "file" | "dir" | "link" | "other";
-  size: number;
-  modified: string;
-}
-
 export function Files({ task, tabs }: { task: string; tabs: ReactNode }) {
   const [path, setPath] = useState("");
-  const { data, error } = useAnswer<{ entries: Entry[] }>(`/muster/tasks${inUrl(`/${task}`)}/files?path=${encodeURIComponent(path)}`);
+  const { data, error } = useAnswer<FileList>(`/muster/tasks${inUrl(`/${task}`)}/files?path=${encodeURIComponent(path)}`);
   const below = (name: string) => (path === "" ? name : `${path}/${name}`);
   const parts = path.split("/").filter((part) => part !== "");
   return (

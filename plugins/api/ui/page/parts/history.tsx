@@ -2,7 +2,7 @@
 import { useState } from "react";
 import { type Subject, timelineUrl } from "../data/history";
 import { useKeptAnswer } from "../data/store";
-import type { EndedDeployment, Happening, History, Timeline } from "../data/types";
+import type { EndedDeployment, Happening, History, Timeline, TimelineEntry } from "../data/types";
 import { Link, toApp, toTask } from "../router";
 import { count, duration, sentence, shortTask } from "../text/format";
 import { verbOf } from "../text/sentences";
@@ -32,7 +32,7 @@ function EventText({ event: { text, task, app } }: { event: Happening }) {
   return at < 0 ? <WithRuns text={text} /> : <>{text.slice(0, at)}<Link to={to}>{name}</Link><WithRuns text={text.slice(at + name.length)} /></>;
 }
 
-function Entries({ entries, onUser }: { entries: Happening[]; onUser?: (user: string) => void }) {
+function Entries({ entries, onUser }: { entries: (Happening & Pick<TimelineEntry, "user">)[]; onUser?: (user: string) => void }) {
   /* With its position as the key, a link would change its target when a new entry comes. */
   const names = entries.map(({ at, text }) => at + text);
   return entries.length === 0 ? <p className="muted">There are no entries.</p> : (

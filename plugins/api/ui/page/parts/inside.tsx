@@ -2,7 +2,7 @@
 import { useState } from "react";
 import type { Origin } from "../data/output";
 import { useRole } from "../data/people";
-import type { TaskRow } from "../data/types";
+import type { SomeTask } from "../data/partial";
 import { Files } from "./files";
 import { Output } from "./output";
 import { hasEnded } from "./tasks";
@@ -17,9 +17,9 @@ const TABS = [
 export type Tab = (typeof TABS)[number][0];
 
 interface Props {
-  task: TaskRow;
+  task: SomeTask;
   /* The tasks whose output is shown together. Missing: only `task`. */
-  together?: TaskRow[];
+  together?: SomeTask[];
   origin?: Origin;
   isTall?: boolean;
   onTab?: (tab: Tab) => void;

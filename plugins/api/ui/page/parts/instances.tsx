@@ -1,5 +1,6 @@
 /* The instances of an app at a glance. Up to twelve instances get one cell each. More
  * instances are shown as a bar. */
+import type { MarkedApp } from "../data/apps";
 import type { AppRow, AppStatus } from "../data/types";
 import { capital } from "../text/sentences";
 import { Status, type Tone } from "./basics";
@@ -21,7 +22,7 @@ export function wordOf(status: string): string {
   return WORDS[status as AppStatus]?.[1] ?? status;
 }
 
-export function AppStatusMark({ app: { status, symptom, outage, failingCertificate } }: { app: AppRow }) {
+export function AppStatusMark({ app: { status, symptom, outage, failingCertificate } }: { app: MarkedApp }) {
   if (outage) return <Status tone={outage === "down" ? "bad" : "busy"}>{capital(outage)}</Status>;
   if (status === "running" && failingCertificate !== undefined) return <Status tone="bad">Certificate fails</Status>;
   const [tone, word] = WORDS[status] ?? ["off", status];

@@ -2,7 +2,8 @@
 import { useState } from "react";
 import { promoteDeployment } from "../data/changes";
 import { useAnswer } from "../data/store";
-import type { Deployment, Outcome, ReleaseFailure, Traffic } from "../data/types";
+import type { SomeDeployment } from "../data/partial";
+import type { Outcome, ReleaseFailure, Traffic } from "../data/types";
 import { Link, toApp, toRunOfTask, toTask } from "../router";
 import { sentence, shortTask } from "../text/format";
 import { jobOfTask } from "../text/jobs";
@@ -49,7 +50,7 @@ export function FailureOf({ id }: { id: string }) {
   );
 }
 
-function PromoteDialog({ deployment: { id, phase }, onClose }: { deployment: Deployment; onClose: () => void }) {
+function PromoteDialog({ deployment: { id, phase }, onClose }: { deployment: SomeDeployment; onClose: () => void }) {
   const run = () => promoteDeployment(id);
   return phase === "paused" ? (
     <ChangeDialog title="Continue the failed release?" verb="Continue" isGrave run={run} done="The release continues." onClose={onClose}>
@@ -64,10 +65,10 @@ function PromoteDialog({ deployment: { id, phase }, onClose }: { deployment: Dep
 
 /* The buttons of a running deployment. A rollback has none, because undoing it
  * would bring the bad version back. */
-export function DeploymentButtons({ deployment, isDisabled = false }: { deployment: Deployment; isDisabled?: boolean }) {
+export function DeploymentButtons({ deployment, isDisabled = false }: { deployment: SomeDeployment; isDisabled?: boolean }) {
   /* A dialog is about the deployment that the user saw. That of a promotion closes if the release
    * fails meanwhile, because the same request would continue the failed release. */
-  const [question, setQuestion] = useState<{ promotes: boolean; about: Deployment } | null>(null);
+  const [question, setQuestion] = useState<{ promotes: boolean; about: SomeDeployment } | null>(null);
   const close = () => setQuestion(null);
   const isPaused = deployment.phase === "paused";
   const hasJustFailed = question?.promotes === true && isPaused && question.about.phase !== "paused";

@@ -1,12 +1,12 @@
 /* The steps of a deployment: done, running, and still to come. */
 import type { ReactNode } from "react";
-import type { Deployment } from "../data/types";
+import type { SomeDeployment } from "../data/partial";
 import { sentence } from "../text/format";
 import { stepsOf, whyText } from "../text/sentences";
 import { WithRuns } from "./jobs";
 
 interface Props {
-  deployment: Deployment;
+  deployment: SomeDeployment;
   /* More about the running step. */
   children?: ReactNode;
 }

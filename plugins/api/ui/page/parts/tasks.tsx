@@ -1,6 +1,7 @@
 /* Tables of tasks, with the same words for their states everywhere. */
 import { Fragment } from "react";
-import type { ServiceInstance, TaskRow, Version } from "../data/types";
+import type { SomeVersion } from "../data/partial";
+import type { ServiceInstance, TaskRow } from "../data/types";
 import { Link, toNode, toRunOfTask, toTask } from "../router";
 import { moment, sentence, shortTask } from "../text/format";
 import { Age, Status, type Tone } from "./basics";
@@ -24,7 +25,7 @@ const STATES: Record<string, [Tone, string]> = {
 
 export const stateTone = (state: string): Tone => STATES[state]?.[0] ?? "off";
 export const stateWord = (state: string): string => STATES[state]?.[1] ?? state;
-export const hasEnded = (task: TaskRow): boolean => /finished|killed|failed|error|lost|dropped|gone/.test(task.state);
+export const hasEnded = (task: Pick<TaskRow, "state">): boolean => /finished|killed|failed|error|lost|dropped|gone/.test(task.state);
 
 export function TaskStatus({ task }: { task: TaskRow }) {
   let [tone, word]: [Tone, string] = STATES[task.state] ?? ["off", task.state];
@@ -57,7 +58,7 @@ interface TableProps {
    * version). The page of a host uses "app". The page of a framework uses "only host",
    * because its tasks have no versions. */
   shows: "host" | "app" | "only host";
-  versions?: Version[];
+  versions?: SomeVersion[];
   /* Missing: no host sends traffic to these tasks. */
   traffic?: ServiceInstance[];
 }
@@ -75,7 +76,7 @@ function Traffic({ task, instance }: { task: TaskRow; instance?: ServiceInstance
 }
 
 /* The number of the version that the task runs, or else its time. */
-export function versionOf(task: TaskRow, versions: Version[] = []): string {
+export function versionOf(task: TaskRow, versions: SomeVersion[] = []): string {
   return String(versions.find((v) => v.version === task.version)?.number ?? (task.version ? moment(task.version) : ""));
 }
 

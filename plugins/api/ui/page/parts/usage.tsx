@@ -2,20 +2,10 @@
 import { useMemo } from "react";
 import { inUrl } from "../data/changes";
 import { useAnswer } from "../data/store";
+import type { Usage } from "../data/types";
 import { size } from "../text/format";
 import { rate } from "../text/graphs";
 import { Graph } from "./graph";
-
-interface Sample {
-  at: string;
-  cpus: number;
-  mem: number;
-}
-
-interface Usage {
-  samples: Sample[];
-  limits?: { cpus?: number; mem?: number };
-}
 
 function Use({ title, usage, name }: { title: string; usage: Usage; name: "cpus" | "mem" }) {
   const curve = useMemo(() => ({

@@ -22,6 +22,7 @@ export const NODE_WORDS: Record<Node["status"], [Tone, string]> = {
   drained: ["off", "Drained"],
   deactivated: ["off", "Takes no tasks"],
   away: ["bad", "Not reachable"],
+  unreachable: ["bad", "Not reachable"],
 };
 
 const FIRST_CARDS = 60;

@@ -3,7 +3,8 @@ import { useState } from "react";
 import { APPS } from "../data/apps";
 import { stopDeployment } from "../data/changes";
 import { useAnswer } from "../data/store";
-import type { AppList, AppRow, Deployment } from "../data/types";
+import type { SomeDeployment } from "../data/partial";
+import type { AppList, AppRow } from "../data/types";
 import { Age, Loading, Notice } from "../parts/basics";
 import { ChangeDialog } from "../parts/dialog";
 import { EndedDeployments, HistoryCard, useHistory } from "../parts/history";
@@ -39,11 +40,11 @@ interface Row {
 
 export const DEPLOYMENTS = "/v2/deployments?embed=waitingFor";
 
-function toDeployment(row: Row): Deployment {
+function toDeployment(row: Row): SomeDeployment {
   return {
     id: row.id,
     step: row.currentStep,
-    why: row.waitingFor,
+    why: row.waitingFor ?? undefined,
     steps: row.steps.map((s) => ({ actions: s.actions.map((a) => ({ action: a.action ?? a.type ?? "", app: targetOf(a) })) })),
   };
 }
@@ -66,9 +67,9 @@ function unreadyOf(row: Row, apps: AppRow[]): AppRow[] {
   return apps.filter((app) => inStep.has(app.id) && app.status !== "running" && ownReason(app) !== "");
 }
 
-function Progress({ row, apps, deployment }: { row: Row; apps: AppRow[]; deployment: Deployment }) {
+function Progress({ row, apps, deployment }: { row: Row; apps: AppRow[]; deployment: SomeDeployment }) {
   const unready = unreadyOf(row, apps);
-  return <Steps deployment={unready.length > 0 ? { ...deployment, why: null } : deployment}><Unready apps={unready} /></Steps>;
+  return <Steps deployment={unready.length > 0 ? { ...deployment, why: undefined } : deployment}><Unready apps={unready} /></Steps>;
 }
 
 function Affected({ ids }: { ids: string[] }) {
@@ -80,7 +81,7 @@ const MOST_PHASES = 12;
 
 function Running({ row, apps, asksPhase, onStop }: { row: Row; apps: AppRow[]; asksPhase: boolean; onStop: () => void }) {
   const { data: outcome } = useOutcome(asksPhase ? row.id : null);
-  const deployment: Deployment = { ...toDeployment(row), phase: row.paused ? "paused" : outcome?.phase, undoes: outcome?.undoes, canaries: outcome?.canaries, wait_kind: outcome?.wait_kind, wait_app: outcome?.wait_app };
+  const deployment: SomeDeployment = { ...toDeployment(row), phase: row.paused ? "paused" : outcome?.phase, undoes: outcome?.undoes, canaries: outcome?.canaries, wait_kind: outcome?.wait_kind, wait_app: outcome?.wait_app };
   const { data: undone } = useOutcome(deployment.undoes ?? null);
   const phase = phaseText(deployment, undone?.failure);
   const failed = row.paused ? row.id : undone?.failure && deployment.undoes;
@@ -98,7 +99,7 @@ function Running({ row, apps, asksPhase, onStop }: { row: Row; apps: AppRow[]; a
       {phase !== undefined && <p className={failed === undefined ? "phase" : "phase grave"}>{phase}</p>}
       {failed !== undefined && <FailureOf id={failed} />}
       {failed === undefined && outcome?.traffic?.map((one) => <Evidence key={one.app} traffic={one} namesApp />)}
-      {row.paused ? <Steps deployment={{ ...deployment, why: null }} /> : <Progress row={row} apps={apps} deployment={deployment} />}
+      {row.paused ? <Steps deployment={{ ...deployment, why: undefined }} /> : <Progress row={row} apps={apps} deployment={deployment} />}
     </section>
   );
 }

@@ -1,7 +1,7 @@
 /* The programs that run tasks on the cluster, and the roles that divide the cluster's
  * resources among them. Muster's own app scheduler is one of these frameworks. */
 import { useAnswer } from "../data/store";
-import type { Amounts, Framework, Node, Role } from "../data/types";
+import type { Amounts, Framework, FrameworkList, Node, NodeList, Role, RoleList } from "../data/types";
 import { Age, Loading, Meter, Notice, Status, type Tone } from "../parts/basics";
 import { Link, toFramework } from "../router";
 import { number, size, webAddress } from "../text/format";
@@ -85,9 +85,9 @@ function Roles({ roles, nodes }: { roles: Role[]; nodes: Node[] }) {
 }
 
 export function Frameworks() {
-  const { data, error } = useAnswer<{ frameworks: Framework[] }>("/muster/frameworks");
-  const { data: shares } = useAnswer<{ roles: Role[] }>("/muster/roles");
-  const { data: hosts } = useAnswer<{ nodes: Node[] }>("/muster/nodes");
+  const { data, error } = useAnswer<FrameworkList>("/muster/frameworks");
+  const { data: shares } = useAnswer<RoleList>("/muster/roles");
+  const { data: hosts } = useAnswer<NodeList>("/muster/nodes");
   if (data === undefined) {
     return error === undefined ? <Loading /> : <Notice tone="bad" title="The frameworks cannot be shown."><p>{error.message}</p></Notice>;
   }

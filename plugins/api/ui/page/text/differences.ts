@@ -1,5 +1,6 @@
 /* Says in words how two versions of an app differ. */
-import type { Definition, Version } from "../data/types";
+import type { SomeVersion } from "../data/partial";
+import type { Definition } from "../data/types";
 import { count, size } from "./format";
 import { HIDDEN, withoutValues } from "./values";
 
@@ -136,7 +137,7 @@ export function inBrief(changes: Difference[]): string {
 }
 
 /* What a version has changed, or "" if that is not known. `previous` is the version before it. */
-export function versionText({ number, restores, changes }: Version, previous?: Version): string {
+export function versionText({ number, restores, changes }: SomeVersion, previous?: SomeVersion): string {
   if (restores !== undefined) return previous?.failure?.automatic ? `It is the automatic rollback to version ${restores}.` : `It goes back to version ${restores}.`;
   if (changes === undefined) return number === 1 ? "The app was created." : "";
   const found = changes.flatMap(({ member, before, after }) => differences({ [member]: before }, { [member]: after }));
@@ -146,7 +147,7 @@ export function versionText({ number, restores, changes }: Version, previous?: V
 }
 
 /* The secrets that get another value if the app goes back from the version `from` to `to`. */
-export function secretsBack(versions: Version[], from: string, to: Version): Difference[] {
+export function secretsBack(versions: SomeVersion[], from: string, to: SomeVersion): Difference[] {
   const pins = new Map<string, { present: Json; old: Json }>();
   /* The newest version comes first. */
   for (const { changes = [] } of versions.filter((v) => v.version <= from && v.version > to.version)) {

@@ -1,8 +1,8 @@
 /* The words about jobs and their runs. */
-import type { BriefJob, BriefRun, Run } from "../data/jobs";
 import { withoutCommands } from "./commands";
 import { count, duration, whole } from "./format";
 import { olderIsStoppedByUser, olderJobWait } from "./older";
+import type { BriefJob, BriefRun, Run } from "../data/types";
 
 export const STATES = {
   failed: ["bad", "Failed"],

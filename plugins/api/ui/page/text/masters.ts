@@ -11,7 +11,7 @@ const inBrackets = (host: string) => (host.includes(":") ? `[${host}]` : host);
 /* undefined: the page came through a proxy, or under a name that fits several masters. */
 export function servingMaster(masters: Master[], here: Here): Master | undefined {
   const onPort = masters.filter((m) => m.port === portOf(here) || m.marathon_port === portOf(here));
-  const named = onPort.filter((m) => [m.hostname.toLowerCase(), inBrackets(m.ip ?? "")].includes(here.hostname));
+  const named = onPort.filter((m) => [m.hostname?.toLowerCase(), inBrackets(m.ip ?? "")].includes(here.hostname));
   /* A master that is away may have left its port to another master of its host. */
   const fitting = named.length > 0 ? named : onPort;
   const present = fitting.filter((m) => m.status !== "away");
@@ -26,6 +26,6 @@ export function addressOn(master: Master, masters: Master[], here: Here, path: s
   const isTaken = masters.some((m) => m !== master && m.ip === master.ip && m.marathon_port === master.marathon_port);
   const port = (serving?.port === portOf(here) || isTaken ? 0 : master.marathon_port) || master.port;
   const isByNumber = /^(\[.*\]|[\d.]+)$/.test(here.hostname);
-  const host = serving?.ip !== undefined && serving.ip === master.ip ? here.hostname : inBrackets((isByNumber ? master.ip : undefined) ?? master.hostname);
+  const host = serving?.ip !== undefined && serving.ip === master.ip ? here.hostname : inBrackets((isByNumber ? master.ip : undefined) ?? master.hostname ?? "");
   return port === undefined || !/^[\w.:[\]-]+$/.test(host) ? null : webAddress(`${here.protocol}//${host}:${port}${path}`);
 }

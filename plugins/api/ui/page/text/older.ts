@@ -1,6 +1,6 @@
 /* The one file that reads facts out of the server's English. A leader of 0.2.0 sends some facts only
  * in sentences, so call these functions only if the member is missing. Its words never change. */
-import type { Wait } from "../data/types";
+import type { SomeWait } from "../data/partial";
 
 export const olderHasCanaries = (why: string): boolean => / of \d+ canaries /.test(why);
 export const olderIsWait = (why: string): boolean => why.startsWith("waits for ");
@@ -12,7 +12,7 @@ export const olderJobWait = (waitsFor: string): string =>
   waitsFor.startsWith("The job waits until") ? "schedule" : waitsFor.startsWith("The run waits for its task to start") ? "start" : /^The run waits for its task on \S+ to stop/.test(waitsFor) ? "stop" : "other";
 
 /* The members wait_kind, wait_app and why_lead of an app or a deployment. */
-export function olderWait(why: string): Wait {
+export function olderWait(why: string): SomeWait {
   const lead = /(?:^|; )((?:rolling back a release, )?step \d+ of \d+: (?:waits for (\S+)$)?)/.exec(why);
   const kind = /(^|: )the job [a-z0-9.-]+(, wh|;|$)/.test(why) ? "job" : /\d+ to launch/.test(why) ? "launch" : "other";
   return { wait_kind: kind, wait_app: lead?.[2] ?? /^(\/\S+): /.exec(why)?.[1], why_lead: lead?.[1] };

@@ -1,5 +1,6 @@
 /* The words about projects and their releases. */
-import type { AppRow, ProjectRelease, ProjectRow, Step } from "../data/types";
+import type { MarkedApp } from "../data/apps";
+import type { ProjectRelease, ProjectRow, Step } from "../data/types";
 import { type Difference, differences } from "./differences";
 
 /* "db" for "/shop/db" in "/shop". */
@@ -8,7 +9,7 @@ export const nameIn = (project: string, id: string): string => (id.startsWith(`$
 export const pathOfJob = (id: string): string => `/${id.replace(/\./g, "/")}`;
 
 /* A project is as well as its worst app. */
-export function conditionOf(state: ProjectRow["state"] | undefined, apps: AppRow[]): ["good" | "busy" | "bad" | "off", string] {
+export function conditionOf(state: ProjectRow["state"] | undefined, apps: MarkedApp[]): ["good" | "busy" | "bad" | "off", string] {
   const services = apps.filter((app) => !app.holdsOnly);
   const has = (...statuses: string[]) => services.some((app) => statuses.includes(app.status));
   if (state === "removing") return ["busy", "Being deleted"];

@@ -1,15 +1,16 @@
 /* The words about releases. */
-import type { Deployment, ReleaseFailure } from "../data/types";
+import type { SomeDeployment } from "../data/partial";
+import type { ReleaseFailure } from "../data/types";
 import { olderHasCanaries } from "./older";
 
 /* A release without canaries is watched too, but has nothing to promote. */
-const hasCanaries = ({ canaries, why }: Deployment): boolean => canaries ?? olderHasCanaries(why ?? "");
+const hasCanaries = ({ canaries, why }: SomeDeployment): boolean => canaries ?? olderHasCanaries(why ?? "");
 
-export const canPromote = (d: Deployment): boolean => d.phase === "paused" || d.phase === "awaiting_promotion" || (d.phase === "watching" && hasCanaries(d));
+export const canPromote = (d: SomeDeployment): boolean => d.phase === "paused" || d.phase === "awaiting_promotion" || (d.phase === "watching" && hasCanaries(d));
 
 /* What is special about the deployment at this moment, or undefined if nothing is. `failure` is
  * that of the release which `d` may be rolling back. */
-export function phaseText(d: Deployment, failure?: ReleaseFailure): string | undefined {
+export function phaseText(d: SomeDeployment, failure?: ReleaseFailure): string | undefined {
   if (d.undoes !== undefined) return failure?.automatic && failure.rollback === d.id ? "An automatic rollback is running." : "A rollback is running.";
   switch (d.phase) {
     case "canaries":
@@ -25,7 +26,7 @@ export function phaseText(d: Deployment, failure?: ReleaseFailure): string | und
   }
 }
 
-export function failureText({ number, rolled_back: isRolledBack, rollback, automatic }: ReleaseFailure, running?: Deployment | null): string {
+export function failureText({ number, rolled_back: isRolledBack, rollback, automatic }: ReleaseFailure, running?: SomeDeployment | null): string {
   const end = isRolledBack ? `, and ${running?.id === rollback ? "is being" : "was"} rolled back${automatic ? " automatically" : ""}` : "";
   return `The release of version ${number} has failed${end}.`;
 }

@@ -1,5 +1,6 @@
 /* Sentences that sum up what a screen shows. */
-import type { Amounts, AppPage, AppRow, CheckResult, Deployment, ServiceList, Wait } from "../data/types";
+import type { SomeDeployment, SomeWait } from "../data/partial";
+import type { Amounts, AppPage, AppRow, CheckResult, ServiceList } from "../data/types";
 import { withoutCommands } from "./commands";
 import { count, nameOf, number, sentence, size, whole } from "./format";
 import { lacksSubject, olderNamesApps, olderWait } from "./older";
@@ -60,14 +61,14 @@ export function stepText(actions: { action: string; app: string }[]): string {
   return [...names].map(([verb, apps]) => `${verb} ${someOf(apps)}`).join(". ");
 }
 
-const appsWith = ({ steps }: Deployment, verb: string) => new Set(steps.flatMap((s) => s.actions).filter((a) => verbOf(a.action) === verb).map((a) => a.app));
+const appsWith = ({ steps }: SomeDeployment, verb: string) => new Set(steps.flatMap((s) => s.actions).filter((a) => verbOf(a.action) === verb).map((a) => a.app));
 
 /* The names of the deployment's apps except `id`, or "". */
-export const othersIn = ({ steps }: Deployment, id: string): string => someOf([...new Set(steps.flatMap((s) => s.actions).map((a) => a.app))].filter((app) => app !== id));
+export const othersIn = ({ steps }: SomeDeployment, id: string): string => someOf([...new Set(steps.flatMap((s) => s.actions).map((a) => a.app))].filter((app) => app !== id));
 
 /* The steps as users think of them, each with its number in the deployment. Marathon's plan
  * first "starts" a new app without instances, and then scales it. That is shown as one step. */
-export function stepsOf(deployment: Deployment): { number: number; text: string }[] {
+export function stepsOf(deployment: SomeDeployment): { number: number; text: string }[] {
   const [fresh, scaled] = [appsWith(deployment, "Start"), appsWith(deployment, "Scale")];
   return deployment.steps.flatMap(({ actions }, n) => {
     const shown = actions.filter((a) => verbOf(a.action) !== "Start" || !scaled.has(a.app)).map((a) => (fresh.has(a.app) ? { ...a, action: "start" } : a));
@@ -75,10 +76,10 @@ export function stepsOf(deployment: Deployment): { number: number; text: string 
   });
 }
 
-export const waitOf = (of: Wait): Wait => (of.wait_kind === undefined ? olderWait(of.why ?? "") : of);
+export const waitOf = (of: SomeWait): SomeWait => (of.wait_kind === undefined ? olderWait(of.why ?? "") : of);
 
 /* `why` of an app or a deployment without commands. The server names an awaited job without a verb. */
-export function whyText(of: Wait, id?: string): string {
+export function whyText(of: SomeWait, id?: string): string {
   const { wait_kind: kind, wait_app: app, why_lead: lead } = waitOf(of);
   const why = withoutCommands(of.why ?? "");
   const before = lead ?? `${app}: `;
@@ -99,7 +100,7 @@ export function detailsOf({ id, why, deployment, tasks, waiting = [] }: AppPage)
 }
 
 /* What a rollback of the deployment does. New apps have no version to return to. */
-export function rollBackText(deployment: Deployment): { text: string; deletes: boolean } {
+export function rollBackText(deployment: SomeDeployment): { text: string; deletes: boolean } {
   const fresh = [...appsWith(deployment, "Start")];
   if (fresh.length === 0) return { text: "A new deployment returns every app that this deployment changes to its previous version.", deletes: false };
   const hasOthers = deployment.steps.some((s) => s.actions.some((a) => !fresh.includes(a.app)));
@@ -120,7 +121,7 @@ export function splitAtApps(text: string, ids?: string[]): string[] {
 }
 
 /* The problems of services and of the hosts that route traffic, each split like the result of splitAtApps(). */
-export function trafficProblems({ services, hosts }: ServiceList = { services: [], hosts: [] }): string[][] {
+export function trafficProblems({ services, hosts }: Pick<ServiceList, "services" | "hosts"> = { services: [], hosts: [] }): string[][] {
   const unfed = "It gets no changes of services from the leader. Its agent's log says why.";
   return [
     ...services.flatMap(({ id, problems }) => problems.map(({ host, text }) => {

@@ -1,7 +1,8 @@
 /* Who gets alerts, and which alerts fire: of the cluster, or of one project. */
 import { useState } from "react";
-import { type AlertList, ALERTS, mute, type Receiver, removeReceiver, testReceiver, unmute } from "../../data/alerts";
+import { ALERTS, mute, removeReceiver, testReceiver, unmute } from "../../data/alerts";
 import { useAnswer } from "../../data/store";
+import type { AlertList, Receiver } from "../../data/types";
 import { Age, Card, Status } from "../../parts/basics";
 import { ChangeDialog, useDialog } from "../../parts/dialog";
 import { say } from "../../parts/toast";

@@ -3,8 +3,9 @@
 import { useEffect, useState } from "react";
 import { inUrl, replaceApp } from "../../data/changes";
 import { ask, Failed } from "../../data/http";
-import type { AppPage, Version } from "../../data/types";
-import { readWayBack, useVersions, type WayBack } from "../../data/versions";
+import type { SomeVersion } from "../../data/partial";
+import type { AppPage, WayBack } from "../../data/types";
+import { readWayBack, useVersions } from "../../data/versions";
 import { ApplyNote } from "../../parts/applied";
 import { Breakable, Fold, Status, type Tone } from "../../parts/basics";
 import { Changes } from "../../parts/changes";
@@ -26,9 +27,9 @@ const RELEASES: Record<string, [Tone, string]> = {
   cancelled: ["off", "Cancelled"],
 };
 
-const titleOf = (v: Version): string => (v.number === undefined ? `the version of ${moment(v.version)}` : `version ${v.number}`);
+const titleOf = (v: SomeVersion): string => (v.number === undefined ? `the version of ${moment(v.version)}` : `version ${v.number}`);
 
-function GoBack({ app: atFirst, versions, to, onClose }: { app: AppPage; versions: Version[]; to: Version; onClose: () => void }) {
+function GoBack({ app: atFirst, versions, to, onClose }: { app: AppPage; versions: SomeVersion[]; to: SomeVersion; onClose: () => void }) {
   /* The app as the dialog describes it. It does not follow the news, so that the user confirms
    * only what they have read. */
   const [app, setApp] = useState(atFirst);
@@ -66,7 +67,7 @@ function GoBack({ app: atFirst, versions, to, onClose }: { app: AppPage; version
 export function Versions({ app }: { app: AppPage }) {
   const { versions, rollback } = useVersions(app);
   const [isLong, setLong] = useState(false);
-  const [back, setBack] = useState<Version | null>(null);
+  const [back, setBack] = useState<SomeVersion | null>(null);
   /* The last good version is always shown, also after many failed ones. */
   const shown = versions.filter((v, n) => isLong || n < FIRST_SHOWN || (rollback !== undefined && v.number === rollback));
   return (

@@ -2,7 +2,7 @@
 import { useMemo, useRef, useState } from "react";
 import { inRoot } from "../../data/root";
 import { useAnswer } from "../../data/store";
-import type { AppRow, Node } from "../../data/types";
+import type { AppRow, NodeList } from "../../data/types";
 import { Empty, Loading, Notice } from "../../parts/basics";
 import { FailingCertificates, useAppsWithCertificates } from "../../parts/certificates";
 import { wordOf } from "../../parts/instances";
@@ -77,7 +77,7 @@ function Chips({ apps, filter }: { apps: AppRow[]; filter: Filter }) {
 
 /* The search also finds hosts, because people paste host names from logs. */
 function FoundHosts({ words }: { words: string[] }) {
-  const { data } = useAnswer<{ nodes: Node[] }>(words.length > 0 ? "/muster/nodes" : null);
+  const { data } = useAnswer<NodeList>(words.length > 0 ? "/muster/nodes" : null);
   const found = (data?.nodes ?? []).filter((n) => words.every((w) => `${n.hostname} ${n.ip ?? ""} ${n.id}`.toLowerCase().includes(w)));
   if (words.length === 0 || found.length === 0) return null;
   return (

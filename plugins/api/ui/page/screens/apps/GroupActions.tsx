@@ -1,10 +1,10 @@
 /* Changes of a whole group of apps. The buttons appear when the list shows one group. */
 import { useState } from "react";
 import { deleteGroup, scaleGroup, SECRETS } from "../../data/changes";
-import { type BriefJob, JOBS } from "../../data/jobs";
+import { JOBS } from "../../data/jobs";
 import { projectUrl } from "../../data/projects";
 import { useAnswer } from "../../data/store";
-import type { AppRow, SecretList, VolumeList } from "../../data/types";
+import type { AppRow, BriefJobList, SecretList, VolumeList } from "../../data/types";
 import { volumesUrl } from "../../data/volumes";
 import { GroupApplyNote } from "../../parts/applied";
 import { DeleteDialog } from "../../parts/deletion";
@@ -48,7 +48,7 @@ function Scale({ group, apps, onClose }: Props & { onClose: () => void }) {
 }
 
 function Delete({ group, apps, onClose }: Props & { onClose: () => void }) {
-  const jobs = useAnswer<{ jobs: BriefJob[] }>(`${JOBS}?brief=true`).data?.jobs.map((job) => job.id).filter((id) => isWithin(pathOfJob(id), group)) ?? [];
+  const jobs = useAnswer<BriefJobList>(`${JOBS}?brief=true`).data?.jobs.map((job) => job.id).filter((id) => isWithin(pathOfJob(id), group)) ?? [];
   const secrets = useAnswer<SecretList>(SECRETS).data?.secrets.map((secret) => secret.name).filter((name) => isWithin(`/${name}`, group)) ?? [];
   const isProject = useAnswer(projectUrl(group)).data !== undefined;
   return (

@@ -1,7 +1,8 @@
 /* Where backups go. Only administrators add a target. */
 import { useState } from "react";
-import { addTarget, type BackupTarget, TARGETS } from "../../data/backups";
+import { addTarget, TARGETS } from "../../data/backups";
 import { useAnswer } from "../../data/store";
+import type { BackupTargetList } from "../../data/types";
 import { Age, Card } from "../../parts/basics";
 import { Copyable } from "../../parts/copy";
 import { ChangeDialog, Input, useDialog } from "../../parts/dialog";
@@ -38,7 +39,7 @@ export function AddTarget({ taken, onClose }: { taken: string[]; onClose: () => 
 }
 
 export function TargetsCard() {
-  const targets = useAnswer<{ targets: BackupTarget[] }>(TARGETS).data?.targets;
+  const targets = useAnswer<BackupTargetList>(TARGETS).data?.targets;
   const { dialog, open, close } = useDialog();
   if (targets === undefined) return null;
   return (

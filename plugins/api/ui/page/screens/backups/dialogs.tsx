@@ -1,10 +1,10 @@
 /* The dialogs that give an app regular backups, and that restore one. */
 import { useState } from "react";
-import { type BackupTarget, orderOperation, TARGETS } from "../../data/backups";
+import { orderOperation, TARGETS } from "../../data/backups";
 import { changeMembers } from "../../data/changes";
 import { useRole } from "../../data/people";
 import { useAnswer } from "../../data/store";
-import type { SavedBackup, SavedInstance } from "../../data/types";
+import type { BackupTargetList, SavedBackup, SavedInstance } from "../../data/types";
 import { ApplyNote } from "../../parts/applied";
 import { ChangeDialog, TypeToConfirm } from "../../parts/dialog";
 import { exactMoment, nameOf } from "../../text/format";
@@ -14,7 +14,7 @@ import { AddTarget } from "./Targets";
 const SCHEDULES: [string, string][] = [["0 3 * * *", "Each day at 03:00 UTC"], ["0 * * * *", "Each hour"], ["0 3 * * 0", "Each Sunday at 03:00 UTC"]];
 
 export function SetUpBackups({ app, onClose }: { app: string; onClose: () => void }) {
-  const { data, error } = useAnswer<{ targets: BackupTarget[] }>(TARGETS);
+  const { data, error } = useAnswer<BackupTargetList>(TARGETS);
   const names = data?.targets.map((one) => one.name) ?? [];
   const isAdmin = useRole("admin");
   const [isAdding, setAdding] = useState(false);

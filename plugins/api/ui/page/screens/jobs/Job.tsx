@@ -1,6 +1,7 @@
 /* The screen of one job: its runs, when it runs next, and its definition. */
-import { type JobPage, jobUrl, type Schedule } from "../../data/jobs";
+import { jobUrl } from "../../data/jobs";
 import { useAnswer } from "../../data/store";
+import type { JobDefinition, JobPage } from "../../data/types";
 import { Age, Empty, Loading, Notice, Warnings } from "../../parts/basics";
 import { DefinitionCard } from "../../parts/definition";
 import { NoAnswer, StateMark } from "../../parts/jobs";
@@ -17,7 +18,7 @@ const POLICIES: Record<string, string> = {
   REPLACE: "A new run stops the one before.",
 };
 
-function Times({ job: { next, notes }, schedule }: { job: JobPage; schedule: Schedule }) {
+function Times({ job: { next, notes }, schedule }: { job: JobPage; schedule: NonNullable<JobDefinition["schedules"]>[number] }) {
   return (
     <section className="card pad">
       <h2>Schedule</h2>
@@ -74,7 +75,7 @@ export function Job({ id }: { id: string }) {
     return error.status === 404 ? <Empty title="This job does not exist"><p>It may have been deleted. <Link to="/jobs">Show all jobs</Link>.</p></Empty> : <NoAnswer error={error} />;
   }
   const { description, schedules = [], dependencies = [] } = job.definition;
-  const { state, why } = verdictOf({ id, waitsFor: job.waitsFor, activeRun: job.activeRuns[0], lastRun: job.lastRun });
+  const { state, why } = verdictOf({ id, waitsFor: job.waitsFor ?? undefined, activeRun: job.activeRuns[0], lastRun: job.lastRun ?? undefined });
   return (
     <>
       <div className="top">
@@ -93,7 +94,7 @@ export function Job({ id }: { id: string }) {
         <div className="stack job-runs"><Runs job={job} /></div>
         <div className="stack">
           {schedules.length > 0 && <Times job={job} schedule={schedules[0]} />}
-          {dependencies.length > 0 && <Dependencies ids={dependencies.map((one) => one.id)} waitsFor={job.waitsFor} />}
+          {dependencies.length > 0 && <Dependencies ids={dependencies.map((one) => (typeof one === "string" ? one : one.id ?? ""))} waitsFor={job.waitsFor} />}
           <Facts job={job} />
         </div>
       </div>

@@ -1,8 +1,9 @@
 /* All jobs: when they run, and which of them need attention. The rows have fixed heights, so
  * that only those on the screen are drawn. */
 import { useMemo, useRef } from "react";
-import { type BriefJob, JOBS } from "../../data/jobs";
+import { JOBS } from "../../data/jobs";
 import { useAnswer } from "../../data/store";
+import type { BriefJob, BriefJobList } from "../../data/types";
 import { Age, Empty, Loading } from "../../parts/basics";
 import { NoAnswer, StateMark } from "../../parts/jobs";
 import { onArrow, useMedia, usePart } from "../../parts/window";
@@ -86,7 +87,7 @@ const searchText = ({ job, state }: Row) => `${job.id} ${STATES[state][1]} ${job
 export function Jobs() {
   const { query } = usePlace();
   const [show, text] = [query.get("show") ?? "", query.get("q") ?? ""];
-  const { data, error } = useAnswer<{ jobs: BriefJob[] }>(`${JOBS}?brief=true`);
+  const { data, error } = useAnswer<BriefJobList>(`${JOBS}?brief=true`);
   const rows = useMemo(() => sortedBy(data?.jobs ?? [], (job) => job.id).map((job): Row => ({ job, ...verdictOf(job) })), [data]);
   const shown = useMemo(() => {
     const words = wordsOf(text);

@@ -1,8 +1,9 @@
 /* The runs of a job: one of them with its output, and the table of all. The address names the
  * run, or one of its tasks. Without that, the latest run is shown. */
 import { useMemo, useState } from "react";
-import { type Attempt, type JobPage, jobUrl, type Run, runUrl } from "../../data/jobs";
+import { jobUrl, runUrl } from "../../data/jobs";
 import { useAnswer } from "../../data/store";
+import type { Attempt, JobPage, Run, RunList } from "../../data/types";
 import { Age, Empty, Loading, Notice } from "../../parts/basics";
 import { Inside } from "../../parts/inside";
 import { StateMark } from "../../parts/jobs";
@@ -102,7 +103,7 @@ export function Runs({ job }: { job: JobPage }) {
   const [id, task] = [query.get("run"), query.get("task")];
   const [limit, setLimit] = useState(FIRST_RUNS);
   /* Only the whole history tells which run has a task. One run more than `limit` tells that there are older ones. */
-  const { data, error } = useAnswer<{ runs: Run[] }>(`${jobUrl(job.id)}/runs?limit=${task === null ? limit + 1 : MOST_RUNS}`);
+  const { data, error } = useAnswer<RunList>(`${jobUrl(job.id)}/runs?limit=${task === null ? limit + 1 : MOST_RUNS}`);
   /* The shorter list stays on the screen until the longer one has come. */
   const [kept, keep] = useState(data);
   if (data !== undefined && data !== kept) keep(data);

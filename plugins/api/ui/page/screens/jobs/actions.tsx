@@ -1,7 +1,7 @@
 /* The dialogs that start and delete a job, and stop a run. */
 import { useState } from "react";
 import { deleteJob, startJob, stopRun } from "../../data/changes";
-import type { BriefRun, JobPage } from "../../data/jobs";
+import type { BriefRun, JobPage } from "../../data/types";
 import { ChangeDialog, TypeToConfirm } from "../../parts/dialog";
 import { go, toJob } from "../../router";
 import { count } from "../../text/format";

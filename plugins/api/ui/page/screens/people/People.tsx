@@ -1,7 +1,8 @@
 /* The users, for an admin, and the tokens that the person may see. */
 import { type ReactNode, useState } from "react";
-import { type Account, changePeople, type Made, TOKENS, useMe, USERS } from "../../data/people";
+import { changePeople, type Made, TOKENS, useMe, USERS } from "../../data/people";
 import { useAnswer } from "../../data/store";
+import type { Account, TokenList, UserList } from "../../data/types";
 import { Age, Loading, Notice, Status, type Tone } from "../../parts/basics";
 import { ChangeDialog } from "../../parts/dialog";
 import { AskRights, ShowMade } from "./dialogs";
@@ -53,8 +54,8 @@ function Accounts({ kind, all, actions }: { kind: string; all: Account[]; action
 
 export function People() {
   const me = useMe();
-  const users = useAnswer<{ users: Account[] }>(me?.may_manage_users ? USERS : null).data?.users;
-  const { data, error } = useAnswer<{ suspended: boolean; tokens: Account[] }>(TOKENS);
+  const users = useAnswer<UserList>(me?.may_manage_users ? USERS : null).data?.users;
+  const { data, error } = useAnswer<TokenList>(TOKENS);
   const [dialog, setDialog] = useState<ReactNode>(null);
   const [made, setMade] = useState<Made>({});
   if (data === undefined || me === undefined) {

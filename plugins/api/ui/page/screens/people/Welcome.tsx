@@ -3,6 +3,7 @@ import { type FormEvent, useEffect, useState } from "react";
 import { postOnce } from "../../data/http";
 import { inRoot } from "../../data/root";
 import { SESSION } from "../../data/session";
+import type { UserName } from "../../data/types";
 import { Loading, Logo } from "../../parts/basics";
 import { sentence } from "../../text/format";
 
@@ -22,7 +23,7 @@ export function Welcome({ invitation }: { invitation: string }) {
   const [problem, setProblem] = useState("");
   const [isBusy, setBusy] = useState(false);
   useEffect(() => {
-    postOnce<{ name: string }>(WELCOME, { invitation }).then((answer) => setName(answer.name), (error: Error) => setProblem(error.message));
+    postOnce<UserName>(WELCOME, { invitation }).then((answer) => setName(answer.name), (error: Error) => setProblem(error.message));
   }, [invitation]);
   const submit = (event: FormEvent<HTMLFormElement>) => {
     event.preventDefault();

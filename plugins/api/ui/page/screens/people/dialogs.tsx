@@ -1,8 +1,9 @@
 /* The form for a user or a token, and the dialog that shows a link or a token once. */
 import { useState } from "react";
-import { type Account, changePeople, type Made, type Me, type Rights, type Role, ROLES, TOKENS, USERS } from "../../data/people";
+import { changePeople, type Made, type Role, ROLES, TOKENS, USERS } from "../../data/people";
 import { inRoot } from "../../data/root";
 import { CERTIFICATES, useAnswer } from "../../data/store";
+import type { Account, CertificateList, Me, Rights } from "../../data/types";
 import { ChangeDialog, Dialog } from "../../parts/dialog";
 import { Choice } from "../edit/fields";
 
@@ -54,7 +55,7 @@ export function AskRights({ maker, user, onMade, onClose }: Props) {
 }
 
 export function ShowMade({ made: { link, secret, notes = [] }, onClose }: { made: Made; onClose: () => void }) {
-  const host = useAnswer<{ console?: string }>(CERTIFICATES).data?.console;
+  const host = useAnswer<CertificateList>(CERTIFICATES).data?.console;
   const address = host ? `https://${host}` : location.origin + inRoot("");
   const text = secret ?? (link && address + link);
   const [copy, setCopy] = useState("Copy");

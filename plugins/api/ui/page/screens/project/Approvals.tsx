@@ -1,7 +1,8 @@
 /* The settings that an admin allows the deployers of one service, although they give away more than the project. */
 import { type FormEvent, useState } from "react";
-import { type Approval, approve, tryApproval, useRole, withdrawApproval } from "../../data/people";
+import { approve, tryApproval, useRole, withdrawApproval } from "../../data/people";
 import { APPROVALS, useAnswer } from "../../data/store";
+import type { Approval, ApprovalList } from "../../data/types";
 import { Age, Card } from "../../parts/basics";
 import { ChangeDialog, Dialog, Input, useDialog } from "../../parts/dialog";
 import { sentence } from "../../text/format";
@@ -37,7 +38,7 @@ function AskApproval({ id, onClose }: { id: string; onClose: () => void }) {
 }
 
 export function Approvals({ id }: { id: string }) {
-  const approvals = useAnswer<{ approvals: Approval[] }>(`${APPROVALS}?app=${encodeURIComponent(id)}`).data?.approvals;
+  const approvals = useAnswer<ApprovalList>(`${APPROVALS}?app=${encodeURIComponent(id)}`).data?.approvals;
   const isAdmin = useRole("admin");
   const { dialog, open, close } = useDialog();
   if (approvals === undefined || (approvals.length === 0 && !isAdmin)) return null;

@@ -2,7 +2,7 @@
 import { useState } from "react";
 import { changeMembers, inUrl } from "../../data/changes";
 import { CERTIFICATES, SERVICES, useAnswer, useAnswers } from "../../data/store";
-import type { AppPage, AppRow, ServiceList } from "../../data/types";
+import type { AppPage, AppRow, CertificateList, ServiceList } from "../../data/types";
 import { ApplyNote } from "../../parts/applied";
 import { Card, Fold } from "../../parts/basics";
 import { ChangeDialog, Input, useDialog } from "../../parts/dialog";
@@ -15,7 +15,7 @@ function AddDomain({ id, apps, first, onClose }: { id: string; apps: AppRow[]; f
   const [text, setText] = useState("");
   const [{ app, index }, choose] = useState({ app: first, index: 0 });
   const { data, error } = useAnswer<AppPage>(app === "" ? null : `/muster/apps${inUrl(app)}`);
-  const hasHttps = useAnswer<{ enabled: boolean }>(CERTIFICATES).data?.enabled;
+  const hasHttps = useAnswer<CertificateList>(CERTIFICATES).data?.enabled;
   const ports = portsOf(data?.definition ?? {});
   const host = hostOf(text);
   const entry = data && ports[index] && entryFor(data.definition, ports[index], host || "DOMAIN");

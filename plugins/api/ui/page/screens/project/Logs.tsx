@@ -1,9 +1,10 @@
 /* The output of all services and jobs of a project in one list, and a terminal in one service. */
 import { useState } from "react";
-import { type JobPage, jobUrl } from "../../data/jobs";
+import { jobUrl } from "../../data/jobs";
 import type { Origin } from "../../data/output";
 import { useAnswer, useAnswers } from "../../data/store";
-import type { TaskRow } from "../../data/types";
+import type { SomeTask } from "../../data/partial";
+import type { JobPage, TaskList } from "../../data/types";
 import { Empty, Loading } from "../../parts/basics";
 import { Output } from "../../parts/output";
 import { hasEnded } from "../../parts/tasks";
@@ -15,12 +16,12 @@ import { nameIn, pathOfJob } from "../../text/projects";
 /* Each task costs two requests for every look at its output. */
 const MOST_TOGETHER = 20;
 
-type Speaker = TaskRow & { origin?: Origin };
+type Speaker = SomeTask & { origin?: Origin };
 
 const tasksUrl = (path: string) => `/muster/tasks?app=${encodeURIComponent(path)}`;
 
 /* The last task of a service that has crashed or was stopped says most about it. */
-function speakersOf(tasks: TaskRow[]): Speaker[] {
+function speakersOf(tasks: SomeTask[]): Speaker[] {
   const live = tasks.filter((task) => !hasEnded(task) && task.state !== "staging");
   return live.length > 0 ? live : tasks.filter(hasEnded).sort((a, b) => (a.ended ?? "").localeCompare(b.ended ?? "")).slice(-1);
 }
@@ -36,7 +37,7 @@ export function Logs({ id, apps, jobs }: { id: string; apps: string[]; jobs: str
   const chosen = usePlace().query.get("of") ?? "";
   const isChosen = (path: string) => chosen === "" || path === chosen;
   const paths = [...new Set([...apps, ...jobs.map(pathOfJob)])];
-  const ofApps = useAnswers<{ tasks: TaskRow[] }>(apps.filter(isChosen).map((app) => `${tasksUrl(app)}&ended=true`));
+  const ofApps = useAnswers<TaskList>(apps.filter(isChosen).map((app) => `${tasksUrl(app)}&ended=true`));
   const ofJobs = useAnswers<JobPage>(jobs.filter((job) => isChosen(pathOfJob(job))).slice(0, MOST_TOGETHER).map(jobUrl));
   const answers = [...ofApps, ...ofJobs];
   const speakers = [...ofApps.map(({ data }) => speakersOf(data?.tasks ?? [])), ...ofJobs.map(({ data }) => (data ? speakersOfJob(data) : []))];
@@ -61,7 +62,7 @@ export function Logs({ id, apps, jobs }: { id: string; apps: string[]; jobs: str
 }
 
 export function ServiceTerminal({ app }: { app: string }) {
-  const { data, error } = useAnswer<{ tasks: TaskRow[] }>(tasksUrl(app));
+  const { data, error } = useAnswer<TaskList>(tasksUrl(app));
   /* The terminal stays with its instance, so that no command goes to another one. */
   const [task, setTask] = useState<string>();
   const running = data?.tasks.find((one) => one.state === "running")?.id;

@@ -1,10 +1,10 @@
 /* The screen of one project. Only its releases and orders need the extension `projects`. */
 import type { ReactNode } from "react";
-import { type BriefJob, JOBS } from "../../data/jobs";
+import { JOBS } from "../../data/jobs";
 import { useRole } from "../../data/people";
-import { type Order, type ProjectPage, projectUrl } from "../../data/projects";
+import { projectUrl, type Order } from "../../data/projects";
 import { useAnswer, useBrisk } from "../../data/store";
-import type { VolumeList } from "../../data/types";
+import type { BriefJobList, ProjectPage, VolumeList } from "../../data/types";
 import { volumesUrl } from "../../data/volumes";
 import { Edits } from "../../parts/applied";
 import { Card, Empty, Loading, Notice, Status } from "../../parts/basics";
@@ -78,7 +78,7 @@ export function Project({ id }: { id: string }) {
   const { query } = usePlace();
   const { data: project, error } = useAnswer<ProjectPage>(`${projectUrl(id)}?releases=true`);
   const list = useAppsWithCertificates();
-  const allJobs = useAnswer<{ jobs: BriefJob[] }>(project?.jobs?.length || error ? `${JOBS}?brief=true` : null).data?.jobs;
+  const allJobs = useAnswer<BriefJobList>(project?.jobs?.length || error ? `${JOBS}?brief=true` : null).data?.jobs;
   const mayChange = useRole("deployer", id) && project?.mayChange !== false;
   const { dialog, open, close } = useDialog();
   useBrisk(project?.state === "removing" || project?.release?.outcome === "running");

@@ -1,7 +1,8 @@
 /* All projects. Without the extension `projects`, these are the groups of the apps. */
 import { useState } from "react";
 import { PROJECTS, useAnswer } from "../../data/store";
-import type { ProjectRow } from "../../data/types";
+import type { SomeProject } from "../../data/partial";
+import type { ProjectList } from "../../data/types";
 import { Age, Empty, Loading, Notice, Status } from "../../parts/basics";
 import { useAppsWithCertificates } from "../../parts/certificates";
 import { useDialog } from "../../parts/dialog";
@@ -17,13 +18,13 @@ const FIRST_CARDS = 60;
 const NAMED = 8;
 
 export function Projects() {
-  const { data, error } = useAnswer<{ projects: ProjectRow[] }>(PROJECTS);
+  const { data, error } = useAnswer<ProjectList>(PROJECTS);
   const { apps, error: ofApps } = useAppsWithCertificates();
   const [isLong, setLong] = useState(false);
   const { dialog, open, close } = useDialog();
   if (apps === undefined && ofApps) return <Notice tone="bad" title="The projects cannot be shown."><p>{ofApps.message}</p></Notice>;
   if (apps === undefined || (data ?? error) === undefined) return <Loading />;
-  const groups = () => [...new Set(apps.map((app) => groupOf(app.id)))].filter((id) => id !== "/").map((id): ProjectRow => ({ id, state: "running" }));
+  const groups = () => [...new Set(apps.map((app) => groupOf(app.id)))].filter((id) => id !== "/").map((id): SomeProject => ({ id, state: "running" }));
   const projects = sortedBy(data?.projects ?? groups(), ({ id }) => id);
   return (
     <>

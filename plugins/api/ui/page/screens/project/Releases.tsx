@@ -1,8 +1,8 @@
 /* The releases of a project, and the buttons that go back to one. */
 import { useState } from "react";
-import type { Order, ProjectPage } from "../../data/projects";
 import { typedName } from "../../data/session";
-import type { ProjectRelease } from "../../data/types";
+import type { Order } from "../../data/projects";
+import type { ProjectPage, ProjectRelease } from "../../data/types";
 import { Card, Fold, Status, type Tone } from "../../parts/basics";
 import { WithRuns } from "../../parts/jobs";
 import { FailureOf, useOutcome } from "../../parts/releases";

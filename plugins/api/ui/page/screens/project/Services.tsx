@@ -1,9 +1,8 @@
 /* The services and the jobs of a project. */
 import { inUrl } from "../../data/changes";
-import type { BriefJob } from "../../data/jobs";
 import { useRole } from "../../data/people";
-import type { Order, ProjectPage } from "../../data/projects";
-import type { AppRow } from "../../data/types";
+import type { Order } from "../../data/projects";
+import type { AppRow, BriefJob, ProjectPage } from "../../data/types";
 import { Age, Card, Status } from "../../parts/basics";
 import { useDialog } from "../../parts/dialog";
 import { AppStatusMark, Instances } from "../../parts/instances";

@@ -2,8 +2,8 @@
  * plan, and cannot be confirmed before that. */
 import { useEffect, useState } from "react";
 import { Failed } from "../../data/http";
-import { giveOrder, type Order, type Plan, planOrder } from "../../data/projects";
-import type { Step } from "../../data/types";
+import { giveOrder, planOrder, type Order } from "../../data/projects";
+import type { ProjectPlan, Step } from "../../data/types";
 import { GroupApplyNote } from "../../parts/applied";
 import { Changes } from "../../parts/changes";
 import { ChangeDialog, TypeToConfirm } from "../../parts/dialog";
@@ -28,7 +28,7 @@ export function StepList({ project, steps, hasDetails }: { project: string; step
 }
 
 export function OrderDialog({ id, order, onClose }: { id: string; order: Order; onClose: () => void }) {
-  const [answer, setAnswer] = useState<Plan | Error>();
+  const [answer, setAnswer] = useState<ProjectPlan | Error>();
   const [typed, setTyped] = useState("");
   const [attempt, setAttempt] = useState(0);
   useEffect(() => void planOrder(id, order).then(setAnswer, setAnswer), [id, order, attempt]);
