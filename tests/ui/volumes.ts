@@ -1,7 +1,7 @@
 /* Volumes on the page, and what the dialogs of deletions say about data. */
 import { strict as assert } from "node:assert";
 import type { Page } from "playwright-core";
-import type { BackupList, VolumeList } from "../../plugins/api/ui/page/data/types";
+import type { VolumeList } from "../../plugins/api/ui/page/data/types";
 import { type Cluster, until } from "./cluster";
 
 const SMALL = { cpus: 0.1, mem: 32, taskKillGracePeriodSeconds: 0 };
@@ -87,7 +87,7 @@ export const volumeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     /* A real cluster would need a day to become overdue. */
     const [{ instance = "" }] = await volumes(cluster);
     const time = new Date(Date.now() - 3 * 86_400_000).toISOString();
-    const json: BackupList = {
+    const json = {
       instances: [{ app: "/store/db", instance, to: "offsite", overdue: true, shrunk: "it has 0 bytes", backups: [{ id: "0a1b2c3d", time }], last: { ok: false, reason: "the <b>target</b> is full" }, trial: { ok: true, time, host: "host2", checked: true } }],
       operations: [{ id: "1", kind: "move", instance, to: "host3", state: "copying", note: "pass 2" }, { id: "2", kind: "restore", instance, state: "done" }],
     };
