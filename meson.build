@@ -22,7 +22,7 @@ if is_minimal
     chosen_plugins += minimal_plugins + (chosen_plugins.length() > 1 ? ['extension_store'] : [])
     message('-Dplugins=minimal builds no tests, because they need all plugins.')
 endif
-has_tests = get_option('tests') and not is_minimal
+has_tests = get_option('tests') and not is_minimal and not get_option('client_only')
 # A library or a helper program that only one plugin needs is left out with that plugin. The tests use the parts of all plugins.
 needs_parts_of = {}
 foreach name : ['api_traffic', 'extension_alerts', 'extension_backups', 'extension_certificates', 'extension_floating', 'extension_history', 'extension_people']
@@ -78,11 +78,58 @@ if not sanitizing
     plugin_link_args += '-Wl,-z,defs'
 endif
 
-dep_uv = dependency('libuv', version: '>= 1.44')
 dep_jansson = dependency('jansson', version: '>= 2.14')
 dep_yaml = dependency('yaml-0.1', version: '>= 0.2.5') # for the command line
-dep_curl = dependency('libcurl', version: '>= 7.84')
+dep_curl = dependency('libcurl', version: get_option('client_only') ? '>= 7.76' : '>= 7.84')
 dep_ssl = dependency('openssl', version: '>= 3.0')
+# lib/system/curl_library.c and lib/tls/openssl_library.c load libcurl and OpenSSL at run time, so the build needs only their headers.
+loaded_deps = [dep_curl.partial_dependency(compile_args: true, includes: true), dep_ssl.partial_dependency(compile_args: true, includes: true)]
+dep_dl = cc.find_library('dl', required: false)
+dep_m = cc.find_library('m', required: false)
+inc_public = include_directories('core/include')
+inc_lib = include_directories('lib')
+
+# The program `muster` is one file that masters hand out, so it contains these two libraries. Taken whole, the archives win over the
+# shared libraries that other parts name, and the linker then leaves those out.
+client_link_args = []
+foreach name, library : sanitizing ? {} : {'jansson': dep_jansson, 'yaml': dep_yaml}
+    archive = library.get_variable('libdir', default_value: '') / 'lib' + name + '.a'
+    if fs.is_absolute(archive) and fs.exists(archive)
+        client_link_args += '-Wl,--whole-archive,@0@,--no-whole-archive'.format(archive)
+    else
+        message('There is no @0@, so each machine that runs the program muster needs that library.'.format(archive))
+    endif
+endforeach
+client_link_args += '-Wl,--exclude-libs,ALL'
+
+plugindir = get_option('prefix') / get_option('libdir') / 'muster' / 'plugins'
+libexecdir = get_option('prefix') / get_option('libexecdir') / 'muster'
+# The relative paths between the installed parts. With them, the parts find each other in an installation that was moved.
+ways = {}
+foreach name, ends : {'to_daemon': [get_option('prefix') / get_option('bindir'), libexecdir], 'to_plugins': [libexecdir, plugindir],
+        'to_command': [libexecdir, get_option('prefix') / get_option('bindir')]}
+    shared = ''
+    way = ''
+    foreach part : ends[0].split('/')
+        if way == '' and ends[1].startswith(shared + part + '/')
+            shared += part + '/'
+        elif part not in ['', '.']
+            way += '../'
+        endif
+    endforeach
+    ways += {name: way + ('^' + ends[1]).replace('^' + shared, '')}
+endforeach
+
+if get_option('client_only')
+    subdir('lib/os')
+    mu_cli_parts = static_library('mu_client', client_lib_sources, include_directories: [inc_public, inc_lib],
+        c_args: '-DMUSTER_LIBEXECDIR="@0@"'.format(libexecdir), dependencies: [loaded_deps, dep_jansson, dep_dl, dep_m])
+    subdir('cli')
+    executable('muster', 'cli/main.c', sanitizer_hooks, include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_args: client_link_args, install: true)
+    subdir_done()
+endif
+
+dep_uv = dependency('libuv', version: '>= 1.44')
 if needs_parts_of['api_traffic'] or needs_parts_of['extension_certificates']
     dep_ldns = dependency('ldns', version: '>= 1.8') # for muster-names and muster-certificate
 endif
@@ -90,8 +137,6 @@ dep_zlib = dependency('zlib')
 dep_seccomp = dependency('libseccomp', version: '>= 2.5', required: false) # for --seccomp_profile_name
 dep_threads = dependency('threads')
 dep_ltdl = cc.find_library('ltdl', has_headers: 'ltdl.h')
-dep_dl = cc.find_library('dl', required: false)
-dep_m = cc.find_library('m', required: false)
 
 # Find llhttp with pkg-config if possible. Debian 12 has only llhttp's sources, in the package node-llhttp.
 dep_llhttp = dependency('libllhttp', required: false)
@@ -107,24 +152,6 @@ if not dep_llhttp.found()
     dep_llhttp = declare_dependency(link_with: llhttp_lib, compile_args: llhttp_inc)
 endif
 
-plugindir = get_option('prefix') / get_option('libdir') / 'muster' / 'plugins'
-libexecdir = get_option('prefix') / get_option('libexecdir') / 'muster'
-# The relative paths between the installed parts. With them, the parts find each other in an installation that was moved.
-ways = {}
-foreach name, ends : {'to_daemon': [get_option('prefix') / get_option('bindir'), libexecdir], 'to_plugins': [libexecdir, plugindir]}
-    shared = ''
-    way = ''
-    foreach part : ends[0].split('/')
-        if way == '' and ends[1].startswith(shared + part + '/')
-            shared += part + '/'
-        elif part not in ['', '.']
-            way += '../'
-        endif
-    endforeach
-    ways += {name: way + ('^' + ends[1]).replace('^' + shared, '')}
-endforeach
-inc_public = include_directories('core/include')
-inc_lib = include_directories('lib')
 inc_core = [include_directories('core', 'cli/modes'), inc_lib]
 
 # If the web page is not built, the default of --api does not contain "ui".
@@ -144,6 +171,7 @@ has_v1 = 'all' in chosen_plugins or 'api_mesos_v1' in chosen_plugins # the defau
 
 subdir('lib')
 subdir('core/include')
+mu_cli_parts = [mu_join, mu_backup, mu_system, json_texts, plug_older_words, plug_settings, plug_tunnel, plug_volume_files]
 subdir('cli')
 subdir('plugins')
 # The supervisor of native containers. It is installed beside the daemon.
@@ -200,7 +228,7 @@ foreach name : is_minimal ? ['api_secrets', 'api_services', 'api_traffic', 'exte
 endforeach
 # The command line. Because of link_depends, everything that needs it also gets the daemon.
 muster = executable('muster', 'cli/main.c', sanitizer_hooks, include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_depends: [muster_daemon, helper_links], install: true,
-    c_args: is_minimal ? '-DMUSTER_SETUP_LACKS="@0@"'.format(','.join(setup_lacks)) : [])
+    link_args: client_link_args, c_args: is_minimal ? '-DMUSTER_SETUP_LACKS="@0@"'.format(','.join(setup_lacks)) : [])
 if has_tests or get_option('fuzz') or get_option('contract')
     subdir('tests')
 endif

@@ -38,6 +38,11 @@ static void put_overview(struct mu_buf *out)
     (void)mu_buf_puts(out, programs_general_help);
 }
 
+static void put_own_version(struct mu_buf *out)
+{
+    (void)mu_buf_puts(out, "muster " MUSTER_VERSION "\nthe client alone\n");
+}
+
 static int print(void (*put)(struct mu_buf *out))
 {
     struct mu_buf out;
@@ -94,6 +99,10 @@ int cli_daemon_run(int argc, char **argv)
     struct programs_ask ask = {0};
     for (int i = 1; i < argc; i++) {
         (void)programs_read_ask(argv[i], &ask); /* the daemon reads the other flags */
+    }
+    /* A daemon elsewhere on this machine may have another version. */
+    if (ask.version && !cli_host_has_own_daemon()) {
+        return print(put_own_version);
     }
     if (ask.version || ask.list_plugins) {
         return become_daemon(argv);

@@ -193,5 +193,5 @@ foreach list : is_batched ? ['cli_sources'] : []
 endforeach
 inc_cli = include_directories('..') # "cli/session.h"
 mu_cli = static_library('mu_cli', cli_sources, include_directories: [inc_public, inc_lib, inc_cli], pic: true, gnu_symbol_visibility: 'hidden',
-    c_args: ['-DMUSTER_DAEMON="@0@"'.format(libexecdir / 'muster'), '-DMUSTER_DAEMON_FROM_BINDIR="@0@"'.format(ways['to_daemon'] / 'muster')],
-    link_with: [mu_join, mu_backup, mu_system, json_texts, plug_older_words, plug_settings, plug_tunnel, plug_volume_files], dependencies: [loaded_deps, dep_http_wire, dep_jansson, dep_yaml, dep_m])
+    c_args: ['-DCURL_DISABLE_DEPRECATION', '-DMUSTER_DAEMON="@0@"'.format(libexecdir / 'muster'), '-DMUSTER_DAEMON_FROM_BINDIR="@0@"'.format(ways['to_daemon'] / 'muster')],
+    link_with: mu_cli_parts, dependencies: [loaded_deps, dep_jansson, dep_yaml, dep_m])

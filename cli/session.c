@@ -7,12 +7,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
 #include "base/utf8.h"
 #include "cli/output/plain_text.h"
+#include "os/beyond_posix.h"
 
 #define OUTPUT_MAX ((size_t)1024 * 1024 * 1024)
 
@@ -146,8 +146,8 @@ static size_t width_of(int fd)
 {
     struct winsize size = {0};
     /* Some terminals, such as serial ones, do not know their width. */
-    return ioctl(fd, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col
-                                                                : USUAL_WIDTH;
+    return os_terminal_size(fd, &size) == 0 && size.ws_col > 0 ? size.ws_col
+                                                               : USUAL_WIDTH;
 }
 
 void cli_screen_open(struct cli_screen *s, int fd)
@@ -192,7 +192,7 @@ static void put_wrapped(struct cli_screen *s, const char *line, struct mu_buf *o
         size_t indent = row > 1 && s->width > 4 * INDENT ? INDENT : 0;
         /* A line that is as wide as the terminal would wrap on some terminals. */
         size_t len = cli_plain_fit(line, s->width - 1 - indent);
-        const char *blank = memrchr(line, ' ', len);
+        const char *blank = os_find_last(line, ' ', len);
         if (line[len] != '\0' && row < ROWS_MAX && blank != NULL &&
             blank > line + INDENT) {
             len = (size_t)(blank - line);

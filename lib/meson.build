@@ -15,8 +15,6 @@ mu_base = static_library('mu_base', base_sources, container_sources, domain_sour
 libmuster = shared_library('muster', link_whole: mu_base, dependencies: dep_m,
     version: meson.project_version(), soversion: '0', install: true)
 
-# system/curl_library.c and tls/openssl_library.c load libcurl and OpenSSL at run time, so the build needs only their headers.
-loaded_deps = [dep_curl.partial_dependency(compile_args: true, includes: true), dep_ssl.partial_dependency(compile_args: true, includes: true)]
 mu_codec = static_library('mu_codec', codec_sources, kwargs: lib_kwargs, link_with: mu_base, dependencies: dep_jansson)
 mu_system = static_library('mu_system', system_sources, kwargs: lib_kwargs, c_args: '-DMUSTER_LIBEXECDIR="@0@"'.format(libexecdir),
     link_with: mu_base, dependencies: [loaded_deps, dep_uv.partial_dependency(compile_args: true, includes: true), dep_dl, dep_threads])
@@ -40,6 +38,7 @@ dep_images = declare_dependency(link_with: plug_images, dependencies: [dep_commo
 dep_json_routes = declare_dependency(dependencies: [dep_common, dep_jansson, dep_http_wire])
 dep_program_run = declare_dependency(dependencies: [dep_common, dep_uv])
 
+subdir('os')
 subdir('mesos')
 subdir('launch')
 subdir('records')

@@ -11,7 +11,6 @@
 
 #include <errno.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
@@ -38,6 +37,7 @@
 #include "cli/volumes/backups.h"
 #include "cli/volumes/folders.h"
 #include "cli/volumes/replaced.h"
+#include "os/beyond_posix.h"
 
 #define APPLY_PATH_MAX ((size_t)64 * 1024)
 #define STALE_HINT                                                                       \
@@ -784,7 +784,7 @@ static int follow_and_prune(struct applying *a,
     bool prunes = has_job_action(a, "delete");
     /* Later steps can fail, so the JSON result of the deployment waits in a file. */
     const int out = s->out.fd;
-    int held = s->wants_json ? memfd_create("result", MFD_CLOEXEC) : -1;
+    int held = s->wants_json ? os_scratch_file("result") : -1;
     s->out.fd = held >= 0 ? held : out;
     int status = follow_all(s, deployments, has_failed);
     s->out.fd = out;

@@ -13,6 +13,7 @@
 #include "cli/host/systemctl.h"
 #include "cli/session.h"
 #include "cli/volumes/scaling.h"
+#include "os/beyond_posix.h"
 
 static const json_t *docker_of(const json_t *app)
 {
@@ -148,7 +149,7 @@ static void warn_of_docker_volumes(struct cli_session *s, const json_t *fresh)
     if (json_object_size(fresh) == 0 || cli_program_run(argv, &names, &err) < 0) {
         return;
     }
-    for (char *rest = names, *name; (name = strsep(&rest, "\n")) != NULL;) {
+    for (char *rest = names, *name; (name = os_split(&rest, "\n")) != NULL;) {
         if (json_object_get(fresh, name) != NULL) {
             cli_hint(
                 s,

@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "cli/fields.h"
+#include "os/beyond_posix.h"
 
 /* An inventory is an object. Its names are a kind, a line break and an id. A thing has
  * changed if its value differs. */
@@ -26,7 +27,7 @@ static void put_callback(json_t *inventory, const char *url)
     const char *scheme_end = strstr(url, "://");
     const char *host = scheme_end != NULL ? scheme_end + 3 : url;
     const char *end = host + strcspn(host, "/?#");
-    const char *at = memrchr(host, '@', (size_t)(end - host));
+    const char *at = os_find_last(host, '@', (size_t)(end - host));
     host = at != NULL ? at + 1 : host;
     mu_auto_free char *id = mu_xasprintf("%.*s (%08x)", (int)(end - host), host,
                                          mu_crc32c(0, url, strlen(url)));

@@ -6,7 +6,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <termios.h>
 #include <unistd.h>
 
@@ -21,6 +20,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
+#include "os/beyond_posix.h"
 
 enum {
     INPUT_PIECE = 4096,
@@ -50,7 +50,7 @@ static void make_raw(struct exec *e)
 {
     if (e->has_terminal && tcgetattr(STDIN_FILENO, &e->before) == 0) {
         struct termios raw = e->before;
-        cfmakeraw(&raw);
+        os_terminal_make_raw(&raw);
         e->is_raw = tcsetattr(STDIN_FILENO, TCSANOW, &raw) == 0;
     }
 }
@@ -69,7 +69,7 @@ static void restore(struct exec *e)
 static struct winsize window(void)
 {
     struct winsize size = {.ws_row = 24, .ws_col = 80};
-    (void)ioctl(STDIN_FILENO, TIOCGWINSZ, &size); /* on failure, keep the default */
+    (void)os_terminal_size(STDIN_FILENO, &size); /* on failure, keep the default */
     return size;
 }
 

@@ -11,6 +11,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
+#include "os/beyond_posix.h"
 
 /* Writes *out only on success. With --json, it prints the answer. */
 static int
@@ -59,8 +60,8 @@ static int compare_by_hosts(const void *a, const void *b)
     static const char *const keys[] = {"hostname", "from", "to"};
     int order = 0;
     for (size_t k = 0; order == 0 && k < MU_COUNT_OF(keys); k++) {
-        order = strverscmp(cli_text(*(json_t *const *)a, keys[k]),
-                           cli_text(*(json_t *const *)b, keys[k]));
+        order = os_compare_numbered(cli_text(*(json_t *const *)a, keys[k]),
+                                    cli_text(*(json_t *const *)b, keys[k]));
     }
     return order;
 }

@@ -15,6 +15,7 @@
 #include "cli/output/status_line.h"
 #include "cli/people/defaults.h"
 #include "cli/session.h"
+#include "os/beyond_posix.h"
 #include "system/clock.h"
 
 enum { REPORTS_PATIENCE_MS = 15 * 1000, OPEN_PORTS_TEXT_MAX = 4 * 1024 * 1024 };
@@ -161,7 +162,7 @@ static json_t *read_stored_jobs(struct cmp_choice *c, const struct cmp_apps *all
 static bool is_older_host(const json_t *host)
 {
     const char *version = cli_text(host, "version");
-    return version[0] != '\0' && strverscmp(version, "0.4.0") < 0;
+    return version[0] != '\0' && os_compare_numbered(version, "0.4.0") < 0;
 }
 
 /* If the hosts cannot be listed, the masters still refuse what they cannot keep. */

@@ -11,6 +11,7 @@
 #include "cli/compose/networks.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
+#include "os/beyond_posix.h"
 
 enum {
     APP_PORTS_MAX = 256, /* as many as `expose` has entries */
@@ -399,7 +400,7 @@ static void search_variable(struct mention_search *m, const struct cmp_node *var
     static const char *const hints[] = {"HOSTNAME", "HOST", "SERVER", "ADDRESS", "ADDR"};
     struct cmp_app *other = app_named(m, variable->text, strlen(variable->text));
     for (size_t i = 0; other != NULL && i < MU_COUNT_OF(hints); i++) {
-        const char *hint = strcasestr(variable->key, hints[i]);
+        const char *hint = os_find_caseless(variable->key, hints[i]);
         if (hint != NULL) {
             mu_auto_free char *key = mu_xasprintf(
                 "%.*s%s%s", (int)(hint - variable->key), variable->key,
@@ -714,7 +715,8 @@ int cmp_database_port(const struct cmp_app *a)
         CMP_EACH(n, cmp_get(a->service, settings[i]))
         {
             for (size_t k = 0; k < MU_COUNT_OF(signs); k++) {
-                if (strcasestr(n->key != NULL ? n->key : n->text, signs[k]) != NULL ||
+                if (os_find_caseless(n->key != NULL ? n->key : n->text, signs[k]) !=
+                        NULL ||
                     strncasecmp(n->text, "-p", 2) == 0) {
                     return -1;
                 }

@@ -5,6 +5,8 @@
 
 #include <muster/buf.h>
 
+#include "os/beyond_posix.h"
+
 /* Return the host of a URL whose scheme has been removed. For example,
  * "user:password@[::1]:8080/path" gives "::1" (RFC 3986, section 3.2). An IPv6 address
  * needs its brackets, because it contains colons. */
@@ -12,7 +14,7 @@ static char *take_host(const char *rest, bool *out_has_port)
 {
     size_t authority = strcspn(rest, "/");
     /* A password may contain "@", so the host follows the last "@". */
-    const char *at = memrchr(rest, '@', authority);
+    const char *at = os_find_last(rest, '@', authority);
     const char *host = at == NULL ? rest : at + 1;
     size_t len = authority - (size_t)(host - rest);
     const char *end = host[0] == '[' ? memchr(host, ']', len) : NULL;
@@ -73,7 +75,7 @@ add(const char *text, size_t len, struct cli_addresses *out, struct mu_error *er
     const char *port = scheme_end == NULL && !has_port ? ":8080" : "";
     size_t authority = strcspn(rest, "/");
     authority = authority < rest_len ? authority : rest_len;
-    const char *at = memrchr(rest, '@', authority);
+    const char *at = os_find_last(rest, '@', authority);
     /* This is the length of "user:password@", which error messages must not show. */
     size_t secret = at == NULL ? 0 : (size_t)(at + 1 - rest);
     struct cli_address a = {.is_loopback = is_loopback(host)};

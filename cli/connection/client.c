@@ -210,16 +210,12 @@ void cli_client_prepare(const struct cli_client *c, CURL *easy, const char *path
     if (a->is_signed_in && c->is_ca_alone) {
         CLI_SET_OPTION(easy, CURLOPT_CAPATH, NULL);
     }
-/* By default, libcurl would also follow a redirect to FTP. The older options are
- * deprecated since 7.85.0, and the newer ones do not exist before. */
-#if LIBCURL_VERSION_NUM >= 0x075500
-    CLI_SET_OPTION(easy, CURLOPT_PROTOCOLS_STR, "http,https");
-    CLI_SET_OPTION(easy, CURLOPT_REDIR_PROTOCOLS_STR, "http,https");
-#else
+    /* By default, libcurl would also follow a redirect to FTP. These options are
+     * deprecated since 7.85.0, but the program must also run with a libcurl that lacks
+     * the newer ones. */
     CLI_SET_OPTION(easy, CURLOPT_PROTOCOLS, (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
     CLI_SET_OPTION(easy, CURLOPT_REDIR_PROTOCOLS,
                    (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
-#endif
     CLI_SET_OPTION(easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     CLI_SET_OPTION(easy, CURLOPT_NOSIGNAL, 1L);
     /* A stream can be silent for hours. These probes tell whether the server's host is

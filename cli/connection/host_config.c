@@ -14,6 +14,7 @@
 
 #include "base/alloc.h"
 #include "join/one_port.h"
+#include "os/beyond_posix.h"
 #include "system/file.h"
 #include "system/programs.h"
 
@@ -124,11 +125,10 @@ static void add(const struct reading *r, const char *host, const char *port)
                         urls->len > 0 ? "," : "", r->scheme, host, port);
 }
 
-char *cli_host_find_daemon(struct mu_error *err)
+static char *find_near_daemon(const char *dir)
 {
     /* The places in an installation, which may have been moved, and in the build tree. */
     static const char *const near[] = {MUSTER_DAEMON_FROM_BINDIR, "core/muster"};
-    mu_auto_free char *dir = programs_own_dir();
     for (size_t i = 0; dir != NULL && i < MU_COUNT_OF(near); i++) {
         mu_auto_free char *path = mu_xasprintf("%s/%s", dir, near[i]);
         /* A daemon that exists and may not be run is an error. Do not use another one. */
@@ -136,11 +136,28 @@ char *cli_host_find_daemon(struct mu_error *err)
             return mu_steal(&path);
         }
     }
+    return NULL;
+}
+
+bool cli_host_has_own_daemon(void)
+{
+    mu_auto_free char *dir = programs_own_dir();
+    mu_auto_free char *path = find_near_daemon(dir);
+    return path != NULL;
+}
+
+char *cli_host_find_daemon(struct mu_error *err)
+{
+    mu_auto_free char *dir = programs_own_dir();
+    char *path = find_near_daemon(dir);
+    if (path != NULL) {
+        return path;
+    }
     if (access(MUSTER_DAEMON, F_OK) < 0 && errno != EACCES) {
         (void)mu_fail(err, MU_E_NOT_FOUND,
-                      "the daemon is missing: neither '%s/%s' nor '%s' exists; install "
-                      "all of Muster",
-                      dir != NULL ? dir : ".", near[0], MUSTER_DAEMON);
+                      "the daemon is missing: neither '%s/%s' nor '%s' exists. This "
+                      "file is only the client; a host needs all of Muster",
+                      dir != NULL ? dir : ".", MUSTER_DAEMON_FROM_BINDIR, MUSTER_DAEMON);
         return NULL;
     }
     return mu_xstrdup(MUSTER_DAEMON);
@@ -307,7 +324,7 @@ void cli_host_config_read(struct cli_host_config *out)
     mu_buf_init(&out->urls, FILE_MAX);
     add_own_master(&r);
     add_learned_masters(&r, masters != NULL ? masters : "127.0.0.1:5050");
-    if (masters != NULL && strcasestr(masters, "zk://") == NULL) {
+    if (masters != NULL && os_find_caseless(masters, "zk://") == NULL) {
         add_fixed_masters(&r, masters);
     } else if (masters != NULL) {
         add_leader(&r, masters);

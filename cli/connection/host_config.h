@@ -32,5 +32,7 @@ char *cli_host_read_masters(const char *path, const char *given);
 /* Find the daemon that belongs to this program. The caller frees the path. Returns NULL,
  * and fills `err`, if there is none. */
 char *cli_host_find_daemon(struct mu_error *err);
+/* False for a copy of this program that is no part of an installation. */
+bool cli_host_has_own_daemon(void);
 
 #endif

@@ -3,10 +3,10 @@
 
 #include <poll.h>
 #include <stddef.h>
-#include <sys/signalfd.h>
 #include <unistd.h>
 
 #include "base/check.h"
+#include "os/beyond_posix.h"
 
 void cli_interrupt_open(struct cli_interrupt *i, const int *signals)
 {
@@ -18,7 +18,7 @@ void cli_interrupt_open(struct cli_interrupt *i, const int *signals)
     /* A blocked signal waits in the descriptor, and does not end the process. */
     int status = pthread_sigmask(SIG_BLOCK, &set, &i->before);
     MU_ASSERT(status == 0);
-    i->fd = signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
+    i->fd = os_signals_open(&set);
     i->caught = 0;
     i->is_open = true;
     if (i->fd < 0) { /* no descriptor is left: signals end the process at once */
@@ -43,11 +43,7 @@ void cli_interrupt_close(struct cli_interrupt *i)
 
 int cli_interrupt_take(struct cli_interrupt *i)
 {
-    struct signalfd_siginfo info;
-    if (!i->is_open || i->fd < 0 || read(i->fd, &info, sizeof(info)) != sizeof(info)) {
-        return 0;
-    }
-    int number = (int)info.ssi_signo;
+    int number = i->is_open && i->fd >= 0 ? os_signals_take(i->fd) : 0;
     /* Other signals, such as SIGWINCH, do not end the command. */
     if (number == SIGINT || number == SIGTERM || number == SIGHUP) {
         i->caught = number;

@@ -49,6 +49,19 @@ static bool is_about_time(CURL *easy)
     return why == NOT_YET_VALID || why == HAS_EXPIRED;
 }
 
+/* Only hosts that join come here, and their daemon needs a newer libcurl anyway. */
+static bool trust_text(CURL *easy, const char *ca)
+{
+#if LIBCURL_VERSION_NUM >= 0x074d00
+    struct curl_blob blob = {(void *)(uintptr_t)ca, strlen(ca), CURL_BLOB_COPY};
+    return curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &blob) == CURLE_OK;
+#else
+    (void)easy;
+    (void)ca;
+    return false;
+#endif
+}
+
 /* Send a request. While the server's authority is not known, the server is not verified,
  * and `body` is not sent. */
 static int ask(const struct cli_join_server *server,
@@ -63,6 +76,11 @@ static int ask(const struct cli_join_server *server,
     const char *ca = server->ca;
     CURL *easy = curl_easy_init();
     MU_ASSERT(easy != NULL);
+    if (ca != NULL && !trust_text(easy, ca)) {
+        curl_easy_cleanup(easy);
+        return mu_fail(err, MU_E_UNAVAILABLE,
+                       "a host that joins needs libcurl 7.77 or later");
+    }
     mu_buf_init(&answer, ANSWER_MAX);
     /* The URL begins with https and libcurl follows no redirect, so the request cannot
      * use another protocol. */
@@ -75,8 +93,6 @@ static int ask(const struct cli_join_server *server,
     CLI_SET_OPTION(easy, CURLOPT_WRITEFUNCTION, on_data);
     CLI_SET_OPTION(easy, CURLOPT_WRITEDATA, &answer);
     if (ca != NULL) {
-        struct curl_blob blob = {(void *)(uintptr_t)ca, strlen(ca), CURL_BLOB_NOCOPY};
-        CLI_SET_OPTION(easy, CURLOPT_CAINFO_BLOB, &blob);
         /* Otherwise libcurl also trusts the public authorities of the system. */
         CLI_SET_OPTION(easy, CURLOPT_CAPATH, NULL);
         CLI_SET_OPTION(easy, CURLOPT_POSTFIELDS, body);

@@ -1,5 +1,6 @@
 /* See upgrade.h. libcurl makes the connection (names, proxies, TLS). The request is
  * written here, because the libcurl of Debian 12 cannot upgrade to a protocol of our own.
+ * The head of the answer is read here too, so that the program needs no parser of HTTP.
  */
 #include "cli/connection/upgrade.h"
 
@@ -16,9 +17,10 @@
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/check.h"
+#include "base/parse.h"
 #include "cli/connection/client.h"
 #include "cli/fields.h"
-#include "kit/http_wire.h"
+#include "os/beyond_posix.h"
 #include "system/clock.h"
 #include "system/tcp_peer.h"
 
@@ -109,15 +111,17 @@ static int put_request(struct cli_upgraded *u, const char *protocol, struct mu_e
         curl_url_get(parts, CURLUPART_PATH, &path, 0) == CURLUE_OK;
     (void)curl_url_get(parts, CURLUPART_QUERY, &query, 0); /* may have none */
     if (is_good) {
-        mu_auto_free char *address = mu_xasprintf("%s:%s", host, port);
         mu_auto_free char *target = mu_xasprintf("%s%s%s", path, query == NULL ? "" : "?",
                                                  query == NULL ? "" : query);
-        plug_request_begin(&u->out, "GET", target, address);
-        plug_request_header(&u->out, "User-Agent", "muster/" MUSTER_VERSION);
-        plug_request_header(&u->out, "Accept", "application/json");
-        plug_request_upgrade(&u->out, protocol);
+        is_good = strpbrk(target, " \r\n") == NULL && strpbrk(host, "\r\n") == NULL;
+        (void)mu_buf_printf(&u->out,
+                            "GET %s HTTP/1.1\r\nHost: %s:%s\r\n"
+                            "User-Agent: muster/" MUSTER_VERSION "\r\n"
+                            "Accept: application/json\r\n"
+                            "Connection: Upgrade\r\nUpgrade: %s\r\n",
+                            target, host, port, protocol);
         put_credentials(parts, &u->out);
-        plug_request_end(&u->out, NULL, 0);
+        (void)mu_buf_puts(&u->out, "\r\n");
     }
     curl_free(host);
     curl_free(port);
@@ -158,6 +162,7 @@ int cli_upgrade_move(struct cli_upgraded *u)
             break;
         }
         CURLcode code = curl_easy_recv(u->easy, room, PIECE, &got);
+        room[code == CURLE_OK ? got : 0] = '\0';
         if (code == CURLE_AGAIN) {
             break;
         }
@@ -170,15 +175,16 @@ int cli_upgrade_move(struct cli_upgraded *u)
     return 0;
 }
 
-/* Turn an answer other than 101 into an error. The body may be incomplete. */
-static int refuse(struct plug_answer *a, struct mu_error *err)
+/* Turn an answer other than 101 into an error. `in` has its body, or a part of it. */
+static int refuse(struct cli_upgraded *u, struct mu_error *err)
 {
-    int status = a->status;
+    int status = u->status;
+    u->lacks_route = status == 404 && mu_buf_str(&u->in)[0] != '{';
     /* The headers are not kept. A proxy's error page is no reason to show. */
-    bool is_page = mu_buf_str(&a->body)[0] == '<';
-    cli_refusal_to_json(status, is_page ? "text/html" : "text/plain", &a->body);
+    bool is_page = mu_buf_str(&u->in)[0] == '<';
+    cli_refusal_to_json(status, is_page ? "text/html" : "text/plain", &u->in);
     json_t *json =
-        json_loadb(mu_buf_str(&a->body), a->body.len, JSON_DISABLE_EOF_CHECK, NULL);
+        json_loadb(mu_buf_str(&u->in), u->in.len, JSON_DISABLE_EOF_CHECK, NULL);
     const char *message = cli_text(json, "message");
     int code = status == 404   ? MU_E_NOT_FOUND
                : status >= 500 ? MU_E_UNAVAILABLE
@@ -192,24 +198,60 @@ static int refuse(struct plug_answer *a, struct mu_error *err)
     return code;
 }
 
-static int
-read_answer(struct cli_upgraded *u, struct plug_answer *a, struct mu_error *err)
+/* The digits at the start of the text, or 0. */
+static uint64_t number_at(const char *text)
 {
-    for (;;) {
-        if (cli_upgrade_move(u) < 0) {
-            return mu_fail(err, MU_E_UNAVAILABLE, "the connection is lost");
+    uint64_t number = 0;
+    mu_auto_free char *digits = mu_xstrndup(text, strspn(text, "0123456789"));
+    return mu_parse_u64(digits, &number, NULL) == 0 ? number : 0;
+}
+
+/* If `in` begins with a whole head, remove it and set the status. Interim answers other
+ * than 101 are skipped (RFC 9110, section 15.2). Masters give each refusal a length, so
+ * any other body counts as empty. */
+static void take_head(struct cli_upgraded *u, size_t *out_body_len)
+{
+    static const char version[] = "HTTP/1.1 ", length[] = "\r\nContent-Length:";
+    for (const char *end;
+         u->status == 0 && (end = strstr(mu_buf_str(&u->in), "\r\n\r\n")) != NULL;) {
+        size_t len = (size_t)(end - mu_buf_str(&u->in));
+        mu_auto_free char *head = mu_xstrndup(mu_buf_str(&u->in), len);
+        if (len < strlen(version) || strncmp(head, version, strlen("HTTP/1.")) != 0) {
+            return;
         }
-        const char *data = mu_buf_str(&u->in);
-        size_t len = u->in.len;
-        enum plug_answer_step step = plug_answer_read_upgrade(a, &data, &len);
-        mu_buf_consume(&u->in, u->in.len - len);
-        if (step == PLUG_ANSWER_HEAD) {
+        uint64_t status = number_at(head + strlen(version));
+        const char *value = os_find_caseless(head, length);
+        value = value != NULL ? value + strlen(length) : "";
+        uint64_t body_len = number_at(value + strspn(value, " \t"));
+        mu_buf_consume(&u->in, len + strlen("\r\n\r\n"));
+        if (status == 101 || (status >= 200 && status <= 999)) {
+            u->status = (int)status;
+            *out_body_len = body_len < HEAD_MAX ? (size_t)body_len : HEAD_MAX;
+        }
+    }
+}
+
+static int read_answer(struct cli_upgraded *u, struct mu_error *err)
+{
+    size_t body_len = 0;
+    for (;;) {
+        bool is_lost = cli_upgrade_move(u) < 0;
+        take_head(u, &body_len);
+        if (u->status == 101) {
             return 0;
         }
-        if (step != PLUG_ANSWER_MORE || u->is_over) {
-            return a->status != 0 ? refuse(a, err)
-                                  : mu_fail(err, MU_E_UNAVAILABLE,
-                                            "the master has closed the connection");
+        if (u->status != 0 && (u->in.len >= body_len || u->is_over || is_lost)) {
+            u->in.len = u->in.len < body_len ? u->in.len : body_len;
+            u->in.data[u->in.len] = '\0';
+            return refuse(u, err);
+        }
+        if (is_lost || u->is_over) {
+            return mu_fail(err, MU_E_UNAVAILABLE, "%s",
+                           is_lost ? "the connection is lost"
+                                   : "the master has closed the connection");
+        }
+        if (u->in.len > HEAD_MAX) {
+            return mu_fail(err, MU_E_UNAVAILABLE, "the answer is not HTTP");
         }
         struct pollfd p = {.fd = u->fd,
                            .events = (short)(POLLIN | (u->out.len > 0 ? POLLOUT : 0))};
@@ -234,13 +276,7 @@ int cli_upgrade_open(const struct cli_client *client,
     if (status == 0) {
         status = put_request(out, protocol, err);
     }
-    struct plug_answer answer;
-    plug_answer_init(&answer, HEAD_MAX);
-    status = status < 0 ? status : read_answer(out, &answer, err);
-    out->status = answer.status;
-    out->lacks_route = answer.status == 404 && mu_buf_str(&answer.body)[0] != '{';
-    plug_answer_release(&answer);
-    return status;
+    return status < 0 ? status : read_answer(out, err);
 }
 
 void cli_upgrade_close(struct cli_upgraded *u)

@@ -2,7 +2,6 @@
 #include "cli/host/address.h"
 
 #include <arpa/inet.h>
-#include <ifaddrs.h>
 #include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +12,7 @@
 #include "cli/session.h"
 #include "join/authority.h"
 #include "join/secure_dir.h"
+#include "os/beyond_posix.h"
 #include "system/file.h"
 #include "system/host_address.h"
 
@@ -50,7 +50,7 @@ static enum place place_of(const char *address)
             inet_ntop(AF_INET6, &v6, usual, sizeof(usual)); /* one way to write it */
     }
     enum place place = PLACE_AWAY;
-    if (getifaddrs(&all) < 0) {
+    if (os_addresses_get(&all) < 0) {
         return place;
     }
     for (const struct ifaddrs *i = all; i != NULL && place != PLACE_LINK;
@@ -67,7 +67,7 @@ static enum place place_of(const char *address)
             place = PLACE_NEIGHBOUR;
         }
     }
-    freeifaddrs(all);
+    os_addresses_free(all);
     return place;
 }
 

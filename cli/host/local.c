@@ -2,7 +2,6 @@
 #include "cli/host/local.h"
 
 #include <errno.h>
-#include <ifaddrs.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <stdarg.h>
@@ -22,6 +21,7 @@
 #include "cli/exit_status.h"
 #include "cli/host/systemctl.h"
 #include "cli/session.h"
+#include "os/beyond_posix.h"
 #include "system/file.h"
 #include "system/floating_mark.h"
 
@@ -85,8 +85,8 @@ void cli_local_read_flags(struct cli_local *h, enum cli_role role)
     json_decref(h->flags[role]);
     h->flags[role] = json_object();
     for (char *rest = text; rest != NULL;) {
-        char *value = strsep(&rest, "\n");
-        const char *name = strsep(&value, "=");
+        char *value = os_split(&rest, "\n");
+        const char *name = os_split(&value, "=");
         mu_auto_free char *in_file = NULL;
         if (value != NULL && strncmp(value, "file://", 7) == 0 &&
             file_read_text(value + 7, 4096, &in_file, NULL) == 0) {
@@ -165,7 +165,7 @@ static void add_own_names(struct mu_strings *out)
 static void add_addresses(struct mu_strings *out)
 {
     struct ifaddrs *all = NULL;
-    if (getifaddrs(&all) < 0) {
+    if (os_addresses_get(&all) < 0) {
         return;
     }
     for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
@@ -181,7 +181,7 @@ static void add_addresses(struct mu_strings *out)
             add(out, text);
         }
     }
-    freeifaddrs(all);
+    os_addresses_free(all);
 }
 
 void cli_local_names(const struct cli_local *h, struct mu_strings *out)

@@ -6,11 +6,11 @@
 #include <signal.h>
 #include <spawn.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "os/beyond_posix.h"
 
 enum { OUTPUT_MAX = 256 * 1024 };
 
@@ -53,8 +53,8 @@ static int run(const char *const *argv, int out_fd, int err_fd, int *out_how)
 int cli_program_run(const char *const *argv, char **out_text, struct mu_error *err)
 {
     /* Unlike a pipe, a file needs no reader while the program runs. */
-    int out_fd = memfd_create("stdout", MFD_CLOEXEC);
-    int err_fd = memfd_create("stderr", MFD_CLOEXEC);
+    int out_fd = os_scratch_file("stdout");
+    int err_fd = os_scratch_file("stderr");
     int how = 0;
     int rc = out_fd < 0 || err_fd < 0 ? errno : run(argv, out_fd, err_fd, &how);
     mu_auto_free char *text = take_output(out_fd);

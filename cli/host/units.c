@@ -12,6 +12,7 @@
 #include "cli/output/status_line.h"
 #include "cli/session.h"
 #include "join/secure_dir.h"
+#include "os/beyond_posix.h"
 #include "system/clock.h"
 
 enum { PATIENCE_MS = 180 * 1000 };
@@ -72,7 +73,7 @@ static void show_log(struct cli_session *s, const char *unit)
         cli_hint(s, "The end of 'journalctl -u %s':", unit);
     }
     for (char *rest = text; rest != NULL;) {
-        cli_hint(s, "  %s", strsep(&rest, "\n"));
+        cli_hint(s, "  %s", os_split(&rest, "\n"));
     }
     cli_hint(s, "When the cause is gone, run the same command again. It continues.");
 }

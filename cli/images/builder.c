@@ -6,7 +6,6 @@
 #include <poll.h>
 #include <spawn.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -16,6 +15,7 @@
 #include "cli/output/status_line.h"
 #include "cli/session.h"
 #include "containers/images/built.h"
+#include "os/beyond_posix.h"
 #include "system/clock.h"
 
 enum { BUILDER_LINES = 20, BUILDER_LINE_SIZE = 320, BUILDER_POLL_MS = 500 };
@@ -109,7 +109,7 @@ spawn_builder(const struct builder_run *r, const char *program, int messages, pi
     MU_VEC(const char *) argv = {0};
     posix_spawn_file_actions_t files;
     size_t len = r->input != NULL ? strlen(r->input) : 0;
-    int input = memfd_create("input", MFD_CLOEXEC);
+    int input = os_scratch_file("input");
     int rc = input < 0 || (len > 0 && pwrite(input, r->input, len, 0) < 0) ? errno : 0;
     MU_VEC_PUSH(&argv, program);
     for (size_t i = 0; i < json_array_size(r->words); i++) {
@@ -189,7 +189,7 @@ char *cli_builder_try(struct cli_session *s, const char *doing, json_t *words)
 {
     struct builder_run r = {.doing = doing,
                             .words = words,
-                            .out_fd = memfd_create("answer", MFD_CLOEXEC),
+                            .out_fd = os_scratch_file("answer"),
                             .is_quiet = true};
     int status = run_builder(s, &r);
     mu_auto_free char *text = take_file_text(r.out_fd);
@@ -215,7 +215,7 @@ inspect_image(struct cli_session *s, const char *image, bool is_quiet, json_t **
         json_pack("[ssso]", "image", "inspect", "--", json_string_nocheck(image));
     struct builder_run r = {.doing = doing,
                             .words = words,
-                            .out_fd = memfd_create("answer", MFD_CLOEXEC),
+                            .out_fd = os_scratch_file("answer"),
                             .is_quiet = is_quiet};
     int status = run_builder(s, &r);
     json_auto_t *answer =

@@ -7,6 +7,7 @@
 #include "cli/fields.h"
 #include "cli/images/builder.h"
 #include "containers/images/built.h"
+#include "os/beyond_posix.h"
 
 #define TIDYING "Removing old builds"
 
@@ -93,7 +94,7 @@ static json_t *list_build_marks(struct cli_session *s, const char *marks)
         s, TIDYING,
         json_pack("[sss]", "images", "--format={{.Repository}}:{{.Tag}}", marks));
     json_t *names = json_array();
-    for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
+    for (char *rest = text, *line; (line = os_split(&rest, "\n")) != NULL;) {
         if (strncmp(line, start, strlen(start)) == 0 &&
             strlen(line) >= strlen(start) + PLUG_SHORT_ID) {
             (void)json_array_append_new(names, json_string(line));

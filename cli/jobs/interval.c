@@ -9,6 +9,7 @@
 
 #include "base/alloc.h"
 #include "base/parse.h"
+#include "os/beyond_posix.h"
 
 enum {
     MINUTE_S = 60,
@@ -77,9 +78,9 @@ int64_t cli_duration_seconds(const char *text)
 /* Chronos keeps the digits of a local start, and replaces its offset. */
 static bool parse_start(const char *text, bool is_local, int64_t *out_ms)
 {
-    const char *time = strchrnul(text, 'T');
+    const char *time = text + strcspn(text, "T");
     int digits = (int)(time - text) + (int)strcspn(time, "Z+-");
-    bool has_seconds = strchr(time, ':') != memrchr(text, ':', (size_t)digits);
+    bool has_seconds = strchr(time, ':') != os_find_last(text, ':', (size_t)digits);
     mu_auto_free char *whole =
         mu_xasprintf("%.*s%s%s", digits, text, has_seconds ? "" : ":00",
                      is_local || text[digits] == '\0' ? "Z" : text + digits);

@@ -12,8 +12,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/ioctl.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 #include <muster/time.h>
@@ -33,6 +31,7 @@
 #include "cli/session.h"
 #include "containers/compose_labels.h"
 #include "containers/entrance.h"
+#include "os/beyond_posix.h"
 #include "system/clock.h"
 
 enum {
@@ -356,7 +355,7 @@ static void make_run_id(char out[RUN_ID_TEXT])
             out[len++] = *c;
         }
     }
-    if (getrandom(&bits, sizeof(bits), 0) != (ssize_t)sizeof(bits)) {
+    if (getentropy(&bits, sizeof(bits)) < 0) {
         bits = rt_clock_now_us();
     }
     for (; len < RUN_ID_TEXT - 1; bits /= sizeof(letters) - 1) {
@@ -569,7 +568,7 @@ static int run_with_input(struct cli_session *s, json_t *job)
                      "--retries and --json.");
         return CLI_USAGE;
     }
-    if (getrandom(key, sizeof(key), 0) != (ssize_t)sizeof(key)) {
+    if (getentropy(key, sizeof(key)) < 0) {
         cli_error(s, "The system gives no random numbers.");
         return CLI_NOT_RUN;
     }
@@ -602,9 +601,7 @@ int cli_job_run(struct cli_session *s)
         return run_with_input(s, job);
     }
     status = cli_run_and_follow(s, cli_text(job, "id"), job, NULL);
-    int unread = 0;
-    if (isatty(STDIN_FILENO) != 1 && ioctl(STDIN_FILENO, FIONREAD, &unread) == 0 &&
-        unread > 0) {
+    if (isatty(STDIN_FILENO) != 1 && os_has_unread_bytes(STDIN_FILENO)) {
         cli_hint(s,
                  "Warning: The run has not got this command's input. -i, 'muster compose "
                  "run' and 'muster task exec' pass it on.");

@@ -17,6 +17,7 @@
 #include "cli/masters/list.h"
 #include "cli/session.h"
 #include "join/roster_dir.h"
+#include "os/beyond_posix.h"
 
 struct recovery {
     struct cli_session *s;
@@ -43,7 +44,7 @@ static bool is_alone(const struct recovery *r)
 static int mark_lost(struct recovery *r, const char *names)
 {
     mu_auto_free char *copy = mu_xstrdup(names);
-    for (char *rest = copy, *name; (name = strsep(&rest, ",")) != NULL;) {
+    for (char *rest = copy, *name; (name = os_split(&rest, ",")) != NULL;) {
         json_t *row = cli_master_find(r->rows, name);
         if (row == r->own) {
             cli_error(r->s, "'%s' is this host. Run the command on a master that stays.",
@@ -245,7 +246,7 @@ static int make_logs(struct recovery *r, struct mu_error *err)
     mu_auto_free char *text = NULL;
     const char *const argv[] = {daemon, "log", "recover", "--work_dir", work_dir, NULL};
     int rc = daemon == NULL ? MU_E_NOT_FOUND : cli_program_run(argv, &text, err);
-    for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
+    for (char *rest = text, *line; (line = os_split(&rest, "\n")) != NULL;) {
         cli_hint(r->s, "%s", line);
     }
     return rc;

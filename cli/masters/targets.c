@@ -2,7 +2,7 @@
 #include "cli/masters/targets.h"
 
 #include <stdio.h>
-#include <sys/random.h>
+#include <unistd.h>
 
 #include "backup/backup_file.h"
 #include "base/alloc.h"
@@ -15,6 +15,7 @@
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
+#include "os/beyond_posix.h"
 #include "system/clock.h"
 
 #define TARGETS "/muster/backups/targets"
@@ -294,7 +295,7 @@ int cli_backup_recover(struct cli_session *s)
         return status;
     }
     /* The target's name follows the file, in a line of its own. */
-    const char *end = memrchr(mu_buf_str(&file), '\n', file.len);
+    const char *end = os_find_last(mu_buf_str(&file), '\n', file.len);
     const char *name = end != NULL ? end + 1 : "";
     file.len = end != NULL ? (size_t)(end - file.data) : 0;
     status = cli_backup_restore_bytes(s, url, &file, true);

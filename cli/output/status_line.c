@@ -45,7 +45,7 @@ static void
 each_line(const char *text, void (*put)(void *arg, const char *line), void *arg)
 {
     for (const char *end; *text != '\0'; text = *end == '\0' ? end : end + 1) {
-        end = strchrnul(text, '\n');
+        end = text + strcspn(text, "\n");
         mu_auto_free char *line = mu_xstrndup(text, (size_t)(end - text));
         put(arg, line);
     }

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/utf8.h"
+#include "os/beyond_posix.h"
 
 enum { FLOW_WIDTH = 100 };
 
@@ -25,7 +26,7 @@ static bool is_plain_yaml(const char *text)
         }
     }
     return (isalpha((unsigned char)text[0]) || text[0] == '/') &&
-           strcasestr(" true false null yes no on off y n ", word) == NULL;
+           os_find_caseless(" true false null yes no on off y n ", word) == NULL;
 }
 
 static void put_yaml_string(struct mu_buf *out, const char *text)

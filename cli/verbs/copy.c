@@ -15,6 +15,7 @@
 #include "cli/volumes/ends.h"
 #include "kit/program_call.h"
 #include "kit/tree.h"
+#include "os/beyond_posix.h"
 
 enum { LINKS_MAX = 40, COPY_DEPTH_MAX = 256 };
 
@@ -84,7 +85,7 @@ static const char *begin_local_path(struct cli_end *e, const char *path, struct 
     while (len > 1 && path[len - 1] == '/') {
         len--;
     }
-    const char *slash = memrchr(path, '/', len);
+    const char *slash = os_find_last(path, '/', len);
     mu_auto_free char *above =
         slash != NULL ? mu_xstrndup(path, (size_t)(slash + 1 - path)) : mu_xstrdup(".");
     mu_auto_free char *real = realpath(above, NULL);

@@ -2,7 +2,6 @@
 #include "cli/verbs/dispatch.h"
 
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
@@ -18,6 +17,7 @@
 #include "cli/verbs/run.h"
 #include "cli/verbs/states.h"
 #include "cli/verbs/up.h"
+#include "os/beyond_posix.h"
 
 enum verb_traits {
     NEEDS_PROJECT = 1 << 0,
@@ -121,7 +121,7 @@ static int prepare_and_run(struct verb *v, const struct verb_row *row)
 static int run_quietly(struct verb *v, const struct verb_row *row)
 {
     struct cli_screen real = v->s->err;
-    int held = memfd_create("messages", MFD_CLOEXEC);
+    int held = os_scratch_file("messages");
     if (held < 0) {
         return prepare_and_run(v, row);
     }

@@ -12,6 +12,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/logs/writers.h"
+#include "os/beyond_posix.h"
 
 /* ---- options ---- */
 
@@ -93,7 +94,7 @@ static int take_project_name(struct verb *v, const char *name)
 {
     char *rest = mu_arena_strdup(&v->texts.arena, name + (name[0] == '/'));
     v->group = "";
-    for (const char *part; (part = strsep(&rest, "/")) != NULL;) {
+    for (const char *part; (part = os_split(&rest, "/")) != NULL;) {
         part = cmp_id_part(&v->texts, part);
         if (part == NULL) {
             cli_error(v->s,

@@ -2,7 +2,6 @@
 #include "cli/verbs/run.h"
 
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -235,7 +234,7 @@ static int run_one_off(struct verb *v, const json_t *storage, const uint64_t key
 int verb_run(struct verb *v)
 {
     uint64_t bits[3];
-    if (getrandom(bits, sizeof(bits), 0) != (ssize_t)sizeof(bits)) {
+    if (getentropy(bits, sizeof(bits)) < 0) {
         cli_error(v->s, "The system gives no random numbers.");
         return CLI_FAILED;
     }

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
+#include <ftw.h>
 #include <inttypes.h>
 #include <spawn.h>
 #include <string.h>
@@ -146,19 +146,20 @@ static void check_size(struct cli_scan *scan, const json_t *folder)
     }
 }
 
+static int
+stop_at_other(const char *path, const struct stat *st, int type, struct FTW *at)
+{
+    (void)path;
+    (void)st;
+    (void)at;
+    return type != FTW_D;
+}
+
 static bool has_only_directories(const char *path)
 {
-    mu_auto_free char *top = mu_xstrdup(path);
-    FTS *tree = fts_open((char *[]){top, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
-    if (tree == NULL) {
-        return false;
-    }
-    bool has = true;
-    for (const FTSENT *e; has && (e = fts_read(tree)) != NULL;) {
-        has = e->fts_info == FTS_D || e->fts_info == FTS_DP;
-    }
-    (void)fts_close(tree);
-    return has;
+    enum { OPEN_DIRECTORIES_MAX = 16 };
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): the command has one thread */
+    return nftw(path, stop_at_other, OPEN_DIRECTORIES_MAX, FTW_PHYS) == 0;
 }
 
 /* Whether a path counts that git has not named. */

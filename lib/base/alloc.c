@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "os/beyond_posix.h"
 
 #define CACHED_BYTES 1024u
 
@@ -31,7 +32,7 @@ void *mu_xcalloc(size_t count, size_t size)
      * malloc() uses. The compiler would turn malloc() and memset() into calloc(). */
     if (!__builtin_mul_overflow(count, size, &total) && total <= CACHED_BYTES) {
         void *small = mu_xalloc(total);
-        explicit_bzero(small, total);
+        os_wipe(small, total);
         return small;
     }
     void *p = calloc(count, size);

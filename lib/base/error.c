@@ -12,6 +12,8 @@
 
 #include "base/check.h"
 
+#include "os/beyond_posix.h"
+
 /* Copy text to err->text. Replace control characters, and cut a text that is too long. */
 static void set_text(struct mu_error *err, const char *text)
 {
@@ -85,7 +87,6 @@ const char *mu_strerror(int code)
 #undef MU_ERROR_TEXT
     }
     /* The error numbers of Linux are smaller than 4096. */
-    /* strerrordesc_np() is thread safe, unlike strerror(). */
-    const char *text = code < 0 && code > -4096 ? strerrordesc_np(-code) : NULL;
+    const char *text = code < 0 && code > -4096 ? os_errno_text(-code) : NULL;
     return text != NULL ? text : "unknown error";
 }

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -15,6 +14,7 @@
 #include "base/parse.h"
 #include "kit/alloc.h"
 #include "kit/tree.h"
+#include "os/beyond_posix.h"
 
 /* ---- the format ---- */
 
@@ -364,8 +364,7 @@ static int vf_overwrite(struct vf_place *p, int to, const struct vf_entry *e)
         return from;
     }
     /* A full disk must show before the first byte changes. */
-    if (e->size > 0 && fallocate(to, FALLOC_FL_KEEP_SIZE, 0, e->size) < 0 &&
-        errno != EOPNOTSUPP) {
+    if (e->size > 0 && os_reserve(to, e->size) < 0 && errno != EOPNOTSUPP) {
         return -errno;
     }
     /* The mode comes first, because the old file may be setuid. */
@@ -373,7 +372,7 @@ static int vf_overwrite(struct vf_place *p, int to, const struct vf_entry *e)
     rc = rc < 0 ? rc : vf_set_owner(p, to, "", *e);
     if (strcmp(e->hash, e->was) != 0 || strcmp(e->was, VF_ANY) == 0) {
         for (off_t done = 0; rc == 0 && done < e->size;) {
-            ssize_t len = sendfile(to, from, &done, (size_t)(e->size - done));
+            ssize_t len = os_copy_bytes(to, from, &done, (size_t)(e->size - done));
             rc = len == 0 ? -ESTALE : vf_result(len);
         }
         rc = rc < 0 ? rc : vf_result(ftruncate(to, e->size));
@@ -388,7 +387,7 @@ static int vf_put(struct vf_place *p, const struct vf_entry *e)
     const char *part = e->target;
     int rc;
     if (e->kind == VF_LINK) {
-        (void)snprintf(link, sizeof(link), VF_PART "link-%d", (int)gettid());
+        (void)snprintf(link, sizeof(link), VF_PART "link-%d", os_thread_id());
         part = link;
         (void)unlinkat(p->top, part, 0); /* it is usually missing */
         rc = vf_result(symlinkat(e->target, p->top, part));

@@ -13,6 +13,7 @@
 #include "codec/json_util.h"
 #include "credentials/digest.h"
 #include "credentials/json_place.h"
+#include "os/beyond_posix.h"
 
 struct credential {
     char *principal, *secret;
@@ -35,7 +36,7 @@ struct entry {
 static void free_secret(char *secret)
 {
     if (secret != NULL) {
-        explicit_bzero(secret, strlen(secret));
+        os_wipe(secret, strlen(secret));
         free(secret);
     }
 }

@@ -6,12 +6,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "credentials/digest.h"
+#include "os/beyond_posix.h"
 #include "system/file.h"
 
 /* The lengths of a token's parts, in hexadecimal digits. The secret has 160 random
@@ -26,7 +26,7 @@ static const char digits[] = "0123456789abcdef";
 static int make_digits(char *out, size_t len, struct mu_error *err)
 {
     unsigned char bytes[SECRET_LEN];
-    if (getrandom(bytes, len, 0) != (ssize_t)len) {
+    if (getentropy(bytes, len) < 0) {
         return mu_fail(err, -errno, "no random numbers");
     }
     for (size_t i = 0; i < len; i++) {
@@ -144,9 +144,9 @@ int join_token_claim(const char *dir,
      * of the comparison reveals nothing about the secret. */
     bool is_no_gateway = strncmp(record, NO_GATEWAY, strlen(NO_GATEWAY)) == 0;
     char *rest = record + (is_no_gateway ? strlen(NO_GATEWAY) : 0);
-    const char *digest = strsep(&rest, " ");
-    const char *expiry_text = strsep(&rest, " ");
-    const char *role = strsep(&rest, " ");
+    const char *digest = os_split(&rest, " ");
+    const char *expiry_text = os_split(&rest, " ");
+    const char *role = os_split(&rest, " ");
     uint64_t expiry = 0;
     bool is_right = rest != NULL && strcmp(digest, hidden) == 0 &&
                     mu_parse_u64(expiry_text, &expiry, NULL) == 0;

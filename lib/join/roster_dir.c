@@ -6,8 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -18,6 +16,7 @@
 #include "base/alloc.h"
 #include "join/as_owner.h"
 #include "join/authority.h"
+#include "os/beyond_posix.h"
 #include "system/file.h"
 
 enum {
@@ -65,7 +64,7 @@ static int lock(const char *dir, struct mu_error *err)
     int fd = status < 0 ? -1
                         : openat(folder_fd, "lock",
                                  O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, MODE_PRIVATE);
-    status = status == 0 && (fd < 0 || flock(fd, LOCK_EX) < 0) ? -errno : status;
+    status = status == 0 && (fd < 0 || os_lock_file(fd) < 0) ? -errno : status;
     if (folder_fd >= 0) {
         (void)close(folder_fd); /* it was only read */
     }
@@ -116,7 +115,7 @@ static int make_password(const char *dir, struct mu_error *err)
     if (status != -ENOENT) {
         return status;
     }
-    if (getrandom(bytes, sizeof(bytes), 0) != (ssize_t)sizeof(bytes)) {
+    if (getentropy(bytes, sizeof(bytes)) < 0) {
         return mu_fail(err, -errno, "no random numbers");
     }
     for (size_t i = 0; i < sizeof(bytes); i++) {

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -110,7 +109,7 @@ int secrets_key_provide(const char *path, struct mu_error *err)
     if (lstat(path, &st) == 0) {
         return 0;
     }
-    if (getrandom(bytes, sizeof(bytes), 0) != (ssize_t)sizeof(bytes)) {
+    if (getentropy(bytes, sizeof(bytes)) < 0) {
         return mu_fail(err, -EIO, "no random numbers");
     }
     write_key_digits(bytes, sizeof(bytes), key.digits);

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -159,7 +158,7 @@ static int make_secret(char out[SECRET_LEN + 1], struct mu_error *err)
 {
     static const char letters[] = "abcdefghjkmnpqrstuvwxyz234567892";
     unsigned char bytes[SECRET_LEN];
-    if (getrandom(bytes, sizeof(bytes), 0) != (ssize_t)sizeof(bytes)) {
+    if (getentropy(bytes, sizeof(bytes)) < 0) {
         return mu_fail(err, -errno, "no random numbers");
     }
     for (size_t i = 0; i < SECRET_LEN; i++) {

@@ -3,11 +3,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "os/beyond_posix.h"
 
 void plug_close(int fd)
 {
@@ -114,20 +115,20 @@ int plug_writable_mounts_below(const char *dir,
     /* A line has two paths, in which a character may take four bytes. */
     enum { LINE_SIZE = 8 * PATH_MAX };
     size_t len = strcmp(dir, "/") == 0 ? 0 : strlen(dir);
-    FILE *table = setmntent("/proc/self/mounts", "re");
+    FILE *table = os_mounts_open();
     if (table == NULL) {
         return -errno;
     }
     char *line = malloc(LINE_SIZE);
     int rc = line == NULL ? -ENOMEM : 0;
     struct mntent m;
-    while (rc >= 0 && getmntent_r(table, &m, line, LINE_SIZE) != NULL) {
+    while (rc >= 0 && os_mounts_next(table, &m, line, LINE_SIZE)) {
         if (strncmp(m.mnt_dir, dir, len) == 0 && m.mnt_dir[len] == '/' &&
             m.mnt_dir[len + 1] != '\0' && strncmp(m.mnt_opts, "rw", 2) == 0) {
             rc = visit(arg, m.mnt_dir, m.mnt_type);
         }
     }
     free(line);
-    (void)endmntent(table);
+    os_mounts_close(table);
     return rc;
 }

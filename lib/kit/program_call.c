@@ -6,13 +6,12 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
-#include <sys/prctl.h>
-#include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "kit/alloc.h"
 #include "kit/files.h"
+#include "os/beyond_posix.h"
 
 enum { WATCH_MS = 50, REAP_TRIES = 100, REAP_MS = 10, CALL_LINE_MAX = 64 << 20 };
 enum { FROM_STDOUT, FROM_STDERR, FROM_LIMIT, SOURCES };
@@ -40,7 +39,7 @@ static int become(const struct program_call *c, pid_t parent, int out, int error
     (void)sigemptyset(&none);
     (void)pthread_sigmask(SIG_SETMASK, &none, NULL);
     (void)sigaction(SIGPIPE, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+    os_die_with_parent();
     if (getppid() != parent) {
         return -ESRCH;
     }
@@ -56,8 +55,8 @@ static int become(const struct program_call *c, pid_t parent, int out, int error
         return rc;
     }
     char *const *argv;
-    memcpy(&argv, &c->argv, sizeof(argv)); /* execvpe() changes no argument */
-    (void)execvpe(argv[0], argv, c->env != NULL ? c->env : environ);
+    memcpy(&argv, &c->argv, sizeof(argv)); /* no argument is changed */
+    (void)os_execute(argv, c->env != NULL ? c->env : environ);
     return -errno;
 }
 
@@ -77,7 +76,8 @@ static int start_call(struct calling *w)
     plug_close(errors[1]);
     plug_close(failure[1]);
     if (pid > 0 && plug_read_fd(failure[0], (char *)&rc, sizeof(rc)) > 0) {
-        (void)TEMP_FAILURE_RETRY(waitpid(pid, NULL, 0));
+        while (waitpid(pid, NULL, 0) < 0 && errno == EINTR) {
+        }
     }
     plug_close(failure[0]);
     w->sources[FROM_STDOUT].fd = out[0];
@@ -88,10 +88,8 @@ static int start_call(struct calling *w)
 
 static int start_limit(struct calling *w, uint64_t ms)
 {
-    const struct itimerspec limit = {
-        .it_value = {(time_t)(ms / 1000), (long)(ms % 1000) * 1000000}};
-    int fd = w->sources[FROM_LIMIT].fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
-    return fd < 0 || timerfd_settime(fd, 0, &limit, NULL) < 0 ? -errno : 0;
+    int fd = w->sources[FROM_LIMIT].fd = os_timer_open();
+    return fd < 0 || os_timer_start(fd, ms) < 0 ? -errno : 0;
 }
 
 /* ---- the output ---- */

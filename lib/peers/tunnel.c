@@ -6,17 +6,16 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <string.h>
-#include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
 #include "kit/list.h"
+#include "os/beyond_posix.h"
 
 enum {
     FRAME_HEAD = 9,
     DATA_MAX = 64 * 1024,
-    EVENTS_MAX = 8,
     /* No socket is read while this much is unsent. */
     OUT_HIGH = 1024 * 1024,
     BUFFER_MAX = 8 * 1024 * 1024,
@@ -100,7 +99,7 @@ static void drop_socket(struct plug_tunnel *t, struct plug_lane *l)
 {
     if (l->fd >= 0) {
         /* A child between fork and exec would keep the socket in the set. */
-        (void)epoll_ctl(t->fd, EPOLL_CTL_DEL, l->fd, NULL);
+        os_set_remove(t->fd, l->fd);
         (void)close(l->fd);
     }
     l->fd = -1;
@@ -178,20 +177,19 @@ static void write_socket(struct plug_tunnel *t, struct plug_lane *l)
 
 static void watch_socket(struct plug_tunnel *t, struct plug_lane *l)
 {
-    struct epoll_event e = {.data.u32 = l->id};
+    struct os_event e = {.id = l->id};
     if (l->state == LANE_DIALING || l->pending.len > 0) {
-        e.events |= EPOLLOUT;
+        e.events |= OS_OUT;
     }
     if (l->state == LANE_OPEN && !l->has_sent_end && l->credit > 0) {
-        e.events |= EPOLLIN;
+        e.events |= OS_IN;
     }
     /* A lane that waits for the other end must still learn of a reset. But epoll also
      * reports a hang-up, again and again. */
     if (e.events == 0) {
-        e.events = EPOLLONESHOT;
+        e.events = OS_ONCE;
     }
-    int change = l->watched == 0 ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
-    if (e.events != l->watched && epoll_ctl(t->fd, change, l->fd, &e) < 0) {
+    if (e.events != l->watched && os_set_watch(t->fd, l->fd, l->watched == 0, e) < 0) {
         l->state = LANE_BROKEN;
     }
     l->watched = e.events;
@@ -313,7 +311,7 @@ int plug_tunnel_open(struct plug_tunnel *t, const struct plug_tunnel_owner *owne
     *t = (struct plug_tunnel){.owner = *owner, .piece = mu_xcalloc(1, DATA_MAX)};
     mu_buf_init(&t->in, BUFFER_MAX);
     mu_buf_init(&t->out, BUFFER_MAX);
-    t->fd = epoll_create1(EPOLL_CLOEXEC);
+    t->fd = os_set_open();
     return t->fd < 0 ? -errno : 0;
 }
 
@@ -359,16 +357,16 @@ int plug_tunnel_take(struct plug_tunnel *t, const char *data, size_t len)
 
 void plug_tunnel_serve(struct plug_tunnel *t)
 {
-    struct epoll_event events[EVENTS_MAX];
-    int count = epoll_wait(t->fd, events, EVENTS_MAX, 0);
+    struct os_event events[OS_EVENTS_MAX];
+    int count = os_set_take(t->fd, events);
     for (int i = 0; i < count; i++) {
-        struct plug_lane *l = find_lane(t, events[i].data.u32);
+        struct plug_lane *l = find_lane(t, events[i].id);
         if (l == NULL) {
             continue;
         }
         if (l->state == LANE_DIALING) {
             finish_dial(t, l);
-        } else if ((events[i].events & EPOLLERR) != 0) {
+        } else if ((events[i].events & OS_ERROR) != 0) {
             l->state = LANE_BROKEN;
         } else {
             (void)read_socket(t, l); /* epoll reports the rest */

@@ -7,6 +7,7 @@
 
 #include "containers/docker_options.h"
 #include "kit/alloc.h"
+#include "os/beyond_posix.h"
 
 #define WORD_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 #define GIVES_ROOT                                                                       \
@@ -135,8 +136,8 @@ static char *setting_of_mount(const char *mount)
         return plug_format("volumes=%.*s%s", len, name, is_read_only ? ":ro" : "");
     }
     /* Refusals end in the logs of pipelines, so this form has no value to approve. */
-    bool has_password =
-        strcasestr(rest, "pass") != NULL || strcasestr(rest, "secret") != NULL;
+    bool has_password = os_find_caseless(rest, "pass") != NULL ||
+                        os_find_caseless(rest, "secret") != NULL;
     return plug_format("driver_opts=%s", has_password ? "" : name);
 }
 

@@ -11,6 +11,7 @@
 #include <muster/text.h>
 
 #include "base/alloc.h"
+#include "os/beyond_posix.h"
 
 int file_read_all(int fd, char *out, size_t cap, size_t *out_len)
 {
@@ -188,9 +189,7 @@ int file_sync_parent(const char *path, struct mu_error *err)
 
 bool file_is_mount(const char *path)
 {
-    struct statx st;
-    return statx(AT_FDCWD, path, 0, STATX_BASIC_STATS, &st) == 0 &&
-           (st.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+    return os_is_mount(path);
 }
 
 int file_prepare_dir(const char *path, struct mu_error *err)

@@ -5,12 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include <linux/if_addr.h>
-
 /* getifaddrs() does not tell the flags of an address. */
 static bool is_marked_in_ipv6(const struct in6_addr *ip)
 {
-    const unsigned mark = IFA_F_DEPRECATED | IFA_F_PERMANENT;
+    const unsigned mark = 0x20 | 0x80; /* Linux's IFA_F_DEPRECATED and IFA_F_PERMANENT */
     char wanted[33], found[33];
     for (size_t i = 0; i < sizeof(ip->s6_addr); i++) {
         (void)snprintf(wanted + 2 * i, 3, "%02x", ip->s6_addr[i]);

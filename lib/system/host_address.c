@@ -2,7 +2,6 @@
 #include "system/host_address.h"
 
 #include <arpa/inet.h>
-#include <ifaddrs.h>
 #include <net/if.h>
 #include <net/route.h>
 #include <netinet/in.h>
@@ -11,6 +10,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "os/beyond_posix.h"
 #include "system/file.h"
 #include "system/floating_mark.h"
 
@@ -102,7 +102,7 @@ static bool is_candidate(const struct ifaddrs *i)
 char *host_address_find(void)
 {
     struct ifaddrs *all = NULL;
-    if (getifaddrs(&all) < 0) {
+    if (os_addresses_get(&all) < 0) {
         return mu_xstrdup("127.0.0.1");
     }
     size_t count = 0;
@@ -125,7 +125,7 @@ char *host_address_find(void)
     int status = file_read_text("/proc/net/route", ROUTES_MAX, &routes, &err);
     const char *ip = host_address_pick(status < 0 ? "" : routes, interfaces, used);
     char *out = mu_xstrdup(ip != NULL ? ip : "127.0.0.1");
-    freeifaddrs(all);
+    os_addresses_free(all);
     free(interfaces);
     free(ips);
     return out;
@@ -134,7 +134,7 @@ char *host_address_find(void)
 bool host_address_is_local(const char *ip)
 {
     struct ifaddrs *all = NULL;
-    if (getifaddrs(&all) < 0) {
+    if (os_addresses_get(&all) < 0) {
         return false;
     }
     bool is_found = false;
@@ -143,6 +143,6 @@ bool host_address_is_local(const char *ip)
         is_found =
             format_address(i->ifa_addr, text, sizeof(text)) && strcmp(text, ip) == 0;
     }
-    freeifaddrs(all);
+    os_addresses_free(all);
     return is_found;
 }

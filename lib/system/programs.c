@@ -3,18 +3,17 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/auxv.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "os/beyond_posix.h"
 
 char *programs_own_dir(void)
 {
     char *path = realpath("/proc/self/exe", NULL);
     if (path == NULL) {
-        /* /proc is missing, or an upgrade has just replaced the file.
-         * NOLINTNEXTLINE(performance-no-int-to-ptr): the kernel passes an address */
-        path = realpath((const char *)getauxval(AT_EXECFN), NULL);
+        /* /proc is missing, or an upgrade has just replaced the file. */
+        path = realpath(os_started_path(), NULL);
     }
     if (path != NULL) {
         *strrchr(path, '/') = '\0';

@@ -320,6 +320,8 @@ def include_error(root, path, folder, name, is_system):
     target = resolve(root, path, name)
     if target is None:
         return "no such header"
+    if target == "lib/os/beyond_posix.h" and folder.startswith(("lib/", "cli")) and path.endswith(".c"):
+        return None
     if target in PLAIN_HEADERS and "kit" in allowed + [folder.removeprefix("lib/")]:
         return None
     if "muster-kit" in allowed and (target in KIT_HEADERS or target.startswith("lib/kit/")) and target != "lib/kit/http_wire.h":

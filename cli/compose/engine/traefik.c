@@ -9,6 +9,7 @@
 #include "base/alloc.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
+#include "os/beyond_posix.h"
 
 enum { RULE_DEPTH_MAX = 8, RULE_SITES_MAX = 64 };
 
@@ -306,9 +307,9 @@ static void warn_of_swarm_provider(struct cmp_run *r, const struct cmp_node *set
     {
         const char *name = n->key != NULL ? n->key : n->text;
         if ((fnmatch("*providers[._]swarm*", name, FNM_CASEFOLD) == 0 ||
-             strcasestr(name, "swarmmode") != NULL) &&
+             os_find_caseless(name, "swarmmode") != NULL) &&
             (strstr(n->text, "false") == NULL ||
-             strcasestr(name, "exposedbydefault") != NULL)) {
+             os_find_caseless(name, "exposedbydefault") != NULL)) {
             cmp_warn(r, n,
                      "There is no Swarm for Traefik to ask. Use 'providers.docker' "
                      "without 'swarmMode', which also sees the 'deploy.labels' here.");

@@ -309,7 +309,8 @@ def a_missing_or_broken_daemon_is_named(muster):
     with tempfile.TemporaryDirectory() as tmp:
         copy, daemon = shutil.copy(muster, tmp), pathlib.Path(tmp, "core/muster")
         assert run(copy, "help")[0] == 0 and run(copy, "--help")[0] == 0
-        code, _, err = run(copy, "--version")
+        assert run(copy, "--version")[:2] == (0, run(muster, "--version")[1].splitlines()[0].split("+")[0] + "\nthe client alone\n")
+        code, _, err = run(copy, "--list_plugins")
         # The copy finds the daemon if this host has an installation in the configured place.
         installed = re.search(rb"\0(/[ -~]+/muster/muster)\0", pathlib.Path(copy).read_bytes())[1]
         assert code == 0 if os.path.exists(installed) else code == 1 and "the daemon is missing" in err, err
