@@ -67,6 +67,12 @@ int cli_daemon_refuse(const char *word)
     } else {
         (void)fprintf(stderr, "muster: no command '%.40s'; see muster --help\n", word);
     }
+    if (!cli_host_has_own_daemon()) {
+        (void)fputs("This client has version " MUSTER_VERSION
+                    ". If your masters are newer, "
+                    "upgrade it: they serve theirs at /muster/client.\n",
+                    stderr);
+    }
     return CLI_USAGE;
 }
 

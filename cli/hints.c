@@ -8,9 +8,11 @@
 #include "cli/command_table.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
+#include "cli/connection/host_config.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
+#include "os/beyond_posix.h"
 
 static bool is_command(const struct cli_session *s, const char *name)
 {
@@ -23,24 +25,12 @@ static const char *verb_of(const struct cli_session *s)
     return blank != NULL ? blank + 1 : "";
 }
 
-/* The answer, or NULL after any failure. */
-static json_t *peek_at(struct cli_session *s, const char *path)
-{
-    struct cli_answer answer = {0};
-    json_t *json = NULL;
-    if (cli_client_peek(s->client, path, &answer, NULL) == 0 && answer.status == 200) {
-        json = json_loads(mu_buf_str(&answer.body), JSON_ALLOW_NUL, NULL);
-    }
-    mu_buf_release(&answer.body);
-    return json;
-}
-
 static bool names_app(struct cli_session *s, const char *word)
 {
     mu_auto_free char *id = cli_app_id(word);
     mu_auto_free char *encoded = cli_encode_app(id);
     mu_auto_free char *path = mu_xasprintf("/muster/apps%s", encoded);
-    json_auto_t *app = peek_at(s, path);
+    json_auto_t *app = cli_peek_json(s, path);
     return cli_is(app, "id", id);
 }
 
@@ -52,7 +42,7 @@ static bool names_job(struct cli_session *s, const char *word)
     }
     mu_auto_free char *encoded = cli_encode(id);
     mu_auto_free char *path = mu_xasprintf("/muster/jobs/%s", encoded);
-    json_auto_t *job = id[0] != '\0' ? peek_at(s, path) : NULL;
+    json_auto_t *job = id[0] != '\0' ? cli_peek_json(s, path) : NULL;
     return job != NULL;
 }
 
@@ -96,7 +86,7 @@ static void hint_own_group(struct cli_session *s, const char *word)
     if (word[0] == '\0' || strpbrk(word, is_job ? "/." : "/") != NULL) {
         return;
     }
-    json_auto_t *me = peek_at(s, "/muster/people/me");
+    json_auto_t *me = cli_peek_json(s, "/muster/people/me");
     const char *groups = cli_text(me, "apps");
     mu_auto_free char *list = mu_xasprintf(",%s,", groups);
     mu_auto_free char *item = mu_xasprintf(",/%s,", word);
@@ -109,6 +99,36 @@ static void hint_own_group(struct cli_session *s, const char *word)
     if (s->command->first != CLI_APP || names_app(s, name)) {
         cli_hint(s, "Your role holds in %s. Did you mean 'muster %s %s%s'?", groups,
                  s->command->name, has_option ? "--name=" : "", name);
+    }
+}
+
+/* Could another version of the command or of the master have avoided this failure? */
+static bool may_be_of_versions(const struct cli_session *s, int exit_status)
+{
+    long status = cli_client_last_status(s->client);
+    if (s->command->has_program ||
+        (exit_status != CLI_FAILED && exit_status != CLI_USAGE)) {
+        return false;
+    }
+    /* A file may have failed before the first request. Only a fetched client asks then,
+     * because no package keeps it up to date. */
+    return status == 0 ? !cli_host_has_own_daemon()
+                       : status < 500 && status != 401 && status != 403;
+}
+
+static void hint_versions(struct cli_session *s)
+{
+    json_auto_t *status = cli_peek_json(s, "/muster/status");
+    const char *version = cli_text(status, "version");
+    int order = version[0] != '\0' ? os_compare_numbered(MUSTER_VERSION, version) : 0;
+    if (order != 0) {
+        cli_hint(s,
+                 "This command has version %s, and the master has %s. If that is the "
+                 "cause, %s",
+                 MUSTER_VERSION, version,
+                 order < 0
+                     ? "upgrade the command. Masters serve theirs at /muster/client."
+                     : "upgrade the masters, or use a command of their version.");
     }
 }
 
@@ -127,6 +147,7 @@ void cli_hints_after(struct cli_session *s, int exit_status)
     if (exit_status == CLI_DONE || s->interrupt.caught != 0) {
         return;
     }
+    bool asks_version = may_be_of_versions(s, exit_status);
     if (cli_client_last_status(s->client) == 403) {
         hint_own_group(s, word);
     } else if (is_command(s, "backup restore") && access(word, F_OK) < 0 &&
@@ -138,5 +159,8 @@ void cli_hints_after(struct cli_session *s, int exit_status)
     } else if (exit_status == CLI_NOT_FOUND && !s->command->has_program &&
                word[0] != '\0') {
         hint_other_kind(s, word);
+    }
+    if (asks_version) {
+        hint_versions(s);
     }
 }

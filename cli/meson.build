@@ -116,6 +116,7 @@ cli_sources = files(
     'images/images.c',
     'images/members.c',
     'images/old_builds.c',
+    'images/platforms.c',
     'images/upload.c',
     'jobs/changes.c',
     'jobs/foreign.c',

@@ -9,6 +9,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/images/images.h"
+#include "cli/images/platforms.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
 #include "containers/images/pins.h"
@@ -119,19 +120,60 @@ static int look_for_facts(void *arg)
     return doing != NULL ? CLI_LOOK_AGAIN : CLI_DONE;
 }
 
+static bool
+is_stored_image(const struct cmp_apps *all, const struct cmp_app *a, const char *image)
+{
+    const json_t *app = cli_find(json_object_get(all->stored, "apps"), "id", a->id);
+    return cli_is(json_object_get(json_object_get(app, "container"), "docker"), "image",
+                  image);
+}
+
+static bool may_stop(const struct cli_session *s)
+{
+    return strcmp(s->command->name, "apply") == 0 && !cli_has(&s->args, CLI_FORCE);
+}
+
+/* An engine pulls an image that has only one platform, even if it cannot run it. One that
+ * fits some hosts may have versions for the others, so that is no finding. */
+static void report_misfits(struct cli_session *s,
+                           struct cmp_apps *all,
+                           struct image_search *const *of_app)
+{
+    json_auto_t *listing = NULL;
+    bool has_asked = false;
+    for (size_t i = 0; i < all->count; i++) {
+        const char *platform =
+            of_app[i] != NULL ? cli_text(of_app[i]->facts, "platform") : "";
+        if (platform[0] == '\0') {
+            continue;
+        }
+        if (!has_asked) {
+            listing = cli_peek_json(s, "/muster/images");
+            has_asked = true;
+        }
+        if (cli_platform_fit(listing, platform) != CLI_FITS_NONE) {
+            continue;
+        }
+        const char *image = of_app[i]->image;
+        mu_auto_free char *text = cli_platform_explain(listing, image, platform);
+        bool stops = may_stop(s) && !is_stored_image(all, &all->v[i], image);
+        (stops ? cmp_error : cmp_warn)(all->r, all->v[i].service, "%s%s", text,
+                                       stops ? " Name another image, or add --force if "
+                                               "the hosts emulate that processor."
+                                             : "");
+    }
+}
+
 static void report_unknown_image(struct cli_session *s,
                                  struct cmp_apps *all,
                                  const struct cmp_app *a,
                                  const struct image_search *q)
 {
     const json_t *app = cli_find(json_object_get(all->stored, "apps"), "id", a->id);
-    bool is_same = cli_is(json_object_get(json_object_get(app, "container"), "docker"),
-                          "image", q->image);
     /* A database could begin to write outside a persistent volume. The search cannot use
      * a pullConfig, so such a service would never pass. */
     bool has_login = cmp_get(a->service, "x-muster.container.docker.pullConfig") != NULL;
-    bool stops = !is_same && strcmp(s->command->name, "apply") == 0 &&
-                 !cli_has(&s->args, CLI_FORCE) && !has_login;
+    bool stops = may_stop(s) && !is_stored_image(all, a, q->image) && !has_login;
     (stops ? cmp_error : cmp_warn)(
         all->r, a->service,
         "No host can tell the volumes, ports and check of '%s'. %s %s%s", q->image,
@@ -182,6 +224,9 @@ void cmp_read_facts(void *arg, struct cmp_apps *all)
         } else if (of_app[i] != NULL) {
             report_unknown_image(c->s, all, &all->v[i], of_app[i]);
         }
+    }
+    if (c->status == CLI_DONE) {
+        report_misfits(c->s, all, of_app);
     }
 }
 

@@ -253,6 +253,17 @@ int cli_get(struct cli_session *s, const char *path, json_t **out)
     return status;
 }
 
+json_t *cli_peek_json(struct cli_session *s, const char *path)
+{
+    struct cli_answer answer = {0};
+    json_t *json = NULL;
+    if (cli_client_peek(s->client, path, &answer, NULL) == 0 && answer.status == 200) {
+        json = json_loads(mu_buf_str(&answer.body), JSON_ALLOW_NUL, NULL);
+    }
+    mu_buf_release(&answer.body);
+    return json;
+}
+
 bool cli_is_strict(const struct cli_session *s)
 {
     return strcmp(s->command->name, "app create") == 0 && s->out.is_terminal &&

@@ -86,6 +86,9 @@ int cli_find_master(struct cli_session *s);
 
 /* GET a path. Writes *out only on success, and prints an error otherwise. */
 int cli_get(struct cli_session *s, const char *path, json_t **out);
+/* GET something that the command can do without. Prints nothing, and returns NULL after
+ * any failure. */
+json_t *cli_peek_json(struct cli_session *s, const char *path);
 /* Like cli_get(), for an answer that is not JSON. The caller releases *out. */
 int cli_get_bytes(struct cli_session *s, const char *path, struct mu_buf *out);
 

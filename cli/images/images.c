@@ -15,6 +15,7 @@
 #include "cli/images/archive.h"
 #include "cli/images/builder.h"
 #include "cli/images/old_builds.h"
+#include "cli/images/platforms.h"
 #include "cli/images/upload.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
@@ -119,6 +120,36 @@ build_image(struct cli_session *s, const json_t *wish, const char *platform, jso
     return status;
 }
 
+/* `is_chosen`: the file has asked for this platform. */
+static int check_platform(struct cli_session *s,
+                          const json_t *listing,
+                          const char *tag,
+                          const char *platform,
+                          bool is_chosen)
+{
+    enum cli_fit fit = cli_platform_fit(listing, platform);
+    if (fit == CLI_FITS_ALL) {
+        return CLI_DONE;
+    }
+    mu_auto_free char *text = cli_platform_explain(listing, tag, platform);
+    if (fit == CLI_FITS_SOME) {
+        cli_hint(s,
+                 "Warning: %s Its tasks fail on some hosts, unless a constraint keeps "
+                 "them away.",
+                 text);
+        return CLI_DONE;
+    }
+    if ((fit == CLI_FITS_NONE_KNOWN && is_chosen) || cli_has(&s->args, CLI_FORCE) ||
+        strcmp(s->command->name, "diff") == 0) {
+        cli_hint(s, "Warning: %s", text);
+        return CLI_DONE;
+    }
+    cli_error(s, "%s", text);
+    cli_hint(s, "%s If some agents can run it as it is, add --force.",
+             is_chosen ? "Change or remove its 'platform'." : "Build it for that.");
+    return CLI_FAILED;
+}
+
 /* *out is an answer of cli_builder_inspect() in all->local. Wishes with the same source
  * get the same one. */
 static int find_local_image(struct cli_session *s,
@@ -145,23 +176,8 @@ static int find_local_image(struct cli_session *s,
         return status;
     }
     (void)json_object_set_new_nocheck(all->local, key, *out);
-    for (size_t i = 0; i < json_array_size(platforms); i++) {
-        if (json_equal(json_array_get(platforms, i), json_object_get(*out, "platform"))) {
-            return CLI_DONE;
-        }
-    }
-    mu_auto_free char *known = cli_joined(platforms);
-    /* The masters know only their own platform, and agents may have another one. */
-    if (wanted != NULL || cli_has(&s->args, CLI_FORCE) ||
-        strcmp(s->command->name, "diff") == 0) {
-        cli_hint(s, "Warning: The image %s is for %s, but the leading master runs %s.",
-                 tag, cli_text(*out, "platform"), known);
-        return CLI_DONE;
-    }
-    cli_error(s, "The image %s is for %s, but the leading master runs %s.", tag,
-              cli_text(*out, "platform"), known);
-    cli_hint(s, "Build it for that. If some agents can run it as it is, add --force.");
-    return CLI_FAILED;
+    return check_platform(s, all->cluster, tag, cli_text(*out, "platform"),
+                          wanted != NULL);
 }
 
 /* The file has no name, so it goes with the process. /tmp is often in memory. */

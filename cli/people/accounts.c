@@ -76,21 +76,11 @@ send_rights(struct cli_session *s, const char *kind, bool is_new, int *out_statu
     return NULL;
 }
 
-static json_t *peek_json(struct cli_session *s, const char *path)
-{
-    struct cli_answer answer = {0};
-    json_t *json = cli_client_peek(s->client, path, &answer, NULL) == 0
-                       ? json_loads(mu_buf_str(&answer.body), 0, NULL)
-                       : NULL;
-    mu_buf_release(&answer.body);
-    return json;
-}
-
 /* The addresses at which another machine reaches the cluster, with commas between them,
  * and the CA that it needs for them, or NULL. */
 static char *find_outer_addresses(struct cli_session *s, const char **out_ca)
 {
-    json_auto_t *https = peek_json(s, "/muster/certificates");
+    json_auto_t *https = cli_peek_json(s, "/muster/certificates");
     *out_ca = NULL;
     if (!cli_is(https, "console", "")) {
         return mu_xasprintf("https://%s", cli_text(https, "console"));
@@ -98,7 +88,7 @@ static char *find_outer_addresses(struct cli_session *s, const char **out_ca)
     if (strncmp(cli_client_shown_url(s->client), "https://", 8) == 0) {
         *out_ca = cli_client_ca(s->client);
     }
-    json_auto_t *status = *out_ca != NULL ? peek_json(s, "/muster/status") : NULL;
+    json_auto_t *status = *out_ca != NULL ? cli_peek_json(s, "/muster/status") : NULL;
     mu_auto_free char *all = cli_list_masters(s->client, status);
     const char *comma = strchr(all, ',');
     /* The first address is this command's own. Leave it out if it is loopback, or comes
@@ -207,6 +197,29 @@ int cli_user_remove(struct cli_session *s)
     return status;
 }
 
+/* The page shows the same line, and docs/examples/pipelines has it for several masters.
+ * Without --capath, curl would also trust the public authorities. A refusal lands in the
+ * file, so grep prints it. */
+static void hint_download(struct cli_session *s, const char *urls, bool has_ca)
+{
+    mu_auto_free char *url = mu_xstrndup(urls, strcspn(urls, ","));
+    bool is_safe =
+        strncmp(url, "https://", 8) == 0 || strncmp(url, "http://127.0.0.1:", 17) == 0;
+    struct cli_answer answer = {0};
+    /* A shell reads the line, so the address must have none of its special characters. */
+    if (is_safe && strpbrk(url, "\"$`\\!") == NULL &&
+        cli_client_peek(s->client, "/muster/client.sha256", &answer, NULL) == 0 &&
+        answer.status == 200) {
+        cli_hint(s, "This line fetches the client:");
+        cli_hint(s,
+                 "  curl -sS --fail-with-body %s-o muster "
+                 "\"%s/muster/client?machine=$(uname -m)\" "
+                 "&& chmod +x muster || { grep -Is . muster; false; }",
+                 has_ca ? "--cacert \"$MUSTER_CA\" --capath /dev/null " : "", url);
+    }
+    mu_buf_release(&answer.body);
+}
+
 int cli_token_create(struct cli_session *s)
 {
     int status;
@@ -224,6 +237,7 @@ int cli_token_create(struct cli_session *s)
     if (ca != NULL) {
         cli_hint(s, "  MUSTER_CA     the path of a copy of %s", ca);
     }
+    hint_download(s, urls, ca != NULL);
     return status;
 }
 

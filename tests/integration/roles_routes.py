@@ -74,6 +74,8 @@ GET /muster/jobs/{id}/runs
 GET /muster/jobs/{id}/runs/{run}
 GET /muster/status
 GET /muster/schema
+GET /muster/client /muster/client?machine=none =406
+GET /muster/client.sha256
 GET /muster/apps
 GET /muster/apps/{id...} /muster/apps/$g/web
 GET /muster/apps/{id...} /muster/apps/$g/pod

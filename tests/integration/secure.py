@@ -3,6 +3,7 @@
 The test runs in a network namespace of its own, because the cluster uses the default ports."""
 import base64
 import contextlib
+import hashlib
 import http.client
 import http.server
 import json
@@ -26,6 +27,7 @@ PORTS = {
     8080: ["/ping", "/v2/apps", "/v2/info", "/v2/events", "/muster/apps", "/metrics", "/nothing"],
     5051: ["/health", "/state", "/flags", "/monitor/statistics", "/muster/usage", "/nothing"],
 }
+UNREAD = []  # connections that stay open until the master has stopped
 
 
 class Host:
@@ -88,6 +90,22 @@ def requests_without_a_valid_password_are_refused(ca):
         answer = plain.getresponse()
         text = answer.read().decode()
         check(answer.status == 400 and "https" in text, "a request without TLS gets 400 and a hint to https", answer.status, text)
+
+
+def strangers_get_the_client_and_its_checksum(ca):
+    program = pathlib.Path(cluster.MUSTER).read_bytes()
+    digest = hashlib.sha256(program).hexdigest()
+    clients = [http.client.HTTPSConnection("127.0.0.1", port, timeout=60, context=ssl.create_default_context(cafile=ca)) for port in (5050, 8080, 5050, 5050)]
+    for client in clients:
+        client.request("GET", f"/muster/client?machine={os.uname().machine}")
+    clients[0].close()
+    for client in clients[1:3]:
+        answer = client.getresponse()
+        check(answer.getheader("X-Checksum-Sha256") == digest and answer.read() == program, "the download is the master's own program")
+    check(ask(8080, "/muster/client.sha256", ca) == (200, f"{digest}  muster\n"), "sha256sum can read the checksum")
+    for machine in "s390x", "", "%zz", "x" * 100:
+        check(ask(5050, f"/muster/client?machine={machine}", ca)[0] == 406, "another processor gets no program", machine)
+    UNREAD.append(clients[3])
 
 
 def agent_cannot_control_the_cluster(worker, ca, task):
@@ -271,6 +289,7 @@ def main():
         the_key_of_the_secrets_is_never_replaced(root, m1)
         only_members_read_the_feed_of_services(m1, worker, ca)
         requests_without_a_valid_password_are_refused(ca)
+        strangers_get_the_client_and_its_checksum(ca)
         task = json.loads(m1.run("task", "list", "--json"))["tasks"][0]["id"]
         agent_cannot_control_the_cluster(worker, ca, task)
         prometheus_reads_all_metrics_as_the_manual_says(root, m1, task)

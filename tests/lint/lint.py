@@ -133,6 +133,7 @@ ARROWS = {
     "plugins/extension/backups": "base common cron uv.h jansson.h openssl/",
     "plugins/extension/certificates/program": "base common system curl/ ldns/ openssl/",
     "plugins/extension/certificates": "base common jansson.h",
+    "plugins/extension/client": "muster-kit credentials",
     "plugins/extension/floating": "muster-kit services/traffic views system jansson.h",
     "plugins/extension/folders": "muster-kit apps containers rights jansson.h",
     "plugins/extension/forward": "muster-kit peers rights uv.h",

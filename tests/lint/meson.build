@@ -10,6 +10,10 @@ test('keys', lint_python, suite: 'lint', timeout: 120, args: [files('keys.py'), 
 test('keys_selftest', lint_python, suite: 'lint', timeout: 60, args: files('test_keys.py'), env: ['PYTHONDONTWRITEBYTECODE=1'])
 test('links', lint_python, suite: 'lint', timeout: 120, args: [files('links.py'), test_source_root], env: ['PYTHONDONTWRITEBYTECODE=1'])
 test('links_selftest', lint_python, suite: 'lint', timeout: 60, args: files('test_links.py'), env: ['PYTHONDONTWRITEBYTECODE=1'])
+if not sanitizing and not get_option('fuzz')
+    test('portable_client', lint_python, suite: 'lint', timeout: 60, args: [files('client.py'), meson.project_build_root(), client_lib_sources], depends: muster,
+        env: ['PYTHONDONTWRITEBYTECODE=1'])
+endif
 test('rules_selftest', lint_python, suite: 'lint', timeout: 60, args: files('test_lint.py', 'lint.py'))
 # The usual linters of the other languages; scripts/test installs them. shellcheck's warnings fail the test, and its notes do not.
 flake8 = find_program('flake8', required: false)

@@ -9,6 +9,7 @@ const button = (page: Page, name: string) => page.getByRole("button", { name, ex
 async function saveAndRead(page: Page): Promise<string> {
   await button(page, "Save").click();
   const text = await page.locator("pre.once").innerText();
+  if (text.startsWith("mu_")) assert.match(await page.locator("pre.line").innerText(), /^curl .* "http.*\/muster\/client\?machine=/);
   await button(page, "Close").click();
   return text;
 }

@@ -3,12 +3,12 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <sys/utsname.h>
 
 #include <muster/time.h>
 
 #include "kit/alloc.h"
 #include "kit/json_members.h"
+#include "platforms.h"
 #include "room.h"
 
 enum {
@@ -570,19 +570,6 @@ static void list_image(void *arg, const struct img_image *image)
     mu_jw_object_end(&l->w);
 }
 
-static void write_platforms(struct mu_jw *w)
-{
-    struct utsname u = {0};
-    (void)uname(&u); /* fails only for a bad pointer */
-    mu_auto_free char *platform =
-        plug_format("linux/%s", strcmp(u.machine, "x86_64") == 0    ? "amd64"
-                                : strcmp(u.machine, "aarch64") == 0 ? "arm64"
-                                                                    : u.machine);
-    plug_kv_array(w, "platforms");
-    mu_jw_string(w, platform);
-    mu_jw_array_end(w);
-}
-
 static void
 on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
@@ -604,7 +591,7 @@ on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         list_image(&l, &l.record->image);
     }
     mu_jw_array_end(&l.w);
-    write_platforms(&l.w);
+    img_write_platforms(l.r->env, &l.w);
     mu_jw_object_end(&l.w);
     img_reply(l.r->env, x, 200, &json);
 }

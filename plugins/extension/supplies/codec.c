@@ -69,11 +69,11 @@ char *sup_report_encode(const struct sup_report *r)
         (void)json_array_append_new(certificates,
                                     encode_certificate(&r->certificates.v[i]));
     }
-    json_auto_t *json =
-        json_pack("{s:b,s:o,s:o,s:o,s:o,s:o*}", "ok", true, "disks", disks,
-                  "certificates", certificates, "files", encode_amount(r->files),
-                  "connections", encode_amount(r->connections), "failure",
-                  r->failure != NULL ? plug_string(r->failure) : NULL);
+    json_auto_t *json = json_pack(
+        "{s:b,s:o,s:o,s:o,s:o,s:o,s:o*}", "ok", true, "platform",
+        plug_string(r->platform.s), "disks", disks, "certificates", certificates, "files",
+        encode_amount(r->files), "connections", encode_amount(r->connections), "failure",
+        r->failure != NULL ? plug_string(r->failure) : NULL);
     mu_auto_free char *text = json_dumps(json, JSON_COMPACT);
     return plug_format("%s\n", text);
 }
@@ -94,6 +94,10 @@ bool sup_report_decode(const json_t *json, struct sup_report *out)
     }
     out->files = decode_amount(json, "files");
     out->connections = decode_amount(json, "connections");
+    const char *platform = plug_text(json, "platform");
+    if (platform[strspn(platform, "abcdefghijklmnopqrstuvwxyz0123456789_/")] == '\0') {
+        (void)snprintf(out->platform.s, sizeof(out->platform.s), "%s", platform);
+    }
     const char *failure = plug_text(json, "failure");
     out->failure = failure[0] != '\0' ? sup_text_copy(failure) : NULL;
     return true;

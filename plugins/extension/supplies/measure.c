@@ -154,6 +154,7 @@ static void on_measurement_done(void *arg)
     mu_pairs_release(&m->places);
     sup_report_release(&m->latest);
     m->latest = m->next;
+    m->latest.platform = plug_own_platform();
     m->next = (struct sup_report){0};
     m->measured_cb(m->arg);
 }

@@ -324,3 +324,10 @@ const struct sup_report *sup_members_get(const struct sup_members *all,
     const struct sup_member *m = mu_map_get(&all->agents, agent_id);
     return m != NULL && !m->subject.is_stale ? &m->subject.report : NULL;
 }
+
+const char *sup_members_platform(const struct sup_members *all, const char *agent_id)
+{
+    const struct sup_member *m = mu_map_get(&all->agents, agent_id);
+    const char *platform = m != NULL ? m->subject.report.platform.s : "";
+    return platform[0] != '\0' ? platform : NULL;
+}

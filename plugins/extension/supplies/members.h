@@ -35,5 +35,7 @@ void sup_members_judge(const struct sup_members *all, struct sup_verdict *v);
 /* NULL: the agent has no recent report. */
 const struct sup_report *sup_members_get(const struct sup_members *all,
                                          const char *agent_id);
+/* Also from an old report. NULL: the agent has not told it. */
+const char *sup_members_platform(const struct sup_members *all, const char *agent_id);
 
 #endif

@@ -93,6 +93,11 @@ each_disk(void *instance, const char *agent_id, plug_disk_use_cb cb, void *arg)
     }
 }
 
+static const char *platform_of_agent(void *instance, const char *agent_id)
+{
+    return sup_members_platform(&((const struct supplies *)instance)->members, agent_id);
+}
+
 /* ---- life ---- */
 
 static const struct mu_flag supplies_flags[] = {
@@ -199,8 +204,13 @@ static const struct mu_api_ops supplies_ops = {sizeof(supplies_ops), supplies_at
 static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
                                                       each_problem};
 static const struct plug_disks_calls disks_calls = {sizeof(disks_calls), each_disk};
+static const struct plug_platforms_calls platforms_calls = {sizeof(platforms_calls),
+                                                            platform_of_agent};
 static const struct mu_interface supplies_offers[] = {
-    {MU_PROBLEMS_INTERFACE, &problem_calls}, {PLUG_DISKS_INTERFACE, &disks_calls}, {0}};
+    {MU_PROBLEMS_INTERFACE, &problem_calls},
+    {PLUG_DISKS_INTERFACE, &disks_calls},
+    {PLUG_PLATFORMS_INTERFACE, &platforms_calls},
+    {0}};
 
 MU_PLUGIN_DEFINE(extension_supplies) = {
     MU_PLUGIN_HEAD,

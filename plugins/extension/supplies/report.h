@@ -6,6 +6,7 @@
 #include <muster/task.h>
 
 #include "base/vec.h"
+#include "views/platforms.h"
 
 /* The longest list and the longest text. A whole report fits into a line of a channel. */
 enum { SUP_LIST_MAX = 64, SUP_TEXT_MAX = 200 };
@@ -37,7 +38,8 @@ struct sup_report {
     MU_VEC(struct sup_disk) disks;
     MU_VEC(struct sup_certificate) certificates;
     struct sup_amount files, connections;
-    char *failure; /* why a disk was not measured; NULL: all were */
+    struct plug_platform platform; /* the leader has no other question to all agents */
+    char *failure;                 /* why a disk was not measured; NULL: all were */
 };
 
 /* Copy at most SUP_TEXT_MAX bytes, with '?' for control characters. */

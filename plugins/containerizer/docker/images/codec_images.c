@@ -292,6 +292,11 @@ char *dkr_recode_facts(const char *name, const char *text, size_t len)
                   "healthcheck", check, "exposed_ports",
                   keys_of(json_object_get(config, "ExposedPorts")), "user",
                   text_of(config, "User"), "built", is_built_as(root, name));
+    const char *system = text_of(root, "Os"), *processor = text_of(root, "Architecture");
+    if (system[0] != '\0' && processor[0] != '\0') {
+        (void)json_object_set_new(facts, "platform",
+                                  json_sprintf("%s/%s", system, processor));
+    }
     json_t *digests = json_object_get(root, "RepoDigests");
     if (json_array_size(digests) > 0) {
         (void)json_object_set(facts, "digests", digests);

@@ -53,6 +53,19 @@ export function AskRights({ maker, user, onMade, onClose }: Props) {
   );
 }
 
+/* `muster token create` prints the same line. A program must not come over an open connection. */
+function Download({ address, hasOwnCa }: { address: string; hasOwnCa: boolean }) {
+  const hasTls = address.startsWith("https:");
+  if (!hasTls && !window.isSecureContext) return null;
+  const trust = hasTls && hasOwnCa ? '--cacert "$MUSTER_CA" --capath /dev/null ' : "";
+  return (
+    <>
+      <p>This line fetches the client:</p>
+      <pre className="line">{`curl -sS --fail-with-body ${trust}-o muster "${address}/muster/client?machine=$(uname -m)" && chmod +x muster || { grep -Is . muster; false; }`}</pre>
+    </>
+  );
+}
+
 export function ShowMade({ made: { link, secret, notes = [] }, onClose }: { made: Made; onClose: () => void }) {
   const host = useAnswer<{ console?: string }>(CERTIFICATES).data?.console;
   const address = host ? `https://${host}` : location.origin + inRoot("");
@@ -63,6 +76,7 @@ export function ShowMade({ made: { link, secret, notes = [] }, onClose }: { made
       {text && <pre className="once">{text}</pre>}
       {link && <p>The person chooses a password there. The link works once, within a day.</p>}
       {secret && <p>It is not shown again. A pipeline sets it as <code>MUSTER_TOKEN</code>, with <code>MUSTER_URL={address}</code>.{!host && <> <code>MUSTER_CA</code> names a copy of a master's <code>/etc/muster/secure/ca.pem</code>.</>}</p>}
+      {secret && <Download address={address} hasOwnCa={!host} />}
       {notes.map((note) => <p key={note} className="hint">{note}</p>)}
       <div className="buttons">
         {text && window.isSecureContext && <button type="button" onClick={() => void navigator.clipboard.writeText(text).then(() => setCopy("Copied"), () => setCopy("Not copied"))}>{copy}</button>}

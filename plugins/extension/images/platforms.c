@@ -1,0 +1,68 @@
+/* See platforms.h. */
+#include "platforms.h"
+
+#include <stdlib.h>
+
+#include "kit/json_members.h"
+#include "views/platforms.h"
+
+enum { PLATFORMS_MAX = 16 };
+
+struct census {
+    const struct plug_platforms_calls *calls; /* NULL: no agent tells its platform */
+    void *instance;
+    struct plug_platform own, others[PLATFORMS_MAX];
+    size_t other_count;
+    bool has_own, has_unknown;
+};
+
+static void count_agent(void *arg, const void *row)
+{
+    struct census *c = arg;
+    const struct mu_agent_row *agent = row;
+    if (!agent->connected) {
+        return;
+    }
+    const char *told =
+        c->calls != NULL ? c->calls->of_agent(c->instance, agent->id) : NULL;
+    c->has_unknown = c->has_unknown || told == NULL;
+    /* An agent that has not told its platform most likely has the leader's. */
+    if (told == NULL || strcmp(told, c->own.s) == 0) {
+        c->has_own = true;
+        return;
+    }
+    for (size_t i = 0; i < c->other_count; i++) {
+        if (strcmp(told, c->others[i].s) == 0) {
+            return;
+        }
+    }
+    if (c->other_count < PLATFORMS_MAX) {
+        (void)snprintf(c->others[c->other_count++].s, sizeof(c->own.s), "%s", told);
+    }
+}
+
+static int compare_platforms(const void *a, const void *b)
+{
+    return strcmp(((const struct plug_platform *)a)->s,
+                  ((const struct plug_platform *)b)->s);
+}
+
+/* Clients build for the first platform. Another first one would restart their apps, so
+ * the order does not depend on the numbers of hosts. */
+void img_write_platforms(const struct img_env *env, struct mu_jw *w)
+{
+    struct census c = {.own = plug_own_platform()};
+    c.calls = env->host->find_interface(env->host, PLUG_PLATFORMS_INTERFACE, &c.instance);
+    (void)env->core->query(env->core, MU_Q_AGENTS, NULL, count_agent, &c); /* or none */
+    qsort(c.others, c.other_count, sizeof(c.others[0]), compare_platforms);
+    bool has_agents = c.has_own || c.other_count > 0;
+    plug_kv_array(w, "platforms");
+    if (c.has_own || !has_agents) {
+        mu_jw_string(w, c.own.s);
+    }
+    for (size_t i = 0; i < c.other_count; i++) {
+        mu_jw_string(w, c.others[i].s);
+    }
+    mu_jw_array_end(w);
+    mu_jw_kv_bool(w, "platforms_known", has_agents && !c.has_unknown);
+}

@@ -1,0 +1,12 @@
+/* The processors of the agents, for which a client builds its images. Loop thread. */
+#ifndef IMG_PLATFORMS_H
+#define IMG_PLATFORMS_H
+
+#include <muster/json_writer.h>
+
+#include "calls.h"
+
+/* Write the members "platforms" and "platforms_known" of GET /muster/images. */
+void img_write_platforms(const struct img_env *env, struct mu_jw *w);
+
+#endif
