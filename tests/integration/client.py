@@ -134,9 +134,10 @@ def the_shown_line_fetches_the_client(site, root):
 def images_for_another_processor_change_nothing(site, root):
     def state():
         return [site.admin(*words).stdout for words in (("app", "versions", "shop/web", "--json"), ("image", "list", "--json"), ("secret", "list", "--json"))]
-    run(["docker", "import", "--platform=linux/s390x", "/dev/null", "alien:1"])
+    (site.project / "Alien").write_text("FROM scratch\nCOPY word /\n")
+    run(["docker", "build", "--platform=linux/s390x", "--tag=alien:1", "--file=Alien", "."], cwd=site.project)
     before = state()
-    for alien in service(build={"dockerfile_inline": "FROM scratch\nCOPY word /"}, platform="linux/s390x"), service(image="alien:1"):
+    for alien in service(build={"dockerfile": "Alien"}, platform="linux/s390x"), service(image="alien:1"):
         site.write(web=service(build=".", environment={"CHANGED": "yes"}), alien=alien)
         site.pipeline(root, "gitlab", 1, "is for linux/s390x, but the hosts run linux/")
     check(state() == before and "alien" not in site.admin("app", "list").stdout, "nothing has changed")

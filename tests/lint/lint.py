@@ -139,7 +139,7 @@ ARROWS = {
     "plugins/extension/forward": "muster-kit peers rights uv.h",
     "plugins/extension/history": "common definitions jansson.h sqlite3.h",
     "plugins/extension/identities": "base common credentials join system",
-    "plugins/extension/images": "muster-kit apps containers peers rights uv.h openssl/",
+    "plugins/extension/images": "muster-kit apps containers peers rights views uv.h openssl/",
     "plugins/extension/join_server": "muster-kit rights join jansson.h",
     "plugins/extension/judge": "muster-kit apps services/traffic",
     "plugins/extension/logs": "muster-kit apps containers rights jansson.h",

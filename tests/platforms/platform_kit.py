@@ -24,14 +24,20 @@ def cached_folder(name, fill):
     return path
 
 
-def download(packages, folder):
-    """apt keeps the host's settings, but gets lists of its own. Nothing is installed."""
+def own_apt(work, kind, suite):
+    """The words of an apt-get that keeps the host's settings, but has lists of its own in the folder `work`."""
+    (work / "lists/partial").mkdir(parents=True)
+    (work / "sources.list").write_text(f"{kind} [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] {machines.mirror()} {suite} main\n")
+    apt = ["apt-get", f"-oDir::Etc::SourceList={work}/sources.list", "-oDir::Etc::SourceParts=-", f"-oDir::State::Lists={work}/lists", f"-oDir::Cache={work}"]
+    machines.call(*apt, "update", "--error-on=any")
+    return apt
+
+
+def download(packages, folder, suite="forky"):
+    """Unpack the packages. Nothing is installed."""
     with tempfile.TemporaryDirectory() as name:
         work = pathlib.Path(name)
-        (work / "lists/partial").mkdir(parents=True)
-        (work / "sources.list").write_text(f"deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] {machines.mirror()} forky main\n")
-        apt = ["apt-get", f"-oDir::Etc::SourceList={work}/sources.list", "-oDir::Etc::SourceParts=-", f"-oDir::State::Lists={work}/lists", f"-oDir::Cache={work}"]
-        machines.call(*apt, "update", "--error-on=any")
+        apt = own_apt(work, "deb", suite)
         machines.call(*apt, "download", *packages, cwd=work)
         for package in work.glob("*.deb"):
             machines.call("dpkg-deb", "--extract", package, folder)
