@@ -28,7 +28,8 @@ def own_apt(work, kind, suite):
     """The words of an apt-get that keeps the host's settings, but has lists of its own in the folder `work`."""
     (work / "lists/partial").mkdir(parents=True)
     (work / "sources.list").write_text(f"{kind} [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] {machines.mirror()} {suite} main\n")
-    apt = ["apt-get", f"-oDir::Etc::SourceList={work}/sources.list", "-oDir::Etc::SourceParts=-", f"-oDir::State::Lists={work}/lists", f"-oDir::Cache={work}"]
+    apt = ["apt-get", f"-oDir::Etc::SourceList={work}/sources.list", "-oDir::Etc::SourceParts=-", f"-oDir::State::Lists={work}/lists", f"-oDir::Cache={work}",
+           "-oDir::State::status=/dev/null"]
     machines.call(*apt, "update", "--error-on=any")
     return apt
 

@@ -21,6 +21,20 @@
 #include "cli/connection/client.h"
 #include "cli/connection/upgrade.h"
 
+/* Send the text byte by byte. A final '$' closes the connection. */
+static void serve_text(int listener, const char *text)
+{
+    const int one = 1;
+    char request[4096];
+    int fd = accept(listener, NULL, NULL);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
+    for (ssize_t len = read(fd, request, sizeof(request)); len > 0 && *text != '$';
+         text++) {
+        len = *text != '\0' ? write(fd, text, 1) : pause();
+    }
+    _exit(0);
+}
+
 /* Accept one connection, switch its protocol, and send the request back. Never read
  * again. */
 static void serve(int listener)
@@ -43,8 +57,10 @@ struct master {
     struct cli_upgraded connection;
 };
 
-/* Start a master, and connect to it. `user` is inserted into the URL before the host. */
-static void start(struct master *m, const char *user)
+/* Start a master, and connect to it. `user` is inserted into the URL before the host.
+ * `answer` may be NULL. */
+static int
+start_with(struct master *m, const char *user, const char *answer, struct mu_error *err)
 {
     struct sockaddr_in address = {.sin_family = AF_INET,
                                   .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
@@ -58,16 +74,23 @@ static void start(struct master *m, const char *user)
         /* A test that fails never reaches stop(), so the child must die with its
          * parent. */
         (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+        if (answer != NULL) {
+            serve_text(listener, answer);
+        }
         serve(listener);
     }
     close(listener);
-    struct mu_error err;
     char *url =
         mu_xasprintf("http://%s127.0.0.1:%u", user, (unsigned)ntohs(address.sin_port));
-    assert_int_equal(cli_client_create(url, NULL, NULL, &m->client, &err), 0);
-    assert_int_equal(
-        cli_upgrade_open(m->client, "/x", "muster-exec", &m->connection, &err), 0);
+    assert_int_equal(cli_client_create(url, NULL, NULL, &m->client, err), 0);
     free(url);
+    return cli_upgrade_open(m->client, "/x", "muster-exec", &m->connection, err);
+}
+
+static void start(struct master *m, const char *user)
+{
+    struct mu_error err;
+    assert_int_equal(start_with(m, user, NULL, &err), 0);
 }
 
 static void stop(struct master *m)
@@ -136,11 +159,43 @@ static void credentials_in_the_url_are_sent_as_basic_authorization(void **state)
     stop(&m);
 }
 
+static void each_answer_gives_its_status_and_reason(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *answer;
+        int status;
+        const char *reason;
+    } cases[] = {
+        {"HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 101 Go\r\n\r\n", 101, ""},
+        {"HTTP/1.1 403 No\r\ncontent-length: 17\r\n\r\n{\"message\":\"why\"}", 403,
+         "why"},
+        {"HTTP/1.0 403 No\r\nContent-Length: 3\r\n\r\nwhy, and more", 403, "why"},
+        {"HTTP/1.1 502 No\r\nContent-Length: 6\r\n\r\n<html>", 502,
+         "the master answers with status 502"},
+        {"HTTP/1.1 503 No\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n", 503,
+         "the master answers with status 503"},
+        {"HTTP/1.1 500 No\r\nContent-Length: 9999999999\r\n\r\ncut$", 500, "cut"},
+        {"HTTP/1.1 101 Go\r\n$", 0, "the master has closed the connection"},
+        {"SSH-2.0-OpenSSH\r\n\r\n$", 0, "the master has closed the connection"},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct master m;
+        struct mu_error err = {0};
+        int rc = start_with(&m, "", cases[i].answer, &err);
+        assert_int_equal(rc == 0, cases[i].status == 101);
+        assert_int_equal(m.connection.status, cases[i].status);
+        assert_string_equal(err.text, cases[i].reason);
+        stop(&m);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_program_may_leave_its_input_unread_for_any_time),
         cmocka_unit_test(credentials_in_the_url_are_sent_as_basic_authorization),
+        cmocka_unit_test(each_answer_gives_its_status_and_reason),
     };
     return cmocka_run_group_tests_name("cli_upgrade", tests, NULL, NULL);
 }
