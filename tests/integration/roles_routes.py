@@ -76,6 +76,7 @@ GET /muster/status
 GET /muster/schema
 GET /muster/client /muster/client?machine=none =406
 GET /muster/client.sha256
+GET /muster/openapi.json
 GET /muster/apps
 GET /muster/apps/{id...} /muster/apps/$g/web
 GET /muster/apps/{id...} /muster/apps/$g/pod

@@ -21,9 +21,12 @@
 #include "kit/files.h"
 #include "kit/jobs.h"
 #include "kit/list.h"
+#include "kit/openapi.h"
 #include "kit/pieces.h"
 #include "kit/program_call.h"
 #include "kit/route_table.h"
+
+#include "extension_client_openapi.h" /* NOLINT(include): the build makes it */
 
 enum {
     PROGRAM_BYTES_MAX = 256 * 1024 * 1024,
@@ -290,6 +293,7 @@ static void handout_attach(void *instance, uint32_t roles, const struct mu_core 
 {
     struct handout *h = instance;
     plug_routes_init(&h->routes, h->host, core, roles);
+    plug_openapi_add(h->host, "client", openapi_part);
 }
 
 static int handout_start(void *instance, struct mu_error *err)
