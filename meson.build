@@ -125,7 +125,8 @@ if get_option('client_only')
     mu_cli_parts = static_library('mu_client', client_lib_sources, include_directories: [inc_public, inc_lib],
         c_args: '-DMUSTER_LIBEXECDIR="@0@"'.format(libexecdir), dependencies: [loaded_deps, dep_jansson, dep_dl, dep_m])
     subdir('cli')
-    executable('muster', 'cli/main.c', sanitizer_hooks, include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_args: client_link_args, install: true)
+    executable('muster', 'cli/main.c', sanitizer_hooks, include_directories: [inc_public, inc_lib, inc_cli], link_with: mu_cli, link_args: client_link_args,
+        dependencies: [loaded_deps, dep_jansson], install: true)
     subdir_done()
 endif
 

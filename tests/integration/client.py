@@ -63,6 +63,8 @@ class Site:
         self.host.is_ready = self.is_ready
         self.ca = (self.config / "secure/ca.pem").read_text()
         (self.project / "ca.pem").write_text(self.ca)
+        self.admin("init", f"--dir={self.host.dir}/foreign")
+        shutil.copy(self.host.dir / "foreign/secure/ca.pem", self.project / "foreign.pem")
         (self.project / "Dockerfile").write_text("FROM busybox\nCOPY word /word\n")
         run(["git", "init", "--quiet", self.project])
 
@@ -119,9 +121,6 @@ def small_root(folder):
 
 
 def the_shown_line_fetches_the_client(site, root):
-    foreign = site.host.dir / "foreign"
-    site.admin("init", f"--dir={foreign}")
-    shutil.copy(foreign / "secure/ca.pem", site.project / "foreign.pem")
     for before, ca, says in ("", "foreign.pem", "certificate"), ("uname() { echo s390x; }", "ca.pem", "only the client for Linux on"):
         site.on_runner(root, f"{before}\ncd /tmp\n{site.line}", None, says, MUSTER_CA=f"/project/{ca}")
         site.pipeline(root, "gitlab", None, says, before, MUSTER_CA=f"/project/{ca}")
