@@ -133,12 +133,13 @@ ARROWS = {
     "plugins/extension/backups": "base common cron uv.h jansson.h openssl/",
     "plugins/extension/certificates/program": "base common system curl/ ldns/ openssl/",
     "plugins/extension/certificates": "base common jansson.h",
+    "plugins/extension/client": "muster-kit credentials",
     "plugins/extension/floating": "muster-kit services/traffic views system jansson.h",
     "plugins/extension/folders": "muster-kit apps containers rights jansson.h",
     "plugins/extension/forward": "muster-kit peers rights uv.h",
     "plugins/extension/history": "common definitions jansson.h sqlite3.h",
     "plugins/extension/identities": "base common credentials join system",
-    "plugins/extension/images": "muster-kit apps containers peers rights uv.h openssl/",
+    "plugins/extension/images": "muster-kit apps containers peers rights views uv.h openssl/",
     "plugins/extension/join_server": "muster-kit rights join jansson.h",
     "plugins/extension/judge": "muster-kit apps services/traffic",
     "plugins/extension/logs": "muster-kit apps containers rights jansson.h",
@@ -320,6 +321,8 @@ def include_error(root, path, folder, name, is_system):
     target = resolve(root, path, name)
     if target is None:
         return "no such header"
+    if target == "lib/os/beyond_posix.h" and folder.startswith(("lib/", "cli")) and path.endswith(".c"):
+        return None
     if target in PLAIN_HEADERS and "kit" in allowed + [folder.removeprefix("lib/")]:
         return None
     if "muster-kit" in allowed and (target in KIT_HEADERS or target.startswith("lib/kit/")) and target != "lib/kit/http_wire.h":

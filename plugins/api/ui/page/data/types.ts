@@ -725,6 +725,7 @@ export interface ImageFacts {
   user: string;
   healthcheck: Record<string, unknown> | null; // Docker's object
   built: boolean; // the name is from a build of `muster apply` on that host
+  platform?: string; // such as `linux/amd64`
   digests?: string[];
 }
 
