@@ -437,14 +437,20 @@ static void advance(struct crt_book *b,
     }
 }
 
-/* The name that has waited longest comes first, so that failing names starve no other.
- * But one order of a wildcard may spare the orders of all names below it. */
+/* One order of a wildcard may spare the orders of all names below it. But if it keeps
+ * failing, those names need its lane for their own orders. */
+static bool goes_first(const struct crt_name *n)
+{
+    return n->name[0] == '*' && n->failures <= 1;
+}
+
+/* The name that has waited longest comes first, so that failing names starve no other. */
 static int by_wait(const void *left, const void *right)
 {
     const struct crt_name *l = *(struct crt_name *const *)left;
     const struct crt_name *r = *(struct crt_name *const *)right;
-    if ((l->name[0] == '*') != (r->name[0] == '*')) {
-        return l->name[0] == '*' ? -1 : 1;
+    if (goes_first(l) != goes_first(r)) {
+        return goes_first(l) ? -1 : 1;
     }
     int64_t gap_ms = later_of(l->due_ms, l->check_ms) - later_of(r->due_ms, r->check_ms);
     return gap_ms == 0 ? strcmp(l->name, r->name) : gap_ms < 0 ? -1 : 1;

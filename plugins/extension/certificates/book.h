@@ -40,6 +40,7 @@ struct crt_name {
     json_t *certificate;
     MU_VEC(struct crt_attempt) attempts; /* the oldest first */
     json_int_t due_ms, failures;
+    int64_t held_ms;      /* the CA's Retry-After, or 0 */
     int is_asked;         /* by `muster certificate renew` */
     char *reason, *quote; /* of the last failure; the quote has lego's words */
 
@@ -54,9 +55,9 @@ struct crt_name {
     int64_t check_ms, checks, waits_since_ms;
     bool is_unsure, skips_check;
 
-    /* The CA's own times, or 0. A new leader asks again, and finds held_ms in due_ms. */
-    int64_t held_ms;          /* its Retry-After */
-    int64_t renew_ms, ask_ms; /* its renewal information, and the next question */
+    /* The CA's renewal information and the next question, or 0. A new leader asks again.
+     */
+    int64_t renew_ms, ask_ms;
 };
 
 struct crt_book {

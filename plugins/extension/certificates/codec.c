@@ -12,12 +12,12 @@ char *crt_name_encode(const struct crt_name *n)
     /* Only the next leader reads this reason. */
     const char *reason =
         n->phase >= CRT_STORING ? "the leader changed during the last order" : n->reason;
-    json_auto_t *record =
-        json_pack("{s:i,s:O*,s:o,s:I,s:I,s:b,s:s*,s:s*}", STORED_NAME.format.key, 1,
-                  STORED_NAME.certificate.key, n->certificate, STORED_NAME.attempts.key,
-                  attempts, STORED_NAME.due.key, n->due_ms, STORED_NAME.failures.key,
-                  n->failures, STORED_NAME.asked.key, n->is_asked, STORED_NAME.reason.key,
-                  reason, STORED_NAME.quote.key, n->quote);
+    json_auto_t *record = json_pack(
+        "{s:i,s:O*,s:o,s:I,s:I,s:b,s:s*,s:s*,s:I}", STORED_NAME.format.key, 1,
+        STORED_NAME.certificate.key, n->certificate, STORED_NAME.attempts.key, attempts,
+        STORED_NAME.due.key, n->due_ms, STORED_NAME.failures.key, n->failures,
+        STORED_NAME.asked.key, n->is_asked, STORED_NAME.reason.key, reason,
+        STORED_NAME.quote.key, n->quote, STORED_NAME.held.key, (json_int_t)n->held_ms);
     return crt_is_blank(n) ? NULL : json_dumps(record, JSON_COMPACT);
 }
 
@@ -37,6 +37,7 @@ bool crt_name_decode(struct crt_book *b, const char *name, const char *text)
                     &quote) == 0;
     n->reason = mu_xstrdup(reason);
     n->quote = mu_xstrdup(quote);
+    n->held_ms = plug_get_number(record, STORED_NAME.held);
     for (size_t i = 0; is_good && i < json_array_size(attempts); i++) {
         struct crt_attempt a = {0};
         is_good = json_unpack(json_array_get(attempts, i), "[I,I,i]", &a.at_ms,

@@ -30,7 +30,8 @@ PLUG_SHAPE(CERTIFICATE, CERTIFICATE_FIELDS);
 
 #define STORED_NAME_FIELDS(F) \
     F(NUMBER, format) F(RECORD, certificate, CERTIFICATE) F(LIST, attempts) \
-    F(NUMBER, due) F(NUMBER, failures) F(FLAG, asked) F(TEXT, reason) F(TEXT, quote)
+    F(NUMBER, due) F(NUMBER, failures) F(FLAG, asked) F(TEXT, reason) F(TEXT, quote) \
+    F(NUMBER, held)
 PLUG_SHAPE(STORED_NAME, STORED_NAME_FIELDS);
 
 /* ---- the driver and the program (driver.h) ---- */

@@ -477,6 +477,7 @@ static void retry_after_outlasts_impatience_and_a_leader(void **state)
         crt_hurry(&w.book, name_at(0));
         pass(0);
         elect();
+        crt_hurry(&w.book, name_at(0));
         assert_int_equal(crt_next_ms(&w.book, name_at(0), &limit),
                          now_ms + waits_ms[i][1]);
     }
@@ -551,6 +552,23 @@ static void a_wildcard_tries_again_before_the_names_below_it(void **state)
     assert_int_equal(w.log[1].name, 0);
 }
 
+static void a_wildcard_that_keeps_failing_waits_for_its_turn(void **state)
+{
+    (void)state;
+    begin(1, 0);
+    (void)want("*.zone.org");
+    w.sites[0] = REFUSED;
+    crt_settings_apply(w.settings, w.wanted, &w.book);
+    pass(0);
+    pass(16 * MINUTE);
+    assert_int_equal(w.orders, 2);
+    (void)want("a.zone.org");
+    crt_settings_apply(w.settings, w.wanted, &w.book);
+    pass(HOUR);
+    assert_int_equal(w.orders, 4);
+    assert_int_equal(w.log[2].name, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -576,6 +594,7 @@ int main(void)
         cmocka_unit_test(a_wildcard_covers_its_names_while_it_is_sound),
         cmocka_unit_test(staging_replaces_no_trusted_wildcard),
         cmocka_unit_test(a_wildcard_tries_again_before_the_names_below_it),
+        cmocka_unit_test(a_wildcard_that_keeps_failing_waits_for_its_turn),
     };
     return cmocka_run_group_tests(tests, NULL, end);
 }
