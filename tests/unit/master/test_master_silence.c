@@ -169,6 +169,38 @@ static void the_verdict_depends_on_the_kind_of_silence_and_on_flags(void **state
     }
 }
 
+static uint64_t come_from_elsewhere(struct hosts *h, const char *host)
+{
+    struct mu_agent_info info;
+    struct mu_msg msg;
+    agent_info(&info, id_of(0).s, host);
+    mu_text_set(&info.ip, "10.0.1.2");
+    mu_msg_init(&msg, MU_MSG_REREGISTER);
+    mu_msg_set_agent(&msg, &info);
+    mu_agent_info_release(&info);
+    uint64_t link = kit_link(&h->k);
+    kit_message(&h->k, link, &msg);
+    return link;
+}
+
+static void only_a_silent_host_may_return_at_another_address(void **state)
+{
+    (void)state;
+    struct hosts h;
+    lead(&h, 3, 0);
+    uint64_t first = h.links[0];
+    h.links[0] = 0;
+    (void)pass_seconds(&h, 4);
+    kit_expect(&h.k, come_from_elsewhere(&h, "host0"), MU_MSG_REFUSED);
+    (void)pass_seconds(&h, 1);
+    kit_expect(&h.k, come_from_elsewhere(&h, "clone"), MU_MSG_REFUSED);
+    assert_false(kit_closed(&h.k, first));
+    kit_expect(&h.k, come_from_elsewhere(&h, "host0"), MU_MSG_REREGISTERED);
+    assert_true(kit_closed(&h.k, first));
+    assert_int_equal(look(&h).silent, 0);
+    kit_destroy(&h.k);
+}
+
 static void rounds_do_not_count_while_answers_wait_to_be_read(void **state)
 {
     (void)state;
@@ -337,6 +369,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_verdict_depends_on_the_kind_of_silence_and_on_flags),
+        cmocka_unit_test(only_a_silent_host_may_return_at_another_address),
         cmocka_unit_test(rounds_do_not_count_while_answers_wait_to_be_read),
         cmocka_unit_test(an_agent_that_may_be_in_the_queue_does_not_seem_dead),
         cmocka_unit_test(a_large_cluster_limits_pings_and_verdicts),

@@ -403,8 +403,11 @@ static void reconnect(struct master *m,
         master_send(m, link, &reply);
         return;
     }
+    /* A host that has lost its address cannot close its link, so its silence must do. */
+    bool has_moved = a->silence.kind == MU_SILENCE_NO_ANSWER &&
+                     same_text(a->info.hostname, msg->agent->hostname);
     /* Two hosts use one agent id, probably because a work_dir was copied. */
-    if (a->state == AGENT_ACTIVE && !same_host(&a->info, msg->agent)) {
+    if (a->state == AGENT_ACTIVE && !same_host(&a->info, msg->agent) && !has_moved) {
         master_log(m, MU_WARN,
                    "two hosts use the same agent id, so the second one is refused. Was a "
                    "work_dir copied?: agent=%s host=%s other_host=%s",
