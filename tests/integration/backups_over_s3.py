@@ -108,9 +108,11 @@ def a_cache_gives_way_on_a_tight_disk():
         (source / "link").symlink_to("0")
         for _ in range(3):
             (source / "large").write_bytes(os.urandom(20000))
-            s.run("upload", repository=target, dir=str(s.root / "source"), directories={"data": str(source)})
+            s.run("upload", repository=target, dir=str(s.root / "source"), directories={"data": str(source)}, keep={"last": 2})
         b.requests.clear()
-        s.run("forget", repository=target, keep={"last": 2})
+        left = s.run("forget", repository=target, dir=str(s.root / "source"), keep={"last": 2})["snapshots"]
+        check(sorted(one["id"] for one in left) == sorted(path.name[:8] for path in b.objects("volumes/db.0/snapshots")) and len(left) == 2, "two backups stay", left)
+        check(b.requests.count(("GET", "volumes/db.0/config")) == 1, "the upload's list spares a start of restic", b.requests)
         check(len(b.requests) < FOLDERS / 2 and not caches(s.root), "pruning does not ask for each folder, and leaves no cache", b.requests)
 
         overdue = []

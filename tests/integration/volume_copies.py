@@ -124,6 +124,23 @@ def the_last_pass_is_exact():
             check(w.scratch.stat().st_mode & 0o77 == 0, "the scratch is closed")
 
 
+def a_slow_pass_is_repeated_only_if_much_is_left():
+    with tempfile.TemporaryDirectory() as top:
+        for new_files, is_repeated in (0, False), (200, True):
+            w = Work(top)
+            (w.volume / "file").write_text("old\n")
+            w.replace_rsync(f'{shutil.which("rsync")} "$@" && echo >>{w.top}/passes && until [ -e {w.top}/gate ]; do sleep 0.1; done')
+            step = w.begin()
+            wait((w.top / "passes").exists, "the first pass has copied")
+            # The sleep makes the pass slow, and the changed file old enough to be trusted.
+            shell(w.volume, f"touch -r file ../time; echo new >file; touch -r ../time file; seq {new_files} | xargs -r touch; sleep 2.2; touch ../gate")
+            check(step.result()["ok"], "the step succeeds")
+            passes = (w.top / "passes").read_text().count("\n")
+            check((passes > 1) == is_repeated, "the changes decide about a second pass", new_files, passes)
+            w.copy(last=True)
+            w.check_equal()
+
+
 def a_stalled_write_is_not_missed():
     with tempfile.TemporaryDirectory() as top, open((w := Work(top)).volume / "f", "wb", 0) as file:
         file.write(b"old")
@@ -285,4 +302,4 @@ if __name__ == "__main__":
         print("skipped: this test needs root")
         sys.exit(77)
     cluster.main(the_last_pass_is_exact, a_stalled_write_is_not_missed, an_agent_without_root_copies_its_own_files, a_compressed_empty_dump_fails, no_link_leads_out, a_failure_has_a_reason,
-                 copies_under_way_share_the_room, every_freeze_ends)
+                 copies_under_way_share_the_room, every_freeze_ends, *cluster.if_long(a_slow_pass_is_repeated_only_if_much_is_left))

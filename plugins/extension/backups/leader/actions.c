@@ -584,8 +584,9 @@ static json_t *order_of_step(const struct bk_operation *o, enum bk_action action
         return json_pack("{s:s}", ORDER.step.key, "stamp");
     }
     if (action == BK_UPLOAD) {
-        return json_pack("{s:s,s:o*}", ORDER.step.key, "upload", ORDER.accepted.key,
-                         plug_share(o->ledger, LEDGER.accepted));
+        return json_pack("{s:s,s:o*,s:o*}", ORDER.step.key, "upload", ORDER.accepted.key,
+                         plug_share(o->ledger, LEDGER.accepted), ORDER.keep.key,
+                         plug_share(policy, POLICY.keep));
     }
     if (action > BK_UPLOAD) {
         return json_pack("{s:s}", ORDER.step.key, "clean");

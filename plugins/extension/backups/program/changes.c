@@ -148,6 +148,9 @@ static bool visit_source(struct walk *w, const FTSENT *e, const char *below)
     bool is_same = has_hash(&w->known, state);
     if (is_same) {
         add_hash(&w->found->same, path);
+    } else {
+        w->found->changed_files++;
+        w->found->changed_bytes += (uint64_t)st->st_size;
     }
     if (is_same || (w->may_settle && settle_file(e))) {
         add_hash(&w->found->settled, state);
@@ -179,6 +182,8 @@ int changes_find(const char *from,
         (void)unlink(memory);
     }
     int rc = walk_tree(from, visit_source, &w, err);
+    /* Files that were known and are not the same have changed or gone. */
+    out->changed_files = MAX(out->changed_files, w.known.count - out->same.count);
     free(w.known.v);
     sort_hashes(&out->same);
     sort_hashes(&out->settled);

@@ -11,7 +11,8 @@ struct hashes { /* sorted */
 };
 
 struct changes {
-    uint64_t disk_bytes; /* that a copy needs */
+    uint64_t disk_bytes;                   /* that a copy needs */
+    uint64_t changed_files, changed_bytes; /* of those that are not `same` */
     bool has_data;
     struct hashes same; /* paths of the files that the previous pass has surely copied */
     struct hashes settled; /* states of the files whose next change will show */

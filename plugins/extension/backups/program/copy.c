@@ -30,6 +30,8 @@
 enum {
     PASSES_MAX = 5,
     SHORT_PASS_MS = 1000,
+    FEW_FILES = 100,
+    FEW_BYTES = 4 << 20,
     FILES_MAX = 1 << 27,
     TEXT_BYTES = 256,
     STATVFS_NOSYMFOLLOW = 0x2000,
@@ -264,6 +266,11 @@ int copy_accept(const json_t *order, json_t *result, struct mu_error *err)
 
 /* ---- passes ---- */
 
+static char *memory_of(const json_t *order, size_t index)
+{
+    return mu_xasprintf("%s/settled-%zu", plug_get_text(order, ORDER.scratch), index);
+}
+
 static int copy_volume(const json_t *order, size_t index, struct mu_error *err)
 {
     const json_t *volume = json_array_get(plug_get(order, ORDER.volumes), index);
@@ -272,8 +279,7 @@ static int copy_volume(const json_t *order, size_t index, struct mu_error *err)
     const char *path = plug_get_text(order, ORDER.path),
                *below = path + strcspn(path, "/");
     bool is_last = plug_get_flag(order, ORDER.last);
-    mu_auto_free char *memory =
-        mu_xasprintf("%s/settled-%zu", plug_get_text(order, ORDER.scratch), index);
+    mu_auto_free char *memory = memory_of(order, index);
     mu_auto_free char *top = mu_xasprintf("%s%s", from, below);
     struct changes c = {0};
     int rc = changes_find(top, memory, is_last, &c, err);
@@ -317,6 +323,26 @@ static int copy_pass(const json_t *order, struct mu_error *err)
     return rc;
 }
 
+/* With many files, even a pass that copies nothing is slow, and shortens no pause. A look
+ * is much quicker. The link to a peer may be too slow for even a few bytes. */
+static bool is_little_left(const json_t *order)
+{
+    const json_t *volumes = plug_get(order, ORDER.volumes);
+    bool is_little = plug_get(order, ORDER.peer) == NULL;
+    for (size_t i = 0; is_little && i < json_array_size(volumes); i++) {
+        mu_auto_free char *memory = memory_of(order, i);
+        struct changes c = {0};
+        /* As in a last pass, no file gets settled, because none is copied. */
+        int rc = changes_find(plug_get_text(json_array_get(volumes, i), VOLUME.from),
+                              memory, true, &c, &(struct mu_error){0});
+        is_little =
+            rc == 0 && c.changed_files <= FEW_FILES && c.changed_bytes <= FEW_BYTES;
+        changes_remember(&c, memory);
+        changes_release(&c);
+    }
+    return is_little;
+}
+
 int copy_step(const json_t *order, json_t *result, struct mu_error *err)
 {
     const json_t *volumes = plug_get(order, ORDER.volumes);
@@ -343,7 +369,8 @@ int copy_step(const json_t *order, json_t *result, struct mu_error *err)
         uint64_t began_ms = child_now_ms();
         rc = copy_pass(order, err);
         uint64_t took_ms = child_now_ms() - began_ms;
-        if (took_ms < SHORT_PASS_MS || took_ms > previous_ms / 3 * 2) {
+        if (rc < 0 || took_ms < SHORT_PASS_MS || took_ms > previous_ms / 3 * 2 ||
+            is_little_left(order)) {
             break;
         }
         previous_ms = took_ms;

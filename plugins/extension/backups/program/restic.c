@@ -31,6 +31,7 @@
 
 #define STATE_PART "state"
 #define IMAGES_PART "pushed_images"
+#define JUDGED_FILE "judged"
 
 enum { LISTED_MAX = 200 };
 
@@ -109,6 +110,13 @@ static void add_snapshot(struct step *s, json_t *snapshot)
     (void)json_array_insert(s->snapshots, at, snapshot);
 }
 
+static void add_snapshots(struct step *s, const json_t *list)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        add_snapshot(s, json_array_get(list, i));
+    }
+}
+
 /* The newest snapshot of that cluster, or NULL. */
 static const json_t *latest_of(const struct step *s, const char *origin)
 {
@@ -150,9 +158,7 @@ static int list_snapshots(struct step *s)
     int rc =
         repository_run(&s->r, WORDS("snapshots", "--json", "--no-lock"), NULL, s->err);
     rc = rc < 0 ? rc : read_list(s, &list);
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        add_snapshot(s, json_array_get(list, i));
-    }
+    add_snapshots(s, list);
     return rc;
 }
 
@@ -502,6 +508,60 @@ static void report_sizes(struct step *s, const json_t *saved)
     (void)json_object_set_new(s->result, RESULT.volumes.key, sizes_of_parts(saved));
 }
 
+static json_t *rules_of(const json_t *order)
+{
+    const char *name;
+    json_t *count, *rules = json_array();
+    json_object_foreach (plug_get(order, ORDER.keep), name, count) {
+        if (json_integer_value(count) > 0) {
+            (void)json_array_append_new(
+                rules, json_sprintf("--keep-%s=%lld", name, json_integer_value(count)));
+        }
+    }
+    return rules;
+}
+
+/* restic cannot spare a snapshot by its id, so a dry run applies the rules. */
+static int judge_snapshots(struct step *s, const json_t *rules, json_t **out_groups)
+{
+    int rc = repository_run(
+        &s->r, WORDS("forget", "--json", "--dry-run", "--no-lock", "--group-by=host"),
+        rules, s->err);
+    return rc < 0 ? rc : read_list(s, out_groups);
+}
+
+/* Each start of restic derives its key for half a second. The dry run lists all snapshots
+ * too, so one start serves both this step and the next one, `forget`. */
+static int list_after_upload(struct step *s)
+{
+    json_auto_t *rules = rules_of(s->order), *groups = NULL;
+    if (json_array_size(rules) == 0) {
+        return list_snapshots(s);
+    }
+    int rc = judge_snapshots(s, rules, &groups);
+    if (rc < 0) {
+        return rc;
+    }
+    for (size_t i = 0; i < json_array_size(groups); i++) {
+        add_snapshots(s, plug_get(json_array_get(groups, i), RESTIC_GROUP.keep));
+        add_snapshots(s, plug_get(json_array_get(groups, i), RESTIC_GROUP.remove));
+    }
+    mu_auto_free char *path = mu_xasprintf("%s/" JUDGED_FILE, s->r.dir);
+    json_auto_t *judged = json_pack("[O, O]", rules, groups);
+    (void)json_dump_file(judged, path, JSON_COMPACT); /* or `forget` asks again */
+    return 0;
+}
+
+/* The groups that this work's upload has got for the same rules, or NULL. */
+static json_t *take_judged(const struct step *s, const json_t *rules)
+{
+    mu_auto_free char *path = mu_xasprintf("%s/" JUDGED_FILE, s->r.dir);
+    json_auto_t *judged = json_load_file(path, 0, NULL);
+    return unlink(path) == 0 && json_equal(json_array_get(judged, 0), rules)
+               ? json_incref(json_array_get(judged, 1))
+               : NULL;
+}
+
 static int upload(struct step *s)
 {
     json_t *parts = plug_get(s->order, ORDER.directories);
@@ -514,7 +574,7 @@ static int upload(struct step *s)
         rc = repository_run(&s->r, WORDS("init"), NULL, s->err);
         rc = rc < 0 ? rc : back_up(s, "volumes", parts, again);
     }
-    rc = rc < 0 ? rc : list_snapshots(s);
+    rc = rc < 0 ? rc : list_after_upload(s);
     for (size_t i = 0; i < json_array_size(s->snapshots); i++) {
         if (has_id(json_array_get(s->snapshots, i),
                    plug_get_text(s->result, RESULT.snapshot))) {
@@ -538,30 +598,18 @@ static int prune(struct step *s, const json_t *ids)
     return rc < 0 ? rc : repository_run(&s->r, WORDS("prune", "--quiet"), NULL, s->err);
 }
 
-/* restic cannot spare a snapshot by its id, so a dry run applies the rules. */
 static int forget(struct step *s)
 {
-    json_auto_t *rules = json_array(), *ids = json_array(), *groups = NULL;
-    const char *name;
-    json_t *one, *group;
-    json_object_foreach (plug_get(s->order, ORDER.keep), name, one) {
-        if (json_integer_value(one) > 0) {
-            (void)json_array_append_new(
-                rules, json_sprintf("--keep-%s=%lld", name, json_integer_value(one)));
-        }
-    }
+    json_auto_t *rules = rules_of(s->order), *ids = json_array();
     if (json_array_size(rules) == 0) {
         return mu_fail(s->err, MU_E_INVALID, "'keep' must keep a backup");
     }
-    int rc = repository_run(
-        &s->r, WORDS("forget", "--json", "--dry-run", "--no-lock", "--group-by=host"),
-        rules, s->err);
-    rc = rc < 0 ? rc : read_list(s, &groups);
+    json_auto_t *groups = take_judged(s, rules);
+    int rc = groups != NULL ? 0 : judge_snapshots(s, rules, &groups);
     size_t g, i;
+    json_t *one, *group;
     json_array_foreach (groups, g, group) {
-        json_array_foreach (plug_get(group, RESTIC_GROUP.keep), i, one) {
-            add_snapshot(s, one);
-        }
+        add_snapshots(s, plug_get(group, RESTIC_GROUP.keep));
         json_array_foreach (plug_get(group, RESTIC_GROUP.remove), i, one) {
             if (!is_from(one, s->r.origin) ||
                 has_id(one, plug_get_text(s->order, ORDER.spare))) {
