@@ -130,6 +130,20 @@ def second_host(c):
     wait(lambda: cluster.request(c.port, "GET", "/state")[2]["activated_slaves"] == 2, "the second host has joined")
 
 
+def a_restore_waits_for_the_watch_of_a_release():
+    with cluster.Cluster(docker="") as c:
+        add_target(c)
+        define(c, ["data"], BACKUP)
+        (folder(c, "data") / "row").write_text("saved")
+        muster(c, "volume", "backup", "db")
+        wait(lambda: instance(c).get("trial"), "the first backup has had its trial")
+        (folder(c, "data") / "row").write_text("later")
+        release = c.accepted("PUT", "/v2/apps/db", {"env": {"V": "2"}, "release": {"watchSeconds": 8}})["deploymentId"]
+        wait(lambda: c.get(f"/muster/deployments/{release}").get("serves") or not c.get("/v2/deployments"), "at most the watch is left")
+        muster(c, "volume", "restore", "db", "--backup=latest")
+        check(files(c, "data") == {"data/row": "saved"} and c.get("/v2/apps/db")["app"]["env"] == {"V": "2"}, "the new version has the restored data")
+
+
 def a_restore_empties_nothing():
     with cluster.Cluster(docker="") as c:
         add_target(c)
@@ -245,4 +259,4 @@ def data_without_a_backup_is_named():
 if __name__ == "__main__":
     cluster.use_cheaper_programs()
     cluster.main(each_mount_with_each_method, a_restore_empties_nothing, a_dump_without_its_tag_empties_nothing_in_silence,
-                 a_backup_that_shrinks_stops_pruning, data_without_a_backup_is_named)
+                 a_backup_that_shrinks_stops_pruning, data_without_a_backup_is_named, *cluster.if_long(a_restore_waits_for_the_watch_of_a_release))

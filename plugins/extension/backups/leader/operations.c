@@ -150,11 +150,42 @@ static bool competes_for_host(const struct bk_operation *o,
     return competes;
 }
 
+struct watch_search {
+    const char *app_id;
+    bool is_watched;
+};
+
+static void find_watch(void *arg, const void *row)
+{
+    struct watch_search *search = arg;
+    const struct mu_deployment_row *d = row;
+    for (size_t i = 0; d->serves && i < d->affected_count; i++) {
+        search->is_watched |= strcmp(d->affected[i], search->app_id) == 0;
+    }
+}
+
+/* The scheduler refuses a restore during a release. But `compose up -d` returns when only
+ * the watch is left, and that ends by itself. */
+static bool awaits_watch(const struct bk_operation *o)
+{
+    struct watch_search search = {.app_id = plug_get_text(o->record, OPERATION.app)};
+    if (o->machine.plan == BK_RESTORE) {
+        (void)o->env->core->query(o->env->core, MU_Q_DEPLOYMENTS, NULL, find_watch,
+                                  &search);
+    }
+    return search.is_watched;
+}
+
 /* An instance has one operation at a time. A host has one of each kind, so that its disk
  * needs room for only one copy. Restores are too urgent for that. */
 static bool has_turn(const struct bk_operation *o)
 {
     const json_t *r = o->record;
+    if (awaits_watch(o)) {
+        plug_set(o->facts, FACTS.note,
+                 json_string("it waits until the watch of the app's release is over"));
+        return false;
+    }
     mu_list_each (struct bk_operation, other, &o->env->leader->operations, link) {
         if (*other->machine.at == BK_AWAIT_TURN) {
             continue;
