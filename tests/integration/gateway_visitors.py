@@ -107,7 +107,7 @@ def each_stays(browsers, *versions):
 @contextlib.contextmanager
 def browsing(browsers, leaving):
     """Only a page of the version that leaves may miss its script, because its last instance does not leave both gateways at once.
-    That can happen many times: a gateway lags for seconds if HAProxy leaves a question unanswered after a reload."""
+    That can happen many times, because each request goes to the other gateway, and nothing limits the lag between them."""
     done = threading.Event()
 
     def browse():

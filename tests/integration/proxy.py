@@ -658,6 +658,23 @@ def a_stalled_old_worker_keeps_its_connections_and_holds_up_no_change():
         check(echoes(database), "its connection lives")
 
 
+def a_worker_that_stalls_before_its_handover_holds_up_no_change():
+    a, b = Server(), Server()
+    db = service("/db", {"kind": "inner", "port": 7000}, is_http=False)
+    with Proxy(db, instance("/db", a)) as p:
+        p.stop()
+        database, old = tunnel(INNER), p.worker("")
+        p.reload("")
+        freeze(old)
+        try:
+            p.start(db, instance("/db", a), instance("/db", b))
+            check({ask(INNER).port for _ in range(4)} == {a.server_port, b.server_port}, "a new instance gets traffic")
+        finally:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(old, signal.SIGCONT)
+        check(echoes(database), "the change has not waited for the old worker's end")
+
+
 def listening_sockets():
     return sorted(line.split()[9] for line in open("/proc/net/tcp") if line.split()[3] == "0A" and int(line.split()[1][-4:], 16) in (7001, 7080, 7443))
 
@@ -760,4 +777,5 @@ if __name__ == "__main__":
                  no_request_gets_an_idle_connection_to_a_dead_host, only_the_holder_of_a_role_gets_and_keeps_connections,
                  only_connections_to_a_dead_host_are_ended, a_valid_certificate_wins_and_an_end_is_announced, a_bad_certificate_or_a_taken_port_stops_nothing_else,
                  visitors_do_not_block_inner_traffic, no_change_cuts_a_connection_to_a_database, the_gateway_moves_to_its_own_process_without_a_loss,
-                 a_stalled_old_worker_keeps_its_connections_and_holds_up_no_change, each_request_is_counted_once_for_its_instance, haproxy_outlives_the_agent_and_is_watched)
+                 a_stalled_old_worker_keeps_its_connections_and_holds_up_no_change, a_worker_that_stalls_before_its_handover_holds_up_no_change,
+                 each_request_is_counted_once_for_its_instance, haproxy_outlives_the_agent_and_is_watched)

@@ -80,10 +80,15 @@ const char *hap_processes_command(bool lists_early)
     return lists_early ? "@1 show info;show proc" : "show proc";
 }
 
+int hap_read_pid(const char *info)
+{
+    const char *pid = strstr(info, "\nPid: ");
+    return pid != NULL ? (int)hap_number(pid + strlen("\nPid: ")) : 0;
+}
+
 bool hap_read_processes(char *text, bool *lists_early, struct hap_processes *out)
 {
-    const char *pid = strstr(text, "\nPid: ");
-    int answering = pid != NULL ? (int)hap_number(pid + strlen("\nPid: ")) : 0;
+    int answering = hap_read_pid(text);
     struct hap_processes found = {0};
     struct old_worker old[PLUG_COUNT_OF(found.old)];
     size_t len = strlen(text);

@@ -61,11 +61,13 @@ struct hap_process {
     struct hap_processes processes;
     struct hap_facts facts;
     bool must_find, must_learn;
+    bool awaits_handover;   /* the last worker may still accept, also commands */
     unsigned wrong_answers; /* in a row */
 
     /* The round */
     uint32_t stage;
     struct hap_call *call;
+    bool asks_for_pid; /* the call's first answer names the worker that has taken it */
     /* An open question to a silent old worker. Rounds that begin meanwhile ask no old
      * worker for numbers, so they prove no drain and begin no reload. */
     struct hap_call *late_call;
@@ -367,6 +369,7 @@ static void take_new_worker(struct hap_process *h, const struct hap_processes *f
     set_failure(h, NULL, NULL);
     h->omits_certificates = false;
     h->must_learn = true;
+    h->awaits_handover = true;
     h->counted_hash = 0;
 }
 
@@ -389,6 +392,7 @@ static bool take_processes(struct hap_process *h, char *answer)
         h->counted_hash = 0;
     }
     h->processes = found;
+    h->awaits_handover &= found.old_count > 0;
     h->silent_ticks = h->is_loading ? 0 : h->silent_ticks;
     h->is_loading = false;
     h->must_find = false;
@@ -442,7 +446,9 @@ static bool take_answer(struct hap_process *h, char *answer)
     case STAGE_FIND:
         return take_processes(h, answer);
     case STAGE_HANDOVER:
-        return strstr(answer, "\nStopping: 1\n") != NULL || hap_is_gone(answer);
+        h->awaits_handover =
+            strstr(answer, "\nStopping: 1\n") == NULL && !hap_is_gone(answer);
+        return !h->awaits_handover;
     case STAGE_LEARN:
         h->must_learn = !hap_learn(&h->model, answer, &h->facts);
         h->must_compare = true;
@@ -504,6 +510,11 @@ static void on_hap_answer(void *arg, char *answer)
     if (answer != NULL && asked_old_worker(h) == h->silent_old_worker) {
         h->old_silent_ticks = 0;
     }
+    if (answer != NULL && h->asks_for_pid) {
+        const char *info = hap_next_answer(&answer);
+        answer =
+            info != NULL && hap_read_pid(info) == h->processes.worker ? answer : NULL;
+    }
     if (answer == NULL || !take_answer(h, answer)) {
         give_up_round(h, h->wrong_answers > 1 ? HAP_TICK_MS : HAP_RETRY_MS);
     } else if (h->stage != STAGE_DRAIN_OLD && h->stage != STAGE_BACKENDS_OLD) {
@@ -529,13 +540,19 @@ static void on_late_answer(void *arg, char *answer)
 
 /* ---- questions ---- */
 
+/* A silent old worker that has not handed over may wake up, and take these lines. */
 static void ask_worker(struct hap_process *h, const char *lines)
 {
-    h->call = hap_ask_worker(h->host, h->setup.dir, lines, on_hap_answer, h);
+    h->asks_for_pid = h->awaits_handover;
+    mu_auto_free char *checked =
+        h->asks_for_pid ? plug_format("show info\n%s", lines) : NULL;
+    h->call = hap_ask_worker(h->host, h->setup.dir, checked != NULL ? checked : lines,
+                             on_hap_answer, h);
 }
 
 static void ask_master(struct hap_process *h, const char *line)
 {
+    h->asks_for_pid = false;
     h->call = hap_ask_master(h->host, h->setup.dir, line, on_hap_answer, h);
 }
 
@@ -686,7 +703,7 @@ static void run_stage(struct hap_process *h)
         break;
     case STAGE_HANDOVER:
         /* Until then it shares all sockets with the new one, also that for commands. */
-        if (h->must_learn && h->processes.old_count > 0) {
+        if (h->awaits_handover && !h->skips_old) {
             ask_old_worker(h, 0, "show info");
         }
         break;
@@ -796,8 +813,7 @@ static void watch_old_worker(struct hap_process *h, int pid)
         end_old_worker(h, pid, "it does not answer");
         h->old_silent_ticks = 0;
         hap_call_cancel(h->late_call != NULL ? h->late_call : h->call);
-    } else if (h->old_silent_ticks > 1 && h->late_call == NULL &&
-               h->stage != STAGE_HANDOVER) {
+    } else if (h->old_silent_ticks > 1 && h->late_call == NULL) {
         /* Changes must go on. A cancelled question would keep one of the master's ten
          * connections, so the worker gets no second one. */
         hap_call_redirect(h->call, on_late_answer);
@@ -1117,7 +1133,8 @@ struct hap_process_view hap_process_view(const struct hap_process *h)
                                      .processes = &h->processes,
                                      .dir = h->setup.dir,
                                      .runs = h->runs,
-                                     .is_steady = !h->is_loading && !h->must_learn};
+                                     .is_steady = !h->is_loading && !h->must_learn &&
+                                                  !h->awaits_handover};
 }
 
 void hap_process_set_giver(struct hap_process *h, const struct hap_process *giver)
