@@ -416,7 +416,7 @@ const ONLY_LONG = [
   "a host shows what is offered", "a new image changes nothing else in a MESOS", "an app whose image is removed", "a terminal takes a paste",
   "the output shows where a part is missing", "the squares in the picture", "the first deployment has one step", "a dialog notices",
   "the form sets volumes", "the list of 10,000 jobs", "an admin approves a setting", "a user changes their password", "all other screens are accessible",
-  "a failed release says why, and an order", "without the plugin",
+  "a failed release says why, and an order", "without the plugin", "a refused deletion can be forced",
 ];
 
 function testTexts(): number {

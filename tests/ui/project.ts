@@ -305,6 +305,21 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     }
   }],
 
+  ["a refused deletion can be forced, after its plan is shown", async ({ cluster, page }) => {
+    for (const id of ["/lab/first", "/lab/inner/second"]) await cluster.ask("POST", "/v2/apps", { id, cmd: "true", instances: 0 });
+    await settled(cluster);
+    await page.goto(`${cluster.url}/ui/projects/lab`);
+    await choose(page, "More actions", "Delete the project");
+    await page.getByLabel(/^Type/).fill("lab");
+    await dialog(page).getByText("this would also change the project /lab/inner").waitFor();
+    assert.ok(await button(dialog(page), "Delete").isDisabled());
+    await button(dialog(page), "Show what force would delete").click();
+    await dialog(page).getByRole("list", { name: "Changes" }).getByText("second").waitFor();
+    assert.match(await textOf(cluster, "/v2/apps"), /\/lab\/inner\/second/);
+    await confirm(page, "Delete by force");
+    await until("its apps are gone", async () => !(await textOf(cluster, "/v2/apps")).includes("/lab/"));
+  }],
+
   ["the project is deleted with its jobs, after it has said what is kept", async ({ cluster, page }) => {
     await page.goto(`${cluster.url}/ui/projects/shop`);
     await page.getByRole("heading", { name: "shop Running" }).waitFor();

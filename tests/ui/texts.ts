@@ -11,7 +11,7 @@ import { withoutCommands } from "../../plugins/api/ui/page/text/commands";
 import { dependentsOf, fateOf } from "../../plugins/api/ui/page/text/deletion";
 import { factsOf } from "../../plugins/api/ui/page/text/definition";
 import { differences, inBrief, secretsBack, versionText } from "../../plugins/api/ui/page/text/differences";
-import { entryFor, portsOf, withoutDomain } from "../../plugins/api/ui/page/text/domains";
+import { entryFor, hasRole, portsOf, withoutDomain } from "../../plugins/api/ui/page/text/domains";
 import { duration, number, sentence, shortTask, size, sizeOf, webAddress, whole } from "../../plugins/api/ui/page/text/format";
 import { jobOfTask, verdictOf, zoneTime } from "../../plugins/api/ui/page/text/jobs";
 import { addressOn, servingMaster } from "../../plugins/api/ui/page/text/masters";
@@ -133,6 +133,10 @@ export const texts: [string, () => void][] = [
     assert.equal(problemText({ path: "/fetch(0)/uri", text: "is missing" }), '"fetch[0].uri" is missing.');
     assert.deepEqual(splitAtApps("2 apps are failing: /a/b, /c."), ["2 apps are failing: ", "/a/b", ", ", "/c", "."]);
     assert.deepEqual(splitAtApps("The disk /var is full."), ["The disk /var is full."]);
+  }],
+  ["an app has a role if one of its entries has a check", () => {
+    const entries = [undefined, "typo", [null, { port: "sql" }], [{ port: "sql" }, { port: "sql", roleCheck: { path: "/primary" } }]];
+    assert.deepEqual(entries.map((expose) => hasRole({ expose })), [false, false, false, true]);
   }],
   ["one member changes and the others stay", () => {
     const start = { id: "a", container: { docker: { image: "x" }, volumes: [1] } };

@@ -46,11 +46,11 @@ export interface Plan {
   warnings?: string[];
 }
 
-/* `force` also lifts the guards of data. So it is used only after these have passed, to see the
- * plan although a deployment is in the way. */
-export function planOrder(id: string, order: Order): Promise<Plan> {
+/* `force` also lifts the guards of data. So unless the user has chosen it, it is used only after
+ * these have passed, to see the plan although a deployment is in the way. */
+export function planOrder(id: string, order: Order, isForced: boolean): Promise<Plan> {
   const plan = (force: boolean) => send<Plan>("POST", projectUrl(id), { ...order, dryRun: true, force });
-  return plan(false).catch((error: Error) => (error instanceof Failed && error.deployments.length > 0 ? plan(true) : Promise.reject(error)));
+  return plan(isForced).catch((error: Error) => (error instanceof Failed && error.deployments.length > 0 ? plan(true) : Promise.reject(error)));
 }
 
 /* The leader refuses if the project has got another release since the plan. */

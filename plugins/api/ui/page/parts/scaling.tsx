@@ -2,14 +2,17 @@
  * says the same in a terminal. */
 import type { Definition } from "../data/types";
 import { definedVolumes } from "../text/deletion";
+import { hasRole } from "../text/domains";
 import { Notice } from "./basics";
 
 /* The first instance has nobody to share with. */
 export const isMore = (before: number, after: number): boolean => after > Math.max(before, 1);
-export const hasOwnVolumes = (app: Definition): boolean => Array.isArray(definedVolumes(app)) && definedVolumes(app).some((v) => v?.persistent);
+const hasOwnVolumes = (app: Definition): boolean => Array.isArray(definedVolumes(app)) && definedVolumes(app).some((v) => v?.persistent);
+/* Instances with a role copy their data to each other, and clients reach only the holder. */
+export const keepsDataApart = (app: Definition): boolean => hasOwnVolumes(app) && !hasRole(app);
 
 const instancesOf = (app: Definition): number => Number(((app.scaling ?? app) as { instances?: unknown }).instances ?? 1);
-export const splitsData = (before: Definition, after: Definition): boolean => hasOwnVolumes(after) && isMore(instancesOf(before), instancesOf(after));
+export const splitsData = (before: Definition, after: Definition): boolean => keepsDataApart(after) && isMore(instancesOf(before), instancesOf(after));
 
 /* With `isUnsure`, the page could not read which apps have volumes. */
 export function SplitWarning({ ids, isUnsure = false }: { ids: string[]; isUnsure?: boolean }) {

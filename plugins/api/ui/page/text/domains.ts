@@ -7,6 +7,7 @@ interface Entry {
   path?: string;
   protocol?: string;
   public?: number;
+  roleCheck?: unknown;
 }
 
 interface Port {
@@ -16,6 +17,8 @@ interface Port {
 }
 
 export const exposedOf = (app: Definition): Entry[] => (app.expose ?? []) as Entry[];
+/* The editor's text may be any JSON. */
+export const hasRole = (app: Definition): boolean => Array.isArray(app.expose) && exposedOf(app).some((entry) => entry?.roleCheck);
 
 /* People paste addresses from their browser. */
 export const hostOf = (typed: string): string => typed.trim().toLowerCase().replace(/^https?:\/\/|\/$/g, "");

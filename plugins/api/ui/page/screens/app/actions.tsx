@@ -8,7 +8,7 @@ import { DeleteDialog } from "../../parts/deletion";
 import { ChangeDialog } from "../../parts/dialog";
 import { Menu } from "../../parts/menu";
 import { For } from "../../parts/role";
-import { hasOwnVolumes, isMore, SplitWarning } from "../../parts/scaling";
+import { isMore, keepsDataApart, SplitWarning } from "../../parts/scaling";
 import { say } from "../../parts/toast";
 import { go, Link, toApp } from "../../router";
 import { count, nameOf } from "../../text/format";
@@ -29,7 +29,7 @@ export function Scale({ app, onClose }: AskProps) {
   const definition = known ?? data?.definition;
   const owner = ((app as Partial<AppPage>).fields ?? data?.fields)?.find((field) => field.owns_instances && field.has_plugin);
   const grows = isMore(app.instances, wanted ?? 0);
-  const splits = grows && (definition ? hasOwnVolumes(definition) : error !== undefined);
+  const splits = grows && (definition ? keepsDataApart(definition) : error !== undefined);
   const isReady = wanted !== null && wanted !== app.instances && (!grows || splits || definition !== undefined);
   return (
     <ChangeDialog title={`Scale ${nameOf(app.id)}`} verb="Scale" isReady={isReady} isGrave={splits} run={(force) => scaleApp(app, wanted ?? app.instances, force)} done={`${nameOf(app.id)} gets ${count(wanted ?? 0, "instance")}.`} onClose={onClose}>

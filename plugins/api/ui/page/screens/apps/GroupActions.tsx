@@ -1,10 +1,10 @@
 /* Changes of a whole group of apps. The buttons appear when the list shows one group. */
 import { useState } from "react";
-import { deleteGroup, scaleGroup, SECRETS } from "../../data/changes";
+import { deleteGroup, inUrl, scaleGroup, SECRETS } from "../../data/changes";
 import { type BriefJob, JOBS } from "../../data/jobs";
 import { projectUrl } from "../../data/projects";
-import { useAnswer } from "../../data/store";
-import type { AppRow, SecretList, VolumeList } from "../../data/types";
+import { useAnswer, useAnswers } from "../../data/store";
+import type { AppPage, AppRow, SecretList, VolumeList } from "../../data/types";
 import { volumesUrl } from "../../data/volumes";
 import { GroupApplyNote } from "../../parts/applied";
 import { DeleteDialog } from "../../parts/deletion";
@@ -13,6 +13,7 @@ import { Menu } from "../../parts/menu";
 import { isMore, SplitWarning } from "../../parts/scaling";
 import { Link, toProject } from "../../router";
 import { isWithin } from "../../text/deletion";
+import { hasRole } from "../../text/domains";
 import { count } from "../../text/format";
 import { pathOfJob } from "../../text/projects";
 
@@ -32,7 +33,9 @@ function Scale({ group, apps, onClose }: Props & { onClose: () => void }) {
   const { data, error } = useAnswer<VolumeList>(volumesUrl(group));
   const owners = new Set(data?.volumes.filter((v) => !["kept", "releasing", "dropped", "held"].includes(v.state)).map((v) => v.app));
   const growing = apps.filter((app) => isMore(app.instances, Math.ceil(app.instances * factor))).map((app) => app.id);
-  const split = growing.filter((id) => (data ? owners.has(id) : error !== undefined));
+  const withVolumes = growing.filter((id) => (data ? owners.has(id) : error !== undefined));
+  const pages = useAnswers<AppPage>(data ? withVolumes.map((id) => `/muster/apps${inUrl(id)}`) : []);
+  const split = withVolumes.filter((_, n) => !hasRole(pages[n]?.data?.definition ?? {}));
   const isKnown = growing.length === 0 || data !== undefined || error !== undefined;
   return (
     <ChangeDialog title={`Scale ${group}`} verb="Scale" isReady={isReady && isKnown} isGrave={split.length > 0} run={(force) => scaleGroup(group, factor, force)} done={`${group} is being scaled.`} onClose={onClose}>

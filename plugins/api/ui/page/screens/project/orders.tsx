@@ -31,27 +31,29 @@ export function OrderDialog({ id, order, onClose }: { id: string; order: Order; 
   const [answer, setAnswer] = useState<Plan | Error>();
   const [typed, setTyped] = useState("");
   const [attempt, setAttempt] = useState(0);
-  useEffect(() => void planOrder(id, order).then(setAnswer, setAnswer), [id, order, attempt]);
+  const [isForced, setForced] = useState(false);
+  useEffect(() => void planOrder(id, order, isForced).then(setAnswer, setAnswer), [id, order, attempt, isForced]);
   const plan = answer instanceof Error ? undefined : answer;
   const [verb, done, effect] = WORDS[order.action];
   const name = nameOf(order.services?.[0] ?? id);
   const deletes = order.action === "delete";
   const run = async (force: boolean) => {
     try {
-      if (plan !== undefined) await giveOrder(id, order, plan, force);
+      if (plan !== undefined) await giveOrder(id, order, plan, force || isForced);
     } catch (error) {
-      const fresh = error instanceof Failed && error.status === 409 ? await planOrder(id, order) : plan;
+      const fresh = error instanceof Failed && error.status === 409 ? await planOrder(id, order, isForced) : plan;
       if (fresh?.newest === plan?.newest) throw error;
       setAnswer(fresh);
       throw new Failed(409, "The project has changed since this dialog opened, so nothing was done. Read the changes again, and confirm if you still want them.");
     }
   };
   return (
-    <ChangeDialog title={`${verb} ${name}${order.release === undefined ? "" : ` to release ${order.release}`}?`} verb={verb} isGrave={deletes || order.action === "stop"} locked="this project"
+    <ChangeDialog title={`${verb} ${name}${order.release === undefined ? "" : ` to release ${order.release}`}?`} verb={isForced ? `${verb} by force` : verb} isGrave={deletes || order.action === "stop"} locked="this project"
       isReady={plan?.changed === true && (!deletes || typed === name)} run={run} done={`${name} is being ${done}.`} onDone={() => deletes && go("/projects")} onClose={onClose}>
       <p>{effect}</p>
       {answer === undefined && <p role="status">Asking what this would change…</p>}
       {answer instanceof Error && <p className="problem" role="alert">{sentence(answer.message)} <button type="button" className="quiet" onClick={() => setAttempt(attempt + 1)}>Ask again</button></p>}
+      {deletes && !isForced && answer instanceof Failed && answer.status === 409 && <button type="button" onClick={() => setForced(true)}>Show what force would delete</button>}
       {answer instanceof Error && order.action === "rollback" && <p className="hint">In a terminal, this is <code>muster app rollback {id.slice(1)} {order.release}</code>.</p>}
       {plan?.changed === false && <p role="status"><b>This would change nothing.</b></p>}
       <StepList project={id} steps={plan?.steps ?? []} hasDetails={order.action === "rollback"} />
