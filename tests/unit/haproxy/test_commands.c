@@ -360,6 +360,18 @@ static void a_worker_of_haproxy_3_1_counts_only_when_it_answers(void **state)
     }
 }
 
+static void the_answers_of_another_worker_are_refused(void **state)
+{
+    (void)state;
+    char own[] = "Name: HAProxy\nPid: 30\n\n> done\n> ";
+    char other[] = "Name: HAProxy\nPid: 301\n\n> done\n> ";
+    char cut[] = "Name: HAProxy\nPid: 30";
+    assert_string_equal(hap_answers_of(own, 30), "done\n> ");
+    assert_null(hap_answers_of(other, 30));
+    assert_null(hap_answers_of(cut, 30));
+    assert_null(hap_answers_of(NULL, 30));
+}
+
 #define BENCH(test) cmocka_unit_test_setup_teardown(test, open_bench, close_bench)
 
 static void only_a_gateway_speaks_http_to_a_port_that_is_tcp_inside(void **state)
@@ -402,6 +414,7 @@ int main(void)
         BENCH(a_door_passes_to_its_next_claimant_without_a_gap),
         cmocka_unit_test(only_a_gateway_speaks_http_to_a_port_that_is_tcp_inside),
         cmocka_unit_test(a_cut_list_of_workers_is_refused),
+        cmocka_unit_test(the_answers_of_another_worker_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

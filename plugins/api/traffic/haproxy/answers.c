@@ -80,15 +80,21 @@ const char *hap_processes_command(bool lists_early)
     return lists_early ? "@1 show info;show proc" : "show proc";
 }
 
-int hap_read_pid(const char *info)
+static int read_pid(const char *info)
 {
     const char *pid = strstr(info, "\nPid: ");
     return pid != NULL ? (int)hap_number(pid + strlen("\nPid: ")) : 0;
 }
 
+char *hap_answers_of(char *answers, int pid)
+{
+    const char *info = answers != NULL ? hap_next_answer(&answers) : NULL;
+    return info != NULL && read_pid(info) == pid ? answers : NULL;
+}
+
 bool hap_read_processes(char *text, bool *lists_early, struct hap_processes *out)
 {
-    int answering = hap_read_pid(text);
+    int answering = read_pid(text);
     struct hap_processes found = {0};
     struct old_worker old[PLUG_COUNT_OF(found.old)];
     size_t len = strlen(text);

@@ -35,8 +35,9 @@ const char *hap_processes_command(bool lists_early);
  * Even then, *lists_early is updated if the answer has the master's version. */
 bool hap_read_processes(char *text, bool *lists_early, struct hap_processes *out);
 
-/* The process that has answered "show info", or 0. */
-int hap_read_pid(const char *info);
+/* The answers behind that of "show info". NULL if they are NULL, or from another process.
+ */
+char *hap_answers_of(char *answers, int pid);
 
 /* For the answer of an old worker. */
 bool hap_is_gone(const char *answer);

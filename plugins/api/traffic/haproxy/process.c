@@ -67,7 +67,6 @@ struct hap_process {
     /* The round */
     uint32_t stage;
     struct hap_call *call;
-    bool asks_for_pid; /* the call's first answer names the worker that has taken it */
     /* An open question to a silent old worker. Rounds that begin meanwhile ask no old
      * worker for numbers, so they prove no drain and begin no reload. */
     struct hap_call *late_call;
@@ -510,10 +509,8 @@ static void on_hap_answer(void *arg, char *answer)
     if (answer != NULL && asked_old_worker(h) == h->silent_old_worker) {
         h->old_silent_ticks = 0;
     }
-    if (answer != NULL && h->asks_for_pid) {
-        const char *info = hap_next_answer(&answer);
-        answer =
-            info != NULL && hap_read_pid(info) == h->processes.worker ? answer : NULL;
+    if (h->awaits_handover && h->stage != STAGE_FIND && asked_old_worker(h) == 0) {
+        answer = hap_answers_of(answer, h->processes.worker);
     }
     if (answer == NULL || !take_answer(h, answer)) {
         give_up_round(h, h->wrong_answers > 1 ? HAP_TICK_MS : HAP_RETRY_MS);
@@ -543,16 +540,13 @@ static void on_late_answer(void *arg, char *answer)
 /* A silent old worker that has not handed over may wake up, and take these lines. */
 static void ask_worker(struct hap_process *h, const char *lines)
 {
-    h->asks_for_pid = h->awaits_handover;
-    mu_auto_free char *checked =
-        h->asks_for_pid ? plug_format("show info\n%s", lines) : NULL;
-    h->call = hap_ask_worker(h->host, h->setup.dir, checked != NULL ? checked : lines,
-                             on_hap_answer, h);
+    const char *question = h->awaits_handover ? "show info\n" : "";
+    mu_auto_free char *all = plug_format("%s%s", question, lines);
+    h->call = hap_ask_worker(h->host, h->setup.dir, all, on_hap_answer, h);
 }
 
 static void ask_master(struct hap_process *h, const char *line)
 {
-    h->asks_for_pid = false;
     h->call = hap_ask_master(h->host, h->setup.dir, line, on_hap_answer, h);
 }
 
