@@ -61,7 +61,7 @@ struct hap_process {
     struct hap_processes processes;
     struct hap_facts facts;
     bool must_find, must_learn;
-    bool awaits_handover;   /* the last worker may still accept, also commands */
+    bool awaits_handover;   /* the last worker shares all sockets with the new one */
     unsigned wrong_answers; /* in a row */
 
     /* The round */
@@ -696,7 +696,6 @@ static void run_stage(struct hap_process *h)
         }
         break;
     case STAGE_HANDOVER:
-        /* Until then it shares all sockets with the new one, also that for commands. */
         if (h->awaits_handover && !h->skips_old) {
             ask_old_worker(h, 0, "show info");
         }
