@@ -281,6 +281,9 @@ static int copy_volume(const json_t *order, size_t index, struct mu_error *err)
     bool is_last = plug_get_flag(order, ORDER.last);
     mu_auto_free char *memory = memory_of(order, index);
     mu_auto_free char *top = mu_xasprintf("%s%s", from, below);
+    /* With --whole-file, rsync truncates even a new file, and ext4 then writes it to the
+     * disk at once. The first pass has no old files that the other mode would search. */
+    const char *mode = access(memory, F_OK) < 0 ? "--no-whole-file" : "--whole-file";
     struct changes c = {0};
     int rc = changes_find(top, memory, is_last, &c, err);
     if (rc == 0 && path[0] != '\0' && !c.has_data) {
@@ -303,7 +306,7 @@ static int copy_volume(const json_t *order, size_t index, struct mu_error *err)
             .argv = (const char *[]){RSYNC, "--relative", part, to, NULL}, .dir = from};
         rc = changes_prepare(&c, from, -1, to, err);
         rc = rc < 0             ? rc
-             : below[0] == '\0' ? rsync_volume("--no-relative", from, to, is_last, err)
+             : below[0] == '\0' ? rsync_volume(mode, from, to, is_last, err)
                                 : run_rsync(rsync, is_last, err);
     }
     if (rc == 0) {
