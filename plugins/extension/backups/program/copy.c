@@ -30,6 +30,8 @@
 enum {
     PASSES_MAX = 5,
     SHORT_PASS_MS = 1000,
+    FEW_FILES = 100,
+    FEW_BYTES = 4 << 20,
     FILES_MAX = 1 << 27,
     TEXT_BYTES = 256,
     STATVFS_NOSYMFOLLOW = 0x2000,
@@ -264,6 +266,11 @@ int copy_accept(const json_t *order, json_t *result, struct mu_error *err)
 
 /* ---- passes ---- */
 
+static char *memory_of(const json_t *order, size_t index)
+{
+    return mu_xasprintf("%s/settled-%zu", plug_get_text(order, ORDER.scratch), index);
+}
+
 static int copy_volume(const json_t *order, size_t index, struct mu_error *err)
 {
     const json_t *volume = json_array_get(plug_get(order, ORDER.volumes), index);
@@ -272,9 +279,11 @@ static int copy_volume(const json_t *order, size_t index, struct mu_error *err)
     const char *path = plug_get_text(order, ORDER.path),
                *below = path + strcspn(path, "/");
     bool is_last = plug_get_flag(order, ORDER.last);
-    mu_auto_free char *memory =
-        mu_xasprintf("%s/settled-%zu", plug_get_text(order, ORDER.scratch), index);
+    mu_auto_free char *memory = memory_of(order, index);
     mu_auto_free char *top = mu_xasprintf("%s%s", from, below);
+    /* With --whole-file, rsync truncates even a new file, and ext4 then writes it to the
+     * disk at once. The first pass has no old files that the other mode would search. */
+    const char *mode = access(memory, F_OK) < 0 ? "--no-whole-file" : "--whole-file";
     struct changes c = {0};
     int rc = changes_find(top, memory, is_last, &c, err);
     if (rc == 0 && path[0] != '\0' && !c.has_data) {
@@ -297,7 +306,7 @@ static int copy_volume(const json_t *order, size_t index, struct mu_error *err)
             .argv = (const char *[]){RSYNC, "--relative", part, to, NULL}, .dir = from};
         rc = changes_prepare(&c, from, -1, to, err);
         rc = rc < 0             ? rc
-             : below[0] == '\0' ? rsync_volume("--no-relative", from, to, is_last, err)
+             : below[0] == '\0' ? rsync_volume(mode, from, to, is_last, err)
                                 : run_rsync(rsync, is_last, err);
     }
     if (rc == 0) {
@@ -315,6 +324,26 @@ static int copy_pass(const json_t *order, struct mu_error *err)
         rc = copy_volume(order, i, err);
     }
     return rc;
+}
+
+/* With many files, even a pass that copies nothing is slow, and shortens no pause. A look
+ * is much quicker. The link to a peer may be too slow for even a few bytes. */
+static bool is_little_left(const json_t *order)
+{
+    const json_t *volumes = plug_get(order, ORDER.volumes);
+    bool is_little = plug_get(order, ORDER.peer) == NULL;
+    for (size_t i = 0; is_little && i < json_array_size(volumes); i++) {
+        mu_auto_free char *memory = memory_of(order, i);
+        struct changes c = {0};
+        /* As in a last pass, no file gets settled, because none is copied. */
+        int rc = changes_find(plug_get_text(json_array_get(volumes, i), VOLUME.from),
+                              memory, true, &c, &(struct mu_error){0});
+        is_little =
+            rc == 0 && c.changed_files <= FEW_FILES && c.changed_bytes <= FEW_BYTES;
+        changes_remember(&c, memory);
+        changes_release(&c);
+    }
+    return is_little;
 }
 
 int copy_step(const json_t *order, json_t *result, struct mu_error *err)
@@ -343,7 +372,8 @@ int copy_step(const json_t *order, json_t *result, struct mu_error *err)
         uint64_t began_ms = child_now_ms();
         rc = copy_pass(order, err);
         uint64_t took_ms = child_now_ms() - began_ms;
-        if (took_ms < SHORT_PASS_MS || took_ms > previous_ms / 3 * 2) {
+        if (rc < 0 || took_ms < SHORT_PASS_MS || took_ms > previous_ms / 3 * 2 ||
+            is_little_left(order)) {
             break;
         }
         previous_ms = took_ms;
