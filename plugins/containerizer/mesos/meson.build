@@ -6,8 +6,10 @@ foreach list : is_batched ? ['muster_container_sources'] : []
     set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
 endforeach
 muster_container_link_args = []
-if not sanitizing and cc.links('int main(void) { return 0; }', args: '-static', name: 'static linking')
-    muster_container_link_args = ['-static']
+# The supervisor runs as root, so it gets random addresses if the compiler makes such code by default.
+static_link = cc.get_define('__PIE__') != '' ? '-static-pie' : '-static'
+if not sanitizing and cc.links('int main(void) { return 0; }', args: static_link, name: 'static linking')
+    muster_container_link_args = [static_link]
 endif
 
 # Code that both the plugin and muster-container need: frames, the state directory, /proc.
