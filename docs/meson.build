@@ -3,12 +3,12 @@ install_data('examples/extension_notes.c', install_dir: examplesdir)
 install_subdir('examples/postgres17', install_dir: get_option('datadir') / 'muster')
 
 # The daemon prints the manual page from its own flag tables and from those of the plugins.
-if get_option('docs') and not meson.is_cross_build()
+if get_option('docs') and meson.can_run_host_binaries()
     man_plugins = []
     foreach name, target : plugin_targets
         man_plugins += target
     endforeach
-    custom_target('muster.8', output: 'muster.8', command: [muster, '--help=man'], capture: true, depends: man_plugins,
+    custom_target('muster.8', output: 'muster.8', command: [muster_daemon, '--help=man'], capture: true, depends: man_plugins,
         build_by_default: true, install: true, install_dir: get_option('mandir') / 'man8')
     # The commands for users come from their own table. No plugin is needed.
     custom_target('muster.1', output: 'muster.1', command: [muster, '--help=man1'], capture: true,
