@@ -208,6 +208,7 @@ scripts = [
     ['volumes', 300, 'root docker docker_28'],
     ['gateway_visitors', 300, 'root debian_13'],
     ['watching_story', 600, 'root zookeeper debian_13'],
+    ['whole_release', 7200, 'root package long', {'script': '../package/whole_release'}],
     ['without_root', 600, 'root zookeeper'],
     ['zk_access', 600, 'root zookeeper'],
     ['zk_ensemble', 600, 'root zookeeper'],
