@@ -38,6 +38,8 @@ def the_package_runs_the_tutorial():
     host1.run(first_commands)
     check(host1.run("dpkg --verify muster") == "", "the installed files have the package's checksums")
     check("<script" in host1.run("curl -ksSL -H 'Accept: text/html' https://host1:5050/"), "the master serves the web page")
+    host1.copy(os.environ["MUSTER_TEST_CLIENT"], "published")
+    host1.run("curl -fksS https://host1:5050/muster/client | cmp - published")
 
     host1.write("shop/compose.yaml", page.block("x-muster"))
     host1.write("shop/Dockerfile", DOCKERFILE)

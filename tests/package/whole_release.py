@@ -133,6 +133,14 @@ def all_programs_are_hardened():
             check(not lacking, f"{path} is hardened", lacking)
 
 
+def the_clients_need_only_glibc_2_34():
+    for arch in ARCHITECTURES:
+        facts = call("readelf", "--wide", "--dynamic", "--version-info", published(f"muster-*-linux-{arch}"))
+        needed = set(re.findall(r"\(NEEDED\).*\[(.*)\]", facts))
+        check("libc.so.6" in needed and needed <= {"libc.so.6", "libm.so.6", "ld-linux-aarch64.so.1"}, f"the client for {arch} links only glibc", needed)
+        check(max(map(int, re.findall(r"GLIBC_2\.(\d+)", facts))) <= 34, f"the client for {arch} needs no newer glibc", facts)
+
+
 def lintian_finds_no_error():
     call(ROOT / "scripts/install-packages", "lintian")
     for arch in ARCHITECTURES:
@@ -192,5 +200,5 @@ if __name__ == "__main__":
     with WORK:
         release()
         cluster.main(each_file_has_its_checksum, the_source_archive_has_the_commit_and_the_name_of_its_build, both_packages_have_the_same_parts,
-                     all_programs_are_hardened, lintian_finds_no_error, arm64_runs_a_task_under_emulation,
+                     all_programs_are_hardened, the_clients_need_only_glibc_2_34, lintian_finds_no_error, arm64_runs_a_task_under_emulation,
                      the_files_work_on_debian_12, the_files_work_on_debian_13, a_second_run_gives_the_same_files)
