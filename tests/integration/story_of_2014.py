@@ -212,7 +212,7 @@ def the_package_has_all_parts_and_names_their_libraries():
                  "/muster-kit.pc", "/muster/libmuster-kit.a", "/muster-kit/kit/records.h"):
         check(name + "\n" in files, f"the package has {name}")
     depends = shell("dpkg-query --show --showformat='${Depends}' muster")
-    for name in ("libuv1", "libltdl7", "libjansson4", "libyaml-0-2", "libprotobuf-c1", "libzookeeper-mt2", "libldns3", "libsqlite3-0", "haproxy", "nftables"):
+    for name in ("libuv1", "libltdl7", "libjansson4", "libprotobuf-c1", "libzookeeper-mt2", "libldns3", "libsqlite3-0", "haproxy", "nftables"):
         check(name in depends, f"the package depends on {name}", depends)
 
 
