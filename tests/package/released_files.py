@@ -34,7 +34,7 @@ def the_package_runs_the_tutorial():
     for host in hosts:
         host.run(f"grep -qx 'VERSION_ID=.{machines.RELEASE}.' /etc/os-release")
         host.run("systemctl enable --now docker")  # as after its installation
-    first_commands = page.block("muster init --start")
+    first_commands = page.block("muster init --start").replace("apt install", "apt install -y")
     host1.run(first_commands)
     check(host1.run("dpkg --verify muster") == "", "the installed files have the package's checksums")
     check("<script" in host1.run("curl -ksSL -H 'Accept: text/html' https://host1:5050/"), "the master serves the web page")
