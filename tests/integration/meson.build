@@ -50,6 +50,7 @@ scripts = [
     ['docker_and_native', 600, 'root docker docker_28'],
     ['drain_under_load', 600, 'root zookeeper'],
     ['draining', 300, 'root'],
+    ['drills', 7200, 'root package long drills', {'script': '../package/drills'}],
     ['engine_changes', 300, 'root docker docker_28'],
     ['examples', 300, 'root docker'],
     ['executor_plugins', 300, 'root'],

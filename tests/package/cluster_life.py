@@ -42,13 +42,13 @@ def provide_package():
 
 
 @functools.cache
-def released_package():
+def released_package(commit=RELEASE):
     def make(path):
         with tempfile.TemporaryDirectory() as source:
             call("git", "-c", "safe.directory=*", "clone", "--shared", "--no-checkout", ROOT, source)
-            call("git", "-C", source, "checkout", RELEASE)
+            call("git", "-C", source, "checkout", commit)
             shutil.copy(call("nice", f"{source}/scripts/package", env={**os.environ, "TEST_SHORT": "1"}).strip(), path)
-    return machines.cached(f"muster-{RELEASE}.deb", make)
+    return machines.cached(f"muster-{commit}.deb", make)
 
 
 @contextlib.contextmanager
@@ -70,8 +70,8 @@ def with_hosts(test):
     return run
 
 
-def new_hosts(*names, package=None, firewall="nftables.conf"):
-    hosts = machines.boot(*names)
+def new_hosts(*names, package=None, firewall="nftables.conf", disk=None):
+    hosts = machines.boot(*names, disk=disk)
     for host in hosts:
         host.run(Page("ports.md").block(firewall))
         if package:

@@ -74,10 +74,11 @@ def enter(host, command, status=0, text=""):
     return output
 
 
-def rent(*names):
+def rent(*names, package=PACKAGE, disk=None):
     """New hosts, with Docker running as after its installation."""
     def prepare(name):
-        host, = new_hosts(name)
+        host, = new_hosts(name, disk=disk)
+        host.copy(package, "muster.deb")
         host.write("/etc/resolv.conf", f"nameserver {VISITOR}\n")
         host.write("/etc/docker/daemon.json", json.dumps({"insecure-registries": [REGISTRY]}))
         host.run("systemctl enable --now docker")
@@ -98,8 +99,8 @@ def point_dns(team, hosts):
     team.hosts = team.customers.gateways = hosts
 
 
-def init(team, host):
-    team.password = re.search(r"password +(\S+)", enter(host, "muster init --start --one-port"))[1]
+def init(team, host, option="--one-port"):
+    team.password = re.search(r"password +(\S+)", enter(host, f"muster init --start {option}"))[1]
 
 
 def join(master, host):

@@ -156,9 +156,11 @@ class Machine:
     def __repr__(self):
         return self.name
 
-    def create(self):
-        """Boot with a new, empty disk. An earlier host of this name is lost."""
+    def create(self, disk=None):
+        """Boot with a new, empty disk. An earlier host of this name is lost. With a size such as "2g", the disk can fill up without harm to other hosts."""
         self.destroy()
+        if disk:
+            call("mount", "--mkdir", "-t", "tmpfs", "-o", f"size={disk},mode=755", "tmpfs", self.folder)
         for name in "root", "changes", "work", "docker":
             (self.folder / name).mkdir(parents=True)
         call("mount", "-t", "overlay", "-o", f"lowerdir={WORK}/base,upperdir={self.folder}/changes,workdir={self.folder}/work", "overlay", self.root)
@@ -177,6 +179,8 @@ class Machine:
         if self.folder.exists():
             self.cut_power()
             call("umount", "--recursive", self.root)
+            if self.folder.is_mount():
+                call("umount", "--lazy", self.folder)
             shutil.rmtree(self.folder)
 
     def path(self, path):
@@ -254,8 +258,8 @@ class Machine:
         return call("journalctl", "--no-pager", "--output=short-precise", f"--directory={self.path('/var/log/journal')}", *options)
 
 
-def boot(*names):
-    return [Machine(name).create() for name in names]
+def boot(*names, disk=None):
+    return [Machine(name).create(disk) for name in names]
 
 
 def cut_power(*hosts):

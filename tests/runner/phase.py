@@ -18,7 +18,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 Info = dict[str, Any]  # a test, as Meson describes it
 KINDS = {"lint", "tidy", "unit", "runtime", "contract", "abi", "oot", "stored", "story", "sanitized", "sim", "model", "fuzz", "integration"}
 NEEDS = {"root", "tools", "docker", "zookeeper", "package"}
-MARKS = {"long", "asan", "variant", "valgrind", "threads", "docker_28", "debian_13", "haproxy_32", "lego_435", "compose_peer"}
+MARKS = {"long", "asan", "variant", "valgrind", "threads", "docker_28", "debian_13", "haproxy_32", "lego_435", "compose_peer", "drills"}
 TIMES = re.compile(r"\nprocessor time: .*\n(\d+)m([\d.]+)s (\d+)m([\d.]+)s\n")
 
 

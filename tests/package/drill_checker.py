@@ -1,0 +1,214 @@
+"""The five rules of the drills, applied after each step. README.md lists them. The checker asks Muster only to compare its words with what it sees itself."""
+import collections
+import contextlib
+import ipaddress
+import json
+import os
+import re
+import socket
+import time
+
+from drill_acts import Stuck, type_in
+import drill_rules as rules
+from drill_site import facts_of, instances
+
+# Seconds of drill_rules.Clock. A crashed instance may wait a minute for its next start.
+RETURN_SECONDS, CALM_SECONDS, TIDY_SECONDS = 120, 75, 45
+PRIVATE_RANGE = ipaddress.ip_network("10.56.0.0/13")
+MORE_DESCRIPTORS = 25  # than at the first look: connections come and go
+IMAGES_OF_BUILDS = 12
+
+
+def has_certificate(site, host, name):
+    with contextlib.suppress(OSError), socket.create_connection((host.address, 443), 5) as plain, site.customers.tls.wrap_socket(plain, server_hostname=name):
+        return True
+    return False
+
+
+def what_does_not_work(scene, since):
+    site, running = scene.site, instances()
+    counts = collections.Counter(one.app for one in running)
+    complaints = [f"{counts[app]} instances of {app} run" for app in ("db", "worker") if counts[app] != 1]
+    complaints += [f"the instances differ in their {fact}" for fact, values in facts_of(running).items() if len(values) > 1]
+    recent = sorted((order for order in site.customers.orders[-200:] if order.begin > since), key=lambda order: order.begin)
+    for host in site.hosts:
+        if [order.status for order in recent if order.gateway == host.name][-2:] != [200, 200]:
+            complaints.append(f"the gateway of {host} takes no orders")
+        elif scene.new_name and not has_certificate(site, host, scene.new_name):
+            complaints.append(f"the gateway of {host} lacks the new name's certificate")
+    return complaints
+
+
+def what_goes_on(site):
+    """Work that Muster has not finished."""
+    status = site.status()
+    if not status or "leader" not in status:
+        return ["no master leads"]
+    if status["deployments"]:
+        return ["a deployment runs"]
+    if status["instances"]["wanted"] != len(instances()):
+        return ["the status wants another number of instances than there are"]
+    return [f"a {one['kind']} is {one['state']}" for one in site.ask("volume backups").get("operations", []) if one["state"] not in ("done", "failed")]
+
+
+def kind_of(text):
+    """The same for two complaints that differ only in their numbers and names."""
+    return re.sub(r"\b[\w.-]*\d[\w.-]*", "N", text.splitlines()[0])
+
+
+def news(site, complaints):
+    return [text for text in complaints if kind_of(text) not in site.known]
+
+
+def wait_for_return(scene):
+    """Rule 4."""
+    def complaints():
+        return what_does_not_work(scene, since) or what_goes_on(site)
+    site, since = scene.site, time.time()
+    if not site.until(complaints, RETURN_SECONDS):
+        return
+    problems = (site.status() or {}).get("problems", [])
+    commands = rules.remedies(problems)
+    for command, name in commands:
+        type_in(scene, command, next((host for host in site.hosts if host.name == name and command.startswith("systemctl")), None))
+    last = site.until(complaints, RETURN_SECONDS if any(not re.search(" (why|logs|list|show)", command) for command, _ in commands) else 0)
+    if last:
+        raise Stuck(f"the site does not return: {last[0]}\n{last}\nthe status says {problems}")
+
+
+def check_calm(scene):
+    """The second half of rule 2."""
+    def complaints():
+        status = site.status() or {"problems": ["the status fails"]}
+        return news(site, rules.present_problems(status) + rules.stale_memories(status, time.time() - site.disturbed))
+    site = scene.site
+    for text in site.until(complaints, CALM_SECONDS):
+        site.known.add(kind_of(text))
+        scene.find(2, f"all works, but a problem stays: {text}")
+
+
+def check_statuses(scene):
+    """The first half of rule 2. Returns what only a clock on the wall would object to."""
+    site = scene.site
+    orders = [order for order in site.customers.orders if order.begin >= scene.begin and not any(begin <= order.begin <= end for begin, end in scene.excused)]
+    statuses = [status for status in site.statuses if status.begin >= scene.begin and not any(begin <= status.end <= end for begin, end in scene.excused)]
+    complaints = rules.judge_statuses(orders, statuses, scene.causes, site.clock.between)
+    for text in complaints:
+        scene.find(2, text)
+    return [] if complaints else rules.judge_statuses(orders, statuses, scene.causes, lambda begin, end: end - begin)
+
+
+def check_orders(scene):
+    """Rule 1, and rule 3 for backups."""
+    def read():
+        answers.append(site.customers.request("GET", "/orders", len(answers)))
+        return answers[-1][1] != 200
+    site, answers = scene.site, []
+    orders = [order for order in site.customers.acknowledged() if order.number not in site.given_up]
+    if site.until(read, RETURN_SECONDS):
+        raise Stuck(f"the site does not list its orders\n{answers[-1]}")
+    stored = set(map(int, answers[-1][3].split()))
+    numbers = due = {order.number for order in orders}
+    if scene.restore:
+        due, complaints = rules.judge_restore(orders, stored, *scene.restore)
+        for text in complaints:
+            scene.find(3, text)
+    if due - stored:
+        scene.find(1, f"acknowledged orders are lost\n{rules.spans(due - stored)}")
+    site.given_up = (site.given_up | numbers) - stored
+
+
+def check_facts(scene):
+    """Rule 3: what a command has promised is true after the step, and nothing else has changed."""
+    site = scene.site
+    for fact, values in facts_of(instances()).items():
+        if len(values) == 1:
+            site.facts[fact], = values
+        if not values <= scene.allowed.get(fact, values):
+            scene.find(3, f"the {fact} is not what the commands have said\nit is {values}, and not one of {scene.allowed[fact]}")
+    release = site.facts["version"], site.facts["note"]
+    if scene.is_rolled_back and release in site.releases:
+        del site.releases[site.releases.index(release) + 1:]
+    elif site.releases[-1:] != [release]:
+        site.releases.append(release)
+
+
+def addresses_of(running):
+    found = set()
+    for one in running:
+        with contextlib.suppress(OSError), open(f"/proc/{one.pid}/net/fib_trie") as table:
+            found.update(re.findall(r"(\S+)\n\s+/32 host LOCAL", table.read()))
+    return found
+
+
+def leftovers_on(site, host, running):
+    here = sum(one.host == host.name for one in running)
+    looks = {"containers": "docker ps -a --format '{{.Names}} {{.Status}}'", "links": "ip -o link | grep -o ' mu-[^:@]*@' || true",
+             "network": "nft list ruleset 2>/dev/null; ip route show table all; ip -o address", "rules": "iptables-save | grep ^-A || true; ip rule | cut -f2",
+             "images": "docker images -q --no-trunc", "helpers": "pgrep -a -x 'restic|rsync|lego|ssh' || true",
+             "daemons": "for unit in muster-master muster-agent; do echo $unit $(ls /proc/$(systemctl show -P MainPID $unit)/fd | wc -l); done"}
+    status, output = host.attempt("\necho ====\n".join(looks.values()))
+    if status != 0:
+        return [f"{host} cannot be searched for leftovers\n{output[-500:]}"]
+    seen = {name: text.strip().splitlines() for name, text in zip(looks, output.split("====\n"))}
+    complaints = [f"{host} has more {name} than instances\n{seen[name]}" for name in ("containers", "links") if len(seen[name]) > here]
+    strays = {"addresses of ended tasks": rules.stray_addresses("\n".join(seen["network"]), PRIVATE_RANGE, addresses_of(running)),
+              "rules twice": [rule for rule, count in collections.Counter(seen["rules"]).items() if count > 1],
+              "images that its agent will never remove": [image for image in seen["images"] if image not in listed_images(host)],
+              "programs without work": seen["helpers"]}
+    complaints += [f"{host} has {what}\n{things}" for what, things in strays.items() if things]
+    for unit, count in map(str.split, seen["daemons"]):
+        first = site.descriptors.setdefault(unit, int(count))
+        if int(count) > first + MORE_DESCRIPTORS:
+            complaints.append(f"{unit} on {host} keeps descriptors\n{count}, after {first} at first")
+    return complaints
+
+
+def listed_images(host):
+    path = host.path("/var/lib/muster/agent/meta/docker-images.json")
+    return path.read_text() if path.exists() else ""
+
+
+def check_leftovers(scene):
+    """Rule 5."""
+    def complaints():
+        running = instances()
+        found = sum(site.on_each_host(lambda host: leftovers_on(site, host, running)), [])
+        built = set(site.laptop.run("docker images -q").split())
+        return news(site, found + ([f"the laptop keeps old builds\n{len(built)} images"] if len(built) > IMAGES_OF_BUILDS else []))
+    site = scene.site
+    for text in site.until(complaints, TIDY_SECONDS):
+        site.known.add(kind_of(text))
+        scene.find(5, text)
+
+
+def check(scene):
+    """Returns doubts: what would be a finding on a machine without other work. The status and the tidiness of an older version are not judged."""
+    site = scene.site
+    try:
+        wait_for_return(scene)
+    finally:
+        doubts = [] if site.old_hosts or scene.step[:1] and scene.step[0].name == "upgrade" else check_statuses(scene)
+    if any(order.status != 200 for order in site.customers.orders if order.end >= scene.begin) or not scene.is_alone() or scene.causes:
+        site.disturbed = time.time()
+    check_orders(scene)
+    check_facts(scene)
+    if not site.old_hosts:
+        check_calm(scene)
+        check_leftovers(scene)
+    return doubts
+
+
+def keep_evidence(scene, folder):
+    site = scene.site
+    folder.mkdir(parents=True, exist_ok=True)
+
+    def clock_time(moment):
+        return time.strftime("%T", time.localtime(moment))
+    (folder / "orders").write_text("".join(f"{clock_time(order.begin)} {order}\n" for order in sorted(site.customers.orders) if order.end >= scene.begin))
+    (folder / "statuses").write_text("".join(f"{clock_time(one.end)} {json.dumps(one.answer and one.answer['problems'])}\n" for one in site.statuses if one.end >= scene.begin))
+    questions = "status", "history --since=1h", "task list", "deployment list", "volume list", "volume backups", "app why shop", "node list", "master list", "network"
+    (folder / "cluster").write_text(site.laptop.attempt("set +e -x\n" + "\n".join(f"timeout 20 muster {words}" for words in questions))[1])
+    (folder / "machine").write_text(f"load {os.getloadavg()}\n" + "".join(f"{one}\n" for one in instances()))
+    for host in site.hosts:
+        (folder / f"{host}.journal").write_text(host.journal(f"--since=@{scene.begin - 60:.0f}"))

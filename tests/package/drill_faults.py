@@ -1,0 +1,79 @@
+"""What happens to the cluster of a drill. Each function brings its fault about, yields a pattern for the words that name it, and undoes it."""
+import contextlib
+import urllib.parse
+
+from machines import call
+
+
+@contextlib.contextmanager
+def power_cut(site, host):
+    host.cut_power()
+    yield host.name
+    if not host.init():
+        host.power_on()
+
+
+@contextlib.contextmanager
+def partition(site, host):
+    """The host keeps its carrier. A rule by name also holds after a reboot, which makes a new link."""
+    with dropping("bridge", prerouting=f'iifname "vb-{host}"', postrouting=f'oifname "vb-{host}"'):
+        yield host.name
+
+
+@contextlib.contextmanager
+def full_disk(site, host):
+    filler = host.folder / "filler"
+    call("sh", "-c", 'fallocate -l "$(($(df -B1 --output=avail "${0%/*}" | tail -n 1) * 98 / 100))" "$0"; cat /dev/zero >>"$0"; true', filler)
+    yield rf"(?=.*{host})(?=.*(full|space))"
+    filler.unlink()
+
+
+def when_on(host, command):
+    """The other part of the step may have switched the host off, which ends this fault too."""
+    if host.init():
+        with contextlib.suppress(Exception):
+            host.attempt(command)
+
+
+@contextlib.contextmanager
+def docker_stop(site, host):
+    when_on(host, "systemctl stop docker.socket docker")
+    yield rf"(?=.*{host})(?=.*(Docker|engine))"
+    when_on(host, "systemctl start docker")
+
+
+@contextlib.contextmanager
+def firewall_restart(site, host):
+    when_on(host, "systemctl restart nftables")
+    yield host.name
+
+
+@contextlib.contextmanager
+def crash(site, host):
+    when_on(host, "systemctl kill --kill-whom=main --signal=KILL muster-master muster-agent")
+    yield host.name
+
+
+@contextlib.contextmanager
+def dropping(family, **matches):
+    """Drop packets in the test's own network, at the hooks that the arguments name."""
+    chains = "".join(f"chain {hook} {{ type filter hook {hook} priority 0; {match} drop; }}; " for hook, match in matches.items())
+    call("nft", f"table {family} drill {{ {chains} }}")
+    yield
+    call("nft", f"delete table {family} drill")
+
+
+@contextlib.contextmanager
+def silent_target(site, host):
+    with dropping("ip", input="tcp dport 2222"):
+        yield "offsite"
+
+
+@contextlib.contextmanager
+def silent_ca(site, host):
+    with dropping("ip", input=f"tcp dport {urllib.parse.urlsplit(site.ca.directory).port}"):
+        yield "certificate"
+
+
+# Ctrl-C belongs to the command that it interrupts: see drill_acts.py.
+FAULTS = {fault.__name__: fault for fault in (power_cut, partition, full_disk, docker_stop, firewall_restart, crash, silent_target, silent_ca)}

@@ -1,0 +1,116 @@
+"""The judgements of the drills that need no host. They get what drill_site.py has seen, and return sentences about what is wrong."""
+import bisect
+import collections
+import ipaddress
+import itertools
+import re
+
+NOTICE_SECONDS = 15
+# `answer` is that of `muster status --json`, or None if the command has failed.
+Status = collections.namedtuple("Status", "begin end answer")
+# From `begin` on, a problem that matches `pattern` names the cause of an outage.
+Cause = collections.namedtuple("Cause", "begin pattern")
+# A backup must have the orders `due`, and none that began after its `end`.
+Backup = collections.namedtuple("Backup", "id due end")
+
+
+class Clock:
+    """Seconds as a machine without other work would count them. While a computation takes three times its processor time, three seconds count as one."""
+
+    SLOWEST = 4  # so that a hang is still found on a machine that is very busy
+
+    def __init__(self, now):
+        self.marks = [(now, 0.0)]
+
+    def advance(self, now, slowness):
+        then, count = self.marks[-1]
+        self.marks.append((now, count + (now - then) / min(max(slowness, 1), self.SLOWEST)))
+
+    def at(self, moment):
+        return self.marks[max(bisect.bisect(self.marks, (moment, float("inf"))) - 1, 0)][1]
+
+    def between(self, begin, end):
+        return self.at(end) - self.at(begin)
+
+
+def spans(numbers):
+    """Such as "3-7 9"."""
+    runs = [[number for _, number in run] for _, run in itertools.groupby(enumerate(sorted(numbers)), lambda pair: pair[1] - pair[0])]
+    return " ".join(f"{run[0]}-{run[-1]}" if run[1:] else str(run[0]) for run in runs)
+
+
+def judge_restore(orders, stored, backup, begin, done):
+    """`orders` were due before a restore that began at `begin`. `done` is the time at which its command said so, or None.
+
+    Returns the orders that are due now, and the complaints of rule 3."""
+    numbers = {order.number for order in orders}
+    later = {order.number for order in orders if backup.end < order.begin and order.end < begin}
+    if later & stored:
+        return numbers, [f"the restore is done, but the database still has the later orders {spans(later & stored)}"] if done else []
+    # An order's text names the database's process. The first process that has kept a later order runs on the restored data, and so do all after it.
+    kept = [order for order in orders if order.begin > backup.end and order.number in stored]
+    first = min((order.text for order in kept), default=None)
+    due = {order.number for order in orders if (first and order.text >= first) or (done and order.begin > done)}
+    lacking = backup.due - stored
+    return due | (numbers | backup.due) & stored, [f"the backup {backup.id} was done, but lacks the orders {spans(lacking)}"] if lacking else []
+
+
+def outages(orders):
+    """The beginnings of the first and the last order of each series of failures."""
+    series = (list(run) for is_good, run in itertools.groupby(sorted(orders, key=lambda order: order.begin), lambda order: order.status == 200) if not is_good)
+    return [(run[0].begin, run[-1].begin) for run in series]
+
+
+def is_memory(problem):
+    """For some minutes, the status recalls crashes and failed requests. Another sentence counts the apps that have them."""
+    return bool(re.search(r"in the last \d+ min$|^\d+ apps? (is|are) failing: ", problem))
+
+
+def present_problems(answer):
+    problems = answer["problems"]
+    recalled = {app for text in problems if is_memory(text) for app in re.findall(r"^(/\S+) is ", text)}
+    return [text for text in problems if not is_memory(text) or (re.match(r"\d", text) and set(re.findall(r"/[\w/-]+", text)) - recalled)]
+
+
+def stale_memories(answer, quiet_seconds):
+    """Problems that recall a time in which nothing has happened. The leader counts in periods of a tenth of that time."""
+    return [text for text in answer["problems"] if (minutes := re.findall(r"in the last (\d+) min", text)) and quiet_seconds > 66 * max(map(int, minutes))]
+
+
+def fault_of_status(status, causes, is_whole_site):
+    """What is wrong with a status during an outage, or None. A cluster without a leader can say no more than that."""
+    if not status.answer or "leader" not in status.answer:
+        return None
+    problems = status.answer["problems"]
+    if not (status.answer.get("outages") if is_whole_site else problems):
+        return "does not say so"
+    patterns = [cause.pattern for cause in causes if cause.begin <= status.end]
+    if patterns and not any(re.search(pattern, text) for pattern in patterns for text in problems):
+        return "does not name the cause"
+    return None
+
+
+def judge_statuses(orders, statuses, causes, between):
+    """Rule 2, for the whole site and for the visitors of each gateway. between(begin, end) counts the seconds. One wrong status may be a race, so it takes two in a row."""
+    gateways = sorted({order.gateway for order in orders if order.gateway})
+    for gateway in None, *gateways:
+        for begin, end in outages([order for order in orders if gateway in (None, order.gateway)]):
+            during = [status for status in statuses if status.end <= end and between(begin, status.begin) >= NOTICE_SECONDS]
+            for first, second in itertools.pairwise(during):
+                fault = fault_of_status(first, causes, not gateway) and fault_of_status(second, causes, not gateway)
+                if fault:
+                    subject = f"the gateway of {gateway}" if gateway else "the site"
+                    return [f"{subject} fails, and the status {fault}\nafter {second.begin - begin:.0f} of {end - begin:.0f} s: {second.answer['problems']}"]
+    return []
+
+
+def remedies(problems):
+    """The commands that the status prints, each with the host that its sentence names first. Nobody gives up a host or data while all hosts are there."""
+    found = [(command, next(iter(re.findall(r"\bhost\d", text)), None)) for text in problems for command in re.findall(r"'((?:muster|systemctl) [^']+)'", text)]
+    return [pair for pair in dict.fromkeys(found) if not re.search(r" (remove|delete|restore|recover)\b", pair[0])]
+
+
+def stray_addresses(text, network, living):
+    """The addresses of tasks in a host's rules and routes that no task has. A block of addresses has a prefix length, and the address 1 is its host's."""
+    named = set(re.findall(r"(?<![\d.])\d+\.\d+\.\d+\.\d+(?![\d/-])", text))
+    return sorted(one for one in named - living if ipaddress.ip_address(one) in network and not one.endswith((".0", ".1")))

@@ -1,0 +1,147 @@
+#!/usr/bin/env python3
+"""Random bad days for a project on three hosts. README.md has the rules, and drill_plan.py the steps."""
+import argparse
+import collections
+import concurrent.futures
+import contextlib
+import pathlib
+import sys
+import time
+
+import machines
+from cluster_life import provide_package
+import drill_acts
+import drill_checker
+import drill_faults
+import drill_plan as plan
+from drill_site import Scene, Site, start_clock
+from first_year import world
+
+FIRST_STEP = plan.parse_step("backup")  # so that each restore has a backup
+
+
+def happen(scene, part):
+    time.sleep(part.begin)
+    host = scene.targets.get(part.target)
+    if part.name in drill_acts.ACTS:
+        drill_acts.ACTS[part.name](scene, host)
+        return
+    print(f"{time.strftime('%T')} ! {part.name} {host or ''}\n", end="", flush=True)
+    with drill_faults.FAULTS[part.name](scene.site, host) as pattern:
+        scene.blame(pattern)
+        time.sleep(part.end - part.begin)
+        # While it starts again, the database is the cause.
+        scene.blame(drill_acts.DATABASE)
+    print(f"{time.strftime('%T')} ! {part.name} is over\n", end="", flush=True)
+
+
+def play(scene):
+    """Returns whether the cluster is fit for another step, and the checker's doubts."""
+    try:
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            acts, faults = ([pool.submit(happen, scene, part) for part in scene.step if part.name in table] for table in (drill_acts.ACTS, drill_faults.FAULTS))
+            concurrent.futures.wait(faults)
+            scene.faults_over.set()
+        for part in faults + acts:
+            part.result()
+        return True, drill_checker.check(scene)
+    except drill_acts.Stuck as stuck:
+        scene.find(4, str(stuck))
+        return False, []
+
+
+class Drill:
+    """Lists of steps, one after the other. A cluster that is stuck gives way to a new one, which gets the rest of its list."""
+
+    def __init__(self, outside, folder):
+        self.outside, self.folder, self.clock = outside, folder, start_clock()
+        self.seconds, self.findings, self.doubts = [], [], 0
+
+    def run(self, label, steps):
+        rest = collections.deque(enumerate(steps, 1))
+        while rest:
+            with contextlib.closing(Site(self.outside, self.clock)) as site:
+                with self.transcript(label):
+                    site.set_up(is_old=rest[0][1][0].name == "upgrade")
+                    site.customers.wait_for_service()
+                done = []
+                if not self.step(site, label, 0, FIRST_STEP, done):
+                    return
+                while rest:
+                    number, step = rest.popleft()
+                    done.append(step)
+                    if not self.step(site, label, number, step, done):
+                        break
+            # A new cluster has the new package.
+            while rest and rest[0][1][0].name == "upgrade":
+                rest.popleft()
+
+    @contextlib.contextmanager
+    def transcript(self, label):
+        (self.folder / label).mkdir(parents=True, exist_ok=True)
+        with open(self.folder / label / "transcript", "a") as file, contextlib.redirect_stdout(file):
+            yield
+
+    def step(self, site, label, number, step, done):
+        title = f"{label}, step {number}: {plan.format_steps([step])}"
+        with self.transcript(label):
+            print(f"\n==== {time.strftime('%T')} {title}", flush=True)
+            scene = Scene(site, step)
+            is_fit, doubts = play(scene)
+        seconds = time.time() - scene.begin
+        self.seconds += [seconds] if number else []
+        self.doubts += len(doubts)
+        print(f"{'FAIL' if scene.findings else 'ok  '} {title} ({seconds:.0f} s, which count as {self.clock.between(scene.begin, time.time()):.0f})", flush=True)
+        for text in doubts:
+            print(f"     the machine was too busy to tell: {text}", flush=True)
+        for rule, text in scene.findings:
+            print(f"     rule {rule}: {text}", flush=True)
+            self.findings.append(f"{title}: rule {rule}: {text.splitlines()[0]}")
+        if scene.findings or doubts:
+            evidence = self.folder / label / f"step-{number}"
+            drill_checker.keep_evidence(scene, evidence)
+            print(f"     evidence: {evidence}\n     again: tests/package/drills.py {plan.format_steps(done)}", flush=True)
+        return is_fit
+
+    def sum_up(self):
+        mean = sum(self.seconds) / max(len(self.seconds), 1)
+        print(*self.findings, f"NUMBER {len(self.seconds)} steps of {mean:.0f} s, {len(self.findings)} findings, {self.doubts} doubts", sep="\n", flush=True)
+
+
+def read_arguments():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("step", nargs="*", help="run these steps, such as move+power_cut:db@3-28, and draw none")
+    parser.add_argument("--seeds", type=int, nargs="+", default=[1, 3], metavar="SEED")
+    parser.add_argument("--steps", type=int, default=25, help="for each seed")
+    parser.add_argument("--list", action="store_true", help="only print the steps")
+    parser.add_argument("--evidence", type=pathlib.Path, default=machines.ROOT / "build/drills", help="the folder for transcripts and evidence")
+    options = parser.parse_args()
+    try:
+        named = [plan.parse_step(word) for word in options.step]
+    except ValueError as error:
+        parser.error(str(error))
+    upgrades = [number for number, step in enumerate(named) if any(part.name == "upgrade" for part in step)]
+    if upgrades != list(range(min(len(upgrades), plan.HOSTS))) or any(named[number][0].name != "upgrade" for number in upgrades):
+        parser.error(f"only the first {plan.HOSTS} steps can be upgrades, and they must begin with that word")
+    return options, {"named": named} if named else {f"seed-{seed}": plan.draw(seed, options.steps) for seed in options.seeds}
+
+
+def main():
+    options, lists = read_arguments()
+    if options.list:
+        print(*(f"{label}: {plan.format_steps(steps)}" for label, steps in lists.items()), sep="\n")
+        return
+    machines.isolate()
+    provide_package()
+    with world() as outside:
+        drill = Drill(outside, options.evidence / time.strftime("%F-%H%M%S"))
+        try:
+            for label, steps in lists.items():
+                drill.run(label, steps)
+        finally:
+            drill.sum_up()
+    sys.exit(1 if drill.findings else 0)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,101 @@
+#!/usr/bin/env python3
+"""The parts of the drills that need no host: the drawing of steps, and the judgements."""
+import collections
+import ipaddress
+import unittest
+
+import drill_plan as plan
+import drill_rules as rules
+
+Order = collections.namedtuple("Order", "number begin end gateway status text")
+
+
+def orders(seconds, status=200, text="first process", gateways=("host1",)):
+    """One order in each of the seconds, which is also its number."""
+    return [Order(second, second, second + 0.1, gateways[second % len(gateways)], status, text) for second in seconds]
+
+
+class Plan(unittest.TestCase):
+    def test_a_seed_has_its_own_steps_and_more_of_them_begin_with_fewer(self):
+        self.assertEqual(plan.draw(1, 50)[:20], plan.draw(1, 20))
+        self.assertNotEqual(plan.draw(1, 20), plan.draw(2, 20))
+
+    def test_the_printed_steps_are_read_back(self):
+        for seed in range(1, 11):
+            steps = plan.draw(seed, 50)
+            self.assertEqual([plan.parse_step(word) for word in plan.format_steps(steps).split()], steps)
+
+    def test_ten_seeds_have_each_act_and_each_fault(self):
+        self.assertEqual({part.name for seed in range(1, 11) for step in plan.draw(seed, 50) for part in step}, {*plan.ACTS, *plan.FAULTS})
+
+    def test_a_step_that_cannot_be_played_or_judged_is_refused(self):
+        for word in "relase", "power_cut", "power_cut:moon", "move:db", "move@1-5", "crash:db@5-1", "release+rollback", "ctrl_c", "move+silent_ca", "move+backup+crash:db", "":
+            with self.subTest(word), self.assertRaises(ValueError):
+                plan.parse_step(word)
+
+
+class Restores(unittest.TestCase):
+    """The backup runs from 10 to 12, the restore from 20 to 30, and the restored database serves from 28."""
+
+    def judge(self, stored, done=30):
+        placed = orders(range(25)) + orders(range(28, 35), text="second process")
+        due, complaints = rules.judge_restore(placed, set(stored), rules.Backup("b1", set(range(10)), 12), 20, done)
+        return rules.spans(due - set(stored)), complaints
+
+    def test_only_orders_between_backup_and_restore_may_be_lost(self):
+        self.assertEqual(self.judge([*range(11), *range(28, 35)]), ("", []))
+        self.assertEqual(self.judge([*range(11), *range(29, 35)]), ("28", []))
+        self.assertEqual(self.judge(range(11)), ("31-34", []))
+
+    def test_a_backup_has_the_orders_from_before_it(self):
+        self.assertEqual(self.judge([*range(7), *range(28, 35)])[1], ["the backup b1 was done, but lacks the orders 7-9"])
+
+    def test_a_restore_that_has_not_happened_is_not_done_and_loses_nothing(self):
+        everything = [*range(25), *range(28, 35)]
+        self.assertIn("still has the later orders 13-19", self.judge(everything)[1][0])
+        self.assertEqual(self.judge(everything, None), ("", []))
+        self.assertEqual(self.judge(set(everything) - {22}, None), ("22", []))
+
+
+class Statuses(unittest.TestCase):
+    def judge(self, placed, problems, outages=0, slowness=1):
+        clock = rules.Clock(0)
+        for second in range(1, 100):
+            clock.advance(second, slowness)
+        statuses = [rules.Status(second, second + 0.5, {"leader": {}, "problems": problems, "outages": outages}) for second in range(0, 99, 2)]
+        return "".join(text.splitlines()[0] for text in rules.judge_statuses(placed, statuses, [rules.Cause(0, "host2")], clock.between))
+
+    def test_a_long_outage_must_be_named_with_its_cause(self):
+        failing = orders(range(10, 35), 503)
+        self.assertEqual(self.judge(failing, []), "the site fails, and the status does not say so")
+        self.assertEqual(self.judge(failing, ["/shop/web is down"], 1), "the site fails, and the status does not name the cause")
+        self.assertEqual(self.judge(failing, ["/shop/db is down, because host2 does not answer"], 1), "")
+        self.assertEqual(self.judge(orders(range(10, 24), 503), []), "")
+
+    def test_one_gateway_counts_too(self):
+        placed = orders(range(0, 40, 2)) + orders(range(1, 40, 2), 503, gateways=["host2"])
+        self.assertEqual(self.judge(placed, []), "the gateway of host2 fails, and the status does not say so")
+
+    def test_a_busy_machine_gets_more_time_but_not_all(self):
+        self.assertEqual(self.judge(orders(range(10, 35), 503), [], slowness=3), "")
+        self.assertNotEqual(self.judge(orders(range(10, 90), 503), [], slowness=30), "")
+
+    def test_a_memory_is_no_problem_until_its_time_is_over(self):
+        answer = {"problems": ["/shop/web is failing requests: 9 of 90 requests failed in the last 5 min", "1 app is failing: /shop/web"]}
+        self.assertEqual((rules.present_problems(answer), rules.stale_memories(answer, 300)), ([], []))
+        self.assertEqual(rules.stale_memories(answer, 400), answer["problems"][:1])
+        self.assertEqual(rules.present_problems({"problems": answer["problems"][1:]}), answer["problems"][1:])
+
+    def test_no_remedy_gives_up_data(self):
+        problems = ["Bring host1 back, or run 'muster node remove host1' and 'muster volume restore /db'", "host2 needs 'systemctl restart docker'"]
+        self.assertEqual(rules.remedies(problems), [("systemctl restart docker", "host2")])
+
+
+class Leftovers(unittest.TestCase):
+    def test_only_an_address_of_an_ended_task_is_stray(self):
+        text = "10.56.1.0/24 via 10.56.2.1; elements = { 10.56.1.7 : 3, 10.56.1.8 : 4, 10.0.0.2 }"
+        self.assertEqual(rules.stray_addresses(text, ipaddress.ip_network("10.56.0.0/13"), {"10.56.1.7"}), ["10.56.1.8"])
+
+
+if __name__ == "__main__":
+    unittest.main()
