@@ -12,8 +12,8 @@ from drill_acts import Stuck, type_in
 import drill_rules as rules
 from drill_site import facts_of, instances
 
-# Seconds of drill_rules.Clock. A crashed instance may wait a minute for its next start.
-RETURN_SECONDS, CALM_SECONDS, TIDY_SECONDS = 120, 75, 45
+# Seconds on a machine without other work. A crashed instance may wait a minute for its next start.
+RETURN_SECONDS, CALM_SECONDS, TIDY_SECONDS = 75, 30, 15
 PRIVATE_RANGE = ipaddress.ip_network("10.56.0.0/13")
 MORE_DESCRIPTORS = 25  # than at the first look: connections come and go
 IMAGES_OF_BUILDS = 12
@@ -92,7 +92,7 @@ def check_statuses(scene):
     site = scene.site
     orders = [order for order in site.customers.orders if order.begin >= scene.begin and not any(begin <= order.begin <= end for begin, end in scene.excused)]
     statuses = [status for status in site.statuses if status.begin >= scene.begin and not any(begin <= status.end <= end for begin, end in scene.excused)]
-    complaints = rules.judge_statuses(orders, statuses, scene.causes, site.clock.between)
+    complaints = rules.judge_statuses(orders, statuses, scene.causes, site.clocks.timers.between)
     for text in complaints:
         scene.find(2, text)
     return [] if complaints else rules.judge_statuses(orders, statuses, scene.causes, lambda begin, end: end - begin)
@@ -145,7 +145,7 @@ def leftovers_on(site, host, running):
     here = sum(one.host == host.name for one in running)
     looks = {"containers": "docker ps -a --format '{{.Names}} {{.Status}}'", "links": "ip -o link | grep -o ' mu-[^:@]*@' || true",
              "network": "nft list ruleset 2>/dev/null; ip route show table all; ip -o address", "rules": "iptables-save | grep ^-A || true; ip rule | cut -f2",
-             "images": "docker images -q --no-trunc", "helpers": "pgrep -a -x 'restic|rsync|lego|ssh' || true",
+             "images": "docker images -q --no-trunc", "helpers": "ps -o pid=,args= -C restic,rsync,lego,ssh || true",
              "daemons": "for unit in muster-master muster-agent; do echo $unit $(ls /proc/$(systemctl show -P MainPID $unit)/fd | wc -l); done"}
     status, output = host.attempt("\necho ====\n".join(looks.values()))
     if status != 0:

@@ -82,7 +82,7 @@ def fault_of_status(status, causes, is_whole_site):
     if not status.answer or "leader" not in status.answer:
         return None
     problems = status.answer["problems"]
-    if not (status.answer.get("outages") if is_whole_site else problems):
+    if not any(re.search(r"\b(is|may be) down\b", text) or not is_whole_site for text in problems):
         return "does not say so"
     patterns = [cause.pattern for cause in causes if cause.begin <= status.end]
     if patterns and not any(re.search(pattern, text) for pattern in patterns for text in problems):

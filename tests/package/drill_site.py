@@ -25,6 +25,7 @@ ORDERS_PER_SECOND = 4
 APPLY = "muster apply -f shop/compose.yaml --name shop"
 COMMANDS = {"web": b"python3\0shop.py\0web\0", "worker": b"python3\0shop.py\0worker\0", "db": b"postgres\0-c\0listen_addresses=*\0"}
 Instance = collections.namedtuple("Instance", "app host pid version note")
+Clocks = collections.namedtuple("Clocks", "work timers")
 Finding = collections.namedtuple("Finding", "rule text")
 
 
@@ -32,16 +33,20 @@ def in_background(work, *arguments):
     threading.Thread(target=work, args=arguments, daemon=True).start()
 
 
-def start_clock():
+def start_clocks():
+    """A busy machine slows the start of a container much more than a daemon that wakes up to send a report. So each kind of work has its clock."""
     def measure():
         while True:
+            asleep = time.monotonic()
             time.sleep(0.5)
-            wall, processor = time.monotonic(), time.thread_time()
+            awake, processor = time.monotonic(), time.thread_time()
             hashlib.pbkdf2_hmac("sha256", b"", b"", 30000)
-            clock.advance(time.time(), (time.monotonic() - wall) / (time.thread_time() - processor))
-    clock = Clock(time.time())
+            end, used = time.monotonic(), time.thread_time() - processor
+            clocks.work.advance(time.time(), (end - awake) / used)
+            clocks.timers.advance(time.time(), (end - asleep) / (0.5 + used))
+    clocks = Clocks(Clock(time.time()), Clock(time.time()))
     in_background(measure)
-    return clock
+    return clocks
 
 
 class Crowd(Customers):
@@ -97,8 +102,8 @@ def facts_of(running):
 class Site:
     """It lasts until a drill ends or starts afresh. Its members `ca`, `laptop`, `hosts` and `customers` are those of a team in first_year.py."""
 
-    def __init__(self, world, clock):
-        self.ca, self.laptop, self.clock, self.customers = world.ca, world.laptop, clock, Crowd(world.ca.root)
+    def __init__(self, world, clocks):
+        self.ca, self.laptop, self.clocks, self.customers = world.ca, world.laptop, clocks, Crowd(world.ca.root)
         self.hosts, self.old_hosts, self.statuses, self.numbers = [], [], [], itertools.count(2)
         self.facts = {"version": "1", "note": "note-1", "replicas": 2}  # as last seen
         self.releases, self.notes = [], {"note-1"}  # the versions and notes to which a rollback can lead; the values that the stored secret may have
@@ -171,7 +176,7 @@ class Site:
     def until(self, complaints, seconds):
         """Wait until complaints() returns none, by the clock that allows for a busy machine. Returns the last ones."""
         begin = time.time()
-        while (last := complaints()) and self.clock.between(begin, time.time()) < seconds:
+        while (last := complaints()) and self.clocks.work.between(begin, time.time()) < seconds:
             time.sleep(min(0.3 + (time.time() - begin) / 20, 2))
         return last
 

@@ -14,7 +14,7 @@ import drill_acts
 import drill_checker
 import drill_faults
 import drill_plan as plan
-from drill_site import Scene, Site, start_clock
+from drill_site import Scene, Site, start_clocks
 from first_year import world
 
 FIRST_STEP = plan.parse_step("backup")  # so that each restore has a backup
@@ -54,13 +54,13 @@ class Drill:
     """Lists of steps, one after the other. A cluster that is stuck gives way to a new one, which gets the rest of its list."""
 
     def __init__(self, outside, folder):
-        self.outside, self.folder, self.clock = outside, folder, start_clock()
+        self.outside, self.folder, self.clocks = outside, folder, start_clocks()
         self.seconds, self.findings, self.doubts = [], [], 0
 
     def run(self, label, steps):
         rest = collections.deque(enumerate(steps, 1))
         while rest:
-            with contextlib.closing(Site(self.outside, self.clock)) as site:
+            with contextlib.closing(Site(self.outside, self.clocks)) as site:
                 with self.transcript(label):
                     site.set_up(is_old=rest[0][1][0].name == "upgrade")
                     site.customers.wait_for_service()
@@ -91,7 +91,7 @@ class Drill:
         seconds = time.time() - scene.begin
         self.seconds += [seconds] if number else []
         self.doubts += len(doubts)
-        print(f"{'FAIL' if scene.findings else 'ok  '} {title} ({seconds:.0f} s, which count as {self.clock.between(scene.begin, time.time()):.0f})", flush=True)
+        print(f"{'FAIL' if scene.findings else 'ok  '} {title} ({seconds:.0f} s, which count as {self.clocks.work.between(scene.begin, time.time()):.0f})", flush=True)
         for text in doubts:
             print(f"     the machine was too busy to tell: {text}", flush=True)
         for rule, text in scene.findings:

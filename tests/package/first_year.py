@@ -80,7 +80,7 @@ def rent(*names, package=PACKAGE, disk=None):
         host, = new_hosts(name, disk=disk)
         host.copy(package, "muster.deb")
         host.write("/etc/resolv.conf", f"nameserver {VISITOR}\n")
-        host.write("/etc/docker/daemon.json", json.dumps({"insecure-registries": [REGISTRY]}))
+        host.write("/etc/docker/daemon.json", json.dumps({"insecure-registries": [f"http://{REGISTRY}"]}))  # BuildKit needs the scheme
         host.run("systemctl enable --now docker")
         enter(host, "apt install -y ./muster.deb zookeeper")
         return host

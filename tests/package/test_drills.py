@@ -58,18 +58,18 @@ class Restores(unittest.TestCase):
 
 
 class Statuses(unittest.TestCase):
-    def judge(self, placed, problems, outages=0, slowness=1):
+    def judge(self, placed, problems, slowness=1):
         clock = rules.Clock(0)
         for second in range(1, 100):
             clock.advance(second, slowness)
-        statuses = [rules.Status(second, second + 0.5, {"leader": {}, "problems": problems, "outages": outages}) for second in range(0, 99, 2)]
+        statuses = [rules.Status(second, second + 0.5, {"leader": {}, "problems": problems}) for second in range(0, 99, 2)]
         return "".join(text.splitlines()[0] for text in rules.judge_statuses(placed, statuses, [rules.Cause(0, "host2")], clock.between))
 
     def test_a_long_outage_must_be_named_with_its_cause(self):
         failing = orders(range(10, 35), 503)
         self.assertEqual(self.judge(failing, []), "the site fails, and the status does not say so")
-        self.assertEqual(self.judge(failing, ["/shop/web is down"], 1), "the site fails, and the status does not name the cause")
-        self.assertEqual(self.judge(failing, ["/shop/db is down, because host2 does not answer"], 1), "")
+        self.assertEqual(self.judge(failing, ["/shop/web is down"]), "the site fails, and the status does not name the cause")
+        self.assertEqual(self.judge(failing, ["/shop/db is down, because host2 does not answer"]), "")
         self.assertEqual(self.judge(orders(range(10, 24), 503), []), "")
 
     def test_one_gateway_counts_too(self):
