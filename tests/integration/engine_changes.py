@@ -20,20 +20,23 @@ class Relay:
     """Like systemd's docker.socket, it refuses no connection."""
 
     def __init__(self, path):
-        self.is_podman = False
+        self.is_podman = self.is_off = False
         self.listener = socket.create_server(str(path), family=socket.AF_UNIX)
         threading.Thread(target=self.accept, daemon=True).start()
 
     def accept(self):
         while True:
             client, engine = self.listener.accept()[0], socket.socket(socket.AF_UNIX)
+            if self.is_off:
+                client.close()
+                continue
             engine.connect(cluster.DOCKER_SOCKET)
             for ends in (client, engine), (engine, client):
                 threading.Thread(target=self.pump, args=ends, daemon=True).start()
 
     def pump(self, source, sink):
         with contextlib.suppress(OSError):
-            while data := source.recv(65536):
+            while (data := source.recv(65536)) and not self.is_off:
                 sink.sendall(data.replace(b"Server: Docker/", b"Server: Libpod/").replace(b'"Name":"Engine"', b'"Name":"Podman"') if self.is_podman else data)
         with contextlib.suppress(OSError):
             sink.shutdown(socket.SHUT_WR)
@@ -127,6 +130,17 @@ def a_host_that_cannot_pass_says_so_and_takes_no_tasks(c):
     remove(c, "late", "web", "peer")
 
 
+def a_silent_engine_is_a_problem_of_the_status(c, relay):
+    def is_named():
+        return "Docker engine does not answer" in muster(c, "status")[1]
+    start(c, "web")
+    relay.is_off = True
+    wait(is_named, "the status names the engine", every=0.5)
+    relay.is_off = False
+    wait(lambda: not is_named(), "the problem goes", every=0.5)
+    remove(c, "web")
+
+
 def podman_gets_no_containers_of_the_network(c, relay):
     relay.is_podman = True
     wait(lambda: "Podman" in str(c.get("/muster/network")["hosts"][0]["engine_obstacle"]), "the agent notices the other engine")
@@ -149,6 +163,7 @@ def the_engine_changes():
     with c:
         a_network_of_an_older_engine_serves_until_it_is_unused(c)
         a_host_that_cannot_pass_says_so_and_takes_no_tasks(c)
+        a_silent_engine_is_a_problem_of_the_status(c, relay)
         podman_gets_no_containers_of_the_network(c, relay)
 
 

@@ -170,6 +170,22 @@ static int query_master(const struct master *m, mu_row_cb cb, void *arg)
     return 1;
 }
 
+/* A host without an engine is no problem, unless it has tasks in Docker. */
+static const char *engine_trouble(const struct master_agent *a)
+{
+    if ((a->info.abilities & MU_LACKS_DOCKER) == 0) {
+        return NULL;
+    }
+    mu_list_each (const struct master_task, t, &a->tasks, on_agent) {
+        if (t->model->info->container.type == MU_CONTAINER_DOCKER &&
+            !mu_task_state_is_terminal(t->state)) {
+            return "its Docker engine does not answer, so its tasks in Docker may be "
+                   "down. Run 'systemctl restart docker' on that host";
+        }
+    }
+    return NULL;
+}
+
 /* Return a human-readable text about what the agent waits for, or NULL if it waits for
  * nothing. scratch is an empty buffer for the text. */
 static const char *agent_waits_for(const struct master *m,
@@ -201,7 +217,9 @@ static const char *agent_waits_for(const struct master *m,
                                        : "'muster node reboot' to reboot it";
         }
         master_drain_explain(m, a, scratch, named);
-        return scratch->len > 0 ? mu_buf_str(scratch) : a->trouble;
+        return scratch->len > 0     ? mu_buf_str(scratch)
+               : a->trouble != NULL ? a->trouble
+                                    : engine_trouble(a);
     case AGENT_UNREACHABLE:
         return "the agent to come back";
     case AGENT_ADMITTING:
