@@ -23,7 +23,7 @@ struct world {
 static int64_t wall_ms(const struct mu_host *h)
 {
     (void)h;
-    return 1000;
+    return MST_JUST_STARTED_MS; /* the tasks have started at 0 */
 }
 
 static int agents(const struct world *w, mu_row_cb cb, void *arg)
@@ -143,6 +143,22 @@ static void the_tasks_of_an_app_are_summed_up(void **state)
     mu_app_unref(w.app);
 }
 
+/* Otherwise a site that has recovered from its crashes would count as down. */
+static void a_task_that_has_lasted_has_not_just_started(void **state)
+{
+    struct world w;
+    struct plug_viewer v;
+    struct mst_cluster c;
+    (void)state;
+    begin(&w, &v);
+    read_cluster(&c, &v);
+    const struct mst_crowd *a = mst_index_find(&c.crowds, "/a");
+    assert_int_equal(a->running, 1);
+    assert_int_equal(a->just_started, 0);
+    mst_cluster_release(&c);
+    mu_app_unref(w.app);
+}
+
 static void the_usage_of_a_node_is_the_sum_of_its_tasks(void **state)
 {
     (void)state;
@@ -168,6 +184,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_tasks_of_an_app_are_summed_up),
+        cmocka_unit_test(a_task_that_has_lasted_has_not_just_started),
         cmocka_unit_test(the_usage_of_a_node_is_the_sum_of_its_tasks),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

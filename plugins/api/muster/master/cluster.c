@@ -508,7 +508,8 @@ bool mst_cluster_step(struct mst_cluster *c)
 
 void mst_cluster_init(struct mst_cluster *c, const struct plug_viewer *v)
 {
-    *c = (struct mst_cluster){.viewer = *v};
+    /* The passes need the time too, for the age of a task. */
+    *c = (struct mst_cluster){.viewer = *v, .now_ms = v->host->wall_ms(v->host)};
 }
 
 int mst_cluster_complete(struct mst_cluster *c)
