@@ -136,9 +136,14 @@ def a_silent_engine_is_a_problem_of_the_status(c, relay):
     start(c, "web")
     relay.is_off = True
     wait(is_named, "the status names the engine", every=0.5)
+    submit(c, "db")
+    c.accepted("POST", "/v2/apps", {"id": "/shop/site", "cmd": "exec sleep 100000", "cpus": 0.1, "mem": 32, "taskKillGracePeriodSeconds": 0, "dependencies": ["/shop/db"],
+                                    "portDefinitions": [{"name": "http"}], "expose": [{"host": "shop.example.org"}]})
+    wait(lambda: any(text.startswith("/shop/db is waiting: ") for text in c.get("/muster/status")["problems"]), "the status says why a site's database waits")
     relay.is_off = False
     wait(lambda: not is_named(), "the problem goes", every=0.5)
-    remove(c, "web")
+    c.wait_running("shop/db", 1)
+    remove(c, "site", "db", "web")
 
 
 def podman_gets_no_containers_of_the_network(c, relay):

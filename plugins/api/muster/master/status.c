@@ -251,14 +251,19 @@ static void on_app(void *arg, const void *row)
     const char *missed_host = status == MST_WAITING && facts.deployment == NULL
                                   ? host_to_blame(s->cluster, &facts, status)
                                   : NULL;
-    (void)mst_outages_judge(s->outages, s->cluster, &facts, missed_host);
+    const char *outage = mst_outages_judge(s->outages, s->cluster, &facts, missed_host);
     if (is_bad && s->findings != NULL) {
         app_finding(s, &facts, status, &why);
     } else if (is_bad) {
         add_name(&s->by_status[status], r->app->id);
         if (s->by_status[status].count <= NAMES_MAX) {
             mu_jw_string(&s->named_apps.w, r->app->id);
-            if (status == MST_FAILING && mst_symptom(&facts.symptoms) != NULL) {
+            /* The reason for the wait of a database is why its site fails. */
+            bool blocks_site =
+                status == MST_WAITING && outage == NULL && facts.row->running == 0 &&
+                mst_outages_site_of(s->outages, s->cluster, r->app->id) != NULL;
+            if (blocks_site ||
+                (status == MST_FAILING && mst_symptom(&facts.symptoms) != NULL)) {
                 app_finding(s, &facts, status, &why);
             }
         }

@@ -32,8 +32,8 @@ static void note_site(void *arg, const void *row)
     }
 }
 
-static const char *
-dependent_site(struct mst_outages *l, const struct mst_cluster *c, const char *id)
+const char *
+mst_outages_site_of(struct mst_outages *l, const struct mst_cluster *c, const char *id)
 {
     if (!l->has_read_sites) {
         l->has_read_sites = true;
@@ -120,7 +120,7 @@ const char *mst_outages_judge(struct mst_outages *l,
     if (kind == MST_NO_OUTAGE) {
         return NULL;
     }
-    o.dependent_site = dependent_site(l, c, f->row->app->id);
+    o.dependent_site = mst_outages_site_of(l, c, f->row->app->id);
     find_needed_app(c, &o);
     if (kind == MST_DATA_DOWN) {
         o.backup_ms = last_backup_ms(&c->viewer, &f->stranded);

@@ -44,6 +44,9 @@ size_t mst_outages_write(const struct mst_outages *l,
                          struct mu_jw *apps);
 /* Add a finding for each outage, and name the apps in the findings of their hosts. */
 void mst_outages_report(const struct mst_outages *l, struct mst_findings *out);
+/* Return the name of a site that depends on the app, or NULL. l owns it. */
+const char *
+mst_outages_site_of(struct mst_outages *l, const struct mst_cluster *c, const char *id);
 void mst_outages_release(struct mst_outages *l);
 
 #endif
