@@ -120,12 +120,15 @@ def check_orders(scene):
 
 def check_facts(scene):
     """Rule 3: what a command has promised is true after the step, and nothing else has changed."""
+    def complaints():
+        seen = facts_of(instances())
+        site.facts.update({fact: min(values) for fact, values in seen.items() if values})
+        return [f"the instances lack the {fact} that the commands have promised\nthey have {values}, and not one of {scene.allowed[fact]}"
+                for fact, values in seen.items() if len(values) != 1 or not values <= scene.allowed.get(fact, values)]
     site = scene.site
-    for fact, values in facts_of(instances()).items():
-        if len(values) == 1:
-            site.facts[fact], = values
-        if not values <= scene.allowed.get(fact, values):
-            scene.find(3, f"the {fact} is not what the commands have said\nit is {values}, and not one of {scene.allowed[fact]}")
+    # A stand-in may just be taking the place of an instance.
+    for text in site.until(complaints, TIDY_SECONDS):
+        scene.find(3, text)
     release = site.facts["version"], site.facts["note"]
     if scene.is_rolled_back and release in site.releases:
         del site.releases[site.releases.index(release) + 1:]
@@ -192,10 +195,10 @@ def check(scene):
     if any(order.status != 200 for order in site.customers.orders if order.end >= scene.begin) or not scene.is_alone() or scene.causes:
         site.disturbed = time.time()
     check_orders(scene)
-    check_facts(scene)
     if not site.old_hosts:
         check_calm(scene)
         check_leftovers(scene)
+    check_facts(scene)
     return doubts
 
 

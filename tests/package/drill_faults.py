@@ -1,5 +1,6 @@
 """What happens to the cluster of a drill. Each function brings its fault about, yields a pattern for the words that name it, and undoes it."""
 import contextlib
+import shutil
 import urllib.parse
 
 from machines import call
@@ -22,10 +23,13 @@ def partition(site, host):
 
 @contextlib.contextmanager
 def full_disk(site, host):
-    filler = host.folder / "filler"
-    call("sh", "-c", 'fallocate -l "$(($(df -B1 --output=avail "${0%/*}" | tail -n 1) * 98 / 100))" "$0"; cat /dev/zero >>"$0"; true', filler)
+    """The disk first shrinks, because writing gigabytes would take longer than the fault lasts."""
+    filler, before = host.folder / "filler", shutil.disk_usage(host.folder)
+    call("mount", "-o", f"remount,size={before.used + (50 << 20)}", host.folder)
+    call("sh", "-c", 'cat /dev/zero >"$0"; true', filler)
     yield rf"(?=.*{host})(?=.*(full|space))"
     filler.unlink()
+    call("mount", "-o", f"remount,size={before.total}", host.folder)
 
 
 def when_on(host, command):

@@ -91,7 +91,9 @@ class Drill:
         seconds = time.time() - scene.begin
         self.seconds += [seconds] if number else []
         self.doubts += len(doubts)
-        print(f"{'FAIL' if scene.findings else 'ok  '} {title} ({seconds:.0f} s, which count as {self.clocks.work.between(scene.begin, time.time()):.0f})", flush=True)
+        failed = sum(order.status != 200 for order in site.customers.orders if order.begin >= scene.begin)
+        slowness = seconds / max(self.clocks.work.between(scene.begin, time.time()), 1)
+        print(f"{'FAIL' if scene.findings else 'ok  '} {title} ({seconds:.0f} s, {failed} failed orders, machine {slowness:.1f} times slower)", flush=True)
         for text in doubts:
             print(f"     the machine was too busy to tell: {text}", flush=True)
         for rule, text in scene.findings:
