@@ -180,7 +180,7 @@ static const char *engine_trouble(const struct master_agent *a)
         if (t->model->info->container.type == MU_CONTAINER_DOCKER &&
             !mu_task_state_is_terminal(t->state)) {
             return "its Docker engine does not answer, so its tasks in Docker may be "
-                   "down. Run 'systemctl restart docker' on that host";
+                   "down. Start that engine, or restart it";
         }
     }
     return NULL;
