@@ -120,7 +120,7 @@ build_image(struct cli_session *s, const json_t *wish, const char *platform, jso
     return status;
 }
 
-/* `is_chosen`: the file has asked for this platform. */
+/* `is_chosen`: the file has asked for this platform, so the hosts may emulate it. */
 static int check_platform(struct cli_session *s,
                           const json_t *listing,
                           const char *tag,
@@ -139,14 +139,13 @@ static int check_platform(struct cli_session *s,
                  text);
         return CLI_DONE;
     }
-    if ((fit == CLI_FITS_NONE_KNOWN && is_chosen) || cli_has(&s->args, CLI_FORCE) ||
+    if (is_chosen || cli_has(&s->args, CLI_FORCE) ||
         strcmp(s->command->name, "diff") == 0) {
         cli_hint(s, "Warning: %s", text);
         return CLI_DONE;
     }
     cli_error(s, "%s", text);
-    cli_hint(s, "%s If some agents can run it as it is, add --force.",
-             is_chosen ? "Change or remove its 'platform'." : "Build it for that.");
+    cli_hint(s, "Build it for that. If some agents can run it as it is, add --force.");
     return CLI_FAILED;
 }
 

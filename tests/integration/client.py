@@ -136,11 +136,12 @@ def images_for_another_processor_change_nothing(site, root):
     (site.project / "Alien").write_text("FROM scratch\nCOPY word /\n")
     run(["docker", "build", "--platform=linux/s390x", "--tag=alien:1", "--file=Alien", "."], cwd=site.project)
     before = state()
-    for alien in service(build={"dockerfile": "Alien"}, platform="linux/s390x"), service(image="alien:1"):
-        site.write(web=service(build=".", environment={"CHANGED": "yes"}), alien=alien)
-        site.pipeline(root, "gitlab", 1, "is for linux/s390x, but the hosts run linux/")
+    site.write(web=service(build=".", environment={"CHANGED": "yes"}), alien=service(image="alien:1"))
+    site.pipeline(root, "gitlab", 1, "is for linux/s390x, but the hosts run linux/")
     check(state() == before and "alien" not in site.admin("app", "list").stdout, "nothing has changed")
     check("is for linux/s390x" in site.admin("diff", "-f", site.project / "compose.yaml", status=7).stderr, "diff only warns")
+    site.write(web=service(build="."), alien=service(build={"dockerfile": "Alien"}, platform="linux/s390x", scale=0))
+    site.pipeline(root, "gitlab", 0, "Warning: The image")  # hosts may emulate a platform that the file asks for
 
 
 def a_bare_runner_releases_with_a_token():
