@@ -139,7 +139,8 @@ def a_silent_engine_is_a_problem_of_the_status(c, relay):
     submit(c, "db")
     c.accepted("POST", "/v2/apps", {"id": "/shop/site", "cmd": "exec sleep 100000", "cpus": 0.1, "mem": 32, "taskKillGracePeriodSeconds": 0, "dependencies": ["/shop/db"],
                                     "portDefinitions": [{"name": "http"}], "expose": [{"host": "shop.example.org"}]})
-    wait(lambda: any(text.startswith("/shop/db is waiting: ") for text in c.get("/muster/status")["problems"]), "the status says why a site's database waits")
+    wait(lambda: any(text.startswith("/shop/db is waiting: ") and "(shop.example.org) depends" in text for text in c.get("/muster/status")["problems"]),
+         "the status says why a site's database waits")
     relay.is_off = False
     wait(lambda: not is_named(), "the problem goes", every=0.5)
     c.wait_running("shop/db", 1)

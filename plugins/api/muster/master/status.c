@@ -194,6 +194,20 @@ static void app_finding(struct summary *s,
             mu_buf_str(why));
 }
 
+/* The reason for the wait of a database is why its site fails. The site's requests may
+ * hang, and then no count shows that for a long time. */
+static void
+report_blocked_site(struct summary *s, const struct mst_app_facts *f, struct mu_buf *why)
+{
+    const char *site = f->row->running == 0
+                           ? mst_outages_site_of(s->outages, s->cluster, f->row->app->id)
+                           : NULL;
+    if (site != NULL) {
+        (void)mu_buf_printf(why, ". It is down, and the site %s depends on it", site);
+        app_finding(s, f, MST_WAITING, why);
+    }
+}
+
 static void add_name(struct trouble *t, const char *name)
 {
     if (t->count++ < NAMES_MAX) {
@@ -258,13 +272,10 @@ static void on_app(void *arg, const void *row)
         add_name(&s->by_status[status], r->app->id);
         if (s->by_status[status].count <= NAMES_MAX) {
             mu_jw_string(&s->named_apps.w, r->app->id);
-            /* The reason for the wait of a database is why its site fails. */
-            bool blocks_site =
-                status == MST_WAITING && outage == NULL && facts.row->running == 0 &&
-                mst_outages_site_of(s->outages, s->cluster, r->app->id) != NULL;
-            if (blocks_site ||
-                (status == MST_FAILING && mst_symptom(&facts.symptoms) != NULL)) {
+            if (status == MST_FAILING && mst_symptom(&facts.symptoms) != NULL) {
                 app_finding(s, &facts, status, &why);
+            } else if (status == MST_WAITING && outage == NULL) {
+                report_blocked_site(s, &facts, &why);
             }
         }
     }
