@@ -206,6 +206,23 @@ static void an_app_whose_dependency_is_unhealthy_starts_with_the_next_apply(void
     assert_non_null(task_with(w, "web"));
 }
 
+/* The release may fail before the unhealthy instance is excused, or after that. */
+static void an_unhealthy_dependency_is_never_called_failed(void **state)
+{
+    for (uint64_t delay_ms = 0; delay_ms < 1000; delay_ms += 250) {
+        w->auto_run = false;
+        APPLY(marked("/db", "db", MU_UNHEALTHY_KEEP),
+              after(service("/web", "web"), "/db", HEALTHY));
+        world_advance(w, delay_ms);
+        fake_update(w, task_with(w, "db"), MU_TASK_RUNNING);
+        probe("db", false);
+        assert_story(w, "/web", "web failed");
+        assert_string_not_equal(story_of(w, "/db").results, "db failed");
+        (void)close_world(state);
+        (void)open_world(state);
+    }
+}
+
 static void a_crash_of_a_new_app_lets_the_others_start(void **state)
 {
     (void)state;
@@ -418,6 +435,7 @@ int main(void)
         TEST(an_app_waits_for_just_what_it_names),
         TEST(a_plain_dependency_still_needs_health),
         TEST(an_app_whose_dependency_is_unhealthy_starts_with_the_next_apply),
+        TEST(an_unhealthy_dependency_is_never_called_failed),
         TEST(a_crash_of_a_new_app_lets_the_others_start),
         TEST(a_restart_passes_along_the_followers),
         TEST(only_failures_of_the_program_use_up_the_restarts),

@@ -21,7 +21,8 @@ static bool has_failed_instance(const struct sched_app *a)
         a->failure->version_ms == a->def->version_ms) {
         return true;
     }
-    if (a->def->checks.count == 0) {
+    /* With patience, failed checks are excused after a moment (health/excuses.h). */
+    if (a->def->checks.count == 0 || a->patience_ms != 0) {
         return false;
     }
     TASK_WALK(walk, a);
