@@ -100,7 +100,8 @@ foreach name, library : sanitizing ? {} : {'jansson': dep_jansson, 'yaml': dep_y
         message('There is no @0@, so each machine that runs the program muster needs that library.'.format(archive))
     endif
 endforeach
-client_link_args += '-Wl,--exclude-libs,ALL'
+# A sanitizer's runtime is an archive too, and libraries must find its malloc().
+client_link_args += sanitizing ? [] : ['-Wl,--exclude-libs,ALL']
 
 plugindir = get_option('prefix') / get_option('libdir') / 'muster' / 'plugins'
 libexecdir = get_option('prefix') / get_option('libexecdir') / 'muster'
