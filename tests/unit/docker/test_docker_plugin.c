@@ -292,6 +292,36 @@ static void a_container_starts_exits_and_is_removed(void **state)
     assert_int_equal(fake_pending(&x->host), 0);
 }
 
+static void recover_status_255(struct fixture *x, const char *events_of_engine)
+{
+    static const char ended[] =
+        INSPECTED("/var/lib/muster", "\"Running\":false,\"ExitCode\":255," STARTED);
+    be_ready(x);
+    recover_one(x, true);
+    fake_answer(fake_take(&x->host, BY_NAME), 200, ended);
+    fake_answer(fake_take(&x->host, "GET /v1.41/events?*"), 200, events_of_engine);
+    fake_answer(fake_take(&x->host, BY_NAME), 200, ended);
+    fake_turn(&x->host);
+    while (fake_find(&x->host, "GET " C "abc/logs?*") != NULL) {
+        fake_answer(fake_take(&x->host, "GET " C "abc/logs?*"), 200, "");
+        fake_turn(&x->host);
+    }
+}
+
+static void a_loss_of_power_is_no_crash(void **state)
+{
+    struct fixture *x = *state;
+    recover_status_255(x, "");
+    assert_non_null(strstr(x->how, "by a restart of the Docker engine"));
+}
+
+static void a_program_can_exit_with_255_while_its_agent_is_away(void **state)
+{
+    struct fixture *x = *state;
+    recover_status_255(x, "{\"Action\":\"die\"}");
+    assert_string_equal(x->how, "Container exited with status 255");
+}
+
 /* A launch before a crash has left a container with the same name. Docker reports the
  * clash with status 409, and podman with 500. */
 static void an_old_container_with_the_same_name_is_replaced(void **state)
@@ -822,6 +852,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_container_starts_exits_and_is_removed),
+        TEST(a_loss_of_power_is_no_crash),
+        TEST(a_program_can_exit_with_255_while_its_agent_is_away),
         TEST(an_old_container_with_the_same_name_is_replaced),
         TEST(a_launch_without_an_engine_names_the_socket_at_once),
         TEST(the_engine_counts_from_the_start_until_it_fails),

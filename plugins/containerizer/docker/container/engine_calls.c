@@ -94,8 +94,10 @@ static void on_events_seen(void *arg, const struct dkr_reply *reply)
 static bool look_at_events(struct dkr_container *c, const struct dkr_inspect *inspect)
 {
     const struct dkr_machine *m = &c->machine;
-    if (!m->may_finish || m->was_killed || m->is_destroying || c->has_seen_events ||
-        inspect->is_running || !inspect->was_started ||
+    /* After a loss of power, the engine gives this status to all containers that ran. */
+    bool may_be_made_up = inspect->exit_code == 255 && !m->has_wait_code;
+    if (!(m->may_finish || may_be_made_up) || m->was_killed || m->is_destroying ||
+        c->has_seen_events || inspect->is_running || !inspect->was_started ||
         (inspect->oom && inspect->exit_code != 0)) {
         return false;
     }
