@@ -170,7 +170,7 @@ static void resources_that_fit_only_on_different_hosts_are_named(void **state)
     mst_room_release(&room);
 }
 
-static void without_agents_the_reason_says_that_no_agent_is_connected(void **state)
+static void without_hosts_that_take_tasks_the_reason_says_why(void **state)
 {
     struct mst_room room = {0};
     struct mu_app *app = mu_app_create();
@@ -179,6 +179,11 @@ static void without_agents_the_reason_says_that_no_agent_is_connected(void **sta
     mu_buf_init(&out, 1000);
     assert_true(mst_room_explain(&room, app, &out));
     assert_string_equal(mu_buf_str(&out), "no agent that takes tasks is connected");
+    room.closed_host = "h1";
+    room.closed_why = "its disk is full";
+    mu_buf_clear(&out);
+    assert_true(mst_room_explain(&room, app, &out));
+    assert_string_equal(mu_buf_str(&out), "no host takes tasks (h1: its disk is full)");
     mu_buf_release(&out);
     mu_app_unref(app);
     mst_room_release(&room);
@@ -192,7 +197,7 @@ int main(void)
         cmocka_unit_test(numbers_have_at_most_two_decimals),
         cmocka_unit_test(the_missing_resource_is_named_with_the_best_host),
         cmocka_unit_test(resources_that_fit_only_on_different_hosts_are_named),
-        cmocka_unit_test(without_agents_the_reason_says_that_no_agent_is_connected),
+        cmocka_unit_test(without_hosts_that_take_tasks_the_reason_says_why),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

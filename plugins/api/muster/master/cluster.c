@@ -119,6 +119,9 @@ static void on_agent(void *arg, const void *row)
     /* An active agent that waits for something accepts no new tasks. */
     if (a->active && waiting_for == NULL) {
         mst_room_add(&c->room, a->hostname, a->total, a->used);
+    } else if (waiting_for != NULL && !is_away && c->room.closed_host == NULL) {
+        c->room.closed_host = n->host;
+        c->room.closed_why = keep(c, waiting_for);
     }
 }
 

@@ -131,6 +131,11 @@ bool mst_room_explain(struct mst_room *r, const struct mu_app *app, struct mu_bu
     if (r->is_unknown) {
         return false;
     }
+    if (r->count == 0 && r->closed_host != NULL) {
+        (void)mu_buf_printf(out, "no host takes tasks (%s: %s)", r->closed_host,
+                            r->closed_why);
+        return true;
+    }
     if (r->count == 0) {
         (void)mu_buf_puts(out, "no agent that takes tasks is connected");
         return true;

@@ -18,6 +18,8 @@ struct mst_room {
         is_unknown; /* this process has no view of the agents, as in `muster scheduler` */
     struct mst_room_host *v;
     size_t count, cap;
+    /* A connected host that accepts no tasks, and the reason. Borrowed. NULL: none. */
+    const char *closed_host, *closed_why;
     /* For each resource, the index of the host with the largest total amount, and the
      * index of the host with the largest free amount. */
     size_t largest[MST_ROOM_KINDS], freest[MST_ROOM_KINDS];
