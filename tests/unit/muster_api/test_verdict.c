@@ -393,6 +393,46 @@ static void an_outage_names_the_host_the_backup_and_the_way_on(void **state)
     }
 }
 
+static void a_failing_site_names_the_trouble_of_its_dependency(void **state)
+{
+    static const struct {
+        uint32_t running, sick, unchecked, away;
+        int64_t age_ms;
+        const char *end;
+    } cases[] = {
+        {1, 0, 0, 0, 60000, "a row. See 'muster app why /a' and 'muster app logs /a'"},
+        {2, 1, 0, 0, 60000, "a row. See 'muster app why /a' and 'muster app logs /a'"},
+        {1, 0, 0, 0, 5000, "on /db, which has just started. See 'muster app why /a'"},
+        {1, 0, 1, 0, 5000, "which has no healthy instance. See 'muster app why /db'"},
+        {2, 2, 0, 0, 60000, "which has no healthy instance. See 'muster app why /db'"},
+        {0, 0, 0, 0, 60000, "which has no running instance. See 'muster app why /db'"},
+        {0, 0, 0, 1, 60000, "It depends on /db, whose host h3 is away"},
+    };
+    (void)state;
+    struct world w;
+    healthy_world(&w);
+    w.facts.symptoms.streak = 10;
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        MU_AUTO_BUF(text, 4096);
+        const struct mst_crowd db = {.running = cases[i].running,
+                                     .sick.count = cases[i].sick,
+                                     .unchecked.count = cases[i].unchecked,
+                                     .away.count = cases[i].away,
+                                     .started_ms = NOW - cases[i].age_ms};
+        const struct mst_outage_facts o = {.app = &w.facts,
+                                           .need = mst_need_of(&w.row, &db, NOW),
+                                           .needed_app = "/db",
+                                           .needed_host = "h3"};
+        mst_put_outage(&o, &text);
+        assert_non_null(strstr(mu_buf_str(&text), cases[i].end));
+    }
+    assert_int_equal(mst_need_of(&w.row, NULL, NOW), MST_NEED_NOT_RUNNING);
+    w.row.ended = 1;
+    assert_int_equal(mst_need_of(&w.row, NULL, NOW), MST_NEED_MET);
+    mst_room_release(&w.room);
+    mu_app_unref(w.app);
+}
+
 static void an_app_with_stand_ins_runs(void **state)
 {
     struct world w;
@@ -456,6 +496,7 @@ int main(void)
         cmocka_unit_test(a_release_hides_no_streak_once_both_definitions_fail),
         cmocka_unit_test(a_site_whose_instances_all_crash_is_down_without_visitors),
         cmocka_unit_test(an_outage_names_the_host_the_backup_and_the_way_on),
+        cmocka_unit_test(a_failing_site_names_the_trouble_of_its_dependency),
         cmocka_unit_test(an_app_with_stand_ins_runs),
         cmocka_unit_test(a_streak_of_failures_ends_with_one_success_or_a_pause),
         cmocka_unit_test(symptoms_come_and_go_with_their_evidence),

@@ -42,15 +42,31 @@ mst_outages_site_of(struct mst_outages *l, const struct mst_cluster *c, const ch
     return mu_map_get(&l->sites, id);
 }
 
-/* Only visible apps have a crowd. */
+struct need_search {
+    const struct mst_cluster *c;
+    struct mst_outage_facts *o;
+    const char *id; /* outlives the row */
+};
+
+static void note_need(void *arg, const void *row)
+{
+    const struct need_search *s = arg;
+    const struct mst_crowd *crowd = mst_index_find(&s->c->crowds, s->id);
+    enum mst_need need = mst_need_of(row, crowd, s->c->now_ms);
+    if (need > s->o->need) {
+        s->o->need = need;
+        s->o->needed_app = s->id;
+        s->o->needed_host = crowd != NULL ? crowd->away.host : NULL;
+    }
+}
+
 static void find_needed_app(const struct mst_cluster *c, struct mst_outage_facts *o)
 {
     const struct mu_strings *needed = &o->app->row->app->dependencies;
-    for (size_t i = 0; i < needed->count && o->needed_app == NULL; i++) {
-        const struct mst_crowd *crowd = mst_index_find(&c->crowds, needed->v[i]);
-        if (crowd != NULL && crowd->running == 0 && crowd->away.count > 0) {
-            o->needed_app = crowd->app_id;
-            o->needed_host = crowd->away.host;
+    for (size_t i = 0; i < needed->count; i++) {
+        struct need_search s = {c, o, needed->v[i]};
+        if (plug_view(&c->viewer, MU_Q_APPS, s.id, note_need, &s) == 0) {
+            (void)plug_view(&c->viewer, MU_Q_PODS, s.id, note_need, &s);
         }
     }
 }

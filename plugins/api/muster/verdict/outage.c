@@ -6,6 +6,10 @@
 #include "apps/last_backup.h"
 #include "verdict/words.h"
 
+/* The hosts report requests every few seconds, and a program that has just started may
+ * need longer until it serves. */
+#define NEED_SETTLES_MS 30000
+
 /* Visitors know a name better than a port. */
 static const struct mu_exposed *public_entry(const struct mu_app *app)
 {
@@ -74,6 +78,23 @@ enum mst_outage mst_outage_of(const struct mst_outage_facts *o)
         return MST_DATA_DOWN;
     }
     return public_entry(o->app->row->app) != NULL ? MST_SITE_DOWN : MST_APP_DOWN;
+}
+
+enum mst_need
+mst_need_of(const struct mu_app_row *row, const struct mst_crowd *crowd, int64_t now_ms)
+{
+    if (crowd == NULL) {
+        bool needs_no_task = row->app->holds_only || row->ended > row->given_up;
+        return needs_no_task ? MST_NEED_MET : MST_NEED_NOT_RUNNING;
+    }
+    if (crowd->running == 0) {
+        return crowd->away.count > 0 ? MST_NEED_AWAY : MST_NEED_NOT_RUNNING;
+    }
+    if (crowd->sick.count + crowd->unchecked.count >= crowd->running) {
+        return MST_NEED_NOT_HEALTHY;
+    }
+    return now_ms - crowd->started_ms < NEED_SETTLES_MS ? MST_NEED_JUST_STARTED
+                                                        : MST_NEED_MET;
 }
 
 static void put_lost_host(const struct mst_outage_facts *o, struct mu_buf *out)
@@ -173,14 +194,23 @@ static void put_failed_requests(const struct mst_outage_facts *o, struct mu_buf 
         (void)mu_buf_printf(out, " is down: it fails all requests, %" PRIu64 " in a row",
                             o->app->symptoms.streak);
     }
-    if (o->needed_app != NULL) {
+    if (o->need == MST_NEED_AWAY) {
         (void)mu_buf_printf(out, ". It depends on %s, whose host %s is away",
                             o->needed_app, o->needed_host);
-    } else {
-        const char *id = o->app->row->app->id;
-        (void)mu_buf_printf(out, ". See 'muster app why %s' and 'muster app logs %s'", id,
-                            id);
+        return;
     }
+    static const char *const troubles[] = {
+        [MST_NEED_JUST_STARTED] = "has just started",
+        [MST_NEED_NOT_HEALTHY] = "has no healthy instance",
+        [MST_NEED_NOT_RUNNING] = "has no running instance"};
+    if (o->need != MST_NEED_MET) {
+        (void)mu_buf_printf(out, ". It depends on %s, which %s", o->needed_app,
+                            troubles[o->need]);
+    }
+    const char *id =
+        o->need > MST_NEED_JUST_STARTED ? o->needed_app : o->app->row->app->id;
+    (void)mu_buf_printf(out, ". See 'muster app why %s' and 'muster app logs %s'", id,
+                        id);
 }
 
 void mst_put_outage(const struct mst_outage_facts *o, struct mu_buf *out)

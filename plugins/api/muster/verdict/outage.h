@@ -16,6 +16,15 @@ enum mst_outage {
     MST_NO_OUTAGE
 };
 
+/* How a dependency may be failing an app. A later one explains more. */
+enum mst_need {
+    MST_NEED_MET,
+    MST_NEED_JUST_STARTED,
+    MST_NEED_NOT_HEALTHY,
+    MST_NEED_NOT_RUNNING,
+    MST_NEED_AWAY
+};
+
 struct mst_outage_facts {
     const struct mst_app_facts *app;
     /* A lost host without which the app finds no room. NULL: none. */
@@ -23,11 +32,17 @@ struct mst_outage_facts {
     /* A lost host, if no gateway serves the app. NULL: none. */
     const char *gateway_host;
     /* The other members are only for the sentence. */
-    int64_t backup_ms;                    /* of app->stranded, as in apps/last_backup.h */
-    const char *dependent_site;           /* NULL: none */
-    const char *needed_app, *needed_host; /* a dependency that is down; NULL: none */
+    int64_t backup_ms;          /* of app->stranded, as in apps/last_backup.h */
+    const char *dependent_site; /* NULL: none */
+    /* The dependency with the worst trouble. */
+    enum mst_need need;
+    const char *needed_app;
+    const char *needed_host; /* with MST_NEED_AWAY */
 };
 
+/* `crowd` has the tasks of the dependency `row`. NULL: there are none. */
+enum mst_need
+mst_need_of(const struct mu_app_row *row, const struct mst_crowd *crowd, int64_t now_ms);
 enum mst_outage mst_outage_of(const struct mst_outage_facts *o);
 /* Return the host that has taken the app down, or NULL. */
 const char *mst_outage_host(const struct mst_outage_facts *o);
