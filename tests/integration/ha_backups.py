@@ -105,7 +105,7 @@ def trials_guard_the_older_backups(c):
     check(instance(c)["trial"] == seen["trial"], "a trial of an older backup does not count")
     set_backup(c, method="command", cmd="cp data/rows data/dump; echo no such table; exit 3", path="data/dump")
     end(c, begin(c, "backup"), "no such table")
-    check(has_problem(c, "the last backup of /db has failed"), "the status names the failure")
+    check(has_problem(c, "the last backup of /db has failed ('muster volume backup /db' tries again)"), "the status names the failure, and the way on")
     wait(lambda: {"The trial restore of /db has failed.", "The backup of /db has failed."} <= {e["text"] for e in c.get("/muster/timeline?kind=backup")["entries"] if e["bad"]},
          "both failures are urgent notices")
     wait(lambda: any(e["text"].startswith("The trial restore's check db.") for e in c.get("/muster/timeline?kind=task")["entries"]), "a check does not look like the app")

@@ -8,7 +8,7 @@ import re
 import socket
 import time
 
-from drill_acts import Stuck, type_in
+from drill_acts import DATABASE, Stuck, backup, type_in
 import drill_rules as rules
 from drill_site import facts_of, instances
 
@@ -82,6 +82,9 @@ def check_calm(scene):
         status = site.status() or {"problems": ["the status fails"]}
         return news(site, rules.present_problems(status) + rules.stale_memories(status, time.time() - site.disturbed))
     site = scene.site
+    # A failed backup is a true problem until somebody repeats it.
+    if f"muster volume backup {DATABASE}" in dict(rules.remedies((site.status() or {}).get("problems", []))):
+        backup(scene, None)
     for text in site.until(complaints, CALM_SECONDS):
         site.known.add(kind_of(text))
         scene.find(2, f"all works, but a problem stays: {text}")

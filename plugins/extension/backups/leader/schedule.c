@@ -277,7 +277,9 @@ static void complain(void *arg, const struct bk_instance *i)
                             "Run 'muster backup target add %s URL'",
                             app, to, to);
     } else if (has_failed(i, LEDGER.last)) {
-        text = mu_xasprintf("the last backup of %s has failed", app);
+        text = mu_xasprintf(
+            "the last backup of %s has failed ('muster volume backup %s' tries again)",
+            app, app);
         quote = plug_get_text(last, OUTCOME.reason);
     } else if (i->is_overdue) {
         text = mu_xasprintf(
