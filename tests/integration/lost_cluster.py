@@ -18,9 +18,11 @@ from changing_masters import call
 from cluster import check, wait
 from ha_images import Image
 from howto import Page
+from volume_story import sftp_server
 
 KEYS = "# S3\r\nexport AWS_ACCESS_KEY_ID='the-key-id' \r\n \r\nAWS_SECRET_ACCESS_KEY=the-secret"
 NAME = "da,t[a*"
+PROGRAM = pathlib.Path(cluster.MUSTER).with_name("muster-volume")
 
 
 class Steps:
@@ -40,7 +42,7 @@ class Steps:
             (self.volume / "file").chmod(0)
         order = {"step": step, "dir": str(scratch), "directories": {NAME: str(self.volume)}, **order,
                  "repository": {"url": str(self.target), "name": "volumes/db.0", "password": "the-password", "origin": 1, **dict(repository)}}
-        said = subprocess.run([*prefix, pathlib.Path(cluster.MUSTER).with_name("muster-volume")], input=json.dumps(order), stdout=subprocess.PIPE, text=True, timeout=180,
+        said = subprocess.run([*prefix, PROGRAM], input=json.dumps(order), stdout=subprocess.PIPE, text=True, timeout=180,
                               env={**os.environ, "RESTIC_PASSWORD_COMMAND": "false"}, check=False).stdout
         last = json.loads(said.splitlines()[-1])
         check(fails in last.get("reason", "") if fails else last["ok"], f"{step}: {fails or 'ok'}", last)
@@ -127,6 +129,28 @@ def only_whole_snapshots_count_and_failures_have_reasons():
             refuser.shutdown()
 
 
+def a_stopped_step_leaves_no_lock():
+    """Another host could not tell that the lock is dead, and would wait for 30 minutes."""
+    with tempfile.TemporaryDirectory() as folder, sftp_server(pathlib.Path(folder, "sftp")):
+        s = Steps(pathlib.Path(folder))
+        repository = {"url": f"sftp://root@127.0.0.1:2222/{s.target}", "name": "volumes/db.0", "password": "the-password", "origin": 1,
+                      "login": (s.root / "sftp/backup-key").read_text()}
+        repository["hostKey"] = s.run("check", repository=repository)["hostKey"]
+        s.volume.mkdir()
+        with open(s.volume / "endless", "wb") as file:
+            file.truncate(1 << 40)
+        order = {"step": "upload", "dir": str(s.volume.parents[1]), "directories": {NAME: str(s.volume)}, "repository": repository}
+        with subprocess.Popen([PROGRAM], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as step:
+            step.stdin.write(json.dumps(order))
+            step.stdin.close()
+            try:
+                check(any("has saved" in line for line in step.stdout) and list((s.path / "locks").iterdir()), "restic works, and has a lock")
+            finally:
+                step.terminate()
+                step.stdout.read()
+        check(not list((s.path / "locks").iterdir()), "the lock is gone")
+
+
 def says(host, command, text, code=0):
     said = host.run(command, code=code)
     check(text in said and "the-secret" not in said, f"'{command}' says {text!r}", said)
@@ -204,4 +228,4 @@ if __name__ == "__main__":
     if os.geteuid() != 0:
         sys.exit(77)
     cluster.use_cheaper_programs()
-    cluster.main(only_whole_snapshots_count_and_failures_have_reasons, everything_comes_back_from_the_target)
+    cluster.main(only_whole_snapshots_count_and_failures_have_reasons, a_stopped_step_leaves_no_lock, everything_comes_back_from_the_target)

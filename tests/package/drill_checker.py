@@ -11,12 +11,14 @@ import time
 from drill_acts import DATABASE, Stuck, backup, type_in
 import drill_rules as rules
 from drill_site import facts_of, instances
+from first_year import WORLD
 
 # Seconds on a machine without other work. A crashed instance may wait a minute for its next start.
 RETURN_SECONDS, CALM_SECONDS, TIDY_SECONDS = 75, 30, 15
 PRIVATE_RANGE = ipaddress.ip_network("10.56.0.0/13")
 MORE_DESCRIPTORS = 25  # than at the first look: connections come and go
 IMAGES_OF_BUILDS = 12
+ABRUPT = {"power_cut", "partition", "crash", "silent_target"}
 
 
 def has_certificate(site, host, name):
@@ -76,6 +78,18 @@ def wait_for_return(scene):
         raise Stuck(f"the site does not return: {last[0]}\n{last}\nthe status says {problems}")
 
 
+def expire_locks(scene):
+    """As the manual says, an abrupt end of restic blocks its repository for 30 minutes. This lets them pass, and returns whether there was such a lock."""
+    ends = [scene.begin + part.end + 2 for part in scene.step if part.name in ABRUPT]
+    found = False
+    for lock in (WORLD / "sftp").glob("store-*/**/locks/*") if ends else ():
+        with contextlib.suppress(FileNotFoundError):  # its restic was alive
+            if lock.stat().st_mtime < max(ends):
+                lock.unlink()
+                found = True
+    return found
+
+
 def check_calm(scene):
     """The second half of rule 2."""
     def complaints():
@@ -83,7 +97,7 @@ def check_calm(scene):
         return news(site, rules.present_problems(status) + rules.stale_memories(status, time.time() - site.disturbed))
     site = scene.site
     # A failed backup is a true problem until somebody repeats it.
-    if f"muster volume backup {DATABASE}" in dict(rules.remedies((site.status() or {}).get("problems", []))):
+    if expire_locks(scene) or f"muster volume backup {DATABASE}" in dict(rules.remedies((site.status() or {}).get("problems", []))):
         backup(scene, None)
     for text in site.until(complaints, CALM_SECONDS):
         site.known.add(kind_of(text))

@@ -25,8 +25,13 @@ bool processes_read(int pid, struct process *out)
     for (size_t i = 4; i < MU_COUNT_OF(field); i++) {
         field[i] = plug_scan_u64(&at);
     }
-    *out = (struct process){pid,   (int)field[4],         (int)field[6],
-                            state, field[14] + field[15], field[22]};
+    *out = (struct process){.pid = pid,
+                            .parent = (int)field[4],
+                            .session = (int)field[6],
+                            .state = state,
+                            .is_ssh = strstr(text, " (ssh) ") != NULL,
+                            .cpu_ticks = field[14] + field[15],
+                            .start_ticks = field[22]};
     return true;
 }
 
@@ -49,13 +54,25 @@ struct process *processes_list(const char *dir, size_t *out_count)
     return all;
 }
 
+/* An interrupted restic needs its connection to remove its lock, and then closes it. */
+static bool is_connection_in_use(const struct process *p)
+{
+    struct process parent;
+    return p->is_ssh && processes_read(p->parent, &parent) &&
+           parent.session == p->session;
+}
+
 size_t processes_signal(int session, int signal_number)
 {
     size_t count, alive = 0;
     mu_auto_free struct process *all = processes_list("/proc", &count);
     for (size_t i = 0; i < count; i++) {
-        alive += all[i].session == session && all[i].pid != getpid() &&
-                 kill(all[i].pid, signal_number) == 0 && all[i].state != 'Z';
+        if (all[i].session != session || all[i].pid == getpid()) {
+            continue;
+        }
+        bool is_spared = signal_number == SIGINT && is_connection_in_use(&all[i]);
+        alive +=
+            kill(all[i].pid, is_spared ? 0 : signal_number) == 0 && all[i].state != 'Z';
     }
     return alive;
 }

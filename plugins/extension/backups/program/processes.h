@@ -9,6 +9,7 @@
 struct process {
     int pid, parent, session;
     char state;
+    bool is_ssh;
     uint64_t cpu_ticks, start_ticks;
 };
 
@@ -16,7 +17,8 @@ struct process {
 bool processes_read(int pid, struct process *out);
 /* dir is /proc, or /proc/PID/task for threads. The caller frees the array. */
 struct process *processes_list(const char *dir, size_t *out_count);
-/* Signal the processes of a session, except this one. Returns how many are alive. */
+/* Signal the processes of a session, except this one. SIGINT spares the ssh of a running
+ * program. Returns how many are alive. */
 size_t processes_signal(int session, int signal_number);
 
 #endif
