@@ -90,6 +90,19 @@ def a_rollback_takes_back_a_whole_release():
         has(jobs(c)["report"][0], "echo 2", "the job of the failed release goes back")
 
 
+def no_rollback_returns_to_a_release_that_was_taken_back():
+    with Cluster(docker="") as c:
+        r = Repository(c, "shop")
+        project(c)
+        for versions in ("1", "2", "bad"), ("worse",):
+            for version in versions:
+                apply(r, [app("web", version)])
+            act(c, "rollback")
+            has(c.app("shop/web")["env"], {"V": "2"}, "the last good release is back")
+        act(c, "rollback")
+        has(c.app("shop/web")["env"], {"V": "1"}, "the next rollback goes further back")
+
+
 def an_existing_group_stops_and_starts():
     with Cluster(["--no-projects"], docker="", two_processes=True) as c:
         r, apps = Repository(c, "shop"), [app("web", "2", instances=2), app("side")]
@@ -358,7 +371,7 @@ def a_command_that_dies_leaves_an_interrupted_release():
 
 if __name__ == "__main__":
     cluster.main(a_rollback_takes_back_a_whole_release, an_existing_group_stops_and_starts, a_removal_outlasts_its_leader_and_spares_a_lender,
-                 a_renamed_service_does_not_run_twice, a_stop_during_a_release_starts_no_older_version,
+                 no_rollback_returns_to_a_release_that_was_taken_back, a_renamed_service_does_not_run_twice, a_stop_during_a_release_starts_no_older_version,
                  a_forced_change_of_a_start_starts_no_older_version, pods_belong_to_a_project_and_its_neighbours_do_not,
                  *cluster.if_docker(a_deployer_runs_a_compose_project), *cluster.if_docker(old_jobs_keep_their_images_until_the_removal),
                  *cluster.if_docker(a_service_is_renamed_while_its_project_is_down), *cluster.if_docker(a_removal_loses_no_relative_path_unasked),

@@ -221,6 +221,23 @@ static int plan_way_back(const struct prj_project *j,
     return rc;
 }
 
+static bool ran_well(const struct prj_release *r)
+{
+    return !r->is_undone && (r->outcome == PRJ_SUCCEEDED || r->outcome == PRJ_UNKNOWN);
+}
+
+/* The release that first had the state of r. People have gone back from those in between.
+ * The target of a rollback can be a rollback too. */
+static uint32_t origin_of(const struct prj_book *b, const struct prj_release *r)
+{
+    uint32_t number = r->number;
+    while (r != NULL && r->restores != 0 && ran_well(r)) {
+        number = r->restores;
+        r = prj_book_numbered(b, number);
+    }
+    return number;
+}
+
 uint32_t prj_rollback_default(const struct prj_project *j)
 {
     const struct prj_release *r = prj_book_numbered(&j->book, j->book.last_number);
@@ -229,17 +246,14 @@ uint32_t prj_rollback_default(const struct prj_project *j)
         return r->restores;
     }
     while (r != NULL) {
-        bool is_good =
-            !r->is_undone && (r->outcome == PRJ_SUCCEEDED || r->outcome == PRJ_UNKNOWN);
         struct prj_plan plan = {0};
-        bool differs = is_good && (plan_way_back(j, r->number, &plan, NULL) < 0 ||
-                                   plan.apps.count + plan.jobs.count > 0);
+        bool differs = ran_well(r) && (plan_way_back(j, r->number, &plan, NULL) < 0 ||
+                                       plan.apps.count + plan.jobs.count > 0);
         prj_plan_release(&plan);
         if (differs) {
             return r->number;
         }
-        r = prj_book_numbered(
-            &j->book, (is_good && r->restores != 0 ? r->restores : r->number) - 1);
+        r = prj_book_numbered(&j->book, origin_of(&j->book, r) - 1);
     }
     return 0;
 }
