@@ -4,6 +4,7 @@ import json
 import os
 import re
 import signal
+import socket
 import time
 
 import cluster
@@ -102,6 +103,21 @@ def a_silent_host_is_told_by_its_effect():
         wait(lambda: c.get("/muster/apps/shop/db")["healthy"] == 1 and "/shop/db is down" not in problems(c), "the database is back", every=0.3)
 
 
+def a_site_that_hangs_is_down():
+    with shop(DB) as (c, _, _), contextlib.ExitStack() as visitors:
+        c.accepted("PUT", "/v2/apps/shop/web", {"cmd": FAILS.replace("500", "200")})
+        c.wait_quiet()
+        wait(lambda: [visit(c) for _ in range(10)] == [200] * 10, "the site answers")
+        server = int(next(iter(cluster.paths(c.dir, f"host2/**/{c.running('shop/web')[0]['id']}/runs/latest/nginx.pid"))).read_text())
+        os.kill(server, signal.SIGSTOP)
+        visitors.callback(os.kill, server, signal.SIGCONT)
+
+        def is_named():
+            visitors.enter_context(socket.create_connection(("127.0.0.1", c.public))).sendall(b"GET / HTTP/1.1\r\nHost: shop\r\n\r\n")
+            return re.match("/shop/web .* is down: it fails all requests", problems(c))
+        wait(is_named, "the status names the site long before the requests time out", 90, every=0.5)
+
+
 def lose_the_gateway(c):
     c.accepted("POST", "/v2/apps", {**WEB, "id": "/blog/web", "dependencies": [], "constraints": [["hostname", "IS", "127.0.0.1"]],
                                     "expose": [{"port": "http", "public": free_ports(1)[0]}]})
@@ -153,4 +169,4 @@ def the_commands_of_the_status_bring_the_data_back():
 
 if __name__ == "__main__":
     cluster.main(a_silent_host_is_told_by_its_effect, a_stalled_gateway_is_an_outage_but_is_not_removed,
-                 *cluster.if_long(the_commands_of_the_status_bring_the_data_back, a_given_pending_time_holds_and_a_new_leader_misses_the_gateway))
+                 *cluster.if_long(a_site_that_hangs_is_down, the_commands_of_the_status_bring_the_data_back, a_given_pending_time_holds_and_a_new_leader_misses_the_gateway))

@@ -159,7 +159,7 @@ static void show_server(struct bench *b, int host, int open, int answers, int ti
 }
 
 /* Each second, "two" gets two requests that stay open. After 13 seconds all time out. */
-static void requests_hang_only_if_other_instances_answer(void **state)
+static void requests_hang_if_other_instances_answer(void **state)
 {
     static const struct {
         int others, slow, uploads; /* each second */
@@ -192,6 +192,38 @@ static void requests_hang_only_if_other_instances_answer(void **state)
             show_server(b, 2, s * 2, s / 6 * rows[i].own, 0);
         }
         show_server(b, 2, 0, 2 * rows[i].own, 26);
+        assert_string_equal(mu_buf_str(&b->said), rows[i].said);
+    }
+}
+
+/* "two" gives some answers. Then no server answers, as behind a locked database. */
+static void requests_hang_if_a_prompt_instance_falls_silent(void **state)
+{
+    static const struct {
+        int answers, slow;
+        int open[5]; /* every five seconds */
+        const char *said;
+    } rows[] = {{20, 0, {4, 8, 12, 16, 20}, "0/20 8/8 4/4 4/4 "},
+                {20, 1, {4, 8, 12, 16, 20}, "0/20 8/8 4/4 4/4 "},
+                {20, 5, {4, 8, 12, 16, 20}, "0/20 "}, /* long polls */
+                {4, 0, {4, 8, 12, 16, 20}, "0/4 "},
+                {20, 0, {9, 30, 30, 30, 30}, "0/20 "}, /* a batch */
+                {20, 0, {1, 2, 3, 4, 4}, "0/20 "}};
+    struct bench *b = *state;
+    move(b, "two", "10.0.0.2", 0, SVC_UP);
+    b->m.counted = on_requests;
+    b->m.counted_arg = &b->said;
+    for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
+        hap_requests_reset(&b->m);
+        mu_buf_clear(&b->said);
+        mu_auto_free char *notes = plug_format(
+            "# table:\n0x2: key=b1/10.0.0.2:80/slow use=0 gpc0=%d\n", rows[i].slow);
+        hap_requests_take(&b->m, notes);
+        show_server(b, 2, 0, rows[i].answers, 0);
+        for (size_t k = 0; k < PLUG_COUNT_OF(rows[i].open); k++) {
+            b->m.now_ms += 5000;
+            show_server(b, 2, rows[i].open[k], rows[i].answers, 0);
+        }
         assert_string_equal(mu_buf_str(&b->said), rows[i].said);
     }
 }
@@ -405,7 +437,8 @@ int main(void)
         BENCH(new_servers_are_enabled_before_old_ones_are_disabled),
         BENCH(an_address_stays_while_any_instance_has_it),
         BENCH(only_proof_from_all_workers_ends_a_drain),
-        BENCH(requests_hang_only_if_other_instances_answer),
+        BENCH(requests_hang_if_other_instances_answer),
+        BENCH(requests_hang_if_a_prompt_instance_falls_silent),
         cmocka_unit_test(a_worker_of_haproxy_3_1_counts_only_when_it_answers),
         BENCH(a_failure_counts_once_however_often_eresp_rises),
         BENCH(a_wrong_or_missing_answer_is_an_error),

@@ -52,6 +52,8 @@ struct hap_server_tally {
     /* Open requests: from before the last answer, counted as bad, and the rest. */
     uint64_t older, hung, waiting;
     uint64_t silent_ms, prompt; /* the time and the pool's count when the wait began */
+    uint32_t arrivals;          /* looks during the wait that have found more requests */
+    uint32_t habit;             /* rises with prompt answers, and falls with slow ones */
     bool is_mixed; /* another instance has had the address since the last look */
 };
 

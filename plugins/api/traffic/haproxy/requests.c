@@ -21,7 +21,14 @@ enum request_column {
     COLUMN_COUNT
 };
 
-enum { HANG_MS = 10000, HANG_REQUESTS = 5 };
+enum {
+    HANG_MS = 10000,
+    HANG_REQUESTS = 5,
+    HANG_ARRIVALS = 3,
+    HABIT_MIN = 5,
+    HABIT_MAX = 20,
+    HABIT_LOSS = 9, /* for a slow answer, so nine of ten must be prompt */
+};
 
 static uint64_t smaller(uint64_t a, uint64_t b)
 {
@@ -119,9 +126,17 @@ static void report_count(const struct hap_model *m, struct svc_line line)
     }
 }
 
+static void note_habit(struct hap_server_tally *t, uint64_t prompt, uint64_t slow)
+{
+    uint64_t habit = t->habit + prompt;
+    (void)draw(&habit, slow * HABIT_LOSS);
+    t->habit = (uint32_t)smaller(habit, HABIT_MAX);
+}
+
 /* Returns how many more open requests hang. Their timeout would come long after a
- * canary's promotion. Long polls also wait, so the other servers must show that answers
- * are due. */
+ * canary's promotion, and after the visitors have left. Long polls and batches also wait,
+ * so something must show that answers are due: the other servers give them, or this one
+ * used to, and requests keep coming. */
 static uint64_t count_hung(const struct hap_model *m,
                            struct hap_server *s,
                            uint64_t open,
@@ -133,19 +148,25 @@ static uint64_t count_hung(const struct hap_model *m,
     t->older = draw(&open, has_answered ? open : t->older);
     (void)draw(&open, p->tally.uploads);
     uint64_t count = smaller(t->waiting, open), others = p->servers.count - 1;
+    t->arrivals += open > t->waiting;
     t->waiting = open;
-    if (has_answered || count + t->hung == 0 || others == 0) {
+    if (has_answered || count + t->hung == 0) {
         t->silent_ms = m->now_ms;
         t->prompt = p->tally.prompt;
+        t->arrivals = open > 0;
         return 0;
     }
-    count = smaller(count, (p->tally.prompt - t->prompt) / others);
+    uint64_t due =
+        others > 0 ? smaller(count, (p->tally.prompt - t->prompt) / others) : 0;
+    if (t->habit < HABIT_MIN || t->arrivals < HANG_ARRIVALS) {
+        count = due;
+    }
     uint64_t silence_ms = m->now_ms - t->silent_ms;
     if (silence_ms < HANG_MS || silence_ms < p->live_slow_ms ||
         count + t->hung < HANG_REQUESTS) {
         return 0;
     }
-    t->prompt += count * others;
+    t->prompt += due * others;
     t->waiting -= count;
     t->hung += count;
     return count;
@@ -200,6 +221,7 @@ static void count_server(const struct hap_model *m, struct hap_server *s, char *
     failed += count_broken(s, f, answers + failed, retried);
     uint64_t slow = draw(&t->slow, answers);
     s->pool->tally.prompt += answers - slow;
+    note_habit(t, answers - slow, slow);
     answers += draw(&t->upgrades, UINT64_MAX);
     bool has_answered = answers > 0;
 
