@@ -108,7 +108,7 @@ def a_site_that_hangs_is_down():
         c.accepted("PUT", "/v2/apps/shop/web", {"cmd": FAILS.replace("500", "200")})
         c.wait_quiet()
         wait(lambda: [visit(c) for _ in range(10)] == [200] * 10, "the site answers")
-        server = int(next(iter(cluster.paths(c.dir, f"host2/**/{c.running('shop/web')[0]['id']}/runs/latest/nginx.pid"))).read_text())
+        server, = set(cluster.processes_with(c.running("shop/web")[0]["id"])) & set(cluster.processes_with("nginx\0-e\0stderr"))
         os.kill(server, signal.SIGSTOP)
         visitors.callback(os.kill, server, signal.SIGCONT)
 
