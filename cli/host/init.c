@@ -19,6 +19,7 @@
 #include "cli/session.h"
 #include "join/as_owner.h"
 #include "join/authority.h"
+#include "join/header_limit.h"
 #include "join/join_tokens.h"
 #include "join/one_port.h"
 #include "join/roster_dir.h"
@@ -351,6 +352,10 @@ static int create(const struct cli_local *h, char **out_password, struct mu_erro
     status = status < 0 ? status
                         : secure_dir_configure(h->secure, h->config, true,
                                                is_usual ? NULL : master, err);
+    /* The sites of a cluster that ran without passwords may need the flag's default. */
+    if (status == 0 && !cli_local_had_master(h)) {
+        status = header_limit_propose(h->config, HEADER_LIMIT_OF_NEW_CLUSTERS, err);
+    }
     status = status < 0 ? status
                         : secure_dir_create(h->secure, (const char *const *)names.v,
                                             names.count, out_password, err);

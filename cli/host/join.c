@@ -37,6 +37,7 @@
 #include "cli/session.h"
 #include "join/as_owner.h"
 #include "join/authority.h"
+#include "join/header_limit.h"
 #include "join/join_tokens.h"
 #include "join/one_port.h"
 #include "join/roster_dir.h"
@@ -169,6 +170,24 @@ static int follow_limit(const struct join *j, const json_t *answer, struct mu_er
     return secure_dir_end_gateway(j->h->config, err);
 }
 
+/* Otherwise a request with large headers would pass only some of the gateways. */
+static int
+take_header_limit(const struct join *j, const json_t *answer, struct mu_error *err)
+{
+    const char *theirs = json_string_value(json_object_get(answer, HEADER_LIMIT_FLAG));
+    if (theirs == NULL) { /* an older master */
+        return 0;
+    }
+    mu_auto_free char *own = header_limit_read(j->h->config);
+    if (own != NULL && strcmp(own, theirs) != 0) {
+        cli_hint(j->h->s,
+                 "Warning: This host keeps the " HEADER_LIMIT_FLAG "=%s of its "
+                 "agent.conf, and the master's host has %s.",
+                 own, theirs[0] != '\0' ? theirs : "the default");
+    }
+    return theirs[0] != '\0' ? header_limit_propose(j->h->config, theirs, err) : 0;
+}
+
 /* The certificate and the tasks of the host stay as they are. */
 static int renew_credential(struct join *j, struct mu_error *err)
 {
@@ -228,6 +247,7 @@ static int use_token(struct join *j, struct mu_error *err)
     /* Write the flags before the files, for the reason given in init.c. */
     status = secure_dir_configure(h->secure, h->config, j->is_master, masters, err);
     status = status < 0 ? status : follow_limit(j, answer, err);
+    status = status < 0 ? status : take_header_limit(j, answer, err);
     status = status < 0 ? status : adopt(j, err);
     status = status < 0 ? status : secure_dir_import(h->secure, key, cert, files, err);
     if (status < 0 || !j->is_master) {

@@ -105,6 +105,21 @@ const char *cli_local_flag(const struct cli_local *h,
     return value != NULL && value[0] != '\0' ? value : otherwise;
 }
 
+bool cli_local_had_master(const struct cli_local *h)
+{
+    /* Read the flags anew, because a command without --start has not done so. */
+    struct cli_local fresh = {.s = h->s};
+    mu_auto_free char *start = path_of("/usr/lib/muster/start");
+    if (access(start, X_OK) == 0) {
+        cli_local_read_flags(&fresh, CLI_MASTER);
+    }
+    mu_auto_free char *usual = path_of("/var/lib/muster/master");
+    bool has_dir =
+        access(cli_local_flag(&fresh, CLI_MASTER, "work_dir", usual), F_OK) == 0;
+    cli_local_release(&fresh);
+    return has_dir || fresh.has_lacks;
+}
+
 static uint32_t
 port_of(const struct cli_local *h, enum cli_role role, const char *flag, uint32_t usual)
 {

@@ -42,6 +42,8 @@ const char *cli_local_flag(const struct cli_local *h,
                            enum cli_role role,
                            const char *name,
                            const char *otherwise);
+/* Has the master's service run on this host? */
+bool cli_local_had_master(const struct cli_local *h);
 uint32_t cli_local_port(const struct cli_local *h, enum cli_role role);
 /* The address in the role's flag `ip`, or `otherwise` if it listens on all addresses. */
 const char *

@@ -100,6 +100,7 @@ scripts = [
     ['ha_streams', 600, 'root zookeeper'],
     ['ha_tls', 600, 'root zookeeper'],
     ['ha_v0_drivers', 600, 'root zookeeper'],
+    ['header_limit', 300, 'root'],
     ['host_credentials', 600, 'root zookeeper'],
     ['host_credentials_older', 1200, 'root zookeeper long', {'script': 'host_credentials', 'args': ['hosts_change_over_by_themselves'], 'release': '4e893318'}],
     ['https_story', 600, 'root zookeeper debian_13'],

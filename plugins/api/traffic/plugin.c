@@ -64,7 +64,8 @@ static const struct mu_flag traffic_flags[] = {
      "Each connection from --gateway_trusted_proxies begins with the PROXY protocol."},
     {"gateway_header_limit", MU_FLAG_BYTES, MU_FLAG_GLOBAL_NAME, "64KB", "SIZE",
      "The gateway passes requests and answers with this many bytes of headers, from 8KB "
-     "to 256KB. A busy connection takes up to five times as much memory."},
+     "to 256KB. A busy connection takes up to five times as much memory. 'muster init' "
+     "gives a new cluster 16KB."},
     {"gateway_access_log", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "FILE",
      "Write a line of JSON for each request of the gateway to this file."},
     {"gateway_access_log_limit", MU_FLAG_BYTES, MU_FLAG_GLOBAL_NAME, "100MB", "SIZE",
@@ -226,6 +227,8 @@ static void warn_of_idle_flags(const struct traffic *t)
         bool has_effect =
             is_of_gateway ? t->settings.wants_gateway : t->settings.wants_names;
         has_effect |= t->settings.wants_gateway && strcmp(f->name, "private_port") == 0;
+        /* Each host of a cluster gets this one, and a master's host hands it on. */
+        has_effect |= strcmp(f->name, "gateway_header_limit") == 0;
         if (f->type != MU_FLAG_BOOL && !has_effect &&
             mu_flags_is_set(t->flags, f->name)) {
             t->host->log(t->host, MU_WARN, "a flag has no effect without another",

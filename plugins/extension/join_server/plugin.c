@@ -7,7 +7,8 @@
  *         fingerprint in its token (join_tokens.h). "one_port" is for new masters.
  *   POST  The request is {"token", "key": the host's public key}. The answer is
  *         {"certificate", "files": {NAME: TEXT}, "master": the value for the agent's
- *         flag --master, "is_master"}.
+ *         flag --master, "is_master", "gateway_header_limit": that of this host's
+ *         agent.conf, or ""}.
  *
  * In a managed cluster (roster_dir.h), GET also answers "managed": true, and POST takes a
  * "claim" (join_tokens.h). A POST with {"token", "check": true} leaves the token as it
@@ -25,6 +26,7 @@
 #include <muster/kind/extension.h>
 
 #include "base/alloc.h"
+#include "join/header_limit.h"
 #include "join/join_tokens.h"
 #include "join/one_port.h"
 #include "join/roster_dir.h"
@@ -96,9 +98,12 @@ static int sign(struct join_server *s,
     /* The ZooKeeper of a managed cluster is for masters only. Without a URL of ZooKeeper,
      * the host uses the address at which it has reached this master. */
     if (status == 0) {
-        *out = json_pack("{s:s, s:o, s:s, s:b}", "certificate", cert, "files", files,
+        mu_auto_free char *config_dir = mu_xasprintf("%s/..", s->dir);
+        mu_auto_free char *limit = header_limit_read(config_dir);
+        *out = json_pack("{s:s, s:o, s:s, s:b, s:s}", "certificate", cert, "files", files,
                          "master", roster_dir_is_managed(s->dir) ? "" : s->master,
-                         "is_master", who->is_master);
+                         "is_master", who->is_master, HEADER_LIMIT_FLAG,
+                         limit != NULL ? limit : "");
     }
     return status;
 }

@@ -1,22 +1,29 @@
 /* See own_answers.h. */
 #include "own_answers.h"
 
+#include <inttypes.h>
+
 #include "answers.h"
 #include "kit/alloc.h"
 #include "metrics.h"
+
+#define SEE_FLAG " The gateway's flag for that is --gateway_header_limit."
+/* Scanners send malformed requests all day. */
+#define WARNING_PAUSE_MS ((uint64_t)10 * 60 * 1000)
 
 static const struct {
     const char *name, *status, *text;
 } own_answers[HAP_REASONS] = {
     [HAP_BAD_REQUEST] =
         {"bad_request", "400",
-         "The request is not valid, or its headers or cookies are too large."},
+         "The request is not valid, or its headers or cookies are too large." SEE_FLAG},
     [HAP_SLOW_CLIENT] = {"slow_client", "408", "The request has not arrived in time."},
-    [HAP_INTERNAL_ERROR] = {"internal_error", "500",
-                            "The gateway has failed. The headers may be too large."},
+    [HAP_INTERNAL_ERROR] =
+        {"internal_error", "500",
+         "The gateway has failed. The headers may be too large." SEE_FLAG},
     [HAP_BAD_ANSWER] =
         {"bad_answer", "502",
-         "The app has given no valid answer, or its headers are too large."},
+         "The app has given no valid answer, or its headers are too large." SEE_FLAG},
     [HAP_NO_INSTANCE] = {"no_instance", "503", "No instance of the app is available."},
     [HAP_SLOW_ANSWER] = {"slow_answer", "504", "The app has not answered in time."},
     [HAP_UNCLEAR] = {"unclear_address", "400",
@@ -87,6 +94,25 @@ raise_counter(const struct mu_host *host, const char *name, uint64_t now, uint64
     *last = now;
 }
 
+/* HAProxy's own page cannot name the flag, and its counter does not tell the cause. */
+static void warn_of_bad_requests(struct hap_answer_counts *last,
+                                 const struct mu_host *host,
+                                 uint32_t header_bytes,
+                                 uint64_t count)
+{
+    uint64_t now_ms = host->now_ms(host), known = last->answers[HAP_BAD_REQUEST];
+    last->untold += count > known ? count - known : 0;
+    if (last->untold > 0 && now_ms >= last->next_warning_ms) {
+        host->log(host, MU_WARN,
+                  "the gateway has refused requests that were malformed or had too large "
+                  "headers",
+                  "count=%" PRIu64 " limit_bytes=%" PRIu32 " flag=--gateway_header_limit",
+                  last->untold, header_bytes);
+        last->untold = 0;
+        last->next_warning_ms = now_ms + WARNING_PAUSE_MS;
+    }
+}
+
 char *hap_frontend_commands(bool with_answers)
 {
     MU_AUTO_BUF(lines, 4096);
@@ -100,6 +126,7 @@ char *hap_frontend_commands(bool with_answers)
 
 void hap_count_answers(struct hap_answer_counts *last,
                        const struct mu_host *host,
+                       uint32_t header_bytes,
                        char *answers)
 {
     enum { REQUEST_ERRORS = 12, FIELDS };
@@ -124,6 +151,7 @@ void hap_count_answers(struct hap_answer_counts *last,
             sums[HAP_BAD_REQUEST] += hap_number(f[REQUEST_ERRORS]);
         }
     }
+    warn_of_bad_requests(last, host, header_bytes, sums[HAP_BAD_REQUEST]);
     for (size_t i = 0; i < HAP_REASONS; i++) {
         mu_auto_free char *name =
             plug_format("traffic/gateway/%s/answers_total", own_answers[i].name);

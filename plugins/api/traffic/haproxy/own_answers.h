@@ -43,10 +43,14 @@ char *hap_frontend_commands(bool with_answers);
 /* A worker's counters at the last look. */
 struct hap_answer_counts {
     uint64_t answers[HAP_REASONS], lost_lines;
+    uint64_t untold; /* bad requests since the last warning */
+    uint64_t next_warning_ms;
 };
-/* Take the worker's answers to those questions, if there are any. */
+/* Take the worker's answers to those questions, if there are any. A warning about bad
+ * requests names header_bytes. */
 void hap_count_answers(struct hap_answer_counts *last,
                        const struct mu_host *host,
+                       uint32_t header_bytes,
                        char *answers);
 
 #endif
