@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 import cluster
 import meter
 from https_kit import SHOP, HttpsHosts
-from services import ALIKE, BY_HAND, result_of, start_wrk
+from services import ALIKE, ALIKE_NAME, BY_HAND, result_of, start_wrk
 from services_kit import WEB
 
 NAMES = [SHOP, *(f"new{n}.example.org" for n in range(3))]
@@ -56,7 +56,7 @@ def failed_requests(table, c, quick):
               f"{rounds * len(NAMES)} renewals, {len(failovers)} failovers, {c.reloads() - reloads:.0f} reloads; half of the clients use keep-alive")
 
 
-def throughput(table, c, quick, peer, text):
+def throughput(table, c, quick, peer, text, goal):
     agent, config = c.agents[1], c.dir / "by-hand.cfg"
     config.write_text(text.replace(":8002", f":8002 ssl crt {c.dir}/{agent.name}/traffic/https/{SHOP} alpn h2,http/1.1") +
                       "".join(f"  server s{n} {t['host']}:{t['ports'][0]}\n" for n, t in enumerate(c.tasks("shop/web"))))
@@ -72,7 +72,7 @@ def throughput(table, c, quick, peer, text):
                     cluster.check(count > 0 and failures == 0, "all requests succeed", port, count, failures)
                     found.append(rate)
             bare, rate = map(statistics.median, rates.values())
-            table.row(f"HTTPS requests through a host name ({kind})", f"{rate:,.0f}/s, {100 * rate / bare:.0f} %", "> 90 %", f"{peer}: {bare:,.0f}/s")
+            table.row(f"HTTPS requests through a host name ({kind})", f"{rate:,.0f}/s, {100 * rate / bare:.0f} %", goal if kind == "keep-alive" else "> 90 %", f"{peer}: {bare:,.0f}/s")
     finally:
         by_hand.kill()
         by_hand.wait()
@@ -82,6 +82,6 @@ def run(table, quick):
     with HttpsHosts() as c:
         c.muster(*c.ca.enable)
         time_to_certificate(table, c)
-        throughput(table, c, quick, "by hand, with HAProxy's defaults", BY_HAND)
-        throughput(table, c, quick, "by hand, with 64 kB of headers and repeats", ALIKE)
+        throughput(table, c, quick, "by hand, with HAProxy's defaults", BY_HAND, "> 85 %")
+        throughput(table, c, quick, ALIKE_NAME, ALIKE, "> 100 %")
         failed_requests(table, c, quick)

@@ -1,6 +1,7 @@
 """Traffic through the gateways of three hosts, while instances come and go, and beside an HAProxy that is configured by hand."""
 import contextlib
 import http.client
+import os
 import re
 import signal
 import statistics
@@ -35,7 +36,10 @@ listen web
   bind :8002
   balance roundrobin
 """
-ALIKE = "global\n  tune.bufsize 73728\n" + BY_HAND + "  retry-on conn-failure empty-response\n"
+# The agents read this variable. `muster init` gives a new cluster 16KB, and older ones have 64KB.
+HEADER_LIMIT = os.environ.setdefault("MUSTER_GATEWAY_HEADER_LIMIT", "16KB")
+ALIKE = f"global\n  tune.bufsize {1024 * (int(HEADER_LIMIT.removesuffix('KB')) + 8)}\n{BY_HAND}  retry-on conn-failure empty-response\n"
+ALIKE_NAME = f"by hand, with {HEADER_LIMIT} of headers and repeats"
 
 
 def start_wrk(url, connections, seconds, *more):
@@ -100,7 +104,7 @@ def time_to_traffic(table, c, quick):
     table.row("an instance is healthy, until it has answered on all hosts", meter.middle(times), "< 100 ms")
 
 
-def throughput(table, c, rounds, kinds, peer="configured by hand", text=BY_HAND):
+def throughput(table, c, rounds, kinds, peer="configured by hand", text=BY_HAND, goal="> 85 %"):
     agent, config = c.agents[1], c.dir / "by-hand.cfg"
     config.write_text(text + "".join(f"  server s{n} {t['host']}:{t['ports'][0]}\n" for n, t in enumerate(c.tasks("shop/web"))))
     # The kernel shares the processors among sessions, and the gateway has its own.
@@ -115,7 +119,7 @@ def throughput(table, c, rounds, kinds, peer="configured by hand", text=BY_HAND)
             bare = statistics.median(rates[8002])
             for port, way in (8000, "a public port"), (80, "a host name"):
                 rate = statistics.median(rates[port])
-                table.row(f"requests through {way} ({kind})", f"{rate:,.0f}/s, {100 * rate / bare:.0f} %", "> 95 %" if kind == "keep-alive" else "> 90 %", f"{peer}: {bare:,.0f}/s")
+                table.row(f"requests through {way} ({kind})", f"{rate:,.0f}/s, {100 * rate / bare:.0f} %", goal if kind == "keep-alive" else "> 90 %", f"{peer}: {bare:,.0f}/s")
     finally:
         by_hand.kill()
         by_hand.wait()
@@ -132,8 +136,8 @@ def shop():
 
 def gateway(table, quick):
     with shop() as c:
-        throughput(table, c, 1 if quick else 3, ["keep-alive"])
-        throughput(table, c, 1 if quick else 3, ["keep-alive"], "by hand, with 64 kB of headers and repeats", ALIKE)
+        throughput(table, c, 1 if quick else 5, ["keep-alive"])
+        throughput(table, c, 1 if quick else 5, ["keep-alive"], ALIKE_NAME, ALIKE, "> 100 %")
 
 
 def run(table, quick):

@@ -194,8 +194,6 @@ class Proxy:
     def reload(self, folder):
         """Reload while no agent runs. An agent leaves up to two seconds between its reloads."""
         before = self.worker(folder)
-        with open(self.dir / folder / "haproxy.cfg", "a") as f:
-            f.write("global\n    httpclient.ssl.verify none\n")  # most of a reload's time goes into the host's CAs, for a client that nothing uses
 
         def master_waits():
             with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX) as s:

@@ -112,6 +112,15 @@ def large_headers_pass():
         check(said.count("set-cookie: ") == len(sent), "64 kB pass in both directions", version, said[:200])
 
 
+def no_proxy_loads_the_hosts_authorities(p):
+    for folder in ".", "gateway":
+        with socket.socket(socket.AF_UNIX) as s:
+            s.connect(f"/proc/{p.master(folder)}/cwd/admin.sock")
+            s.sendall(b"show ssl ca-file; show info\n")
+            said = s.makefile().read()
+        check("\nPid: " in said and "system-ca" not in said, "the CAs take no memory", folder, said[:200])
+
+
 def grpc_reaches_an_instance(p):
     server = grpc.server(ThreadPoolExecutor(2), [grpc.method_handlers_generic_handler("t.T", {
         "Echo": grpc.stream_stream_rpc_method_handler(lambda requests, _: requests),
@@ -155,6 +164,7 @@ def a_site_gets_what_expose_asks_for():
         only_allowed_networks_get_in(p)
         names_and_paths_are_changed(p, web)
         large_headers_pass()
+        no_proxy_loads_the_hosts_authorities(p)
         grpc_reaches_an_instance(p)
 
 

@@ -136,6 +136,8 @@ static void write_global(const struct hap_frame *f, struct mu_buf *out)
         "    close-spread-time infinite\n"
         "    expose-experimental-directives\n" /* for normalize-uri */
         "    ssl-default-bind-options ssl-min-ver TLSv1.2\n"
+        /* Nothing uses that client, for which HAProxy would load all CAs of the host. */
+        "    httpclient.ssl.verify none\n"
         ".if feature(LUA)\n    lua-load " HAP_SCRIPT "\n.endif\n",
         f->inputs, socket_prefix(f), f->connections_max, f->threads);
     if (f->uid != 0) {
@@ -240,7 +242,7 @@ static void write_strict_rules(struct mu_buf *out)
                            " { req.fhdr(upgrade) -m sub -i h2 http tls }\n");
 }
 
-/* These rules come before all routes, so no app can take their requests. */
+/* These rules overrule all routes, so no app can take their requests. */
 static void write_site_rules(const struct hap_frame *f, uint32_t role, struct mu_buf *out)
 {
     /* RFC 8555, section 8.3. A CDN may bring the CA's request over HTTPS. */
@@ -261,7 +263,6 @@ static void write_site_rules(const struct hap_frame *f, uint32_t role, struct mu
     if (f->console == NULL) {
         return;
     }
-    (void)mu_buf_printf(out, "    acl is_console " HOST " -m str -- %s\n", f->console);
     if (role == HAP_PLAIN) {
         /* A trusted proxy may have ended TLS. */
         static const char when[] = "is_console !{ var(txn.outer) -m str https }";
@@ -272,27 +273,34 @@ static void write_site_rules(const struct hap_frame *f, uint32_t role, struct mu
                             "%%[var(txn.port)]%%[pathq] code 308 if %s\n",
                             f->console, when);
     }
-    (void)mu_buf_puts(out, "    http-request set-var(txn.to) str(console) if is_console\n"
-                           ".if feature(LUA)\n    http-request lua.bridge if { "
-                           "var(txn.to) -m found } " IS_GAP "\n.endif\n"
-                           "    http-request allow if { var(txn.to) -m found }\n");
+    (void)mu_buf_puts(out,
+                      "    http-request set-var(txn.to) str(console) if is_console\n"
+                      ".if feature(LUA)\n"
+                      "    http-request lua.bridge if is_console " IS_GAP "\n.endif\n"
+                      "    http-request allow if is_console\n");
 }
 
 static void write_web_rules(const struct hap_frame *f, uint32_t role, struct mu_buf *out)
 {
     (void)mu_buf_puts(out, "    mode http\n");
-    hap_front_write_rules(f->edge.front, out);
-    write_site_rules(f, role, out);
-    /* Nearly all requests need none of the rules behind this one. */
-    mu_auto_free char *shortcut = plug_format(
-        "    http-request allow if { var(txn.to)%s,nbsrv gt 0 } %s || { stopping }\n",
+    if (f->console != NULL) {
+        (void)mu_buf_printf(out, "    acl is_console " HOST " -m str -- %s\n",
+                            f->console);
+    }
+    mu_auto_free char *is_usual = plug_format(
+        "{ var(txn.to)%s,nbsrv gt 0 } %s",
         role == HAP_TLS && f->edge.trusted == NULL ? ",field(1,:)" : "", IS_PLAIN);
     (void)mu_buf_puts(
         out, "    http-request set-var-fmt(txn.key) route:%[" HOST "]%[path]/\n"
              "    http-request set-var(txn.to) var(txn.key),map_beg(" HAP_MAP ")\n");
-    (void)mu_buf_puts(out, shortcut);
+    /* Nearly all requests need none of the rules behind this one. The gateway's own paths
+     * begin with a dot, so they are not plain. */
+    (void)mu_buf_printf(out, "    http-request allow if %s%s\n", is_usual,
+                        f->console != NULL ? " !is_console" : "");
+    hap_front_write_rules(f->edge.front, out);
+    write_site_rules(f, role, out);
     write_lookup(out, "txn.to", true, "path", "");
-    (void)mu_buf_puts(out, shortcut);
+    (void)mu_buf_printf(out, "    http-request allow if %s || { stopping }\n", is_usual);
     write_odd_path_rules(out);
     hap_write_refusal(out, HAP_NO_ROUTE, IS_UNKNOWN);
     write_strict_rules(out);
@@ -367,17 +375,15 @@ static void write_frontend(const struct hap_frame *f, uint32_t role, struct mu_b
     } else {
         write_web_rules(f, role, out);
     }
+    (void)mu_buf_puts(out,
+                      "    use_backend %[var(txn.to),field(1,:)] if !{ stopping }\n");
     if (role != HAP_INNER) {
-        (void)mu_buf_printf(
-            out,
-            "    use_backend %s.next.grpc if { stopping } { fc_http_major 2 }"
-            " { req.hdr(content-type) -m beg application/grpc }\n",
-            name);
+        (void)mu_buf_printf(out,
+                            "    use_backend %s.next.grpc if { fc_http_major 2 }"
+                            " { req.hdr(content-type) -m beg application/grpc }\n",
+                            name);
     }
-    (void)mu_buf_printf(out,
-                        "    use_backend %s.next if { stopping }\n"
-                        "    use_backend %%[var(txn.to),field(1,:)]\n",
-                        name);
+    (void)mu_buf_printf(out, "    use_backend %s.next\n", name);
     write_relays(role, out);
 }
 
@@ -409,6 +415,10 @@ write_http_defaults(const struct hap_frame *f, uint32_t kind, struct mu_buf *out
 {
     (void)mu_buf_printf(out, "defaults %s\n%s%s", hap_kind_names[kind], common_defaults,
                         http_defaults);
+    if (f->is_gateway) { /* the later ones are for the gateway's own answers, and pins */
+        (void)mu_buf_puts(out, "    http-after-response allow"
+                               " if { var(txn.took) -m found } !" HAP_HAS_PINS "\n");
+    }
     write_note_rules(out);
     /* An app may pass on what the gateway has told it, so inner requests keep theirs. */
     if (f->is_gateway) {
