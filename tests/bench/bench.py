@@ -22,7 +22,7 @@ LARGE = {"compose": "compose_builds", "volumes": "volume_times", "scale": "scale
          "gateway": "services.gateway", "job_turns": "jobs.turns", "idle": "native.idle_memory",
          "million_failover": "large_failover.with_a_million", "tunnel": "network.between_hosts", "watching": "watching", "https": "https",
          "tokens": "tokens", "waits": "waits", "shop": "waits.shop", "long_life": "long_life", "leaks": "long_life.with_short_lists",
-         "dead_host": "dead_host", "idle_agents": "idle_agents", "distant_target": "volume_times.distant_target",
+         "host_memory": "host_memory", "dead_host": "dead_host", "idle_agents": "idle_agents", "distant_target": "volume_times.distant_target",
          **{f"dead_host_{part}": f"dead_host.only_{part}" for part in ("cuts", "swarm", "upgrade", "saturated", "busy", "standby")}}
 SECOND_PARTS = {"services": ["large_table"], "network": ["network.between_hosts", "network.one_change"], "dead_host": ["dead_host.only_standby", "idle_agents"],
                 "volumes": ["volume_times.distant_target"]}  # they need a wrapper of their own

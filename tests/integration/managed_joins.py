@@ -1,6 +1,8 @@
 """`muster init --start`, the tokens and the joins, on hosts with a stand-in for systemd. Each command is also refused, interrupted and repeated."""
 import json
 import os
+import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -101,6 +103,14 @@ def an_open_cluster_becomes_managed(h1, h2):
     return work
 
 
+def zookeeper_is_small(host):
+    """Its script lets Java skip unknown options, which would hide a wrong name."""
+    process = pathlib.Path(f"/proc/{host.pid('muster-zookeeper')}")
+    options = [word for word in (process / "cmdline").read_text().split("\0") if word.startswith("-X") and "IgnoreUnrecognized" not in word]
+    host.run(f"java {' '.join(options)} -version")
+    check(re.search(r" r--p .*/classes\.jsa\n", (process / "maps").read_text()), "Java has not copied its archive of classes")
+
+
 def the_first_token_starts_zookeeper(h1):
     (h1.root / "usr/share/java").unlink()
     refused(h1, "muster master token host2 --address=10.78.0.99", "apt install zookeeper", "no address of this host")
@@ -109,6 +119,7 @@ def the_first_token_starts_zookeeper(h1):
     join = invite(h1, "master", "host2")
     master = h1.pid("muster-master")
     check(h1.pid("muster-zookeeper") != 0 and "--zk=" in h1.run(f"cat /proc/{master}/cmdline"), "the master runs on ZooKeeper")
+    zookeeper_is_small(h1)
     invite(h1, "master", "unused")
     check(h1.pid("muster-master") == master, "a later token restarts nothing")
     users = json.loads((h1.secure / "credentials.json").read_text())
@@ -200,6 +211,7 @@ def main():
         check("3 voting masters, and 1 may fail" in text, "the third master, invited by a standby, completes the cluster", text)
         wait(lambda: work_of(h3) == work, "commands work on a joined master, and no task has restarted")
         check(not any(map(has_port_8080, (h1, h2, h3))), "one command has freed port 8080, also on a later master")
+        check(not any("gateway_header_limit" in (host.config / "agent.conf").read_text() for host in (h1, h2, h3)), "a cluster from before init keeps its limit, also on later hosts")
         wait(lambda: len(keys) == 2 and h3.run("muster secret key export -").split() == keys, "the new master has the former key of the secrets too")
 
         site.destroy(h3)
