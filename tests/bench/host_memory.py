@@ -6,6 +6,7 @@ import collections
 import contextlib
 import os
 import pathlib
+import re
 import statistics
 import struct
 import sys
@@ -32,9 +33,9 @@ def processes(host):
     namespace = os.readlink(f"/proc/{host.init()}/ns/pid")
     for folder in pathlib.Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(*ENDED):
-            unit = (folder / "cgroup").read_text().rpartition("/system.slice/muster-")[2].partition(".service\n")
-            if unit[1] and "/" not in unit[0] and os.readlink(folder / "ns/pid") == namespace:
-                found[int(folder.name)] = PARTS.get((folder / "comm").read_text().strip(), unit[0])
+            unit = re.search(r"/muster-(master|agent|zookeeper|traffic)(\.service)?$", (folder / "cgroup").read_text(), re.M)
+            if unit and os.readlink(folder / "ns/pid") == namespace:
+                found[int(folder.name)] = PARTS.get((folder / "comm").read_text().strip(), unit[1])
     return found
 
 
