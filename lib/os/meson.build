@@ -8,7 +8,7 @@ foreach folder, names : {
     'credentials': ['credentials', 'digest', 'json_place'],
     'definitions': ['json/fault', 'json/number_texts'],
     'domain': ['ids', 'reservation', 'resource_value', 'resources', 'role', 'texts'],
-    'join': ['as_owner', 'authority', 'join_tokens', 'one_port', 'roster', 'roster_dir', 'secrets_key', 'secure_dir'],
+    'join': ['as_owner', 'authority', 'header_limit', 'join_tokens', 'one_port', 'roster', 'roster_dir', 'secrets_key', 'secure_dir'],
     'kit': ['files', 'program_call', 'tree'],
     'peers': ['older/words', 'tunnel'],
     'rights': ['settings'],

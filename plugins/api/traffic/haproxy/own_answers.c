@@ -126,7 +126,7 @@ char *hap_frontend_commands(bool with_answers)
 
 void hap_count_answers(struct hap_answer_counts *last,
                        const struct mu_host *host,
-                       uint32_t header_bytes,
+                       const struct hap_edge *edge,
                        char *answers)
 {
     enum { REQUEST_ERRORS = 12, FIELDS };
@@ -151,7 +151,7 @@ void hap_count_answers(struct hap_answer_counts *last,
             sums[HAP_BAD_REQUEST] += hap_number(f[REQUEST_ERRORS]);
         }
     }
-    warn_of_bad_requests(last, host, header_bytes, sums[HAP_BAD_REQUEST]);
+    warn_of_bad_requests(last, host, edge->header_bytes, sums[HAP_BAD_REQUEST]);
     for (size_t i = 0; i < HAP_REASONS; i++) {
         mu_auto_free char *name =
             plug_format("traffic/gateway/%s/answers_total", own_answers[i].name);

@@ -6,6 +6,8 @@
 #include <muster/buf.h>
 #include <muster/host.h>
 
+#include "edge.h"
+
 enum hap_reason {
     HAP_BAD_REQUEST,
     HAP_SLOW_CLIENT,
@@ -47,10 +49,10 @@ struct hap_answer_counts {
     uint64_t next_warning_ms;
 };
 /* Take the worker's answers to those questions, if there are any. A warning about bad
- * requests names header_bytes. */
+ * requests names the edge's limit for headers. */
 void hap_count_answers(struct hap_answer_counts *last,
                        const struct mu_host *host,
-                       uint32_t header_bytes,
+                       const struct hap_edge *edge,
                        char *answers);
 
 #endif

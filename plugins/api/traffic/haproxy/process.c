@@ -470,8 +470,7 @@ static bool take_answer(struct hap_process *h, char *answer)
         h->frontends_hash = first != NULL ? mu_hash64(0, first, strlen(first)) : 0;
         if (first != NULL) {
             count_clients(h, hap_count_open(first));
-            hap_count_answers(&h->own_answers, h->host, h->setup.frame.edge.header_bytes,
-                              answer);
+            hap_count_answers(&h->own_answers, h->host, &h->setup.frame.edge, answer);
         }
         return first != NULL;
     case STAGE_BACKENDS:
