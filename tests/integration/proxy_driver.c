@@ -2,7 +2,8 @@
  *
  *     proxy_driver HAPROXY DIR CERTIFICATES GROUPS inner|gateway|both GATEWAY_IP
  *
- * The variables EDGE_TRUSTED, EDGE_PROXY and EDGE_LOG stand for the gateway's flags.
+ * The variables EDGE_TRUSTED, EDGE_PROXY and EDGE_LOG stand for the gateway's flags, and
+ * EDGE_SMALL for a new cluster's limit for headers.
  * The lines of the table come on the input. A line with a number asks for a mark, and the
  * first end of a snapshot begins the work. The line "metrics" prints those, and "end"
  * ends HAProxy too. Each event is a line of the output. The file DIR/../keys/VERSION has
@@ -194,7 +195,8 @@ int main(int argc, char **argv)
     /* NOLINTBEGIN(concurrency-mt-unsafe): there is no other thread yet */
     const struct hap_edge edge = {.trusted = getenv("EDGE_TRUSTED"),
                                   .expects_proxy = getenv("EDGE_PROXY") != NULL,
-                                  .header_bytes = 65536,
+                                  .header_bytes =
+                                      getenv("EDGE_SMALL") != NULL ? 16384 : 65536,
                                   .log_path = getenv("EDGE_LOG"),
                                   .log_bytes = 65536};
     /* NOLINTEND(concurrency-mt-unsafe) */

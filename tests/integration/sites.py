@@ -168,6 +168,23 @@ def a_site_gets_what_expose_asks_for():
         grpc_reaches_an_instance(p)
 
 
+def a_small_limit_for_headers_names_its_flag():
+    def curl(version, url, cookies, *more):
+        words = [f"-HCookie: c{k}={'x' * 4000}" for k in range(cookies)]
+        return subprocess.run(["curl", "-sk", "--noproxy", "*", "-w", " %{http_code}", version, "-HHost: a.test", *words, *more, url], capture_output=True, text=True, timeout=60).stdout
+    p = gateway(*guarded(Server()), flags=["EDGE_SMALL=1"])
+    make_certificate("a.test", p.certificates / "a.crt", p.certificates / "a.key")
+    with p:
+        ways = ("--http1.1", "http://127.0.0.1:7080/"), ("--http2", "https://127.0.0.1:7443/")
+        for way in ways:
+            said = curl(*way, 4)
+            check(said.endswith(" 200"), "16 kB of cookies pass", way, said[-200:])
+            said = curl(*way, 5)
+            check(said.endswith(" 431") and "--gateway_header_limit" in said, "one more cookie is refused", way, said[-200:])
+        check(curl(*ways[0], 4, "-d", "x" * 5000).endswith(" 200"), "the body does not count")
+        wait(lambda: p.metric("gateway/large_headers/answers_total") == len(ways), "the refusals are counted", every=0.5)
+
+
 def the_log_is_json_and_has_a_limit(p, log):
     def logged():  # HAProxy may drop a line
         visit(STRANGER, "a.test", "/", "Bad header")
@@ -229,4 +246,4 @@ if __name__ == "__main__":
     if os.geteuid() != 0 or b"with-own-network" not in pathlib.Path("/proc/1/cmdline").read_bytes() or not HAPROXY:
         print("skipped: this test needs HAProxy, and a network namespace of its own")
         sys.exit(77)
-    cluster.main(a_site_gets_what_expose_asks_for, trusted_proxies_name_the_client_and_the_scheme, the_proxy_protocol_comes_in_and_goes_on)
+    cluster.main(a_site_gets_what_expose_asks_for, a_small_limit_for_headers_names_its_flag, trusted_proxies_name_the_client_and_the_scheme, the_proxy_protocol_comes_in_and_goes_on)

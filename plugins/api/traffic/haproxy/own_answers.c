@@ -31,6 +31,8 @@ static const struct {
     [HAP_NOT_ALLOWED] = {"not_allowed", "403", "Your network may not use this address."},
     [HAP_NO_ROUTE] = {"no_route", "404", "No app has this host name and path."},
     [HAP_TOO_MANY] = {"too_many", "429", "Your address has too many open requests."},
+    [HAP_LARGE_HEADERS] = {"large_headers", "431",
+                           "The headers or cookies are too large." SEE_FLAG},
     [HAP_REDIRECT] = {.name = "redirect"},
     [HAP_CHALLENGE] = {.name = "challenge"},
 };
@@ -100,7 +102,8 @@ static void warn_of_bad_requests(struct hap_answer_counts *last,
                                  uint32_t header_bytes,
                                  uint64_t count)
 {
-    uint64_t now_ms = host->now_ms(host), known = last->answers[HAP_BAD_REQUEST];
+    uint64_t now_ms = host->now_ms(host);
+    uint64_t known = last->answers[HAP_BAD_REQUEST] + last->answers[HAP_LARGE_HEADERS];
     last->untold += count > known ? count - known : 0;
     if (last->untold > 0 && now_ms >= last->next_warning_ms) {
         host->log(host, MU_WARN,
@@ -151,7 +154,8 @@ void hap_count_answers(struct hap_answer_counts *last,
             sums[HAP_BAD_REQUEST] += hap_number(f[REQUEST_ERRORS]);
         }
     }
-    warn_of_bad_requests(last, host, edge->header_bytes, sums[HAP_BAD_REQUEST]);
+    warn_of_bad_requests(last, host, edge->header_bytes,
+                         sums[HAP_BAD_REQUEST] + sums[HAP_LARGE_HEADERS]);
     for (size_t i = 0; i < HAP_REASONS; i++) {
         mu_auto_free char *name =
             plug_format("traffic/gateway/%s/answers_total", own_answers[i].name);

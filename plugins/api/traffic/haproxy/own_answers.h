@@ -20,6 +20,7 @@ enum hap_reason {
     HAP_NOT_ALLOWED,
     HAP_NO_ROUTE,
     HAP_TOO_MANY,
+    HAP_LARGE_HEADERS,
     HAP_REDIRECT,
     HAP_CHALLENGE,
     HAP_REASONS

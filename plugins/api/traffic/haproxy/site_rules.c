@@ -1,6 +1,8 @@
 /* See site_rules.h. */
 #include "site_rules.h"
 
+#include <inttypes.h>
+
 #include "kit/alloc.h"
 #include "own_answers.h"
 #include "pins.h"
@@ -164,12 +166,28 @@ void hap_write_web_site(const struct hap_edge *e, uint16_t https_port, struct mu
                    "{ var(txn.insecure) -m found } { var(txn.scheme) -m str http }");
 }
 
+/* HAProxy itself refuses only a head that overflows its buffer, which has some kB to
+ * spare. It then resets a stream of HTTP/2, and counts nothing. Cookies grow one by one,
+ * so a browser meets this rule first. The sites of older clusters, which have 8KB or
+ * 64KB, may rely on the spare bytes. */
+static void write_header_limit(uint32_t bytes, struct mu_buf *out)
+{
+    if (bytes >= 16 << 10 && bytes < 64 << 10) {
+        /* The first test is quick, but includes the body. */
+        mu_auto_free char *when =
+            plug_format("{ req.len gt %" PRIu32 " } { req.hdrs,length gt %" PRIu32 " }",
+                        bytes, bytes);
+        hap_write_refusal(out, HAP_LARGE_HEADERS, when);
+    }
+}
+
 /* Only a backend changes the request. An old worker must pass it on as it came. */
 void hap_write_departure(const struct hap_edge *e, struct mu_buf *out)
 {
     bool trusts = e->trusted != NULL;
     const char *when = trusts ? " if !" IS_TRUSTED : "";
     write_origin(e, IS_PUBLIC, out);
+    write_header_limit(e->header_bytes, out);
     (void)mu_buf_printf(out,
                         "    http-request del-header x-forwarded- -m beg%s\n"
                         "    http-request del-header forwarded%s\n"
