@@ -6,6 +6,8 @@
 #include <muster/buf.h>
 #include <muster/host.h>
 
+#include "edge.h"
+
 enum hap_reason {
     HAP_BAD_REQUEST,
     HAP_SLOW_CLIENT,
@@ -18,6 +20,7 @@ enum hap_reason {
     HAP_NOT_ALLOWED,
     HAP_NO_ROUTE,
     HAP_TOO_MANY,
+    HAP_LARGE_HEADERS,
     HAP_REDIRECT,
     HAP_CHALLENGE,
     HAP_REASONS
@@ -43,10 +46,14 @@ char *hap_frontend_commands(bool with_answers);
 /* A worker's counters at the last look. */
 struct hap_answer_counts {
     uint64_t answers[HAP_REASONS], lost_lines;
+    uint64_t untold; /* bad requests since the last warning */
+    uint64_t next_warning_ms;
 };
-/* Take the worker's answers to those questions, if there are any. */
+/* Take the worker's answers to those questions, if there are any. A warning about bad
+ * requests names the edge's limit for headers. */
 void hap_count_answers(struct hap_answer_counts *last,
                        const struct mu_host *host,
+                       const struct hap_edge *edge,
                        char *answers);
 
 #endif
