@@ -12,7 +12,7 @@ static bool is_plain(char c)
            c == '-' || c == '_' || c == '.';
 }
 
-static unsigned bucket_of(const char *key)
+unsigned zkr_bucket_of(const char *key)
 {
     /* This hash must never change, because the paths of the stored entries depend on
      * it. */
@@ -43,7 +43,8 @@ static char *write_key(const char *key, char *out)
 
 void zkr_entry_name(const char *key, char *out)
 {
-    (void)write_key(key, out + snprintf(out, ZKR_NAME_MAX, "/b%02x/", bucket_of(key)));
+    int len = snprintf(out, ZKR_NAME_MAX, "/b%02x/", zkr_bucket_of(key));
+    (void)write_key(key, out + len);
 }
 
 static int digit_of(char c)
@@ -187,6 +188,12 @@ int zkr_last_parse(const char *data, size_t len, uint64_t *out, struct mu_error 
     }
     *out = number;
     return 0;
+}
+
+uint64_t zkr_summary_parse(const char *data, size_t len, uint64_t number)
+{
+    uint64_t v[2] = {0, 0}; /* before the first batch, no bucket has entries */
+    return take_numbers(data, len, v, 2) && v[0] == number ? v[1] : ZKR_ALL_BUCKETS;
 }
 
 int zkr_series_parse(const char *data,

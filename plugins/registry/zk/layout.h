@@ -9,6 +9,11 @@
  *   that the previous batch has left.
  * - /b00 to /b3f are 64 buckets, so that each list of children fits into one answer of
  *   ZooKeeper.
+ * - The store's own node is the summary, "NUMBER BUCKETS". The bits of BUCKETS tell
+ *   which buckets have entries after the batch NUMBER, so that a new leader need not list
+ *   the others. That batch writes it. The summary counts only while this is the last
+ *   batch, because older versions do not write it, and neither does a batch that leaves
+ *   entries in all buckets.
  * - /b1c/<key> is an entry. Letters, digits, '-' and '_' of the key remain, and so does
  *   '.' unless it is the first byte. All other bytes become %XX.
  * - /chunks/<set>-N is one chunk of a value, or of a whole batch that is too big for one
@@ -29,6 +34,7 @@
 #include <muster/kind/registry.h>
 
 #define ZKR_BUCKETS 64u
+#define ZKR_ALL_BUCKETS UINT64_MAX /* a set of buckets has one bit for each */
 #define ZKR_CHUNK_BYTES (512u * 1024)
 #define ZKR_SET_MAX 64u
 #define ZKR_SERIES_MAX (1u << 30) /* the longest batch, in bytes */
@@ -36,6 +42,7 @@
  * escaped. */
 #define ZKR_NAME_MAX (MU_REGISTRY_KEY_MAX * 3 + 8)
 
+unsigned zkr_bucket_of(const char *key);
 /* Write the entry's path below the store's node, such as "/b1c/apps%2Fweb". out has
  * ZKR_NAME_MAX bytes. */
 void zkr_entry_name(const char *key, char *out);
@@ -75,6 +82,9 @@ int zkr_fence_parse(const char *data,
                     struct zkr_fence *out,
                     struct mu_error *err);
 int zkr_last_parse(const char *data, size_t len, uint64_t *out, struct mu_error *err);
+/* Return the buckets that may have entries after the batch `number`. These are all,
+ * unless `data` is the summary of that batch. */
+uint64_t zkr_summary_parse(const char *data, size_t len, uint64_t number);
 int zkr_series_parse(const char *data,
                      size_t len,
                      uint64_t *out_epoch,

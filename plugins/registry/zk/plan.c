@@ -63,6 +63,7 @@ struct zkr_entry *zkr_entries_put(struct zkr_entries *e, const char *key)
         if (tsearch(entry, &e->root, compare) == NULL) {
             abort(); /* out of memory */
         }
+        e->in_bucket[zkr_bucket_of(key)]++;
     }
     return entry;
 }
@@ -79,6 +80,7 @@ void zkr_entries_remove(struct zkr_entries *e, const char *key)
 {
     struct zkr_entry *entry = zkr_entries_get(e, key);
     if (entry != NULL) {
+        e->in_bucket[zkr_bucket_of(key)]--;
         (void)tdelete(entry, &e->root, compare);
         destroy(entry);
     }
@@ -96,7 +98,16 @@ bool zkr_entries_remove_any(struct zkr_entries *e)
 void zkr_entries_release(struct zkr_entries *e)
 {
     tdestroy(e->root, destroy);
-    e->root = NULL;
+    *e = (struct zkr_entries){0};
+}
+
+uint64_t zkr_entries_buckets(const struct zkr_entries *e)
+{
+    uint64_t buckets = 0;
+    for (unsigned i = 0; i < ZKR_BUCKETS; i++) {
+        buckets |= (uint64_t)(e->in_bucket[i] > 0) << i;
+    }
+    return buckets;
 }
 
 /* ---- sizes ---- */
@@ -125,9 +136,10 @@ static size_t cost_of(const struct mu_registry_op *op,
     return bytes + ZKR_SET_MAX + 32 + zkr_chunks_of(op->value_len) * one * 2;
 }
 
-static size_t frame_cost(size_t root_len) /* of the operations for fence and last */
+/* The cost of the operations for fence, last and the summary. */
+static size_t frame_cost(size_t root_len)
 {
-    return 2 * (OP_BYTES + root_len);
+    return 3 * (OP_BYTES + root_len);
 }
 
 static int too_many(size_t count, struct mu_error *err)

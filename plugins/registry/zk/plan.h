@@ -20,6 +20,7 @@ struct zkr_entry {
 };
 struct zkr_entries {
     void *root;
+    uint32_t in_bucket[ZKR_BUCKETS]; /* how many entries each has */
 };
 
 struct zkr_entry *zkr_entries_get(const struct zkr_entries *e, const char *key);
@@ -31,6 +32,8 @@ void zkr_entries_remove(struct zkr_entries *e, const char *key);
 /* Remove any one entry. Return false if there is none. */
 bool zkr_entries_remove_any(struct zkr_entries *e);
 void zkr_entries_release(struct zkr_entries *e);
+/* Return the set of the buckets that have entries. */
+uint64_t zkr_entries_buckets(const struct zkr_entries *e);
 
 /* The indexes of the first operations of a plan. writer.c fills in the versions of the
  * first two operations, and the number of the batch. The batch's own operations begin at

@@ -177,6 +177,25 @@ static void add_entry(struct mu_registry_store *s, const char *key, unsigned buc
 
 static void list_more(struct mu_registry_store *s, size_t names_per_bucket);
 
+/* Remove the lowest bucket from a set that is not empty. */
+static unsigned take_bucket(uint64_t *buckets)
+{
+    unsigned bucket = (unsigned)__builtin_ctzll(*buckets);
+    *buckets &= *buckets - 1;
+    return bucket;
+}
+
+/* This request must be the last one, because its answer starts the reading of the
+ * entries. */
+static void list_chunks(struct mu_registry_store *s)
+{
+    char path[ZKR_PATH_MAX];
+    zkr_store_path(s, "/chunks", path);
+    s->reading->waiting++;
+    zks_children(s->session, path, false, zkr_on_answer,
+                 zkr_ask(s, on_chunks_listed, NULL));
+}
+
 static void
 on_bucket_listed(struct mu_registry_store *s, void *subject, const struct zks_answer *a)
 {
@@ -184,7 +203,7 @@ on_bucket_listed(struct mu_registry_store *s, void *subject, const struct zks_an
     if (!take_answer(s, a->rc)) {
         return;
     }
-    unsigned bucket = s->reading->listed++; /* the answers come in order */
+    unsigned bucket = take_bucket(&s->reading->unlisted); /* the answers come in order */
     for (size_t i = 0; i < a->child_count; i++) {
         char key[MU_REGISTRY_KEY_MAX + 1];
         if (zkr_key_parse(a->children[i], key)) {
@@ -201,18 +220,13 @@ static void list_more(struct mu_registry_store *s, size_t names_per_bucket)
 {
     struct zkr_reading *r = s->reading;
     char path[ZKR_PATH_MAX];
-    while (r->asked < ZKR_BUCKETS && r->waiting * names_per_bucket < NAMES_MAX) {
-        (void)snprintf(path, sizeof(path), "%s/b%02x", s->root, r->asked++);
+    while (r->unasked != 0 && r->waiting * names_per_bucket < NAMES_MAX) {
+        (void)snprintf(path, sizeof(path), "%s/b%02x", s->root, take_bucket(&r->unasked));
         r->waiting++;
         zks_children(s->session, path, false, zkr_on_answer,
                      zkr_ask(s, on_bucket_listed, NULL));
-        /* This request must be the last one, because its answer starts the reading of the
-         * entries. */
-        if (r->asked == ZKR_BUCKETS) {
-            zkr_store_path(s, "/chunks", path);
-            r->waiting++;
-            zks_children(s->session, path, false, zkr_on_answer,
-                         zkr_ask(s, on_chunks_listed, NULL));
+        if (r->unasked == 0) {
+            list_chunks(s);
         }
     }
 }
@@ -220,6 +234,7 @@ static void list_more(struct mu_registry_store *s, size_t names_per_bucket)
 void zkr_reading_begin(struct mu_registry_store *s,
                        struct zkr_reading *r,
                        const struct zkr_ref *series,
+                       uint64_t buckets,
                        void (*done)(struct mu_registry_store *s, int rc))
 {
     zkr_reading_release(r);
@@ -227,5 +242,11 @@ void zkr_reading_begin(struct mu_registry_store *s,
     s->reading = r;
     r->series.ref = *series;
     r->done = done;
-    list_more(s, NAMES_MAX);
+    r->unasked = r->unlisted = buckets;
+    if (buckets == 0) {
+        list_chunks(s);
+    } else {
+        /* While some buckets are empty, the others have only a few entries. */
+        list_more(s, buckets == ZKR_ALL_BUCKETS ? NAMES_MAX : 1);
+    }
 }

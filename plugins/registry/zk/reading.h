@@ -13,9 +13,9 @@ struct zkr_item { /* a chunk to read */
 
 struct zkr_reading { /* a zeroed struct is empty */
     void (*done)(struct mu_registry_store *s, int rc);
-    size_t waiting;           /* the number of outstanding answers */
-    unsigned asked, listed;   /* buckets */
-    struct zkr_entry *unread; /* the next entry to ask for; NULL: none is left */
+    size_t waiting;             /* the number of outstanding answers */
+    uint64_t unasked, unlisted; /* sets of buckets */
+    struct zkr_entry *unread;   /* the next entry to ask for; NULL: none is left */
     struct zkr_item **items;
     size_t count, capacity, next;
     /* The data of an unfinished series. If series.ref.count is 0, there is none. */
@@ -28,12 +28,13 @@ struct zkr_reading { /* a zeroed struct is empty */
     char *damage;
 };
 
-/* Call done(s, ZOK) when everything is read, or done(s, rc) when a request has failed.
- * After a failure, `done` must begin a new round (store.h), so that the outstanding
- * answers are ignored. */
+/* List only these `buckets`. Call done(s, ZOK) when everything is read, or done(s, rc)
+ * when a request has failed. After a failure, `done` must begin a new round (store.h), so
+ * that the outstanding answers are ignored. */
 void zkr_reading_begin(struct mu_registry_store *s,
                        struct zkr_reading *r,
                        const struct zkr_ref *series,
+                       uint64_t buckets,
                        void (*done)(struct mu_registry_store *s, int rc));
 /* Leaves an empty struct. */
 void zkr_reading_release(struct zkr_reading *r);

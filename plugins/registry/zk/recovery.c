@@ -32,6 +32,7 @@ struct zkr_recovery {
     size_t making; /* nodes that are being created */
     /* How many times ZooKeeper has refused a request. */
     unsigned refused;
+    int64_t last_zxid; /* ZooKeeper's number of the change that wrote the node `last` */
     struct zkr_reading reading;
     /* A series that its writer has not finished. If series.count is 0, there is none. */
     struct zkr_ref series;
@@ -253,6 +254,22 @@ static void on_all_read(struct mu_registry_store *s, int rc)
 /* ---- taking over ---- */
 
 static void
+on_summary(struct mu_registry_store *s, void *subject, const struct zks_answer *a)
+{
+    (void)subject;
+    struct zkr_recovery *r = s->recovery;
+    if (!check_answer(s, a->rc)) {
+        return;
+    }
+    /* The numbers may agree by chance if somebody has copied or replaced nodes. So the
+     * same request must have written both nodes. */
+    uint64_t buckets = s->number == 0 || a->stat.mzxid == r->last_zxid
+                           ? zkr_summary_parse(a->data, a->len, s->number)
+                           : ZKR_ALL_BUCKETS;
+    zkr_reading_begin(s, &r->reading, &r->series, buckets, on_all_read);
+}
+
+static void
 on_number(struct mu_registry_store *s, void *subject, const struct zks_answer *a)
 {
     (void)subject;
@@ -265,7 +282,7 @@ on_number(struct mu_registry_store *s, void *subject, const struct zks_answer *a
         return;
     }
     s->version = a->stat.version;
-    zkr_reading_begin(s, &s->recovery->reading, &s->recovery->series, on_all_read);
+    s->recovery->last_zxid = a->stat.mzxid;
 }
 
 /* The store is ours. version is the version of the fence that we have written. */
@@ -273,6 +290,7 @@ static void taken(struct mu_registry_store *s, int32_t version)
 {
     s->fence = version;
     zkr_get(s, "/last", on_number);
+    zkr_get(s, "", on_summary);
 }
 
 static void

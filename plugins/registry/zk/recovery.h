@@ -4,8 +4,8 @@
  *    again.
  * 2. Take the store: write our epoch to the fence, and expect the version that was
  *    read. If another master was quicker, go to step 1.
- * 3. Read the number of the last batch.
- * 4. List the buckets and the chunks (reading.h).
+ * 3. Read the number of the last batch, and the summary.
+ * 4. List the buckets that may have entries, and the chunks (reading.h).
  * 5. Read all entries and their chunks, a limited number at a time.
  * 6. Read the fence again. If it is not ours any more, go to step 1.
  * 7. Open the store. The core then reads the entries from memory, with `next`.

@@ -28,6 +28,7 @@ struct zkr_batch {
     struct zkr_batch *next;
     struct zkr_plan plan;
     uint64_t number;
+    uint64_t buckets; /* that have entries after this batch */
     /* The answer to an earlier copy was lost: that copy may still be applied. */
     bool was_lost;
     mu_registry_done_cb cb;
@@ -114,6 +115,11 @@ static void break_down(struct mu_registry_store *s)
     zkr_store_new_round(s);
     s->host->log(s->host, MU_ERROR, "the registry cannot be written", "store=%s error=%s",
                  s->name, s->broken);
+    /* Another client may have put an entry into a bucket that the summary calls empty.
+     * So make the next recovery list all buckets. This is harmless for a later writer. */
+    const struct zks_op spoil = {
+        .kind = ZKS_OP_SET, .path = s->root, .data = "-", .len = 1, .version = -1};
+    zks_multi(s->session, &spoil, 1, zkr_on_answer, zkr_ask(s, NULL, NULL));
     answer_over(s);
 }
 
@@ -216,7 +222,7 @@ on_chunk_written(struct mu_registry_store *s, void *subject, const struct zks_an
 /* Send the chunks of the batch, and then its multi-operation. */
 static void send_batch(struct mu_registry_store *s, struct zkr_batch *b)
 {
-    char number[24];
+    char number[24], summary[48];
     (void)snprintf(number, sizeof(number), "%" PRIu64, b->number);
     /* ZooKeeper handles the requests of a session in their order. So the chunks exist
      * when the multi-operation checks them. */
@@ -225,7 +231,7 @@ static void send_batch(struct mu_registry_store *s, struct zkr_batch *b)
         zks_create(s->session, op->path, op->data, op->len, 0, zkr_on_answer,
                    zkr_ask(s, on_chunk_written, NULL));
     }
-    struct zks_op *ops = plug_alloc_array(b->plan.count + 1, sizeof(*ops));
+    struct zks_op *ops = plug_alloc_array(b->plan.count + 2, sizeof(*ops));
     size_t count = 0;
     ops[count] = b->plan.ops[ZKR_PLAN_FENCE];
     ops[count++].version = s->fence;
@@ -243,6 +249,14 @@ static void send_batch(struct mu_registry_store *s, struct zkr_batch *b)
         s->version = 0;
     }
     ops[count++] = last;
+    if (b->buckets != ZKR_ALL_BUCKETS) {
+        (void)snprintf(summary, sizeof(summary), "%s %" PRIu64, number, b->buckets);
+        ops[count++] = (struct zks_op){.kind = ZKS_OP_SET,
+                                       .path = s->root,
+                                       .data = summary,
+                                       .len = strlen(summary),
+                                       .version = -1};
+    }
     size_t own = b->plan.count - ZKR_PLAN_OWN;
     memcpy(ops + count, b->plan.ops + ZKR_PLAN_OWN, own * sizeof(*ops));
     s->unsent = b->next;
@@ -481,6 +495,7 @@ static void enqueue(struct mu_registry_store *s,
     struct zkr_batch *b = plug_alloc(sizeof(*b));
     b->plan = *plan;
     b->number = ++s->number;
+    b->buckets = zkr_entries_buckets(&s->entries);
     b->cb = cb;
     b->arg = arg;
     *s->batches_end = b;

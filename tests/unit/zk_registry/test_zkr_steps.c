@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "base/alloc.h"
 #include "base/check.h"
 #include "lib/stride.h"
 #include "unit/zk_registry/zkr_kit.h"
@@ -143,7 +144,7 @@ at_each_request(enum world_cut how, bool ends_session, bool is_behind, size_t la
         f.at = at;
         at += at < 70 ? 7 : STEP; /* the first requests create nodes and are all alike */
     } while (story(&f));
-    assert_true(at > 200); /* the story has that many requests */
+    assert_true(at > 150); /* the story has that many requests */
 }
 
 #define STEPS(name, how, ends_session, is_behind, late)                                  \
@@ -277,12 +278,113 @@ static void after_a_throttled_write_a_recovery_makes_the_store_work(void **state
     assert_true(broken >= 7); /* at least once for each batch of commit_some() */
 }
 
+/* ---- the summary of the buckets ---- */
+
+/* The requests of a recovery beside those for buckets and entries. */
+#define FIXED_REQUESTS 8u
+
+static size_t requests_of_recovery(struct zkr_kit *k)
+{
+    size_t before = k->world.carried_out;
+    kit_recover(k, 0, 0);
+    kit_settle(k);
+    assert_int_equal(k->writers[0].recovered, 0); /* the kit compares the entries */
+    return k->world.carried_out - before;
+}
+
+static void a_recovery_lists_only_the_buckets_that_have_entries(void **state)
+{
+    (void)state;
+    struct zkr_kit k;
+    kit_open(&k, 7, 1);
+    (void)requests_of_recovery(&k);
+    assert_int_equal(requests_of_recovery(&k), FIXED_REQUESTS);
+    (void)kit_put(&k, 0, "a", 1);
+    kit_settle(&k);
+    /* The entries "a" and "n/0" each need a list and a read. */
+    assert_int_equal(requests_of_recovery(&k), FIXED_REQUESTS + 4);
+    assert_int_equal(requests_of_recovery(&k), FIXED_REQUESTS + 4);
+    const struct mu_registry_op drops[] = {{"a", NULL, 0}, {"n/0", NULL, 0}};
+    assert_non_null(kit_commit(&k, 0, drops, 2, NULL));
+    kit_settle(&k);
+    assert_int_equal(requests_of_recovery(&k), FIXED_REQUESTS + 2);
+    kit_close(&k);
+}
+
+static void a_summary_counts_only_if_the_last_batch_has_written_it(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text;
+        bool is_with_last;
+    } cases[] = {
+        {"", false},    /* only an older version has written the store */
+        {"1 0", false}, /* an older version has written the last batch */
+        {"2 0", false}, /* somebody has replaced nodes */
+        {"", true},     /* somebody has copied the store with one request */
+        {"1 0", true},  {"2 x", true},
+    };
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        struct zkr_kit k;
+        kit_open(&k, 7, 1);
+        (void)requests_of_recovery(&k);
+        (void)kit_put(&k, 0, "a", 1);
+        (void)kit_put(&k, 0, "b", 1);
+        kit_settle(&k);
+        char root[] = KIT_ROOT, last[] = KIT_ROOT "/last", number[] = "2", text[8];
+        snprintf(text, sizeof(text), "%s", cases[i].text);
+        const struct world_op ops[] = {{ZKS_OP_SET, root, text, strlen(text), -1},
+                                       {ZKS_OP_SET, last, number, 1, -1}};
+        assert_int_equal(tree_write(&k.world.tree, ops, 1 + cases[i].is_with_last), ZOK);
+        assert_int_equal(requests_of_recovery(&k), FIXED_REQUESTS + ZKR_BUCKETS + 4);
+        kit_close(&k);
+    }
+}
+
+static void a_store_that_outgrows_its_summary_is_read_whole(void **state)
+{
+    (void)state;
+    struct zkr_kit k;
+    kit_open(&k, 7, 1);
+    (void)requests_of_recovery(&k);
+    while (zkr_entries_buckets(&k.writers[0].store->entries) != ZKR_ALL_BUCKETS) {
+        (void)kit_put(&k, 0, "a", 1);
+        kit_settle(&k);
+    }
+    assert_int_equal(requests_of_recovery(&k),
+                     FIXED_REQUESTS + ZKR_BUCKETS + k.count + 1);
+    kit_close(&k);
+}
+
+/* Without that, each leader would overlook the entry, and fail to create it. */
+static void after_a_clash_with_a_foreign_entry_all_buckets_are_listed(void **state)
+{
+    (void)state;
+    struct zkr_kit k;
+    char name[ZKR_NAME_MAX], path[ZKR_PATH_MAX];
+    kit_open(&k, 7, 1);
+    (void)requests_of_recovery(&k);
+    zkr_entry_name("a", name);
+    zkr_store_path(k.writers[0].store, name, path);
+    tree_put(&k.world.tree, path, "Vx");
+    const struct kit_batch *b = kit_put(&k, 0, "a", 1);
+    kit_settle(&k);
+    assert_int_equal(b->status, MU_E_UNKNOWN_OUTCOME);
+    tree_put(&k.world.tree, path, NULL); /* the kit's model lacks the entry */
+    assert_int_equal(requests_of_recovery(&k), FIXED_REQUESTS + ZKR_BUCKETS);
+    kit_close(&k);
+}
+
 int main(void)
 {
     /* Large values are allocated and freed often. */
     (void)mallopt(M_MMAP_THRESHOLD, 1 << 28);
     (void)mallopt(M_TRIM_THRESHOLD, 1 << 28);
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_recovery_lists_only_the_buckets_that_have_entries),
+        cmocka_unit_test(a_summary_counts_only_if_the_last_batch_has_written_it),
+        cmocka_unit_test(a_store_that_outgrows_its_summary_is_read_whole),
+        cmocka_unit_test(after_a_clash_with_a_foreign_entry_all_buckets_are_listed),
         cmocka_unit_test(the_store_survives_a_lost_request),
         cmocka_unit_test(the_store_survives_a_lost_request_and_an_expired_session),
         cmocka_unit_test(the_store_survives_a_lost_answer),
