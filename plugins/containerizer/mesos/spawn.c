@@ -45,9 +45,19 @@ struct child {
     const char *helper;
     char *argv[4];
     char *envp[1];
+    const char *members; /* see nat_spawn_trial(); NULL: execute the helper */
     /* The child's stack. It grows downwards, and is much larger than the child needs. */
     char stack[48 << 10];
 };
+
+NAT_IN_CHILD static void try_group(struct child *c)
+{
+    long fd = syscall(SYS_openat, AT_FDCWD, c->members, O_WRONLY);
+    if (fd < 0 || syscall(SYS_write, fd, "0", (size_t)1) < 0) {
+        c->err = errno;
+    }
+    syscall(SYS_exit_group, 0);
+}
 
 /* Move the descriptors to their final numbers and execute the helper. This function makes
  * only direct system calls, because sanitizers and other libraries may replace the
@@ -55,6 +65,9 @@ struct child {
 NAT_IN_CHILD static int child_main(void *arg)
 {
     struct child *c = arg;
+    if (c->members != NULL) {
+        try_group(c);
+    }
     long rc = 0;
     for (int i = 0; i < FDS && rc >= 0; i++) { /* first free the target numbers */
         if (c->fds[i] >= 0 && c->fds[i] < FDS) {
@@ -166,10 +179,15 @@ static int fill_argv(const struct nat_spawn *s, struct child *c)
     return open("/dev/null", O_RDWR | O_CLOEXEC);
 }
 
+static struct child *map_child(void)
+{
+    return mmap(NULL, sizeof(struct child), PROT_READ | PROT_WRITE,
+                MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+}
+
 static pid_t spawn(struct nat_spawn *s, int socket_fd)
 {
-    struct child *c =
-        mmap(NULL, sizeof(*c), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    struct child *c = map_child();
     if (c == MAP_FAILED) {
         return -1;
     }
@@ -209,6 +227,21 @@ int nat_spawn(struct nat_spawn *s, struct mu_error *err)
     }
     s->fd = fds[0];
     return 0;
+}
+
+int nat_spawn_trial(const char *members)
+{
+    struct child *c = map_child();
+    if (c == MAP_FAILED) {
+        return -errno;
+    }
+    c->members = members;
+    struct nat_spawn plain = {0};
+    pid_t pid = start_masked(&plain, c, -1);
+    int status = 0;
+    int rc = pid < 0 || waitpid(pid, &status, 0) < 0 ? -errno : 0;
+    (void)munmap(c, sizeof(*c));
+    return status != 0 ? -EIO : rc;
 }
 
 /* Returns true if the process is reaped or is not our child. */

@@ -38,6 +38,9 @@ struct nat_spawn {
 };
 
 int nat_spawn(struct nat_spawn *s, struct mu_error *err);
+/* Start a child that enters a cgroup through its file `members`, and ends. Returns 0, or
+ * why the child could not enter. This blocks, but does not copy the process. */
+int nat_spawn_trial(const char *members);
 
 /* Waits for child processes that have ended, so that they do not stay zombies. Call these
  * functions on the loop thread only. */

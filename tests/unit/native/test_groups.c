@@ -3,6 +3,7 @@
 #include "kit.h"
 
 #include <errno.h>
+#include <pthread.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -18,6 +19,7 @@
 
 #include "base/alloc.h"
 #include "cgroups/cgroups.h"
+#include "spawn.h"
 
 static int open_kit(void **state)
 {
@@ -228,6 +230,24 @@ static void trial_cgroup_of_a_dead_agent_is_removed(void **state)
     assert_true(stays);
 }
 
+static unsigned forks;
+
+static void count_fork(void)
+{
+    forks++;
+}
+
+/* A fork would copy the agent's page tables for each hierarchy, at each start. */
+static void a_trial_reports_the_error_of_its_child_without_a_fork(void **state)
+{
+    (void)state;
+    assert_int_equal(pthread_atfork(count_fork, NULL, NULL), 0);
+    assert_int_equal(nat_spawn_trial("/dev/null"), 0);
+    assert_int_equal(nat_spawn_trial("/dev/full"), -ENOSPC);
+    assert_int_equal(nat_spawn_trial("/dev/null/tasks"), -ENOTDIR);
+    assert_int_equal(forks, 0);
+}
+
 /* Runs in a child process, because it gives up root's rights. */
 static _Noreturn void detect_as_nobody(const char *hierarchy)
 {
@@ -352,6 +372,7 @@ int main(void)
         cmocka_unit_test(tasks_still_run_if_new_cgroups_cannot_be_entered),
         cmocka_unit_test(delegated_group_that_cannot_be_entered_is_dropped),
         cmocka_unit_test(trial_cgroup_of_a_dead_agent_is_removed),
+        cmocka_unit_test(a_trial_reports_the_error_of_its_child_without_a_fork),
         cmocka_unit_test(supervisor_leaves_the_agents_cgroups),
     };
     return kit_is_root() ? cmocka_run_group_tests(tests, NULL, NULL) : 0;

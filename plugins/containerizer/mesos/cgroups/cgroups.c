@@ -9,12 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "containers/cgroup_usage.h"
 #include "helper/procs.h"
 #include "kit/files.h"
+#include "spawn.h"
 
 /* Prefix of the group into which an agent puts a process as a trial. The agent's pid
  * follows. */
@@ -276,21 +276,6 @@ void nat_cgroups_detect(const struct nat_cgroups_config *config,
     find_leaves(config, out);
 }
 
-/* Fork a child that enters the group, and return its result. The child makes only system
- * calls, because this process may have other threads. */
-static int enter_once(const char *file)
-{
-    pid_t pid = fork();
-    if (pid == 0) {
-        _exit(-nat_write_file(file, "0"));
-    }
-    int status = 0;
-    if (pid < 0 || waitpid(pid, &status, 0) < 0) {
-        return -errno;
-    }
-    return WIFEXITED(status) ? -WEXITSTATUS(status) : -EIO;
-}
-
 /* Remove trial groups that killed agents have left behind. */
 static void remove_old_trials(const char *root)
 {
@@ -331,7 +316,7 @@ static int try_entry(const char *root, bool is_v2)
     if (rc < 0) {
         return rc;
     }
-    rc = enter_once(file);
+    rc = nat_spawn_trial(file);
     /* If this fails, the next start removes the group. */
     (void)rmdir(group);
     return rc;
