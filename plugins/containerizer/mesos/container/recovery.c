@@ -118,24 +118,27 @@ static bool has_lost_directory(pid_t pid, const char *root)
  * worker thread, because it reads all of /proc. */
 static size_t lost_end(const char *root)
 {
-    struct nat_procs all;
     /* The kernel shows paths without symbolic links. */
     char *real_root = realpath(root, NULL);
+    /* The agent's start waits for this search. So read only the name of each process,
+     * which costs much less than nat_procs_scan(). */
+    DIR *d = real_root != NULL ? opendir("/proc") : NULL;
+    const struct dirent *e;
     size_t count = 0;
-    if (real_root == NULL || nat_procs_scan(&all) < 0) {
-        free(real_root);
-        return 0;
-    }
-    for (size_t i = 0; i < all.count; i++) {
-        pid_t pid = all.v[i].pid;
-        if (is_supervisor(pid) && has_lost_directory(pid, real_root)) {
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): a stream of its own */
+    while (d != NULL && (e = readdir(d)) != NULL) {
+        const char *name = e->d_name;
+        pid_t pid = *name >= '1' && *name <= '9' ? (pid_t)plug_scan_u64(&name) : 0;
+        if (pid > 0 && is_supervisor(pid) && has_lost_directory(pid, real_root)) {
             /* Do not kill the supervisor itself. When its container is empty, it removes
              * the cgroups and ends. */
             nat_procs_signal_below(pid, SIGKILL);
             count++;
         }
     }
-    nat_procs_release(&all);
+    if (d != NULL) {
+        closedir(d);
+    }
     free(real_root);
     return count;
 }
