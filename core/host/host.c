@@ -880,7 +880,10 @@ void rt_host_set_http_server(struct rt_host *host, struct http_server *server)
 
 void rt_host_log_pairs(void *arg, int level, const char *message, const char *pairs)
 {
-    log_pairs_send(rt_host_get(arg), level, message, pairs == NULL ? "" : pairs);
+    /* Each route has such a line at the start, and preparing the pairs takes time. */
+    if (level <= rt_host_log_level(arg)) {
+        log_pairs_send(rt_host_get(arg), level, message, pairs == NULL ? "" : pairs);
+    }
 }
 
 size_t rt_host_timer_count(const struct rt_host *host)
