@@ -390,6 +390,18 @@ static void explain_recovery(const struct master_driver *r, struct mu_buf *out)
     (void)master_query(r->machine, MU_Q_MASTER, NULL, tell_recovering, out);
 }
 
+/* An agent that came before the registry is loaded would get 503, and then pause. So the
+ * agent of this process hears of this master only afterwards. */
+static void tell_leader(const struct master_driver *r)
+{
+    const struct mu_member *leader = candidate_leader(r->candidate);
+    MU_AUTO_BUF(why, 4096);
+    explain_recovery(r, &why);
+    if (leader == NULL || why.len == 0 || strcmp(leader->id, r->cfg.self->id) != 0) {
+        r->cfg.leader(r->cfg.arg, leader);
+    }
+}
+
 /* Redirect the client to the same path on the leader. Status 307 makes the client repeat
  * the same POST at the leader (RFC 9110, section 15.4.8). */
 static void redirect(const struct master_driver *r,
@@ -602,6 +614,7 @@ static void on_recovered(void *arg, int status, const char *text)
         r->cfg.failed(r->cfg.arg, text);
     } else if (candidate_leads(r->candidate)) {
         announce(r, MU_MASTER_OPEN);
+        tell_leader(r);
     }
 }
 
@@ -684,7 +697,7 @@ static void on_leader(void *arg, const struct mu_member *leader)
     struct master_event ev = {.type = MASTER_EV_LEADER, .leader = leader};
     step_already_logged(r, &ev);
     announce_other_leader(r);
-    r->cfg.leader(r->cfg.arg, leader);
+    tell_leader(r);
 }
 
 static void on_elected(void *arg, uint64_t epoch)
