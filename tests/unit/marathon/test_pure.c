@@ -13,6 +13,7 @@
 #include "endpoints/selector.h"
 #include "kit/hops.h"
 #include "requests/arguments.h"
+#include "requests/standby.h"
 #include "rows/endpoint_lines.h"
 #include "rows/task_stats.h"
 
@@ -358,6 +359,15 @@ static void texts_are_compared_line_by_line(void **state)
     }
 }
 
+static void only_a_leader_that_has_just_begun_looks_often_at_kept_requests(void **state)
+{
+    (void)state;
+    assert_int_equal(mrt_standby_pause_ms(true, 0), 1);
+    assert_int_equal(mrt_standby_pause_ms(true, 100), 1);
+    assert_int_equal(mrt_standby_pause_ms(true, 1000), MRT_STANDBY_POLL_MS);
+    assert_int_equal(mrt_standby_pause_ms(false, 0), MRT_STANDBY_POLL_MS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -372,6 +382,7 @@ int main(void)
         cmocka_unit_test(the_median_age_does_not_depend_on_the_order_of_the_tasks),
         cmocka_unit_test(passwords_are_hidden_in_texts),
         cmocka_unit_test(texts_are_compared_line_by_line),
+        cmocka_unit_test(only_a_leader_that_has_just_begun_looks_often_at_kept_requests),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

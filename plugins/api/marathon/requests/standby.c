@@ -31,6 +31,8 @@
 /* When this master becomes ready, it handles at most this many kept requests in one loop
  * iteration. More would delay other work. */
 #define BEGIN_MAX 32u
+/* The state of a small cluster is loaded well within this time. */
+#define QUICK_LOAD_MS 250u
 
 struct mrt_passage {
     struct mrt_passage *next;
@@ -393,11 +395,20 @@ static void poll_in(struct mrt *m, uint64_t delay_ms)
         m->stopping ? NULL : m->host->timer_start(m->host, delay_ms, on_poll, m);
 }
 
+uint64_t mrt_standby_pause_ms(bool leads, uint64_t waited_ms)
+{
+    /* The usual pause would be a large part of a failover. A look at this master's own
+     * state is cheap, but must not slow down the loading of a large cluster. */
+    return leads && waited_ms < QUICK_LOAD_MS ? 1 : MRT_STANDBY_POLL_MS;
+}
+
 static void arm(struct mrt *m)
 {
     if (m->passage_count > 0 && m->passage_poll == NULL && !m->stopping) {
         bool any_kept = m->passage_count > m->passages_asking;
-        poll_in(m, any_kept ? MRT_STANDBY_POLL_MS : FOLLOW_MS);
+        uint64_t waited_ms =
+            m->host->now_ms(m->host) + m->leader_wait_ms - m->passages->keep_until_ms;
+        poll_in(m, any_kept ? mrt_standby_pause_ms(m->leads, waited_ms) : FOLLOW_MS);
     }
 }
 

@@ -3,9 +3,9 @@
  * a failover only as a slow answer.
  *
  * A request is kept if no leader is known, if the leader still loads its state, or if the
- * leader does not accept the connection. Kept requests are tried again every
- * MRT_STANDBY_POLL_MS, in the order of their arrival, for --marathon_leader_wait at most.
- * Then they are answered with 503 and Retry-After.
+ * leader does not accept the connection. Kept requests are tried again after short
+ * pauses, in the order of their arrival, for --marathon_leader_wait at most. Then they
+ * are answered with 503 and Retry-After.
  *
  * A change that has reached a leader is never sent a second time, because it may have
  * been carried out. The exception is a change that the leader reports as not accepted
@@ -34,6 +34,9 @@
 void mrt_standby_take(const struct mrt_request *rq,
                       int code,
                       void (*again)(struct mrt_request *rq));
+/* The pause before kept requests are tried again. `leads`: this master is elected.
+ * waited_ms is the age of the oldest request. */
+uint64_t mrt_standby_pause_ms(bool leads, uint64_t waited_ms);
 /* Answer all kept requests with 503, and cancel the calls to the leader. */
 void mrt_standby_stop(struct mrt *m);
 
