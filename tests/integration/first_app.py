@@ -82,6 +82,8 @@ def a_reader_follows_the_tutorial():
 
         c.accepted("POST", "/v2/apps", {"id": "hello", "cmd": "sleep 1000", "cpus": 0.1, "mem": 64})
         c.wait_running("hello", 1)
+        log = (c.dir / "local.log").read_text()
+        check("no link to the master" not in log, "the agent registers at its first try", log)
         run("muster status")
         save('"GREETING": "Hello"')
         run("app create web.json")
