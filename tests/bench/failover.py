@@ -98,6 +98,8 @@ def run(table, quick):
                     (server_leader, "ZooKeeper's leader killed", "")]
     with ha_cluster.HaCluster(masters=3, agents=1, docker="") as c:
         rows(table, c, quick_faults, 1, rounds, ", 1 agent")
+    with ha_cluster.HaCluster(masters=3, agents=1, docker="", registry=("replicated_log", 2)) as c:
+        rows(table, c, quick_faults[:2], 1, rounds, ", replicated log")
     simulated(table, quick_faults[:2], rounds)
     lost_host(table, quick)
 
