@@ -406,8 +406,9 @@ static void arm(struct mrt *m)
 {
     if (m->passage_count > 0 && m->passage_poll == NULL && !m->stopping) {
         bool any_kept = m->passage_count > m->passages_asking;
-        uint64_t waited_ms =
-            m->host->now_ms(m->host) + m->leader_wait_ms - m->passages->keep_until_ms;
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): end() unlinks what it frees */
+        uint64_t since_ms = m->passages->keep_until_ms - m->leader_wait_ms;
+        uint64_t waited_ms = m->host->now_ms(m->host) - since_ms;
         poll_in(m, any_kept ? mrt_standby_pause_ms(m->leads, waited_ms) : FOLLOW_MS);
     }
 }
