@@ -382,6 +382,18 @@ def docker_pulls_with_the_credential_of_its_host(s):
     wait(lambda: s.ask("GET", "/v2/deployments")[2] == "[]", "the container ends", every=0.3)
 
 
+def fill_and_free(s, fillers):
+    def lacks_room():
+        return "must stay take" in str(s.get("/muster/status")["problems"])
+    check(not lacks_room(), "the disks have room at first")
+    for path in fillers:
+        path.write_bytes(bytes(1 << 20))
+    wait(lacks_room, "the leader learns that the standbys' disks are full", 200, every=0.5)
+    for path in fillers:
+        path.unlink()
+    wait(lambda: not lacks_room(), "the leader learns that they have room again", 200, every=0.5)
+
+
 def small_disks(s):
     """The standbys' disks hold three images, and the leader's has much more room."""
     s.start("m1")
@@ -396,6 +408,8 @@ def small_disks(s):
             s.start(name)
         images = [of_size("shop/web", 0.27) for _ in range(7)]
         for image in images:
+            if image is images[2] and not cluster.IS_SHORT:
+                fill_and_free(s, [s.work_dir(name) / "pushed_images/filler" for name in ("m2", "m3")])
             if image is images[5]:
                 s.processes["m1"].stop()
                 s.through = "m2"

@@ -489,6 +489,13 @@ static void survey(struct img_copies *c)
     roll_release(&r);
 }
 
+void img_copies_expire(struct img_copies *c)
+{
+    mu_map_foreach (e, &c->peers) {
+        ((struct peer *)e->value)->is_behind = true;
+    }
+}
+
 void img_copies_step(struct img_copies *c)
 {
     if (c->env->is_stopping || (c->wanted.count == 0 && !c->may_sweep)) {

@@ -40,6 +40,8 @@ void img_wanted_end(struct img_copies *c, bool may_sweep);
 uint64_t img_copies_sweep(struct img_copies *c, uint64_t coming_bytes);
 /* --images_size, or less if the disks of the leader or of a majority have less room. */
 uint64_t img_copies_limit(const struct img_copies *c);
+/* The next step asks each standby again, because the room on its disk changes. */
+void img_copies_expire(struct img_copies *c);
 /* Call this often. It asks the standbys that are behind, fetches, and checks a blob. */
 void img_copies_step(struct img_copies *c);
 /* The number of masters that answer and have the whole image. */

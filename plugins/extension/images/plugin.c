@@ -145,6 +145,7 @@ static void step_now(void *arg)
         (has_images && host->now_ms(host) - m->tidied_ms >= tidy_ms)) {
         m->tidied_ms = host->now_ms(host);
         img_shelf_scan(&m->shelf, on_tidy_scan, m);
+        img_copies_expire(&m->copies);
     }
     img_copies_step(&m->copies);
     if (img_records_step(&m->records) ||

@@ -89,6 +89,9 @@ static void renew_outlook(struct img_records *r, uint64_t limit_bytes)
     if (now_ms >= r->outlook_due_ms && list_stored(r, &v) == 0) {
         r->outlook = img_look_ahead(v, r->by_name.count, limit_bytes);
         r->outlook_due_ms = now_ms + OUTLOOK_MS;
+        if (r->outlook.lacks_bytes) { /* somebody may have freed space by now */
+            img_shelf_scan(r->copies->shelf, NULL, NULL);
+        }
     }
 }
 
