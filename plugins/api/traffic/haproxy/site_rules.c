@@ -168,11 +168,11 @@ void hap_write_web_site(const struct hap_edge *e, uint16_t https_port, struct mu
 
 /* HAProxy itself refuses only a head that overflows its buffer, which has some kB to
  * spare. It then resets a stream of HTTP/2, and counts nothing. Cookies grow one by one,
- * so a browser meets this rule first. The sites of older clusters, which have 8KB or
- * 64KB, may rely on the spare bytes. */
+ * so a browser meets this rule first. Only the limit of new clusters has it, because the
+ * sites of older ones may rely on the spare bytes. */
 static void write_header_limit(uint32_t bytes, struct mu_buf *out)
 {
-    if (bytes >= 16 << 10 && bytes < 64 << 10) {
+    if (bytes == 16 << 10) {
         /* The first test is quick, but includes the body. */
         mu_auto_free char *when =
             plug_format("{ req.len gt %" PRIu32 " } { req.hdrs,length gt %" PRIu32 " }",
