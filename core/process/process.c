@@ -81,7 +81,7 @@ struct process {
     struct certificates *certificates;
     struct mu_timer *port_poll; /* runs while the Marathon port is taken */
     enum step step;
-    bool stop_requested, gave_up;
+    bool stop_requested, was_signalled, gave_up;
     uint64_t signalled_ms; /* when the last signal arrived */
     int exit_code;
 };
@@ -227,17 +227,18 @@ static void on_signal(uv_signal_t *handle, int number)
     /* `timeout` and shells send a signal to the process and to its group, so the signal
      * can arrive twice. */
     bool is_echo = p->rt.host->now_ms(p->rt.host) - p->signalled_ms < SIGNAL_ECHO_MS;
-    if (p->stop_requested && is_echo) {
+    if (p->was_signalled && is_echo) {
         return;
     }
     p->signalled_ms = p->rt.host->now_ms(p->rt.host);
-    if (p->stop_requested) {
+    if (p->was_signalled) {
         p->rt.host->log(p->rt.host, MU_WARN, "second signal: not waiting any longer",
                         "signal=%d step=%d", number, (int)p->step);
         p->gave_up = true;
         uv_stop(&p->loop);
         return;
     }
+    p->was_signalled = true;
     request_stop(&p->rt, 0, number == SIGTERM ? "SIGTERM" : "SIGINT");
 }
 

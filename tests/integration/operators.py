@@ -2,6 +2,7 @@
 import json
 import pathlib
 import signal
+import socket
 import time
 
 import cluster
@@ -84,6 +85,20 @@ def the_tasks_of_a_retired_agent_are_replaced_on_another_agent():
         check(list(agents(c)) == [str(port)], "the master no longer lists the retired agent as active", agents(c))
 
 
+def one_signal_does_not_cut_short_a_stop_that_the_agent_has_begun():
+    """An answer that nobody reads makes the stop last."""
+    with Cluster(docker="", two_processes=True) as c, socket.socket() as client:
+        retired = c.processes[1]
+        client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1024)
+        client.connect(("127.0.0.1", c.agent_port))
+        client.sendall(b"GET /flags HTTP/1.1\r\nHost: localhost\r\n\r\n" * 2000)
+        client.recv(1)
+        retired.popen.send_signal(signal.SIGUSR1)
+        wait(lambda: " stopping reason=" in retired.log.read_text(), "the agent begins to stop")
+        retired.stop()
+        check(retired.log.read_text().endswith(" stopped\n"), "the agent finishes its stop", retired.log.read_text()[-1000:])
+
+
 def tasks_may_run_as_the_agents_own_user():
     for flags, user in (["--switch_user"], "nobody"), (["--no-switch_user"], "root"):
         with Cluster(flags, docker="") as c:
@@ -110,5 +125,5 @@ def docker_stop_timeout_is_the_grace_period_of_docker_tasks():
 
 if __name__ == "__main__":
     cluster.main(an_agent_skips_a_dead_master_and_reads_resources_from_json, idle_processes_do_without_large_libraries, the_tasks_of_a_retired_agent_are_replaced_on_another_agent,
-                 tasks_may_run_as_the_agents_own_user,
+                 tasks_may_run_as_the_agents_own_user, one_signal_does_not_cut_short_a_stop_that_the_agent_has_begun,
                  *cluster.if_docker(docker_stop_timeout_is_the_grace_period_of_docker_tasks))
