@@ -123,6 +123,7 @@ static void excuse_dead_hosts(struct trial *t, uint64_t now_ms)
     jdg_score_init(&t->score, t->app, NULL);
     jdg_score_add_old(&t->score, &before.all.old, now_ms);
     t->score.is_pooled = before.is_pooled;
+    t->score.fault_ms = before.fault_ms;
     t->score.doubt_ms = before.doubt_ms;
     t->has_news = true;
 }
@@ -368,7 +369,7 @@ static void open_trial(void *arg, const void *data)
     for (size_t i = 0; i < MU_COUNT_OF(j->recent); i++) {
         const struct jdg_counts *before = mu_map_get(&j->recent[i], app->id);
         if (before != NULL) {
-            jdg_score_add_old(&t->score, before, now_ms);
+            jdg_counts_add(&t->score.all.old, before);
         }
     }
     (void)mu_map_put(&j->trials, app->id, t);

@@ -61,6 +61,10 @@ void jdg_score_add_old(struct jdg_score *s, const struct jdg_counts *c, uint64_t
 {
     s->old_ms = now_ms;
     jdg_counts_add(&s->all.old, c);
+    /* The app has visitors, so the canaries' first count is only late. */
+    if (s->canaries > 0 && s->all.young.requests == 0) {
+        s->doubt_ms = now_ms + DOUBT_MS;
+    }
     if (s->periods > 0) {
         jdg_counts_add(&open_period(s, now_ms)->old, c);
         jdg_counts_add(&s->counted.old, c);
@@ -86,6 +90,24 @@ static size_t kinds_of_faults(const struct jdg_score *s)
     return s->judges_speed ? JDG_FAULTS : JDG_SLOW;
 }
 
+/* A doubt ends soon after the last fault. But if most requests have failed, a lull proves
+ * nothing. Then only good answers end it, or the scheduler's limit for the watch. */
+static void note_doubt(struct jdg_score *s, const struct jdg_counts *c, uint64_t now_ms)
+{
+    const struct jdg_counts *young = &s->all.young;
+    bool do_most_fail = false;
+    for (size_t f = 0; f < kinds_of_faults(s); f++) {
+        if (is_frequent(young, f, 1) &&
+            (double)young->faults[f] > tolerated(&s->all, f)) {
+            s->fault_ms = c->faults[f] > 0 ? now_ms : s->fault_ms;
+            do_most_fail = do_most_fail || 2 * young->faults[f] > young->requests;
+        }
+    }
+    s->doubt_ms = do_most_fail       ? now_ms + s->watch_ms + STALE_MS
+                  : s->fault_ms != 0 ? s->fault_ms + DOUBT_MS
+                                     : 0;
+}
+
 void jdg_score_add_new(struct jdg_score *s,
                        const struct jdg_counts *c,
                        uint64_t first_ms,
@@ -96,12 +118,7 @@ void jdg_score_add_new(struct jdg_score *s,
         return;
     }
     jdg_counts_add(&s->all.young, c);
-    for (size_t f = 0; f < kinds_of_faults(s); f++) {
-        if (c->faults[f] > 0 && is_frequent(&s->all.young, f, 1) &&
-            (double)s->all.young.faults[f] > tolerated(&s->all, f)) {
-            s->doubt_ms = within(s->doubt_ms, now_ms + DOUBT_MS, UINT64_MAX);
-        }
-    }
+    note_doubt(s, c, now_ms);
     /* A new instance has cold caches. */
     if (now_ms - first_ms >= within(s->watch_ms / 6, 0, 10000)) {
         jdg_counts_add(&open_period(s, now_ms)->young, c);

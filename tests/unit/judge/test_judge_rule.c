@@ -51,7 +51,7 @@ static uint32_t simulate(const struct release *r, unsigned *out_s)
     uint32_t verdict = MU_VERDICT_TOO_LITTLE;
     jdg_score_init(&score, &app, NULL);
     const struct jdg_counts before = draw(r->rate * 10, r->old, r->fault);
-    jdg_score_add_old(&score, &before, 0);
+    jdg_counts_add(&score.all.old, &before);
     for (unsigned s = 1, end_s = r->watch_s;
          s <= end_s + r->roll_s && verdict != MU_VERDICT_WORSE; s++) {
         uint64_t now_ms = (uint64_t)s * 1000;
@@ -112,6 +112,30 @@ static void a_canary_that_always_fails_is_stopped_soon(void **state)
     }
     printf("figure failing_canary_longest_seconds %u\n", longest);
     assert_true(longest < 30);
+}
+
+/* The canary gets one request a second, so its first one may come after a short watch,
+ * and many seconds may pass between two. */
+static void a_lull_does_not_promote_a_canary_that_always_fails(void **state)
+{
+    (void)state;
+    unsigned early = 0, seconds = 0;
+    for (unsigned i = 0; i < 5000; i++) {
+        const struct release r = {.rate = 4, .young = 1, .watch_s = 3 + i % 4};
+        early += simulate(&r, &seconds) != MU_VERDICT_WORSE && seconds < r.watch_s + 30;
+    }
+    assert_int_equal(early, 0);
+}
+
+static void a_watch_without_faults_or_without_visitors_ends_on_time(void **state)
+{
+    (void)state;
+    static const double rates[] = {0, 10};
+    for (size_t i = 0; i < MU_COUNT_OF(rates); i++) {
+        unsigned seconds = 0;
+        (void)simulate(&(struct release){.rate = rates[i], .watch_s = 4}, &seconds);
+        assert_int_equal(seconds, 4);
+    }
 }
 
 static void each_kind_of_release_gets_its_verdict(void **state)
@@ -195,6 +219,8 @@ int main(void)
         cmocka_unit_test(each_kind_of_release_gets_its_verdict),
         cmocka_unit_test(a_busy_visitor_of_the_old_version_changes_no_verdict),
         cmocka_unit_test(the_next_leader_keeps_the_evidence),
+        cmocka_unit_test(a_lull_does_not_promote_a_canary_that_always_fails),
+        cmocka_unit_test(a_watch_without_faults_or_without_visitors_ends_on_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
