@@ -1,6 +1,8 @@
 """What an agent does to its host for the private network: addresses, routes and the tunnel, their repair, and what is left of them. Run under with-zookeeper 1."""
+import os
 import pathlib
 import re
+import shutil
 
 import cluster
 from cluster import check, wait
@@ -53,7 +55,7 @@ def it_sleeps_and_names_its_obstacles(c):
 
 def it_wakes_and_repairs(c):
     first, second, third = c.agents
-    c.accepted("POST", "/v2/apps", app("/db", 1))
+    c.accepted("POST", "/v2/apps", app("/db", 1, expose=[{"port": "stream", "public": 8000}]))
     task = c.place("/db")
     c.servers.add(task)
     for agent in first, third:
@@ -106,6 +108,28 @@ def a_task_that_gets_no_packets_is_named(c, task):
     second.host.run("iptables", "-w", "-t", "raw", "-D", *rule)
 
 
+def after_a_boot_the_gateway_opens_behind_the_tunnel(c, task):
+    """A visitor who is refused tries another gateway. One who is let in too early gets an error."""
+    third, slow = c.agents[2], c.dir / "slow/wg"
+    slow.parent.mkdir()
+    slow.write_text(f'#!/bin/sh\n[ "$1" != set ] || sleep 1\nexec {shutil.which("wg")} "$@"\n')
+    slow.chmod(0o755)
+    third.kill()
+    cluster.kill(c.traffic_programs(third))
+    third.host.close()
+    third.host.__init__(third.host.number)
+    third.prefix = [*third.host.prefix, "env", f"PATH={slow.parent}:{os.environ['PATH']}"]
+    third.start()
+    third.prefix = third.host.prefix
+    wait(lambda: "haproxy" in on_host(third, "ss", "-Hltp", "sport = 8000"), "the gateway listens")
+    check(tunnel_to(third, task), "it has a way to the instance", traces(third))
+    reaches(c, third, task)
+
+
+def tunnel_to(agent, task):
+    return "muster-wg" in on_host(agent, "ip", "route", "show", "match", task.ip) and len(peers(agent)) == 2
+
+
 def a_host_leaves(c):
     second, third = c.agents[1:]
     key = key_of(third)
@@ -124,6 +148,7 @@ def three_hosts():
         a_restart_disturbs_no_session(c, task)
         a_task_that_gets_no_packets_is_named(c, task)
         a_narrow_path_is_measured(c)
+        after_a_boot_the_gateway_opens_behind_the_tunnel(c, task)
         a_host_leaves(c)
 
 

@@ -293,6 +293,7 @@ void trf_table_load(struct trf_table *t, const char *dir, bool do_programs_run)
     static const struct svc_table_events events = {on_service, on_instance, on_node};
     svc_copy_init(&t->copy, &events, t);
     t->mark_limit = UINT64_MAX;
+    t->did_programs_run = do_programs_run;
     mu_buf_init(&t->changes, LINES_MAX);
     if (dir != NULL) {
         t->is_loading = true;
@@ -421,10 +422,16 @@ const struct hap_events trf_table_hap_events = {.applied = on_applied,
 
 static void begin_hap(struct trf_table *t)
 {
-    if (t->hap != NULL && !t->has_hap_begun && !t->is_behind) {
+    if (t->hap != NULL && !t->has_hap_begun && !t->is_behind && !t->awaits_tunnel) {
         t->has_hap_begun = true;
         hap_begin(t->hap);
     }
+}
+
+void trf_table_await_tunnel(struct trf_table *t, bool awaits)
+{
+    t->awaits_tunnel = awaits && !t->did_programs_run;
+    begin_hap(t);
 }
 
 void trf_table_tell_hap(struct trf_table *t)

@@ -41,6 +41,7 @@ struct trf_table {
     /* The programs run, and may know more than the stored table. They are left alone
      * until the leader's table has come. */
     bool is_behind;
+    bool did_programs_run, awaits_tunnel;
     bool is_loading, has_hap_begun, has_snapshot_ended;
     struct mu_buf changes;  /* the lines since the feed last paused */
     struct mu_map problems; /* id -> struct trf_problem */
@@ -66,6 +67,9 @@ void trf_table_tell_hap(struct trf_table *t);
 /* HAProxy gets the endpoints of the private network only in this range, whose packets
  * cannot leave the host in plain text. At first there is none. */
 void trf_table_set_private_range(struct trf_table *t, struct trf_range range);
+/* While this is set, a host that has booted starts no HAProxy. A visitor who is refused
+ * tries another gateway, but one who comes before the tunnel would get an error. */
+void trf_table_await_tunnel(struct trf_table *t, bool awaits);
 /* Tell this leader and each later one that the host has left the private network, so that
  * its peers drop it. `why` is a phrase. */
 void trf_table_report_absence(struct trf_table *t, const char *why);

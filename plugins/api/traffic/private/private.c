@@ -578,6 +578,9 @@ static void on_check_done(void *arg)
         n->watch = is_awake ? prv_routes_watch() : -1;
     }
     must_retry = must_retry && is_awake;
+    if (!must_retry) { /* a lasting failure must not keep the other apps closed */
+        trf_table_await_tunnel(n->table, false);
+    }
     n->inspect_ms =
         must_retry || (c->has_sessions && c->tunnel.is_unfinished) ? 0 : n->inspect_ms;
     plan_tick(n, n->has_news || n->wants_sessions ? 0
@@ -744,6 +747,7 @@ static void resume(struct prv_network *n)
         c->must_inspect = true;
         check_routes(c);
         settle_place(n);
+        trf_table_await_tunnel(n->table, c->plan.peer_count > 0);
     }
     on_news(n);
 }
