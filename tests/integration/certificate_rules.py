@@ -42,6 +42,10 @@ def the_time_of_a_refusal_is_found():
         ca.refusals = {"order-plz": refusal(400, "rejectedIdentifier", retry_after=HOURS_28)}
         got = order("a.example.org")
         check(got["wait"] == got["retry_at"] == 0 and "DEBUG" not in got["quote"], "another refusal has no time", got)
+        check(not got["unsent"], "a refused order counts", got)
+        ca.directory = "https://127.0.0.1:1/dir"
+        got = order("a.example.org")
+        check(got["unsent"] and "cannot reach" in got["failure"], "an order that has not reached the CA does not", got)
 
 
 def only_the_ca_names_a_time():

@@ -207,7 +207,7 @@ void crt_set(struct crt_book *b, struct crt_name *n, json_t *certificate)
     json_decref(n->certificate);
     n->certificate = certificate;
     n->failures = n->is_asked = 0;
-    n->renew_ms = n->ask_ms = 0;
+    n->renew_ms = n->ask_ms = n->unsent_orders = 0;
     n->due_ms = pause_end_ms(certificate, b->now_ms, n->due_ms);
     n->version = ++b->version;
     explain(b, n, NULL, NULL);
@@ -270,6 +270,17 @@ void crt_defer(struct crt_book *b, struct crt_name *n, int64_t until_ms)
     /* A leader with a slower clock must still find the time credible. */
     n->held_ms = earlier_of(until_ms, b->now_ms + WEEK_MS - CLOCKS_MS);
     n->due_ms = later_of(n->held_ms, b->now_ms + least_ms);
+    n->version = ++b->version;
+}
+
+void crt_unsent(struct crt_book *b, struct crt_name *n)
+{
+    n->attempts.count--;
+    /* One failure stays, so that the reason and its alert outlast the next check. */
+    n->failures -= n->failures > 1;
+    /* From 15 seconds to 15 minutes, unless somebody has asked for it sooner. */
+    n->due_ms = earlier_of(n->due_ms, b->now_ms + b->retry_ms / 60 *
+                                                      doubled(n->unsent_orders++, 60));
     n->version = ++b->version;
 }
 

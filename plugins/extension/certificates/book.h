@@ -53,6 +53,7 @@ struct crt_name {
     enum crt_phase phase;
     uint64_t version; /* the book's version at the last change */
     int64_t check_ms, checks, waits_since_ms;
+    int64_t unsent_orders; /* since the last certificate */
     bool is_unsure, skips_check;
 
     /* The CA's renewal information and the next question, or 0. A new leader asks again.
@@ -96,6 +97,8 @@ void crt_ordered(struct crt_book *b,
                  const char *quote);
 /* After crt_ordered(): the CA wants no new order before `until_ms`. */
 void crt_defer(struct crt_book *b, struct crt_name *n, int64_t until_ms);
+/* After crt_ordered(): the order has not reached the CA, so it counts for no limit. */
+void crt_unsent(struct crt_book *b, struct crt_name *n);
 /* The CA's renewal information. Each number is 0 if the CA has not given it. */
 void crt_advised(struct crt_book *b,
                  struct crt_name *n,

@@ -242,6 +242,8 @@ static void on_ordered(struct certificates *c, void *subject, json_t *answer)
                                        : plug_get_number(answer, ANSWER.retry_at);
         if (until_ms > c->book.now_ms) {
             crt_defer(&c->book, n, until_ms);
+        } else if (plug_get_flag(answer, ANSWER.unsent)) {
+            crt_unsent(&c->book, n);
         }
         h->log(h, MU_WARN, "an order of a certificate has failed", "name=%s reason=%s",
                n->name, n->reason);

@@ -62,9 +62,9 @@ enum { CRT_PROPAGATION_MAX_SECONDS = 2 * 3600, CRT_ORDER_SECONDS = 600 };
     F(TEXT, lines) F(MAP, variables) F(TEXT, pem)
 PLUG_SHAPE(INPUT, INPUT_FIELDS);
 
-/* `wait` (ms) or `retry_at` is the CA's Retry-After. */
+/* `wait` (ms) or `retry_at` is the CA's Retry-After. `unsent`: no order reached it. */
 #define ANSWER_FIELDS(F) \
-    F(TEXT, failure) F(TEXT, quote) F(FLAG, unsure) F(TEXT, key) \
+    F(TEXT, failure) F(TEXT, quote) F(FLAG, unsure) F(FLAG, unsent) F(TEXT, key) \
     F(TEXT, thumbprint) F(TEXT, pem) F(TEXT, version) F(NUMBER, from) F(NUMBER, until) \
     F(TEXT, directory) F(NUMBER, wait) F(NUMBER, retry_at) F(NUMBER, renew_at)
 PLUG_SHAPE(ANSWER, ANSWER_FIELDS);

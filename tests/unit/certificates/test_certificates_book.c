@@ -483,6 +483,26 @@ static void retry_after_outlasts_impatience_and_a_leader(void **state)
     }
 }
 
+static void an_unreachable_ca_is_soon_tried_again_and_uses_up_no_limit(void **state)
+{
+    static const int64_t waits_s[] = {15, 30, 60, 120, 240, 480, 900, 900};
+    (void)state;
+    begin(1, 1);
+    w.sites[0] = REFUSED;
+    pass(0);
+    const char *limit;
+    for (size_t i = 0; i < MU_COUNT_OF(waits_s); i++) {
+        assert_int_equal(w.orders, 1);
+        w.orders = 0; /* the CA has not seen it */
+        crt_unsent(&w.book, name_at(0));
+        assert_int_equal(crt_next_ms(&w.book, name_at(0), &limit),
+                         w.book.now_ms + waits_s[i] * 1000);
+        pass(waits_s[i] * 1000);
+    }
+    assert_int_equal(crt_next_ms(&w.book, name_at(0), &limit),
+                     name_at(0)->attempts.v[0].at_ms + 30 * MINUTE);
+}
+
 static void a_wildcard_covers_its_names_while_it_is_sound(void **state)
 {
     (void)state;
@@ -592,6 +612,7 @@ int main(void)
         cmocka_unit_test(endless_advice_to_renew_is_slowed_down),
         cmocka_unit_test(retry_after_outlasts_impatience_and_a_leader),
         cmocka_unit_test(a_wildcard_covers_its_names_while_it_is_sound),
+        cmocka_unit_test(an_unreachable_ca_is_soon_tried_again_and_uses_up_no_limit),
         cmocka_unit_test(staging_replaces_no_trusted_wildcard),
         cmocka_unit_test(a_wildcard_tries_again_before_the_names_below_it),
         cmocka_unit_test(a_wildcard_that_keeps_failing_waits_for_its_turn),

@@ -93,6 +93,8 @@ static void hide_variables(char *text, const json_t *input)
     }
 }
 
+static const char unreachable[] = "the leader cannot reach the CA, or does not trust it";
+
 static const char *cause_of(const char *words)
 {
     /* The first match counts. The types of errors are those of RFC 8555, section 6.7. */
@@ -108,7 +110,7 @@ static const char *cause_of(const char *words)
         {"complete registration", "the CA refuses the account"},
         {"error:unauthorized", "the CA has got a wrong answer to its challenge"},
         {"acme:error:", "the CA refuses the order"},
-        {"get directory", "the leader cannot reach the CA, or does not trust it"},
+        {"get directory", unreachable},
         {"unrecognized DNS provider", "this lego lacks the DNS provider"},
         {"credentials information", "the zone lacks a variable of its DNS provider"},
         {"error presenting token", "the DNS provider has not taken the record"},
@@ -162,7 +164,8 @@ json_t *crt_log_explain(struct crt_log *log, const json_t *input, int end)
     hide_variables(words, input);
     json_t *quote =
         words[0] != '\0' ? plug_stringn(words, strnlen(words, QUOTE_MAX)) : NULL;
-    return json_pack("{s:s,s:o*,s:I,s:I}", ANSWER.failure.key, cause, ANSWER.quote.key,
-                     quote, ANSWER.wait.key, (json_int_t)wait_ms, ANSWER.retry_at.key,
-                     (json_int_t)retry_at_ms);
+    return json_pack("{s:s,s:o*,s:I,s:I,s:b}", ANSWER.failure.key, cause,
+                     ANSWER.quote.key, quote, ANSWER.wait.key, (json_int_t)wait_ms,
+                     ANSWER.retry_at.key, (json_int_t)retry_at_ms, ANSWER.unsent.key,
+                     cause == unreachable);
 }
