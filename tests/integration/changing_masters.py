@@ -123,9 +123,34 @@ def the_routes_refuse(h1, h2):
         status, answer = call(h2, method, "/muster/masters" + path, body)  # through a standby
         check(status == wanted and reason in answer["message"], f"{method} {path} is refused with {reason}", status, answer)
     check(call(h1, "GET", "/muster/masters/roster")[1]["roster"] == before, "the refusals have changed nothing")
-    (h1.root / "create.py").write_text(CREATE)
+    zookeeper_is_closed(h1)
+
+
+def zookeeper_is_closed(host):
+    (host.root / "create.py").write_text(CREATE)
     for path in "/x", "/zookeeper/x", "/zookeeper/quota/x", "/muster/x":
-        check(int(h1.run(f"{sys.executable} {h1.root}/create.py {path}")) == NO_RIGHT, f"a user without the password cannot create {path}")
+        check(int(host.run(f"{sys.executable} {host.root}/create.py {path}")) == NO_RIGHT, f"a user without the password cannot create {path}")
+
+
+def garbled_logs_heal(hosts, count):
+    """A full disk leaves a record in ZooKeeper's log whose length is nonsense."""
+    states = [host.root / "var/lib/muster-zookeeper" for host in hosts]
+    for state in states:
+        shutil.rmtree(state / "damaged", ignore_errors=True)
+    for host, state in zip(hosts[:count], states):
+        wait(lambda s=state: list(s.glob("data/*/log.*")), "ZooKeeper has a log")
+        host.run("systemctl stop muster-zookeeper")
+        for log in state.glob("data/*/log.*"):
+            with open(log, "r+b") as file:
+                file.seek(24)
+                file.write(b"\x11\x12\0\0")
+    for host in hosts[:count]:
+        host.run("systemctl start muster-zookeeper")
+    wait(lambda: [any(state.glob("damaged/log.*")) for state in states] == [n < count for n in range(3)], "just the garbled logs are set aside")
+    settles(hosts)
+    has_problems(hosts[0])
+    accepts_a_change(hosts[0])
+    zookeeper_is_closed(hosts[0])
 
 
 def the_only_copy_of_an_image_stays(h1, h2):
@@ -162,6 +187,8 @@ def grow_and_heal(h1, h2, h3, h4):
     settles([h1, h2, h3])
     check(view(h3)["may_fail"] == 1 and all(m["may_stop"] for m in view(h3)["masters"]), "one of three masters may fail", view(h3))
     has_problems(h1)
+    for count in 1, *cluster.if_long(2, 3):
+        garbled_logs_heal([h1, h2, h3], count)
 
     h2.run("systemctl stop muster-zookeeper; kill -KILL $(systemctl show --value -p MainPID muster-master); systemctl stop muster-master")
     has_problems(h1, "host2 (10.78.0.2) does not answer", "no master may fail")
