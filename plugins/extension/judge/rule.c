@@ -8,6 +8,9 @@ enum {
     MIN_FAULTS = 5,
     MIN_FAULTY_PERIODS = 3,
     MIN_PERCENT = 2,
+    PERIOD_MIN_MS = 900,
+    PERIOD_MAX_MS = 5000,
+    PERIOD_REQUESTS = 12,
     /* An app without `release` has no watch. Its periods are those of this one. */
     USUAL_WATCH_MS = 30000,
     /* Longer than the pause between two reports of a host. */
@@ -48,11 +51,21 @@ void jdg_score_init(struct jdg_score *s,
     }
 }
 
+/* A period with few requests often has those of one side only, and then proves nothing.
+ */
+static uint64_t period_length_ms(const struct jdg_score *s)
+{
+    const struct jdg_period *p = &s->ring[(s->periods - 1) % JDG_PERIODS];
+    return !s->is_pooled && p->young.requests + p->old.requests < PERIOD_REQUESTS
+               ? PERIOD_MAX_MS
+               : within(s->watch_ms / 12, PERIOD_MIN_MS, PERIOD_MAX_MS);
+}
+
 static struct jdg_period *open_period(struct jdg_score *s, uint64_t now_ms)
 {
-    if (now_ms >= s->period_end_ms) {
+    if (s->periods == 0 || now_ms - s->period_begin_ms >= period_length_ms(s)) {
         s->ring[s->periods++ % JDG_PERIODS] = (struct jdg_period){0};
-        s->period_end_ms = now_ms + within(s->watch_ms / 12, 900, 5000);
+        s->period_begin_ms = now_ms;
     }
     return &s->ring[(s->periods - 1) % JDG_PERIODS];
 }

@@ -27,7 +27,7 @@ struct jdg_score {
     struct jdg_period all;     /* also from before the release, and from the warm-up */
     struct jdg_period counted; /* the sum of all periods */
     struct jdg_period ring[JDG_PERIODS];
-    uint64_t periods, period_end_ms; /* the last period is still open */
+    uint64_t periods, period_begin_ms; /* the last period is still open */
     uint64_t old_ms;   /* the last request to an old instance, or the first period */
     uint64_t fault_ms; /* the last fault of new instances that look worse; 0: none */
     uint64_t doubt_ms; /* the watch should last until then */

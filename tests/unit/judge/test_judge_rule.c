@@ -127,6 +127,31 @@ static void a_lull_does_not_promote_a_canary_that_always_fails(void **state)
     assert_int_equal(early, 0);
 }
 
+/* Three gateways balance in step, so the canary gets three requests in a row. */
+static void a_canary_is_judged_although_its_requests_come_in_bursts(void **state)
+{
+    (void)state;
+    for (uint32_t instances = 1; instances <= 4; instances++) {
+        const struct mu_app app = {
+            .instances = instances,
+            .release = {.is_set = true, .canaries = 1, .watch_ms = 6000}};
+        for (uint64_t pause_ms = 230; pause_ms <= 280; pause_ms++) {
+            struct jdg_score score;
+            jdg_score_init(&score, &app, NULL);
+            for (uint64_t n = 0; n * pause_ms < 36000; n++) {
+                uint64_t report_ms = n * pause_ms / 1000 * 1000 + 1000;
+                if (n / 3 % (instances + 1) == 0) {
+                    jdg_score_add_new(&score, &(struct jdg_counts){1, {1}}, 1000,
+                                      report_ms);
+                } else {
+                    jdg_score_add_old(&score, &(struct jdg_counts){1, {0}}, report_ms);
+                }
+            }
+            assert_int_equal(jdg_score_judge(&score).verdict, MU_VERDICT_WORSE);
+        }
+    }
+}
+
 static void a_watch_without_faults_or_without_visitors_ends_on_time(void **state)
 {
     (void)state;
@@ -220,6 +245,7 @@ int main(void)
         cmocka_unit_test(a_busy_visitor_of_the_old_version_changes_no_verdict),
         cmocka_unit_test(the_next_leader_keeps_the_evidence),
         cmocka_unit_test(a_lull_does_not_promote_a_canary_that_always_fails),
+        cmocka_unit_test(a_canary_is_judged_although_its_requests_come_in_bursts),
         cmocka_unit_test(a_watch_without_faults_or_without_visitors_ends_on_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

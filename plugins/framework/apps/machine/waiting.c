@@ -224,6 +224,9 @@ static void put_watch(const struct sched_app *a, uint64_t now_ms, struct mu_buf 
         uint64_t end_ms = release_watch_end_ms(a->def, w);
         (void)mu_buf_printf(out, ", watched for another %" PRIu64 " s",
                             seconds_since(now_ms, end_ms + 999));
+        if (now_ms < end_ms && now_ms >= later_ms(w->up_ms, a->def->release.watch_ms)) {
+            (void)mu_buf_puts(out, ", because the requests allow no verdict yet");
+        }
     }
 }
 
