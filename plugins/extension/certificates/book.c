@@ -215,7 +215,7 @@ void crt_set(struct crt_book *b, struct crt_name *n, json_t *certificate)
 
 void crt_hurry(struct crt_book *b, struct crt_name *n)
 {
-    n->failures = n->check_ms = n->checks = 0;
+    n->failures = n->check_ms = n->checks = n->unsent_orders = 0;
     n->due_ms = n->held_ms;
     n->version = ++b->version;
 }
