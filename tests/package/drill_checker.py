@@ -189,11 +189,17 @@ def listed_images(host):
     return path.read_text() if path.exists() else ""
 
 
+def leftover_znodes(site):
+    """A server with a candidate that the others lack would block a later election."""
+    counts = site.on_each_host(lambda host: host.attempt("exec 3<>/dev/tcp/127.0.0.1/2181; echo srvr >&3; grep 'Node count' <&3")[1])
+    return [f"the ZooKeeper servers have different nodes\n{counts}"] if len(set(counts)) > 1 else []
+
+
 def check_leftovers(scene):
     """Rule 5."""
     def complaints():
         running = instances()
-        found = sum(site.on_each_host(lambda host: leftovers_on(site, host, running)), [])
+        found = sum(site.on_each_host(lambda host: leftovers_on(site, host, running)), leftover_znodes(site))
         built = set(site.laptop.run("docker images -q").split())
         return news(site, found + ([f"the laptop keeps old builds\n{len(built)} images"] if len(built) > IMAGES_OF_BUILDS else []))
     site = scene.site

@@ -20,7 +20,7 @@ from drill_rules import Cause, Clock, Status
 from first_year import TARGET, WORLD, check_out, enter, init, join, point_dns, rent, sign_in
 
 OLD_RELEASE = "4e893318"
-DISK = "2500m"
+DISK = "4g"  # pushed images leave 2 GB free, and each restore keeps the old data
 ORDERS_PER_SECOND = 4
 APPLY = "muster apply -f shop/compose.yaml --name shop"
 COMMANDS = {"web": b"python3\0shop.py\0web\0", "worker": b"python3\0shop.py\0worker\0", "db": b"postgres\0-c\0listen_addresses=*\0"}
