@@ -3,6 +3,7 @@ managed_joins.py tests the commands. This test looks at what ZooKeeper and the l
 import contextlib
 import json
 import os
+import re
 import shutil
 import sys
 import time
@@ -153,6 +154,34 @@ def garbled_logs_heal(hosts, count):
     zookeeper_is_closed(hosts[0])
 
 
+def server_fact(host, name):
+    return re.findall(f"{name}: (.*)", host.run("exec 3<>/dev/tcp/127.0.0.1/2181; echo srvr >&3; cat <&3", code=None))
+
+
+def cut_out_nodes(log):
+    """Keep the last record, so that the server seems to be up to date. Returns how many are gone."""
+    data, at, records = log.read_bytes(), 16, []
+    while size := int.from_bytes(data[at + 8:at + 12], "big"):
+        records.append(data[at:at + size + 13])
+        at += size + 13
+    kept = [record for record in records[:-1] if b"10.78.0." not in record] + records[-1:]
+    log.write_bytes(data[:16] + b"".join(kept) + data[at:])
+    return len(records) - len(kept)
+
+
+def a_gap_in_a_log_heals(hosts):
+    """A master whose server has other candidates may wait for ever for a leader that is gone, while the others wait for this master."""
+    host = next(host for host in hosts if server_fact(host, "Mode") == ["follower"])
+    next(other for other in hosts if other is not host).run("systemctl restart muster-master")
+    settles(hosts)
+    has_problems(hosts[0])
+    host.run("systemctl stop muster-zookeeper")
+    check(sum(map(cut_out_nodes, host.root.glob("var/lib/muster-zookeeper/data/*/log.*"))), "the log has lost the nodes of a master")
+    host.run("systemctl start muster-zookeeper")
+    wait(lambda: (count := server_fact(host, "Node count")) and all(server_fact(other, "Node count") == count for other in hosts), "all servers have the same nodes", every=0.5)
+    settles(hosts)
+
+
 def the_only_copy_of_an_image_stays(h1, h2):
     """Both masters get an image. A folder in the place of its manifest keeps host1 from fetching that again."""
     def ask(method, path, body=None):
@@ -187,6 +216,7 @@ def grow_and_heal(h1, h2, h3, h4):
     settles([h1, h2, h3])
     check(view(h3)["may_fail"] == 1 and all(m["may_stop"] for m in view(h3)["masters"]), "one of three masters may fail", view(h3))
     has_problems(h1)
+    a_gap_in_a_log_heals([h1, h2, h3])
     for count in 1, *cluster.if_long(2, 3):
         garbled_logs_heal([h1, h2, h3], count)
 
