@@ -32,11 +32,15 @@ static void the_author_is_stored_with_the_change(void **state)
     world_close(&w);
 }
 
-/* It asks for a longer watch while the verdict is open. */
+/* It asks for a longer watch while the verdict is open. Unless the verdict is good, all
+ * requests have failed. */
 static int judge(struct world *w, const char *id, uint32_t verdict, uint64_t requests)
 {
     const char *ids[] = {id, "/a", "It is worse.", task_with(w, "new")};
-    const struct mu_evidence e = {.verdict = verdict, .new_requests = requests};
+    const struct mu_evidence e = {.verdict = verdict,
+                                  .new_requests = requests,
+                                  .new_bad =
+                                      verdict != MU_VERDICT_NO_WORSE ? requests : 0};
     const struct mu_command_request c = {
         .struct_size = sizeof(c),
         .type = MU_CMD_RELEASE_JUDGE,
@@ -107,7 +111,9 @@ static void no_verdict_fails_the_return_to_a_good_version(void **state)
         uint32_t verdict;
         int status;
     } steps[] = {{"good", MU_VERDICT_NO_WORSE, 0},
+                 {"unproven", MU_VERDICT_TOO_LITTLE, 0},
                  {"next", MU_VERDICT_NO_WORSE, 0},
+                 {"unproven", MU_VERDICT_WORSE, 0},
                  {"new", MU_VERDICT_WORSE, 0},
                  {"new", MU_VERDICT_WORSE, 0},
                  {"good", MU_VERDICT_WORSE, MU_E_UNSUPPORTED}};
@@ -117,7 +123,7 @@ static void no_verdict_fails_the_return_to_a_good_version(void **state)
         deploy(&w, version("/a", steps[i].cmd, 1));
         assert_int_equal(judge(&w, view_deployment(&w).id, steps[i].verdict, 50),
                          steps[i].status);
-        world_advance(&w, DEADLINE_MS);
+        world_advance(&w, DEADLINE_MS + 30000);
     }
     assert_int_equal(count(&w, "good"), 3);
     world_close(&w);

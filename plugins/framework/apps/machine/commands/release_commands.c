@@ -277,15 +277,18 @@ propose_output(const struct scheduler *s, struct proposal *p, struct mu_error *e
 }
 
 /* A person who goes back has a reason to leave the newer version, even if that answers
- * better. A restart, or a second try of a version that was worse, is no such return. */
+ * better. A restart, or a second try of a version that was worse, is no such return.
+ * A version that failed most of its requests was not good, even if they were too few for
+ * a verdict. */
 static bool returns_to_good_version(const struct sched_app *a)
 {
     const struct mu_app *back = release_of(a)->back;
     for (size_t i = a->versions.count - 1; back != NULL && i-- > 0;) {
         enum mu_release result = releases_result(a, i);
         if (a->versions.v[i]->instances > 0 && app_same_task(a->versions.v[i], a->def)) {
+            const struct mu_evidence *e = &a->releases.v[i].evidence.v;
             return (result == MU_RELEASE_SUCCEEDED || result == MU_RELEASE_UNKNOWN) &&
-                   a->releases.v[i].evidence.v.verdict != MU_VERDICT_WORSE &&
+                   e->verdict != MU_VERDICT_WORSE && e->new_bad <= e->new_requests / 2 &&
                    !app_same_task(back, a->def);
         }
     }
