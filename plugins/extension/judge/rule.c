@@ -40,6 +40,7 @@ void jdg_score_init(struct jdg_score *s,
         .watch_ms = app->release.is_set ? app->release.watch_ms : USUAL_WATCH_MS,
         .min_requests =
             app->traffic_min_requests > 0 ? app->traffic_min_requests : MIN_REQUESTS,
+        .has_own_minimum = app->traffic_min_requests > 0,
         .judges_speed = app->traffic_slow_ms > 0,
         .instances = app->instances,
         .canaries = app->release.canaries,
@@ -200,7 +201,11 @@ static bool is_worse(const struct jdg_score *s, size_t fault)
 static enum mu_verdict verdict_of(const struct jdg_score *s, const struct jdg_period *sum)
 {
     if (sum->young.requests < s->min_requests) {
-        return MU_VERDICT_TOO_LITTLE;
+        /* On a quiet site, the watch would end before the usual minimum is reached. */
+        bool is_plain = !s->has_own_minimum && !s->is_pooled &&
+                        sum->young.faults[JDG_BAD] == sum->young.requests;
+        return is_plain && is_worse(s, JDG_BAD) ? MU_VERDICT_WORSE
+                                                : MU_VERDICT_TOO_LITTLE;
     }
     bool is_open = sum->old.requests < within(s->min_requests, 0, MIN_REQUESTS);
     for (size_t f = 0; f < kinds_of_faults(s); f++) {

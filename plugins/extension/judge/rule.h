@@ -20,7 +20,7 @@ struct jdg_period {
 
 struct jdg_score {
     uint64_t watch_ms, min_requests;
-    bool judges_speed;
+    bool has_own_minimum, judges_speed;
     uint32_t instances, canaries; /* of the definition */
     /* Compare with `all.old`, and not only with the requests of the same seconds. */
     bool is_pooled;

@@ -223,6 +223,29 @@ static void a_busy_visitor_of_the_old_version_changes_no_verdict(void **state)
     }
 }
 
+static void a_canary_that_fails_all_of_few_requests_is_worse(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t min_requests, good, verdict;
+    } rows[] = {{0, 0, MU_VERDICT_WORSE},
+                {0, 1, MU_VERDICT_TOO_LITTLE},
+                {20, 0, MU_VERDICT_TOO_LITTLE}};
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        const struct mu_app app = {
+            .traffic_min_requests = rows[i].min_requests,
+            .release = {.is_set = true, .canaries = 1, .watch_ms = 60000}};
+        struct jdg_score score;
+        jdg_score_init(&score, &app, NULL);
+        for (uint64_t n = 0; n < 15; n++) {
+            const struct jdg_counts young = {1, {n >= rows[i].good}};
+            jdg_score_add_new(&score, &young, 0, 10000 + n * 5000);
+            jdg_score_add_old(&score, &(struct jdg_counts){4, {0}}, 10000 + n * 5000);
+        }
+        assert_int_equal(jdg_score_judge(&score).verdict, rows[i].verdict);
+    }
+}
+
 static void the_next_leader_keeps_the_evidence(void **state)
 {
     (void)state;
@@ -246,6 +269,7 @@ int main(void)
         cmocka_unit_test(the_next_leader_keeps_the_evidence),
         cmocka_unit_test(a_lull_does_not_promote_a_canary_that_always_fails),
         cmocka_unit_test(a_canary_is_judged_although_its_requests_come_in_bursts),
+        cmocka_unit_test(a_canary_that_fails_all_of_few_requests_is_worse),
         cmocka_unit_test(a_watch_without_faults_or_without_visitors_ends_on_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
