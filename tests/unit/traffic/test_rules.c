@@ -471,6 +471,26 @@ static void direct_flows_leave_a_mute_host(void **state)
     close_world(&w);
 }
 
+static void direct_flows_end_when_their_mute_host_is_removed(void **state)
+{
+    const struct trf_flow flow = {.address = FIRST_SERVICE,
+                                  .translated_address = FIRST_TASK};
+    (void)state;
+    for (int is_mute = 0; is_mute < 2; is_mute++) {
+        struct world w;
+        open_world(&w);
+        svc_table_put_service(&w.table, new_service(0, "open"));
+        put_instance(&w, 1, FIRST_TASK, 0, "open", SVC_UP);
+        (void)prv_rules_mute(w.rules, "agent1", is_mute);
+        (void)apply(&w, 0, false, &w.kernel);
+        svc_table_remove_instance(&w.table, "1");
+        (void)prv_rules_mute(w.rules, "agent1", false);
+        (void)apply(&w, 1000, false, &w.kernel);
+        assert_int_equal(prv_change_ends_flow(&w.change, &flow), is_mute);
+        close_world(&w);
+    }
+}
+
 static void a_fixed_address_passes_to_a_renamed_service(void **state)
 {
     (void)state;
@@ -499,6 +519,7 @@ int main(void)
         cmocka_unit_test(known_ports_fall_back_only_after_the_gap),
         cmocka_unit_test(direct_clients_wait_only_for_a_successor),
         cmocka_unit_test(direct_flows_leave_a_mute_host),
+        cmocka_unit_test(direct_flows_end_when_their_mute_host_is_removed),
         cmocka_unit_test(a_fixed_address_passes_to_a_renamed_service),
         cmocka_unit_test(a_name_avoids_a_mute_host_if_it_can),
         cmocka_unit_test(only_another_member_ends_the_flows_of_a_remote_address),

@@ -833,6 +833,12 @@ void prv_rules_instance(struct prv_rules *r,
     if (before != NULL) {
         list_instance(r, before, false);
     }
+    /* A living host resets the connections of its ended task. A dead one cannot, and once
+     * it is removed, nothing watches its silence. */
+    if (before != NULL && after == NULL && before->member != NULL &&
+        before->container_ip != NULL && is_on_mute_host(r, before)) {
+        mu_map_put(&r->ended, before->container_ip, r);
+    }
 }
 
 void prv_rules_lease(struct prv_rules *r, uint32_t address, const char *member)
