@@ -158,6 +158,21 @@ def hosts_need_no_master(c):
             pass
 
 
+def a_dead_host_is_removed_at_once(c):
+    for master in c.masters:
+        master.start()
+    c.wait_ready()
+    c.restart("/shop/web")
+    far = next(task for task in c.running("shop/web") if task["host"] == c.agents[2].ip)
+    file = wait(lambda: (one := dial(*c.inner))[1][0] == far["id"] and one[0], "a connection to the last host")
+    c.hosts[1].cut_off(hosts.BASE, c.agents[1].ip)
+    print("anybody there?", file=file, flush=True)
+    wait(lambda: "a host seems dead" in c.wait_leader().log.read_text(), "the leader misses the host")
+    c.muster("node", "remove", c.agents[2].ip, "--force")
+    with contextlib.suppress(ConnectionResetError):
+        check(file.readline() == "", "a connection to the removed host ends")
+
+
 def three_hosts():
     with PrivateHosts(flags=["--drain_connections_timeout=5mins"]) as c:
         for host in c.hosts:
@@ -176,7 +191,7 @@ def three_hosts():
         c.inner, c.outer = (client, client.resolve("web"), 7000), (c.stranger, c.agents[1].ip, 8000)
         wait_for_both(c)
         for step in (ports_behave_as_under_docker, apply_says_where_the_address_is_lost, a_firewall_that_forwards_nothing_leaves_the_port_open,
-                     a_release_waits_for_connections, hosts_need_no_master):
+                     a_release_waits_for_connections, hosts_need_no_master, *cluster.if_long(a_dead_host_is_removed_at_once)):
             step(c)
             print("done", step.__name__, flush=True)
 

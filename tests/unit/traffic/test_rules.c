@@ -164,6 +164,10 @@ static void put_instance(struct world *w,
                          const char *way,
                          uint32_t state)
 {
+    struct svc_node *peer = MU_NEW(struct svc_node);
+    peer->id = mu_xasprintf(SVC_PEER_PREFIX "agent%u", id);
+    peer->kind = SVC_PEER;
+    svc_table_put_node(&w->table, peer);
     struct svc_instance *i = MU_NEW(struct svc_instance);
     i->id = mu_xasprintf("%u", id);
     i->agent_id = mu_xasprintf("agent%u", id);
@@ -476,17 +480,22 @@ static void direct_flows_end_when_their_mute_host_is_removed(void **state)
     const struct trf_flow flow = {.address = FIRST_SERVICE,
                                   .translated_address = FIRST_TASK};
     (void)state;
-    for (int is_mute = 0; is_mute < 2; is_mute++) {
+    enum { HOST_LIVES, TASK_GOES_FIRST, HOST_GOES_FIRST };
+    for (int how = HOST_LIVES; how <= HOST_GOES_FIRST; how++) {
         struct world w;
         open_world(&w);
         svc_table_put_service(&w.table, new_service(0, "open"));
         put_instance(&w, 1, FIRST_TASK, 0, "open", SVC_UP);
-        (void)prv_rules_mute(w.rules, "agent1", is_mute);
+        (void)prv_rules_mute(w.rules, "agent1", how != HOST_LIVES);
         (void)apply(&w, 0, false, &w.kernel);
+        if (how == HOST_GOES_FIRST) {
+            svc_table_remove_node(&w.table, SVC_PEER_PREFIX "agent1");
+            (void)prv_rules_mute(w.rules, "agent1", false);
+        }
         svc_table_remove_instance(&w.table, "1");
         (void)prv_rules_mute(w.rules, "agent1", false);
         (void)apply(&w, 1000, false, &w.kernel);
-        assert_int_equal(prv_change_ends_flow(&w.change, &flow), is_mute);
+        assert_int_equal(prv_change_ends_flow(&w.change, &flow), how != HOST_LIVES);
         close_world(&w);
     }
 }

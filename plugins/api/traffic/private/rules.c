@@ -822,6 +822,13 @@ static void list_instance(struct prv_rules *r, const struct svc_instance *i, boo
     }
 }
 
+static bool is_on_removed_host(const struct prv_rules *r, const struct svc_instance *i)
+{
+    mu_auto_free char *id =
+        i->agent_id != NULL ? plug_format(SVC_PEER_PREFIX "%s", i->agent_id) : NULL;
+    return id != NULL && mu_map_get(&r->o.table->nodes, id) == NULL;
+}
+
 void prv_rules_instance(struct prv_rules *r,
                         const struct svc_instance *before,
                         const struct svc_instance *after)
@@ -834,9 +841,12 @@ void prv_rules_instance(struct prv_rules *r,
         list_instance(r, before, false);
     }
     /* A living host resets the connections of its ended task. A dead one cannot, and once
-     * it is removed, nothing watches its silence. */
-    if (before != NULL && after == NULL && before->member != NULL &&
-        before->container_ip != NULL && is_on_mute_host(r, before)) {
+     * it is removed, nothing watches its silence. Host and task may go in either order.
+     */
+    bool loses_address = before != NULL && before->member != NULL &&
+                         before->container_ip != NULL &&
+                         (after == NULL || after->container_ip == NULL);
+    if (loses_address && (is_on_mute_host(r, before) || is_on_removed_host(r, before))) {
         mu_map_put(&r->ended, before->container_ip, r);
     }
 }
