@@ -361,7 +361,8 @@ def copies(s):
     wait(lambda: s.get("/v2/apps/shop/web")["app"]["tasksRunning"] == 1, "an agent that comes later runs the image")
     s.start(first)
     wait(lambda: has_files(s.work_dir(first), web), "a master that was away fetches the image")
-    wait(lambda: s.count(first, "is damaged") and bytes_of(damaged) == web.layers[0], "it replaces a damaged blob with the right bytes")
+    wait(lambda: s.count(first, "is damaged") and has_files(s.work_dir(first), web) and bytes_of(damaged) == web.layers[0],
+         "it replaces a damaged blob with the right bytes")
     if cluster.DOCKER_SOCKET:
         docker_pulls_with_the_credential_of_its_host(s)
 
