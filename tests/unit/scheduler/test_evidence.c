@@ -32,27 +32,32 @@ static void the_author_is_stored_with_the_change(void **state)
     world_close(&w);
 }
 
-/* It asks for a longer watch while the verdict is open. Unless the verdict is good, all
- * requests have failed. */
-static int judge(struct world *w, const char *id, uint32_t verdict, uint64_t requests)
+/* It asks for a longer watch while the verdict is open. */
+static int give(struct world *w, const char *id, const struct mu_evidence *e)
 {
     const char *ids[] = {id, "/a", "It is worse.", task_with(w, "new")};
-    const struct mu_evidence e = {.verdict = verdict,
-                                  .new_requests = requests,
-                                  .new_bad =
-                                      verdict != MU_VERDICT_NO_WORSE ? requests : 0};
     const struct mu_command_request c = {
         .struct_size = sizeof(c),
         .type = MU_CMD_RELEASE_JUDGE,
         .ids = ids,
-        .id_count = verdict != MU_VERDICT_WORSE ? 2
-                    : ids[3] == NULL            ? 3
-                                                : 4,
-        .evidence = &e,
-        .hold_ms = verdict == MU_VERDICT_TOO_LITTLE ? UINT64_MAX : 0};
+        .id_count = e->verdict != MU_VERDICT_WORSE ? 2
+                    : ids[3] == NULL               ? 3
+                                                   : 4,
+        .evidence = e,
+        .hold_ms = e->verdict == MU_VERDICT_TOO_LITTLE ? UINT64_MAX : 0};
     uint64_t token = world_command(w, &c);
     world_run(w);
     return world_reply(w, token)->status;
+}
+
+/* Unless the verdict is good, all requests have failed. */
+static int judge(struct world *w, const char *id, uint32_t verdict, uint64_t requests)
+{
+    const struct mu_evidence e = {.verdict = verdict,
+                                  .new_requests = requests,
+                                  .new_bad =
+                                      verdict != MU_VERDICT_NO_WORSE ? requests : 0};
+    return give(w, id, &e);
 }
 
 static void evidence_prolongs_the_watch_and_is_stored_with_the_promotion(void **state)
@@ -69,6 +74,7 @@ static void evidence_prolongs_the_watch_and_is_stored_with_the_promotion(void **
     assert_int_equal(judge(&w, d.id, MU_VERDICT_TOO_LITTLE, 7), 0);
     world_advance(&w, WATCH_MS + 29000);
     assert_true(count(&w, "new") == 1 && w.durable == commits);
+    assert_has(view_deployment(&w).waiting_for, "the requests allow no verdict yet");
     world_advance(&w, 9000);
     world_crash(&w);
     assert_story(&w, "/a", "new succeeded, old succeeded");
@@ -129,11 +135,36 @@ static void no_verdict_fails_the_return_to_a_good_version(void **state)
     world_close(&w);
 }
 
+static void an_outage_or_one_failure_does_not_spoil_a_version(void **state)
+{
+    (void)state;
+    static const struct mu_evidence cases[] = {
+        {MU_VERDICT_NO_WORSE, .new_requests = 90, .new_bad = 50, .old_requests = 300,
+         .old_bad = 140},
+        {MU_VERDICT_TOO_LITTLE, .new_requests = 4, .new_bad = 4, .old_requests = 9,
+         .old_bad = 8},
+        {MU_VERDICT_TOO_LITTLE, .new_requests = 1, .new_bad = 1}};
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        struct world w;
+        open_with_old(&w);
+        deploy(&w, version("/a", "good", 1));
+        assert_int_equal(give(&w, view_deployment(&w).id, &cases[i]), 0);
+        world_advance(&w, DEADLINE_MS + 30000);
+        deploy(&w, version("/a", "next", 1));
+        world_advance(&w, DEADLINE_MS + 30000);
+        deploy(&w, version("/a", "good", 1));
+        assert_int_equal(judge(&w, view_deployment(&w).id, MU_VERDICT_WORSE, 50),
+                         MU_E_UNSUPPORTED);
+        world_close(&w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_author_is_stored_with_the_change),
         cmocka_unit_test(evidence_prolongs_the_watch_and_is_stored_with_the_promotion),
+        cmocka_unit_test(an_outage_or_one_failure_does_not_spoil_a_version),
         cmocka_unit_test(a_verdict_fails_a_release_but_not_its_rollback),
         cmocka_unit_test(no_verdict_fails_the_return_to_a_good_version),
     };

@@ -276,19 +276,25 @@ propose_output(const struct scheduler *s, struct proposal *p, struct mu_error *e
     return mu_fail(err, MU_E_NOT_FOUND, "No release has failed because of this task.");
 }
 
+/* Most of its requests may have failed although they were too few for a verdict. A single
+ * failure says nothing, and neither does an outage that also hit the old instances. */
+static bool has_answered_badly(const struct mu_evidence *e)
+{
+    return e->verdict == MU_VERDICT_WORSE ||
+           (e->verdict == MU_VERDICT_TOO_LITTLE && e->new_bad > 1 &&
+            e->new_bad > e->new_requests / 2 && e->old_bad <= e->old_requests / 2);
+}
+
 /* A person who goes back has a reason to leave the newer version, even if that answers
- * better. A restart, or a second try of a version that was worse, is no such return.
- * A version that failed most of its requests was not good, even if they were too few for
- * a verdict. */
+ * better. A restart, or a second try of a version that was worse, is no such return. */
 static bool returns_to_good_version(const struct sched_app *a)
 {
     const struct mu_app *back = release_of(a)->back;
     for (size_t i = a->versions.count - 1; back != NULL && i-- > 0;) {
         enum mu_release result = releases_result(a, i);
         if (a->versions.v[i]->instances > 0 && app_same_task(a->versions.v[i], a->def)) {
-            const struct mu_evidence *e = &a->releases.v[i].evidence.v;
             return (result == MU_RELEASE_SUCCEEDED || result == MU_RELEASE_UNKNOWN) &&
-                   e->verdict != MU_VERDICT_WORSE && e->new_bad <= e->new_requests / 2 &&
+                   !has_answered_badly(&a->releases.v[i].evidence.v) &&
                    !app_same_task(back, a->def);
         }
     }
