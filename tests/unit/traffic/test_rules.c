@@ -480,8 +480,8 @@ static void direct_flows_end_when_their_mute_host_is_removed(void **state)
     const struct trf_flow flow = {.address = FIRST_SERVICE,
                                   .translated_address = FIRST_TASK};
     (void)state;
-    enum { HOST_LIVES, TASK_GOES_FIRST, HOST_GOES_FIRST };
-    for (int how = HOST_LIVES; how <= HOST_GOES_FIRST; how++) {
+    enum { HOST_LIVES, TASK_GOES_FIRST, HOST_GOES_FIRST, ADDRESS_GOES_FIRST };
+    for (int how = HOST_LIVES; how <= ADDRESS_GOES_FIRST; how++) {
         struct world w;
         open_world(&w);
         svc_table_put_service(&w.table, new_service(0, "open"));
@@ -491,11 +491,42 @@ static void direct_flows_end_when_their_mute_host_is_removed(void **state)
         if (how == HOST_GOES_FIRST) {
             svc_table_remove_node(&w.table, SVC_PEER_PREFIX "agent1");
             (void)prv_rules_mute(w.rules, "agent1", false);
+        } else if (how == ADDRESS_GOES_FIRST) {
+            struct svc_instance *last = MU_NEW(struct svc_instance);
+            last->id = mu_xstrdup("1");
+            last->agent_id = mu_xstrdup("agent1");
+            last->service = mu_xstrdup(apps[0]);
+            last->state = SVC_LEAVING;
+            svc_table_put_instance(&w.table, last);
         }
         svc_table_remove_instance(&w.table, "1");
         (void)prv_rules_mute(w.rules, "agent1", false);
         (void)apply(&w, 1000, false, &w.kernel);
         assert_int_equal(prv_change_ends_flow(&w.change, &flow), how != HOST_LIVES);
+        close_world(&w);
+    }
+}
+
+static void a_removed_host_leaves_the_flows_of_its_heir_alone(void **state)
+{
+    const struct trf_flow flow = {.address = FIRST_SERVICE,
+                                  .translated_address = FIRST_TASK};
+    (void)state;
+    for (int is_local = 0; is_local < 2; is_local++) {
+        struct world w;
+        open_world(&w);
+        svc_table_put_service(&w.table, new_service(0, "open"));
+        put_instance(&w, 1, FIRST_TASK, 0, "open", SVC_UP);
+        svc_table_remove_node(&w.table, SVC_PEER_PREFIX "agent1");
+        if (is_local) {
+            prv_rules_lease(w.rules, FIRST_TASK, "/shop/client open");
+        } else {
+            put_instance(&w, 2, FIRST_TASK, 0, "open", SVC_UP);
+        }
+        (void)apply(&w, 0, false, &w.kernel);
+        svc_table_remove_instance(&w.table, "1");
+        (void)apply(&w, 1000, false, &w.kernel);
+        assert_false(prv_change_ends_flow(&w.change, &flow));
         close_world(&w);
     }
 }
@@ -529,6 +560,7 @@ int main(void)
         cmocka_unit_test(direct_clients_wait_only_for_a_successor),
         cmocka_unit_test(direct_flows_leave_a_mute_host),
         cmocka_unit_test(direct_flows_end_when_their_mute_host_is_removed),
+        cmocka_unit_test(a_removed_host_leaves_the_flows_of_its_heir_alone),
         cmocka_unit_test(a_fixed_address_passes_to_a_renamed_service),
         cmocka_unit_test(a_name_avoids_a_mute_host_if_it_can),
         cmocka_unit_test(only_another_member_ends_the_flows_of_a_remote_address),

@@ -829,6 +829,13 @@ static bool is_on_removed_host(const struct prv_rules *r, const struct svc_insta
     return id != NULL && mu_map_get(&r->o.table->nodes, id) == NULL;
 }
 
+/* A host that returns under a new id inherits its addresses before its old tasks go. */
+static bool is_taken(const struct prv_rules *r, const char *ip)
+{
+    const struct address *at = mu_map_get(&r->addresses, ip);
+    return at != NULL && (at->lease != NULL || at->instances.count > 0);
+}
+
 void prv_rules_instance(struct prv_rules *r,
                         const struct svc_instance *before,
                         const struct svc_instance *after)
@@ -846,7 +853,8 @@ void prv_rules_instance(struct prv_rules *r,
     bool loses_address = before != NULL && before->member != NULL &&
                          before->container_ip != NULL &&
                          (after == NULL || after->container_ip == NULL);
-    if (loses_address && (is_on_mute_host(r, before) || is_on_removed_host(r, before))) {
+    if (loses_address && !is_taken(r, before->container_ip) &&
+        (is_on_mute_host(r, before) || is_on_removed_host(r, before))) {
         mu_map_put(&r->ended, before->container_ip, r);
     }
 }
