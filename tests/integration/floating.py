@@ -296,6 +296,7 @@ def one_gateway_keeps_what_the_masters_have_lost():
         with nobody_is_refused(V4), nobody_is_refused(V6):
             s.muster("address", "add", V4, "--timeout=60s")
             s.gateways[1].start()
+            wait(lambda: len(s.status()["addresses"][0]["gateways"]) == 2, "the new gateway is known, and will hear the holder")
             s.muster("address", "add", V6, "--timeout=60s")
             s.wait_standbys(1)
         check(s.holder(V4) is only, "the address has not moved")

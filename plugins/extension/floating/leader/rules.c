@@ -215,6 +215,8 @@ bool flo_rules_admit(const struct mu_map *hosts,
     if (is_own || out_peers->count == 0) {
         return false;
     }
+    /* A gateway keeps an address that the masters have lost, and a new one hears it. */
+    is_answered = is_answered && count_others(hosts, NULL, &trial->ip, 0).holders == 0;
     if (is_answered) {
         (void)mu_buf_printf(why,
                             "Another machine answers at %s. Choose a free address. If a "
