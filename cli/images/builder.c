@@ -240,6 +240,11 @@ inspect_image(struct cli_session *s, const char *image, bool is_quiet, json_t **
                      "exposed_ports", keys_of_config(config, "ExposedPorts"), "user",
                      cli_text(config, "User"));
     (void)json_object_set(*out, "tags", json_object_get(one, "RepoTags"));
+    /* Only containerd's store has descriptors, and only the classic builder parents. */
+    if (json_is_object(json_object_get(one, "Descriptor")) &&
+        cli_text(one, "Parent")[0] != '\0') {
+        (void)json_object_set_new(*out, "has_loose_parents", json_true());
+    }
     return CLI_DONE;
 }
 

@@ -103,6 +103,35 @@ static json_t *list_build_marks(struct cli_session *s, const char *marks)
     return names;
 }
 
+/* Takes `words`. */
+static char *try_on_images(struct cli_session *s, json_t *words, json_t *images)
+{
+    (void)json_array_extend(words, images);
+    return cli_builder_try(s, TIDYING, words);
+}
+
+/* With containerd's store, `rmi` takes all untagged parents along, even those that are
+ * the cache of other builds. The engine lists an image as dangling only if it has no
+ * child. */
+static void remove_sparing_shared_parents(struct cli_session *s, json_t *images)
+{
+    while (json_array_size(images) > 0) {
+        mu_auto_free char *parents = try_on_images(
+            s, json_pack("[sss]", "image", "inspect", "--format={{.Parent}}"), images);
+        free(try_on_images(s, json_pack("[ss]", "rmi", "--no-prune"), images));
+        mu_auto_free char *dangling =
+            cli_builder_try(s, TIDYING,
+                            json_pack("[ssss]", "images", "--quiet", "--no-trunc",
+                                      "--filter=dangling=true"));
+        (void)json_array_clear(images);
+        for (char *rest = dangling, *id; (id = os_split(&rest, "\n")) != NULL;) {
+            if (parents != NULL && id[0] != '\0' && strstr(parents, id) != NULL) {
+                (void)json_array_append_new(images, json_string(id));
+            }
+        }
+    }
+}
+
 void cli_old_builds_replace(struct cli_session *s,
                             const json_t *built,
                             const json_t *pushed)
@@ -118,7 +147,7 @@ void cli_old_builds_replace(struct cli_session *s,
     mark_stages(s, own, stages);
     json_auto_t *names = list_build_marks(s, marks);
     json_auto_t *kept = builds_to_keep(marks, newest_other_build(s, own, names), pushed);
-    json_auto_t *words = json_pack("[s]", "rmi");
+    json_auto_t *old = json_array();
     for (size_t i = 0; i < json_array_size(names); i++) {
         const char *name = json_string_value(json_array_get(names, i));
         const char *stage = name + strlen(own);
@@ -128,10 +157,12 @@ void cli_old_builds_replace(struct cli_session *s,
                          ? stage[0] == '\0' || lists_text(stages, stage + 1)
                          : lists_text(kept, build);
         if (!stays) {
-            (void)json_array_append_new(words, json_string(name));
+            (void)json_array_append_new(old, json_string(name));
         }
     }
-    if (json_array_size(words) > 1) {
-        free(cli_builder_try(s, TIDYING, json_incref(words)));
+    if (json_is_true(json_object_get(built, "has_loose_parents"))) {
+        remove_sparing_shared_parents(s, old);
+    } else if (json_array_size(old) > 0) {
+        free(try_on_images(s, json_pack("[s]", "rmi"), old));
     }
 }

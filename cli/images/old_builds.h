@@ -9,8 +9,8 @@
 
 struct cli_session;
 
-/* `built` has the "id", "tags", "marks" and "stages" of builder.h. `pushed` is the
- * masters' list of images. */
+/* `built` is an image of builder.h, with the "marks" and "stages" of its build. `pushed`
+ * is the masters' list of images. */
 void cli_old_builds_replace(struct cli_session *s,
                             const json_t *built,
                             const json_t *pushed);

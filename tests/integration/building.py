@@ -224,15 +224,15 @@ def builds_on_a_host():
         foreign = left()
         for n, command in enumerate(["diff", "diff", "apply", "apply"]):
             before = left()
-            put(s.dir / "site/Dockerfile", f"FROM busybox\nLABEL stage={n}\nFROM busybox\nCMD [\"sleep\", \"100{n}\"]\n")
+            put(s.dir / "site/Dockerfile", f"FROM busybox\nLABEL stage={n}\nFROM busybox\nLABEL step={n}\nCMD [\"sleep\", \"100{n}\"]\n")
             s.compose(command, {"site": site, "copy": site}, 7 if command == "diff" else 0)
             made.append(left() - before)
             if n == 0:
                 docker("tag", name, "mine:1")
-                foreign.add(docker("images", "-q", "--no-trunc", "mine:1"))
+                foreign.update(docker("image", "inspect", "--format={{.Id}} {{.Parent}}", "mine:1").split())
         # With containerd's store, the copy that the agent pulls has an id of its own.
-        check([len(ids) for ids in made] in ([2, 2, 2, 2], [2, 2, 3, 3]) and left() == foreign | made[2] | made[3],
-              "the command keeps two builds with their stages, and the user's image", made)
+        check([len(ids) for ids in made] in ([3, 3, 3, 3], [3, 3, 4, 4]) and left() == foreign | made[2] | made[3],
+              "the command keeps two builds with their stages and steps, and the user's image", made)
 
         builds_and_other_groups(c, name)
 
