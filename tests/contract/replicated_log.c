@@ -232,7 +232,7 @@ static void log_is_rewritten_when_most_of_its_records_are_obsolete(void **state)
 }
 
 struct answers {
-    int left;
+    int left, in_a_row, longest_row;
     bool has_paused, is_done;
 };
 
@@ -240,11 +240,17 @@ static void on_slow_answer(void *arg, int status, const char *text)
 {
     struct answers *a = arg;
     (void)text;
-    assert_true(status == 0 && a->has_paused);
+    assert_int_equal(status, 0);
     while (kit.host->has_time(kit.host)) {
     }
-    a->has_paused = false;
-    (void)kit.host->timer_start(kit.host, 0, kit_set_flag, &a->has_paused);
+    if (a->has_paused) {
+        a->has_paused = false;
+        a->in_a_row = 0;
+        (void)kit.host->timer_start(kit.host, 0, kit_set_flag, &a->has_paused);
+    }
+    if (++a->in_a_row > a->longest_row) {
+        a->longest_row = a->in_a_row;
+    }
     a->is_done = --a->left == 0;
 }
 
@@ -253,7 +259,7 @@ static void answers_of_one_write_pause_when_the_slice_is_over(void **state)
     (void)state;
     struct mu_registry_store *s = open_store("master");
     struct result r;
-    struct answers a = {.left = 3, .has_paused = true};
+    struct answers a = {.left = 12, .has_paused = true};
     recover(s, 1, &r);
     for (int i = 0; i < a.left; i++) {
         assert_int_equal(ops->commit(s, NULL, 0, on_slow_answer, &a, NULL), 0);
@@ -261,6 +267,9 @@ static void answers_of_one_write_pause_when_the_slice_is_over(void **state)
     assert_true(kit_run_until(&kit, &a.is_done));
     assert_true(kit_run_until(&kit, &a.has_paused));
     close_store(s);
+    /* Two writes may end, and the log's two timers may fire, before the test's timer.
+     * Each of them begins a slice. */
+    assert_in_range(a.longest_row, 1, 4);
 }
 
 /* Two recoveries overlap when a leader loses the leadership and is elected again before
