@@ -114,6 +114,11 @@ def a_cluster_follows_the_ca():
             with context.wrap_socket(socket.create_connection(("127.0.0.1", https_port), 60), server_hostname=name) as s:
                 return ssl.DER_cert_to_PEM_cert(s.getpeercert(True))
 
+        def tries_without_long_pause(name):
+            found = row(c, name, "reason", "cannot reach")
+            check((found.get("next_try") or "") < time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(time.time() + 5)), "the pause does not outgrow --certificates_retry", found)
+            return ca.orders(name)
+
         wait(lambda: c.ask("GET", "/muster/certificates")[0] == 200, "the store is loaded")
         says(c, " ".join(ca.enable), "enabled")
         says(c, "https dns p.example.org --provider=hetzner --login=-", "Nothing is changed", "HETZNER_API_KEY=old", fails=True)
@@ -141,6 +146,13 @@ def a_cluster_follows_the_ca():
         ca.refusals = {}
         says(c, " ".join(ca.enable), "enabled")
         row(c, "new.example.org", "state", "valid")
+
+        if not cluster.IS_SHORT:
+            ca.refusals = {"/dir": (200, b"the page of a proxy", {})}
+            expose(*names, "late.example.org")
+            wait(lambda: tries_without_long_pause("late.example.org") > 4, "five orders have not reached the CA", 120, every=0.3)
+            ca.refusals = {}
+            row(c, "late.example.org", "state", "valid")
 
 
 if __name__ == "__main__":
