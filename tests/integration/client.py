@@ -203,4 +203,6 @@ def a_failure_names_the_side_to_upgrade():
 
 
 if __name__ == "__main__":
-    cluster.main(a_bare_runner_releases_with_a_token, the_agents_processors_count_and_not_the_masters, a_failure_names_the_side_to_upgrade)
+    # With a sanitizer, the client does not contain its libraries.
+    OF_ONE_FILE = () if b"__asan_init" in pathlib.Path(MUSTER).read_bytes() else (a_bare_runner_releases_with_a_token,)
+    cluster.main(*OF_ONE_FILE, the_agents_processors_count_and_not_the_masters, a_failure_names_the_side_to_upgrade)

@@ -293,6 +293,9 @@ foreach row : scripts
     if ('zookeeper' in suites and not has_zk_plugins) or ('docker' in suites and 'containerizer_docker' not in plugin_targets)
         continue
     endif
+    if sanitizing and row[0] == 'bare_runners' # such a client does not contain its libraries
+        continue
+    endif
     command = [python.full_path(), meson.current_source_dir() / options.get('script', row[0]) + '.py', options.get('args', [])]
     script = [command[0], command[1]]
     if 'release' in options
