@@ -38,6 +38,10 @@ def what_does_not_work(scene, since):
             complaints.append(f"the gateway of {host} takes no orders")
         elif scene.new_name and not has_certificate(site, host, scene.new_name):
             complaints.append(f"the gateway of {host} lacks the new name's certificate")
+    if not complaints:
+        _, status, _, shipped = site.customers.request("GET", "/shipped")
+        if status != 200 or {str(order.number) for order in recent}.isdisjoint(shipped.split()):
+            complaints.append("the worker ships no new orders")
     return complaints
 
 
@@ -190,9 +194,7 @@ def listed_images(host):
 
 
 def leftover_znodes(site):
-    """A server with a candidate that the others lack would block a later election."""
-    counts = site.on_each_host(lambda host: host.attempt("exec 3<>/dev/tcp/127.0.0.1/2181; echo srvr >&3; grep 'Node count' <&3")[1])
-    return [f"the ZooKeeper servers have different nodes\n{counts}"] if len(set(counts)) > 1 else []
+    return rules.judge_znodes(site.on_each_host(lambda host: host.attempt("exec 3<>/dev/tcp/127.0.0.1/2181; echo srvr >&3; cat <&3")[1]))
 
 
 def check_leftovers(scene):

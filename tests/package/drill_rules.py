@@ -110,6 +110,14 @@ def remedies(problems):
     return [pair for pair in dict.fromkeys(found) if not re.search(r" (remove|delete|restore|recover)\b", pair[0])]
 
 
+def judge_znodes(answers):
+    """Each is a ZooKeeper server's answer to `srvr`. A server with a candidate that the others lack would block a later election."""
+    counts = [re.findall(r"Node count: (\d+)", answer) for answer in answers]
+    if not all(counts):
+        return [f"a ZooKeeper server does not serve\n{answers}"]
+    return [f"the ZooKeeper servers have different nodes\n{counts}"] if min(counts) != max(counts) else []
+
+
 def stray_addresses(text, network, living):
     """The addresses of tasks in a host's rules and routes that no task has. A block of addresses has a prefix length, and the address 1 is its host's."""
     named = set(re.findall(r"(?<![\d.])\d+\.\d+\.\d+\.\d+(?![\d/-])", text))

@@ -2,8 +2,11 @@
 """The parts of the drills that need no host: the drawing of steps, and the judgements."""
 import collections
 import ipaddress
+import types
 import unittest
+from unittest import mock
 
+import drill_checker as checker
 import drill_plan as plan
 import drill_rules as rules
 
@@ -91,10 +94,27 @@ class Statuses(unittest.TestCase):
         self.assertEqual(rules.remedies(problems), [("systemctl restart docker", "host2")])
 
 
+class Return(unittest.TestCase):
+    def test_a_running_worker_must_ship_orders_from_after_the_faults(self):
+        host = mock.Mock()
+        host.name = "host1"
+        scene = mock.Mock(new_name=None, **{"site.hosts": [host], "site.customers.orders": orders(range(20))})
+        running = [types.SimpleNamespace(app=app) for app in ("db", "worker")]
+        with mock.patch.multiple(checker, instances=lambda: running, facts_of=lambda _: {}):
+            for shipped, complaints in ("8 9 12", []), ("8 9", ["the worker ships no new orders"]):
+                scene.site.customers.request.return_value = "host1", 200, "1", shipped
+                self.assertEqual(checker.what_does_not_work(scene, 10), complaints)
+
+
 class Leftovers(unittest.TestCase):
     def test_only_an_address_of_an_ended_task_is_stray(self):
         text = "10.56.1.0/24 via 10.56.2.1; elements = { 10.56.1.7 : 3, 10.56.1.8 : 4, 10.0.0.2 }"
         self.assertEqual(rules.stray_addresses(text, ipaddress.ip_network("10.56.0.0/13"), {"10.56.1.7"}), ["10.56.1.8"])
+
+    def test_all_zookeepers_must_serve_the_same_nodes(self):
+        self.assertEqual(rules.judge_znodes(["Mode: leader\nNode count: 9", "Mode: follower\nNode count: 9"]), [])
+        self.assertIn("different nodes", rules.judge_znodes(["Node count: 9", "Node count: 11"])[0])
+        self.assertIn("does not serve", rules.judge_znodes(["Connection refused"] * 3)[0])
 
 
 if __name__ == "__main__":
