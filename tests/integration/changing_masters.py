@@ -149,6 +149,7 @@ def garbled_logs_heal(hosts, count):
         host.run("systemctl start muster-zookeeper")
     wait(lambda: [any(state.glob("damaged/log.*")) for state in states] == [n < count for n in range(3)], "just the garbled logs are set aside")
     settles(hosts)
+    wait(lambda: all((state / "damaged/currentEpoch").exists() for state in states[:count]), "an emptied server gives up the epoch that could win a vote")
     has_problems(hosts[0])
     accepts_a_change(hosts[0])
     zookeeper_is_closed(hosts[0])
