@@ -353,6 +353,9 @@ struct mu_app {
     uint32_t max_restarts;   /* after failures, for each instance; needs may_finish */
     bool has_max_restarts;
     bool reruns; /* each `muster apply` starts it again if it has ended */
+    /* Since 0.12: `overData` of `release`. A failed release of a Compose service is
+     * rolled back even if its new image may have changed the data. */
+    bool rolls_back_over_data;
 };
 /* The tag is not resolved yet, so no task of this version starts. Afterwards the
  * scheduler replaces the definition with a copy that has the same version_ms. */

@@ -339,6 +339,11 @@ struct mu_app_row {
     uint32_t unknown, unknown_healthy, unknown_unhealthy;
     /* Since 0.11: instances that get no successor, and how many of them have failed. */
     uint32_t ended, given_up;
+    /* Since 0.12. This version has run well, so a rollback may return to it. */
+    bool is_known_good;
+    /* Since 0.12. The release of this version has failed, and was not rolled back because
+     * the new image may have changed the data. The version has not become ready since. */
+    bool is_kept_for_data;
 };
 /* Since 0.6: a container of an instance of a pod. */
 struct mu_container_row {

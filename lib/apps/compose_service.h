@@ -1,0 +1,18 @@
+/* Tells the services of Compose files from other apps. Compose services follow Docker
+ * Compose's rules for images, health and restarts, and other apps follow Marathon's.
+ * Pure. */
+#ifndef MU_APPS_COMPOSE_SERVICE_H
+#define MU_APPS_COMPOSE_SERVICE_H
+
+#include <string.h>
+
+#include <muster/app.h>
+
+/* Every released CLI gives each service this label, in both network forms. */
+static inline bool plug_is_compose_service(const struct mu_app *app)
+{
+    const char *value = mu_pairs_get(&app->labels, "MUSTER_PORT_VARIABLES");
+    return value != NULL && strcmp(value, "false") == 0;
+}
+
+#endif
