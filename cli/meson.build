@@ -171,6 +171,7 @@ cli_sources = files(
     'verbs/copy.c',
     'verbs/dispatch.c',
     'verbs/exec.c',
+    'verbs/health.c',
     'verbs/images.c',
     'verbs/instances.c',
     'verbs/lists.c',

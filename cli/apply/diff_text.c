@@ -145,7 +145,7 @@ static void print_app_diff(struct cli_session *s, const json_t *app, bool is_bri
                     ? "some instances run another version, or restart with a dependency"
                 : json_object_get(app, "before") != NULL
                     ? "its jobs have not succeeded yet"
-                    : "it has not started yet");
+                    : "its release has not succeeded yet");
     }
     if (restarts > 0) {
         cli_say(s, "    Restarts %zu instance%s: %s", restarts, plural_s(restarts),

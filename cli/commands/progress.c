@@ -589,7 +589,7 @@ static int report_watched(struct follow *f)
     if (f->s->wants_json) {
         print_result(f, "serving");
     }
-    cli_hint(f->s, "The new version serves. The watch goes on in the cluster, and "
+    cli_hint(f->s, "The new version has started. The watch goes on in the cluster, and "
                    "'muster compose up --wait' waits for its end.");
     return CLI_DONE;
 }

@@ -159,10 +159,15 @@ static json_t *read_stored_jobs(struct cmp_choice *c, const struct cmp_apps *all
     return jobs;
 }
 
-static bool is_older_host(const json_t *host)
+static bool is_before(const json_t *host, const char *wanted)
 {
     const char *version = cli_text(host, "version");
-    return version[0] != '\0' && os_compare_numbered(version, "0.4.0") < 0;
+    return version[0] != '\0' && os_compare_numbered(version, wanted) < 0;
+}
+
+static bool is_older_host(const json_t *host)
+{
+    return is_before(host, "0.4.0");
 }
 
 /* If the hosts cannot be listed, the masters still refuse what they cannot keep. */
@@ -176,6 +181,9 @@ static void read_hosts(struct cmp_choice *c, json_t *stored)
         /* The masters do not count one of them that has left, either. */
         if (is_older_host(host) && !cli_is(host, "status", "away")) {
             cmp_json_set(stored, "olderMaster", json_incref(host));
+        }
+        if (is_before(host, "0.5.0") && !cli_is(host, "status", "away")) {
+            cmp_json_set(stored, "lacksOverData", json_true());
         }
     }
     cli_reply_release(&r);

@@ -248,6 +248,30 @@ write_upgrade(struct cmp_run *r, struct cmp_app *a, const struct cmp_node *updat
                            "maximumOverCapacity", cmp_json_number(extra)));
 }
 
+/* A rollback that the file asks for also applies to a service whose data may have
+ * changed. A master before 0.5.0 lacks the field, and always rolls back. */
+static void
+write_rollback_policy(struct cmp_apps *all, const struct cmp_app *a, json_t *release)
+{
+    bool is_written =
+        cmp_is(a->service, "deploy.update_config.failure_action", "rollback") ||
+        cmp_is(a->service, "x-muster.release.onFailure", "rollback");
+    if (!is_written) {
+        return;
+    }
+    const json_t *stored = json_object_get(cmp_stored(all, a), "release");
+    if (json_object_get(stored, "overData") == NULL) {
+        if (json_object_get(all->stored, "lacksOverData") != NULL ||
+            cmp_is_withheld(all, a)) {
+            return;
+        }
+        cmp_correct(all, a, "release.overData",
+                    "As its file says, a failed release is rolled back, even if the new "
+                    "image may have changed its data.");
+    }
+    cmp_json_set(release, "overData", json_true());
+}
+
 void cmp_deploy_write(struct cmp_apps *all, struct cmp_app *a, json_t *before)
 {
     struct cmp_run *r = all->r;
@@ -291,5 +315,6 @@ void cmp_deploy_write(struct cmp_apps *all, struct cmp_app *a, json_t *before)
     if (json_array_size(before) > 0) {
         cmp_json_set(release, "before", json_incref(before));
     }
+    write_rollback_policy(all, a, release);
     cmp_json_set(a->json, "release", release);
 }

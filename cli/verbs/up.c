@@ -16,6 +16,7 @@
 #include "cli/logs/merged.h"
 #include "cli/logs/writers.h"
 #include "cli/projects/requests.h"
+#include "cli/verbs/health.h"
 #include "cli/verbs/images.h"
 #include "cli/verbs/logs.h"
 #include "cli/verbs/states.h"
@@ -229,5 +230,9 @@ int verb_up(struct verb *v)
     if (status != CLI_DONE) {
         return status;
     }
-    return is_dry ? try_up(v) : release_and_follow(v, running, attaches);
+    if (is_dry) {
+        return try_up(v);
+    }
+    status = release_and_follow(v, running, attaches);
+    return status == CLI_DONE && verb_has(v, VERB_WAIT) ? verb_await_health(v) : status;
 }

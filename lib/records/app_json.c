@@ -383,6 +383,7 @@ static void release_policy_encode(struct mu_jw *w, const struct mu_app *a)
     mu_jw_object_begin(w);
     mu_jw_opt_true(w, "by_hand", p->promotes_by_hand);
     mu_jw_opt_true(w, "pauses", p->pauses_on_failure);
+    mu_jw_opt_true(w, "over_data", a->rolls_back_over_data);
     mu_jw_opt_uint(w, "canaries", p->canaries);
     mu_jw_opt_uint(w, "watch", p->watch_ms);
     mu_jw_opt_uint(w, "deadline", p->deadline_ms);
@@ -405,6 +406,7 @@ release_policy_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *a)
         out->is_set = true;
         out->promotes_by_hand = mu_jr_bool(r, p, "by_hand");
         out->pauses_on_failure = mu_jr_bool(r, p, "pauses");
+        a->rolls_back_over_data = mu_jr_bool(r, p, "over_data");
         out->canaries = (uint32_t)mu_jr_uint(r, p, "canaries", UINT32_MAX);
         out->watch_ms = mu_jr_uint(r, p, "watch", INT64_MAX);
         out->deadline_ms = mu_jr_uint(r, p, "deadline", INT64_MAX);

@@ -156,6 +156,7 @@ void mrt_release_decode(const struct mrt_at *at, const json_t *body, struct mu_a
     int64_t canaries = 0, watch = 30, deadline = 600;
     *p = (struct mu_release_policy){0};
     app->traffic_action = app->traffic_min_requests = app->traffic_slow_ms = 0;
+    app->rolls_back_over_data = false;
     mu_strings_release(&app->jobs_before);
     if (o == NULL) {
         return;
@@ -171,6 +172,7 @@ void mrt_release_decode(const struct mrt_at *at, const json_t *body, struct mu_a
     p->deadline_ms = (uint64_t)deadline * 1000;
     p->promotes_by_hand = mrt_read_enum(&in, o, "promote", release_promotions) == 1;
     p->pauses_on_failure = mrt_read_enum(&in, o, "onFailure", release_reactions) == 1;
+    (void)mrt_read_bool(&in, o, "overData", &app->rolls_back_over_data);
     read_before(&in, o, app);
     read_traffic(&in, o, app);
 }
@@ -178,6 +180,7 @@ void mrt_release_decode(const struct mrt_at *at, const json_t *body, struct mu_a
 void mrt_release_keep(struct mu_app *app, const struct mu_app *stored)
 {
     app->release = stored->release;
+    app->rolls_back_over_data = stored->rolls_back_over_data;
     app->traffic_action = stored->traffic_action;
     app->traffic_min_requests = stored->traffic_min_requests;
     app->traffic_slow_ms = stored->traffic_slow_ms;
@@ -229,6 +232,9 @@ void mrt_release_write(struct mu_jw *w, const struct mu_app *app)
     plug_kv_uint(w, "watchSeconds", p->watch_ms / 1000);
     plug_kv_uint(w, "deadlineSeconds", p->deadline_ms / 1000);
     mu_jw_kv_string(w, "onFailure", release_reactions[p->pauses_on_failure]);
+    if (app->rolls_back_over_data) {
+        mu_jw_kv_bool(w, "overData", true);
+    }
     write_before(w, app);
     write_traffic(w, app);
     mu_jw_object_end(w);

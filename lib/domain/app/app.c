@@ -441,6 +441,7 @@ static bool same_policy(const struct mu_app *a, const struct mu_app *b)
            a->kill_oldest_first == b->kill_oldest_first &&
            a->every_host == b->every_host && a->may_end_at_start == b->may_end_at_start &&
            a->never_twice == b->never_twice && same_release(&a->release, &b->release) &&
+           a->rolls_back_over_data == b->rolls_back_over_data &&
            a->traffic_action == b->traffic_action &&
            a->traffic_min_requests == b->traffic_min_requests &&
            a->traffic_slow_ms == b->traffic_slow_ms &&

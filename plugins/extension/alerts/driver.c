@@ -259,11 +259,17 @@ static void on_version(void *arg, const void *row)
                        e->new_bad, e->new_requests, e->new_slow, e->old_bad,
                        e->old_requests, e->old_slow);
     }
+    mu_auto_free char *outcome =
+        r->is_kept_for_data
+            ? mu_xasprintf(
+                  " It is not rolled back, because the new image may have changed the "
+                  "data. To roll back anyway, run 'muster app rollback %s'.",
+                  id + 1)
+            : mu_xstrdup(f->rollback_id != NULL ? " It is rolled back." : "");
     mu_auto_free char *text =
         mu_xasprintf("release %u of %s%s%s has failed: %.*s%s.%s", r->number, id,
                      r->author != NULL ? " by " : "", r->author != NULL ? r->author : "",
-                     plug_first_clause(f->reason), f->reason, counts,
-                     f->rollback_id != NULL ? " It is rolled back." : "");
+                     plug_first_clause(f->reason), f->reason, counts, outcome);
     al_event_once(arg, &(struct mu_finding){key, text, command, id, NULL, f->wall_ms});
 }
 

@@ -368,11 +368,8 @@ static void note_version(void *arg, const void *data)
     const struct mu_app_row *row = data;
     all->v = plug_grow(all->v, all->count, &all->cap, sizeof(*all->v));
     struct img_version *version = &all->v[all->count++];
-    *version = (struct img_version){.app = mu_app_ref(row->app)};
-    /* As for a rollback, a version without instances is good only for a suspended app. */
-    version->is_good =
-        (row->release == MU_RELEASE_SUCCEEDED || row->release == MU_RELEASE_UNKNOWN) &&
-        (row->app->instances > 0 || all->v[0].app->instances == 0);
+    *version =
+        (struct img_version){.app = mu_app_ref(row->app), .is_good = row->is_known_good};
     for (size_t i = 0; i < plug_image_count(row->app); i++) {
         const char *name = plug_image_at(row->app, i).name;
         if (name != NULL) {

@@ -221,9 +221,27 @@ static int plan_way_back(const struct prj_project *j,
     return rc;
 }
 
-static bool ran_well(const struct prj_release *r)
+static bool was_completed(const struct prj_release *r)
 {
     return !r->is_undone && (r->outcome == PRJ_SUCCEEDED || r->outcome == PRJ_UNKNOWN);
+}
+
+/* Each app that r has changed must be known good, as far as its version is still kept.
+ * The release's own outcome covers its jobs and deletions. */
+static bool left_known_good_apps(const struct prj_project *j, const struct prj_release *r)
+{
+    for (size_t i = 0; i < r->changes.count; i++) {
+        const struct prj_app *a = prj_survey_app(&j->survey, r->changes.v[i].id);
+        for (size_t k = 0; a != NULL && k < a->versions.count; k++) {
+            const struct prj_version *v = &a->versions.v[k];
+            /* A later `start` may have completed a version that `stop` has cancelled. */
+            if (v->app->version_ms == r->version_ms && v->app->instances > 0 &&
+                !v->is_known_good && v->result != MU_RELEASE_CANCELLED) {
+                return false;
+            }
+        }
+    }
+    return true;
 }
 
 /* The release that first had the state of r. People have gone back from those in between.
@@ -231,7 +249,7 @@ static bool ran_well(const struct prj_release *r)
 static uint32_t origin_of(const struct prj_book *b, const struct prj_release *r)
 {
     uint32_t number = r->number;
-    while (r != NULL && r->restores != 0 && ran_well(r)) {
+    while (r != NULL && r->restores != 0 && was_completed(r)) {
         number = r->restores;
         r = prj_book_numbered(b, number);
     }
@@ -247,8 +265,9 @@ uint32_t prj_rollback_default(const struct prj_project *j)
     }
     while (r != NULL) {
         struct prj_plan plan = {0};
-        bool differs = ran_well(r) && (plan_way_back(j, r->number, &plan, NULL) < 0 ||
-                                       plan.apps.count + plan.jobs.count > 0);
+        bool differs = was_completed(r) && left_known_good_apps(j, r) &&
+                       (plan_way_back(j, r->number, &plan, NULL) < 0 ||
+                        plan.apps.count + plan.jobs.count > 0);
         prj_plan_release(&plan);
         if (differs) {
             return r->number;

@@ -66,6 +66,7 @@ static void survey_version(void *arg, const void *data)
         .app = mu_app_ref(row->app),
         .number = row->number,
         .result = row->release,
+        .is_known_good = row->is_known_good,
         .author = mu_xstrdup(row->author),
         .made_by = mu_xstrdup(row->made_by),
         .reason = f != NULL ? mu_xasprintf("%s: %.*s.", row->app->id,

@@ -22,6 +22,7 @@ struct prj_version {
     uint32_t number, result; /* enum mu_release */
     char *author, *made_by;
     char *reason, *rollback_id; /* of its failure */
+    bool is_known_good;
 };
 
 struct prj_app {

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "machine/moves/crowding.h"
+#include "machine/releases/migration.h"
 #include "views/problem_keys.h"
 
 enum { CROWDED_APPS_MAX = 5 };
@@ -61,11 +62,31 @@ static void on_crowded(void *arg, const struct crowded_app *app)
     }
 }
 
+static void on_kept(void *arg, const char *id)
+{
+    const struct adviser *a = arg;
+    if (!a->reader->is_survey &&
+        !a->host->may(a->host, a->reader->principal, MU_ACTION_VIEW_APPS, id)) {
+        return;
+    }
+    mu_auto_free char *key = mu_xasprintf("migration%s", id);
+    mu_auto_free char *command = mu_xasprintf("muster app logs %s", id + 1);
+    mu_auto_free char *text =
+        mu_xasprintf("%s was not rolled back after a failed release, because its new "
+                     "image may have changed its data. Wait until it is ready, deploy a "
+                     "fix, or run 'muster app rollback %s'",
+                     id, id + 1);
+    const struct mu_finding problem = {
+        .key = key, .text = text, .command = command, .app_id = id};
+    a->reader->tell(a->reader->arg, &problem, NULL);
+}
+
 void apps_advice_tell(const struct scheduler *s,
                       const struct mu_host *host,
                       const struct mu_problem_reader *reader)
 {
     struct adviser a = {host, reader, 0};
+    migration_each_unready(s, on_kept, &a);
     if (!reader->is_survey) {
         crowding_each(s, on_crowded, &a);
     }

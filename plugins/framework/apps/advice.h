@@ -1,5 +1,6 @@
-/* The advice of `muster status` about apps whose instances all share one host.
- * machine/moves/crowding.h finds them. Loop thread. */
+/* What the app scheduler adds to `muster status`: apps whose instances all share one host
+ * (machine/moves/crowding.h), and apps that a failed release has kept for their data
+ * (machine/releases/migration.h). Loop thread. */
 #ifndef MU_APPS_ADVICE_H
 #define MU_APPS_ADVICE_H
 

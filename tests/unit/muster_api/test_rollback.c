@@ -16,12 +16,8 @@ static size_t choose(const char *history)
         char result = history[2 * i + 1];
         v[i] = (struct mst_version){
             .configuration = (size_t)history[2 * i],
-            .release = result == '-'   ? MU_RELEASE_FAILED
-                       : result == 'c' ? MU_RELEASE_CANCELLED
-                       : result == 'r' ? MU_RELEASE_RUNNING
-                       : result == '?' ? MU_RELEASE_UNKNOWN
-                                       : MU_RELEASE_SUCCEEDED,
-            .instances = result != '0',
+            .is_known_good = result == '+' || result == '?' ||
+                             (result == '0' && history[2 * count - 1] == '0'),
         };
     }
     size_t chosen = mst_rollback_version(v, count);

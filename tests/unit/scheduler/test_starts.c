@@ -47,6 +47,7 @@ static struct mu_app *marked(const char *id, const char *cmd, uint32_t rule)
 {
     struct mu_app *a = checked(service(id, cmd));
     a->when_unhealthy = rule;
+    a->checks.v[0].grace_ms = 300000;
     return a;
 }
 
@@ -114,8 +115,9 @@ static void a_first_version_succeeds_without_health_and_stays(void **state)
           marked("/c", "silent", MU_UNHEALTHY_KEEP));
     probe("a", false);
     probe("b", false);
+    pass(100);
     assert_story(w, "/c", "silent running");
-    pass(31);
+    probe("silent", false);
     assert_story(w, "/c", "silent succeeded");
     probe("b", false);
     assert_int_equal(w->kills, 0);
@@ -140,10 +142,9 @@ static void a_release_that_loses_the_health_is_rolled_back(void **state)
     APPLY(marked("/a", "v1", MU_UNHEALTHY_KEEP));
     probe("v1", true);
     APPLY(marked("/a", "v2", MU_UNHEALTHY_KEEP));
-    probe("v2", false);
-    pass(40);
+    pass(100);
     assert_story(w, "/a", "v2 running, v1 succeeded");
-    pass(65);
+    probe("v2", false);
     assert_story(w, "/a", "v1 succeeded, v2 failed, v1 succeeded");
     assert_has(story_of(w, "/a").reason, "was unhealthy");
     assert_int_equal(w->launched, 2);
@@ -170,7 +171,7 @@ static void an_app_waits_for_just_what_it_names(void **state)
     assert_non_null(task_with(w, "next"));
     pass(200); /* beyond the deadline */
     assert_null(task_with(w, "web"));
-    assert_has(view_deployment(w).waiting_for, "/web: /db is not healthy yet");
+    assert_has(view_deployment(w).waiting_for, "/db: 0 of 1 healthy");
     probe("db", true);
     assert_story(w, "/web", "web succeeded");
 }

@@ -161,9 +161,8 @@ static void find_served(void *arg, const void *row)
     const struct mu_app_row *a = row;
     const struct mu_app *next =
         r->item->gains_only_defaults ? r->item->stored : r->item->settled;
-    r->has_served =
-        r->has_served || (a->release == MU_RELEASE_SUCCEEDED && a->app->instances > 0 &&
-                          mu_app_same_config(a->app, next));
+    r->has_served = r->has_served || (a->is_known_good && a->app->instances > 0 &&
+                                      mu_app_same_config(a->app, next));
 }
 
 /* A forecast of the scheduler's releases/before.c: the jobs run before a new

@@ -7,6 +7,7 @@
 #include "apply/older_files.h"
 #include "apps/app_fields.h"
 #include "apps/app_secrets.h"
+#include "apps/compose_service.h"
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_shown.h"
@@ -233,10 +234,11 @@ static bool looks_the_same(const struct mu_app *a, const struct mu_app *b)
 
 /* A release whose job has failed leaves a definition without instances. The scheduler
  * plans a step for it, although the definition stays and no task is outdated. The same
- * holds for `dependsOn`, and for `again`. */
+ * holds for `dependsOn`, for `again`, and for a service that was kept for its data. */
 static bool runs_again(const struct mu_app *app, const struct mu_command_result *r)
 {
-    bool can = app->jobs_before.count + app->depends_on_count > 0 || app->may_finish;
+    bool can = app->jobs_before.count + app->depends_on_count > 0 || app->may_finish ||
+               plug_is_compose_service(app);
     for (size_t i = 0; i < r->step_count && can; i++) {
         for (size_t k = 0; k < r->steps[i].count; k++) {
             if (strcmp(r->steps[i].actions[k].app_id, app->id) == 0) {

@@ -25,6 +25,7 @@ struct versions {
     struct kept_version {
         const struct mu_app *app;
         uint32_t number;
+        enum mu_release release;
         struct json_t *configuration;
         /* What a rollback to this version deploys. `back_configuration` is NULL if that
          * is `app` itself. */
@@ -48,6 +49,7 @@ static void keep_version(void *arg, const void *row)
     struct kept_version *v = &all->v[i];
     *v = (struct kept_version){.app = shown,
                                .number = r->number,
+                               .release = r->release,
                                .configuration = mrt_configuration_create(shown),
                                .author = mu_xstrdup(r->author),
                                .is_judged = r->evidence != NULL,
@@ -56,7 +58,7 @@ static void keep_version(void *arg, const void *row)
     /* The current version is the first row. */
     v->back = plug_protected_version(shown, all->v[all->count - 1].app, NULL, NULL);
     v->back_configuration = v->back != shown ? mrt_configuration_create(v->back) : NULL;
-    all->facts[i] = (struct mst_version){i, r->release, r->app->instances};
+    all->facts[i] = (struct mst_version){i, r->is_known_good};
 }
 
 static struct json_t *back_configuration_of(const struct kept_version *v)
@@ -229,8 +231,9 @@ write_version(struct mu_jw *w, const struct versions *all, size_t i, bool has_de
     mu_jw_kv_int(w, "number", all->v[i].number);
     mst_write_time(w, "version", all->v[i].app->version_ms);
     plug_kv_optional(w, "author", all->v[i].author);
-    plug_kv_optional(w, "release", release_name(all->facts[i].release));
-    if (all->facts[i].release == MU_RELEASE_FAILED) {
+    plug_kv_optional(w, "release", release_name(all->v[i].release));
+    mu_jw_kv_bool(w, "known_good", all->facts[i].is_known_good);
+    if (all->v[i].release == MU_RELEASE_FAILED) {
         mst_write_release_failure(w, "failure", all->viewer, all->v[i].app,
                                   all->v[i].app->version_ms);
     }

@@ -361,7 +361,7 @@ static bool put_standstill(const struct mst_app_facts *f, struct mu_buf *why)
     return f->row->given_up > 0 || owes_jobs(f);
 }
 
-/* With `whenUnhealthy`, a deployment can end before a check's first success. */
+/* With `whenUnhealthy`, an instance is starting until its check has no retries left. */
 static bool was_never_healthy(const struct mst_app_facts *f)
 {
     return f->row->app->when_unhealthy != MU_UNHEALTHY_AS_MARATHON &&
@@ -413,8 +413,8 @@ enum mst_status mst_verdict_now(const struct mst_app_facts *f, struct mu_buf *wh
         return MST_WAITING;
     }
     if (was_never_healthy(f)) {
-        (void)put_sick(f, "no instance is healthy yet: ", why);
-        return MST_UNHEALTHY;
+        (void)put_sick(f, "it is starting, and no instance is healthy yet: ", why);
+        return MST_DEPLOYING;
     }
     if (put_standstill(f, why)) {
         return MST_FAILING;

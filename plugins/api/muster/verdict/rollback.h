@@ -9,8 +9,7 @@
 struct mst_version {
     /* Equal for versions that differ at most in what a rollback keeps. */
     size_t configuration;
-    enum mu_release release;
-    uint32_t instances;
+    bool is_known_good; /* of struct mu_app_row */
 };
 
 /* The version that v[index] has gone back to: the newest older one that has the same

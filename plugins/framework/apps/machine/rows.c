@@ -5,6 +5,7 @@
 #include "machine/apps/apps.h"
 #include "machine/apps/wanted.h"
 #include "machine/deployments/deployments.h"
+#include "machine/health/docker_health.h"
 #include "machine/states.h"
 #include "machine/tasks/tasks.h"
 
@@ -115,8 +116,8 @@ void row_of_task(const struct sched_task *t, struct mu_app_task_row *out)
         .ports = task_ports(t),
         .port_count = t->port_count,
         .app = t->def,
-        .has_healthy = runs && t->verdict.health != HEALTH_UNKNOWN,
-        .healthy = runs && t->verdict.health == HEALTH_GOOD,
+        .has_healthy = runs && docker_health_shown(t) != HEALTH_UNKNOWN,
+        .healthy = runs && docker_health_shown(t) == HEALTH_GOOD,
         .waiting_for = why,
         .wait =
             why != NULL && why == task_rare(t)->doing ? MU_WAIT_ACTIVITY : MU_WAIT_OTHER,

@@ -41,6 +41,7 @@
 #include "machine/orphans/adopt.h"
 #include "machine/orphans/reports.h"
 #include "machine/orphans/wait.h"
+#include "machine/releases/crashes.h"
 #include "machine/releases/judge.h"
 #include "machine/releases/runs.h"
 #include "machine/roles.h"
@@ -574,7 +575,7 @@ static void converge(struct scheduler *s)
             struct sched_app *a = mu_list_entry(n, struct sched_app, dirty);
             orphans_adopt(s, a);
             order_settle(s, a);
-            release_judge_crashes(s, a);
+            crashes_judge(s, a);
             resolving_settle(s, a);
             converge_app(s, a);
             release_judge(s, a);

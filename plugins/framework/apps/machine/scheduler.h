@@ -261,6 +261,17 @@ struct scheduler_evidence {
     bool is_set;
     struct mu_evidence v;
 };
+/* The "known good" mark: see apps/known_good.h. The numbers are stored. */
+enum version_standing {
+    STANDING_UNMARKED, /* the result of the version's deployment decides */
+    STANDING_GOOD,
+    STANDING_CRASHING
+};
+/* What the scheduler has seen of a version's instances. */
+struct scheduler_version_marks {
+    uint32_t standing;  /* enum version_standing */
+    bool has_used_data; /* see releases/migration.h */
+};
 /* What the record of a version says beside the definition: see apps/releases.h. Zeroed if
  * an older master has written the record. */
 struct scheduler_version_note {
@@ -273,6 +284,7 @@ struct scheduler_version_note {
     struct scheduler_release_failure *failure; /* owned; NULL: none */
     char *author;                              /* owned; NULL: not known */
     struct scheduler_evidence evidence;
+    struct scheduler_version_marks marks;
 };
 struct scheduler_record {
     uint32_t kind;

@@ -52,4 +52,9 @@ static inline uint64_t later_ms(uint64_t from_ms, uint64_t by_ms)
     return by_ms > UINT64_MAX - from_ms ? UINT64_MAX : from_ms + by_ms;
 }
 
+static inline uint64_t sooner_ms(uint64_t x_ms, uint64_t y_ms)
+{
+    return x_ms < y_ms ? x_ms : y_ms;
+}
+
 #endif

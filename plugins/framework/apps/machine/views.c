@@ -17,6 +17,7 @@
 #include "domain/app/verdict.h"
 #include "launch/matcher.h"
 #include "machine/apps/apps.h"
+#include "machine/apps/known_good.h"
 #include "machine/apps/releases.h"
 #include "machine/commands/marks.h"
 #include "machine/commands/release_commands.h"
@@ -37,6 +38,7 @@
 #include "machine/machine.h"
 #include "machine/moves/plan.h"
 #include "machine/orphans/adopt.h"
+#include "machine/releases/migration.h"
 #include "machine/rows.h"
 #include "machine/secrets/setting.h"
 #include "machine/secrets/values.h"
@@ -354,6 +356,8 @@ show_app(const struct scheduler *s, const struct sched_app *a, mu_row_cb cb, voi
         .resolver_id = resolving_agent(s, a),
         .author = a->releases.v[a->releases.count - 1].author,
         .evidence = evidence_of(&a->releases.v[releases_latest(&a->releases)]),
+        .is_known_good = known_good_as_target(a, a->releases.count - 1),
+        .is_kept_for_data = migration_is_kept(a),
     };
     if (a->failure != NULL &&
         (a->failure->state != MU_TASK_FINISHED || failure_finished(a, a->def) > 0)) {
@@ -451,15 +455,21 @@ static int query_versions(
     for (size_t i = a->versions.count; i > 0; i--) {
         const struct release *r = &a->releases.v[i - 1];
         struct mu_release_failure failure;
-        struct mu_app_row row = {.app = a->versions.v[i - 1],
-                                 .number = r->number,
-                                 .release = releases_result(a, i - 1),
-                                 .release_failure = fill_release_failure(r, &failure),
-                                 .rollback =
-                                     r->failure != NULL ? r->failure->rollback : 0,
-                                 .made_by = maker_of(r),
-                                 .author = r->author,
-                                 .evidence = evidence_of(r)};
+        struct mu_app_row row = {
+            .app = a->versions.v[i - 1],
+            .number = r->number,
+            .release = releases_result(a, i - 1),
+            .release_failure = fill_release_failure(r, &failure),
+            .rollback = r->failure != NULL ? r->failure->rollback : 0,
+            .made_by = maker_of(r),
+            .author = r->author,
+            .evidence = evidence_of(r),
+            .is_known_good = known_good_as_target(a, i - 1),
+            .is_kept_for_data = i == a->versions.count && migration_is_kept(a)};
+        if (row.release == MU_RELEASE_SUCCEEDED &&
+            r->marks.standing == STANDING_CRASHING) {
+            row.release = MU_RELEASE_FAILED;
+        }
         cb(arg, &row);
     }
     return (int)a->versions.count;

@@ -593,6 +593,8 @@ static void version_encode(struct mu_jw *w, const struct scheduler_record *rec)
     }
     mu_jw_opt_string(w, "made_by", rec->note.made_by.s);
     mu_jw_opt_true(w, "owes_jobs", rec->note.owes_jobs);
+    mu_jw_opt_uint(w, "standing", rec->note.marks.standing);
+    mu_jw_opt_true(w, "used_data", rec->note.marks.has_used_data);
     mu_jw_opt_text(w, "author", rec->note.author);
     if (rec->note.evidence.is_set) {
         evidence_encode(w, &rec->note.evidence.v);
@@ -620,6 +622,8 @@ note_decode(struct mu_jr *r, const struct mu_jv *o, struct scheduler_version_not
     out->before = result_decode(r, o, "before_result");
     MU_JR_ID(r, o, "made_by", &out->made_by);
     out->owes_jobs = mu_jr_bool(r, o, "owes_jobs");
+    out->marks.standing = (uint32_t)mu_jr_uint(r, o, "standing", UINT32_MAX);
+    out->marks.has_used_data = mu_jr_bool(r, o, "used_data");
     out->author = mu_jr_strdup(r, o, "author");
     const struct mu_jv *evidence = mu_jr_object(r, o, "evidence");
     if (evidence != NULL) {

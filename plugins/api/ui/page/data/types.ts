@@ -415,6 +415,7 @@ export interface Version {
   version: string; // its time
   author?: string; // the user or token. Missing without a sign-in, and for an automatic rollback
   release?: "running" | "succeeded" | "failed" | "cancelled";
+  known_good?: boolean; // it has run well, so a rollback may choose it
   failure?: ReleaseFailure;
   traffic?: Traffic; // how its release has answered requests
   changes?: Change[]; // against the version before. A tag that has moved is the member `digest`, or `digest.CONTAINER`. Otherwise empty for a restart

@@ -9,6 +9,7 @@
 #include "machine/hosts/slots.h"
 #include "machine/launch/queue.h"
 #include "machine/moves/moves.h"
+#include "machine/releases/probation.h"
 #include "machine/tasks/tally.h"
 
 /* The maximum length of an app id, in bytes. A task id begins with the app id and may
@@ -45,7 +46,8 @@ struct sched_app {
     /* The version of the running restart. The restart replaces every task whose version
      * is older than this one. 0 if no restart is running. */
     int64_t restart_ms;
-    uint64_t patience_ms; /* of the running deployment: see health/excuses.h */
+    bool excuses_health; /* the running deployment does: see health/excuses.h */
+    struct probation probation;
     struct launch_entry launch;
     struct mu_list dirty; /* in scheduler.dirty_apps */
     /* The monotonic time at which a restart last scanned all tasks to choose the tasks to

@@ -11,6 +11,7 @@
 #include "domain/app/app.h"
 #include "domain/texts.h"
 #include "machine/apps/apps.h"
+#include "machine/apps/known_good.h"
 #include "machine/machine.h"
 
 /* Each service of a Compose file has this label, also one without `release`. */
@@ -65,8 +66,7 @@ const struct mu_app *digests_last_good(const struct sched_app *a)
     /* While the records are loaded, a version may lack its release. */
     for (size_t i = a->releases.count == a->versions.count ? a->versions.count : 0;
          i-- > 0;) {
-        enum mu_release result = releases_result(a, i);
-        if ((result == MU_RELEASE_SUCCEEDED || result == MU_RELEASE_UNKNOWN) &&
+        if (known_good_may_substitute(a, i) &&
             !plug_images_are_pending(a->versions.v[i])) {
             return a->versions.v[i];
         }

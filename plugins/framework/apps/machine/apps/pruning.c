@@ -4,6 +4,7 @@
 #include "base/alloc.h"
 #include "base/vec.h"
 #include "domain/app/app.h"
+#include "machine/apps/known_good.h"
 #include "machine/deployments/deployments.h"
 #include "machine/machine.h"
 #include "machine/tasks/tasks.h"
@@ -42,9 +43,7 @@ static bool is_in_use(const struct sched_app *a, const struct mu_app *version)
 
 static bool has_run_well(const struct sched_app *a, size_t i)
 {
-    enum mu_release result = releases_result(a, i);
-    return (result == MU_RELEASE_SUCCEEDED || result == MU_RELEASE_UNKNOWN) &&
-           a->versions.v[i]->instances > 0;
+    return known_good(a, i) && a->versions.v[i]->instances > 0;
 }
 
 static bool are_alike(const struct sched_app *a, size_t i, size_t k)

@@ -30,6 +30,12 @@ void releases_note(struct sched_app *a,
     own->made_by = note->made_by;
     own->owes_jobs = note->owes_jobs;
     own->evidence = note->evidence;
+    /* The version may have got a mark while the registry was storing this note. */
+    if (!own->has_unstored_marks) {
+        own->marks = note->marks;
+    }
+    own->has_unstored_marks = own->marks.standing != note->marks.standing ||
+                              own->marks.has_used_data != note->marks.has_used_data;
     mu_text_set(&own->author, note->author);
     release_failure_destroy(own->failure);
     own->failure = release_failure_copy(note->failure);
@@ -66,6 +72,16 @@ void releases_settle(struct sched_app *a)
         (void)release_at(&a->releases, a->versions.v[i]->version_ms);
     }
     number_releases(&a->releases);
+}
+
+struct release *releases_get(const struct releases *all, int64_t version_ms)
+{
+    for (size_t i = all->count; i-- > 0;) {
+        if (all->v[i].version_ms == version_ms) {
+            return &all->v[i];
+        }
+    }
+    return NULL;
 }
 
 size_t releases_latest(const struct releases *all)

@@ -24,6 +24,9 @@ struct release {
     struct scheduler_release_failure *failure; /* owned; NULL: none */
     char *author;                              /* owned; NULL: not known */
     struct scheduler_evidence evidence;
+    /* Marks take effect at once. commands/probation_commands.h stores them afterwards. */
+    struct scheduler_version_marks marks;
+    bool has_unstored_marks;
 };
 struct releases { /* ascending by version_ms */
     struct release *v;
@@ -36,6 +39,8 @@ void releases_note(struct sched_app *a,
                    const struct scheduler_version_note *note);
 /* Give each version of the app exactly one release, at the same index, with a number. */
 void releases_settle(struct sched_app *a);
+/* NULL: the app has no such version. */
+struct release *releases_get(const struct releases *all, int64_t version_ms);
 /* The index of the newest version that no automatic rollback has made. */
 size_t releases_latest(const struct releases *all);
 /* The result of the version a->versions.v[index]. */

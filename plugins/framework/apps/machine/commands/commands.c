@@ -15,6 +15,7 @@
 #include "machine/commands/apply.h"
 #include "machine/commands/digest_command.h"
 #include "machine/commands/marks.h"
+#include "machine/commands/probation_commands.h"
 #include "machine/commands/proposal.h"
 #include "machine/commands/propose.h"
 #include "machine/commands/release_commands.h"
@@ -537,6 +538,19 @@ static bool run_digests(struct scheduler *s)
     return true;
 }
 
+static bool run_probation(struct scheduler *s)
+{
+    const struct probation_command next = probation_next_command(s);
+    if (next.marks != NULL) {
+        struct record_list records = {0};
+        version_notes_record(next.marks, &records);
+        commit_or_apply(s, next.marks, &records);
+    } else if (next.redeployment != NULL) {
+        run_change(s, next.redeployment);
+    }
+    return next.marks != NULL || next.redeployment != NULL;
+}
+
 void commands_run(struct scheduler *s)
 {
     if (s->state == SCHED_READY && secrets_need_sweep(s)) {
@@ -549,6 +563,9 @@ void commands_run(struct scheduler *s)
         struct queued_command *own = release_next_command(s);
         if (own != NULL) {
             run_change(s, own);
+            continue;
+        }
+        if (run_probation(s)) {
             continue;
         }
         if (run_digests(s) || mu_list_empty(&s->commands.waiting)) {

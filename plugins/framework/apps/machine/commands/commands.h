@@ -16,6 +16,7 @@ struct commands {
     size_t count;
     bool in_flight;              /* the registry is storing a command's change */
     bool has_verdicts;           /* release_next_command() may have a command */
+    bool has_probations;         /* so may probation_next_command() */
     struct oldest_master oldest; /* when the latest command arrived */
 };
 

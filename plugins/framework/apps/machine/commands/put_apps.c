@@ -23,6 +23,7 @@
 #include "machine/health/on_mesos.h"
 #include "machine/machine.h"
 #include "machine/releases/before.h"
+#include "machine/releases/probation.h"
 #include "machine/releases/runs.h"
 #include "machine/secrets/pins.h"
 #include "machine/secrets/setting.h"
@@ -241,7 +242,8 @@ static int check_jobs(const struct scheduler *s,
 static bool is_left_unfinished(const struct sched_app *a)
 {
     return a->deployment == NULL &&
-           (wanted_has_outdated_tasks(a, a->def) || before_is_stalled(a));
+           (wanted_has_outdated_tasks(a, a->def) || before_is_stalled(a) ||
+            probation_needs_deployment(a));
 }
 
 static int check_given(struct scheduler *s,

@@ -5,12 +5,14 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
+#include "apps/compose_service.h"
 #include "apps/rollback/protection.h"
 #include "base/alloc.h"
 #include "base/vec.h"
 #include "domain/app/app.h"
 #include "domain/texts.h"
 #include "machine/apps/claims.h"
+#include "machine/apps/known_good.h"
 #include "machine/commands/put_apps.h"
 #include "machine/commands/version_notes.h"
 #include "machine/deployments/changes.h"
@@ -22,6 +24,7 @@
 #include "machine/releases/before.h"
 #include "machine/releases/failure.h"
 #include "machine/releases/faults.h"
+#include "machine/releases/migration.h"
 #include "machine/secrets/pins.h"
 #include "machine/tasks/failures.h"
 #include "machine/tasks/tasks.h"
@@ -59,6 +62,9 @@ const struct mu_app *release_protected_version(const struct deployment *d,
 bool release_restores(const struct deployment *d, const struct scheduler_change *c)
 {
     const struct mu_app *old = c->is_release ? c->back : c->from;
+    if (d->states[c - d->changes].is_kept) {
+        return false;
+    }
     if (old == NULL || c->to == NULL || !app_same_task(old, c->to)) {
         return old != NULL;
     }
@@ -103,7 +109,9 @@ void release_return_claims(struct proposal *p, const struct deployment *d)
             (claims_meet(c->to, &needed) || has_taken_volume(d, c->to))) {
             /* With instances, the rollback would wait for an app that may never start. */
             struct mu_app *to = mu_app_clone(c->to);
-            to->instances = 0;
+            if (!d->states[i].is_kept || has_taken_volume(d, c->to)) {
+                to->instances = 0;
+            }
             to->version_ms = to->last_scaling_ms = p->deployment->version_ms;
             mu_app_clear_exposed(to);
             proposal_add_change(p, c->app_id, c->to, to);
@@ -111,6 +119,56 @@ void release_return_claims(struct proposal *p, const struct deployment *d)
         }
     }
     mu_map_release(&needed);
+}
+
+/* Is a service running whose old version did its work and exited? */
+static bool runs_one_off(const struct sched_app *a, const struct mu_app *old)
+{
+    return a->def != NULL && plug_is_compose_service(a->def) && a->def->may_finish &&
+           !a->def->rolls_back_over_data && failure_finished(a, old) > 0 &&
+           !release_is_culprit(a) && tally_present(&a->tally, 0) > 0;
+}
+
+/* Decide which apps the rollback of d must not interrupt. Returns false if the rollback
+ * has to wait, because an instance may still exit quickly. Meanwhile the failed app
+ * already gets instances of its old version. */
+static bool choose_kept_apps(const struct scheduler *s, struct deployment *d)
+{
+    bool is_decided = true;
+    for (size_t i = 0; i < d->change_count; i++) {
+        const struct sched_app *a = app_get(s, d->changes[i].app_id);
+        const struct mu_app *old = release_old_version(&d->changes[i]);
+        if (d->changes[i].to == NULL) {
+            continue;
+        }
+        enum migration_state state = migration_since(a, old).state;
+        d->states[i].is_kept = state != MIGRATION_NONE || runs_one_off(a, old);
+        is_decided = is_decided && state != MIGRATION_UNDECIDED;
+    }
+    return is_decided ||
+           s->now.mono_ms >= later_ms(d->release.failed_ms, MIGRATION_QUICK_EXIT_MS);
+}
+
+/* Every client shows the reason, so that is where a user learns how to go on. */
+static void name_kept_apps(const struct scheduler *s, struct deployment *d)
+{
+    struct scheduler_release_failure *f = d->release.failure;
+    if (d->release.has_named_kept) {
+        return;
+    }
+    d->release.has_named_kept = true;
+    for (size_t i = 0; i < d->change_count && strlen(f->reason) < RELEASE_OUTPUT_MAX;
+         i++) {
+        const struct sched_app *a = app_get(s, d->changes[i].app_id);
+        if (d->states[i].is_kept && d->states[i].may_migrate) {
+            char *reason = mu_xasprintf(
+                "%s %s keeps its new image, which may have changed its data. To start "
+                "the old image on that data, run 'muster app rollback %s'.",
+                f->reason, a->id, a->id + 1);
+            free(f->reason);
+            f->reason = reason;
+        }
+    }
 }
 
 static void choose_answer_to_failure(const struct deployment *d, struct queued_command *c)
@@ -154,6 +212,9 @@ struct queued_command *release_next_command(struct scheduler *s)
         if (d->release.ask_again_ms > s->now.mono_ms || !has_verdict(d)) {
             continue;
         }
+        if (d->release.halt == HALT_FAILING && !choose_kept_apps(s, d)) {
+            continue;
+        }
         d->release.ask_again_ms = later_ms(s->now.mono_ms, SCHED_STORE_RETRY_MS);
         struct queued_command *c = MU_NEW(struct queued_command);
         c->token = SCHED_NO_TOKEN;
@@ -161,6 +222,7 @@ struct queued_command *release_next_command(struct scheduler *s)
         c->is_automatic = true;
         mu_strings_add(&c->ids, d->id.s);
         if (d->release.halt == HALT_FAILING) {
+            name_kept_apps(s, d);
             choose_answer_to_failure(d, c);
         }
         return c;
@@ -291,9 +353,8 @@ static bool returns_to_good_version(const struct sched_app *a)
 {
     const struct mu_app *back = release_of(a)->back;
     for (size_t i = a->versions.count - 1; back != NULL && i-- > 0;) {
-        enum mu_release result = releases_result(a, i);
         if (a->versions.v[i]->instances > 0 && app_same_task(a->versions.v[i], a->def)) {
-            return (result == MU_RELEASE_SUCCEEDED || result == MU_RELEASE_UNKNOWN) &&
+            return known_good(a, i) &&
                    !has_answered_badly(&a->releases.v[i].evidence.v) &&
                    !app_same_task(back, a->def);
         }
@@ -520,23 +581,23 @@ void release_apply(struct scheduler *s, const struct proposal *p)
 
 /* ---- new deployments ---- */
 
+/* Are instances up, and not just between two crashes? */
+static bool is_up_for_good(const struct sched_app *a)
+{
+    bool has_crashed = plug_is_compose_service(a->def) && failure_tolerated(a) != NULL;
+    return tally_both(&a->tally, CLASS_UP) > 0 && !has_crashed &&
+           a->releases.v[a->releases.count - 1].marks.standing != STANDING_CRASHING;
+}
+
 /* A user may have stopped the deployment of the current version, and may have lived with
  * that version ever since. `proved` is the result of find_way_back(). */
 static bool is_in_service(const struct sched_app *a, const struct mu_app *proved)
 {
     uint32_t up = a->tally.n[0][CLASS_UP];
-    bool serves = up > 0 && up >= a->def->instances && tally_present(&a->tally, 1) == 0 &&
+    bool serves = is_up_for_good(a) && up >= a->def->instances &&
+                  tally_present(&a->tally, 1) == 0 &&
                   a->releases.v[a->releases.count - 1].failure == NULL;
     return a->deployment == NULL && (serves || app_same_task(proved, a->def));
-}
-
-/* A version without instances succeeds at once, which says nothing about a fault. */
-static bool only_suspends_a_failure(const struct sched_app *a, size_t i)
-{
-    return i > 0 && a->versions.v[i]->instances == 0 &&
-           releases_result(a, i - 1) != MU_RELEASE_SUCCEEDED &&
-           releases_result(a, i - 1) != MU_RELEASE_UNKNOWN &&
-           app_same_task(a->versions.v[i - 1], a->versions.v[i]);
 }
 
 /* The newest version that has proved itself. If there is none, a version that serves
@@ -547,15 +608,14 @@ static const struct mu_app *find_way_back(const struct scheduler *s,
     for (size_t i = a->versions.count; i-- > 0;) {
         enum mu_release result =
             i + 1 == a->versions.count ? version_notes_result(a) : releases_result(a, i);
-        if ((result == MU_RELEASE_SUCCEEDED || result == MU_RELEASE_UNKNOWN) &&
-            pins_are_kept(s, a->versions.v[i]) && !only_suspends_a_failure(a, i)) {
+        if (known_good_after(a, i, result) && pins_are_kept(s, a->versions.v[i])) {
             return a->versions.v[i];
         }
     }
     if (release_of(a) != NULL && release_of(a)->back != NULL) {
         return release_of(a)->back;
     }
-    return tally_both(&a->tally, CLASS_UP) > 0 ? a->def : NULL;
+    return is_up_for_good(a) ? a->def : NULL;
 }
 
 const struct mu_app *release_last_good(const struct scheduler *s,
@@ -583,9 +643,11 @@ static void prepare_change(const struct scheduler *s, struct scheduler_change *c
     if (back != NULL && is_in_service(a, back)) {
         back = a->def;
     }
-    /* Scaling is no release, and neither is the return to the version that works. */
-    c->is_release = back == NULL || c->before.since_ms != 0 ||
-                    changes_restart_ms(c) != 0 || !app_same_task(back, c->to);
+    /* Scaling is no release, and neither is the return to the version that works. But
+     * that version may not work on migrated data. */
+    c->is_release = back == NULL || migration_since(a, back).state != MIGRATION_NONE ||
+                    c->before.since_ms != 0 || changes_restart_ms(c) != 0 ||
+                    !app_same_task(back, c->to);
     /* A rollback would run the old program once more, which its limit forbids. */
     if (c->is_release && back != NULL &&
         !(back->has_max_restarts && failure_has_ended(a))) {

@@ -108,6 +108,11 @@ static bool uses_release(const struct mu_app *a)
     return a->release.is_set;
 }
 
+static bool uses_rollback_over_data(const struct mu_app *a)
+{
+    return a->rolls_back_over_data;
+}
+
 static bool uses_jobs_before(const struct mu_app *a)
 {
     return a->jobs_before.count > 0;
@@ -225,6 +230,8 @@ static const struct {
     {uses_start_rules, "0.4.0",
      "definitions with 'dependsOn', 'whenUnhealthy', 'maxRestarts' or 'rerun'", "/"},
     {uses_never_twice, "0.4.0", "definitions with 'neverTwice'", "/neverTwice"},
+    {uses_rollback_over_data, "0.5.0", "definitions with 'release.overData'",
+     "/release/overData"},
     {uses_docker_stop, "0.4.0", "definitions with 'dockerStop'", "/dockerStop"},
     {plug_has_own_options, "0.4.0",
      "hooks, shared namespaces, unset-env, open-stdin or a private task's mac-address",

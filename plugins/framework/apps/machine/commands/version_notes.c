@@ -21,8 +21,7 @@ static bool has_failed_instance(const struct sched_app *a)
         a->failure->version_ms == a->def->version_ms) {
         return true;
     }
-    /* With patience, failed checks are excused after a moment (health/excuses.h). */
-    if (a->def->checks.count == 0 || a->patience_ms != 0) {
+    if (a->def->checks.count == 0 || a->excuses_health) {
         return false;
     }
     TASK_WALK(walk, a);
@@ -71,6 +70,7 @@ version_notes_again(struct proposal *p, const struct sched_app *a, size_t index)
     note->owes_jobs = a->releases.v[index].owes_jobs;
     note->author = mu_xstrdup(a->releases.v[index].author);
     note->evidence = a->releases.v[index].evidence;
+    note->marks = a->releases.v[index].marks;
     bool is_failing = index + 1 == a->versions.count && release_is_culprit(a) &&
                       a->deployment->release.halt == HALT_FAILING;
     note->failure = release_failure_copy(is_failing ? a->deployment->release.failure
@@ -88,6 +88,9 @@ struct scheduler_version_note *version_notes_forgive(struct proposal *p,
     struct scheduler_version_note *note =
         version_notes_again(p, a, a->versions.count - 1);
     note->stopped = MU_RELEASE_UNKNOWN;
+    if (note->marks.standing == STANDING_CRASHING) {
+        note->marks.standing = STANDING_UNMARKED;
+    }
     release_failure_destroy(note->failure);
     note->failure = NULL;
     return note;

@@ -487,6 +487,11 @@ converge_restart(struct scheduler *s, struct sched_app *a, const struct goal *g)
     if (!lending_must_wait(s, g->def)) {
         restart_kills(s, a, g);
     }
+    /* The new version does its work and exits, so no instance will ever be up. */
+    if (a->deployment->states[a->change].has_quit) {
+        (void)kill_running(s, a, g->def, 1, false, UINT32_MAX);
+        (void)kill_running(s, a, g->def, 1, true, UINT32_MAX);
+    }
     struct rolling_limits l;
     limits_of(a, g, &l);
     if (handover_begin(s, a).is_ordered && l.max_capacity > g->count) {

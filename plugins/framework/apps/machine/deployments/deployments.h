@@ -4,6 +4,7 @@
 
 #include "base/list.h"
 #include "machine/deployments/planner.h"
+#include "machine/releases/probation.h"
 #include "machine/releases/release.h"
 
 struct record_list;
@@ -20,7 +21,14 @@ struct change_state {
      * that the instances or the next job wait for, or NULL. */
     bool is_waiting;
     const struct mu_dependency *awaited;
-    bool has_fault, has_quit; /* see releases/faults.h */
+    bool has_fault; /* see releases/faults.h */
+    /* See releases/crashes.h. has_quit: an instance has exited with 0, as it should. */
+    bool has_quit;
+    struct crash_loop crashes;
+    uint64_t longest_attempt_ms;
+    /* After a failure: migration_is_possible(), and whether the automatic rollback leaves
+     * this app alone. See releases/migration.h. */
+    bool may_migrate, is_kept;
     struct release_watch watch;
     struct job_state job;
 };

@@ -10,6 +10,7 @@
 #include "machine/deployments/rolling.h"
 #include "machine/moves/plan.h"
 #include "machine/releases/before.h"
+#include "machine/releases/migration.h"
 #include "machine/scheduler.h"
 #include "machine/tasks/failures.h"
 #include "machine/tasks/tally.h"
@@ -46,7 +47,15 @@ hold_version(const struct sched_app *a, const struct mu_app *old, struct goal *o
 static const struct mu_app *version_meanwhile(const struct sched_app *a)
 {
     const struct scheduler_change *c = &a->deployment->changes[a->change];
-    if (c->back == NULL || (c->from != NULL && c->from->instances == 0)) {
+    if (c->from != NULL && c->from->instances == 0) {
+        return c->from;
+    }
+    /* While it is undecided which image the data belongs to, neither starts. */
+    const struct migration migration = migration_since(a, release_old_version(c));
+    if (migration.state != MIGRATION_NONE) {
+        return migration.version;
+    }
+    if (c->back == NULL) {
         return c->from;
     }
     /* A forced change may have replaced the start that followed the suspension. */
@@ -228,6 +237,22 @@ bool goal_has_its_instances(const struct sched_app *a)
     return true;
 }
 
+/* Count the instances that are past their start period, and whose health cannot fail the
+ * deployment. They may need the caller's next command to become healthy. */
+static uint32_t count_retrying(const struct sched_app *a)
+{
+    uint32_t n = 0;
+    if (!a->excuses_health) {
+        return 0;
+    }
+    TASK_WALK(walk, a);
+    for (const struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
+        n += t->is_counted && !t->counted_old && t->counted_class == CLASS_SETTLING &&
+             t->verdict.health == HEALTH_BAD;
+    }
+    return n;
+}
+
 static bool new_version_serves(const struct sched_app *a)
 {
     struct goal g;
@@ -240,7 +265,8 @@ static bool new_version_serves(const struct sched_app *a)
     goal_of(a, &g);
     const uint32_t *n = a->tally.n[0];
     return (g.mode == GOAL_RESTART || g.mode == GOAL_SCALE) && g.count > 0 &&
-           !slots_are_wanted(g.def) && n[CLASS_UP] + n[CLASS_FRESH] == g.count &&
+           !slots_are_wanted(g.def) &&
+           n[CLASS_UP] + n[CLASS_FRESH] + count_retrying(a) == g.count &&
            tally_alive(&a->tally) == g.count;
 }
 
@@ -260,9 +286,9 @@ bool goal_any_crashes(const struct scheduler *s, const struct deployment *d)
     for (size_t i = 0; i < d->change_count; i++) {
         const struct mu_app *to = d->changes[i].to;
         const struct sched_app *a =
-            to != NULL && to->may_end_at_start ? app_get(s, to->id) : NULL;
+            to != NULL && failure_may_be_tolerated(to) ? app_get(s, to->id) : NULL;
         if (a != NULL && a->deployment == d && failure_tolerated(a) != NULL &&
-            !goal_has_its_instances(a)) {
+            (!goal_has_its_instances(a) || d->states[i].watch.least_ms > 0)) {
             return true;
         }
     }

@@ -44,7 +44,7 @@ bool goal_ends_step(const struct sched_app *a);
 struct deployment;
 /* Do the new instances have all traffic, so that only watches and stops are left? */
 bool goal_all_serve(const struct scheduler *s, const struct deployment *d);
-/* Does d wait for an app whose new instances have crashed, as mayEndAtStart allows? */
+/* Does d wait for an app whose new instances have crashed (releases/crashes.h)? */
 bool goal_any_crashes(const struct scheduler *s, const struct deployment *d);
 
 #endif

@@ -15,6 +15,7 @@
 #include "machine/health/excuses.h"
 #include "machine/homes/settle.h"
 #include "machine/machine.h"
+#include "machine/releases/probation.h"
 #include "machine/states.h"
 #include "machine/store/batch.h"
 #include "machine/tasks/tasks.h"
@@ -96,9 +97,9 @@ static void
 set_demands(struct scheduler *s, struct sched_app *a, const struct scheduler_change *c)
 {
     int64_t restart_ms = c != NULL ? changes_restart_ms(c) : 0;
-    uint64_t patience_ms = c != NULL ? excuses_patience_ms(c) : 0;
-    if (a->restart_ms != restart_ms || a->patience_ms != patience_ms) {
-        a->patience_ms = patience_ms;
+    bool excuses_health = c != NULL && excuses_apply(c);
+    if (a->restart_ms != restart_ms || a->excuses_health != excuses_health) {
+        a->excuses_health = excuses_health;
         a->restart_ms = restart_ms;
         task_judge_all(s, a);
     }
@@ -299,6 +300,8 @@ void deployment_advance(struct scheduler *s, struct deployment *d)
     for (size_t i = 0; i < d->change_count; i++) {
         if (app_definition(s, d->changes[i].app_id) == NULL) {
             homes_give_up_all(s, d->changes[i].app_id);
+        } else {
+            probation_begin(app_get(s, d->changes[i].app_id));
         }
     }
     /* Unlock the apps at once. If a command changes one of the apps before the

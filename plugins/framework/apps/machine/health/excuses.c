@@ -1,21 +1,20 @@
 /* See excuses.h. */
 #include "machine/health/excuses.h"
 
+#include "apps/compose_service.h"
 #include "domain/app/app.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/changes.h"
 #include "machine/deployments/deployments.h"
+#include "machine/health/docker_health.h"
+#include "machine/releases/migration.h"
 #include "machine/states.h"
 #include "machine/tasks/failures.h"
 #include "machine/tasks/tasks.h"
 #include "machine/tasks/walk.h"
 
-enum {
-    SHORT_PATIENCE_MS = 30 * 1000,
-    /* Old instances serve users meanwhile, and end when their successors are excused. */
-    LONG_PATIENCE_MS = 300 * 1000,
-    USUAL_START_MS = 60 * 1000
-};
+/* The default of `release.deadlineSeconds`. */
+#define USUAL_DEADLINE_MS 600000u
 
 static enum former_health health_of_tasks(const struct sched_app *a)
 {
@@ -64,9 +63,18 @@ find_former(const struct sched_app *a, const struct scheduler_change *c, bool is
         running->former == FORMER_HEALTHY) {
         return FORMER_HEALTHY;
     }
+    /* So has a failed release that was kept for its data. */
+    if (migration_is_kept(a) && a->releases.v[a->releases.count - 1].failure != NULL) {
+        return FORMER_HEALTHY;
+    }
     enum former_health health = health_of_tasks(a);
     bool replaces =
         c->restart || !app_same_task(a->def, c->to) || tally_present(&a->tally, 1) > 0;
+    /* A service that works without a check is not replaced by an unhealthy one. */
+    if (health == FORMER_RUNNING && c->to->release.is_set &&
+        plug_is_compose_service(c->to)) {
+        health = FORMER_HEALTHY;
+    }
     /* A rollback has no deadline, and its version was not healthy before. */
     return health == FORMER_HEALTHY && (!replaces || is_undo) ? FORMER_RUNNING : health;
 }
@@ -95,24 +103,21 @@ void excuses_prepare(const struct scheduler *s, struct deployment *d, bool is_un
     }
 }
 
-uint64_t excuses_patience_ms(const struct scheduler_change *c)
+bool excuses_apply(const struct scheduler_change *c)
 {
-    if (c->to == NULL || c->to->when_unhealthy == MU_UNHEALTHY_AS_MARATHON ||
-        c->former == FORMER_HEALTHY) {
-        return 0;
-    }
-    uint64_t ms = c->former == FORMER_RUNNING ? LONG_PATIENCE_MS : SHORT_PATIENCE_MS;
-    if (c->to->release.is_set && ms > c->to->release.deadline_ms / 2) {
-        ms = c->to->release.deadline_ms / 2;
-    }
-    return ms > SCHED_SETTLE_MS ? ms : SCHED_SETTLE_MS;
+    return c->to != NULL && c->to->when_unhealthy != MU_UNHEALTHY_AS_MARATHON &&
+           c->former != FORMER_HEALTHY;
 }
 
-uint64_t excuses_end_ms(const struct sched_task *t)
+uint64_t excuses_deadline_ms(const struct sched_app *a)
 {
-    /* Under Docker it does no harm if a program is marked as unhealthy while it starts.
-     * So many checks have no time for the start beyond their first interval. */
-    const struct mu_check *check = &t->def->checks.v[t->verdict.failed];
-    bool may_be_starting = !t->verdict.was_good && check->grace_ms <= check->interval_ms;
-    return may_be_starting ? later_ms(t->running_ms, USUAL_START_MS) : 0;
+    uint64_t deadline_ms = a->def->release.deadline_ms;
+    /* A deadline that the user has chosen limits an update that needs health. The check
+     * of a crashing service begins anew each time. */
+    bool follows_check = a->def->when_unhealthy != MU_UNHEALTHY_AS_MARATHON &&
+                         (a->excuses_health || deadline_ms == USUAL_DEADLINE_MS) &&
+                         a->tally.n[0][CLASS_SETTLING] > 0 &&
+                         failure_tolerated(a) == NULL;
+    uint64_t start_ms = follows_check ? docker_health_start_ms(&a->def->checks) : 0;
+    return start_ms > deadline_ms ? start_ms : deadline_ms;
 }

@@ -11,6 +11,7 @@
 #include "machine/launch/queue.h"
 #include "machine/machine.h"
 #include "machine/releases/faults.h"
+#include "machine/releases/migration.h"
 #include "machine/states.h"
 #include "machine/tasks/failures.h"
 #include "machine/tasks/kills.h"
@@ -135,6 +136,9 @@ void replacements_settle(struct scheduler *s, struct sched_app *a, const struct 
     struct mu_list *n;
     while ((n = mu_list_pop(&r->news)) != NULL) {
         struct sched_task *t = mu_list_entry(n, struct sched_task, news);
+        if (!t->verdict.was_good && migration_blocks_rollback(a)) {
+            continue; /* it may be migrating its data */
+        }
         if (t->is_failing && is_wanted && !is_full(r) && (with_old || !t->counted_old)) {
             replace(s, t);
         }

@@ -3,6 +3,7 @@
 
 #include "domain/app/app.h"
 #include "machine/apps/apps.h"
+#include "machine/apps/known_good.h"
 #include "machine/deployments/changes.h"
 #include "machine/deployments/deployments.h"
 
@@ -15,13 +16,6 @@ static bool version_owes(const struct sched_app *a, size_t index)
 static bool can_owe(const struct mu_app *def)
 {
     return def != NULL && def->jobs_before.count + def->depends_on_count > 0;
-}
-
-static bool version_has_served(const struct sched_app *a, size_t index)
-{
-    enum mu_release result = releases_result(a, index);
-    return !version_owes(a, index) &&
-           (result == MU_RELEASE_SUCCEEDED || result == MU_RELEASE_UNKNOWN);
 }
 
 /* The current configuration keeps its debt, or its freedom from it. A return to an older
@@ -38,7 +32,7 @@ static bool would_owe(const struct sched_app *a, const struct mu_app *to, bool i
         if (is_undo || i + 1 == a->versions.count) {
             return version_owes(a, i);
         }
-        if (version_has_served(a, i)) {
+        if (known_good(a, i) && !version_owes(a, i)) {
             return false;
         }
     }
@@ -132,7 +126,7 @@ const struct mu_app *before_launchable(const struct sched_app *a,
     }
     /* An app that was suspended in between stays so. */
     while (i-- > 0 && a->versions.v[i]->instances > 0) {
-        if (version_has_served(a, i)) {
+        if (known_good_may_substitute(a, i) && !version_owes(a, i)) {
             bool is_same = a->versions.v[i]->last_config_ms == wanted->last_config_ms;
             return is_same && !is_early ? wanted : a->versions.v[i];
         }

@@ -7,6 +7,7 @@
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
 #include "machine/machine.h"
+#include "machine/releases/migration.h"
 #include "machine/tasks/containers.h"
 #include "machine/tasks/tasks.h"
 
@@ -58,11 +59,18 @@ bool release_fail_with(struct scheduler *s,
     d->release.halt = HALT_FAILING;
     d->release.culprit = a->change;
     d->release.ask_again_ms = 0;
+    d->release.failed_ms = s->now.mono_ms;
     d->release.failure = MU_NEW(struct scheduler_release_failure);
     d->release.failure->reason = mu_xstrdup(reason);
     d->release.failure->wall_ms = s->now.wall_ms;
     if (t != NULL) {
         name_instance(d->release.failure, t, task_id);
+    }
+    for (size_t i = 0; i < d->change_count; i++) {
+        const struct scheduler_change *c = &d->changes[i];
+        d->states[i].may_migrate =
+            c->to != NULL &&
+            migration_is_possible(app_get(s, c->app_id), release_old_version(c));
     }
     deployment_mark_apps_dirty(s, d);
     return true;
@@ -73,6 +81,18 @@ bool release_fail(struct scheduler *s, struct sched_app *a, const char *reason)
     return release_fail_with(s, a, NULL, NULL, reason);
 }
 
+void release_fail_by_last_failure(struct scheduler *s,
+                                  struct sched_app *a,
+                                  const char *reason)
+{
+    if (release_fail(s, a, reason)) {
+        struct scheduler_release_failure *f = a->deployment->release.failure;
+        f->task_id = mu_xstrdup(a->failure->task_id);
+        f->host = mu_xstrdup(a->failure->host);
+        f->agent_id = a->failure->agent_id;
+    }
+}
+
 bool release_defers_faults(const struct deployment *d, size_t change)
 {
     for (size_t i = 0; d->only_creates && d->has_order && i < d->change_count; i++) {
@@ -81,14 +101,6 @@ bool release_defers_faults(const struct deployment *d, size_t change)
         }
     }
     return false;
-}
-
-void release_on_quit(const struct sched_task *t)
-{
-    struct deployment *d = t->app->deployment;
-    if (d != NULL && !t->is_old && d->changes[t->app->change].former == FORMER_UNWELL) {
-        d->states[t->app->change].has_quit = true;
-    }
 }
 
 void release_on_fault(struct scheduler *s,

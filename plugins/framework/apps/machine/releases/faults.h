@@ -25,6 +25,10 @@ bool release_fail_with(struct scheduler *s,
                        const struct sched_task *t,
                        const char *task_id,
                        const char *reason);
+/* The same for the instance of the app's last failure, which must exist. */
+void release_fail_by_last_failure(struct scheduler *s,
+                                  struct sched_app *a,
+                                  const char *reason);
 /* t has ended, or is replaced, through its own fault. That fails the release if t is one
  * of its new instances. The reason is "A new instance on HOST WHAT: CAUSE." */
 void release_on_fault(struct scheduler *s,
@@ -37,9 +41,5 @@ void release_progress(const struct scheduler *s, struct sched_app *a, uint64_t n
 /* A deployment that only creates apps has nothing to roll back. So the crash of one app
  * fails it only when the others of its step have had their turn (deployments/order.h). */
 bool release_defers_faults(const struct deployment *d, size_t change);
-/* t, of an app with mayEndAtStart, has ended with status 0 and will start again. If the
- * app did not stay up before either, that is how it works, and it has reached its goal.
- */
-void release_on_quit(const struct sched_task *t);
 
 #endif

@@ -15,7 +15,10 @@
 #include "machine/hosts/every_host.h"
 #include "machine/machine.h"
 #include "machine/orphans/wait.h"
+#include "machine/releases/crashes.h"
 #include "machine/releases/faults.h"
+#include "machine/releases/migration.h"
+#include "machine/releases/probation.h"
 #include "machine/releases/runs.h"
 #include "machine/tasks/failures.h"
 #include "machine/tasks/tasks.h"
@@ -52,7 +55,8 @@ note_progress(struct scheduler *s, struct sched_app *a, struct release_watch *w)
     /* With mayEndAtStart, instances end without failing the release. Their successors are
      * no progress, or else a version that keeps crashing would never reach its deadline.
      */
-    if (a->def->may_end_at_start && running < w->running) {
+    if ((a->def->may_end_at_start || failure_tolerated(a) != NULL) &&
+        running < w->running) {
         running = w->running;
     }
     bool is_anew = !w->has_begun || running < w->running;
@@ -82,74 +86,40 @@ static const struct sched_task *find_laggard(const struct sched_app *a)
     return found;
 }
 
-/* The output of the instance that has crashed tells the most. */
-static void blame_last_failure(struct sched_app *a)
-{
-    struct scheduler_release_failure *f = a->deployment->release.failure;
-    f->task_id = mu_xstrdup(a->failure->task_id);
-    f->host = mu_xstrdup(a->failure->host);
-    f->agent_id = a->failure->agent_id;
-}
-
 static void fail_overdue(struct scheduler *s, struct sched_app *a)
 {
     MU_AUTO_BUF(text, JUDGE_REASON_MAX);
     (void)mu_buf_printf(&text, "There was no progress for %" PRIu64 " s. It waited for ",
-                        a->def->release.deadline_ms / 1000);
+                        excuses_deadline_ms(a) / 1000);
     waiting_put_app(s, a, s->now.mono_ms, &text);
     (void)mu_buf_puts(&text, ".");
-    const struct scheduler_failure_record *last = failure_tolerated(a);
-    if (release_fail_with(s, a, last != NULL ? NULL : find_laggard(a), NULL,
-                          mu_buf_str(&text)) &&
-        last != NULL) {
-        blame_last_failure(a);
+    /* The output of an instance that has crashed tells the most. */
+    if (failure_tolerated(a) != NULL) {
+        release_fail_by_last_failure(s, a, mu_buf_str(&text));
+    } else {
+        (void)release_fail_with(s, a, find_laggard(a), NULL, mu_buf_str(&text));
     }
 }
 
-void release_judge_crashes(struct scheduler *s, struct sched_app *a)
+/* With `whenUnhealthy`, no replacement reports the fault. */
+static void judge_health(struct scheduler *s, struct sched_app *a)
 {
-    const struct scheduler_change *c = release_of(a);
-    if (c == NULL) {
-        return;
-    }
-    struct deployment *d = a->deployment;
-    struct change_state *st = &d->states[a->change];
-    st->has_fault |= c->former != FORMER_ENDED && failure_given_up(a) > 0 &&
-                     a->failure->version_ms >= c->to->version_ms;
-    if (!st->has_fault || release_defers_faults(d, a->change)) {
-        return;
-    }
-    st->has_fault = false;
-    mu_auto_free char *reason = mu_xasprintf("A new instance on %s has failed: %s.",
-                                             a->failure->host, a->failure->message);
-    if (release_fail(s, a, reason)) {
-        blame_last_failure(a);
-    }
-}
-
-/* With `whenUnhealthy`, no replacement reports the fault. Returns when to look again. */
-static uint64_t judge_health(struct scheduler *s, struct sched_app *a)
-{
-    uint64_t again_ms = MU_NEVER_MS;
-    if (a->def->when_unhealthy == MU_UNHEALTHY_AS_MARATHON || a->patience_ms != 0 ||
+    if (a->def->when_unhealthy == MU_UNHEALTHY_AS_MARATHON || a->excuses_health ||
         a->tally.shown[SHOWN_UNHEALTHY] == 0) {
-        return again_ms;
+        return;
+    }
+    /* Few checks allow for the time of a migration, so it has until the deadline. */
+    if (migration_blocks_rollback(a)) {
+        return;
     }
     mu_omap_foreach (e, &a->tasks) {
         const struct sched_task *t = e->value;
-        if (!t->is_counted || !t->verdict.is_failing ||
-            (t->counted_class != CLASS_SETTLING && t->counted_class != CLASS_SICK)) {
-            continue;
-        }
-        const char *cause = t->results.v[t->verdict.failed].cause;
-        uint64_t end_ms = excuses_end_ms(t);
-        if (end_ms <= s->now.mono_ms) {
+        if (t->is_counted && t->verdict.is_failing &&
+            (t->counted_class == CLASS_SETTLING || t->counted_class == CLASS_SICK)) {
+            const char *cause = t->results.v[t->verdict.failed].cause;
             release_on_fault(s, t, NULL, "was unhealthy", cause != NULL ? cause : "");
-        } else if (end_ms < again_ms) {
-            again_ms = end_ms;
         }
     }
-    return again_ms;
 }
 
 static uint64_t ask_registry(struct scheduler *s)
@@ -177,9 +147,10 @@ static uint64_t watch_instances(struct scheduler *s,
         w->up_ms = s->now.mono_ms;
     }
     uint64_t end_ms = release_watch_end_ms(c->to, w);
-    /* First versions are not watched, because there is nothing to go back to. But beside
-     * other changes, a new app may be an old one with another name. */
-    if (!d->only_creates && !only_repeats(c) && s->now.mono_ms < end_ms) {
+    /* First versions are watched only after a crash: there is nothing to go back to. But
+     * beside other changes, a new app may be an old one with another name. */
+    bool is_watched = !d->only_creates || w->least_ms > 0;
+    if (is_watched && !only_repeats(c) && s->now.mono_ms < end_ms) {
         return end_ms;
     }
     if (release_canaries(c) == 0) {
@@ -207,7 +178,7 @@ static uint64_t keep_deadline(struct scheduler *s,
     bool has_canaries = release_canaries(c) > 0 && !release_is_early(a);
     w->phase = has_canaries ? MU_PHASE_CANARIES : MU_PHASE_ROLLING;
     w->wants_promotion = false;
-    uint64_t end_ms = later_ms(w->progress_ms, c->to->release.deadline_ms);
+    uint64_t end_ms = later_ms(w->progress_ms, excuses_deadline_ms(a));
     if (w->was_blind) {
         return later_ms(s->now.mono_ms, JUDGE_AGAIN_MS);
     }
@@ -264,6 +235,7 @@ static uint64_t judge_app(struct scheduler *s, struct sched_app *a)
     if (release_has_passed(a) || !can_be_watched(a, c) || s->link != LINK_SUBSCRIBED) {
         return keep_deadline(s, a, c, w);
     }
+    w->least_ms = crashes_watch_ms(a);
     uint64_t again_ms = watch_instances(s, d, c, w);
     /* Old instances may outlast the watch, and then the deadline applies again. */
     if (w->has_passed && !goal_is_reached(a)) {
@@ -271,11 +243,6 @@ static uint64_t judge_app(struct scheduler *s, struct sched_app *a)
         return keep_deadline(s, a, c, w);
     }
     return again_ms;
-}
-
-static uint64_t sooner_ms(uint64_t x_ms, uint64_t y_ms)
-{
-    return x_ms < y_ms ? x_ms : y_ms;
 }
 
 void release_judge(struct scheduler *s, struct sched_app *a)
@@ -290,7 +257,8 @@ void release_judge(struct scheduler *s, struct sched_app *a)
     }
     uint64_t again_ms = sooner_ms(run_ms, order_judge(s, a));
     if (release_of(a) != NULL) {
-        again_ms = sooner_ms(again_ms, judge_health(s, a));
+        judge_health(s, a);
     }
+    again_ms = sooner_ms(again_ms, probation_settle(s, a));
     timer_set(s, &a->release_timer, sooner_ms(again_ms, judge_app(s, a)));
 }

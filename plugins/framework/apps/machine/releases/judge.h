@@ -12,9 +12,5 @@ struct scheduler;
 
 /* Call this after converge_app(). It may mark the app as dirty again. */
 void release_judge(struct scheduler *s, struct sched_app *a);
-/* Fail the release for an instance that is given up, or for a deferred fault. Call this
- * before the goal is pursued: such an instance lowers the goal, so an old one would end.
- */
-void release_judge_crashes(struct scheduler *s, struct sched_app *a);
 
 #endif

@@ -88,6 +88,10 @@ bool release_holds(const struct sched_app *a)
     if (release_is_culprit(a)) {
         return c->back != NULL;
     }
+    /* No further attempt of a new image may reach the data before the rollback. */
+    if (d->release.halt == HALT_FAILING && st->may_migrate) {
+        return true;
+    }
     bool is_halted = d->release.halt != HALT_NONE && st->kind == MU_ACTION_RESTART &&
                      c->from != NULL && tally_present(&a->tally, 1) > 0;
     return st->step == d->current && (is_halted || release_canaries(c) > 0);
@@ -145,7 +149,8 @@ enum mu_release_phase release_phase(const struct deployment *d)
 
 uint64_t release_watch_end_ms(const struct mu_app *def, const struct release_watch *w)
 {
-    uint64_t end_ms = later_ms(w->up_ms, def->release.watch_ms);
+    uint64_t watch_ms = def->release.watch_ms;
+    uint64_t end_ms = later_ms(w->up_ms, watch_ms > w->least_ms ? watch_ms : w->least_ms);
     uint64_t last_ms = later_ms(end_ms, RELEASE_OVERTIME_MS);
     return w->doubt_ms < end_ms ? end_ms : w->doubt_ms < last_ms ? w->doubt_ms : last_ms;
 }

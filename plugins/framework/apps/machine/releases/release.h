@@ -25,6 +25,7 @@ struct release_watch {
     uint64_t up_ms;       /* while the phase is MU_PHASE_WATCHING: since when */
     uint64_t hold_ms;     /* when hold.c first wanted canaries */
     uint64_t doubt_ms;    /* MU_CMD_RELEASE_JUDGE wants the watch to last until then */
+    uint64_t least_ms;    /* the watch lasts at least so long: crashes_watch_ms() */
     uint32_t running, most_up, fewest_old; /* instances */
 };
 
@@ -49,6 +50,8 @@ struct release_state {
     size_t culprit; /* while halted: the index of the change that has failed */
     struct scheduler_release_failure *failure; /* owned; only with HALT_FAILING */
     bool must_pause;                           /* the rollback was refused */
+    bool has_named_kept;   /* the reason names the apps that are kept for their data */
+    uint64_t failed_ms;    /* monotonic; only with HALT_FAILING */
     uint64_t ask_again_ms; /* the registry is not asked again before this time */
     struct mu_uuid undoes; /* of the rollback of a release; empty for other deployments */
 };

@@ -1,6 +1,7 @@
 /* See failures.h. */
 #include "machine/tasks/failures.h"
 
+#include "apps/compose_service.h"
 #include "base/alloc.h"
 #include "domain/app/app.h"
 #include "domain/texts.h"
@@ -136,11 +137,18 @@ bool failure_has_ended(const struct sched_app *a)
     return ended > 0 && ended >= a->def->instances;
 }
 
+bool failure_may_be_tolerated(const struct mu_app *def)
+{
+    return def->may_end_at_start ||
+           (def->may_finish && !def->has_max_restarts && plug_is_compose_service(def));
+}
+
 const struct scheduler_failure_record *failure_tolerated(const struct sched_app *a)
 {
     const struct scheduler_failure_record *f = a->failure;
-    return a->def != NULL && a->def->may_end_at_start && f != NULL &&
-                   f->state == MU_TASK_FAILED && f->version_ms >= a->def->last_config_ms
-               ? f
-               : NULL;
+    if (a->def == NULL || f == NULL || !failure_may_be_tolerated(a->def)) {
+        return NULL;
+    }
+    return f->state == MU_TASK_FAILED && f->version_ms >= a->def->last_config_ms ? f
+                                                                                 : NULL;
 }

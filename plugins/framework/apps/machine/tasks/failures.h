@@ -31,7 +31,9 @@ uint32_t failure_finished(const struct sched_app *a, const struct mu_app *def);
 uint32_t failure_given_up(const struct sched_app *a);
 /* Have all instances of the current definition ended for good? */
 bool failure_has_ended(const struct sched_app *a);
-/* With mayEndAtStart: the last crash of the current configuration. NULL: none. */
+/* Can a release of `def` go on after a crash (releases/crashes.h)? */
+bool failure_may_be_tolerated(const struct mu_app *def);
+/* For such an app: the last crash of the current configuration. NULL: none. */
 const struct scheduler_failure_record *failure_tolerated(const struct sched_app *a);
 
 #endif

@@ -2,6 +2,7 @@
 #include "machine/tasks/tally.h"
 
 #include "domain/app/verdict.h"
+#include "machine/health/docker_health.h"
 #include "machine/homes/homes.h"
 #include "machine/states.h"
 #include "machine/tasks/tasks.h"
@@ -96,9 +97,10 @@ enum task_shown tally_shown_as(const struct sched_task *t)
     if (state != MU_TASK_RUNNING) {
         return SHOWN_NOT;
     }
-    return t->verdict.health == HEALTH_GOOD  ? SHOWN_HEALTHY
-           : t->verdict.health == HEALTH_BAD ? SHOWN_UNHEALTHY
-                                             : SHOWN_RUNNING;
+    static const enum task_shown by_health[] = {[HEALTH_UNKNOWN] = SHOWN_RUNNING,
+                                                [HEALTH_GOOD] = SHOWN_HEALTHY,
+                                                [HEALTH_BAD] = SHOWN_UNHEALTHY};
+    return by_health[docker_health_shown(t)];
 }
 
 uint32_t tally_present(const struct tally *t, int old)

@@ -13,6 +13,7 @@
 #include "machine/apps/wanted.h"
 #include "machine/emit.h"
 #include "machine/health/announce.h"
+#include "machine/health/docker_health.h"
 #include "machine/health/replacement_counts.h"
 #include "machine/homes/homes.h"
 #include "machine/launch/queue.h"
@@ -246,22 +247,9 @@ static bool lacks_health(const struct sched_task *t)
     return t->verdict.is_checked && t->verdict.health != HEALTH_GOOD;
 }
 
-static uint64_t excuse_time(const struct sched_task *t)
-{
-    if (t->app->patience_ms == 0 || t->is_old || !lacks_health(t)) {
-        return MU_NEVER_MS;
-    }
-    return later_ms(t->running_ms,
-                    t->verdict.is_failing ? SCHED_SETTLE_MS : t->app->patience_ms);
-}
-
 static uint64_t settle_deadline(const struct sched_task *t)
 {
-    bool is_waiting = t->state == MU_TASK_RUNNING && !t->settled;
-    if (is_waiting) {
-        return later_ms(t->running_ms, SCHED_SETTLE_MS);
-    }
-    return t->is_excused ? MU_NEVER_MS : excuse_time(t);
+    return t->settled ? MU_NEVER_MS : later_ms(t->running_ms, SCHED_SETTLE_MS);
 }
 
 /* Return the time at which the timer of t must fire if no update arrives earlier.
@@ -315,7 +303,8 @@ void task_touch(struct scheduler *s, struct sched_task *t)
 {
     t->app->has_had_pods = t->app->has_had_pods || t->containers.count > 0;
     absence_judge(s, t);
-    t->is_excused = excuse_time(t) <= s->now.mono_ms;
+    t->is_excused = t->app->excuses_health && !t->is_old && t->settled &&
+                    docker_health_of(t) == HEALTH_BAD;
     recount(s, t);
     timer_set(s, &t->timer, deadline(s, t));
     wake_joiners(s, t->def);

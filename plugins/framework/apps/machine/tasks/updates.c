@@ -35,7 +35,9 @@
 #include "machine/orphans/ended.h"
 #include "machine/orphans/reports.h"
 #include "machine/orphans/wait.h"
-#include "machine/releases/faults.h"
+#include "machine/releases/crashes.h"
+#include "machine/releases/migration.h"
+#include "machine/releases/probation.h"
 #include "machine/states.h"
 #include "machine/store/batch.h"
 #include "machine/tasks/containers.h"
@@ -170,6 +172,11 @@ static void count_end(struct scheduler *s,
     }
     if (state == MU_TASK_FINISHED && failure_take_finish(s, t, st->message)) {
         emit_log(s, MU_INFO, "task has finished: task=%s", st->task_id.s);
+        if (crashes_must_keep_running(t->def)) {
+            probation_note_crash(t, s->now.mono_ms);
+        } else {
+            probation_note_completion(t);
+        }
         return;
     }
     /* As in Marathon, TASK_FINISHED also delays the next launch, because a service should
@@ -186,18 +193,9 @@ static void count_end(struct scheduler *s,
     } else if (is_failure(state)) {
         failure_remember(s, t, state, st->message);
     }
-    /* The program may be waiting for a database. The release's deadline judges it. */
-    if (t->app->def != NULL && t->app->def->may_end_at_start && !t->never_ran) {
-        if (state == MU_TASK_FINISHED) {
-            release_on_quit(t);
-        }
-        return;
-    }
     /* In the other states, the task has ended because of its host or a kill. */
     if (state == MU_TASK_FAILED || state == MU_TASK_ERROR || state == MU_TASK_FINISHED) {
-        release_on_fault(s, t, st->task_id.s,
-                         state == MU_TASK_FINISHED ? "has ended by itself" : "has failed",
-                         st->message);
+        crashes_note_exit(s, t, state, st);
     }
 }
 
@@ -219,6 +217,17 @@ static bool is_guess(uint32_t state, const struct mu_task_status *st)
     return is_lost && st->source == MU_SOURCE_MASTER && MU_ID_EMPTY(st->uuid);
 }
 
+/* Did the process exit by itself, without having done its work? */
+static bool is_own_failure(const struct sched_task *t,
+                           uint32_t state,
+                           const struct mu_task_status *st)
+{
+    if (state == MU_TASK_FINISHED) {
+        return crashes_must_keep_running(t->def);
+    }
+    return state == MU_TASK_FAILED && st->end != MU_END_UNKNOWN;
+}
+
 static void on_terminal(struct scheduler *s,
                         struct sched_task *t,
                         uint32_t state,
@@ -234,6 +243,7 @@ static void on_terminal(struct scheduler *s,
         way_back_note_failure(home, st->message);
     }
     note_crash(t, state, st);
+    migration_note_end(t, st, !asked_for && is_own_failure(t, state, st));
     replacements_take_end(s, t, st);
     /* Agents of Mesos and of older versions let an executor outlive its task. */
     task_end_executor(s, t);

@@ -1,0 +1,13 @@
+/* The last step of `up --wait`. A release can succeed with an unhealthy service, and
+ * leaves unchanged services out. So this looks at each selected service, as Docker
+ * Compose does. */
+#ifndef MU_CLI_VERBS_HEALTH_H
+#define MU_CLI_VERBS_HEALTH_H
+
+#include "cli/verbs/project.h"
+
+/* Wait until the services run, and those with a health check are healthy. Fails if one is
+ * unhealthy or keeps failing. */
+int verb_await_health(struct verb *v);
+
+#endif

@@ -1,0 +1,201 @@
+/* See probation.h. */
+#include "machine/releases/probation.h"
+
+#include "apps/compose_service.h"
+#include "domain/app/app.h"
+#include "machine/apps/apps.h"
+#include "machine/apps/known_good.h"
+#include "machine/machine.h"
+#include "machine/releases/before.h"
+#include "machine/releases/migration.h"
+#include "machine/releases/release.h"
+#include "machine/tasks/failures.h"
+#include "machine/tasks/tasks.h"
+
+void crash_loop_add(struct crash_loop *loop, const struct sched_task *t, uint64_t now_ms)
+{
+    if (loop->first_ms == 0) {
+        loop->first_ms = now_ms;
+    } else if (t->launched_ms >= loop->first_ms) {
+        loop->is_looping = true;
+    }
+}
+
+/* Returns NULL unless the app is a Compose service. Another configuration starts anew. */
+static struct probation *probation_of(struct sched_app *a)
+{
+    if (a->def == NULL || a->releases.count == 0 || !plug_is_compose_service(a->def)) {
+        return NULL;
+    }
+    if (a->probation.config_ms != a->def->last_config_ms) {
+        a->probation = (struct probation){.config_ms = a->def->last_config_ms};
+    }
+    return &a->probation;
+}
+
+static void set_standing(struct release *r, enum version_standing standing)
+{
+    if (r->marks.standing != standing) {
+        r->marks.standing = standing;
+        r->has_unstored_marks = true;
+    }
+}
+
+/* Each scaling is a version, so several versions have the current configuration. */
+static bool has_current_config(const struct sched_app *a, size_t index)
+{
+    return a->versions.v[index]->last_config_ms == a->def->last_config_ms;
+}
+
+static void mark_as_good(struct sched_app *a)
+{
+    for (size_t i = 0; i < a->releases.count; i++) {
+        struct release *r = &a->releases.v[i];
+        if (i + 1 == a->releases.count ||
+            (has_current_config(a, i) && r->marks.standing == STANDING_CRASHING)) {
+            set_standing(r, STANDING_GOOD);
+        }
+    }
+    a->probation.update = UPDATE_NONE;
+}
+
+/* A restart or a rollback brings tasks that have passed an earlier probation. */
+static bool has_passed_before(const struct sched_app *a)
+{
+    for (size_t i = a->releases.count; i-- > 0;) {
+        if (a->releases.v[i].marks.standing == STANDING_GOOD &&
+            app_same_task(a->versions.v[i], a->def)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void probation_begin(struct sched_app *a)
+{
+    struct probation *p = probation_of(a);
+    const struct scheduler_change *c = release_of(a);
+    if (p == NULL || c == NULL) {
+        return;
+    }
+    p->crashes = (struct crash_loop){0};
+    if (c->back != NULL && c->back->instances > 0 && !app_same_task(c->back, c->to)) {
+        p->update = UPDATE_REVOCABLE;
+    }
+}
+
+void probation_note_crash(const struct sched_task *t, uint64_t now_ms)
+{
+    struct sched_app *a = t->app;
+    struct probation *p = probation_of(a);
+    /* A running release judges its crashes itself. */
+    if (p == NULL || t->is_old || release_of(a) != NULL || has_passed_before(a)) {
+        return;
+    }
+    crash_loop_add(&p->crashes, t, now_ms);
+    /* An instance that gets no successor cannot crash a second time. */
+    bool is_final = p->update != UPDATE_NONE && failure_finished(a, a->def) > 0;
+    if (!p->crashes.is_looping && !is_final) {
+        return;
+    }
+    for (size_t i = 0; i < a->releases.count; i++) {
+        if (has_current_config(a, i)) {
+            set_standing(&a->releases.v[i], STANDING_CRASHING);
+        }
+    }
+    /* With UPDATE_REOPENED, the registry may have refused the command. */
+    if (p->update != UPDATE_NONE) {
+        p->update = UPDATE_CRASHING;
+    }
+}
+
+void probation_note_completion(const struct sched_task *t)
+{
+    if (probation_of(t->app) != NULL && !t->is_old && t->app->deployment == NULL) {
+        mark_as_good(t->app);
+    }
+}
+
+bool probation_take_failure(struct sched_app *a)
+{
+    struct probation *p = probation_of(a);
+    if (p == NULL || p->update != UPDATE_REOPENED) {
+        return false;
+    }
+    p->update = UPDATE_NONE;
+    return true;
+}
+
+bool probation_needs_deployment(const struct sched_app *a)
+{
+    /* Another deployment waits for a migration once more, or confirms a late success. */
+    size_t current = a->releases.count - 1;
+    return a->probation.update == UPDATE_REOPENED ||
+           (releases_result(a, current) == MU_RELEASE_FAILED &&
+            (known_good(a, current) || migration_is_kept(a)));
+}
+
+static bool runs_well(const struct sched_app *a)
+{
+    const uint32_t *n = a->tally.n[0];
+    if (release_of(a) != NULL || before_is_stalled(a) ||
+        tally_present(&a->tally, 1) > 0) {
+        return false;
+    }
+    uint32_t well = n[CLASS_UP];
+    /* The deployment has accepted the service's health, so only crashes count. */
+    if (releases_result(a, a->releases.count - 1) == MU_RELEASE_SUCCEEDED) {
+        well += n[CLASS_SETTLING] + n[CLASS_SICK];
+    }
+    return well > 0 && well == tally_present(&a->tally, 0);
+}
+
+static uint64_t watch_probation(struct sched_app *a, uint64_t now_ms)
+{
+    struct probation *p = &a->probation;
+    if (a->releases.v[a->releases.count - 1].marks.standing == STANDING_GOOD ||
+        !runs_well(a)) {
+        p->running_ms = 0;
+        return MU_NEVER_MS;
+    }
+    if (p->running_ms == 0) {
+        p->running_ms = now_ms;
+    }
+    uint64_t end_ms = later_ms(p->running_ms, PROBATION_MS);
+    if (now_ms < end_ms) {
+        return end_ms;
+    }
+    mark_as_good(a);
+    return MU_NEVER_MS;
+}
+
+static bool owes_command(const struct sched_app *a)
+{
+    for (size_t i = 0; i < a->releases.count; i++) {
+        if (a->releases.v[i].has_unstored_marks) {
+            return true;
+        }
+    }
+    return a->probation.update == UPDATE_CRASHING;
+}
+
+uint64_t probation_settle(struct scheduler *s, struct sched_app *a)
+{
+    struct probation *p = probation_of(a);
+    if (p == NULL) {
+        return MU_NEVER_MS;
+    }
+    uint64_t now_ms = s->now.mono_ms;
+    uint64_t again_ms =
+        sooner_ms(migration_observe(a, now_ms), watch_probation(a, now_ms));
+    if (!owes_command(a)) {
+        p->ask_ms = 0;
+        return again_ms;
+    }
+    /* No event reports a failed commit, so ask again until nothing is owed. */
+    if (now_ms >= p->ask_ms) {
+        p->ask_ms = later_ms(now_ms, SCHED_STORE_RETRY_MS);
+        p->wants_command = s->commands.has_probations = true;
+    }
+    return sooner_ms(again_ms, p->ask_ms);
+}

@@ -1,0 +1,526 @@
+/* Updates of Compose services that crash, migrate data, or lack health. The command of an
+ * app is also the name of its image. */
+#include "releases_kit.h"
+
+#define DIGEST "sha256:0000000000000000000000000000000000000000000000000000000000000000"
+
+static struct world world, *const w = &world;
+
+/* Each instance of `cmd` exits with `state` when it has run for `seconds`. */
+static struct exit_rule {
+    const char *cmd;
+    int64_t seconds;
+    uint32_t state;
+} rules[4];
+static struct mu_map started; /* task id -> its first second, as int64_t */
+static int64_t second;
+
+static int open_world(void **state)
+{
+    (void)state;
+    world_open(w);
+    w->has_wait_status = true;
+    memset(rules, 0, sizeof(rules));
+    return 0;
+}
+
+static int close_world(void **state)
+{
+    (void)state;
+    mu_map_foreach (e, &started) {
+        free(e->value);
+    }
+    mu_map_release(&started);
+    world_close(w);
+    return 0;
+}
+
+static void start_over(void)
+{
+    (void)close_world(NULL);
+    (void)open_world(NULL);
+}
+
+static void obey_rules(const struct fake_task *t)
+{
+    int64_t *since = mu_map_get(&started, t->info->id.s);
+    if (since == NULL) {
+        since = mu_xmemdup(&second, sizeof(second));
+        mu_map_put(&started, t->info->id.s, since);
+    }
+    for (const struct exit_rule *r = rules; r->cmd != NULL; r++) {
+        if (strcmp(r->cmd, t->info->command.value) == 0 &&
+            second - *since >= r->seconds) {
+            fake_update(w, t->info->id.s, r->state);
+            return;
+        }
+    }
+}
+
+/* The steps are shorter than the second after which an instance is up. */
+static void pass(int64_t seconds)
+{
+    for (int64_t i = 0; i < 2 * seconds; i++) {
+        mu_map_foreach (e, &w->tasks) {
+            const struct fake_task *t = e->value;
+            if (t->state == MU_TASK_RUNNING) {
+                obey_rules(t);
+            }
+        }
+        world_run(w);
+        world_advance(w, 500);
+        second += i % 2;
+    }
+}
+
+static void crashes(size_t rule, const char *cmd, int64_t seconds)
+{
+    rules[rule] = (struct exit_rule){cmd, seconds, MU_TASK_FAILED};
+}
+
+/* As with `restart: always`. */
+static struct mu_app *service(const char *id, const char *cmd)
+{
+    struct mu_app *a = version(id, cmd, 0);
+    a->instances = 1;
+    a->release.watch_ms = 5000;
+    a->release.deadline_ms = 600000;
+    a->may_end_at_start = a->has_container = true;
+    a->container_type = MU_CONTAINER_DOCKER;
+    a->image = mu_xasprintf("%s@" DIGEST, cmd);
+    mu_pairs_add(&a->labels, "MUSTER_PORT_VARIABLES", "false");
+    return a;
+}
+
+static struct mu_app *without_restart(struct mu_app *a)
+{
+    a->may_end_at_start = false;
+    a->may_finish = true;
+    return a;
+}
+
+static struct mu_app *with_data(struct mu_app *a)
+{
+    mu_pairs_add(&a->parameters, "mount", "type=volume,source=data,target=/data");
+    a->upgrade =
+        (struct mu_upgrade_strategy){.min_health_ppm = a->instances > 1 ? 500000 : 0};
+    return a;
+}
+
+static struct mu_app *with_check(struct mu_app *a)
+{
+    checked(a)->when_unhealthy = MU_UNHEALTHY_KEEP;
+    return a;
+}
+
+static struct mu_app *published(struct mu_app *a)
+{
+    (void)mu_app_add_port(a);
+    mu_app_add_exposed(a)->public_port = 8000;
+    return a;
+}
+
+static struct mu_app *database(const char *cmd)
+{
+    return with_check(with_data(service("/a", cmd)));
+}
+
+static void up_both(struct mu_app *a, struct mu_app *b)
+{
+    const struct mu_app *apps[] = {a, b};
+    const struct mu_command_request c = {
+        .struct_size = sizeof(c), .type = MU_CMD_APPS_PUT, .apps = apps, .app_count = 2};
+    uint64_t command = world_command(w, &c);
+    world_run(w);
+    assert_ok(w, command);
+    mu_app_unref(a);
+    mu_app_unref(b);
+}
+
+static void probe(const char *cmd, bool is_good, int times)
+{
+    pass(2);
+    for (int i = 0; i < times; i++) {
+        assert_non_null(task_with(w, cmd));
+        fake_check(w, task_with(w, cmd), 0, is_good);
+        world_run(w);
+    }
+}
+
+static void copy_row(void *arg, const void *row)
+{
+    *(struct mu_app_row *)arg = *(const struct mu_app_row *)row;
+}
+
+/* Only the numbers and flags of the result are valid. */
+static struct mu_app_row row_of_a(void)
+{
+    struct mu_app_row row = {0};
+    assert_int_equal(scheduler_query(w->s, &w->now, MU_Q_APPS, "/a", copy_row, &row), 1);
+    return row;
+}
+
+/* ---- crashes ---- */
+
+enum { TWO_REPLICAS = 1, DATA = 2, NO_RESTART = 4, EXITS_WITH_0 = 8, VARIANTS = 16 };
+
+static struct mu_app *variant(const char *cmd, unsigned bits)
+{
+    struct mu_app *a = service("/a", cmd);
+    a->instances = bits & TWO_REPLICAS ? 2 : 1;
+    a = bits & DATA ? with_data(a) : a;
+    a = bits & EXITS_WITH_0 ? published(a) : a;
+    return bits & NO_RESTART ? without_restart(a) : a;
+}
+
+static void the_old_version_runs_again_within_a_minute(void **state)
+{
+    (void)state;
+    static const int64_t lifetimes[] = {0, 3, 10, 20};
+    for (unsigned n = 0; n < VARIANTS * MU_COUNT_OF(lifetimes); n++) {
+        unsigned bits = n % VARIANTS;
+        int64_t seconds = lifetimes[n / VARIANTS];
+        deploy(w, variant("v1", bits));
+        pass(3);
+        rules[0] = (struct exit_rule){
+            "v2", seconds, bits & EXITS_WITH_0 ? MU_TASK_FINISHED : MU_TASK_FAILED};
+        deploy(w, variant("v2", bits));
+        pass(60);
+        struct story story = story_of(w, "/a");
+        if (strcmp(story.results, "v1 succeeded, v2 failed, v1 succeeded") != 0 ||
+            count(w, "v1") != view_app(w, "/a").instances) {
+            fail_msg("variant %u, exit after %d s: %s. %s", bits, (int)seconds,
+                     story.results, story.reason);
+        }
+        start_over();
+    }
+}
+
+static void one_crash_is_no_loop_but_prolongs_the_watch(void **state)
+{
+    (void)state;
+    deploy(w, service("/a", "v1"));
+    pass(3);
+    deploy(w, service("/a", "v2"));
+    pass(4);
+    end_one(w, "v2", MU_TASK_FAILED);
+    pass(10);
+    assert_story(w, "/a", "v2 running, v1 succeeded");
+    pass(10);
+    assert_story(w, "/a", "v2 succeeded, v1 succeeded");
+}
+
+static void a_first_start_may_crash_until_the_deadline(void **state)
+{
+    (void)state;
+    crashes(0, "v1", 0);
+    deploy(w, service("/a", "v1"));
+    pass(10);
+    crashes(0, "v1", 3);
+    pass(500);
+    assert_story(w, "/a", "v1 running");
+    pass(130);
+    assert_story(w, "/a", "v1 failed");
+}
+
+static void crashes_count_once_the_other_service_is_ready(void **state)
+{
+    (void)state;
+    up_both(service("/a", "v1"), with_check(service("/b", "b1")));
+    probe("b1", true, 1);
+    crashes(0, "v2", 0);
+    up_both(service("/a", "v2"), with_check(service("/b", "b2")));
+    pass(90);
+    assert_story(w, "/a", "v2 running, v1 succeeded");
+    probe("b2", true, 1);
+    pass(58);
+    probe("b1", true, 1);
+    assert_story(w, "/a", "v1 succeeded, v2 failed, v1 succeeded");
+}
+
+static void a_dependency_without_a_check_gets_time_to_start(void **state)
+{
+    (void)state;
+    up_both(service("/a", "v1"), service("/b", "b1"));
+    pass(3);
+    struct mu_app *a = without_restart(service("/a", "v2"));
+    mu_strings_add(&a->dependencies, "/b");
+    crashes(0, "v2", 0);
+    up_both(a, service("/b", "b2"));
+    pass(20);
+    rules[0].cmd = NULL;
+    pass(20);
+    assert_story(w, "/a", "v2 succeeded, v1 succeeded");
+}
+
+static void two_crashing_services_do_not_excuse_each_other(void **state)
+{
+    (void)state;
+    up_both(with_data(service("/a", "v1")), service("/b", "b1"));
+    pass(3);
+    crashes(0, "v2", 4);
+    crashes(1, "b2", 0);
+    up_both(with_data(service("/a", "v2")), service("/b", "b2"));
+    pass(30);
+    assert_string_equal(view_app(w, "/a").cmd, "v1");
+    assert_string_equal(view_app(w, "/b").cmd, "b1");
+}
+
+static void exit_code_0_without_ports_is_no_crash(void **state)
+{
+    (void)state;
+    deploy(w, service("/a", "v1"));
+    pass(3);
+    rules[0] = (struct exit_rule){"v2", 0, MU_TASK_FINISHED};
+    deploy(w, service("/a", "v2"));
+    pass(30);
+    assert_story(w, "/a", "v2 succeeded, v1 succeeded");
+    assert_int_equal(count(w, "v1"), 0);
+}
+
+/* ---- the mark ---- */
+
+static void a_version_that_keeps_crashing_is_no_rollback_target(void **state)
+{
+    (void)state;
+    crashes(0, "v1", 3);
+    deploy(w, service("/a", "v1"));
+    pass(15);
+    world_crash(w);
+    pass(1);
+    assert_false(row_of_a().is_known_good);
+    crashes(1, "v2", 0);
+    deploy(w, without_restart(service("/a", "v2")));
+    pass(30);
+    assert_story(w, "/a", "v2 failed, v1 failed");
+}
+
+static void a_version_that_recovers_is_good_even_in_a_later_outage(void **state)
+{
+    (void)state;
+    crashes(0, "v1", 3);
+    deploy(w, service("/a", "v1"));
+    pass(15);
+    rules[0].cmd = NULL;
+    pass(10);
+    w->fail_commits = 3;
+    pass(40);
+    world_crash(w);
+    crashes(0, "v1", 0);
+    pass(30);
+    assert_true(row_of_a().is_known_good);
+}
+
+static void an_outage_after_the_probation_rolls_nothing_back(void **state)
+{
+    (void)state;
+    deploy(w, service("/a", "v1"));
+    pass(3);
+    deploy(w, service("/a", "v2"));
+    pass(40);
+    crashes(0, "v2", 0);
+    pass(60);
+    assert_story(w, "/a", "v2 succeeded, v1 succeeded");
+}
+
+/* ---- migrations ---- */
+
+static void begin_migration(struct mu_app *next)
+{
+    deploy(w, database("v1"));
+    probe("v1", true, 1);
+    deploy(w, next);
+    pass(2);
+}
+
+static void a_migration_outlasts_its_check_and_the_deadline(void **state)
+{
+    (void)state;
+    begin_migration(database("v2"));
+    probe("v2", false, 5);
+    pass(500);
+    assert_story(w, "/a", "v2 running, v1 succeeded");
+    pass(110);
+    assert_story(w, "/a", "v2 failed, v1 succeeded");
+    assert_has(story_of(w, "/a").reason, "'muster app rollback a'");
+    assert_true(row_of_a().is_kept_for_data);
+    /* The same file waits again, without force. */
+    deploy(w, database("v2"));
+    pass(60);
+    assert_story(w, "/a", "v2 running, v1 succeeded");
+    probe("v2", true, 1);
+    pass(10);
+    assert_story(w, "/a", "v2 succeeded, v1 succeeded");
+    assert_int_equal(w->launched, 2);
+}
+
+static void a_check_that_replaces_instances_spares_a_migration(void **state)
+{
+    (void)state;
+    begin_migration(checked(with_data(service("/a", "v2"))));
+    probe("v2", false, 9);
+    pass(700);
+    assert_int_equal(w->launched, 2);
+    probe("v2", true, 1);
+    pass(35);
+    assert_true(row_of_a().is_known_good);
+    assert_false(row_of_a().is_kept_for_data);
+}
+
+static void one_long_or_interrupted_attempt_rules_out_the_rollback(void **state)
+{
+    (void)state;
+    static const struct {
+        int64_t seconds;
+        uint32_t state;
+        bool lacks_memory;
+    } attempts[] = {{35, MU_TASK_FAILED, false},
+                    {5, MU_TASK_KILLED, false},
+                    {5, MU_TASK_GONE, false},
+                    {5, MU_TASK_FAILED, true}};
+    /* The leader dies at each of the following commits in turn. */
+    for (size_t n = 0; n < 12 * MU_COUNT_OF(attempts); n++) {
+        size_t i = n % MU_COUNT_OF(attempts);
+        begin_migration(database("v2"));
+        w->crash_at = w->durable + 1 + n / MU_COUNT_OF(attempts);
+        pass(attempts[i].seconds);
+        w->lacks_memory = attempts[i].lacks_memory;
+        end_one(w, "v2", attempts[i].state);
+        w->lacks_memory = false;
+        crashes(0, "v2", 0);
+        pass(60);
+        assert_story(w, "/a", "v2 failed, v1 succeeded");
+        /* A failed fix must not bring the first image back either. */
+        crashes(1, "v3", 0);
+        deploy(w, database("v3"));
+        pass(60);
+        assert_story(w, "/a", "v3 failed, v2 failed, v1 succeeded");
+        assert_int_equal(count(w, "v1"), 0);
+        start_over();
+    }
+}
+
+static void the_old_image_does_not_start_while_a_fix_waits(void **state)
+{
+    (void)state;
+    begin_migration(database("v2"));
+    pass(610);
+    struct mu_app *fix = database("v3");
+    mu_strings_add(&fix->dependencies, "/b");
+    up_both(fix, with_check(service("/b", "b1")));
+    end_one(w, "v2", MU_TASK_FAILED);
+    pass(10);
+    assert_int_equal(count(w, "v1"), 0);
+    assert_int_equal(count(w, "v2"), 1);
+}
+
+static void a_migration_stays_when_another_service_fails(void **state)
+{
+    (void)state;
+    up_both(with_data(service("/a", "v1")), service("/b", "b1"));
+    pass(3);
+    crashes(0, "b2", 3);
+    up_both(with_data(service("/a", "v2")), service("/b", "b2"));
+    pass(2);
+    mu_auto_free char *task = mu_xstrdup(task_with(w, "v2"));
+    pass(13);
+    assert_non_null(task_with(w, "b1")); /* before the rollback is decided */
+    pass(45);
+    assert_story(w, "/b", "b1 succeeded, b2 failed, b1 succeeded");
+    assert_has(story_of(w, "/b").reason, "/a keeps its new image");
+    assert_string_equal(task_with(w, "v2"), task);
+}
+
+static void a_running_one_off_stays_when_another_service_fails(void **state)
+{
+    (void)state;
+    rules[0] = (struct exit_rule){"v1", 0, MU_TASK_FINISHED};
+    up_both(without_restart(service("/a", "v1")), service("/b", "b1"));
+    pass(3);
+    crashes(1, "b2", 0);
+    up_both(without_restart(service("/a", "v2")), service("/b", "b2"));
+    pass(30);
+    assert_story(w, "/b", "b1 succeeded, b2 failed, b1 succeeded");
+    assert_int_equal(count(w, "v2"), 1);
+}
+
+static void a_written_policy_or_the_same_image_is_rolled_back(void **state)
+{
+    (void)state;
+    struct mu_app *next[] = {database("v2"), database("v2")};
+    next[0]->rolls_back_over_data = true;
+    set_text(&next[1]->image, "v1@" DIGEST);
+    for (size_t i = 0; i < MU_COUNT_OF(next); i++) {
+        begin_migration(next[i]);
+        pass(40);
+        probe("v2", false, 4);
+        probe("v1", true, 1);
+        assert_story(w, "/a", "v1 succeeded, v2 failed, v1 succeeded");
+        start_over();
+    }
+}
+
+/* ---- health ---- */
+
+static void health_has_dockers_three_states(void **state)
+{
+    (void)state;
+    static const struct {
+        bool is_good;
+        int times;
+        uint32_t healthy, unhealthy;
+    } steps[] = {{false, 3, 0, 0},
+                 {false, 1, 0, 1},
+                 {true, 1, 1, 0},
+                 {false, 3, 1, 0},
+                 {false, 1, 0, 1}};
+    deploy(w, with_check(service("/a", "v1")));
+    for (size_t i = 0; i < MU_COUNT_OF(steps); i++) {
+        probe("v1", steps[i].is_good, steps[i].times);
+        assert_int_equal(view_app(w, "/a").healthy, steps[i].healthy);
+        assert_int_equal(view_app(w, "/a").unhealthy, steps[i].unhealthy);
+    }
+}
+
+static void a_long_start_period_extends_the_deadline(void **state)
+{
+    (void)state;
+    deploy(w, service("/a", "v1"));
+    pass(3);
+    struct mu_app *a = with_check(service("/a", "v2"));
+    a->checks.v[0].grace_ms = 900000;
+    deploy(w, a);
+    pass(850);
+    assert_story(w, "/a", "v2 running, v1 succeeded");
+    probe("v2", false, 4);
+    pass(3);
+    assert_story(w, "/a", "v1 succeeded, v2 failed, v1 succeeded");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, open_world, close_world)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(the_old_version_runs_again_within_a_minute),
+        TEST(one_crash_is_no_loop_but_prolongs_the_watch),
+        TEST(a_first_start_may_crash_until_the_deadline),
+        TEST(crashes_count_once_the_other_service_is_ready),
+        TEST(a_dependency_without_a_check_gets_time_to_start),
+        TEST(two_crashing_services_do_not_excuse_each_other),
+        TEST(exit_code_0_without_ports_is_no_crash),
+        TEST(a_version_that_keeps_crashing_is_no_rollback_target),
+        TEST(a_version_that_recovers_is_good_even_in_a_later_outage),
+        TEST(an_outage_after_the_probation_rolls_nothing_back),
+        TEST(a_migration_outlasts_its_check_and_the_deadline),
+        TEST(a_check_that_replaces_instances_spares_a_migration),
+        TEST(one_long_or_interrupted_attempt_rules_out_the_rollback),
+        TEST(the_old_image_does_not_start_while_a_fix_waits),
+        TEST(a_migration_stays_when_another_service_fails),
+        TEST(a_running_one_off_stays_when_another_service_fails),
+        TEST(a_written_policy_or_the_same_image_is_rolled_back),
+        TEST(health_has_dockers_three_states),
+        TEST(a_long_start_period_extends_the_deadline),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
