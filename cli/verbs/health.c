@@ -33,16 +33,16 @@ static int look_at_service(struct health_wait *w, const json_t *row)
     /* `status` may include symptoms of the version that this command has replaced. */
     const char *key =
         json_object_get(row, "status_now") != NULL ? "status_now" : "status";
-    if (cli_is(row, key, "unhealthy") || cli_is(row, key, "failing")) {
+    /* One running instance will do, so that a lost host holds up no pipeline. */
+    bool runs = cli_integer(row, "running") > 0;
+    if (cli_is(row, key, "unhealthy") || cli_is(row, key, "failing") ||
+        (!runs && cli_is(row, key, "waiting"))) {
         cli_status_line_clear(&w->line);
         cli_error(w->v->s, "%s is %s: %s", id, cli_text(row, key), cli_text(row, "why"));
         return CLI_FAILED;
     }
-    /* One running instance will do, so that a lost host holds up no pipeline. */
-    if (cli_integer(row, "running") == 0) {
-        return cli_is(row, key, "waiting") || cli_is(row, key, "deploying")
-                   ? CLI_LOOK_AGAIN
-                   : CLI_DONE;
+    if (!runs) {
+        return cli_is(row, key, "deploying") ? CLI_LOOK_AGAIN : CLI_DONE;
     }
     if (cli_integer(row, "healthy") >= cli_integer(row, "running")) {
         return CLI_DONE;

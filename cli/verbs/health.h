@@ -7,7 +7,7 @@
 #include "cli/verbs/project.h"
 
 /* Wait until the services run, and those with a health check are healthy. Fails if one is
- * unhealthy or keeps failing. */
+ * unhealthy, keeps failing, or has no host. */
 int verb_await_health(struct verb *v);
 
 #endif

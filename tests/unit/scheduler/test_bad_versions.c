@@ -323,6 +323,64 @@ static void an_outage_after_the_probation_rolls_nothing_back(void **state)
     assert_story(w, "/a", "v2 succeeded, v1 succeeded");
 }
 
+static void a_late_final_exit_is_rolled_back_despite_failed_commits(void **state)
+{
+    (void)state;
+    for (int lost = 0; lost < 5; lost++) {
+        struct mu_app *v1 = without_restart(service("/a", "v1")),
+                      *v2 = without_restart(service("/a", "v2"));
+        v1->has_max_restarts = v2->has_max_restarts = true;
+        deploy(w, v1);
+        pass(3);
+        deploy(w, v2);
+        pass(10);
+        w->hold_commits = true;
+        end_one(w, "v2", MU_TASK_FAILED);
+        for (int i = 0; i < 20; i++) {
+            if (w->commits.count > 0) {
+                world_commit_one(w, i == lost ? MU_E_UNAVAILABLE : 0);
+            }
+            pass(1);
+        }
+        assert_story(w, "/a", "v1 succeeded, v2 failed, v1 succeeded");
+        start_over();
+    }
+}
+
+static void a_version_without_a_mark_survives_an_outage_under_a_new_leader(void **state)
+{
+    (void)state;
+    deploy(w, service("/a", "v1"));
+    pass(3);
+    world_crash(w);
+    crashes(0, "v1", 0);
+    pass(30);
+    assert_true(row_of_a().is_known_good);
+}
+
+/* With `condition: service_healthy`. */
+static struct mu_app *after_b(struct mu_app *a)
+{
+    mu_strings_add(&a->dependencies, "/b");
+    mu_app_add_depends_on(
+        a, &(struct mu_dependency){.app_id = a->dependencies.v[0], .needs_health = true});
+    return a;
+}
+
+static void the_outage_of_a_dependency_fails_no_probation(void **state)
+{
+    (void)state;
+    up_both(after_b(service("/a", "v1")), with_check(service("/b", "b1")));
+    probe("b1", true, 1);
+    pass(3);
+    deploy(w, after_b(service("/a", "v2")));
+    pass(10);
+    probe("b1", false, 1);
+    crashes(0, "v2", 0);
+    pass(30);
+    assert_story(w, "/a", "v2 succeeded, v1 succeeded");
+}
+
 /* ---- migrations ---- */
 
 static void begin_migration(struct mu_app *next)
@@ -412,6 +470,38 @@ static void the_old_image_does_not_start_while_a_fix_waits(void **state)
     pass(10);
     assert_int_equal(count(w, "v1"), 0);
     assert_int_equal(count(w, "v2"), 1);
+}
+
+static void a_failed_wait_for_a_dependency_starts_no_old_image(void **state)
+{
+    (void)state;
+    up_both(after_b(database("v1")), with_check(service("/b", "b1")));
+    probe("b1", true, 1);
+    probe("v1", true, 1);
+    crashes(0, "v2", 35);
+    deploy(w, after_b(database("v2")));
+    pass(80);
+    assert_true(row_of_a().is_kept_for_data);
+    probe("b1", false, 4);
+    end_one(w, "v2", MU_TASK_FAILED);
+    deploy(w, after_b(database("v2")));
+    pass(20);
+    assert_has(story_of(w, "/a").reason, "It depends on /b");
+    assert_int_equal(count(w, "v1"), 0);
+}
+
+static void a_renamed_service_keeps_migrating(void **state)
+{
+    (void)state;
+    struct mu_app *old = resident_app(1), *retired = resident_app(0),
+                  *renamed = database("v2");
+    mu_pairs_add(&renamed->borrows, "data", "/db data");
+    put_ok(w, old);
+    up_both(renamed, retired);
+    pass(620);
+    assert_has(view_deployment(w).waiting_for, "is paused");
+    assert_int_equal(count(w, "v2"), 1);
+    assert_int_equal(w->launched, 2);
 }
 
 static void a_migration_stays_when_another_service_fails(void **state)
@@ -512,10 +602,15 @@ int main(void)
         TEST(a_version_that_keeps_crashing_is_no_rollback_target),
         TEST(a_version_that_recovers_is_good_even_in_a_later_outage),
         TEST(an_outage_after_the_probation_rolls_nothing_back),
+        TEST(a_late_final_exit_is_rolled_back_despite_failed_commits),
+        TEST(a_version_without_a_mark_survives_an_outage_under_a_new_leader),
+        TEST(the_outage_of_a_dependency_fails_no_probation),
         TEST(a_migration_outlasts_its_check_and_the_deadline),
         TEST(a_check_that_replaces_instances_spares_a_migration),
         TEST(one_long_or_interrupted_attempt_rules_out_the_rollback),
         TEST(the_old_image_does_not_start_while_a_fix_waits),
+        TEST(a_failed_wait_for_a_dependency_starts_no_old_image),
+        TEST(a_renamed_service_keeps_migrating),
         TEST(a_migration_stays_when_another_service_fails),
         TEST(a_running_one_off_stays_when_another_service_fails),
         TEST(a_written_policy_or_the_same_image_is_rolled_back),

@@ -47,7 +47,7 @@ static struct mu_app *marked(const char *id, const char *cmd, uint32_t rule)
 {
     struct mu_app *a = checked(service(id, cmd));
     a->when_unhealthy = rule;
-    a->checks.v[0].grace_ms = 300000;
+    a->checks.v[0].interval_ms = 60000;
     return a;
 }
 
@@ -142,9 +142,10 @@ static void a_release_that_loses_the_health_is_rolled_back(void **state)
     APPLY(marked("/a", "v1", MU_UNHEALTHY_KEEP));
     probe("v1", true);
     APPLY(marked("/a", "v2", MU_UNHEALTHY_KEEP));
-    pass(100);
-    assert_story(w, "/a", "v2 running, v1 succeeded");
     probe("v2", false);
+    pass(40);
+    assert_story(w, "/a", "v2 running, v1 succeeded");
+    pass(65);
     assert_story(w, "/a", "v1 succeeded, v2 failed, v1 succeeded");
     assert_has(story_of(w, "/a").reason, "was unhealthy");
     assert_int_equal(w->launched, 2);

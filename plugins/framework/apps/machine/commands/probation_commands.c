@@ -59,7 +59,8 @@ struct probation_command probation_next_command(struct scheduler *s)
         if (marks != NULL) {
             return (struct probation_command){.marks = marks};
         }
-        if (a->probation.update == UPDATE_CRASHING && a->deployment == NULL) {
+        /* With UPDATE_REOPENED, the last command was not stored. */
+        if (a->probation.update >= UPDATE_CRASHING && a->deployment == NULL) {
             return (struct probation_command){.redeployment = reopen_update(a)};
         }
     }

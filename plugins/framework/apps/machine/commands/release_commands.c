@@ -33,6 +33,9 @@
 #define CMD_RELEASE_PAUSE 1000u
 #define CMD_RELEASE_JOBS_DONE 1001u
 #define RELEASE_OUTPUT_MAX 8192u
+/* An instance that is being launched at a failure gets time to start, and then to exit.
+ */
+#define UNDECIDED_MAX_MS ((uint64_t)2 * MIGRATION_QUICK_EXIT_MS)
 
 /* ---- the commands that the scheduler gives itself ---- */
 
@@ -75,8 +78,10 @@ bool release_restores(const struct deployment *d, const struct scheduler_change 
 }
 
 /* Does `app` borrow a volume of an app that d has stopped, and that the rollback starts
- * again? Then it may be the same database under a new name. */
-static bool has_taken_volume(const struct deployment *d, const struct mu_app *app)
+ * again? Then it may be the same database under a new name. Returns the version that
+ * would start, or NULL. */
+static const struct mu_app *find_former_user(const struct deployment *d,
+                                             const struct mu_app *app)
 {
     for (size_t i = 0; app != NULL && app->borrows.count > 0 && i < d->change_count;
          i++) {
@@ -88,11 +93,11 @@ static bool has_taken_volume(const struct deployment *d, const struct mu_app *ap
             const struct plug_borrow b = plug_borrow_at(app, k);
             if (strcmp(b.lender, c->app_id) == 0 ||
                 plug_borrows_from(old, b.lender, b.volume)) {
-                return true;
+                return old;
             }
         }
     }
-    return false;
+    return NULL;
 }
 
 void release_return_claims(struct proposal *p, const struct deployment *d)
@@ -106,10 +111,10 @@ void release_return_claims(struct proposal *p, const struct deployment *d)
     for (size_t i = 0; i < d->change_count; i++) {
         const struct scheduler_change *c = &d->changes[i];
         if (!release_restores(d, c) &&
-            (claims_meet(c->to, &needed) || has_taken_volume(d, c->to))) {
+            (claims_meet(c->to, &needed) || find_former_user(d, c->to) != NULL)) {
             /* With instances, the rollback would wait for an app that may never start. */
             struct mu_app *to = mu_app_clone(c->to);
-            if (!d->states[i].is_kept || has_taken_volume(d, c->to)) {
+            if (!d->states[i].is_kept || find_former_user(d, c->to) != NULL) {
                 to->instances = 0;
             }
             to->version_ms = to->last_scaling_ms = p->deployment->version_ms;
@@ -146,7 +151,22 @@ static bool choose_kept_apps(const struct scheduler *s, struct deployment *d)
         is_decided = is_decided && state != MIGRATION_UNDECIDED;
     }
     return is_decided ||
-           s->now.mono_ms >= later_ms(d->release.failed_ms, MIGRATION_QUICK_EXIT_MS);
+           s->now.mono_ms >= later_ms(d->release.failed_ms, UNDECIDED_MAX_MS);
+}
+
+/* A renamed service cannot be kept, because its predecessor would return to the same
+ * files. So if it may be migrating them, nothing goes back. */
+static bool has_renamed_migration(const struct scheduler *s, const struct deployment *d)
+{
+    for (size_t i = 0; i < d->change_count; i++) {
+        const struct scheduler_change *c = &d->changes[i];
+        const struct mu_app *former = find_former_user(d, c->to);
+        if (former != NULL &&
+            migration_since(app_get(s, c->app_id), former).state != MIGRATION_NONE) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Every client shows the reason, so that is where a user learns how to go on. */
@@ -223,6 +243,7 @@ struct queued_command *release_next_command(struct scheduler *s)
         mu_strings_add(&c->ids, d->id.s);
         if (d->release.halt == HALT_FAILING) {
             name_kept_apps(s, d);
+            d->release.must_pause |= has_renamed_migration(s, d);
             choose_answer_to_failure(d, c);
         }
         return c;
@@ -624,7 +645,8 @@ const struct mu_app *release_last_good(const struct scheduler *s,
     const struct scheduler_change *running = release_of(a);
     const struct deployment *d = a->deployment;
     const struct mu_app *good = running != NULL ? running->back : find_way_back(s, a);
-    if (good == NULL || (d != NULL && !MU_ID_EMPTY(d->release.undoes))) {
+    if (good == NULL || (d != NULL && !MU_ID_EMPTY(d->release.undoes)) ||
+        migration_since(a, good).state != MIGRATION_NONE) {
         return a->def;
     }
     /* As in is_in_service(), a user may live with a version whose deployment was stopped.
@@ -650,7 +672,8 @@ static void prepare_change(const struct scheduler *s, struct scheduler_change *c
                     !app_same_task(back, c->to);
     /* A rollback would run the old program once more, which its limit forbids. */
     if (c->is_release && back != NULL &&
-        !(back->has_max_restarts && failure_has_ended(a))) {
+        !(back->has_max_restarts && failure_has_ended(a) &&
+          a->probation.update != UPDATE_REOPENED)) {
         const struct scheduler_change *running = release_of(a);
         c->back = mu_app_ref(back);
         c->is_promoted = running != NULL && running->is_promoted &&

@@ -15,6 +15,7 @@
 
 /* The default of `release.deadlineSeconds`. */
 #define USUAL_DEADLINE_MS 600000u
+#define USUAL_START_MS 60000u
 
 static enum former_health health_of_tasks(const struct sched_app *a)
 {
@@ -107,6 +108,17 @@ bool excuses_apply(const struct scheduler_change *c)
 {
     return c->to != NULL && c->to->when_unhealthy != MU_UNHEALTHY_AS_MARATHON &&
            c->former != FORMER_HEALTHY;
+}
+
+uint64_t excuses_end_ms(const struct sched_task *t)
+{
+    /* A Compose file has its own timings. Other apps whose check has no time for the
+     * start rely on this default. */
+    const struct mu_check *check = &t->def->checks.v[t->verdict.failed];
+    bool may_be_starting = !t->verdict.was_good &&
+                           check->grace_ms <= check->interval_ms &&
+                           !plug_is_compose_service(t->def);
+    return may_be_starting ? later_ms(t->running_ms, USUAL_START_MS) : 0;
 }
 
 uint64_t excuses_deadline_ms(const struct sched_app *a)

@@ -126,7 +126,9 @@ const struct mu_app *before_launchable(const struct sched_app *a,
     }
     /* An app that was suspended in between stays so. */
     while (i-- > 0 && a->versions.v[i]->instances > 0) {
-        if (known_good_may_substitute(a, i) && !version_owes(a, i)) {
+        /* A version that has run on the data can only owe a repeated wait. */
+        bool owes = version_owes(a, i) && !a->releases.v[i].marks.has_used_data;
+        if (known_good_may_substitute(a, i) && !owes) {
             bool is_same = a->versions.v[i]->last_config_ms == wanted->last_config_ms;
             return is_same && !is_early ? wanted : a->versions.v[i];
         }

@@ -30,19 +30,6 @@ static bool is_first_start(const struct scheduler_change *c)
            c->from->instances == 0;
 }
 
-static bool has_young_instance(const struct sched_app *a, uint64_t now_ms)
-{
-    mu_omap_foreach (e, &a->tasks) {
-        const struct sched_task *t = e->value;
-        if (t->counted_class == CLASS_UP && !t->verdict.is_checked &&
-            t->staged_ms >= a->deployment->version_ms &&
-            now_ms < later_ms(t->running_ms, PROBATION_MS)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Is `other` starting, so that `crashed` may have missed it? */
 static bool
 is_starting(const struct sched_app *other, const struct mu_app *crashed, uint64_t now_ms)
@@ -60,9 +47,8 @@ is_starting(const struct sched_app *other, const struct mu_app *crashed, uint64_
     if (other->tally.n[0][CLASS_UP] < (g.canaries > 0 ? g.canaries : g.count)) {
         return true;
     }
-    /* Without a health check, a database is up long before it answers. */
     return release_names_job(&crashed->dependencies, other->id) &&
-           has_young_instance(other, now_ms);
+           probation_may_be_starting(other, now_ms);
 }
 
 static bool is_peer_starting(const struct scheduler *s, const struct sched_app *a)
@@ -147,7 +133,7 @@ void crashes_note_exit(struct scheduler *s,
         }
         failure_remember(s, t, MU_TASK_FAILED, status->message);
     }
-    probation_note_crash(t, s->now.mono_ms);
+    probation_note_crash(s, t);
     if (take_crash(s, t)) {
         release_on_fault(s, t, status->task_id.s,
                          state == MU_TASK_FINISHED ? "has ended by itself" : "has failed",

@@ -101,25 +101,33 @@ static void fail_overdue(struct scheduler *s, struct sched_app *a)
     }
 }
 
-/* With `whenUnhealthy`, no replacement reports the fault. */
-static void judge_health(struct scheduler *s, struct sched_app *a)
+/* With `whenUnhealthy`, no replacement reports the fault. Returns when to look again. */
+static uint64_t judge_health(struct scheduler *s, struct sched_app *a)
 {
+    uint64_t again_ms = MU_NEVER_MS;
     if (a->def->when_unhealthy == MU_UNHEALTHY_AS_MARATHON || a->excuses_health ||
         a->tally.shown[SHOWN_UNHEALTHY] == 0) {
-        return;
+        return again_ms;
     }
     /* Few checks allow for the time of a migration, so it has until the deadline. */
     if (migration_blocks_rollback(a)) {
-        return;
+        return again_ms;
     }
     mu_omap_foreach (e, &a->tasks) {
         const struct sched_task *t = e->value;
-        if (t->is_counted && t->verdict.is_failing &&
-            (t->counted_class == CLASS_SETTLING || t->counted_class == CLASS_SICK)) {
-            const char *cause = t->results.v[t->verdict.failed].cause;
+        if (!t->is_counted || !t->verdict.is_failing ||
+            (t->counted_class != CLASS_SETTLING && t->counted_class != CLASS_SICK)) {
+            continue;
+        }
+        const char *cause = t->results.v[t->verdict.failed].cause;
+        uint64_t end_ms = excuses_end_ms(t);
+        if (end_ms <= s->now.mono_ms) {
             release_on_fault(s, t, NULL, "was unhealthy", cause != NULL ? cause : "");
+        } else if (end_ms < again_ms) {
+            again_ms = end_ms;
         }
     }
+    return again_ms;
 }
 
 static uint64_t ask_registry(struct scheduler *s)
@@ -257,7 +265,7 @@ void release_judge(struct scheduler *s, struct sched_app *a)
     }
     uint64_t again_ms = sooner_ms(run_ms, order_judge(s, a));
     if (release_of(a) != NULL) {
-        judge_health(s, a);
+        again_ms = sooner_ms(again_ms, judge_health(s, a));
     }
     again_ms = sooner_ms(again_ms, probation_settle(s, a));
     timer_set(s, &a->release_timer, sooner_ms(again_ms, judge_app(s, a)));

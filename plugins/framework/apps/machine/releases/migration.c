@@ -19,10 +19,10 @@ static bool owns_writable_data(const struct mu_app *def)
         return false;
     }
     /* If new instances start first, both images share the mounts in each release. That is
-     * so for sockets and configuration files. */
-    return def->disk_count > 0 ||
-           (def->upgrade.max_over_ppm == 0 &&
-            (def->externals.count > 0 || plug_writes_to_host(def)));
+     * so for sockets and configuration files. Own and shared volumes are mounted through
+     * host paths too. */
+    return (app_is_tied(def) || def->upgrade.max_over_ppm == 0) &&
+           (def->externals.count > 0 || plug_writes_to_host(def));
 }
 
 static bool runs_same_image(const struct mu_app *a, const struct mu_app *b)

@@ -56,6 +56,7 @@ static void mark_as_good(struct sched_app *a)
             set_standing(r, STANDING_GOOD);
         }
     }
+    a->probation.is_open = false;
     a->probation.update = UPDATE_NONE;
 }
 
@@ -75,24 +76,64 @@ void probation_begin(struct sched_app *a)
 {
     struct probation *p = probation_of(a);
     const struct scheduler_change *c = release_of(a);
-    if (p == NULL || c == NULL) {
+    if (p == NULL) {
         return;
     }
+    /* After a stop, the service has a first start again. */
+    if (a->def->instances == 0 || p->update == UPDATE_REOPENED) {
+        p->update = UPDATE_NONE;
+    }
+    if (c == NULL || (c->back != NULL && app_same_task(c->back, c->to))) {
+        return;
+    }
+    p->is_open = !has_passed_before(a);
     p->crashes = (struct crash_loop){0};
-    if (c->back != NULL && c->back->instances > 0 && !app_same_task(c->back, c->to)) {
+    /* The bridge form has neither of these two fields. */
+    if (c->back != NULL && c->back->instances > 0 &&
+        (c->to->may_end_at_start || c->to->may_finish)) {
         p->update = UPDATE_REVOCABLE;
     }
 }
 
-void probation_note_crash(const struct sched_task *t, uint64_t now_ms)
+bool probation_may_be_starting(const struct sched_app *a, uint64_t now_ms)
+{
+    mu_omap_foreach (e, &a->tasks) {
+        const struct sched_task *t = e->value;
+        if (t->counted_class == CLASS_UP && !t->verdict.is_checked &&
+            t->is_of_this_leader && now_ms < later_ms(t->running_ms, PROBATION_MS)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool misses_dependency(const struct scheduler *s, const struct mu_app *def)
+{
+    for (size_t i = 0; i < def->dependencies.count; i++) {
+        const struct sched_app *other = app_get(s, def->dependencies.v[i]);
+        if (other == NULL || other->def == NULL || other->def->holds_only ||
+            failure_has_ended(other)) {
+            continue;
+        }
+        if (tally_both(&other->tally, CLASS_UP) == 0 ||
+            probation_may_be_starting(other, s->now.mono_ms)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void probation_note_crash(const struct scheduler *s, const struct sched_task *t)
 {
     struct sched_app *a = t->app;
     struct probation *p = probation_of(a);
     /* A running release judges its crashes itself. */
-    if (p == NULL || t->is_old || release_of(a) != NULL || has_passed_before(a)) {
+    if (p == NULL || !p->is_open || t->is_old || release_of(a) != NULL) {
         return;
     }
-    crash_loop_add(&p->crashes, t, now_ms);
+    if (!misses_dependency(s, a->def)) {
+        crash_loop_add(&p->crashes, t, s->now.mono_ms);
+    }
     /* An instance that gets no successor cannot crash a second time. */
     bool is_final = p->update != UPDATE_NONE && failure_finished(a, a->def) > 0;
     if (!p->crashes.is_looping && !is_final) {
@@ -103,8 +144,7 @@ void probation_note_crash(const struct sched_task *t, uint64_t now_ms)
             set_standing(&a->releases.v[i], STANDING_CRASHING);
         }
     }
-    /* With UPDATE_REOPENED, the registry may have refused the command. */
-    if (p->update != UPDATE_NONE) {
+    if (p->update == UPDATE_REVOCABLE) {
         p->update = UPDATE_CRASHING;
     }
 }
@@ -176,7 +216,7 @@ static bool owes_command(const struct sched_app *a)
             return true;
         }
     }
-    return a->probation.update == UPDATE_CRASHING;
+    return a->probation.update >= UPDATE_CRASHING;
 }
 
 uint64_t probation_settle(struct scheduler *s, struct sched_app *a)

@@ -9,8 +9,8 @@
  * If a crashing configuration came with an update, the scheduler deploys it again and
  * fails that release at once. The usual rollback follows.
  *
- * Only the marks are stored. A new leader begins the probation again, and rolls back no
- * update that the previous leader has completed. */
+ * Only the marks are stored. A new leader can mark an earlier release as good, but
+ * not as crashing: a version from before the marks may have served for years. */
 #ifndef MU_APPS_MACHINE_RELEASES_PROBATION_H
 #define MU_APPS_MACHINE_RELEASES_PROBATION_H
 
@@ -40,6 +40,7 @@ enum probation_update {
 /* Times are monotonic. */
 struct probation {
     int64_t config_ms; /* last_config_ms of the configuration that the rest is about */
+    bool is_open;      /* this leader has released it, and it has not passed yet */
     enum probation_update update;
     struct crash_loop crashes;
     uint64_t running_ms; /* since when all instances run; 0: they do not */
@@ -49,7 +50,10 @@ struct probation {
 
 /* The app's deployment is about to succeed. */
 void probation_begin(struct sched_app *a);
-void probation_note_crash(const struct sched_task *t, uint64_t now_ms);
+/* A crash does not count while a dependency of the app is down or may be starting. */
+void probation_note_crash(const struct scheduler *s, const struct sched_task *t);
+/* Without a health check, a database is up long before it answers. */
+bool probation_may_be_starting(const struct sched_app *a, uint64_t now_ms);
 /* t has exited with 0, and that is how its service works. */
 void probation_note_completion(const struct sched_task *t);
 /* Returns true once, if the app's release exists only to be failed. */

@@ -49,7 +49,7 @@ struct release_state {
     uint32_t halt;  /* enum release_halt */
     size_t culprit; /* while halted: the index of the change that has failed */
     struct scheduler_release_failure *failure; /* owned; only with HALT_FAILING */
-    bool must_pause;                           /* the rollback was refused */
+    bool must_pause;                           /* a rollback is impossible */
     bool has_named_kept;   /* the reason names the apps that are kept for their data */
     uint64_t failed_ms;    /* monotonic; only with HALT_FAILING */
     uint64_t ask_again_ms; /* the registry is not asked again before this time */

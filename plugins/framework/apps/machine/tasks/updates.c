@@ -173,7 +173,7 @@ static void count_end(struct scheduler *s,
     if (state == MU_TASK_FINISHED && failure_take_finish(s, t, st->message)) {
         emit_log(s, MU_INFO, "task has finished: task=%s", st->task_id.s);
         if (crashes_must_keep_running(t->def)) {
-            probation_note_crash(t, s->now.mono_ms);
+            probation_note_crash(s, t);
         } else {
             probation_note_completion(t);
         }
