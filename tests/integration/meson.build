@@ -29,6 +29,7 @@ scripts = [
     ['cluster_life', 1800, 'root package debian_13', {'script': '../package/cluster_life'}],
     ['command_line', 300, 'root'],
     ['compose', 300, 'root'],
+    ['compose_bad_versions', 1200, 'root docker'],
     ['compose_engine', 600, 'root docker zookeeper'],
     ['compose_mounts', 300, 'root docker'],
     ['compose_networks', 300, 'root docker'],
