@@ -6,6 +6,7 @@
 #include <muster/http.h>
 #include <muster/time.h>
 
+#include "apps/port_check.h"
 #include "base/alloc.h"
 #include "base/check.h"
 
@@ -128,10 +129,14 @@ static uint64_t first_wait(const struct task_checks *c, struct check *x)
     return delay + place % SOON_MS;
 }
 
-/* A readiness check ends with its first success. */
+static bool ends_with_success(const struct mu_check *m)
+{
+    return m->purpose == MU_CHECK_READINESS || plug_is_port_check(m);
+}
+
 static bool is_over(const struct task_checks *c, size_t i)
 {
-    return c->list.v[i].purpose == MU_CHECK_READINESS && c->results.v[i].is_good;
+    return ends_with_success(&c->list.v[i]) && c->results.v[i].is_good;
 }
 
 static uint64_t clamp_ms(uint64_t ms, uint64_t least, uint64_t most)
@@ -148,16 +153,22 @@ static void plan_run(struct check *x, uint64_t now_ms, uint64_t took_ms)
     bool is_command = m->protocol == MU_CHECK_COMMAND;
     uint64_t *spent_ms =
         is_command ? &c->plan->commands_spent_ms : &c->plan->connections_spent_ms;
-    uint64_t age_ms = c->age_ms + (now_ms - c->started_ms);
+    /* A task may get its port checks long after its start, and just before an update. */
+    uint64_t age_ms = (plug_is_port_check(m) ? 0 : c->age_ms) + (now_ms - c->started_ms);
     uint64_t pause_ms = age_ms < EXTRA_LATE_MS
                             ? clamp_ms(age_ms / 4, EXTRA_FIRST_PAUSE_MS, EXTRA_PAUSE_MS)
                             : EXTRA_LATE_PAUSE_MS;
+    /* The port is often open already when its check arrives. */
+    if (plug_is_port_check(m) && now_ms == c->started_ms) {
+        pause_ms = 1;
+    }
     uint64_t at_ms = now_ms + (pause_ms > took_ms ? pause_ms : took_ms);
     if (*spent_ms > at_ms + EXTRA_BURST_MS) {
         at_ms = *spent_ms - EXTRA_BURST_MS;
     }
     x->is_extra = c->wants_extra_runs && m->delay_ms == 0 &&
-                  m->purpose != MU_CHECK_GENERAL && age_ms < EXTRA_END_MS &&
+                  (m->purpose != MU_CHECK_GENERAL || plug_is_port_check(m)) &&
+                  age_ms < EXTRA_END_MS &&
                   c->results.v[checks_index(x)].first_success_ms == 0 &&
                   at_ms < x->slot_ms;
     if (x->is_extra) {
@@ -335,7 +346,7 @@ static enum check_news news_of(const struct mu_check *m,
                                const struct mu_check_result *old,
                                const struct mu_check_result *now)
 {
-    if (m->purpose == MU_CHECK_READINESS && now->is_good) {
+    if (ends_with_success(m) && now->is_good) {
         return CHECK_READY;
     }
     bool is_counted = m->purpose == MU_CHECK_HEALTH && !now->is_good;

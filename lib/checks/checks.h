@@ -9,8 +9,8 @@
  * spreads out the checks of tasks that have started together. Two runs of one check never
  * overlap. If a run takes longer than the interval, the missed runs are skipped.
  *
- * A health or readiness check without a delay can get extra runs until its first success.
- * Only their successes count, and the regular runs keep their offset. */
+ * A health, readiness or port check without a delay can get extra runs until its first
+ * success. Only their successes count, and the regular runs keep their offset. */
 #ifndef MU_CHECKS_CHECKS_H
 #define MU_CHECKS_CHECKS_H
 

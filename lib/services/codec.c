@@ -618,6 +618,7 @@ void svc_encode_instance(struct mu_buf *out,
     plug_kv_optional(&w, "member", i->member);
     put_flag(&w, "role_check", i->has_role_check);
     put_flag(&w, running_key(i), i->is_running);
+    put_flag(&w, "awaits_ports", i->awaits_ports);
     put_flag(&w, "seems_dead", i->seems_dead);
     put_number(&w, "config", i->version);
     if (i->has_number) {
@@ -648,6 +649,7 @@ static struct svc_instance *decode_instance(const json_t *o, const char **bad)
                 (i->container_ip != NULL && svc_is_virtual_ip(i->container_ip)));
     i->has_role_check = get_flag(o, "role_check", bad);
     i->is_running = get_flag(o, running_key(i), bad);
+    i->awaits_ports = get_flag(o, "awaits_ports", bad);
     i->seems_dead = get_flag(o, "seems_dead", bad);
     i->version = get_number(o, "config", bad);
     i->has_number = get_member(o, "number") != NULL;

@@ -218,7 +218,7 @@ static bool same_instance(const struct svc_instance *a, const struct svc_instanc
         a->has_role_check == b->has_role_check && a->has_number == b->has_number &&
         a->number == b->number && a->version == b->version &&
         a->endpoint_count == b->endpoint_count && a->listed_count == b->listed_count &&
-        a->host_port_count == b->host_port_count;
+        a->host_port_count == b->host_port_count && a->awaits_ports == b->awaits_ports;
     for (size_t k = 0; is_same && k < a->endpoint_count; k++) {
         const struct svc_endpoint *x = &a->endpoints[k], *y = &b->endpoints[k];
         is_same = plug_same_text(x->service, y->service) &&

@@ -150,7 +150,9 @@ struct svc_instance {
      * there too, and a host without that network must not use them. */
     char *member;
     bool is_running; /* healthy or not, on an agent that answers, and not to be ended */
-    bool seems_dead; /* its host does. A name lists it only for want of others */
+    /* It runs, and is down only because it has not opened its ports. Peers may use it. */
+    bool awaits_ports;
+    bool seems_dead;     /* its host does. A name lists it only for want of others */
     bool has_role_check; /* its service has */
     bool has_number;     /* of an instance with volumes */
     uint32_t number;

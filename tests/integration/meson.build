@@ -34,6 +34,8 @@ scripts = [
     ['compose_networks', 300, 'root docker'],
     ['compose_idle', 600, 'root docker'],
     ['compose_projects', 600, 'root docker zookeeper long', {'args': ['orders']}],
+    ['compose_ready', 300, 'root docker'],
+    ['compose_ready_upgrade', 600, 'root docker long', {'release': 'afe6d770'}],
     ['compose_starts', 300, 'root docker'],
     ['compose_story', 600, 'root docker zookeeper docker_28'],
     ['compose_upgrade', 1200, 'root docker', {'release': '4e893318'}],

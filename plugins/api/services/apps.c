@@ -37,13 +37,15 @@ void svl_apps_unsettle(struct svl_catalog *c, struct svl_app *a)
 struct task_record {
     int64_t config_ms;  /* of the definition that it was launched from */
     int64_t version_ms; /* a later one, if the task also fits the current definition */
+    bool awaits_ports, is_unknown;
 };
 
 static void on_record(void *arg, const void *data)
 {
     const struct mu_app_task_row *row = data;
-    *(struct task_record *)arg = (struct task_record){
-        row->app != NULL ? row->app->last_config_ms : 0, row->version_ms};
+    *(struct task_record *)arg =
+        (struct task_record){row->app != NULL ? row->app->last_config_ms : 0,
+                             row->version_ms, row->awaits_ports, row->is_unknown};
 }
 
 /* The scheduler may have a newer definition than the catalog. */
@@ -90,13 +92,20 @@ void svl_apps_review(struct svl_catalog *c, struct svl_task *t)
         return;
     }
     struct task_record r = {0};
-    if (!t->is_own && read_record(c, a, t->task_id, &r)) {
+    bool has_record =
+        (!t->is_own || t->awaits_ports) && read_record(c, a, t->task_id, &r);
+    if (has_record) {
+        t->awaits_ports = r.awaits_ports;
+        t->is_wait_stale = r.is_unknown;
+        a->has_awaited_ports = a->has_awaited_ports || r.awaits_ports;
+    }
+    if (has_record && !t->is_own) {
         t->version = is_current(a, &r) ? a->version : (uint64_t)r.config_ms;
         t->is_own = true;
         a->orphan_count--;
         a->own_count++;
     }
-    if (t->is_own && t->fitness == MU_FIT) {
+    if (t->is_own && t->fitness == MU_FIT && !t->awaits_ports) {
         shun_orphans(c, a);
     }
     if (!a->is_confirmed && t->fitness != MU_DOOMED) {
@@ -116,6 +125,20 @@ static void find_adopted(struct svl_catalog *c, struct svl_app *a)
     if (a->own_count != own_count) {
         a->has_new_ports = true;
         svl_apps_unsettle(c, a);
+    }
+}
+
+static void find_listening(struct svl_catalog *c, struct svl_app *a)
+{
+    for (struct svl_task *t = a->tasks; t != NULL && a->has_awaited_ports; t = t->next) {
+        if (!t->awaits_ports) {
+            continue;
+        }
+        svl_apps_review(c, t);
+        if (!t->awaits_ports) {
+            a->has_new_ports = true;
+            svl_apps_unsettle(c, a);
+        }
     }
 }
 
@@ -230,6 +253,7 @@ int svl_apps_read(struct svl_catalog *c, const char *id)
     if (a != NULL) {
         choose_version(c, a);
         find_adopted(c, a);
+        find_listening(c, a);
     }
     if (rows != 0 || a == NULL) {
         return rows;

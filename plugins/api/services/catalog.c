@@ -209,12 +209,13 @@ bool svl_catalog_event(struct svl_catalog *c, const struct mu_event *ev)
         }
         return c->unread.count > 0;
     case MU_EV_INSTANCE_CHANGED: {
-        /* The app may have adopted an orphan. */
+        /* The app may have adopted an orphan, or the instance has opened its ports. */
         const struct svl_app *a = mu_map_get(&c->apps, ev->task->app_id);
-        if (a != NULL && a->orphan_count > 0) {
+        bool matters = a != NULL && (a->orphan_count > 0 || a->has_awaited_ports);
+        if (matters) {
             note_unread(c, a->id);
         }
-        return a != NULL && a->orphan_count > 0;
+        return matters;
     }
     case MU_EV_DEPLOYMENT_FAILED:
         c->must_read_all = true;

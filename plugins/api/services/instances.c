@@ -305,6 +305,9 @@ static uint32_t state_of_task(const struct svl_task *t)
     case MU_FITNESS_UNKNOWN:
         return SVC_UNKNOWN;
     case MU_FIT:
+        if (t->awaits_ports) {
+            return t->is_wait_stale ? SVC_UNKNOWN : SVC_DOWN;
+        }
         /* The app's own tasks may be on awaited agents. The hosts know whether an earlier
          * leader has taken the orphan out for them. */
         return is_orphan && t->app->def != NULL && !t->was_unfit ? SVC_UNKNOWN : SVC_UP;
@@ -374,6 +377,7 @@ static void put_entry(struct svl_catalog *c, struct svl_task *t)
     i->version = t->version;
     i->is_running = t->has_run && t->agent->is_listed && t->fitness != MU_DOOMED &&
                     place != SVL_ASTRAY;
+    i->awaits_ports = i->is_running && t->awaits_ports && t->fitness == MU_FIT;
     /* Instances with volumes and tasks of other frameworks get no stand-ins. */
     i->seems_dead = t->agent->seems_dead && t->app != NULL && !t->has_number;
     i->has_role_check = follows_role(c, t);

@@ -20,8 +20,8 @@ static bool has_last_resort(const struct svl_app *a)
 bool svl_resort_count(struct svl_catalog *c, struct svl_task *t, bool is_gone)
 {
     struct svl_app *a = t->app;
-    bool is_healthy =
-        !is_gone && t->is_own && t->fitness == MU_FIT && !t->agent->seems_dead;
+    bool is_healthy = !is_gone && t->is_own && t->fitness == MU_FIT && !t->awaits_ports &&
+                      !t->agent->seems_dead;
     (void)mu_map_remove(&c->delayed, t->id);
     if (a == NULL || is_healthy == t->resort.is_healthy) {
         return false;

@@ -656,7 +656,7 @@ static const char *why_idle(struct listing *l, const struct svl_task *t, size_t 
         return "The leader has no results of its checks yet, so the hosts treat it as "
                "before.";
     }
-    if (t->fitness != MU_FIT && !t->resort.is_used) {
+    if (t->awaits_ports || (t->fitness != MU_FIT && !t->resort.is_used)) {
         return why_unfit(l, t);
     }
     const struct svl_catalog *c = &l->r->leader->catalog;

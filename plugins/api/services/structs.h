@@ -83,7 +83,8 @@ struct svl_app {
     size_t own_count, orphan_count; /* of `tasks`: see svl_task.is_own */
     /* One of its own tasks has been fit, or somebody has deleted it. */
     bool shuns_orphans;
-    size_t healthy_count; /* see last_resort.h */
+    bool has_awaited_ports; /* false: no task has ever had awaits_ports */
+    size_t healthy_count;   /* see last_resort.h */
     uint64_t successor_due_ms;
     /* Without `def`: the service as a host had it (kept.h), or NULL. And when the leader
      * learned it, by the wall clock. */
@@ -120,6 +121,9 @@ struct svl_task {
     /* The app scheduler has had a record of it. Other tasks of an app are orphans. */
     bool is_own;
     bool was_unfit; /* under this leader */
+    /* From the app scheduler's row. `is_wait_stale`: the row is only what an earlier
+     * leader has stored. */
+    bool awaits_ports, is_wait_stale;
     /* In its app's list from its first traffic until it is doomed. The change of the
      * table that began the traffic is 0 if that was under an earlier leader. */
     struct mu_list served;

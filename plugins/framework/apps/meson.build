@@ -44,6 +44,7 @@ scheduler_sources = files(
     'machine/health/announce.c',
     'machine/health/excuses.c',
     'machine/health/explain.c',
+    'machine/health/listeners.c',
     'machine/health/on_mesos.c',
     'machine/health/replacement_counts.c',
     'machine/health/replacements.c',

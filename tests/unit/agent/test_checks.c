@@ -10,6 +10,7 @@
 
 #include <muster/time.h>
 
+#include "apps/port_check.h"
 #include "base/alloc.h"
 #include "checks/checks.h"
 
@@ -498,6 +499,20 @@ static void checks_with_a_delay_and_general_checks_get_no_extra_runs(void **stat
     assert_in_range(fail_for(10000), 3, 6);
 }
 
+static void a_port_check_runs_early_and_often_until_it_succeeds(void **state)
+{
+    (void)state;
+    struct mu_checks list = {0};
+    add(&list, MU_CHECK_GENERAL, MU_CHECK_TCP)->name = mu_xstrdup(PLUG_PORT_CHECK_NAME);
+    start_eagerly(&list);
+    assert_true(checks_deadline_ms(&plan) <= now.mono_ms + 1);
+    assert_in_range(fail_for(10000), 50, 70);
+    struct mu_probe p = next_attempt();
+    const struct mu_probe_outcome connected = {.end = MU_PROBE_ANSWERED, .status = 1};
+    assert_int_equal(checks_probed(&checks, &p, &connected, now), CHECK_READY);
+    assert_true(checks_deadline_ms(&plan) == MU_NEVER_MS);
+}
+
 static void extra_runs_have_a_budget_and_an_end(void **state)
 {
     for (int is_command = 0; is_command < 2; is_command++) {
@@ -534,6 +549,7 @@ int main(void)
         TEST(an_unchanged_check_keeps_its_result_in_a_new_list_of_checks),
         TEST(extra_runs_find_the_first_success_and_count_no_failure),
         TEST(checks_with_a_delay_and_general_checks_get_no_extra_runs),
+        TEST(a_port_check_runs_early_and_often_until_it_succeeds),
         TEST(extra_runs_have_a_budget_and_an_end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -469,6 +469,12 @@ struct mu_app_task_row {
     /* Since 0.11. The task must leave its host, and its stop would endanger the role. */
     bool awaits_turn;
     uint32_t role_check; /* since 0.11: enum mu_role_check */
+    /* Since 0.12. A port that the task should have opened, and has not. 0: none. */
+    uint16_t closed_port;
+    /* Since 0.12. The task must get no traffic from gateways until its ports are open.
+     * Its fitness (traffic.h) does not show this. MU_EV_INSTANCE_CHANGED reports a
+     * change. */
+    bool awaits_ports;
 };
 /* Since 0.9. A task of the app scheduler, or the volumes of one instance, that the
  * registry has never known and that no app has adopted. */

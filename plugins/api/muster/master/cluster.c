@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
+#include "apps/port_check.h"
 #include "apps/task_key.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
@@ -242,6 +243,18 @@ static void count_unknown(struct mst_cluster *c,
     }
 }
 
+static void count_closed(struct mst_cluster *c,
+                         struct mst_crowd *crowd,
+                         const struct mu_app_task_row *t)
+{
+    enum { USUAL_START_MS = 60 * 1000 };
+    char text[sizeof(PLUG_CLOSED_PORT_FORMAT "65535")];
+    (void)snprintf(text, sizeof(text), PLUG_CLOSED_PORT_FORMAT, t->closed_port);
+    exemplify(c, &crowd->closed, t, text);
+    crowd->is_closed_for_long |=
+        !t->awaits_ports || c->now_ms - t->started_ms >= USUAL_START_MS;
+}
+
 static void count_task(struct mst_cluster *c,
                        struct mst_crowd *crowd,
                        const struct mu_app_task_row *t)
@@ -271,6 +284,8 @@ static void count_task(struct mst_cluster *c,
             exemplify(c, &crowd->sick, t, mst_failed_check(t));
         } else if (mst_first_check(t) != NULL) {
             exemplify(c, &crowd->unchecked, t, mst_first_check(t));
+        } else if (t->closed_port != 0) {
+            count_closed(c, crowd, t);
         }
         break;
     default:

@@ -210,6 +210,16 @@ static bool put_sick(const struct mst_app_facts *f, const char *intro, struct mu
     return is_known;
 }
 
+/* Append which port is closed. Returns false if none is. */
+static bool put_closed(const struct mst_app_facts *f, struct mu_buf *out)
+{
+    if (f->crowd == NULL || f->crowd->closed.count == 0) {
+        return false;
+    }
+    (void)mu_buf_printf(out, "%s (%s)", f->crowd->closed.text, f->crowd->closed.host);
+    return true;
+}
+
 static void why_unhealthy(const struct mst_app_facts *f, struct mu_buf *out)
 {
     put_share(f, f->row->unhealthy, out);
@@ -276,7 +286,7 @@ mention_failure(const struct mst_app_facts *f, const char *intro, struct mu_buf 
 static void why_deploying_with(const struct mst_app_facts *f, struct mu_buf *out)
 {
     const struct mst_example *e = f->crowd != NULL ? &f->crowd->unchecked : NULL;
-    if (put_sick(f, "a health check fails: ", out)) {
+    if (put_sick(f, "a health check fails: ", out) || put_closed(f, out)) {
         (void)mu_buf_puts(out, "; ");
     } else if (e != NULL && e->count > 0) {
         (void)mu_buf_printf(out, "waits for %s (%s); ", e->text, e->host);
@@ -418,6 +428,9 @@ enum mst_status mst_verdict_now(const struct mst_app_facts *f, struct mu_buf *wh
     }
     if (put_standstill(f, why)) {
         return MST_FAILING;
+    }
+    if (put_closed(f, why)) {
+        return f->crowd->is_closed_for_long ? MST_UNHEALTHY : MST_DEPLOYING;
     }
     if (row->app->holds_only) {
         return judge_holder(f, why);

@@ -67,6 +67,8 @@ struct mst_crowd {
     struct mst_example unchecked;  /* text: when the first health check runs */
     const char *lost_host;         /* of a task; NULL: all their agents are connected */
     int64_t oldest_config_ms, started_ms; /* started_ms: of the youngest task */
+    struct mst_example closed;            /* text: which port is closed */
+    bool is_closed_for_long;              /* one of these tasks is past a usual start */
     uint32_t ending;
     enum mst_absence absence; /* of away.host */
     /* The tasks of `away` that the scheduler still counts in its row. */

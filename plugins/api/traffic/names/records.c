@@ -220,7 +220,7 @@ void records_of_member(const struct records_sink *to,
                        const struct svc_service *s)
 {
     bool runs = i->is_running || i->state == SVC_UP;
-    if (i->state == SVC_UP) {
+    if (i->state == SVC_UP || i->awaits_ports) {
         put_lists(to, i, s, "");
     }
     if (runs) {

@@ -31,12 +31,13 @@ const struct svc_endpoint *prv_endpoint_of(const struct svc_instance *i, const c
 static int rank_of(const struct prv_pool_view *v, const struct prv_candidate *c)
 {
     if (c->instance->state != SVC_UP) {
-        return 0;
+        /* The instance may open its ports only after a peer has reached another one. */
+        return v->kind == SVC_INNER && c->instance->awaits_ports ? 1 : 0;
     }
     if (c->is_mute) {
-        return 1;
+        return 2;
     }
-    return c->is_here && v->kind == SVC_PUBLIC && v->service->prefers_own_host ? 3 : 2;
+    return c->is_here && v->kind == SVC_PUBLIC && v->service->prefers_own_host ? 4 : 3;
 }
 
 static uint32_t next_direct_number(const struct prv_pool_view *v)

@@ -45,6 +45,9 @@ static const char *health_waiting_for(const struct sched_task *t)
     if (t->verdict.is_checked && t->verdict.health == HEALTH_UNKNOWN) {
         return "the first results of its health checks";
     }
+    if (task_rare(t)->listeners.state != LISTENERS_READY) {
+        return "its port to open";
+    }
     return t->verdict.is_ready ? NULL : "its readiness check to succeed";
 }
 
@@ -122,6 +125,9 @@ void row_of_task(const struct sched_task *t, struct mu_app_task_row *out)
             why != NULL && why == task_rare(t)->doing ? MU_WAIT_ACTIVITY : MU_WAIT_OTHER,
         .checks = runs ? t->results.v : NULL,
         .check_count = runs ? t->results.count : 0,
+        .closed_port =
+            runs && t->kill == KILL_NONE ? task_rare(t)->listeners.closed_port : 0,
+        .awaits_ports = task_rare(t)->listeners.state != LISTENERS_READY,
     };
 }
 

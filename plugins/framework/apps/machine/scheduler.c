@@ -336,6 +336,9 @@ static void run_timer(struct scheduler *s, struct sched_timer *t)
     case TIMER_SPREAD:
         s->demand.new_work = true;
         return;
+    case TIMER_PORTS:
+        app_mark_dirty(s, mu_container_of(t, struct sched_app, listeners.timer));
+        return;
     case TIMER_WALK:
         app_mark_dirty(s, mu_container_of(t, struct sched_app, walk_timer));
         return;
@@ -573,6 +576,7 @@ static void converge(struct scheduler *s)
         if (n != NULL) {
             struct sched_app *a = mu_list_entry(n, struct sched_app, dirty);
             orphans_adopt(s, a);
+            listeners_settle(s, a);
             order_settle(s, a);
             release_judge_crashes(s, a);
             resolving_settle(s, a);

@@ -142,6 +142,10 @@ struct scheduler_task_record {
     struct scheduler_containers containers; /* of an instance of a pod */
     struct mu_uuid home_id; /* see homes/homes.h; empty: no persistent volumes */
     char *partner;          /* see launch/partners.h; NULL: none */
+    /* See health/listeners.h. `answered` is a copy of the app's list. */
+    bool awaits_ports;
+    uint16_t *answered;
+    size_t answered_count;
 };
 /* How far a change is with the jobs of `release.before`: see releases/before.h. */
 struct scheduler_before {

@@ -14,6 +14,7 @@ struct scheduler;
 enum sched_timer_kind {
     TIMER_TASK = 1,
     TIMER_APP,     /* end of a launch delay */
+    TIMER_PORTS,   /* see health/listeners.h */
     TIMER_WALK,    /* end of a pause between task scans: deployments/converge.c */
     TIMER_AHEAD,   /* PREPARE is repeated: deployments/ahead.h */
     TIMER_PLACES,  /* the prepared agents are not awaited any longer */

@@ -12,6 +12,7 @@
 #include "apps/home_keys.h"
 #include "apps/job_view.h"
 #include "apps/moves.h"
+#include "apps/port_check.h"
 #include "apps/task_key.h"
 #include "base/alloc.h"
 #include "domain/app/verdict.h"
@@ -509,6 +510,10 @@ static void show_task(const struct sched_task *t, const struct task_query *q)
                explain_put_first_check(t, q->now_ms, &text)) {
         row.waiting_for = mu_buf_str(&text);
         row.wait = MU_WAIT_FIRST_CHECK;
+    } else if (row.closed_port != 0 && !row.is_unknown) {
+        (void)mu_buf_printf(&text, "its port to open: " PLUG_CLOSED_PORT_FORMAT,
+                            row.closed_port);
+        row.waiting_for = mu_buf_str(&text);
     }
     mu_auto_free void *detail __attribute__((unused)) =
         holdups_reveal(q->s, &row.waiting_for, &row.named);

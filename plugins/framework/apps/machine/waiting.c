@@ -176,9 +176,9 @@ static bool may_name_others(const struct scheduler *s)
 
 /* Return the word that describes an instance of def that is up. The word depends on the
  * app's checks. */
-static const char *up_means(const struct mu_app *def)
+static const char *up_means(const struct mu_app *def, bool awaits_port)
 {
-    bool health = false, readiness = false;
+    bool health = false, readiness = awaits_port;
     for (size_t i = 0; def != NULL && i < def->checks.count; i++) {
         health = health || def->checks.v[i].purpose == MU_CHECK_HEALTH;
         readiness = readiness || def->checks.v[i].purpose == MU_CHECK_READINESS;
@@ -200,12 +200,13 @@ put_progress(const struct sched_app *a, const struct goal *g, struct mu_buf *out
     uint32_t settling = new[CLASS_SETTLING] + new[CLASS_FRESH] +
                         (all ? old[CLASS_SETTLING] + old[CLASS_FRESH] : 0);
     uint32_t sick = new[CLASS_SICK] + (all ? old[CLASS_SICK] : 0);
-    (void)mu_buf_printf(out, "%s: %" PRIu32 " of %" PRIu32 " %s%s", a->id, up,
-                        g->canaries > 0        ? g->canaries
-                        : g->mode == GOAL_STOP ? 0
-                                               : g->count,
-                        g->canaries > 0 ? "canaries " : "",
-                        up_means(g->canaries > 0 ? a->def : g->def));
+    (void)mu_buf_printf(
+        out, "%s: %" PRIu32 " of %" PRIu32 " %s%s", a->id, up,
+        g->canaries > 0        ? g->canaries
+        : g->mode == GOAL_STOP ? 0
+                               : g->count,
+        g->canaries > 0 ? "canaries " : "",
+        up_means(g->canaries > 0 ? a->def : g->def, explain_find_closed(a, all) != NULL));
     if (settling > 0) {
         (void)mu_buf_printf(out, ", %" PRIu32 " not yet", settling);
     }

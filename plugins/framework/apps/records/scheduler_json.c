@@ -114,9 +114,10 @@ static void containers_decode(struct mu_jr *r,
     }
 }
 
-static void host_ports_encode(struct mu_jw *w, const uint16_t *ports, size_t count)
+static void
+port_list_encode(struct mu_jw *w, const char *key, const uint16_t *ports, size_t count)
 {
-    mu_jw_key(w, "ports");
+    mu_jw_key(w, key);
     mu_jw_array_begin(w);
     for (size_t i = 0; i < count; i++) {
         mu_jw_int(w, ports[i]);
@@ -125,10 +126,12 @@ static void host_ports_encode(struct mu_jw *w, const uint16_t *ports, size_t cou
 }
 
 /* Returns NULL if the record has no ports. The caller frees the array. */
-static uint16_t *
-host_ports_decode(struct mu_jr *r, const struct mu_jv *o, size_t *out_count)
+static uint16_t *port_list_decode(struct mu_jr *r,
+                                  const struct mu_jv *o,
+                                  const char *key,
+                                  size_t *out_count)
 {
-    const struct mu_jv *list = mu_jr_array(r, o, "ports");
+    const struct mu_jv *list = mu_jr_array(r, o, key);
     /* mu_jv_count() returns 0 for NULL, so an absent list needs no check. */
     *out_count = mu_jv_count(list);
     if (*out_count == 0) {
@@ -139,7 +142,7 @@ host_ports_decode(struct mu_jr *r, const struct mu_jv *o, size_t *out_count)
     {
         int64_t p = mu_jv_int(e);
         if (p < 0 || p > UINT16_MAX) {
-            mu_jr_fail(r, "ports", "a port number was expected");
+            mu_jr_fail(r, key, "a port number was expected");
             break;
         }
         *next++ = (uint16_t)p;
@@ -163,7 +166,7 @@ static void task_encode(struct mu_jw *w, const struct scheduler_task_record *t)
     mu_jw_kv_int(w, "state", t->state);
     /* This flag is stored so that a new leader continues to kill the task. */
     mu_jw_opt_true(w, "killing", t->killing);
-    host_ports_encode(w, t->ports, t->port_count);
+    port_list_encode(w, "ports", t->ports, t->port_count);
     /* Constraints compare the host of an offer with the hosts of the app's other tasks.
      * So each task keeps the attributes of its agent. */
     if (t->attributes.count > 0) {
@@ -172,6 +175,10 @@ static void task_encode(struct mu_jw *w, const struct scheduler_task_record *t)
     }
     /* A new leader shows these results until the task's agent has registered again. */
     check_results_encode(w, "results", &t->results);
+    mu_jw_opt_true(w, "awaits_ports", t->awaits_ports);
+    if (t->answered_count > 0) {
+        port_list_encode(w, "answered", t->answered, t->answered_count);
+    }
     containers_encode(w, &t->containers);
     mu_jw_opt_string(w, "home", t->home_id.s);
     mu_jw_opt_text(w, "partner", t->partner);
@@ -191,9 +198,11 @@ static struct scheduler_task_record *task_decode(struct mu_jr *r, const struct m
     mu_jr_text(r, o, "ip", t->ip, sizeof(t->ip));
     t->state = (uint32_t)mu_jr_uint(r, o, "state", MU_TASK_STATE_COUNT - 1);
     t->killing = mu_jr_bool(r, o, "killing");
-    t->ports = host_ports_decode(r, o, &t->port_count);
+    t->ports = port_list_decode(r, o, "ports", &t->port_count);
     mu_pairs_decode(r, o, "attrs", &t->attributes);
     check_results_decode(r, o, "results", &t->results);
+    t->awaits_ports = mu_jr_bool(r, o, "awaits_ports");
+    t->answered = port_list_decode(r, o, "answered", &t->answered_count);
     containers_decode(r, o, &t->containers);
     MU_JR_ID(r, o, "home", &t->home_id);
     t->partner = mu_jr_strdup(r, o, "partner");
@@ -430,7 +439,7 @@ static void home_encode(struct mu_jw *w, const struct scheduler_home_record *h)
     mu_pairs_encode(w, &h->attributes);
     mu_jw_key(w, "res");
     mu_resources_encode(w, &h->resources);
-    host_ports_encode(w, h->ports, h->port_count);
+    port_list_encode(w, "ports", h->ports, h->port_count);
     if (h->has_number) {
         mu_jw_kv_int(w, "number", h->number);
     }
@@ -473,7 +482,7 @@ static struct scheduler_home_record *home_decode(struct mu_jr *r, const struct m
     h->host = mu_jr_strdup(r, o, "host");
     mu_pairs_decode(r, o, "attrs", &h->attributes);
     mu_resources_decode(r, o, "res", &h->resources);
-    h->ports = host_ports_decode(r, o, &h->port_count);
+    h->ports = port_list_decode(r, o, "ports", &h->port_count);
     h->has_number = mu_jv_get(o, "number") != NULL;
     h->number = (uint32_t)mu_jr_uint(r, o, "number", UINT32_MAX);
     mu_strings_decode(r, o, "added", &h->added);

@@ -39,6 +39,7 @@ struct sched_app *app_make(struct scheduler *s, const char *id)
         mu_list_init(&a->dirty);
         a->launch.timer.kind = TIMER_APP;
         a->walk_timer.kind = TIMER_WALK;
+        a->listeners.timer.kind = TIMER_PORTS;
         a->release_timer.kind = TIMER_RELEASE;
         mu_list_init(&a->replacements.news);
         mu_omap_put(&s->apps, id, a);
@@ -100,6 +101,8 @@ void app_free(struct scheduler *s, struct sched_app *a)
     MU_PRE(a->tasks.count == 0 && a->launch.want == 0);
     timer_set(s, &a->launch.timer, MU_NEVER_MS);
     timer_set(s, &a->walk_timer, MU_NEVER_MS);
+    timer_set(s, &a->listeners.timer, MU_NEVER_MS);
+    MU_VEC_RELEASE(&a->listeners.answered);
     timer_set(s, &a->release_timer, MU_NEVER_MS);
     /* converge() in scheduler.c must not find the freed app in this list. */
     mu_list_remove(&a->dirty);

@@ -5,6 +5,7 @@
 #include "base/omap.h"
 #include "machine/apps/releases.h"
 #include "machine/health/announce.h"
+#include "machine/health/listeners.h"
 #include "machine/health/replacement_counts.h"
 #include "machine/hosts/slots.h"
 #include "machine/launch/queue.h"
@@ -36,6 +37,7 @@ struct sched_app {
     struct replacements replacements;
     struct moving moving;
     struct slots slots;
+    struct app_listeners listeners;
     struct {
         struct checked_version *v;
         size_t count, cap;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "apps/check_left_out.h"
+#include "apps/port_check.h"
 #include "machine/apps/apps.h"
 #include "machine/tasks/tasks.h"
 #include "machine/tasks/walk.h"
@@ -49,6 +50,24 @@ static uint64_t first_check_left(const struct sched_task *t, uint64_t now_ms)
     return first != UINT64_MAX && first > now_ms ? first - now_ms : 0;
 }
 
+const struct sched_task *explain_find_closed(const struct sched_app *a, bool with_old)
+{
+    const struct sched_task *found = NULL;
+    /* Avoid the loop for apps whose ports nobody probes. */
+    if (a->def == NULL || !a->def->is_private) {
+        return NULL;
+    }
+    TASK_WALK(walk, a);
+    for (const struct sched_task *t; (t = task_walk_next(&walk)) != NULL;) {
+        if (t->is_counted && t->counted_class == CLASS_SETTLING &&
+            (with_old || !t->is_old) && task_rare(t)->listeners.closed_port != 0 &&
+            (found == NULL || strcmp(t->id, found->id) < 0)) {
+            found = t;
+        }
+    }
+    return found;
+}
+
 void explain_put_checks(const struct sched_app *a,
                         bool with_old,
                         uint64_t now_ms,
@@ -56,6 +75,11 @@ void explain_put_checks(const struct sched_app *a,
 {
     uint64_t left_ms = 0;
     const struct sched_task *failed = NULL;
+    const struct sched_task *closed = explain_find_closed(a, with_old);
+    if (closed != NULL) {
+        (void)mu_buf_printf(out, ", " PLUG_CLOSED_PORT_FORMAT " (%s)",
+                            task_rare(closed)->listeners.closed_port, closed->host->name);
+    }
     /* No version with instances has checks, so avoid the loop (announce.h). */
     if (a->checked.count == 0) {
         return;

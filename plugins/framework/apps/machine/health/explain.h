@@ -19,5 +19,7 @@ void explain_put_checks(const struct sched_app *a,
 bool explain_put_first_check(const struct sched_task *t,
                              uint64_t now_ms,
                              struct mu_buf *out);
+/* An instance that is not ready because of a closed port, or NULL. */
+const struct sched_task *explain_find_closed(const struct sched_app *a, bool with_old);
 
 #endif

@@ -43,6 +43,13 @@ static bool fits(const struct sched_task *t, const struct mu_check_results *r)
     return r->count == t->def->checks.count && t->def->version_ms == t->version_ms;
 }
 
+struct verdict results_verdict(const struct sched_task *t)
+{
+    struct verdict v = verdict_of(&t->def->checks, &t->results);
+    v.is_ready = v.is_ready && !listeners_are_awaited(t);
+    return v;
+}
+
 /* ---- what has changed ---- */
 
 struct change {
@@ -122,7 +129,7 @@ static bool set_results(struct scheduler *s,
         cut(t->results.v[i].content_type, TYPE_MAX);
         cut(t->results.v[i].body, BODY_MAX);
     }
-    t->verdict = verdict_of(&t->def->checks, &t->results);
+    t->verdict = results_verdict(t);
     bool stores = compare(s, t, &old, is_first) || t->results.count != old.count;
     if (t->verdict.health != before.health) {
         (void)emit_task_news(s, MU_EV_INSTANCE_HEALTH_CHANGED, t);
@@ -137,6 +144,11 @@ bool results_take(struct scheduler *s,
                   const struct mu_check_results *results,
                   bool is_first)
 {
+    /* If the definition has no checks, the results are those of the port checks. */
+    if (t->def->checks.count == 0) {
+        listeners_take(s, t, results);
+        results = NULL;
+    }
     bool is_known = results != NULL && results->count > 0;
     /* Ignore the results if the task does not run, or if they do not match the checks in
      * t->def. */
@@ -186,7 +198,7 @@ void results_restore(struct sched_task *t)
     if (!fits(t, &t->results)) {
         mu_check_results_release(&t->results);
     }
-    t->verdict = verdict_of(&t->def->checks, &t->results);
+    t->verdict = results_verdict(t);
 }
 
 /* ---- tasks without their checks ---- */

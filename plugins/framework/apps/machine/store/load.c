@@ -95,6 +95,7 @@ static void load_task(struct scheduler *s, const struct scheduler_task_record *r
     }
     task_set_ports(t, r->ports, r->port_count);
     mu_check_results_copy(&t->results, &r->results);
+    listeners_load(t, r);
     containers_copy(&t->containers, &r->containers);
     struct sched_task *displaced = homes_load_tenant(s, t, &r->home_id);
     if (displaced != NULL) {

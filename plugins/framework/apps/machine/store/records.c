@@ -62,6 +62,7 @@ void record_task(struct record_list *l, const struct sched_task *t)
     }
     mu_pairs_copy(&r->attributes, &t->host->attributes);
     mu_check_results_copy(&r->results, &t->results);
+    listeners_record(t, r);
     containers_copy(&r->containers, &t->containers);
     if (t->home != NULL) {
         r->home_id = t->home->id;
@@ -235,6 +236,7 @@ static void task_release(struct scheduler_task_record *t)
     free(t->app_id);
     free(t->host);
     free(t->ports);
+    free(t->answered);
     mu_pairs_release(&t->attributes);
     mu_check_results_release(&t->results);
     containers_release(&t->containers);

@@ -10,6 +10,7 @@
 #include "base/alloc.h"
 #include "base/list.h"
 #include "domain/app/verdict.h"
+#include "machine/health/listeners.h"
 #include "machine/scheduler.h"
 #include "machine/tasks/absence.h"
 #include "machine/tasks/agents.h"
@@ -46,6 +47,7 @@ struct task_rare {
      * reported. */
     char *doing;
     char *partner; /* the id of a task: see launch/partners.h */
+    struct task_listeners listeners;
 };
 
 /* One task. A large cluster has a million tasks, so the small members are grouped to

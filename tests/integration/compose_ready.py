@@ -1,0 +1,120 @@
+"""An instance of a Compose service without a health check is ready when its ports accept connections. Run under with-dockerd."""
+import concurrent.futures
+import contextlib
+import copy
+import http.client
+import json
+import threading
+
+import cluster
+from cluster import check, wait
+from differential_kit import HOST, Project, one_host
+
+CLOSED = "nothing listens on port 80"
+SITE = "shop.example.org"
+
+
+def write(p, version, listen="80", deadline=120, has_domain=True):
+    """`web` opens port 81 at once, and `listen` when it finds /out/_open. It never opens port 82."""
+    script = f"echo {version} > /tmp/index.html; httpd -p 81 -h /tmp; until test -e /out/_open; do sleep 0.1; done; exec httpd -f -p {listen} -h /tmp"
+    base = {"image": "probe", "stop_grace_period": "0s", "volumes": ["${OUT}:/out"]}
+    own = {"release": {"watchSeconds": 0, "deadlineSeconds": deadline}}
+    if has_domain:
+        own["expose"] = [{"host": SITE, "port": "tcp-80", "protocol": "http"}]
+    # With a writable mount, the old instance would stop first.
+    web = {**base, "volumes": ["${OUT}:/out:ro"], "command": ["sh", "-c", script], "expose": [81], "ports": ["8080:80", "8082:82"], "x-muster": own}
+    peer = {**base, "depends_on": ["web"], "command": ["sh", "-c", "until timeout 5 wget -qO /dev/null http://web:81; do sleep 0.2; done; touch /out/_open; exec sleep 600"]}
+    p.write("compose.yaml", json.dumps({"services": {"web": web, "peer": peer}}))
+
+
+def page(port):
+    try:
+        with contextlib.closing(http.client.HTTPConnection(HOST, port, timeout=20)) as connection:
+            connection.request("GET", "/", headers={"Host": SITE})
+            return connection.getresponse().read().decode().strip()
+    except (OSError, http.client.HTTPException) as error:
+        return repr(error)
+
+
+@contextlib.contextmanager
+def visitors(ports, *versions):
+    seen, done = set(), threading.Event()
+
+    def visit():
+        while not done.wait(0.05):
+            seen.update(page(port) for port in ports)
+    wait(lambda: all(page(port) in versions for port in ports), "the site is up")
+    thread = threading.Thread(target=visit)
+    thread.start()
+    try:
+        yield
+    finally:
+        done.set()
+        thread.join()
+    check(seen and seen <= set(versions), "no request fails", seen)
+
+
+def states(c):
+    web = next(each for each in c.get("/muster/services")["services"] if each["id"] == "/ready/web")
+    return sorted(each["state"] for each in web["instances"])
+
+
+def start_slowly(c, p, *words):
+    (p.out / "_open").unlink()
+    serving = states(c)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        status = pool.submit(copy.copy(p).command, p.muster, *words)
+        try:
+            wait(lambda: p.command(p.muster, "app", "why", "ready/web") == 0 and CLOSED in p.said, "app why names the port")
+            check([state for state in states(c) if state != "down"] == serving, "only the old instances get traffic", states(c))
+        finally:
+            p.say("_open", "now")
+    check(status.result() == 0, f"{words} succeeds")
+    c.wait_quiet()
+    wait(lambda: set(states(c)) == {"up"}, "the new instances get traffic")
+
+
+def visitors_wait_for_the_replacement_of_the_only_instance(c, p):
+    (p.out / "_open").unlink()
+    web = next(each for each in p.containers() if "httpd" in str(each["Args"]))
+    cluster.docker("POST", f"/containers/{web['Id']}/kill")
+    wait(lambda: CLOSED in c.get("/muster/apps/ready/web").get("why", ""), "the replacement runs")
+    connection = http.client.HTTPConnection(HOST, 80, timeout=20)
+    connection.request("GET", "/", headers={"Host": SITE})
+    p.say("_open", "now")
+    check(connection.getresponse().status == 200, "the gateway holds the request")
+
+
+def a_listener_on_loopback_fails_the_release(p, serving):
+    write(p, "bad", listen="127.0.0.1:80", deadline=10, has_domain=False)
+    with visitors([8080], serving):
+        check(not p.up(may_fail=True) and CLOSED in p.said, "the release fails, and names the port", p.said)
+
+
+def a_first_version_with_a_closed_port_never_succeeds(p):
+    write(p, "bad", listen="3000", deadline=10)
+    check(not p.up(may_fail=True) and CLOSED in p.said, "the release fails, and names the port", p.said)
+    check(not p.up(may_fail=True), "a second attempt fails too", p.said)
+
+
+def instances_wait_for_their_ports():
+    with one_host() as c, Project("ready", c) as p:
+        if not cluster.IS_SHORT:
+            a_first_version_with_a_closed_port_never_succeeds(p)
+        write(p, "one")
+        p.up()  # succeeds only if `peer` reaches `web` before that is ready
+        check(p.command(p.muster, "compose", "ps") == 0 and "web" in p.said and "health" not in p.said, "an open port is no health", p.said)
+        write(p, "two")
+        with visitors([80, 8080], "one", "two"):
+            start_slowly(c, p, "apply", "-f", "compose.yaml")
+            check(page(80) == "two", "the new version serves")
+        if not cluster.IS_SHORT:
+            visitors_wait_for_the_replacement_of_the_only_instance(c, p)
+            with visitors([80, 8080], "two"):
+                start_slowly(c, p, "compose", "restart", "web")
+                start_slowly(c, p, "app", "scale", "ready/web", "2")
+        a_listener_on_loopback_fails_the_release(p, "two")
+
+
+if __name__ == "__main__":
+    cluster.main(instances_wait_for_their_ports)
