@@ -69,12 +69,31 @@ static void clients_wait_for_the_health_of_a_successor(void **state)
     assert_false(is_up_after(0, "F/" WEB(3)));
 }
 
+static void an_instance_gets_traffic_when_its_ports_are_open(void **state)
+{
+    (void)state;
+    static struct mu_app_task_row record = {.awaits_ports = true};
+    w.record = &record;
+    world_put(KEPT_APP);
+    world_connect(1);
+    world_run(0);
+    (void)world_task("F", WEB(1), 1, HTTP, MU_FIT);
+    assert_false(is_up_after(10000, "F/" WEB(1)));
+    const struct svc_instance *i =
+        mu_map_get(&w.hosts[1].copy.table.instances, "F/" WEB(1));
+    assert_true(i->awaits_ports && i->is_running);
+    record.awaits_ports = false;
+    world_adopt("/web", NULL); /* sends MU_EV_INSTANCE_CHANGED */
+    assert_true(is_up_after(100, "F/" WEB(1)));
+}
+
 #define WORLD_TEST(f) cmocka_unit_test_setup_teardown(f, world_setup, world_teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         WORLD_TEST(unhealthy_instances_get_traffic_while_none_is_healthy),
+        WORLD_TEST(an_instance_gets_traffic_when_its_ports_are_open),
         WORLD_TEST(clients_wait_for_the_health_of_a_successor),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -399,6 +399,9 @@ static int fake_query(
     case MU_Q_POD_INSTANCES:
     case MU_Q_APP_TASKS:
         if (plug_task_of_key(key) != NULL) {
+            if (w.record != NULL) {
+                cb(arg, w.record);
+            }
             return w.orphans == NULL || strstr(w.orphans, plug_task_of_key(key)) == NULL;
         }
         if (key == NULL && w.stranger != NULL) {

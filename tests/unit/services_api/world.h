@@ -44,16 +44,17 @@ struct world {
     void (*between_steps)(void);     /* runs once, where a long answer could pause */
     struct mu_stream hosts[WORLD_HOSTS];
     enum world_agent agents[WORLD_AGENTS];
-    bool are_awaited_dead;   /* the hosts of awaited agents seem dead */
-    bool has_releases;       /* all apps, until world_end_release() */
-    bool is_loading;         /* the app scheduler */
-    bool is_unsubscribed;    /* the app scheduler */
-    const char *orphans;     /* the ids of the tasks of which it has no record */
-    const char *unreachable; /* the ids of such agents */
-    const void *identities;  /* the calls of that interface */
-    const char *stranger;    /* the agent of a task in its view */
-    int empty_agent_parts;   /* that the reader of agents gets before its rows */
-    bool is_busy;            /* each slice has one step */
+    bool are_awaited_dead; /* the hosts of awaited agents seem dead */
+    bool has_releases;     /* all apps, until world_end_release() */
+    bool is_loading;       /* the app scheduler */
+    bool is_unsubscribed;  /* the app scheduler */
+    const char *orphans;   /* the ids of the tasks of which it has no record */
+    const struct mu_app_task_row *record; /* of each task; may be NULL */
+    const char *unreachable;              /* the ids of such agents */
+    const void *identities;               /* the calls of that interface */
+    const char *stranger;                 /* the agent of a task in its view */
+    int empty_agent_parts; /* that the reader of agents gets before its rows */
+    bool is_busy;          /* each slice has one step */
     int empty_parts; /* that a reader gets before its rows, each in a slice of its own */
     const char *hidden;                      /* may() refuses this object */
     struct mu_app *versions[WORLD_VERSIONS]; /* of all apps that exist, oldest first */
