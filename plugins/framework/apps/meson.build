@@ -47,6 +47,7 @@ scheduler_sources = files(
     'machine/health/excuses.c',
     'machine/health/docker_health.c',
     'machine/health/explain.c',
+    'machine/health/listeners.c',
     'machine/health/on_mesos.c',
     'machine/health/replacement_counts.c',
     'machine/health/replacements.c',
