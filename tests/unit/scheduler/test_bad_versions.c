@@ -2,6 +2,8 @@
  * app is also the name of its image. */
 #include "releases_kit.h"
 
+#include "lib/stride.h"
+
 #define DIGEST "sha256:0000000000000000000000000000000000000000000000000000000000000000"
 
 static struct world world, *const w = &world;
@@ -550,6 +552,96 @@ static void a_written_policy_or_the_same_image_is_rolled_back(void **state)
     }
 }
 
+/* ---- random days ---- */
+
+/* What the agents see of /a. Its commands are "a1", "a2" and so on. */
+struct day {
+    uint64_t seed;
+    struct mu_prng prng;
+    long newest;     /* the last version that the user has deployed */
+    long data;       /* the newest version that may have changed the data */
+    size_t refusals; /* seconds in which the data has ruled out a rollback */
+    char names[2][16];
+};
+
+static void watch_data(struct day *d)
+{
+    mu_map_foreach (e, &w->tasks) {
+        const struct fake_task *t = e->value;
+        const char *cmd = t->info->command.value;
+        const int64_t *since = mu_map_get(&started, t->info->id.s);
+        if (cmd[0] != 'a' || t->state != MU_TASK_RUNNING) {
+            continue;
+        }
+        long number = strtol(cmd + 1, NULL, 10);
+        if (number < d->data) {
+            fail_msg("seed %d: %s runs on the data of a%ld. %s", (int)d->seed, cmd,
+                     d->data, story_of(w, "/a").results);
+        }
+        if (since != NULL && second - *since > 30) {
+            d->data = number;
+        }
+    }
+    d->refusals += row_of_a().is_kept_for_data;
+}
+
+static void deploy_at_random(struct day *d)
+{
+    static const int64_t lifetimes[] = {0, 3, 12, 40, INT32_MAX, INT32_MAX};
+    d->newest++;
+    for (size_t i = 0; i < 2; i++) {
+        (void)snprintf(d->names[i], sizeof(d->names[i]), "%c%d", "ab"[i],
+                       (int)d -> newest);
+        crashes(i, d->names[i],
+                lifetimes[mu_prng_below(&d->prng, MU_COUNT_OF(lifetimes))]);
+    }
+    struct mu_app *a = with_data(service("/a", d->names[0]));
+    a = mu_prng_chance(&d->prng, 300000) ? after_b(a) : a;
+    a = mu_prng_chance(&d->prng, 300000) ? with_check(a) : a;
+    a = mu_prng_chance(&d->prng, 300000) ? without_restart(a) : a;
+    a->release.pauses_on_failure = mu_prng_chance(&d->prng, 200000);
+    a->release.deadline_ms = 60000;
+    const struct mu_app *apps[] = {a, service("/b", d->names[1])};
+    const struct mu_command_request c = {.struct_size = sizeof(c),
+                                         .type = MU_CMD_APPS_PUT,
+                                         .apps = apps,
+                                         .app_count = 2,
+                                         .force = true};
+    (void)world_command(w, &c); /* the leader may die before it responds */
+    world_run(w);
+    mu_app_unref(apps[0]);
+    mu_app_unref(apps[1]);
+}
+
+static void no_older_image_ever_runs_on_newer_data(void **state)
+{
+    (void)state;
+    size_t refusals = 0, rollbacks = 0;
+    for (uint64_t seed = 1; seed <= test_rounds(200); seed++) {
+        struct day d = {.seed = seed};
+        mu_prng_seed(&d.prng, seed);
+        up_both(with_data(service("/a", "a0")), service("/b", "b0"));
+        for (int i = 0; i < 400; i++) {
+            uint64_t event = mu_prng_below(&d.prng, 60);
+            if (event == 0) {
+                deploy_at_random(&d);
+            } else if (event == 1) {
+                w->crash_at = w->durable + mu_prng_range(&d.prng, 1, 4);
+            } else if (event == 2 && fake_count(w, "/a", true, NULL) > 0) {
+                const char *id = fake_nth(w, "/a", 0);
+                d.data = strtol(fake_task(w, id)->info->command.value + 1, NULL, 10);
+                fake_update(w, id, MU_TASK_KILLED);
+            }
+            pass(1);
+            watch_data(&d);
+        }
+        refusals += d.refusals;
+        rollbacks += story_of(w, "/a").rollbacks;
+        start_over();
+    }
+    assert_true(refusals > 0 && rollbacks > 0);
+}
+
 /* ---- health ---- */
 
 static void health_has_dockers_three_states(void **state)
@@ -614,6 +706,7 @@ int main(void)
         TEST(a_migration_stays_when_another_service_fails),
         TEST(a_running_one_off_stays_when_another_service_fails),
         TEST(a_written_policy_or_the_same_image_is_rolled_back),
+        TEST(no_older_image_ever_runs_on_newer_data),
         TEST(health_has_dockers_three_states),
         TEST(a_long_start_period_extends_the_deadline),
     };
