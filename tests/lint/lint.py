@@ -29,7 +29,7 @@ SERVICES_HEADERS = {"lib/base/hash.h", "lib/base/list.h", "lib/base/map.h"}  # l
 # These headers only hold names: the parameters of a container or an executor, a mark of results, the release of Mesos, a directory, the secrets and ports of an app,
 # and a view. older/words.h and rollback/protection.h are pure, and rights/verdict.h only reads views. Each user of lib/domain may include them.
 PARAMETER_HEADERS = {"lib/apps/app_executor.h", "lib/apps/check_left_out.h", "lib/containers/docker_options.h", "lib/containers/linux_info.h", "lib/peers/mesos_release.h",
-                     "lib/services/traffic/role_check.h", "lib/apps/engine_network.h",
+                     "lib/services/traffic/role_check.h", "lib/apps/engine_network.h", "lib/apps/port_check.h",
                      "lib/containers/nest.h", "lib/containers/output_times.h", "lib/containers/volume_parts.h",
                      "lib/apps/app_borrows.h", "lib/apps/app_network.h", "lib/apps/app_of_task.h", "lib/apps/app_ports.h", "lib/apps/app_secrets.h", "lib/apps/job_view.h",
                      "lib/apps/compose_service.h",

@@ -452,6 +452,26 @@ static void direct_clients_wait_only_for_a_successor(void **state)
     close_world(&w);
 }
 
+static void peers_reach_an_instance_with_closed_ports_while_none_is_up(void **state)
+{
+    (void)state;
+    struct world w;
+    open_world(&w);
+    svc_table_put_service(&w.table, new_service(0, "open"));
+    put_instance(&w, 1, FIRST_TASK + 1, 0, "open", SVC_DOWN);
+    ((struct svc_instance *)mu_map_get(&w.table.instances, "1"))->awaits_ports = true;
+    for (int is_up = 1; is_up >= 0; is_up--) {
+        put_instance(&w, 2, FIRST_TASK + 2, 0, "open", is_up ? SVC_UP : SVC_LEAVING);
+        (void)apply(&w, 1, false, &w.kernel);
+        const char *pool = look(&w, "direct_doors", trf_ip_format(FIRST_SERVICE).s, "80");
+        const char *mark = look(&w, "direct_only", pool, NULL);
+        assert_non_null(mark);
+        assert_string_equal(look(&w, "direct_ends", mark, "80"),
+                            is_up ? "10.56.1.4 . 8080" : "10.56.1.3 . 8080");
+    }
+    close_world(&w);
+}
+
 static void direct_flows_leave_a_mute_host(void **state)
 {
     const struct trf_flow flow = {.address = FIRST_SERVICE,
@@ -558,6 +578,7 @@ int main(void)
         cmocka_unit_test(a_service_with_a_role_check_never_falls_back),
         cmocka_unit_test(known_ports_fall_back_only_after_the_gap),
         cmocka_unit_test(direct_clients_wait_only_for_a_successor),
+        cmocka_unit_test(peers_reach_an_instance_with_closed_ports_while_none_is_up),
         cmocka_unit_test(direct_flows_leave_a_mute_host),
         cmocka_unit_test(direct_flows_end_when_their_mute_host_is_removed),
         cmocka_unit_test(a_removed_host_leaves_the_flows_of_its_heir_alone),

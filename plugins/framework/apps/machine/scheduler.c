@@ -328,11 +328,9 @@ static void run_timer(struct scheduler *s, struct sched_timer *t)
     case TIMER_TASK:
         task_on_timer(s, mu_container_of(t, struct sched_task, timer));
         return;
-    case TIMER_APP: {
-        struct launch_entry *e = mu_container_of(t, struct launch_entry, timer);
-        queue_on_timer(s, mu_container_of(e, struct sched_app, launch));
+    case TIMER_APP:
+        queue_on_timer(s, mu_container_of(t, struct sched_app, launch.timer));
         return;
-    }
     case TIMER_SPREAD:
         s->demand.new_work = true;
         return;

@@ -8,7 +8,6 @@
 #include "machine/apps/apps.h"
 #include "machine/deployments/deployments.h"
 #include "machine/emit.h"
-#include "machine/health/results.h"
 #include "machine/machine.h"
 #include "machine/states.h"
 #include "machine/store/batch.h"
@@ -271,7 +270,7 @@ static void judge_domains(struct scheduler *s, struct sched_task *t)
     bool blocks = l->closed_port != 0 && !t->is_old && has_unproved_version(t->app);
     if (blocks != l->blocks_release) {
         l->blocks_release = blocks;
-        t->verdict = results_verdict(t);
+        t->verdict = listeners_verdict(t);
         task_touch(s, t);
     }
 }
@@ -289,7 +288,7 @@ static void judge_listeners(struct scheduler *s, struct sched_task *t)
         return;
     }
     l->state = next;
-    t->verdict = results_verdict(t);
+    t->verdict = listeners_verdict(t);
     task_touch(s, t);
     if (next != LISTENERS_AWAITED && l->closed_port != 0) {
         emit_log(s, MU_WARN, "stopped waiting for a closed port: task=%s port=%u", t->id,
@@ -302,10 +301,11 @@ static void judge_listeners(struct scheduler *s, struct sched_task *t)
     }
 }
 
-bool listeners_are_awaited(const struct sched_task *t)
+struct verdict listeners_verdict(const struct sched_task *t)
 {
-    const struct task_listeners *l = &task_rare(t)->listeners;
-    return l->state == LISTENERS_AWAITED || l->blocks_release;
+    struct verdict v = verdict_of(&t->def->checks, &t->results);
+    v.is_ready = v.is_ready && !listeners_are_awaited(&task_rare(t)->listeners);
+    return v;
 }
 
 void listeners_begin(struct sched_task *t)
@@ -418,16 +418,6 @@ void listeners_settle(struct scheduler *s, struct sched_app *a)
 }
 
 /* ---- records ---- */
-
-void listeners_record(const struct sched_task *t, struct scheduler_task_record *out)
-{
-    const struct app_listeners *l = &t->app->listeners;
-    out->awaits_ports = task_rare(t)->listeners.state != LISTENERS_READY;
-    out->answered_count = l->answered.count;
-    if (l->answered.count > 0) {
-        out->answered = mu_xmemdup(l->answered.v, l->answered.count * sizeof(uint16_t));
-    }
-}
 
 void listeners_load(struct sched_task *t, const struct scheduler_task_record *r)
 {

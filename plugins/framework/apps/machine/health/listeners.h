@@ -11,6 +11,7 @@
 #include <muster/task.h>
 
 #include "base/vec.h"
+#include "domain/app/verdict.h"
 #include "machine/timers.h"
 
 struct sched_app;
@@ -48,6 +49,11 @@ struct app_listeners {
     struct sched_timer timer;
 };
 
+static inline bool listeners_are_awaited(const struct task_listeners *l)
+{
+    return l->state == LISTENERS_AWAITED || l->blocks_release;
+}
+
 /* Call this for a new task, before its record is made. */
 void listeners_begin(struct sched_task *t);
 /* Take the results of an update of t. `results` may be NULL. */
@@ -56,9 +62,8 @@ void listeners_take(struct scheduler *s,
                     const struct mu_check_results *results);
 /* Update the state of the app's tasks. Call this before the app's goal is pursued. */
 void listeners_settle(struct scheduler *s, struct sched_app *a);
-bool listeners_are_awaited(const struct sched_task *t);
-
-void listeners_record(const struct sched_task *t, struct scheduler_task_record *out);
+/* Judge t by the results of its checks and by its ports. */
+struct verdict listeners_verdict(const struct sched_task *t);
 void listeners_load(struct sched_task *t, const struct scheduler_task_record *r);
 
 #endif

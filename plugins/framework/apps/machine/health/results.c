@@ -43,13 +43,6 @@ static bool fits(const struct sched_task *t, const struct mu_check_results *r)
     return r->count == t->def->checks.count && t->def->version_ms == t->version_ms;
 }
 
-struct verdict results_verdict(const struct sched_task *t)
-{
-    struct verdict v = verdict_of(&t->def->checks, &t->results);
-    v.is_ready = v.is_ready && !listeners_are_awaited(t);
-    return v;
-}
-
 /* ---- what has changed ---- */
 
 struct change {
@@ -129,7 +122,7 @@ static bool set_results(struct scheduler *s,
         cut(t->results.v[i].content_type, TYPE_MAX);
         cut(t->results.v[i].body, BODY_MAX);
     }
-    t->verdict = results_verdict(t);
+    t->verdict = listeners_verdict(t);
     bool stores = compare(s, t, &old, is_first) || t->results.count != old.count;
     if (t->verdict.health != before.health) {
         (void)emit_task_news(s, MU_EV_INSTANCE_HEALTH_CHANGED, t);
@@ -198,7 +191,7 @@ void results_restore(struct sched_task *t)
     if (!fits(t, &t->results)) {
         mu_check_results_release(&t->results);
     }
-    t->verdict = results_verdict(t);
+    t->verdict = listeners_verdict(t);
 }
 
 /* ---- tasks without their checks ---- */

@@ -4,7 +4,6 @@
 
 #include <muster/task.h>
 
-#include "domain/app/verdict.h"
 #include "machine/health/on_mesos.h"
 
 struct sched_task;
@@ -25,8 +24,6 @@ void results_take_part(struct scheduler *s,
                        enum check_runner runner,
                        const struct mu_check_results *part);
 
-/* Judge t by its results and its ports (listeners.h). */
-struct verdict results_verdict(const struct sched_task *t);
 /* Judge the results that were loaded with the task's record. t->def must be set. */
 void results_restore(struct sched_task *t);
 

@@ -37,6 +37,17 @@ void record_version(struct record_list *l, const struct mu_app *app, bool remove
     add(l, SCHED_REC_VERSION, remove)->app = mu_app_ref(app);
 }
 
+static void record_listeners(const struct sched_task *t,
+                             struct scheduler_task_record *out)
+{
+    const struct app_listeners *l = &t->app->listeners;
+    out->awaits_ports = task_rare(t)->listeners.state != LISTENERS_READY;
+    out->answered_count = l->answered.count;
+    if (l->answered.count > 0) {
+        out->answered = mu_xmemdup(l->answered.v, l->answered.count * sizeof(uint16_t));
+    }
+}
+
 void record_task(struct record_list *l, const struct sched_task *t)
 {
     struct scheduler_task_record *r = MU_NEW(struct scheduler_task_record);
@@ -62,7 +73,7 @@ void record_task(struct record_list *l, const struct sched_task *t)
     }
     mu_pairs_copy(&r->attributes, &t->host->attributes);
     mu_check_results_copy(&r->results, &t->results);
-    listeners_record(t, r);
+    record_listeners(t, r);
     containers_copy(&r->containers, &t->containers);
     if (t->home != NULL) {
         r->home_id = t->home->id;

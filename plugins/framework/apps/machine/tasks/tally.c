@@ -10,7 +10,8 @@ static enum task_class classify_running(const struct sched_task *t)
 {
     /* As in Marathon, readiness only matters for the new instances of a deployment. But
      * an old instance that has never opened its port must not outlast one that serves. */
-    bool is_ready = t->verdict.is_ready || (t->is_old && !listeners_are_awaited(t));
+    bool is_ready = t->verdict.is_ready ||
+                    (t->is_old && !listeners_are_awaited(&task_rare(t)->listeners));
     if (t->verdict.is_checked && t->verdict.health != HEALTH_GOOD && !t->is_excused) {
         return t->verdict.was_good ? CLASS_SICK : CLASS_SETTLING;
     }
