@@ -5,8 +5,8 @@ Usage: links.py ROOT
 
 A link to a file needs that file, and a link with an anchor needs that heading. In the manual, the name of a page is
 always a link, and each page can be reached from the index. Code and scripts name only pages that exist.
-The tutorials and how-tos have a limit of words. So has the newcomer's path, which is the numbered list of the index,
-and so have the pages of MAX_PAGE_WORDS. The messages that the page of troubleshooting quotes must be in the source.
+The newcomer's path, which is the numbered list of the index, has at most five pages.
+The messages that the page of troubleshooting quotes must be in the source.
 """
 import pathlib
 import posixpath
@@ -16,8 +16,7 @@ import sys
 from lint import Lint, tracked
 
 INDEX = "docs/README.md"
-MAX_GUIDE_WORDS, MAX_PATH_WORDS, MAX_PATH_PAGES = 18992, 5000, 5
-MAX_PAGE_WORDS = {"README.md": 1100, "CHANGELOG.md": 1500, "docs/design/measurements.md": 3200}
+MAX_PATH_PAGES = 5
 TROUBLE = "docs/reference/troubleshooting.md"
 LINK = re.compile(r"\[(?:[^\[\]]|\[[^\]]*\])*\]\(([^)\s]+)\)")
 CODE = re.compile(r"`[^`\n]*`")
@@ -77,15 +76,8 @@ def check_named_pages(lint: Lint, path: str) -> None:
             lint.say(path, line_of(text, match), "link", f"'{match.group(0)}' does not exist")
 
 
-def check_lengths(lint: Lint, pages: dict[str, str]) -> None:
-    guides = [path for path in pages if path.startswith(("docs/tutorials/", "docs/how-to/"))]
+def check_newcomer_path(lint: Lint, pages: dict[str, str]) -> None:
     steps = [f"docs/{name}" for name in re.findall(r"^\d+\. .*?\]\(([^)#]+)", pages[INDEX], re.M)]
-    for what, paths, limit in ("the tutorials and how-tos", guides, MAX_GUIDE_WORDS), ("the pages of the newcomer's path", steps, MAX_PATH_WORDS):
-        if (words := sum(len(pages.get(path, "").split()) for path in paths)) > limit:
-            lint.say(INDEX, 1, "length", f"{what} have {words} words, and may have {limit}")
-    for path, limit in MAX_PAGE_WORDS.items():
-        if (words := len(pages.get(path, "").split())) > limit:
-            lint.say(path, 1, "length", f"the page has {words} words, and may have {limit}")
     if len(steps) > MAX_PATH_PAGES:
         lint.say(INDEX, 1, "length", f"the newcomer's path has {len(steps)} pages, and may have {MAX_PATH_PAGES}")
 
@@ -114,7 +106,7 @@ def main(argv: list[str]) -> int:
     for path in pages:
         if path.startswith("docs/") and path != INDEX and path not in links.get(INDEX, ()):
             lint.say(path, 1, "index", f"{INDEX} has no link to this page")
-    check_lengths(lint, pages)
+    check_newcomer_path(lint, pages)
     check_quotes(lint, files, pages.get(TROUBLE, ""))
     print(f"{len(pages)} documents, {lint.count} complaints")
     return 1 if lint.count else 0

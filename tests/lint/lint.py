@@ -5,7 +5,7 @@ Usage: lint.py ROOT            all rules
        lint.py ROOT --format   clang-format only (separate, because it is slower)
 
 The rules: a folder includes only certain other folders, and a .c file includes its own header
-first. Some functions are banned, and functions, files and the core have a maximum size. There are no
+first. Some functions are banned, and functions and the core have a maximum size. There are no
 sleeps, disabled asserts, notes about unfinished work, or paths of one machine. No program matches Muster's own sentences. If a document names a file, that file must exist.
 The core names no back end.
 
@@ -240,7 +240,7 @@ TEXT_RULES = [
 ]
 DISABLED_ASSERT = re.compile(r"(//|/\*)\s*(assert\w*|MU_ASSERT|MU_PRE|MU_POST)\s*\(.*\)\s*;")
 
-MAX_FILE_LINES, MAX_FUNCTION_LINES = 1200, 80
+MAX_FUNCTION_LINES = 80
 MAX_FILE_BYTES = 512 * 1024
 MAX_CORE_LINES = 71000  # of C in core/. Do not raise it: a new feature is a plugin
 
@@ -458,8 +458,6 @@ def check_back_ends(lint, path, text, lines):
 
 
 def check_sizes(lint, path, code, lines):
-    if len(lines) > MAX_FILE_LINES and not is_let_off(lines, 1, "file-size"):
-        lint.say(path, 1, "file-size", f"{len(lines)} lines, {MAX_FILE_LINES} are allowed")
     begin = head = 0
     in_function = False
     for number, line in enumerate(code.split("\n"), 1):

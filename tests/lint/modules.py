@@ -3,10 +3,9 @@
 
 Usage: modules.py ROOT [FOLDER...]    all folders, or only these (such as core/master/machine)
 
-- A folder has at most 25 .c files. Each subfolder is counted separately.
-- The .c files below core/NAME, lib/NAME, cli and plugins/KIND/NAME form no dependency cycle.
-  File A depends on file B if A names a function or variable that B defines. A call through a pointer is no
-  dependency, so a lower file can report to a higher one through a callback.
+The .c files below core/NAME, lib/NAME, cli and plugins/KIND/NAME form no dependency cycle.
+File A depends on file B if A names a function or variable that B defines. A call through a pointer is no
+dependency, so a lower file can report to a higher one through a callback.
 """
 import pathlib
 import re
@@ -15,7 +14,6 @@ from collections.abc import Iterable
 
 from lint import tracked, without_comments
 
-MAX_C_FILES = 25
 FUNCTION = re.compile(r"^(?!static\b|typedef\b|extern\b)[A-Za-z_][^;{}()=#]*?\b(\w+)\((?:[^;{}]*)\)\s*\n\{",
                       re.M)
 VARIABLE = re.compile(r"^(?!static\b|typedef\b|extern\b)(?:const )?(?:struct \w+|[a-z]\w*) \**(\w+)"
@@ -77,17 +75,10 @@ def main(argv: list[str]) -> int:
     wanted = argv[2:]
     complaints = 0
     units: dict[str, list[str]] = {}
-    folders: dict[str, int] = {}
     for path in sorted(tracked(root)):
         unit = unit_of(path) if path.endswith(".c") else None
         if unit and (not wanted or unit in wanted):
             units.setdefault(unit, []).append(path)
-            folder = path.rsplit("/", 1)[0]
-            folders[folder] = folders.get(folder, 0) + 1
-    for folder, count in folders.items():
-        if count > MAX_C_FILES:
-            print(f"{folder}: {count} .c files, {MAX_C_FILES} are allowed")
-            complaints += 1
     for unit, files in units.items():
         graph = dependencies(root, files)
         for circle in circles(graph):

@@ -8,8 +8,8 @@ import tempfile
 
 import links
 
-TREE = {"docs/README.md": "[a](how-to/a.md) [m](design/measurements.md) [t](reference/troubleshooting.md)\n1. [b](b.md)\n",
-        "docs/design/measurements.md": "", links.TROUBLE: "", "cli/b.c": 'say("the disk %s is "\n    "full");',
+TREE = {"docs/README.md": "[a](how-to/a.md) [t](reference/troubleshooting.md)\n1. [b](b.md)\n",
+        links.TROUBLE: "", "cli/b.c": 'say("the disk %s is "\n    "full");',
         "docs/how-to/a.md": "# A\n", "docs/b.md": "# The `--zk` flag, twice\n## Use\n## Use\n```\n# comment\n```\n"}
 CASES = [
     ("link", "docs/how-to/a.md", "[b](b.md)", "[b](../b.md), [site](https://example.org/b.md), `a[0](x)`"),
@@ -20,11 +20,6 @@ CASES = [
     ("anchor", "README.md", "[b](docs/b.md#comment)", "# Here\n[up](#here)"),
     ("page-name", "docs/how-to/a.md", "See `b.md`.", "See [`b.md`](../b.md)."),
     ("index", "docs/README.md", "[b](b.md)", TREE["docs/README.md"]),
-    ("length", "docs/how-to/a.md", "a " * 18993, "a " * 18992),
-    ("length", "docs/b.md", "b " * 5001, "b " * 5000),
-    ("length", "README.md", "a " * 1101, "a " * 1100),
-    ("length", "CHANGELOG.md", "a " * 1501, "a " * 1500),
-    ("length", "docs/design/measurements.md", "a " * 3201, "a " * 3200),
     ("quote", links.TROUBLE, "“the disk … has filled up”", "“the disk … is full”"),
     ("length", "docs/README.md", TREE["docs/README.md"] * 6, TREE["docs/README.md"] * 5),
 ]

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""modules.py complains about a circle and about a large folder, and only then."""
+"""modules.py complains about a circle, and only then."""
 import contextlib
 import io
 import pathlib
@@ -17,8 +17,6 @@ CASES = {
     "a name in a comment": ({**CIRCLE, "core/x/a.c": "/* b_use */\nint a_use(void)\n{\n    return 1;\n}\n"}, None),
     "a static function of the same name": (
         {**CIRCLE, "core/x/a.c": "static int b_use(void)\n{\n    return 1;\n}\nint a_use(void)\n{\n    return b_use();\n}\n"}, None),
-    "25 files": ({f"core/x/f{i}.c": "" for i in range(25)}, None),
-    "26 files": ({f"core/x/f{i}.c": "" for i in range(26)}, "25 are allowed"),
 }
 
 
