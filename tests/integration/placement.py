@@ -62,6 +62,29 @@ def apps_wait_for_a_host_that_can_run_them():
         check(c.running("plain") == plain and "re-registered" not in log.read_text(), "the running task and the agent's link are not disturbed")
 
 
+def a_release_avoids_a_host_that_cannot_download():
+    def release(name, **more):
+        c.accepted("PUT", "/v2/apps/web", {**SLEEP, "instances": 2, "env": {"V": name}, "release": {"watchSeconds": 0}, **more})
+        wait(lambda: not c.get("/v2/deployments"), "the release ends")
+        return c.app("web")["env"]["V"]
+    c = Cluster(two_processes=True, docker="")
+    (c.dir / "files").mkdir()
+    (c.dir / "files/site").write_text("text")
+    own = [f"--work_dir={c.dir}/sick", "--hostname=sick", f"--port={cluster.free_ports(1)[0]}"]
+    shared = [arg for arg in c.processes[1].args if not arg.startswith(("--work_dir=", "--hostname=", "--port="))]
+    without_files = ["unshare", "--mount", "sh", "-c", 'mount -t tmpfs none "$0" && exec "$@"', c.dir / "files"]
+    with c:
+        c.processes.append(cluster.Process([*shared, *own], c.dir / "sick.log", without_files).start())
+        wait(lambda: [node["status"] for node in c.get("/muster/nodes")["nodes"]] == ["active"] * 2, "both hosts take tasks")
+        check(release("1", fetch=[{"uri": f"{c.dir}/files/site"}]) == "1" and "sick" not in [t["host"] for t in c.wait_running("web", 2)], "the first release moves")
+        for name, capacity in ("starts first", 1), ("stops first", 0):
+            check(release(name, upgradeStrategy={"minimumHealthCapacity": capacity, "maximumOverCapacity": capacity}) == name, f"an update that {name} succeeds")
+            problems = c.get("/muster/status")["problems"]
+            check(any("host sick could not start /web" in text and "files/site" in text for text in problems), "the status names the host and its error", problems)
+        check(release("missing", fetch=[{"uri": f"{c.dir}/missing"}]) == "stops first", "a file that no host finds rolls the release back")
+        check("could not start" not in str(c.get("/muster/status")), "no host takes the blame for that")
+
+
 def operate(c, call):
     status, _, value = request(c.port, "POST", "/api/v1", call)
     check(status == 200, "the operator's call", call, status, value)
@@ -153,4 +176,4 @@ def roles_and_reasons_follow_the_acls():
 
 
 if __name__ == "__main__":
-    cluster.main(apps_wait_for_a_host_that_can_run_them, roles_take_effect_and_reasons_are_named, roles_and_reasons_follow_the_acls)
+    cluster.main(apps_wait_for_a_host_that_can_run_them, a_release_avoids_a_host_that_cannot_download, roles_take_effect_and_reasons_are_named, roles_and_reasons_follow_the_acls)

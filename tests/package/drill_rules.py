@@ -62,8 +62,8 @@ def outages(orders):
 
 
 def is_memory(problem):
-    """For some minutes, the status recalls crashes and failed requests. Another sentence counts the apps that have them."""
-    return bool(re.search(r"in the last \d+ min$|^\d+ apps? (is|are) failing: ", problem))
+    """For some minutes, the status recalls crashes, failed launches and failed requests. Another sentence counts the apps that have them."""
+    return bool(re.search(r"in the last \d+ min($|, but another host could)|^\d+ apps? (is|are) failing: ", problem))
 
 
 def present_problems(answer):

@@ -3,9 +3,10 @@
  * An instance is ready when its app wants it and has no launch delay. There is room if
  * the instance fits on an agent that the leader reaches, and the agent meets the app's
  * constraints. Resources that tasks use or that another framework has been offered are
- * not free. If an instance is ready and there is room, the leader must send the instance
- * to an agent within START_WITHIN_MS. The time does not count while a fault prevents the
- * launch: there is no leader, or the leader does not reach the agent or the registry. */
+ * not free, and neither are those held for another app's replacement. If an instance is
+ * ready and there is room, the leader must send the instance to an agent within
+ * START_WITHIN_MS. The time does not count while a fault prevents the launch: there is no
+ * leader, or the leader does not reach the agent or the registry. */
 #include "sim.h"
 
 #include <stdlib.h>
@@ -228,7 +229,9 @@ static void take_wish(void *arg, const void *data)
     if (row->app->constraint_count > 0) {
         (void)master_query(n->master, MU_Q_AGENTS, NULL, take_drain, &places);
     }
-    if (!places.unsure || row->app->constraint_count == 0) {
+    bool yields = row->waiting_for != NULL &&
+                  strstr(row->waiting_for, "held for another app") != NULL;
+    if (!yields && (!places.unsure || row->app->constraint_count == 0)) {
         (void)master_query(n->master, MU_Q_AGENTS, NULL, look_for_room, &r);
     }
     free(places.all.v);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "machine/launch/bad_host.h"
 #include "machine/moves/crowding.h"
 #include "views/problem_keys.h"
 
@@ -61,11 +62,28 @@ static void on_crowded(void *arg, const struct crowded_app *app)
     }
 }
 
+static void on_bad_host(void *arg, const struct bad_host_report *report)
+{
+    const struct adviser *a = arg;
+    if (!a->reader->is_survey && !a->host->may(a->host, a->reader->principal,
+                                               MU_ACTION_VIEW_APPS, report->app_id)) {
+        return;
+    }
+    mu_auto_free char *key = mu_xasprintf("bad-host/%s%s", report->host, report->app_id);
+    mu_auto_free char *text = mu_xasprintf(
+        "the host %s could not start %s in the last %u min, but another host could",
+        report->host, report->app_id, BAD_HOST_MINUTES);
+    const struct mu_finding problem = {
+        .key = key, .text = text, .command = "muster status", .app_id = report->app_id};
+    a->reader->tell(a->reader->arg, &problem, report->cause);
+}
+
 void apps_advice_tell(const struct scheduler *s,
                       const struct mu_host *host,
                       const struct mu_problem_reader *reader)
 {
     struct adviser a = {host, reader, 0};
+    bad_host_each(s, host->now_ms(host), on_bad_host, &a);
     if (!reader->is_survey) {
         crowding_each(s, on_crowded, &a);
     }

@@ -1,5 +1,6 @@
-/* The advice of `muster status` about apps whose instances all share one host.
- * machine/moves/crowding.h finds them. Loop thread. */
+/* What the scheduler adds to `muster status`: advice about apps whose instances all share
+ * one host (machine/moves/crowding.h), and hosts that fail launches
+ * (machine/launch/bad_host.h). Loop thread. */
 #ifndef MU_APPS_ADVICE_H
 #define MU_APPS_ADVICE_H
 

@@ -65,10 +65,13 @@ void fake_send_first(struct world *w, struct fake_task *t)
     }
     t->in_flight = true;
     t->again_ms = w->now.mono_ms + FAKE_RESEND_MS;
-    send_status(w, t->info->id.s, &t->info->agent_id, t->sent[0], &t->uuid,
-                w->lacks_memory && t->sent[0] == MU_TASK_FAILED
-                    ? "REASON_CONTAINER_LIMITATION_MEMORY"
-                    : "");
+    const char *reason = "";
+    if (t->has_failed_launch) {
+        reason = "REASON_CONTAINER_LAUNCH_FAILED";
+    } else if (w->lacks_memory && t->sent[0] == MU_TASK_FAILED) {
+        reason = "REASON_CONTAINER_LIMITATION_MEMORY";
+    }
+    send_status(w, t->info->id.s, &t->info->agent_id, t->sent[0], &t->uuid, reason);
 }
 
 static bool is_of(const struct fake_task *t, const char *app_id)
@@ -300,6 +303,29 @@ void fake_offers(struct world *w)
     }
 }
 
+int fake_list_agents(
+    void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg)
+{
+    struct world *w = arg;
+    (void)key;
+    for (size_t i = 0; i < WORLD_AGENTS && type == MU_Q_AGENTS; i++) {
+        struct mu_resources used = {0};
+        mu_map_foreach (e, &w->tasks) {
+            const struct fake_task *t = e->value;
+            if (t->agent == i && !mu_task_state_is_terminal(t->state)) {
+                assert_int_equal(mu_resources_add(&used, &t->info->resources, NULL), 0);
+            }
+        }
+        const struct mu_resources *total = &w->agents[i].total;
+        cb(cb_arg, &(struct mu_agent_row){.id = w->agents[i].id.s,
+                                          .total = total,
+                                          .total_detailed = total,
+                                          .used_detailed = &used});
+        mu_resources_release(&used);
+    }
+    return type == MU_Q_AGENTS ? WORLD_AGENTS : 0;
+}
+
 void fake_host_state(struct world *w, size_t agent)
 {
     struct fake_agent *a = &w->agents[agent];
@@ -401,6 +427,14 @@ launch(struct world *w, const struct mu_task_info *info, size_t agent)
 
 static void run_new(struct world *w, const struct mu_task_info *info)
 {
+    struct fake_task *t = fake_task(w, info->id.s);
+    struct fake_agent *a = &w->agents[t->agent];
+    if (a->fails_at != NULL && strcmp(a->fails_at, info->command.value) == 0) {
+        a->failures++;
+        t->has_failed_launch = !a->hangs;
+        fake_update(w, info->id.s, a->hangs ? MU_TASK_STARTING : MU_TASK_FAILED);
+        return;
+    }
     if (w->auto_run) {
         fake_update(w, info->id.s,
                     w->run_state == 'f' ? MU_TASK_FAILED : MU_TASK_RUNNING);
@@ -678,6 +712,10 @@ static void on_prepare(struct world *w, const struct mu_msg *question)
     if (question->task_count == 0 || state == 0 || agent >= WORLD_AGENTS ||
         !w->agents[agent].is_up || !w->agents[agent].is_known) {
         return;
+    }
+    if (w->agents[agent].fails_at != NULL) {
+        w->agents[agent].failures++;
+        state = MU_TASK_FAILED;
     }
     bool cannot = w->agents[agent].is_old || w->agents[agent].lacks_fetcher;
     struct mu_task_status st = {.state = cannot ? MU_TASK_DROPPED : state};

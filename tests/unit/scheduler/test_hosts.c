@@ -15,29 +15,6 @@ static void tell_host(struct world *w, size_t agent)
     world_run(w);
 }
 
-static int
-list_agents(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg)
-{
-    struct world *w = arg;
-    (void)key;
-    for (size_t i = 0; i < WORLD_AGENTS && type == MU_Q_AGENTS; i++) {
-        struct mu_resources used = {0};
-        mu_map_foreach (e, &w->tasks) {
-            const struct fake_task *t = e->value;
-            if (t->agent == i && !mu_task_state_is_terminal(t->state)) {
-                assert_int_equal(mu_resources_add(&used, &t->info->resources, NULL), 0);
-            }
-        }
-        const struct mu_resources *total = &w->agents[i].total;
-        cb(cb_arg, &(struct mu_agent_row){.id = w->agents[i].id.s,
-                                          .total = total,
-                                          .total_detailed = total,
-                                          .used_detailed = &used});
-        mu_resources_release(&used);
-    }
-    return type == MU_Q_AGENTS ? WORLD_AGENTS : 0;
-}
-
 static void join(struct world *w, size_t agent)
 {
     fake_reachable(w, agent);
@@ -51,7 +28,7 @@ static void open_with(struct world *w, size_t hosts)
     for (size_t i = 0; i < WORLD_AGENTS; i++) {
         w->agents[i].is_up = w->agents[i].is_known = i < hosts;
     }
-    w->cfg.query_master = list_agents;
+    w->cfg.query_master = fake_list_agents;
     w->cfg.explain_arg = w;
     world_crash(w);
     world_run(w);
@@ -651,7 +628,7 @@ static int
 list_full_role(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg)
 {
     if (type != MU_Q_ROLES) {
-        return list_agents(arg, type, key, cb, cb_arg);
+        return fake_list_agents(arg, type, key, cb, cb_arg);
     }
     struct mu_resources one = {0};
     assert_int_equal(mu_resources_parse("cpus:1", "*", &one, NULL), 0);
@@ -681,7 +658,7 @@ static void a_scheduler_apart_from_its_master_refuses_both(void **state)
     (void)state;
     world_open(&w);
     w.cfg.has_remote_master = true;
-    w.cfg.query_master = list_agents;
+    w.cfg.query_master = fake_list_agents;
     w.cfg.explain_arg = &w;
     world_crash(&w);
     uint64_t c = world_put(&w, daemon_of("v1"));

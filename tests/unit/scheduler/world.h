@@ -30,6 +30,11 @@ struct fake_agent {
     bool is_up, is_known;
     bool is_old; /* the agent has an older version, which runs no checks */
     bool lacks_fetcher;
+    /* The agent cannot launch tasks with this command, and fails each PREPARE. NULL:
+     * none. */
+    const char *fails_at;
+    bool hangs; /* such a launch never ends */
+    uint8_t failures;
     bool is_drained;
     uint32_t silence; /* bits of enum mu_host_state. Such an agent gets no KILL */
     bool has_others;  /* other frameworks have tasks there */
@@ -59,6 +64,7 @@ struct fake_task {
     size_t sent_count;
     struct mu_uuid uuid; /* of sent[0] */
     bool in_flight;
+    bool has_failed_launch;
     /* When the agent sends sent[0] again. */
     uint64_t again_ms;
     /* When the task ends after a KILL. 0: there is no KILL. */
@@ -238,6 +244,9 @@ void fake_reachable(struct world *w, size_t agent); /* returns with all its task
 void fake_host_state(struct world *w, size_t agent);
 /* Send AGENT_REPORT, if the agent is registered. */
 void fake_report(struct world *w, size_t agent);
+/* For cfg.query_master. arg is the world. */
+int fake_list_agents(
+    void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg);
 void fake_offers(struct world *w);
 /* The master stops offering the agent's resources, and asks the scheduler to move its
  * tasks off the agent. */

@@ -26,6 +26,7 @@
 #include "machine/launch/launches.h"
 #include "machine/launch/offers.h"
 #include "machine/launch/queue.h"
+#include "machine/launch/vacancies.h"
 #include "machine/moves/leaving.h"
 #include "machine/moves/rebalance.h"
 #include "machine/orphans/orphans.h"
@@ -118,7 +119,9 @@ struct scheduler {
 
     /* Launching the missing instances of apps: the files in launch/. */
     struct launch_queue queue;
-    struct mu_omap needs; /* ready apps, grouped by what they need: launch/needs.h */
+    struct mu_omap needs;     /* ready apps, grouped by what they need: launch/needs.h */
+    struct mu_omap bad_hosts; /* by app id: launch/bad_host.h */
+    struct vacancies vacancies;
     struct demand demand;
     struct sched_offers offers; /* those that are not answered yet */
     struct launches launches;

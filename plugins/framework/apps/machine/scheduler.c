@@ -197,6 +197,7 @@ struct scheduler *scheduler_create(const struct scheduler_config *cfg)
     s->unsent_kills.timer.kind = TIMER_KILLS;
     s->demand.timer.kind = TIMER_REVIVE;
     s->demand.spread_timer.kind = TIMER_SPREAD;
+    s->vacancies.timer.kind = TIMER_HOLD;
     s->store.retry_timer.kind = TIMER_STORE;
     s->store.slow_timer.kind = TIMER_STORE_SLOW;
     s->load_timer.kind = TIMER_LOAD;
@@ -240,6 +241,9 @@ void scheduler_destroy(struct scheduler *s)
     mu_omap_release(&s->with_tasks);
     mu_omap_release(&s->queue.waiting);
     mu_omap_release(&s->needs);
+    mu_omap_release(&s->bad_hosts);
+    mu_omap_release(&s->vacancies.by_app);
+    mu_omap_release(&s->vacancies.by_agent);
     mu_omap_release(&s->tree);
     mu_omap_release(&s->borrowers);
     mu_omap_release(&s->followers);
@@ -322,6 +326,19 @@ static void start(struct scheduler *s, uint64_t epoch)
     load(s);
 }
 
+static void on_scale_timer(struct scheduler *s, struct sched_timer *t)
+{
+    /* Surplus tasks may be killed from this moment on, so check every app. As in
+     * Marathon, the scheduler repeats this check at regular intervals. */
+    s->may_kill_surplus = true;
+    s->secrets.may_sweep = true;
+    hosts_forget_stale(s);
+    mu_omap_foreach (e, &s->apps) {
+        app_mark_dirty(s, e->value);
+    }
+    timer_set(s, t, later_ms(s->now.mono_ms, s->cfg.scale_apps_interval_ms));
+}
+
 static void run_timer(struct scheduler *s, struct sched_timer *t)
 {
     switch ((enum sched_timer_kind)t->kind) {
@@ -335,6 +352,9 @@ static void run_timer(struct scheduler *s, struct sched_timer *t)
     }
     case TIMER_SPREAD:
         s->demand.new_work = true;
+        return;
+    case TIMER_HOLD:
+        vacancies_retry(s);
         return;
     case TIMER_WALK:
         app_mark_dirty(s, mu_container_of(t, struct sched_app, walk_timer));
@@ -362,15 +382,7 @@ static void run_timer(struct scheduler *s, struct sched_timer *t)
         reconcile_unsure(s);
         return;
     case TIMER_SCALE:
-        /* Surplus tasks may be killed from this moment on, so check every app. As in
-         * Marathon, the scheduler repeats this check at regular intervals. */
-        s->may_kill_surplus = true;
-        s->secrets.may_sweep = true;
-        hosts_forget_stale(s);
-        mu_omap_foreach (e, &s->apps) {
-            app_mark_dirty(s, e->value);
-        }
-        timer_set(s, t, later_ms(s->now.mono_ms, s->cfg.scale_apps_interval_ms));
+        on_scale_timer(s, t);
         return;
     case TIMER_REVIVE:
     case TIMER_MOVES:

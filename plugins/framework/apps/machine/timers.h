@@ -26,6 +26,7 @@ enum sched_timer_kind {
     TIMER_SCALE,
     TIMER_REVIVE,
     TIMER_SPREAD, /* launch/spread.h */
+    TIMER_HOLD,   /* launch/vacancies.h */
     TIMER_STORE,
     TIMER_STORE_SLOW,
     TIMER_LOAD,

@@ -398,6 +398,8 @@ void waiting_put_launch(const struct scheduler *s,
     } else if ((may_name_others(s) && holdups_put_quota(s, a->launch.def, now_ms, out)) ||
                put_tie(s, a, out)) {
         return;
+    } else if (vacancies_keep_waiting(s, a)) {
+        (void)mu_buf_puts(out, "the free capacity is held for another app's replacement");
     } else if (a->launch.spread.passed_in > 0 && spread_is_waiting(a, now_ms)) {
         (void)mu_buf_puts(out, "the launch waits up to 1 s for an offer of a host with "
                                "fewer instances of the app");

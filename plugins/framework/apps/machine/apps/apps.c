@@ -98,6 +98,7 @@ void app_releases_clear(struct releases *all)
 void app_free(struct scheduler *s, struct sched_app *a)
 {
     MU_PRE(a->tasks.count == 0 && a->launch.want == 0);
+    vacancies_settle(s, a, NULL);
     timer_set(s, &a->launch.timer, MU_NEVER_MS);
     timer_set(s, &a->walk_timer, MU_NEVER_MS);
     timer_set(s, &a->release_timer, MU_NEVER_MS);

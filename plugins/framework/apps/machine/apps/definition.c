@@ -5,6 +5,7 @@
 #include "machine/apps/apps.h"
 #include "machine/apps/claims.h"
 #include "machine/apps/service_ports.h"
+#include "machine/launch/bad_host.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"
 #include "machine/roles.h"
@@ -49,6 +50,7 @@ void app_define(struct scheduler *s, struct sched_app *a, const struct mu_app *d
         app_releases_clear(&a->releases);
         failure_release(a->failure);
         a->failure = NULL;
+        bad_host_forget(s, a);
     }
     /* Failures of the old configuration do not predict failures of the new one. So end
      * the launch delay when the configuration changes. */

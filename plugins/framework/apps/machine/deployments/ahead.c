@@ -20,6 +20,7 @@
 #include "machine/emit.h"
 #include "machine/hosts/room.h"
 #include "machine/hosts/slots.h"
+#include "machine/launch/bad_host.h"
 #include "machine/machine.h"
 #include "machine/releases/faults.h"
 #include "machine/tasks/ahead_info.h"
@@ -167,12 +168,36 @@ static const struct known_host *find_emptier_host(const struct scheduler *s,
         e = e != NULL ? e : s->hosts.all.first;
         const struct known_host *h = e->value;
         int64_t count = count_planned(s, old->app, &h->all.agent_id);
-        if (count < fewest && room_is_on(s, h, def, NULL, 0)) {
+        if (count < fewest && !bad_host_is_avoided(s, old->app, &h->all.agent_id) &&
+            room_is_on(s, h, def, NULL, 0)) {
             best = h;
             fewest = count;
         }
     }
     return best;
+}
+
+/* Return the host that should fetch the successor of `old`. NULL: the host of `old`. */
+static const struct known_host *choose_fetcher(struct scheduler *s,
+                                               const struct sched_task *old,
+                                               const struct mu_app *def)
+{
+    bool is_moving = must_move(s, old, def);
+    const struct known_host *other = find_emptier_host(s, old, def, is_moving);
+    if (other == NULL && is_moving) {
+        other = find_other_host(s, def);
+    }
+    const struct mu_agent_id *chosen =
+        other != NULL ? &other->all.agent_id : &old->agent->id;
+    if (is_bound(def) || ahead_info_needs_stored_secret(def) ||
+        !bad_host_is_avoided(s, old->app, chosen)) {
+        return other;
+    }
+    const struct known_host *better = find_emptier_host(s, old, def, true);
+    if (better == NULL) {
+        better = bad_host_find_other(s, old->app, chosen);
+    }
+    return better != NULL ? better : other;
 }
 
 /* ---- the places of the successors ---- */
@@ -304,11 +329,7 @@ static struct preparation *preparation_add(struct scheduler *s,
     p->id = *id;
     p->old_id = task_id_of(old);
     p->old_agent_id = old->agent->id;
-    bool is_moving = must_move(s, old, g->def);
-    const struct known_host *other = find_emptier_host(s, old, g->def, is_moving);
-    if (other == NULL && is_moving) {
-        other = find_other_host(s, g->def);
-    }
+    const struct known_host *other = choose_fetcher(s, old, g->def);
     /* If no agent can run the successor, its own still finds out whether the image
      * exists. */
     p->agent_id = other != NULL ? other->all.agent_id : old->agent->id;
@@ -484,6 +505,24 @@ static void on_failure(struct scheduler *s, struct preparation *p, const char *w
     send_prepare(s, p, NULL, 0);
 }
 
+/* The agent of p has failed. Returns true if a new preparation would ask another one. */
+static bool moves_fetch(struct scheduler *s,
+                        const struct preparation *p,
+                        const struct sched_task *old,
+                        const char *cause)
+{
+    const struct mu_app *def = old->app->def;
+    if (def == NULL || is_bound(def) ||
+        !bad_host_blame(s, old->app, &p->agent_id, cause) ||
+        !bad_host_is_avoided(s, old->app, &p->agent_id)) {
+        return false;
+    }
+    bool may_stay =
+        strcmp(old->agent->id.s, p->agent_id.s) != 0 && !must_move(s, old, def);
+    return may_stay || (!ahead_info_needs_stored_secret(def) &&
+                        bad_host_find_other(s, old->app, &p->agent_id) != NULL);
+}
+
 void ahead_on_message(struct scheduler *s, const struct mu_msg *m)
 {
     struct preparation *p = mu_omap_get(&s->ahead.preparations, m->task_id.s);
@@ -498,6 +537,11 @@ void ahead_on_message(struct scheduler *s, const struct mu_msg *m)
         if (m->heartbeat_ms > 0) {
             release_progress(s, old->app, next_repeat_ms(s) - s->now.mono_ms);
         }
+    } else if ((st->state == MU_TASK_LOST || st->state == MU_TASK_FAILED) &&
+               moves_fetch(s, p, old, st->message)) {
+        send_prepare(s, p, NULL, 0);
+        preparation_free(s, p);
+        app_mark_dirty(s, old->app);
     } else if (st->state == MU_TASK_LOST) {
         on_failure(s, p, st->message); /* the new version is not to blame */
     } else if (st->state == MU_TASK_FAILED) {

@@ -571,6 +571,7 @@ void converge_app(struct scheduler *s, struct sched_app *a)
     /* Replace unhealthy instances only now, because the code above may have killed some
      * of them already. */
     replacements_settle(s, a, &g);
+    vacancies_settle(s, a, &g);
     announce_settle(s, a);
     if (a->deployment != NULL) {
         deployment_mark_dirty(s, a->deployment);

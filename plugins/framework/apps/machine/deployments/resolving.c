@@ -15,6 +15,7 @@
 #include "machine/deployments/goals.h"
 #include "machine/emit.h"
 #include "machine/homes/homes.h"
+#include "machine/launch/bad_host.h"
 #include "machine/machine.h"
 #include "machine/orphans/wait.h"
 #include "machine/releases/faults.h"
@@ -70,7 +71,8 @@ static void collect_own_hosts(const struct scheduler *s,
 
 /* A local image is most likely on a host of the app, so these come first. Then come the
  * agents that can answer. The hash spreads the apps, and after a failure it alone decides
- * in every second attempt. */
+ * in every second attempt. After one host has failed, the others that can answer go
+ * before all of these. */
 static const struct known_host *
 choose_resolver(const struct scheduler *s, const struct sched_app *a, uint32_t failures)
 {
@@ -82,14 +84,16 @@ choose_resolver(const struct scheduler *s, const struct sched_app *a, uint32_t f
     bool needs_own = own.count > 0 && !s->hosts.is_complete && !s->may_kill_surplus;
     uint64_t seed = mu_hash64(failures, a->id, strlen(a->id)), best = 0;
     const struct known_host *found = NULL;
+    const char *bad = bad_host_get(s, a);
     mu_omap_foreach (e, &s->hosts.all) {
         const struct known_host *h = e->value;
         bool is_own = mu_omap_get(&own, e->key) != NULL;
         bool can_fetch = (h->all.abilities & MU_CAN_PREPARE) != 0;
         bool is_new = h->all.version != NULL && strverscmp(h->all.version, "0.3.0") >= 0;
-        uint64_t rank = (uint64_t)is_own << 63 | (uint64_t)can_fetch << 62 |
-                        (uint64_t)is_new << 61 |
-                        mu_hash64(seed, e->key, strlen(e->key)) >> 3;
+        bool is_second_try = bad != NULL && can_fetch && strcmp(bad, e->key) != 0;
+        uint64_t rank = (uint64_t)is_second_try << 63 | (uint64_t)is_own << 62 |
+                        (uint64_t)can_fetch << 61 | (uint64_t)is_new << 60 |
+                        mu_hash64(seed, e->key, strlen(e->key)) >> 4;
         if (rank >= best && (is_own || !needs_own) && ahead_can_use(s, h, a->def)) {
             best = rank;
             found = h;
@@ -292,6 +296,19 @@ static void on_waiting(struct scheduler *s,
     }
 }
 
+/* The agent has failed. Returns true if the next question would go to another one. */
+static bool moves_question(struct scheduler *s,
+                           const struct sched_app *a,
+                           const struct resolution *r,
+                           const char *cause)
+{
+    if (!bad_host_blame(s, a, &r->agent_id, cause)) {
+        return false;
+    }
+    const struct known_host *h = choose_resolver(s, a, r->failures);
+    return h != NULL && strcmp(h->all.agent_id.s, r->agent_id.s) != 0;
+}
+
 bool resolving_on_message(struct scheduler *s, const struct mu_msg *m)
 {
     struct resolution *r = mu_omap_get(&s->resolving.by_id, m->task_id.s);
@@ -301,6 +318,11 @@ bool resolving_on_message(struct scheduler *s, const struct mu_msg *m)
     struct sched_app *a = app_get(s, r->draft->id);
     if (m->statuses[0].state == MU_TASK_STAGING) {
         on_waiting(s, a, r, m);
+    } else if (m->statuses[0].state == MU_TASK_FAILED &&
+               moves_question(s, a, r, m->statuses[0].message)) {
+        end_question(s, r);
+        r->next_ms = 0;
+        app_mark_dirty(s, a);
     } else {
         on_outcome(s, a, r, m);
         app_mark_dirty(s, a);

@@ -27,6 +27,7 @@ struct need {
     /* The number of needs_hold() calls without a matching needs_release(). A need that is
      * held is not freed, even if it has no apps. */
     uint32_t holders;
+    bool has_replacement;         /* only during a round: launch/vacancies.h */
     struct offer_counts counts;   /* offers that were refused for this need */
     char refusal[MATCH_TEXT_MAX]; /* text of the latest refusal */
     /* The fixed port that the latest refusal has missed (0: none), and on which agent. */

@@ -2,7 +2,7 @@
  * takes at most one instance of each waiting app, unless the app prefers emptier hosts
  * (launch/spread.h). Apps that need the same resources wait in one list, called a need
  * (launch/needs.h). If the first app of a need does not fit into an offer, no other app
- * of that need fits. */
+ * of that need fits. The first passes place only replacements (launch/vacancies.h). */
 #include "machine/launch/placement.h"
 
 #include <stdio.h>
@@ -47,6 +47,7 @@
 
 /* See sched_offers.work_left. */
 #define WORK_PER_MATCH 150
+#define WORK_PER_SKIP 3
 #define WORK_PER_TASK 800
 #define WORK_PER_SORTED 15 /* GROUP_BY sorts the app's instances for each match */
 
@@ -83,8 +84,9 @@ struct round {
         struct use *v;
         size_t count, cap;
     } uses;
-    size_t next_cell;  /* of the current pass */
-    bool has_progress; /* in the current pass */
+    size_t next_cell;         /* of the current pass */
+    bool has_progress;        /* in the current pass */
+    bool is_for_replacements; /* the current pass */
     struct spread_round spread;
 };
 
@@ -93,6 +95,12 @@ enum attempt { ATTEMPT_PLACED, ATTEMPT_REFUSED, ATTEMPT_PASSED_OVER };
 static struct launch_entry *next_in_line(const struct need *n)
 {
     return mu_list_entry(mu_list_first(&n->apps), struct launch_entry, in_need);
+}
+
+static void move_to_end(struct need *n, struct launch_entry *e)
+{
+    mu_list_remove(&e->in_need);
+    mu_list_append(&n->apps, &e->in_need);
 }
 
 /* An instance of a resident app stays in its home, even while it does not run. So the
@@ -138,10 +146,24 @@ static void find_placed(const struct scheduler *s, struct candidate *c)
     }
 }
 
+/* Mark the needs in which a replacement waits. Returns true if there is one. */
+static bool mark_replacements(struct scheduler *s)
+{
+    bool has_any = false;
+    mu_omap_foreach (e, &s->vacancies.by_app) {
+        struct need *n = app_get(s, e->key)->launch.need;
+        if (n != NULL) {
+            n->has_replacement = has_any = true;
+        }
+    }
+    return has_any;
+}
+
 struct round *placement_begin(struct scheduler *s)
 {
     struct round *r = MU_NEW(struct round);
     r->s = s;
+    r->is_for_replacements = s->queue.waiting.count > 1 && mark_replacements(s);
     s->offers.passes++;
     mu_omap_foreach (e, &s->needs) {
         struct candidate c = {.need = e->value};
@@ -361,6 +383,7 @@ static void place_instance(struct round *r,
     }
     queue_taken(s, a);
     ahead_on_placed(s, t);
+    vacancies_on_placed(s, t);
     if (is_grouped(t->def)) {
         queue_places_changed(s, a);
     }
@@ -427,6 +450,11 @@ static bool prefers_other_host(struct round *r,
 {
     const struct launch_entry *e = &a->launch;
     const struct sched_offer *o = &r->s->offers.v[offer];
+    if (vacancies_refuse(r->s, a, o)) {
+        /* The app must not pass over other offers in favour of this one. */
+        r->has_progress = spread_on_refused(r->s, &c->spread, offer) || r->has_progress;
+        return true;
+    }
     bool is_chosen = e->def->every_host || e->def->borrows.count > 0 || is_target(e, o) ||
                      partners_are_needed(e->def) ||
                      ahead_is_prepared(r->s, a, &o->offer.agent_id);
@@ -534,8 +562,7 @@ static enum attempt try_place(struct round *r, size_t offer, size_t candidate)
         cell->reason = 0;
         /* Move the app to the end of the list, so that the apps of a need are served
          * round-robin. */
-        mu_list_remove(&e->in_need);
-        mu_list_append(&c->need->apps, &e->in_need);
+        move_to_end(c->need, e);
         place_instance(r, c, e, o, &m, home);
     } else {
         /* The rest of the offer only gets smaller, so it will not have enough resources
@@ -561,15 +588,22 @@ static bool try_all(struct round *r, size_t offer, size_t candidate)
     const struct sched_offer *o = &r->s->offers.v[offer];
     struct need *n = r->candidates.v[candidate].need;
     const struct cell *cell = &r->cells[offer * r->candidates.count + candidate];
+    if (r->is_for_replacements && !n->has_replacement) {
+        return false;
+    }
     bool progress = false;
     for (size_t left = n->count; left > 0 && !cell->blocked && !o->is_void; left--) {
         struct launch_entry *e = next_in_line(n);
+        const struct sched_app *a = mu_container_of(e, struct sched_app, launch);
+        if (r->is_for_replacements && !vacancies_exist(r->s, a)) {
+            r->s->offers.work_left -= WORK_PER_SKIP;
+            move_to_end(n, e);
+            continue;
+        }
         /* The offer may still suit the other apps of the need. */
-        if (ahead_refuses(r->s, mu_container_of(e, struct sched_app, launch),
-                          &o->offer.agent_id)) {
+        if (ahead_refuses(r->s, a, &o->offer.agent_id)) {
             spread_begin_wait(r->s, e);
-            mu_list_remove(&e->in_need);
-            mu_list_append(&n->apps, &e->in_need);
+            move_to_end(n, e);
             continue;
         }
         size_t taken = o->launch != NULL ? o->launch->items.count : 0;
@@ -580,8 +614,7 @@ static bool try_all(struct round *r, size_t offer, size_t candidate)
             break;
         }
         if (attempt == ATTEMPT_PASSED_OVER) {
-            mu_list_remove(&e->in_need);
-            mu_list_append(&n->apps, &e->in_need);
+            move_to_end(n, e);
         }
         progress = progress || attempt == ATTEMPT_PLACED;
     }
@@ -632,6 +665,7 @@ void placement_end(struct round *r)
             }
         }
         spread_end_need(r->s, &c->spread, c->need);
+        c->need->has_replacement = false;
         needs_release(r->s, c->need);
         MU_VEC_RELEASE(&c->placed);
     }
@@ -656,7 +690,8 @@ bool placement_continue(struct round *r)
         all->work_left--;
         size_t at = r->next_cell++;
         r->has_progress = try_all(r, at / needs, at % needs) || r->has_progress;
-        if (r->next_cell == cells && r->has_progress) {
+        if (r->next_cell == cells && (r->has_progress || r->is_for_replacements)) {
+            r->is_for_replacements = r->is_for_replacements && r->has_progress;
             all->passes++;
             r->next_cell = 0;
             r->has_progress = false;

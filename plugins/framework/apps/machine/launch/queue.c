@@ -36,6 +36,7 @@ static void place(struct scheduler *s, struct sched_app *a)
     e->is_ready = false;
     if (e->want == 0) {
         e->spread = (struct launch_spread){0};
+        e->awaited_retry = 0;
         (void)mu_omap_remove(&s->queue.waiting, a->id);
         timer_set(s, &e->timer, MU_NEVER_MS);
         return;

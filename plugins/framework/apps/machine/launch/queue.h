@@ -46,6 +46,7 @@ struct launch_entry {
      * start, although another one was up. */
     struct mu_strings failed_starts;
     struct launch_spread spread;
+    uint64_t awaited_retry; /* see vacancies.retries */
     /* The registry has a record of the delay, or will get one. */
     bool is_recorded;
     /* The record of the delay, as loaded from the registry. queue_restore() uses and

@@ -8,6 +8,7 @@
 #include "base/map.h"
 #include "machine/apps/apps.h"
 #include "machine/homes/homes.h"
+#include "machine/launch/bad_host.h"
 #include "machine/launch/launches.h"
 #include "machine/launch/offers.h"
 #include "machine/machine.h"
@@ -81,10 +82,12 @@ static uint32_t count_unplaced(const struct scheduler *s, const struct sched_app
 /* ---- which hosts count ---- */
 
 /* A host where the app cannot start always has the fewest instances. */
-static bool is_failing_host(const struct sched_app *a, const struct mu_agent_id *id)
+static bool is_failing_host(const struct scheduler *s,
+                            const struct sched_app *a,
+                            const struct mu_agent_id *id)
 {
     const struct mu_strings *failed = &a->launch.failed_starts;
-    bool is = false;
+    bool is = bad_host_is_avoided(s, a, id);
     for (size_t i = 0; failed->count >= FAILED_STARTS_MAX && i < failed->count; i++) {
         is = is || strcmp(failed->v[i], id->s) == 0;
     }
@@ -164,7 +167,8 @@ static uint64_t gap_of_offers(const struct comparison *c, uint32_t enough)
     for (size_t i = 0; i < c->s->offers.in_round && gap < enough; i++) {
         const struct mu_agent_id *id = &c->s->offers.v[i].offer.agent_id;
         uint32_t count = count_on_agent(c->s, c->a, id);
-        if (count < c->level && !is_failing_host(c->a, id) && may_take_instance(c, i)) {
+        if (count < c->level && !is_failing_host(c->s, c->a, id) &&
+            may_take_instance(c, i)) {
             gap += c->level - count;
         }
     }
@@ -181,7 +185,7 @@ gap_of_cluster(const struct comparison *c, struct spread_round *round, uint64_t 
     uint64_t suitable = 0;
     for (size_t i = 0; i < round->sample_count; i++) {
         const struct mu_agent_id *id = &round->sample[i];
-        if (!is_failing_host(c->a, id) &&
+        if (!is_failing_host(c->s, c->a, id) &&
             is_worth_waiting_for(c, id, &c->need->of_sample[i])) {
             uint32_t count = count_on_agent(c->s, c->a, id);
             gap += count < c->level ? c->level - count : 0;
@@ -220,7 +224,7 @@ bool spread_passes_over(struct scheduler *s,
         .need = need,
         .a = a,
         .in = in,
-        .level = is_failing_host(a, id) ? UINT32_MAX : count_on_agent(s, a, id),
+        .level = is_failing_host(s, a, id) ? UINT32_MAX : count_on_agent(s, a, id),
         .may_wait = may_wait(a, s->now.mono_ms),
     };
     if (c.level == 0) {

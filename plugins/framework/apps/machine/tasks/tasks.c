@@ -317,6 +317,7 @@ void task_touch(struct scheduler *s, struct sched_task *t)
     absence_judge(s, t);
     t->is_excused = excuse_time(t) <= s->now.mono_ms;
     recount(s, t);
+    vacancies_note_task(s, t);
     timer_set(s, &t->timer, deadline(s, t));
     wake_joiners(s, t->def);
     app_mark_dirty(s, t->app);

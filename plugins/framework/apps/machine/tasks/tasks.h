@@ -75,6 +75,7 @@ struct sched_task {
     bool is_scaled : 1;
     /* The task ended before any agent started it, so it wrote no data into its home. */
     bool never_ran : 1;
+    bool has_vacated : 1;       /* see launch/vacancies.h */
     bool is_of_this_leader : 1; /* it was neither loaded nor adopted (orphans/adopt.h) */
     bool is_old : 1;     /* it does not run the wanted configuration: apps/wanted.h */
     bool is_leaving : 1; /* it must leave its agent: moves/leaving.h */

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "machine/emit.h"
+#include "machine/launch/bad_host.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"
 #include "machine/releases/faults.h"
@@ -34,9 +35,11 @@ static void give_up_launch(struct scheduler *s, struct sched_task *t)
              t->id, mu_task_state_name(t->state), why);
     s->stats.failures++;
     queue_failed(s, t->app, t);
-    /* Users see the reason as lastTaskFailure. */
-    failure_remember(s, t, MU_TASK_FAILED, why);
-    release_on_fault(s, t, NULL, "has not started", why);
+    if (!bad_host_moves_launch(s, t, why)) {
+        /* Users see the reason as lastTaskFailure. */
+        failure_remember(s, t, MU_TASK_FAILED, why);
+        release_on_fault(s, t, NULL, "has not started", why);
+    }
     task_kill(s, t, false);
 }
 

@@ -29,6 +29,7 @@
 #include "machine/homes/settle.h"
 #include "machine/homes/single.h"
 #include "machine/homes/way_back.h"
+#include "machine/launch/bad_host.h"
 #include "machine/launch/queue.h"
 #include "machine/machine.h"
 #include "machine/orphans/delete.h"
@@ -180,6 +181,12 @@ static void count_end(struct scheduler *s,
         emit_log(s, MU_WARN, "task ended by itself: task=%s state=%s cause=%s",
                  st->task_id.s, mu_task_state_name(state), st->message);
     }
+    bool is_failed_launch =
+        t->started_ms == 0 && (state == MU_TASK_ERROR ||
+                               strcmp(st->reason, "REASON_CONTAINER_LAUNCH_FAILED") == 0);
+    if (is_failed_launch && bad_host_moves_launch(s, t, st->message)) {
+        return;
+    }
     /* Without a wait status, the launch has failed, or the host has ended the task. */
     if (state == MU_TASK_FAILED && st->end != MU_END_UNKNOWN && !t->never_ran) {
         failure_take_crash(s, t, st->message);
@@ -285,6 +292,7 @@ static void on_move(struct scheduler *s,
     /* A task that was unreachable keeps the time of its first start. */
     if (state == MU_TASK_RUNNING && t->started_ms == 0) {
         t->started_ms = time_of(s, st);
+        bad_host_on_started(s, t);
     }
     if (state == MU_TASK_RUNNING && t->running_ms == 0) {
         t->running_ms = s->now.mono_ms;
