@@ -21,6 +21,8 @@ class Relay:
 
     def __init__(self, path):
         self.is_podman = self.is_off = False
+        self.network_creates, self.may_create = 0, threading.Event()
+        self.may_create.set()
         self.listener = socket.create_server(str(path), family=socket.AF_UNIX)
         threading.Thread(target=self.accept, daemon=True).start()
 
@@ -37,6 +39,9 @@ class Relay:
     def pump(self, source, sink):
         with contextlib.suppress(OSError):
             while (data := source.recv(65536)) and not self.is_off:
+                if b"/networks/create " in data:
+                    self.network_creates += 1
+                    self.may_create.wait()
                 sink.sendall(data.replace(b"Server: Docker/", b"Server: Libpod/").replace(b'"Name":"Engine"', b'"Name":"Podman"') if self.is_podman else data)
         with contextlib.suppress(OSError):
             sink.shutdown(socket.SHUT_WR)
@@ -86,6 +91,25 @@ def reaches(source, target):
 
 def waits_for(c, words):
     return words in str(c.get("/v2/queue?embed=waitingFor"))
+
+
+def one_launch_creates_the_network_while_the_others_wait(c, relay):
+    def leases():
+        return sum(file.read_text() != "" for file in c.dir.glob("work/traffic/private/leases/*"))
+    relay.may_create.clear()
+    submit(c, "first")
+    wait(lambda: relay.network_creates, "the first launch creates the network")
+    for name in "second", "dropped":
+        submit(c, name)
+    wait(lambda: leases() == 3, "the other launches need the network too")
+    c.accepted("DELETE", "/v2/apps/shop/dropped?force=true")
+    wait(lambda: len(c.get("/v2/deployments")) == 2, "a waiting launch can be killed")
+    relay.may_create.set()
+    for name in "first", "second":
+        c.wait_running(f"shop/{name}", 1)
+    check(relay.network_creates == 1, "the engine got one call", relay.network_creates)
+    remove(c, "first", "second")
+    wait(lambda: docker("DELETE", "/networks/muster-private")[0] == 204, "the network is unused")
 
 
 def a_network_of_an_older_engine_serves_until_it_is_unused(c):
@@ -167,6 +191,7 @@ def the_engine_changes():
     relay = Relay(c.dir / "held.sock")
     c.processes[0].args = [arg for arg in c.processes[0].args if not str(arg).startswith("--docker_socket")] + [f"--docker_socket={c.dir}/held.sock"]
     with c:
+        one_launch_creates_the_network_while_the_others_wait(c, relay)
         a_network_of_an_older_engine_serves_until_it_is_unused(c)
         a_host_that_cannot_pass_says_so_and_takes_no_tasks(c)
         a_silent_engine_is_a_problem_of_the_status(c, relay)

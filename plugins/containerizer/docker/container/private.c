@@ -22,6 +22,7 @@ enum private_step {
     PRIVATE_IDLE,
     PRIVATE_OWN,    /* asking whether the host has its own network of that name */
     PRIVATE_LEASE,  /* waiting for the address */
+    PRIVATE_WAIT,   /* another launch looks at the engine's network, or changes it */
     PRIVATE_LOOK,   /* asking for DKR_PRIVATE_NETWORK */
     PRIVATE_CHANGE, /* creating or removing it */
     PRIVATE_CONNECT /* the machine waits for the answer to its inspect */
@@ -117,18 +118,60 @@ void dkr_private_take_bodies(struct dkr_container *c,
 
 /* ---- before the create call ---- */
 
+/* One launch at a time checks and changes the engine's network. The engine refuses a
+ * second create call with "Pool overlaps" long before it shows the first one's network.
+ */
+static bool has_network_turn(const struct dkr_container *c)
+{
+    const struct dkr_private *p = c->private_net;
+    return p != NULL && (p->step == PRIVATE_LOOK || p->step == PRIVATE_CHANGE);
+}
+
+static void look_for_network(void *arg);
+
+static void await_network_turn(struct dkr_container *c)
+{
+    c->private_net->changes = 0;
+    c->private_net->step = PRIVATE_WAIT;
+    for (const struct dkr_container *o = c->in->containers; o != NULL; o = o->next) {
+        if (has_network_turn(o)) {
+            return;
+        }
+    }
+    look_for_network(c);
+}
+
+/* End the step of c. If c had the turn, a waiting launch gets it. */
+static void become_idle(struct dkr_container *c)
+{
+    bool had_turn = has_network_turn(c);
+    c->private_net->step = PRIVATE_IDLE;
+    struct dkr_container *oldest = NULL;
+    for (struct dkr_container *o = c->in->containers; had_turn && o != NULL;
+         o = o->next) {
+        if (o->private_net != NULL && o->private_net->step == PRIVATE_WAIT) {
+            oldest = o;
+        }
+    }
+    if (oldest != NULL) {
+        const struct mu_host *h = c->in->host;
+        oldest->private_net->step = PRIVATE_LOOK;
+        oldest->private_net->pause = h->timer_start(h, 0, look_for_network, oldest);
+    }
+}
+
 static void
 refuse_create(struct dkr_container *c, enum dkr_outcome outcome, const char *why)
 {
     mu_auto_free char *text = plug_format("join the private network: %s", why);
-    c->private_net->step = PRIVATE_IDLE;
+    become_idle(c);
     c->handle(
         c, &(struct dkr_event){.type = DKR_EV_ANSWER, .outcome = outcome, .text = text});
 }
 
 static void go_on(struct dkr_container *c)
 {
-    c->private_net->step = PRIVATE_IDLE;
+    become_idle(c);
     c->private_net->next(c);
 }
 
@@ -224,8 +267,7 @@ on_leased(void *arg, int status, const char *text, const struct mu_network_lease
     mu_text_set(&p->gateway, lease->gateway);
     mu_text_set(&p->range, lease->range);
     p->mtu = lease->mtu;
-    p->changes = 0;
-    look_for_network(c);
+    await_network_turn(c);
 }
 
 static void on_own_network(struct dkr_container *c, bool exists)
@@ -277,7 +319,7 @@ static void on_network_seen(struct dkr_container *c, const struct dkr_reply *rep
             p->failure != NULL ? p->failure : "another program changes it");
         refuse_create(c, DKR_REFUSED, why);
     } else if (id[0] != '\0') {
-        /* By its id, because another launch may have replaced it meanwhile. */
+        /* By its id, because another agent may have replaced it meanwhile. */
         ask_engine(c, PRIVATE_CHANGE, "DELETE", id, NULL);
     } else {
         ask_engine(c, PRIVATE_CHANGE, "POST", "create", p->network_body);
@@ -294,7 +336,7 @@ static void on_engine_reply(void *arg, const struct dkr_reply *reply)
     if (reply->outcome != DKR_OK && !is_refused) {
         refuse_create(c, DKR_UNREACHED, reply->text); /* the machine tries again */
     } else if (p->step == PRIVATE_CHANGE) {
-        /* Of several launches that make the same change, all but one are refused. */
+        /* The engine may still be working on the call of a cancelled launch. */
         mu_text_set(&p->failure, is_refused ? reply->text : NULL);
         p->pause = h->timer_start(h, is_refused ? CHANGE_PAUSE_MS * p->changes : 0,
                                   look_for_network, c);
@@ -316,8 +358,7 @@ void dkr_private_prepare(struct dkr_container *c, void (*next)(struct dkr_contai
     }
     p->next = next;
     if (p->address != NULL) { /* the machine repeats its call, as after a pull */
-        p->changes = 0;
-        look_for_network(c);
+        await_network_turn(c);
     } else {
         ask_engine(c, PRIVATE_OWN, "GET", MU_PRIVATE_NETWORK, NULL);
     }
@@ -327,7 +368,7 @@ void dkr_private_cancel(struct dkr_container *c)
 {
     struct dkr_private *p = c->private_net;
     if (p != NULL && p->step != PRIVATE_IDLE) {
-        p->step = PRIVATE_IDLE;
+        become_idle(c);
         c->in->host->timer_cancel(c->in->host, mu_steal(&p->pause));
         dkr_engine_cancel(mu_steal(&c->call));
         if (p->calls != NULL) {
@@ -415,6 +456,7 @@ void dkr_private_report_exited(struct dkr_container *c,
 
 void dkr_private_close(struct dkr_container *c, bool is_removed)
 {
+    dkr_private_cancel(c);
     struct dkr_private *p = mu_steal(&c->private_net);
     if (p == NULL) {
         return;
