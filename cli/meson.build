@@ -5,6 +5,7 @@ cli_sources = files(
     'apply/corrected.c',
     'apply/diff_text.c',
     'apply/faults.c',
+    'apply/counted_ports.c',
     'apply/gateways.c',
     'apply/job_list.c',
     'apply/losses.c',

@@ -17,6 +17,7 @@
 #include "base/base64.h"
 #include "cli/apply/again.h"
 #include "cli/apply/corrected.h"
+#include "cli/apply/counted_ports.h"
 #include "cli/apply/diff_text.h"
 #include "cli/apply/faults.h"
 #include "cli/apply/gateways.h"
@@ -933,6 +934,7 @@ int cli_diff(struct cli_session *s)
         }
         print_unlisted(&a);
         (void)cli_losses_check(s, &a.sources.stack, a.diff); /* a diff only warns */
+        (void)cli_counted_ports_check(s, a.sources.stack.group);
         (void)cli_gateways_check(s, a.sources.stack.group);
     }
     status = status != CLI_DONE ? status : files_status;
@@ -1095,6 +1097,8 @@ static int review_change(struct applying *a)
     int status = cli_gateways_check(s, a->sources.stack.group);
     if (status == CLI_DONE && has_changes(a)) {
         status = cli_has(&s->args, CLI_FORCE) ? CLI_DONE : check_secrets_exist(a);
+        status = status != CLI_DONE ? status
+                                    : cli_counted_ports_check(s, a->sources.stack.group);
         status =
             status != CLI_DONE ? status : cli_losses_check(s, &a->sources.stack, a->diff);
     }

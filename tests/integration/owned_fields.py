@@ -14,6 +14,7 @@ import cluster
 from access import files, signed_in
 from applying import Repository, task_ids
 from cluster import Cluster, check, wait
+from compose_volumes import project
 from spreading import POD, apply, volume
 
 DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs"
@@ -227,5 +228,17 @@ def requests_scale_an_app():
         wait(lambda: "2 instead of 3 instances. Requests per" in str(c.get("/muster/timeline?app=/web")), "the app shrinks by one", every=0.5)
 
 
+def a_compose_service_needs_an_http_port_to_scale_by_requests():
+    def service(port, **own):
+        return {"ports": [port], "x-muster": {"autoscale": {"max": 3, "requestsPerSecond": 5}, **own}}
+    with project() as p:
+        p.answers["/muster/services"] = {"gateway_count": 1}
+        check(p.run("apply --detach", web=service("8100:80")) == 1 and "Add 'app_protocol: http'" in p.said and "--force" in p.said, "a TCP port is refused", p.said)
+        check(p.run("apply --detach --force", web=service("8100:80")) == 0 and "Warning: /shop/web cannot scale" in p.said, "--force only warns", p.said)
+        for counted in service({"target": 80, "published": 8100, "app_protocol": "http"}), service("8100:80", expose=[{"port": "tcp-80", "host": "example.org"}]):
+            check(p.run("apply --detach", web=counted) == 0 and "cannot scale" not in p.said, "an HTTP port is accepted", p.said)
+
+
 if __name__ == "__main__":
-    cluster.main(fields_work_like_members, a_deployer_gets_only_harmless_fields, requests_scale_an_app)
+    cluster.main(a_compose_service_needs_an_http_port_to_scale_by_requests,
+                 fields_work_like_members, a_deployer_gets_only_harmless_fields, requests_scale_an_app)

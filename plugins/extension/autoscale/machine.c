@@ -46,6 +46,9 @@ static void take_reading(struct asc_machine *m, const struct asc_reading *r)
     bool has_paused = r->now_ms - m->last.now_ms > PAUSE_MAX_MS;
     if (has_paused || r->version_ms != m->last.version_ms) {
         m->state = ASC_BEGINNING;
+        m->is_overloaded = m->has_lost_instance = false;
+    } else if (r->running < m->last.running) {
+        m->has_lost_instance = true;
     }
     /* A rate across a gap would be too low. */
     if (has_paused || (r->hears_all_proxies && !m->last.hears_all_proxies)) {
@@ -76,6 +79,22 @@ needed(const struct asc_machine *m, const struct asc_policy *p, uint64_t percent
                 carriers(m->rate_milli, p->rate_milli, percent));
 }
 
+static void track_overload(struct asc_machine *m, const struct asc_policy *p)
+{
+    const struct asc_reading *r = &m->last;
+    uint32_t need = needed(m, p, GROW_PERCENT);
+    /* The CPU use of a crashed instance is unknown. Only survivors with spare capacity
+     * show that the load has fallen. */
+    bool may_hide_load = p->cpu_milli > 0 && r->measured < r->instances &&
+                         (r->measured == 0 || need > r->measured);
+    if (r->is_deploying || (need <= r->instances && !may_hide_load)) {
+        m->is_overloaded = false;
+    } else if (need > r->instances && !m->is_overloaded) {
+        m->is_overloaded = true;
+        m->overloaded_ms = r->now_ms;
+    }
+}
+
 static enum asc_state judge_load(const struct asc_machine *m, const struct asc_policy *p)
 {
     const struct asc_reading *r = &m->last;
@@ -92,9 +111,9 @@ static enum asc_state judge_load(const struct asc_machine *m, const struct asc_p
         if (r->instances == p->max) {
             return ASC_AT_MAX;
         }
-        /* More instances do not help an app whose instances cannot start. */
-        return r->running < r->instances || r->is_scaling ? ASC_LACKS_INSTANCES
-                                                          : ASC_HIGH;
+        /* Wait for the instances of the last step. But if the load crashes instances,
+         * that step may never complete. */
+        return r->is_scaling && !m->has_lost_instance ? ASC_LACKS_INSTANCES : ASC_HIGH;
     }
     /* A broken app looks idle, and needs its instances when it recovers. */
     if (r->running == 0 || r->unwell > 0) {
@@ -123,6 +142,7 @@ asc_step(struct asc_machine *m, const struct asc_policy *p, const struct asc_rea
     MU_PRE(p->min >= 1 && p->min <= p->max && r->measured <= r->running);
     MU_PRE(r->now_ms >= m->last.now_ms && r->requests >= m->last.requests);
     take_reading(m, r);
+    track_overload(m, p);
     enum asc_state state = judge_load(m, p);
     if (state != m->state) {
         m->state = state;
@@ -135,7 +155,7 @@ asc_step(struct asc_machine *m, const struct asc_policy *p, const struct asc_rea
     if (state == ASC_OUT_OF_RANGE) {
         return fewer(more(n, p->min), p->max);
     }
-    if (state == ASC_HIGH && lasted_ms >= p->grow_after_ms) {
+    if (state == ASC_HIGH && r->now_ms - m->overloaded_ms >= p->grow_after_ms) {
         return fewer(fewer(needed(m, p, 100), n + more(n, 4)), p->max);
     }
     if (state == ASC_LOW && lasted_ms >= p->shrink_after_ms) {

@@ -55,8 +55,12 @@ struct asc_machine {
     enum asc_state state;
     uint64_t since_ms; /* of the state */
     struct asc_reading last;
-    uint32_t peak;       /* ASC_LOW: the most instances that were needed */
-    uint64_t sampled_ms; /* when oldest_sample_ms has changed */
+    /* Only the load starts and ends an overload, so it outlasts the crashes it causes. */
+    bool is_overloaded;
+    uint64_t overloaded_ms; /* since when */
+    bool has_lost_instance; /* since the definition has changed */
+    uint32_t peak;          /* ASC_LOW: the most instances that were needed */
+    uint64_t sampled_ms;    /* when oldest_sample_ms has changed */
     bool has_cpu, has_rate;
     uint64_t rate_milli;
     struct asc_mark {

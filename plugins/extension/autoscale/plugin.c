@@ -48,8 +48,8 @@ static void describe_field(void *instance, const struct mu_app *app, struct mu_b
         return;
     }
     const struct asc_machine *m = &a->machine;
-    uint64_t due_ms = m->since_ms + (m->state == ASC_HIGH ? a->policy.grow_after_ms
-                                                          : a->policy.shrink_after_ms);
+    uint64_t due_ms = m->state == ASC_HIGH ? m->overloaded_ms + a->policy.grow_after_ms
+                                           : m->since_ms + a->policy.shrink_after_ms;
     put_phrase(a, out);
     if ((m->state == ASC_HIGH || m->state == ASC_LOW) && due_ms > m->last.now_ms) {
         (void)mu_buf_printf(out, " for %u s more",

@@ -85,7 +85,7 @@ static void an_even_load_gets_its_decision_in_time(void **state)
         {4, 0, 1, ONE_UNMEASURED, 4, 0, ASC_LACKS_CPU},
         {4, 4000, 1, ONE_UNMEASURED, 6, 45, ASC_HIGH},
         {4, 0, 1, UNHEALTHY, 4, 0, ASC_LACKS_INSTANCES},
-        {4, 0, 900, ONE_RUNS, 4, 0, ASC_LACKS_INSTANCES},
+        {4, 0, 900, ONE_RUNS, 8, 60, ASC_HIGH},
         {4, 1000, 1, ONE_RUNS, 4, 0, ASC_LACKS_INSTANCES},
         {4, 9000, 1, SCALING, 4, 0, ASC_LACKS_INSTANCES},
         {4, 100, 1, ONE_RUNS, 3, 315, ASC_LOW},
@@ -105,6 +105,41 @@ static void an_even_load_gets_its_decision_in_time(void **state)
             w.machine.state != rows[i].state) {
             fail_msg("row %zu: %u after %u s, state %d", i, wanted, after_s,
                      w.machine.state);
+        }
+    }
+}
+
+/* Two instances get twice their target. After each 30 s, some are down for 10 s. */
+static void an_app_grows_while_its_load_crashes_instances(void **state)
+{
+    (void)state;
+    static const struct {
+        uint32_t rate, cpu_each, survivors, survivor_cpu;
+        bool is_scaling;
+        uint32_t after_s; /* 0: the app does not grow */
+    } rows[] = {
+        {40, 0, 0, 0, false, 60},      {40, 0, 1, 0, false, 60},
+        {40, 0, 1, 0, true, 60},       {0, 1000, 0, 0, false, 45},
+        {0, 1000, 1, 1000, false, 45}, {0, 1000, 1, 100, false, 0},
+        {1, 100, 0, 0, false, 0},
+    };
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        struct asc_machine m = {0};
+        uint32_t after_s = 0;
+        for (uint32_t s = 0; s < 600 && after_s == 0; s += ASC_ROUND_MS / 1000) {
+            bool is_down = s % 40 >= 30;
+            struct asc_reading r = {.now_ms = s * 1000ull,
+                                    .instances = 2,
+                                    .is_scaling = rows[i].is_scaling,
+                                    .oldest_sample_ms = s,
+                                    .requests = (uint64_t)s * rows[i].rate,
+                                    .hears_all_proxies = true};
+            r.running = r.measured = is_down ? rows[i].survivors : 2;
+            r.cpu_milli = is_down ? rows[i].survivor_cpu : 2 * rows[i].cpu_each;
+            after_s = asc_step(&m, &policy, &r) > 2 ? s : 0;
+        }
+        if (after_s != rows[i].after_s) {
+            fail_msg("row %zu: after %u s", i, after_s);
         }
     }
 }
@@ -216,6 +251,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_even_load_gets_its_decision_in_time),
+        cmocka_unit_test(an_app_grows_while_its_load_crashes_instances),
         cmocka_unit_test(days_with_faults_keep_the_rules_and_come_to_rest),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
