@@ -60,6 +60,8 @@ def orders_and_backups_go_on_without_the_host_of_address_and_primary():
             move_primary(c, victim)
             sizes = c.muster("task", "exec", "shop/db", "psql", "-Atc", "select current_setting('wal_segment_size'), current_setting('max_wal_size')")
             check("1MB|1GB" in sizes, "a standby has little to fetch after a promotion, and checkpoints stay rare", sizes)
+            settings = c.muster("task", "exec", "shop/db", "patronictl", "show-config")
+            check(f"maximum_lag_on_failover: {1 << 62}" in settings, "no lag keeps a standby from taking over", settings)
             with Client(book, rate=2) as client:
                 call("ip", "link", "set", f"muv{victim.number}", "down")  # without only the bridge, the tunnel could still reach this host
                 client.wait_for_orders()

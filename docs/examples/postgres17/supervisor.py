@@ -26,9 +26,11 @@ from instance import (LOCAL, NAME, NAMES, PATRONI_PORT, PEERS, PGDATA, SERVICE, 
 
 STUCK_SECONDS = 60
 ETCD_STOP_SECONDS = 10
+# By default, a standby that is 1 MiB behind never takes over. The quorum already protects acknowledged commits, so lag is no reason to refuse.
+NO_LAG_LIMIT = {"maximum_lag_on_failover": 1 << 62}
 # The store keeps these from the first start on. `patronictl edit-config` changes them.
 FIRST_SETTINGS = {
-    "ttl": 20, "loop_wait": 1, "retry_timeout": 9, "primary_start_timeout": 30,
+    "ttl": 20, "loop_wait": 1, "retry_timeout": 9, "primary_start_timeout": 30, **NO_LAG_LIMIT,
     # A commit waits for either standby, also while there is none.
     "synchronous_mode": "quorum", "synchronous_mode_strict": True,
     "postgresql": {"use_pg_rewind": True, "remove_data_directory_on_rewind_failure": True, "parameters": {
@@ -63,6 +65,16 @@ def patroni_command(may_initialize: bool) -> list[str]:
     path = pathlib.Path(os.environ["PATRONICTL_CONFIG_FILE"])
     path.write_text(json.dumps(settings, ensure_ascii=False))
     return ["patroni", str(path)]
+
+
+def lift_lag_limit() -> bool:
+    """Add the setting to a store that lacks it, and keep a value that a user has set. Returns whether the store has the setting.
+
+    Standbys do this too, because the limit may be the reason why there is no primary."""
+    stored = ask("127.0.0.1", PATRONI_PORT, "/config")
+    if not stored:
+        return False
+    return NO_LAG_LIMIT.keys() <= stored.keys() or bool(ask("127.0.0.1", PATRONI_PORT, "/config", NO_LAG_LIMIT, method="PATCH", headers=login()))
 
 
 def has_standby(status: dict[str, Any]) -> bool:
@@ -188,7 +200,9 @@ class Supervisor:
             time.sleep(0.2)
         store.FORMED.touch()
         self.start(patroni_command(self.is_first_database()))
+        has_lag_setting = False
         while True:
+            has_lag_setting = has_lag_setting or lift_lag_limit()
             try:
                 fault = self.look()
             except (OSError, psycopg2.Error) as error:
