@@ -1,4 +1,5 @@
-"""Compose projects that version 0.3.0 has applied, through an upgrade. Run under with-dockerd, with that version in MUSTER_TEST_OLD_BINARY."""
+"""Compose projects that an older version has applied, through an upgrade. Run under with-dockerd, with that version in MUSTER_TEST_OLD_BINARY."""
+import contextlib
 import json
 import os
 
@@ -54,11 +55,11 @@ def containers(*projects):
     return {each["Id"] for p in projects for each in p.containers()}
 
 
-def an_unchanged_file_restarts_nothing(p):
-    before = containers(p)
+def an_unchanged_file_restarts_nothing(p, reruns=False):
+    before, runs = containers(p), p.lines("migrate") + ["ran"] if reruns else ["ran"]
     check(diff(p) == 0, "the cluster matches the file", p.said)
     p.up()
-    check(containers(p) == before and p.lines("migrate") == ["ran"], "nothing restarts or runs", p.said)
+    check(containers(p) == before and p.lines("migrate") == runs, "nothing restarts, and the migration runs as before", p.said)
 
 
 def small_changes_ride_along(c, p):
@@ -103,7 +104,9 @@ def no_correction_runs_a_script(p):
     check(diff(p) == 0 and "orrection" not in p.said, "none is left", p.said)
 
 
-def projects_pass_an_upgrade():
+@contextlib.contextmanager
+def upgraded_projects(reruns):
+    """reruns: each `up` runs the one-off services again, as in projects of 0.4.0 and later."""
     c = one_host()
     host = c.processes[0]
     host.start = lambda: upgrade_kit.run(host, versions.OLD)
@@ -118,19 +121,36 @@ def projects_pass_an_upgrade():
             p.muster = NEW
         cluster.wait(lambda: c.get("/muster/apps/scripts/seed")["status"] == "finished", "the script ends")
         before = containers(ordinary, corrected)
-        an_unchanged_file_restarts_nothing(ordinary)  # the new command with the old cluster
+        an_unchanged_file_restarts_nothing(ordinary, reruns)  # the new command with the old cluster
         host.kill()  # after SIGTERM, `muster local` would stop its tasks
         upgrade_kit.run(host, NEW)
         c.wait_ready()
-        an_unchanged_file_restarts_nothing(ordinary)
+        an_unchanged_file_restarts_nothing(ordinary, reruns)
         check(containers(ordinary, corrected) == before and len(before) == 6, "the upgrade restarts nothing")
         ordinary.muster = versions.OLD
-        an_unchanged_file_restarts_nothing(ordinary)
+        an_unchanged_file_restarts_nothing(ordinary, reruns)
         ordinary.muster = NEW
+        yield c, ordinary, corrected, scripts
+
+
+def projects_of_0_4_pass_an_upgrade():
+    with upgraded_projects(reruns=True) as (c, ordinary, corrected, scripts):
+        check(diff(corrected) == diff(scripts) == 0, "no service needs a correction", corrected.said, scripts.said)
+        ordinary.write(".env", "RELEASE=2\n")
+        ordinary.up()
+        ordinary.wait("web.ready", 2)
+        check(len(ordinary.lines("db.ready") + ordinary.lines("worker.ready")) == 2, "only the changed service restarts", ordinary.said)
+        check(ordinary.command(NEW, "app", "rollback", "ordinary/web") == 0, "the version from before the upgrade is a rollback target", ordinary.said)
+        ordinary.write(".env", "RELEASE=1\n")
+        check(diff(ordinary) == 0, "that version matches the old file", ordinary.said)
+
+
+def projects_of_0_3_get_their_corrections():
+    with upgraded_projects(reruns=False) as (c, ordinary, corrected, scripts):
         no_correction_runs_a_script(scripts)
         diff_names_the_corrections(corrected)
         small_changes_ride_along(c, ordinary)
 
 
 if __name__ == "__main__":
-    cluster.main(projects_pass_an_upgrade)
+    cluster.main(projects_of_0_4_pass_an_upgrade, projects_of_0_3_get_their_corrections)

@@ -19,7 +19,7 @@ from drill_plan import HOSTS
 from drill_rules import Cause, Clock, Status
 from first_year import TARGET, WORLD, check_out, enter, init, join, point_dns, rent, sign_in
 
-OLD_RELEASE = "4e893318"
+OLD_RELEASE = "afe6d770"
 DISK = "4g"  # pushed images leave 2 GB free, and each restore keeps the old data
 ORDERS_PER_SECOND = 4
 APPLY = "muster apply -f shop/compose.yaml --name shop"

@@ -1,8 +1,9 @@
-"""Masters, agents, commands and plugins of commit 4e893318 (version 0.3.0) beside the current ones. Either version may lead, with the features of 0.3.0 in use.
+"""Masters, agents, commands and plugins of version 0.3.0 or 0.4.0 beside the current ones. Either version may lead.
 
 Run under with-zookeeper. MUSTER_TEST_OLD_BINARY names the old executable (tests/integration/released builds it)."""
 import json
 import os
+import re
 import subprocess
 import unittest.mock
 
@@ -16,6 +17,8 @@ from ha_images import Image
 from people_kit import CLOSED, token, wait_loaded
 from upgrade_kit import DATABASE, SLEEP, OldCluster, run
 
+OLD_VERSION = re.search(r"\d+\.\d+\.\d+", subprocess.check_output([versions.OLD, "--version"], text=True))[0]
+OLD_ABI = {"0.3.0": "0.10", "0.4.0": "0.11"}[OLD_VERSION]
 SAVED = {**DATABASE, "instances": 1, "constraints": [["rack", "IS", "r1"]], "backup": {"to": "offsite", "method": "stop"}}
 
 
@@ -50,12 +53,27 @@ class Team(OldCluster):
         return self.muster(binary, "apply", "-f", "-", code=code, stdin=json.dumps({"id": "/shop", "apps": [app], "jobs": [job]}))
 
 
-def releases_and_rollbacks_work(c, binary, hook, turn):
+def features_of_0_4_wait_for_all_masters(c, binary, turn):
     check("quickFailover" not in c.release(binary, f"{turn}"), "this default waits for all masters")
     check("neverTwice" in c.release(binary, "once", code=1, release={}, neverTwice=True), "a member that the old master would drop is refused")
     check("autoscale" in c.release(binary, "scaled", code=1, release={}, autoscale={"max": 2, "cpuPercent": 50}), "so is the field of a plugin")
     said = c.muster(binary, "app", "rollback", "shop/web")
     check(binary == versions.OLD or "everything goes back" in said, "the new command says that an old leader keeps nothing", said)
+
+
+def features_of_0_4_work(c, binary, turn):
+    c.release(binary, f"{turn}", autoscale={"max": 2, "cpuPercent": 50})
+    app = c.get("/v2/apps/shop/web?embed=app.muster")["app"]
+    check(app["quickFailover"] and app["autoscale"]["max"] == 2, "the app has the default and the field of a plugin", app)
+    wait(lambda: f"token:turn{turn - 1}-" in str(c.ask("GET", "/muster/projects/shop?releases=true")[2]), "the project has the release", every=0.3)
+    c.muster(binary, "app", "rollback", "shop/web")
+
+
+def releases_and_rollbacks_work(c, binary, hook, turn):
+    if OLD_VERSION == "0.3.0":
+        features_of_0_4_wait_for_all_masters(c, binary, turn)
+    else:
+        features_of_0_4_work(c, binary, turn)
     check("It is rolled back" in c.release(binary, "bad", code=1, cmd="exit 1"), "a bad release ends by itself")
     check("version=first." in c.muster(binary, "job", "start", "shop.bill"), "the job has the version that serves")
     author = f"token:turn{turn - 1}-"
@@ -110,7 +128,7 @@ def a_team_works_under_leaders_of_both_versions():
 
 
 def the_compiled_plugins_of_the_release_work():
-    versions.plugins_that_were_compiled_for_the_old_version_work("0.10", "0.3.0")
+    versions.plugins_that_were_compiled_for_the_old_version_work(OLD_ABI, OLD_VERSION)
 
 
 cluster.main(a_team_works_under_leaders_of_both_versions, the_compiled_plugins_of_the_release_work)
