@@ -1,6 +1,7 @@
 /* What the app scheduler adds to `muster status`: apps whose instances all share one host
- * (machine/moves/crowding.h), and apps that a failed release has kept for their data
- * (machine/releases/migration.h). Loop thread. */
+ * (machine/moves/crowding.h), apps that a failed release has kept for their data
+ * (machine/releases/migration.h), and hosts that fail launches
+ * (machine/launch/bad_host.h). Loop thread. */
 #ifndef MU_APPS_ADVICE_H
 #define MU_APPS_ADVICE_H
 

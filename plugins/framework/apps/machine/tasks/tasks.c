@@ -307,6 +307,7 @@ void task_touch(struct scheduler *s, struct sched_task *t)
     t->is_excused = t->app->excuses_health && !t->is_old && t->settled &&
                     docker_health_of(t) == HEALTH_BAD;
     recount(s, t);
+    vacancies_note_task(s, t);
     timer_set(s, &t->timer, deadline(s, t));
     wake_joiners(s, t->def);
     app_mark_dirty(s, t->app);
