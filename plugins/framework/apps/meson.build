@@ -40,6 +40,7 @@ scheduler_sources = files(
     'machine/deployments/rolling.c',
     'machine/deployments/selection.c',
     'machine/deployments/steps.c',
+    'machine/deployments/stops.c',
     'machine/emit.c',
     'machine/health/announce.c',
     'machine/health/excuses.c',

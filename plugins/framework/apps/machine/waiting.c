@@ -13,6 +13,7 @@
 #include "machine/deployments/handover.h"
 #include "machine/deployments/order.h"
 #include "machine/deployments/resolving.h"
+#include "machine/deployments/stops.h"
 #include "machine/health/explain.h"
 #include "machine/health/replacements.h"
 #include "machine/holdups.h"
@@ -461,7 +462,7 @@ void waiting_put_app(const struct scheduler *s,
                      uint64_t now_ms,
                      struct mu_buf *out)
 {
-    if (order_put_waiting(s, a, now_ms, out)) {
+    if (stops_put_waiting(s, a, out) || order_put_waiting(s, a, now_ms, out)) {
         return;
     }
     if (release_awaited_job(a) != NULL) {

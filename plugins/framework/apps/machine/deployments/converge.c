@@ -21,6 +21,7 @@
 #include "machine/deployments/handover.h"
 #include "machine/deployments/rolling.h"
 #include "machine/deployments/selection.h"
+#include "machine/deployments/stops.h"
 #include "machine/health/announce.h"
 #include "machine/health/replacements.h"
 #include "machine/homes/holders.h"
@@ -553,8 +554,13 @@ void converge_app(struct scheduler *s, struct sched_app *a)
     }
     resize_settle(s, a, &g);
     bool holds_only = g.def != NULL && g.def->holds_only;
+    bool is_stop_held = stops_hold(s, a);
     if (!holds_only && !every_host_settle(s, a, &g)) {
-        pursue_goal(s, a, &g);
+        if (is_stop_held) {
+            queue_want(s, a, NULL, 0);
+        } else {
+            pursue_goal(s, a, &g);
+        }
     }
     if (g.def != NULL && g.def->disk_count > 0 && g.mode != GOAL_STOP) {
         lending_settle(s, g.def);

@@ -40,6 +40,9 @@ void deployment_free(struct deployment *d)
     mu_list_remove(&d->dirty);
     planner_plan_release(&d->plan);
     changes_release(d->changes, d->change_count);
+    for (size_t i = 0; d->states != NULL && i < d->change_count; i++) {
+        MU_VEC_RELEASE(&d->states[i].dependents);
+    }
     free(d->states);
     free(d->author);
     release_failure_destroy(d->release.failure);

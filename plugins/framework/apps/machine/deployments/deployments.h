@@ -3,6 +3,7 @@
 #define MU_APPS_MACHINE_DEPLOYMENTS_DEPLOYMENTS_H
 
 #include "base/list.h"
+#include "base/vec.h"
 #include "machine/deployments/planner.h"
 #include "machine/releases/release.h"
 
@@ -16,6 +17,9 @@ struct change_state {
     uint32_t kind; /* enum mu_action_kind */
     /* The scheduler has decided to kill all victims that belong to this app. */
     bool has_killed_victims;
+    /* See stops.h. The indexes of the changes that stop first. */
+    MU_VEC(size_t) dependents;
+    bool is_stop_held;
     /* See order.h. No new instance may start yet. `awaited` is the entry of `dependsOn`
      * that the instances or the next job wait for, or NULL. */
     bool is_waiting;
@@ -46,6 +50,8 @@ struct deployment {
     /* A kill left fewer healthy instances than the app demands. This must never happen,
      * so scheduler_check() fails if the flag is set. */
     bool broke_min_health;
+    /* One of its changes has `dependents`. */
+    bool has_stop_order;
     bool only_creates; /* all its apps are new */
     bool has_order;    /* one of them has `dependsOn` */
     struct release_state release;

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/compose_service.h"
 #include "base/alloc.h"
 #include "base/map.h"
 #include "base/omap.h"
@@ -249,6 +250,12 @@ static bool leaves_volumes(const struct scheduler_change *c)
            c->from->disk_count + c->from->borrows.count > 0;
 }
 
+bool planner_stops_service(const struct scheduler_change *c)
+{
+    return c->from != NULL && plug_is_compose_service(c->from) &&
+           (c->to == NULL || c->to->instances == 0);
+}
+
 void planner_plan(const struct planner_input *in, struct planner_plan *out)
 {
     *out = (struct planner_plan){0};
@@ -274,7 +281,10 @@ void planner_plan(const struct planner_input *in, struct planner_plan *out)
             (void)walk_from(&w, c->app_id, false);
             const struct node *n = mu_map_get(&w.nodes, c->app_id);
             uint32_t layer = LAYER_FIRST + (in->ignores_dependencies ? 0 : n->depth);
-            layer = lends && leaves_volumes(c) ? LAYER_STOP : layer;
+            if ((lends && leaves_volumes(c)) ||
+                (planner_stops_service(c) && !in->ignores_dependencies)) {
+                layer = LAYER_STOP;
+            }
             MU_VEC_PUSH(&all, ((struct layered){layer, kind, c->app_id}));
         }
         if (all.count > before) {

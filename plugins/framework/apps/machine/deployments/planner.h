@@ -7,7 +7,8 @@
  * actions is left out.
  *
  * If a changed app borrows volumes, the first step also has the apps with volumes that
- * are scaled to 0, because another app may be about to open their files.
+ * are scaled to 0, because another app may be about to open their files. Compose
+ * services that are scaled to 0 are there too, and stops.h orders them.
  */
 #ifndef MU_APPS_MACHINE_DEPLOYMENTS_PLANNER_H
 #define MU_APPS_MACHINE_DEPLOYMENTS_PLANNER_H
@@ -50,5 +51,7 @@ const char *planner_find_cycle(const struct planner_input *in);
 /* With an entry in `dependsOn`, an app waits for that dependency inside its step
  * (order.h). `app` may be NULL. */
 bool planner_may_share_step(const struct mu_app *app, const char *dep_id);
+/* Does the change delete a Compose service, or scale it to 0? */
+bool planner_stops_service(const struct scheduler_change *c);
 
 #endif

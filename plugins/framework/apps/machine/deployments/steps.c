@@ -11,6 +11,7 @@
 #include "machine/deployments/goals.h"
 #include "machine/deployments/order.h"
 #include "machine/deployments/planner.h"
+#include "machine/deployments/stops.h"
 #include "machine/emit.h"
 #include "machine/health/excuses.h"
 #include "machine/homes/settle.h"
@@ -85,6 +86,7 @@ void deployment_plan(struct scheduler *s, struct deployment *d)
     d->states = mu_xcalloc(d->change_count, sizeof(*d->states));
     index_steps(d);
     order_plan(d);
+    stops_plan(s, d);
     d->only_creates = true;
     for (size_t i = 0; i < d->change_count; i++) {
         d->only_creates = d->only_creates && d->changes[i].from == NULL;
@@ -272,6 +274,7 @@ void deployment_advance(struct scheduler *s, struct deployment *d)
         return;
     }
     order_wake(s, d);
+    stops_wake(s, d);
     /* The registry may already have stored a command that restores the deleted app. So
      * wait for the result of that commit before destroying the app's volumes. */
     if (d->is_being_cancelled && has_doomed_volumes(s, d)) {

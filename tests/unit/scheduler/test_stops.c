@@ -1,0 +1,134 @@
+/* Compose services stop in reverse dependency order. /web needs /api, which needs /db. */
+#include "releases_kit.h"
+
+enum { WEB, API, DB, SERVICES, STOP_MS = 10000 };
+static const char *const ids[SERVICES] = {"/web", "/api", "/db"};
+
+enum form { COMPOSE, OLDER_COMPOSE, MARATHON };
+
+static struct mu_app *service(enum form form, size_t i, uint32_t instances)
+{
+    struct mu_app *a = make_app(ids[i], instances);
+    if (form != MARATHON) {
+        mu_pairs_add(&a->labels, "MUSTER_PORT_VARIABLES", "false");
+    }
+    if (i != DB) {
+        mu_strings_add(&a->dependencies, ids[i + 1]);
+    }
+    if (i != DB && form != OLDER_COMPOSE) {
+        mu_app_add_depends_on(a, &(struct mu_dependency){.app_id = a->dependencies.v[0]});
+    }
+    return a;
+}
+
+/* One character for each service: its instances, 'x' to delete it, or '-' to leave it. */
+static void change(struct world *w, enum form form, const char *wish)
+{
+    const struct mu_app *apps[SERVICES];
+    const char *gone[SERVICES];
+    struct mu_command_request c = {
+        .struct_size = sizeof(c), .type = MU_CMD_APPS_PUT, .apps = apps, .ids = gone};
+    for (size_t i = 0; i < SERVICES; i++) {
+        if (wish[i] == 'x') {
+            gone[c.id_count++] = ids[i];
+        } else if (wish[i] != '-') {
+            apps[c.app_count++] = service(form, i, (uint32_t)(wish[i] - '0'));
+        }
+    }
+    uint64_t command = world_command(w, &c);
+    world_run(w);
+    assert_ok(w, command);
+    for (size_t i = 0; i < c.app_count; i++) {
+        mu_app_unref(apps[i]);
+    }
+}
+
+static void open_project(struct world *w, enum form form)
+{
+    world_open(w);
+    change(w, form, "111");
+    world_advance(w, 30000);
+    w->kill_takes_ms = STOP_MS;
+    w->launched = 0;
+}
+
+static void assert_left_after(struct world *w, uint64_t ms, const char *wanted)
+{
+    char left[SERVICES + 1] = "";
+    for (uint64_t at = 0; at < ms; at += 100) {
+        world_advance(w, 100);
+    }
+    for (size_t i = 0; i < SERVICES; i++) {
+        left[i] = (char)('0' + fake_count(w, ids[i], false, NULL));
+    }
+    assert_string_equal(left, wanted);
+}
+
+static void dependents_exit_first_whenever_the_leader_dies(void **state)
+{
+    (void)state;
+    static const struct {
+        enum form form;
+        const char *wish, *left[SERVICES];
+    } rows[] = {
+        {COMPOSE, "000", {"011", "001", "000"}},
+        {COMPOSE, "xxx", {"011", "001", "000"}},
+        {COMPOSE, "00x", {"011", "001", "000"}},
+        {COMPOSE, "x00", {"011", "001", "000"}},
+        {COMPOSE, "0-0", {"011", "010", "010"}},
+        {COMPOSE, "--0", {"110", "110", "110"}},
+        {OLDER_COMPOSE, "000", {"011", "001", "000"}},
+        {MARATHON, "xxx", {"000", "000", "000"}},
+    };
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        for (size_t crash_at = 0; crash_at <= SERVICES; crash_at++) {
+            struct world w;
+            open_project(&w, rows[i].form);
+            change(&w, rows[i].form, rows[i].wish);
+            assert_left_after(&w, STOP_MS / 2, "111");
+            for (size_t k = 0; k < SERVICES; k++) {
+                if (k == crash_at) {
+                    world_crash(&w);
+                }
+                assert_left_after(&w, STOP_MS, rows[i].left[k]);
+            }
+            assert_false(view_deployment(&w).found);
+            assert_int_equal(w.launched, 0);
+            world_close(&w);
+        }
+    }
+}
+
+static void a_dependent_on_a_dead_host_holds_up_no_other_service(void **state)
+{
+    (void)state;
+    struct world w;
+    world_open(&w);
+    for (size_t i = DB; i >= API; i--) {
+        struct mu_app *a = service(COMPOSE, i, 1);
+        a->never_twice = true;
+        *mu_app_add_constraint(a) =
+            (struct mu_constraint){.field = mu_xstrdup("hostname"),
+                                   .op = MU_OP_CLUSTER,
+                                   .value = mu_xstrdup(w.agents[DB - i].host)};
+        (void)world_put(&w, a);
+        world_advance(&w, 30000);
+    }
+    w.agents[1].silence = MU_HOST_IS_SILENT;
+    fake_host_state(&w, 1);
+    change(&w, COMPOSE, "-xx");
+    assert_left_after(&w, 2000, "011");
+    w.agents[1].silence |= MU_HOST_SEEMS_DEAD;
+    fake_host_state(&w, 1);
+    assert_left_after(&w, 2000, "010");
+    world_close(&w);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(dependents_exit_first_whenever_the_leader_dies),
+        cmocka_unit_test(a_dependent_on_a_dead_host_holds_up_no_other_service),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
