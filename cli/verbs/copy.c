@@ -9,6 +9,8 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "cli/connection/addresses.h"
+#include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/verbs/instances.h"
@@ -313,6 +315,33 @@ static bool names_service(const char *word)
     return word[0] != '.' && word[0] != '/' && strchr(word, ':') != NULL;
 }
 
+/* Under Docker Compose, the files would last until the container is recreated. */
+static void note_unless_in_volume(struct verb *v, const char *service, const char *inner)
+{
+    size_t i;
+    const char *id;
+    const json_t *volume;
+    if (verb_service_id(v, service, &id) != CLI_DONE) {
+        return;
+    }
+    mu_auto_free char *encoded = cli_encode_app(id);
+    mu_auto_free char *route = mu_xasprintf("/v2/apps%s", encoded);
+    json_auto_t *response = cli_peek_json(v->s, route);
+    mu_auto_free char *path = mu_xasprintf("/%s", inner + strspn(inner, "/"));
+    const json_t *container =
+        json_object_get(json_object_get(response, "app"), "container");
+    json_array_foreach (json_object_get(container, "volumes"), i, volume) {
+        if (cli_is_below(path, cli_text(volume, "containerPath"))) {
+            return;
+        }
+    }
+    cli_hint(
+        v->s,
+        "Note: Files outside the volumes of '%s' are lost when it restarts or stops, "
+        "because each start creates a new container.",
+        service);
+}
+
 int verb_copy(struct verb *v)
 {
     const char *const *words = v->s->args.words.v;
@@ -332,5 +361,9 @@ int verb_copy(struct verb *v)
     if (status != CLI_DONE) {
         return status;
     }
-    return strcmp(local, "-") == 0 ? copy_with_archive(v, w) : copy_with_tasks(v, &w);
+    status = strcmp(local, "-") == 0 ? copy_with_archive(v, w) : copy_with_tasks(v, &w);
+    if (status == CLI_DONE && is_inward) {
+        note_unless_in_volume(v, service, w.inner);
+    }
+    return status;
 }

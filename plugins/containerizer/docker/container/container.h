@@ -8,6 +8,7 @@
 #define DKR_CONTAINER_H
 
 #include "containers/images/credentials.h"
+#include "host_names.h"
 #include "instance.h"
 #include "machine.h"
 #include "output/logs.h"
@@ -32,6 +33,9 @@ struct dkr_container {
     bool may_have_other_name;
     bool may_be_renamed; /* likewise, by naming.c */
     unsigned renames;    /* those that are under way, or may have succeeded */
+    /* See host_names.h. */
+    struct dkr_host_name host_name;
+    bool has_kept_host_name;
     char *agent_label;
     char *image, *sandbox;
     char *create_body; /* JSON; freed after the start */

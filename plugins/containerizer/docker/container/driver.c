@@ -418,12 +418,14 @@ static struct dkr_spec_options spec_options(const struct dkr_instance *in,
 static int build(const struct dkr_instance *in,
                  const struct mu_container_spec *spec,
                  bool is_private,
+                 const char *host_name,
                  struct dkr_spec *out,
                  char **out_body,
                  struct mu_error *err)
 {
     const struct mu_task_info *task = spec->task;
     struct dkr_spec_options options = spec_options(in, task);
+    options.host_name = host_name;
     struct plug_dns dns = {0};
     if (task->name_server != NULL) {
         plug_task_dns(task->name_server, task->search_domains, &dns);
@@ -453,7 +455,7 @@ int dkr_container_check_spec(const struct dkr_instance *in,
 {
     struct dkr_spec built;
     char *body = NULL;
-    int rc = build(in, spec, false, &built, &body, err);
+    int rc = build(in, spec, false, NULL, &built, &body, err);
     if (rc == 0) {
         free(body);
         dkr_spec_release(&built);
@@ -480,7 +482,8 @@ static void build_nameless(struct dkr_container *c,
         dkr_equal(network, "none") || dkr_starts_with(network, "container:")) {
         return;
     }
-    const struct dkr_spec_options options = spec_options(c->in, spec->task);
+    struct dkr_spec_options options = spec_options(c->in, spec->task);
+    options.host_name = c->host_name.s;
     struct dkr_spec built = {0};
     if (dkr_spec_build(spec, &options, &built, NULL) == 0 &&
         dkr_encode_create(&built.fields, &c->nameless_body, NULL) == 0) {
@@ -497,7 +500,8 @@ static void build_private(struct dkr_container *c, const struct mu_container_spe
     char *body = NULL;
     dkr_private_open(c);
     /* These settings differ from the others only in constants, so they are valid. */
-    if (c->private_net != NULL && build(c->in, spec, true, &built, &body, NULL) == 0) {
+    if (c->private_net != NULL &&
+        build(c->in, spec, true, c->host_name.s, &built, &body, NULL) == 0) {
         dkr_private_take_bodies(c, &built.fields, body, encode_bounded(c->in, &built));
         dkr_spec_release(&built);
     }
@@ -516,9 +520,10 @@ int dkr_container_launch(struct dkr_instance *in,
         return mu_fail(err, -EEXIST, "container '%s' exists already", spec->id.s);
     }
     const char *partner = NULL;
+    const struct dkr_host_name host_name = dkr_host_names_choose(in, spec->task);
     int rc = dkr_partner_find(in, spec->task, &partner, err);
     if (rc < 0 || (rc = dkr_naming_check(in, spec->task, err)) < 0 ||
-        (rc = build(in, spec, false, &built, &body, err)) < 0) {
+        (rc = build(in, spec, false, host_name.s, &built, &body, err)) < 0) {
         return rc;
     }
     for (size_t i = 0; i < built.ignored.count; i++) {
@@ -528,6 +533,7 @@ int dkr_container_launch(struct dkr_instance *in,
     struct dkr_container *c = dkr_container_create(in, spec, built.has_tty, false);
     c->handle = run;
     c->image = plug_strdup(built.image);
+    c->host_name = host_name;
     c->create_body = body;
     const struct dkr_field *user = dkr_fields_find(&built.fields, "User");
     if (user != NULL && user->text[0] != '\0') {

@@ -162,6 +162,9 @@ static void on_reply(void *arg, const struct dkr_reply *reply)
                 .error = inspect.error,
                 .ip = inspect.ip};
             ev.found = &found;
+            if (found.is_ours && found.was_started) {
+                dkr_host_names_keep(c, inspect.host_name);
+            }
             if (found.is_ours && !found.is_running) {
                 dkr_logs_set_end(c->logs, inspect.finished_wall_ms);
             }

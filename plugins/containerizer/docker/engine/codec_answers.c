@@ -214,6 +214,8 @@ int dkr_decode_inspect(const char *body,
     made.is_ours = agent != NULL && dkr_equal(agent, agent_label);
     copy_text(made.container_id, sizeof(made.container_id),
               json_object_get(labels, DKR_LABEL_CONTAINER));
+    copy_text(made.host_name, sizeof(made.host_name),
+              json_object_get(config, "Hostname"));
     made.is_running = json_is_true(json_object_get(state, "Running"));
     made.was_started = is_started(state);
     made.oom = json_is_true(json_object_get(state, "OOMKilled"));

@@ -27,6 +27,7 @@ struct dkr_inspect {
     int stop_signal;          /* 0: none is named */
     char error[DKR_TEXT_SIZE];
     char ip[46];
+    char host_name[65];
     bool is_private; /* it is in DKR_PRIVATE_NETWORK */
 };
 

@@ -553,6 +553,20 @@ static int build_joins(struct build *b, struct mu_error *err)
     return 0;
 }
 
+static void build_default_host_name(struct build *b)
+{
+    const char *name = b->options->host_name;
+    const char *network = dkr_fields_find(b->fields, "HostConfig.NetworkMode")->text;
+    const struct dkr_field *uts = dkr_fields_find(b->fields, "HostConfig.UTSMode");
+    bool is_shared = dkr_equal(network, "host") ||
+                     dkr_starts_with(network, "container:") ||
+                     (uts != NULL && uts->text[0] != '\0');
+    if (name != NULL && name[0] != '\0' && !is_shared &&
+        dkr_fields_find(b->fields, "Hostname") == NULL) {
+        dkr_fields_string(b->fields, "Hostname", NULL, name);
+    }
+}
+
 static int build_all(struct build *b, struct dkr_spec *out, struct mu_error *err)
 {
     struct dkr_params_target target = {.fields = b->fields,
@@ -597,6 +611,7 @@ static int build_all(struct build *b, struct dkr_spec *out, struct mu_error *err
         return rc;
     }
     build_dns(b);
+    build_default_host_name(b);
     build_default_limits(b);
     build_labels(b);
     const struct dkr_field *tty = dkr_fields_find(b->fields, "Tty");

@@ -30,6 +30,8 @@ struct dkr_spec_options {
     const struct plug_dns *task_dns;
     const char *network; /* replaces the task's network; NULL: nothing does */
     const char *partner; /* the engine's id (containers/partners.h); NULL: none */
+    /* Unless the task names one, or shares one. NULL or "": the engine's default. */
+    const char *host_name;
     /* Make cpus a hard limit, too, not only a weight. */
     bool enable_cfs;
     bool has_own_prefix;         /* DKR_OWN_PREFIX */

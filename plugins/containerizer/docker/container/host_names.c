@@ -1,0 +1,162 @@
+/* See host_names.h. The attributes are read and written on the loop. Neither call syncs,
+ * and a name must be stored before the agent can launch the container's successor. */
+#include "host_names.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/xattr.h>
+
+#include <muster/network.h>
+
+#include "apps/app_of_task.h"
+#include "base/hash.h"
+#include "container.h"
+#include "kit/alloc.h"
+#include "kit/files.h"
+#include "text.h"
+
+/* The hash that the value replaces follows, because services can share a volume. */
+#define NAME_ATTRIBUTE "user.muster.hostname."
+
+enum { NAME_DIGITS = sizeof(struct dkr_host_name) - 1, REPLICAS_MAX = 1024 };
+
+/* The agent lists each persistent volume with its directory and a path in the sandbox. */
+static const char *volume_directory(const struct mu_task_info *task, size_t i)
+{
+    const struct mu_volume *v = &task->container.volumes.v[i];
+    bool is_persistent = v->host_path != NULL && v->host_path[0] == '/' &&
+                         v->container_path != NULL && v->container_path[0] != '/';
+    return is_persistent ? v->host_path : NULL;
+}
+
+static bool needs_host_name(const struct mu_task_info *task, struct plug_app_id *out_app)
+{
+    const char *mark = mu_pairs_get(&task->labels, "MUSTER_PORT_VARIABLES");
+    bool has_volume = false;
+    for (size_t i = 0; i < task->container.volumes.count; i++) {
+        has_volume |= volume_directory(task, i) != NULL;
+    }
+    return has_volume && mark != NULL && dkr_equal(mark, "false") &&
+           !plug_is_task_of_run(task->id.s) && plug_app_of_task(task->id.s, out_app);
+}
+
+static bool is_valid_host_name(const char *name)
+{
+    return strlen(name) == NAME_DIGITS && strspn(name, "0123456789abcdef") == NAME_DIGITS;
+}
+
+/* The data of users depends on this function, so it must never change. */
+static struct dkr_host_name hashed_name(const char *app, uint64_t number)
+{
+    struct dkr_host_name name;
+    (void)snprintf(name.s, sizeof(name.s), "%012" PRIx64,
+                   mu_siphash(number, 0, app, strlen(app)) >> 16); /* fits */
+    return name;
+}
+
+static struct dkr_host_name
+name_of_instance(const struct mu_task_info *task, const char *app, uint64_t number)
+{
+    const struct dkr_host_name hashed = hashed_name(app, number);
+    mu_auto_free char *attribute = plug_format(NAME_ATTRIBUTE "%s", hashed.s);
+    for (size_t i = 0; i < task->container.volumes.count; i++) {
+        const char *directory = volume_directory(task, i);
+        struct dkr_host_name stored = {0};
+        /* The service itself can write the attribute. */
+        if (directory != NULL &&
+            lgetxattr(directory, attribute, stored.s, NAME_DIGITS) > 0 &&
+            is_valid_host_name(stored.s)) {
+            return stored;
+        }
+    }
+    return hashed;
+}
+
+static bool is_name_in_use(const struct dkr_instance *in,
+                           const struct mu_task_info *task,
+                           const char *app,
+                           const char *name)
+{
+    for (const struct dkr_container *c = in->containers; c != NULL; c = c->next) {
+        struct plug_app_id other;
+        /* After a reboot, each replica that has exited must still get a number of its
+         * own. */
+        bool counts = c->machine.state < DKR_DRAIN || in->is_recovering;
+        if (counts && dkr_equal(c->host_name.s, name) &&
+            !dkr_equal(c->task->id.s, task->id.s) &&
+            plug_app_of_task(c->task->id.s, &other) && dkr_equal(other.s, app)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static uint64_t choose_number(const struct dkr_instance *in,
+                              const struct mu_task_info *task,
+                              const char *app)
+{
+    const char *label = mu_pairs_get(&task->labels, MU_LABEL_NUMBER);
+    if (label != NULL) {
+        return plug_scan_u64(&label);
+    }
+    uint64_t number = 0;
+    while (number < REPLICAS_MAX &&
+           is_name_in_use(in, task, app, name_of_instance(task, app, number).s)) {
+        number++;
+    }
+    return number;
+}
+
+struct dkr_host_name dkr_host_names_choose(const struct dkr_instance *in,
+                                           const struct mu_task_info *task)
+{
+    struct plug_app_id app;
+    if (!needs_host_name(task, &app)) {
+        return (struct dkr_host_name){0};
+    }
+    return name_of_instance(task, app.s, choose_number(in, task, app.s));
+}
+
+static void
+store_host_name(const struct dkr_container *c, const char *app, uint64_t number)
+{
+    const struct dkr_host_name hashed = hashed_name(app, number);
+    if (dkr_equal(hashed.s, c->host_name.s)) {
+        return;
+    }
+    mu_auto_free char *attribute = plug_format(NAME_ATTRIBUTE "%s", hashed.s);
+    for (size_t i = 0; i < c->task->container.volumes.count; i++) {
+        const char *directory = volume_directory(c->task, i);
+        if (directory != NULL &&
+            lsetxattr(directory, attribute, c->host_name.s, NAME_DIGITS, 0) < 0) {
+            c->in->host->log(c->in->host, MU_WARN,
+                             "a volume cannot store the host name; to keep it, set "
+                             "'hostname' in the Compose file",
+                             "app=%s hostname=%s volume=%s reason=%s", app,
+                             c->host_name.s, directory, mu_strerror(-errno));
+        }
+    }
+}
+
+void dkr_host_names_keep(struct dkr_container *c, const char *name)
+{
+    struct plug_app_id app;
+    if (c->has_kept_host_name || !is_valid_host_name(name) ||
+        !needs_host_name(c->task, &app)) {
+        return;
+    }
+    c->has_kept_host_name = true;
+    memcpy(c->host_name.s, name, sizeof(c->host_name.s));
+    uint64_t number = choose_number(c->in, c->task, app.s);
+    /* A replica may have its name under a higher number than the first free one. */
+    bool is_replica = mu_pairs_get(&c->task->labels, MU_LABEL_NUMBER) == NULL;
+    for (uint64_t i = 0; is_replica && i < REPLICAS_MAX; i++) {
+        if (dkr_equal(name_of_instance(c->task, app.s, i).s, name)) {
+            number = i;
+            break;
+        }
+    }
+    /* This runs for a new container too, because its version may have added a volume. */
+    store_host_name(c, app.s, number);
+}
