@@ -31,6 +31,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/https/certificates.h"
+#include "cli/images/pulls.h"
 #include "cli/output/status_line.h"
 #include "cli/projects/requests.h"
 #include "cli/session.h"
@@ -181,6 +182,30 @@ post_change(struct applying *a, const char *path, const json_t *request, bool is
     return status;
 }
 
+/* A leader before 0.5.0 knows no `digests`. It resolves the tags of the services that
+ * change, but cannot give a pulled image to the others. */
+static int post_without_digests(struct applying *a, const char *path, bool is_dry)
+{
+    json_auto_t *digests = json_incref(json_object_get(a->request, "digests"));
+    (void)json_object_del(a->request, "digests");
+    int status = post_change(a, path, a->request, is_dry);
+    const char *id;
+    const json_t *digest;
+    json_object_foreach (digests, id, digest) {
+        const json_t *change = cli_find(json_object_get(a->reply.json, "apps"), "id", id);
+        const json_t *app =
+            cli_find(json_object_get(a->sources.stack.group, "apps"), "id", id);
+        const json_t *docker =
+            json_object_get(json_object_get(app, "container"), "docker");
+        if (status == CLI_DONE && change != NULL &&
+            json_array_size(json_object_get(change, "replaces")) == 0) {
+            status = cli_pulls_check_current(a->s, id, cli_text(docker, "image"),
+                                             json_string_value(digest));
+        }
+    }
+    return status;
+}
+
 /* On success, a->reply has the answer. token may be NULL. */
 static int ask_to_apply(struct applying *a, bool is_dry, const char *token)
 {
@@ -201,6 +226,10 @@ static int ask_to_apply(struct applying *a, bool is_dry, const char *token)
         (void)mu_buf_printf(&path, "&expect=%s", encoded);
     }
     int status = post_change(a, mu_buf_str(&path), a->request, is_dry);
+    if (status == CLI_DONE &&
+        cli_find(json_object_get(a->reply.json, "details"), "path", "/digests") != NULL) {
+        status = post_without_digests(a, mu_buf_str(&path), is_dry);
+    }
     return status != CLI_DONE             ? status
            : cli_reply_is_good(&a->reply) ? CLI_DONE
                                           : explain_refusal(a);
@@ -379,6 +408,9 @@ static int make_dry_runs(struct applying *a)
     }
     a->request = json_pack("{s:O, s:o, s:O*}", "definitions", a->sources.definitions,
                            "newestSecrets", names, "keep", a->sources.stack.inactive);
+    /* Only a Compose project has this field. */
+    (void)json_object_set(a->request, "digests",
+                          json_object_get(a->sources.stack.storage, "digests"));
     a->secrets = json_array();
     const char *token = cli_value(&a->s->args, CLI_EXPECT);
     if (token != NULL) {

@@ -21,6 +21,7 @@
 #include "cli/documents/document.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/images/pulls.h"
 #include "cli/people/defaults.h"
 #include "cli/session.h"
 #include "cli/volumes/scaling.h"
@@ -459,7 +460,12 @@ int cli_app_scale(struct cli_session *s)
 int cli_app_restart(struct cli_session *s)
 {
     mu_auto_free char *id = cli_app_id(s->args.words.v[0]);
-    return change_app(s, "POST", id, "/restart", NULL, CLI_APP_RUNS);
+    json_auto_t *images = cli_pulls_current_images(s, id);
+    int status = change_app(s, "POST", id, "/restart", NULL, CLI_APP_RUNS);
+    if (status == CLI_DONE || status == CLI_FAILED) {
+        cli_pulls_report_changes(s, id, images);
+    }
+    return status;
 }
 
 static int delete_apps(struct cli_session *s, const struct mu_strings *ids)

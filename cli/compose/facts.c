@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
 #include "cli/compose/choice.h"
+#include "cli/compose/digests.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/images/images.h"
@@ -154,7 +155,7 @@ static void report_misfits(struct cli_session *s,
         if (cli_platform_fit(listing, platform) != CLI_FITS_NONE) {
             continue;
         }
-        const char *image = of_app[i]->image;
+        const char *image = cmp_image_name(&all->v[i]);
         mu_auto_free char *text = cli_platform_explain(listing, image, platform);
         bool stops = may_stop(s) && !is_stored_image(all, &all->v[i], image);
         (stops ? cmp_error : cmp_warn)(all->r, all->v[i].service, "%s%s", text,
@@ -173,7 +174,7 @@ static void report_unknown_image(struct cli_session *s,
     /* A database could begin to write outside a persistent volume. The search cannot use
      * a pullConfig, so such a service would never pass. */
     bool has_login = cmp_get(a->service, "x-muster.container.docker.pullConfig") != NULL;
-    bool stops = may_stop(s) && !is_stored_image(all, a, q->image) && !has_login;
+    bool stops = may_stop(s) && !is_stored_image(all, a, cmp_image_name(a)) && !has_login;
     (stops ? cmp_error : cmp_warn)(
         all->r, a->service,
         "No host can tell the volumes, ports and check of '%s'. %s %s%s", q->image,
@@ -192,13 +193,20 @@ void cmp_read_facts(void *arg, struct cmp_apps *all)
     struct image_searches w = {
         .all = all, .v = mu_arena_calloc(&all->r->arena, all->count, sizeof(*w.v))};
     struct image_search *of_app[CMP_SERVICES_MAX] = {0};
-    if (!all->is_private || c->status != CLI_DONE || cmp_has_failed(all->r)) {
+    if (c->status != CLI_DONE || cmp_has_failed(all->r)) {
+        return;
+    }
+    json_auto_t *digests = cmp_digests_choose(c, all);
+    if (!all->is_private || c->status != CLI_DONE) {
         return;
     }
     for (size_t i = 0; i < all->count; i++) {
         const struct cmp_app *a = &all->v[i];
-        const char *image = cmp_text(a->service, "x-muster.container.docker.image",
-                                     cli_text(a->docker, "image"));
+        /* A host may have another image under the tag than the service will run. */
+        const struct plug_image pin = {
+            .name = cmp_image_name(a),
+            .digest = json_string_value(json_object_get(digests, a->id))};
+        mu_auto_free char *image = plug_image_task_name(&pin);
         if (a->is_left_out || a->image_facts != NULL || image[0] == '\0') {
             continue;
         }
@@ -210,7 +218,7 @@ void cmp_read_facts(void *arg, struct cmp_apps *all)
             /* The id of a job has dots, but the group of an image is a path. */
             w.v[w.count++] = (struct image_search){
                 .app = mu_arena_printf(&all->r->arena, "%s/%s", all->group, a->name),
-                .image = image};
+                .image = mu_arena_strdup(&all->r->arena, image)};
         }
         of_app[i] = q;
     }

@@ -304,5 +304,6 @@ void cli_images_release(struct cli_images *all)
     }
     json_decref(all->cluster);
     json_decref(all->local);
+    json_decref(all->pulled);
     json_decref(all->unsent);
 }

@@ -17,6 +17,7 @@ struct cli_images {  /* zeroed: none */
     json_t *cluster; /* the answer of GET /muster/images */
     json_t *local;   /* the builds and saved images so far */
     json_t *unsent;  /* a list, for upload.h */
+    json_t *pulled;  /* image name -> digest or null, so that a command pulls once */
     int64_t sent_bytes;
 };
 

@@ -13,6 +13,7 @@
 #include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/images/pulls.h"
 #include "cli/output/amounts.h"
 #include "cli/projects/requests.h"
 #include "cli/session.h"
@@ -178,8 +179,25 @@ static int roll_project_back(struct cli_session *s, const char *id, json_t *proj
 
 static int restart_project(struct cli_session *s, const char *id, json_t *project)
 {
-    (void)project;
-    return cli_project_act(s, id, "restart", NULL);
+    size_t i;
+    const char *app;
+    const json_t *row, *images;
+    json_auto_t *before = json_object();
+    json_array_foreach (json_object_get(project, "apps"), i, row) {
+        app = cli_text(row, "id");
+        /* An app without digests gets no entry. */
+        (void)json_object_set_new(before, app, cli_pulls_current_images(s, app));
+    }
+    /* Unlike `compose restart`, this resolves the tags again. Pipelines deploy that way.
+     */
+    json_auto_t *order = json_pack("{ss}", "action", "restart");
+    int status = cli_project_order(s, id, order);
+    if (status == CLI_DONE || status == CLI_FAILED) {
+        json_object_foreach (before, app, images) {
+            cli_pulls_report_changes(s, app, images);
+        }
+    }
+    return status;
 }
 
 /* ---- show and why ---- */

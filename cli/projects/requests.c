@@ -68,6 +68,20 @@ int cli_project_get(struct cli_session *s,
     return read_projects(s, path, true, out);
 }
 
+int cli_project_apps(struct cli_session *s, const char *id, json_t **out)
+{
+    struct cli_reply r;
+    mu_auto_free char *path = project_path(id, "");
+    int status = cli_ask(s, "GET", path, NULL, &r);
+    *out = json_incref(json_object_get(r.json, "apps"));
+    /* After a temporary failure, the caller would miss a pulled image. */
+    if (status == CLI_DONE && r.status >= 502) {
+        status = cli_reply_explain(s, &r);
+    }
+    cli_reply_release(&r);
+    return status;
+}
+
 /* ---- actions ---- */
 
 struct project_order {
@@ -212,6 +226,14 @@ int cli_project_order(struct cli_session *s, const char *id, json_t *order)
     cli_status_line_begin(&o.line, s, NULL);
     int status = cli_wait(&o.line, send_project_order, &o);
     cli_status_line_clear(&o.line);
+    if (status == CLI_DONE && o.reply.status == 400 &&
+        json_object_del(order, "keepImages") == 0) {
+        cli_hint(s,
+                 "Warning: The leader is older than 0.5.0, so this restart deploys the "
+                 "newest image of each tag.");
+        status = cli_wait(&o.line, send_project_order, &o);
+        cli_status_line_clear(&o.line);
+    }
     if (status == CLI_DONE && cli_reply_is_good(&o.reply)) {
         status = report_project_order(&o);
     } else if (status == CLI_DONE || status == CLI_TIMED_OUT) {
@@ -232,6 +254,9 @@ int cli_project_act(struct cli_session *s,
         (void)json_array_append_new(services, json_string(app_ids->v[i]));
     }
     json_auto_t *order = json_pack("{s:s, s:o*}", "action", action, "services", services);
+    if (strcmp(action, "restart") == 0) {
+        (void)json_object_set_new(order, "keepImages", json_true());
+    }
     return cli_project_order(s, id, order);
 }
 

@@ -40,5 +40,8 @@ void cli_project_announce(struct cli_session *s,
                           const json_t *job_diff,
                           const json_t *secrets,
                           bool has_changes);
+/* The `apps` of the project. The caller owns *out, which is NULL if the leader does not
+ * know the project, or has no projects. */
+int cli_project_apps(struct cli_session *s, const char *id, json_t **out);
 
 #endif

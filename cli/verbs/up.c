@@ -48,13 +48,13 @@ static void edit_for_up(void *arg, struct cmp_run *r, const struct cmp_project *
     }
 }
 
-/* Restart the services that the apply has left running, if they are due. */
+/* For --force-recreate: restart the services that the apply has left running. */
 static int restart_unchanged(struct verb *v, const json_t *diff, const json_t *running)
 {
     size_t i;
     const json_t *app;
     struct mu_strings due = {0};
-    json_auto_t *others = json_object(), *named = verb_chosen_services(v, false);
+    json_auto_t *named = verb_chosen_services(v, false);
     json_array_foreach (json_object_get(diff, "apps"), i, app) {
         const char *id = cli_text(app, "id");
         if ((!cli_is(app, "action", "none") && !cli_is(app, "action", "update") &&
@@ -65,12 +65,10 @@ static int restart_unchanged(struct verb *v, const json_t *diff, const json_t *r
         if (verb_has(v, VERB_RECREATE) && json_object_get(running, id) != NULL &&
             json_object_get(named, verb_service_name(v, id)) != NULL) {
             mu_strings_add(&due, id);
-        } else {
-            (void)json_object_set_new(others, id, json_true());
         }
     }
-    int status = verb_find_outdated(v, others, &due);
-    if (status == CLI_DONE && due.count > 0) {
+    int status = CLI_DONE;
+    if (due.count > 0) {
         v->s->wants_json = false;
         v->s->out = v->s->err;
         status = verb_act(v, "restart", &due);

@@ -193,7 +193,7 @@ def a_copy_stays_in_its_container():
         os.mkfifo(p.dir / "pipe")
         check("device" in p("cp", "web:/tmp/note", "pipe", who="operator", status=1).stderr and (p.dir / "pipe").is_fifo(), "a copy replaces no special file")
         p("exec", "-d", "-e", "A=late", "web", "sh", "-c", "until [ -e /go ]; do sleep .1; done; seq 99999 && echo $A > /proc/1/fd/1", who="operator")
-        p("cp", "note", "web:/go", who="operator")
+        check("are lost when it restarts" in p("cp", "note", "web:/go", who="operator").stderr, "cp says that the file is in no volume")
         wait(lambda: "| late" in p("logs").stdout, "a detached program outlives its command", every=0.3)
         p("exec", "-d", "web", "missing", who="operator", status=125)
         check("more time" in p("stop", "-t", "11", status=1).stderr and len(p.ids()) == 2, "no service gets less time than was asked for")
@@ -228,24 +228,61 @@ def only_its_starter_gives_a_run_input():
     muster("compose", "-p", "runs", "down", "-v")
 
 
-def pull_and_up_release_a_tag_that_has_moved():
+def only_a_pull_or_the_policy_deploys_a_tag_that_has_moved():
     with Registry(has_password=False) as r:
-        def push(word):
-            return r.push(save_image(r.dir / "image.tar", [busybox(), [entry("word", f"{word}\n".encode())]]), "shop:live")
-        with Project("tags", web=service("cat /word", image=push("first"))) as p:
+        def push(word, **config):
+            return r.push(save_image(r.dir / "image.tar", [busybox()], Env=[f"WORD={word}"], **config), "shop:live")
+
+        def runs(word, why, name="web"):
+            found = p("exec", "-T", name, "sh", "-c", "echo $WORD", who="operator").stdout.strip()
+            check(found == word, why, word, found)
+
+        def apply(**more):
+            return muster("apply", "-f", "compose.yaml", cwd=p.dir, **more)
+        web = service(image=push("first"))
+        with Project("tags", web=web) as p:
+            p("pull")
             p("up", "--wait")
             first = p.ids()
-            push("second")
-            p("up", "-d")
-            check(p.ids() == first, "without a pull, the image stays")
-            check(p("pull", "-q").stderr == "" and p.ids() == first, "a pull changes no service")
-            p("up", "--wait")
-            wait(lambda: p("logs", "--no-log-prefix").stdout == "second\n", "the new image runs", every=0.3)
-            second = p.ids()
+            subprocess.run(["docker", "pull", "-q", push("second", Volumes={"/new": {}})], check=True, capture_output=True)
+            p.change(worker={**web, "depends_on": {"migrate": {"condition": "service_completed_successfully"}}},
+                     migrate={"image": web["image"], "command": "sh -c 'echo migrated to $$WORD'"})
+            apply()
+            check(p.ids("web") == first, "the pull of another project changes neither the image nor its volumes")
+            runs("first", "a new service gets the project's image", "worker")
+            push("third")
+            check(p("pull", "-q", "web").stderr == "" and p.ids("web") == first, "a pull changes no service")
+            push("fourth")
+            plan = p("up", "--dry-run").stdout
+            check(plan.count("sha256:") == 4, "the plan has both digests of both services", plan)
+            check("digest" in apply().stdout, "apply names the change")
+            runs("third", "apply deploys what was pulled", "worker")
+            check("migrated to third" in p("logs", "migrate").stdout, "the job has run with that image")
+            check("digest" in muster("app", "versions", "--json", "tags").stdout, "the project's release names the change")
+            muster("app", "rollback", "tags")
+            runs("first", "a rollback restores the image")
+            for target, word in ("tags/web", "fourth"), ("tags", "fifth"):
+                push(word)
+                check("The image of /tags/web has changed" in muster("app", "restart", target).stderr, "app restart says that the image changes")
+                p("up", "--wait")
+                runs(word, "an earlier pull does not undo the restart")
+            newest = p.ids()
             p("up", "-d", "--pull=always")
-            check(p.ids() == second, "the newest image restarts nothing")
+            check(p.ids() == newest, "the newest image restarts nothing")
+            push("sixth")
+            p.change(web={**web, "pull_policy": "always"})
+            p("up", "--wait", "--pull=missing")
+            runs("fifth", "the flag wins over the policy")
+            apply()
+            runs("sixth", "apply follows the policy")
+            p.change(worker={**web, "cap_add": ["SYS_NICE"]})
+            apply(who="admin")
+            push("seventh")
+            check("/tags/worker keeps its image" in p("pull").stderr, "a deployer stores no digest for an administrator's service")
+            check("worker" in apply(status=1).stderr, "nor does a deployer deploy one")
+            muster("app", "delete", "tags/worker", who="admin")
             r.process.kill()
-            check("is not pulled" in p("pull", "-q", status=1).stderr, "a failed pull says so")
+            check("is not pulled" in p("pull", "-q", status=1).stderr and "is not pulled" in apply(status=1).stderr, "a failed pull says so")
 
 
 def lines_have_the_times_at_which_they_were_written():
@@ -289,7 +326,7 @@ def main():
             cluster.main(a_day_gives_the_results_of_compose, the_project_is_found_as_by_compose, up_leaves_the_watch_and_the_services_to_the_cluster,
                          a_copy_stays_in_its_container, a_folder_removes_no_foreign_group, only_its_starter_gives_a_run_input,
                          *cluster.if_long(a_first_release_that_crashes_shows_why_and_takes_a_fix, a_run_has_a_terminal_and_takes_no_cut_input,
-                                          pull_and_up_release_a_tag_that_has_moved, lines_have_the_times_at_which_they_were_written))
+                                          only_a_pull_or_the_policy_deploys_a_tag_that_has_moved, lines_have_the_times_at_which_they_were_written))
         except SystemExit as end:
             return end.code
 

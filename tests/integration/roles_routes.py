@@ -137,6 +137,7 @@ POST /muster/turns =400
 POST /muster/folders =400
 POST /muster/projects =400
 POST /muster/projects/{id...} =400
+PATCH /muster/projects/{id...} =400
 GET /muster/tasks/{task}/file /muster/tasks/$task/file?path=copy
 POST /v2/apps <app
 PUT,PATCH /v2/apps /v2/apps?force=true <apps

@@ -6,7 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/applying/image_wishes.h"
+#include "apps/compose_service.h"
 #include "apps/secret_names.h"
+#include "containers/images/pins.h"
 #include "definitions/codec_body.h"
 #include "definitions/codec_definition.h"
 #include "definitions/codec_group.h"
@@ -25,6 +28,7 @@ struct mrt_batch_reader {
     char path[64]; /* of the element of `all` that is being read */
     size_t spent_bytes, app_count;
     struct mu_pairs wishes; /* for the pins of each app */
+    json_t *digests;        /* borrowed; NULL: the request has no such field */
     /* If that element is a group: */
     struct mrt_group_reader *in_group;
     struct mrt_group group;
@@ -374,6 +378,7 @@ static const json_t *read_envelope(struct mrt_batch_reader *r, const json_t *roo
     r->out->imagines_secrets = read_wishes(r, &at, root, "changedSecrets", PLUG_PIN_NEXT);
     (void)mrt_read_strings(&at, root, "keep", &r->out->kept); /* optional */
     (void)mrt_read_strings(&at, root, "again", &r->out->again);
+    r->digests = mrt_read_object(&at, root, "digests");
     mrt_unknown_find(&p, root,
                      &(struct mrt_subject){.kind = "requests", .is_flat = true});
     if (json_array_size(all) == 0) {
@@ -401,6 +406,35 @@ struct mrt_batch_reader *mrt_batch_begin(const struct mrt_body *b,
     return r;
 }
 
+/* The apps must be sorted. */
+static void add_image_wishes(const struct mrt_batch_reader *r)
+{
+    const char *id;
+    const json_t *value;
+    json_object_foreach (r->digests, id, value) {
+        const struct mrt_batch_app *a = mrt_batch_find(r->out, id);
+        const char *digest = json_string_value(value);
+        if (a != NULL && plug_is_compose_service(a->app) && a->app->image != NULL &&
+            strchr(a->app->image, '@') == NULL && plug_is_digest(digest)) {
+            mu_pairs_add(&a->app->secret_versions, PLUG_PINS_DIGEST, digest);
+        } else if (r->out->fault_count == 0) { /* an invalid app is not in the batch */
+            mu_auto_free char *below = plug_format("(%s)", id);
+            mrt_batch_add_fault(
+                r->out, "/digests", below,
+                "Each key must be the id of a Compose service in this request "
+                "whose image has no digest. Each value must be a sha256 digest.");
+        }
+    }
+    for (size_t i = 0; i < r->out->app_count; i++) {
+        struct mu_app *app = r->out->apps[i].app;
+        /* A CLI before 0.5.0 sends no digests. After its `pull`, it relies on the
+         * scheduler to resolve the tags of the services that change. */
+        if (plug_is_compose_service(app) && (r->digests == NULL || app->force_pull)) {
+            mu_pairs_add(&app->secret_versions, PLUG_PINS_FOLLOW_TAG, "");
+        }
+    }
+}
+
 bool mrt_batch_step(struct mrt_batch_reader *r)
 {
     if (r->in_group != NULL) {
@@ -422,6 +456,7 @@ bool mrt_batch_step(struct mrt_batch_reader *r)
     }
     sort_apps(r->out);
     merge_groups(r->out);
+    add_image_wishes(r);
     return false;
 }
 

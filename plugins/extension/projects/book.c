@@ -312,6 +312,7 @@ void prj_book_release(struct prj_book *b)
     MU_VEC_RELEASE(&b->releases);
     MU_VEC_RELEASE(&b->members);
     mu_pairs_release(&b->secrets);
+    mu_pairs_release(&b->pulled);
     free(b->intent.author);
     free(b->intent.commit);
     free(b->chore_author);

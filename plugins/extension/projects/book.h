@@ -81,6 +81,7 @@ struct prj_book {                        /* zeroed: empty */
     MU_VEC(struct prj_member) members;   /* by id */
     struct prj_intent intent;
     struct mu_pairs secrets; /* name -> the version that a Compose file has stored */
+    struct mu_pairs pulled;  /* see pulls.h */
     int64_t since_ms;        /* when the book was begun */
     int64_t seen_ms;         /* the newest version of any app */
     uint32_t last_number;

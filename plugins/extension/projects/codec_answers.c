@@ -8,9 +8,11 @@
 #include "apps/applying/folders.h"
 #include "codec_records.h"
 #include "definitions/changes/codec_differences.h"
+#include "definitions/changes/codec_digests.h"
 #include "definitions/changes/codec_shown.h"
 #include "kit/codec_routes.h"
 #include "kit/texts.h"
+#include "pulls.h"
 #include "removal.h"
 #include "rights/walls.h"
 #include "rollback.h"
@@ -85,8 +87,13 @@ static json_t *app_differences(struct answering *a,
     if (before == NULL || after == NULL || a->comparisons++ >= COMPARISONS_MAX) {
         return NULL;
     }
-    return differences(a, comparable_app(a, before, count_before),
-                       comparable_app(a, after, count));
+    json_t *x = comparable_app(a, before, count_before),
+           *y = comparable_app(a, after, count);
+    if (mrt_digest_changes(before, after)) {
+        mrt_digest_add(x, before);
+        mrt_digest_add(y, after);
+    }
+    return differences(a, x, y);
 }
 
 static json_t *
@@ -216,12 +223,14 @@ static json_t *edits_of(const struct prj_project *j,
 static json_t *app_value(const struct prj_project *j, const struct prj_app *app)
 {
     const struct prj_member *m = prj_book_member(&j->book, app->now->id);
-    return json_pack("{s:s, s:i, s:i, s:b, s:b, s:b, s:o*}", "id", m->id, "instances",
-                     app->now->holds_only ? 0 : (int)app->instances, "running",
-                     (int)app->running, "holder", app->now->holds_only, "stopped",
-                     m->is_stopped, "applied",
+    return json_pack("{s:s, s:i, s:i, s:b, s:b, s:b, s:o*, s:s*, s:s*}", "id", m->id,
+                     "instances", app->now->holds_only ? 0 : (int)app->instances,
+                     "running", (int)app->running, "holder", app->now->holds_only,
+                     "stopped", m->is_stopped, "applied",
                      m->applied_ms != 0 || prj_is_of_compose(app->now), "edited",
-                     edits_of(j, m, app->now));
+                     edits_of(j, m, app->now), "digest",
+                     app->now->pod == NULL ? plug_image_at(app->now, 0).digest : NULL,
+                     "pulled", prj_pulls_get(&j->book, app->now));
 }
 
 static void add_volume_values(void *arg, const void *row)

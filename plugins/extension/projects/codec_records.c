@@ -49,6 +49,7 @@ PLUG_SHAPE(INTENT, INTENT_FIELDS);
     F(RECORD_LIST, members, MEMBER)                                                      \
     F(RECORD, intent, INTENT)                                                            \
     F(MAP, secrets)                                                                      \
+    F(MAP, pulled)                                                                       \
     F(NUMBER, since)                                                                     \
     F(NUMBER, seen)                                                                      \
     F(NUMBER, last) F(FLAG, down) F(TEXT, chore) F(TEXT, choreAuthor) F(TEXT, problem)
@@ -232,6 +233,12 @@ static char *encode_book(const struct prj_book *b)
         json_object_set_new(secrets, b->secrets.v[i].key,
                             json_string(b->secrets.v[i].value));
     }
+    json_t *pulled = b->pulled.count > 0 ? json_object() : NULL;
+    for (size_t i = 0; i < b->pulled.count; i++) {
+        json_object_set_new(pulled, b->pulled.v[i].key,
+                            json_string(b->pulled.v[i].value));
+    }
+    plug_set(o, BOOK.pulled, pulled);
     plug_set(o, BOOK.releases, releases);
     plug_set(o, BOOK.members, members);
     plug_set(o, BOOK.secrets, secrets);
@@ -269,6 +276,11 @@ static bool decode_book(struct mu_slice text, struct prj_book *b)
     json_object_foreach (plug_get(o, BOOK.secrets), name, item) {
         mu_pairs_add(&b->secrets, name,
                      json_is_string(item) ? json_string_value(item) : "");
+    }
+    json_object_foreach (plug_get(o, BOOK.pulled), name, item) {
+        if (json_is_string(item)) {
+            mu_pairs_add(&b->pulled, name, json_string_value(item));
+        }
     }
     return json_is_object(o) && prj_book_is_sound(b);
 }

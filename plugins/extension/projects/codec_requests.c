@@ -6,11 +6,13 @@
 #include "apps/app_secrets.h"
 #include "codec_answers.h"
 #include "codec_records.h"
+#include "containers/images/pins.h"
 #include "definitions/app_id.h"
 #include "kit/codec_routes.h"
 #include "kit/texts.h"
 #include "notes.h"
 #include "operation.h"
+#include "pulls.h"
 #include "recorder.h"
 
 enum { LISTED_IDS_MAX = 10000, PROJECTS_AT_ONCE = 64, COMMIT_TEXT_MAX = 80 };
@@ -188,18 +190,19 @@ static int read_order(const struct mu_http_request *req,
     json_t *services = NULL;
     const char *action = "";
     json_int_t release = 0;
-    int is_dry = 0, forces = 0;
+    int is_dry = 0, forces = 0, keeps_images = 0;
     if (req->query[0] != '\0') {
         return mu_fail(err, MU_E_INVALID,
                        "This route has no parameters. Put them into the body.");
     }
     if (body == NULL ||
-        json_unpack_ex(body, &fault, JSON_STRICT, "{s:s, s?o, s?I, s?I, s?b, s?b}",
+        json_unpack_ex(body, &fault, JSON_STRICT, "{s:s, s?o, s?I, s?I, s?b, s?b, s?b}",
                        "action", &action, "services", &services, "release", &release,
-                       "expect", out_expected, "dryRun", &is_dry, "force", &forces) < 0) {
+                       "expect", out_expected, "dryRun", &is_dry, "force", &forces,
+                       "keepImages", &keeps_images) < 0) {
         return mu_fail(err, MU_E_INVALID,
                        "The body needs 'action', and may have 'services', 'release', "
-                       "'expect', 'dryRun' and 'force': %.100s",
+                       "'expect', 'keepImages', 'dryRun' and 'force': %.100s",
                        fault.text);
     }
     while (out->action < PRJ_ACTION_COUNT && strcmp(action, actions[out->action]) != 0) {
@@ -222,6 +225,10 @@ static int read_order(const struct mu_http_request *req,
         return mu_fail(err, MU_E_INVALID,
                        "'release' must be the number that a rollback goes back to.");
     }
+    if (keeps_images && out->action != PRJ_DO_RESTART) {
+        return mu_fail(err, MU_E_INVALID, "'keepImages' is only for a restart.");
+    }
+    out->keeps_images = keeps_images;
     out->release = (uint32_t)release;
     out->is_dry = is_dry;
     out->forces = forces;
@@ -257,6 +264,73 @@ static void on_project_action(void *arg,
         prj_operation_begin(p, j, x, &order);
     }
     mu_strings_release(&order.services);
+}
+
+/* ---- pulled images ---- */
+
+static bool read_pulled(const struct mu_http_request *req, struct mu_pairs *out)
+{
+    json_auto_t *body =
+        json_loadb(req->body, req->body_len, JSON_REJECT_DUPLICATES, NULL);
+    json_t *images, *digest;
+    const char *name;
+    if (req->query[0] != '\0' || json_unpack(body, "{s:o !}", "pulled", &images) < 0 ||
+        !json_is_object(images) || json_object_size(images) > PRJ_MEMBERS_MAX) {
+        return false;
+    }
+    json_object_foreach (images, name, digest) {
+        if (!plug_is_digest(json_string_value(digest))) {
+            return false;
+        }
+        mu_pairs_add(out, name, json_string_value(digest));
+    }
+    return true;
+}
+
+static void store_pulled(struct prj *p,
+                         struct mu_http_exchange *x,
+                         const struct mu_http_request *req,
+                         const struct mu_pairs *images)
+{
+    struct plug_viewer v;
+    plug_viewer_init(&v, p->host, p->from.core, req);
+    struct prj_project *j = open_project(p, x, &v, req->params[0], true);
+    if (j == NULL) {
+        return;
+    }
+    if (!prj_project_exists(j)) {
+        refuse_missing(p, x, j->id);
+        return;
+    }
+    struct mu_strings refused = {0};
+    json_auto_t *ids = json_array();
+    prj_pulls_record(p, j, &v, images, &refused);
+    prj_records_write(p, j, NULL);
+    for (size_t i = 0; i < refused.count; i++) {
+        json_array_append_new(ids, json_string(refused.v[i]));
+    }
+    mu_strings_release(&refused);
+    if (j->lacks_room) {
+        plug_refuse(p->host, x, 507,
+                    "The state store has no space for the pulled digests of %s.", j->id);
+        return;
+    }
+    plug_records_answer(&p->records, x, j->version, json_pack("{s:O}", "refused", ids));
+}
+
+static void
+on_pulled(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct prj *p = arg;
+    struct mu_pairs images = {0};
+    if (read_pulled(req, &images)) {
+        store_pulled(p, x, req, &images);
+    } else {
+        plug_refuse(p->host, x, 400,
+                    "The body needs 'pulled', which maps image names to sha256 digests. "
+                    "There are no other fields or parameters.");
+    }
+    mu_pairs_release(&images);
 }
 
 /* ---- the announcement of an apply ---- */
@@ -378,6 +452,8 @@ int prj_routes_add(struct prj *p, struct mu_error *err)
          on_show_project},
         {"POST", "/muster/projects/{id...}", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER,
          on_project_action},
+        {"PATCH", "/muster/projects/{id...}", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER,
+         on_pulled},
     };
     const struct plug_route_table table = {PLUG_ROWS(rows), .arg = p};
     return plug_routes_add(&p->routes, &table, err);

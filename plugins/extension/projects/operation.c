@@ -7,6 +7,7 @@
 
 #include <muster/notices.h>
 
+#include "apps/applying/image_wishes.h"
 #include "apps/applying/project_keys.h"
 #include "apps/secret_names.h"
 #include "base/sm.h"
@@ -227,6 +228,9 @@ static void submit_apps(struct prj_operation *o)
         .client_ip = ip,
         .uri = req->path,
         .principal = req->principal};
+    if (o->order.keeps_images) {
+        plug_restart_keep_images(&cmd);
+    }
     if (o->plan.apps.count > 0 || o->plan.removes_group) {
         submit_if_allowed(o, &cmd);
     }

@@ -20,6 +20,7 @@ struct prj_order {
     struct mu_strings services; /* empty: the whole project */
     uint32_t release;           /* to go back to; 0: the default */
     bool is_dry, forces;
+    bool keeps_images; /* a restart does not resolve the tags again */
 };
 
 enum prj_verb {

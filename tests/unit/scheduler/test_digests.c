@@ -2,6 +2,7 @@
  * w.digest is what the registry has under it. */
 #include "residents_kit.h"
 
+#include "apps/applying/image_wishes.h"
 #include "apps/applying/project_keys.h"
 #include "apps/secret_names.h"
 
@@ -462,6 +463,60 @@ static void the_copy_of_a_forgotten_version_keeps_its_digest(void **state)
     }
 }
 
+static struct mu_app *compose_service(enum kind kind, const char *build)
+{
+    struct mu_app *a = version(kind, build);
+    mu_pairs_add(&a->labels, "MUSTER_PORT_VARIABLES", "false");
+    return a;
+}
+
+static void a_compose_service_changes_its_image_only_on_request(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *build, *image, *wish, *runs;
+    } rows[] = {
+        {"2", "i:1", NULL, "i:1@" A},
+        {"1", "i:2", NULL, "i:2@" B},
+        {"1", "i:1", PLUG_PINS_DIGEST, "i:1@" C},
+        {"2", "i:1", PLUG_PINS_DIGEST, "i:1@" C},
+        {"1", "i:1", PLUG_PINS_FOLLOW_TAG, "i:1@" A},
+        {"2", "i:1", PLUG_PINS_FOLLOW_TAG, "i:1@" B},
+    };
+    for (enum kind kind = 0; kind < POD; kind++) {
+        for (size_t i = 0; i < COUNT_OF(rows); i++) {
+            struct world w;
+            open_with(&w, compose_service(kind, "1"));
+            struct mu_app *next = compose_service(kind, rows[i].build);
+            set_text(&next->image, rows[i].image);
+            if (rows[i].wish != NULL) {
+                mu_pairs_add(&next->secret_versions, rows[i].wish, C);
+            }
+            deploy(&w, next);
+            assert_all_run(&w, rows[i].runs, 2);
+            world_close(&w);
+        }
+    }
+}
+
+static void a_restart_keeps_the_image_on_request(void **state)
+{
+    (void)state;
+    struct world w;
+    const char *id = "/a";
+    struct mu_command_request c = {
+        .struct_size = sizeof(c), .type = MU_CMD_APP_RESTART, .ids = &id, .id_count = 1};
+    open_with(&w, compose_service(RESIDENT, "1"));
+    plug_restart_keep_images(&c);
+    (void)world_command(&w, &c);
+    world_advance(&w, 30000);
+    assert_int_equal(w.launched, 2);
+    assert_all_run(&w, "i:1@" A, 2);
+    restart(&w);
+    assert_all_run(&w, "i:1@" B, 2);
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -474,6 +529,8 @@ int main(void)
         cmocka_unit_test(an_agent_without_the_fetcher_is_asked_last),
         cmocka_unit_test(a_silent_registry_does_not_hold_a_release_for_long),
         cmocka_unit_test(the_copy_of_a_forgotten_version_keeps_its_digest),
+        cmocka_unit_test(a_compose_service_changes_its_image_only_on_request),
+        cmocka_unit_test(a_restart_keeps_the_image_on_request),
         cmocka_unit_test(only_releases_and_compose_get_digests),
         cmocka_unit_test(a_version_without_instances_needs_no_digest),
         cmocka_unit_test(adding_release_restarts_nothing_and_warns),

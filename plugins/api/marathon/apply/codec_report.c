@@ -8,6 +8,7 @@
 #include "apps/app_secrets.h"
 #include "apps/task_key.h"
 #include "definitions/changes/codec_differences.h"
+#include "definitions/changes/codec_digests.h"
 #include "definitions/changes/codec_shown.h"
 #include "definitions/json/members.h"
 #include "fields/instances.h"
@@ -36,6 +37,10 @@ static void write_changes(struct mrt_plan *p, const struct mrt_item *item)
                      : item->settled->pod == NULL ? mrt_comparable_create(blank)
                                                   : json_pack("{s:s}", "id", item->id);
     json_t *after = mrt_comparable_create(item->settled);
+    if (mrt_digest_changes(item->stored, item->settled)) {
+        mrt_digest_add(before, item->stored);
+        mrt_digest_add(after, item->settled);
+    }
     mrt_shown_write(&p->w, &p->shown, before, after, item->stored == NULL);
     json_decref(before);
     json_decref(after);
@@ -162,8 +167,9 @@ static void find_served(void *arg, const void *row)
     const struct mu_app *next =
         r->item->gains_only_defaults ? r->item->stored : r->item->settled;
     r->has_served =
-        r->has_served || (a->release == MU_RELEASE_SUCCEEDED && a->app->instances > 0 &&
-                          mu_app_same_config(a->app, next));
+        r->has_served ||
+        (a->release == MU_RELEASE_SUCCEEDED && a->app->instances > 0 &&
+         mu_app_same_config(a->app, next) && !mrt_digest_changes(a->app, next));
 }
 
 /* A forecast of the scheduler's releases/before.c: the jobs run before a new

@@ -9,6 +9,7 @@
 #include "apps/app_secrets.h"
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_differences.h"
+#include "definitions/changes/codec_digests.h"
 #include "definitions/changes/codec_shown.h"
 #include "definitions/own/codec_reach.h"
 #include "definitions/own/codec_starts.h"
@@ -222,6 +223,9 @@ static bool looks_the_same(const struct mu_app *a, const struct mu_app *b)
 {
     /* While no host matches, such an app looks suspended. */
     if (b->every_host && b->instances == 0) {
+        return false;
+    }
+    if (mrt_digest_changes(a, b)) {
         return false;
     }
     struct json_t *x = mrt_comparable_create(a), *y = mrt_comparable_create(b);

@@ -9,6 +9,7 @@
 #include <muster/json_writer.h>
 #include <muster/time.h>
 
+#include "apps/applying/image_wishes.h"
 #include "apps/secret_names.h"
 #include "definitions/codec_app.h"
 #include "definitions/codec_request.h"
@@ -445,6 +446,9 @@ static void submit_about_app(struct mrt_call *c, uint32_t type, bool force)
     const char *ids[] = {c->rq.id};
     struct mu_command_request cmd = {
         .type = type, .ids = ids, .id_count = 1, .force = force};
+    if (type == MU_CMD_APP_RESTART && mrt_query_flag(c->rq.http, "keepImages", false)) {
+        plug_restart_keep_images(&cmd);
+    }
     if (mrt_call_require_app(c)) {
         mrt_call_submit(c, &cmd, mrt_call_answer_result);
     }

@@ -8,6 +8,7 @@
 #include <muster/json_writer.h>
 #include <muster/time.h>
 
+#include "apps/applying/image_wishes.h"
 #include "definitions/app_id.h"
 #include "definitions/codec_request.h"
 #include "definitions/json/problems.h"
@@ -208,6 +209,9 @@ void mrt_pod_restart(struct mrt_call *c)
         .id_count = 1,
         .force = mrt_query_flag(c->rq.http, "force", false),
     };
+    if (mrt_query_flag(c->rq.http, "keepImages", false)) {
+        plug_restart_keep_images(&cmd);
+    }
     if (require_pod(c)) {
         mrt_call_submit(c, &cmd, mrt_call_answer_result);
     }

@@ -2,6 +2,7 @@
 #include "requests/task_users.h"
 
 #include "apps/app_ports.h"
+#include "apps/applying/image_wishes.h"
 #include "containers/docker_options.h"
 #include "definitions/changes/codec_differences.h"
 #include "kit/alloc.h"
@@ -46,6 +47,12 @@ static void on_stored_version(void *arg, const void *row)
     const struct mu_app *stored = ((const struct mu_app_row *)row)->app;
     if (s->is_found || !plug_same_text(stored->cmd, s->given->cmd) ||
         !plug_same_text(stored->image, s->given->image)) {
+        return;
+    }
+    /* Another digest is other code, just like another tag. */
+    const char *digest = mu_pairs_get(&s->given->secret_versions, PLUG_PINS_DIGEST);
+    if (digest != NULL &&
+        !plug_same_text(digest, mu_pairs_get(&stored->image_digests, ""))) {
         return;
     }
     struct mu_app *app = mu_app_clone(s->given);

@@ -7,6 +7,7 @@
 
 #include "containers/images/built.h"
 #include "containers/images/pins.h"
+#include "containers/images/repo_digests.h"
 #include "kit/alloc.h"
 #include "text.h"
 
@@ -141,16 +142,6 @@ int dkr_decode_image(const char *body,
     return take_image(root, out) ? 0 : mu_fail(err, MU_E_INVALID, "image without an id");
 }
 
-/* Engines differ in whether they name Docker Hub and its default owner. */
-static const char *without_hub(const char *name)
-{
-    static const char *const prefixes[] = {"index.docker.io/", "docker.io/", "library/"};
-    for (size_t i = 0; i < PLUG_COUNT_OF(prefixes); i++) {
-        name += dkr_starts_with(name, prefixes[i]) ? strlen(prefixes[i]) : 0;
-    }
-    return name;
-}
-
 void dkr_decode_digest(const char *body,
                        size_t len,
                        const char *ref,
@@ -160,16 +151,10 @@ void dkr_decode_digest(const char *body,
     const json_t *names = json_object_get(root, "RepoDigests");
     const char *digest =
         names == NULL ? text_of(json_object_get(root, "Descriptor"), "digest") : "";
-    const char *own = without_hub(ref), *colon = strrchr(own, ':');
-    size_t own_len = colon != NULL ? (size_t)(colon - own) : strlen(own);
-    /* The image may also be in other repositories, which may have other digests for it.
-     */
     for (size_t i = 0; i < json_array_size(names) && digest[0] == '\0'; i++) {
-        const char *name = json_string_value(json_array_get(names, i));
-        name = without_hub(name != NULL ? name : "");
-        if (strncmp(name, own, own_len) == 0 && name[own_len] == '@') {
-            digest = name + own_len + 1;
-        }
+        const char *own =
+            plug_repo_digest(json_string_value(json_array_get(names, i)), ref);
+        digest = own != NULL ? own : "";
     }
     (void)copy_id(out->s, plug_is_digest(digest) ? digest : "");
     out->may_be_local = dkr_equal(digest, text_of(root, "Id"));

@@ -62,7 +62,7 @@ export async function changeMembers(id: string, membersOf: (now: Definition) => 
 export const scaleApp = ({ id, containers }: Target, instances: number, force = false) =>
   containers === undefined ? change("PUT", `/v2/apps${inUrl(id)}`, { instances }, force) : change("PATCH", `/v2/pods${inUrl(id)}`, { scaling: { instances } }, force);
 export const restartApp = ({ id, containers }: Target, force = false) =>
-  change("POST", containers === undefined ? `/v2/apps${inUrl(id)}/restart` : `/v2/pods${inUrl(id)}::restart`, undefined, force);
+  change("POST", containers === undefined ? `/v2/apps${inUrl(id)}/restart?keepImages=true` : `/v2/pods${inUrl(id)}::restart?keepImages=true`, undefined, force);
 export const deleteApp = ({ id, containers }: Target, force = false) =>
   change("DELETE", `/v2/${containers === undefined ? "apps" : "pods"}${inUrl(id)}`, undefined, force);
 

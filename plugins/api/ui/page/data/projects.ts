@@ -18,5 +18,5 @@ export function planOrder(id: string, order: ProjectOrder, isForced: boolean): P
   return plan(isForced).catch((error: Error) => (error instanceof Failed && error.deployments.length > 0 ? plan(true) : Promise.reject(error)));
 }
 
-/* The leader refuses if the project has got another release since the plan. */
-export const giveOrder = (id: string, order: ProjectOrder, plan: ProjectPlan, force: boolean) => send<ProjectPlan>("POST", projectUrl(id), { ...order, force, expect: plan.newest || undefined }).finally(readAgain);
+/* The leader refuses if the project has got another release since the plan. A restart must not deploy a moved tag. */
+export const giveOrder = (id: string, order: ProjectOrder, plan: ProjectPlan, force: boolean) => send<ProjectPlan>("POST", projectUrl(id), { ...order, keepImages: order.action === "restart" || undefined, force, expect: plan.newest || undefined }).finally(readAgain);

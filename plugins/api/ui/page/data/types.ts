@@ -1478,6 +1478,8 @@ export interface ProjectApp {
   holder: boolean;
   stopped: boolean;
   applied: boolean; // it comes from a file
+  digest?: string; // of its image
+  pulled?: string; // the digest that the next `up` deploys
   edited?: string[]; // the members that differ from the last `apply`
 }
 
@@ -1516,6 +1518,7 @@ export interface ProjectOrder {
   services?: string[]; // such as `/shop/web`; not for `delete` and `rollback`
   release?: number; // the number to go back to
   expect?: number; // the number that the newest release must have
+  keepImages?: boolean; // a restart does not resolve the tags again
   dryRun?: boolean;
   force?: boolean;
 }

@@ -3,7 +3,9 @@
 
 #include <string.h>
 
+#include "apps/applying/image_wishes.h"
 #include "apps/applying/project_keys.h"
+#include "apps/compose_service.h"
 #include "apps/secret_names.h"
 #include "base/alloc.h"
 #include "base/parse.h"
@@ -13,11 +15,9 @@
 #include "machine/apps/apps.h"
 #include "machine/machine.h"
 
-/* Each service of a Compose file has this label, also one without `release`. */
 static bool wants_digests(const struct mu_app *app)
 {
-    return app->release.is_set ||
-           texts_equal(mu_pairs_get(&app->labels, "MUSTER_PORT_VARIABLES"), "false");
+    return app->release.is_set || plug_is_compose_service(app);
 }
 
 static bool has_only_tag(const struct plug_image *image)
@@ -94,11 +94,20 @@ static const struct mu_app *find_digest_model(const struct sched_app *a,
         const struct mu_app *wished = app_version(a, version_ms);
         return wished != NULL && has_same_images(wished, app) ? wished : NULL;
     }
-    if (app_same_task_by_tag(a->def, app)) {
-        return a->def;
+    /* As under Docker Compose, other settings do not affect the image. A newer image may
+     * convert the service's data, and no rollback undoes that. */
+    bool keeps_image =
+        plug_is_compose_service(app) &&
+        mu_pairs_get(&given->secret_versions, PLUG_PINS_FOLLOW_TAG) == NULL;
+    const struct mu_app *models[] = {a->def, digests_last_good(a)};
+    for (size_t i = 0; i < MU_COUNT_OF(models) && models[i] != NULL; i++) {
+        if (app_same_task_by_tag(models[i], app) ||
+            (keeps_image && wants_digests(models[i]) &&
+             has_same_images(models[i], app))) {
+            return models[i];
+        }
     }
-    const struct mu_app *good = digests_last_good(a);
-    return good != NULL && app_same_task_by_tag(good, app) ? good : NULL;
+    return NULL;
 }
 
 void digests_choose(const struct scheduler *s,
@@ -106,6 +115,15 @@ void digests_choose(const struct scheduler *s,
                     struct mu_app *app)
 {
     if (mu_pairs_get(&given->secret_versions, PLUG_PINS_OWN_DIGESTS) != NULL) {
+        return;
+    }
+    const char *digest = mu_pairs_get(&given->secret_versions, PLUG_PINS_DIGEST);
+    if (digest != NULL) {
+        digests_renew(s, app);
+        /* Otherwise this cluster cannot pin images, and the version has a warning. */
+        if (plug_images_are_pending(app)) {
+            mu_pairs_set(&app->image_digests, "", digest);
+        }
         return;
     }
     const struct sched_app *a = app_get(s, app->id);

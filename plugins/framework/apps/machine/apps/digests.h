@@ -11,8 +11,9 @@ struct scheduler;
 
 /* Replace the digests of `app`, which is the request `given` with everything else
  * settled. A rollback gets those of its version. A definition keeps the digests of the
- * current version, or of the way back, if it has the same tasks. Any other definition is
- * treated as in digests_renew(). */
+ * current version, or of the way back, if it has the same tasks. For a Compose service,
+ * the same image name is enough. Any other definition is treated as in digests_renew().
+ * apps/applying/image_wishes.h overrides these rules. */
 void digests_choose(const struct scheduler *s,
                     const struct mu_app *given,
                     struct mu_app *app);

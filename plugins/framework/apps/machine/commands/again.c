@@ -29,7 +29,7 @@ static bool replaces_instances(const struct scheduler_change *c)
            (changes_restart_ms(c) != 0 || !app_same_task(c->from, c->to));
 }
 
-/* Unlike a user's restart, this keeps the digests of the images. */
+/* This keeps the digests of the images. */
 static void renew_app(struct proposal *p, const struct mu_app *stored, bool restarts)
 {
     if (!proposal_has_app(p, stored->id)) {
