@@ -19,7 +19,7 @@ import termios
 import cluster
 from cluster import check, wait
 from differential_kit import PEER, one_host, prepare_host
-from registry import Registry, busybox, entry, save_image
+from registry import Registry, busybox, save_image
 
 DAILY = pathlib.Path(__file__).resolve().parents[1] / "daily"
 MUSTER = os.path.abspath(cluster.MUSTER)

@@ -10,7 +10,7 @@
 #include <muster/network.h>
 
 #include "apps/app_of_task.h"
-#include "base/hash.h"
+#include "base/hash.h" /* NOLINT(include): linked for containers/entrance.h too */
 #include "container.h"
 #include "kit/alloc.h"
 #include "kit/files.h"

@@ -15,7 +15,6 @@
 #include "base/vec.h"
 #include "domain/app/app.h"
 #include "domain/uuid.h"
-#include "kit/texts.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/digests.h"
 #include "machine/apps/pruning.h"
@@ -154,7 +153,7 @@ static void
 restart_app(const struct scheduler *s, struct proposal *p, const struct mu_app *old)
 {
     struct mu_app *app = mu_app_clone(old);
-    if (!plug_is_listed(&p->command->again, app->id)) { /* plug_restart_keep_images() */
+    if (p->command->again.count == 0) { /* see plug_restart_keep_images() */
         digests_renew(s, app);
     }
     app->version_ms = app->last_config_ms = p->deployment->version_ms;
