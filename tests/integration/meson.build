@@ -32,6 +32,7 @@ scripts = [
     ['compose_engine', 600, 'root docker zookeeper'],
     ['compose_mounts', 300, 'root docker'],
     ['compose_networks', 300, 'root docker'],
+    ['compose_identity', 1200, 'root docker long', {'release': 'afe6d770'}],
     ['compose_idle', 600, 'root docker'],
     ['compose_projects', 600, 'root docker zookeeper long', {'args': ['orders']}],
     ['compose_starts', 300, 'root docker'],
