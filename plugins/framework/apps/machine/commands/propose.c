@@ -153,7 +153,9 @@ static void
 restart_app(const struct scheduler *s, struct proposal *p, const struct mu_app *old)
 {
     struct mu_app *app = mu_app_clone(old);
-    digests_renew(s, app);
+    if (p->command->again.count == 0) { /* see plug_restart_keep_images() */
+        digests_renew(s, app);
+    }
     app->version_ms = app->last_config_ms = p->deployment->version_ms;
     proposal_add_change(p, app->id, old, app);
     p->deployment->changes[p->deployment->change_count - 1].restart = true;
