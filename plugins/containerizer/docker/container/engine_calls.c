@@ -111,6 +111,16 @@ static bool look_at_events(struct dkr_container *c, const struct dkr_inspect *in
     return true;
 }
 
+static void learn_from_inspect(struct dkr_container *c, const struct dkr_inspect *inspect)
+{
+    if (inspect->was_started) {
+        dkr_host_names_keep(c, inspect->host_name);
+    }
+    if (!inspect->is_running) {
+        dkr_logs_set_end(c->logs, inspect->finished_wall_ms);
+    }
+}
+
 static void on_reply(void *arg, const struct dkr_reply *reply)
 {
     struct dkr_container *c = arg;
@@ -162,11 +172,8 @@ static void on_reply(void *arg, const struct dkr_reply *reply)
                 .error = inspect.error,
                 .ip = inspect.ip};
             ev.found = &found;
-            if (found.is_ours && found.was_started) {
-                dkr_host_names_keep(c, inspect.host_name);
-            }
-            if (found.is_ours && !found.is_running) {
-                dkr_logs_set_end(c->logs, inspect.finished_wall_ms);
+            if (found.is_ours) {
+                learn_from_inspect(c, &inspect);
             }
         }
     }

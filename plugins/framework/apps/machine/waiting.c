@@ -221,7 +221,7 @@ static void put_watch(const struct sched_app *a, uint64_t now_ms, struct mu_buf 
     if (w->phase == MU_PHASE_AWAITS_PROMOTION) {
         (void)mu_buf_printf(out, ", until somebody runs 'muster deployment promote %s'",
                             a->id + 1);
-    } else if (w->phase == MU_PHASE_WATCHING && !w->wants_promotion) {
+    } else if (w->phase == MU_PHASE_WATCHING && !w->wants_promotion && a->def != NULL) {
         uint64_t end_ms = release_watch_end_ms(a->def, w);
         (void)mu_buf_printf(out, ", watched for another %" PRIu64 " s",
                             seconds_since(now_ms, end_ms + 999));
