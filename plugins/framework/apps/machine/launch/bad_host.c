@@ -97,13 +97,25 @@ const char *bad_host_get(const struct scheduler *s, const struct sched_app *a)
     return b != NULL && b->blame != BLAME_CONFIGURATION ? b->agent_id.s : NULL;
 }
 
-/* With persistent volumes, the instance's home decides. Without them, another host would
- * lack the data of a writable bind mount. */
+/* Another host would lack the data of a writable bind mount, or of a volume of Docker. A
+ * relative host path leads to a persistent volume, so there the instance's home decides.
+ */
+static bool has_data_on_host(const struct mu_app *def)
+{
+    for (size_t i = 0; i < def->volumes.count; i++) {
+        const struct mu_volume *v = &def->volumes.v[i];
+        if (v->host_path != NULL && v->host_path[0] == '/' && !v->read_only) {
+            return true;
+        }
+    }
+    const struct mu_app other_mounts = {.pod = def->pod, .parameters = def->parameters};
+    return plug_writes_to_host(&other_mounts);
+}
+
 static bool may_change_host(const struct mu_app *def)
 {
     return def->borrows.count == 0 && !def->every_host &&
-           plug_partner_name(&def->parameters) == NULL &&
-           (def->disk_count > 0 || !plug_writes_to_host(def));
+           plug_partner_name(&def->parameters) == NULL && !has_data_on_host(def);
 }
 
 bool bad_host_is_avoided(const struct scheduler *s,

@@ -9,6 +9,7 @@
 #include "machine/apps/apps.h"
 #include "machine/deployments/goals.h"
 #include "machine/machine.h"
+#include "machine/releases/release.h"
 #include "machine/tasks/tasks.h"
 
 static const char *const held_names[] = {"cpus", "mem", "disk", "gpus"};
@@ -192,9 +193,12 @@ static bool is_held_against(const struct scheduler *s,
     if (v->app == a || v->held_until_ms <= s->now.mono_ms) {
         return false;
     }
-    /* One deployment may move capacity between its apps, or swap their hosts. */
-    return a->deployment == NULL || a->deployment != v->app->deployment ||
-           !vacancies_exist(s, a);
+    if (a->deployment == NULL || a->deployment != v->app->deployment) {
+        return true;
+    }
+    /* One deployment may move capacity between its apps, or swap their hosts. And the
+     * replacement may be waiting for `a`. */
+    return !vacancies_exist(s, a) && !release_is_early(v->app);
 }
 
 static void
