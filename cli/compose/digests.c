@@ -111,8 +111,13 @@ static const char *choose_digest(const struct digest_choice *d, const struct cmp
     if (has_stored_name(d, a, image)) {
         return stored_digest(d, a, image);
     }
-    for (size_t i = 0; i < d->all->count && digest[0] == '\0'; i++) {
-        digest = stored_digest(d, &d->all->v[i], image);
+    for (size_t i = 0; i < d->all->count; i++) {
+        const char *other = stored_digest(d, &d->all->v[i], image);
+        if (digest[0] == '\0') {
+            digest = other;
+        } else if (other[0] != '\0' && strcmp(other, digest) != 0) {
+            return ""; /* digests do not tell which image is newer */
+        }
     }
     return digest;
 }

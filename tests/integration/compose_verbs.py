@@ -246,7 +246,8 @@ def only_a_pull_or_the_policy_deploys_a_tag_that_has_moved():
             first = p.ids()
             subprocess.run(["docker", "pull", "-q", push("second", Volumes={"/new": {}})], check=True, capture_output=True)
             p.change(worker={**web, "depends_on": {"migrate": {"condition": "service_completed_successfully"}}},
-                     migrate={"image": web["image"], "command": "sh -c 'echo migrated to $$WORD'"})
+                     migrate={"image": web["image"], "command": "sh -c 'echo migrated to $$WORD'", "x-muster": {"rerun": False}})
+            check("sha256:" in p("up", "--dry-run").stdout, "the plan shows the digest that the new service inherits")
             apply()
             check(p.ids("web") == first, "the pull of another project changes neither the image nor its volumes")
             runs("first", "a new service gets the project's image", "worker")

@@ -6,6 +6,7 @@
 #include <muster/json_writer.h>
 
 #include "apps/app_secrets.h"
+#include "apps/compose_service.h"
 #include "apps/task_key.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_digests.h"
@@ -14,6 +15,7 @@
 #include "fields/instances.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
+#include "kit/texts.h"
 
 enum { TASKS_AT_ONCE = 64 };
 
@@ -39,6 +41,12 @@ static void write_changes(struct mrt_plan *p, const struct mrt_item *item)
     json_t *after = mrt_comparable_create(item->settled);
     if (mrt_digest_changes(item->stored, item->settled)) {
         mrt_digest_add(before, item->stored);
+        mrt_digest_add(after, item->settled);
+    } else if (plug_is_compose_service(item->settled) &&
+               (item->stored == NULL ||
+                !plug_same_text(item->stored->image, item->settled->image))) {
+        /* A new name that has a digest already does not get the newest image of its tag.
+         */
         mrt_digest_add(after, item->settled);
     }
     mrt_shown_write(&p->w, &p->shown, before, after, item->stored == NULL);

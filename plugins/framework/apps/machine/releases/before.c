@@ -1,6 +1,8 @@
 /* See before.h. */
 #include "machine/releases/before.h"
 
+#include "apps/compose_service.h"
+#include "containers/images/pins.h"
 #include "domain/app/app.h"
 #include "machine/apps/apps.h"
 #include "machine/apps/known_good.h"
@@ -18,6 +20,16 @@ static bool can_owe(const struct mu_app *def)
     return def != NULL && def->jobs_before.count + def->depends_on_count > 0;
 }
 
+/* A pulled image is new code under the same tag. A restart has no digest yet. */
+static bool runs_same_code(const struct mu_app *version, const struct mu_app *to)
+{
+    if (plug_is_compose_service(to) && !plug_images_are_pending(to) &&
+        !plug_images_are_pending(version)) {
+        return app_same_task(version, to);
+    }
+    return app_same_task_by_tag(version, to);
+}
+
 /* The current configuration keeps its debt, or its freedom from it. A return to an older
  * one is a rollback if that one has served, or if the change undoes a deployment. */
 static bool would_owe(const struct sched_app *a, const struct mu_app *to, bool is_undo)
@@ -26,7 +38,7 @@ static bool would_owe(const struct sched_app *a, const struct mu_app *to, bool i
         return !is_undo;
     }
     for (size_t i = a->versions.count; i-- > 0;) {
-        if (!app_same_task_by_tag(a->versions.v[i], to)) {
+        if (!runs_same_code(a->versions.v[i], to)) {
             continue;
         }
         if (is_undo || i + 1 == a->versions.count) {
