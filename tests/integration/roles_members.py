@@ -186,7 +186,7 @@ app.backup: to schedule timezone method cmd path maxPauseSeconds followsRole kee
 app.backup.keep: last hourly daily weekly monthly yearly
 app.backup.verify: schedule cmd timeLimitSeconds
 app.borrows: containerPath volume
-app.release: canary promote watchSeconds deadlineSeconds onFailure traffic
+app.release: canary promote watchSeconds deadlineSeconds onFailure overData traffic
 app.release.traffic: action minRequests slowMs
 app.expose: port as path protocol https stripPath timeoutSeconds allowFrom proxyProtocol roleCheck
 app.expose.roleCheck: path port
