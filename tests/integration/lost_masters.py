@@ -42,7 +42,13 @@ class Site:
         return {name: self.pids(name) for name in counts}
 
     def logs(self):
-        return sorted(p.read_text() for p in paths(self.c.dir, "agent/volumes/roles/*/*/log"))
+        texts = []
+        for path in paths(self.c.dir, "agent/volumes/roles/*/*/log"):
+            try:
+                texts.append(path.read_text())
+            except FileNotFoundError:
+                pass  # the agent has removed the volume since the listing
+        return sorted(texts)
 
     def orphans(self):
         status, _, answer = self.c.ask("GET", "/muster/orphans")
