@@ -517,6 +517,7 @@ static void a_migration_stays_when_another_service_fails(void **state)
     mu_auto_free char *task = mu_xstrdup(task_with(w, "v2"));
     pass(13);
     assert_non_null(task_with(w, "b1")); /* before the rollback is decided */
+    assert_has(view_deployment(w).waiting_for, "/a: the release has failed");
     pass(45);
     assert_story(w, "/b", "b1 succeeded, b2 failed, b1 succeeded");
     assert_has(story_of(w, "/b").reason, "/a keeps its new image");

@@ -30,6 +30,7 @@
 #include "machine/launch/spread.h"
 #include "machine/machine.h"
 #include "machine/orphans/wait.h"
+#include "machine/releases/migration.h"
 #include "machine/releases/runs.h"
 #include "machine/states.h"
 #include "machine/store/commits.h"
@@ -560,12 +561,36 @@ static const struct sched_app *first_awaited_app(const struct scheduler *s,
     return id != NULL ? app_get(s, id) : NULL;
 }
 
+/* The id of an app that holds up the rollback of d, or NULL. */
+static const char *find_undecided_app(const struct scheduler *s,
+                                      const struct deployment *d)
+{
+    for (size_t i = 0; d->release.halt == HALT_FAILING && i < d->change_count; i++) {
+        const struct scheduler_change *c = &d->changes[i];
+        if (d->states[i].may_migrate &&
+            migration_since(app_get(s, c->app_id), release_old_version(c)).state ==
+                MIGRATION_UNDECIDED) {
+            return c->app_id;
+        }
+    }
+    return NULL;
+}
+
 void waiting_put_deployment(const struct scheduler *s,
                             const struct deployment *d,
                             uint64_t now_ms,
                             struct mu_buf *out,
                             struct mu_deployment_row *row)
 {
+    const char *undecided = find_undecided_app(s, d);
+    if (undecided != NULL) {
+        row->awaited_app = undecided;
+        (void)mu_buf_printf(out,
+                            "%s: the release has failed, and this service is rolled back "
+                            "only if its new instances exit within %u s",
+                            undecided, MIGRATION_QUICK_EXIT_MS / 1000);
+        return;
+    }
     if (d->state == DEPLOYMENT_ENDING || d->trim == TRIM_STORING || d->current == 0 ||
         d->release.halt == HALT_FAILING) {
         (void)mu_buf_puts(out, "the registry");
