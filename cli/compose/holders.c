@@ -529,7 +529,15 @@ static json_t *begin_lender(struct cmp_apps *all, const char *id)
     (void)json_object_set(app, "cpus", json_object_get(stored, "cpus"));
     (void)json_object_set(app, "mem", json_object_get(stored, "mem"));
     cmp_json_set(app, "portDefinitions", json_array());
-    if (json_object_get(json_object_get(stored, "labels"), CMP_LABEL_HOLDER) == NULL) {
+    bool retires_now =
+        json_object_get(json_object_get(stored, "labels"), CMP_LABEL_HOLDER) == NULL;
+    /* The default is the host's network, which only an admin may use. If a CLI before
+     * 0.5.0 has stored that, a leader of that version lets no deployer change it. */
+    if (retires_now || json_object_get(all->stored, "lacksOverData") == NULL ||
+        cli_find(json_object_get(stored, "networks"), "mode", "host") == NULL) {
+        cmp_json_set(app, "networks", json_pack("[{ss}]", "mode", "none"));
+    }
+    if (retires_now) {
         cmp_note(all, json_sprintf("%s has left the file. It stops, and stays with 0 "
                                    "instances, because other services use its volumes.",
                                    id));

@@ -7,9 +7,10 @@
 #ifndef MU_CLI_COMPOSE_HOLDERS_H
 #define MU_CLI_COMPOSE_HOLDERS_H
 
+#include "apps/applying/owners.h"
 #include "cli/compose/apps.h"
 
-#define CMP_LABEL_HOLDER "MUSTER_COMPOSE_HOLDER"
+#define CMP_LABEL_HOLDER PLUG_LABEL_HOLDER
 
 /* Whether the service's replicas must be on different hosts. */
 bool cmp_must_spread(const struct cmp_app *a);

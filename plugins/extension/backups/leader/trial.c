@@ -4,6 +4,7 @@
 #include <muster/jobs.h>
 
 #include "apps/app_borrows.h"
+#include "apps/applying/owners.h"
 #include "apps/local_volume.h"
 #include "apps/task_files.h"
 #include "kit/alloc.h"
@@ -171,10 +172,11 @@ struct bk_trial *bk_trial_begin(struct bk_env *env,
         return NULL;
     }
     struct borrower_search s = {.lender = order->app->id};
-    if (order->app->holds_only) {
+    bool only_lends = order->app->holds_only || plug_is_retired_owner(order->app);
+    if (only_lends) {
         (void)env->core->query(env->core, MU_Q_APPS, NULL, note_first_borrower, &s);
     }
-    const struct mu_app *user = order->app->holds_only ? s.first : order->app;
+    const struct mu_app *user = only_lends ? s.first : order->app;
     mu_auto_free struct bk_trial *t = PLUG_NEW(struct bk_trial);
     *t = (struct bk_trial){.jobs = jobs, .cb = cb, .arg = arg};
     const struct mu_once_order run = {

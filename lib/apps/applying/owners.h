@@ -1,0 +1,20 @@
+/* The apps of a Compose project that exist only to own volumes.
+ *
+ * A holder has `holdsOnly`. A retired owner is the app of a service that has left the
+ * file. It stays an ordinary app with 0 instances, because a rollback must be able to
+ * make it a service again, and `holdsOnly` of an app cannot change. Pure. */
+#ifndef PLUG_APPLYING_OWNERS_H
+#define PLUG_APPLYING_OWNERS_H
+
+#include <muster/app.h>
+
+/* Holders and retired owners have this label. */
+#define PLUG_LABEL_HOLDER "MUSTER_COMPOSE_HOLDER"
+
+static inline bool plug_is_retired_owner(const struct mu_app *app)
+{
+    return !app->holds_only && app->instances == 0 && !app->every_host &&
+           app->disk_count > 0 && mu_pairs_get(&app->labels, PLUG_LABEL_HOLDER) != NULL;
+}
+
+#endif
