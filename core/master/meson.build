@@ -41,7 +41,6 @@ master_sources = files(
     'machine/offers/allocator/allocator.c',
     'machine/offers/allocator/choose.c',
     'machine/offers/allocator/filters.c',
-    'machine/offers/allocator/quantities.c',
     'machine/offers/allocator/quota.c',
     'machine/offers/allocator/ranking.c',
     'machine/offers/allocator/role_sums.c',

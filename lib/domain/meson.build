@@ -23,6 +23,7 @@ domain_sources = files(
     'operator/rows.c',
     'operator/samples.c',
     'pattern.c',
+    'quantities.c',
     'reservation.c',
     'resource_forms.c',
     'resource_value.c',

@@ -1,9 +1,9 @@
 /* See invariants.h. */
 #include "lib/invariants.h"
 
+#include "domain/quantities.h"
 #include "lib/quantities_equal.h"
 #include "master/machine/offers/allocator/allocator.h"
-#include "master/machine/offers/allocator/quantities.h"
 #include "master/machine/offers/allocator/roles.h"
 #include "master/machine/offers/allocator/seats.h"
 

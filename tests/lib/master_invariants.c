@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/sm.h"
+#include "domain/quantities.h"
 #include "domain/resource_forms.h"
 #include "lib/quantities_equal.h"
 #include "master/machine/agents/agents.h"
@@ -12,7 +13,6 @@
 #include "master/machine/master.h"
 #include "master/machine/offers/agent_resources.h"
 #include "master/machine/offers/allocator/allocator.h"
-#include "master/machine/offers/allocator/quantities.h"
 #include "master/machine/orders/quotas.h"
 #include "master/machine/structs.h"
 #include "master/machine/tasks/descriptions.h"

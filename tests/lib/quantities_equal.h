@@ -2,7 +2,7 @@
 #ifndef MU_TESTS_LIB_QUANTITIES_EQUAL_H
 #define MU_TESTS_LIB_QUANTITIES_EQUAL_H
 
-#include "master/machine/offers/allocator/quantities.h"
+#include "domain/quantities.h"
 
 static inline bool quantities_equal(const struct quantities *a,
                                     const struct quantities *b)

@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "domain/quantities.h"
 #include "master/machine/agents/agents.h"
 #include "master/machine/framework_metrics.h"
 #include "master/machine/master.h"
-#include "master/machine/offers/allocator/quantities.h"
 #include "master/machine/offers/allocator/roles.h"
 #include "master/machine/structs.h"
 

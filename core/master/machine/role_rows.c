@@ -6,9 +6,9 @@
 
 #include "base/check.h"
 #include "base/vec.h"
+#include "domain/quantities.h"
 #include "domain/resource_forms.h"
 #include "master/machine/offers/allocator/allocator.h"
-#include "master/machine/offers/allocator/quantities.h"
 #include "master/machine/offers/allocator/quota.h"
 #include "master/machine/offers/allocator/role_sums.h"
 

@@ -5,10 +5,10 @@
 
 #include "base/check.h"
 #include "base/vec.h"
+#include "domain/quantities.h"
 #include "domain/reservation.h"
 #include "domain/resource_forms.h"
 #include "master/machine/offers/allocator/allocator.h"
-#include "master/machine/offers/allocator/quantities.h"
 #include "master/machine/offers/offers.h"
 #include "master/machine/structs.h"
 #include "master/machine/tasks/descriptions.h"

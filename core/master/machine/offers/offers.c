@@ -8,10 +8,10 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/vec.h"
+#include "domain/quantities.h"
 #include "domain/resource_forms.h"
 #include "master/machine/effects.h"
 #include "master/machine/offers/allocator/allocator.h"
-#include "master/machine/offers/allocator/quantities.h"
 #include "master/machine/structs.h"
 #include "master/machine/timers.h"
 

@@ -13,10 +13,10 @@
 
 #include "base/check.h"
 #include "base/vec.h"
+#include "domain/quantities.h"
 #include "domain/resource_forms.h"
 #include "master/machine/offers/allocator/choose.h"
 #include "master/machine/offers/allocator/filters.h"
-#include "master/machine/offers/allocator/quantities.h"
 #include "master/machine/offers/allocator/quota.h"
 #include "master/machine/offers/allocator/roles.h"
 #include "master/machine/offers/allocator/seats.h"

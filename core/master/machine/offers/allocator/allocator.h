@@ -25,7 +25,7 @@
 
 #include "base/heap.h"
 #include "base/list.h"
-#include "master/machine/offers/allocator/quantities.h"
+#include "domain/quantities.h"
 #include "master/machine/offers/allocator/quota.h"
 
 struct alloc_role;

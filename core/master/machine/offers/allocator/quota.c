@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "base/vec.h"
-#include "master/machine/offers/allocator/quantities.h"
+#include "domain/quantities.h"
 
 /* Larger guarantees are cut to this value, so that their sum never overflows. */
 #define GUARANTEE_MAX (INT64_MAX / 65536)

@@ -11,7 +11,7 @@
 
 #include <muster/resources.h>
 
-#include "master/machine/offers/allocator/quantities.h"
+#include "domain/quantities.h"
 
 /* The sums for all quotas of a cluster. */
 struct alloc_quotas {

@@ -6,9 +6,9 @@
 
 #include "base/alloc.h"
 #include "base/vec.h"
+#include "domain/quantities.h"
 #include "domain/reservation.h"
 #include "master/machine/offers/allocator/allocator.h"
-#include "master/machine/offers/allocator/quantities.h"
 #include "master/machine/offers/allocator/roles.h"
 #include "master/machine/offers/allocator/seats.h"
 

@@ -18,8 +18,8 @@
 #define MU_MASTER_MACHINE_OFFERS_ALLOCATOR_ROLE_SUMS_H
 
 #include "base/map.h"
+#include "domain/quantities.h"
 #include "master/machine/offers/allocator/allocator.h"
-#include "master/machine/offers/allocator/quantities.h"
 #include "master/machine/offers/allocator/quota.h"
 
 struct role_sum {

@@ -7,8 +7,8 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/vec.h"
+#include "domain/quantities.h"
 #include "master/machine/offers/allocator/allocator.h"
-#include "master/machine/offers/allocator/quantities.h"
 #include "master/machine/offers/allocator/ranking.h"
 #include "master/machine/offers/allocator/roles.h"
 

@@ -1,5 +1,5 @@
 /* See quantities.h. */
-#include "master/machine/offers/allocator/quantities.h"
+#include "domain/quantities.h"
 
 #include <stdlib.h>
 #include <string.h>

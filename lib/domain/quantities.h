@@ -6,8 +6,8 @@
  * the table, the missing values are 0. Resources of all roles are added together. Ranges
  * and sets are left out, because they cannot be added over several agents.
  */
-#ifndef MU_MASTER_MACHINE_OFFERS_ALLOCATOR_QUANTITIES_H
-#define MU_MASTER_MACHINE_OFFERS_ALLOCATOR_QUANTITIES_H
+#ifndef MU_DOMAIN_QUANTITIES_H
+#define MU_DOMAIN_QUANTITIES_H
 
 #include <muster/resources.h>
 
