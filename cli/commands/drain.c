@@ -581,3 +581,53 @@ int cli_node_undrain(struct cli_session *s)
     json_decref(node);
     return status;
 }
+
+/* Returns NULL after it has printed an error. */
+static json_t *find_refused_host(struct cli_session *s, const json_t *clones)
+{
+    const char *word = s->args.words.v[0];
+    size_t i;
+    json_t *row, *found = NULL;
+    json_array_foreach (clones, i, row) {
+        if (!cli_is(row, "hostname", word) && !cli_is(row, "id", word)) {
+            continue;
+        }
+        if (found != NULL) {
+            cli_error(
+                s, "Several refused hosts are called '%s'. Name the agent id %s or %s.",
+                word, cli_text(found, "id"), cli_text(row, "id"));
+            return NULL;
+        }
+        found = row;
+    }
+    if (found == NULL) {
+        cli_error(s, "No host '%s' waits for a confirmation.", word);
+        cli_hint(s, "Start its agent. 'muster status' names the hosts that are refused.");
+    }
+    return found;
+}
+
+int cli_node_confirm(struct cli_session *s)
+{
+    json_auto_t *nodes = NULL;
+    int status = cli_get(s, "/muster/nodes", &nodes);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    json_t *host = find_refused_host(s, json_object_get(nodes, "clones"));
+    if (host == NULL) {
+        return CLI_NOT_FOUND;
+    }
+    status =
+        operate(s, json_pack("{s:s, s:{s:{s:s}, s:{s:s, s:s}}}", "type",
+                             "REACTIVATE_AGENT", "reactivate_agent", "agent_id", "value",
+                             cli_text(host, "id"), "machine", "hostname",
+                             cli_text(host, "hostname"), "ip", cli_text(host, "ip")));
+    if (status == CLI_DONE && s->wants_json) {
+        cli_print_json(s, json_incref(host));
+    } else if (status == CLI_DONE) {
+        cli_say(s, "%s may take the place of %s. 'muster node list' shows when it has.",
+                cli_text(host, "hostname"), cli_text(host, "original"));
+    }
+    return status;
+}

@@ -1,4 +1,4 @@
-/* `muster node drain`, `muster node undrain` and `muster node remove`. */
+/* `muster node drain`, `undrain`, `remove` and `confirm`. */
 #ifndef MU_CLI_DRAIN_H
 #define MU_CLI_DRAIN_H
 
@@ -21,5 +21,6 @@ int cli_node_mark_gone(struct cli_session *s, const char *id);
 int cli_node_drain(struct cli_session *s);
 int cli_node_undrain(struct cli_session *s);
 int cli_node_remove(struct cli_session *s);
+int cli_node_confirm(struct cli_session *s);
 
 #endif

@@ -81,6 +81,17 @@ const struct cli_command cli_area_hosts[] = {
      .most = 1,
      .first = CLI_NODE,
      .run = cli_node_undrain},
+    {.name = "node confirm",
+     .arguments = "HOST",
+     .summary = "accept a host whose name and address have changed",
+     .text =
+         "The leader refuses such a host if it has volumes, because it may be a clone "
+         "with old data. HOST is the new name. Make sure that no other host runs with "
+         "the old one. The services then start with the data on HOST.",
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .run = cli_node_confirm},
     {.name = "node remove",
      .arguments = "HOST",
      .summary = "remove a dead host from the cluster",

@@ -41,6 +41,16 @@ convert_all(struct mu_resources *dst, const struct mu_resources *src, convert_ro
     *dst = out;
 }
 
+bool resources_have_volumes(const struct mu_resources *r)
+{
+    for (size_t i = 0; i < r->count; i++) {
+        if (reservation_is_volume(r->v[i].role)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool resources_have_details(const struct mu_resources *r)
 {
     for (size_t i = 0; i < r->count; i++) {

@@ -10,6 +10,7 @@
 #include "domain/operation.h"
 
 bool resources_have_details(const struct mu_resources *r);
+bool resources_have_volumes(const struct mu_resources *r);
 /* Copy src to dst without the details, so that each role has one sum per resource. Users
  * and plugins see this form. The old content of dst is freed. */
 void resources_plain(struct mu_resources *dst, const struct mu_resources *src);

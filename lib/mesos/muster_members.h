@@ -16,6 +16,7 @@
  * - DrainAgent.deadline: after this time, the master kills the tasks that are left.
  * - DrainAgent.lease: the drain is not stored, and ends by itself after this time.
  * - ReactivateAgent.force: reactivate the agent even while it is still being drained.
+ * - ReactivateAgent.machine: only confirm that this refused host is the agent.
  *
  * Any thread may call these functions. */
 #ifndef MU_MESOS_MUSTER_MEMBERS_H

@@ -130,6 +130,10 @@ struct master_agent {
     char *trouble; /* the agent's reason for taking no tasks; NULL: it takes tasks */
     /* Identifies the process that registered last. Empty for agents of older versions. */
     struct mu_uuid process;
+    struct { /* the latest refused host with this agent's id: agents/clones.h */
+        char *hostname, *ip;
+        uint64_t link, until_ms;
+    } clone;
     bool is_doubted;     /* another process has its address: addresses.h */
     bool shares_address; /* another live agent has the same address */
     bool gone_asked;     /* mark it gone when the registry has answered */

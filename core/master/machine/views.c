@@ -11,6 +11,7 @@
 #include "domain/quantities.h"
 #include "domain/resource_forms.h"
 #include "master/machine/agents/agents.h"
+#include "master/machine/agents/clones.h"
 #include "master/machine/agents/failover_progress.h"
 #include "master/machine/frameworks/former.h"
 #include "master/machine/frameworks/frameworks.h"
@@ -23,6 +24,7 @@
 #include "master/machine/task_rows.h"
 #include "master/machine/tasks/descriptions.h"
 #include "master/machine/tasks/watchers.h"
+#include "views/clone_view.h"
 
 /* ---- what a drain waits for ---- */
 
@@ -301,6 +303,23 @@ static int agent_row(const struct sink *s, struct master_agent *a)
     return 1;
 }
 
+static int clone_row(const struct sink *s, struct master_agent *a)
+{
+    if (!master_clone_is_waiting(s->m, a)) {
+        return 0;
+    }
+    const struct plug_clone_row row = {
+        .agent_id = a->info.id.s,
+        .hostname = a->clone.hostname,
+        .ip = a->clone.ip,
+        .original_hostname = a->info.hostname,
+        .original_ip = a->info.ip != NULL ? a->info.ip : "",
+        .is_original_connected = a->state == AGENT_ACTIVE,
+    };
+    s->cb(s->arg, &row);
+    return 1;
+}
+
 uint64_t
 master_agent_link(const struct master *m, const char *agent_id, uint32_t *out_abilities)
 {
@@ -507,6 +526,8 @@ int master_query(
     case MU_Q_AGENTS:
     case MU_Q_UNREACHABLE_AGENTS:
         return leading ? each_agent(&s, key, agent_row) : 0;
+    case PLUG_Q_CLONES:
+        return leading ? each_agent(&s, key, clone_row) : 0;
     case MU_Q_FRAMEWORKS:
         return leading ? each_framework(&s, key, framework_row) : 0;
     case MU_Q_TASKS:

@@ -26,11 +26,12 @@ enum mu_order_type {
     /* agent_id, grace, deadline, mark_gone, or a lease: end the tasks of the agent, and
      * give it no new tasks */
     MU_ORDER_DRAIN,
-    MU_ORDER_DEACTIVATE, /* agent_id: give the agent no more tasks */
-    MU_ORDER_REACTIVATE, /* agent_id: undo DRAIN and DEACTIVATE */
-    MU_ORDER_SCHEDULE,   /* maintenance.windows: they replace the whole schedule */
-    MU_ORDER_TAKE_DOWN,  /* machines: their maintenance begins */
-    MU_ORDER_BRING_UP,   /* machines: their maintenance is over */
+    MU_ORDER_DEACTIVATE,   /* agent_id: give the agent no more tasks */
+    MU_ORDER_REACTIVATE,   /* agent_id: undo DRAIN and DEACTIVATE */
+    MU_ORDER_SCHEDULE,     /* maintenance.windows: they replace the whole schedule */
+    MU_ORDER_TAKE_DOWN,    /* machines: their maintenance begins */
+    MU_ORDER_BRING_UP,     /* machines: their maintenance is over */
+    MU_ORDER_CONFIRM_HOST, /* agent_id, machines[0]: that refused host is the agent */
 };
 
 struct mu_order {

@@ -269,6 +269,20 @@ static int read_machines(Mesos__V1__MachineID *const *v,
     return check_count(count, "machines", err);
 }
 
+static int read_reactivation(const Mesos__V1__Master__Call__ReactivateAgent *m,
+                             struct mu_order *out,
+                             struct mu_error *err)
+{
+    COPY_ID(out->agent_id, m->agent_id->value);
+    if (m->machine != NULL) {
+        out->type = MU_ORDER_CONFIRM_HOST;
+        return read_machines(&m->machine, 1, &out->machines, err);
+    }
+    out->type = MU_ORDER_REACTIVATE;
+    out->force = m->force != 0;
+    return 0;
+}
+
 static int read_window(const Mesos__V1__Maintenance__Window *m,
                        struct maintenance *out,
                        struct mu_error *err)
@@ -407,10 +421,7 @@ read_call(const Mesos__V1__Master__Call *c, struct mu_order *out, struct mu_erro
         COPY_ID(out->agent_id, c->deactivate_agent->agent_id->value);
         return 0;
     case TYPE(REACTIVATE_AGENT):
-        out->type = MU_ORDER_REACTIVATE;
-        COPY_ID(out->agent_id, c->reactivate_agent->agent_id->value);
-        out->force = c->reactivate_agent->force != 0;
-        return 0;
+        return read_reactivation(c->reactivate_agent, out, err);
     default:
         return mu_fail(err, MU_E_UNSUPPORTED, "This version does not know the call");
     }

@@ -131,6 +131,8 @@ void master_agent_destroy(struct master *m, struct master_agent *a)
     mu_msg_release(&a->waiting);
     mu_agent_info_release(&a->info);
     free(a->trouble);
+    free(a->clone.hostname);
+    free(a->clone.ip);
     free(a);
 }
 

@@ -10,6 +10,7 @@
 #include "base/sm.h"
 #include "master/machine/agents/addresses.h"
 #include "master/machine/agents/agents.h"
+#include "master/machine/agents/clones.h"
 #include "master/machine/agents/drain.h"
 #include "master/machine/agents/failover_progress.h"
 #include "master/machine/agents/leaving.h"
@@ -403,18 +404,6 @@ static void reconnect(struct master *m,
         master_send(m, link, &reply);
         return;
     }
-    /* A host that has lost its address cannot close its link, so its silence must do. */
-    bool has_moved = a->silence.kind == MU_SILENCE_NO_ANSWER &&
-                     same_text(a->info.hostname, msg->agent->hostname);
-    /* Two hosts use one agent id, probably because a work_dir was copied. */
-    if (a->state == AGENT_ACTIVE && !same_host(&a->info, msg->agent) && !has_moved) {
-        master_log(m, MU_WARN,
-                   "two hosts use the same agent id, so the second one is refused. Was a "
-                   "work_dir copied?: agent=%s host=%s other_host=%s",
-                   a->info.id.s, a->info.hostname, msg->agent->hostname);
-        refuse(m, link, "Agent attempted to reregister with different IP / hostname");
-        return;
-    }
     /* The tasks that the agent reports may use resources that are offered. */
     master_agent_rescind_offers(m, a);
     master_link_bind(m, &a->peer, link, NULL);
@@ -488,6 +477,23 @@ static void on_return(struct master *m,
     }
 }
 
+/* Return why the host of `info` may not be agent a, or NULL. */
+static const char *find_host_conflict(const struct master_agent *a,
+                                      const struct mu_agent_info *info)
+{
+    if (master_clone_is_suspected(a, info)) {
+        return "this host has a new name and a new address, so its volumes may be a copy "
+               "of another host's. 'muster status' says how to go on";
+    }
+    /* A host that has lost its address cannot close its link, so its silence must do. */
+    bool has_moved = a->silence.kind == MU_SILENCE_NO_ANSWER &&
+                     same_text(a->info.hostname, info->hostname);
+    if (a->state == AGENT_ACTIVE && !same_host(&a->info, info) && !has_moved) {
+        return "Agent attempted to reregister with different IP / hostname";
+    }
+    return NULL;
+}
+
 void master_on_reregister(struct master *m, uint64_t link, const struct mu_msg *msg)
 {
     if (!is_complete(msg) || MU_ID_EMPTY(msg->agent->id)) {
@@ -502,6 +508,14 @@ void master_on_reregister(struct master *m, uint64_t link, const struct mu_msg *
     }
     if (a != NULL && a->peer.link > link) {
         master_close(m, link); /* an old link: the agent has connected again since */
+        return;
+    }
+    /* A link that is bound to the agent has passed this check. */
+    const char *conflict =
+        a != NULL && peer == NULL ? find_host_conflict(a, msg->agent) : NULL;
+    if (conflict != NULL) {
+        master_clone_on_refused(m, a, link, msg->agent);
+        refuse(m, link, conflict);
         return;
     }
     if (refuse_maintenance(m, link, msg)) {

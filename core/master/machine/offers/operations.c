@@ -16,6 +16,7 @@
 #include "master/machine/offers/feedback.h"
 #include "master/machine/offers/offers.h"
 #include "master/machine/offers/operation_check.h"
+#include "master/machine/registry_writes.h"
 #include "master/machine/structs.h"
 
 #define WORDS_MAX 16384u
@@ -136,7 +137,13 @@ static bool convert(struct master *m,
     bool fits = resources_convert(&total, from, to, NULL) == 0 &&
                 resources_convert(pool, from, to, NULL) == 0;
     if (fits) {
+        bool is_first_volume =
+            resources_have_volumes(to) && !resources_have_volumes(&a->info.resources);
         master_agent_set_resources(m, a, &total);
+        /* The next leader must know that the agent has volumes (agents/clones.h). */
+        if (is_first_volume) {
+            master_commit_drain(m, a, 0);
+        }
         /* Other offers may have a shared volume that is gone or has another size. */
         mu_list_each_safe (struct master_offer, o, &a->offers, on_agent) {
             if (!mu_resources_contains(&total, &o->resources)) {

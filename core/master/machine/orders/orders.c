@@ -5,6 +5,7 @@
 
 #include "base/vec.h"
 #include "master/machine/agents/agents.h"
+#include "master/machine/agents/clones.h"
 #include "master/machine/agents/drain.h"
 #include "master/machine/agents/gone.h"
 #include "master/machine/frameworks/frameworks.h"
@@ -137,6 +138,21 @@ master_order_reactivate(struct master *m, uint64_t token, const struct mu_order 
     }
 }
 
+static void confirm_host(struct master *m, uint64_t token, const struct mu_order *o)
+{
+    /* Like a removal, a wrong confirmation gives up a host's data. */
+    if (!master_order_may(m, token, o, MU_ACTION_MARK_AGENTS_GONE, NULL)) {
+        return;
+    }
+    struct master_agent *a = master_agent_find(m, &o->agent_id);
+    if (a == NULL || a->state != AGENT_GONE) {
+        a = find(m, token, o, "Unknown agent");
+    }
+    if (a != NULL) {
+        master_clone_confirm(m, a, token, &o->machines.v[0]);
+    }
+}
+
 /* ---- the queue of orders ---- */
 
 static void tear_down(struct master *m, uint64_t token, const struct mu_order *o)
@@ -233,6 +249,7 @@ static bool changes_settings(uint32_t type)
     case MU_ORDER_DRAIN:
     case MU_ORDER_DEACTIVATE:
     case MU_ORDER_REACTIVATE:
+    case MU_ORDER_CONFIRM_HOST:
         break;
     }
     return false;
@@ -246,6 +263,9 @@ static void carry_out(struct master *m, uint64_t token, const struct mu_order *o
         return;
     case MU_ORDER_MARK_GONE:
         mark_gone(m, token, o);
+        return;
+    case MU_ORDER_CONFIRM_HOST:
+        confirm_host(m, token, o);
         return;
     case MU_ORDER_DRAIN:
         master_order_drain(m, token, o);

@@ -10,6 +10,7 @@
 #include "peers/refusal.h"
 #include "requests/answers.h"
 #include "views/absence.h"
+#include "views/clone_view.h"
 #include "views/floating.h"
 #include "views/supplies.h"
 #include "views/version_member.h"
@@ -175,6 +176,17 @@ static void on_unreachable(void *arg, const void *row)
     }
 }
 
+static void write_clone(void *w, const void *row)
+{
+    const struct plug_clone_row *c = row;
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "id", c->agent_id);
+    mu_jw_kv_string(w, "hostname", c->hostname);
+    mu_jw_kv_string(w, "ip", c->ip);
+    mu_jw_kv_string(w, "original", c->original_hostname);
+    mu_jw_object_end(w);
+}
+
 static void release(struct mst_survey *s)
 {
     struct list *l = (struct list *)s;
@@ -208,6 +220,9 @@ static enum mst_progress answer_all(struct mst_survey *s)
     (void)plug_view(&s->cluster.viewer, MU_Q_UNREACHABLE_AGENTS, NULL, on_unreachable, l);
     mu_jw_array_end(&o.w);
     mu_jw_kv_int(&o.w, "unreachable_count", (int64_t)l->unreachable);
+    plug_kv_array(&o.w, "clones");
+    (void)s->m->core->query(s->m->core, PLUG_Q_CLONES, NULL, write_clone, &o.w);
+    mu_jw_array_end(&o.w);
     mst_object_reply(&o, s->m, s->x);
     return MST_ANSWERED;
 }

@@ -30,6 +30,7 @@
 #include "verdict/exposure.h"
 #include "verdict/findings.h"
 #include "verdict/words.h"
+#include "views/clone_view.h"
 #include "views/floating.h"
 #include "views/problem_keys.h"
 #include "views/supplies.h"
@@ -316,6 +317,19 @@ static void node_problems(struct summary *s)
         host_problem(s, all[i].host, text, 0,
                      all[i].is_lost ? MST_LOST_AGENT : MST_NO_LOSS);
     }
+}
+
+static void on_clone(void *arg, const void *row)
+{
+    const struct plug_clone_row *c = row;
+    mu_auto_free char *key = plug_format("clone/%s", c->agent_id);
+    mu_auto_free char *text = plug_format(
+        "the host %s (%s) is refused, because it has the agent id of %s (%s). If it is a "
+        "clone, stop its agent and empty its --work_dir. If it has the current data, "
+        "%srun 'muster node confirm %s'",
+        c->hostname, c->ip, c->original_hostname, c->original_ip,
+        c->is_original_connected ? "shut the other host down and " : "", c->hostname);
+    problem(arg, ABOUT(key), text);
 }
 
 static void on_registry(void *arg, const void *row)
@@ -632,6 +646,7 @@ static int read_summary(struct summary *s, const struct status_survey *metrics)
                           &(struct mu_problem_reader){v->principal, s->findings != NULL,
                                                       on_plugin_finding, s});
     }
+    (void)v->core->query(v->core, PLUG_Q_CLONES, NULL, on_clone, s);
     (void)plug_view(v, MU_Q_MASTER, NULL, on_master, s);
     (void)plug_view(v, MU_Q_MASTERS, NULL, on_member, s);
     (void)plug_view(v, MU_Q_REGISTRY, NULL, on_registry, s);
