@@ -3,6 +3,7 @@
 
 #include "codec.h"
 #include "kit/alloc.h"
+#include "views/free_space.h"
 #include "views/supplies.h"
 
 enum { PLACES_MAX = 256 };
@@ -22,7 +23,7 @@ static void add_work_dir(struct mu_pairs *out, const char *dir)
                                         "meta", "images",  "replicated_log"};
     for (size_t i = 0; dir != NULL && i < PLUG_COUNT_OF(parts); i++) {
         mu_auto_free char *path = plug_format("%s/%s", dir, parts[i]);
-        add_place(out, path, "--work_dir");
+        add_place(out, path, PLUG_PURPOSE_WORK_DIR);
     }
 }
 

@@ -34,6 +34,7 @@
 #include "services/traffic/role_check.h"
 #include "store/registry_store.h"
 #include "task_loader.h"
+#include "views/free_space.h"
 
 /* The array of effects is kept for the next step if its capacity is at most this number.
  * That is enough for the launches of one offer. */
@@ -788,6 +789,12 @@ query_master(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_a
     return r->core->query_master(r->core, type, key, cb, cb_arg);
 }
 
+static bool is_low_on_space(void *arg, const char *agent_id)
+{
+    const struct scheduler_driver *r = arg;
+    return plug_free_space_of(r->host, agent_id).is_low;
+}
+
 void scheduler_driver_attach(struct scheduler_driver *r,
                              const struct mu_framework_core *core,
                              const struct scheduler_config *machine)
@@ -795,6 +802,7 @@ void scheduler_driver_attach(struct scheduler_driver *r,
     struct scheduler_config cfg = *machine;
     cfg.explain_registry = explain_registry;
     cfg.query_master = query_master;
+    cfg.is_low_on_space = is_low_on_space;
     cfg.find_jobs = find_jobs;
     cfg.explain_arg = r;
     cfg.network = &r->network;

@@ -132,6 +132,32 @@ static void write_ports(struct mu_jw *w, const struct mu_resources *total)
     mu_jw_array_end(w);
 }
 
+/* The core calls the resources of tasks "used", as Mesos does. In this API, "used" means
+ * measured. Volumes and other dynamic reservations also count while no task has them. */
+static void write_reserved(struct mu_jw *w, const struct mu_agent_row *a)
+{
+    if (a->configured == NULL) {
+        mst_write_resources(w, "reserved", a->used);
+        return;
+    }
+    struct mu_resources sum = {0};
+    mu_resources_copy(&sum, a->used);
+    struct mu_resources idle = {0};
+    mu_resources_copy(&idle, a->total_detailed);
+    /* This fails if an agent has returned with less than its tasks use. */
+    int rc = mu_resources_subtract(&idle, a->used_detailed, NULL);
+    for (size_t i = 0; rc == 0 && i < idle.count; i++) {
+        const struct mu_resource *r = &idle.v[i];
+        if (r->type == MU_VALUE_SCALAR &&
+            mu_resources_find(a->configured, r->name, r->role) == NULL) {
+            rc = mu_resources_add_scalar(&sum, r->name, "*", r->scalar_milli, NULL);
+        }
+    }
+    mst_write_resources(w, "reserved", &sum);
+    mu_resources_release(&idle);
+    mu_resources_release(&sum);
+}
+
 static void write_members(void *arg, const void *row)
 {
     struct list *l = arg;
@@ -146,9 +172,7 @@ static void write_members(void *arg, const void *row)
     mrt_pairs_write(w, "attributes", a->attributes);
     mst_write_resources(w, "total", a->total);
     write_ports(w, a->total);
-    /* The core calls reserved resources "used", as Mesos does. In this API, "used" means
-     * measured. */
-    mst_write_resources(w, "reserved", a->used);
+    write_reserved(w, a);
     write_used(w, n);
     write_disks(w, l->survey.m->host, a->id);
     if (a->drain != MU_DRAIN_NONE) {

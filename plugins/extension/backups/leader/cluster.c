@@ -3,6 +3,8 @@
 
 #include <inttypes.h>
 
+#include "views/free_space.h"
+
 static void add_home(void *arg, const void *row)
 {
     const struct mu_home_row *h = row;
@@ -74,6 +76,15 @@ json_t *bk_agents(const struct bk_env *env, const char *id)
     json_t *agents = json_array();
     if (id == NULL || id[0] != '\0') {
         (void)env->core->query(env->core, MU_Q_AGENTS, id, add_agent, agents);
+    }
+    for (size_t i = 0; i < json_array_size(agents); i++) {
+        json_t *agent = json_array_get(agents, i);
+        const struct plug_free_space space =
+            plug_free_space_of(env->host, plug_get_text(agent, AGENT.id));
+        if (space.is_known) {
+            plug_set(agent, AGENT.freeMilli,
+                     json_integer((json_int_t)(space.bytes >> 20) * 1000));
+        }
     }
     return agents;
 }

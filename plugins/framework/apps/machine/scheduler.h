@@ -74,6 +74,8 @@ struct scheduler_config {
      * during a step or a query. May be NULL. */
     int (*query_master)(
         void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg);
+    /* Is the measured free space of this agent low (views/free_space.h)? May be NULL. */
+    bool (*is_low_on_space)(void *arg, const char *agent_id);
     /* Return the calls of the job scheduler, or NULL if this process has none. The
      * machine only reads their views, during a step or a query. May be NULL. */
     const struct job_calls *(*find_jobs)(void *arg, void **out_instance);

@@ -11,6 +11,7 @@
 #include "machine/homes/fit.h"
 #include "machine/homes/resources.h"
 #include "machine/homes/rows.h"
+#include "machine/hosts/room.h"
 #include "machine/machine.h"
 
 enum { SITES_NAMED_MAX = 8, SITES_BORROWERS_MAX = 100 };
@@ -170,8 +171,8 @@ static void refuse_site(struct site_search *x, const char *host, const char *tex
     }
 }
 
-/* The home's own agent is best. Then come the agents where all users can run. Free memory
- * decides among equals. */
+/* The home's own agent is best. Then come the agents where all users can run. Among
+ * equals, a disk with free space decides, and then free memory. */
 static void rank_site(struct site_search *x,
                       const struct mu_offer *agent,
                       bool is_own,
@@ -189,7 +190,8 @@ static void rank_site(struct site_search *x,
                                     : users_obstacle(x, agent, room);
     const struct mu_resource *mem = mu_resources_find(room, "mem", "*");
     int64_t mem_milli = mem != NULL ? mem->scalar_milli : 0;
-    int rank = 1 + is_own + (obstacle == NULL);
+    bool has_space = !room_is_low_for_volumes(x->s, x->def, agent->agent_id.s);
+    int rank = 1 + 4 * is_own + 2 * (obstacle == NULL) + has_space;
     if (!fits || (obstacle != NULL && !x->in->force)) {
         refuse_site(x, agent->hostname, obstacle);
     } else if (rank > x->best_rank ||

@@ -76,3 +76,15 @@ bool room_is_on(const struct scheduler *s,
     mu_resources_release(&room.free);
     return is_match;
 }
+
+bool room_is_low_for_volumes(const struct scheduler *s,
+                             const struct mu_app *def,
+                             const char *agent_id)
+{
+    for (size_t i = 0; s->cfg.is_low_on_space != NULL && i < def->disk_count; i++) {
+        if (def->disks[i].disk == MU_DISK_ROOT) {
+            return s->cfg.is_low_on_space(s->cfg.explain_arg, agent_id);
+        }
+    }
+    return false;
+}

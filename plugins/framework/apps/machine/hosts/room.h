@@ -20,5 +20,9 @@ bool room_is_on(const struct scheduler *s,
                 const struct mu_app *def,
                 const struct constraint_place *placed,
                 size_t placed_count);
+/* Would a new volume of def lie on a nearly full disk of this agent? */
+bool room_is_low_for_volumes(const struct scheduler *s,
+                             const struct mu_app *def,
+                             const char *agent_id);
 
 #endif

@@ -19,6 +19,7 @@
 #define ASK_AGAIN_MS 50u
 /* After this many failed starts, the hosts where they have failed are not preferred. */
 #define FAILED_STARTS_MAX 3u
+#define LEVEL_PER_INSTANCE 2u
 #define LARGE_LAUNCH 100u /* instances */
 /* See sched_offers.work_left. */
 #define WORK_PER_COUNT 8
@@ -31,7 +32,7 @@ struct comparison {
     struct spread_need *need;
     const struct sched_app *a;
     const struct match_request *in;
-    uint32_t level; /* the instances on the host of the offer in question */
+    uint32_t level; /* level_of() the host of the offer in question */
     bool may_wait;
 };
 
@@ -63,6 +64,21 @@ static uint32_t count_on_agent(struct scheduler *s,
         count += h->is_wanted && strcmp(h->agent_id.s, id->s) == 0;
     }
     return count;
+}
+
+/* A nearly full disk counts as half an instance, so it never brings replicas together. */
+static uint32_t
+level_of(struct scheduler *s, const struct sched_app *a, const struct mu_agent_id *id)
+{
+    return LEVEL_PER_INSTANCE * count_on_agent(s, a, id) +
+           room_is_low_for_volumes(s, a->launch.def, id->s);
+}
+
+/* The instances that bring this host up to the level. */
+static uint32_t gap_of_host(const struct comparison *c, const struct mu_agent_id *id)
+{
+    uint32_t level = level_of(c->s, c->a, id);
+    return level < c->level ? (c->level - level - 1) / LEVEL_PER_INSTANCE + 1 : 0;
 }
 
 /* The instances that still need a host. There is at least one. */
@@ -166,10 +182,9 @@ static uint64_t gap_of_offers(const struct comparison *c, uint32_t enough)
     uint64_t gap = 0;
     for (size_t i = 0; i < c->s->offers.in_round && gap < enough; i++) {
         const struct mu_agent_id *id = &c->s->offers.v[i].offer.agent_id;
-        uint32_t count = count_on_agent(c->s, c->a, id);
-        if (count < c->level && !is_failing_host(c->s, c->a, id) &&
-            may_take_instance(c, i)) {
-            gap += c->level - count;
+        uint32_t own = gap_of_host(c, id);
+        if (own > 0 && !is_failing_host(c->s, c->a, id) && may_take_instance(c, i)) {
+            gap += own;
         }
     }
     return gap;
@@ -187,8 +202,7 @@ gap_of_cluster(const struct comparison *c, struct spread_round *round, uint64_t 
         const struct mu_agent_id *id = &round->sample[i];
         if (!is_failing_host(c->s, c->a, id) &&
             is_worth_waiting_for(c, id, &c->need->of_sample[i])) {
-            uint32_t count = count_on_agent(c->s, c->a, id);
-            gap += count < c->level ? c->level - count : 0;
+            gap += gap_of_host(c, id);
             suitable++;
         }
     }
@@ -197,7 +211,8 @@ gap_of_cluster(const struct comparison *c, struct spread_round *round, uint64_t 
     }
     /* Assume that the same part of all hosts is suitable, and has all instances. */
     const struct tally *t = &c->a->tally;
-    uint64_t places = c->level * (c->s->hosts.all.count * suitable / ROOM_HOSTS_MAX);
+    uint64_t places = c->level / LEVEL_PER_INSTANCE *
+                      (c->s->hosts.all.count * suitable / ROOM_HOSTS_MAX);
     uint64_t taken = count_staying(c->a, tally_present(t, 0), tally_present(t, 1));
     taken += c->a->launch.want - count_unplaced(c->s, c->a);
     return places > taken + gap ? places - taken : gap;
@@ -224,7 +239,7 @@ bool spread_passes_over(struct scheduler *s,
         .need = need,
         .a = a,
         .in = in,
-        .level = is_failing_host(s, a, id) ? UINT32_MAX : count_on_agent(s, a, id),
+        .level = is_failing_host(s, a, id) ? UINT32_MAX : level_of(s, a, id),
         .may_wait = may_wait(a, s->now.mono_ms),
     };
     if (c.level == 0) {

@@ -2,7 +2,8 @@
  *
  * An app passes over an offer if all instances that it still wants are needed to bring
  * emptier hosts up to the offer's host. Only instances that will stay count, and only
- * hosts that can take one. So constraints and room come first.
+ * hosts that can take one. So constraints and room come first. Of two hosts with equally
+ * many instances, the one with a nearly full disk is the fuller one for new volumes.
  *
  * An emptier host may have no offer in the round, for example while the registry stores
  * another launch there. Then the app waits for it, at most SPREAD_WAIT_MS. Afterwards it
