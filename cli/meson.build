@@ -60,6 +60,8 @@ cli_sources = files(
     'compose/jobs.c',
     'compose/keys.c',
     'compose/mounts.c',
+    'compose/names/project_name.c',
+    'compose/names/volume_keys.c',
     'compose/networks.c',
     'compose/paths.c',
     'compose/places.c',

@@ -6,6 +6,7 @@
 #include "apps/backups/pins.h"
 #include "base/alloc.h"
 #include "cli/compose/holders.h"
+#include "cli/compose/names/volume_keys.h"
 #include "cli/compose/stores.h"
 #include "cli/fields.h"
 
@@ -73,10 +74,11 @@ static void translate_dump_path(struct cmp_run *r,
 }
 
 /* The `x-muster` of the volume has become a part of its `persistent`. */
-static void lift_backup(struct cmp_run *r, const struct cmp_node *volume, json_t *apps)
+static void lift_backup(struct cmp_apps *all, const struct cmp_node *volume, json_t *apps)
 {
+    struct cmp_run *r = all->r;
     const struct cmp_node *at = cmp_get(volume, "x-muster.backup");
-    const char *name = cmp_volume_name(r, volume->key);
+    const char *name = cmp_volume_store_name(all, volume);
     bool is_used = false;
     size_t i;
     json_t *app;
@@ -160,8 +162,7 @@ static bool cover_loan(struct cmp_apps *all,
                 "backup") == NULL) {
             cmp_note(all,
                      json_sprintf("%s has '%s' for '%s', so it gets a backup of all "
-                                  "its volumes, which %s all services that use them. "
-                                  "Name that app to restore them.",
+                                  "its volumes, which %s all services that use them.",
                                   store->owner, store->shown, a->service->key,
                                   cli_is(wanted, "method", "stop") ? "stops"
                                                                    : "briefly freezes"));
@@ -259,7 +260,7 @@ void cmp_backups_write(struct cmp_apps *all, json_t *group)
     }
     CMP_EACH(volume, cmp_get(all->root, "volumes"))
     {
-        lift_backup(all->r, volume, apps);
+        lift_backup(all, volume, apps);
     }
     for (const struct cmp_app *a = all->v; a < all->v + all->count; a++) {
         spread_service_backup(all, a, apps);

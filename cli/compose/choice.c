@@ -7,6 +7,7 @@
 #include "cli/commands/progress.h"
 #include "cli/compose/connections.h"
 #include "cli/compose/holders.h"
+#include "cli/compose/names/project_name.h"
 #include "cli/compose/networks.h"
 #include "cli/compose/stores.h"
 #include "cli/connection/addresses.h"
@@ -194,11 +195,6 @@ static void read_hosts(struct cmp_choice *c, json_t *stored)
         if (is_older_host(host)) {
             cmp_json_set(stored, "olderAgent", json_incref(host));
         }
-        double free_mb = cli_number(json_object_get(host, "total"), "disk") -
-                         cli_number(json_object_get(host, "reserved"), "disk");
-        if (free_mb > cli_number(stored, "freeDisk")) {
-            cmp_json_set(stored, "freeDisk", json_real(free_mb));
-        }
     }
     cli_reply_release(&r);
 }
@@ -335,7 +331,12 @@ json_t *cmp_read_stored(void *arg, const struct cmp_apps *all)
             (void)json_array_append(own, app);
         }
     }
-    json_t *stored = json_pack("{sosb}", "apps", own, "isPrivate", all->is_private);
+    struct cmp_choice *c = arg;
+    if (c->status == CLI_DONE) {
+        c->status = cmp_project_name_check(c->s, all->project, own);
+    }
+    json_t *stored = json_pack("{sosbsb}", "apps", own, "isPrivate", all->is_private,
+                               "isForced", cli_has(&c->s->args, CLI_FORCE));
     if (all->is_private) {
         cmp_json_set(stored, "volumes", ask_for_list(arg, all, volumes_path, "volumes"));
         cmp_json_set(stored, "jobs", read_stored_jobs(arg, all));

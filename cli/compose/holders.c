@@ -6,9 +6,12 @@
 
 #include <muster/network.h>
 
+#include "cli/compose/names/project_name.h"
+#include "cli/compose/names/volume_keys.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
+#include "containers/compose_labels.h"
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): `store` is being declared */
 #define EACH_STORE(store, all)                                                           \
@@ -424,6 +427,60 @@ static void write_users(struct cmp_apps *all, const struct cmp_store *store)
     }
 }
 
+/* The app that has used this store before its service left the file, or NULL. */
+static const json_t *find_former_user(const struct cmp_apps *all,
+                                      const struct cmp_store *store)
+{
+    size_t i;
+    const json_t *app;
+    /* After an earlier rename, the latest user is a borrower of the retired owner. */
+    const json_t *owner = stored_app(all, store->owner);
+    bool only_lends =
+        json_object_get(json_object_get(owner, "labels"), CMP_LABEL_HOLDER) != NULL;
+    json_array_foreach (json_object_get(all->stored, "apps"), i, app) {
+        if (only_lends && is_retired(all, cli_text(app, "id")) &&
+            cli_find(json_object_get(app, "borrows"), "volume", store->name) != NULL) {
+            return app;
+        }
+    }
+    return is_retired(all, store->owner) ? owner : NULL;
+}
+
+/* A new service counts as renamed if it alone takes over the data of one that has left.
+ */
+static const json_t *find_predecessor(const struct cmp_apps *all, const struct cmp_app *a)
+{
+    EACH_STORE(store, all)
+    {
+        if (store->owner == NULL || only_user(all, store) != a ||
+            json_is_true(json_object_get(store->folder, "readOnly"))) {
+            continue;
+        }
+        const json_t *former = find_former_user(all, store);
+        if (former != NULL) {
+            return former;
+        }
+    }
+    return NULL;
+}
+
+/* Programs such as RabbitMQ store their data under the container's host name, which the
+ * agent derives from this label. */
+static void label_first_id(const struct cmp_apps *all, struct cmp_app *a)
+{
+    const json_t *stored = stored_app(all, a->id);
+    const json_t *source = stored != NULL ? stored : find_predecessor(all, a);
+    json_t *first =
+        json_object_get(json_object_get(source, "labels"), PLUG_LABEL_FIRST_ID);
+    if (first == NULL && stored == NULL) {
+        first = json_object_get(source, "id");
+    }
+    if (first != NULL) {
+        cmp_json_set(json_object_get(a->json, "labels"), PLUG_LABEL_FIRST_ID,
+                     json_incref(first));
+    }
+}
+
 void cmp_holders_plan(struct cmp_apps *all)
 {
     bool is_settled[CMP_SERVICES_MAX] = {0};
@@ -452,6 +509,10 @@ void cmp_holders_plan(struct cmp_apps *all)
         if (store->owner != NULL) {
             write_users(all, store);
         }
+    }
+    for (struct cmp_app *a = all->v; a < all->v + all->count; a++) {
+        cmp_volume_keys_write(all, a, a->json);
+        label_first_id(all, a);
     }
 }
 
@@ -512,10 +573,13 @@ static json_t *begin_lender(struct cmp_apps *all, const char *id)
     const char *label;
     json_t *value;
     json_object_foreach (json_object_get(stored, "labels"), label, value) {
-        if (cmp_begins(label, CMP_LABEL_PATH)) {
+        if (cmp_begins(label, CMP_LABEL_PATH) ||
+            strcmp(label, PLUG_LABEL_FIRST_ID) == 0) {
             cmp_json_set(json_object_get(app, "labels"), label, json_incref(value));
         }
     }
+    cmp_volume_keys_write(all, NULL, app);
+    cmp_project_name_write(all, stored, app);
     if (!is_retired(all, id)) {
         cmp_json_set(app, "holdsOnly", json_true());
         return app;

@@ -817,10 +817,6 @@ static void write_store(struct path_plan *p, struct local_path *path)
         path->order == NULL) {
         return;
     }
-    /* The steps are large, because a new size restarts the owner. */
-    double mb = exp2(ceil(log2(cli_number(path->scan, "bytes") / 1048576 + 1)) + 1);
-    store->usual_mb =
-        fmax(mb, path->kind == PATH_FILES || path->is_text ? 64 : store->usual_mb);
     store->needs_holder = true;
     store->folder = path->order;
     cmp_json_set(path->order, "volume", json_string(store->name));

@@ -5,12 +5,19 @@
 #include <math.h>
 #include <string.h>
 
+#include "apps/backups/pins.h"
 #include "base/hash.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
 #include "cli/volumes/backups.h"
 
-enum { STORE_USUAL_MB = 1024, STORE_SMALL_MB = 16, STORE_WORDS_MAX = 40 };
+enum {
+    /* A size limits nothing. The CLI of 0.4.0 keeps exactly this one, and would raise any
+     * other small size to its own default. */
+    STORE_USUAL_MB = 16,
+    STORE_FORMER_MB = 1024, /* that default */
+    STORE_WORDS_MAX = 40,
+};
 
 struct cmp_store *cmp_store_get(struct cmp_apps *all,
                                 const char *name,
@@ -26,7 +33,6 @@ struct cmp_store *cmp_store_get(struct cmp_apps *all,
         *store = (struct cmp_store){.name = name,
                                     .shown = shown,
                                     .at = at,
-                                    .usual_mb = STORE_USUAL_MB,
                                     .labels = cmp_new(all->r, CLI_NODE_MAP, at),
                                     .next = *link};
         *link = store;
@@ -49,6 +55,13 @@ const char *cmp_store_name(struct cmp_run *r, const char *kind, const char *text
     len -= len > 0 && words[len - 1] == '-';
     return mu_arena_printf(&r->arena, "%.*s-%08x", (int)len, words,
                            mu_crc32c(0, whole, strlen(whole)));
+}
+
+bool cmp_is_derived_name(const char *name)
+{
+    const char *dash = strrchr(name, '-');
+    return dash != NULL && strlen(dash + 1) == 8 &&
+           strspn(dash + 1, "0123456789abcdef") == 8;
 }
 
 const char *cmp_volume_name(struct cmp_run *r, const char *key)
@@ -154,39 +167,31 @@ bool cmp_lies_in(const char *path, const char *folder)
            !cmp_begins(path + len, "/../");
 }
 
-static bool is_new_store(const struct cmp_apps *all, const struct cmp_store *store)
-{
-    return cli_find(json_object_get(all->stored, "volumes"), "path", store->name) == NULL;
-}
-
-/* Whether the new volumes would take more than half of the disk that any host has left.
- */
-static bool is_disk_scarce(const struct cmp_apps *all)
-{
-    double mb = 0;
-    for (const struct cmp_store *store = all->stores; store != NULL;
-         store = store->next) {
-        if (is_new_store(all, store)) {
-            mb +=
-                cmp_number(store->settings, "size", store->usual_mb * 1048576) / 1048576;
-        }
-    }
-    double free_mb = cli_number(all->stored, "freeDisk") / 1048576;
-    return free_mb > 0 && mb > free_mb / 2;
-}
-
 double cmp_store_usual_mb(const struct cmp_apps *all,
                           const struct cmp_store *store,
                           double stored_mb)
 {
-    /* A size limits nothing. So a guessed one must not keep a service from starting. */
-    bool is_small = stored_mb > 0 ? stored_mb == STORE_SMALL_MB
-                                  : is_new_store(all, store) && is_disk_scarce(all);
-    if (is_small && store->usual_mb == STORE_USUAL_MB) {
-        return STORE_SMALL_MB;
+    if (store->is_pin) {
+        return PLUG_PIN_MB;
     }
-    /* A volume can grow, but it cannot shrink. */
-    return fmax(store->usual_mb, stored_mb);
+    /* Another size would restart the owner. */
+    if (stored_mb > 0) {
+        return stored_mb;
+    }
+    size_t i;
+    const json_t *row;
+    double mb = STORE_USUAL_MB;
+    json_array_foreach (json_object_get(all->stored, "volumes"), i, row) {
+        double row_mb = cli_number(row, "size") / 1048576;
+        /* A dropped volume returns with its size. Kept data can be restored only into a
+         * volume that is at least as large. */
+        bool may_return = cmp_is_home_of(row, store->owner) ||
+                          (cli_is(row, "state", "kept") && row_mb <= STORE_FORMER_MB);
+        if (may_return && cli_is(row, "path", store->name)) {
+            mb = fmax(mb, row_mb);
+        }
+    }
+    return mb;
 }
 
 void cmp_note(struct cmp_apps *all, json_t *text)

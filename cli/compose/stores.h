@@ -1,8 +1,9 @@
 /* The persistent volumes of a project in the private form, while they are being planned.
  *
  * A store is one volume, whichever services mount it. Its name follows from the Compose
- * file alone, and is unique in the project. So the next release finds the data by that
- * name, in whichever app has it. The structs live in the arena of the struct cmp_run. */
+ * file that creates it, and is unique in the project. So the next release finds the data
+ * by that name, in whichever app has it. The structs live in the arena of the struct
+ * cmp_run. */
 #ifndef MU_CLI_COMPOSE_STORES_H
 #define MU_CLI_COMPOSE_STORES_H
 
@@ -16,8 +17,8 @@ struct cmp_store {
     const char *name;
     const char *shown; /* for messages: a volume's name, or a path */
     const struct cmp_node *at;
+    const struct cmp_node *declared; /* its entry of the top-level `volumes`, or NULL */
     const struct cmp_node *settings; /* members of `persistent`; may be NULL */
-    double usual_mb;                 /* the size if `settings` has none */
     struct cmp_node *labels;         /* for the app that has the volume */
     bool users[CMP_SERVICES_MAX];    /* by the index of the app */
     bool is_pin;                     /* has no data, and keeps its users on their host */
@@ -35,7 +36,9 @@ struct cmp_store *cmp_store_get(struct cmp_apps *all,
                                 const struct cmp_node *at);
 /* A readable name that differs for each pair of arguments. Stored data depends on it. */
 const char *cmp_store_name(struct cmp_run *r, const char *kind, const char *text);
-/* The containerPath of the top-level volume with this key. */
+/* Whether the name has the form of such a result. */
+bool cmp_is_derived_name(const char *name);
+/* The containerPath of a top-level volume that is created with this key. */
 const char *cmp_volume_name(struct cmp_run *r, const char *key);
 /* Let an entry of the service's `volumes` mount the store, or the path `below` in it. */
 void cmp_store_mount(struct cmp_apps *all,

@@ -12,6 +12,7 @@
 #include "cli/compose/engine/hooks.h"
 #include "cli/compose/engine/sharing.h"
 #include "cli/compose/holders.h"
+#include "cli/compose/names/volume_keys.h"
 #include "cli/compose/paths.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
@@ -331,7 +332,8 @@ unnamed_store(struct cmp_apps *all, struct cmp_app *a, const struct cmp_node *en
 }
 
 /* Returns NULL for the volumes that Docker keeps. mounts.c reports undeclared ones. */
-static struct cmp_store *named_store(struct cmp_apps *all, const struct cmp_node *entry)
+static struct cmp_store *
+named_store(struct cmp_apps *all, const struct cmp_app *a, const struct cmp_node *entry)
 {
     const struct cmp_node *volume =
         cmp_member(cmp_get(all->root, "volumes"), cmp_text(entry, "source", ""));
@@ -340,21 +342,16 @@ static struct cmp_store *named_store(struct cmp_apps *all, const struct cmp_node
         cmp_first(cmp_get(volume, "driver_opts")) != NULL) {
         return NULL;
     }
-    if (cmp_get(volume, "name") != NULL) {
-        cmp_warn(all->r, cmp_get(volume, "name"),
-                 "'name' has no effect. To use a volume that Docker has on the host, add "
-                 "'external: true'.");
-    }
-    const char *name = cmp_volume_name(all->r, volume->key);
+    cmp_volume_check_name(all, a, volume, cmp_text(entry, "target", ""));
+    const char *name = cmp_volume_store_name(all, volume);
     struct cmp_store *store = cmp_store_get(all, name, volume->key, entry);
+    store->declared = volume;
     if (store->settings == NULL) {
         store->settings = cmp_get(volume, "x-muster");
     }
     if (cmp_store_keeper(all, name, NULL) == NULL) {
-        const char *usual =
-            mu_arena_printf(&all->r->arena, "%s_%s", all->project, volume->key);
         cmp_json_set(json_object_get(all->storage, "fresh"),
-                     cmp_text(volume, "name", usual), json_string(name));
+                     cmp_volume_engine_name(all, volume), json_string(name));
     }
     return store;
 }
@@ -362,7 +359,7 @@ static struct cmp_store *named_store(struct cmp_apps *all, const struct cmp_node
 static void plan_volume(struct cmp_apps *all, struct cmp_app *a, struct cmp_node *entry)
 {
     struct cmp_store *store =
-        is_unnamed(entry) ? unnamed_store(all, a, entry) : named_store(all, entry);
+        is_unnamed(entry) ? unnamed_store(all, a, entry) : named_store(all, a, entry);
     const char *below = cmp_text(entry, "volume.subpath", NULL);
     if (store == NULL) {
         return;
@@ -408,7 +405,6 @@ static void plan_pin(struct cmp_apps *all, struct cmp_app *a, struct cmp_node *e
         return;
     }
     store->is_pin = true;
-    store->usual_mb = PLUG_PIN_MB;
     for (size_t i = 0; i < all->count; i++) {
         CMP_EACH(other, cmp_get(all->v[i].service, "volumes"))
         {

@@ -6,7 +6,9 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "cli/compose/names/project_name.h"
 #include "cli/exit_status.h"
+#include "cli/fields.h"
 #include "cli/verbs/config.h"
 #include "cli/verbs/copy.h"
 #include "cli/verbs/exec.h"
@@ -105,6 +107,12 @@ static int prepare_and_run(struct verb *v, const struct verb_row *row)
     if ((row->traits & NEEDS_PROJECT) != 0) {
         status = verb_find_project(v, (row->traits & NEEDS_FILE) == NEEDS_FILE,
                                    row->run == verb_config);
+    }
+    /* The verbs that need the file check the name when they translate it. */
+    if (status == CLI_DONE && v->outline != NULL &&
+        (row->traits & NEEDS_FILE) != NEEDS_FILE) {
+        status = cmp_project_name_ask(
+            s, cli_text(json_object_get(v->outline, "config"), "name"), v->group);
     }
     for (size_t i = 0; status == CLI_DONE && i < v->wishes.service_count; i++) {
         const char *unused;

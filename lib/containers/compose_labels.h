@@ -10,5 +10,8 @@
 /* The container starts only when a client has attached to it. The value is a
  * plug_attach_lock() of entrance.h. */
 #define PLUG_LABEL_ATTACHED "MUSTER_COMPOSE_ATTACHED"
+/* The first app id of a renamed service, from which its host names are derived. Agents
+ * before 0.5.0 ignore it. */
+#define PLUG_LABEL_FIRST_ID "MUSTER_COMPOSE_FIRST_ID"
 
 #endif

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "apps/backups/pins.h"
 #include "base/alloc.h"
 #include "cli/compose/engine/settings.h"
 #include "cli/compose/stores.h"
@@ -186,7 +185,6 @@ void cmp_sharing_plan(struct cmp_apps *all)
             cmp_store_get(all, cmp_store_name(all->r, "host", partner->name),
                           partner->name, a->service);
         pin->is_pin = true;
-        pin->usual_mb = PLUG_PIN_MB;
         pin->users[i] = pin->users[partner - all->v] = true;
     }
 }

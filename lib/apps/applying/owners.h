@@ -10,6 +10,10 @@
 
 /* Holders and retired owners have this label. */
 #define PLUG_LABEL_HOLDER "MUSTER_COMPOSE_HOLDER"
+/* This and the name of a persistent volume make a label of its owner. The value is the
+ * volume's key in the Compose file, a blank, and the name that Docker Compose gives it.
+ * Without the label, the key is the persistent volume's name. */
+#define PLUG_LABEL_VOLUME "MUSTER_COMPOSE_VOLUME_"
 
 static inline bool plug_is_retired_owner(const struct mu_app *app)
 {

@@ -12,6 +12,7 @@
 #include "apps/app_of_task.h"
 #include "base/hash.h" /* NOLINT(include): linked for containers/entrance.h too */
 #include "container.h"
+#include "containers/compose_labels.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "text.h"
@@ -46,6 +47,12 @@ static bool is_valid_host_name(const char *name)
     return strlen(name) == NAME_DIGITS && strspn(name, "0123456789abcdef") == NAME_DIGITS;
 }
 
+static const char *first_id_of(const struct mu_task_info *task, const char *app)
+{
+    const char *first = mu_pairs_get(&task->labels, PLUG_LABEL_FIRST_ID);
+    return first != NULL ? first : app;
+}
+
 /* The data of users depends on this function, so it must never change. */
 static struct dkr_host_name hashed_name(const char *app, uint64_t number)
 {
@@ -58,7 +65,7 @@ static struct dkr_host_name hashed_name(const char *app, uint64_t number)
 static struct dkr_host_name
 name_of_instance(const struct mu_task_info *task, const char *app, uint64_t number)
 {
-    const struct dkr_host_name hashed = hashed_name(app, number);
+    const struct dkr_host_name hashed = hashed_name(first_id_of(task, app), number);
     mu_auto_free char *attribute = plug_format(NAME_ATTRIBUTE "%s", hashed.s);
     for (size_t i = 0; i < task->container.volumes.count; i++) {
         const char *directory = volume_directory(task, i);
@@ -121,7 +128,7 @@ struct dkr_host_name dkr_host_names_choose(const struct dkr_instance *in,
 static void
 store_host_name(const struct dkr_container *c, const char *app, uint64_t number)
 {
-    const struct dkr_host_name hashed = hashed_name(app, number);
+    const struct dkr_host_name hashed = hashed_name(first_id_of(c->task, app), number);
     if (dkr_equal(hashed.s, c->host_name.s)) {
         return;
     }

@@ -4,7 +4,7 @@
  *
  * The name is a hash of the app's id and the instance's number, so it needs no record.
  * Replicas that only share volumes have no numbers. They all run on one host, and each
- * takes the first name that no other has.
+ * takes the first name that no other has. A renamed service uses its first id.
  *
  * A container from an agent before 0.5.0 has the engine's default. That name is stored in
  * an extended attribute of each volume's directory, and then replaces the hash. Moves,

@@ -1,0 +1,210 @@
+/* See volume_keys.h. */
+#include "cli/compose/names/volume_keys.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "apps/applying/owners.h"
+#include "cli/compose/corrections.h"
+#include "cli/compose/stores.h"
+#include "cli/compose/values.h"
+#include "cli/fields.h"
+
+/* What the cluster knows about a store. All fields are NULL if it has no such store. */
+struct volume_identity {
+    const char *store, *key;
+    const char *name; /* NULL: none is recorded */
+};
+
+static const char *label_of_store(const struct cmp_apps *all, const char *store)
+{
+    return mu_arena_printf(&all->r->arena, PLUG_LABEL_VOLUME "%s", store);
+}
+
+/* `first_key` is the key after which the store is named. */
+static struct volume_identity identity_of(const struct cmp_apps *all,
+                                          const char *first_key)
+{
+    const char *store = cmp_volume_name(all->r, first_key);
+    const json_t *owner = cmp_store_keeper(all, store, NULL);
+    if (owner == NULL) {
+        return (struct volume_identity){0};
+    }
+    const char *text =
+        cli_text(json_object_get(owner, "labels"), label_of_store(all, store));
+    const char *blank = strchr(text, ' ');
+    if (blank == NULL) {
+        return (struct volume_identity){store, first_key, NULL};
+    }
+    const char *key = mu_arena_memdup(&all->r->arena, text, (size_t)(blank - text));
+    return (struct volume_identity){store, key, blank + 1};
+}
+
+/* Search the labels for a key or for a name. The other argument is NULL. */
+static struct volume_identity
+find_recorded(const struct cmp_apps *all, const char *key, const char *name)
+{
+    size_t i;
+    const char *label;
+    const json_t *app, *unused;
+    json_array_foreach (json_object_get(all->stored, "apps"), i, app) {
+        json_object_foreach (json_object_get(app, "labels"), label, unused) {
+            if (!cmp_begins(label, PLUG_LABEL_VOLUME)) {
+                continue;
+            }
+            const struct volume_identity v =
+                identity_of(all, label + strlen(PLUG_LABEL_VOLUME));
+            if (v.name != NULL &&
+                (key != NULL ? strcmp(v.key, key) : strcmp(v.name, name)) == 0) {
+                return v;
+            }
+        }
+    }
+    return (struct volume_identity){0};
+}
+
+static struct volume_identity find_by_key(const struct cmp_apps *all, const char *key)
+{
+    const struct volume_identity v = identity_of(all, key);
+    return v.store != NULL && strcmp(v.key, key) == 0 ? v : find_recorded(all, key, NULL);
+}
+
+static struct volume_identity find_by_name(const struct cmp_apps *all, const char *name)
+{
+    const struct volume_identity v = find_recorded(all, NULL, name);
+    size_t len = strlen(all->project);
+    if (v.store != NULL || strncasecmp(name, all->project, len) != 0 ||
+        name[len] != '_') {
+        return v;
+    }
+    return identity_of(all, name + len + 1);
+}
+
+static bool is_key_in_file(const struct cmp_apps *all, const char *key)
+{
+    return cmp_member(cmp_get(all->root, "volumes"), key) != NULL;
+}
+
+const char *cmp_volume_engine_name(const struct cmp_apps *all,
+                                   const struct cmp_node *volume)
+{
+    return cmp_text(volume, "name",
+                    mu_arena_printf(&all->r->arena, "%s_%s", all->project, volume->key));
+}
+
+const char *cmp_volume_store_name(const struct cmp_apps *all,
+                                  const struct cmp_node *volume)
+{
+    if (!all->is_private) {
+        return cmp_volume_name(all->r, volume->key);
+    }
+    struct volume_identity v = find_by_key(all, volume->key);
+    if (v.store != NULL) {
+        return v.store;
+    }
+    const char *name = cmp_volume_engine_name(all, volume);
+    v = find_by_name(all, name);
+    if (v.store != NULL && !is_key_in_file(all, v.key)) {
+        return v.store;
+    }
+    /* The store that is named after this key may have passed to another key. */
+    v = identity_of(all, volume->key);
+    CMP_EACH(other, cmp_get(all->root, "volumes"))
+    {
+        if (v.name != NULL && (strcmp(other->key, v.key) == 0 ||
+                               strcmp(cmp_volume_engine_name(all, other), v.name) == 0)) {
+            return cmp_store_name(all->r, "volume", name);
+        }
+    }
+    return cmp_volume_name(all->r, volume->key);
+}
+
+/* The key of the volume that the stored service has at `target`, if that key has left the
+ * file, and its name is unknown. A CLI before 0.5.0 records no names. */
+static const char *
+find_replaced_key(const struct cmp_apps *all, const struct cmp_app *a, const char *target)
+{
+    const char *path =
+        cli_text(cmp_stored_volume(cmp_stored(all, a), target), "hostPath");
+    const struct volume_identity v =
+        identity_of(all, mu_arena_memdup(&all->r->arena, path, strcspn(path, "/")));
+    if (v.store == NULL || v.name != NULL || cmp_is_derived_name(v.store) ||
+        is_key_in_file(all, v.key)) {
+        return NULL;
+    }
+    return v.key;
+}
+
+void cmp_volume_check_name(struct cmp_apps *all,
+                           const struct cmp_app *a,
+                           const struct cmp_node *volume,
+                           const char *target)
+{
+    const char *name = cmp_volume_engine_name(all, volume);
+    struct volume_identity v = find_by_key(all, volume->key);
+    if (v.name != NULL && strcmp(v.name, name) != 0) {
+        cmp_warn(all->r, volume,
+                 "'%s' keeps its data, although its name was '%s'. For an empty volume, "
+                 "change its key too.",
+                 volume->key, v.name);
+    }
+    if (v.store != NULL) {
+        return;
+    }
+    bool is_forced = json_is_true(json_object_get(all->stored, "isForced"));
+    v = find_by_name(all, name);
+    if (v.store != NULL && is_key_in_file(all, v.key) && !is_forced) {
+        cmp_error(all->r, volume,
+                  "'%s' would start empty, because the data of '%s' belongs to the key "
+                  "'%s'. Remove that key from the file, or add --force.",
+                  volume->key, name, v.key);
+    }
+    if (v.store != NULL || cmp_get(volume, "name") == NULL) {
+        return;
+    }
+    const char *replaced = find_replaced_key(all, a, target);
+    if (replaced != NULL && !is_forced) {
+        cmp_error(all->r, volume,
+                  "'%s' would start empty in the place of '%s', whose 'name' is not "
+                  "recorded. To keep the data, write 'name: %s_%s'. For an empty volume, "
+                  "add --force.",
+                  volume->key, replaced, all->project, replaced);
+        return;
+    }
+    cmp_warn(all->r, cmp_get(volume, "name"),
+             "'name' has no effect outside this project. To use a volume that Docker has "
+             "on the host, add 'external: true'.");
+}
+
+void cmp_volume_keys_write(struct cmp_apps *all,
+                           const struct cmp_app *service,
+                           json_t *app)
+{
+    const char *label, *id = cli_text(app, "id");
+    json_t *value, *labels = json_object_get(app, "labels");
+    const json_t *stored = cli_find(json_object_get(all->stored, "apps"), "id", id);
+    /* A volume that has left the file keeps its data, and may return. */
+    json_object_foreach (json_object_get(stored, "labels"), label, value) {
+        if (cmp_begins(label, PLUG_LABEL_VOLUME)) {
+            cmp_json_set(labels, label, json_incref(value));
+        }
+    }
+    for (const struct cmp_store *store = all->stores; store != NULL;
+         store = store->next) {
+        const struct cmp_node *volume = store->declared;
+        if (volume == NULL || store->owner == NULL || strcmp(store->owner, id) != 0) {
+            continue;
+        }
+        label = label_of_store(all, store->name);
+        bool is_renamed = strcmp(store->name, cmp_volume_name(all->r, volume->key)) != 0;
+        if (!is_renamed && cmp_get(volume, "name") == NULL) {
+            (void)json_object_del(labels, label); /* it may be absent */
+        } else if (is_renamed || service == NULL ||
+                   cmp_rides_along(all, service,
+                                   json_object_get(labels, label) != NULL)) {
+            cmp_json_set(
+                labels, label,
+                json_sprintf("%s %s", volume->key, cmp_volume_engine_name(all, volume)));
+        }
+    }
+}
