@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "apps/mounts/parameters.h"
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/utf8.h"
@@ -612,14 +613,15 @@ static bool is_mounted_now(const struct cmp_apps *all, const char *name)
 {
     size_t i, k;
     const json_t *app, *parameter;
-    mu_auto_free char *member = mu_xasprintf(",source=%s,", name);
     bool is = false;
     json_array_foreach (json_object_get(all->stored, "apps"), i, app) {
         const json_t *docker =
             json_object_get(json_object_get(app, "container"), "docker");
         json_array_foreach (json_object_get(docker, "parameters"), k, parameter) {
-            mu_auto_free char *value = mu_xasprintf("%s,", cli_text(parameter, "value"));
-            is |= strstr(value, member) != NULL;
+            PLUG_AUTO_MOUNT_PARAMETER p = {0};
+            is |= plug_mount_parameter_parse(cli_text(parameter, "key"),
+                                             cli_text(parameter, "value"), &p) &&
+                  strcmp(p.source, name) == 0;
         }
     }
     return is;

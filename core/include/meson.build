@@ -6,10 +6,10 @@ pkgconfig_variables = {'plugindir': '${prefix}' / get_option('libdir') / 'muster
 import('pkgconfig').generate(libmuster, name: 'muster', description: 'plugin ABI of the Muster cluster manager',
     libraries: get_option('prefix') == '/usr' ? [] : '-Wl,-rpath,${libdir}', variables: pkgconfig_variables)
 
-# The kit, for plugins outside this repository: lib/kit, and the parts of lib/base that hold none of the core's types.
+# The kit, for plugins outside this repository: lib/kit, the model of mounts, and the parts of lib/base that hold none of the core's types.
 copy_headers = find_program('../../scripts/install-headers')
 archive_libdir = '${prefix}' / get_option('libdir') / 'muster'
-kit_objects = [plug_kit.extract_all_objects(recursive: false), mu_plain.extract_all_objects(recursive: false)]
+kit_objects = [plug_kit.extract_all_objects(recursive: false), plug_mounts.extract_all_objects(recursive: false), mu_plain.extract_all_objects(recursive: false)]
 # The daemon needs these libraries too. With their sonames, a plugin links without their packages for developers.
 kit_libraries = ['-l:libuv.so.1', '-lm']
 if is_variable('llhttp_lib')
@@ -20,7 +20,7 @@ else
 endif
 kit_libraries += ['-Wl,--exclude-libs,ALL', '-Wl,-z,defs']
 static_library('muster-kit', objects: [kit_objects, plug_map.extract_all_objects(recursive: false)], install: true, install_dir: get_option('libdir') / 'muster')
-kit_headers = ['kit']
+kit_headers = ['kit', 'apps/mounts/mounts.h']
 foreach name : ['alloc', 'base64', 'check', 'hash', 'heap', 'host_calls', 'list', 'map', 'parse', 'sm', 'utf8', 'vec']
     kit_headers += 'base' / name + '.h'
 endforeach

@@ -8,36 +8,7 @@
 
 #include <muster/app.h>
 
-static inline bool plug_pod_writes_to(const struct mu_pod *pod,
-                                      const struct mu_pod_volume *v)
-{
-    bool yes = false;
-    for (size_t i = 0; i < pod->container_count && v->host_path != NULL; i++) {
-        for (size_t k = 0; k < pod->containers[i].mount_count; k++) {
-            const struct mu_pod_mount *m = &pod->containers[i].mounts[k];
-            yes = yes || (!m->read_only && strcmp(m->volume, v->name) == 0);
-        }
-    }
-    return yes;
-}
-
-static inline bool plug_writes_to_host(const struct mu_app *def)
-{
-    bool yes = false;
-    for (size_t i = 0; i < def->volumes.count; i++) {
-        const struct mu_volume *v = &def->volumes.v[i];
-        yes = yes || (v->host_path != NULL && !v->read_only);
-    }
-    for (size_t i = 0; def->pod != NULL && i < def->pod->volume_count; i++) {
-        yes = yes || plug_pod_writes_to(def->pod, &def->pod->volumes[i]);
-    }
-    for (size_t i = 0; i < def->parameters.count; i++) {
-        const char *key = def->parameters.v[i].key;
-        yes = yes || strcmp(key, "volume") == 0 || strcmp(key, "v") == 0 ||
-              strcmp(key, "mount") == 0 || strcmp(key, "volumes-from") == 0;
-    }
-    return yes;
-}
+#include "apps/mounts/mounts.h"
 
 /* May the scheduler choose the host at each launch? */
 static inline bool plug_has_free_place(const struct mu_app *app)
@@ -97,7 +68,7 @@ static inline bool plug_asks_for_one(const struct mu_app *app)
 static inline bool plug_quick_suits(const struct mu_app *app)
 {
     return plug_quick_obstacle(app) == NULL && app->externals.count == 0 &&
-           !plug_writes_to_host(app) && !plug_asks_for_one(app);
+           !plug_has_mount(app, plug_mount_leaves_data) && !plug_asks_for_one(app);
 }
 
 static inline bool plug_can_keep_spread(const struct mu_app *app)

@@ -1,2 +1,3 @@
 common_sources += files('backups/gaps.c', 'retention.c')
+subdir('mounts')
 subdir('rollback')

@@ -4,6 +4,7 @@
 #include "apps/app_executor.h"
 #include "apps/app_network.h"
 #include "apps/local_volume.h"
+#include "apps/mounts/parameters.h"
 #include "containers/images/pushed.h"
 #include "containers/linux_info.h"
 #include "kit/alloc.h"
@@ -146,17 +147,13 @@ static void judge_variables(const struct mu_pairs *env,
 
 /* ---- Docker's parameters, and linuxInfo ---- */
 
-/* Compose writes this for a volume without a name, which ends with its container. */
-static bool is_unnamed_volume(const char *mount)
+/* Only these two forms are known to end with their container. */
+static bool is_plain_mount(const char *key, const struct plug_mount_parameter *p)
 {
-    static const char start[] = "type=volume,target=";
-    if (!has_prefix(mount, start)) {
-        return false;
+    if (plug_option_is_in(" tmpfs ", key)) {
+        return p->kind == PLUG_MOUNT_SCRATCH;
     }
-    mount += strlen(start);
-    mount += strcspn(mount, ",\"\r\n");
-    return mount[0] == '\0' ||
-           plug_option_is_in(" ,readonly ,volume-nocopy ,readonly,volume-nocopy ", mount);
+    return p->kind == PLUG_MOUNT_ANONYMOUS && p->is_of_compose && !p->has_options;
 }
 
 /* The first ones are an engine's defaults, so they only undo a cap-drop. IPC_LOCK keeps
@@ -225,10 +222,9 @@ static bool is_plain_parameter(const char *key, const char *value)
             return plug_option_is_in(limited[i].values, word);
         }
     }
-    if (plug_option_is_in(" tmpfs ", key)) {
-        const char *options = value + strcspn(value, ":");
-        return strstr(options, "bind") == NULL && strstr(options, "shared") == NULL &&
-               strstr(options, "remount") == NULL;
+    PLUG_AUTO_MOUNT_PARAMETER mount = {0};
+    if (plug_mount_parameter_parse(key, value, &mount)) {
+        return is_plain_mount(key, &mount);
     }
     if (plug_option_is_in(" label l ", key)) {
         return is_plain_label(value) || strcmp(value, "traefik.enable=false") == 0;
@@ -238,7 +234,6 @@ static bool is_plain_parameter(const char *key, const char *value)
     }
     return plug_option_is_in(" cap-add ", key)  ? is_plain_capability(value)
            : plug_option_is_in(" sysctl ", key) ? is_plain_sysctl(value)
-           : plug_option_is_in(" mount ", key)  ? is_unnamed_volume(value)
                                                 : plug_option_is_in(with_any_value, key);
 }
 
@@ -322,15 +317,16 @@ static void judge_volumes(const struct mu_app *app, const struct plug_harm_reade
         tell_harm(out, PLUG_HARM_FIXED, NULL, "an 'external' volume", NULL,
                   "Use a 'persistent' one.");
     }
-    for (size_t i = 0; i < app->volumes.count; i++) {
-        const struct mu_volume *v = &app->volumes.v[i];
-        judge_source("the 'hostPath'", v->host_path != NULL ? v->host_path : "",
-                     v->read_only, out);
-    }
-    for (size_t i = 0; app->pod != NULL && i < app->pod->volume_count; i++) {
-        const char *path = app->pod->volumes[i].host_path;
-        if (path != NULL) {
-            judge_source("a volume with the 'host'", path, false, out);
+    PLUG_AUTO_MOUNTS mounts = plug_mounts_of(app);
+    for (size_t i = 0; i < mounts.count; i++) {
+        const struct plug_mount *m = &mounts.v[i];
+        if (m->origin != PLUG_ORIGIN_HOST_PATH) {
+            continue;
+        }
+        if (app->pod != NULL) {
+            judge_source("a volume with the 'host'", m->text, false, out);
+        } else {
+            judge_source("the 'hostPath'", m->text, !m->is_writable, out);
         }
     }
 }

@@ -5,6 +5,7 @@
 
 #include <muster/buf.h>
 
+#include "apps/mounts/parameters.h"
 #include "containers/docker_options.h"
 #include "kit/alloc.h"
 #include "os/beyond_posix.h"
@@ -114,31 +115,21 @@ char *plug_setting_format(const char *key, const char *value)
     return plug_format("%s=%.*s%s", key, (int)len, value, mode);
 }
 
-/* Understands only what cli/compose/mounts.c writes, and else returns NULL. */
-static char *setting_of_mount(const char *mount)
+/* Returns NULL unless the parameter mounts a named volume as the CLI writes it. */
+static char *setting_of_mount(const char *key, const char *value)
 {
-    static const char start[] = "type=volume,target=", source[] = ",source=";
-    if (!setting_begins(mount, start)) {
+    PLUG_AUTO_MOUNT_PARAMETER p = {0};
+    if (!plug_mount_parameter_parse(key, value, &p) || p.from_source[0] == '\0') {
         return NULL;
     }
-    mount += strlen(start);
-    mount += strcspn(mount, ",\"\r\n");
-    if (!setting_begins(mount, source)) {
-        return NULL;
-    }
-    const char *name = mount + strlen(source);
-    const char *rest = name + strspn(name, WORD_LETTERS "_.-");
-    static const char usual_driver[] = ",volume-driver=local";
-    int len = (int)(rest - name);
-    rest += setting_begins(rest, usual_driver) ? strlen(usual_driver) : 0;
-    bool is_read_only = plug_option_is_in(" ,readonly ,readonly,volume-nocopy ", rest);
-    if (is_read_only || rest[0] == '\0' || strcmp(rest, ",volume-nocopy") == 0) {
-        return plug_format("volumes=%.*s%s", len, name, is_read_only ? ":ro" : "");
+    size_t name_len = strspn(p.from_source, WORD_LETTERS "_.-");
+    if (!p.has_options && strlen(p.source) == name_len) {
+        return plug_format("volumes=%s%s", p.source, p.is_writable ? "" : ":ro");
     }
     /* Refusals end in the logs of pipelines, so this form has no value to approve. */
-    bool has_password = os_find_caseless(rest, "pass") != NULL ||
-                        os_find_caseless(rest, "secret") != NULL;
-    return plug_format("driver_opts=%s", has_password ? "" : name);
+    bool has_password = os_find_caseless(p.from_source + name_len, "pass") != NULL ||
+                        os_find_caseless(p.from_source + name_len, "secret") != NULL;
+    return plug_format("driver_opts=%s", has_password ? "" : p.from_source);
 }
 
 char *plug_setting_of_parameter(const char *key, const char *value)
@@ -151,7 +142,7 @@ char *plug_setting_of_parameter(const char *key, const char *value)
             return plug_setting_format(setting_keys[i].key, value);
         }
     }
-    char *mount = plug_option_is_in(" mount ", key) ? setting_of_mount(value) : NULL;
+    char *mount = setting_of_mount(key, value);
     return mount != NULL ? mount
                          : plug_format("parameter=%s=%s", key + strspn(key, "-"), value);
 }

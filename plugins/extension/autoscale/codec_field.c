@@ -5,6 +5,8 @@
 
 #include <jansson.h>
 
+#include "apps/mounts/mounts.h"
+
 /* A start or a short burst spans up to three samples of CPU. */
 enum { GROW_AFTER_S = 45, SHRINK_AFTER_S = 300 };
 
@@ -26,78 +28,20 @@ const char asc_schema[] =
     "  \"shrinkAfterSeconds\": {\"description\": \"How long the load must be low.\","
     "   \"default\": 300, \"type\": \"integer\", \"minimum\": 5, \"maximum\": 86400}}}";
 
-/* Is `word` one of the parts between commas and colons? */
-static bool has_option(const char *text, const char *word)
+static bool is_volume(const struct plug_mount *m)
 {
-    for (const char *at = text; *at != '\0'; at += strspn(at, ",:")) {
-        size_t len = strcspn(at, ",:");
-        if (len == strlen(word) && strncmp(at, word, len) == 0) {
-            return true;
-        }
-        at += len;
-    }
-    return false;
-}
-
-/* A volume without a source ends with its container, so it holds nothing to keep. */
-static bool mounts_data(const struct mu_pair *parameter)
-{
-    const char *key = parameter->key, *v = parameter->value;
-    if (v == NULL || has_option(v, "ro") || has_option(v, "readonly") ||
-        has_option(v, "readonly=true")) {
-        return false;
-    }
-    if (strcmp(key, "mount") == 0) {
-        return strstr(v, "source=") != NULL || strstr(v, "src=") != NULL;
-    }
-    bool is_volume = strcmp(key, "volume") == 0 || strcmp(key, "v") == 0;
-    return (is_volume && strchr(v, ':') != NULL) || strcmp(key, "volumes-from") == 0;
-}
-
-/* A relative path lies in the instance's sandbox. */
-static bool is_of_host(const char *path)
-{
-    return path != NULL && path[0] == '/';
-}
-
-static bool pod_writes_to(const struct mu_pod *pod, const char *volume)
-{
-    bool does = false;
-    for (size_t i = 0; i < pod->container_count; i++) {
-        for (size_t k = 0; k < pod->containers[i].mount_count; k++) {
-            const struct mu_pod_mount *m = &pod->containers[i].mounts[k];
-            does = does || (!m->read_only && strcmp(m->volume, volume) == 0);
-        }
-    }
-    return does;
-}
-
-static bool writes_to_host(const struct mu_app *app)
-{
-    bool does = false;
-    for (size_t i = 0; i < app->volumes.count; i++) {
-        const struct mu_volume *v = &app->volumes.v[i];
-        does = does || (is_of_host(v->host_path) && !v->read_only);
-    }
-    for (size_t i = 0; app->pod != NULL && i < app->pod->volume_count; i++) {
-        const struct mu_pod_volume *v = &app->pod->volumes[i];
-        does = does || (is_of_host(v->host_path) && pod_writes_to(app->pod, v->name));
-    }
-    for (size_t i = 0; i < app->parameters.count; i++) {
-        does = does || mounts_data(&app->parameters.v[i]);
-    }
-    return does;
+    return plug_mount_is_persistent(m) || m->kind == PLUG_MOUNT_EXTERNAL;
 }
 
 /* Muster itself refuses an owner of `instances` beside `everyHost`. */
 static const char *obstacle_of(const struct mu_app *app, const struct asc_policy *p)
 {
     const char *single = mu_pairs_get(&app->labels, "MARATHON_SINGLE_INSTANCE_APP");
-    if (app->disk_count > 0 || app->externals.count > 0 || app->borrows.count > 0) {
+    if (plug_has_mount(app, is_volume)) {
         return "cannot scale an app with volumes, because more instances would split its "
                "data or write it at the same time. Keep the data in another app.";
     }
-    if (writes_to_host(app)) {
+    if (plug_has_mount(app, plug_mount_writes_to_host)) {
         return "cannot scale an app that writes to volumes of its host, because other "
                "hosts lack that data. Mount them read-only, or keep the data in another "
                "app.";

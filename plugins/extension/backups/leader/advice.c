@@ -1,7 +1,7 @@
 /* See advice.h. */
 #include "leader/advice.h"
 
-#include "apps/backups/pins.h"
+#include "apps/mounts/mounts.h"
 #include "kit/alloc.h"
 #include "targets/targets.h"
 
@@ -14,29 +14,16 @@ struct unsaved_apps {
     size_t count;
 };
 
-/* `muster apply` marks a read-only copy of a project's folder with a label, which ends
- * like the volume's name (cli/compose/paths.c). */
-static bool is_copy_of_folder(const struct mu_app *app, const char *name)
-{
-    const char *dash = strrchr(name, '-');
-    mu_auto_free char *label =
-        mu_xasprintf("MUSTER_COMPOSE_PATH_%s", dash != NULL ? dash + 1 : "");
-    const char *kind = mu_pairs_get(&app->labels, label);
-    return kind != NULL && strncmp(kind, "files ", strlen("files ")) == 0;
-}
-
 static void note_unsaved(void *arg, const void *row)
 {
     struct unsaved_apps *u = arg;
     const struct mu_app *app = ((const struct mu_app_row *)row)->app;
     bool has_data = false, has_pin = false;
-    for (size_t i = 0; app->backup_json == NULL && i < app->disk_count; i++) {
-        const struct mu_persistent_volume *d = &app->disks[i];
-        if (plug_is_pin(d->container_path, d->size_milli)) {
-            has_pin = true;
-        } else {
-            has_data |= !is_copy_of_folder(app, d->container_path);
-        }
+    PLUG_AUTO_MOUNTS mounts = plug_mounts_of(app);
+    for (size_t i = 0; app->backup_json == NULL && i < mounts.count; i++) {
+        const struct plug_mount *m = &mounts.v[i];
+        has_pin |= m->kind == PLUG_MOUNT_PIN && !m->is_borrowed;
+        has_data |= m->kind == PLUG_MOUNT_DATA && !m->is_borrowed;
     }
     if (!(has_data || has_pin) ||
         !u->host->may(u->host, u->principal, MU_ACTION_VIEW_APPS, app->id)) {

@@ -155,8 +155,9 @@ static const struct known_host *find_emptier_host(const struct scheduler *s,
                                                   bool is_moving)
 {
     /* A wrong guess would cost a download while the instance is down. */
-    if (is_bound(def) || plug_writes_to_host(def) || room_depends_on_others(def) ||
-        ahead_info_needs_stored_secret(def) || s->ahead.preparations.count > MANY) {
+    if (is_bound(def) || plug_has_mount(def, plug_mount_needs_its_host) ||
+        room_depends_on_others(def) || ahead_info_needs_stored_secret(def) ||
+        s->ahead.preparations.count > MANY) {
         return NULL;
     }
     const struct known_host *best = NULL;

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "apps/app_failover.h"
 #include "apps/compose_service.h"
+#include "apps/mounts/mounts.h"
 #include "base/alloc.h"
 #include "base/vec.h"
 #include "containers/partners.h"
@@ -97,25 +97,17 @@ const char *bad_host_get(const struct scheduler *s, const struct sched_app *a)
     return b != NULL && b->blame != BLAME_CONFIGURATION ? b->agent_id.s : NULL;
 }
 
-/* Another host would lack the data of a writable bind mount, or of a volume of Docker. A
- * relative host path leads to a persistent volume, so there the instance's home decides.
- */
-static bool has_data_on_host(const struct mu_app *def)
+/* The tasks in question have never run, so they have written nothing. */
+static bool is_on_host(const struct plug_mount *m)
 {
-    for (size_t i = 0; i < def->volumes.count; i++) {
-        const struct mu_volume *v = &def->volumes.v[i];
-        if (v->host_path != NULL && v->host_path[0] == '/' && !v->read_only) {
-            return true;
-        }
-    }
-    const struct mu_app other_mounts = {.pod = def->pod, .parameters = def->parameters};
-    return plug_writes_to_host(&other_mounts);
+    return m->kind == PLUG_MOUNT_ENGINE_VOLUME || plug_mount_writes_to_host(m);
 }
 
 static bool may_change_host(const struct mu_app *def)
 {
     return def->borrows.count == 0 && !def->every_host &&
-           plug_partner_name(&def->parameters) == NULL && !has_data_on_host(def);
+           plug_partner_name(&def->parameters) == NULL &&
+           !plug_has_mount(def, is_on_host);
 }
 
 bool bad_host_is_avoided(const struct scheduler *s,

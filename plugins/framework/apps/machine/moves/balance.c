@@ -55,7 +55,7 @@ bool balance_may_move(const struct mu_app *def)
     struct rolling_limits l;
     rolling_limits(def->instances, &def->upgrade, false, 0, &l);
     return !def->every_host && def->disk_count == 0 && def->borrows.count == 0 &&
-           def->externals.count == 0 && !plug_writes_to_host(def) &&
+           def->externals.count == 0 && !plug_has_mount(def, plug_mount_needs_its_host) &&
            plug_option_find(&def->parameters, PLUG_OPTIONS_JOIN PLUG_OPTIONS_SHARE) ==
                NULL &&
            l.min_healthy < l.max_capacity;

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "apps/app_failover.h"
-#include "apps/backups/pins.h"
+#include "apps/mounts/mounts.h"
 #include "base/alloc.h"
 #include "machine/apps/apps.h"
 #include "machine/hosts/room.h"
@@ -18,18 +18,15 @@
 /* The search blocks the master, so it looks at no more hosts than this in all. */
 #define LOOKS_MAX 1000u
 
+static bool stays_behind(const struct plug_mount *m)
+{
+    return m->kind == PLUG_MOUNT_PIN || m->is_borrowed || plug_mount_writes_to_host(m);
+}
+
 /* Does all data of an instance move with its persistent volumes? */
 static bool has_movable_volumes(const struct mu_app *def)
 {
-    bool has = def->disk_count > 0 && def->pod == NULL && def->borrows.count == 0;
-    for (size_t i = 0; i < def->disk_count; i++) {
-        has = has && !plug_is_pin(def->disks[i].container_path, def->disks[i].size_milli);
-    }
-    for (size_t i = 0; i < def->volumes.count; i++) {
-        const struct mu_volume *v = &def->volumes.v[i];
-        has = has && (v->read_only || v->host_path == NULL || v->host_path[0] != '/');
-    }
-    return has;
+    return def->disk_count > 0 && def->pod == NULL && !plug_has_mount(def, stays_behind);
 }
 
 /* Return the host that has all instances of a steady app, or NULL. */
@@ -81,8 +78,9 @@ static enum crowding_remedy remedy_for(const struct mu_app *def)
     if (has_movable_volumes(def)) {
         return CROWDING_MOVE_VOLUME;
     }
-    return plug_has_free_place(def) && !plug_writes_to_host(def) ? CROWDING_RESTART
-                                                                 : CROWDING_STAYS;
+    return plug_has_free_place(def) && !plug_has_mount(def, plug_mount_needs_its_host)
+               ? CROWDING_RESTART
+               : CROWDING_STAYS;
 }
 
 void crowding_each(const struct scheduler *s, crowded_cb cb, void *arg)

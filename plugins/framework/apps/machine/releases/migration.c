@@ -1,8 +1,8 @@
 /* See migration.h. */
 #include "machine/releases/migration.h"
 
-#include "apps/app_failover.h"
 #include "apps/compose_service.h"
+#include "apps/mounts/mounts.h"
 #include "containers/images/pins.h"
 #include "domain/app/app.h"
 #include "domain/texts.h"
@@ -19,10 +19,9 @@ static bool owns_writable_data(const struct mu_app *def)
         return false;
     }
     /* If new instances start first, both images share the mounts in each release. That is
-     * so for sockets and configuration files. Own and shared volumes are mounted through
-     * host paths too. */
+     * so for configuration files. */
     return (app_is_tied(def) || def->upgrade.max_over_ppm == 0) &&
-           (def->externals.count > 0 || plug_writes_to_host(def));
+           plug_has_mount(def, plug_mount_keeps_data);
 }
 
 static bool runs_same_image(const struct mu_app *a, const struct mu_app *b)
