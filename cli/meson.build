@@ -190,10 +190,12 @@ cli_sources = files(
     'volumes/ends.c',
     'volumes/folders.c',
     'volumes/operations.c',
+    'volumes/orders.c',
     'volumes/origins.c',
     'volumes/replaced.c',
     'volumes/scaling.c',
     'volumes/scan.c',
+    'volumes/selection.c',
 )
 foreach list : is_batched ? ['cli_sources'] : []
     set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))

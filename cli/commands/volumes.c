@@ -15,6 +15,7 @@
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
 #include "cli/volumes/operations.h"
+#include "cli/volumes/selection.h"
 
 /* ---- list ---- */
 
@@ -62,6 +63,7 @@ static void print_table(struct cli_session *s, const json_t *volumes)
         {.title = "VOLUME"},
         {.title = "APP"},
         {.title = "PATH"},
+        {.title = "NAME"},
         {.title = "SIZE", .is_right = true},
         {.title = "HOST"},
         {.title = "STATE"},
@@ -77,6 +79,7 @@ static void print_table(struct cli_session *s, const json_t *volumes)
         cli_table_add(&t, CLI_PLAIN, cli_text(row, "id"));
         cli_table_add(&t, CLI_PLAIN, cli_text(row, "app"));
         cli_table_add(&t, CLI_PLAIN, cli_text(row, "path"));
+        cli_table_add(&t, CLI_PLAIN, cli_text(row, "name"));
         cli_table_add(&t, CLI_PLAIN, cli_format_bytes(cli_number(row, "size"), size));
         cli_table_add(&t, CLI_PLAIN, cli_text(row, "host"));
         add_state(&t, row);
@@ -95,19 +98,30 @@ static void hint_away(struct cli_session *s, const json_t *answer)
     }
 }
 
+static int keep_selected_rows(struct cli_session *s, json_t *rows)
+{
+    json_auto_t *all = json_copy(rows);
+    CLI_AUTO_SELECTION selection = {0};
+    int status = cli_selection_read(s, s->args.words.v[0], all, &selection);
+    for (size_t i = json_array_size(rows); i-- > 0;) {
+        if (!cli_selection_has_row(&selection, json_array_get(rows, i))) {
+            (void)json_array_remove(rows, i);
+        }
+    }
+    return status;
+}
+
 int cli_volume_list(struct cli_session *s)
 {
-    mu_auto_free char *id =
-        cli_app_id(s->args.words.count > 0 ? s->args.words.v[0] : "/");
-    mu_auto_free char *app = cli_encode(id);
-    mu_auto_free char *path =
-        mu_xasprintf("/muster/volumes?app=%s", s->args.words.count > 0 ? app : "");
-    json_t *answer;
-    int status = cli_view_own(s, path, &answer);
+    json_auto_t *answer = NULL;
+    int status = cli_view_own(s, "/muster/volumes", &answer);
+    json_t *volumes = json_object_get(answer, "volumes");
+    if (status == CLI_DONE && s->args.words.count > 0) {
+        status = keep_selected_rows(s, volumes);
+    }
     if (status != CLI_DONE) {
         return status;
     }
-    json_t *volumes = json_object_get(answer, "volumes");
     cli_backups_annotate(s, volumes);
     if (s->wants_json) {
         cli_print_json(s, json_is_array(volumes) ? json_incref(volumes) : json_array());
@@ -117,7 +131,6 @@ int cli_volume_list(struct cli_session *s)
         print_table(s, volumes);
     }
     hint_away(s, answer);
-    json_decref(answer);
     return CLI_DONE;
 }
 
@@ -130,8 +143,43 @@ static bool is_on_node(const struct cli_session *s, const json_t *row)
     return node == NULL || cli_is(row, "host", node) || cli_is(row, "node", node);
 }
 
+/* Collect the kept volumes of a project, a service or PROJECT:NAME. Lenders come first,
+ * because the leader refuses them while their borrowers run. */
+static int find_selected(struct cli_session *s, const json_t *rows, json_t *out)
+{
+    CLI_AUTO_SELECTION selection = {0};
+    int status = cli_selection_read(s, s->args.words.v[0], rows, &selection);
+    size_t i;
+    json_t *row;
+    json_array_foreach (rows, i, row) {
+        const char *owner = cli_text(row, "app");
+        const json_t *volumes = json_object_get(selection.owners, owner);
+        if (!cli_is(row, "state", "kept") || !is_on_node(s, row) ||
+            json_object_get(volumes, cli_text(row, "path")) == NULL ||
+            cli_selection_is_guest_of(&selection, owner)) {
+            continue;
+        }
+        const char *other = cli_selection_other_volume(&selection, owner);
+        if (other != NULL) {
+            cli_error(s,
+                      "That would also replace '%s'. Name the project, or the volume %s.",
+                      other, cli_text(row, "id"));
+            return CLI_FAILED;
+        }
+        size_t k, at = json_array_size(out);
+        const json_t *app;
+        json_array_foreach (selection.apps, k, app) {
+            if (cli_find(json_object_get(app, "borrows"), "app", owner) != NULL) {
+                at = 0;
+            }
+        }
+        (void)json_array_insert(out, at, row);
+    }
+    return status;
+}
+
 /* Collect the rows that the first word names: a volume, or else an instance, or else (if
- * by_app) the kept volumes of an app. The caller owns *out. */
+ * by_app) the kept volumes of an app or of a selection. The caller owns *out. */
 static int find(struct cli_session *s, bool by_app, json_t **out)
 {
     const char *word = s->args.words.v[0];
@@ -155,10 +203,16 @@ static int find(struct cli_session *s, bool by_app, json_t **out)
             }
         }
     }
-    if (json_array_size(found) == 0) {
+    if (by_app && json_array_size(found) == 0 && s->args.words.count == 1) {
+        status = find_selected(s, json_object_get(answer, "volumes"), found);
+    }
+    if (status != CLI_DONE) {
+        json_decref(found);
+    } else if (json_array_size(found) == 0) {
         cli_error(s, "There is no volume '%s'%s.", word,
                   by_app ? ", and no kept volume of such an app" : "");
-        cli_hint(s, "'muster volume list' shows all volumes.");
+        cli_hint(s, "'muster volume list' shows all volumes.%s",
+                 by_app ? " Deploy a deleted project before you restore it." : "");
         hint_away(s, answer);
         json_decref(found);
         status = CLI_NOT_FOUND;
@@ -228,22 +282,9 @@ static void tell_restore(struct cli_session *s, const json_t *answer)
     }
 }
 
-int cli_volume_restore(struct cli_session *s)
+/* `rows` are the kept volumes of one instance. Appends the response to `out`. */
+static int restore_kept(struct cli_session *s, const json_t *rows, json_t *out)
 {
-    if (cli_has(&s->args, CLI_FROM_BACKUP)) {
-        return cli_volume_operate(s);
-    }
-    if (cli_has(&s->args, CLI_DETACH) || cli_has(&s->args, CLI_TIMEOUT) ||
-        cli_has(&s->args, CLI_FORCE_MOVE) || cli_has(&s->args, CLI_EMPTY_REST)) {
-        cli_error(s, "--empty-rest, --detach, --timeout and --force need --backup.");
-        return CLI_USAGE;
-    }
-    json_t *rows = NULL;
-    int status = find(s, true, &rows);
-    if (status != CLI_DONE || !require_one(s, rows)) {
-        json_decref(rows);
-        return status != CLI_DONE ? status : CLI_USAGE;
-    }
     const json_t *row = json_array_get(rows, 0);
     const char *instead = cli_value(&s->args, CLI_INSTEAD_OF);
     mu_auto_free char *id =
@@ -254,14 +295,65 @@ int cli_volume_restore(struct cli_session *s)
         mu_xasprintf("/restore?app=%s&replace=%s&%s", app, replace,
                      cli_is(row, "id", s->args.words.v[0]) ? "" : "any=true&");
     struct cli_reply r;
-    status = send_about(s, "POST", cli_text(row, "id"), row, rest, &r);
-    if (status == CLI_DONE && s->wants_json) {
-        cli_print_json(s, json_incref(r.json));
-    } else if (status == CLI_DONE) {
+    int status = send_about(s, "POST", cli_text(row, "id"), row, rest, &r);
+    if (status == CLI_DONE) {
+        (void)json_array_append(out, r.json);
+    }
+    if (status == CLI_DONE && !s->wants_json) {
         tell_restore(s, r.json);
     }
     cli_reply_release(&r);
-    json_decref(rows);
+    return status;
+}
+
+/* Return one array of rows for each owner. */
+static json_t *group_by_owner(const json_t *rows)
+{
+    size_t i;
+    json_t *row, *groups = json_object();
+    json_array_foreach (rows, i, row) {
+        const char *owner = cli_text(row, "app");
+        if (json_object_get(groups, owner) == NULL) {
+            (void)json_object_set_new(groups, owner, json_array());
+        }
+        (void)json_array_append(json_object_get(groups, owner), row);
+    }
+    return groups;
+}
+
+int cli_volume_restore(struct cli_session *s)
+{
+    if (cli_has(&s->args, CLI_FROM_BACKUP)) {
+        return cli_volume_operate(s);
+    }
+    if (cli_has(&s->args, CLI_DETACH) || cli_has(&s->args, CLI_TIMEOUT) ||
+        cli_has(&s->args, CLI_FORCE_MOVE) || cli_has(&s->args, CLI_EMPTY_REST)) {
+        cli_error(s, "--empty-rest, --detach, --timeout and --force need --backup.");
+        return CLI_USAGE;
+    }
+    json_auto_t *found = NULL, *responses = json_array();
+    int status = find(s, true, &found);
+    json_auto_t *groups = group_by_owner(found);
+    const char *owner;
+    const json_t *rows;
+    json_object_foreach (groups, owner, rows) {
+        if (!require_one(s, rows)) {
+            return CLI_USAGE;
+        }
+    }
+    json_object_foreach (groups, owner, rows) {
+        if (status == CLI_DONE) {
+            status = restore_kept(s, rows, responses);
+        }
+        if (status != CLI_DONE && json_object_size(groups) > 1) {
+            cli_hint(s, "Not restored: the volumes of %s.", owner);
+        }
+    }
+    if (s->wants_json && json_object_size(groups) > 1) {
+        cli_print_json(s, json_pack("{s:O}", "restores", responses));
+    } else if (s->wants_json && status == CLI_DONE) {
+        cli_print_json(s, json_incref(json_array_get(responses, 0)));
+    }
     return status;
 }
 

@@ -65,8 +65,13 @@ const struct cli_command cli_area_data[] = {
      .is_local = true,
      .run = cli_secret_key},
     {.name = "volume list",
-     .arguments = "[APP|GROUP]",
+     .arguments = "[APP|PROJECT]",
      .summary = "list persistent volumes, and the kept data of deleted apps",
+     .text = "Here and in backup, verify, restore and move, a Compose service also means "
+             "the volumes that it shares. PROJECT:NAME means the volume with that key or "
+             "relative path in the file.\n"
+             "\n"
+             "  muster volume list shop:./uploads",
      .most = 1,
      .first = CLI_APP,
      .run = cli_volume_list},
@@ -88,7 +93,7 @@ const struct cli_command cli_area_data[] = {
      .first = CLI_APP,
      .run = cli_volume_backups},
     {.name = "volume verify",
-     .arguments = "APP|VOLUME",
+     .arguments = "APP|PROJECT|VOLUME",
      .summary = "prove the last backup with a trial restore",
      .text = "The backup is restored into a scratch directory, on another host if there "
              "is one. Then the app's backup.verify.cmd runs on that copy. The app keeps "
@@ -102,12 +107,12 @@ const struct cli_command cli_area_data[] = {
      .arguments = "VOLUME [APP]",
      .summary = "give an app the data of a backup, or kept data",
      .text =
-         "VOLUME is the id of a kept volume, or the id of the deleted app. APP must "
+         "VOLUME is the id of a kept volume, or the deleted app or project. APP must "
          "exist, and is by default the app that had the volume. It gets an instance "
          "with the data, on the host that keeps it. If that instance replaces another "
          "one, the other one's data is kept in turn.\n"
          "\n"
-         "With --backup, name the app, or a volume of one of its instances. The data can "
+         "With --backup, name an app, a project or a volume. The data can "
          "go to any host, and the command waits for it. The replaced data is kept. With "
          "two apps or projects, the second gets the backup of the first.\n"
          "\n"
@@ -125,7 +130,7 @@ const struct cli_command cli_area_data[] = {
      .first = CLI_APP,
      .run = cli_volume_restore},
     {.name = "volume move",
-     .arguments = "APP|VOLUME",
+     .arguments = "APP|PROJECT|VOLUME",
      .summary = "move an instance to another host, with its data",
      .text = "The data is copied while the instance runs. It stops only for the last "
              "changes. The old host keeps its copy for a while. If the app has several "

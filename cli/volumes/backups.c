@@ -145,6 +145,11 @@ void cli_backups_check_targets(struct cli_session *s, const json_t *apps)
 
 /* ---- muster volume backups ---- */
 
+static const char *idle_mark(const json_t *instance)
+{
+    return json_is_true(json_object_get(instance, "idle")) ? " (idle volume)" : "";
+}
+
 static void print_saved_instances(struct cli_session *s, const json_t *instances)
 {
     static const struct cli_column columns[] = {
@@ -162,7 +167,7 @@ static void print_saved_instances(struct cli_session *s, const json_t *instances
     const json_t *one;
     json_array_foreach (instances, i, one) {
         const json_t *trial = json_object_get(one, "trial");
-        cli_table_add(&t, CLI_PLAIN, cli_text(one, "app"));
+        cli_table_addf(&t, CLI_PLAIN, "%s%s", cli_text(one, "app"), idle_mark(one));
         cli_table_add(&t, CLI_PLAIN, cli_text(one, "host"));
         cli_table_add(&t, CLI_PLAIN, cli_text(one, "to"));
         cli_backups_add_cell(&t, one);
@@ -200,7 +205,8 @@ static void print_snapshots(struct cli_session *s, const json_t *instances)
             cli_table_add(&t, CLI_PLAIN, bytes > 0 ? cli_format_bytes(bytes, size) : "");
             cli_table_add(&t, CLI_PLAIN,
                           json_array_size(instances) > 1 ? cli_text(one, "host") : "");
-            cli_table_add(&t, CLI_PLAIN, cli_text(one, "repository"));
+            cli_table_addf(&t, CLI_PLAIN, "%s%s", cli_text(one, "repository"),
+                           idle_mark(one));
         }
     }
     if (t.cells.count == 0) {

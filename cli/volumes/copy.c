@@ -13,6 +13,7 @@
 #include "cli/output/amounts.h"
 #include "cli/session.h"
 #include "cli/volumes/ends.h"
+#include "cli/volumes/selection.h"
 
 struct volume_copy {
     struct cli_session *s;
@@ -52,6 +53,23 @@ static int choose_volume(struct volume_copy *c,
             (node == NULL || cli_is(row, "host", node) || cli_is(row, "node", node))) {
             c->remote.volume = row;
             count++;
+        }
+    }
+    if (count == 0) {
+        mu_auto_free char *named = mu_xasprintf("%s:%s", app, name);
+        CLI_AUTO_SELECTION selection = {0};
+        int status = cli_selection_read(c->s, named, rows, &selection);
+        if (status != CLI_DONE) {
+            return status;
+        }
+        json_array_foreach (rows, i, row) {
+            if (cli_volume_is_of_instance(row) &&
+                cli_selection_has_row(&selection, row) &&
+                (node == NULL || cli_is(row, "host", node) ||
+                 cli_is(row, "node", node))) {
+                c->remote.volume = row;
+                count++;
+            }
         }
     }
     if (count == 0) {

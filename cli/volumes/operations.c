@@ -15,6 +15,7 @@
 #include "cli/output/status_line.h"
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
+#include "cli/volumes/orders.h"
 #include "cli/volumes/origins.h"
 
 /* ---- following ---- */
@@ -145,14 +146,6 @@ static int follow_operations(struct cli_status_line *line, json_t *all, bool wai
 
 /* ---- commands ---- */
 
-/* Return true for a row of GET /muster/volumes with the true data of an instance. */
-static bool is_of_instance(const json_t *row)
-{
-    return cli_text(row, "instance")[0] != '\0' && !cli_volume_is_given_up(row) &&
-           !cli_is(row, "state", "unknown") && !cli_is(row, "state", "other") &&
-           !cli_is(row, "state", "dropped");
-}
-
 static int finish_operations(struct cli_session *s, json_t *answer)
 {
     struct cli_status_line line;
@@ -182,7 +175,7 @@ static bool is_project_with_volumes(const json_t *volumes, const char *id)
     const json_t *row;
     bool is = false;
     json_array_foreach (volumes, i, row) {
-        is |= is_of_instance(row) && cli_is_below(cli_text(row, "app"), id) &&
+        is |= cli_volume_is_of_instance(row) && cli_is_below(cli_text(row, "app"), id) &&
               !cli_is(row, "app", id);
     }
     return is;
@@ -204,7 +197,7 @@ static int back_up_project(struct cli_session *s,
     const json_t *instances = json_object_get(known, "instances");
     json_array_foreach (volumes, i, row) {
         const char *app = cli_text(row, "app");
-        if (is_of_instance(row) && cli_is_below(app, id) &&
+        if (cli_volume_is_of_instance(row) && cli_is_below(app, id) &&
             cli_find(instances, "app", app) == NULL) {
             cli_hint(s,
                      "Warning: The volume %s of %s is not saved, because that app has no "
@@ -233,6 +226,66 @@ static int back_up_project(struct cli_session *s,
     return result != CLI_DONE ? result : status;
 }
 
+/* Send the later moves of the same tied set to the host that the leader has chosen. */
+static void
+follow_first_move(const json_t *apps, const json_t *move, const json_t *orders)
+{
+    size_t i;
+    json_t *order;
+    json_auto_t *tied = json_object();
+    cli_collect_tied(apps, cli_text(move, "app"), tied);
+    json_array_foreach (orders, i, order) {
+        if (json_object_get(order, "node") == NULL &&
+            json_object_get(tied, cli_text(order, "app")) != NULL) {
+            (void)json_object_set_new(order, "node", json_string(cli_text(move, "to")));
+        }
+    }
+}
+
+/* One operation at a time, because the host of a borrower follows from its lenders'. */
+static int run_orders(struct cli_session *s, const json_t *apps, const json_t *orders)
+{
+    bool waits = !cli_has(&s->args, CLI_DETACH);
+    bool moves = cli_find(orders, "kind", "move") != NULL;
+    if (!waits && moves && json_array_size(orders) > 1) {
+        cli_error(s, "These volumes move one after the other, so leave out --detach.");
+        return CLI_USAGE;
+    }
+    struct cli_status_line line;
+    json_auto_t *all = json_array();
+    int status = CLI_DONE;
+    size_t next = 0;
+    cli_status_line_begin(&line, s, "The operation");
+    while (status == CLI_DONE && next < json_array_size(orders)) {
+        json_auto_t *answer = NULL;
+        status = cli_backups_ask(s, "POST", "/operations", json_array_get(orders, next++),
+                                 &answer);
+        if (status != CLI_DONE) {
+            break;
+        }
+        json_t *begun = json_object_get(answer, "operations");
+        status = follow_operations(&line, begun, waits);
+        (void)json_array_extend(all, begun);
+        if (moves) {
+            follow_first_move(apps, json_array_get(begun, 0), orders);
+        }
+    }
+    cli_status_line_release(&line);
+    for (; next < json_array_size(orders); next++) {
+        cli_hint(s, "Not begun: the volumes of %s.",
+                 cli_text(json_array_get(orders, next), "app"));
+    }
+    if (status != CLI_DONE && moves && json_array_size(orders) > 1) {
+        cli_hint(s,
+                 "A service is down while its volumes are on different hosts. To bring "
+                 "them together, repeat the command with --to.");
+    }
+    if (s->wants_json && json_array_size(all) > 0) {
+        cli_print_json(s, json_pack("{s:O}", "operations", all));
+    }
+    return status;
+}
+
 int cli_volume_operate(struct cli_session *s)
 {
     const char *word = s->args.words.v[0],
@@ -249,14 +302,13 @@ int cli_volume_operate(struct cli_session *s)
     const json_t *row;
     const char *owner = word;
     json_array_foreach (json_object_get(list, "volumes"), i, row) {
-        if (instance == NULL && is_of_instance(row) &&
+        if (instance == NULL && cli_volume_is_of_instance(row) &&
             (cli_is(row, "id", word) || cli_is(row, "instance", word))) {
             owner = cli_text(row, "app");
             instance = cli_text(row, "instance");
         }
     }
     mu_auto_free char *app = cli_app_id(owner);
-    json_auto_t *answer = NULL;
     json_auto_t *order = json_pack(
         "{s:s, s:s, s:s*, s:s*, s:s*, s:b}", "kind", strchr(s->command->name, ' ') + 1,
         "app", app, "instance", instance, "backup", cli_value(&s->args, CLI_FROM_BACKUP),
@@ -278,8 +330,21 @@ int cli_volume_operate(struct cli_session *s)
         is_project_with_volumes(json_object_get(list, "volumes"), app)) {
         return back_up_project(s, json_object_get(list, "volumes"), app, order);
     }
-    status = cli_backups_ask(s, "POST", "/operations", order, &answer);
-    return status != CLI_DONE ? status : finish_operations(s, answer);
+    CLI_AUTO_SELECTION selection = {0};
+    json_auto_t *orders = json_array();
+    /* The leader itself adds the holders to the backup of a service. */
+    if (instance == NULL &&
+        (!cli_is(order, "kind", "backup") || strchr(word, ':') != NULL)) {
+        status =
+            cli_selection_read(s, word, json_object_get(list, "volumes"), &selection);
+        if (status == CLI_DONE) {
+            status = cli_orders_plan(s, &selection, order, orders);
+        }
+    }
+    if (json_array_size(orders) == 0) {
+        (void)json_array_append(orders, order);
+    }
+    return status != CLI_DONE ? status : run_orders(s, selection.apps, orders);
 }
 
 /* From the switch on, only the end of an operation shows what a cancel has done. */
@@ -364,28 +429,6 @@ int cli_volume_cancel(struct cli_session *s)
 
 /* ---- all instances of a host ---- */
 
-/* Add `id` to the keys of `tied`, with all apps that loans tie to the same host. */
-static void collect_tied(const json_t *apps, const char *id, json_t *tied)
-{
-    (void)json_object_set_new(tied, id, json_true());
-    for (size_t before = 0; before < json_object_size(tied);) {
-        before = json_object_size(tied);
-        size_t i, k;
-        const json_t *app, *loan;
-        json_array_foreach (apps, i, app) {
-            json_array_foreach (json_object_get(app, "borrows"), k, loan) {
-                const char *borrower = cli_text(app, "id"),
-                           *lender = cli_text(loan, "app");
-                if (json_object_get(tied, borrower) != NULL ||
-                    json_object_get(tied, lender) != NULL) {
-                    (void)json_object_set_new(tied, borrower, json_true());
-                    (void)json_object_set_new(tied, lender, json_true());
-                }
-            }
-        }
-    }
-}
-
 /* Return the order for the next move, or NULL. It follows from the cluster's state alone,
  * so a repeated command goes on where an interrupted one has stopped. */
 static json_t *next_move(const json_t *volumes, const json_t *apps, const char *node)
@@ -396,7 +439,7 @@ static json_t *next_move(const json_t *volumes, const json_t *apps, const char *
         /* Lenders go first, because a borrower can start only beside them. */
         const json_t *own =
             json_object_get(cli_find(apps, "id", cli_text(row, "app")), "borrows");
-        if (is_of_instance(row) && cli_is(row, "node", node) &&
+        if (cli_volume_is_of_instance(row) && cli_is(row, "node", node) &&
             (next == NULL || cli_find(loans, "app", cli_text(row, "app")) != NULL ||
              (json_array_size(loans) > 0 && json_array_size(own) == 0))) {
             next = row;
@@ -407,14 +450,14 @@ static json_t *next_move(const json_t *volumes, const json_t *apps, const char *
         return NULL;
     }
     json_auto_t *tied = json_object();
-    collect_tied(apps, cli_text(next, "app"), tied);
+    cli_collect_tied(apps, cli_text(next, "app"), tied);
     bool shares = json_object_size(tied) > 1, is_pinned = false;
     json_array_foreach (volumes, i, row) {
         /* Only a person may decide to leave a path of the host behind. */
-        is_pinned |= is_of_instance(row) && cli_is(row, "node", node) &&
+        is_pinned |= cli_volume_is_of_instance(row) && cli_is(row, "node", node) &&
                      json_object_get(tied, cli_text(row, "app")) != NULL &&
                      plug_is_pin_name(cli_text(row, "path"));
-        if (shares && is_of_instance(row) && !cli_is(row, "node", node) &&
+        if (shares && cli_volume_is_of_instance(row) && !cli_is(row, "node", node) &&
             json_object_get(tied, cli_text(row, "app")) != NULL &&
             (ahead == NULL || cli_is(ahead, "state", "idle"))) {
             ahead = row;

@@ -169,6 +169,36 @@ def a_backup_goes_to_another_project():
     check(shell("staging/db", "cat /data/rows") == "orders\n", "the other project has the data")
 
 
+def a_renamed_service_keeps_its_data_and_host_name():
+    apply("shop/named", {"db": {**SERVICE, "volumes": ["data:/data"]}}, volumes={"data": {"name": "orders"}})
+    host_name = shell("shop/named/db", "hostname | tee /data/name")
+    renamed, volumes = {"pg": {**SERVICE, "volumes": ["rows:/data"]}}, {"rows": {"name": "orders"}}
+    apply("shop/named", renamed, volumes=volumes)
+    task = C.wait_running("shop/named/pg", 1)[0]["id"]
+    check([row["name"] for row in json.loads(muster("deployer", "volume", "list", "shop/named/pg:rows", "--json"))] == ["rows"], "the new names find the volume")
+    older = {"networks": [{"mode": "host"}], "portDefinitions": []}  # as 0.4.0 has stored the former app
+    expect(403, C.api, "PUT", "/v2/apps/shop/named/db", older, bearer(TOKENS["deployer"]))
+    C.accepted("PUT", "/v2/apps/shop/named/db", older)
+    C.wait_quiet()
+    expect(403, C.api, "PUT", "/v2/apps/shop/named/db", {"cmd": "true"}, bearer(TOKENS["deployer"]))
+    check(muster("deployer", "compose", "-p", "shop/named", "exec", "-T", "pg", "sh", "-c", "hostname; cat /data/name") == host_name * 2, "both are kept")
+    apply("shop/named", renamed, volumes=volumes)
+    check(C.app("shop/named/db")["networks"] == [{"mode": "none"}] and C.running("shop/named/pg")[0]["id"] == task, "the next deploy corrects it, and restarts nothing")
+    if not cluster.IS_SHORT:
+        apply("shop/back", {"db": {**SERVICE, "volumes": ["rows:/data"]}}, volumes=volumes)
+        apply("shop/back", renamed, volumes=volumes)
+        shell("shop/back/pg", "echo new >/data/row")
+        muster("deployer", "app", "rollback", "shop/back")
+        check(shell("shop/back/db", "cat /data/row") == "new\n" and not C.running("shop/back/pg"), "a rollback undoes the rename")
+
+
+def two_compose_names_share_no_project():
+    apply("shop/my_app", {"web": IDLE})
+    check("'shop_my_app'" in apply("shop/my-app", {"web": IDLE}, status=1), "the refusal names the other project")
+    for name, words, status in ("my-app", "down -v", 1), ("my_app", "ps", 0), ("my-app", "up -d --force", 0), ("my_app", "ps", 1), ("my-app", "down -v", 0):
+        muster("deployer", "compose", "-f", "compose.yaml", "-p", f"shop/{name}", *words.split(), status=status)
+
+
 class Receiver(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         self.server.got.append(self.rfile.read(int(self.headers["Content-Length"])))
@@ -223,6 +253,7 @@ if __name__ == "__main__":
                 TOKENS[name] = people_kit.token(C.api, name, "deployer" if name == "deployer" else "operator", apps=apps)
             try:
                 cluster.main(a_run_gets_the_network_of_its_role, processes_are_shared_only_among_own_services, a_backup_goes_to_another_project,
+                             a_renamed_service_keeps_its_data_and_host_name, two_compose_names_share_no_project,
                              a_group_has_its_own_receivers, a_user_changes_the_own_password, parts_of_volumes_are_mounted_and_lead_nowhere_else,
                              a_global_service_has_a_volume_of_its_group, a_refusal_quotes_the_file_and_an_approval_ends_it,
                              *cluster.if_long(an_engine_that_misses_the_pins_starts_nothing))

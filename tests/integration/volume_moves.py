@@ -221,6 +221,84 @@ def a_volume_leaves_a_full_disk():
         c.wait_rows("new")
 
 
+def service(name, own, *shared):
+    """Like the translation of a Compose service, which writes the file `row` into each empty volume."""
+    return {"id": f"/shop/{name}", "cpus": 0.1, "mem": 32, "labels": {"MUSTER_PORT_VARIABLES": "false"}, **owner(*own),
+            "cmd": "".join(f"test -e {each}/row || echo saved >{each}/row; " for each in (*own, *shared)) + "exec sleep 1000",
+            "borrows": [{"containerPath": each, "app": "/shop/volumes", "volume": each} for each in shared]}
+
+
+def owner(*names):
+    volumes = [{"containerPath": name, "mode": "RW", "persistent": {"size": 16}} for name in names]
+    return {"container": {"type": "MESOS", "volumes": volumes}, **({"backup": {"to": "safe", "schedule": "0 0 29 2 *"}} if names else {})}
+
+
+def commands_take_projects_services_and_names():
+    c = Hosts()
+    subprocess.run([cluster.MUSTER, "secret", "key", "create", c.dir / "key"], check=True, capture_output=True)
+    c.processes[0].args.append(f"--secrets_key={c.dir}/key")
+    with c:
+        def listed(word):
+            return {row["path"]: row for row in json.loads(c.run("volume", "list", word, "--json")) if row["state"] not in ("kept", "releasing")}
+
+        def files():
+            return {name: path for name, row in listed("shop").items() for path in cluster.paths(c.dir / row["host"], f"volumes/roles/*/{row['id']}/row")}
+
+        def restores(line, wanted, code=0):
+            for path in files().values():
+                path.write_text("later\n")
+            said = c.run("volume", "restore", *line.split(), code=code)
+            check({name for name, path in files().items() if path.read_text() == "saved\n"} == set(wanted.split()), f"'{line}' restores: {wanted}", said)
+        holder = {"id": "/shop/volumes", "holdsOnly": True, "labels": {"MUSTER_COMPOSE_HOLDER": "true"}, **owner("media", "logs")}
+        c.accepted("PUT", "/v2/apps", [holder, service("db", ["data"], "media", "logs"), service("web", [], "media")])
+        c.join()
+        wait(lambda: len(files()) == 3, "each volume has its file")
+        for word, names in {"shop/db": "data logs media", "shop/web": "media", "shop:logs": "logs", "shop/web:logs": ""}.items():
+            check(sorted(listed(word)) == names.split(), f"the volumes of {word}", listed(word))
+        c.run("volume", "move", "shop:absent", code=4)
+        c.run("volume", "move", "shop/web")
+        check({row["host"] for row in listed("shop").values()} == {"new"} and len(files()) == 3, "all volumes that are tied together have moved")
+        check([task["host"] for name in ("db", "web") for task in c.wait_running(f"shop/{name}", 1)] == ["new", "new"], "the services follow")
+        if cluster.IS_SHORT:
+            return
+        (c.dir / "safe").mkdir()
+        c.run("backup", "target", "add", "safe", c.dir / "safe")
+        c.run("volume", "backup", "shop:data")
+        c.run("volume", "backup", "shop:media")
+        backup = json.loads(c.run("volume", "backups", "shop/web", "--json"))["instances"][0]["backups"][0]["id"]
+        restores("shop --backup=latest", "data logs media")
+        check("Not restored" in c.run("volume", "restore", "shop", "--node=old", code=None), "kept data waits until the services have stopped")
+        restores("shop/db --backup=latest", "data logs media")
+        restores("shop:data --backup=latest", "data")
+        restores(f"shop --backup={backup}", "logs media")
+        restores("shop/web --backup=latest", "", code=5)
+        restores("shop/web --backup=latest --force", "logs media")
+        check("idle" not in c.run("volume", "backups"), "no volume is idle")
+        for name in "db", "web":
+            c.run("app", "scale", f"shop/{name}", "0")
+        check("/shop/db (idle volume)" in c.run("volume", "backups"), "the backup of an idle volume is labelled")
+        c.run("volume", "restore", "shop", "--node=old")
+        c.run("app", "scale", "shop/db", "1")
+        check(c.running("shop/db")[0]["host"] == "old" and [path.read_text() for path in files().values()] == ["saved\n"] * 3, "the project has its kept data")
+
+
+def new_volumes_avoid_a_nearly_full_disk():
+    c = Hosts()
+    c.processes[0].args += ["--supplies_interval=100ms"]
+    for name, size in ("old", "500m"), ("new", "40g"):
+        (c.dir / name).mkdir()
+        c.hosts[name].prefix = ("unshare", "--mount", "sh", "-c", f'mount -t tmpfs -o size={size} none {c.dir / name} && exec "$@"', "sh")
+    with c:
+        def place(name, **more):
+            c.accepted("POST", "/v2/apps", {"id": name, "cpus": 0.01, "mem": 32, "cmd": "exec sleep 1000", "container": DISK, **more})
+            return sorted(task["host"] for task in c.wait_running(name, more.get("instances", 1)))
+        c.join()
+        wait(lambda: all(node["disks"] for node in c.get("/muster/nodes")["nodes"]), "both disks are measured")
+        check([place(f"single{n}") for n in range(5)] == [["new"]] * 5, "the host with free space gets the volumes")
+        check(place("pair", instances=2) == ["new", "old"], "replicas still spread")
+        check(place("bound", constraints=[["hostname", "IS", "old"]]) == ["old"], "a nearly full host is better than none")
+
+
 def more_instances_are_announced():
     with Hosts() as c:
         def file(definition):
@@ -250,4 +328,5 @@ def more_instances_are_announced():
 
 if __name__ == "__main__":
     main(nothing_stops_for_a_host_that_cannot_launch, *cluster.if_docker(docker_creates_a_container_and_starts_none), an_instance_that_never_started_goes_back,
-         a_cancel_brings_a_pod_back, a_move_is_not_done_while_its_borrower_fails, a_volume_leaves_a_full_disk, more_instances_are_announced)
+         a_cancel_brings_a_pod_back, a_move_is_not_done_while_its_borrower_fails, a_volume_leaves_a_full_disk, more_instances_are_announced,
+         commands_take_projects_services_and_names, new_volumes_avoid_a_nearly_full_disk)

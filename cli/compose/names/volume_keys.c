@@ -77,7 +77,9 @@ static struct volume_identity find_by_name(const struct cmp_apps *all, const cha
         name[len] != '_') {
         return v;
     }
-    return identity_of(all, name + len + 1);
+    /* A volume has the default name unless another one is recorded. */
+    const struct volume_identity usual = identity_of(all, name + len + 1);
+    return usual.name == NULL ? usual : v;
 }
 
 static bool is_key_in_file(const struct cmp_apps *all, const char *key)

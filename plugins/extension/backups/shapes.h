@@ -196,7 +196,7 @@ PLUG_SHAPE(GAP, GAP_FIELDS);
     INSTANCE_FIELDS(F) F(TEXT, instance) F(TEXT, host) F(FLAG, lost) F(TEXT, to) \
     F(TEXT, path) F(FLAG, targetExists) F(TEXT, repository) F(TEXT, next) \
     F(FLAG, overdue) F(LIST, backups) F(MAP, last) F(MAP, trial) F(TEXT, shrunk) \
-    F(RECORD_LIST, lacks, GAP) F(FLAG, standby)
+    F(RECORD_LIST, lacks, GAP) F(FLAG, standby) F(FLAG, idle)
 PLUG_SHAPE(INSTANCE_ROW, INSTANCE_ROW_FIELDS);
 
 /* Beside the public fields of the record. */

@@ -155,6 +155,23 @@ static void launch(struct scenery *s, const char *id, const char *volume)
     mu_operation_release(&op);
 }
 
+static void only_the_first_volume_of_an_agent_is_stored(void **state)
+{
+    (void)state;
+    struct scenery s;
+    begin(&s);
+    s.k.hold_commits = true;
+    add(&s, MU_OPERATION_RESERVE, NULL, "disk", MINE, 300);
+    add(&s, MU_OPERATION_CREATE, NULL, "disk", VOLUME, 100);
+    add(&s, MU_OPERATION_CREATE, NULL, "disk", MINE " volume=data-2,ops,more,rw", 100);
+    send(&s);
+    assert_int_equal(kit_count(&s.k, s.agent, MU_MSG_APPLY), 3);
+    assert_int_equal(s.k.commits.count, 1);
+    assert_non_null(
+        mu_resources_find(&s.k.commits.v[0].record.agent.resources, "disk", VOLUME));
+    end(&s);
+}
+
 static void one_accept_can_reserve_create_and_launch(void **state)
 {
     (void)state;
@@ -830,6 +847,7 @@ static void resources_that_come_back_before_the_registry_answers_are_offered(voi
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(only_the_first_volume_of_an_agent_is_stored),
         cmocka_unit_test(one_accept_can_reserve_create_and_launch),
         cmocka_unit_test(operators_see_the_reservations_of_an_offer),
         cmocka_unit_test(a_volume_changes_its_size),

@@ -3,6 +3,7 @@
 
 #include <muster/time.h>
 
+#include "apps/applying/owners.h"
 #include "kit/administrator.h"
 #include "kit/alloc.h"
 #include "leader/coverage.h"
@@ -128,13 +129,26 @@ static json_t *public_parts(const json_t *records, const struct call *c)
     return out;
 }
 
-static void name_home(json_t *row, const json_t *home)
+static bool is_idle_home(const struct bk_env *env, const json_t *home)
+{
+    if (plug_get_flag(home, HOME.wanted)) {
+        return false;
+    }
+    /* A renamed service writes to the volumes of its former app. */
+    struct mu_app *app = bk_app(env, plug_get_text(home, HOME.app));
+    bool is_idle = app != NULL && !plug_is_retired_owner(app);
+    mu_app_unref(app);
+    return is_idle;
+}
+
+static void name_home(const struct bk_env *env, json_t *row, const json_t *home)
 {
     plug_set(row, INSTANCE_ROW.app, plug_share(home, HOME.app));
     plug_set(row, INSTANCE_ROW.instance, plug_share(home, HOME.id));
     plug_set(row, INSTANCE_ROW.number, plug_share(home, HOME.number));
     plug_set(row, INSTANCE_ROW.host, plug_share(home, HOME.host));
     plug_set(row, INSTANCE_ROW.lost, plug_share(home, HOME.lost));
+    plug_set(row, INSTANCE_ROW.idle, json_boolean(is_idle_home(env, home)));
 }
 
 /* Without rows, the other instances of a shared series would seem to have no backup. */
@@ -145,7 +159,7 @@ static void list_standbys(const struct call *c, json_t *row)
         const json_t *home = json_array_get(homes, i);
         if (!plug_has_text(home, HOME.id, plug_get_text(row, INSTANCE_ROW.instance))) {
             json_t *copy = json_copy(row);
-            name_home(copy, home);
+            name_home(c->env, copy, home);
             plug_set(copy, INSTANCE_ROW.standby, json_true());
             json_array_append_new(c->out, copy);
         }
@@ -159,7 +173,7 @@ static void list_instance(void *arg, const struct bk_instance *i)
         return;
     }
     json_t *row = json_object();
-    name_home(row, i->home);
+    name_home(c->env, row, i->home);
     plug_set(row, INSTANCE_ROW.to, plug_share(i->policy, POLICY.to));
     plug_set(row, INSTANCE_ROW.path, plug_share(i->policy, POLICY.path));
     plug_set(row, INSTANCE_ROW.targetExists,

@@ -569,6 +569,12 @@ export interface NodeList {
   nodes: Node[];
   unreachable: Node[]; // up to 1,000
   unreachable_count: number;
+  clones?: {
+    id: string;
+    hostname: string;
+    ip: string;
+    original: string;
+  }[]; // hosts that are refused, because they have the agent id of the host `original`
 }
 
 export interface NodePage extends Node {
@@ -630,6 +636,7 @@ export interface Volume {
   app?: string;
   instance?: string;
   path: string;
+  name?: string; // its key or relative path in the Compose file, if that differs from `path`
   size: number;
   node: string;
   host: string;
@@ -1120,6 +1127,7 @@ export interface SavedInstance {
   number?: number;
   host?: string;
   lost?: boolean;
+  idle?: boolean; // the app was scaled down, so no instance writes to these volumes
   standby?: boolean; // the row repeats the backups of another instance, because they follow a role
   to: string; // the target
   targetExists: boolean;

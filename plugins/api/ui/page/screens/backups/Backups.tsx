@@ -40,7 +40,7 @@ function Saved({ saved, all }: { saved: SavedInstance; all: BackupList }) {
   const operations = all.operations.filter((o) => o.app === app && (rows.find((one) => one.instance === o.instance) ?? rows[0]) === saved);
   const [isLong, setLong] = useState(false);
   const { dialog, open, close } = useDialog();
-  const name = nameOf(app);
+  const name = saved.idle ? `${nameOf(app)} (idle volume)` : nameOf(app);
   const newest = operations.find(isRunning) ?? [...operations].sort((a, b) => (a.ended ?? "").localeCompare(b.ended ?? "")).pop();
   const ask = (kind: "backup" | "verify", verb: string, text: string, backup?: string) => open(
     <ChangeDialog title={`Begin a ${NOUNS[kind]} of ${name}?`} verb={verb} run={() => orderOperation({ kind, app, instance, backup })} done={`The ${NOUNS[kind]} of ${name} has begun.`} onClose={close}><p>{text}</p></ChangeDialog>,

@@ -1,0 +1,262 @@
+/* See orders.h. */
+#include "cli/volumes/orders.h"
+
+#include <string.h>
+
+#include "apps/backups/pins.h"
+#include "base/alloc.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/session.h"
+#include "cli/volumes/backups.h"
+
+struct order_plan {
+    struct cli_session *s;
+    const struct cli_selection *selection;
+    json_t *model, *orders;
+    bool is_forced;
+};
+
+/* A borrower can start only beside its lenders, so these go first. */
+static void add_order(const struct order_plan *p, const char *owner)
+{
+    size_t at = 0;
+    for (; at < json_array_size(p->orders); at++) {
+        const char *id = cli_text(json_array_get(p->orders, at), "app");
+        const json_t *app = cli_find(p->selection->apps, "id", id);
+        if (cli_find(json_object_get(app, "borrows"), "app", owner) != NULL) {
+            break;
+        }
+    }
+    json_t *order = json_copy(p->model);
+    (void)json_object_set_new(order, "app", json_string(owner));
+    (void)json_array_insert_new(p->orders, at, order);
+}
+
+static bool is_own_app_selected(const struct cli_selection *selection)
+{
+    return selection->name == NULL &&
+           json_object_get(selection->owners, selection->id) != NULL;
+}
+
+/* ---- moves ---- */
+
+/* The leader would refuse only when it is this volume's turn, with others moved already.
+ */
+static int check_movable(const struct order_plan *p, const json_t *row)
+{
+    const struct cli_selection *selection = p->selection;
+    const char *owner = cli_text(row, "app");
+    mu_auto_free char *project = mu_xstrdup(selection->id);
+    if (cli_find(selection->apps, "id", selection->id) != NULL) {
+        *strrchr(project, '/') = '\0';
+    }
+    if (!cli_is_below(owner, project)) {
+        cli_error(p->s,
+                  "%s shares a volume with %s. Move each app by itself, with --force.",
+                  project, owner);
+        return CLI_CONFLICT;
+    }
+    if (plug_is_pin_name(cli_text(row, "path")) && !p->is_forced) {
+        cli_error(
+            p->s,
+            "'%s' stands for a path of the host, which no move copies. Once the new "
+            "host has those files, run 'muster volume move %s --to=HOST --force'.",
+            cli_text(row, "path"), project);
+        return CLI_CONFLICT;
+    }
+    size_t i;
+    const json_t *other;
+    json_array_foreach (selection->rows, i, other) {
+        if (cli_volume_is_of_instance(other) && cli_is(other, "app", owner) &&
+            !cli_is(other, "instance", cli_text(row, "instance"))) {
+            cli_error(p->s,
+                      "%s has several instances. Move each by the id of a volume, which "
+                      "'muster volume list' shows.",
+                      owner);
+            return CLI_CONFLICT;
+        }
+    }
+    return CLI_DONE;
+}
+
+static bool is_tied_to_other_owner(const struct cli_selection *selection, const char *id)
+{
+    size_t i;
+    const json_t *row;
+    json_auto_t *tied = json_object();
+    cli_collect_tied(selection->apps, id, tied);
+    json_array_foreach (selection->rows, i, row) {
+        if (cli_volume_is_of_instance(row) && !cli_is(row, "app", id) &&
+            json_object_get(tied, cli_text(row, "app")) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Volumes that have arrived are left out, so a repeated command completes the move. */
+static int plan_moves(const struct order_plan *p)
+{
+    const struct cli_selection *selection = p->selection;
+    /* --force lets one app leave the volumes that it shares. */
+    if (is_own_app_selected(selection) &&
+        (p->is_forced || !selection->is_service ||
+         !is_tied_to_other_owner(selection, selection->id))) {
+        return CLI_DONE;
+    }
+    size_t i;
+    const char *owner, *to = cli_text(p->model, "node");
+    const json_t *row;
+    json_auto_t *tied = json_object();
+    json_object_foreach (selection->owners, owner, row) {
+        cli_collect_tied(selection->apps, owner, tied);
+    }
+    json_array_foreach (selection->rows, i, row) {
+        owner = cli_text(row, "app");
+        if (!cli_volume_is_of_instance(row) || json_object_get(tied, owner) == NULL ||
+            cli_is(row, "host", to) || cli_is(row, "node", to)) {
+            continue;
+        }
+        int status = check_movable(p, row);
+        if (status != CLI_DONE) {
+            return status;
+        }
+        if (cli_find(p->orders, "app", owner) == NULL) {
+            add_order(p, owner);
+        }
+        /* The volumes are apart until the last one has arrived. */
+        if (is_tied_to_other_owner(selection, owner)) {
+            (void)json_object_set_new(cli_find(p->orders, "app", owner), "force",
+                                      json_true());
+        }
+    }
+    if (json_array_size(p->orders) == 0) {
+        cli_error(p->s, "%s has no volume that is not there already.", selection->id);
+        return CLI_CONFLICT;
+    }
+    return CLI_DONE;
+}
+
+/* ---- backups and restores ---- */
+
+/* Either id may be the short form of the other. */
+static bool has_backup_id(const json_t *instances, const char *owner, const char *wanted)
+{
+    size_t i, k;
+    const json_t *one, *backup;
+    json_array_foreach (instances, i, one) {
+        json_array_foreach (json_object_get(one, "backups"), k, backup) {
+            const char *id = cli_text(backup, "id");
+            if (cli_is(one, "app", owner) &&
+                strncmp(id, wanted, strnlen(id, strlen(wanted))) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* The id of a backup belongs to one owner. The leader may not list an old backup. */
+static int narrow_to_backup(const struct order_plan *p, const char *wanted)
+{
+    json_auto_t *known = NULL;
+    int status = cli_backups_ask(p->s, "GET", "", NULL, &known);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    for (size_t i = json_array_size(p->orders); i-- > 0;) {
+        if (!has_backup_id(json_object_get(known, "instances"),
+                           cli_text(json_array_get(p->orders, i), "app"), wanted)) {
+            (void)json_array_remove(p->orders, i);
+        }
+    }
+    return CLI_DONE;
+}
+
+static bool has_only_pins(json_t *volumes)
+{
+    const char *name;
+    const json_t *unused;
+    json_object_foreach (volumes, name, unused) {
+        if (!plug_is_pin_name(name)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Warns if the owner is left out. */
+static bool takes_part(const struct order_plan *p, const char *owner)
+{
+    const json_t *app = cli_find(p->selection->apps, "id", owner);
+    if (!json_is_object(json_object_get(app, "backup"))) {
+        cli_hint(
+            p->s,
+            "Warning: The volumes of %s are left out, because they have no 'backup'.",
+            owner);
+        return false;
+    }
+    if (cli_selection_is_guest_of(p->selection, owner)) {
+        cli_hint(p->s,
+                 "Warning: The volumes of the service %s are left out. Name it, or the "
+                 "project.",
+                 owner);
+        return false;
+    }
+    const char *other = cli_selection_other_volume(p->selection, owner);
+    if (other != NULL && cli_is(p->model, "kind", "restore") && !p->is_forced) {
+        cli_hint(
+            p->s,
+            "Warning: The volumes of %s are left out, because their backup would also "
+            "replace '%s'. Name the project, or add --force.",
+            owner, other);
+        return false;
+    }
+    return true;
+}
+
+static int plan_with_backups(const struct order_plan *p)
+{
+    const struct cli_selection *selection = p->selection;
+    if (is_own_app_selected(selection) && json_object_size(selection->owners) == 1) {
+        return CLI_DONE;
+    }
+    const char *owner, *wanted = cli_text(p->model, "backup");
+    json_t *volumes;
+    json_object_foreach (selection->owners, owner, volumes) {
+        if (!has_only_pins(volumes) && takes_part(p, owner)) {
+            add_order(p, owner);
+        }
+    }
+    int status = CLI_DONE;
+    if (json_array_size(p->orders) > 1 && wanted[0] != '\0' &&
+        strcmp(wanted, "latest") != 0) {
+        status = narrow_to_backup(p, wanted);
+    }
+    if (status == CLI_DONE && json_array_size(p->orders) == 0 &&
+        !is_own_app_selected(selection)) {
+        cli_error(p->s, "No backup applies to '%s'. See 'muster volume backups %s'.",
+                  p->s->args.words.v[0], selection->id);
+        return CLI_CONFLICT;
+    }
+    return status;
+}
+
+int cli_orders_plan(struct cli_session *s,
+                    const struct cli_selection *selection,
+                    json_t *model,
+                    json_t *out)
+{
+    const struct order_plan p = {s, selection, model, out,
+                                 json_is_true(json_object_get(model, "force"))};
+    if (json_object_size(selection->owners) == 0 && selection->name != NULL) {
+        cli_error(s, "%s has no volume '%s'. See 'muster volume list %s'.", selection->id,
+                  selection->name, selection->id);
+        return CLI_NOT_FOUND;
+    }
+    if (json_object_size(selection->owners) == 0) {
+        return CLI_DONE; /* a pod, or the leader says what is wrong */
+    }
+    return cli_is(model, "kind", "move") ? plan_moves(&p) : plan_with_backups(&p);
+}

@@ -1,0 +1,18 @@
+/* Plans the operations for a selection (selection.h).
+ *
+ * The leader backs up, restores and moves all volumes of one owner together. So a project
+ * or a service can need several operations, which run one after the other. */
+#ifndef MU_CLI_VOLUMES_ORDERS_H
+#define MU_CLI_VOLUMES_ORDERS_H
+
+#include "cli/volumes/selection.h"
+
+/* `model` is a body for POST /muster/backups/operations. Append one copy for each owner
+ * to `out`, lenders first. `out` stays empty if the model itself is the right request.
+ * Prints refusals, and returns the exit status. */
+int cli_orders_plan(struct cli_session *s,
+                    const struct cli_selection *selection,
+                    json_t *model,
+                    json_t *out);
+
+#endif

@@ -1,0 +1,165 @@
+/* See selection.h. */
+#include "cli/volumes/selection.h"
+
+#include <string.h>
+
+#include "apps/applying/owners.h"
+#include "apps/backups/pins.h"
+#include "base/alloc.h"
+#include "cli/connection/addresses.h"
+#include "cli/connection/api.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/session.h"
+#include "cli/volumes/backups.h"
+
+static const json_t *volume_entries(const json_t *app)
+{
+    return json_object_get(json_object_get(app, "container"), "volumes");
+}
+
+/* A leader before 0.5.0 does not tell the name in the file. */
+static const char *
+name_in_file(const struct cli_selection *selection, const char *owner, const char *volume)
+{
+    size_t i;
+    const json_t *row;
+    json_array_foreach (selection->rows, i, row) {
+        if (cli_is(row, "app", owner) && cli_is(row, "path", volume) &&
+            json_object_get(row, "name") != NULL) {
+            return cli_text(row, "name");
+        }
+    }
+    return volume;
+}
+
+static bool has_selected_name(const struct cli_selection *selection,
+                              const char *owner,
+                              const char *volume)
+{
+    return selection->name == NULL ||
+           strcmp(selection->name, name_in_file(selection, owner, volume)) == 0;
+}
+
+static void
+select_volume(struct cli_selection *selection, const char *owner, const char *volume)
+{
+    if (!has_selected_name(selection, owner, volume)) {
+        return;
+    }
+    if (json_object_get(selection->owners, owner) == NULL) {
+        (void)json_object_set_new(selection->owners, owner, json_object());
+    }
+    (void)json_object_set_new(json_object_get(selection->owners, owner), volume,
+                              json_true());
+}
+
+static void select_volumes_of(struct cli_selection *selection, const json_t *app)
+{
+    size_t i;
+    const json_t *entry;
+    if (cli_is(app, "id", selection->id) &&
+        cli_is(json_object_get(app, "labels"), "MUSTER_PORT_VARIABLES", "false")) {
+        selection->is_service = true;
+        json_array_foreach (json_object_get(app, "borrows"), i, entry) {
+            select_volume(selection, cli_text(entry, "app"), cli_text(entry, "volume"));
+        }
+    }
+    json_array_foreach (volume_entries(app), i, entry) {
+        if (json_object_get(entry, "persistent") != NULL) {
+            select_volume(selection, cli_text(app, "id"),
+                          cli_text(entry, "containerPath"));
+        }
+    }
+}
+
+int cli_selection_read(struct cli_session *s,
+                       const char *word,
+                       const json_t *rows,
+                       struct cli_selection *out)
+{
+    size_t i, len = strcspn(word, ":");
+    mu_auto_free char *scope = mu_xstrndup(word, len);
+    *out = (struct cli_selection){.id = cli_app_id(scope),
+                                  .name = word[len] == ':' ? word + len + 1 : NULL,
+                                  .rows = rows,
+                                  .owners = json_object()};
+    json_auto_t *list = NULL;
+    int status = cli_get(s, "/v2/apps?embed=apps.muster", &list);
+    out->apps = json_incref(json_object_get(list, "apps"));
+    const json_t *app;
+    json_array_foreach (out->apps, i, app) {
+        /* An empty variable in a script must not select the whole cluster. */
+        if (strlen(out->id) > 1 && cli_is_below(cli_text(app, "id"), out->id)) {
+            select_volumes_of(out, app);
+        }
+    }
+    return status;
+}
+
+void cli_selection_release(struct cli_selection *selection)
+{
+    free(selection->id);
+    json_decref(selection->apps);
+    json_decref(selection->owners);
+}
+
+bool cli_selection_has_row(const struct cli_selection *selection, const json_t *row)
+{
+    const char *owner = cli_text(row, "app"), *volume = cli_text(row, "path");
+    return json_object_get(json_object_get(selection->owners, owner), volume) != NULL ||
+           (owner[0] != '\0' && cli_is_below(owner, selection->id) &&
+            has_selected_name(selection, owner, volume));
+}
+
+bool cli_selection_is_guest_of(const struct cli_selection *selection, const char *owner)
+{
+    const json_t *labels =
+        json_object_get(cli_find(selection->apps, "id", owner), "labels");
+    return selection->name == NULL && !cli_is_below(owner, selection->id) &&
+           json_object_get(labels, PLUG_LABEL_HOLDER) == NULL;
+}
+
+const char *cli_selection_other_volume(const struct cli_selection *selection,
+                                       const char *owner)
+{
+    size_t i;
+    const json_t *entry;
+    json_array_foreach (volume_entries(cli_find(selection->apps, "id", owner)), i,
+                        entry) {
+        const char *volume = cli_text(entry, "containerPath");
+        if (json_object_get(entry, "persistent") != NULL && !plug_is_pin_name(volume) &&
+            json_object_get(json_object_get(selection->owners, owner), volume) == NULL) {
+            return name_in_file(selection, owner, volume);
+        }
+    }
+    return NULL;
+}
+
+void cli_collect_tied(const json_t *apps, const char *id, json_t *tied)
+{
+    (void)json_object_set_new(tied, id, json_true());
+    for (size_t before = 0; before < json_object_size(tied);) {
+        before = json_object_size(tied);
+        size_t i, k;
+        const json_t *app, *loan;
+        json_array_foreach (apps, i, app) {
+            json_array_foreach (json_object_get(app, "borrows"), k, loan) {
+                const char *borrower = cli_text(app, "id"),
+                           *lender = cli_text(loan, "app");
+                if (json_object_get(tied, borrower) != NULL ||
+                    json_object_get(tied, lender) != NULL) {
+                    (void)json_object_set_new(tied, borrower, json_true());
+                    (void)json_object_set_new(tied, lender, json_true());
+                }
+            }
+        }
+    }
+}
+
+bool cli_volume_is_of_instance(const json_t *row)
+{
+    return cli_text(row, "instance")[0] != '\0' && !cli_volume_is_given_up(row) &&
+           !cli_is(row, "state", "unknown") && !cli_is(row, "state", "other") &&
+           !cli_is(row, "state", "dropped");
+}

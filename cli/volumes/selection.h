@@ -1,0 +1,47 @@
+/* Finds the persistent volumes that an argument of `muster volume` means.
+ *
+ * The argument is a project or a service, which ":NAME" can narrow to one volume. NAME is
+ * the volume's key or relative path in the Compose file. A Compose service also means the
+ * volumes that it borrows, because its user has not chosen their owner. The selection
+ * follows the definitions, so it includes volumes whose host is lost. */
+#ifndef MU_CLI_VOLUMES_SELECTION_H
+#define MU_CLI_VOLUMES_SELECTION_H
+
+#include <stdbool.h>
+
+#include <jansson.h>
+
+struct cli_session;
+
+struct cli_selection {
+    char *id;
+    const char *name;   /* points into the argument. NULL: all volumes */
+    const json_t *rows; /* of GET /muster/volumes; borrowed */
+    json_t *apps;       /* the definitions of all apps */
+    json_t *owners;     /* an app's id -> an object whose keys are its selected volumes */
+    bool is_service;    /* of a Compose file */
+};
+
+/* Returns the exit status. The caller releases *out in any case. */
+int cli_selection_read(struct cli_session *s,
+                       const char *word,
+                       const json_t *rows,
+                       struct cli_selection *out);
+void cli_selection_release(struct cli_selection *selection);
+#define CLI_AUTO_SELECTION                                                               \
+    __attribute__((cleanup(cli_selection_release))) struct cli_selection
+
+/* This is also true for the dropped and kept volumes of the project or service. */
+bool cli_selection_has_row(const struct cli_selection *selection, const json_t *row);
+/* Is the owner another service, whose volume the selected one merely mounts too? */
+bool cli_selection_is_guest_of(const struct cli_selection *selection, const char *owner);
+/* The name of a volume with data that the owner has besides the selected ones, or NULL.
+ */
+const char *cli_selection_other_volume(const struct cli_selection *selection,
+                                       const char *owner);
+/* Add `id` to the keys of `tied`, with all apps that loans tie to the same host. */
+void cli_collect_tied(const json_t *apps, const char *id, json_t *tied);
+/* True for a row of GET /muster/volumes with the true data of an instance. */
+bool cli_volume_is_of_instance(const json_t *row);
+
+#endif

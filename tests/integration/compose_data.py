@@ -1,0 +1,46 @@
+"""The volumes of Compose projects in large numbers, and through an upgrade. Run under with-dockerd, with version 0.4.0 in MUSTER_TEST_OLD_BINARY."""
+import json
+
+import cluster
+import versions
+from cluster import check, wait
+from compose_identity import NEW, run, service, start_new, start_old
+from differential_kit import Project, one_host
+
+
+def two_hundred_projects_fit_on_40_gb():
+    """An agent offers 35 GB of such a disk. The services have no instances, because their holders reserve the volumes anyway."""
+    with one_host("cpus:4;mem:4096;disk:35840") as c, Project("site", c) as p:
+        p.write("uploads/file", "a")
+        web = {"image": "probe", "scale": 0, "volumes": ["./uploads:/uploads", "data:/data"], "x-muster": {"mounts": {"/data": {"shared": True}}}}
+        p.write("compose.yaml", json.dumps({"services": {"web": web}, "volumes": {"data": None}}))
+        for n in range(200):
+            run(p, f"apply -f compose.yaml --name=site{n} --timeout=60s")
+        wait(lambda: [row["state"] for row in c.get("/muster/volumes")["volumes"]] == ["held"] * 400, "all volumes exist")
+        check(c.get("/muster/nodes")["nodes"][0]["reserved"]["disk"] == 400 * 16 << 20, "the host shows their reservations")
+
+
+def an_upgrade_moves_and_restarts_nothing():
+    with start_old(one_host()) as c, Project("old_shop", c) as p:
+        def state():
+            return {each["Id"] for each in p.containers()}, {(row["id"], row["size"]) for row in c.get("/muster/volumes")["volumes"]}
+        p.write("site/index", "a")
+        for name in "db", "pg":
+            services = {name: service(name, "rows:/data"), "web": service("web", "./site:/site", "own:/own", "both:/both"), "cron": service("cron", "both:/both")}
+            p.write("compose.yaml", json.dumps({"services": services, "volumes": {key: {"name": f"my-{key}"} for key in ("rows", "own", "both")}}))
+            run(p, "compose up --wait", versions.OLD)
+        before = state()
+        run(p, "compose up --wait")
+        check(state() == before, "the new CLI changes nothing under the old leader", p.said)
+        start_new(c)
+        for binary in NEW, versions.OLD, NEW:
+            run(p, "compose up --wait", binary)
+            check(state() == before, f"{binary} keeps all containers and volumes", p.said)
+        run(p, "diff -f compose.yaml")
+        check(len(json.loads(run(p, "volume list old-shop:./site --json"))) == 1, "a relative path names its volume", p.said)
+        run(p, "volume copy old-shop/pg:rows ./saved")
+        run(p, "compose down -v")
+
+
+if __name__ == "__main__":
+    cluster.main(an_upgrade_moves_and_restarts_nothing, two_hundred_projects_fit_on_40_gb)
