@@ -181,13 +181,14 @@ def a_renamed_service_keeps_its_data_and_host_name():
     C.accepted("PUT", "/v2/apps/shop/named/db", older)
     C.wait_quiet()
     expect(403, C.api, "PUT", "/v2/apps/shop/named/db", {"cmd": "true"}, bearer(TOKENS["deployer"]))
-    check(muster("deployer", "compose", "-p", "shop/named", "exec", "-T", "pg", "sh", "-c", "hostname; cat /data/name") == host_name * 2, "both are kept")
+    check(muster("operator", "compose", "-p", "shop/named", "exec", "-T", "pg", "sh", "-c", "hostname; cat /data/name") == host_name * 2, "both are kept")
     apply("shop/named", renamed, volumes=volumes)
     check(C.app("shop/named/db")["networks"] == [{"mode": "none"}] and C.running("shop/named/pg")[0]["id"] == task, "the next deploy corrects it, and restarts nothing")
     if not cluster.IS_SHORT:
         apply("shop/back", {"db": {**SERVICE, "volumes": ["rows:/data"]}}, volumes=volumes)
         apply("shop/back", renamed, volumes=volumes)
         shell("shop/back/pg", "echo new >/data/row")
+        muster("deployer", "app", "scale", "shop/back/pg", "0")
         muster("deployer", "app", "rollback", "shop/back")
         check(shell("shop/back/db", "cat /data/row") == "new\n" and not C.running("shop/back/pg"), "a rollback undoes the rename")
 

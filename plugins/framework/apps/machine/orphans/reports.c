@@ -18,6 +18,7 @@
 #include "machine/orphans/likeness.h"
 #include "machine/orphans/wait.h"
 #include "machine/roles.h"
+#include "machine/store/batch.h"
 #include "machine/tasks/containers.h"
 #include "machine/tasks/tasks.h"
 
@@ -130,6 +131,18 @@ static bool is_of_another(const struct mu_msg *report, const struct home_label *
     return false;
 }
 
+/* A launch updates the name too, but holders and idle homes have no launches. */
+static void follow_host_name(struct scheduler *s,
+                             struct sched_home *home,
+                             const struct mu_agent_info *agent)
+{
+    if (home->state == HOME_MADE && strcmp(home->agent_id.s, agent->id.s) == 0 &&
+        agent->hostname != NULL && strcmp(home->host, agent->hostname) != 0) {
+        mu_text_set(&home->host, agent->hostname);
+        store_home(s, home);
+    }
+}
+
 /* `report` is NULL for the resources of an offer. Nothing then says who owns the other
  * framework ids, so only our own id counts. */
 static void take_homes(struct scheduler *s,
@@ -139,8 +152,12 @@ static void take_homes(struct scheduler *s,
 {
     for (size_t i = 0; i < all->count; i++) {
         struct home_label label;
-        if (!likeness_read_label(&all->v[i], s, &label) ||
-            home_find(s, label.app_id, &label.home_id) != NULL) {
+        if (!likeness_read_label(&all->v[i], s, &label)) {
+            continue;
+        }
+        struct sched_home *known = home_find(s, label.app_id, &label.home_id);
+        if (known != NULL) {
+            follow_host_name(s, known, &h->info);
             continue;
         }
         bool is_inherited = strcmp(label.framework_id.s, s->framework_id.s) != 0;
