@@ -40,9 +40,10 @@ static struct volume_identity identity_of(const struct cmp_apps *all,
     return (struct volume_identity){store, key, blank + 1};
 }
 
-/* Search the labels for a key or for a name. The other argument is NULL. */
+enum identity_field { BY_KEY, BY_NAME };
+
 static struct volume_identity
-find_recorded(const struct cmp_apps *all, const char *key, const char *name)
+find_recorded(const struct cmp_apps *all, enum identity_field field, const char *text)
 {
     size_t i;
     const char *label;
@@ -54,8 +55,7 @@ find_recorded(const struct cmp_apps *all, const char *key, const char *name)
             }
             const struct volume_identity v =
                 identity_of(all, label + strlen(PLUG_LABEL_VOLUME));
-            if (v.name != NULL &&
-                (key != NULL ? strcmp(v.key, key) : strcmp(v.name, name)) == 0) {
+            if (v.name != NULL && strcmp(field == BY_KEY ? v.key : v.name, text) == 0) {
                 return v;
             }
         }
@@ -66,12 +66,13 @@ find_recorded(const struct cmp_apps *all, const char *key, const char *name)
 static struct volume_identity find_by_key(const struct cmp_apps *all, const char *key)
 {
     const struct volume_identity v = identity_of(all, key);
-    return v.store != NULL && strcmp(v.key, key) == 0 ? v : find_recorded(all, key, NULL);
+    return v.store != NULL && strcmp(v.key, key) == 0 ? v
+                                                      : find_recorded(all, BY_KEY, key);
 }
 
 static struct volume_identity find_by_name(const struct cmp_apps *all, const char *name)
 {
-    const struct volume_identity v = find_recorded(all, NULL, name);
+    const struct volume_identity v = find_recorded(all, BY_NAME, name);
     size_t len = strlen(all->project);
     if (v.store != NULL || strncasecmp(name, all->project, len) != 0 ||
         name[len] != '_') {
