@@ -147,15 +147,16 @@ def volume_operations_stay_consistent_when_the_agent_is_killed():
             s.call("ACCEPT", offer_ids=ids, operations=list(operations), filters={"refuse_seconds": 0})
 
         def clean():
-            """Destroy the volume and remove the reservation. A crash of the agent may have invalidated the offers, so repeat this until neither is left."""
+            """Destroy the volume and remove the reservation. The offers show an operation's result in advance, so only its status tells whether it has worked.
+
+            An agent that was killed between reporting a task's end and journalling it refuses a DESTROY until it has seen that end again."""
             while True:
                 _, disks = everything(s)
-                if any(is_volume(r) for r in disks):
-                    accept({"type": "DESTROY", "destroy": DESTROY["destroy"]})
-                elif any("reservations" in r for r in disks):
-                    accept({"type": "UNRESERVE", "unreserve": UNRESERVE["unreserve"]})
-                else:
+                if all(is_free_disk(r) for r in disks):
                     return
+                name = f"clean{len(s.seen)}"
+                accept({**(DESTROY if any(is_volume(r) for r in disks) else UNRESERVE), "id": {"value": name}})
+                s.until(lambda: last_state(s, name) not in (None, "OPERATION_PENDING"), f"the end of {name}")
 
         for i in range(12):
             _, disks = everything(s)
