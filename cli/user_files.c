@@ -13,6 +13,7 @@
 #include "base/alloc.h"
 #include "cli/exit_status.h"
 #include "cli/session.h"
+#include "os/durable_file.h"
 
 #define FILE_MAX ((size_t)256 * 1024 * 1024)
 
@@ -69,19 +70,6 @@ int cli_read_file(const char *path, char **out_text, struct mu_error *err)
 
 /* ---- writing ---- */
 
-/* Without this, a power failure could undo the rename. */
-static void sync_folder(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    mu_auto_free char *folder =
-        slash != NULL ? mu_xstrndup(path, (size_t)(slash - path) + 1) : mu_xstrdup(".");
-    int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd >= 0) {
-        (void)fsync(fd); /* some file systems cannot sync a folder */
-        (void)close(fd); /* nothing was written */
-    }
-}
-
 static int replace(const char *path, const char *data, size_t len)
 {
     mu_auto_free char *temporary = mu_xasprintf("%s.%d.new", path, (int)getpid());
@@ -93,19 +81,8 @@ static int replace(const char *path, const char *data, size_t len)
     }
     struct cli_screen file = {.fd = fd};
     errno = EIO;
-    /* Without fsync(), a power failure after rename() could leave an empty file instead
-     * of the old one. */
-    int status = cli_screen_write(&file, data, len) && fsync(fd) == 0 ? 0 : -errno;
-    (void)close(fd); /* fsync has reported errors */
-    if (status == 0 && rename(temporary, path) < 0) {
-        status = -errno;
-    }
-    if (status < 0) {
-        (void)unlink(temporary); /* report the earlier error */
-    } else {
-        sync_folder(path);
-    }
-    return status;
+    int status = cli_screen_write(&file, data, len) ? 0 : -errno;
+    return os_replace_file(AT_FDCWD, fd, status, temporary, path);
 }
 
 int cli_write_file(struct cli_session *s, const char *path, const char *data, size_t len)

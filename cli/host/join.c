@@ -630,7 +630,6 @@ static int enter(struct join *j)
         status = file_make_dirs(h->secure, 0755, &err);
         status = status < 0 ? status : join_token_make_claim(&j->claim, &err);
         status = status < 0 ? status : file_write_text(path, j->claim, 0600, &err);
-        status = status < 0 ? status : file_sync_parent(path, &err);
     }
     status = status < 0 ? status : use_token(j, &err);
     if (status == 0 && j->is_master && own_row(j) == NULL) {

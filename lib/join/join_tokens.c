@@ -66,7 +66,6 @@ int join_token_make(const char *dir,
         now + JOIN_TOKEN_VALID_S, invitation->is_master ? "master" : "agent",
         invitation->host);
     status = file_write_text(path, text, 0600, err);
-    status = status < 0 ? status : file_sync_parent(path, err);
     if (status == 0) {
         (void)snprintf(out, JOIN_TOKEN_TEXT_SIZE, "%s.%s.%s", id, secret, fingerprint);
     }

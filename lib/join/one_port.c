@@ -20,14 +20,13 @@ int one_port_set(const char *dir, bool is_on, struct mu_error *err)
 {
     AS_OWNER_OF(dir);
     mu_auto_free char *path = mu_xasprintf(ONE_PORT_FILE, dir);
-    int status = 0;
     if (is_on) {
-        status = file_write_text(
+        return file_write_text(
             path, "While this file exists, the master leaves Marathon's port free.\n",
             0644, err);
-    } else if (unlink(path) < 0 && errno != ENOENT) {
-        status =
-            mu_fail(err, -errno, "cannot delete '%s': %s", path, mu_strerror(-errno));
     }
-    return status < 0 ? status : file_sync_parent(path, err);
+    if (unlink(path) < 0 && errno != ENOENT) {
+        return mu_fail(err, -errno, "cannot delete '%s': %s", path, mu_strerror(-errno));
+    }
+    return file_sync_parent(path, err);
 }

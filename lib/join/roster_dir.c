@@ -47,8 +47,7 @@ static int write_one(const char *dir,
         text[strlen(old) + strspn(text + strlen(old), "\n")] == '\0') {
         return 0;
     }
-    int status = file_write_text(path, text, mode, err);
-    return status < 0 ? status : file_sync_parent(path, err);
+    return file_write_text(path, text, mode, err);
 }
 
 /* Create the folder if it is missing, and lock it. Return a file descriptor, whose
@@ -93,10 +92,9 @@ bool roster_dir_is_managed(const char *dir)
 int roster_dir_set_managed(const char *dir, struct mu_error *err)
 {
     mu_auto_free char *path = mu_xasprintf("%s/managed", dir);
-    int status = file_write_text(
+    return file_write_text(
         path, "While this file exists, Muster sets up the masters of this cluster.\n",
         MODE_PUBLIC, err);
-    return status < 0 ? status : file_sync_parent(path, err);
 }
 
 /* ---- the password and the identity ---- */

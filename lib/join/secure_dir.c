@@ -535,9 +535,10 @@ int secure_dir_set_agent_secret(const char *dir, const char *secret, struct mu_e
     mu_auto_free char *text = secure_dir_format_agent(secret);
     mu_auto_free char *path =
         mu_xasprintf("%s/%s", dir, is_master ? SECURE_DIR_HOST : SECURE_DIR_MEMBER);
-    int status = is_master && !secure_dir_is_own(secret)
-                     ? remove_host_file(dir, err)
-                     : file_write_text(path, text, MODE_PRIVATE, err);
+    if (!is_master || secure_dir_is_own(secret)) {
+        return file_write_text(path, text, MODE_PRIVATE, err);
+    }
+    int status = remove_host_file(dir, err);
     return status < 0 ? status : file_sync_parent(path, err);
 }
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "os/beyond_posix.h"
+#include "os/durable_file.h"
 
 void plug_close(int fd)
 {
@@ -72,16 +73,7 @@ int plug_replace_file(int dir,
     if (fd < 0) {
         return -errno;
     }
-    int rc = plug_write_all(fd, data, len);
-    /* Without fsync(), the rename may reach the disk before the data does. Then a power
-     * failure would leave an empty file. */
-    if (rc == 0 && fsync(fd) < 0) {
-        rc = -errno;
-    }
-    if (close(fd) < 0 && rc == 0) {
-        rc = -errno;
-    }
-    return rc == 0 && renameat(dir, fresh, dir, name) < 0 ? -errno : rc;
+    return os_replace_file(dir, fd, plug_write_all(fd, data, len), fresh, name);
 }
 
 int plug_sync_dir(const char *path)

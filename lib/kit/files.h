@@ -16,9 +16,8 @@ ssize_t plug_read_fd(int fd, char *out, size_t size);
 /* Read at most size - 1 bytes of a file, and add a NUL. Returns the length. */
 ssize_t plug_read_file(int dir, const char *path, char *out, size_t size);
 int plug_write_all(int fd, const char *data, size_t len);
-/* Write the file `fresh`, sync it, and rename it to `name`. So a crash or a power failure
- * leaves either the old file or the whole new one. To be sure that it is the new one,
- * sync the directory afterwards. */
+/* Write the file `fresh`, and rename it to `name`. A power failure leaves either the old
+ * file or the whole new one, and the new one once this has returned. */
 int plug_replace_file(int dir,
                       const char *fresh,
                       const char *name,

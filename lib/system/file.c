@@ -12,6 +12,7 @@
 
 #include "base/alloc.h"
 #include "os/beyond_posix.h"
+#include "os/durable_file.h"
 
 int file_read_all(int fd, char *out, size_t cap, size_t *out_len)
 {
@@ -126,17 +127,11 @@ int file_write_text(const char *path,
     int status = file_take_owner_of_folder(fd, path);
     status = status < 0 ? status : write_all(fd, text, strlen(text));
     /* The umask may have taken rights away. */
-    if (status == 0 && (fchmod(fd, mode) < 0 || fsync(fd) < 0)) {
+    if (status == 0 && fchmod(fd, mode) < 0) {
         status = -errno;
     }
-    if (close(fd) < 0 && status == 0) {
-        status = -errno;
-    }
-    if (status == 0 && rename(copy, path) < 0) {
-        status = -errno;
-    }
+    status = os_replace_file(AT_FDCWD, fd, status, copy, path);
     if (status < 0) {
-        (void)unlink(copy);
         return mu_fail(err, status, "file '%s': %s", path, mu_strerror(status));
     }
     return 0;
@@ -177,14 +172,10 @@ int file_make_dirs(const char *path, unsigned mode, struct mu_error *err)
 
 int file_sync_parent(const char *path, struct mu_error *err)
 {
-    mu_auto_free char *above = mu_xstrndup(path, (size_t)(strrchr(path, '/') - path) + 1);
-    int fd = open(above, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    /* EINVAL: this file system cannot sync directories. */
-    int rc = fd < 0 || (fsync(fd) < 0 && errno != EINVAL) ? -errno : 0;
-    if (fd >= 0) {
-        (void)close(fd); /* nothing was written */
-    }
-    return rc < 0 ? mu_fail(err, rc, "sync '%s': %s", above, mu_strerror(rc)) : 0;
+    int rc = os_sync_parent(AT_FDCWD, path);
+    return rc < 0
+               ? mu_fail(err, rc, "sync the directory of '%s': %s", path, mu_strerror(rc))
+               : 0;
 }
 
 bool file_is_mount(const char *path)

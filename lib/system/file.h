@@ -24,10 +24,10 @@ MU_NODISCARD int file_path_of(int fd, char out[PATH_MAX]);
 /* If this process is root, give the open file at `path` to the owner of its folder. Root
  * sometimes writes secrets for a master that runs as another user. */
 MU_NODISCARD int file_take_owner_of_folder(int fd, const char *path);
-/* Write a file with exactly these access rights, and sync it. A reader sees either the
- * old file or the whole new one. If root writes the file, the folder's owner becomes the
- * file's owner, so that a process of that user can read the file. Errors name the
- * file. */
+/* Write a file with exactly these access rights, and sync it with its directory. A reader
+ * sees either the old file or the whole new one. If root writes the file, the folder's
+ * owner becomes the file's owner, so that a process of that user can read the file.
+ * Errors name the file. */
 MU_NODISCARD int
 file_write_text(const char *path, const char *text, unsigned mode, struct mu_error *err);
 /* Like `mkdir -p`. */

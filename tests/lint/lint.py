@@ -323,7 +323,7 @@ def include_error(root, path, folder, name, is_system):
     target = resolve(root, path, name)
     if target is None:
         return "no such header"
-    if target == "lib/os/beyond_posix.h" and folder.startswith(("lib/", "cli")) and path.endswith(".c"):
+    if target in ("lib/os/beyond_posix.h", "lib/os/durable_file.h") and folder.startswith(("lib/", "cli")) and path.endswith(".c"):
         return None
     if target in PLAIN_HEADERS and "kit" in allowed + [folder.removeprefix("lib/")]:
         return None

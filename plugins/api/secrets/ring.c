@@ -120,16 +120,13 @@ static int store_key(const char *file, const struct sec_key *key, struct mu_erro
 {
     /* Masters on one host may share the file. */
     mu_auto_free char *fresh = plug_format("%s.new-%d", file, (int)getpid());
-    mu_auto_free char *folder = folder_of(file);
     struct mu_buf text;
     mu_buf_init(&text, SEC_VALUE_MAX);
     sec_key_format(key, &text);
     (void)unlink(fresh); /* a file that exists would keep its mode */
     int rc = plug_replace_file(AT_FDCWD, fresh, file, 0600, text.data, text.len);
-    rc = rc < 0 ? rc : plug_sync_dir(folder);
     sec_wipe(&text);
     if (rc < 0) {
-        (void)unlink(fresh); /* report the earlier error */
         return mu_fail(
             err, rc,
             "It cannot write %.120s: %s. It needs room in that folder, and the "

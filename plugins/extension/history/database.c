@@ -163,7 +163,7 @@ static void open_file(struct hst_db *db)
                                  SQLITE_OPEN_READWRITE, NULL);
     /* With an exclusive lock SQLite maps no file, so a bad disk raises no SIGBUS. */
     script(db, "PRAGMA locking_mode = EXCLUSIVE; PRAGMA cache_size = -512;"
-               "PRAGMA temp_store = MEMORY; PRAGMA synchronous = NORMAL;"
+               "PRAGMA temp_store = MEMORY; PRAGMA synchronous = FULL;"
                "PRAGMA wal_autocheckpoint = 250; PRAGMA journal_size_limit = 1048576;"
                "PRAGMA cell_size_check = ON");
     int64_t format = run(db, NULL, "PRAGMA user_version");

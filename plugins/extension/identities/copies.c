@@ -78,7 +78,6 @@ static void save_on_worker(void *arg)
 {
     struct saving *v = arg;
     v->status = file_write_text(v->path, mu_buf_str(&v->text), 0600, &v->err);
-    v->status = v->status < 0 ? v->status : file_sync_parent(v->path, &v->err);
 }
 
 static void on_saved(void *arg)

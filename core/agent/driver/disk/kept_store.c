@@ -54,7 +54,7 @@ int kept_store_write(const char *work_dir,
     rc = rc < 0 ? rc : file_sync_parent(dir, err);
     rc = rc < 0 ? rc : file_write_text(path, mu_buf_str(&text), 0600, err);
     mu_buf_release(&text);
-    return rc < 0 ? rc : file_sync_parent(path, err);
+    return rc;
 }
 
 static void list_names(const char *path, struct mu_strings *out)

@@ -256,7 +256,8 @@ static int make_one(const struct volumes *v,
     }
     mu_auto_free char *path = directory_of(v->work_dir, d);
     if (kept == NULL) {
-        return pass == PASS_MAKE ? file_make_dirs(path, 0755, err) : 0;
+        status = pass == PASS_MAKE ? file_make_dirs(path, 0755, err) : 0;
+        return pass == PASS_FINISH ? file_sync_parent(path, err) : status;
     }
     if (pass == PASS_FINISH) {
         kept_store_forget(v->work_dir, kept);

@@ -130,7 +130,6 @@ static void store_fresh(struct hap_site *s)
     int rc = dir < 0 ? dir
                      : plug_replace_file(dir, ".fresh", s->name, 0600, s->fresh_text,
                                          strlen(s->fresh_text));
-    rc = rc == 0 && fsync(dir) < 0 ? -errno : rc;
     plug_close(dir);
     if (rc < 0) {
         fail_site(s, FETCH_PAUSE_TICKS, "it cannot write the certificate to its disk",

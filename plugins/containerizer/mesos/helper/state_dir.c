@@ -184,12 +184,7 @@ int nat_state_remove(const char *dir)
 /* Write the file so that it is complete or missing, even after a power failure. */
 static int put_status(int dir_fd, const struct nat_out *o)
 {
-    int rc = plug_replace_file(dir_fd, "status.new", "status", 0600, o->data, o->len);
-    /* Without this, a power failure may undo the renaming. */
-    if (rc == 0 && fsync(dir_fd) < 0) {
-        rc = -errno;
-    }
-    return rc;
+    return plug_replace_file(dir_fd, "status.new", "status", 0600, o->data, o->len);
 }
 
 /* Overwrite the file in place, with a single write and without fsync(). Each launch

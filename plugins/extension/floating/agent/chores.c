@@ -122,9 +122,8 @@ static void write_plan(void *arg)
     struct flo_chores *c = arg;
     mu_auto_free char *path = plug_format(PLAN_FILE, c->dir);
     mu_auto_free char *fresh = plug_format("%s.new", path);
-    int rc = plug_replace_file(AT_FDCWD, fresh, path, 0600, c->file.text,
-                               strlen(c->file.text));
-    c->file.status = rc < 0 ? rc : plug_sync_dir(c->dir);
+    c->file.status = plug_replace_file(AT_FDCWD, fresh, path, 0600, c->file.text,
+                                       strlen(c->file.text));
 }
 
 static void on_plan_written(void *arg)
