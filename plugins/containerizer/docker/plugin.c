@@ -195,6 +195,7 @@ static int dkr_create(const struct mu_host *host,
         dkr_destroy(in);
         return rc;
     }
+    dkr_images_sync_with(in->images, in);
     dkr_images_on_new(in->images, dkr_image_gc_on_pulled, in->image_gc);
     *out_instance = in;
     return 0;

@@ -56,6 +56,7 @@ void dkr_container_free(struct dkr_container *c)
     free(c->create_body);
     free(c->bounded_body);
     free(c->network);
+    mu_strings_release(&c->empty_volumes);
     free(c->nameless_body);
     free(c->nameless_bounded_body);
     free(c);

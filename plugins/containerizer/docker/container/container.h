@@ -55,6 +55,8 @@ struct dkr_container {
     char created_id[DKR_ENGINE_ID_SIZE];
     struct dkr_folder_wait *folder_wait; /* NULL: none */
     struct dkr_pinning *pinning;         /* NULL: none is under way */
+    struct mu_strings empty_volumes;     /* see filled.h */
+    struct dkr_sync *sync;               /* of those volumes; NULL: none */
     struct dkr_logs *logs;
     char *user_parameter;    /* the value of the parameter `user`; NULL: none */
     struct dkr_owner *owner; /* while owner.c looks for the user */

@@ -16,6 +16,7 @@
 #include "engine/engine.h"
 #include "engine_calls.h"
 #include "exec/terminal.h"
+#include "filled.h"
 #include "folders.h"
 #include "hook_runs.h"
 #include "images/image_gc.h"
@@ -163,6 +164,7 @@ static void cancel_call(struct dkr_container *c)
     c->call = NULL;
     c->is_waiting_for_log = false;
     dkr_client_cancel(c);
+    dkr_filled_cancel(c);
     dkr_folders_cancel(c);
     dkr_parts_cancel(c);
     dkr_private_cancel(c);
@@ -291,6 +293,7 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         have_image(c, fx->force);
         break;
     case DKR_FX_CREATE:
+        dkr_filled_expect(c);
         dkr_folders_await(c, pin_parts);
         break;
     case DKR_FX_INSPECT_NAME:
@@ -300,7 +303,7 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         dkr_calls_begin(c, fx->type);
         break;
     case DKR_FX_START:
-        dkr_client_start(c);
+        dkr_filled_start(c);
         break;
     case DKR_FX_HOOKS:
         dkr_hooks_run(c, DKR_POST_START, 0, on_hooks_done);

@@ -23,9 +23,9 @@ static void add_snapshots(struct mu_strings *dirs, const char *snapshotter)
     mu_strings_add(dirs, dir);
 }
 
-static void on_dirs_answer(void *arg, const struct dkr_reply *reply)
+void dkr_dirs_learn(void *instance, const struct dkr_reply *reply)
 {
-    struct dkr_instance *in = arg;
+    struct dkr_instance *in = instance;
     struct dkr_storage storage = {0};
     struct mu_error err;
     if (reply->outcome != DKR_OK) {
@@ -41,14 +41,19 @@ static void on_dirs_answer(void *arg, const struct dkr_reply *reply)
     free(storage.snapshotter);
 }
 
+struct dkr_call *dkr_dirs_ask(struct dkr_instance *in, dkr_reply_cb cb, void *arg)
+{
+    const struct dkr_ask ask = {
+        .method = "GET", .path = "/info", .timeout_ms = DIRS_TIMEOUT_MS};
+    return dkr_engine_ask(in->engine, &ask, cb, arg);
+}
+
 void dkr_dirs_each(void *instance, plug_engine_dir_cb cb, void *arg)
 {
     struct dkr_instance *in = instance;
     if (in->is_engine_ready && !in->has_asked_dirs && !in->is_stopping) {
-        const struct dkr_ask ask = {
-            .method = "GET", .path = "/info", .timeout_ms = DIRS_TIMEOUT_MS};
         in->has_asked_dirs = true;
-        (void)dkr_engine_ask(in->engine, &ask, on_dirs_answer, in); /* a stop ends it */
+        (void)dkr_dirs_ask(in, dkr_dirs_learn, in); /* a stop ends it */
     }
     for (size_t i = 0; i < in->dirs.count; i++) {
         cb(arg, in->dirs.v[i]);

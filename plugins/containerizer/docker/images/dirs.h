@@ -3,10 +3,16 @@
 #ifndef DKR_IMAGES_DIRS_H
 #define DKR_IMAGES_DIRS_H
 
+#include "engine/engine.h"
 #include "views/supplies.h"
+
+struct dkr_instance;
 
 /* As `each` of struct plug_engine_dirs_calls. The first call after a start of the engine
  * asks the engine, and later calls have its answer. */
 void dkr_dirs_each(void *instance, plug_engine_dir_cb cb, void *arg);
+/* Ask the engine now. cb must pass the reply to dkr_dirs_learn(). */
+struct dkr_call *dkr_dirs_ask(struct dkr_instance *in, dkr_reply_cb cb, void *arg);
+void dkr_dirs_learn(void *instance, const struct dkr_reply *reply);
 
 #endif

@@ -15,6 +15,7 @@
 #include "kit/list.h"
 #include "names.h"
 #include "pull_stream.h"
+#include "syncs.h"
 #include "text.h"
 
 enum {
@@ -50,6 +51,7 @@ struct image {
     bool must_pull, is_pulling, is_done;
     bool is_foreign; /* to one of the tasks */
     struct dkr_call *call;
+    struct dkr_sync *sync;
     struct mu_timer *timer; /* progress and stall */
     struct dkr_image_wait *waits;
 
@@ -71,6 +73,7 @@ struct dkr_images {
     struct image *first;
     dkr_image_new_cb on_new;
     void *on_new_arg;
+    struct dkr_instance *syncer; /* NULL: nothing is synced */
 };
 
 struct dkr_images *dkr_images_create(const struct mu_host *host,
@@ -88,6 +91,11 @@ void dkr_images_on_new(struct dkr_images *images, dkr_image_new_cb cb, void *arg
     images->on_new_arg = arg;
 }
 
+void dkr_images_sync_with(struct dkr_images *images, struct dkr_instance *in)
+{
+    images->syncer = in;
+}
+
 void dkr_images_destroy(struct dkr_images *images)
 {
     if (images != NULL) {
@@ -99,6 +107,7 @@ void dkr_images_destroy(struct dkr_images *images)
 static void image_free(struct image *image)
 {
     image->images->host->timer_cancel(image->images->host, image->timer);
+    dkr_sync_cancel(image->sync);
     dkr_pull_stream_release(&image->stream);
     free(image->layers);
     free(image->ref);
@@ -260,6 +269,30 @@ static void on_progress_due(void *arg)
     image->timer = host->timer_start(host, PROGRESS_LOG_MS, on_progress_due, image);
 }
 
+static void on_image_synced(void *arg)
+{
+    struct image *image = arg;
+    image->sync = NULL;
+    image_done(image, DKR_OK, "");
+}
+
+static void finish_pull(struct image *image)
+{
+    struct dkr_images *images = image->images;
+    /* If the engine had the image already, it reports "Image is up to date" instead. */
+    bool is_new = dkr_starts_with(image->status, "Status: Downloaded newer image");
+    if (is_new && images->on_new != NULL) {
+        images->on_new(images->on_new_arg, image->ref);
+    }
+    if (!is_new || images->syncer == NULL) {
+        image_done(image, DKR_OK, "");
+        return;
+    }
+    images->host->timer_cancel(images->host, mu_steal(&image->timer));
+    image->is_unpacking = true; /* a long sync counts as progress too */
+    image->sync = dkr_sync_images(images->syncer, on_image_synced, image);
+}
+
 static void on_pulled(void *arg, const struct dkr_reply *reply)
 {
     struct image *image = arg;
@@ -280,13 +313,7 @@ static void on_pulled(void *arg, const struct dkr_reply *reply)
         host->gauge_set(host, "containerizer/docker/image_pull_ms",
                         (double)(host->now_ms(host) - image->started_ms));
         log_progress(image, "image pulled");
-        /* If the engine had the image already, it reports "Image is up to date"
-         * instead. */
-        if (dkr_starts_with(image->status, "Status: Downloaded newer image") &&
-            image->images->on_new != NULL) {
-            image->images->on_new(image->images->on_new_arg, image->ref);
-        }
-        image_done(image, DKR_OK, "");
+        finish_pull(image);
     }
 }
 

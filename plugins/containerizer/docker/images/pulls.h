@@ -11,6 +11,7 @@
 
 #include "engine/engine.h"
 
+struct dkr_instance;
 struct dkr_images;
 struct dkr_image_wait;
 
@@ -23,6 +24,8 @@ struct dkr_images *dkr_images_create(const struct mu_host *host,
 /* Called when a pull has downloaded an image that the engine did not have. */
 typedef void (*dkr_image_new_cb)(void *arg, const char *ref);
 void dkr_images_on_new(struct dkr_images *images, dkr_image_new_cb cb, void *arg);
+/* From now on, a download ends only when its files are on the disk (syncs.h). */
+void dkr_images_sync_with(struct dkr_images *images, struct dkr_instance *in);
 void dkr_images_destroy(struct dkr_images *images); /* when no task waits any more */
 
 /* All strings are copied. */
