@@ -312,12 +312,14 @@ def three_hosts_survive_reboots_a_power_cut_and_a_lost_master():
 
     with step("a power cut of all hosts"):
         check("OK" in redis(laptop, "save"), "the database saves its data")
+        laptop.run("muster secret set last-word", text="acknowledged")
         machines.cut_power(*hosts)
         for host in hosts:
             host.power_on(waits=False)
         wait(lambda: all(serves(host, True) for host in hosts), "all gateways serve both apps", 240, every=0.5)
         wait_until_whole(laptop, hosts)
         check("kept-at-a-reboot" in redis(laptop, "get word"), "the database has its data")
+        check("last-word" in laptop.run("muster secret list"), "the last change is kept")
 
     with step("the first master dies, and the others take its instance over"):
         lose_power(host1, [host2, host3])

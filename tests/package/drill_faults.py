@@ -23,13 +23,13 @@ def partition(site, host):
 
 @contextlib.contextmanager
 def full_disk(site, host):
-    """The disk first shrinks, because writing gigabytes would take longer than the fault lasts."""
-    filler, before = host.folder / "filler", shutil.disk_usage(host.folder)
-    call("mount", "-o", f"remount,size={before.used + (50 << 20)}", host.folder)
-    call("sh", "-c", 'cat /dev/zero >"$0"; true', filler)
+    """fallocate takes most of the space, because writing gigabytes would take longer than the fault lasts."""
+    filler = host.disk / "filler"
+    call("fallocate", f"--length={shutil.disk_usage(host.disk).free - (50 << 20)}", filler)
+    call("sh", "-c", 'cat /dev/zero >>"$0"; sync "$0"; cat /dev/zero >>"$0"; true', filler)
     yield rf"(?=.*{host})(?=.*(full|space))"
     filler.unlink()
-    call("mount", "-o", f"remount,size={before.total}", host.folder)
+    call("sync", host.disk)
 
 
 def when_on(host, command):

@@ -150,22 +150,18 @@ class Machine:
     def __init__(self, name):
         self.name, self.address = name, ADDRESSES[name]
         self.folder = WORK / name
-        self.root = self.folder / "root"
+        self.root, self.disk, self.image = self.folder / "root", self.folder / "disk", self.folder / "disk.img"
         self.groups = [pathlib.Path(group, name) for group in os.environ["MUSTER_TEST_GROUPS"].split(":")]
 
     def __repr__(self):
         return self.name
 
     def create(self, disk=None):
-        """Boot with a new, empty disk. An earlier host of this name is lost. With a size such as "2g", the disk can fill up without harm to other hosts."""
+        """Boot with a new, empty disk of a size such as "2g". An earlier host of this name is lost."""
         self.destroy()
-        if disk:
-            call("mount", "--mkdir", "-t", "tmpfs", "-o", f"size={disk},mode=755", "tmpfs", self.folder)
-        for name in "root", "changes", "work", "docker":
-            (self.folder / name).mkdir(parents=True)
-        call("mount", "-t", "overlay", "-o", f"lowerdir={WORK}/base,upperdir={self.folder}/changes,workdir={self.folder}/work", "overlay", self.root)
-        # On an overlay, Docker would copy the whole image for each container.
-        call("mount", "--bind", "--mkdir", self.folder / "docker", self.path("/var/lib/docker"))
+        self.root.mkdir(parents=True)
+        call("mkfs.ext4", "-q", "-m", "0", "-J", "size=16", self.image, disk or "16g")
+        self.mount()
         # As after Debian's installer, the host's own name is 127.0.1.1, and ifupdown takes the address away at a shutdown.
         names = {"localhost": "127.0.0.1", **ADDRESSES, self.name: "127.0.1.1"}
         self.write("/etc/hosts", "".join(f"{address} {name}\n" for name, address in names.items()))
@@ -175,12 +171,50 @@ class Machine:
         self.write("/etc/network/interfaces", f"auto lo host0\niface lo inet loopback\niface host0 inet static\n address {self.address}/16\n gateway {VISITOR}\n")
         return self.power_on()
 
+    def mount(self):
+        call("mount", "--mkdir", "-o", "loop,discard,noinit_itable", self.image, self.disk)
+        for name in "changes", "work", "docker":
+            (self.disk / name).mkdir(exist_ok=True)
+        call("mount", "-t", "overlay", "-o", f"lowerdir={WORK}/base,upperdir={self.disk}/changes,workdir={self.disk}/work", "overlay", self.root)
+        # On an overlay, Docker would copy the whole image for each container.
+        call("mount", "--bind", "--mkdir", self.disk / "docker", self.path("/var/lib/docker"))
+
+    def unmount(self):
+        call("umount", "--lazy", self.root, self.disk)
+
+    def sync(self):
+        """Let all that is written so far survive a power cut, as Linux does after 30 seconds."""
+        call("sync", "--file-system", self.disk)
+
+    def freeze(self):
+        group, = (group for group in self.groups if (group / "payload/cgroup.freeze").exists())
+        (group / "payload/cgroup.freeze").write_text("1")
+
+    def copy_disk(self):
+        """The copy lacks all that is only in the page cache."""
+        device = self.disk.stat().st_dev
+        counters = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
+
+        def copy_at_rest():
+            before = counters.read_text().split()
+            call("cp", "--sparse=always", self.image, self.folder / "cut.img")
+            return before[8] == "0" and before[4:] == counters.read_text().split()[4:]  # the ninth counts requests in flight
+        wait(copy_at_rest, f"the disk of {self} comes to rest", 120)
+
+    def take_copied_disk(self):
+        """Only the system's log keeps its unsynced end, because it explains a failure."""
+        call("cp", "-aT", self.path("/var/log/journal"), self.folder / "journal")
+        self.unmount()
+        (self.folder / "cut.img").rename(self.image)
+        self.mount()
+        with contextlib.suppress(Failed):  # the disk is full
+            call("cp", "-aT", self.folder / "journal", self.path("/var/log/journal"))
+        shutil.rmtree(self.folder / "journal")
+
     def destroy(self):
         if self.folder.exists():
-            self.cut_power()
-            call("umount", "--recursive", self.root)
-            if self.folder.is_mount():
-                call("umount", "--lazy", self.folder)
+            cut_power(self, keeps_disks=False)
+            self.unmount()
             shutil.rmtree(self.folder)
 
     def path(self, path):
@@ -190,14 +224,17 @@ class Machine:
     def write(self, path, text):
         self.path(path).parent.mkdir(parents=True, exist_ok=True)
         self.path(path).write_text(text)
+        call("sync", self.path(path), self.path(path).parent)
 
     def copy(self, source, path):
         """Copy a file of this machine to the host's disk. /tmp and /run are not on that disk."""
-        shutil.copy(source, self.path(path))
+        call("sync", shutil.copy(source, self.path(path)))
 
     def install(self, package):
         self.copy(package, "muster.deb")
-        return self.run("apt install -y ./muster.deb")
+        output = self.run("apt install -y ./muster.deb")
+        self.sync()
+        return output
 
     def init(self):
         """The process id of the host's systemd, or None. Each boot has another."""
@@ -262,15 +299,23 @@ def boot(*names, disk=None):
     return [Machine(name).create(disk) for name in names]
 
 
-def cut_power(*hosts):
-    """The cables go first, so that no host sees a connection end. The disks keep all writes, also those without fsync."""
-    inits = {host.name: host.init() for host in hosts if host.init()}
-    for name in inits:
-        call("ip", "link", "set", f"vb-{name}", "down")
+def cut_power(*hosts, keeps_disks=True):
+    """The cables go first, so that no host sees a connection end. The disks lose the writes that nobody has synced."""
+    inits = {host: host.init() for host in hosts if host.init()}
+    kept = list(inits) if keeps_disks else []
+    for host in inits:
+        call("ip", "link", "set", f"vb-{host}", "down")
+    # The copy comes before the kill, because the end of a container syncs its disk.
+    for host in kept:
+        host.freeze()
+    for host in kept:
+        host.copy_disk()
     for init in inits.values():
         os.kill(init, signal.SIGKILL)
     for host in hosts:
         call("flock", "--timeout=120", host.folder / "power", "true")
+    for host in kept:
+        host.take_copied_disk()
 
 
 def destroy_all():
