@@ -46,6 +46,7 @@ static const char *const members[] = {
     "mayEndAtStart",
     "maxRestarts",
     "rerun",
+    "anonymousVolumes",
     "dependsOn",
     "whenUnhealthy",
     "quickFailover",

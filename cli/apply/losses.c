@@ -4,9 +4,8 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "cli/apply/unguarded.h"
 #include "cli/command.h"
-#include "cli/compose/facts.h"
-#include "cli/compose/networks.h"
 #include "cli/compose/stores.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -14,67 +13,6 @@
 #include "cli/session.h"
 #include "cli/volumes/scaling.h"
 #include "os/beyond_posix.h"
-
-static const json_t *docker_of(const json_t *app)
-{
-    return json_object_get(json_object_get(app, "container"), "docker");
-}
-
-static void put_path(json_t *paths, const char *path, size_t len, bool is_unnamed)
-{
-    while (len > 1 && path[len - 1] == '/') {
-        len--;
-    }
-    (void)json_object_setn_new(paths, path, len, json_boolean(is_unnamed));
-}
-
-/* Fill `paths`: a path in the container -> whether a volume without a name is there. */
-static int find_unnamed(struct cli_session *s, const json_t *app, json_t *paths)
-{
-    size_t i;
-    json_t *one;
-    json_auto_t *facts = NULL;
-    int status =
-        cmp_ask_facts(s, cli_text(app, "id"), cli_text(docker_of(app), "image"), &facts);
-    if (json_object_get(facts, "unknown") != NULL) {
-        cli_hint(
-            s,
-            "Warning: It is unknown whether the image of %s declares a VOLUME, whose "
-            "data this release would lose. %s",
-            cli_text(app, "id"), cli_text(facts, "unknown"));
-    }
-    json_array_foreach (json_object_get(facts, "volumes"), i, one) {
-        if (json_is_string(one)) {
-            put_path(paths, json_string_value(one), json_string_length(one), true);
-        }
-    }
-    json_array_foreach (json_object_get(json_object_get(app, "container"), "volumes"), i,
-                        one) {
-        const char *path = cli_text(one, "containerPath");
-        put_path(paths, path, strlen(path), false);
-    }
-    json_array_foreach (json_object_get(docker_of(app), "parameters"), i, one) {
-        const char *value = cli_text(one, "value"), *target = strstr(value, "target=");
-        if (cli_is(one, "key", "tmpfs")) {
-            put_path(paths, value, strcspn(value, ":"), false);
-        } else if (cli_is(one, "key", "mount") && target != NULL) {
-            target += strlen("target=");
-            put_path(paths, target, strcspn(target, ",\""),
-                     strstr(value, "source=") == NULL);
-        }
-    }
-    return status;
-}
-
-static bool has_text(const json_t *list, const char *text)
-{
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        if (strcmp(json_string_value(json_array_get(list, i)), text) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
 
 /* A second container holds the volume, so the files are those after a clean stop. */
 static void explain_loss(struct cli_session *s, const json_t *app, const char *path)
@@ -103,39 +41,6 @@ static void explain_loss(struct cli_session *s, const json_t *app, const char *p
              "  If it holds nothing to keep, give the service 'x-muster: {mounts: {%s: "
              "temporary}}'.",
              path);
-}
-
-/* Warn of persistent volumes that the service no longer sees at their paths. Return true
- * if the cause is only a move out of the private form. */
-static bool explain_unmounted(struct cli_session *s,
-                              const json_t *old,
-                              const json_t *now,
-                              bool leaves)
-{
-    size_t i;
-    const json_t *mount;
-    bool has_any = false;
-    json_array_foreach (json_object_get(json_object_get(old, "container"), "volumes"), i,
-                        mount) {
-        const char *path = cli_text(mount, "containerPath"),
-                   *source = cli_text(mount, "hostPath");
-        size_t len = strcspn(source, "/");
-        mu_auto_free char *name = mu_xstrndup(source, len);
-        const json_t *loan = cli_find(json_object_get(old, "borrows"), "volume", name);
-        bool stays = cli_find(json_object_get(now, "borrows"), "volume", name) != NULL ||
-                     (loan == NULL && cmp_stored_volume(now, name) != NULL);
-        if (len > 0 && path[0] == '/' && !stays) {
-            cli_hint(
-                s,
-                "Warning: %s no longer gets the volume %s at %s. The data stays in %s "
-                "until 'muster volume delete', and 'muster volume copy' can bring it "
-                "into another volume.",
-                cli_text(old, "id"), name, path,
-                loan != NULL ? cli_text(loan, "app") : "its home");
-            has_any = true;
-        }
-    }
-    return has_any && leaves;
 }
 
 /* Somebody who moves from Compose has data in the volumes of the local engine. */
@@ -182,94 +87,68 @@ warn_of_renaming(struct cli_session *s, const struct cli_stack *stack, const jso
     }
 }
 
-/* Return true if an app would run beside its successor on the same files. */
-static bool
-explain_twins(struct cli_session *s, const struct cli_stack *stack, const json_t *diff)
+static void warn_of_empty_volumes(struct cli_session *s, const struct cli_stack *stack)
 {
-    const char *id;
-    const json_t *volume;
-    bool has_any = false;
-    json_object_foreach (json_object_get(stack->storage, "moves"), id, volume) {
-        cli_hint(s,
-                 "Warning: '%s' moves from %s to another service, and both could use it "
-                 "at once. Stop the old user first: muster app scale %s 0",
-                 json_string_value(volume), id, id + 1);
-        has_any = true;
-    }
-    json_object_foreach (json_object_get(stack->storage, "twins"), id, volume) {
-        if (cli_find(json_object_get(stack->group, "apps"), "id", id) == NULL &&
-            !cli_is(cli_find(json_object_get(diff, "apps"), "id", id), "action",
-                    "delete")) {
-            cli_hint(s,
-                     "Warning: %s has left the file, but still uses '%s'. If it was "
-                     "renamed, stop it first: muster app scale %s 0",
-                     id, json_string_value(volume), id + 1);
-            has_any = true;
+    size_t i;
+    const json_t *old, *stored = json_object_get(stack->storage, "stored");
+    warn_of_docker_volumes(s, json_object_get(stack->storage, "fresh"));
+    json_array_foreach (json_object_get(stored, "apps"), i, old) {
+        if (!json_is_true(json_object_get(stored, "isPrivate")) &&
+            cli_find(json_object_get(stack->group, "apps"), "id", cli_text(old, "id")) ==
+                NULL) {
+            warn_of_renaming(s, stack, old);
         }
     }
-    return has_any;
+}
+
+static int
+refuse_release(struct cli_session *s, const json_t *stored, const json_t *hazard)
+{
+    if (cli_is(hazard, "kind", "secondService")) {
+        cli_error(s, "Nothing is changed, because two databases on the same files would "
+                     "destroy them.");
+        cli_hint(s, "If the services can share their files, add --force.");
+        return CLI_FAILED;
+    }
+    cli_error(s, "Nothing is changed, because services would lose their data.");
+    cli_hint(s, "Save it as shown above, and then add --force.%s",
+             json_is_false(json_object_get(stored, "isPrivate"))
+                 ? " With --network=private, later releases keep such data."
+                 : "");
+    return CLI_FAILED;
 }
 
 int cli_losses_check(struct cli_session *s,
                      const struct cli_stack *stack,
                      const json_t *diff)
 {
-    const json_t *old, *stored = json_object_get(stack->storage, "stored");
-    size_t i;
-    bool loses = false, may_stop = !cli_has(&s->args, CLI_FORCE) &&
-                                   strcmp(s->command->name, "apply") == 0;
     cli_scaling_warn_diff(s, diff);
-    if (explain_twins(s, stack, diff) && may_stop) {
-        cli_error(s, "Nothing is changed, because two databases on the same files would "
-                     "destroy them.");
-        cli_hint(s, "If the services can share their files, add --force.");
-        return CLI_FAILED;
+    warn_of_empty_volumes(s, stack);
+    json_auto_t *hazards = json_array();
+    /* An older leader lacks the field. */
+    (void)json_array_extend(hazards, json_object_get(diff, "hazards"));
+    int status = cli_unguarded_find(s, stack, diff, hazards);
+    if (status != CLI_DONE) {
+        return status;
     }
-    warn_of_docker_volumes(s, json_object_get(stack->storage, "fresh"));
-    json_array_foreach (json_object_get(stored, "apps"), i, old) {
-        const char *path, *id = cli_text(old, "id");
-        const json_t *is_unnamed,
-            *change = cli_find(json_object_get(diff, "apps"), "id", id);
-        const json_t *now = cli_find(json_object_get(stack->group, "apps"), "id", id);
-        if (now == NULL && !json_is_true(json_object_get(stored, "isPrivate"))) {
-            warn_of_renaming(s, stack, old);
+    size_t i;
+    const json_t *hazard, *obstacle = NULL,
+                          *stored = json_object_get(stack->storage, "stored");
+    json_array_foreach (hazards, i, hazard) {
+        const json_t *app =
+            cli_find(json_object_get(stored, "apps"), "id", cli_text(hazard, "app"));
+        if (app != NULL && cli_is(hazard, "kind", "anonymousVolume")) {
+            explain_loss(s, app, cli_text(hazard, "path"));
+        } else {
+            cli_hint(s, "Warning: %s", cli_text(hazard, "message"));
         }
-        if (now != NULL && cli_integer(now, "instances") > 0) {
-            loses |=
-                explain_unmounted(s, old, now,
-                                  !json_is_true(json_object_get(stored, "isPrivate")) &&
-                                      json_object_get(json_object_get(old, "labels"),
-                                                      CMP_LABEL_PRIVATE) != NULL);
-        }
-        bool stops = json_array_size(json_object_get(change, "replaces")) > 0 ||
-                     cli_is(change, "action", "delete") ||
-                     (json_object_get(now, "instances") != NULL &&
-                      cli_integer(now, "instances") == 0);
-        if (!stops || json_array_size(json_object_get(old, "tasks")) == 0) {
-            continue;
-        }
-        json_auto_t *paths = json_object();
-        int status = find_unnamed(s, old, paths);
-        if (status != CLI_DONE) {
-            return status;
-        }
-        json_object_foreach (paths, path, is_unnamed) {
-            if (json_is_true(is_unnamed) &&
-                !has_text(
-                    json_object_get(json_object_get(stack->storage, "temporary"), id),
-                    path)) {
-                explain_loss(s, old, path);
-                loses = true;
-            }
+        if (obstacle == NULL && json_is_true(json_object_get(hazard, "needsForce"))) {
+            obstacle = hazard;
         }
     }
-    if (!loses || !may_stop) {
-        return CLI_DONE;
-    }
-    cli_error(s, "Nothing is changed, because services would lose their data.");
-    cli_hint(s, "Save it as shown above, and then add --force.%s",
-             json_is_true(json_object_get(stored, "isPrivate"))
-                 ? ""
-                 : " With --network=private, later releases keep such data.");
-    return CLI_FAILED;
+    /* The leader would refuse too, but only after secrets, files and jobs have changed.
+     */
+    bool may_stop =
+        !cli_has(&s->args, CLI_FORCE) && strcmp(s->command->name, "apply") == 0;
+    return obstacle != NULL && may_stop ? refuse_release(s, stored, obstacle) : CLI_DONE;
 }

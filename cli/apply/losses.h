@@ -1,7 +1,5 @@
-/* Finds the data that the release of a Compose project would lose or leave behind.
- *
- * Docker destroys a volume without a name together with its container. Compose hands it
- * to the next container, so users count on its data. */
+/* Tells the user about the data that a release would lose, damage or leave behind. The
+ * leader finds these hazards in the dry run, except for those of unguarded.h. */
 #ifndef MU_CLI_APPLY_LOSSES_H
 #define MU_CLI_APPLY_LOSSES_H
 

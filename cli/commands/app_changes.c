@@ -658,8 +658,9 @@ static int deploy_old(struct cli_session *s,
     int status;
     /* A definition does not say which values of stored secrets it had. */
     mu_auto_free char *version = cli_encode(cli_text(old, "version"));
-    mu_auto_free char *query =
-        mu_xasprintf("%ssecretsOf=%s", forces ? "force=true&" : "", version);
+    mu_auto_free char *query = mu_xasprintf(
+        "%s%ssecretsOf=%s", forces ? "force=true&" : "",
+        forces && !cli_has(&s->args, CLI_FORCE) ? "keepGuards=true&" : "", version);
     strip(old);
     if (is_pod(old)) {
         (void)json_object_set(json_object_get(old, "scaling"), "instances", instances);

@@ -35,6 +35,7 @@ struct cmp_app {
     bool is_database;               /* by the name of its image */
     bool is_private;                /* see networks.h */
     const json_t *image_facts;      /* NULL: unknown */
+    const json_t *volume_facts; /* the same in the bridge form, only for anonymous.h */
     bool has_persistent_volume;
     bool must_stop_first; /* two instances on one host would share data or a port */
 };

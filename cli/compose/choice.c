@@ -343,6 +343,12 @@ json_t *cmp_read_stored(void *arg, const struct cmp_apps *all)
         read_hosts(arg, stored);
         read_mount_limits(arg, all, stored);
         read_name_limits(arg, all, stored);
+    } else {
+        /* The bridge form is frozen, so nothing else about the hosts may change it. */
+        json_auto_t *hosts = json_object();
+        read_hosts(arg, hosts);
+        (void)json_object_set(stored, "lacksOverData",
+                              json_object_get(hosts, "lacksOverData"));
     }
     return stored;
 }

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
+#include "cli/compose/anonymous.h"
 #include "cli/compose/choice.h"
 #include "cli/compose/digests.h"
 #include "cli/exit_status.h"
@@ -32,6 +33,7 @@ struct image_search {
     const char *why; /* there are no facts */
     bool is_refused; /* `why` is from a pull */
     bool never_pulls;
+    bool is_optional; /* the search does not wait for agents */
 };
 
 struct image_searches {
@@ -74,8 +76,8 @@ pursue_search(struct image_searches *w, struct image_search *q, const char **doi
         q->stuck_ms = !is_stuck ? 0 : q->stuck_ms != 0 ? q->stuck_ms : now_ms;
         if (status != CLI_DONE) {
             /* cli_ask() has printed the error. */
-        } else if (reply.status == 202 ||
-                   (is_stuck && now_ms - q->stuck_ms < FACTS_PATIENCE_MS)) {
+        } else if (reply.status == 202 || (is_stuck && !q->is_optional &&
+                                           now_ms - q->stuck_ms < FACTS_PATIENCE_MS)) {
             if (*doing == NULL) {
                 *doing = mu_arena_printf(&r->arena, "%s. %s", q->image,
                                          cli_text(reply.json, "message"));
@@ -197,7 +199,7 @@ void cmp_read_facts(void *arg, struct cmp_apps *all)
         return;
     }
     json_auto_t *digests = cmp_digests_choose(c, all);
-    if (!all->is_private || c->status != CLI_DONE) {
+    if (c->status != CLI_DONE || (!all->is_private && !cmp_anonymous_is_known(all))) {
         return;
     }
     for (size_t i = 0; i < all->count; i++) {
@@ -218,7 +220,10 @@ void cmp_read_facts(void *arg, struct cmp_apps *all)
             /* The id of a job has dots, but the group of an image is a path. */
             w.v[w.count++] = (struct image_search){
                 .app = mu_arena_printf(&all->r->arena, "%s/%s", all->group, a->name),
-                .image = mu_arena_strdup(&all->r->arena, image)};
+                .image = mu_arena_strdup(&all->r->arena, image),
+                .is_optional = !all->is_private,
+                .never_pulls =
+                    !all->is_private && strcmp(c->s->command->name, "apply") != 0};
         }
         of_app[i] = q;
     }
@@ -227,13 +232,15 @@ void cmp_read_facts(void *arg, struct cmp_apps *all)
     cli_status_line_clear(&w.line);
     cli_status_line_release(&w.line);
     for (size_t i = 0; i < all->count && c->status == CLI_DONE; i++) {
-        if (of_app[i] != NULL && of_app[i]->facts != NULL) {
+        if (of_app[i] != NULL && !all->is_private) {
+            all->v[i].volume_facts = of_app[i]->facts;
+        } else if (of_app[i] != NULL && of_app[i]->facts != NULL) {
             all->v[i].image_facts = of_app[i]->facts;
         } else if (of_app[i] != NULL) {
             report_unknown_image(c->s, all, &all->v[i], of_app[i]);
         }
     }
-    if (c->status == CLI_DONE) {
+    if (c->status == CLI_DONE && all->is_private) {
         report_misfits(c->s, all, of_app);
     }
 }

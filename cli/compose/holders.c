@@ -112,51 +112,6 @@ static void warn_of_kept_data(struct cmp_apps *all, const struct cmp_store *stor
     }
 }
 
-/* Whether the stored app runs with the store. Its owner need not mount it. */
-static bool runs_with(const json_t *app, const struct cmp_store *store)
-{
-    size_t i;
-    const json_t *mount;
-    bool has = store->is_pin && (cli_find(json_object_get(app, "borrows"), "volume",
-                                          store->name) != NULL ||
-                                 cmp_stored_volume(app, store->name) != NULL);
-    json_array_foreach (json_object_get(json_object_get(app, "container"), "volumes"), i,
-                        mount) {
-        has |= cmp_lies_in(cli_text(mount, "hostPath"), store->name);
-    }
-    return has && !is_holder(app) && cli_integer(app, "instances") > 0;
-}
-
-/* A database that gets another name, or moves to another service, would run beside its
- * old self on the same files. The scheduler orders a release and its rollback only if one
- * app stops altogether and the other one has not run. */
-static void find_twins(struct cmp_apps *all, const struct cmp_store *store)
-{
-    size_t i;
-    const json_t *app;
-    bool has_taker = false, has_running_taker = false;
-    for (i = 0; i < all->count; i++) {
-        app = stored_app(all, all->v[i].id);
-        bool takes = store->users[i] && !all->v[i].is_job &&
-                     cmp_replicas(&all->v[i]) > 0 && !runs_with(app, store);
-        has_taker |= takes;
-        has_running_taker |= takes && cli_integer(app, "instances") > 0;
-    }
-    json_array_foreach (json_object_get(all->stored, "apps"), i, app) {
-        const char *id = cli_text(app, "id");
-        const struct cmp_app *now = service_with_id(all, id);
-        bool stays = now != NULL && cmp_replicas(now) > 0;
-        bool gives = stays ? !store->users[now - all->v] : !is_inactive(all, id);
-        bool stops_first = cli_number(json_object_get(app, "upgradeStrategy"),
-                                      "maximumOverCapacity") == 0;
-        if (has_taker && gives && stops_first && runs_with(app, store)) {
-            cmp_json_set(json_object_get(all->storage,
-                                         stays || has_running_taker ? "moves" : "twins"),
-                         id, json_string(store->shown));
-        }
-    }
-}
-
 /* Such replicas cannot be on one host. Under Swarm, each has the volume of its host. */
 bool cmp_must_spread(const struct cmp_app *a)
 {
@@ -428,12 +383,9 @@ void cmp_holders_plan(struct cmp_apps *all)
 {
     bool is_settled[CMP_SERVICES_MAX] = {0};
     cmp_json_set(all->storage, "hosts", json_object());
-    cmp_json_set(all->storage, "twins", json_object());
-    cmp_json_set(all->storage, "moves", json_object());
     EACH_STORE(store, all)
     {
         choose_owner(all, store);
-        find_twins(all, store);
     }
     for (size_t i = 0; i < all->count; i++) {
         struct tied_set set = {0};

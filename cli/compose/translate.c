@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "cli/compose/anonymous.h"
 #include "cli/compose/backups.h"
 #include "cli/compose/builds.h"
 #include "cli/compose/connections.h"
@@ -218,6 +219,7 @@ static void finish_app(struct cmp_apps *all, size_t index)
     }
     json_auto_t *before = a->is_job ? NULL : cmp_order_write(all, a);
     cmp_deploy_write(all, a, before);
+    cmp_anonymous_write(all, a);
     cmp_hooks_write(all, a);
     cmp_settings_write(all, a);
     drop_if_empty(a->docker, "parameters");

@@ -12,9 +12,6 @@
  *                folder, "onlyFrame": an empty volume gets the paths, but no content,
  *                "writtenFiles": its keys are the files with writable mounts of their
  * own}] "hosts"      the id of a new holder -> the host on which its home must be made
- *   "twins"      the id of an app that has left the file -> its volume or path that a
- *                new service uses too
- *   "moves"      the same for a handover that no release can put in order
  *   "temporary"  an app's id -> the paths whose data may end with a task
  *   "fresh"      the name that Docker Compose gives a volume -> the new volume's name
  *   "corrections", "postponed"  see corrections.c

@@ -36,6 +36,7 @@ definitions_sources = files(
     'json/members.c',
     'json/problems.c',
     'json/words.c',
+    'own/codec_anonymous.c',
     'own/codec_backup.c',
     'own/codec_ends.c',
     'own/codec_every_host.c',

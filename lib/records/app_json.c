@@ -296,6 +296,10 @@ static void starts_encode(struct mu_jw *w, const struct mu_app *a)
 {
     mu_jw_opt_uint(w, "when_unhealthy", a->when_unhealthy);
     mu_jw_opt_true(w, "reruns", a->reruns);
+    if (a->anonymous_volumes.count > 0) {
+        mu_jw_key(w, "anonymous_volumes");
+        mu_pairs_encode(w, &a->anonymous_volumes);
+    }
     if (a->has_max_restarts) {
         mu_jw_kv_int(w, "max_restarts", a->max_restarts);
     }
@@ -322,6 +326,7 @@ static void starts_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app 
     a->when_unhealthy =
         (uint32_t)mu_jr_uint(r, o, "when_unhealthy", MU_UNHEALTHY_REPLACE);
     a->reruns = mu_jr_bool(r, o, "reruns");
+    mu_pairs_decode(r, o, "anonymous_volumes", &a->anonymous_volumes);
     a->has_max_restarts = mu_jv_get(o, "max_restarts") != NULL;
     a->max_restarts = (uint32_t)mu_jr_uint(r, o, "max_restarts", INT32_MAX);
     mu_jv_foreach(item, mu_jr_array(r, o, "depends_on"))

@@ -147,7 +147,7 @@ def shared_volumes_stay_where_they_are():
         check([p.place("b", "/v"), p.place("c", "/w")] == [("a", "v"), ("volumes", "w")], "a dropped volume comes back")
         p.release(a={"profiles": ["off"]}, b=["v:/v"])
         check("a" not in p.sent, "a service whose profile is off stays as it is")
-        p.refuses("/shop/b has left the file, but still uses 'v'", "apply", a=[], new=["v:/v"])
+        p.refuses("'v' moves from /shop/b", "apply", a=[], new=["v:/v"])
         p.release(a=[], c=["v:/v"])
         check("/shop/a has left the file" in p.release(renamed=["v:/v"]) and p.place("renamed", "/v") == ("a", "v"), "a renamed service keeps its data")
         check(p.apps["a"]["instances"] == 0 and p.apps["renamed"]["dependencies"] == ["/shop/a"], "the old one stops first")
@@ -184,7 +184,7 @@ def absolute_paths_keep_their_host():
         p.release(a=["/srv/a:/a"], b=["/srv/b:/b"], c=["/srv/b/in:/b:ro"], reads=["/srv/r:/r:ro", "/run/docker.sock:/s", "/etc/localtime:/t"],
                   free=wish(["/nfs:/n"], {"/n": "anywhere"}), each={"volumes": ["/srv/e:/e"], "deploy": {"mode": "global"}})
         check(p.homes() == {"a", "volumes"} and {name for name, app in p.apps.items() if "borrows" in app} == {"b", "c"}, "the services that stay", p.apps)
-        p.refuses("/shop/a has left the file, but still uses '/srv/a'", "apply", renamed=["/srv/a:/a"])
+        p.refuses("'/srv/a' moves from /shop/a", "apply", renamed=["/srv/a:/a"])
     with project() as p:
         p.hosts["b"] = "two"
         p.release("diff --network=bridge", a=["/srv:/a", "v:/v"], b=["/srv:/b"])

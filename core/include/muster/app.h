@@ -356,6 +356,8 @@ struct mu_app {
     /* Since 0.12: `overData` of `release`. A failed release of a Compose service is
      * rolled back even if its new image may have changed the data. */
     bool rolls_back_over_data;
+    /* Since 0.12. Container path -> "data" or "temporary". A change restarts nothing. */
+    struct mu_pairs anonymous_volumes;
 };
 /* The tag is not resolved yet, so no task of this version starts. Afterwards the
  * scheduler replaces the definition with a copy that has the same version_ms. */

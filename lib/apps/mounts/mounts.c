@@ -239,12 +239,62 @@ static void add_paths(struct plug_mounts *all, const struct mu_app *app)
     }
 }
 
-/* ---- Docker's parameters ---- */
+/* ---- Docker's parameters and volumes ---- */
 
-/* The private form makes each other anonymous volume persistent. */
-static bool is_declared_temporary(const struct mu_app *app)
+bool plug_has_private_form(const struct mu_app *app)
 {
     return mu_pairs_get(&app->labels, PLUG_LABEL_PRIVATE) != NULL && !app->every_host;
+}
+
+/* Is `path` the directory, or below it? The directory "" contains everything. */
+static bool lies_in(const char *path, const char *directory)
+{
+    size_t len = strlen(directory);
+    while (len > 0 && directory[len - 1] == '/') {
+        len--;
+    }
+    return len == 0 || (strncmp(path, directory, len) == 0 &&
+                        (path[len] == '/' || path[len] == '\0'));
+}
+
+static bool is_same_path(const char *a, const char *b)
+{
+    return lies_in(a, b) && lies_in(b, a);
+}
+
+static const struct plug_mount *find_at(const struct plug_mounts *all, const char *target)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        if (is_same_path(all->v[i].target, target)) {
+            return &all->v[i];
+        }
+    }
+    return NULL;
+}
+
+static enum plug_mount_kind kind_of_anonymous(const struct mu_app *app,
+                                              const char *target)
+{
+    /* The private form makes each anonymous volume persistent that is not temporary. */
+    bool is_temporary = plug_has_private_form(app);
+    for (size_t i = 0; i < app->anonymous_volumes.count; i++) {
+        const struct mu_pair *p = &app->anonymous_volumes.v[i];
+        is_temporary |= is_same_path(p->key, target) && p->value != NULL &&
+                        strcmp(p->value, "temporary") == 0;
+    }
+    return is_temporary ? PLUG_MOUNT_SCRATCH : PLUG_MOUNT_ANONYMOUS;
+}
+
+/* Any other mount at the same path takes the place of an image's volume. */
+static void add_image_volumes(struct plug_mounts *all, const struct mu_app *app)
+{
+    for (size_t i = 0; i < app->anonymous_volumes.count; i++) {
+        const char *target = app->anonymous_volumes.v[i].key;
+        if (find_at(all, target) == NULL) {
+            MU_VEC_PUSH(all, new_mount(kind_of_anonymous(app, target), PLUG_ORIGIN_IMAGE,
+                                       "", target));
+        }
+    }
 }
 
 static void add_parameter(struct plug_mounts *all, const struct mu_app *app, size_t i)
@@ -255,8 +305,8 @@ static void add_parameter(struct plug_mounts *all, const struct mu_app *app, siz
     if (!plug_mount_parameter_parse(parameter_key(app, i), value, &p)) {
         return;
     }
-    if (p.kind == PLUG_MOUNT_ANONYMOUS && is_declared_temporary(app)) {
-        p.kind = PLUG_MOUNT_SCRATCH;
+    if (p.kind == PLUG_MOUNT_ANONYMOUS) {
+        p.kind = kind_of_anonymous(app, p.target);
     }
     struct plug_mount m = new_mount(p.kind, PLUG_ORIGIN_PARAMETER,
                                     keep_text(all, p.source), keep_text(all, p.target));
@@ -273,6 +323,7 @@ struct plug_mounts plug_mounts_of(const struct mu_app *app)
     for (size_t i = 0; i < app->parameters.count; i++) {
         add_parameter(&all, app, i);
     }
+    add_image_volumes(&all, app);
     return all;
 }
 
@@ -283,6 +334,25 @@ void plug_mounts_release(struct plug_mounts *mounts)
 }
 
 /* ---- questions ---- */
+
+bool plug_is_temporary_path(const struct mu_app *app, const char *target)
+{
+    PLUG_AUTO_MOUNTS all = plug_mounts_of(app);
+    const struct plug_mount *m = find_at(&all, target);
+    return (m != NULL ? m->kind : kind_of_anonymous(app, target)) == PLUG_MOUNT_SCRATCH;
+}
+
+bool plug_mounts_overlap(const struct plug_mount *a, const struct plug_mount *b)
+{
+    if (a->kind == PLUG_MOUNT_HOST_PATH && b->kind == PLUG_MOUNT_HOST_PATH) {
+        return lies_in(a->source, b->source) || lies_in(b->source, a->source);
+    }
+    bool are_alike = plug_mount_is_persistent(a) ? plug_mount_is_persistent(b)
+                                                 : a->is_shared && a->kind == b->kind;
+    return are_alike && strcmp(a->owner, b->owner) == 0 &&
+           strcmp(a->source, b->source) == 0 &&
+           (lies_in(a->subpath, b->subpath) || lies_in(b->subpath, a->subpath));
+}
 
 bool plug_mount_is_persistent(const struct plug_mount *m)
 {

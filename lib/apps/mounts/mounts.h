@@ -39,6 +39,7 @@ enum plug_mount_origin {
     PLUG_ORIGIN_HOST_PATH, /* a volume with `hostPath`, or a pod's with `host` */
     PLUG_ORIGIN_VOLUME,    /* a volume that appears in the sandbox, or in a pod */
     PLUG_ORIGIN_PARAMETER,
+    PLUG_ORIGIN_IMAGE, /* only `anonymousVolumes` names it */
 };
 
 /* The strings are never NULL. */
@@ -82,6 +83,14 @@ void plug_mounts_release(struct plug_mounts *mounts);
 const char *
 plug_project_path_of(const struct mu_app *owner, const char *volume, bool *out_is_copy);
 
+/* Is it a Compose service in the private form? That form keeps all of a service's data in
+ * persistent volumes, or on one host. */
+bool plug_has_private_form(const struct mu_app *app);
+/* Has the user declared that data at this container path may end with a task? */
+bool plug_is_temporary_path(const struct mu_app *app, const char *target);
+
+/* Do two mounts, of any apps, reach the same files if their tasks run on one host? */
+bool plug_mounts_overlap(const struct plug_mount *a, const struct plug_mount *b);
 /* Is it a persistent volume, of whichever kind? */
 bool plug_mount_is_persistent(const struct plug_mount *m);
 /* Can a task write something there that stays on its host, outside Muster's volumes? */

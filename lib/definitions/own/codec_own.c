@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
+#include "definitions/own/codec_anonymous.h"
 #include "definitions/own/codec_backup.h"
 #include "definitions/own/codec_ends.h"
 #include "definitions/own/codec_every_host.h"
@@ -31,6 +32,8 @@ static const struct own_member {
     {"borrows", mrt_borrows_decode, mrt_borrows_keep, mrt_borrows_settle,
      mrt_borrows_write},
     {"fillVolumes", mrt_fill_decode, mrt_fill_keep, mrt_fill_settle, mrt_fill_write},
+    {"anonymousVolumes", mrt_anonymous_decode, mrt_anonymous_keep, NULL,
+     mrt_anonymous_write},
     {"files", mrt_files_decode, mrt_files_keep, mrt_files_settle, mrt_files_write},
     {"reachableFrom", mrt_reachable_decode, mrt_reachable_keep, mrt_reachable_settle,
      mrt_reachable_write},
@@ -92,7 +95,8 @@ void mrt_own_decode(const struct mrt_at *at,
         if (app->pod != NULL &&
             (mrt_is_lending_member(m->key) || mrt_is_start_member(m->key) ||
              m->decode == mrt_finish_decode || m->decode == mrt_docker_stop_decode ||
-             m->decode == mrt_early_decode || m->decode == mrt_backup_decode)) {
+             m->decode == mrt_anonymous_decode || m->decode == mrt_early_decode ||
+             m->decode == mrt_backup_decode)) {
             /* A warning would not do, because the pod would run without its data or
              * backups, or would run again. */
             if (is_named) {

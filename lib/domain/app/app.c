@@ -174,6 +174,7 @@ void mu_app_unref(const struct mu_app *a)
     mu_strings_release(&own->reachable_from);
     mu_strings_release(&own->aliases);
     mu_strings_release(&own->shared_networks);
+    mu_pairs_release(&own->anonymous_volumes);
     mu_pairs_release(&own->borrows);
     mu_pairs_release(&own->segments);
     free(own);
@@ -253,6 +254,7 @@ static struct mu_app *clone_plain(const struct mu_app *src)
     a->loopback_ports = (struct mu_strings){0};
     a->jobs_before = a->reachable_from = a->aliases = (struct mu_strings){0};
     a->shared_networks = (struct mu_strings){0};
+    a->anonymous_volumes = (struct mu_pairs){0};
     return a;
 }
 
@@ -296,6 +298,7 @@ struct mu_app *mu_app_clone(const struct mu_app *src)
     mu_strings_copy(&a->reachable_from, &src->reachable_from);
     mu_strings_copy(&a->aliases, &src->aliases);
     mu_strings_copy(&a->shared_networks, &src->shared_networks);
+    mu_pairs_copy(&a->anonymous_volumes, &src->anonymous_volumes);
     mu_strings_copy(&a->loopback_ports, &src->loopback_ports);
     mu_pairs_copy(&a->borrows, &src->borrows);
     mu_pairs_copy(&a->segments, &src->segments);
@@ -482,6 +485,7 @@ bool mu_app_same_config(const struct mu_app *a, const struct mu_app *b)
            a->has_reachable_from == b->has_reachable_from &&
            mu_strings_equal(&a->reachable_from, &b->reachable_from) &&
            mu_strings_equal(&a->aliases, &b->aliases) &&
+           mu_pairs_equal(&a->anonymous_volumes, &b->anonymous_volumes) &&
            a->direct_peers == b->direct_peers && a->direct_clients == b->direct_clients &&
            texts_equal(a->backup_json, b->backup_json) && app_same_fields(a, b, 0) &&
            a->quick_failover == b->quick_failover && a->keeps_spread == b->keeps_spread;

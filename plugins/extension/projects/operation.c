@@ -225,6 +225,12 @@ static void submit_apps(struct prj_operation *o)
         .gone_groups = &group,
         .gone_group_count = o->plan.removes_group,
         .force = o->replaces,
+        .keeps_guards = !o->order.forces,
+        /* After Docker Compose's `down`, a service also gets new anonymous volumes. */
+        .accepted_hazards =
+            o->order.action == PRJ_DO_DOWN || o->order.action == PRJ_DO_DELETE
+                ? MU_HAZARD_ANONYMOUS_VOLUME | MU_HAZARD_UNMOUNTED_VOLUME
+                : 0,
         .client_ip = ip,
         .uri = req->path,
         .principal = req->principal};

@@ -277,44 +277,10 @@ uint32_t prj_rollback_default(const struct prj_project *j)
     return 0;
 }
 
-static bool runs_on_volume(const struct mu_app *app, const struct plug_borrow *b)
-{
-    return app != NULL && app->instances > 0 && !app->holds_only &&
-           (strcmp(app->id, b->lender) == 0
-                ? plug_disk_at(app, b->volume) != NULL
-                : plug_borrows_from(app, b->lender, b->volume));
-}
-
-/* One deployment stops and starts its apps at the same time. So a database that has been
- * renamed would run twice on its files. */
-static int check_handover(const struct prj_plan *plan,
-                          const struct mu_app *borrower,
-                          struct mu_error *err)
-{
-    for (size_t i = 0; borrower != NULL && i < borrower->borrows.count; i++) {
-        const struct plug_borrow b = plug_borrow_at(borrower, i);
-        const char *leaving = NULL, *coming = NULL;
-        for (size_t k = 0; k < plan->apps.count; k++) {
-            const struct prj_app_step *s = &plan->apps.v[k];
-            bool did = runs_on_volume(s->before, &b), will = runs_on_volume(s->after, &b);
-            leaving = did && !will ? prj_app_step_id(s) : leaving;
-            coming = will && !did ? prj_app_step_id(s) : coming;
-        }
-        if (leaving != NULL && coming != NULL) {
-            return mu_fail(err, MU_E_CONFLICT,
-                           "%.50s and %.50s could write to the volume %.40s at the same "
-                           "time. Scale the first one to 0, or add --force.",
-                           leaving, coming, b.volume);
-        }
-    }
-    return 0;
-}
-
 /* An app that has been deleted has given up its volumes. */
 static int check_data(const struct prj_plan *plan, struct mu_error *err)
 {
-    int rc = 0;
-    for (size_t i = 0; i < plan->apps.count && rc == 0; i++) {
+    for (size_t i = 0; i < plan->apps.count; i++) {
         const struct prj_app_step *s = &plan->apps.v[i];
         if (s->before == NULL && s->after->disk_count > 0) {
             return mu_fail(err, MU_E_CONFLICT,
@@ -322,10 +288,8 @@ static int check_data(const struct prj_plan *plan, struct mu_error *err)
                            "Add --force, and then use 'muster volume restore'.",
                            s->after->id);
         }
-        rc = check_handover(plan, s->before, err);
-        rc = rc != 0 ? rc : check_handover(plan, s->after, err);
     }
-    return rc;
+    return 0;
 }
 
 int prj_plan_rollback(const struct prj_project *j,

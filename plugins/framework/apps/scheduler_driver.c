@@ -158,6 +158,7 @@ static void command_copy(struct mu_command_request *dst,
     dst->lenient_groups =
         (const char *const *)copy_texts(dst->lenient_groups, dst->lenient_group_count);
     dst->again = (const char *const *)copy_texts(dst->again, dst->again_count);
+    dst->declared = (const char *const *)copy_texts(dst->declared, dst->declared_count);
     if (dst->expected != NULL) {
         struct mu_pairs *expected = MU_NEW(struct mu_pairs);
         mu_pairs_copy(expected, dst->expected);
@@ -200,6 +201,7 @@ static void command_release(struct mu_command_request *c)
     free_texts(c->enforcing_groups, c->enforcing_group_count);
     free_texts(c->lenient_groups, c->lenient_group_count);
     free_texts(c->again, c->again_count);
+    free_texts(c->declared, c->declared_count);
     if (c->expected != NULL) {
         struct mu_pairs expected = *c->expected;
         mu_pairs_release(&expected);
@@ -265,6 +267,8 @@ static void reply_with(struct scheduler_driver *r,
         .limit = rep->limit,
         .agent_id = rep->agent_id,
         .disk_roots = &rep->disk_roots,
+        .hazards = rep->hazards.v,
+        .hazard_count = rep->hazards.count,
         .misfit_kinds = forecast != NULL ? forecast_misfit_kinds(forecast) : NULL,
     };
     reply(r, token, &result);

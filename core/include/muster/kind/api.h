@@ -144,6 +144,14 @@ struct mu_command_request {
      * jobs in their `release.before` that run even if the app does not change. */
     const char *const *again;
     size_t again_count;
+    /* Since 0.12. APPS_PUT: the ids of all apps in the user's files, also of those that
+     * the command leaves out. Their replicas and shared data are intended. */
+    const char *const *declared;
+    size_t declared_count;
+    uint32_t
+        accepted_hazards; /* since 0.12: the enum mu_hazard_kind that need no force */
+    bool
+        keeps_guards; /* since 0.12: `force` cancels deployments, but accepts no hazard */
 };
 
 enum mu_move_state { MU_MOVE_PLANNED, MU_MOVE_RUNNING, MU_MOVE_DONE, MU_MOVE_GIVEN_UP };
@@ -159,6 +167,19 @@ struct mu_move_row { /* since 0.9 */
  * names several apps. */
 struct mu_named {
     const char *without, *app_id, *task_id, *framework_id, *role;
+};
+enum mu_hazard_kind { /* since 0.12 */
+                      MU_HAZARD_ANONYMOUS_VOLUME = 1,
+                      MU_HAZARD_UNMOUNTED_VOLUME = 2,
+                      MU_HAZARD_SECOND_INSTANCE = 4,
+                      MU_HAZARD_SECOND_SERVICE = 8
+};
+/* Since 0.12. A way in which a change can lose or damage data. */
+struct mu_hazard {
+    uint32_t kind;
+    bool needs_force; /* false: it is only a warning */
+    const char *app_id, *path, *text;
+    struct mu_named named; /* of `text`; zeroed: nobody */
 };
 enum mu_limit { MU_LIMIT_OTHER, MU_LIMIT_DEPLOYMENTS, MU_LIMIT_SERVICE_PORTS };
 enum mu_misfit { MU_MISFIT_OTHER, MU_MISFIT_SECRETS_DIR /* the best host has none */ };
@@ -198,6 +219,8 @@ struct mu_command_result { /* valid during the callback */
     /* Since 0.10. HOME_PLACE: the agent, and container path -> disk_root or "". */
     const char *agent_id;
     const struct mu_pairs *disk_roots;
+    const struct mu_hazard *hazards; /* since 0.12: of an accepted change */
+    size_t hazard_count;
 };
 typedef void (*mu_command_cb)(void *arg, const struct mu_command_result *result);
 

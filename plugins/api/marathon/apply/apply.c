@@ -12,6 +12,7 @@
 #include "endpoints/lookup.h"
 #include "fields/instances.h"
 #include "kit/alloc.h"
+#include "kit/texts.h"
 #include "peers/defaults_header.h"
 #include "requests/arguments.h"
 #include "requests/calls.h"
@@ -105,6 +106,11 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
     const struct mu_app **apps = plug_alloc_array(p->item_count + 1, sizeof(void *));
     const char **ids = plug_alloc_array(p->item_count + 1, sizeof(*ids));
     struct mu_pairs expected = {0};
+    struct mu_strings declared = {0};
+    mu_strings_copy(&declared, &p->batch.kept);
+    for (size_t i = 0; i < p->batch.app_count; i++) {
+        mu_strings_add(&declared, p->batch.apps[i].app->id);
+    }
     struct mu_command_request cmd = {
         .type = MU_CMD_APPS_PUT,
         .apps = apps,
@@ -121,6 +127,9 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
         .dry_run = is_trial,
         /* A diff names the deployments that are in the way, and does not fail. */
         .force = p->forces || is_trial,
+        .declared = (const char *const *)declared.v,
+        .declared_count = declared.count,
+        .accepted_hazards = p->is_from_older_cli ? MU_HAZARD_ANONYMOUS_VOLUME : 0,
     };
     for (size_t i = 0; i < p->item_count; i++) {
         const struct mrt_item *item = &p->items[i];
@@ -142,6 +151,7 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
     }
     mrt_call_submit(c, &cmd, answer_plan);
     mu_pairs_release(&expected);
+    mu_strings_release(&declared);
     free(apps);
     free(ids);
 }
@@ -190,6 +200,7 @@ static void on_trial(struct mrt_call *c, const struct mu_command_result *r)
     mu_text_set(&p->trial_text, r->text);
     if (r->status == 0) {
         mrt_plan_settle(p, r);
+        mrt_report_keep_hazards(p, &c->rq.viewer, r);
     } else if (r->status == MU_E_INVALID || r->status == MU_E_EXISTS) {
         const struct mrt_batch_app *a = find_refused(&p->batch, r);
         const char *text = mrt_refusal_text(c->rq.m, c->rq.x, r);
@@ -316,6 +327,10 @@ static bool read_query(struct mrt_call *c, struct mrt_plan *p)
     const char *wish =
         mu_http_header_get(req->headers, req->header_count, PLUG_DEFAULTS_HEADER);
     p->wants_defaults = wish != NULL && strcmp(wish, "true") == 0;
+    const char *client =
+        mu_http_header_get(req->headers, req->header_count, "User-Agent");
+    p->is_from_older_cli =
+        plug_same_text(client, "muster/0.3.0") || plug_same_text(client, "muster/0.4.0");
     return true;
 }
 
@@ -349,6 +364,7 @@ void mrt_apply(struct mrt_call *c)
         c->state = p = PLUG_NEW(struct mrt_plan);
         c->destroy_state = destroy_plan;
         c->may_repeat = is_only_scaled;
+        c->reports_hazards = true;
         struct mrt_body *b = read_query(c, p) ? mrt_call_body(c) : NULL;
         if (b == NULL) {
             return;

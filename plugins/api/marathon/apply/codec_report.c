@@ -16,6 +16,7 @@
 #include "kit/alloc.h"
 #include "kit/json_members.h"
 #include "kit/texts.h"
+#include "requests/warnings.h"
 
 enum { TASKS_AT_ONCE = 64 };
 
@@ -247,6 +248,43 @@ write_groups(struct mu_jw *w, const struct mu_strings *ids, const char *action)
     }
 }
 
+static const char *hazard_name(enum mu_hazard_kind kind)
+{
+    switch (kind) {
+    case MU_HAZARD_ANONYMOUS_VOLUME:
+        return "anonymousVolume";
+    case MU_HAZARD_UNMOUNTED_VOLUME:
+        return "unmountedVolume";
+    case MU_HAZARD_SECOND_INSTANCE:
+        return "secondInstance";
+    case MU_HAZARD_SECOND_SERVICE:
+        break;
+    }
+    return "secondService";
+}
+
+void mrt_report_keep_hazards(struct mrt_plan *p,
+                             const struct plug_viewer *v,
+                             const struct mu_command_result *r)
+{
+    struct mu_jw w;
+    mu_buf_release(&p->hazards);
+    mu_buf_init(&p->hazards, SIZE_MAX);
+    mu_jw_init(&w, &p->hazards);
+    mu_jw_array_begin(&w);
+    for (size_t i = 0; i < r->hazard_count; i++) {
+        const struct mu_hazard *h = &r->hazards[i];
+        mu_jw_object_begin(&w);
+        mu_jw_kv_string(&w, "kind", hazard_name(h->kind));
+        mu_jw_kv_string(&w, "app", h->app_id);
+        mu_jw_kv_string(&w, "path", h->path);
+        mu_jw_kv_string(&w, "message", mrt_hazard_text(v, h));
+        mu_jw_kv_bool(&w, "needsForce", h->needs_force);
+        mu_jw_object_end(&w);
+    }
+    mu_jw_array_end(&w);
+}
+
 void mrt_report_write(const struct mrt_plan *p,
                       const struct plug_viewer *v,
                       const struct mu_command_result *result,
@@ -268,6 +306,8 @@ void mrt_report_write(const struct mrt_plan *p,
         write_item(&r);
     }
     mu_jw_array_end(&r.w);
+    mu_jw_key(&r.w, "hazards");
+    mu_jw_raw(&r.w, mu_buf_str(&p->hazards), p->hazards.len);
     plug_kv_array(&r.w, "groups");
     write_groups(&r.w, &p->new_groups, "create");
     write_groups(&r.w, &p->enforcing, "enforceRole");

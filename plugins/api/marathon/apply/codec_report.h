@@ -13,5 +13,9 @@ void mrt_report_write(const struct mrt_plan *p,
                       const struct plug_viewer *v,
                       const struct mu_command_result *r,
                       struct mu_buf *out);
+/* Keep the hazards of the dry run for the report. */
+void mrt_report_keep_hazards(struct mrt_plan *p,
+                             const struct plug_viewer *v,
+                             const struct mu_command_result *r);
 
 #endif

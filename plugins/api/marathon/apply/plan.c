@@ -56,6 +56,11 @@ static int find_given(struct mrt_plan *p, const struct plug_viewer *v)
             p->batch.apps[i].app->docker_stop |=
                 item->stored->docker_stop && app->container_type == MU_CONTAINER_DOCKER;
         }
+        if (p->is_from_older_cli && item->stored != NULL && app->pod == NULL &&
+            app->anonymous_volumes.count == 0) {
+            mu_pairs_copy(&p->batch.apps[i].app->anonymous_volumes,
+                          &item->stored->anonymous_volumes);
+        }
         mrt_defaults_add(p->batch.apps[i].defaults, has_defaults, item->stored,
                          p->batch.apps[i].app);
         item->gains_defaults = item->stored != NULL &&
@@ -324,5 +329,6 @@ void mrt_plan_destroy(struct mrt_plan *p)
     mu_strings_release(&p->enforcing);
     mu_strings_release(&p->lenient);
     free(p->trial_text);
+    mu_buf_release(&p->hazards);
     free(p);
 }

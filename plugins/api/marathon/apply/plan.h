@@ -44,6 +44,9 @@ struct mrt_plan {
     struct mrt_batch_reader *reader;
     struct mrt_batch batch;
     bool is_dry, prunes, forces, warns_of_all, wants_defaults;
+    /* A CLI of 0.3.0 or 0.4.0 checks anonymous volumes itself, and does not say which of
+     * them are temporary. */
+    bool is_from_older_cli;
     struct mu_strings named_groups; /* sorted */
     /* One for each of batch.apps, in that order. The unlisted ones follow. */
     struct mrt_item *items;
@@ -55,6 +58,7 @@ struct mrt_plan {
     /* The outcome of the dry run. */
     int trial_status;
     char *trial_text;
+    struct mu_buf hazards; /* a JSON list */
     /* The progress of mrt_report_prepare(). */
     size_t prepared, replaced_at;
     struct mu_jw w;

@@ -324,6 +324,9 @@ static void on_result(void *arg, const struct mu_command_result *r)
         for (size_t i = 0; i < c->losses.count; i++) {
             mrt_answer_warn(m, c->rq.x, c->losses.v[i]);
         }
+        if (!c->reports_hazards) {
+            mrt_warn_of_hazards(&c->rq, r);
+        }
         mrt_note_warnings(c->rq.viewer.host, c->rq.viewer.core, r->apps,
                           c->stores_apps ? r->app_count : 0, &c->notes);
         mrt_note_lost_roles(r, c->role_counts, c->app_count, &c->notes);
@@ -494,6 +497,7 @@ void mrt_call_submit(struct mrt_call *c,
     cmd->client_ip = ip;
     cmd->uri = mu_buf_str(&uri);
     cmd->principal = c->rq.http->principal;
+    cmd->keeps_guards = mrt_query_flag(c->rq.http, "keepGuards", false);
     data_loss(&c->rq.viewer, cmd, &c->losses);
     c->done = done;
     c->submitted = true;

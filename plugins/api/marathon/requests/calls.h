@@ -57,6 +57,7 @@ struct mrt_call {
     struct mrt_notes notes; /* members without effect (warnings.h) */
     bool stores_apps;
     size_t *role_counts, app_count; /* see mrt_count_accepted_roles() */
+    bool reports_hazards;           /* in the body, and so not in headers */
     struct mu_strings losses;       /* warnings for the answer, if the command succeeds */
 };
 

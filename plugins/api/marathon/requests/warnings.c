@@ -315,6 +315,27 @@ void mrt_refuse_unenforced(const struct plug_viewer *v,
     }
 }
 
+const char *mrt_hazard_text(const struct plug_viewer *v, const struct mu_hazard *h)
+{
+    return plug_view_text(v, h->text, h->named.without != NULL ? &h->named : NULL);
+}
+
+void mrt_warn_of_hazards(const struct mrt_request *rq, const struct mu_command_result *r)
+{
+    /* Proxies limit the size of all headers together. */
+    enum { HAZARDS_MAX = 3 };
+    for (size_t i = 0; i < r->hazard_count && i < HAZARDS_MAX; i++) {
+        mu_auto_free char *text =
+            plug_format("%.400s", mrt_hazard_text(&rq->viewer, &r->hazards[i]));
+        mrt_answer_warn(rq->m, rq->x, text);
+    }
+    if (r->hazard_count > HAZARDS_MAX) {
+        mu_auto_free char *text = plug_format(
+            "The change affects the data of %zu mounts in all.", r->hazard_count);
+        mrt_answer_warn(rq->m, rq->x, text);
+    }
+}
+
 void mrt_warn_in_headers(const struct mrt_request *rq, const struct mrt_notes *notes)
 {
     /* A group can have thousands of apps with the same member. */

@@ -35,6 +35,10 @@ void mrt_refuse_unenforced(const struct plug_viewer *v,
 /* Name the first few different members in the headers of the answer. calls.c names the
  * unknown members. */
 void mrt_warn_in_headers(const struct mrt_request *rq, const struct mrt_notes *notes);
+/* The text of a hazard, without the names of apps that the user may not see. */
+const char *mrt_hazard_text(const struct plug_viewer *v, const struct mu_hazard *h);
+/* Name the first few hazards of an accepted change in the headers of the response. */
+void mrt_warn_of_hazards(const struct mrt_request *rq, const struct mu_command_result *r);
 /* Headers have little room. So the dry run of a group can answer with a list instead. */
 bool mrt_wants_warning_list(const struct mu_http_request *req);
 void mrt_warning_list_write(struct mu_jw *w, const struct mrt_notes *notes);

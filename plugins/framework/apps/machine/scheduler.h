@@ -20,6 +20,7 @@
 #include "base/alloc.h"
 #include "domain/message.h"
 #include "domain/now.h"
+#include "machine/guards/hazards.h"
 
 struct job_calls;
 struct job_command;
@@ -408,6 +409,7 @@ struct scheduler_reply {
     size_t move_count;
     char *agent_id; /* of MU_CMD_HOME_PLACE, like disk_roots */
     struct mu_pairs disk_roots;
+    struct hazards hazards;
 };
 struct scheduler_effect {
     uint32_t type;

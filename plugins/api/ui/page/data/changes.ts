@@ -37,7 +37,8 @@ export const createApp = (app: Definition) => change("POST", isPod(app) ? "/v2/p
 /* The page knows Muster's own members, so a definition without them removes them. A definition
  * does not say which values of stored secrets it had, so `secretsOf` can name a version for that. */
 export function replaceApp(id: string, definition: Definition, force: boolean, secretsOf?: string): Promise<Started> {
-  const query = `keepMusterMembers=false${secretsOf === undefined ? "" : `&secretsOf=${encodeURIComponent(secretsOf)}`}`;
+  // Here `force` only means to cancel a deployment.
+  const query = `keepMusterMembers=false&keepGuards=true${secretsOf === undefined ? "" : `&secretsOf=${encodeURIComponent(secretsOf)}`}`;
   return change("PUT", isPod(definition) ? `/v2/pods${inUrl(id)}?${query}` : `/v2/apps${inUrl(id)}?partialUpdate=false&${query}`, definition, force);
 }
 

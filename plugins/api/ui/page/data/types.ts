@@ -887,6 +887,13 @@ export interface Applied {
   changed: boolean;
   token: string; // the state that it was compared with
   knowsJobs: boolean;
+  hazards?: {
+    kind: "anonymousVolume" | "unmountedVolume" | "secondInstance" | "secondService";
+    app: string;
+    path: string; // in the container
+    message: string;
+    needsForce: boolean; // the leader refuses the change without force=true
+  }[]; // the ways in which the change can lose or damage data
   version?: string;
   deploymentId?: string;
   apps: AppliedApp[];

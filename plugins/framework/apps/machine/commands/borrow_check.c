@@ -5,10 +5,6 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
-#include "apps/applying/writers.h"
-#include "apps/backups/pins.h"
-#include "base/alloc.h"
-#include "domain/texts.h"
 #include "machine/deployments/changes.h"
 #include "machine/homes/lending.h"
 #include "machine/machine.h"
@@ -170,80 +166,6 @@ static int check_borrower(const struct scheduler *s,
     return rc;
 }
 
-static bool has_host_pin(const struct mu_app *app)
-{
-    bool has = false;
-    for (size_t i = 0; i < app->disk_count; i++) {
-        has |= plug_is_pin_name(app->disks[i].container_path);
-    }
-    for (size_t i = 0; i < app->borrows.count; i++) {
-        has |= plug_is_pin_name(app->borrows.v[i].key);
-    }
-    return has;
-}
-
-/* Whether two instances of the app can write to the same data through this mount. */
-static bool is_written_by_all(const struct mu_app *app, const struct mu_volume *v)
-{
-    if (v->read_only || v->host_path == NULL) {
-        return false;
-    }
-    if (v->host_path[0] == '/') {
-        return has_host_pin(app) && !plug_is_system_path(v->host_path);
-    }
-    mu_auto_free char *name = mu_xstrndup(v->host_path, strcspn(v->host_path, "/"));
-    return mu_pairs_get(&app->borrows, name) != NULL;
-}
-
-/* So a service may return from a suspension, and a rollback is never refused. */
-static bool had_several_writers(const struct sched_app *a, const char *host_path)
-{
-    for (size_t i = 0; i < a->versions.count; i++) {
-        const struct mu_app *old = a->versions.v[i];
-        for (size_t k = 0; old->instances > 1 && k < old->volumes.count; k++) {
-            if (texts_equal(old->volumes.v[k].host_path, host_path) &&
-                is_written_by_all(old, &old->volumes.v[k])) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-/* The user of a Compose service has not chosen to borrow, and may expect a volume for
- * each instance. */
-static int check_writers(const struct scheduler *s,
-                         const struct proposal *p,
-                         const struct scheduler_change *c,
-                         struct outcome *o)
-{
-    const struct mu_app *app = c->to;
-    /* A command with `expected` is an `apply`, whose file states the instances. */
-    if (p->command->type != MU_CMD_APPS_PUT || p->command->force ||
-        p->command->expected.count > 0) {
-        return 0;
-    }
-    if (c->from == NULL || app == NULL || c->from->instances > 1 || app->instances <= 1 ||
-        !texts_equal(mu_pairs_get(&app->labels, "MUSTER_PORT_VARIABLES"), "false") ||
-        mu_pairs_get(&app->labels, PLUG_LABEL_WRITERS) != NULL) {
-        return 0;
-    }
-    for (size_t i = 0; i < app->volumes.count; i++) {
-        const struct mu_volume *v = &app->volumes.v[i];
-        if (is_written_by_all(app, v) &&
-            !had_several_writers(app_get(s, c->app_id), v->host_path)) {
-            o->path = "/instances";
-            return mu_fail(&o->err, MU_E_INVALID,
-                           "A second instance would write to the same data at %.60s, "
-                           "which destroys most databases. "
-                           "If that is safe, state 'replicas' or ':ro' in the Compose "
-                           "file, or use --force (force=true).",
-                           v->container_path);
-        }
-    }
-    return 0;
-}
-
 int borrow_check_changes(const struct scheduler *s,
                          const struct proposal *p,
                          struct outcome *o)
@@ -253,7 +175,6 @@ int borrow_check_changes(const struct scheduler *s,
         const struct scheduler_change *c = &p->deployment->changes[i];
         rc = check_borrower(s, p, c, o);
         rc = rc == 0 ? check_lender(s, p, c, o) : rc;
-        rc = rc == 0 ? check_writers(s, p, c, o) : rc;
         o->app_id = rc != 0 ? c->app_id : o->app_id;
     }
     return rc;

@@ -214,11 +214,16 @@ void commands_add(struct scheduler *s, uint64_t token, const struct mu_command_r
     for (size_t i = 0; i < r->again_count; i++) {
         mu_strings_add(&c->again, r->again[i]);
     }
+    for (size_t i = 0; i < r->declared_count; i++) {
+        mu_map_put(&c->declared, r->declared[i], c);
+    }
     if (r->expected != NULL) {
         mu_pairs_copy(&c->expected, r->expected);
     }
     c->dry_run = r->dry_run;
     c->force = r->force;
+    c->keeps_guards = r->keeps_guards;
+    c->accepted_hazards = r->accepted_hazards;
     c->scale = r->scale;
     c->wipe = MU_HAS(struct mu_command_request, r, wipe) && r->wipe;
     c->create_only = r->create_only;

@@ -25,6 +25,7 @@ void queued_command_free(struct queued_command *c)
     mu_strings_release(&c->lenient_groups);
     mu_pairs_release(&c->expected);
     mu_strings_release(&c->again);
+    mu_map_release(&c->declared);
     free(c->client_ip);
     free(c->uri);
     free(c->principal);
@@ -62,6 +63,8 @@ void proposal_free(struct proposal *p)
     MU_VEC_RELEASE(&p->noted);
     MU_VEC_RELEASE(&p->promoted);
     mu_pairs_release(&p->jobs_done);
+    hazards_release(&p->hazards);
+    free(p->refusal);
     mu_app_unref(p->resolved);
     marks_release(p);
     free(p);

@@ -23,6 +23,9 @@ struct queued_command {  /* a copy of the request */
     size_t ids_done; /* by the stored parts of a large kill; these ids are NULL */
     struct mu_pairs expected;
     struct mu_strings again;
+    struct mu_map declared; /* a set of ids */
+    uint32_t accepted_hazards;
+    bool keeps_guards;
     bool force, scale, create_only, dry_run, wipe;
     uint64_t hold_ms, quiet;
     bool is_automatic; /* a decision about a release: release_commands.h */
@@ -35,6 +38,7 @@ struct outcome {
     int status;
     uint32_t limit; /* enum mu_limit */
     struct mu_error err;
+    const char *long_text;       /* for the reply, instead of err.text; may be NULL */
     const char *path;            /* the invalid member of the request */
     const char *app_id;          /* of the app that has this member; NULL: not known */
     struct mu_strings conflicts; /* ids of the deployments that lock the apps */
@@ -99,6 +103,8 @@ struct proposal {
     } promoted;                    /* indexes of the changes of a running deployment */
     const struct mu_app *resolved; /* owned; see digest_command.h; NULL: none */
     struct mu_pairs jobs_done;     /* app -> a job that has succeeded for it */
+    struct hazards hazards;
+    char *refusal; /* the text for one of `hazards`; NULL: none */
 };
 
 void queued_command_free(struct queued_command *c);

@@ -32,6 +32,7 @@
 #include "machine/deployments/changes.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/steps.h"
+#include "machine/guards/guards.h"
 #include "machine/homes/homes.h"
 #include "machine/machine.h"
 #include "machine/secrets/setting.h"
@@ -483,6 +484,7 @@ static void finish_tree_change(struct scheduler *s, struct proposal *p, struct o
     int rc = tree_check(s, d->changes, d->change_count, &o->app_id, &o->path, &o->other,
                         &o->err);
     rc = rc == 0 ? borrow_check_changes(s, p, o) : rc;
+    rc = rc == 0 ? guards_check(s, p, o) : rc;
     if (rc != 0) {
         o->status = rc;
         return;

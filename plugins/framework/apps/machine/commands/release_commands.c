@@ -18,6 +18,7 @@
 #include "machine/deployments/changes.h"
 #include "machine/deployments/goals.h"
 #include "machine/emit.h"
+#include "machine/guards/writers.h"
 #include "machine/health/excuses.h"
 #include "machine/homes/homes.h"
 #include "machine/machine.h"
@@ -77,18 +78,20 @@ bool release_restores(const struct deployment *d, const struct scheduler_change 
     return restores;
 }
 
-/* Does `app` borrow a volume of an app that d has stopped, and that the rollback starts
+/* Does `app` use the data of an app that d has stopped, and that the rollback starts
  * again? Then it may be the same database under a new name. Returns the version that
  * would start, or NULL. */
 static const struct mu_app *find_former_user(const struct deployment *d,
                                              const struct mu_app *app)
 {
-    for (size_t i = 0; app != NULL && app->borrows.count > 0 && i < d->change_count;
-         i++) {
+    for (size_t i = 0; app != NULL && i < d->change_count; i++) {
         const struct scheduler_change *c = &d->changes[i];
         const struct mu_app *old = release_old_version(c);
-        bool returns = release_restores(d, c) && old->instances > 0 && !old->holds_only &&
-                       (c->to == NULL || c->to->instances == 0);
+        bool returns = (c->to == NULL || c->to->instances == 0) && c->to != app &&
+                       release_restores(d, c) && old->instances > 0 && !old->holds_only;
+        if (returns && writers_conflict(app, old)) {
+            return old;
+        }
         for (size_t k = 0; returns && k < app->borrows.count; k++) {
             const struct plug_borrow b = plug_borrow_at(app, k);
             if (strcmp(b.lender, c->app_id) == 0 ||

@@ -31,6 +31,9 @@ reply_apps(const struct scheduler *s, struct scheduler_reply *r, const struct pr
     for (size_t i = 0; i < p->results.count; i++) {
         r->apps[r->app_count++] = slots_show(s, p->results.v[i]);
     }
+    for (size_t i = 0; i < p->hazards.count; i++) {
+        hazards_add(&r->hazards, &p->hazards.v[i]);
+    }
 }
 
 void reply_done(struct scheduler *s, const struct proposal *p)
@@ -64,7 +67,7 @@ void reply_refused(struct scheduler *s, const struct queued_command *c, struct o
             r->apps[r->app_count++] = mu_app_ref(c->apps.v[i]);
         }
     }
-    r->text = mu_xstrdup(o->err.text);
+    r->text = mu_xstrdup(o->long_text != NULL ? o->long_text : o->err.text);
     r->limit = o->limit;
     /* Only the reply to an invalid request names a member of the request. */
     r->path = o->status == MU_E_INVALID ? mu_xstrdup(o->path) : NULL;

@@ -134,6 +134,11 @@ static bool uses_aliases(const struct mu_app *a)
     return a->aliases.count > 0;
 }
 
+static bool uses_anonymous_volumes(const struct mu_app *a)
+{
+    return a->anonymous_volumes.count > 0;
+}
+
 static bool uses_shared_networks(const struct mu_app *a)
 {
     return a->shared_networks.count > 0;
@@ -232,6 +237,8 @@ static const struct {
     {uses_never_twice, "0.4.0", "definitions with 'neverTwice'", "/neverTwice"},
     {uses_rollback_over_data, "0.5.0", "definitions with 'release.overData'",
      "/release/overData"},
+    {uses_anonymous_volumes, "0.5.0", "definitions with 'anonymousVolumes'",
+     "/anonymousVolumes"},
     {uses_docker_stop, "0.4.0", "definitions with 'dockerStop'", "/dockerStop"},
     {plug_has_own_options, "0.4.0",
      "hooks, shared namespaces, unset-env, open-stdin or a private task's mac-address",

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "apps/compose_service.h"
+#include "apps/mounts/mounts.h"
 #include "base/alloc.h"
 #include "base/map.h"
 #include "base/omap.h"
@@ -282,7 +283,9 @@ void planner_plan(const struct planner_input *in, struct planner_plan *out)
             const struct node *n = mu_map_get(&w.nodes, c->app_id);
             uint32_t layer = LAYER_FIRST + (in->ignores_dependencies ? 0 : n->depth);
             if ((lends && leaves_volumes(c)) ||
-                (planner_stops_service(c) && !in->ignores_dependencies)) {
+                (planner_stops_service(c) &&
+                 (!in->ignores_dependencies ||
+                  plug_has_mount(c->from, plug_mount_keeps_data)))) {
                 layer = LAYER_STOP;
             }
             MU_VEC_PUSH(&all, ((struct layered){layer, kind, c->app_id}));

@@ -339,6 +339,7 @@ void scheduler_reply_release(struct scheduler_reply *r)
     free(r->text);
     free(r->path);
     free(r->without);
+    hazards_release(&r->hazards);
     free(r->other_app);
     free(r->agent_id);
     mu_pairs_release(&r->disk_roots);

@@ -1,0 +1,57 @@
+/* See anonymous.h. */
+#include "cli/compose/anonymous.h"
+
+#include "cli/compose/corrections.h"
+#include "cli/compose/stores.h"
+#include "cli/compose/values.h"
+#include "cli/fields.h"
+
+#define ANONYMOUS_FIELD "anonymousVolumes"
+
+bool cmp_anonymous_is_known(const struct cmp_apps *all)
+{
+    return all->stored != NULL && json_object_get(all->stored, "lacksOverData") == NULL;
+}
+
+static void add_anonymous_paths(struct cmp_run *r,
+                                json_t *field,
+                                const json_t *paths,
+                                const char *kind)
+{
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        const char *path = json_string_value(json_array_get(paths, i));
+        if (path != NULL && path[0] == '/') {
+            cmp_json_set(field, cmp_absolute(r, path), json_string(kind));
+        }
+    }
+}
+
+void cmp_anonymous_write(struct cmp_apps *all, struct cmp_app *a)
+{
+    json_t *stored = json_object_get(cmp_stored(all, a), ANONYMOUS_FIELD);
+    if (a->is_job || (all->is_private && !cmp_is_global(a)) ||
+        (stored == NULL && !cmp_anonymous_is_known(all))) {
+        return;
+    }
+    const json_t *facts = a->image_facts != NULL ? a->image_facts : a->volume_facts;
+    json_auto_t *field = json_object();
+    add_anonymous_paths(all->r, field, json_object_get(facts, "volumes"), "data");
+    /* While no host can tell what the image declares, the stored paths stay. */
+    const char *path;
+    const json_t *unused;
+    json_object_foreach (facts == NULL ? stored : NULL, path, unused) {
+        cmp_json_set(field, path, json_string("data"));
+    }
+    /* A database with a named volume at its image's path needs no entry. */
+    CMP_EACH(entry, cmp_get(a->service, "volumes"))
+    {
+        (void)json_object_del(field,
+                              cmp_text(entry, "target", "")); /* it may be absent */
+    }
+    add_anonymous_paths(
+        all->r, field, json_object_get(json_object_get(all->storage, "temporary"), a->id),
+        "temporary");
+    if (json_object_size(field) > 0) {
+        cmp_json_set(a->json, ANONYMOUS_FIELD, json_incref(field));
+    }
+}

@@ -1,0 +1,193 @@
+"""Each data guard of the leader, through each command and route that can propose the change. Run under with-dockerd.
+
+The short form uses only the deployer's token."""
+import json
+import os
+import subprocess
+
+import cluster
+import people_kit
+from access import files, signed_in
+from cluster import Cluster, check, wait
+from differential_kit import HOST, build, call
+
+SERVICE = {"image": "busybox", "pull_policy": "never", "command": "sleep 1000", "stop_grace_period": "0s", "restart": "always", "x-muster": {"release": {"watchSeconds": 0}}}
+RELEASED = os.environ.get("MUSTER_TEST_OLD_BINARY")
+TOKENS = {}
+USERS = ["deployer", *cluster.if_long("admin")]
+
+
+class Project:
+    def __init__(self, name, who):
+        self.name, self.who = f"shop/{name}-{who}", who
+        self.dir = C.dir / f"{name}-{who}"
+        self.dir.mkdir()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *error):
+        C.ask("DELETE", f"/v2/groups/{self.name}?force=true")
+
+    def write(self, services, **more):
+        (self.dir / "compose.yaml").write_text(json.dumps({"services": {name: {**SERVICE, **keys} for name, keys in services.items()}, **more}))
+
+    def attempt(self, way, body=None, program=cluster.MUSTER, who=None):
+        """`way` is a command line, or a method and a path. "@" stands for the project. Returns whether it has worked, and the output."""
+        words = way.replace("@", self.name).split()
+        token = TOKENS[who or self.who]
+        if words[0].isupper():
+            status, headers, value = cluster.request(C.api, *words, body, headers=people_kit.bearer(token))
+            return status < 300, f"{headers.get('Warning', '')} {value}"
+        env = {**os.environ, "MUSTER_URL": f"http://ci:{token}@127.0.0.1:{C.api}", "HOME": str(C.dir)}
+        done = subprocess.run([program, *words], env=env, cwd=self.dir, input=body or "", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=300)
+        return done.returncode == 0, done.stdout
+
+    def do(self, way, body=None, **more):
+        works, said = self.attempt(way, body, **more)
+        check(works, f"the {self.who}'s `{way}` works", said)
+        return said
+
+    def up(self, flags=""):
+        self.do(f"apply -f compose.yaml --name=@ {flags}")
+
+    def state(self):
+        apps = C.get(f"/v2/groups/{self.name}?embed=group.apps&embed=group.apps.tasks")["apps"]
+        return {app["id"]: (app["version"], [task["id"] for task in app["tasks"]]) for app in apps}
+
+    def refuses(self, words, ways):
+        before = self.state()
+        for way, body in ways:
+            works, said = self.attempt(way, body)
+            check(not works and words in said and "force" in said, f"the {self.who}'s `{way}` is refused, and names the way forward", body, said)
+            check(self.state() == before, f"`{way}` changes nothing", before, self.state())
+
+    def definition(self, service, **changes):
+        stored = C.get(f"/muster/apps/{self.name}/{service}")["definition"]
+        return {**{key: value for key, value in stored.items() if key not in ("version", "versionInfo")}, **changes}
+
+    def shell(self, service, line):
+        return self.do(f"task exec @/{service} -- {line}", who="admin")
+
+
+def changes_of_instances(p, service, count):
+    return [(f"app scale @/{service} {count}", None),
+            (f"app set @/{service} instances={count}", None),
+            (f"PUT /v2/apps/@/{service}", {"instances": count}),
+            (f"PUT /v2/apps/@/{service}?force=true&keepGuards=true", {"instances": count}),
+            (f"PATCH /v2/apps/@/{service}", {"instances": count}),
+            ("PUT /v2/apps", [{"id": f"/{p.name}/{service}", "instances": count}])]
+
+
+def anonymous_volumes_are_not_destroyed():
+    build("with-volume", "-", "FROM busybox\nVOLUME /data")
+    for who in USERS:
+        for number, keys in enumerate([{"image": "with-volume"}, *cluster.if_long({"volumes": ["/data"]})]):
+            with Project(f"anonymous{number}", who) as p:
+                def write(word, **more):
+                    p.write({"db": {**keys, "environment": {"WORD": word}, "secrets": ["key"], **more}}, secrets={"key": {"file": "key"}})
+                (p.dir / "key").write_text("one")
+                write("first")
+                p.up("--network=bridge")
+                write("second")
+                p.up("--force")
+                p.shell("db", "touch /data/order")
+                first = C.get(f"/v2/apps/{p.name}/db/versions")["versions"][-1]
+                p.refuses("destroys the data", [("compose -p @ up -d --force-recreate", None)])
+                write("third")
+                p.refuses("destroys the data", [
+                    ("apply -f compose.yaml --name=@", None), ("compose -p @ up -d", None), ("compose -p @ restart", None), ("compose -p @ stop", None),
+                    ("app restart @/db", None), ("app set @/db env.A=b", None), ("app rollback @/db", None), ("app rollback @", None), ("secret set @/key", "two"),
+                    ("POST /v2/apps/@/db/restart", None), ("PUT /v2/apps/@/db", {"version": first}), ("PUT /v2/groups/@", {"scaleBy": 0}),
+                    ("PUT /v2/groups/@", {"apps": [p.definition("db", env={})]}), ("POST /muster/apply", {"definitions": [p.definition("db", env={})]}),
+                    *changes_of_instances(p, "db", 0)])
+                p.shell("db", "test -e /data/order")
+                p.do("compose -p @ down")
+                write("third", **{"x-muster": {**SERVICE["x-muster"], "mounts": {"/data": "temporary"}}})
+                p.up()
+                p.do("compose -p @ restart")
+
+
+def a_released_client_keeps_its_temporary_volumes():
+    with Project("older", "deployer") as p:
+        for word in "first", "second":
+            p.write({"db": {"volumes": ["/data"], "environment": {"WORD": word}, "x-muster": {**SERVICE["x-muster"], "mounts": {"/data": "temporary"}}}})
+            p.do("apply -f compose.yaml --name=@ --network=bridge", program=RELEASED)
+        p.do("compose -p @ restart --force", program=RELEASED)
+        p.do("compose -p @ down -v", program=RELEASED)
+        check(C.ask("GET", f"/v2/apps/{p.name}/db")[0] == 404, "the service is deleted")
+
+
+def shared_data(p):
+    """Each way to share data, as a mount and the file's volumes."""
+    (p.dir / "outside").mkdir()
+    for setting in f"volumes={p.dir}/outside", "volumes=outside":
+        for service in "db", "postgres", "reader":
+            p.do(f"approval add @/{service} {setting}", who="admin")
+    return {"volume": ("data:/data", {"data": {}}), "path": (f"{p.dir}/outside:/data", {}), "external": ("outside:/data", {"outside": {"external": True}})}
+
+
+def a_second_writer_needs_the_file_or_force():
+    for who in USERS:
+        for kind in "volume", *cluster.if_long("path", "external"):
+            with Project(kind, who) as p:
+                mount, volumes = shared_data(p)[kind]
+                writer, reader = {"volumes": [mount]}, {"volumes": [f"{mount}:ro"], "scale": 0}
+                p.write({"db": writer, "reader": reader}, volumes=volumes)
+                p.up()
+                p.refuses("A second instance", changes_of_instances(p, "db", 2))
+
+                p.write({"postgres": writer, "reader": reader}, volumes=volumes)
+                twin = p.definition("db", id=f"/{p.name}/postgres", aliases=None)
+                p.refuses(f"muster app scale {p.name}/db 0", [
+                    ("apply -f compose.yaml --name=@", None), ("compose -p @ up -d", None), ("POST /v2/apps", twin), ("PUT /v2/apps/@/postgres", twin),
+                    ("POST /muster/apply", {"definitions": [twin]})])
+                p.write({"db": {}, "postgres": writer, "reader": reader}, volumes=volumes)
+                p.refuses(f"muster app scale {p.name}/db 0", [("compose -p @ up -d", None), ("compose -p @ up -d postgres", None)])
+
+                p.write({"postgres": writer, "reader": reader}, volumes=volumes)
+                p.do("app scale @/db 0")
+                p.up()
+                first = C.get(f"/v2/apps/{p.name}/db/versions")["versions"][-1]
+                p.refuses(f"muster app scale {p.name}/postgres 0", [*changes_of_instances(p, "db", 1), ("PUT /v2/apps/@/db", {"version": first})])
+
+                p.write({"db": writer, "postgres": writer, "reader": reader}, volumes=volumes)
+                for way in "compose -p @ up -d db", "compose -p @ stop db", "compose -p @ start db", "app scale @/db 2 --force":
+                    p.do(way)
+                check(len(C.running(f"{p.name}/db")) == 2 and C.running(f"{p.name}/postgres"), "the sharing that the user has asked for runs")
+
+
+def the_bridge_form_does_not_drop_a_volume():
+    for who in USERS:
+        with Project("form", who) as p:
+            p.write({"db": {"volumes": ["/data"]}})
+            p.up("--network=bridge")
+            p.up("--network=private --force")
+            p.refuses("no longer gets the volume", [("apply -f compose.yaml --name=@ --network=bridge", None), ("app rollback @/db", None), ("app rollback @", None)])
+
+
+def other_apps_get_only_warnings():
+    with Project("plain", "admin") as p:
+        docker = {"image": "busybox", "parameters": [{"key": "volume", "value": "/cache"}, {"key": "volume", "value": "plain:/data"}]}
+        p.do("POST /v2/apps", {"id": f"{p.name}/a", "cmd": "sleep 1000", "cpus": 0.1, "taskKillGracePeriodSeconds": 0, "container": {"type": "DOCKER", "docker": docker}})
+        C.wait_quiet()
+        check("destroys the data" in p.do("app restart @/a"), "a restart warns")
+        check("A second instance" in p.do("PUT /v2/apps/@/a", {"instances": 2}), "scaling warns")
+
+
+if __name__ == "__main__":
+    check(cluster.DOCKER_SOCKET, "the test runs under with-dockerd")
+    cluster.use_cheaper_programs()
+    call("sh", "-ec", f"ip link add lan0 type bridge; ip addr add {HOST}/24 dev lan0; ip link set lan0 up")
+    with files(users="agent agent-secret\nops ops-secret\n", agent="agent agent-secret", key="5a" * 32) as f, signed_in("ops", "ops-secret"):
+        with Cluster(two_processes=True, agent_flags=["--services", "--gateway", f"--credential=file://{f['agent']}"],
+                     flags=[f"--credentials={f['users']}", f"--secrets_key={f['key']}", *people_kit.CLOSED]) as C:
+            people_kit.wait_loaded(C.api)
+            wait(lambda: C.get("/muster/network")["is_ready"], "the private network is ready")
+            TOKENS.update(admin=people_kit.token(C.api, "admin", "admin"), deployer=people_kit.token(C.api, "deployer", "deployer", apps="/shop"))
+            try:
+                cluster.main(anonymous_volumes_are_not_destroyed, a_second_writer_needs_the_file_or_force,
+                             *cluster.if_long(the_bridge_form_does_not_drop_a_volume, other_apps_get_only_warnings, a_released_client_keeps_its_temporary_volumes))
+            except SystemExit as end:
+                if end.code:  # the cluster then prints its log
+                    raise
