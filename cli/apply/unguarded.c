@@ -105,12 +105,11 @@ find_anonymous(const struct unguarded_search *u, const json_t *old, const json_t
     const char *path, *id = cli_text(old, "id");
     const json_t *is_unnamed,
         *change = cli_find(json_object_get(u->diff, "apps"), "id", id);
-    bool is_guarded = u->has_guards && json_object_get(old, "anonymousVolumes") != NULL;
     bool stops =
         json_array_size(json_object_get(change, "replaces")) > 0 ||
         (json_object_get(now, "instances") != NULL && cli_integer(now, "instances") == 0);
     if (json_array_size(json_object_get(old, "tasks")) == 0 ||
-        (!cli_is(change, "action", "delete") && (is_guarded || !stops))) {
+        (!cli_is(change, "action", "delete") && !stops)) {
         return CLI_DONE;
     }
     const json_t *temporary =

@@ -1,7 +1,7 @@
 /* Finds the hazards of a Compose release that its leader cannot find:
  *
  * - all of them, if the leader is older than 0.5.0;
- * - an image's volumes in a service that lacks `anonymousVolumes`, or that is pruned;
+ * - an image's volumes that `anonymousVolumes` lacks, and those of a pruned service;
  * - a mount that the file takes from a service which this release leaves out. */
 #ifndef MU_CLI_APPLY_UNGUARDED_H
 #define MU_CLI_APPLY_UNGUARDED_H

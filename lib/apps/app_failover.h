@@ -68,7 +68,7 @@ static inline bool plug_asks_for_one(const struct mu_app *app)
 static inline bool plug_quick_suits(const struct mu_app *app)
 {
     return plug_quick_obstacle(app) == NULL && app->externals.count == 0 &&
-           !plug_has_mount(app, plug_mount_leaves_data) && !plug_asks_for_one(app);
+           !plug_has_mount(app, plug_mount_needs_its_host) && !plug_asks_for_one(app);
 }
 
 static inline bool plug_can_keep_spread(const struct mu_app *app)

@@ -76,6 +76,7 @@ def changes_of_instances(p, service, count):
             (f"PUT /v2/apps/@/{service}", {"instances": count}),
             (f"PUT /v2/apps/@/{service}?force=true&keepGuards=true", {"instances": count}),
             (f"PATCH /v2/apps/@/{service}", {"instances": count}),
+            ("POST /v1/apps/scale", {"id": f"{p.name}/{service}", "instances": count}),
             ("PUT /v2/apps", [{"id": f"/{p.name}/{service}", "instances": count}])]
 
 

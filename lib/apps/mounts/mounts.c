@@ -335,10 +335,11 @@ void plug_mounts_release(struct plug_mounts *mounts)
 
 /* ---- questions ---- */
 
-bool plug_is_temporary_path(const struct mu_app *app, const char *target)
+bool plug_is_temporary_path(const struct mu_app *app,
+                            const struct plug_mounts *mounts,
+                            const char *target)
 {
-    PLUG_AUTO_MOUNTS all = plug_mounts_of(app);
-    const struct plug_mount *m = find_at(&all, target);
+    const struct plug_mount *m = find_at(mounts, target);
     return (m != NULL ? m->kind : kind_of_anonymous(app, target)) == PLUG_MOUNT_SCRATCH;
 }
 
@@ -375,17 +376,12 @@ bool plug_mount_keeps_data(const struct plug_mount *m)
     return m->kind != PLUG_MOUNT_SYSTEM && plug_mount_writes_to_host(m);
 }
 
-bool plug_mount_leaves_data(const struct plug_mount *m)
+bool plug_mount_needs_its_host(const struct plug_mount *m)
 {
     if (m->kind == PLUG_MOUNT_ANONYMOUS || m->kind == PLUG_MOUNT_SANDBOX) {
         return m->is_writable;
     }
-    return plug_mount_writes_to_host(m);
-}
-
-bool plug_mount_needs_its_host(const struct plug_mount *m)
-{
-    return m->kind == PLUG_MOUNT_ENGINE_VOLUME || plug_mount_leaves_data(m);
+    return m->kind == PLUG_MOUNT_ENGINE_VOLUME || plug_mount_writes_to_host(m);
 }
 
 bool plug_has_mount(const struct mu_app *app, bool (*test)(const struct plug_mount *m))

@@ -86,8 +86,11 @@ plug_project_path_of(const struct mu_app *owner, const char *volume, bool *out_i
 /* Is it a Compose service in the private form? That form keeps all of a service's data in
  * persistent volumes, or on one host. */
 bool plug_has_private_form(const struct mu_app *app);
-/* Has the user declared that data at this container path may end with a task? */
-bool plug_is_temporary_path(const struct mu_app *app, const char *target);
+/* Has the user declared that data at this container path may end with a task? `mounts`
+ * are those of the app. */
+bool plug_is_temporary_path(const struct mu_app *app,
+                            const struct plug_mounts *mounts,
+                            const char *target);
 
 /* Do two mounts, of any apps, reach the same files if their tasks run on one host? */
 bool plug_mounts_overlap(const struct plug_mount *a, const struct plug_mount *b);
@@ -97,11 +100,9 @@ bool plug_mount_is_persistent(const struct plug_mount *m);
 bool plug_mount_writes_to_host(const struct plug_mount *m);
 /* Can a task write data there that its successor must find? */
 bool plug_mount_keeps_data(const struct plug_mount *m);
-/* Would a replacement on another host lack something that a task has written? Persistent
- * and external volumes do not count, because the scheduler places tasks beside them. */
-bool plug_mount_leaves_data(const struct plug_mount *m);
-/* The same, but also for data that the task only reads. Docker would silently create an
- * empty volume on the other host. */
+/* Would a replacement on another host lack data? That includes a read-only volume of
+ * Docker, which would silently be empty there. Persistent and external volumes do not
+ * count, because the scheduler places tasks beside them. */
 bool plug_mount_needs_its_host(const struct plug_mount *m);
 
 /* Does any mount of the app pass this test? */

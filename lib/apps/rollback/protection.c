@@ -308,7 +308,11 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
                                             plug_route_taken_cb is_taken,
                                             const void *arg)
 {
-    if (present->backup_json == NULL && !present->has_reachable_from &&
+    /* A version from before 0.5.0 does not know the volumes of its image. */
+    bool lacks_volumes = old->anonymous_volumes.count == 0 &&
+                         present->anonymous_volumes.count > 0 &&
+                         plug_same_text(old->image, present->image);
+    if (!lacks_volumes && present->backup_json == NULL && !present->has_reachable_from &&
         present->exposed_options.count == 0 && present->loopback_ports.count == 0 &&
         old->direct_clients == present->direct_clients && same_failover(old, present)) {
         return mu_app_ref(old);
@@ -325,6 +329,9 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
      * rules about addresses. */
     if (old->is_private && present->is_private && present->exposed_count > 0) {
         next->direct_clients = present->direct_clients;
+    }
+    if (lacks_volumes) {
+        mu_pairs_copy(&next->anonymous_volumes, &present->anonymous_volumes);
     }
     keep_failover(next, present);
     keep_entries(next, old, present);

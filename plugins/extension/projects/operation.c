@@ -206,6 +206,27 @@ static void submit_if_allowed(struct prj_operation *o, struct mu_command_request
     }
 }
 
+static bool restores_deleted_app(const struct prj_plan *plan)
+{
+    for (size_t i = 0; i < plan->apps.count; i++) {
+        if (plan->apps.v[i].verb == PRJ_VERB_RESTORE && plan->apps.v[i].before == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Append the apps of the project, and those that the plan brings back. */
+static void list_app_ids(const struct prj_operation *o, struct mu_strings *out)
+{
+    for (size_t i = 0; i < o->j->survey.apps.count; i++) {
+        mu_strings_add(out, o->j->survey.apps.v[i].now->id);
+    }
+    for (size_t i = 0; i < o->plan.apps.count; i++) {
+        mu_strings_add(out, prj_app_step_id(&o->plan.apps.v[i]));
+    }
+}
+
 static void submit_apps(struct prj_operation *o)
 {
     const struct mu_http_request *req = o->p->host->http_request_of(o->x);
@@ -234,6 +255,13 @@ static void submit_apps(struct prj_operation *o)
         .client_ip = ip,
         .uri = req->path,
         .principal = req->principal};
+    /* The scheduler has forgotten with which services a deleted one has shared data. */
+    struct mu_strings declared = {0};
+    if (restores_deleted_app(&o->plan)) {
+        list_app_ids(o, &declared);
+        cmd.declared = (const char *const *)declared.v;
+        cmd.declared_count = declared.count;
+    }
     if (o->order.keeps_images) {
         plug_restart_keep_images(&cmd);
     }
@@ -245,6 +273,7 @@ static void submit_apps(struct prj_operation *o)
     }
     MU_VEC_RELEASE(&c.apps);
     MU_VEC_RELEASE(&c.ids);
+    mu_strings_release(&declared);
     mu_pairs_release(&c.expected);
 }
 

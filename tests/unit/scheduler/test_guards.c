@@ -130,11 +130,30 @@ static void a_failed_rename_returns_the_data_to_one_writer(void **state)
     world_close(w);
 }
 
+static void a_rollback_restores_a_pruned_service_that_shared_the_data(void **state)
+{
+    (void)state;
+    const struct mu_command_request file = {.declared = ids, .declared_count = 2},
+                                    pruning = {.ids = ids + 1, .id_count = 1};
+    struct mu_app *broken = service(ids[0], 1, true);
+    set_text(&broken->cmd, "broken");
+    world_open(w);
+    assert_int_equal(
+        put_services(file, service(ids[0], 1, true), service(ids[1], 1, true)), 0);
+    world_advance(w, 10000);
+    assert_int_equal(put_services(pruning, broken, NULL), 0);
+    end_one(w, "broken", MU_TASK_FAILED);
+    world_advance(w, 60000);
+    assert_int_equal(count_writers(), 2);
+    world_close(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_sequence_of_changes_adds_a_writer),
         cmocka_unit_test(a_failed_rename_returns_the_data_to_one_writer),
+        cmocka_unit_test(a_rollback_restores_a_pruned_service_that_shared_the_data),
         cmocka_unit_test(declared_sharing_survives_a_stop_and_a_start),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

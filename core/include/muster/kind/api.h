@@ -145,7 +145,7 @@ struct mu_command_request {
     const char *const *again;
     size_t again_count;
     /* Since 0.12. APPS_PUT: the ids of all apps in the user's files, also of those that
-     * the command leaves out. Their replicas and shared data are intended. */
+     * the command leaves out. They may share data. */
     const char *const *declared;
     size_t declared_count;
     uint32_t

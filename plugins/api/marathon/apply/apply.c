@@ -129,7 +129,8 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
         .force = p->forces || is_trial,
         .declared = (const char *const *)declared.v,
         .declared_count = declared.count,
-        .accepted_hazards = p->is_from_older_cli ? MU_HAZARD_ANONYMOUS_VOLUME : 0,
+        .accepted_hazards = MU_HAZARD_SECOND_INSTANCE |
+                            (p->is_from_older_cli ? MU_HAZARD_ANONYMOUS_VOLUME : 0),
     };
     for (size_t i = 0; i < p->item_count; i++) {
         const struct mrt_item *item = &p->items[i];

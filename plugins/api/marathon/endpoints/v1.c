@@ -13,6 +13,7 @@
 #include "endpoints/lookup.h"
 #include "marathon.h"
 #include "requests/answer.h"
+#include "requests/arguments.h"
 #include "requests/calls.h"
 #include "requests/pages.h"
 #include "rights/walls.h"
@@ -182,8 +183,12 @@ static void submit_scale(struct mrt_call *c, int64_t instances)
     struct mu_app *scaled = mu_app_clone(app);
     scaled->instances = (uint32_t)instances;
     const struct mu_app *apps[] = {scaled};
-    struct mu_command_request cmd = {
-        .type = MU_CMD_APPS_PUT, .apps = apps, .app_count = 1, .force = true};
+    struct mu_command_request cmd = {.type = MU_CMD_APPS_PUT,
+                                     .apps = apps,
+                                     .app_count = 1,
+                                     .force = true,
+                                     .keeps_guards =
+                                         !mrt_query_flag(c->rq.http, "force", false)};
     mrt_call_submit(c, &cmd, answer_nothing);
     mu_app_unref(scaled);
     mu_app_unref(app);

@@ -497,7 +497,7 @@ void mrt_call_submit(struct mrt_call *c,
     cmd->client_ip = ip;
     cmd->uri = mu_buf_str(&uri);
     cmd->principal = c->rq.http->principal;
-    cmd->keeps_guards = mrt_query_flag(c->rq.http, "keepGuards", false);
+    cmd->keeps_guards |= mrt_query_flag(c->rq.http, "keepGuards", false);
     data_loss(&c->rq.viewer, cmd, &c->losses);
     c->done = done;
     c->submitted = true;

@@ -279,12 +279,12 @@ static void on_image_synced(void *arg)
 static void finish_pull(struct image *image)
 {
     struct dkr_images *images = image->images;
-    /* If the engine had the image already, it reports "Image is up to date" instead. */
     bool is_new = dkr_starts_with(image->status, "Status: Downloaded newer image");
     if (is_new && images->on_new != NULL) {
         images->on_new(images->on_new_arg, image->ref);
     }
-    if (!is_new || images->syncer == NULL) {
+    if (dkr_starts_with(image->status, "Status: Image is up to date") ||
+        images->syncer == NULL) {
         image_done(image, DKR_OK, "");
         return;
     }

@@ -84,12 +84,19 @@ bool release_restores(const struct deployment *d, const struct scheduler_change 
 static const struct mu_app *find_former_user(const struct deployment *d,
                                              const struct mu_app *app)
 {
-    for (size_t i = 0; app != NULL && i < d->change_count; i++) {
+    if (app == NULL || (app->borrows.count == 0 && !plug_is_compose_service(app))) {
+        return NULL;
+    }
+    const struct mu_app *before =
+        d->changes[changes_find(d->changes, d->change_count, app->id)].from;
+    bool has_run = before != NULL && before->instances > 0;
+    for (size_t i = 0; i < d->change_count; i++) {
         const struct scheduler_change *c = &d->changes[i];
         const struct mu_app *old = release_old_version(c);
         bool returns = (c->to == NULL || c->to->instances == 0) && c->to != app &&
                        release_restores(d, c) && old->instances > 0 && !old->holds_only;
-        if (returns && writers_conflict(app, old)) {
+        if (returns && writers_conflict(app, old) &&
+            !(has_run && writers_conflict(before, old))) {
             return old;
         }
         for (size_t k = 0; returns && k < app->borrows.count; k++) {

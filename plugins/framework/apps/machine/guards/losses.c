@@ -7,6 +7,7 @@
 #include "apps/mounts/mounts.h"
 #include "base/alloc.h"
 #include "domain/app/app.h"
+#include "machine/deployments/changes.h"
 #include "machine/states.h"
 #include "machine/tasks/tasks.h"
 
@@ -25,23 +26,19 @@ static bool has_started_task(const struct sched_app *a)
 static bool ends_all_containers(const struct scheduler_change *c)
 {
     return c->from->instances > 0 &&
-           (c->restart || c->to->instances == 0 || !app_same_task(c->from, c->to));
+           (changes_restart_ms(c) != 0 || c->to->instances == 0 ||
+            !app_same_task(c->from, c->to));
 }
 
-static void find_anonymous_loss(const struct scheduler *s,
-                                struct proposal *p,
-                                const struct scheduler_change *c,
-                                const struct plug_mount *m)
+static void add_anonymous_loss(struct proposal *p,
+                               const struct scheduler_change *c,
+                               const struct plug_mount *m)
 {
-    if (m->kind != PLUG_MOUNT_ANONYMOUS || !m->is_writable || !ends_all_containers(c) ||
-        plug_is_temporary_path(c->to, m->target) ||
-        !has_started_task(app_get(s, c->app_id))) {
-        return;
-    }
     bool is_service = plug_is_compose_service(c->from);
     mu_auto_free char *advice = mu_xasprintf(
         " Save it with 'muster compose cp', and give the volume a name. If it holds "
-        "nothing to keep, give the service 'x-muster: {mounts: {%s: temporary}}'.",
+        "nothing to keep, give the service 'x-muster: {mounts: {%s: temporary}}', and "
+        "deploy its file with a CLI of 0.5.0 or later.",
         m->target);
     mu_auto_free char *text = mu_xasprintf(
         "This change destroys the data of %s in %s, which is an anonymous volume.%s",
@@ -53,27 +50,24 @@ static void find_anonymous_loss(const struct scheduler *s,
                                                  .text = text});
 }
 
-static bool has_same_volume(const struct mu_app *app, const struct plug_mount *m)
+static bool is_unmounted(const struct plug_mount *m, const struct plug_mounts *next)
 {
-    PLUG_AUTO_MOUNTS mounts = plug_mounts_of(app);
-    for (size_t i = 0; i < mounts.count; i++) {
-        if (strcmp(mounts.v[i].owner, m->owner) == 0 &&
-            strcmp(mounts.v[i].source, m->source) == 0) {
-            return true;
+    if (m->kind != PLUG_MOUNT_DATA || m->origin != PLUG_ORIGIN_HOST_PATH) {
+        return false;
+    }
+    for (size_t i = 0; i < next->count; i++) {
+        if (strcmp(next->v[i].source, m->source) == 0 &&
+            strcmp(next->v[i].owner, m->owner) == 0) {
+            return false;
         }
     }
-    return false;
+    return true;
 }
 
-static void find_unmounted_volume(struct proposal *p,
-                                  const struct scheduler_change *c,
-                                  const struct plug_mount *m)
+static void add_unmounted_volume(struct proposal *p,
+                                 const struct scheduler_change *c,
+                                 const struct plug_mount *m)
 {
-    if (m->kind != PLUG_MOUNT_DATA || m->origin != PLUG_ORIGIN_HOST_PATH ||
-        !m->is_writable || c->to->instances == 0 || c->to->holds_only ||
-        !plug_is_compose_service(c->from) || has_same_volume(c->to, m)) {
-        return;
-    }
     mu_auto_free char *text = mu_xasprintf(
         "%s no longer gets the volume %s at %s. The data stays until 'muster volume "
         "delete', and 'muster volume copy' can bring it into another volume.",
@@ -88,17 +82,38 @@ static void find_unmounted_volume(struct proposal *p,
                                                  .text = text});
 }
 
+static void find_losses_of(const struct scheduler *s,
+                           struct proposal *p,
+                           const struct scheduler_change *c)
+{
+    PLUG_AUTO_MOUNTS mounts = plug_mounts_of(c->from);
+    if (mounts.count == 0) {
+        return;
+    }
+    PLUG_AUTO_MOUNTS next = plug_mounts_of(c->to);
+    bool destroys = ends_all_containers(c) && has_started_task(app_get(s, c->app_id));
+    bool is_running_service =
+        plug_is_compose_service(c->from) && c->to->instances > 0 && !c->to->holds_only;
+    for (size_t i = 0; i < mounts.count; i++) {
+        const struct plug_mount *m = &mounts.v[i];
+        if (!m->is_writable) {
+            continue;
+        }
+        if (destroys && m->kind == PLUG_MOUNT_ANONYMOUS &&
+            !plug_is_temporary_path(c->to, &next, m->target)) {
+            add_anonymous_loss(p, c, m);
+        } else if (is_running_service && is_unmounted(m, &next)) {
+            add_unmounted_volume(p, c, m);
+        }
+    }
+}
+
 void losses_find(const struct scheduler *s, struct proposal *p)
 {
     for (size_t i = 0; i < p->deployment->change_count; i++) {
         const struct scheduler_change *c = &p->deployment->changes[i];
-        if (c->from == NULL || c->to == NULL) {
-            continue;
-        }
-        PLUG_AUTO_MOUNTS mounts = plug_mounts_of(c->from);
-        for (size_t k = 0; k < mounts.count; k++) {
-            find_anonymous_loss(s, p, c, &mounts.v[k]);
-            find_unmounted_volume(p, c, &mounts.v[k]);
+        if (c->from != NULL && c->to != NULL) {
+            find_losses_of(s, p, c);
         }
     }
 }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "apps/app_borrows.h"
 #include "apps/applying/writers.h"
 #include "apps/compose_service.h"
 #include "apps/mounts/mounts.h"
@@ -22,6 +23,11 @@ static bool is_written_data(const struct plug_mount *m)
 static bool mounts_for_writing(const struct mu_app *app, const struct plug_mount *data)
 {
     if (app == NULL || app->holds_only) {
+        return false;
+    }
+    /* This saves listing the mounts of all services for each new volume. */
+    if (plug_mount_is_persistent(data) && strcmp(app->id, data->owner) != 0 &&
+        !plug_borrows_from(app, data->owner, data->source)) {
         return false;
     }
     PLUG_AUTO_MOUNTS mounts = plug_mounts_of(app);
@@ -106,10 +112,14 @@ static void find_second_instance(const struct sched_app *a,
 
 void writers_find_instances(const struct scheduler *s, struct proposal *p)
 {
+    /* A file that states its replicas needs no warning, either. */
+    if ((p->command->accepted_hazards & MU_HAZARD_SECOND_INSTANCE) != 0) {
+        return;
+    }
     for (size_t i = 0; i < p->deployment->change_count; i++) {
         const struct scheduler_change *c = &p->deployment->changes[i];
         if (c->from != NULL && c->to != NULL && c->to->instances > 1 &&
-            !c->to->every_host && !is_declared(p, c->app_id)) {
+            !c->to->every_host) {
             find_second_instance(app_get(s, c->app_id), c->to, &p->hazards);
         }
     }
@@ -122,19 +132,13 @@ struct newcomer {
     const struct scheduler_change *change;
     const struct sched_app *app; /* NULL: it is new */
     const struct plug_mount *data;
+    const struct deployment *undone; /* by the command; NULL: none */
 };
 
 static int64_t replaced_at_ms(const struct sched_app *a, size_t index)
 {
     return index + 1 < a->versions.count ? a->versions.v[index + 1]->version_ms
                                          : INT64_MAX;
-}
-
-/* The oldest kept version also stands for the ones that were pruned before it. */
-static int64_t valid_since_ms(const struct sched_app *a, size_t index)
-{
-    return index == 0 && a->releases.v[0].number > 1 ? 0
-                                                     : a->versions.v[index]->version_ms;
 }
 
 /* Do these two versions show that the services may share the data? */
@@ -144,8 +148,8 @@ static bool shows_sharing(const struct newcomer *n,
                           size_t theirs)
 {
     const struct mu_app *a = n->app->versions.v[own], *b = other->versions.v[theirs];
-    if (valid_since_ms(other, theirs) >= replaced_at_ms(n->app, own) ||
-        valid_since_ms(n->app, own) >= replaced_at_ms(other, theirs) ||
+    if (b->version_ms >= replaced_at_ms(n->app, own) ||
+        a->version_ms >= replaced_at_ms(other, theirs) ||
         !mounts_for_writing(a, n->data) || !mounts_for_writing(b, n->data)) {
         return false;
     }
@@ -159,8 +163,31 @@ static bool shows_sharing(const struct newcomer *n,
                         (b->version_ms < a->version_ms && has_instances(b)));
 }
 
+/* A deleted app has no versions, but the deployment that has deleted it knows the last.
+ */
+static bool returns_to_sharing(const struct newcomer *n, const struct sched_app *other)
+{
+    const struct deployment *d = n->undone;
+    if (d == NULL) {
+        return false;
+    }
+    size_t at = changes_find(d->changes, d->change_count, n->change->app_id);
+    if (at == d->change_count || !is_writer(d->changes[at].from, n->data)) {
+        return false;
+    }
+    for (size_t i = other->versions.count; i-- > 0;) {
+        if (other->versions.v[i]->version_ms < d->version_ms) {
+            return is_writer(other->versions.v[i], n->data);
+        }
+    }
+    return false;
+}
+
 static bool has_shared_before(const struct newcomer *n, const struct sched_app *other)
 {
+    if (returns_to_sharing(n, other)) {
+        return true;
+    }
     for (size_t i = n->app != NULL ? n->app->versions.count : 0; i-- > 0;) {
         for (size_t k = other->versions.count; k-- > 0;) {
             if (shows_sharing(n, i, other, k)) {
@@ -280,10 +307,13 @@ static void find_second_service(const struct scheduler *s,
                                 struct proposal *p,
                                 const struct scheduler_change *c)
 {
+    const struct deployment *undone = p->command->type == MU_CMD_DEPLOYMENT_STOP
+                                          ? deployment_get(s, p->command->ids.v[0])
+                                          : NULL;
     bool starts = has_instances(c->to) && !has_instances(c->from);
     PLUG_AUTO_MOUNTS mounts = plug_mounts_of(c->to);
     for (size_t i = 0; i < mounts.count; i++) {
-        const struct newcomer n = {c, app_get(s, c->app_id), &mounts.v[i]};
+        const struct newcomer n = {c, app_get(s, c->app_id), &mounts.v[i], undone};
         if (!is_written_data(n.data) ||
             (!starts && mounts_for_writing(c->from, n.data))) {
             continue;
