@@ -71,7 +71,6 @@ void link_guard_on_send(const struct link_guard *g,
         g->ids.calls->seat(g->ids.instance, h->principal, h->agent_id.s, true);
     }
     for (size_t i = 0; i < msg->task_count; i++) {
-        g->ids.calls->grant_image(g->ids.instance, h->agent_id.s,
-                                  msg->tasks[i]->container.image);
+        g->ids.calls->grant_task(g->ids.instance, h->agent_id.s, msg->tasks[i]);
     }
 }

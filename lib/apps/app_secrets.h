@@ -88,7 +88,7 @@ static inline size_t plug_files_bytes(const struct mu_app *app)
     size_t bytes = 0;
     for (size_t i = 0; i < app->files.count; i++) {
         bytes +=
-            app->files.v[i].kind != MU_FILE_OWNER ? strlen(app->files.v[i].source) : 0;
+            app->files.v[i].kind < MU_FILE_OWNER ? strlen(app->files.v[i].source) : 0;
     }
     return app->pod != NULL ? bytes * app->pod->container_count : bytes;
 }

@@ -1,6 +1,6 @@
-/* Questions about the folders, links and owners in `files`. An owner is an entry of its
- * own (MU_FILE_OWNER), which a definition shows as a member of the entry before it.
- * Pure; any thread. */
+/* Questions about the folders, links, blobs and owners in `files`. An owner is an entry
+ * of its own (MU_FILE_OWNER), which a definition shows as a member of the entry before
+ * it. Pure; any thread. */
 #ifndef PLUG_TASK_FILES_H
 #define PLUG_TASK_FILES_H
 
@@ -37,7 +37,7 @@ plug_file_owner_parse(const char *text, uint32_t *out_uid, uint32_t *out_gid)
     return true;
 }
 
-/* Whether there is a folder, a link or an owner. Versions before 0.4.0 drop these. */
+/* Whether there is a folder, a link, an owner or a blob, which 0.3.0 cannot run. */
 static inline bool plug_files_have_layout(const struct mu_files *files)
 {
     bool have = false;
@@ -45,6 +45,18 @@ static inline bool plug_files_have_layout(const struct mu_files *files)
         have = files->v[i].kind >= MU_FILE_FOLDER;
     }
     return have;
+}
+
+/* Whether an entry has the blob with this name. NULL matches any blob. */
+static inline bool plug_files_have_blob(const struct mu_files *files, const char *name)
+{
+    for (size_t i = 0; i < files->count; i++) {
+        if (files->v[i].kind == MU_FILE_BLOB &&
+            (name == NULL || strcmp(files->v[i].source, name) == 0)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 #endif

@@ -7,6 +7,7 @@
 #include "apps/task_files.h"
 #include "base/alloc.h"
 #include "base/vec.h"
+#include "containers/images/pins.h"
 #include "domain/reservation.h"
 
 void disks_encode(struct mu_jw *w, const char *key, const struct mu_app *a)
@@ -115,6 +116,14 @@ void externals_decode(struct mu_jr *r,
  * each with its index among all entries. */
 #define FILE_LAYOUT "file_layout"
 
+/* Older versions keep a blob as Base64, and their agents fail its task, because a blob's
+ * name is never valid Base64. An unknown kind would make the whole record unreadable for
+ * them, and with an unknown list they would start the task without its files. */
+static uint32_t stored_file_kind(const struct mu_task_file *f)
+{
+    return f->kind == MU_FILE_BLOB ? MU_FILE_BASE64 : f->kind;
+}
+
 static void
 encode_some_files(struct mu_jw *w, const char *key, const struct mu_files *files)
 {
@@ -125,12 +134,12 @@ encode_some_files(struct mu_jw *w, const char *key, const struct mu_files *files
     mu_jw_key(w, key);
     mu_jw_array_begin(w);
     for (size_t i = 0; i < files->count; i++) {
-        if ((files->v[i].kind >= MU_FILE_FOLDER) != is_layout) {
+        if ((stored_file_kind(&files->v[i]) >= MU_FILE_FOLDER) != is_layout) {
             continue;
         }
         mu_jw_object_begin(w);
         mu_jw_opt_uint(w, "index", is_layout ? i : 0);
-        mu_jw_opt_uint(w, "kind", files->v[i].kind);
+        mu_jw_opt_uint(w, "kind", stored_file_kind(&files->v[i]));
         mu_jw_opt_uint(w, "mode", files->v[i].mode);
         mu_jw_opt_text(w, "path", files->v[i].path);
         mu_jw_opt_text(w, "source", files->v[i].source);
@@ -160,6 +169,8 @@ static void decode_some_files(struct mu_jr *r,
         if (kind == 0 || f->source == NULL ||
             (f->path == NULL && kind != MU_FILE_PULL_CONFIG)) {
             mu_jr_fail(r, key, "the kind, path and source of a file were expected");
+        } else if (kind == MU_FILE_BASE64 && plug_image_is_pushed(f->source)) {
+            f->kind = MU_FILE_BLOB;
         } else if (kind >= MU_FILE_FOLDER) {
             const struct mu_task_file last = out->v[--out->count];
             size_t index = (size_t)mu_jr_uint(r, e, "index", out->count);

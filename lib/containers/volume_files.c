@@ -87,6 +87,7 @@ struct vf_place {
     char name[NAME_MAX + 1]; /* in `dir`. "." for the top directory */
     struct mu_buf *out;
     const atomic_bool *is_abandoned;
+    bool is_unpacking; /* see vf_unpack() */
 };
 
 static void vf_close(const int *fd)
@@ -100,6 +101,11 @@ static void vf_close(const int *fd)
 static int vf_result(long rc)
 {
     return rc < 0 ? -errno : 0;
+}
+
+static int vf_sync(const struct vf_place *p, int fd)
+{
+    return p->is_unpacking ? 0 : vf_result(fsync(fd));
 }
 
 static int vf_open_directory(int dir, const char *name)
@@ -177,7 +183,7 @@ static int vf_walk(struct vf_place *p, const char *path, bool makes)
         if (is_new && next >= 0) {
             (void)vf_set_owner(p, next, "", (struct vf_entry){.uid = -1, .gid = -1});
             (void)fchmod(next, 0755); /* the directory is usable without it */
-            int rc = vf_result(fsync(p->dir));
+            int rc = vf_sync(p, p->dir);
             if (rc < 0) {
                 vf_close(&next);
                 return rc;
@@ -352,7 +358,7 @@ static int vf_finish_file(struct vf_place *p, const struct vf_entry *e)
     int rc = fd < 0 ? fd : st.st_size != e->size ? -ESTALE : vf_set_owner(p, fd, "", *e);
     rc = rc < 0 ? rc : vf_result(fchmod(fd, (mode_t)e->mode & 0777));
     rc = rc < 0 || e->time_s == 0 ? rc : vf_result(futimens(fd, times));
-    return rc < 0 ? rc : vf_result(fsync(fd));
+    return rc < 0 ? rc : vf_sync(p, fd);
 }
 
 /* Give the open file the content, the owner and the mode of the order's part. */
@@ -377,7 +383,7 @@ static int vf_overwrite(struct vf_place *p, int to, const struct vf_entry *e)
         }
         rc = rc < 0 ? rc : vf_result(ftruncate(to, e->size));
     }
-    return rc < 0 ? rc : vf_result(fsync(to));
+    return rc < 0 ? rc : vf_sync(p, to);
 }
 
 /* Make a file or link under another name, and rename it. */
@@ -415,7 +421,7 @@ static int vf_put(struct vf_place *p, const struct vf_entry *e)
     if (rc < 0 || overwrites) {
         (void)unlinkat(p->top, part, 0); /* or the next copy removes it */
     }
-    return rc < 0 ? rc : vf_result(fsync(p->dir));
+    return rc < 0 ? rc : vf_sync(p, p->dir);
 }
 
 static int vf_make_directory(struct vf_place *p, const struct vf_entry *e)
@@ -426,8 +432,8 @@ static int vf_make_directory(struct vf_place *p, const struct vf_entry *e)
     VF_AUTO_FD int fd = vf_open_directory(p->dir, p->name);
     int rc = fd < 0 ? fd : vf_set_owner(p, fd, "", *e);
     rc = rc < 0 ? rc : vf_result(fchmod(fd, (mode_t)e->mode & 07777));
-    rc = rc < 0 ? rc : vf_result(fsync(fd));
-    return rc < 0 ? rc : vf_result(fsync(p->dir));
+    rc = rc < 0 ? rc : vf_sync(p, fd);
+    return rc < 0 ? rc : vf_sync(p, p->dir);
 }
 
 /* A directory that still has files stays, except for a part. */
@@ -439,7 +445,7 @@ static int vf_remove(const struct vf_place *p, const struct vf_entry *e)
     int rc = vf_check_was(p, e);
     rc = rc < 0 ? rc : vf_result(unlinkat(p->dir, p->name, 0));
     rc = rc == -EISDIR ? vf_result(unlinkat(p->dir, p->name, AT_REMOVEDIR)) : rc;
-    rc = rc < 0 ? rc : vf_result(fsync(p->dir));
+    rc = rc < 0 ? rc : vf_sync(p, p->dir);
     return rc == -ENOTEMPTY || rc == -ENOENT ? 0 : rc;
 }
 
@@ -464,7 +470,7 @@ static int vf_swap(struct vf_place *p)
     int rc = staged < 0 ? staged : vf_each(p, p->top, ".", vf_on_old);
     rc = rc < 0 ? rc : vf_each(p, staged, ".", vf_on_staged);
     rc = rc < 0 ? rc : vf_result(unlinkat(p->top, p->name, AT_REMOVEDIR));
-    return rc < 0 ? rc : vf_result(fsync(p->top));
+    return rc < 0 ? rc : vf_sync(p, p->top);
 }
 
 /* Orders name the record of `apply` as a file of the volume, wherever it lies. */
@@ -485,6 +491,9 @@ static int vf_carry_out(struct vf_place *p, const struct vf_entry *order)
     char target[PATH_MAX];
     bool makes =
         order->kind == VF_FILE || order->kind == VF_DIRECTORY || order->kind == VF_LINK;
+    if (p->is_unpacking && !makes && order->kind != VF_PIECE) {
+        return -EINVAL;
+    }
     int rc = strcmp(order->path, PLUG_SENT) == 0 ? vf_walk_to_record(p)
                                                  : vf_walk(p, order->path, makes);
     if (order->kind == VF_STAT) {
@@ -525,6 +534,32 @@ static const char *vf_reason(int rc)
                             : mu_strerror(rc);
 }
 
+static int
+vf_run_at(struct vf_place start, const char *orders, size_t len, struct mu_error *err)
+{
+    VF_AUTO_FD int top = open(start.directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (top < 0) {
+        int rc = -errno;
+        return mu_fail(err, rc, "%s", mu_strerror(rc));
+    }
+    for (const char *at = orders; at < orders + len;) {
+        struct vf_entry order;
+        struct vf_place p = start;
+        p.top = top;
+        p.dir = -1;
+        if (!vf_decode(&at, orders + len, &order)) {
+            return mu_fail(err, -EINVAL, "an order is malformed");
+        }
+        int rc = vf_carry_out(&p, &order);
+        vf_close(&p.dir);
+        rc = rc == 0 && !mu_buf_ok(p.out) ? -E2BIG : rc;
+        if (rc < 0) {
+            return mu_fail(err, rc, "'%.150s': %s", order.path, vf_reason(rc));
+        }
+    }
+    return 0;
+}
+
 int vf_run(const char *directory,
            const char *orders,
            size_t len,
@@ -532,24 +567,21 @@ int vf_run(const char *directory,
            struct mu_buf *out,
            struct mu_error *err)
 {
-    VF_AUTO_FD int top = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (top < 0) {
-        int rc = -errno;
-        return mu_fail(err, rc, "%s", mu_strerror(rc));
-    }
-    for (const char *at = orders; at < orders + len;) {
-        struct vf_entry order;
-        struct vf_place p = {
-            .directory = directory, .top = top, .out = out, .is_abandoned = is_abandoned};
-        if (!vf_decode(&at, orders + len, &order)) {
-            return mu_fail(err, -EINVAL, "an order is malformed");
-        }
-        int rc = vf_carry_out(&p, &order);
-        vf_close(&p.dir);
-        rc = rc == 0 && !mu_buf_ok(out) ? -E2BIG : rc;
-        if (rc < 0) {
-            return mu_fail(err, rc, "'%.150s': %s", order.path, vf_reason(rc));
-        }
-    }
-    return 0;
+    const struct vf_place start = {
+        .directory = directory, .out = out, .is_abandoned = is_abandoned};
+    return vf_run_at(start, orders, len, err);
+}
+
+int vf_unpack(const char *directory, const char *orders, size_t len, struct mu_error *err)
+{
+    /* Orders that ask for a hash fail, because each one could read a large file again. */
+    static const atomic_bool refuses_hashes = true;
+    struct mu_buf lost_owners = {.max = VF_ANSWER_MAX}; /* only root can set owners */
+    const struct vf_place start = {.directory = directory,
+                                   .out = &lost_owners,
+                                   .is_abandoned = &refuses_hashes,
+                                   .is_unpacking = true};
+    int rc = vf_run_at(start, orders, len, err);
+    mu_buf_release(&lost_owners);
+    return rc;
 }

@@ -389,14 +389,14 @@ static bool match_pushed(const struct match_request *in, struct match_result *ou
 
 bool match_file_layout(const struct match_request *in, struct match_result *out)
 {
+    bool has_blob = plug_files_have_blob(&in->app->files, NULL);
     bool can = !plug_files_have_layout(&in->app->files) || in->version == NULL ||
-               strverscmp(in->version, "0.4.0") >= 0;
+               strverscmp(in->version, has_blob ? "0.5.0" : "0.4.0") >= 0;
     if (!can) {
         out->reason = MATCH_CONSTRAINT;
-        (void)snprintf(
-            out->text, sizeof(out->text),
-            "folders and owners in 'files': the agent on %.60s needs an upgrade",
-            in->place.host);
+        (void)snprintf(out->text, sizeof(out->text),
+                       "%s in 'files': the agent on %.60s needs an upgrade",
+                       has_blob ? "blobs" : "folders and owners", in->place.host);
     }
     return can;
 }
@@ -571,6 +571,7 @@ void match_put_key(const struct mu_app *app, struct mu_buf *out)
     (void)mu_buf_puts(out, plug_app_has_executor(app) ? " executor" : "");
     (void)mu_buf_puts(out, app->is_private ? " private" : "");
     (void)mu_buf_puts(out, has_pushed_image(app) ? " pushed" : "");
+    (void)mu_buf_puts(out, plug_files_have_blob(&app->files, NULL) ? " blobs" : "");
     (void)mu_buf_puts(out, plug_images_are_pending(app) ? " pending" : "");
     ports_put_key(app, out);
     if (app->has_accepted_roles) {

@@ -18,6 +18,8 @@
  * so no loss of records lifts the limit. */
 #define PLUG_ID_NO_GATEWAY "0000"
 
+struct mu_task_info;
+
 enum plug_presence {
     PLUG_AGENT_UNKNOWN,
     PLUG_AGENT_AWAY,
@@ -72,6 +74,10 @@ struct plug_identity_calls {
 
     /* On the leader: the agent is told to use this image. `image` may be NULL. */
     void (*grant_image)(void *instance, const char *agent_id, const char *image);
+    /* The same for the image and the blobs of a task. */
+    void (*grant_task)(void *instance,
+                       const char *agent_id,
+                       const struct mu_task_info *task);
     /* On the leader: call cb for each pushed image that this host may read. */
     void (*each_image)(void *instance,
                        const char *principal,

@@ -6,6 +6,7 @@
 #include "apps/app_of_task.h"
 #include "apps/app_secrets.h"
 #include "apps/secret_names.h"
+#include "apps/task_files.h"
 #include "apps/task_key.h"
 #include "containers/compose_labels.h"
 #include "containers/docker_options.h"
@@ -229,6 +230,13 @@ static bool stays_in_group(const struct plug_viewer *v,
              !plug_same_text(name, plug_image_at(had, i).name))) {
             (void)mu_buf_puts(why, "has an 'image' of another group. Push your own.");
             plug_note_refused(v, "image", "It belongs to another group. Push your own.");
+        }
+    }
+    for (size_t i = 0; why->len == 0 && i < app->files.count; i++) {
+        const struct mu_task_file *f = &app->files.v[i];
+        if (f->kind == MU_FILE_BLOB && !plug_wall_admits_image(v, f->source) &&
+            !plug_files_have_blob(&had->files, f->source)) {
+            (void)mu_buf_puts(why, "has a 'blob' of another group in 'files'.");
         }
     }
     for (size_t i = 0; why->len == 0 && i < app->mapping_count; i++) {

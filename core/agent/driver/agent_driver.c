@@ -386,7 +386,7 @@ static void look(struct agent_driver *r, const struct agent_effect *fx)
     /* The machine only compares this number with the previous number. If both are equal,
      * the start makes no progress. */
     uint64_t mark = job != NULL ? sandbox_progress(job, &text) : 0;
-    if (job != NULL || launches_look(r->launches, &fx->container_id, &text) ||
+    if (job != NULL || launches_look(r->launches, &fx->container_id, &mark, &text) ||
         agent_containerizer_look(c, &fx->container_id, &mark, &text)) {
         struct question *q = ask(r, &fx->container_id, NULL);
         q->token = mark;

@@ -42,6 +42,7 @@ struct launch {
     struct mu_pairs env;
     void *request;          /* to the source of secrets */
     struct mu_pairs values; /* its answer */
+    void *unpacking;        /* the request to `images`, which follows */
     bool has_values_on_disk, is_accepted;
     mu_resolved_cb prepared; /* NULL: the container is launched */
     bool asks_for_digest;
@@ -259,9 +260,19 @@ static void add_name_server(const struct mu_traffic_host *t, struct launch *one)
     one->copy->search_domains = search.len > 0 ? mu_buf_take(&search) : NULL;
 }
 
+static void
+on_answer(void *arg, int status, const char *text, const struct mu_pairs *values);
+
 static void begin_resolving(struct launch *one)
 {
     struct launches *l = one->of;
+    if (one->unpacking == NULL && plug_files_have_blob(&one->task->files, NULL)) {
+        mu_auto_free char *own = mu_xasprintf(TASK_FILES "/%s", l->work_dir, one->id.s);
+        (void)mu_map_put(&l->asking, one->id.s, one);
+        one->unpacking =
+            one->images->unpack(one->images_instance, one->copy, own, on_answer, one);
+        return;
+    }
     int rc = l->host->work(l->host, work_resolve, on_resolved, one);
     if (rc == 0) {
         (void)mu_map_put(&l->resolving, one->id.s, one);
@@ -272,15 +283,26 @@ static void begin_resolving(struct launch *one)
 }
 
 static void
-on_secrets(void *arg, int status, const char *text, const struct mu_pairs *values)
+on_answer(void *arg, int status, const char *text, const struct mu_pairs *values)
 {
     struct launch *one = arg;
     (void)mu_map_remove(&one->of->asking, one->id.s);
     if (status < 0) {
         on_launched(one, status, text, NULL);
-    } else {
+        return;
+    }
+    if (values != NULL) {
         mu_pairs_copy(&one->values, values);
-        begin_resolving(one);
+    }
+    begin_resolving(one);
+}
+
+static void stop_asking(const struct launch *one)
+{
+    if (one->unpacking != NULL) {
+        one->images->cancel(one->unpacking);
+    } else {
+        one->of->source->cancel(one->of->source->arg, one->request);
     }
 }
 
@@ -289,7 +311,7 @@ void launches_lose_resolver(struct launches *l)
     l->has_lost_plugins = true;
     mu_map_foreach (e, &l->asking) {
         struct launch *one = e->value;
-        l->source->cancel(l->source->arg, one->request);
+        stop_asking(one);
         if (one->prepared != NULL) {
             one->prepared(one->prepared_arg, -ECANCELED, "the agent is stopping", NULL);
         }
@@ -319,7 +341,7 @@ static void begin_launch(struct launches *l,
     if (l->traffic != NULL && prepared == NULL) {
         add_name_server(l->traffic, one);
     }
-    if (plug_image_is_pushed(one->task->container.image) && !l->has_lost_plugins &&
+    if (plug_needs_image_store(one->task) && !l->has_lost_plugins &&
         (one->images = plug_pushed_find(l->host, &one->images_instance)) != NULL) {
         one->images->hold(one->images_instance, one->task->container.image);
     }
@@ -330,9 +352,12 @@ static void begin_launch(struct launches *l,
         one->status = mu_fail(&one->err, MU_E_UNSUPPORTED,
                               "the task needs stored secrets, but this agent has no "
                               "plugin 'secrets' in --api");
+    } else if (one->images == NULL && plug_files_have_blob(&one->task->files, NULL)) {
+        one->status = mu_fail(&one->err, MU_E_UNSUPPORTED,
+                              "its files need the agent's extension 'images'");
     } else if (must_ask) {
         (void)mu_map_put(&l->asking, one->id.s, one);
-        one->request = l->source->ask(l->source->arg, one->task, on_secrets, one);
+        one->request = l->source->ask(l->source->arg, one->task, on_answer, one);
         return;
     } else if (has_mounts) {
         begin_resolving(one);
@@ -346,7 +371,7 @@ void launches_begin(struct launches *l,
                     const struct agent_effect *fx)
 {
     bool needs_plugin = l->traffic != NULL || fx->task->secret_versions.count > 0;
-    needs_plugin = needs_plugin || plug_image_is_pushed(fx->task->container.image);
+    needs_plugin = needs_plugin || plug_needs_image_store(fx->task);
     if (!l->has_lost_plugins || !needs_plugin) {
         const struct mu_container_spec what = launches_spec(fx);
         begin_launch(l, by, &what, false, NULL, NULL);
@@ -377,7 +402,7 @@ void launches_cancel(struct launches *l, const struct mu_container_id *id)
     (void)mu_map_remove(&l->resolving, id->s);
     struct launch *one = mu_map_remove(&l->asking, id->s);
     if (one != NULL) {
-        l->source->cancel(l->source->arg, one->request);
+        stop_asking(one);
         one->status = mu_fail(&one->err, -ECANCELED, "the launch was cancelled");
         hand_over(one);
     }
@@ -385,10 +410,15 @@ void launches_cancel(struct launches *l, const struct mu_container_id *id)
 
 bool launches_look(const struct launches *l,
                    const struct mu_container_id *id,
+                   uint64_t *out_mark,
                    struct mu_buf *text)
 {
-    const char *doing = mu_map_get(&l->asking, id->s) != NULL
-                            ? "asking the leading master for its secrets"
+    const struct launch *one = mu_map_get(&l->asking, id->s);
+    if (one != NULL && one->unpacking != NULL) {
+        *out_mark = one->images->progress(one->unpacking, text);
+        return true;
+    }
+    const char *doing = one != NULL ? "asking the leading master for its secrets"
                         : mu_map_get(&l->resolving, id->s) != NULL
                             ? "opening the directories of its volumes"
                             : "";

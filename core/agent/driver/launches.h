@@ -66,9 +66,10 @@ void launches_lose_resolver(struct launches *l);
 /* Make sure that a launch does not reach its containerizer if it has not yet. Call this
  * before the container is destroyed. id NULL: all launches. */
 void launches_cancel(struct launches *l, const struct mu_container_id *id);
-/* Returns whether the launch waits for secrets or volumes, and if so, says it. */
+/* Returns whether the launch waits for secrets, blobs or volumes, and if so, says it. */
 bool launches_look(const struct launches *l,
                    const struct mu_container_id *id,
+                   uint64_t *out_mark,
                    struct mu_buf *text);
 
 /* ---- defaults of tasks ---- */

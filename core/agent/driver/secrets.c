@@ -19,7 +19,6 @@
 #include "base/base64.h"
 #include "system/file.h"
 
-#define COPIES "%s/task_files"
 #define STORED "stored.%zu" /* with the index in secret_versions */
 
 /* True if path is below dir. Both are real paths without links. */
@@ -40,7 +39,7 @@ static int find_file(const struct secret_places *at,
     for (size_t i = 0; i < at->stored->count; i++) {
         if (strcmp(at->stored->v[i].key, source) == 0) {
             *out_path =
-                mu_xasprintf(COPIES "/%s/" STORED, at->work_dir, at->container, i);
+                mu_xasprintf(TASK_FILES "/%s/" STORED, at->work_dir, at->container, i);
             return 0;
         }
     }
@@ -335,7 +334,7 @@ int secrets_provide(const struct secret_places *at,
     if (task->files.count + at->stored->count == 0) {
         return 0;
     }
-    mu_auto_free char *own = mu_xasprintf(COPIES "/%s", at->work_dir, at->container);
+    mu_auto_free char *own = mu_xasprintf(TASK_FILES "/%s", at->work_dir, at->container);
     struct provision p = {.at = at, .sandbox = sandbox, .own = own, .task = task};
     p.first_copy = task->container.volumes.count;
     int rc = sandbox_find_user(task->command.user, task->container.image != NULL, &p.user,
@@ -357,7 +356,7 @@ int secrets_provide(const struct secret_places *at,
             mu_text_set(&f->path, NULL);
             rc = find_file(at, f->source, &f->path, err);
             rc = rc < 0 ? mu_wrap(err, rc, "secret '%s' of pullConfig", f->source) : 0;
-        } else if (f->kind != MU_FILE_OWNER && (rc = provide_file(&p, i, err)) < 0) {
+        } else if (f->kind < MU_FILE_OWNER && (rc = provide_file(&p, i, err)) < 0) {
             rc = f->kind == MU_FILE_SECRET
                      ? mu_wrap(err, rc, "secret '%s' of volume %s", f->source, f->path)
                      : mu_wrap(err, rc, "file %s", f->path);
@@ -369,7 +368,7 @@ int secrets_provide(const struct secret_places *at,
 void secrets_remove(const char *work_dir, const char *container)
 {
     static const atomic_bool never;
-    mu_auto_free char *own = mu_xasprintf(COPIES "/%s", work_dir, container);
+    mu_auto_free char *own = mu_xasprintf(TASK_FILES "/%s", work_dir, container);
     /* Most containers have no mount. The removal of the directory also removes the mount
      * from the namespaces of other containers, which frees its memory. */
     (void)umount2(own, MNT_DETACH | UMOUNT_NOFOLLOW);
@@ -380,7 +379,7 @@ void secrets_remove(const char *work_dir, const char *container)
 
 void secrets_sweep(const char *work_dir, const struct mu_map *kept)
 {
-    mu_auto_free char *all = mu_xasprintf(COPIES, work_dir);
+    mu_auto_free char *all = mu_xasprintf(TASK_FILES, work_dir);
     DIR *d = opendir(all);
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): this thread alone reads d */
     for (const struct dirent *e; d != NULL && (e = readdir(d)) != NULL;) {

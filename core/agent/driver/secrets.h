@@ -18,6 +18,7 @@
 
 #include "base/map.h"
 
+#define TASK_FILES "%s/task_files"
 #define SECRETS_VALUE_MAX (64u * 1024)
 #define SECRETS_FILE_MAX (1024u * 1024)
 

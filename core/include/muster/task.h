@@ -330,7 +330,9 @@ enum mu_file_kind {
     MU_FILE_LINK = 6, /* since 0.11: a symbolic link to `source`, in such a folder */
     /* Since 0.11. No file: `source` is "UID:GID" of the entry before it, which has the
      * same path. */
-    MU_FILE_OWNER = 7
+    MU_FILE_OWNER = 7,
+    /* Since 0.12. A read-only directory or file. `source` names it in the image store. */
+    MU_FILE_BLOB = 8
 };
 struct mu_task_file {
     uint32_t kind; /* enum mu_file_kind; it says what `source` means */

@@ -5,7 +5,9 @@
 
 #include <muster/buf.h>
 #include <muster/host.h>
+#include <muster/secrets.h>
 
+#include "apps/task_files.h"
 #include "containers/images/pins.h"
 
 #define PLUG_PUSHED_INTERFACE "images"
@@ -30,7 +32,25 @@ struct plug_pushed_calls {
     /* On the leader: return the name of an image that would be lost with the master at
      * this IP address and port, or NULL. The name is valid until the next call. */
     const char *(*only_copy)(void *instance, const char *address);
+    /* On an agent: unpack the blobs of the task's `files`, and add their mounts to the
+     * task. The call creates the directory `anchor`, whose name is the container's id.
+     * The files stay until the caller removes that directory. cb runs once, later, and
+     * without values. Until then, the returned request can be cancelled. */
+    void *(*unpack)(void *instance,
+                    struct mu_task_info *task,
+                    const char *anchor,
+                    mu_secrets_cb cb,
+                    void *arg);
+    void (*cancel)(void *request);
+    /* Append what the request waits for. The result changes with each progress. */
+    uint64_t (*progress)(const void *request, struct mu_buf *out);
 };
+
+static inline bool plug_needs_image_store(const struct mu_task_info *task)
+{
+    return plug_image_is_pushed(task->container.image) ||
+           plug_files_have_blob(&task->files, NULL);
+}
 
 /* Return NULL if this process has --no-images. */
 static inline const struct plug_pushed_calls *plug_pushed_find(const struct mu_host *host,

@@ -11,6 +11,7 @@
 #include "apps/task_files.h"
 #include "base/alloc.h"
 #include "base/base64.h"
+#include "containers/images/pins.h"
 #include "definitions/codec_env.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
@@ -124,13 +125,29 @@ static bool tidy_base64(char *text)
     return base64_decode(text, len, BASE64_PADDED, &bytes) == 0;
 }
 
+static bool check_blob(const struct mrt_at *in, const json_t *o, const char *name)
+{
+    const char *digest = strchr(name, '@');
+    if (!plug_image_is_pushed(name) || digest == NULL || !plug_is_digest(digest + 1)) {
+        mrt_refuse(in, "blob",
+                   "must have the form " PLUG_PUSHED_HOST "/REPOSITORY@sha256:DIGEST");
+        return false;
+    }
+    if (mrt_get(in, o, "mode") != NULL || mrt_get(in, o, "owner") != NULL) {
+        mrt_refuse(in, "blob",
+                   "contains its own modes and owners. Remove 'mode' and 'owner'.");
+        return false;
+    }
+    return true;
+}
+
 /* Returns the kind, or 0. The caller frees *out_source. */
 static uint32_t
 read_file_content(const struct mrt_at *in, const json_t *o, char **out_source)
 {
     int count = (mrt_get(in, o, "text") != NULL) + (mrt_get(in, o, "base64") != NULL) +
                 (mrt_get(in, o, "secret") != NULL) + (mrt_get(in, o, "folder") != NULL) +
-                (mrt_get(in, o, "link") != NULL);
+                (mrt_get(in, o, "link") != NULL) + (mrt_get(in, o, "blob") != NULL);
     if (mrt_get(in, o, "from") != NULL) {
         mrt_refuse(in, "from",
                    "names a file on your computer, which only 'muster apply' can read. "
@@ -138,7 +155,7 @@ read_file_content(const struct mrt_at *in, const json_t *o, char **out_source)
     } else if (count != 1) {
         mrt_problem_add(in->problems, MRT_MODEL, in->path,
                         "needs exactly one of 'text', 'base64' and 'secret', or else "
-                        "'folder' or 'link'");
+                        "'folder', 'link' or 'blob'");
     } else if (json_is_true(mrt_get(in, o, "folder"))) {
         *out_source = mu_xstrdup("");
         return MU_FILE_FOLDER;
@@ -151,6 +168,8 @@ read_file_content(const struct mrt_at *in, const json_t *o, char **out_source)
         }
         mrt_refuse(in, "link",
                    "must be a path of 1 to 4095 bytes, and a link has no 'mode'");
+    } else if (mrt_read_text(in, o, "blob", out_source)) {
+        return check_blob(in, o, *out_source) ? MU_FILE_BLOB : 0;
     } else if (mrt_read_text(in, o, "text", out_source)) {
         return MU_FILE_TEXT;
     } else if (mrt_read_text(in, o, "base64", out_source)) {
@@ -194,7 +213,8 @@ static void read_file_entry(const struct mrt_at *in, const json_t *o, struct mu_
         }
     }
     if (fault == NULL && path[0] != '/' && (owner != NULL || kind >= MU_FILE_FOLDER)) {
-        mrt_refuse(in, "path", "must be absolute for 'folder', 'link' and 'owner'");
+        mrt_refuse(in, "path",
+                   "must be absolute for 'folder', 'link', 'blob' and 'owner'");
     }
 }
 
@@ -207,7 +227,8 @@ void mrt_files_decode(const struct mrt_at *at, const json_t *body, struct mu_app
     size_t file_count = 0;
     json_array_foreach (list, i, o) {
         file_count += !json_is_true(json_object_get(o, "folder")) &&
-                      !json_is_string(json_object_get(o, "link"));
+                      !json_is_string(json_object_get(o, "link")) &&
+                      !json_is_string(json_object_get(o, "blob"));
     }
     if (file_count > FILES_MAX || json_array_size(list) > ENTRIES_MAX) {
         mrt_refuse(
@@ -269,6 +290,11 @@ static void list_mount_points(const struct mu_app *app, struct mu_strings *out)
     }
 }
 
+static bool may_hold_entries(const struct mu_task_file *f)
+{
+    return f->kind == MU_FILE_FOLDER || f->kind == MU_FILE_BLOB;
+}
+
 /* A file with an absolute path is mounted, so it may lie in a volume. In the sandbox, the
  * volume would hide the file. */
 static const char *file_place_fault(const struct mu_app *app,
@@ -279,8 +305,8 @@ static const char *file_place_fault(const struct mu_app *app,
     for (const struct mu_task_file *other = app->files.v; other < f; other++) {
         bool is_below =
             other->kind != MU_FILE_OWNER && is_at_or_below(f->path, other->path);
-        is_in_folder |= is_below;
-        if ((is_below && other->kind != MU_FILE_FOLDER) ||
+        is_in_folder = is_below ? other->kind == MU_FILE_FOLDER : is_in_folder;
+        if ((is_below && !may_hold_entries(other)) ||
             is_at_or_below(other->path, f->path)) {
             return "is the path of an earlier entry, or one of the two lies below the "
                    "other.";
@@ -291,7 +317,7 @@ static const char *file_place_fault(const struct mu_app *app,
     }
     for (size_t i = 0; i < points->count; i++) {
         /* A folder may hold mount points. */
-        bool may_hold = f->kind == MU_FILE_FOLDER && strcmp(points->v[i], f->path) != 0;
+        bool may_hold = may_hold_entries(f) && strcmp(points->v[i], f->path) != 0;
         if (is_at_or_below(points->v[i], f->path) && !may_hold) {
             return "is the path of a volume, or of a directory above one.";
         }
@@ -366,6 +392,7 @@ void mrt_files_write(struct mu_jw *w, const struct mu_app *app)
                             f->kind == MU_FILE_TEXT     ? "text"
                             : f->kind == MU_FILE_BASE64 ? "base64"
                             : f->kind == MU_FILE_LINK   ? "link"
+                            : f->kind == MU_FILE_BLOB   ? "blob"
                                                         : "secret",
                             f->source);
         }

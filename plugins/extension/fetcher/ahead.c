@@ -112,7 +112,7 @@ static void report_preparation(struct preparation *p)
     if (p->status.state == MU_TASK_STAGING) {
         MU_AUTO_BUF(text, AHEAD_TEXT_MAX);
         uint64_t mark = p->job != NULL ? a->sandbox_progress(p->job, &text) : 0;
-        if (p->job == NULL && !a->look(a->launches, &p->container, &text)) {
+        if (p->job == NULL && !a->look(a->launches, &p->container, &mark, &text)) {
             (void)agent_containerizer_look(p->puller, &p->container, &mark, &text);
         }
         task_status_set_message(&p->status,

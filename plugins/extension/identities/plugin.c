@@ -298,6 +298,7 @@ static const struct plug_identity_calls identity_calls = {
     .speaks_for = speaks_for,
     .is_locked_out = is_locked_out,
     .grant_image = idn_grant_image,
+    .grant_task = idn_grant_task,
     .each_image = idn_each_image,
     .issue = issue,
     .needs_another = needs_another,

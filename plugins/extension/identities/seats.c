@@ -135,6 +135,16 @@ void idn_grant_image(void *instance, const char *agent_id, const char *image)
     MU_VEC_PUSH(&seat->images, mu_xstrdup(image));
 }
 
+void idn_grant_task(void *instance, const char *agent_id, const struct mu_task_info *task)
+{
+    idn_grant_image(instance, agent_id, task->container.image);
+    for (size_t i = 0; i < task->files.count; i++) {
+        if (task->files.v[i].kind == MU_FILE_BLOB) {
+            idn_grant_image(instance, agent_id, task->files.v[i].source);
+        }
+    }
+}
+
 struct image_reader {
     void (*cb)(void *arg, const char *image);
     void *arg;
@@ -143,9 +153,14 @@ struct image_reader {
 static void tell_image_of_task(void *arg, const void *row)
 {
     const struct image_reader *reader = arg;
-    const char *image = ((const struct mu_task_row *)row)->info->container.image;
-    if (plug_image_is_pushed(image)) {
-        reader->cb(reader->arg, image);
+    const struct mu_task_info *task = ((const struct mu_task_row *)row)->info;
+    if (plug_image_is_pushed(task->container.image)) {
+        reader->cb(reader->arg, task->container.image);
+    }
+    for (size_t i = 0; i < task->files.count; i++) {
+        if (task->files.v[i].kind == MU_FILE_BLOB) {
+            reader->cb(reader->arg, task->files.v[i].source);
+        }
     }
 }
 

@@ -23,6 +23,9 @@ void idn_seat(void *instance,
               const char *agent_id,
               bool has_registered);
 void idn_grant_image(void *instance, const char *agent_id, const char *image);
+void idn_grant_task(void *instance,
+                    const char *agent_id,
+                    const struct mu_task_info *task);
 void idn_each_image(void *instance,
                     const char *principal,
                     void (*cb)(void *arg, const char *image),

@@ -3,6 +3,7 @@
 
 #include <jansson.h>
 
+#include "containers/images/packed.h"
 #include "containers/images/pins.h"
 #include "containers/images/pushed.h"
 #include "kit/alloc.h"
@@ -112,11 +113,14 @@ static int add_blob(struct img_image *image, const json_t *from, struct mu_error
 static int
 add_part(struct img_image *image, const json_t *part, bool is_layer, struct mu_error *err)
 {
-    static const char *const configs[] = {OCI "config.v1+json",
-                                          DOCKER "container.image.v1+json"};
-    static const char *const layers[] = {
-        OCI "layer.v1.tar", OCI "layer.v1.tar+gzip", OCI "layer.v1.tar+zstd",
-        DOCKER "image.rootfs.diff.tar", DOCKER "image.rootfs.diff.tar.gzip"};
+    static const char *const configs[] = {
+        OCI "config.v1+json", DOCKER "container.image.v1+json", PLUG_PACKED_CONFIG_TYPE};
+    static const char *const layers[] = {OCI "layer.v1.tar",
+                                         OCI "layer.v1.tar+gzip",
+                                         OCI "layer.v1.tar+zstd",
+                                         DOCKER "image.rootfs.diff.tar",
+                                         DOCKER "image.rootfs.diff.tar.gzip",
+                                         PLUG_PACKED_LAYER_TYPE};
     const char *type = text_of(part, "mediaType");
     if (type == NULL ||
         !(is_layer ? plug_is_among(type, layers, PLUG_COUNT_OF(layers))
@@ -162,6 +166,8 @@ int img_decode_manifest(const char *text,
     image->blobs = PLUG_NEW(struct img_blob);
     image->blobs[image->count++].size = len;
     memcpy(image->blobs[0].hex, image->manifest, sizeof(image->manifest));
+    image->is_packed = plug_same_text(
+        text_of(json_object_get(root, "config"), "mediaType"), PLUG_PACKED_CONFIG_TYPE);
     rc = rc < 0 ? rc : add_part(image, json_object_get(root, "config"), false, err);
     for (size_t i = 0; rc == 0 && i < json_array_size(layers); i++) {
         rc = add_part(image, json_array_get(layers, i), true, err);

@@ -27,6 +27,7 @@ struct img_image {
     char manifest[IMG_HEX + 1];
     char id[sizeof(IMG_SHA) + IMG_HEX]; /* the builder's; "": not known */
     const char *media_type;             /* static; set by img_decode_manifest() */
+    bool is_packed;                     /* likewise; see containers/images/packed.h */
     int64_t pushed_ms;
     struct img_blob *blobs; /* of a whole image: the manifest comes first */
     size_t count;

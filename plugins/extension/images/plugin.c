@@ -9,6 +9,7 @@
 #include "registry.h"
 #include "room.h"
 #include "routes.h"
+#include "unpack.h"
 
 #include "extension_images_openapi.h" /* NOLINT(include): the build makes it */
 
@@ -22,6 +23,7 @@ struct images {
     struct img_records records;
     struct img_routes routes;
     struct img_registry registry;
+    struct img_unpacker unpacker;
     struct mu_timer *timer;
     uint64_t tidied_ms;
     mu_cb stopped_cb;
@@ -35,7 +37,7 @@ static const struct mu_flag images_flags[] = {
      "For masters: pushed images leave this much of the disk of --work_dir free."},
     {"keep", MU_FLAG_DURATION, 0, "1days", NULL,
      "For masters: how long a pushed image stays without a user. Its files stay as long "
-     "again."},
+     "again. Agents keep unused read-only mounts this long, but at most 15 minutes."},
     {0},
 };
 
@@ -54,6 +56,16 @@ static void release_image(void *instance, const char *image)
 static const char *trouble_of_image(void *instance, const char *image)
 {
     return img_registry_trouble(&((struct images *)instance)->registry, image);
+}
+
+static void *unpack_blobs(void *instance,
+                          struct mu_task_info *task,
+                          const char *anchor,
+                          mu_secrets_cb cb,
+                          void *arg)
+{
+    return img_unpack_begin(&((struct images *)instance)->unpacker, task, anchor, cb,
+                            arg);
 }
 
 static int refusal_of_image(void *instance,
@@ -184,6 +196,7 @@ static int images_create(const struct mu_host *host,
                                     .waits_cb = step_now,
                                     .arg = m};
     m->registry.env = &m->env;
+    img_unpacker_init(&m->unpacker, &m->registry);
     mu_list_init(&m->records.changes);
     mu_list_init(&m->registry.pulls);
     *out_instance = m;
@@ -203,6 +216,9 @@ static void images_attach(void *instance, uint32_t roles, const struct mu_core *
 static int images_start(void *instance, struct mu_error *err)
 {
     struct images *m = instance;
+    if ((m->roles & MU_ROLE_AGENT) != 0) {
+        img_trees_start(&m->unpacker.trees);
+    }
     if ((m->roles & MU_ROLE_MASTER) == 0) {
         return 0;
     }
@@ -238,6 +254,7 @@ static void images_stop(void *instance, mu_cb stopped_cb, void *arg)
         plug_routes_stop(&m->env.routes);
         img_records_close(&m->records);
     }
+    img_trees_stop(&m->unpacker.trees);
     img_registry_stop(&m->registry);
     plug_calls_stop(&m->env.calls);
     (void)m->env.host->timer_start(m->env.host, 0, on_stop_poll, m);
@@ -246,6 +263,7 @@ static void images_stop(void *instance, mu_cb stopped_cb, void *arg)
 static void images_destroy(void *instance)
 {
     struct images *m = instance;
+    img_unpacker_release(&m->unpacker);
     img_registry_release(&m->registry);
     img_copies_release(&m->copies);
     img_shelf_release(&m->shelf);
@@ -255,8 +273,9 @@ static void images_destroy(void *instance)
 
 static const struct mu_api_ops images_ops = {sizeof(images_ops), images_attach};
 static const struct plug_pushed_calls pushed_calls = {
-    sizeof(pushed_calls), hold_image,       release_image,
-    trouble_of_image,     refusal_of_image, only_copy};
+    sizeof(pushed_calls), hold_image,        release_image,
+    trouble_of_image,     refusal_of_image,  only_copy,
+    unpack_blobs,         img_unpack_cancel, img_unpack_progress};
 static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,
                                                       each_problem};
 static const struct plug_group_images_calls group_calls = {sizeof(group_calls),

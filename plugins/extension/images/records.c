@@ -323,23 +323,44 @@ static void note_need(struct img_record *record, enum img_need need, int64_t ver
     }
 }
 
+static void
+note_name(struct walk *w, const char *path, const char *name, int64_t version_ms)
+{
+    struct img_image parsed;
+    struct img_record *record =
+        plug_image_is_pushed(name) ? mu_map_get(&w->r->by_name, name) : NULL;
+    if (record != NULL && !plug_is_listed(&record->users, path)) {
+        mu_strings_add(&record->users, path);
+    }
+    if (record != NULL) {
+        record->runs = record->runs || w->runs;
+        note_need(record, w->need, version_ms);
+    } else if (img_parse_name(name, &parsed) && w->unknown.count < PROBLEMS_MAX &&
+               !plug_is_listed(&w->unknown, parsed.manifest)) {
+        mu_strings_add(&w->unknown, parsed.manifest);
+    }
+}
+
+/* A definition names images in its containers, and then in its files. */
+static size_t name_count(const struct mu_app *app)
+{
+    return plug_image_count(app) + app->files.count;
+}
+
+/* Returns NULL for a container without an image, and for a file that is no blob. */
+static const char *name_at(const struct mu_app *app, size_t i)
+{
+    if (i < plug_image_count(app)) {
+        return plug_image_at(app, i).name;
+    }
+    const struct mu_task_file *f = &app->files.v[i - plug_image_count(app)];
+    return f->kind == MU_FILE_BLOB ? f->source : NULL;
+}
+
 static void note_user(struct walk *w, const char *path, const struct mu_app *app)
 {
-    for (size_t i = 0; app != NULL && i < plug_image_count(app); i++) {
-        const char *name = plug_image_at(app, i).name;
-        struct img_image parsed;
-        struct img_record *record =
-            plug_image_is_pushed(name) ? mu_map_get(&w->r->by_name, name) : NULL;
-        if (record != NULL && !plug_is_listed(&record->users, path)) {
-            mu_strings_add(&record->users, path);
-        }
-        if (record != NULL) {
-            record->runs = record->runs || w->runs;
-            note_need(record, w->need, app->version_ms);
-        } else if (img_parse_name(name, &parsed) && w->unknown.count < PROBLEMS_MAX &&
-                   !plug_is_listed(&w->unknown, parsed.manifest)) {
-            mu_strings_add(&w->unknown, parsed.manifest);
-        }
+    for (size_t i = 0; app != NULL && i < name_count(app); i++) {
+        note_name(w, path, name_at(app, i), app->version_ms);
     }
 }
 
@@ -370,8 +391,8 @@ static void note_version(void *arg, const void *data)
     struct img_version *version = &all->v[all->count++];
     *version =
         (struct img_version){.app = mu_app_ref(row->app), .is_good = row->is_known_good};
-    for (size_t i = 0; i < plug_image_count(row->app); i++) {
-        const char *name = plug_image_at(row->app, i).name;
+    for (size_t i = 0; i < name_count(row->app); i++) {
+        const char *name = name_at(row->app, i);
         if (name != NULL) {
             version->images = mu_hash64(version->images, name, strlen(name));
         }

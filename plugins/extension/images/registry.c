@@ -13,8 +13,6 @@ enum {
     HEAD_MAX = 8192,
     PULLS_MAX = 128,
     LISTEN_RETRY_MS = 50,
-    RETRY_MS = 500,
-    RETRIES_MAX = 40, /* long enough for an election */
     IDLE_MS = 60 * 1000,
 };
 
@@ -178,31 +176,39 @@ static void give_up(struct pull *p, int status, const char *why)
     finish(p, status, "the masters have not sent the image");
 }
 
-static void
-on_master_answer(void *arg, const char *from, const struct mu_http_answer *answer)
+bool img_registry_learn(struct img_registry *g,
+                        const char *from,
+                        const struct mu_http_answer *answer)
 {
-    struct pull *p = arg;
-    struct img_registry *g = p->g;
-    struct held *h = mu_map_get(&g->held, p->image);
     const char *others =
         mu_http_header_get(answer->headers, answer->header_count, IMG_OTHERS);
-    struct mu_error err;
     bool has_news = others != NULL && !plug_same_text(others, g->other_masters);
     mu_text_set(&g->good_master, answer->status == 200 ? from : NULL);
     g->answered_ms = g->env->host->now_ms(g->env->host);
     if (has_news) {
         mu_text_set(&g->other_masters, others);
     }
+    return has_news;
+}
+
+static void
+on_master_answer(void *arg, const char *from, const struct mu_http_answer *answer)
+{
+    struct pull *p = arg;
+    struct img_registry *g = p->g;
+    struct held *h = mu_map_get(&g->held, p->image);
+    struct mu_error err;
+    bool has_news = img_registry_learn(g, from, answer);
     p->is_calling = false;
     p->retries = answer->status == 200 ? 0 : p->retries + 1;
     if (p->is_closed || uv_is_closing((uv_handle_t *)&p->tcp)) {
         free_pull_if_over(p);
     } else if (answer->status == 404 && p->retries > 1) {
         give_up(p, 404, "none of them has it. Push it again");
-    } else if (answer->status != 200 && p->retries > RETRIES_MAX) {
+    } else if (answer->status != 200 && p->retries > IMG_RETRIES_MAX) {
         give_up(p, 503, img_failure(answer));
     } else if (answer->status != 200) {
-        set_timer(p, has_news ? 0 : RETRY_MS, on_retry);
+        set_timer(p, has_news ? 0 : IMG_RETRY_MS, on_retry);
     } else if (p->blob.size > 0) {
         if (answer->body_len == 0 || answer->body_len > p->blob.size - p->offset) {
             give_up(p, 503, "a blob has another size than the manifest says");
@@ -229,9 +235,9 @@ static void add_leader(void *arg, const void *row)
     add_master(arg, ((const struct mu_agent_row *)row)->master);
 }
 
-static void ask_masters(struct pull *p, const char *hex, uint64_t offset)
+void img_registry_ask(
+    struct img_registry *g, const char *hex, uint64_t offset, img_answer_cb cb, void *arg)
 {
-    struct img_registry *g = p->g;
     struct mu_strings masters = {0};
     /* The master of an earlier pull may have died since, and its death may be the reason
      * for this pull. The agent knows a living leader. */
@@ -249,10 +255,15 @@ static void ask_masters(struct pull *p, const char *hex, uint64_t offset)
     }
     mu_auto_free char *path =
         plug_format(IMG_FOR_AGENTS "%s?offset=%" PRIu64, hex, offset);
+    img_get(g->env, &masters, path, cb, arg);
+    mu_strings_release(&masters);
+}
+
+static void ask_masters(struct pull *p, const char *hex, uint64_t offset)
+{
     set_timer(p, 0, NULL);
     p->is_calling = true;
-    img_get(g->env, &masters, path, on_master_answer, p);
-    mu_strings_release(&masters);
+    img_registry_ask(p->g, hex, offset, on_master_answer, p);
 }
 
 /* Look for the blob in the held images of its repository. Returns an image whose manifest

@@ -11,6 +11,9 @@
 #include "base/map.h"
 #include "calls.h"
 
+/* The retries for one piece last long enough for an election. */
+enum { IMG_RETRY_MS = 500, IMG_RETRIES_MAX = 40 };
+
 struct img_registry {
     struct img_env *env;
     struct mu_map held; /* name -> struct held */
@@ -29,5 +32,16 @@ void img_registry_let_go(struct img_registry *g, const char *image);
 const char *img_registry_trouble(const struct img_registry *g, const char *image);
 void img_registry_stop(struct img_registry *g);
 void img_registry_release(struct img_registry *g);
+
+/* Ask the masters for one piece of a blob. cb must call img_registry_learn(). */
+void img_registry_ask(struct img_registry *g,
+                      const char *hex,
+                      uint64_t offset,
+                      img_answer_cb cb,
+                      void *arg);
+/* Returns true if the response names new masters, so that a retry need not wait. */
+bool img_registry_learn(struct img_registry *g,
+                        const char *from,
+                        const struct mu_http_answer *answer);
 
 #endif

@@ -72,6 +72,13 @@ static void hash_end(EVP_MD_CTX *ctx, char out[IMG_HEX + 1])
     }
 }
 
+void img_shelf_hash(const char *data, size_t len, char out[IMG_HEX + 1])
+{
+    EVP_MD_CTX *ctx = hash_begin();
+    (void)lib.EVP_DigestUpdate(ctx, data, len);
+    hash_end(ctx, out);
+}
+
 static int hash_file(const struct img_env *env, int fd, const char *hex)
 {
     mu_auto_free char *piece = plug_alloc(IMG_PIECE);
@@ -95,9 +102,7 @@ void img_shelf_name(const char *hex,
 {
     char owner[IMG_HEX + 1] = "copy";
     if (repository != NULL) {
-        EVP_MD_CTX *ctx = hash_begin();
-        (void)lib.EVP_DigestUpdate(ctx, repository, img_group_len(repository));
-        hash_end(ctx, owner);
+        img_shelf_hash(repository, img_group_len(repository), owner);
     }
     (void)snprintf(out, IMG_FILE_NAME_SIZE, "%.64s.%s%.5s", hex, owner, suffix);
 }

@@ -42,6 +42,8 @@ void img_shelf_init(struct img_shelf *s, struct img_env *env);
 void img_shelf_release(struct img_shelf *s);
 /* Call this before the functions below. Only img_shelf_scan() does without it. */
 int img_shelf_load_hash(struct mu_error *err);
+/* SHA-256. Any thread. */
+void img_shelf_hash(const char *data, size_t len, char out[IMG_HEX + 1]);
 
 /* Write the name of a receipt, with `suffix`. A repository of NULL stands for "copy". */
 void img_shelf_name(const char *hex,

@@ -419,7 +419,7 @@ static void a_launch_waits_for_its_stored_secrets(void **state)
             launches_create(th->host, th->work_dir, NULL, NULL,
                             how == NO_SOURCE ? NULL : &source, on_answer, &seen);
         launches_begin(l, &by, &fx);
-        (void)launches_look(l, &fx.container_id, &doing);
+        (void)launches_look(l, &fx.container_id, &(uint64_t){0}, &doing);
         assert_string_equal(
             mu_buf_str(&doing),
             how == NO_SOURCE ? "" : "asking the leading master for its secrets");

@@ -49,6 +49,7 @@ struct mu_agent_services {
                     void *arg);
     bool (*look)(const struct launches *l,
                  const struct mu_container_id *id,
+                 uint64_t *out_mark,
                  struct mu_buf *text);
     void (*cancel)(struct launches *l, const struct mu_container_id *id);
 };

@@ -436,7 +436,8 @@ static int check_images(const struct plug_viewer *v,
     for (size_t i = 0; status == 0 && i < cmd->app_count; i++) {
         const struct mu_app *app = cmd->apps[i], *had = NULL;
         int rc = 0;
-        if (app->pod != NULL || plug_image_is_pushed(app->image)) {
+        if (app->pod != NULL || plug_image_is_pushed(app->image) ||
+            plug_files_have_blob(&app->files, NULL)) {
             rc = v->core->query(v->core, app->pod != NULL ? MU_Q_PODS : MU_Q_APPS,
                                 app->id, keep_stored, &had);
         }

@@ -120,6 +120,14 @@ static bool check_network(struct request *q, const struct job *job)
             "A master is too old to keep jobs with 'borrows'. Upgrade all masters "
             "to version 0.3.0 or later first.");
     }
+    if (plug_files_have_blob(&job->task->files, NULL) &&
+        (old == NULL || !plug_files_have_blob(&old->files, NULL)) &&
+        l->has_older_master != NULL && l->has_older_master(l->arg, "0.5.0")) {
+        q->path = "/run/files";
+        return refuse(q, MU_E_INVALID,
+                      "A master is too old to keep 'files' with 'blob'. Upgrade all "
+                      "masters to version 0.5.0 or later first.");
+    }
     if (plug_files_have_layout(&job->task->files) &&
         (old == NULL || !plug_files_have_layout(&old->files)) &&
         l->has_older_master != NULL && l->has_older_master(l->arg, "0.4.0")) {

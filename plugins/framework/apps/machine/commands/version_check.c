@@ -103,6 +103,11 @@ static bool uses_file_layout(const struct mu_app *a)
     return plug_files_have_layout(&a->files);
 }
 
+static bool uses_blob(const struct mu_app *a)
+{
+    return plug_files_have_blob(&a->files, NULL);
+}
+
 static bool uses_release(const struct mu_app *a)
 {
     return a->release.is_set;
@@ -210,6 +215,7 @@ static const struct {
      "/expose"},
     {plug_has_role_check, "0.4.0", "ports with a 'roleCheck'", "/expose"},
     {uses_files, "0.2.0", "definitions with 'files'", "/files"},
+    {uses_blob, "0.5.0", "'files' with 'blob'", "/files"},
     {uses_file_layout, "0.4.0", "'files' with 'folder', 'link' or 'owner'", "/files"},
     {uses_release, "0.2.0", "definitions with 'release'", "/release"},
     {uses_jobs_before, "0.2.0", "releases with 'before'", "/release/before"},

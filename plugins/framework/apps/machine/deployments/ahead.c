@@ -14,6 +14,7 @@
 #include "containers/partners.h"
 #include "domain/app/app.h"
 #include "launch/constraints.h"
+#include "launch/matcher.h"
 #include "launch/network.h"
 #include "machine/apps/apps.h"
 #include "machine/deployments/goals.h"
@@ -79,7 +80,10 @@ static bool can_run_on(const struct scheduler *s,
         }
     }
     MU_AUTO_BUF(unused, 0);
+    const struct match_request files = {
+        .app = def, .place = place, .version = h->all.version};
     return slots_can_run(s, h, def) &&
+           match_file_layout(&files, &(struct match_result){0}) &&
            !launch_network_bars(s->cfg.network, def, h->all.agent_id.s, &unused);
 }
 

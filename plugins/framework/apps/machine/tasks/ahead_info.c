@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "apps/task_files.h"
 #include "base/alloc.h"
 #include "base/hash.h"
 #include "containers/images/pins.h"
@@ -53,6 +54,14 @@ static bool uses_image_of(const struct mu_app *def, const struct fetched_part *p
 
 bool ahead_info_is_needed(const struct mu_app *old, const struct mu_app *def)
 {
+    for (size_t i = 0; i < def->files.count; i++) {
+        const struct mu_task_file *f = &def->files.v[i];
+        /* An agent prepares only tasks that have an image. */
+        if (f->kind == MU_FILE_BLOB && plug_image_at(def, 0).name != NULL &&
+            (old == NULL || !plug_files_have_blob(&old->files, f->source))) {
+            return true;
+        }
+    }
     for (size_t i = 0; i < plug_image_count(def); i++) {
         const struct fetched_part part = part_at(def, i);
         if (part.uris->count > 0 ||
@@ -106,7 +115,10 @@ static void add_pull_config(const struct mu_app *def,
     }
 }
 
-void ahead_info_add_part(const struct task_place *place, size_t i, struct mu_msg *m)
+static void add_fetched_part(const struct task_place *place,
+                             size_t i,
+                             bool with_blobs,
+                             struct mu_msg *m)
 {
     const struct mu_app *def = place->app;
     const struct fetched_part part = part_at(def, i);
@@ -132,14 +144,25 @@ void ahead_info_add_part(const struct task_place *place, size_t i, struct mu_msg
         t->container.force_pull = plug_image_is_forced(&part.image);
         add_pull_config(def, &part, t);
     }
+    for (size_t k = 0; with_blobs && k < def->files.count; k++) {
+        const struct mu_task_file *f = &def->files.v[k];
+        if (f->kind == MU_FILE_BLOB) {
+            (void)mu_files_add(&t->files, f->kind, f->path, f->source);
+        }
+    }
     mu_msg_add_task(m, t);
     mu_task_info_unref(t);
+}
+
+void ahead_info_add_part(const struct task_place *place, size_t i, struct mu_msg *m)
+{
+    add_fetched_part(place, i, false, m);
 }
 
 void ahead_info_add(const struct task_place *place, struct mu_msg *m)
 {
     for (size_t i = 0; i < plug_image_count(place->app); i++) {
-        ahead_info_add_part(place, i, m);
+        add_fetched_part(place, i, true, m);
     }
 }
 

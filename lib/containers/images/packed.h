@@ -1,0 +1,16 @@
+/* The format of `blob` in `files`: a read-only directory or file that the masters store
+ * like a pushed image. The client writes it, and the agent reads it.
+ *
+ * Each layer of the manifest is a list of whole orders of containers/volume_files.h, so
+ * the agent can verify a layer in memory before it writes anything. Together, the layers
+ * create the path PLUG_PACKED_ROOT. See docs/design/images.md. */
+#ifndef PLUG_IMAGES_PACKED_H
+#define PLUG_IMAGES_PACKED_H
+
+#define PLUG_PACKED_LAYER_TYPE "application/vnd.muster.files.layer.v1"
+#define PLUG_PACKED_CONFIG_TYPE "application/vnd.muster.files.config.v1+json"
+#define PLUG_PACKED_ROOT "root"
+
+enum { PLUG_PACKED_LAYER_MAX = 16 * 1024 * 1024 };
+
+#endif
