@@ -184,6 +184,7 @@ static void read_hosts(struct cmp_choice *c, json_t *stored)
         }
         if (is_before(host, "0.5.0") && !cli_is(host, "status", "away")) {
             cmp_json_set(stored, "lacksOverData", json_true());
+            cmp_json_set(stored, "hostWithoutBlobs", json_incref(host));
         }
     }
     cli_reply_release(&r);
@@ -191,6 +192,9 @@ static void read_hosts(struct cmp_choice *c, json_t *stored)
     const json_t *nodes = json_object_get(r.json, "nodes");
     cmp_json_set(stored, "hostCount", json_integer((json_int_t)json_array_size(nodes)));
     json_array_foreach (nodes, i, host) {
+        if (is_before(host, "0.5.0")) {
+            cmp_json_set(stored, "hostWithoutBlobs", json_incref(host));
+        }
         if (is_older_host(host)) {
             cmp_json_set(stored, "olderAgent", json_incref(host));
         }

@@ -105,6 +105,21 @@ static json_t *get_built_image(void *arg, const json_t *wish)
     return image;
 }
 
+static json_t *pack_local_path(void *arg, const json_t *order)
+{
+    struct cmp_choice *c = arg;
+    json_t *pack = NULL;
+    if (c->status == CLI_DONE) {
+        c->status = cli_images_pack(c->s, c->images, order, &pack);
+    }
+    return pack;
+}
+
+static char *name_local_pack(void *arg, const struct cli_pack_use *use)
+{
+    return cli_images_name_pack(((struct cmp_choice *)arg)->images, use);
+}
+
 /* A warning that many places get is printed once. */
 static void print_warnings(struct cli_session *s, json_t *warnings)
 {
@@ -177,13 +192,15 @@ static int read_stack(struct cli_session *s,
         return CLI_USAGE;
     }
     mu_auto_free char *folder = getcwd(NULL, 0);
+    struct cmp_choice choice = {.s = s, .images = images, .status = CLI_DONE};
+    const struct cmp_packer packer = {&choice, pack_local_path, name_local_pack};
     const struct cmp_world world = {inputs,
                                     read_local_path,
                                     find_local_path,
                                     (const char *const *)environ,
                                     folder != NULL ? folder : "/",
-                                    cli_folder_scan};
-    struct cmp_choice choice = {.s = s, .images = images, .status = CLI_DONE};
+                                    cli_folder_scan,
+                                    images != NULL ? &packer : NULL};
     struct cmp_request request = {
         .name = cli_value(&s->args, CLI_NAME),
         .restarting = restarting,

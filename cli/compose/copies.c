@@ -11,6 +11,7 @@
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
+#include "cli/images/key_files.h"
 #include "cli/volumes/scan.h"
 
 json_t *cmp_copies_look(struct cmp_run *r, const char *path)
@@ -21,7 +22,7 @@ json_t *cmp_copies_look(struct cmp_run *r, const char *path)
                                                    : NULL;
 }
 
-static const json_t *stored_files(const struct cmp_copy_place *at)
+const json_t *cmp_stored_files(const struct cmp_copy_place *at)
 {
     const json_t *stored = cmp_stored(at->all, at->a);
     return json_object_get(at->a->is_job ? json_object_get(stored, "run") : stored,
@@ -30,7 +31,7 @@ static const json_t *stored_files(const struct cmp_copy_place *at)
 
 const json_t *cmp_copies_stored(const struct cmp_copy_place *at)
 {
-    return cli_find(stored_files(at), "path", cmp_absolute(at->all->r, at->target));
+    return cli_find(cmp_stored_files(at), "path", cmp_absolute(at->all->r, at->target));
 }
 
 bool cmp_copies_had_files(const struct cmp_copy_place *at)
@@ -38,7 +39,7 @@ bool cmp_copies_had_files(const struct cmp_copy_place *at)
     size_t i;
     const json_t *file;
     const char *target = cmp_absolute(at->all->r, at->target);
-    json_array_foreach (stored_files(at), i, file) {
+    json_array_foreach (cmp_stored_files(at), i, file) {
         const char *path = cli_text(file, "path");
         if (json_object_get(file, "folder") == NULL && cmp_lies_in(path, target) &&
             strcmp(path, target) != 0) {
@@ -176,7 +177,8 @@ void cmp_copies_put_rights(const struct cmp_copy_place *at,
                            struct cmp_node *file,
                            const json_t *found)
 {
-    const json_t *old = cli_find(stored_files(at), "path", cmp_text(file, "path", ""));
+    const json_t *old =
+        cli_find(cmp_stored_files(at), "path", cmp_text(file, "path", ""));
     const char *owner = cli_text(found, "owner");
     unsigned mode = (unsigned)cli_integer(found, "mode");
     unsigned old_mode =
@@ -275,14 +277,8 @@ void cmp_copies_put_declared(const struct cmp_copy_place *at,
 
 bool cmp_copies_look_secret(const struct cmp_node *file, const char *path)
 {
-    static const char *const endings[] = {".env", ".key",      ".p12",    ".pfx",
-                                          ".jks", ".keystore", ".keytab", ".htpasswd"};
-    const char *ending = strrchr(path, '.');
-    bool does = (mode_in(cmp_text(file, "mode", "")) & S_IROTH) == 0;
-    for (size_t i = 0; ending != NULL && i < MU_COUNT_OF(endings); i++) {
-        does = does || strcmp(ending, endings[i]) == 0;
-    }
-    return does;
+    return (mode_in(cmp_text(file, "mode", "")) & S_IROTH) == 0 ||
+           cli_has_key_suffix(path);
 }
 
 /* A pipeline's checkout lacks the keys that git ignores. */
@@ -291,7 +287,7 @@ void cmp_copies_warn_of_lost_keys(const struct cmp_copy_place *at,
 {
     size_t i;
     const json_t *old;
-    json_array_foreach (stored_files(at), i, old) {
+    json_array_foreach (cmp_stored_files(at), i, old) {
         const char *path = cli_text(old, "path");
         bool has_folder = false, has_key = false;
         CMP_EACH(file, json_object_get(old, "secret") != NULL ? files : NULL)

@@ -23,6 +23,8 @@ struct cmp_copy_place {
 
 /* The scan of only this path itself, or NULL. The caller releases it. */
 json_t *cmp_copies_look(struct cmp_run *r, const char *path);
+/* The stored service's `files`, or NULL. */
+const json_t *cmp_stored_files(const struct cmp_copy_place *at);
 /* The entry of the stored service's `files` at the target, or NULL. */
 const json_t *cmp_copies_stored(const struct cmp_copy_place *at);
 /* Whether the stored service has a file below the target. */

@@ -10,11 +10,13 @@
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/utf8.h"
+#include "cli/compose/blobs.h"
 #include "cli/compose/copies.h"
 #include "cli/compose/corrections.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
+#include "cli/images/key_files.h"
 #include "rights/settings.h"
 
 enum {
@@ -23,7 +25,7 @@ enum {
     /* The masters' limits for `files` and for a stored secret. */
     SENT_FILES_MAX = CMP_COPIED_FILES_MAX,
     SENT_BYTES_MAX = CMP_COPIED_BYTES_MAX,
-    SECRET_BYTES_MAX = 256 * 1024,
+    SECRET_BYTES_MAX = CLI_SECRET_BYTES_MAX,
     SENT_DEPTH_MAX = 16,
 };
 
@@ -34,7 +36,7 @@ struct mounting {
     size_t sent_bytes;
     struct cmp_node *files; /* a list of maps with the members of `files` */
     const char *sent_root;  /* the real path of the mount that is being sent */
-    bool is_ignored;        /* git ignores the file that is being sent */
+    bool is_suspect;        /* the file that is being sent may hold a key */
 };
 
 static json_t *base64_json(const char *data, size_t len)
@@ -73,7 +75,8 @@ static bool is_beyond_limits(const struct mounting *m)
     size_t count = 0;
     CMP_EACH(file, m->files)
     {
-        count += cmp_get(file, "folder") == NULL && cmp_get(file, "link") == NULL;
+        count += cmp_get(file, "folder") == NULL && cmp_get(file, "link") == NULL &&
+                 cmp_get(file, "blob") == NULL;
     }
     return count > SENT_FILES_MAX || m->sent_bytes > SENT_BYTES_MAX;
 }
@@ -229,7 +232,7 @@ static bool fill_file(struct mounting *m,
     const struct cmp_copy_place at = {m->all, m->a, file, cmp_text(file, "path", "")};
     /* A mere suspicion is not worth the restart of a service that has a plain copy. */
     bool may_change = cmp_get(file, "owner") != NULL || cmp_copies_stored(&at) == NULL;
-    bool is_suspect = m->is_ignored ||
+    bool is_suspect = m->is_suspect ||
                       (may_change && path != NULL && cmp_copies_look_secret(file, path));
     if (store_as_secret(m, file, path, bytes, is_suspect)) {
         return true;
@@ -368,12 +371,48 @@ static bool send_exact_folder(struct mounting *m,
         struct cmp_node *file = S_ISDIR(mode) ? add_folder(m, at->entry, to)
                                               : add_sent_file(m, at->entry, to, "0444");
         cmp_copies_put_rights(at, file, found);
-        m->is_ignored = json_is_true(json_object_get(found, "isExtra"));
+        m->is_suspect = json_is_true(json_object_get(found, "isExtra"));
         if (S_ISLNK(mode)) {
             cmp_put_text(m->r, file, "link",
                          mu_arena_strdup(&m->r->arena, cli_text(found, "link")));
         } else if (S_ISREG(mode) && (!cmp_read_file(m->r, at->entry, from, &bytes) ||
                                      !fill_file(m, file, from, &bytes))) {
+            return false;
+        }
+    }
+    return !is_sending_too_much(m, at->entry);
+}
+
+static bool
+send_blob(struct mounting *m, const struct cmp_copy_place *at, const char *path)
+{
+    size_t i;
+    const json_t *key, *pack = cmp_blobs_get(at);
+    if (json_is_null(pack)) {
+        cmp_warn(m->r, at->entry,
+                 "The definition lacks '%s', which only 'muster apply' can upload.",
+                 path);
+        return true;
+    }
+    /* A single key file leaves nothing to pack. */
+    bool is_only_key = json_array_size(json_object_get(pack, "layers")) == 0;
+    if (!is_only_key) {
+        cmp_put_text(m->r, add_sent_file(m, at->entry, at->target, "0444"), "blob",
+                     cmp_blobs_name(at));
+    }
+    m->is_suspect = true;
+    json_array_foreach (json_object_get(pack, "keys"), i, key) {
+        MU_AUTO_BUF(bytes, SECRET_BYTES_MAX);
+        const char *rest =
+            is_only_key ? ""
+                        : mu_arena_printf(&m->r->arena, "/%s", cli_text(key, "path"));
+        const char *from = mu_arena_printf(&m->r->arena, "%s%s", path, rest);
+        struct cmp_node *file = add_sent_file(
+            m, at->entry, mu_arena_printf(&m->r->arena, "%s%s", at->target, rest),
+            "0444");
+        cmp_copies_put_rights(at, file, key);
+        if (!cmp_read_file(m->r, at->entry, from, &bytes) ||
+            !fill_file(m, file, from, &bytes)) {
             return false;
         }
     }
@@ -390,7 +429,7 @@ scan_exact_folder(struct mounting *m, const struct cmp_copy_place *at, const cha
         return json_incref(json_object_get(json_object_get(m->all->storage, "scans"),
                                            cmp_text(at->entry, "scan", "")));
     }
-    /* paths.c plans nothing for a global service, which can have no volume. */
+    /* paths.c plans only blobs for a global service, which can have no volume. */
     json_auto_t *order = json_pack("{sssbsi}", "folder", real_path_of(m->r, path, &mode),
                                    "sendsIgnored", true, "maxBytes", SENT_BYTES_MAX);
     json_auto_t *scan =
@@ -409,6 +448,9 @@ static bool send_mount(struct mounting *m,
 {
     unsigned mode;
     const struct cmp_copy_place at = {m->all, m->a, entry, cmp_absolute(m->r, target)};
+    if (cmp_blobs_get(&at) != NULL) {
+        return send_blob(m, &at, path);
+    }
     json_auto_t *scan = scan_exact_folder(m, &at, path);
     if (scan != NULL) {
         return send_exact_folder(m, &at, path, scan);
@@ -420,7 +462,7 @@ static bool send_mount(struct mounting *m,
     CMP_EACH(file, cmp_get(entry, "copies"))
     {
         const char *name = cmp_text(file, "path", "");
-        m->is_ignored = cmp_is(file, "is_ignored", "true");
+        m->is_suspect = cmp_is(file, "is_ignored", "true");
         if (!send_path(m, entry, mu_arena_printf(&m->r->arena, "%s/%s", path, name),
                        mu_arena_printf(&m->r->arena, "%s/%s", target, name), 1)) {
             return false;
@@ -869,6 +911,10 @@ add_mount_point(struct mounting *m, const struct cmp_node *at, const char *targe
         const char *path = cmp_text(file, "path", "");
         folder =
             cmp_get(file, "folder") != NULL && cmp_lies_in(target, path) ? path : folder;
+        /* A blob brings its own mount points. */
+        if (cmp_get(file, "blob") != NULL && cmp_lies_in(target, path)) {
+            folder = NULL;
+        }
     }
     bool is_missing = folder != NULL && strcmp(folder, target) != 0;
     json_array_foreach (m->a->volumes, i, volume) {
@@ -923,7 +969,7 @@ void cmp_mounts_write(struct cmp_apps *all, struct cmp_app *a)
     CMP_EACH(entry, cmp_get(a->service, "volumes"))
     {
         mount_entry(&m, entry);
-        m.is_ignored = false;
+        m.is_suspect = false;
     }
     CMP_EACH(n, cmp_get(a->service, "tmpfs"))
     {

@@ -11,6 +11,7 @@
 #include "apps/applying/folders.h"
 #include "base/alloc.h"
 #include "base/utf8.h"
+#include "cli/compose/blobs.h"
 #include "cli/compose/copies.h"
 #include "cli/compose/corrections.h"
 #include "cli/compose/holders.h"
@@ -40,6 +41,7 @@ struct local_path {
     enum path_kind kind, wished;
     json_t *order, *scan;    /* an element of "folders", and the answer of the world */
     struct local_path *root; /* has the volume. NULL: the files are copies */
+    json_t *pack;            /* borrowed; the copies are a blob (blobs.h) */
 };
 
 /* What copies take of a service's definition. */
@@ -366,20 +368,29 @@ static double most_bytes(const struct path_plan *p, const struct local_path *pat
     return most;
 }
 
-/* The paths in this one have their kinds. */
-static void scan_path(struct path_plan *p, struct local_path *path, bool sends_ignored)
+static json_t *begin_order(const struct path_plan *p,
+                           const struct local_path *path,
+                           bool sends_ignored,
+                           double max_bytes)
 {
     const char *slash = strrchr(path->local, '/');
-    json_decref(path->order);
-    json_decref(path->scan);
-    path->order = path->is_file
-                      ? json_pack("{ss%ss}", "folder", path->local,
+    json_t *order =
+        path->is_file ? json_pack("{ss%ss}", "folder", path->local,
                                   (size_t)(slash - path->local) + (slash == path->local),
                                   "only", slash + 1)
                       : json_pack("{ss}", "folder", path->local);
-    cmp_json_set(path->order, "sendsIgnored", json_boolean(sends_ignored));
-    cmp_json_set(path->order, "maxBytes", cmp_json_number(most_bytes(p, path)));
-    cmp_json_set(path->order, "project", json_string(cmp_absolute(p->r, p->all->folder)));
+    cmp_json_set(order, "sendsIgnored", json_boolean(sends_ignored));
+    cmp_json_set(order, "maxBytes", cmp_json_number(max_bytes));
+    cmp_json_set(order, "project", json_string(cmp_absolute(p->r, p->all->folder)));
+    return order;
+}
+
+/* The paths in this one have their kinds. */
+static void scan_path(struct path_plan *p, struct local_path *path, bool sends_ignored)
+{
+    json_decref(path->order);
+    json_decref(path->scan);
+    path->order = begin_order(p, path, sends_ignored, most_bytes(p, path));
     const char *key;
     json_t *rule, *rules = json_object();
     json_object_foreach (p->sends, key, rule) {
@@ -536,11 +547,68 @@ static void scan_for_kind(struct path_plan *p, struct local_path *path)
         "%s If '%s' is the service's data, write 'x-muster: {mounts: {%s: data}}'.%s%s",
         error, path->key, target,
         json_is_true(json_object_get(path->scan, "isTooLarge"))
-            ? " Otherwise put it into the image, or allow more there with {size: 5g}."
+            ? " Otherwise put it into the image, or allow more there with {size: 5g}, in "
+              "a volume that ties its services to one host."
             : "",
         json_is_true(json_object_get(path->order, "sendsIgnored")) && !path->is_file
             ? " {sendIgnored: false} leaves out what git ignores."
             : "");
+}
+
+static struct cmp_blob pack_path(const struct local_path *path)
+{
+    return cmp_blobs_pack(&(struct cmp_blob_source){path->order, path->scan,
+                                                    path->mounts.v, path->mounts.count});
+}
+
+/* Whether a stored service has the files of the path's scan in a volume. A missing or
+ * empty directory deletes nothing there, so it is no change either. */
+static bool is_sent_unchanged(const struct path_plan *p, const struct local_path *path)
+{
+    for (size_t i = 0; i < path->mounts.count; i++) {
+        const json_t *labels =
+            json_object_get(cmp_stored(p->all, path->mounts.v[i].a), "labels");
+        const char *hash = cli_text(labels, path_label(p, PLUG_LABEL_FILES, path));
+        if (hash[0] != '\0' &&
+            (file_count(path) == 0 || cli_is(path->scan, "hash", hash) ||
+             cli_is(path->scan, "plainHash", hash))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A read-only path leaves its volume when its files change, because its services restart
+ * then anyway. */
+static bool leaves_volume(struct path_plan *p, struct local_path *path)
+{
+    if (!path->has_volume || path->kind != PATH_FILES ||
+        cli_integer(p->stored, path->key) != PATH_FILES) {
+        return false;
+    }
+    if (path->mounts.count == 0) {
+        /* Only the paths in it, or around it, still use the volume. */
+        for (struct local_path *other = p->paths.v; other < p->paths.v + p->paths.count;
+             other++) {
+            if (cmp_lies_in(other->key, path->key)
+                    ? is_sent_unchanged(p, other)
+                    : cmp_lies_in(path->key, other->key) && was_sent(p, other)) {
+                return false;
+            }
+        }
+        return true;
+    }
+    scan_for_kind(p, path);
+    if (cmp_has_failed(p->r) || is_sent_unchanged(p, path)) {
+        return false;
+    }
+    const char *obstacle = was_sent(p, path) ? pack_path(path).obstacle : NULL;
+    if (obstacle != NULL) {
+        cmp_warn(p->r, path->at,
+                 "'%s' stays in a volume, which ties its services to one host. %s",
+                 path->key, obstacle);
+    }
+    return obstacle == NULL;
 }
 
 static void choose_kind(struct path_plan *p, struct local_path *path)
@@ -566,6 +634,9 @@ static void choose_kind(struct path_plan *p, struct local_path *path)
     if (path->is_file && path->kind == PATH_OPEN) {
         path->kind = kind_of_file(p, path);
     }
+    if (leaves_volume(p, path)) {
+        path->has_volume = false;
+    }
     if (path->is_file && path->kind == PATH_FILES && !path->has_volume) {
         return;
     }
@@ -575,7 +646,7 @@ static void choose_kind(struct path_plan *p, struct local_path *path)
     }
 }
 
-/* ---- copies or a volume ---- */
+/* ---- copies, a blob or a volume ---- */
 
 /* What the file's content takes of a definition. mounts.c reports unreadable files. */
 static size_t encoded_size(struct path_plan *p, const char *local)
@@ -679,14 +750,33 @@ static bool fits_into_definitions(struct path_plan *p, const struct local_path *
     return true;
 }
 
-/* Whether a stored service has copies of this folder's files. */
-static bool had_copies(const struct path_plan *p, const struct local_path *path)
+/* The path is too large for the definition. Only an obstacle makes it a volume. */
+static void choose_blob(struct path_plan *p, struct local_path *path)
 {
-    bool had = false;
-    for (size_t i = 0; i < path->mounts.count; i++) {
-        had |= cmp_copies_had_files(&path->mounts.v[i]);
+    if (cmp_has_failed(p->r)) {
+        return;
     }
-    return had && cli_integer(p->stored, path->key) == PATH_FILES;
+    if (path->wants_copies || (path->is_written && path->wished != PATH_FILES)) {
+        path->root = path;
+        return;
+    }
+    const struct cmp_blob blob = pack_path(path);
+    path->pack = blob.pack;
+    if (blob.is_refused) {
+        cmp_error(p->r, path->at,
+                  "%s To keep '%s' in a volume on one host instead, write 'x-muster: "
+                  "{mounts: {%s: both}}'.",
+                  blob.obstacle, path->key, cmp_text(path->at, "target", ""));
+    } else if (blob.pack == NULL) {
+        path->root = path;
+        cmp_warn(p->r, path->at,
+                 "'%s' becomes a volume, which ties its services to one host. %s",
+                 path->key, blob.obstacle);
+    }
+    for (size_t i = 0; i < path->mounts.count; i++) {
+        p->loads[path->mounts.v[i].a - p->all->v].files +=
+            json_array_size(json_object_get(blob.pack, "keys"));
+    }
 }
 
 /* The paths around this one have their roots. */
@@ -697,7 +787,7 @@ static void choose_root(struct path_plan *p, struct local_path *path)
         if (!fits_into_definitions(p, path)) {
             cmp_json_set(p->sends, path->key, json_true());
             scan_for_kind(p, path);
-            path->root = path;
+            choose_blob(p, path);
         }
         return;
     }
@@ -725,17 +815,10 @@ static void choose_root(struct path_plan *p, struct local_path *path)
                   "them back, or remove the mount.",
                   path->key);
     }
-    if (!is_copy || (file_count(path) == 0 && !path->is_exact) ||
-        !fits_into_definitions(p, path)) {
+    if (!is_copy || (file_count(path) == 0 && !path->is_exact)) {
         path->root = path;
-    }
-    if (is_copy && path->root != NULL && had_copies(p, path)) {
-        cmp_warn(p->r, path->at,
-                 "'%s' has outgrown the definition. It becomes a volume, which ties its "
-                 "services to one host. "
-                 "'x-muster: {mounts: {%s: {sendIgnored: false}}}' leaves out what git "
-                 "ignores.",
-                 path->key, cmp_text(path->at, "target", ""));
+    } else if (!fits_into_definitions(p, path)) {
+        choose_blob(p, path);
     }
 }
 
@@ -761,7 +844,7 @@ static void explain_path(struct path_plan *p, const struct local_path *path)
                   path->key);
     }
     /* An exact copy is what the file says, and ties nothing to a host. */
-    if (!is_new || (path->is_exact && path->root == NULL)) {
+    if (!is_new || ((path->is_exact || path->pack != NULL) && path->root == NULL)) {
         return;
     }
     cmp_note(
@@ -887,6 +970,10 @@ static void mount_path(struct path_plan *p,
         if (path->kind != PATH_DATA) {
             label_files(p, a, path);
         }
+    } else if (path->pack != NULL) {
+        cmp_blobs_mark(p->all, entry, path->pack);
+        cmp_json_set(labels, path_label(p, CMP_LABEL_PATH, path),
+                     json_string(kind_text(p, path)));
     } else if (!path->is_file) {
         size_t i;
         const json_t *file;
@@ -964,6 +1051,79 @@ static void mount_paths(struct path_plan *p, struct cmp_app *a)
     }
 }
 
+/* ---- global services ---- */
+
+/* Their copies may fill the whole definition. Adds to `load` if the path fits. */
+static bool
+fits_global(struct path_plan *p, const struct local_path *path, struct copy_load *load)
+{
+    struct copy_load sum = *load;
+    const json_t *files = json_object_get(path->scan, "files");
+    for (size_t i = 0; i < json_array_size(files); i++) {
+        const char *name = json_string_value(json_array_get(files, i));
+        const json_t *found =
+            cli_find(json_object_get(path->scan, "entries"), "path", name);
+        if (S_ISLNK(cli_integer(found, "mode"))) {
+            continue;
+        }
+        /* A secret takes no space in the definition. */
+        struct cmp_copy_place at = path->mounts.v[0];
+        at.target =
+            mu_arena_printf(&p->r->arena, "%s/%s", at.target, path->is_file ? "" : name);
+        const char *local =
+            mu_arena_printf(&p->r->arena, "%s/%s", cli_text(path->order, "folder"), name);
+        if (json_object_get(cmp_copies_stored(&at), "secret") == NULL ||
+            json_object_get(cmp_copies_stored(path->mounts.v), "blob") != NULL) {
+            sum.bytes += encoded_size(p, local);
+        }
+        if (++sum.files > CMP_COPIED_FILES_MAX || sum.bytes > CMP_COPIED_BYTES_MAX) {
+            return false;
+        }
+    }
+    *load = sum;
+    return true;
+}
+
+/* A global service can have no volume, so its paths need no plan together. mounts.c
+ * copies those that fit, and reports those that cannot be read. */
+static void plan_global_blobs(struct path_plan *p, struct cmp_app *a)
+{
+    const struct cmp_world *w = p->r->world;
+    struct cmp_node *entries =
+        cmp_is_global(a) && w->scan != NULL ? cmp_get(a->service, "volumes") : NULL;
+    cmp_sort(entries, "target");
+    CMP_EACH(entry, entries)
+    {
+        MU_AUTO_BUF(real, CMP_TEXT_MAX);
+        const char *key = cmp_is_full(p->r) ? NULL : key_of(p, entry);
+        unsigned mode =
+            key != NULL ? w->find(w->arg, cmp_path(p->r, p->all->folder, key), &real) : 0;
+        if (mode == 0 || !cmp_is(entry, "read_only", "true") ||
+            cmp_is(cmp_wish(entry), "kind", "copies")) {
+            continue;
+        }
+        struct cmp_copy_place at = {p->all, a, entry, cmp_text(entry, "target", "")};
+        struct local_path path = {.key = key,
+                                  .local = mu_buf_str(&real),
+                                  .is_file = !S_ISDIR(mode),
+                                  .mounts = {.v = &at, .count = 1}};
+        json_auto_t *order = path.order = begin_order(p, &path, true, CMP_BLOB_BYTES_MAX);
+        json_auto_t *scan = path.scan = order != NULL ? w->scan(w->arg, order) : NULL;
+        if (json_is_true(json_object_get(scan, "isTooLarge"))) {
+            cmp_error(p->r, entry, "%s Put the files into the image.",
+                      cli_text(scan, "error"));
+        } else if (!fits_global(p, &path, &p->loads[a - p->all->v])) {
+            const struct cmp_blob blob = pack_path(&path);
+            if (blob.pack != NULL) {
+                cmp_blobs_mark(p->all, entry, blob.pack);
+            } else {
+                cmp_warn(p->r, entry, "'%s' must fit into the definition. %s", key,
+                         blob.obstacle);
+            }
+        }
+    }
+}
+
 void cmp_paths_plan(struct cmp_apps *all)
 {
     struct path_plan p = {.all = all,
@@ -974,6 +1134,7 @@ void cmp_paths_plan(struct cmp_apps *all)
                           .sends = json_object(),
                           .loads = mu_xcalloc(all->count + 1, sizeof(*p.loads))};
     cmp_json_set(all->storage, "scans", json_object());
+    cmp_json_set(all->storage, "packs", json_object());
     read_stored_kinds(&p);
     for (size_t i = 0; i < all->count; i++) {
         collect_paths(&p, &all->v[i]);
@@ -999,6 +1160,7 @@ void cmp_paths_plan(struct cmp_apps *all)
     }
     for (size_t i = 0; i < all->count; i++) {
         mount_paths(&p, &all->v[i]);
+        plan_global_blobs(&p, &all->v[i]);
     }
     for (size_t i = 0; i < p.paths.count; i++) {
         json_decref(p.paths.v[i].order);

@@ -22,6 +22,15 @@ enum {
     CMP_MEMORY_MAX = 32 * 1024 * 1024 /* of a project, with all files that it reads */
 };
 
+struct cli_pack_use;
+
+/* See cli_images_pack() and cli_images_name_pack(). */
+struct cmp_packer {
+    void *arg;
+    json_t *(*pack)(void *arg, const json_t *order);
+    char *(*name)(void *arg, const struct cli_pack_use *use);
+};
+
 /* All that a reading takes from outside. */
 struct cmp_world {
     void *arg;
@@ -36,6 +45,7 @@ struct cmp_world {
     /* Look at an element of "folders" (volumes.h). cli/volumes/scan.h has the result.
      * The function may be NULL. */
     json_t *(*scan)(void *arg, const json_t *folder);
+    const struct cmp_packer *packer; /* NULL: the command uploads nothing */
 };
 
 struct cmp_run {

@@ -2,7 +2,7 @@
  *
  * The plan marks the entries of each service's `volumes`, and mounts.c then writes them:
  * "store" is the path in the sandbox, "copies" lists the files of a plain folder, and
- * "scan" is the key of an exact one in "scans" of all->storage.
+ * "scan" is the key of an exact one in "scans" of all->storage. blobs.h adds "pack".
  *
  * `muster apply` gets these members of all->storage. Each may be absent:
  *   "folders"    [{"app", "volume", "folder": a local path, "only": the one file of it,

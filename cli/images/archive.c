@@ -75,15 +75,27 @@ static char *archive_text(int fd, const json_t *file)
                : NULL;
 }
 
-static char *digest_of_text(const char *text)
+static char *digest_of_bytes(const char *data, size_t len)
 {
     struct digest d;
     char hex[2 * DIGEST_SIZE + 1];
-    digest_of(text, strlen(text), &d);
+    digest_of(data, len, &d);
     for (size_t i = 0; i < DIGEST_SIZE; i++) {
         (void)snprintf(hex + 2 * i, 3, "%02x", d.bytes[i]);
     }
     return mu_xasprintf("sha256:%s", hex);
+}
+
+const json_t *cli_archive_append(int fd, const char *data, size_t len, json_t *blobs)
+{
+    off_t end = lseek(fd, 0, SEEK_END);
+    if (pwrite(fd, data, len, end) != (ssize_t)len) {
+        return NULL;
+    }
+    mu_auto_free char *digest = digest_of_bytes(data, len);
+    json_t *blob = json_pack("{s:s, s:I, s:I}", "digest", digest, "size", (json_int_t)len,
+                             "at", (json_int_t)end);
+    return json_array_append_new(blobs, blob) == 0 ? blob : NULL;
 }
 
 /* Return the blob's descriptor for the manifest. */
@@ -148,20 +160,16 @@ int cli_archive_read(int fd, json_t **out, struct mu_error *err)
     if (json_array_size(layers) != json_array_size(ids)) {
         return mu_fail(err, MU_E_CORRUPT, "its archive lacks a layer");
     }
-    mu_auto_free char *config_digest = digest_of_text(config_text);
+    mu_auto_free char *config_digest = digest_of_bytes(config_text, strlen(config_text));
     json_auto_t *manifest =
         json_pack("{s:i, s:s, s:o, s:O}", "schemaVersion", 2, "mediaType",
                   OCI_TYPE "manifest.v1+json", "config",
                   list_blob(blobs, OCI_TYPE "config.v1+json", config_digest, config_file),
                   "layers", layers);
     mu_auto_free char *text = json_dumps(manifest, JSON_COMPACT | JSON_SORT_KEYS);
-    mu_auto_free char *digest = digest_of_text(text);
-    if (pwrite(fd, text, strlen(text), end) != (ssize_t)strlen(text)) {
+    if (cli_archive_append(fd, text, strlen(text), blobs) == NULL) {
         return mu_fail(err, -ENOSPC, "the temporary folder is full");
     }
-    (void)json_array_append_new(blobs, json_pack("{s:s, s:I, s:I}", "digest", digest,
-                                                 "size", (json_int_t)strlen(text), "at",
-                                                 (json_int_t)end));
     *out = mu_steal(&blobs);
     return 0;
 }

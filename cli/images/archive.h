@@ -14,5 +14,8 @@
  * of {"digest", "size", "at": the offset in the file}, without repetitions. The manifest
  * is the last one. The caller owns the list. */
 MU_NODISCARD int cli_archive_read(int fd, json_t **out, struct mu_error *err);
+/* Append one blob to the file and to such a list, after digest_start(). Returns the new
+ * element, or NULL if the file cannot be written. */
+const json_t *cli_archive_append(int fd, const char *data, size_t len, json_t *blobs);
 
 #endif

@@ -15,12 +15,16 @@
 #include "cli/images/archive.h"
 #include "cli/images/builder.h"
 #include "cli/images/old_builds.h"
+#include "cli/images/pack.h"
 #include "cli/images/platforms.h"
 #include "cli/images/upload.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
 #include "containers/images/built.h"
 #include "containers/images/pushed.h"
+
+/* The `image_id` of a pack in the masters' list. */
+#define PACK_ID "files"
 
 int cli_images_list(struct cli_session *s, json_t **out)
 {
@@ -180,10 +184,8 @@ static int find_local_image(struct cli_session *s,
 }
 
 /* The file has no name, so it goes with the process. /tmp is often in memory. */
-static int save_local_image(struct cli_session *s, json_t *local)
+static int open_image_file(struct cli_session *s)
 {
-    struct mu_error err;
-    json_t *blobs;
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): the command has one thread */
     const char *folder = getenv("TMPDIR");
     folder = folder != NULL && folder[0] != '\0' ? folder : "/var/tmp";
@@ -192,9 +194,20 @@ static int save_local_image(struct cli_session *s, json_t *local)
     if (fd < 0) {
         cli_error(s, "Cannot save the image in %s: %s. Set TMPDIR to another folder.",
                   folder, mu_strerror(-errno));
-        return CLI_FAILED;
+        return -1;
     }
     (void)unlink(path); /* this process has just made it */
+    return fd;
+}
+
+static int save_local_image(struct cli_session *s, json_t *local)
+{
+    struct mu_error err;
+    json_t *blobs;
+    int fd = open_image_file(s);
+    if (fd < 0) {
+        return CLI_FAILED;
+    }
     (void)json_object_set_new(local, "fd", json_integer(fd));
     int status = cli_builder_save(s, cli_text(local, "id"), fd);
     if (status != CLI_DONE) {
@@ -227,6 +240,14 @@ static const char *find_kept_image(const struct cli_images *all,
     return name;
 }
 
+static void begin_images(struct cli_images *all)
+{
+    if (all->local == NULL) {
+        all->local = json_object();
+        all->unsent = json_array();
+    }
+}
+
 int cli_images_get(struct cli_session *s,
                    struct cli_images *all,
                    const json_t *wish,
@@ -241,10 +262,7 @@ int cli_images_get(struct cli_session *s,
     if (cli_has(&s->args, CLI_NO_BUILD)) {
         return keep_stored_image(s, wish, out);
     }
-    if (all->local == NULL) {
-        all->local = json_object();
-        all->unsent = json_array();
-    }
+    begin_images(all);
     int status = all->cluster != NULL ? CLI_DONE : cli_images_list(s, &all->cluster);
     status = status != CLI_DONE ? status : find_local_image(s, all, wish, &local);
     const char *kept =
@@ -276,6 +294,63 @@ int cli_images_get(struct cli_session *s,
     return CLI_DONE;
 }
 
+/* all->cluster stays NULL if the masters have --no-images or --no-store. */
+static int look_for_image_store(struct cli_session *s, struct cli_images *all)
+{
+    struct cli_reply r;
+    int status = cli_ask(s, "GET", "/muster/images", NULL, &r);
+    if (status == CLI_DONE && cli_reply_is_good(&r)) {
+        all->cluster = json_incref(r.json);
+    } else if (status == CLI_DONE && !cli_reply_has_no_route(&r) && r.status != 409) {
+        status = cli_reply_explain(s, &r);
+    }
+    cli_reply_release(&r);
+    return status;
+}
+
+int cli_images_pack(struct cli_session *s,
+                    struct cli_images *all,
+                    const json_t *order,
+                    json_t **out)
+{
+    begin_images(all);
+    *out = NULL;
+    int status = all->cluster != NULL ? CLI_DONE : look_for_image_store(s, all);
+    if (all->cluster == NULL) {
+        return status;
+    }
+    mu_auto_free char *key = json_dumps(order, JSON_SORT_KEYS);
+    if (json_object_get(all->local, key) == NULL) {
+        int fd = open_image_file(s);
+        if (fd < 0) {
+            return CLI_FAILED;
+        }
+        (void)json_object_set_new_nocheck(all->local, key, cli_pack_write(fd, order));
+    }
+    *out = json_object_get(all->local, key);
+    return CLI_DONE;
+}
+
+char *cli_images_name_pack(struct cli_images *all, const struct cli_pack_use *use)
+{
+    json_auto_t *blobs = cli_pack_finish(use->pack, use->points);
+    if (blobs == NULL) {
+        return NULL;
+    }
+    const char *digest =
+        cli_text(json_array_get(blobs, json_array_size(blobs) - 1), "digest");
+    char *name = mu_xasprintf(PLUG_PUSHED_HOST "/%s@%s", use->repository, digest);
+    if (use->is_needed &&
+        find_kept_image(all, use->repository, "digest", digest) == NULL &&
+        cli_find(all->unsent, "name", name) == NULL) {
+        (void)json_array_append_new(
+            all->unsent,
+            json_pack("{sssssssOsO}", "name", name, "repository", use->repository, "id",
+                      PACK_ID, "fd", json_object_get(use->pack, "fd"), "blobs", blobs));
+    }
+    return name;
+}
+
 int cli_images_push(struct cli_session *s, struct cli_images *all)
 {
     size_t i;
@@ -287,7 +362,9 @@ int cli_images_push(struct cli_session *s, struct cli_images *all)
         if (status != CLI_DONE) {
             return status;
         }
-        cli_hint(s, "Pushed the image of %s (%s sent).", cli_text(image, "repository"),
+        cli_hint(s, "Pushed the %s of %s (%s sent).",
+                 cli_is(image, "id", PACK_ID) ? "read-only files" : "image",
+                 cli_text(image, "repository"),
                  cli_format_bytes((double)(all->sent_bytes - before), sent));
     }
     return CLI_DONE;

@@ -15,7 +15,7 @@ struct cli_session;
 
 struct cli_images {  /* zeroed: none */
     json_t *cluster; /* the answer of GET /muster/images */
-    json_t *local;   /* the builds and saved images so far */
+    json_t *local;   /* the builds, saved images and packs so far */
     json_t *unsent;  /* a list, for upload.h */
     json_t *pulled;  /* image name -> digest or null, so that a command pulls once */
     int64_t sent_bytes;
@@ -37,6 +37,24 @@ int cli_images_get(struct cli_session *s,
 /* *out_name gets the image of the wish's stored definition, or "". The caller frees it in
  * any case. */
 int cli_images_stored(struct cli_session *s, const json_t *wish, char **out_name);
+
+/* *out gets the result of cli_pack_write(), which `all` owns. It is NULL if the masters
+ * have no image store. */
+int cli_images_pack(struct cli_session *s,
+                    struct cli_images *all,
+                    const json_t *order,
+                    json_t **out);
+
+struct cli_pack_use {
+    const json_t *pack;
+    json_t *points; /* see cli_pack_finish() */
+    const char *repository;
+    bool is_needed; /* the command deploys this service */
+};
+/* Return the name for `blob` in `files`, which the caller frees. Returns NULL and prints
+ * nothing if the temporary directory is full. */
+char *cli_images_name_pack(struct cli_images *all, const struct cli_pack_use *use);
+
 /* Send the images that the masters lack. */
 int cli_images_push(struct cli_session *s, struct cli_images *all);
 void cli_images_release(struct cli_images *all);

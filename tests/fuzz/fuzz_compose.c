@@ -68,8 +68,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static const char *const environment[] = {"A=1", "EMPTY=", "BAD=\xff", "HOME=/h",
                                               NULL};
     struct input in = {(const char *)data, size};
-    const struct cmp_world world = {&in,         read_part, find_part,
-                                    environment, "/shop",   scan_part};
+    const struct cmp_world world = {&in,     read_part, find_part, environment,
+                                    "/shop", scan_part, NULL};
     const char *path = "compose.yaml";
     const struct cmp_request request = {
         .paths = {&path, 1, 1}, .choose_form = choose_form, .arg = &in};

@@ -1,0 +1,260 @@
+/* See pack.h. */
+#include "cli/images/pack.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "base/hash.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/images/archive.h"
+#include "cli/images/key_files.h"
+#include "containers/images/packed.h"
+#include "credentials/digest.h"
+
+enum {
+    /* With these sizes, the largest mount fits into the 256 blobs of an image. */
+    PACK_LAYER_MIN = 5 << 20,
+    PACK_LAYER_SPREAD = 3 << 20,
+    PACK_LAYER_FULL = PLUG_PACKED_LAYER_MAX - 2 * VF_PIECE_BYTES,
+    /* Each secret takes one of the 256 files of a definition. */
+    PACK_SUSPECTS_MAX = 64,
+    PACK_KEYS_MAX = 224,
+};
+
+struct packing {
+    const json_t *order;
+    struct cli_scan scan; /* its `error` also has the failures of the packing */
+    struct stat project;
+    int fd;
+    struct mu_buf layer;
+    json_t *layers, *keys, *suspects;
+};
+
+static void end_pack_layer(struct packing *p)
+{
+    if (p->layer.len > 0 && cli_archive_append(p->fd, mu_buf_str(&p->layer), p->layer.len,
+                                               p->layers) == NULL) {
+        p->scan.error = "The temporary directory is full. Set TMPDIR to another one.";
+    }
+    mu_buf_clear(&p->layer);
+}
+
+/* A hash of the file's path decides where a layer ends. So after a changed file, the
+ * layers soon end at the same places again, and an upload skips them. */
+static void pack_order(struct packing *p, const char *path, const struct vf_entry *order)
+{
+    size_t before = p->layer.len;
+    uint64_t hash = mu_siphash((uint64_t)order->offset, 0, path, strlen(path));
+    vf_encode(order, &p->layer);
+    if (p->layer.len >= PACK_LAYER_FULL ||
+        (p->layer.len >= PACK_LAYER_MIN &&
+         hash % PACK_LAYER_SPREAD < p->layer.len - before)) {
+        end_pack_layer(p);
+    }
+}
+
+/* The name differs for each file. Two equal files could otherwise give equal layers, and
+ * the image store lists a repeated layer only once. */
+static const char *pack_part(struct packing *p, const struct vf_entry *e)
+{
+    return mu_arena_printf(&p->scan.end.arena, VF_PART "%" PRIx64,
+                           mu_siphash(0, 0, e->path, strlen(e->path)));
+}
+
+static void pack_entry(struct packing *p, const struct vf_entry *e)
+{
+    bool is_root = cli_is(p->order, "only", e->path);
+    struct vf_entry order = {
+        .kind = e->kind,
+        .path = cli_end_join(&p->scan.end, PLUG_PACKED_ROOT, is_root ? "" : e->path),
+        .mode = e->kind != VF_FILE || (e->mode & S_IXUSR) != 0 ? 0755 : 0644,
+        .target = e->target};
+    if (e->kind == VF_FILE) {
+        order.target = pack_part(p, e);
+        order.size = e->size;
+    }
+    /* Somebody has given this path to the service's user. */
+    if (e->uid != p->project.st_uid) {
+        order.uid = e->uid;
+        order.gid = e->gid;
+        order.mode = (e->mode & 0777) | (e->kind == VF_DIRECTORY ? S_IRWXU : 0);
+    }
+    pack_order(p, e->path, &order);
+}
+
+static bool is_key_file(const struct packing *p,
+                        const struct vf_entry *e,
+                        const struct vf_entry *piece)
+{
+    const json_t *named = json_object_get(json_object_get(p->order, "keys"), e->path);
+    return e->size > 0 &&
+           (json_is_true(named) || (named != NULL && e->size <= CLI_SECRET_BYTES_MAX) ||
+            json_is_true(json_object_get(p->suspects, e->path)) ||
+            cli_has_key_suffix(e->path) || cli_has_private_key(piece->data, piece->len));
+}
+
+static void leave_key_out(struct packing *p, const struct vf_entry *e)
+{
+    if (e->size > CLI_SECRET_BYTES_MAX || json_array_size(p->keys) == PACK_KEYS_MAX) {
+        p->scan.error = mu_arena_printf(
+            &p->scan.end.arena,
+            "'%s' is a key file, so it must travel as a secret. A mount can have %d "
+            "secrets of up to 256 KiB.",
+            cli_end_join(&p->scan.end, p->scan.end.folder, e->path), PACK_KEYS_MAX);
+    }
+    (void)json_object_del(p->suspects, e->path);
+    (void)json_array_append_new(
+        p->keys,
+        json_pack("{sssIso}", "path", e->path, "mode", (json_int_t)(S_IFREG | e->mode),
+                  "owner", json_sprintf("%" PRId64 ":%" PRId64, e->uid, e->gid)));
+}
+
+static bool read_pack_piece(struct packing *p,
+                            const struct vf_entry *e,
+                            int64_t offset,
+                            struct vf_entry *out)
+{
+    struct cli_end *end = &p->scan.end;
+    struct cli_entries got = {0};
+    const struct vf_entry order = {.kind = VF_READ, .path = e->path, .offset = offset};
+    bool is_read =
+        cli_end_ask(end, &order, &got) == CLI_DONE && got.v[0].size == e->size &&
+        (got.v[0].len == VF_PIECE_BYTES || offset + (int64_t)got.v[0].len == e->size);
+    if (is_read) {
+        *out = (struct vf_entry){.kind = VF_PIECE,
+                                 .path = pack_part(p, e),
+                                 .offset = offset,
+                                 .data = got.v[0].data,
+                                 .len = got.v[0].len};
+    } else {
+        p->scan.error =
+            mu_arena_printf(&end->arena, "'%s' has changed while it was read. Try again.",
+                            cli_end_join(end, end->folder, e->path));
+    }
+    MU_VEC_RELEASE(&got);
+    return is_read;
+}
+
+static void pack_file(struct packing *p, const struct vf_entry *e)
+{
+    struct vf_entry piece;
+    for (int64_t offset = 0; read_pack_piece(p, e, offset, &piece);
+         offset += (int64_t)piece.len) {
+        if (is_key_file(p, e, &piece)) {
+            leave_key_out(p, e);
+            return;
+        }
+        if (offset + (int64_t)piece.len >= e->size) {
+            pack_order(p, e->path, &piece);
+            pack_entry(p, e);
+            return;
+        }
+        /* The reads overlap, so that no key hides between two pieces. */
+        piece.len -= CLI_KEY_START_BYTES;
+        pack_order(p, e->path, &piece);
+    }
+}
+
+static void pack_entries(struct packing *p)
+{
+    struct stat top;
+    if (json_object_get(p->order, "only") == NULL &&
+        stat(p->scan.end.folder, &top) == 0) {
+        pack_entry(p, &(struct vf_entry){.kind = VF_DIRECTORY,
+                                         .path = "",
+                                         .mode = top.st_mode,
+                                         .uid = top.st_uid,
+                                         .gid = top.st_gid});
+    }
+    for (size_t i = 0; i < p->scan.entries.count && p->scan.error == NULL; i++) {
+        const struct vf_entry *e = &p->scan.entries.v[i];
+        if (e->kind == VF_FILE) {
+            pack_file(p, e);
+        } else {
+            pack_entry(p, e);
+        }
+    }
+    end_pack_layer(p);
+}
+
+json_t *cli_pack_write(int fd, const json_t *order)
+{
+    struct mu_error err;
+    struct packing p = {
+        .order = order, .fd = fd, .layers = json_array(), .keys = json_array()};
+    mu_buf_init(&p.layer, PLUG_PACKED_LAYER_MAX);
+    cli_scan_read(order, &p.scan);
+    (void)stat(cli_text(order, "project"), &p.project); /* the Compose file lies there */
+    /* Without secrets, a suspect would get into the definition, which more people see. */
+    bool lacks_secrets = json_is_true(json_object_get(order, "lacksSecrets"));
+    p.suspects = cli_suspected_keys(&p.scan, (p.project.st_mode & S_IROTH) == 0,
+                                    lacks_secrets ? 0 : PACK_SUSPECTS_MAX);
+    if (digest_start(&err) < 0) {
+        p.scan.error =
+            mu_arena_printf(&p.scan.end.arena, "Cannot hash the files: %s.", err.text);
+    } else {
+        pack_entries(&p);
+    }
+    json_t *pack =
+        json_pack("{sisosososo*}", "fd", fd, "layers", p.layers, "keys", p.keys,
+                  "suspects", p.suspects, "error", json_string_nocheck(p.scan.error));
+    mu_buf_release(&p.layer);
+    cli_scan_release(&p.scan);
+    return pack;
+}
+
+/* ---- the manifest ---- */
+
+static json_t *describe_pack_blob(const json_t *blob, const char *type)
+{
+    return json_pack("{sssOsO}", "mediaType", type, "digest",
+                     json_object_get(blob, "digest"), "size",
+                     json_object_get(blob, "size"));
+}
+
+/* Takes `json`. Returns NULL if that is NULL. */
+static const json_t *append_pack_json(int fd, json_t *json, json_t *blobs)
+{
+    mu_auto_free char *text = json_dumps(json, JSON_COMPACT | JSON_SORT_KEYS);
+    json_decref(json);
+    return text != NULL ? cli_archive_append(fd, text, strlen(text), blobs) : NULL;
+}
+
+json_t *cli_pack_finish(const json_t *pack, json_t *points)
+{
+    size_t i;
+    const char *point;
+    const json_t *value;
+    int fd = (int)cli_integer(pack, "fd");
+    json_auto_t *blobs = json_copy(json_object_get(pack, "layers"));
+    MU_AUTO_BUF(directories, PLUG_PACKED_LAYER_MAX);
+    json_object_foreach (points, point, value) {
+        mu_auto_free char *path = mu_xasprintf(PLUG_PACKED_ROOT "/%s", point);
+        if (json_is_true(value)) {
+            vf_encode(
+                &(struct vf_entry){.kind = VF_DIRECTORY, .path = path, .mode = 0755},
+                &directories);
+        }
+    }
+    if (directories.len > 0 &&
+        cli_archive_append(fd, directories.data, directories.len, blobs) == NULL) {
+        return NULL;
+    }
+    json_auto_t *layers = json_array();
+    json_array_foreach (blobs, i, value) {
+        (void)json_array_append_new(layers,
+                                    describe_pack_blob(value, PLUG_PACKED_LAYER_TYPE));
+    }
+    /* Agents create mount points in the unpacked tree. So other mount points must give
+     * another digest, or the old ones would stay. */
+    const json_t *config =
+        append_pack_json(fd, json_pack("{sO}", "mountPoints", points), blobs);
+    json_t *manifest =
+        json_pack("{sisosO}", "schemaVersion", 2, "config",
+                  describe_pack_blob(config, PLUG_PACKED_CONFIG_TYPE), "layers", layers);
+    return append_pack_json(fd, manifest, blobs) != NULL ? mu_steal(&blobs) : NULL;
+}
