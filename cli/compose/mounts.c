@@ -188,9 +188,9 @@ static bool store_as_secret(struct mounting *m,
     const struct cmp_copy_place at = {m->all, m->a, file, cmp_text(file, "path", "")};
     const json_t *old = cmp_copies_stored(&at);
     bool was_secret = json_object_get(old, "secret") != NULL;
-    bool is_key = strstr(mu_buf_str(bytes), "PRIVATE KEY-----") != NULL ||
-                  strstr(mu_buf_str(bytes), "PRIVATE KEY BLOCK-----") != NULL ||
-                  (path != NULL && secret_in(m, path) != NULL);
+    bool is_key =
+        cli_has_private_key(mu_buf_str(bytes), strlen(mu_buf_str(bytes)), bytes->len) ||
+        (path != NULL && secret_in(m, path) != NULL);
     if (!m->all->is_private || bytes->len == 0 || !(is_key || is_suspect || was_secret)) {
         return false;
     }

@@ -33,7 +33,7 @@ static bool has_base64_line(const char *at, const char *end)
     return run == LINE_MIN;
 }
 
-bool cli_has_private_key(const char *data, size_t len)
+bool cli_has_private_key(const char *data, size_t len, size_t file_bytes)
 {
     static const char *const headers[] = {"PRIVATE KEY-----", "PRIVATE KEY BLOCK-----"};
     const char *end = data + len;
@@ -41,9 +41,10 @@ bool cli_has_private_key(const char *data, size_t len)
         size_t header_len = strlen(headers[i]);
         for (const char *at = data; (at = memchr(at, 'P', (size_t)(end - at))) != NULL;
              at++) {
-            if ((size_t)(end - at) > header_len &&
+            if ((size_t)(end - at) >= header_len &&
                 memcmp(at, headers[i], header_len) == 0 &&
-                has_base64_line(at + header_len, end)) {
+                (file_bytes <= CLI_SECRET_BYTES_MAX ||
+                 has_base64_line(at + header_len, end))) {
                 return true;
             }
         }

@@ -11,9 +11,10 @@ enum {
 };
 
 bool cli_has_key_suffix(const char *path);
-/* Whether the bytes have the header of a private key, followed by its data. Libraries
- * that parse keys have only the header. */
-bool cli_has_private_key(const char *data, size_t len);
+/* Whether this part of a file has the header of a private key. If the file is too large
+ * for a secret, the key's data must follow, because libraries that parse keys have the
+ * header too. */
+bool cli_has_private_key(const char *data, size_t len, size_t file_bytes);
 
 /* Return a new object for the files that git ignores beside tracked ones, or that other
  * users may not read. The value of a path is true if the file becomes a secret. A tree

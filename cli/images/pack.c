@@ -94,7 +94,8 @@ static bool is_key_file(const struct packing *p,
     return e->size > 0 &&
            (json_is_true(named) || (named != NULL && e->size <= CLI_SECRET_BYTES_MAX) ||
             json_is_true(json_object_get(p->suspects, e->path)) ||
-            cli_has_key_suffix(e->path) || cli_has_private_key(piece->data, piece->len));
+            cli_has_key_suffix(e->path) ||
+            cli_has_private_key(piece->data, piece->len, (size_t)e->size));
 }
 
 static void leave_key_out(struct packing *p, const struct vf_entry *e)

@@ -14,7 +14,7 @@
  * false for a file that an earlier release has stored as one. The new result has:
  *   "fd", "layers"  the file, and a list as in archive.h
  *   "keys"          the files that are left out: {"path", "mode", "owner"}
- *   "suspects"      the paths that are packed although they might hold keys
+ *   "suspects"      its keys are the packed files that might hold passwords
  *   "error"         a sentence, if the pack is unusable */
 json_t *cli_pack_write(int fd, const json_t *order);
 /* Append a manifest for one mount of the pack. `points` has the paths below it that other
