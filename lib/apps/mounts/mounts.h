@@ -2,9 +2,9 @@
  *
  * A definition states mounts in several ways: as volumes, as `borrows`, as Docker
  * parameters, and with labels that the CLI writes for a Compose file. Only this module
- * decodes them. Secrets and the copies in `files` are a part of the definition, and are
- * not listed. The results depend only on the definition. Any thread may call these
- * functions. */
+ * decodes them. Secrets and the copies and blobs in `files` are a part of the definition,
+ * and are not listed. The results depend only on the definition. Any thread may call
+ * these functions. */
 #ifndef PLUG_MOUNTS_MOUNTS_H
 #define PLUG_MOUNTS_MOUNTS_H
 
