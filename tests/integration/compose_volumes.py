@@ -203,8 +203,8 @@ def folders_keep_their_kind():
         file = dict(small=["./conf:/c:ro", "./dist:/d:ro", "./one.conf:/one:ro"], large=["./large:/l:ro"], web=["./site:/s", "./acme.json:/acme"],
                     sub=["./site/sub:/s"], db=["./pg:/pg", "./none:/none"])
         said = p.release(**file)
-        check([f["path"] for f in p.apps["small"]["files"]] == ["/c", "/c/a", "/c/secret.local", "/d", "/d/a", "/one"] and p.homes() == {"db", "volumes", "volumes-2"}, "copies", p.apps)
-        check(all(words in said for words in ("./site is 'both'", "./none is 'data'", "./large is 'files'", "/pg starts empty")), "the choices are named", said)
+        check([f["path"] for f in p.apps["small"]["files"]] == ["/c", "/c/a", "/c/secret.local", "/d", "/d/a", "/one"] and p.homes() == {"db", "volumes"}, "copies", p.apps)
+        check(all(words in said for words in ("./site is 'both'", "./none is 'data'", "/pg starts empty")), "the choices are named", said)
         check(p.place("sub", "/s")[1] == p.place("web", "/s")[1][:-1] + "sub" and p.place("web", "/acme")[1].endswith("/acme.json"), "the paths")
         check(p.place("db", "/none") == ("db", "dir-none-54c5521d/."), "stored data depends on this name", p.place("db", "/none"))
         before = dict(p.apps)

@@ -79,6 +79,34 @@ class Image:
                 "container": {"type": kind, "docker": {"image": self.name}}}
 
 
+def order(kind, path, target="", data=b"", size=0):
+    """As in lib/containers/volume_files.h."""
+    return f"{kind} {0o755} 0 0 {size} 0 0 {len(data)} * *\0{path}\0{target}\0".encode() + data
+
+
+def file_order(path, data):
+    return order("p", ".muster-part-1", data=data) + order("f", path, ".muster-part-1", size=len(data))
+
+
+class Files(Image):
+    """A `blob` of `files`, with one layer."""
+
+    def __init__(self, repository, orders):
+        def part(kind, data):
+            return {"mediaType": "application/vnd.muster.files." + kind, "digest": digest(data), "size": len(data)}
+        self.repository, self.layers = repository, [orders]
+        self.manifest = json.dumps({"schemaVersion": 2, "config": part("config.v1+json", b"{}"), "layers": [part("layer.v1", orders)]}).encode()
+        self.blobs = {digest(b): b for b in (orders, b"{}", self.manifest)}
+        self.name = f"localhost:5052/{repository}@{digest(self.manifest)}"
+
+    def mounted_in(self, app):
+        return {**app, "cmd": "test -s /site/index && " + app["cmd"], "files": [{"path": "/site", "blob": self.name}]}
+
+
+def site_files(repository):
+    return Files(repository, file_order("root/index", os.urandom(100)))
+
+
 def expect(answer, status, text=""):
     check(answer[0] == status and text in str(answer[2]), f"{status} {text}", answer)
     return answer[2]
@@ -343,12 +371,13 @@ def copies(s):
     wait(lambda: listed(s, blog)["copies"] == 3, "all masters have a pushed image")
 
     expect(web.put(s.ask, web.layers[1], 0), 200)
+    site = site_files("shop/web").push(s.ask)
     s.processes[first].kill()
-    check([i["name"] for i in s.get("/muster/images")["images"]] == [blog.name], "a leader that dies in a push leaves no image")
+    check({i["name"] for i in s.get("/muster/images")["images"]} == {blog.name, site.name}, "a leader that dies in a push leaves no image")
     web.push(s.ask)
     check(has_files(s.work_dir(s.through), web) and has_files(s.work_dir(away), web), "a majority has the image when its push ends")
     check([i["name"] for i in as_blog("GET", "/muster/images")[2]["images"]] == [blog.name], "a person sees only the own images")
-    wait(lambda: s.ask("POST", "/v2/apps", web.app("/shop/web"))[0] == 201, "the app is accepted")
+    wait(lambda: s.ask("POST", "/v2/apps", site.mounted_in(web.app("/shop/web")))[0] == 201, "the app is accepted")
     check((listed(s, web)["state"], listed(s, web)["masters"]) == ("stored", 3), "a copy is missing", listed(s, web))
     wait(lambda: f"{digest(web.manifest)[:19]} is in use, and on 2 of 3 masters" in str(s.get("/muster/status")["problems"]), "the status says so")
 
@@ -358,7 +387,7 @@ def copies(s):
     damaged = file_of(s.work_dir(first), web.layers[0])
     damaged.write_bytes(web.layers[0][::-1])
     s.start("a1")
-    wait(lambda: s.get("/v2/apps/shop/web")["app"]["tasksRunning"] == 1, "an agent that comes later runs the image")
+    wait(lambda: s.get("/v2/apps/shop/web")["app"]["tasksRunning"] == 1, "an agent that comes later runs the image, with the files that the dead leader took")
     s.start(first)
     wait(lambda: has_files(s.work_dir(first), web), "a master that was away fetches the image")
     wait(lambda: s.count(first, "is damaged") and has_files(s.work_dir(first), web) and bytes_of(damaged) == web.layers[0],
@@ -380,10 +409,11 @@ def docker_pulls_with_the_credential_of_its_host(s):
     # The agent fetches the second version ahead, because the first one must end before it starts.
     for image in versions:
         app = {**image.app("/shop/own", "DOCKER"), "taskKillGracePeriodSeconds": 0, "upgradeStrategy": {"minimumHealthCapacity": 0, "maximumOverCapacity": 0}}
+        app = site_files("shop/own").push(s.ask).mounted_in(app)
         check(s.ask("PUT", "/v2/apps/shop/own", app)[0] in (200, 201), "the app is accepted")
         wait(lambda: s.ask("GET", "/v2/deployments")[2] == "[]", "Docker runs the image", every=0.3)
     wait(lambda: s.ask("POST", "/muster/image-facts", {"app": "/shop/own", "image": asked.name, "pull": True})[0] == 200, "the agent reads the facts of an image", every=0.3)
-    check(s.count("a1", "have not sent an image") == 0, "no pull was refused")
+    check(s.count("a1", "have not sent") == 0, "no pull was refused")
     s.ask("DELETE", "/v2/apps/shop/own")
     wait(lambda: s.ask("GET", "/v2/deployments")[2] == "[]", "the container ends", every=0.3)
 

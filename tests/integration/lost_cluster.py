@@ -16,7 +16,7 @@ import cluster
 import fake_systemd
 from changing_masters import call
 from cluster import check, wait
-from ha_images import Image
+from ha_images import Image, site_files
 from howto import Page
 from volume_story import sftp_server
 
@@ -171,7 +171,7 @@ def fill(old, url):
     def ask(method, path, body):
         status, answer = call(old, method, path, body)
         return status, {}, answer
-    web = Image("shop/web", b"page").push(ask).app("/shop/web")
+    web = site_files("shop/web").push(ask).mounted_in(Image("shop/web", b"page").push(ask).app("/shop/web"))
     db = {"id": "/shop/db", "cmd": "echo $WORD >>data/rows; echo rows: $(cat data/rows); exec sleep 1000", "cpus": 0.1, "mem": 32, "backup": {"to": "offsite"},
           "env": {"WORD": {"secret": "s"}}, "secrets": {"s": {"source": "shop/word"}},
           "container": {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}]}}

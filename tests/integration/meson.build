@@ -31,6 +31,8 @@ scripts = [
     ['compose', 300, 'root'],
     ['compose_bad_versions', 1200, 'root docker'],
     ['compose_engine', 600, 'root docker zookeeper'],
+    ['compose_blobs', 600, 'root docker'],
+    ['compose_blobs_upgrade', 600, 'root docker long', {'release': 'afe6d770'}],
     ['compose_mounts', 300, 'root docker'],
     ['compose_networks', 300, 'root docker'],
     ['compose_identity', 1200, 'root docker long', {'release': 'afe6d770'}],

@@ -98,7 +98,7 @@ static void ask_consumers(const struct mu_app *app, struct mu_buf *out)
             !plug_has_mount(app, plug_mount_needs_its_host),
         is_gap,
         plug_has_mount(app, plug_mount_keeps_data),
-        mounts.v[0].is_shared,
+        mounts.count > 0 && mounts.v[0].is_shared,
     };
     for (size_t i = 0; i < MU_COUNT_OF(answers); i++) {
         (void)mu_buf_printf(out, "%c", answers[i] ? "FARGDS"[i] : '.');
@@ -182,6 +182,20 @@ static void each_consumer_agrees_on_each_kind(void **state)
     }
 }
 
+static void a_blob_restricts_nothing(void **state)
+{
+    (void)state;
+    struct mu_app *app = app_with("workdir", "/m");
+    (void)mu_files_add(&app->files, MU_FILE_BLOB, "/m",
+                       "localhost:5052/shop/web@sha256:0");
+    mu_pairs_add(&app->labels, PLUG_LABEL_PATH "00000000", "files ./site");
+    MU_AUTO_BUF(seen, 1000);
+    ask_consumers(app, &seen);
+    plug_harms_find(app, &(struct plug_harm_reader){print_harm, &seen});
+    assert_string_equal(mu_buf_str(&seen), "FAR...");
+    mu_app_unref(app);
+}
+
 static void a_volume_is_listed_at_each_of_its_paths(void **state)
 {
     (void)state;
@@ -204,6 +218,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_consumer_agrees_on_each_kind),
+        cmocka_unit_test(a_blob_restricts_nothing),
         cmocka_unit_test(a_volume_is_listed_at_each_of_its_paths),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

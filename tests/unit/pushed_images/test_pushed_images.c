@@ -1,14 +1,19 @@
-/* The pure parts of the extension `images`. */
+/* The parts of the extension `images` that need no cluster. */
+#include <errno.h>
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "extension/images/codec.h"
 #include "extension/images/surplus.h"
+#include "extension/images/trees.h"
 #include "kit/alloc.h"
+#include "kit/tree.h"
 
 #define HEX(c) c "123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 #define SHA(c) "sha256:" HEX(c)
@@ -214,12 +219,43 @@ static void the_warning_comes_before_a_release_is_refused(void **state)
     }
 }
 
+/* Replaces the C library's function. */
+int syncfs(int fd)
+{
+    (void)fd;
+    errno = mock_type(int);
+    return errno != 0 ? -1 : 0;
+}
+
+static void a_tree_is_complete_only_after_its_sync(void **state)
+{
+    static const char layer[] = "d 493 0 0 0 0 0 0 * *\0root\0\0";
+    char dir[] = "muster-trees-XXXXXX";
+    struct mu_error err;
+    (void)state;
+    assert_non_null(mkdtemp(dir));
+    mu_auto_free char *tree = plug_format("%s/tree", dir);
+    assert_int_equal(
+        img_tree_add_layer(tree, (struct mu_slice){layer, sizeof(layer) - 1}, true, &err),
+        0);
+    will_return(syncfs, EIO);
+    assert_int_equal(img_tree_complete(tree, &err), -EIO);
+    assert_int_equal(access(tree, F_OK), -1);
+    will_return(syncfs, 0);
+    assert_int_equal(img_tree_complete(tree, &err), 0);
+    assert_int_equal(access(tree, F_OK), 0);
+    int here = open(".", O_RDONLY | O_CLOEXEC);
+    assert_int_equal(plug_tree_remove(here, dir, NULL, NULL), 0);
+    assert_int_equal(close(here), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_name_has_a_repository_and_a_digest),
         cmocka_unit_test(a_group_is_the_exact_parent),
         cmocka_unit_test(a_manifest_names_only_blobs_of_known_types),
+        cmocka_unit_test(a_tree_is_complete_only_after_its_sync),
         cmocka_unit_test(a_record_keeps_its_form),
         cmocka_unit_test(the_last_good_versions_are_the_way_back),
         cmocka_unit_test(only_as_many_images_give_way_as_help),

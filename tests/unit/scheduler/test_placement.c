@@ -509,6 +509,20 @@ static void a_pod_with_persistent_volumes_needs_an_agent_that_shares_them(void *
     mu_app_unref(a);
 }
 
+static void a_blob_needs_an_agent_that_unpacks_it(void **state)
+{
+    (void)state;
+    struct mu_app *a = make_app("/a", 1);
+    struct match_result r = {0};
+    struct match_request in = {.app = a, .place.host = "n1", .version = "0.4.0"};
+    (void)mu_files_add(&a->files, MU_FILE_BLOB, "/site", "localhost:5052/a@sha256:0");
+    assert_false(match_file_layout(&in, &r));
+    assert_string_equal(r.text, "blobs in 'files': the agent on n1 needs an upgrade");
+    in.version = "0.5.0";
+    assert_true(match_file_layout(&in, &r));
+    mu_app_unref(a);
+}
+
 static void a_pushed_image_needs_an_agent_that_serves_it(void **state)
 {
     static const struct {
@@ -656,6 +670,7 @@ int main(void)
             secrets_limits_volumes_and_networks_need_an_agent_that_supports_them),
         cmocka_unit_test(files_and_stored_secrets_need_an_agent_that_provides_them),
         cmocka_unit_test(a_pod_with_persistent_volumes_needs_an_agent_that_shares_them),
+        cmocka_unit_test(a_blob_needs_an_agent_that_unpacks_it),
         cmocka_unit_test(a_pushed_image_needs_an_agent_that_serves_it),
         cmocka_unit_test(an_app_needs_a_containerizer_for_its_kind),
         cmocka_unit_test(app_with_checks_matches_an_agent_that_cannot_run_checks),

@@ -103,6 +103,12 @@ static void a_new_feature_waits_until_all_masters_can_keep_it(void **state)
         &w, put_beside(&w, "0.2.0", raw), MU_E_INVALID,
         "The master m2:5050 has version 0.2.0, which cannot keep a 'host' on a port with "
         "the protocol tcp. Upgrade all masters to version 0.3.0 or later first.");
+    struct mu_app *site = make_app("/site", 0);
+    (void)mu_files_add(&site->files, MU_FILE_BLOB, "/site", "localhost:5052/a@sha256:0");
+    assert_refused_with(
+        &w, put_beside(&w, "0.4.0", site), MU_E_INVALID,
+        "The master m2:5050 has version 0.4.0, which cannot keep 'files' with 'blob'. "
+        "Upgrade all masters to version 0.5.0 or later first.");
     assert_ok(&w, put_beside(&w, "0.10.0", app_with_pull_config(0)));
     /* An older master that joins later does not lock the app. */
     assert_ok(&w, put_beside(&w, "0.1.0", app_with_pull_config(2)));

@@ -1,0 +1,243 @@
+"""Large read-only mounts of Compose projects travel as blobs. Run under with-dockerd.
+ha_images.py has the loss of a master, and lost_cluster.py the backup."""
+import json
+import os
+import random
+import shutil
+from unittest import mock
+
+import access
+import cluster
+import people_kit
+from cluster import check, wait
+from compose_mounts import Shop, files, ignore
+from compose_volumes import project, wish
+from differential_kit import Project, one_host
+from ha_images import Files, Image, expect, file_order, order
+from volume_files import put
+
+NEW = os.path.abspath(cluster.MUSTER)
+LARGE = "x" * 600_000
+KEY = "-----BEGIN PRIVATE KEY-----\n" + "hidden" * 11 + "\n"
+OLD_AGENT = {"/muster/nodes": {"nodes": [{"hostname": "old", "version": "0.4.0"}]}}
+OLD_MASTER = {"/muster/status": {"masters": [{"hostname": "old", "version": "0.4.0"}]}}
+SITE = ["./site:/site:ro"]
+
+
+def having(field, app):
+    return {path for path, entry in files(app).items() if field in entry}
+
+
+def only_a_writer_makes_a_volume():
+    with project() as p:
+        put(p.folder, {"site/big": LARGE, "shared/big": LARGE, "one": LARGE, **{f"many/{i}": "1" for i in range(300)}})
+        mounts = [*SITE, "./one:/one:ro", "./many:/many:ro"]
+        file = dict(web={"volumes": mounts, "depends_on": {"job": {"condition": "service_completed_successfully"}}}, job=mounts,
+                    each={"volumes": mounts, "deploy": {"mode": "global"}}, reader=["./shared:/s:ro"], writer=["./shared:/s"])
+        p.release(**file)
+        for task in p.apps["web"], p.apps["each"], p.jobs[0].get("job", p.jobs[0])["run"]:
+            check(having("blob", task) == {"/site", "/one", "/many"} and "borrows" not in task, "each mount is a blob", task)
+        check(p.place("reader", "/s") == p.place("writer", "/s") is not None, "a reader shares the writer's volume", p.apps)
+        (p.folder / "one").unlink()
+        p.refuses("missing or empty", **file)
+
+
+def each_checkout_gives_the_same_digest():
+    with project() as p:
+        content = {"site/big": LARGE, "site/sub/a": "1", "site/b": "2"}
+        put(p.folder, content)
+        ignore(p.folder, "nothing")
+        p.release(web=SITE)
+        for umask, user in (0o002, 1234), (0o077, 0):
+            shutil.rmtree(p.folder)
+            p.folder = p.folder.with_name(f"clone{umask}")
+            put(p.folder, dict(reversed(content.items())))
+            for path in p.folder, *p.folder.rglob("*"):
+                path.chmod((0o777 if path.is_dir() else 0o666) & ~umask)
+                os.chown(path, user, user)
+                os.utime(path, (umask, umask))
+            check(p.run("diff", web=SITE) == 0, "another user, umask, place and time change nothing", p.sent, p.apps)
+        path = p.folder / "site/b"
+        for change in lambda: path.write_text("3"), lambda: path.chmod(0o700), lambda: os.chown(path, 999, 999), path.unlink:
+            change()
+            check(p.run("diff", web=SITE) == 7, "the content, an executable bit and a chosen owner count")
+            p.release(web=SITE)
+
+
+def key_files_stay_secrets():
+    with project() as p:
+        put(p.folder, {"site/index": "1", "site/vendor/auth": "hidden"})
+        ignore(p.folder, "local\nvendor")
+        p.release(web=SITE)
+        put(p.folder, {"site/pem": KEY[:40], "site/.env": "hidden", "site/closed": "hidden", "site/sub/local": "hidden",
+                       "site/parser.js": '"-----BEGIN PRIVATE KEY-----",' + "f(); " * 100_000, **{f"site/vendor/{i}/a": "1" for i in range(300)}})
+        (p.folder / "site/closed").chmod(0o600)
+        said = p.release(web=SITE)
+        check(having("secret", p.apps["web"]) == {f"/site/{name}" for name in ("pem", ".env", "closed", "sub/local", "vendor/auth")}, "the secrets", p.apps)
+        check("(300 in all)" in said and "hidden" not in json.dumps(p.apps), "a large ignored tree is packed, with a warning", said)
+        p.put("site/dump", " " * ((2 << 20) - 20) + KEY)
+        p.refuses("site/dump' is a key file", web=SITE)
+
+
+def the_limit_names_the_way_forward():
+    with project() as p:
+        p.put("site/big")
+        os.truncate(p.folder / "site/big", 1 << 40)
+        p.refuses("put it into the image, or allow more there with {size: 5g}", web=SITE)
+        p.refuses("1024 MiB to send. Put the files into the image", each={"volumes": SITE, "deploy": {"mode": "global"}})
+        if cluster.if_long(True):
+            os.truncate(p.folder / "site/big", (1 << 30) + 1)
+            check("at most 1 GiB" in p.release(web=wish(SITE, {"/site": {"size": "2g"}})), "a size asks for a volume")
+            p.put("site/new")
+            check(p.run("diff", web=SITE) == 7 and "stays in a volume" in p.said, "a deployed directory gets its changes", p.said)
+
+
+def a_volume_is_left_when_its_files_change():
+    for older, mount, path in (OLD_AGENT, "./site:/m:ro", "site/big"), (OLD_MASTER, "./one:/m:ro", "one"):
+        with project() as p:
+            p.put(path, LARGE)
+            p.answers = older
+            check("The host old has version 0.4.0" in p.release(web=[mount]) and p.place("web", "/m"), "an older host needs the volume", p.apps)
+            p.put(path, LARGE + "2")
+            check("stays in a volume" in p.release(web=[mount]), "also for changed files")
+            before, p.answers = dict(p.apps), {}
+            p.release(web=[mount])
+            check(p.apps == before, "the upgrade changes nothing", p.apps)
+            for text, p.answers, blobs in (LARGE + "3", {}, {"/m"}), (LARGE + "2", older, {"/m"}), ("small", {}, set()):
+                p.put(path, text)
+                p.release(web=[mount])
+                check(having("blob", p.apps["web"]) == blobs and "borrows" not in p.apps["web"], "the service is free, and stays so", p.apps)
+    with project() as p:
+        p.put("site/big", LARGE)
+        p.release(web=["./site:/site"])
+        p.put("site/new")
+        p.release(web=SITE)
+        check(p.place("web", "/site"), "a volume that a service has written to stays", p.apps)
+
+
+def a_deployer_uses_only_its_own_blobs():
+    with access.files(users="agent agent-secret\nops ops-secret\n", agent="agent agent-secret") as f, access.signed_in("ops", "ops-secret"):
+        c = Shop()
+        c.processes[0].args += [f"--credentials={f['users']}", *people_kit.CLOSED]
+        c.hosts["old"].args.append(f"--credential=file://{f['agent']}")
+        with c:
+            people_kit.wait_loaded(c.api)
+            put(c.dir / "shop", {"site/big": LARGE})
+            with mock.patch.dict(os.environ, MUSTER_TOKEN=people_kit.token(c.api, "shop", "deployer", apps="/shop")):
+                c.apply(SITE)
+            app = c.get("/v2/apps/shop/web?embed=app.muster")["app"]
+            name, blog = files(app)["/site"]["blob"], people_kit.bearer(people_kit.token(c.api, "blog", "deployer", apps="/blog"))
+
+            def ask(method, path, body=None):
+                return cluster.request(c.api, method, path, body, blog)
+            own = Files("blog/web", file_order("root", b"1")).push(ask).name
+            for blob, status in (name, 403), (name.replace("shop", "blog"), 422), (own, 201):
+                entries = [{"path": "/site", "blob": blob}]
+                container = {"type": "DOCKER", "docker": {"image": "busybox"}}
+                expect(ask("POST", "/v2/apps", {"id": "/blog/web", "instances": 0, "container": container, "networks": [{"mode": "container/bridge"}], "files": entries}), status)
+                run = {"cmd": "true", "cpus": 0.1, "mem": 32, "disk": 0, "docker": {"image": "busybox"}, "networks": [{"mode": "container/bridge"}], "files": entries}
+                expect(ask("POST", "/v1/jobs", {"id": "blog.job", "run": run}), status)
+            expect(ask("POST", "/muster/images", {"repository": "blog/web", "manifest": name.split("@")[1]}), 409)
+            expect(cluster.request(c.port, "GET", f"/muster/images/agents/blobs/{name[-64:]}?offset=0", None, blog), 403)
+
+
+def a_bad_blob_starts_no_task():
+    with cluster.Cluster(docker="") as c:
+        outside = c.dir / "outside"
+        outside.mkdir()
+        lost = Files("lost", file_order("root", b"lost"))
+        cases = {Files("through", order("l", "root/l", outside) + file_order("root/l/x", b"1")): "a link or a file is in a directory's place",
+                 Files("link", order("l", "root", outside)): "neither a directory nor a file",
+                 Files("dots", file_order("../../../outside/x", b"1")): "outside/x'",
+                 Files("cut", file_order("root", b"1")[:-3]): "malformed",
+                 Files("other", order("d", "root") + order("L", "root")): "'root'",
+                 Image("image", b"1", has_shell=False): "names a container image",
+                 lost: "no master has them"}
+        wait(lambda: c.ask("GET", "/muster/images")[0] == 200, "the image store is loaded")
+        for bad in {"blob": "busybox"}, {"blob": "localhost:5052/a:1"}, {"mode": "0755"}, {"path": "relative"}, {"text": ""}:
+            expect(c.ask("POST", "/v2/apps", {"id": "a", "cmd": "true", "files": [{"path": "/mnt", "blob": lost.name, **bad}]}), 422, "/files(0)")
+        for blob in cases:
+            c.accepted("POST", "/v2/apps", {"id": blob.push(c.ask).repository, "cmd": f"touch {outside}/ran", "cpus": 0.01, "mem": 32, "backoffSeconds": 300,
+                                            "instances": int(blob is not lost), "files": [{"path": "/mnt", "blob": blob.name}]})
+        (c.dir / "work/pushed_images" / lost.name[-64:]).unlink()
+        c.accepted("PATCH", "/v2/apps/lost?force=true", {"instances": 1})
+        for blob, reason in cases.items():
+            failure = wait(lambda: c.app(blob.repository).get("lastTaskFailure"), f"{blob.repository} fails")
+            check("the files of /mnt" in failure["message"] and reason in failure["message"], reason, failure)
+        check(not list(outside.iterdir()) and not list(c.dir.glob("work/unpacked_files/" + "?" * 64)), "nothing has run, and no tree is complete")
+
+
+NESTED = """
+services:
+  web: &web
+    image: probe
+    command: ready web
+    deploy: {update_config: {monitor: 0s}}
+    volumes: ["${OUT}:/out", "./site:/site:ro", "./one:/one:ro", "./small:/site/small:ro", "./one:/site/small/one:ro"]
+    tmpfs: [/site/tmp]
+  each: {<<: *web, deploy: {mode: global, update_config: {monitor: 0s}}, profiles: [all]}
+secrets: {word: {file: site/word}}
+"""
+
+
+def muster(p, *words):
+    check(p.command(p.muster, *words) == 0, f"{words} works", p.said)
+    return p.said
+
+
+def inside(p, script, service="web"):
+    return muster(p, "compose", "exec", "-T", service, "sh", "-ec", script).split()
+
+
+def releases_and_rollbacks_bring_their_files():
+    c = one_host()
+    (c.dir / "key").write_text(os.urandom(32).hex())
+    (c.dir / "key").chmod(0o600)
+    c.processes[0].args += [f"--secrets_key={c.dir}/key", "--images_keep=3secs"]
+
+    def trees():
+        return sorted(path.name for path in c.dir.glob("work/unpacked_files/*") if "@" not in path.name)
+    with c, Project("shop", c) as p:
+        video = random.Random(1).randbytes(13 << 20)
+        for name, content in {"compose.yaml": NESTED, "site/a/video": video, "site/index": "1\n", "site/empty": "", "site/pem": KEY, "site/word": "hidden\n",
+                              "one": LARGE, "small/a": "small\n"}.items():
+            p.write(name, content)
+        p.write("site/run", "#!/bin/sh\necho ran", 0o755)
+        (p.dir / "site/link").symlink_to("index")
+        check(p.command(NEW, "diff", "-f", "compose.yaml", "--network=private") == 7 and not list(c.dir.glob("work/pushed_images/*")), "diff uploads nothing", p.said)
+        muster(p, "compose", "--profile=all", "config", "-q")
+        p.up()
+        seen = inside(p, "cd /site; cat link empty word small/a; ./run; cmp /one small/one; touch tmp/a; cp a/video /out; touch new 2>/dev/null || echo refused")
+        check(seen == ["1", "hidden", "small", "ran", "refused"] and (p.out / "video").read_bytes() == video, "the task has all files", seen)
+        stored = [path for name in ("pushed_images", "unpacked_files") for path in (c.dir / "work" / name).rglob("*") if path.is_file()]
+        check(stored and not any(b"hidden" in path.read_bytes() for path in stored), "no blob and no tree has a key")
+        first, layers = trees(), set(c.dir.glob("work/pushed_images/*"))
+
+        p.write("site/index", "2\n")
+        (p.dir / "site/pem").unlink()
+        p.up()
+        check(sum(path.stat().st_size for path in set(c.dir.glob("work/pushed_images/" + "?" * 64)) - layers) < 9 << 20, "unchanged layers are stored once")
+        c.processes[0].kill()
+        c.processes[0].start()
+        c.wait_ready()
+        unused = Files("shop/web", file_order("root", b"1")).push(c.ask)
+        wait(lambda: unused.name not in str(c.get("/muster/images")) and len(trees()) == 2, "the unused blob and the old tree are removed")
+        check(inside(p, "cat /site/index; test ! -e /site/pem") == ["2"], "the running task keeps its files", p.said)
+        gone, = set(first) - set(trees())
+        put(c.dir, {f"work/unpacked_files/{gone}.part/root/leftover": "of a crash"})
+        muster(p, "app", "rollback", "shop/web")
+        check(inside(p, "cat /site/index; test -s /site/pem; test ! -e /site/leftover") == ["1"], "a rollback has the old files", p.said)
+        if cluster.if_long(True):
+            p.write("site/index", "third\n")
+            check("third" in muster(p, "compose", "run", "--rm", "-T", "web", "cat", "/site/index"), "a one-off run uploads its files", p.said)
+            p.up("--profile=all")
+            check(inside(p, "cat /site/index", "each") == ["third"], "a global service has them", p.said)
+            muster(p, "compose", "--profile=all", "down")
+            wait(lambda: not list(c.dir.glob("work/unpacked_files/*")), "the agent removes everything")
+
+
+if __name__ == "__main__":
+    os.umask(0o022)
+    os.environ["MUSTER_IMAGES_DISK_RESERVE"] = "1MB"
+    cluster.main(only_a_writer_makes_a_volume, each_checkout_gives_the_same_digest, key_files_stay_secrets, the_limit_names_the_way_forward,
+                 a_volume_is_left_when_its_files_change, a_deployer_uses_only_its_own_blobs, a_bad_blob_starts_no_task, releases_and_rollbacks_bring_their_files)
