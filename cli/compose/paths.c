@@ -602,13 +602,20 @@ static bool leaves_volume(struct path_plan *p, struct local_path *path)
     if (cmp_has_failed(p->r) || is_sent_unchanged(p, path)) {
         return false;
     }
-    const char *obstacle = was_sent(p, path) ? pack_path(path).obstacle : NULL;
+    if (!was_sent(p, path)) {
+        return true;
+    }
+    const char *obstacle = pack_path(path).obstacle;
     if (obstacle != NULL) {
         cmp_warn(p->r, path->at,
                  "'%s' stays in a volume, which ties its services to one host. %s",
                  path->key, obstacle);
+        return false;
     }
-    return obstacle == NULL;
+    cmp_note(p->all, json_sprintf("%s is read-only, so it leaves its volume, and no "
+                                  "longer ties its services to one host.",
+                                  path->key));
+    return true;
 }
 
 static void choose_kind(struct path_plan *p, struct local_path *path)

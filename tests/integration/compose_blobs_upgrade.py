@@ -12,6 +12,7 @@ WEB = """
 x-probe: &probe {image: probe, deploy: {update_config: {monitor: 0s}}}
 services:
   web: {<<: *probe, command: ready web, volumes: ["${OUT}:/out", "./site:/site:ro", "./one:/one:ro"]}
+  plain: {<<: *probe, scale: 0, volumes: ["./site:/site:ro"]}
   writer: {<<: *probe, command: ready writer, volumes: ["${OUT}:/out", "./theme:/site:ro", "./uploads:/uploads"]}
 """
 
@@ -42,9 +43,15 @@ def a_project_of_0_4_becomes_free():
         release("1", versions.OLD)
         switch(NEW)
         check("borrows" in release("1", NEW) and len(p.lines("web.ready")) == 1, "an unchanged project restarts nothing")
+        p.write("theme/index", "broken\n")
+        p.write("compose.yaml", WEB.replace("ready writer", "'false', restart: always, x-muster: {release: {overData: true}}").replace("0s", "2s"))
+        check(p.command(NEW, "apply", "-f", "compose.yaml", "--timeout=60s") == 1 and "rolled back" in p.said, "a broken release fails", p.said)
+        check(inside(p, "cat /site/index", "writer") == ["1"], "its rollback returns to the volume", p.said)
+        p.write("compose.yaml", WEB)
         check("borrows" not in release("2", NEW), "changed files free the service")
+        check(c.get("/v2/apps/shop/plain?embed=app.muster")["app"].get("quickFailover"), "a free service fails over quickly")
+        muster(p, "app", "rollback", "shop", "--timeout=60s")
         for service in "web", "writer":
-            muster(p, "app", "rollback", f"shop/{service}", "--timeout=30s")
             check(inside(p, "cat /site/index", service) == ["1"], "a rollback returns to the volume", p.said)
         release("3", NEW)
         check(not having("blob", release("4", versions.OLD)), "the older client still deploys")
