@@ -643,6 +643,8 @@ static void choose_kind(struct path_plan *p, struct local_path *path)
     }
     if (leaves_volume(p, path)) {
         path->has_volume = false;
+    } else if (path->scan != NULL) {
+        return; /* it stays in its volume, and is scanned already */
     }
     if (path->is_file && path->kind == PATH_FILES && !path->has_volume) {
         return;
