@@ -47,6 +47,7 @@ export type JobDefinition = {
       secret?: string;
       folder?: boolean;
       link?: string;
+      blob?: string;
       owner?: string;
       mode?: string;
       from?: string;
