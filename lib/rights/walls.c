@@ -194,6 +194,20 @@ static bool has_host_port(const struct mu_app *app, uint16_t port)
     return has;
 }
 
+static void check_blob_groups(const struct plug_viewer *v,
+                              const struct mu_app *app,
+                              const struct mu_app *had,
+                              struct mu_buf *why)
+{
+    for (size_t i = 0; why->len == 0 && i < app->files.count; i++) {
+        const struct mu_task_file *f = &app->files.v[i];
+        if (f->kind == MU_FILE_BLOB && !plug_wall_admits_image(v, f->source) &&
+            !plug_files_have_blob(&had->files, f->source)) {
+            (void)mu_buf_puts(why, "has a 'blob' of another group in 'files'.");
+        }
+    }
+}
+
 /* These members reach other groups, and not the host. A definition keeps the
  * dependencies, images and ports that it has. */
 static bool stays_in_group(const struct plug_viewer *v,
@@ -232,13 +246,7 @@ static bool stays_in_group(const struct plug_viewer *v,
             plug_note_refused(v, "image", "It belongs to another group. Push your own.");
         }
     }
-    for (size_t i = 0; why->len == 0 && i < app->files.count; i++) {
-        const struct mu_task_file *f = &app->files.v[i];
-        if (f->kind == MU_FILE_BLOB && !plug_wall_admits_image(v, f->source) &&
-            !plug_files_have_blob(&had->files, f->source)) {
-            (void)mu_buf_puts(why, "has a 'blob' of another group in 'files'.");
-        }
-    }
+    check_blob_groups(v, app, had, why);
     for (size_t i = 0; why->len == 0 && i < app->mapping_count; i++) {
         uint16_t port = app->mappings[i].host_port;
         mu_auto_free char *text = plug_format("%u", (unsigned)port);

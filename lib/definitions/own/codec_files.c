@@ -371,6 +371,22 @@ void mrt_files_settle(const struct mrt_at *at, const struct mu_app *app, bool is
 
 /* ---- writing ---- */
 
+static const char *file_source_key(const struct mu_task_file *f)
+{
+    switch (f->kind) {
+    case MU_FILE_TEXT:
+        return "text";
+    case MU_FILE_BASE64:
+        return "base64";
+    case MU_FILE_LINK:
+        return "link";
+    case MU_FILE_BLOB:
+        return "blob";
+    default:
+        return "secret";
+    }
+}
+
 void mrt_files_write(struct mu_jw *w, const struct mu_app *app)
 {
     if (app->files.count == 0) {
@@ -388,13 +404,7 @@ void mrt_files_write(struct mu_jw *w, const struct mu_app *app)
         if (f->kind == MU_FILE_FOLDER) {
             mu_jw_kv_bool(w, "folder", true);
         } else {
-            mu_jw_kv_string(w,
-                            f->kind == MU_FILE_TEXT     ? "text"
-                            : f->kind == MU_FILE_BASE64 ? "base64"
-                            : f->kind == MU_FILE_LINK   ? "link"
-                            : f->kind == MU_FILE_BLOB   ? "blob"
-                                                        : "secret",
-                            f->source);
+            mu_jw_kv_string(w, file_source_key(f), f->source);
         }
         plug_kv_optional(w, "owner", plug_file_owner(&app->files, i));
         (void)snprintf(mode, sizeof(mode), "%04o", (unsigned)f->mode); /* fits */
