@@ -193,7 +193,15 @@ def releases_and_rollbacks_bring_their_files():
     c = one_host()
     (c.dir / "key").write_text(os.urandom(32).hex())
     (c.dir / "key").chmod(0o600)
-    c.processes[0].args += [f"--secrets_key={c.dir}/key", "--images_keep=3secs"]
+    c.processes[0].args += [f"--secrets_key={c.dir}/key", "--images_keep=1days"]
+
+    def restart(keep):
+        """Upload only with a long time, because a slow upload would expire."""
+        c.processes[0].args[-1] = f"--images_keep={keep}"
+        c.processes[0].kill()
+        c.processes[0].start()
+        c.wait_ready()
+        wait(lambda: c.ask("GET", "/muster/images")[0] == 200, "the image store is loaded")
 
     def trees():
         return sorted(path.name for path in c.dir.glob("work/unpacked_files/*") if "@" not in path.name)
@@ -217,10 +225,8 @@ def releases_and_rollbacks_bring_their_files():
         (p.dir / "site/pem").unlink()
         p.up()
         check(sum(path.stat().st_size for path in set(c.dir.glob("work/pushed_images/" + "?" * 64)) - layers) < 9 << 20, "unchanged layers are stored once")
-        c.processes[0].kill()
-        c.processes[0].start()
-        c.wait_ready()
         unused = Files("shop/web", file_order("root", b"1")).push(c.ask)
+        restart("1secs")
         wait(lambda: unused.name not in str(c.get("/muster/images")) and len(trees()) == 2, "the unused blob and the old tree are removed")
         check(inside(p, "cat /site/index; test ! -e /site/pem") == ["2"], "the running task keeps its files", p.said)
         gone, = set(first) - set(trees())
@@ -228,11 +234,13 @@ def releases_and_rollbacks_bring_their_files():
         muster(p, "app", "rollback", "shop/web")
         check(inside(p, "cat /site/index; test -s /site/pem; test ! -e /site/leftover") == ["1"], "a rollback has the old files", p.said)
         if cluster.if_long(True):
+            restart("1days")
             p.write("site/index", "third\n")
             check("third" in muster(p, "compose", "run", "--rm", "-T", "web", "cat", "/site/index"), "a one-off run uploads its files", p.said)
             p.up("--profile=all")
             check(inside(p, "cat /site/index", "each") == ["third"], "a global service has them", p.said)
             muster(p, "compose", "--profile=all", "down")
+            restart("1secs")
             wait(lambda: not list(c.dir.glob("work/unpacked_files/*")), "the agent removes everything")
 
 
