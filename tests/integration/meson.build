@@ -34,6 +34,8 @@ scripts = [
     ['cloned_hosts', 300, 'root'],
     ['compose_data', 1500, 'root docker long', {'release': 'afe6d770'}],
     ['compose_names', 120, 'root'],
+    ['compose_blobs', 600, 'root docker'],
+    ['compose_blobs_upgrade', 600, 'root docker long', {'release': 'afe6d770'}],
     ['compose_mounts', 300, 'root docker'],
     ['compose_networks', 300, 'root docker'],
     ['compose_identity', 1200, 'root docker long', {'release': 'afe6d770'}],
