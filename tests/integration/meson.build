@@ -32,7 +32,7 @@ scripts = [
     ['compose_bad_versions', 1200, 'root docker'],
     ['compose_engine', 600, 'root docker zookeeper'],
     ['cloned_hosts', 300, 'root'],
-    ['compose_data', 1500, 'root docker long', {'release': 'afe6d770'}],
+    ['compose_ownership', 1500, 'root docker long', {'release': 'afe6d770'}],
     ['compose_names', 120, 'root'],
     ['compose_blobs', 600, 'root docker'],
     ['compose_blobs_upgrade', 600, 'root docker long', {'release': 'afe6d770'}],
