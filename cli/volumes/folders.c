@@ -27,6 +27,8 @@ struct folder_sync {
     struct cli_entries there; /* the volume's version of all paths */
     struct cli_entries plan;  /* the next record. VF_ABSENT in `hash`: the path goes */
     struct cli_entries moves; /* the orders for the paths that change */
+    /* Of the sent paths that the checkout lacks: */
+    struct cli_entries deletable, leftovers;
     size_t conflict_count;
     struct stat checkout; /* the project's folder */
 };
@@ -63,11 +65,40 @@ static int read_record(struct folder_sync *y)
     return status;
 }
 
+/* A checkout may lack a file that nobody has deleted: a fresh clone has no uploads. So
+ * where a service may write, only git can tell that a file has left the project. */
+static void find_deletable(struct folder_sync *y)
+{
+    bool is_read_only = json_is_true(json_object_get(y->folder, "readOnly"));
+    for (size_t i = 0; i < y->sent.count; i++) {
+        const struct vf_entry *e = &y->sent.v[i];
+        if ((is_read_only || e->is_tracked) &&
+            cli_entries_find(&y->scan->entries, e->path) == NULL) {
+            MU_VEC_PUSH(&y->deletable, *e);
+        }
+    }
+    if (!is_read_only) {
+        cli_scan_drop_ignored(y->scan, &y->deletable);
+    }
+}
+
+static bool is_tracked_file(const struct folder_sync *y, const struct vf_entry *e)
+{
+    if (y->scan->tracked != NULL) {
+        return json_object_get(y->scan->tracked, e->path) != NULL;
+    }
+    /* A deploy without git does not resend an unchanged file, so its mark stays true. */
+    const struct vf_entry *sent = cli_entries_find(&y->sent, e->path);
+    return sent != NULL && sent->is_tracked && is_hash(sent->hash, e->hash);
+}
+
 /* Fill `plan` with all paths, and `there` with their versions in the same order. */
 static int look_at_volume(struct folder_sync *y)
 {
     for (size_t i = 0; i < y->scan->entries.count; i++) {
-        MU_VEC_PUSH(&y->plan, y->scan->entries.v[i]);
+        struct vf_entry e = y->scan->entries.v[i];
+        e.is_tracked = is_tracked_file(y, &e);
+        MU_VEC_PUSH(&y->plan, e);
     }
     for (size_t i = 0; i < y->sent.count; i++) {
         struct vf_entry gone = y->sent.v[i];
@@ -100,14 +131,14 @@ static bool gets_unblocked(const struct folder_sync *y, const char *path)
     return cli_entries_find(&y->moves, above) != NULL;
 }
 
-/* Whether the volume's directory has something that no apply has sent. */
+/* Whether the volume's directory has something that this deploy may not delete. */
 static bool has_foreign_files(struct folder_sync *y, const char *path)
 {
     struct cli_entries all = {0};
     bool has = false;
     (void)cli_end_list(&y->remote, path, &all);
     for (size_t i = 0; i < all.count && !has; i++) {
-        has = cli_entries_find(&y->sent, all.v[i].path) == NULL;
+        has = cli_entries_find(&y->deletable, all.v[i].path) == NULL;
         if (all.v[i].kind == VF_DIRECTORY) {
             (void)cli_end_list(&y->remote, all.v[i].path, &all);
         }
@@ -160,14 +191,6 @@ static const struct vf_entry *recorded_rights(const struct vf_entry *sent,
     return sent != NULL && sent->mode != 0 ? sent : if_absent;
 }
 
-/* Ignored files that are no longer asked for may have been the seed of a database. */
-static bool is_left_to_service(const struct folder_sync *y, const struct vf_entry *sent)
-{
-    return sent != NULL && sent->is_extra &&
-           !json_is_true(json_object_get(y->folder, "readOnly")) &&
-           !cli_scan_sends_ignored(y->folder, sent->path);
-}
-
 /* Not for a script, because a shell reads it while it runs. */
 static bool is_written_in_place(const struct folder_sync *y, const struct vf_entry *e)
 {
@@ -200,9 +223,17 @@ static void plan_path(struct folder_sync *y, struct vf_entry *e, const struct vf
         copy_rights(e, has_new_mode || has_same_rights(e, v) ? e : known);
         return;
     }
-    if ((!is_hash(now, last) && !is_hash(now, VF_ABSENT) && !is_hash(now, e->hash)) ||
-        (!leaves && v->kind == VF_DIRECTORY && e->kind != VF_DIRECTORY &&
-         has_foreign_files(y, e->path))) {
+    if (!leaves && v->kind == VF_DIRECTORY && e->kind != VF_DIRECTORY &&
+        has_foreign_files(y, e->path)) {
+        if (y->conflict_count++ < NAMED_MAX) {
+            cli_error(y->s,
+                      "The project has the file %s/%s, but the volume has a directory "
+                      "there, with files that a deploy may not delete.",
+                      y->scan->end.folder, e->path);
+        }
+        return;
+    }
+    if (!is_hash(now, last) && !is_hash(now, VF_ABSENT) && !is_hash(now, e->hash)) {
         if (y->conflict_count++ < NAMED_MAX) {
             cli_error(y->s, "The service has changed %s/%s, and the project %s.",
                       y->scan->end.folder, e->path,
@@ -212,7 +243,7 @@ static void plan_path(struct folder_sync *y, struct vf_entry *e, const struct vf
     }
     struct vf_entry move = *e;
     vf_set_hash(move.was, now);
-    move.is_extra = false;
+    move.is_extra = move.is_tracked = false;
     /* For a new mode or owner, no service must lose a file that it has open. */
     move.is_in_place |= is_hash(now, e->hash);
     if (v->kind == e->kind && !gets_rights) {
@@ -225,15 +256,38 @@ static void plan_path(struct folder_sync *y, struct vf_entry *e, const struct vf
     MU_VEC_PUSH(&y->moves, move);
 }
 
+/* The path stays in the record, so that the checkout that has it can still update it. */
+static void
+plan_leftover(struct folder_sync *y, struct vf_entry *e, const struct vf_entry *v)
+{
+    bool is_gone = is_hash(v->hash, VF_ABSENT) || is_hash(v->hash, VF_BLOCKED);
+    /* The entry of an ignored file keeps an upload from returning after the service has
+     * deleted it. */
+    if (is_gone && !e->is_extra) {
+        return;
+    }
+    *e = *cli_entries_find(&y->sent, e->path);
+    /* An interrupted deploy leaves two versions in the entry. */
+    if (is_hash(v->hash, e->was)) {
+        memcpy(e->hash, e->was, VF_HASH_SIZE);
+    } else {
+        memcpy(e->was, e->hash, VF_HASH_SIZE);
+    }
+    if (!is_gone && v->kind != VF_DIRECTORY) {
+        MU_VEC_PUSH(&y->leftovers, *e);
+    }
+}
+
 static int make_plan(struct folder_sync *y)
 {
     int status = y->remote.volume != NULL ? read_record(y) : CLI_DONE;
     status = status != CLI_DONE ? status : look_at_volume(y);
+    find_deletable(y);
     for (size_t i = 0; status == CLI_DONE && i < y->plan.count; i++) {
         struct vf_entry *e = &y->plan.v[i];
-        const struct vf_entry *sent = cli_entries_find(&y->sent, e->path);
-        if (is_hash(e->hash, VF_ABSENT) && is_left_to_service(y, sent)) {
-            *e = *sent;
+        if (is_hash(e->hash, VF_ABSENT) &&
+            cli_entries_find(&y->deletable, e->path) == NULL) {
+            plan_leftover(y, e, &y->there.v[i]);
         } else {
             plan_path(y, e, &y->there.v[i]);
         }
@@ -280,6 +334,27 @@ static void say_moves(const struct folder_sync *y)
     }
 }
 
+static void say_leftovers(const struct folder_sync *y)
+{
+    if (y->leftovers.count == 0) {
+        return;
+    }
+    cli_hint(y->s,
+             "Note: %s lacks these files, but they stay in the volume. %s Delete them "
+             "with 'muster compose exec' if they are obsolete.",
+             y->scan->end.folder,
+             y->scan->tracked == NULL
+                 ? "Without git, a deploy deletes nothing in a writable directory."
+                 : "A deploy deletes only files that were sent as tracked by git, and "
+                   "are not ignored now.");
+    for (size_t i = 0; i < y->leftovers.count && i < NAMED_MAX; i++) {
+        cli_hint(y->s, "  %s", y->leftovers.v[i].path);
+    }
+    if (y->leftovers.count > NAMED_MAX) {
+        cli_hint(y->s, "  and %zu more", y->leftovers.count - NAMED_MAX);
+    }
+}
+
 /* The write fails if another apply has written the record since this one saw it. */
 static int write_record(struct folder_sync *y, bool is_done)
 {
@@ -291,6 +366,7 @@ static int write_record(struct folder_sync *y, bool is_done)
                                 .path = e->path,
                                 .is_in_place = e->is_in_place,
                                 .is_extra = e->is_extra,
+                                .is_tracked = e->is_tracked,
                                 .offset = (is_done ? e->mode : e->offset) & S_IXUSR};
         const struct vf_entry *sent = cli_entries_find(&y->sent, e->path);
         copy_rights(&line, is_done || sent == NULL ? e : sent);
@@ -410,6 +486,7 @@ static int sync_volume(struct folder_sync y, const json_t *volume, bool *out_dif
     int status = is_frame(y.folder) ? CLI_DONE : make_plan(&y);
     if (status == CLI_DONE && out_differ != NULL) {
         say_moves(&y);
+        say_leftovers(&y);
         *out_differ |= y.moves.count > 0;
     } else if (status == CLI_DONE) {
         status = is_frame(y.folder) ? make_frame(&y) : carry_out_plan(&y);
@@ -425,6 +502,8 @@ static int sync_volume(struct folder_sync y, const json_t *volume, bool *out_dif
     MU_VEC_RELEASE(&y.there);
     MU_VEC_RELEASE(&y.plan);
     MU_VEC_RELEASE(&y.moves);
+    MU_VEC_RELEASE(&y.deletable);
+    MU_VEC_RELEASE(&y.leftovers);
     mu_buf_release(&y.record);
     cli_end_release(&y.remote);
     return status;

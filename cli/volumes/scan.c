@@ -2,10 +2,8 @@
 #include "cli/volumes/scan.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <ftw.h>
 #include <inttypes.h>
-#include <spawn.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -15,6 +13,8 @@
 #include "base/hash.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "kit/program_call.h"
+#include "os/beyond_posix.h"
 
 /* The record of a volume must hold all paths, and a definition all listed ones. */
 enum { SCANNED_MAX = 200000, LISTED_MAX = 512 };
@@ -52,42 +52,29 @@ static bool is_in_repository(const char *folder)
     return false;
 }
 
-static bool run_git(const char *folder, struct mu_buf *out)
+/* Returns git's exit status, or -1. An input_fd of 0 gives it no input. */
+static int
+run_git(const char *folder, const char *const *argv, int input_fd, struct mu_buf *out)
 {
-    char words[] = "git\0-C\0ls-files\0-z\0--cached\0--others\0--exclude-standard";
-    mu_auto_free char *where = mu_xstrdup(folder);
-    char *argv[9] = {0}, *word = words, block[4096];
-    for (size_t i = 0; i + 1 < MU_COUNT_OF(argv); i++) {
-        argv[i] = i == 2 ? where : word;
-        word += i == 2 ? 0 : strlen(word) + 1;
-    }
-    int ends[2], status = -1;
-    pid_t pid = -1;
-    posix_spawn_file_actions_t actions;
-    if (pipe2(ends, O_CLOEXEC) < 0) {
-        return false;
-    }
-    (void)posix_spawn_file_actions_init(&actions);
-    bool runs = posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO) == 0 &&
-                posix_spawnp(&pid, "git", &actions, NULL, argv, environ) == 0;
-    (void)posix_spawn_file_actions_destroy(&actions);
-    (void)close(ends[1]);
-    ssize_t len;
-    while ((len = read(ends[0], block, sizeof(block))) > 0) {
-        (void)mu_buf_append(out, block, (size_t)len);
-    }
-    (void)close(ends[0]);
-    return runs && waitpid(pid, &status, 0) == pid && status == 0 && len == 0 &&
-           mu_buf_ok(out);
+    struct program_call call = {.argv = argv,
+                                .dir = folder,
+                                .input_fd = input_fd,
+                                .errors_fd = STDERR_FILENO,
+                                .output = out};
+    int status = program_call(&call);
+    return status >= 0 && WIFEXITED(status) && mu_buf_ok(out) ? WEXITSTATUS(status) : -1;
 }
 
 /* Add the paths below `below` that count for git. The value is true for a path that git
  * has named, and false for a directory above one. */
 static void ask_git(struct cli_scan *scan, const char *below, json_t *counted)
 {
+    static const char *const argv[] = {
+        "git",      "ls-files",           "-z", "-t", "--cached",
+        "--others", "--exclude-standard", NULL};
     MU_AUTO_BUF(names, VF_ANSWER_MAX);
     const char *folder = cli_end_join(&scan->end, scan->end.folder, below);
-    if (!run_git(folder, &names)) {
+    if (run_git(folder, argv, 0, &names) != 0) {
         /* Ignored files are often secret, so it is not safe to go on. */
         scan->error = mu_arena_printf(
             &scan->end.arena, "'git ls-files' cannot tell which files of '%s' count.",
@@ -95,21 +82,87 @@ static void ask_git(struct cli_scan *scan, const char *below, json_t *counted)
     }
     const char *all = mu_buf_str(&names);
     for (const char *name = all; name < all + names.len; name += strlen(name) + 1) {
-        mu_auto_free char *path = mu_xstrdup(cli_end_join(&scan->end, below, name));
+        /* A status letter and a space precede each name. */
+        json_t *tracked = name[0] != '?' ? scan->tracked : NULL;
+        mu_auto_free char *path =
+            mu_xstrdup(cli_end_join(&scan->end, below, name + strnlen(name, 2)));
         if (path[0] != '\0' && path[strlen(path) - 1] == '/') {
             path[strlen(path) - 1] = '\0';
         }
         (void)json_object_set_new_nocheck(counted, path, json_true());
+        (void)json_object_set_new_nocheck(tracked, path, json_true());
         for (char *slash; (slash = strrchr(path, '/')) != NULL;) {
             *slash = '\0';
             (void)json_object_set_new_nocheck(counted, path, json_false());
+            (void)json_object_set_new_nocheck(tracked, path, json_true());
         }
     }
 }
 
+/* git refuses to judge a path behind a symbolic link, so the link stands for it. */
+static char *name_for_git(const struct cli_scan *scan, const struct vf_entry *e)
+{
+    for (const char *slash = e->path; (slash = strchr(slash, '/')) != NULL; slash++) {
+        mu_auto_free char *above = mu_xstrndup(e->path, (size_t)(slash - e->path));
+        const struct vf_entry *found = cli_entries_find(&scan->entries, above);
+        if (found != NULL && found->kind == VF_LINK) {
+            return mu_xasprintf("./%s", above);
+        }
+    }
+    /* Without "./", git would read a leading colon as pathspec syntax. */
+    return mu_xasprintf("./%s%s", e->path, e->kind == VF_DIRECTORY ? "/" : "");
+}
+
+/* Returns false if git cannot tell. */
+static bool list_ignored(const struct cli_scan *scan,
+                         const struct cli_entries *paths,
+                         struct mu_buf *out)
+{
+    static const char *const argv[] = {"git", "check-ignore", "--no-index",
+                                       "-z",  "--stdin",      NULL};
+    MU_AUTO_BUF(names, VF_ANSWER_MAX);
+    for (size_t i = 0; i < paths->count; i++) {
+        mu_auto_free char *name = name_for_git(scan, &paths->v[i]);
+        (void)mu_buf_append(&names, name, strlen(name) + 1);
+    }
+    int status = -1, input = os_scratch_file("paths");
+    if (input < 0) {
+        return false;
+    }
+    if (mu_buf_ok(&names) &&
+        pwrite(input, mu_buf_str(&names), names.len, 0) == (ssize_t)names.len) {
+        status = run_git(scan->end.folder, argv, input, out);
+    }
+    (void)close(input);                /* it was only in memory */
+    return status == 0 || status == 1; /* 1: git ignores none of them */
+}
+
+void cli_scan_drop_ignored(const struct cli_scan *scan, struct cli_entries *paths)
+{
+    MU_AUTO_BUF(names, VF_ANSWER_MAX);
+    if (paths->count == 0 || scan->tracked == NULL ||
+        !list_ignored(scan, paths, &names)) {
+        paths->count = 0;
+        return;
+    }
+    json_auto_t *ignored = json_object();
+    const char *all = mu_buf_str(&names);
+    for (const char *name = all; name < all + names.len; name += strlen(name) + 1) {
+        (void)json_object_set_new_nocheck(ignored, name, json_true());
+    }
+    size_t count = 0;
+    for (size_t i = 0; i < paths->count; i++) {
+        mu_auto_free char *name = name_for_git(scan, &paths->v[i]);
+        if (json_object_get(ignored, name) == NULL) {
+            paths->v[count++] = paths->v[i];
+        }
+    }
+    paths->count = count;
+}
+
 /* The innermost rule above the path decides. A directory also counts as the way to a path
  * that does. */
-bool cli_scan_sends_ignored(const json_t *folder, const char *path)
+static bool sends_ignored_path(const json_t *folder, const char *path)
 {
     bool sends = json_is_true(json_object_get(folder, "sendsIgnored"));
     size_t longest = 0;
@@ -172,7 +225,7 @@ takes_unnamed(struct cli_scan *scan, const json_t *folder, const struct vf_entry
     bool is_empty = e->kind == VF_DIRECTORY
                         ? has_only_directories(path)
                         : e->size == 0 && cli_is(folder, "only", e->path);
-    if (!is_empty && (e->kind == VF_OTHER || !cli_scan_sends_ignored(folder, e->path))) {
+    if (!is_empty && (e->kind == VF_OTHER || !sends_ignored_path(folder, e->path))) {
         json_t *name = json_string(e->path);
         (void)json_array_append_new(scan->withheld,
                                     name != NULL ? name : json_string("?"));
@@ -263,6 +316,7 @@ void cli_scan_read(const json_t *folder, struct cli_scan *out)
     json_auto_t *counted = NULL;
     if (is_in_repository(out->end.folder)) {
         counted = json_object();
+        out->tracked = json_object();
         ask_git(out, "", counted);
     }
     /* If everything is sent, the scan can do without git. */
@@ -270,6 +324,7 @@ void cli_scan_read(const json_t *folder, struct cli_scan *out)
         json_object_size(json_object_get(folder, "sendsBelow")) == 0) {
         out->error = NULL;
         json_decref(mu_steal(&counted));
+        json_decref(mu_steal(&out->tracked));
     }
     scan_directory(out, folder, "", counted);
     for (size_t i = 0; i < out->entries.count && out->error == NULL; i++) {
@@ -289,6 +344,7 @@ void cli_scan_release(struct cli_scan *scan)
 {
     MU_VEC_RELEASE(&scan->entries);
     json_decref(scan->ignored);
+    json_decref(scan->tracked);
     json_decref(scan->withheld);
     cli_end_release(&scan->end);
 }

@@ -12,6 +12,7 @@ struct cli_scan {
     int64_t bytes;
     json_t *ignored;  /* its keys are the paths among `entries` that git omits */
     json_t *withheld; /* a list of the ignored paths that do not count */
+    json_t *tracked;  /* its keys are the paths that git tracks; NULL without git */
     bool is_too_large;
     const char *error; /* a sentence, or NULL */
 };
@@ -21,8 +22,9 @@ void cli_scan_read(const json_t *folder, struct cli_scan *out);
 void cli_scan_release(struct cli_scan *scan);
 /* Whether the path is none of the project's: it is data, or not the one file. */
 bool cli_scan_skips(const json_t *folder, const char *path);
-/* Whether the path would be sent although git ignores it. */
-bool cli_scan_sends_ignored(const json_t *folder, const char *path);
+/* Remove the paths that git ignores from the list, or all paths if git cannot tell. They
+ * need not exist. */
+void cli_scan_drop_ignored(const struct cli_scan *scan, struct cli_entries *paths);
 /* For `scan` of struct cmp_world. The result has:
  *   "top"      the folder's st_mode as "mode", and its "owner". With "onlyTop" in
  *              `folder`, that is all, and the path may be a file

@@ -25,13 +25,15 @@ void vf_set_hash(char out[VF_HASH_SIZE], const char *hash)
 
 void vf_encode(const struct vf_entry *e, struct mu_buf *out)
 {
-    (void)mu_buf_printf(out,
-                        "%c%s %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64
-                        " %" PRId64 " %zu %s %s%s",
-                        e->kind, e->is_extra ? "+" : "", e->mode, e->uid, e->gid, e->size,
-                        e->time_s, e->offset, e->len,
-                        e->hash[0] != '\0' ? e->hash : VF_ANY,
-                        e->was[0] != '\0' ? e->was : VF_ANY, e->is_in_place ? " i" : "");
+    /* Version 0.4.0 reads only the first letter. */
+    static const char *const options[2][2] = {{"", " t"}, {" i", " it"}};
+    (void)mu_buf_printf(
+        out,
+        "%c%s %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64
+        " %zu %s %s%s",
+        e->kind, e->is_extra ? "+" : "", e->mode, e->uid, e->gid, e->size, e->time_s,
+        e->offset, e->len, e->hash[0] != '\0' ? e->hash : VF_ANY,
+        e->was[0] != '\0' ? e->was : VF_ANY, options[e->is_in_place][e->is_tracked]);
     const char *const texts[] = {"", e->path, e->target};
     for (size_t i = 0; i < PLUG_COUNT_OF(texts); i++) {
         (void)mu_buf_puts(out, texts[i] != NULL ? texts[i] : "");
@@ -67,13 +69,14 @@ bool vf_decode(const char **io_at, const char *end, struct vf_entry *out)
         }
         word += used;
     }
-    char option = 0;
-    if (sscanf(word, "%16s %16s %c", e.hash, e.was, &option) < 2 || len < 0 ||
+    char options[8] = "";
+    if (sscanf(word, "%16s %16s %7s", e.hash, e.was, options) < 2 || len < 0 ||
         len > end - at) {
         return false;
     }
     e.len = (size_t)len;
-    e.is_in_place = option == 'i';
+    e.is_in_place = options[0] == 'i';
+    e.is_tracked = strchr(options, 't') != NULL;
     *out = e;
     *io_at = at + len;
     return true;

@@ -57,6 +57,9 @@ struct vf_entry {
     /* Only in the record of `apply`: git does not list the path. Version 0.3.0 would
      * delete it. That version stops reading at such an entry, so these come last. */
     bool is_extra;
+    /* Only in that record: git tracked the path when it was sent. Versions before 0.5.0
+     * drop this mark when they rewrite the record. */
+    bool is_tracked;
 };
 
 void vf_set_hash(char out[VF_HASH_SIZE], const char *hash);

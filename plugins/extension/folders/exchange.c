@@ -77,6 +77,7 @@ static struct vf_entry entry_to_keep(const struct vf_entry *e, const struct vf_e
     kept.path = e->path;
     kept.offset = e->offset;
     kept.is_extra = e->is_extra;
+    kept.is_tracked = e->is_tracked;
     vf_set_hash(kept.was, e->was);
     /* The service has made the same change already, so no rollback takes it back. */
     vf_set_hash(kept.hash, is_same_hash(now->hash, e->hash) ? e->hash : e->was);
@@ -205,6 +206,7 @@ static void plan_exchange(struct exchange *x)
     for (size_t i = 0; i < x->goal.count; i++) {
         struct vf_entry e = fld_list_get(&x->record, x->goal.v[i].path);
         e.is_extra = x->goal.v[i].is_extra;
+        e.is_tracked = x->goal.v[i].is_tracked;
         if (is_same_hash(e.hash, VF_ABSENT) && is_same_hash(e.was, VF_ABSENT)) {
             MU_VEC_PUSH(&x->plan, e);
         }
