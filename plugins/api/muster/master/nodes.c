@@ -10,6 +10,7 @@
 #include "peers/refusal.h"
 #include "requests/answers.h"
 #include "views/absence.h"
+#include "views/clone_view.h"
 #include "views/floating.h"
 #include "views/supplies.h"
 #include "views/version_member.h"
@@ -131,6 +132,32 @@ static void write_ports(struct mu_jw *w, const struct mu_resources *total)
     mu_jw_array_end(w);
 }
 
+/* The core calls the resources of tasks "used", as Mesos does. In this API, "used" means
+ * measured. Volumes and other dynamic reservations also count while no task has them. */
+static void write_reserved(struct mu_jw *w, const struct mu_agent_row *a)
+{
+    if (a->configured == NULL) {
+        mst_write_resources(w, "reserved", a->used);
+        return;
+    }
+    struct mu_resources sum = {0};
+    mu_resources_copy(&sum, a->used);
+    struct mu_resources idle = {0};
+    mu_resources_copy(&idle, a->total_detailed);
+    /* This fails if an agent has returned with less than its tasks use. */
+    int rc = mu_resources_subtract(&idle, a->used_detailed, NULL);
+    for (size_t i = 0; rc == 0 && i < idle.count; i++) {
+        const struct mu_resource *r = &idle.v[i];
+        if (r->type == MU_VALUE_SCALAR &&
+            mu_resources_find(a->configured, r->name, r->role) == NULL) {
+            rc = mu_resources_add_scalar(&sum, r->name, "*", r->scalar_milli, NULL);
+        }
+    }
+    mst_write_resources(w, "reserved", &sum);
+    mu_resources_release(&idle);
+    mu_resources_release(&sum);
+}
+
 static void write_members(void *arg, const void *row)
 {
     struct list *l = arg;
@@ -145,9 +172,7 @@ static void write_members(void *arg, const void *row)
     mrt_pairs_write(w, "attributes", a->attributes);
     mst_write_resources(w, "total", a->total);
     write_ports(w, a->total);
-    /* The core calls reserved resources "used", as Mesos does. In this API, "used" means
-     * measured. */
-    mst_write_resources(w, "reserved", a->used);
+    write_reserved(w, a);
     write_used(w, n);
     write_disks(w, l->survey.m->host, a->id);
     if (a->drain != MU_DRAIN_NONE) {
@@ -173,6 +198,17 @@ static void on_unreachable(void *arg, const void *row)
     if (l->unreachable++ < UNREACHABLE_MAX) {
         on_agent(l, row);
     }
+}
+
+static void write_clone(void *w, const void *row)
+{
+    const struct plug_clone_row *c = row;
+    mu_jw_object_begin(w);
+    mu_jw_kv_string(w, "id", c->agent_id);
+    mu_jw_kv_string(w, "hostname", c->hostname);
+    mu_jw_kv_string(w, "ip", c->ip);
+    mu_jw_kv_string(w, "original", c->original_hostname);
+    mu_jw_object_end(w);
 }
 
 static void release(struct mst_survey *s)
@@ -208,6 +244,9 @@ static enum mst_progress answer_all(struct mst_survey *s)
     (void)plug_view(&s->cluster.viewer, MU_Q_UNREACHABLE_AGENTS, NULL, on_unreachable, l);
     mu_jw_array_end(&o.w);
     mu_jw_kv_int(&o.w, "unreachable_count", (int64_t)l->unreachable);
+    plug_kv_array(&o.w, "clones");
+    (void)s->m->core->query(s->m->core, PLUG_Q_CLONES, NULL, write_clone, &o.w);
+    mu_jw_array_end(&o.w);
     mst_object_reply(&o, s->m, s->x);
     return MST_ANSWERED;
 }
