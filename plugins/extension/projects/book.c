@@ -51,6 +51,7 @@ static struct prj_change *change_in(const struct prj_release *r, const char *id)
 void prj_book_set_chore(struct prj_book *b, enum prj_chore chore, const char *author)
 {
     b->chore = chore;
+    mu_pairs_release(&b->dropped);
     mu_text_set(&b->chore_author, author);
     mu_text_set(&b->problem, NULL);
     for (size_t i = 0; i < b->members.count; i++) {
@@ -315,6 +316,7 @@ void prj_book_release(struct prj_book *b)
     mu_pairs_release(&b->pulled);
     free(b->intent.author);
     free(b->intent.commit);
+    mu_pairs_release(&b->dropped);
     free(b->chore_author);
     free(b->problem);
     *b = (struct prj_book){0};

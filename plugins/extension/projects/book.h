@@ -36,7 +36,13 @@ enum prj_event {
     PRJ_CLOSED  /* the last request of an apply or a rollback; it has no id */
 };
 /* The work that waits until the project has no deployment. */
-enum prj_chore { PRJ_NO_CHORE, PRJ_RESUME_JOBS, PRJ_DROP_JOBS, PRJ_REMOVE_REST };
+enum prj_chore {
+    PRJ_NO_CHORE,
+    PRJ_RESUME_JOBS,
+    PRJ_DROP_JOBS,
+    PRJ_REMOVE_REST,
+    PRJ_REMOVE_PART
+};
 
 struct prj_change {
     char *id;
@@ -88,7 +94,8 @@ struct prj_book {                        /* zeroed: empty */
     bool is_down;
     enum prj_chore chore;
     char *chore_author;
-    char *problem; /* why the last chore has failed */
+    struct mu_pairs dropped; /* the volumes that PRJ_REMOVE_PART deletes: id -> app */
+    char *problem;           /* why the last chore has failed */
 };
 
 struct prj_fact {

@@ -14,6 +14,7 @@ struct chore_command {
     struct prj *p;
     char *project;
     struct mu_strings jobs;
+    char *volume;
 };
 
 static void end_chore(struct prj *p, struct prj_project *j, const char *problem)
@@ -55,6 +56,7 @@ static void end_chore_command(struct chore_command *c, int status, const char *p
     }
     mu_strings_release(&c->jobs);
     free(c->project);
+    free(c->volume);
     free(c);
     plug_jobs_end(&p->commands);
 }
@@ -150,6 +152,62 @@ step_with_jobs(struct prj *p, struct prj_project *j, const struct plug_viewer *v
     return has_any;
 }
 
+/* ---- volumes ---- */
+
+static void forget_dropped(struct prj_book *b, const char *volume)
+{
+    struct mu_pairs rest = {0};
+    for (size_t i = 0; i < b->dropped.count; i++) {
+        if (strcmp(b->dropped.v[i].key, volume) != 0) {
+            mu_pairs_add(&rest, b->dropped.v[i].key, b->dropped.v[i].value);
+        }
+    }
+    mu_pairs_release(&b->dropped);
+    b->dropped = rest;
+}
+
+/* The command is repeated until the scheduler no longer knows the volume. Only then may
+ * the next `up` use its name again. */
+static void on_chore_volume(void *arg, const struct mu_command_result *r)
+{
+    struct chore_command *c = arg;
+    struct prj_project *j = mu_omap_get(&c->p->projects, c->project);
+    bool is_gone = r->status == MU_E_NOT_FOUND;
+    if (is_gone && j != NULL && j->is_at_chore) {
+        forget_dropped(&j->book, c->volume);
+    }
+    end_chore_command(
+        c, is_gone ? 0 : r->status,
+        "A volume stays, because it is still in use. 'muster volume list' shows it.");
+}
+
+/* The scheduler refuses this command for a volume that a definition names again. */
+static void
+step_with_volume(struct prj *p, struct prj_project *j, const struct plug_viewer *v)
+{
+    const struct mu_pair *next = &j->book.dropped.v[0];
+    if (!prj_may_change(v, next->value)) {
+        end_chore(p, j,
+                  "Some volumes stay, because the author of the removal has lost the "
+                  "permission to delete them.");
+        return;
+    }
+    struct mu_error err;
+    const char *id = next->key;
+    const struct mu_command_request cmd = {.struct_size = sizeof(cmd),
+                                           .type = MU_CMD_TASKS_KILL,
+                                           .ids = &id,
+                                           .id_count = 1,
+                                           .wipe = true,
+                                           .principal = v->principal};
+    struct chore_command *c = begin_chore_command(p, j);
+    c->volume = mu_xstrdup(id);
+    int rc = p->from.core->submit(p->from.core, &cmd, on_chore_volume, c, &err);
+    if (rc < 0) {
+        on_chore_volume(c, &(struct mu_command_result){.status = rc});
+    }
+}
+
 /* ---- secrets and images ---- */
 
 static void delete_chore_secret(struct prj *p,
@@ -234,10 +292,10 @@ static bool has_lost_its_reason(const struct prj_project *j)
         return !b->intent.is_closed || (r != NULL && r->outcome != PRJ_SUCCEEDED);
     }
     bool has = false;
-    for (size_t i = 0; b->chore == PRJ_REMOVE_REST && i < j->survey.apps.count; i++) {
+    for (size_t i = 0; b->chore != PRJ_RESUME_JOBS && i < j->survey.apps.count; i++) {
         const struct mu_app *app = j->survey.apps.v[i].now;
         has |= prj_book_member(b, app->id)->is_doomed ||
-               (app->instances > 0 && !app->holds_only);
+               (b->chore == PRJ_REMOVE_REST && app->instances > 0 && !app->holds_only);
     }
     return has;
 }
@@ -259,6 +317,8 @@ void prj_chore_step(struct prj *p, struct prj_project *j)
         return;
     } else if (j->book.chore == PRJ_REMOVE_REST) {
         step_with_rest(p, j, &v);
+    } else if (j->book.chore == PRJ_REMOVE_PART && j->book.dropped.count > 0) {
+        step_with_volume(p, j, &v);
     } else {
         end_chore(p, j, NULL);
     }

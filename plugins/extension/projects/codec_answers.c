@@ -291,6 +291,10 @@ static json_t *wait_of(const struct answering *a)
     if (b->chore == PRJ_NO_CHORE) {
         return NULL;
     }
+    if (b->chore == PRJ_REMOVE_PART && b->dropped.count > 0 &&
+        a->j->survey.deployments.count == 0) {
+        return json_string("The project waits for a host to delete its volumes.");
+    }
     return json_string(a->j->survey.deployments.count > 0
                            ? "The project waits for its deployment to end."
                            : "The leader finishes the project's last change.");
@@ -363,8 +367,11 @@ static json_t *folders_value(const struct prj_app_step *s)
 
 static json_t *app_step_value(struct answering *a, const struct prj_app_step *s)
 {
-    static const char *const verbs[] = {"stop", "start",  "restart",
-                                        "stop", "update", "delete"};
+    static const char *const verbs[] = {"stop",   "start",  "restart", "stop",
+                                        "update", "delete", "stop"};
+    if (s->verb == PRJ_VERB_STRIP && prj_only_owns_volumes(s->before)) {
+        return step_value("app", prj_app_step_id(s), "update", NULL);
+    }
     if (s->verb != PRJ_VERB_RESTORE) {
         return step_value("app", prj_app_step_id(s), verbs[s->verb], NULL);
     }

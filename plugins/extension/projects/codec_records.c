@@ -49,6 +49,7 @@ PLUG_SHAPE(INTENT, INTENT_FIELDS);
     F(RECORD_LIST, members, MEMBER)                                                      \
     F(RECORD, intent, INTENT)                                                            \
     F(MAP, secrets)                                                                      \
+    F(MAP, dropped)                                                                      \
     F(MAP, pulled)                                                                       \
     F(NUMBER, since)                                                                     \
     F(NUMBER, seen)                                                                      \
@@ -64,7 +65,8 @@ const char *const prj_outcome_names[] = {"unknown",     "running", "paused",
                                          "succeeded",   "failed",  "cancelled",
                                          "interrupted", NULL};
 const char *const prj_event_names[] = {"update", "create", "restart", "delete", NULL};
-static const char *const chore_names[] = {"none", "resume", "drop", "remove", NULL};
+static const char *const chore_names[] = {"none",   "resume", "drop",
+                                          "remove", "part",   NULL};
 
 /* ---- fields, which are left out if they are NULL, 0 or false ---- */
 
@@ -219,6 +221,26 @@ static struct prj_intent decode_intent(const json_t *o)
                                .is_closed = plug_get_flag(o, INTENT.closed)};
 }
 
+static json_t *encode_optional_map(const struct mu_pairs *pairs)
+{
+    json_t *o = pairs->count > 0 ? json_object() : NULL;
+    for (size_t i = 0; i < pairs->count; i++) {
+        json_object_set_new(o, pairs->v[i].key, json_string(pairs->v[i].value));
+    }
+    return o;
+}
+
+static void decode_optional_map(json_t *o, struct mu_pairs *out)
+{
+    const char *key;
+    const json_t *value;
+    json_object_foreach (o, key, value) {
+        if (json_is_string(value)) {
+            mu_pairs_add(out, key, json_string_value(value));
+        }
+    }
+}
+
 static char *encode_book(const struct prj_book *b)
 {
     json_auto_t *o = json_object();
@@ -233,12 +255,8 @@ static char *encode_book(const struct prj_book *b)
         json_object_set_new(secrets, b->secrets.v[i].key,
                             json_string(b->secrets.v[i].value));
     }
-    json_t *pulled = b->pulled.count > 0 ? json_object() : NULL;
-    for (size_t i = 0; i < b->pulled.count; i++) {
-        json_object_set_new(pulled, b->pulled.v[i].key,
-                            json_string(b->pulled.v[i].value));
-    }
-    plug_set(o, BOOK.pulled, pulled);
+    plug_set(o, BOOK.pulled, encode_optional_map(&b->pulled));
+    plug_set(o, BOOK.dropped, encode_optional_map(&b->dropped));
     plug_set(o, BOOK.releases, releases);
     plug_set(o, BOOK.members, members);
     plug_set(o, BOOK.secrets, secrets);
@@ -277,11 +295,8 @@ static bool decode_book(struct mu_slice text, struct prj_book *b)
         mu_pairs_add(&b->secrets, name,
                      json_is_string(item) ? json_string_value(item) : "");
     }
-    json_object_foreach (plug_get(o, BOOK.pulled), name, item) {
-        if (json_is_string(item)) {
-            mu_pairs_add(&b->pulled, name, json_string_value(item));
-        }
-    }
+    decode_optional_map(plug_get(o, BOOK.pulled), &b->pulled);
+    decode_optional_map(plug_get(o, BOOK.dropped), &b->dropped);
     return json_is_object(o) && prj_book_is_sound(b);
 }
 

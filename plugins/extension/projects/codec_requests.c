@@ -176,18 +176,31 @@ static bool read_ids(const json_t *list, struct mu_strings *out)
     return list == NULL || json_is_array(list);
 }
 
+static bool read_volume_names(const json_t *list, struct mu_strings *out)
+{
+    size_t i;
+    const json_t *item;
+    json_array_foreach (list, i, item) {
+        if (!json_is_string(item) || i >= LISTED_IDS_MAX) {
+            return false;
+        }
+        mu_strings_add(out, json_string_value(item));
+    }
+    return json_is_array(list);
+}
+
 /* A misspelt dryRun must not remove a project, so each unknown member is refused. */
 static int read_order(const struct mu_http_request *req,
                       struct prj_order *out,
                       json_int_t *out_expected,
                       struct mu_error *err)
 {
-    static const char *const actions[PRJ_ACTION_COUNT] = {"stop", "start",  "restart",
-                                                          "down", "delete", "rollback"};
+    static const char *const actions[PRJ_ACTION_COUNT] = {
+        "stop", "start", "restart", "down", "delete", "rollback", "remove"};
     json_error_t fault;
     json_auto_t *body =
         json_loadb(req->body, req->body_len, JSON_REJECT_DUPLICATES, &fault);
-    json_t *services = NULL;
+    json_t *services = NULL, *volumes = NULL;
     const char *action = "";
     json_int_t release = 0;
     int is_dry = 0, forces = 0, keeps_images = 0;
@@ -196,13 +209,14 @@ static int read_order(const struct mu_http_request *req,
                        "This route has no parameters. Put them into the body.");
     }
     if (body == NULL ||
-        json_unpack_ex(body, &fault, JSON_STRICT, "{s:s, s?o, s?I, s?I, s?b, s?b, s?b}",
-                       "action", &action, "services", &services, "release", &release,
-                       "expect", out_expected, "dryRun", &is_dry, "force", &forces,
-                       "keepImages", &keeps_images) < 0) {
+        json_unpack_ex(body, &fault, JSON_STRICT,
+                       "{s:s, s?o, s?I, s?I, s?b, s?b, s?b, s?o}", "action", &action,
+                       "services", &services, "release", &release, "expect", out_expected,
+                       "dryRun", &is_dry, "force", &forces, "keepImages", &keeps_images,
+                       "volumes", &volumes) < 0) {
         return mu_fail(err, MU_E_INVALID,
                        "The body needs 'action', and may have 'services', 'release', "
-                       "'expect', 'keepImages', 'dryRun' and 'force': %.100s",
+                       "'volumes', 'expect', 'keepImages', 'dryRun' and 'force': %.100s",
                        fault.text);
     }
     while (out->action < PRJ_ACTION_COUNT && strcmp(action, actions[out->action]) != 0) {
@@ -211,23 +225,31 @@ static int read_order(const struct mu_http_request *req,
     if (out->action == PRJ_ACTION_COUNT) {
         return mu_fail(
             err, MU_E_INVALID,
-            "'action' must be stop, start, restart, down, delete or rollback.");
+            "'action' must be stop, start, restart, down, remove, delete or rollback.");
     }
     if (services != NULL &&
-        (out->action > PRJ_DO_DOWN || !read_ids(services, &out->services) ||
-         out->services.count == 0)) {
+        (out->action == PRJ_DO_DELETE || out->action == PRJ_DO_ROLLBACK ||
+         !read_ids(services, &out->services) ||
+         (out->services.count == 0 && out->action != PRJ_DO_REMOVE))) {
         return mu_fail(err, MU_E_INVALID,
-                       "'services' must list ids such as /shop/web. A removal or a "
-                       "rollback is always of the whole project.");
+                       "'services' must list ids such as /shop/web. 'delete' and "
+                       "'rollback' always take the whole project.");
     }
     if (json_object_get(body, "release") != NULL &&
         (out->action != PRJ_DO_ROLLBACK || release < 1 || release > UINT32_MAX)) {
         return mu_fail(err, MU_E_INVALID,
                        "'release' must be the number that a rollback goes back to.");
     }
+    if (volumes != NULL &&
+        (out->action != PRJ_DO_REMOVE || !read_volume_names(volumes, &out->volumes))) {
+        return mu_fail(
+            err, MU_E_INVALID,
+            "'volumes' must list the names of the volumes that 'remove' may delete.");
+    }
     if (keeps_images && out->action != PRJ_DO_RESTART) {
         return mu_fail(err, MU_E_INVALID, "'keepImages' is only for a restart.");
     }
+    out->has_services = services != NULL;
     out->keeps_images = keeps_images;
     out->release = (uint32_t)release;
     out->is_dry = is_dry;
@@ -254,7 +276,7 @@ static void on_project_action(void *arg,
     if (j == NULL) {
         /* The request has its answer. */
     } else if (!prj_project_exists(j) && order.action != PRJ_DO_DOWN &&
-               order.action != PRJ_DO_DELETE) {
+               !prj_action_deletes(order.action)) {
         refuse_missing(p, x, j->id);
     } else if (expected != -1 && expected != j->book.last_number) {
         plug_refuse(p->host, x, 409,
@@ -264,6 +286,7 @@ static void on_project_action(void *arg,
         prj_operation_begin(p, j, x, &order);
     }
     mu_strings_release(&order.services);
+    mu_strings_release(&order.volumes);
 }
 
 /* ---- pulled images ---- */

@@ -20,6 +20,7 @@
 #include "removal.h"
 #include "rights/walls.h"
 #include "rollback.h"
+#include "selection.h"
 
 enum stage {
     PLANNED,
@@ -90,7 +91,7 @@ static void refuse_for_code(struct prj_operation *o, int code, const char *text)
 
 static bool is_for_all(const struct prj_operation *o)
 {
-    return o->order.services.count == 0;
+    return !o->order.has_services || o->plan.selects_all;
 }
 
 static bool is_chosen(const struct prj_operation *o, const char *path)
@@ -391,15 +392,17 @@ static void store_marks(struct prj_operation *o)
                 prj_book_set_chore(b, PRJ_DROP_JOBS, o->viewer.principal);
             }
         }
-    } else if (action == PRJ_DO_DELETE && prj_plan_changes(&o->plan)) {
-        prj_book_set_chore(b, PRJ_REMOVE_REST, o->viewer.principal);
+    } else if (prj_action_deletes(action) && prj_plan_changes(&o->plan)) {
+        prj_book_set_chore(b, o->plan.removes_project ? PRJ_REMOVE_REST : PRJ_REMOVE_PART,
+                           o->viewer.principal);
+        mu_pairs_copy(&b->dropped, &o->plan.dropped);
     } else if (b->chore == PRJ_RESUME_JOBS && is_for_all(o) && action != PRJ_DO_RESTART) {
         prj_book_set_chore(b, PRJ_NO_CHORE, NULL);
     }
     for (size_t i = 0; i < o->plan.apps.count; i++) {
         const struct prj_app_step *s = &o->plan.apps.v[i];
         mark_member(b, prj_app_step_id(s), s->verb == PRJ_VERB_STOP,
-                    s->verb == PRJ_VERB_DELETE);
+                    s->verb == PRJ_VERB_DELETE || s->verb == PRJ_VERB_STRIP);
     }
     for (size_t i = 0; i < o->plan.jobs.count; i++) {
         const struct prj_job_step *s = &o->plan.jobs.v[i];
@@ -408,7 +411,7 @@ static void store_marks(struct prj_operation *o)
                     s->verb == PRJ_VERB_STOP || (goes && s->after != NULL), goes);
     }
     if (is_for_all(o) &&
-        (action == PRJ_DO_DOWN || action == PRJ_DO_DELETE || action == PRJ_DO_START)) {
+        (action == PRJ_DO_DOWN || prj_action_deletes(action) || action == PRJ_DO_START)) {
         b->is_down = action != PRJ_DO_START;
     }
     prj_records_write(o->p, o->j, NULL);
@@ -423,8 +426,13 @@ static void store_marks(struct prj_operation *o)
 static void record_success(struct prj_operation *o)
 {
     static const char *const deeds[PRJ_ACTION_COUNT] = {
-        "stopped",    "started", "restarted", "taken down", "removed with its volumes",
-        "rolled back"};
+        "stopped",
+        "started",
+        "restarted",
+        "taken down",
+        "removed with its volumes",
+        "rolled back",
+        "removed with the selected volumes"};
     if (!prj_plan_changes(&o->plan)) {
         return;
     }
@@ -432,7 +440,8 @@ static void record_success(struct prj_operation *o)
         const struct prj_app_step *s = &o->plan.apps.v[i];
         struct prj_member *m = prj_book_member(&o->j->book, prj_app_step_id(s));
         /* No version tells the book that a stopped app has retired. */
-        if (m != NULL && s->verb == PRJ_VERB_RETIRE && s->before->instances == 0) {
+        if (m != NULL && (s->verb == PRJ_VERB_RETIRE || s->verb == PRJ_VERB_STRIP) &&
+            s->before->instances == 0) {
             m->is_stopped = false;
             m->count = 0;
         }
@@ -484,6 +493,7 @@ static void end_operation(struct prj_operation *o)
     }
     prj_plan_release(&o->plan);
     mu_strings_release(&o->order.services);
+    mu_strings_release(&o->order.volumes);
     free(o->deployment);
     free(o->text);
     free(o);
@@ -506,7 +516,7 @@ static void enter_stage(struct prj_operation *o)
         break;
     case STOPPING_RUNS:
         record_success(o);
-        if (o->order.action == PRJ_DO_DOWN || o->order.action == PRJ_DO_DELETE) {
+        if (o->order.action == PRJ_DO_DOWN || prj_action_deletes(o->order.action)) {
             stop_runs(o);
         }
         break;
@@ -575,6 +585,9 @@ static void check_members(struct prj_operation *o)
     /* Each question reads all turns, and an apply has its turn for all of its members. */
     enum { ASKED_MAX = 8 };
     o->is_busy = j->operation != NULL || j->is_at_chore;
+    /* Its own chore would replace that of the last removal, whose volumes would stay. */
+    o->is_busy |= o->order.action == PRJ_DO_REMOVE && j->book.chore == PRJ_REMOVE_PART &&
+                  !o->order.forces && !o->order.is_dry;
     for (size_t i = 0; !o->order.is_dry && i < j->book.members.count;
          i += 1 + j->book.members.count / ASKED_MAX) {
         o->is_busy = o->is_busy || prj_is_being_applied(o->p, j->book.members.v[i].id);
@@ -602,15 +615,24 @@ static bool replaces_deployments(const struct prj_operation *o)
     return o->order.forces || (has_any && does);
 }
 
+static int plan_action(struct prj_operation *o, struct mu_error *err)
+{
+    if (o->order.action == PRJ_DO_ROLLBACK) {
+        return prj_plan_rollback(o->j, &o->order, &o->plan, err);
+    }
+    if (o->order.action == PRJ_DO_DELETE) {
+        return prj_plan_removal(o->p, o->j, &o->viewer, o->order.forces, &o->plan, err);
+    }
+    if (o->order.action == PRJ_DO_REMOVE) {
+        return prj_plan_selection(o->p, o->j, &o->viewer, &o->order, &o->plan, err);
+    }
+    return prj_plan_switch(o->j, &o->order, &o->plan, err);
+}
+
 static void make_plan(struct prj_operation *o)
 {
     struct mu_error err;
-    int rc =
-        o->order.action == PRJ_DO_ROLLBACK
-            ? prj_plan_rollback(o->j, &o->order, &o->plan, &err)
-        : o->order.action == PRJ_DO_DELETE
-            ? prj_plan_removal(o->p, o->j, &o->viewer, o->order.forces, &o->plan, &err)
-            : prj_plan_switch(o->j, &o->order, &o->plan, &err);
+    int rc = plan_action(o, &err);
     rc = rc < 0 ? rc : prj_plan_check_subgroups(o->j, &o->order, &o->plan, &err);
     if (rc < 0) {
         refuse_for_code(o, rc, err.text);
@@ -627,7 +649,8 @@ void prj_operation_begin(struct prj *p,
 {
     struct prj_operation *o = MU_NEW(struct prj_operation);
     *o = (struct prj_operation){.p = p, .j = j, .x = x, .order = *order};
-    o->order.services = (struct mu_strings){0};
+    o->order.services = o->order.volumes = (struct mu_strings){0};
+    mu_strings_copy(&o->order.volumes, &order->volumes);
     mu_strings_copy(&o->order.services, &order->services);
     plug_viewer_init(&o->viewer, p->host, p->from.core, p->host->http_request_of(x));
     plug_jobs_begin(&p->commands);

@@ -49,6 +49,22 @@ void prj_plan_retire(struct prj_plan *plan, const struct mu_app *app)
     }
 }
 
+void prj_copy_disk(struct mu_app *app, const struct mu_persistent_volume *from)
+{
+    struct mu_persistent_volume *to = mu_app_add_disk(app);
+    *to =
+        (struct mu_persistent_volume){.container_path = mu_xstrdup(from->container_path),
+                                      .disk = from->disk,
+                                      .size_milli = from->size_milli,
+                                      .max_size_milli = from->max_size_milli};
+    for (size_t k = 0; k < from->constraint_count; k++) {
+        const struct mu_constraint *rule = &from->constraints[k];
+        *mu_persistent_volume_add_constraint(to) = (struct mu_constraint){
+            mu_xstrdup(rule->field), rule->op, mu_xstrdup(rule->value)};
+    }
+    mu_text_set(&app->volume_order, NULL);
+}
+
 void prj_plan_keep(struct prj_plan *plan, const char *kind, const char *name, char *text)
 {
     for (size_t i = 0; i < plan->kept.count; i++) {
@@ -96,6 +112,7 @@ void prj_plan_release(struct prj_plan *plan)
     MU_VEC_RELEASE(&plan->jobs);
     MU_VEC_RELEASE(&plan->kept);
     mu_pairs_release(&plan->removed);
+    mu_pairs_release(&plan->dropped);
     mu_strings_release(&plan->warnings);
     *plan = (struct prj_plan){0};
 }
@@ -124,7 +141,7 @@ int prj_plan_check_subgroups(const struct prj_project *j,
     if (order->forces || order->services.count > 0) {
         return 0;
     }
-    bool removes = order->action == PRJ_DO_DELETE;
+    bool removes = prj_action_deletes(order->action);
     int rc = 0;
     for (size_t i = 0; i < plan->apps.count && rc == 0; i++) {
         const struct prj_app_step *s = &plan->apps.v[i];
@@ -160,7 +177,13 @@ static void plan_start(const struct prj_member *m,
                        bool starts_all,
                        struct prj_plan *plan)
 {
-    if (is_named || (m->count > 0 && (m->is_stopped || starts_all))) {
+    if (prj_only_owns_volumes(app)) {
+        if (is_named) {
+            prj_plan_warn(plan, mu_xasprintf("%s was removed, and only keeps its "
+                                             "volumes. Use 'muster compose up'.",
+                                             app->id));
+        }
+    } else if (is_named || (m->count > 0 && (m->is_stopped || starts_all))) {
         prj_plan_app(plan, PRJ_VERB_START, app, app)->after->instances =
             m->count > 0 ? m->count : 1;
     } else if (m->count > 0) {
@@ -186,9 +209,9 @@ static void plan_schedule(const struct prj_project *j,
     }
 }
 
-static int check_named_services(const struct prj_project *j,
-                                const struct mu_strings *ids,
-                                struct mu_error *err)
+int prj_check_named_services(const struct prj_project *j,
+                             const struct mu_strings *ids,
+                             struct mu_error *err)
 {
     for (size_t i = 0; i < ids->count; i++) {
         bool exists = prj_survey_app(&j->survey, ids->v[i]) != NULL;
@@ -231,5 +254,5 @@ int prj_plan_switch(const struct prj_project *j,
             plan_schedule(j, job, order->action, plan);
         }
     }
-    return check_named_services(j, named, err);
+    return prj_check_named_services(j, named, err);
 }

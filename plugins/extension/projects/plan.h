@@ -12,13 +12,16 @@ enum prj_action {
     PRJ_DO_DOWN,
     PRJ_DO_DELETE,
     PRJ_DO_ROLLBACK,
+    PRJ_DO_REMOVE,
     PRJ_ACTION_COUNT
 };
 
 struct prj_order {
     enum prj_action action;
-    struct mu_strings services; /* empty: the whole project */
-    uint32_t release;           /* to go back to; 0: the default */
+    struct mu_strings services;
+    bool has_services;         /* false: the order is for the whole project */
+    struct mu_strings volumes; /* the names of those that `remove` may delete */
+    uint32_t release;          /* to go back to; 0: the default */
     bool is_dry, forces;
     bool keeps_images; /* a restart does not resolve the tags again */
 };
@@ -30,6 +33,7 @@ enum prj_verb {
     PRJ_VERB_RETIRE, /* it stops, and `start` leaves it alone */
     PRJ_VERB_RESTORE,
     PRJ_VERB_DELETE, /* of a job: by the chore */
+    PRJ_VERB_STRIP,  /* it stays only as the owner of some of its volumes */
 };
 
 struct prj_app_step {
@@ -52,10 +56,13 @@ struct prj_plan { /* zeroed: empty */
     MU_VEC(struct prj_app_step) apps;
     MU_VEC(struct prj_job_step) jobs;
     struct mu_pairs removed; /* "secret", "volume" or "image" -> its name */
+    struct mu_pairs dropped; /* as in the book */
     MU_VEC(struct prj_kept) kept;
     struct mu_strings warnings;
     uint32_t restores;
     bool removes_group;
+    bool selects_all;     /* a removal concerns each service and job */
+    bool removes_project; /* with its secrets, images and releases */
 };
 
 /* For stop, start, restart and down. MU_E_NOT_FOUND: the order names an unknown service.
@@ -64,6 +71,9 @@ int prj_plan_switch(const struct prj_project *j,
                     const struct prj_order *order,
                     struct prj_plan *plan,
                     struct mu_error *err);
+int prj_check_named_services(const struct prj_project *j,
+                             const struct mu_strings *ids,
+                             struct mu_error *err);
 /* MU_E_CONFLICT: the plan reaches into a subgroup that its author may not mean. */
 int prj_plan_check_subgroups(const struct prj_project *j,
                              const struct prj_order *order,
@@ -84,11 +94,17 @@ struct prj_job_step *prj_plan_job(struct prj_plan *plan,
 void prj_plan_doom_job(struct prj_plan *plan, const struct job *job);
 /* The app stops, and lets go of the jobs that the plan deletes. */
 void prj_plan_retire(struct prj_plan *plan, const struct mu_app *app);
+void prj_copy_disk(struct mu_app *app, const struct mu_persistent_volume *from);
 /* This takes `text`, and names each thing once. */
 void prj_plan_keep(struct prj_plan *plan, const char *kind, const char *name, char *text);
 /* This takes `text`. */
 void prj_plan_warn(struct prj_plan *plan, char *text);
 const struct prj_app_step *prj_plan_step_of(const struct prj_plan *plan, const char *id);
+
+static inline bool prj_action_deletes(enum prj_action action)
+{
+    return action == PRJ_DO_DELETE || action == PRJ_DO_REMOVE;
+}
 
 static inline const char *prj_app_step_id(const struct prj_app_step *s)
 {

@@ -7,6 +7,7 @@
 #include "apps/app_secrets.h"
 #include "apps/applying/projects.h"
 #include "apps/backups/pins.h"
+#include "apps/mounts/mounts.h"
 #include "apps/retention.h"
 #include "apps/secret_names.h"
 #include "definitions/app_id.h"
@@ -126,20 +127,13 @@ static int find_needs(struct removal *r)
 
 /* ---- data ---- */
 
-/* The relative path of a Compose file that has become this volume, or NULL. Its label
- * ends like the volume's name, and has the value "KIND PATH" (cli/compose/paths.c). The
- * kind `files` is only a copy. */
+/* The relative bind mount whose data is in this volume, or NULL. */
 static const char *written_path_of(const struct prj_app *owner, const char *volume)
 {
-    const char *dash = strrchr(volume, '-');
-    if (owner == NULL || dash == NULL) {
-        return NULL;
-    }
-    mu_auto_free char *label = mu_xasprintf("MUSTER_COMPOSE_PATH_%s", dash + 1);
-    const char *value = mu_pairs_get(&owner->now->labels, label);
-    const char *blank = value != NULL ? strchr(value, ' ') : NULL;
-    return blank != NULL && strncmp(value, "files ", strlen("files ")) != 0 ? blank + 1
-                                                                            : NULL;
+    bool is_copy = false;
+    const char *path =
+        owner != NULL ? plug_project_path_of(owner->now, volume, &is_copy) : NULL;
+    return is_copy ? NULL : path;
 }
 
 static void name_home(void *arg, const void *row)
@@ -181,48 +175,24 @@ static void name_home(void *arg, const void *row)
     }
 }
 
-static void keep_external(struct prj_plan *plan, const char *name)
+void prj_name_foreign_data(const struct prj_project *j,
+                           const struct mu_app *app,
+                           struct prj_plan *plan)
 {
-    prj_plan_keep(plan, "external", name,
-                  mu_xasprintf("The external volume %s stays.", name));
-}
-
-/* Compose's external volumes are parameters such as "type=volume,source=NAME,...". */
-static void name_engine_volumes(struct prj_plan *plan, const struct mu_app *app)
-{
-    for (size_t i = 0; i < app->parameters.count; i++) {
-        const struct mu_pair *option = &app->parameters.v[i];
-        const char *source =
-            strcmp(option->key, "mount") == 0 ? strstr(option->value, "source=") : NULL;
-        if (source != NULL) {
-            source += strlen("source=");
-            mu_auto_free char *name = mu_xstrndup(source, strcspn(source, ",\""));
-            keep_external(plan, name);
-        }
-    }
-}
-
-static void name_foreign_data(struct removal *r, const struct mu_app *app)
-{
-    for (size_t i = 0;
-         i < (app->pod != NULL ? app->pod->volume_count : app->volumes.count); i++) {
-        const char *path = app->pod != NULL ? app->pod->volumes[i].host_path
-                                            : app->volumes.v[i].host_path;
-        if (path != NULL && path[0] == '/' && plug_may_hold_data(path)) {
-            prj_plan_keep(r->plan, "path", path,
-                          mu_xasprintf("The host path %s stays.", path));
-        }
-    }
-    for (size_t i = 0; i < app->externals.count; i++) {
-        keep_external(r->plan, app->externals.v[i].name);
-    }
-    name_engine_volumes(r->plan, app);
-    for (size_t i = 0; i < app->borrows.count; i++) {
-        const struct plug_borrow b = plug_borrow_at(app, i);
-        if (!mrt_is_below(b.lender, r->j->id)) {
-            prj_plan_keep(r->plan, "lent", b.lender,
+    PLUG_AUTO_MOUNTS mounts = plug_mounts_of(app);
+    for (size_t i = 0; i < mounts.count; i++) {
+        const struct plug_mount *m = &mounts.v[i];
+        if (m->kind == PLUG_MOUNT_HOST_PATH) {
+            prj_plan_keep(plan, "path", m->source,
+                          mu_xasprintf("The host path %s stays.", m->source));
+        } else if (m->kind == PLUG_MOUNT_EXTERNAL ||
+                   m->kind == PLUG_MOUNT_ENGINE_VOLUME) {
+            prj_plan_keep(plan, "external", m->source,
+                          mu_xasprintf("The external volume %s stays.", m->source));
+        } else if (m->is_borrowed && !mrt_is_below(m->owner, j->id)) {
+            prj_plan_keep(plan, "lent", m->owner,
                           mu_xasprintf("The volume %s stays, because it belongs to %s.",
-                                       b.volume, b.lender));
+                                       m->source, m->owner));
         }
     }
 }
@@ -231,7 +201,7 @@ static void name_foreign_data(struct removal *r, const struct mu_app *app)
 
 static void plan_app_removal(struct removal *r, const struct mu_app *app)
 {
-    name_foreign_data(r, app);
+    prj_name_foreign_data(r->j, app, r->plan);
     if (app->backup_json != NULL) {
         prj_plan_keep(r->plan, "backup", app->id,
                       mu_xasprintf("The backups of %s stay at their target.", app->id));
@@ -248,6 +218,14 @@ static void plan_app_removal(struct removal *r, const struct mu_app *app)
                   mu_xasprintf("%s stays with its volumes and without a task, because it "
                                "lends one to another project.",
                                app->id));
+}
+
+void prj_plan_app_deletion(const struct prj *p,
+                           const struct prj_project *j,
+                           const struct mu_app *app,
+                           struct prj_plan *plan)
+{
+    plan_app_removal(&(struct removal){.p = p, .j = j, .plan = plan}, app);
 }
 
 static void plan_secret_removal(struct removal *r)
@@ -287,7 +265,7 @@ static void plan_image_removal(struct removal *r)
 }
 
 /* A Compose file has no subgroups. So the user of /team does not mean /team/shop. */
-static int check_inner_projects(const struct prj_project *j, struct mu_error *err)
+int prj_check_inner_projects(const struct prj_project *j, struct mu_error *err)
 {
     for (size_t i = 0; i < j->survey.apps.count; i++) {
         const struct mu_app *app = j->survey.apps.v[i].now;
@@ -309,13 +287,14 @@ int prj_plan_removal(const struct prj *p,
                      struct mu_error *err)
 {
     struct removal r = {.p = p, .j = j, .v = v, .plan = plan};
-    int rc = check_inner_projects(j, err);
+    plan->selects_all = plan->removes_project = true;
+    int rc = prj_check_inner_projects(j, err);
     if (rc == 0 && find_needs(&r) < 0) {
         rc = mu_fail(err, MU_E_UNAVAILABLE, "The leader has changed. Try again.");
     }
     for (size_t i = 0; rc == 0 && i < j->survey.jobs.count; i++) {
         prj_plan_doom_job(plan, j->survey.jobs.v[i].now);
-        name_foreign_data(&r, j->survey.jobs.v[i].now->task);
+        prj_name_foreign_data(j, j->survey.jobs.v[i].now->task, plan);
     }
     for (size_t i = 0; rc == 0 && i < j->survey.apps.count; i++) {
         plan_app_removal(&r, j->survey.apps.v[i].now);
@@ -323,7 +302,7 @@ int prj_plan_removal(const struct prj *p,
     if (rc == 0 && r.unkept_path != NULL && !forces) {
         rc = mu_fail(err, MU_E_CONFLICT,
                      "Nothing is changed, because the data in %.60s could be lost for "
-                     "good. If you mean that, use 'muster compose down -v --force'.",
+                     "good. If you mean that, repeat the command with --force.",
                      r.unkept_path);
     }
     if (rc == 0) {

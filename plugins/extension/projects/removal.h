@@ -13,6 +13,17 @@ int prj_plan_removal(const struct prj *p,
                      bool forces,
                      struct prj_plan *plan,
                      struct mu_error *err);
+/* Parts of that plan, for selection.h. */
+int prj_check_inner_projects(const struct prj_project *j, struct mu_error *err);
+void prj_plan_app_deletion(const struct prj *p,
+                           const struct prj_project *j,
+                           const struct mu_app *app,
+                           struct prj_plan *plan);
+/* Name the app's data outside the project's volumes. */
+void prj_name_foreign_data(const struct prj_project *j,
+                           const struct mu_app *app,
+                           struct prj_plan *plan);
+
 /* Name what a project keeps while it is down. */
 void prj_plan_down(const struct prj_project *j, struct prj_plan *plan);
 

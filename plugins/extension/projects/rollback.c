@@ -77,18 +77,7 @@ add_lent_volumes(const struct way_back *w, struct mu_app *app, const struct mu_a
             !(app->holds_only || stays_borrowed(w, app->id, from->container_path))) {
             continue;
         }
-        struct mu_persistent_volume *to = mu_app_add_disk(app);
-        *to = (struct mu_persistent_volume){.container_path =
-                                                mu_xstrdup(from->container_path),
-                                            .disk = from->disk,
-                                            .size_milli = from->size_milli,
-                                            .max_size_milli = from->max_size_milli};
-        for (size_t k = 0; k < from->constraint_count; k++) {
-            const struct mu_constraint *rule = &from->constraints[k];
-            *mu_persistent_volume_add_constraint(to) = (struct mu_constraint){
-                mu_xstrdup(rule->field), rule->op, mu_xstrdup(rule->value)};
-        }
-        mu_text_set(&app->volume_order, NULL);
+        prj_copy_disk(app, from);
     }
 }
 

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 
+#include "apps/applying/owners.h"
 #include "apps/applying/project_keys.h"
 #include "definitions/app_id.h"
 #include "kit/first_clause.h"
@@ -12,6 +13,12 @@ bool prj_is_of_compose(const struct mu_app *app)
 {
     return plug_same_text(mu_pairs_get(&app->labels, "MUSTER_PORT_VARIABLES"), "false") ||
            mu_pairs_get(&app->labels, "MUSTER_COMPOSE_HOLDER") != NULL;
+}
+
+bool prj_only_owns_volumes(const struct mu_app *app)
+{
+    return mu_pairs_get(&app->labels, PLUG_LABEL_HOLDER) != NULL &&
+           (app->holds_only || app->instances == 0);
 }
 
 char *prj_path_of(const char *id)

@@ -63,6 +63,8 @@ prj_survey_version(const struct prj_survey *s, const char *id, int64_t version_m
 const struct job *prj_survey_job(const struct prj_survey *s, const char *id);
 
 bool prj_is_of_compose(const struct mu_app *app);
+/* A holder of a Compose project, or a removed service that still has volumes. */
+bool prj_only_owns_volumes(const struct mu_app *app);
 /* Add the projects around the app or job to the empty list `out`, outermost first. */
 void prj_projects_around(const char *id, struct mu_strings *out);
 /* The object of the rights for an app or job. The caller frees it. */

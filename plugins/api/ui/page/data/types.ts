@@ -1515,8 +1515,9 @@ export interface ProjectPage {
 }
 
 export interface ProjectOrder {
-  action: "stop" | "start" | "restart" | "down" | "delete" | "rollback";
+  action: "stop" | "start" | "restart" | "down" | "remove" | "delete" | "rollback";
   services?: string[]; // such as `/shop/web`; not for `delete` and `rollback`
+  volumes?: string[]; // the `path` of each volume that `remove` may delete; by default none
   release?: number; // the number to go back to
   expect?: number; // the number that the newest release must have
   keepImages?: boolean; // a restart does not resolve the tags again

@@ -238,6 +238,17 @@ static int propose_deletion(const struct scheduler *s,
     return rc;
 }
 
+/* The id has the form "APP#PATH#HOME". */
+static bool is_being_deleted(const struct sched_home *h, const char *id)
+{
+    bool is = false;
+    for (size_t i = 0; h->state != HOME_GIVEN_UP && i < h->doomed.count; i++) {
+        mu_auto_free char *end = mu_xasprintf("#%s#%s", h->doomed.v[i], h->id.s);
+        is |= strcmp(strchr(id, '#'), end) == 0;
+    }
+    return is;
+}
+
 bool resident_propose_deletion(const struct scheduler *s,
                                struct proposal *p,
                                struct outcome *o)
@@ -250,6 +261,11 @@ bool resident_propose_deletion(const struct scheduler *s,
     o->status = mu_fail(&o->err, MU_E_NOT_FOUND, "No app has the volume '%.200s'.", id);
     mu_omap_foreach (e, &s->homes.all) {
         const struct sched_home *h = e->value;
+        if (is_being_deleted(h, id)) {
+            o->status = mu_fail(&o->err, MU_E_EXISTS,
+                                "The volume is still being deleted on %.60s.", h->host);
+            break;
+        }
         struct home_row r;
         home_row_make(h, &r);
         for (size_t i = 0; h->state != HOME_GIVEN_UP && i < r.row.volume_count; i++) {
