@@ -197,6 +197,9 @@ static int read_stack(struct cli_session *s,
     if (s->wishes != NULL) {
         request.wishes = *s->wishes;
     }
+    if (request.wishes.skips_images) {
+        request.read_facts = NULL;
+    }
     for (size_t i = 0; i < count; i++) {
         MU_VEC_PUSH(&request.paths, paths[i]);
     }
@@ -204,7 +207,8 @@ static int read_stack(struct cli_session *s,
     struct cmp_result result;
     const char *message;
     const json_t *nothing;
-    cmp_translate(&world, &request, images != NULL, &result);
+    cmp_translate(&world, &request, images != NULL || request.wishes.skips_images,
+                  &result);
     if (choice.status != CLI_DONE || restarting != NULL) {
         /* They may be of the wrong form, or the first call has printed them. */
         (void)json_object_clear(result.warnings);

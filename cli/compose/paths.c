@@ -36,6 +36,7 @@ struct local_path {
     bool is_file, is_written, has_volume;
     bool wants_copies; /* the kind `copies` */
     bool is_exact;     /* a folder; see copies.h */
+    bool keeps_owner;  /* a new volume gets the owner and mode of the empty directory */
     bool is_text;      /* see BOTH_TEXT */
     enum path_kind kind, wished;
     json_t *order, *scan;    /* an element of "folders", and the answer of the world */
@@ -58,6 +59,7 @@ struct path_plan {
      * `x-muster` says. */
     json_t *wished_sends, *sends;
     struct copy_load *loads; /* by the index of the app */
+    bool has_new_data;       /* a writable path is deployed for the first time */
 };
 
 static enum path_kind parse_path_kind(const char *text)
@@ -543,6 +545,50 @@ static void scan_for_kind(struct path_plan *p, struct local_path *path)
             : "");
 }
 
+/* The agent gives a volume to the user that the container starts as, unless that is root.
+ */
+static bool starts_as_root(const struct cmp_app *a)
+{
+    const char *user = cmp_text(a->service, "user", cli_text(a->image_facts, "user"));
+    mu_auto_free char *name = mu_xstrndup(user, strcspn(user, ":"));
+    return name[0] == '\0' || strcmp(name, "0") == 0 || strcmp(name, "root") == 0;
+}
+
+/* Only a holder's volume exists before its service starts, so only it can be prepared. */
+static bool needs_own_volume(const struct cmp_copy_place *at)
+{
+    return cmp_is(cmp_wish(at->entry), "shared", "false") ||
+           cmp_is(at->a->service, "x-muster.backup.method", "command") ||
+           cmp_get(at->a->service, "x-muster.backup.cmd") != NULL ||
+           needs_several_hosts(at->a);
+}
+
+/* Guides say `mkdir data; chown 2000 data`, or `chmod 777 data`, for an entrypoint that
+ * drops its privileges. */
+static void choose_owner_of_empty(struct path_plan *p, struct local_path *path)
+{
+    const json_t *top = json_object_get(path->scan, "top"),
+                 *entries = json_object_get(path->scan, "entries");
+    if (path->kind != PATH_DATA || path->has_volume || entries == NULL ||
+        json_array_size(entries) > 0 ||
+        (cli_is(top, "owner", "0:0") && (cli_integer(top, "mode") & S_IWOTH) == 0)) {
+        return;
+    }
+    bool is_needed = false, is_possible = true;
+    for (size_t i = 0; i < path->mounts.count; i++) {
+        is_needed |= starts_as_root(path->mounts.v[i].a);
+        is_possible &= !needs_own_volume(&path->mounts.v[i]);
+    }
+    path->keeps_owner = is_needed && is_possible;
+    if (is_needed && !is_possible) {
+        cmp_warn(
+            p->r, path->at,
+            "The volume of '%s' belongs to root instead of %s, because each instance "
+            "gets its own. If the service cannot write there, set its 'user'.",
+            path->key, cli_text(top, "owner"));
+    }
+}
+
 static void choose_kind(struct path_plan *p, struct local_path *path)
 {
     enum path_kind stored = (enum path_kind)cli_integer(p->stored, path->key);
@@ -573,6 +619,7 @@ static void choose_kind(struct path_plan *p, struct local_path *path)
     if (path->kind == PATH_OPEN) {
         path->kind = file_count(path) > 0 || asks_to_send(path) ? PATH_BOTH : PATH_DATA;
     }
+    choose_owner_of_empty(p, path);
 }
 
 /* ---- copies or a volume ---- */
@@ -744,9 +791,9 @@ static void choose_root(struct path_plan *p, struct local_path *path)
 static void explain_path(struct path_plan *p, const struct local_path *path)
 {
     static const char *const meanings[] = {
-        "", "'files': read-only, and each apply brings the project's files",
-        "'both': a volume that begins with the project's files, and gets their changes",
-        "'data': a volume that gets no files from this machine"};
+        "", "'files': a read-only copy, which each deploy updates",
+        "'both': a volume that starts with the local files and gets their changes",
+        "'data': a volume that gets no local files"};
     const char *target = cmp_text(path->at, "target", "");
     bool is_new = cli_integer(p->stored, path->key) != path->kind;
     if (has_withheld(path) && path->mounts.count > 0 &&
@@ -764,14 +811,13 @@ static void explain_path(struct path_plan *p, const struct local_path *path)
     if (!is_new || (path->is_exact && path->root == NULL)) {
         return;
     }
-    cmp_note(
-        p->all,
-        path->is_text
-            ? json_sprintf("%s is writable, so it becomes a volume that ties its "
-                           "services to one host. If they only read it, add ':ro'.",
-                           path->key)
-            : json_sprintf("%s is %s. 'x-muster: {mounts: {%s: KIND}}' changes that.",
-                           path->key, meanings[path->kind], target));
+    cmp_note(p->all,
+             path->is_text
+                 ? json_sprintf("%s is writable, so it becomes a volume that ties its "
+                                "services to one host. If they only read it, add ':ro'.",
+                                path->key)
+                 : json_sprintf("%s is %s.", path->key, meanings[path->kind]));
+    p->has_new_data |= path->kind >= PATH_BOTH;
     if (path->kind == PATH_DATA && !path->root->has_volume &&
         (file_count(path) > 0 || has_withheld(path) ||
          json_object_get(path->scan, "error"))) {
@@ -802,6 +848,9 @@ static bool needs_frame(const struct local_path *path)
 {
     if (path->is_file) {
         return has_withheld(path);
+    }
+    if (path->keeps_owner) {
+        return true;
     }
     return path->kind == PATH_DATA && path->wished == PATH_OPEN && !path->has_volume &&
            !has_withheld(path) &&
@@ -992,6 +1041,15 @@ void cmp_paths_plan(struct cmp_apps *all)
         if (path->root != NULL || !path->is_file) {
             explain_path(&p, path);
         }
+    }
+    if (p.has_new_data) {
+        cmp_note(all,
+                 json_sprintf(
+                     "What the services write to a relative path lives in a volume on "
+                     "their host, and never appears in the local directory. "
+                     "'muster volume list %s' shows the host, and 'muster compose cp' "
+                     "fetches files. For a real bind mount, write an absolute path.",
+                     all->group + 1));
     }
     for (size_t i = 0; i < all->count; i++) {
         mount_paths(&p, &all->v[i]);

@@ -380,6 +380,8 @@ void cmp_translate(const struct cmp_world *world,
     if (cmp_has_failed(&r)) {
         json_decref(out->group);
         out->group = NULL;
+    } else if (out->group == NULL && request->wishes.may_lack_file) {
+        out->group = json_object();
     }
     mu_arena_release(&r.arena);
 }

@@ -63,7 +63,8 @@ static bool is_unnamed(const struct cmp_node *entry)
     return cmp_is(entry, "type", "volume") && cmp_text(entry, "source", "")[0] == '\0';
 }
 
-static const char *unnamed_name(struct cmp_run *r, const char *service, const char *path)
+const char *
+cmp_anonymous_volume_name(struct cmp_run *r, const char *service, const char *path)
 {
     return cmp_store_name(r, "at",
                           mu_arena_printf(&r->arena, "%s:%s", service,
@@ -94,7 +95,7 @@ static void add_image_volumes(struct cmp_apps *all, struct cmp_app *a)
                         v) {
         const char *path = cli_text(v, "containerPath");
         if (a->image_facts == NULL &&
-            cli_is(v, "hostPath", unnamed_name(all->r, a->name, path))) {
+            cli_is(v, "hostPath", cmp_anonymous_volume_name(all->r, a->name, path))) {
             add_image_volume(all->r, a, path);
         }
     }
@@ -314,7 +315,8 @@ unnamed_store(struct cmp_apps *all, struct cmp_app *a, const struct cmp_node *en
         (a->is_job && !cmp_is(entry, "is_lent", "true"))) {
         return NULL;
     }
-    const char *name = unnamed_name(all->r, cmp_text(entry, "of", ""), target);
+    const char *name =
+        cmp_anonymous_volume_name(all->r, cmp_text(entry, "of", ""), target);
     if (cmp_store_keeper(all, name, NULL) == NULL && cmp_is(entry, "of", a->name)) {
         cmp_note(all, json_sprintf(
                           "%s of '%s' becomes the persistent volume %s%s. %sIf it holds "

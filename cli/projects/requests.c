@@ -244,6 +244,20 @@ int cli_project_order(struct cli_session *s, const char *id, json_t *order)
     return status;
 }
 
+int cli_project_knows_action(struct cli_session *s,
+                             const char *id,
+                             const char *action,
+                             bool *out)
+{
+    struct cli_reply r;
+    mu_auto_free char *path = project_path(id, "");
+    json_auto_t *order = json_pack("{s:s, s:b}", "action", action, "dryRun", true);
+    int status = cli_ask(s, "POST", path, order, &r);
+    *out = r.status != 400;
+    cli_reply_release(&r);
+    return status;
+}
+
 int cli_project_act(struct cli_session *s,
                     const char *id,
                     const char *action,

@@ -31,6 +31,11 @@ int cli_project_act(struct cli_session *s,
                     const struct mu_strings *app_ids);
 /* The same for any body of the route, which gets `force`. */
 int cli_project_order(struct cli_session *s, const char *id, json_t *order);
+/* Ask the leader with a dry run. */
+int cli_project_knows_action(struct cli_session *s,
+                             const char *id,
+                             const char *action,
+                             bool *out);
 
 /* Tell the leader of the `apply` that is about to send its secrets, jobs and apps, or
  * that has nothing to send. The diffs are the answers of its dry runs, and the keys of

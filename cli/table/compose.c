@@ -49,9 +49,11 @@ const struct cli_command cli_area_compose[] = {
      .first = CLI_TEXT,
      .rest = CLI_TEXT,
      .summary = "stop the project, and keep its data",
-     .text = "The next 'up' has the data again. --volumes removes the project, also "
-             "what it has written to paths such as ./data, and names what it keeps.",
-     .options = CLI_OPTIONS(VERB_VOLUMES, VERB_DOWN_ORPHANS, VERB_GRACE, VERB_FORCE),
+     .text = "Stops the services that the files, profiles and arguments select. The next "
+             "'up' has the data again. --volumes deletes their volumes, but keeps bind "
+             "mounts such as ./data.",
+     .options = CLI_OPTIONS(
+         VERB_VOLUMES, VERB_REMOVE_PROJECT, VERB_DOWN_ORPHANS, VERB_GRACE, VERB_FORCE),
      VERB},
     {.name = "compose ls",
      .arguments = "",
@@ -122,7 +124,9 @@ const struct cli_command cli_area_compose[] = {
      .first = CLI_TEXT,
      .rest = CLI_TEXT,
      .summary = "replace the instances of the services",
-     .options = CLI_OPTIONS(VERB_GRACE, VERB_FORCE),
+     .text = "It sends no files, and refuses if mounted files differ from the deployed "
+             "ones. 'up' sends them.",
+     .options = CLI_OPTIONS(VERB_KEEP_FILES, VERB_GRACE, VERB_FORCE),
      VERB},
     {.name = "compose stop",
      .arguments = "[SERVICE...]",

@@ -104,6 +104,11 @@ static int prepare_and_run(struct verb *v, const struct verb_row *row)
     v->wishes.service_count = (row->traits & TAKES_SERVICES) != 0
                                   ? s->args.words.count
                                   : (row->traits & TAKES_PROGRAM) != 0;
+    /* Only -p selects a whole project beside its files. The variable just names it. */
+    v->wishes.may_lack_file =
+        row->traits == CHANGES &&
+        (!verb_has(v, VERB_PROJECT) || has_verb_value(v, VERB_PROJECT, "") ||
+         verb_variable(v, "COMPOSE_FILE") != NULL);
     if ((row->traits & NEEDS_PROJECT) != 0) {
         status = verb_find_project(v, (row->traits & NEEDS_FILE) == NEEDS_FILE,
                                    row->run == verb_config);
@@ -155,6 +160,8 @@ int verb_dispatch(struct cli_session *s)
         MU_ASSERT(row < verb_rows + MU_COUNT_OF(verb_rows));
     }
     struct verb v = {.s = s, .wishes = {.inputs = json_object()}, .out = s->out};
+    static const struct cmp_world container = {.folder = "/"};
+    v.texts.world = &container;
     s->wishes = &v.wishes;
     int status = take_common_flags(&v, row);
     v.err = s->err;

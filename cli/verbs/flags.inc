@@ -24,7 +24,7 @@ VERB_FLAG(VERB_BUILD_DEPS, "with-dependencies", 0, NULL, CLI_NOTHING,
 VERB_FLAG(VERB_ORPHANS, "remove-orphans", 0, NULL, CLI_NOTHING,
           "Delete the project's apps and jobs that the file lacks.")
 VERB_FLAG(VERB_DOWN_ORPHANS, "remove-orphans", 0, NULL, CLI_NOTHING,
-          "As always, also stop what the file lacks.")
+          "Also take the apps and jobs that the files lack. Their volumes stay.")
 VERB_FLAG(VERB_RECREATE, "force-recreate", 0, NULL, CLI_NOTHING,
           "Also restart the services that have not changed.")
 VERB_FLAG(VERB_NO_RECREATE, "no-recreate", 0, NULL, CLI_NOTHING,
@@ -41,7 +41,11 @@ VERB_FLAG(VERB_FORCE, "force", 0, NULL, CLI_NOTHING,
           "As for 'muster apply': cancel deployments that are in the way, and skip the "
           "guards.")
 VERB_FLAG(VERB_VOLUMES, "volumes", 'v', NULL, CLI_NOTHING,
-          "Remove the project with its own volumes.")
+          "Remove the services with their named and anonymous volumes. Bind mounts stay.")
+VERB_FLAG(VERB_REMOVE_PROJECT, "remove-project", 0, NULL, CLI_NOTHING,
+          "Delete the whole project with all its data, including relative bind mounts.")
+VERB_FLAG(VERB_KEEP_FILES, "keep-files", 0, NULL, CLI_NOTHING,
+          "Restart with the deployed files, even if the local ones differ.")
 VERB_FLAG(VERB_GRACE, "timeout", 't', "SECONDS", CLI_COUNT,
           "Refuse if a service has less time to end. Each keeps its stop_grace_period.")
 VERB_FLAG(VERB_ALL, "all", 'a', NULL, CLI_NOTHING,

@@ -114,16 +114,21 @@ int verb_find_project(struct verb *v, bool needs_file, bool shows_warnings)
         name = getenv("COMPOSE_PROJECT_NAME"); /* NOLINT(concurrency-mt-unsafe) */
     }
     bool has_name = name != NULL && name[0] != '\0';
-    if (has_name && !needs_file && !verb_has(v, CLI_SOURCE)) {
+    if (has_name && !needs_file && !v->wishes.may_lack_file && !verb_has(v, CLI_SOURCE)) {
         return take_project_name(v, name);
     }
     if (has_name) {
         verb_pass(v, CLI_NAME, name);
     }
+    v->wishes.may_lack_file &= has_name;
     struct cli_stack stack = {0};
     v->wishes.only_reads = true;
     int status = verb_translate(v, NULL, shows_warnings, &stack);
     v->wishes.only_reads = false;
+    if (status == CLI_DONE && has_name && json_object_size(stack.group) == 0) {
+        cli_stack_release(&stack);
+        return take_project_name(v, name);
+    }
     v->outline = json_incref(stack.group);
     v->group = cli_text(v->outline, "group");
     cli_stack_release(&stack);
@@ -145,6 +150,14 @@ int verb_read_apps(struct verb *v, json_t **out)
     *out = json_incref(json_object_get(r.json, "apps"));
     cli_reply_release(&r);
     return status;
+}
+
+int verb_read_definitions(struct verb *v, json_t **out)
+{
+    mu_auto_free char *encoded = cli_encode_app(v->group);
+    mu_auto_free char *path =
+        mu_xasprintf("/v2/groups%s?embed=group.apps&embed=group.apps.muster", encoded);
+    return cli_get(v->s, path, out);
 }
 
 int verb_service_id(struct verb *v, const char *service, const char **out)

@@ -24,7 +24,7 @@ struct verb {
     const char *group;
     struct cli_screen out, err; /* the real ones; the session's may lead elsewhere */
     bool has_program_status;    /* the verb returns the status of the user's program */
-    struct cmp_run texts;       /* only for its arena */
+    struct cmp_run texts;       /* for its arena, and for paths in containers */
 };
 
 /* Set `group`, and `outline` unless a name is given and is enough. */
@@ -37,6 +37,8 @@ const char *verb_service_name(const struct verb *v, const char *id);
 json_t *verb_chosen_services(const struct verb *v, bool with_needs);
 /* The project's rows of /muster/apps. The caller owns *out, which may be NULL. */
 int verb_read_apps(struct verb *v, json_t **out);
+/* The group, with its stored definitions in "apps". The caller owns *out. */
+int verb_read_definitions(struct verb *v, json_t **out);
 /* An object whose keys are the project's apps that want instances. The caller owns *out.
  */
 int verb_running_apps(struct verb *v, json_t **out);

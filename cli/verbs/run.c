@@ -198,6 +198,37 @@ static bool is_input_null(void)
             input.st_rdev == null.st_rdev);
 }
 
+/* `run -v ./backup:/b` is the usual way to get a dump out of a volume. */
+static void warn_of_one_way_mount(struct verb *v, const json_t *run, const char *flag)
+{
+    size_t len = strcspn(flag, ":"), i;
+    if ((flag[0] != '.' && flag[0] != '~') || flag[len] == '\0' || flag[len + 1] != '/') {
+        return;
+    }
+    mu_auto_free char *source = mu_xstrndup(flag, len);
+    mu_auto_free char *target = mu_xstrndup(flag + len + 1, strcspn(flag + len + 1, ":"));
+    const json_t *mount;
+    json_array_foreach (json_object_get(run, "volumes"), i, mount) {
+        const char *place = cli_text(mount, "hostPath"),
+                   *path = cli_text(mount, "containerPath");
+        mu_auto_free char *volume = mu_xstrndup(place, strcspn(place, "/"));
+        const json_t *loan =
+            cli_find(json_object_get(run, "borrows"), "containerPath", volume);
+        if (loan == NULL || !cli_is(mount, "mode", "RW") || path[0] != '/' ||
+            strcmp(cmp_absolute(&v->texts, path), cmp_absolute(&v->texts, target)) != 0) {
+            continue;
+        }
+        cli_hint(v->s,
+                 "Warning: Nothing is copied back to %s. What the run writes to %s stays "
+                 "in a volume of the cluster. "
+                 "Write to standard output, as in 'run -T ... > FILE', or fetch it "
+                 "afterwards:",
+                 source, target);
+        cli_hint(v->s, "  muster volume copy %s:%s NEW_PATH", cli_text(loan, "app"),
+                 strcmp(place + strlen(volume), "/.") == 0 ? volume : place);
+    }
+}
+
 static int run_one_off(struct verb *v, const json_t *storage, const uint64_t key[2])
 {
     struct cli_session *s = v->s;
@@ -212,6 +243,10 @@ static int run_one_off(struct verb *v, const json_t *storage, const uint64_t key
         cli_error(s, "A run gets input or a terminal only when all hosts have version "
                      "0.4.0. To run without, add '< /dev/null'.");
         return CLI_FAILED;
+    }
+    const char *flag;
+    for (size_t i = 0; (flag = verb_value_at(v, VERB_MOUNT, i)) != NULL; i++) {
+        warn_of_one_way_mount(v, json_object_get(job, "run"), flag);
     }
     if (attaches) {
         cli_run_make_attachable(s, job, key);

@@ -3,44 +3,13 @@
 
 #include <string.h>
 
-#include "base/alloc.h"
 #include "cli/connection/views.h"
-#include "cli/definition.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/projects/requests.h"
-
-/* The paths of the named services. A service that was never released has none. */
-static int find_named_apps(struct verb *v,
-                           const json_t *project,
-                           bool with_needs,
-                           struct mu_strings *out)
-{
-    const char *name, *id = NULL;
-    const json_t *is_named;
-    if (v->wishes.service_count == 0) {
-        return CLI_DONE;
-    }
-    json_auto_t *chosen = verb_chosen_services(v, with_needs);
-    for (size_t i = 0; i < v->wishes.service_count; i++) {
-        (void)json_object_set_new(chosen, v->wishes.services[i], json_true());
-    }
-    json_object_foreach (chosen, name, is_named) {
-        int status = verb_service_id(v, name, &id);
-        if (status != CLI_DONE) {
-            return status;
-        }
-        mu_auto_free char *job = cli_job_id(id);
-        if (cli_find(json_object_get(project, "apps"), "id", id) != NULL ||
-            cli_find(json_object_get(project, "jobs"), "id", job) != NULL) {
-            mu_strings_add(out, id);
-        } else if (json_is_true(is_named)) {
-            cli_hint(v->s, "Warning: '%s' is left out, because it was never released.",
-                     name);
-        }
-    }
-    return CLI_DONE;
-}
+#include "cli/verbs/removal.h"
+#include "cli/verbs/selection.h"
+#include "cli/verbs/unsent.h"
 
 static bool has_stopped_app(const json_t *project)
 {
@@ -113,41 +82,83 @@ check_grace(struct verb *v, const json_t *project, const struct mu_strings *apps
     return CLI_DONE;
 }
 
-static int change_state(struct verb *v, const char *action)
+static int report_no_work(struct verb *v, const char *action)
+{
+    bool starts = strcmp(action, "start") == 0;
+    if (starts || strcmp(action, "restart") == 0) {
+        (starts ? cli_error : cli_hint)(
+            v->s, "The project %s has nothing to %s. Use 'muster compose up'.",
+            v->group + 1, action);
+    } else {
+        cli_hint(v->s, "The project %s has nothing to stop.", v->group + 1);
+    }
+    if (v->s->wants_json) {
+        cli_print_json(v->s, json_pack("{sb}", "changed", false));
+    }
+    return starts ? CLI_NOT_FOUND : CLI_DONE;
+}
+
+/* As under Compose, a restart also starts the stopped services. */
+static int
+restart_selection(struct verb *v, const json_t *project, const struct mu_strings *apps)
 {
     struct cli_session *s = v->s;
-    bool starts = strcmp(action, "start") == 0, restarts = strcmp(action, "restart") == 0;
+    if (cli_is(project, "state", "down")) {
+        return report_no_work(v, "restart");
+    }
+    bool keeps_files = verb_has(v, VERB_KEEP_FILES) || verb_has(v, VERB_FORCE);
+    int status = keeps_files ? CLI_DONE : verb_check_unsent(v);
+    if (status == CLI_DONE) {
+        status = cli_project_act(s, v->group, "restart", apps);
+    }
+    if (status != CLI_DONE || !has_stopped_app(project)) {
+        return status;
+    }
+    s->wants_json = false;
+    s->out = s->err;
+    return cli_project_act(s, v->group, "start", apps);
+}
+
+static int act_on_selection(struct verb *v,
+                            const json_t *project,
+                            const char *action,
+                            const struct verb_selection *selection)
+{
+    static const struct mu_strings all;
+    const struct mu_strings *apps = selection->is_whole ? &all : &selection->paths;
+    bool has_services = project != NULL && (selection->is_whole || apps->count > 0);
+    int status = has_services ? check_grace(v, project, apps) : CLI_DONE;
+    if (status != CLI_DONE) {
+        return status;
+    }
+    /* A volume may exist without its service, as after `run`. */
+    if (strcmp(action, "remove") == 0) {
+        return verb_remove(v, project, selection);
+    }
+    if (!has_services) {
+        return report_no_work(v, action);
+    }
+    return strcmp(action, "restart") == 0 ? restart_selection(v, project, apps)
+                                          : cli_project_act(v->s, v->group, action, apps);
+}
+
+static int change_state(struct verb *v, const char *action)
+{
     json_auto_t *project = NULL;
-    struct mu_strings apps = {0};
-    int status = cli_project_get(s, v->group, false, &project);
-    if (status != CLI_DONE || s->lacks_route) {
-        return status != CLI_DONE ? status : cli_project_refuse_off(s);
+    int status = cli_project_get(v->s, v->group, false, &project);
+    if (status != CLI_DONE || v->s->lacks_route) {
+        return status != CLI_DONE ? status : cli_project_refuse_off(v->s);
     }
     status = check_project_is_meant(v, project);
-    status = status != CLI_DONE ? status : find_named_apps(v, project, starts, &apps);
-    /* An empty list would mean the whole project. */
-    bool has_work = project != NULL && (apps.count > 0 || v->wishes.service_count == 0) &&
-                    !(restarts && cli_is(project, "state", "down"));
-    if (status == CLI_DONE && !has_work) {
-        (starts ? cli_error
-                : cli_hint)(s, "The project %s has nothing to %s.%s", v->group + 1,
-                            starts || restarts ? action : "stop",
-                            starts || restarts ? " Use 'muster compose up'." : "");
-        status = starts ? CLI_NOT_FOUND : CLI_DONE;
-        if (s->wants_json) {
-            cli_print_json(s, json_pack("{sb}", "changed", false));
-        }
-    } else if (status == CLI_DONE) {
-        status = check_grace(v, project, &apps);
-        status =
-            status != CLI_DONE ? status : cli_project_act(s, v->group, action, &apps);
+    if (status != CLI_DONE) {
+        return status;
     }
-    if (status == CLI_DONE && has_work && restarts && has_stopped_app(project)) {
-        s->wants_json = false;
-        s->out = s->err;
-        status = cli_project_act(s, v->group, "start", &apps);
+    struct verb_selection selection;
+    status = verb_select(v, project, action, &selection);
+    if (status == CLI_DONE) {
+        status = act_on_selection(v, project, action, &selection);
     }
-    mu_strings_release(&apps);
+    mu_strings_release(&selection.paths);
     return status;
 }
 
@@ -169,12 +180,12 @@ int verb_act(struct verb *v, const char *action, const struct mu_strings *apps)
 
 int verb_down(struct verb *v)
 {
-    if (!verb_has(v, VERB_VOLUMES)) {
-        return change_state(v, "down");
+    if (!verb_has(v, VERB_REMOVE_PROJECT)) {
+        return change_state(v, verb_has(v, VERB_VOLUMES) ? "remove" : "down");
     }
     if (v->wishes.service_count > 0) {
-        cli_error(v->s, "--volumes is only for the whole project. 'muster app delete' "
-                        "removes one service.");
+        cli_error(v->s, "--remove-project takes no services. To remove some with their "
+                        "volumes, use --volumes.");
         return CLI_USAGE;
     }
     return verb_act(v, "delete", NULL);

@@ -51,7 +51,7 @@ class Project:
         return self
 
     def __exit__(self, kind, *error):
-        self("down", "-v", status=None if kind else 0)
+        self("down", "--remove-project", status=None if kind else 0)
 
     def change(self, **services):
         self.services.update(services)
@@ -209,6 +209,17 @@ def a_folder_removes_no_foreign_group():
     p("-p", "foreign", "down", "-v", who="admin")
 
 
+def a_deployer_deletes_volumes_and_keeps_bind_mounts():
+    with Project("copy", {"volumes": {"named": {}}}, web=service(volumes=["./rows:/rows", "named:/named"], ports=["81:80"])) as p:
+        p("up", "--wait")
+        p("exec", "web", "touch", "/rows/row", "/named/row", who="operator")
+        p("down", "-v", who="viewer", status=1)
+        p("down", "-v")
+        p("up", "--wait")
+        found = p("exec", "web", "find", "/rows", "/named", "-type", "f", who="operator").stdout
+        check(found == "/rows/row\n", "only the bind mount has its data", found)
+
+
 def only_its_starter_gives_a_run_input():
     check(muster("job", "run", "-i", "--name=runs.piped", "--image=busybox", "cat; exit 3", given="tea\n", status=3).stdout == "tea\n", "the job gets the input")
     muster("job", "run", "-i", "cat", who="admin", status=2)
@@ -327,7 +338,8 @@ def main():
             cluster.main(a_day_gives_the_results_of_compose, the_project_is_found_as_by_compose, up_leaves_the_watch_and_the_services_to_the_cluster,
                          a_copy_stays_in_its_container, a_folder_removes_no_foreign_group, only_its_starter_gives_a_run_input,
                          *cluster.if_long(a_first_release_that_crashes_shows_why_and_takes_a_fix, a_run_has_a_terminal_and_takes_no_cut_input,
-                                          only_a_pull_or_the_policy_deploys_a_tag_that_has_moved, lines_have_the_times_at_which_they_were_written))
+                                          only_a_pull_or_the_policy_deploys_a_tag_that_has_moved, lines_have_the_times_at_which_they_were_written,
+                                          a_deployer_deletes_volumes_and_keeps_bind_mounts))
         except SystemExit as end:
             return end.code
 

@@ -325,9 +325,9 @@ def a_removal_loses_no_relative_path_unasked():
               "command": ["sh", "-c", IDLE], "x-muster": {"release": {"watchSeconds": 0}}}
         r.write("compose.yaml", json.dumps({"name": "shop", "services": {"db": db}, "volumes": {"named": {}}}))
         r.run("apply -f compose.yaml --network=private", 0)
-        r.run("compose down -v", 1, "the data in ./rows could be lost")
+        r.run("compose down --remove-project", 1, "the data in ./rows could be lost")
         has((counts(c), len(project(c)["volumes"])), ({"db": 1}, 2), "the refusal changes nothing")
-        shown = r.run("compose down -v --force", 0, "written to ./rows goes with")
+        shown = r.run("compose down --remove-project --force", 0, "written to ./rows goes with")
         has((shown.count("Docker Compose would keep"), project(c)), (1, None), "a named volume needs no such warning")
 
 

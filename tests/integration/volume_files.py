@@ -102,6 +102,7 @@ def apply_brings_a_folder_and_keeps_the_changes_of_the_service():
         subprocess.run(["git", "init", "-q", site.parent], check=True)
 
         def run(verb="apply", code=0):
+            subprocess.run(["git", "-C", site.parent, "add", "-A"], check=True)
             return muster(c, verb, "-f", site.parent / "compose.yaml", "--network=private", code=code)
 
         first = {"index": "1", "gone/file": "1", "theirs": "1", "kind": "1"}

@@ -330,7 +330,7 @@ static struct cmp_node *usual_files_in(struct cmp_run *r, const char *folder)
     return list_of_texts(r, found, count);
 }
 
-static struct cmp_node *usual_files(struct cmp_run *r, const char *folder)
+static struct cmp_node *usual_files(struct cmp_run *r, const char *folder, bool may_lack)
 {
     struct cmp_node *found = usual_files_in(r, folder);
     folder = cmp_absolute(r, folder);
@@ -338,7 +338,7 @@ static struct cmp_node *usual_files(struct cmp_run *r, const char *folder)
         folder = folder_of(r, folder);
         found = usual_files_in(r, folder);
     }
-    if (found->count == 0) {
+    if (found->count == 0 && !may_lack) {
         cmp_error(r, NULL,
                   "This folder has no compose.yaml, nor has one above it. Name a file "
                   "with -f.");
@@ -353,7 +353,9 @@ static struct cmp_node *choose_files(const struct file_set *f,
     struct cmp_node *named = list_in_variable(
         f, "COMPOSE_FILE", separator != NULL && separator[0] != '\0' ? separator : ":");
     if (request->paths.count == 0) {
-        return named->count > 0 ? named : usual_files(f->r, f->folder);
+        return named->count > 0
+                   ? named
+                   : usual_files(f->r, f->folder, request->wishes.may_lack_file);
     }
     if (named->count > request->paths.count) {
         cmp_warn(f->r, NULL,

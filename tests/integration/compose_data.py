@@ -1,0 +1,208 @@
+"""No Compose verb deletes what Docker Compose keeps, and copies of local files hold no surprises. Run under with-dockerd."""
+import json
+import os
+import shutil
+import subprocess
+
+import cluster
+from applying import Repository
+from cluster import Cluster, check
+from pipelines import restart_master
+from projects import SHOP, act, counts, has, project, settle
+from volume_files import directory, put, texts
+
+
+def service(*volumes, **more):
+    return {"image": "busybox", "network_mode": "none", "stop_signal": "SIGKILL", "command": "sleep 900", "volumes": volumes,
+            "x-muster": {"release": {"watchSeconds": 0}}, **more}
+
+
+class Shop(Repository):
+    def __init__(self, c, name="shop"):
+        super().__init__(c, name)
+        project(c)
+
+    def define(self, file="compose.yaml", top=None, **services):
+        sources = {v.split(":")[0] for s in services.values() for v in s["volumes"]}
+        self.write(file, json.dumps({"name": "shop", "services": services, "volumes": {s: {} for s in sources if s.isalpha()}, **(top or {})}))
+
+    def up(self, *expected, flags="-f compose.yaml", code=0):
+        return self.run(f"apply --network=private {flags}", code, *expected)
+
+    def git(self, *words):
+        subprocess.run(["git", "-c", "user.name=t", "-c", "user.email=t@example.org", *words], cwd=self.dir, check=True, capture_output=True)
+
+    def volumes(self):
+        """Their names, without checksums."""
+        return {v["path"].rsplit("-", 1)[0] for v in (project(self.c) or {}).get("volumes", [])}
+
+    def running(self):
+        return {a["id"][6:] for a in project(self.c)["apps"] if a["instances"]}
+
+
+def down_deletes_volumes_and_keeps_bind_mounts():
+    with Cluster() as c:
+        r = Shop(c)
+        # Both the service and the holder own volumes of both kinds.
+        r.define(db=service("own:/m/own", "/m/anonymous", "./rows:/m/rows", "shared:/m/shared", "./site:/m/site", "./owned:/owned"), web=service("shared:/s"))
+        r.write("site/index", "1")
+        (r.dir / "owned").mkdir(0o750)
+        os.chown(r.dir / "owned", 2000, 2001)
+        r.up("never appears in the local directory", "write an absolute path")
+        r.run("compose exec db touch /m/own/f /m/anonymous/f /m/rows/f /m/shared/f /m/site/f", 0)
+        r.run("compose down -v", 0, "./rows keeps its data", "./site keeps its data")
+        has((r.volumes(), r.running(), project(c)["state"]), ({"dir-rows", "dir-site", "dir-owned"}, set(), "down"), "only the bind mounts stay")
+        r.run("compose -p shop down -v", 0, "Nothing to change")
+        r.run("compose start db", 0, "was removed")
+        check("absolute path" not in r.up(), "only the first deploy explains the copies")
+        has(sorted(r.run("compose exec db find /m -type f", 0).split()), ["/m/rows/f", "/m/site/f", "/m/site/index"], "the volumes start empty")
+        r.run("compose exec db stat -c %u:%g:%a /owned", 0, "2000:2001:750")
+        r.run("diff -f compose.yaml", 0)
+        r.run("compose down --remove-project db", 1, "takes no services")
+        r.run("compose down --remove-project", 0)
+        has(project(c), None, "the flag removes everything")
+
+
+def a_verb_takes_what_its_files_select():
+    """Docker Compose 5.5.1 selects the same services and volumes."""
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(db=service("rows:/r", "shared:/s"), web=service("cache:/c", "shared:/s"), tool=service("tools:/t", profiles=["x"]))
+        r.define("test.yaml", test=service("results:/r", "/anonymous"))
+        r.define("other.yaml", db=service("fixtures:/r"))
+        r.define("named.yaml", {"volumes": {"rows": {"name": "fixtures"}}}, db=service("rows:/r"))
+        everything = {"db", "web", "tool", "test"}
+        rows = [("-f test.yaml down -v", "test", "results at-test-anonymous"), ("down -v web", "web", "cache"), *cluster.if_long(
+                ("down -v", "db web", "rows shared cache"), ("--profile x down -v", "db web tool", "rows shared cache tools"), ("down -v tool", "tool", "tools"),
+                ("down -v --remove-orphans", "db web test", "rows shared cache"), ("-f other.yaml down -v", "db", ""), ("-p shop down -v web", "web", "cache"),
+                ("down", "db web", ""), ("down --remove-orphans web", "web test", ""), ("-p shop stop", "db web tool test", "")), ("stop", "db web", "")]
+        r.env["COMPOSE_PROJECT_NAME"] = "shop"
+        for line, stopped, deleted in rows:
+            r.up(flags="-f compose.yaml -f test.yaml --profile x")
+            before = r.volumes()
+            r.run(f"compose {line}", 0)
+            has((everything - r.running(), before - r.volumes()), (set(stopped.split()), set(deleted.split())), f"'{line}' takes its selection")
+        r.run("compose -f test.yaml restart", 0)
+        r.run("compose -f named.yaml down -v", 1, "may be another file's")
+        has((r.running(), r.volumes()), ({"tool", "test"}, before), "other files neither start nor delete these services")
+        act(c, "delete", want=400, volumes=["rows"])
+        check(not act(c, "remove", services=[], volumes=["rows", "shared"])["changed"], "an empty list selects no service")
+        (r.dir / "compose.yaml").unlink()
+        r.run("compose down -v", 0)
+        has(project(c), None, "a name without files selects the whole project")
+
+
+def jobs_secrets_and_renamed_volumes_follow_the_selection():
+    with Cluster() as c:
+        r = Shop(c)
+        r.write("word", "secret")
+        for name, key in ("db", "data"), ("pg", "rows"):
+            r.define(top={"volumes": {key: {"name": "orders"}}, "secrets": {"word": {"file": "word"}}}, migrate=service(command="true", **{"x-muster": {}}), web=service(),
+                     **{name: service(f"{key}:/d", secrets=["word"], depends_on={"migrate": {"condition": "service_completed_successfully"}})})
+            r.up()
+        r.run("compose down -v migrate", 0, "another service depends on it")
+        r.run("compose down -v pg migrate", 0)
+        has((counts(c), r.volumes(), project(c)["jobs"], len(project(c)["secrets"])), ({"web": 1}, set(), [], 1), "the former owner goes with the volume")
+        r.run("compose down -v", 0)
+        has((project(c), c.get("/muster/secrets")["secrets"]), (None, []), "the secrets go with the last service")
+
+
+def a_bind_mount_that_has_left_the_file_stays():
+    with Cluster() as c:
+        r = Shop(c)
+        for paths in ["./own:/o", "./both:/b"], []:
+            r.define(db=service("rows:/r", "shared:/s", *paths), web=service("shared:/s", *paths[1:]), host=service(f"{c.dir}/host:/h"))
+            r.up()
+        before = r.volumes()
+        r.run("compose -p shop down -v", 0, "/shop/host keeps its place")
+        has(before - r.volumes(), {"rows", "shared"}, "the dropped volumes and the pin stay")
+        r.up()
+
+
+def the_next_leader_finishes_a_removal():
+    with Cluster(two_processes=True) as c:
+        r = Shop(c)
+        r.define(db=service("named:/m/named", "./rows:/m/rows", stop_signal="SIGCONT", stop_grace_period="3s"))
+        r.up()
+        r.run("compose exec db touch /m/named/f /m/rows/f", 0)
+        c.accepted("POST", SHOP, {"action": "remove", "volumes": [v["path"] for v in project(c)["volumes"]]})
+        restart_master(c)
+        project(c)
+        settle(c)
+        has((r.volumes(), project(c).get("problem")), ({"dir-rows"}, None), "the leader keeps a bind mount even if the request names it")
+        r.up()
+        has(r.run("compose exec db find /m -type f", 0).split(), ["/m/rows/f"], "the named volume starts empty")
+
+
+def a_deploy_deletes_only_tracked_files():
+    with Cluster() as c:
+        r, clone = Shop(c), Shop(c, "clone")
+        r.define(web=service("./site:/s", deploy={"replicas": 0}, **{"x-muster": {"mounts": {"/s": {"sendIgnored": True}}}}))
+        put(r.dir, {".gitignore": "*.jpg\n", **{f"site/{name}": "1" for name in ("index", "old/:page", "cache/now-ignored", "last", "old/photo.jpg")}})
+        for line in "init", "add -A", "commit -m one", f"clone . {clone.dir}":
+            r.git(*line.split())
+        r.write("site/untracked", "1")
+        r.up()
+        volume = directory(c, "dir-")
+        files = set(texts(volume))
+        clone.run("compose restart", 0)
+        clone.up("old/photo.jpg", "untracked")
+        has(set(texts(volume)), files, "a fresh clone deletes nothing")
+        clone.git("rm", "-r", "site/old", "site/cache")
+        clone.write(".gitignore", "cache/\n")
+        for _ in range(2):
+            clone.up("- old/:page", "  cache/now-ignored")
+            has(files - set(texts(volume)), {"old/:page"}, "only the tracked file goes")
+            clone.run("app rollback shop/web", 0)
+            has(set(texts(volume)), files, "a rollback restores the file, and keeps the uploads")
+        clone.write("site/old", "a file")
+        clone.up("may not delete", code=5)
+        r.write("site/old/photo.jpg", "2")
+        shutil.rmtree(r.dir / ".git")
+        (r.dir / "site/last").unlink()
+        r.up("Without git", "  last")
+        has((set(texts(volume)), texts(volume)["old/photo.jpg"]), (files, "2"), "without git, files are updated but not deleted")
+
+
+def a_restart_names_the_files_that_it_would_not_send():
+    with Cluster() as c:
+        r = Shop(c)
+        files = {name: "1" for name in ("one.conf", "conf/a", "conf/b", "conf/tls.key", "site/index", "written.conf", "word", "setting")}
+        put(r.dir, files)
+        top = {"secrets": {"word": {"file": "word"}}, "configs": {"setting": {"file": "setting"}}}
+        mounts = "./one.conf:/one:ro", "./conf:/conf/:ro", "./site:/site", "./written.conf:/written"
+        r.define(top=top, web=service(*mounts, secrets=["word"], configs=["setting"]), other=service())
+        r.up()
+        first = r.run("compose ps -q web", 0)
+        for name in *(["one.conf", "site/index", "word"] if cluster.IS_SHORT else files), "conf/new":
+            r.write(name, "2")
+            r.run("compose restart", 1, name.removeprefix("site/"), "compose up", "--keep-files")
+            r.write(name, "1")
+        (r.dir / "conf/new").unlink()
+        (r.dir / "conf/b").unlink()
+        r.run("compose -p shop restart web", 1, "./conf/b")
+        r.run("compose restart other", 0)
+        has(r.run("compose ps -q web", 0), first, "a refusal restarts nothing")
+        r.write("site/index", "2")
+        r.run("compose restart --keep-files web", 0)
+        check(r.run("compose ps -q web", 0) != first and r.run("compose exec web cat /conf/b /site/index", 0) == "11", "the flag restarts with the deployed files")
+        put(r.dir, files)
+        r.define(top=top, web=service(*mounts, "./one.conf:/new:ro", secrets=["word"], configs=["setting"], build=".", pull_policy="build"))
+        r.run("compose restart", 0)
+
+
+def a_run_says_how_to_fetch_its_files():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(db=service("rows:/r"))
+        r.up()
+        said = r.run("compose run --rm -v ./backup:/b db touch /b/dump", 0, "Nothing is copied back to ./backup")
+        r.run(next(line for line in said.splitlines() if "NEW_PATH" in line).replace("muster", "", 1), 0)
+        has(texts(r.dir / "NEW_PATH"), {"dump": ""}, "the printed command fetches the file")
+
+
+if __name__ == "__main__":
+    cluster.main(down_deletes_volumes_and_keeps_bind_mounts, a_verb_takes_what_its_files_select, a_deploy_deletes_only_tracked_files,
+                 a_restart_names_the_files_that_it_would_not_send,
+                 *cluster.if_long(jobs_secrets_and_renamed_volumes_follow_the_selection, a_bind_mount_that_has_left_the_file_stays,
+                                  the_next_leader_finishes_a_removal, a_run_says_how_to_fetch_its_files))
