@@ -7,7 +7,7 @@ import { PROJECTS } from "./store";
 import type { ProjectOrder, ProjectPlan } from "./types";
 
 /* The page has no button for `down`. */
-export type Order = ProjectOrder & { action: Exclude<ProjectOrder["action"], "down"> };
+export type Order = ProjectOrder & { action: Exclude<ProjectOrder["action"], "down" | "remove"> };
 
 export const projectUrl = (id: string): string => `${PROJECTS}${inUrl(id)}`;
 
