@@ -215,6 +215,8 @@ static int read_stack(struct cli_session *s,
         request.wishes = *s->wishes;
     }
     if (request.wishes.skips_images) {
+        request.get_image = NULL;
+        request.needs_build = NULL;
         request.read_facts = NULL;
     }
     for (size_t i = 0; i < count; i++) {
@@ -224,8 +226,7 @@ static int read_stack(struct cli_session *s,
     struct cmp_result result;
     const char *message;
     const json_t *nothing;
-    cmp_translate(&world, &request, images != NULL || request.wishes.skips_images,
-                  &result);
+    cmp_translate(&world, &request, images != NULL, &result);
     if (choice.status != CLI_DONE || restarting != NULL) {
         /* They may be of the wrong form, or the first call has printed them. */
         (void)json_object_clear(result.warnings);

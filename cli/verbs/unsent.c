@@ -13,6 +13,7 @@
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/images/images.h"
 #include "cli/volumes/folders.h"
 #include "os/beyond_posix.h"
 
@@ -22,6 +23,7 @@ struct file_comparison {
     struct verb *v;
     json_t *mounts; /* app id -> path in the container -> local path */
     struct cli_stack local;
+    struct cli_images blobs;
     json_t *differing; /* the keys are local paths */
     int status;
 };
@@ -85,7 +87,7 @@ static int read_local_files(struct file_comparison *c)
         return CLI_DONE;
     }
     v->wishes.skips_images = v->wishes.skips_needs = v->wishes.takes_released = true;
-    return verb_translate(v, NULL, false, &c->local);
+    return verb_translate(v, &c->blobs, false, &c->local);
 }
 
 /* With -p, the verb needs no file, and the one in this directory may be another
@@ -141,7 +143,7 @@ static bool has_other_secret(struct file_comparison *c, const char *name)
 static bool
 has_other_content(struct file_comparison *c, const json_t *local, const json_t *deployed)
 {
-    static const char *const fields[] = {"text", "base64", "link", "secret"};
+    static const char *const fields[] = {"text", "base64", "link", "secret", "blob"};
     bool has = deployed == NULL;
     for (size_t i = 0; i < MU_COUNT_OF(fields); i++) {
         has |= strcmp(cli_text(local, fields[i]), cli_text(deployed, fields[i])) != 0;
@@ -174,11 +176,20 @@ static void note_differing(struct file_comparison *c, json_t *mounts, const json
 static void compare_copies(struct file_comparison *c,
                            json_t *mounts,
                            const json_t *local,
-                           const json_t *deployed)
+                           const json_t *app)
 {
     size_t i;
-    const json_t *file;
+    const json_t *file, *volume, *deployed = json_object_get(app, "files");
     json_auto_t *deployed_mounts = json_object();
+    /* A read-only directory leaves its volume when its files change. */
+    json_array_foreach (json_object_get(json_object_get(app, "container"), "volumes"), i,
+                        volume) {
+        const char *target = cli_text(volume, "containerPath");
+        if (target[0] == '/' && cli_is(volume, "mode", "RO")) {
+            (void)json_object_set_new(deployed_mounts, cmp_absolute(&c->v->texts, target),
+                                      json_true());
+        }
+    }
     json_array_foreach (deployed, i, file) {
         const char *target = mount_with_file(mounts, file);
         if (target[0] == '\0') {
@@ -251,7 +262,7 @@ static void compare_with_deployed(struct file_comparison *c)
     json_object_foreach (c->mounts, id, mounts) {
         const json_t *local = cli_find(json_object_get(c->local.group, "apps"), "id", id);
         compare_copies(c, mounts, json_object_get(local, "files"),
-                       json_object_get(cli_find(apps, "id", id), "files"));
+                       cli_find(apps, "id", id));
     }
     json_array_foreach (json_object_get(c->local.storage, "folders"), i, folder) {
         compare_folder(c, folder, apps);
@@ -288,6 +299,7 @@ int verb_check_unsent(struct verb *v)
     }
     compare_with_deployed(&c);
     cli_stack_release(&c.local);
+    cli_images_release(&c.blobs);
     if (json_object_size(differing) > 0) {
         refuse_unsent(v->s, differing);
         return CLI_CONFLICT;

@@ -44,19 +44,22 @@ def down_deletes_volumes_and_keeps_bind_mounts():
     with Cluster() as c:
         r = Shop(c)
         # Both the service and the holder own volumes of both kinds.
-        r.define(db=service("own:/m/own", "/m/anonymous", "./rows:/m/rows", "shared:/m/shared", "./site:/m/site", "./owned:/owned"), web=service("shared:/s"))
+        r.define(db=service("own:/m/own", "/m/anonymous", "./rows:/m/rows", "shared:/m/shared", "./site:/m/site", "./owned:/owned"),
+                 web=service("shared:/s", "./mine:/mine", user="2000"))
         r.write("site/index", "1")
-        (r.dir / "owned").mkdir(0o750)
-        os.chown(r.dir / "owned", 2000, 2001)
+        for name in "owned", "mine":
+            (r.dir / name).mkdir(0o750)
+            os.chown(r.dir / name, 2000, 2001)
         r.up("never appears in the local directory", "write an absolute path")
         r.run("compose exec db touch /m/own/f /m/anonymous/f /m/rows/f /m/shared/f /m/site/f", 0)
         r.run("compose down -v", 0, "./rows keeps its data", "./site keeps its data")
-        has((r.volumes(), r.running(), project(c)["state"]), ({"dir-rows", "dir-site", "dir-owned"}, set(), "down"), "only the bind mounts stay")
+        has((r.volumes(), r.running(), project(c)["state"]), ({"dir-rows", "dir-site", "dir-owned", "dir-mine"}, set(), "down"), "only the bind mounts stay")
         r.run("compose -p shop down -v", 0, "Nothing to change")
         r.run("compose start db", 0, "was removed")
         check("absolute path" not in r.up(), "only the first deploy explains the copies")
         has(sorted(r.run("compose exec db find /m -type f", 0).split()), ["/m/rows/f", "/m/site/f", "/m/site/index"], "the volumes start empty")
         r.run("compose exec db stat -c %u:%g:%a /owned", 0, "2000:2001:750")
+        r.run("compose exec web stat -c %u /mine", 0, "2000")
         r.run("diff -f compose.yaml", 0)
         r.run("compose down --remove-project db", 1, "takes no services")
         r.run("compose down --remove-project", 0)
@@ -119,6 +122,18 @@ def a_bind_mount_that_has_left_the_file_stays():
         r.up()
 
 
+def the_bridge_form_keeps_the_volumes_of_other_files():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(db=service("rows:/m/rows", "cache:/m/cache", "/m/anonymous"))
+        r.define("test.yaml", db=service("cache:/m/cache"))
+        r.run("apply -f compose.yaml --network=bridge", 0)
+        r.run("compose exec db touch /m/rows/f /m/cache/f /m/anonymous/f", 0)
+        r.run("compose -f test.yaml down -v", 0)
+        r.run("compose up --wait", 0)
+        has(r.run("compose exec db find /m -type f", 0).split(), ["/m/rows/f"], "only the selected volumes start empty")
+
+
 def the_next_leader_finishes_a_removal():
     with Cluster(two_processes=True) as c:
         r = Shop(c)
@@ -167,16 +182,16 @@ def a_deploy_deletes_only_tracked_files():
 def a_restart_names_the_files_that_it_would_not_send():
     with Cluster() as c:
         r = Shop(c)
-        files = {name: "1" for name in ("one.conf", "conf/a", "conf/b", "conf/tls.key", "site/index", "written.conf", "word", "setting")}
-        put(r.dir, files)
+        files = {name: "1" for name in ("one.conf", "conf/a", "conf/b", "conf/tls.key", "site/index", "written.conf", "word", "setting", "large/index")}
+        put(r.dir, {**files, "large/picture": "x" * 400000})
         top = {"secrets": {"word": {"file": "word"}}, "configs": {"setting": {"file": "setting"}}}
-        mounts = "./one.conf:/one:ro", "./conf:/conf/:ro", "./site:/site", "./written.conf:/written"
+        mounts = "./one.conf:/one:ro", "./conf:/conf/:ro", "./site:/site", "./written.conf:/written", "./large:/large:ro"
         r.define(top=top, web=service(*mounts, secrets=["word"], configs=["setting"]), other=service())
         r.up()
         first = r.run("compose ps -q web", 0)
         for name in *(["one.conf", "site/index", "word"] if cluster.IS_SHORT else files), "conf/new":
             r.write(name, "2")
-            r.run("compose restart", 1, name.removeprefix("site/"), "compose up", "--keep-files")
+            r.run("compose restart", 1, name.removesuffix("/index"), "compose up", "--keep-files")
             r.write(name, "1")
         (r.dir / "conf/new").unlink()
         (r.dir / "conf/b").unlink()
@@ -205,4 +220,4 @@ if __name__ == "__main__":
     cluster.main(down_deletes_volumes_and_keeps_bind_mounts, a_verb_takes_what_its_files_select, a_deploy_deletes_only_tracked_files,
                  a_restart_names_the_files_that_it_would_not_send,
                  *cluster.if_long(jobs_secrets_and_renamed_volumes_follow_the_selection, a_bind_mount_that_has_left_the_file_stays,
-                                  the_next_leader_finishes_a_removal, a_run_says_how_to_fetch_its_files))
+                                  the_next_leader_finishes_a_removal, a_run_says_how_to_fetch_its_files, the_bridge_form_keeps_the_volumes_of_other_files))

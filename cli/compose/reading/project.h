@@ -15,7 +15,7 @@ struct cmp_wishes {
     json_t *inputs;     /* as for cli_compose_read() */
     bool only_reads;    /* the result is that of wishes/outline.h */
     bool may_lack_file; /* with only_reads: the result is then an empty object */
-    bool skips_images;  /* nothing is built, pulled or inspected, but secrets are read */
+    bool skips_images;  /* no image is built, pulled or inspected */
     /* The next members choose a part of the project (wishes/part.h). Named services
      * switch their profiles on. */
     const char *const *services;
