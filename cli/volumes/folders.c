@@ -199,6 +199,35 @@ static bool is_written_in_place(const struct folder_sync *y, const struct vf_ent
            (e->mode & S_IXUSR) == 0 && (ending == NULL || strcmp(ending, ".sh") != 0);
 }
 
+/* Returns whether the change of the path would destroy data. `now` is its present hash.
+ */
+static bool report_conflict(struct folder_sync *y,
+                            const struct vf_entry *e,
+                            const struct vf_entry *v,
+                            const char *now)
+{
+    bool leaves = is_hash(e->hash, VF_ABSENT);
+    if (!leaves && v->kind == VF_DIRECTORY && e->kind != VF_DIRECTORY &&
+        has_foreign_files(y, e->path)) {
+        if (y->conflict_count++ < NAMED_MAX) {
+            cli_error(y->s,
+                      "The project has the file %s/%s, but the volume has a directory "
+                      "there, with files that a deploy may not delete.",
+                      y->scan->end.folder, e->path);
+        }
+        return true;
+    }
+    if (!is_hash(now, e->was) && !is_hash(now, VF_ABSENT) && !is_hash(now, e->hash)) {
+        if (y->conflict_count++ < NAMED_MAX) {
+            cli_error(y->s, "The service has changed %s/%s, and the project %s.",
+                      y->scan->end.folder, e->path,
+                      leaves ? "has dropped it" : "has another version");
+        }
+        return true;
+    }
+    return false;
+}
+
 static void plan_path(struct folder_sync *y, struct vf_entry *e, const struct vf_entry *v)
 {
     const struct vf_entry *sent = cli_entries_find(&y->sent, e->path);
@@ -223,22 +252,7 @@ static void plan_path(struct folder_sync *y, struct vf_entry *e, const struct vf
         copy_rights(e, has_new_mode || has_same_rights(e, v) ? e : known);
         return;
     }
-    if (!leaves && v->kind == VF_DIRECTORY && e->kind != VF_DIRECTORY &&
-        has_foreign_files(y, e->path)) {
-        if (y->conflict_count++ < NAMED_MAX) {
-            cli_error(y->s,
-                      "The project has the file %s/%s, but the volume has a directory "
-                      "there, with files that a deploy may not delete.",
-                      y->scan->end.folder, e->path);
-        }
-        return;
-    }
-    if (!is_hash(now, last) && !is_hash(now, VF_ABSENT) && !is_hash(now, e->hash)) {
-        if (y->conflict_count++ < NAMED_MAX) {
-            cli_error(y->s, "The service has changed %s/%s, and the project %s.",
-                      y->scan->end.folder, e->path,
-                      leaves ? "has dropped it" : "has another version");
-        }
+    if (report_conflict(y, e, v, now)) {
         return;
     }
     struct vf_entry move = *e;
