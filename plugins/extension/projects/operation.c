@@ -229,7 +229,7 @@ static void submit_apps(struct prj_operation *o)
         .keeps_guards = !o->order.forces,
         /* After Docker Compose's `down`, a service also gets new anonymous volumes. */
         .accepted_hazards =
-            o->order.action == PRJ_DO_DOWN || o->order.action == PRJ_DO_DELETE
+            o->order.action == PRJ_DO_DOWN || prj_action_deletes(o->order.action)
                 ? MU_HAZARD_ANONYMOUS_VOLUME | MU_HAZARD_UNMOUNTED_VOLUME
                 : 0,
         .client_ip = ip,
