@@ -214,6 +214,11 @@ static int read_stack(struct cli_session *s,
     if (s->wishes != NULL) {
         request.wishes = *s->wishes;
     }
+    if (request.wishes.skips_images) {
+        request.get_image = NULL;
+        request.needs_build = NULL;
+        request.read_facts = NULL;
+    }
     for (size_t i = 0; i < count; i++) {
         MU_VEC_PUSH(&request.paths, paths[i]);
     }
