@@ -6,10 +6,11 @@
 #ifndef MU_CLI_COMPOSE_NETWORKS_H
 #define MU_CLI_COMPOSE_NETWORKS_H
 
+#include "apps/mounts/labels.h"
 #include "cli/compose/apps.h"
 
 /* The apps and jobs of the private form have this label. It stores the form. */
-#define CMP_LABEL_PRIVATE "MUSTER_COMPOSE_PRIVATE"
+#define CMP_LABEL_PRIVATE PLUG_LABEL_PRIVATE
 
 /* Whether the service has a network namespace with an address. */
 bool cmp_has_address(const struct cmp_app *a);

@@ -7,11 +7,12 @@
 #ifndef MU_CLI_COMPOSE_STORES_H
 #define MU_CLI_COMPOSE_STORES_H
 
+#include "apps/mounts/labels.h"
 #include "cli/compose/apps.h"
 
 /* The start of a label whose value is the kind of a relative path, a blank and the path.
  */
-#define CMP_LABEL_PATH "MUSTER_COMPOSE_PATH_"
+#define CMP_LABEL_PATH PLUG_LABEL_PATH
 
 struct cmp_store {
     const char *name;

@@ -240,6 +240,9 @@ TEXT_RULES = [
     ("disabled-code", re.compile(r"^\s*#\s*if\s+0\b"), "disabled code"),
     ("pragma-once", re.compile(r"^\s*#\s*pragma\s+once"), "use an include guard"),
 ]
+# Docker's `mount` parameter and the labels of relative paths have one writer and one decoder.
+MOUNT_TEXT = re.compile(r'"(type=volume\b|,?(source|target)=")|MUSTER_COMPOSE_PATH_|\b(PLUG|CMP)_LABEL_PATH\b')
+MAY_KNOW_MOUNT_TEXT = ("cli/compose/", "lib/apps/mounts/", "plugins/containerizer/docker/", "tests/")
 DISABLED_ASSERT = re.compile(r"(//|/\*)\s*(assert\w*|MU_ASSERT|MU_PRE|MU_POST)\s*\(.*\)\s*;")
 
 MAX_FUNCTION_LINES = 80
@@ -484,6 +487,8 @@ def check_text(lint, path, lines):
         for rule, pattern, text in TEXT_RULES:
             if pattern.search(line) and not is_let_off(lines, number, rule):
                 lint.say(path, number, rule, text)
+        if is_c and MOUNT_TEXT.search(line) and not path.startswith(MAY_KNOW_MOUNT_TEXT):
+            lint.say(path, number, "mount-text", "ask lib/apps/mounts what an app mounts")
         if is_c and DISABLED_ASSERT.search(line):
             if not is_let_off(lines, number, "disabled-assert"):
                 lint.say(path, number, "disabled-assert", "an assert in a comment")

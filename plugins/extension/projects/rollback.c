@@ -281,6 +281,53 @@ static int check_data(const struct prj_plan *plan, struct mu_error *err)
     return 0;
 }
 
+static bool runs_on_volume(const struct mu_app *app, const struct plug_borrow *b)
+{
+    return app != NULL && app->instances > 0 && !app->holds_only &&
+           (strcmp(app->id, b->lender) == 0
+                ? plug_disk_at(app, b->volume) != NULL
+                : plug_borrows_from(app, b->lender, b->volume));
+}
+
+/* One deployment stops and starts its apps at the same time. So a database that has been
+ * renamed would run twice on its files. The scheduler guards only Compose services
+ * against that. */
+static int check_handover(const struct prj_plan *plan,
+                          const struct mu_app *borrower,
+                          struct mu_error *err)
+{
+    if (borrower == NULL || prj_is_of_compose(borrower)) {
+        return 0;
+    }
+    for (size_t i = 0; i < borrower->borrows.count; i++) {
+        const struct plug_borrow b = plug_borrow_at(borrower, i);
+        const char *leaving = NULL, *coming = NULL;
+        for (size_t k = 0; k < plan->apps.count; k++) {
+            const struct prj_app_step *s = &plan->apps.v[k];
+            bool did = runs_on_volume(s->before, &b), will = runs_on_volume(s->after, &b);
+            leaving = did && !will ? prj_app_step_id(s) : leaving;
+            coming = will && !did ? prj_app_step_id(s) : coming;
+        }
+        if (leaving != NULL && coming != NULL) {
+            return mu_fail(err, MU_E_CONFLICT,
+                           "%.50s and %.50s could write to the volume %.40s at the same "
+                           "time. Scale the first one to 0, or add --force.",
+                           leaving, coming, b.volume);
+        }
+    }
+    return 0;
+}
+
+static int check_handovers(const struct prj_plan *plan, struct mu_error *err)
+{
+    int rc = 0;
+    for (size_t i = 0; i < plan->apps.count && rc == 0; i++) {
+        rc = check_handover(plan, plan->apps.v[i].before, err);
+        rc = rc != 0 ? rc : check_handover(plan, plan->apps.v[i].after, err);
+    }
+    return rc;
+}
+
 int prj_plan_rollback(const struct prj_project *j,
                       const struct prj_order *order,
                       struct prj_plan *plan,
@@ -315,5 +362,8 @@ int prj_plan_rollback(const struct prj_project *j,
                          target));
     }
     int rc = plan_way_back(j, target, plan, err);
+    if (rc == 0 && !order->forces) {
+        rc = check_handovers(plan, err);
+    }
     return rc != 0 || order->forces ? rc : check_data(plan, err);
 }
