@@ -241,7 +241,7 @@ TEXT_RULES = [
     ("pragma-once", re.compile(r"^\s*#\s*pragma\s+once"), "use an include guard"),
 ]
 # Docker's `mount` parameter and the labels of relative paths have one writer and one decoder.
-MOUNT_TEXT = re.compile(r'"(type=volume\b|,?(source|target)=")|MUSTER_COMPOSE_PATH_|\b(PLUG|CMP)_LABEL_PATH\b')
+MOUNT_TEXT = re.compile(r'"(type=volume\b|,(source|target)=)|MUSTER_COMPOSE_PATH_|\b(PLUG|CMP)_LABEL_PATH\b')
 MAY_KNOW_MOUNT_TEXT = ("cli/compose/", "lib/apps/mounts/", "plugins/containerizer/docker/", "tests/")
 DISABLED_ASSERT = re.compile(r"(//|/\*)\s*(assert\w*|MU_ASSERT|MU_PRE|MU_POST)\s*\(.*\)\s*;")
 
