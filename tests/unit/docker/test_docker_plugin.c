@@ -781,6 +781,10 @@ static void an_absent_image_is_pulled_with_the_credentials_in_the_sandbox(void *
     struct mu_http_call *pull = fake_take(&x->host, "POST /v1.41/images/create?*");
     assert_string_not_equal(fake_registry_auth(pull), "");
     fake_answer(pull, 200, "");
+    /* The launch goes on only after the sync of the engine's directory. */
+    fake_answer(fake_take(&x->host, "GET /v1.41/info"), 200,
+                "{\"DockerRootDir\":\"/dev\"}");
+    fake_turn(&x->host);
     fake_answer(fake_take(&x->host, IMAGE), 200, IMAGE_OF_ROOT);
     assert_string_equal(fake_registry_auth(fake_take(&x->host, CREATE)), "");
     x->ops->destroy(x->instance, &x->task.spec.id, on_destroyed, x);
