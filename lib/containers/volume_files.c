@@ -90,7 +90,7 @@ struct vf_place {
     char name[NAME_MAX + 1]; /* in `dir`. "." for the top directory */
     struct mu_buf *out;
     const atomic_bool *is_abandoned;
-    bool is_unpacking; /* see vf_unpack() */
+    struct vf_budget *budget; /* NULL except in vf_unpack() */
 };
 
 static void vf_close(const int *fd)
@@ -108,7 +108,17 @@ static int vf_result(long rc)
 
 static int vf_sync(const struct vf_place *p, int fd)
 {
-    return p->is_unpacking ? 0 : vf_result(fsync(fd));
+    return p->budget != NULL ? 0 : vf_result(fsync(fd));
+}
+
+static int vf_spend(const struct vf_place *p, size_t bytes, bool is_new_path)
+{
+    if (p->budget == NULL) {
+        return 0;
+    }
+    p->budget->bytes -= (int64_t)bytes;
+    p->budget->paths -= is_new_path;
+    return p->budget->bytes < 0 || p->budget->paths < 0 ? MU_E_LIMIT : 0;
 }
 
 static int vf_open_directory(int dir, const char *name)
@@ -186,7 +196,8 @@ static int vf_walk(struct vf_place *p, const char *path, bool makes)
         if (is_new && next >= 0) {
             (void)vf_set_owner(p, next, "", (struct vf_entry){.uid = -1, .gid = -1});
             (void)fchmod(next, 0755); /* the directory is usable without it */
-            int rc = vf_sync(p, p->dir);
+            int rc = vf_spend(p, 0, true);
+            rc = rc < 0 ? rc : vf_sync(p, p->dir);
             if (rc < 0) {
                 vf_close(&next);
                 return rc;
@@ -494,9 +505,6 @@ static int vf_carry_out(struct vf_place *p, const struct vf_entry *order)
     char target[PATH_MAX];
     bool makes =
         order->kind == VF_FILE || order->kind == VF_DIRECTORY || order->kind == VF_LINK;
-    if (p->is_unpacking && !makes && order->kind != VF_PIECE) {
-        return -EINVAL;
-    }
     int rc = strcmp(order->path, PLUG_SENT) == 0 ? vf_walk_to_record(p)
                                                  : vf_walk(p, order->path, makes);
     if (order->kind == VF_STAT) {
@@ -528,13 +536,37 @@ static int vf_carry_out(struct vf_place *p, const struct vf_entry *order)
     }
 }
 
+/* Check an order of vf_unpack(), and charge it to the budget. */
+static int vf_admit(const struct vf_place *p, const struct vf_entry *order)
+{
+    if (strlen(order->path) >= PATH_MAX) {
+        return -ENAMETOOLONG;
+    }
+    /* Both would write bytes that the budget misses, or outside the directory. */
+    if (order->is_in_place || strcmp(order->path, PLUG_SENT) == 0) {
+        return -EINVAL;
+    }
+    switch (order->kind) {
+    case VF_PIECE:
+        return vf_spend(p, order->len, order->offset == 0);
+    case VF_DIRECTORY:
+    case VF_LINK:
+        return vf_spend(p, 0, true);
+    case VF_FILE:
+        return 0; /* it only renames its part */
+    default:
+        return -EINVAL;
+    }
+}
+
 static const char *vf_reason(int rc)
 {
-    return rc == -ESTALE    ? "somebody has just changed it"
-           : rc == -EMLINK  ? "it is a hard link to another user's file"
-           : rc == -EXDEV   ? "it lies in another file system"
-           : rc == -ENOTDIR ? "a link or a file is in a directory's place"
-                            : mu_strerror(rc);
+    return rc == -ESTALE      ? "somebody has just changed it"
+           : rc == -EMLINK    ? "it is a hard link to another user's file"
+           : rc == MU_E_LIMIT ? "the blob has too many paths or bytes"
+           : rc == -EXDEV     ? "it lies in another file system"
+           : rc == -ENOTDIR   ? "a link or a file is in a directory's place"
+                              : mu_strerror(rc);
 }
 
 static int
@@ -553,7 +585,8 @@ vf_run_at(struct vf_place start, const char *orders, size_t len, struct mu_error
         if (!vf_decode(&at, orders + len, &order)) {
             return mu_fail(err, -EINVAL, "an order is malformed");
         }
-        int rc = vf_carry_out(&p, &order);
+        int rc = p.budget != NULL ? vf_admit(&p, &order) : 0;
+        rc = rc < 0 ? rc : vf_carry_out(&p, &order);
         vf_close(&p.dir);
         rc = rc == 0 && !mu_buf_ok(p.out) ? -E2BIG : rc;
         if (rc < 0) {
@@ -575,7 +608,11 @@ int vf_run(const char *directory,
     return vf_run_at(start, orders, len, err);
 }
 
-int vf_unpack(const char *directory, const char *orders, size_t len, struct mu_error *err)
+int vf_unpack(const char *directory,
+              const char *orders,
+              size_t len,
+              struct vf_budget *budget,
+              struct mu_error *err)
 {
     /* Orders that ask for a hash fail, because each one could read a large file again. */
     static const atomic_bool refuses_hashes = true;
@@ -583,7 +620,7 @@ int vf_unpack(const char *directory, const char *orders, size_t len, struct mu_e
     const struct vf_place start = {.directory = directory,
                                    .out = &lost_owners,
                                    .is_abandoned = &refuses_hashes,
-                                   .is_unpacking = true};
+                                   .budget = budget};
     int rc = vf_run_at(start, orders, len, err);
     mu_buf_release(&lost_owners);
     return rc;

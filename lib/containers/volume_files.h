@@ -75,9 +75,18 @@ MU_NODISCARD int vf_run(const char *directory,
                         const atomic_bool *is_abandoned,
                         struct mu_buf *out,
                         struct mu_error *err);
-/* The same for a new directory, and only for orders that create something. It does not
- * wait for the disk, so the caller must sync the file system afterwards. */
-MU_NODISCARD int
-vf_unpack(const char *directory, const char *orders, size_t len, struct mu_error *err);
+
+/* What vf_unpack() may still create. Implicit parent directories count as paths. */
+struct vf_budget {
+    int64_t bytes, paths;
+};
+/* Like vf_run() for a new directory, and only for orders that create something. It does
+ * not wait for the disk, so the caller must sync the file system afterwards. MU_E_LIMIT:
+ * the budget is used up. */
+MU_NODISCARD int vf_unpack(const char *directory,
+                           const char *orders,
+                           size_t len,
+                           struct vf_budget *budget,
+                           struct mu_error *err);
 
 #endif

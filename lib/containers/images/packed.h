@@ -11,6 +11,13 @@
 #define PLUG_PACKED_CONFIG_TYPE "application/vnd.muster.files.config.v1+json"
 #define PLUG_PACKED_ROOT "root"
 
-enum { PLUG_PACKED_LAYER_MAX = 16 * 1024 * 1024 };
+enum {
+    PLUG_PACKED_LAYER_MAX = 16 * 1024 * 1024,
+    PLUG_PACKED_BYTES_MAX = 1024 * 1024 * 1024, /* the content of all files */
+    /* All layers, which also hold the paths. */
+    PLUG_PACKED_TOTAL_MAX = PLUG_PACKED_BYTES_MAX + 256 * 1024 * 1024,
+    /* The limit of the client's scan, and a margin for mount points. */
+    PLUG_PACKED_PATHS_MAX = 200000 + 4096,
+};
 
 #endif

@@ -4,11 +4,12 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "containers/images/disk.h"
 #include "containers/images/packed.h"
-#include "containers/volume_files.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "kit/tree.h"
@@ -39,19 +40,42 @@ static int remove_whole(const char *path, const atomic_bool *is_cancelled)
 
 /* ---- unpacking ---- */
 
+int img_tree_begin(const char *tree,
+                   uint64_t total_bytes,
+                   struct vf_budget *out_budget,
+                   struct mu_error *err)
+{
+    struct plug_disk disk = {0};
+    mu_auto_free char *part = plug_format("%s.part", tree);
+    if (total_bytes > PLUG_PACKED_TOTAL_MAX) {
+        return mu_fail(err, MU_E_LIMIT, "the blob has more than 1 GiB");
+    }
+    (void)remove_whole(part, NULL); /* mkdir() reports a failure */
+    int rc = mkdir(part, 0700) < 0 ? -errno : plug_disk_measure(part, &disk);
+    if (rc < 0) {
+        return tree_failure(err, rc, part);
+    }
+    if (total_bytes > (uint64_t)disk.free_bytes) {
+        return mu_fail(err, -ENOSPC,
+                       "they need %" PRIu64
+                       " MiB, but the disk of --work_dir has %" PRIu64 " MiB free",
+                       (total_bytes >> 20) + 1, (uint64_t)disk.free_bytes >> 20);
+    }
+    /* A manifest that understates its sizes gets no more than it has stated. */
+    *out_budget = (struct vf_budget){.bytes = total_bytes < PLUG_PACKED_BYTES_MAX
+                                                  ? (int64_t)total_bytes
+                                                  : PLUG_PACKED_BYTES_MAX,
+                                     .paths = PLUG_PACKED_PATHS_MAX};
+    return 0;
+}
+
 int img_tree_add_layer(const char *tree,
                        struct mu_slice layer,
-                       bool is_first,
+                       struct vf_budget *budget,
                        struct mu_error *err)
 {
     mu_auto_free char *part = plug_format("%s.part", tree);
-    if (is_first) {
-        (void)remove_whole(part, NULL); /* mkdir() reports a failure */
-        if (mkdir(part, 0700) < 0) {
-            return tree_failure(err, -errno, part);
-        }
-    }
-    int rc = vf_unpack(part, layer.data, layer.len, err);
+    int rc = vf_unpack(part, layer.data, layer.len, budget, err);
     if (rc < 0) {
         (void)remove_whole(part, NULL); /* a full disk must not wait for the next sweep */
     }
@@ -95,8 +119,10 @@ static void plan_sweep(struct img_trees *t)
 static void remove_doomed(void *arg)
 {
     struct img_trees *t = arg;
+    /* After a power cut, a half-removed tree must not have its complete name again. */
+    int synced = plug_sync_dir(t->dir);
     for (size_t i = 0; i < t->doomed.count; i++) {
-        int rc = remove_whole(t->doomed.v[i], &t->env->is_stopping);
+        int rc = synced < 0 ? synced : remove_whole(t->doomed.v[i], &t->env->is_stopping);
         if (rc < 0 && rc != -ECANCELED) {
             t->env->host->log(t->env->host, MU_WARN, "unused files cannot be removed",
                               "path=%s reason=%s", t->doomed.v[i], mu_strerror(rc));

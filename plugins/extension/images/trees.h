@@ -13,6 +13,7 @@
 
 #include "base/map.h"
 #include "calls.h"
+#include "containers/volume_files.h"
 
 struct img_trees {
     struct img_env *env;
@@ -32,10 +33,15 @@ MU_NODISCARD int img_trees_claim(struct img_trees *t,
                                  char **out_tree,
                                  struct mu_error *err);
 
-/* The first layer discards what an earlier attempt has left. */
+/* Discard what an earlier attempt has left, and check that layers of `total_bytes` fit.
+ * All layers of the tree share *out_budget. */
+MU_NODISCARD int img_tree_begin(const char *tree,
+                                uint64_t total_bytes,
+                                struct vf_budget *out_budget,
+                                struct mu_error *err);
 MU_NODISCARD int img_tree_add_layer(const char *tree,
                                     struct mu_slice layer,
-                                    bool is_first,
+                                    struct vf_budget *budget,
                                     struct mu_error *err);
 /* Sync the files, and then give the tree its final name. */
 MU_NODISCARD int img_tree_complete(const char *tree, struct mu_error *err);

@@ -21,6 +21,7 @@ struct download {
     struct img_image image; /* count 0: the manifest is not read yet */
     size_t at;              /* the index of the blob that is on its way */
     struct mu_buf layer;
+    struct vf_budget budget;
     uint64_t received_bytes;
     unsigned retries;
     struct mu_error err; /* code 0: none */
@@ -92,13 +93,23 @@ static int verify_digest(struct mu_slice bytes, const char *hex, struct mu_error
     return 0;
 }
 
+static int begin_tree(struct download *d)
+{
+    uint64_t total_bytes = 0;
+    for (size_t i = FIRST_LAYER; i < d->image.count; i++) {
+        total_bytes += d->image.blobs[i].size;
+    }
+    return img_tree_begin(d->tree, total_bytes, &d->budget, &d->err);
+}
+
 /* On a worker. */
 static void unpack_layer(void *arg)
 {
     struct download *d = arg;
     const struct mu_slice layer = {mu_buf_str(&d->layer), d->layer.len};
     if (verify_digest(layer, d->image.blobs[d->at].hex, &d->err) < 0 ||
-        img_tree_add_layer(d->tree, layer, d->at == FIRST_LAYER, &d->err) < 0) {
+        (d->at == FIRST_LAYER && begin_tree(d) < 0) ||
+        img_tree_add_layer(d->tree, layer, &d->budget, &d->err) < 0) {
         return;
     }
     mu_buf_clear(&d->layer);

@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -235,9 +236,11 @@ static void a_tree_is_complete_only_after_its_sync(void **state)
     (void)state;
     assert_non_null(mkdtemp(dir));
     mu_auto_free char *tree = plug_format("%s/tree", dir);
-    assert_int_equal(
-        img_tree_add_layer(tree, (struct mu_slice){layer, sizeof(layer) - 1}, true, &err),
-        0);
+    struct vf_budget budget;
+    assert_int_equal(img_tree_begin(tree, sizeof(layer), &budget, &err), 0);
+    assert_int_equal(img_tree_add_layer(tree, (struct mu_slice){layer, sizeof(layer) - 1},
+                                        &budget, &err),
+                     0);
     will_return(syncfs, EIO);
     assert_int_equal(img_tree_complete(tree, &err), -EIO);
     assert_int_equal(access(tree, F_OK), -1);
@@ -249,6 +252,69 @@ static void a_tree_is_complete_only_after_its_sync(void **state)
     assert_int_equal(close(here), 0);
 }
 
+/* Replaces the C library's function: 1 MiB is free. */
+/* NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): reserved names */
+int statvfs(const char *path, struct statvfs *out)
+{
+    (void)path;
+    *out = (struct statvfs){.f_frsize = 1024, .f_bavail = 1024};
+    return 0;
+}
+
+static int add_order(const char *tree, struct vf_entry order, struct vf_budget *budget)
+{
+    struct mu_buf layer = {.max = 1 << 16};
+    order.mode = 0755;
+    vf_encode(&order, &layer);
+    int rc = img_tree_add_layer(tree, (struct mu_slice){mu_buf_str(&layer), layer.len},
+                                budget, NULL);
+    mu_buf_release(&layer);
+    return rc;
+}
+
+static void the_layers_of_a_tree_share_its_limits(void **state)
+{
+    char dir[] = "muster-trees-XXXXXX", deep[PATH_MAX + 2] = "";
+    for (size_t i = 0; i <= PATH_MAX; i++) {
+        deep[i] = i % 2 == 0 ? 'a' : '/';
+    }
+    const struct vf_entry first = {
+        .kind = VF_PIECE, .path = VF_PART "1", .data = "123", .len = 3};
+    const struct {
+        struct vf_entry second;
+        int paths, want;
+    } rows[] = {
+        {{VF_PIECE, .path = first.path, .offset = 3, .data = "4", .len = 1}, 1, 0},
+        {{VF_PIECE, .path = first.path, .offset = 3, .data = "45", .len = 2},
+         1,
+         MU_E_LIMIT},
+        {{VF_PIECE, .path = VF_PART "2"}, 1, MU_E_LIMIT},
+        {{VF_LINK, .path = "a", .target = "b"}, 1, MU_E_LIMIT},
+        {{VF_DIRECTORY, .path = "a/b/c"}, 4, 0},
+        {{VF_DIRECTORY, .path = "a/b/c"}, 3, MU_E_LIMIT},
+        {{VF_DIRECTORY, .path = deep}, 9, -ENAMETOOLONG},
+        {{VF_FILE, .path = "a", .target = first.path, .size = 3}, 1, 0},
+        {{VF_FILE, .path = "a", .target = first.path, .size = 3, .is_in_place = true},
+         1,
+         -EINVAL},
+    };
+    struct vf_budget budget;
+    (void)state;
+    assert_non_null(mkdtemp(dir));
+    mu_auto_free char *tree = plug_format("%s/tree", dir);
+    mu_auto_free char *part = plug_format("%s.part", tree);
+    assert_int_equal(img_tree_begin(tree, UINT64_C(2) << 30, &budget, NULL), MU_E_LIMIT);
+    assert_int_equal(img_tree_begin(tree, 2 << 20, &budget, NULL), -ENOSPC);
+    for (size_t i = 0; i < PLUG_COUNT_OF(rows); i++) {
+        assert_int_equal(img_tree_begin(tree, 4, &budget, NULL), 0);
+        budget.paths = rows[i].paths;
+        assert_int_equal(add_order(tree, first, &budget), 0);
+        assert_int_equal(add_order(tree, rows[i].second, &budget), rows[i].want);
+        assert_int_equal(access(part, F_OK), rows[i].want == 0 ? 0 : -1);
+    }
+    assert_int_equal(rmdir(dir), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -256,6 +322,7 @@ int main(void)
         cmocka_unit_test(a_group_is_the_exact_parent),
         cmocka_unit_test(a_manifest_names_only_blobs_of_known_types),
         cmocka_unit_test(a_tree_is_complete_only_after_its_sync),
+        cmocka_unit_test(the_layers_of_a_tree_share_its_limits),
         cmocka_unit_test(a_record_keeps_its_form),
         cmocka_unit_test(the_last_good_versions_are_the_way_back),
         cmocka_unit_test(only_as_many_images_give_way_as_help),
