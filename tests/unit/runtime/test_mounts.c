@@ -18,6 +18,7 @@
 #include "agent/driver/mounts/plan.h"
 #include "agent/driver/mounts/stranded.h"
 #include "agent/driver/secrets.h"
+#include "apps/local_volume.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "lib/test_host.h"
@@ -235,6 +236,21 @@ static void links_stay_in_their_volume_or_sandbox(void **state)
     assert_true(is_there(th, "v/a/b") && is_there(th, "box/data") &&
                 is_there(th, "v/wal"));
     assert_false(is_there(th, "outside/new") || is_there(th, "v/new"));
+
+    /* The engine fills an empty volume and creates its mount points, unless it is
+     * read-only. */
+    mu_auto_free char *empty = mu_xasprintf("%s/empty", th->work_dir);
+    assert_int_equal(mkdir(empty, 0755), 0);
+    for (int is_read_only = 0; is_read_only <= 1; is_read_only++) {
+        struct mu_task_info *t =
+            create_task("/site=@/empty /site/in=@/v", NULL, th->work_dir);
+        t->container.volumes.v[0].read_only = is_read_only;
+        mu_strings_add(&t->own_volumes, empty);
+        mu_pairs_add(&t->labels, PLUG_LABEL_FILLS, "\n/site\n");
+        assert_int_equal(mount_paths_resolve(t, sandbox, NULL), 0);
+        assert_int_equal(is_there(th, "empty/in"), is_read_only);
+        mu_task_info_unref(t);
+    }
 }
 
 /* ---- stranded data ---- */

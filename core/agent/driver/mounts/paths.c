@@ -194,7 +194,7 @@ int mount_paths_resolve(struct mu_task_info *task,
         rc = find_source(m, &user, &source, err);
         /* The engine fills only a volume that is empty, and then makes the mount point.
          */
-        if (mu_pairs_get(&task->labels, PLUG_LABEL_FILLS) == NULL ||
+        if (mu_pairs_get(&task->labels, PLUG_LABEL_FILLS) == NULL || m->is_in_files ||
             m->point.base == NULL || m->point.way != NULL ||
             !plug_is_empty_directory(m->point.base)) {
             make_point(m, source, &user);

@@ -307,6 +307,7 @@ static void find_points(struct mount_plan *plan, const struct mu_strings *own)
         }
         if (rest != NULL && is_own && v[i].point.base == NULL && !has_dot_dot(rest)) {
             v[i].point = place_below(&v[k].source, rest);
+            v[i].is_in_files = v[k].read_only && !v[k].is_alias;
         }
     }
 }

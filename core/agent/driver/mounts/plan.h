@@ -33,7 +33,8 @@ struct planned_mount {
     /* The mount point, if the containerizer may be unable to create it. */
     struct mount_place point;
     bool read_only;
-    bool is_alias; /* its relative host path leads into another volume */
+    bool is_in_files; /* `point` lies in read-only files, which no engine fills */
+    bool is_alias;    /* its relative host path leads into another volume */
 };
 
 struct mount_plan {
