@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "cli/compose/corrections.h"
 #include "cli/compose/stores.h"
 #include "cli/fields.h"
 #include "cli/images/images.h"
@@ -83,6 +84,19 @@ add_stored_keys(const struct cmp_copy_place *at, const json_t *order, json_t *ke
 }
 
 static void
+add_declared_key(struct cmp_run *r, const char *top, const char *path, json_t *keys)
+{
+    MU_AUTO_BUF(real, CMP_TEXT_MAX);
+    if (r->world->find(r->world->arg, path, &real) == 0) {
+        return;
+    }
+    const char *rest = rest_in_blob(r, mu_buf_str(&real), top);
+    if (rest != NULL) {
+        cmp_json_set(keys, rest, json_true());
+    }
+}
+
+static void
 add_declared_keys(const struct cmp_apps *all, const json_t *order, json_t *keys)
 {
     const struct cmp_world *w = all->r->world;
@@ -90,20 +104,19 @@ add_declared_keys(const struct cmp_apps *all, const json_t *order, json_t *keys)
     (void)w->find(w->arg, cli_text(order, "folder"), &top); /* it was just scanned */
     CMP_EACH(secret, cmp_get(all->root, "secrets"))
     {
-        MU_AUTO_BUF(real, CMP_TEXT_MAX);
         const struct cmp_node *file = cmp_get(secret, "file");
-        if (file == NULL ||
-            w->find(w->arg, cmp_path(all->r, file->folder, file->text), &real) == 0) {
-            continue;
+        if (file != NULL) {
+            add_declared_key(all->r, mu_buf_str(&top),
+                             cmp_path(all->r, file->folder, file->text), keys);
         }
-        const char *rest = rest_in_blob(all->r, mu_buf_str(&real), mu_buf_str(&top));
-        if (rest != NULL) {
-            cmp_json_set(keys, rest, json_true());
-        }
+    }
+    CMP_EACH(file, all->r->env_files)
+    {
+        add_declared_key(all->r, mu_buf_str(&top), file->text, keys);
     }
 }
 
-static const char *find_blob_obstacle(const struct cmp_blob_source *source)
+const char *cmp_blobs_obstacle(const struct cmp_blob_source *source)
 {
     const struct cmp_apps *all = source->mounts[0].all;
     const json_t *older = json_object_get(all->stored, "hostWithoutBlobs");
@@ -128,7 +141,7 @@ static const char *find_blob_obstacle(const struct cmp_blob_source *source)
 struct cmp_blob cmp_blobs_pack(const struct cmp_blob_source *source)
 {
     const struct cmp_apps *all = source->mounts[0].all;
-    const char *obstacle = find_blob_obstacle(source);
+    const char *obstacle = cmp_blobs_obstacle(source);
     if (obstacle != NULL) {
         return (struct cmp_blob){.obstacle = obstacle};
     }
@@ -146,7 +159,9 @@ struct cmp_blob cmp_blobs_pack(const struct cmp_blob_source *source)
     add_declared_keys(all, order, keys);
     bool lacks_secrets = json_is_true(json_object_get(all->stored, "lacksSecrets"));
     cmp_json_set(order, "keys", keys);
-    cmp_json_set(order, "lacksSecrets", json_boolean(lacks_secrets));
+    /* Without secrets, a suspect would get into the definition, which more people see. */
+    cmp_json_set(order, "suspectsMax",
+                 json_integer(lacks_secrets ? 0 : (json_int_t)source->suspects_max));
     const struct cmp_packer *packer = all->r->world->packer;
     json_t *pack = packer->pack(packer->arg, order);
     if (pack == NULL) {
@@ -177,6 +192,56 @@ const json_t *cmp_blobs_get(const struct cmp_copy_place *at)
                            cmp_text(at->entry, "pack", ""));
 }
 
+/* The value of this label is "ignored" of the mount's pack, as JSON. */
+static const char *ignored_label(const struct cmp_copy_place *at)
+{
+    struct cmp_run *r = at->all->r;
+    return mu_arena_printf(&r->arena, "MUSTER_COMPOSE_IGNORED_%s",
+                           strrchr(cmp_store_name(r, "dir", at->target), '-') + 1);
+}
+
+static const char *stored_ignored(const struct cmp_copy_place *at)
+{
+    return cli_text(json_object_get(cmp_stored(at->all, at->a), "labels"),
+                    ignored_label(at));
+}
+
+static void label_ignored(const struct cmp_copy_place *at, const char *name)
+{
+    const json_t *paths = json_object_get(cmp_blobs_get(at), "ignored");
+    mu_auto_free char *fresh =
+        json_array_size(paths) > 0 ? json_dumps(paths, JSON_COMPACT) : NULL;
+    /* The same files must restart nothing, even from a copy without git. */
+    const char *text =
+        cli_is(cmp_copies_stored(at), "blob", name) ? stored_ignored(at) : fresh;
+    if (text != NULL && text[0] != '\0') {
+        cmp_json_set(json_object_get(at->a->json, "labels"), ignored_label(at),
+                     json_string(text));
+    }
+}
+
+void cmp_blobs_warn_of_lost_paths(const struct cmp_copy_place *at, const char *local)
+{
+    size_t i;
+    const json_t *path;
+    struct cmp_run *r = at->all->r;
+    json_auto_t *paths =
+        at->a->is_left_out ? NULL : json_loads(stored_ignored(at), 0, NULL);
+    json_array_foreach (paths, i, path) {
+        MU_AUTO_BUF(real, CMP_TEXT_MAX);
+        const char *name = json_string_value(path);
+        if (name != NULL &&
+            r->world->find(r->world->arg,
+                           mu_arena_printf(&r->arena, "%s/%s", local, name),
+                           &real) == 0) {
+            cmp_warn(r, at->entry,
+                     "The service loses %s/%s, because git ignores it and this checkout "
+                     "lacks it.",
+                     at->target, name);
+        }
+    }
+}
+
 const char *cmp_blobs_name(const struct cmp_copy_place *at)
 {
     size_t i;
@@ -199,6 +264,7 @@ const char *cmp_blobs_name(const struct cmp_copy_place *at)
                   "The temporary directory is full. Set TMPDIR to another one.");
         return "";
     }
+    label_ignored(at, name);
     json_t *suspects = json_object_get(use.pack, "suspects");
     if (json_object_size(suspects) > 0 && use.is_needed &&
         !cli_is(cmp_copies_stored(at), "blob", name)) {

@@ -7,14 +7,16 @@
 #define MU_CLI_COMPOSE_BLOBS_H
 
 #include "cli/compose/copies.h"
+#include "containers/images/packed.h"
 
-enum { CMP_BLOB_BYTES_MAX = 1024 * 1024 * 1024 };
+enum { CMP_BLOB_BYTES_MAX = PLUG_PACKED_BYTES_MAX };
 
 /* One local path, with at least one mount. All fields are borrowed. */
 struct cmp_blob_source {
     const json_t *order, *scan; /* see cli/volumes/scan.h */
     const struct cmp_copy_place *mounts;
     size_t mount_count;
+    size_t suspects_max; /* see cli_suspected_keys() */
 };
 
 struct cmp_blob {
@@ -25,6 +27,8 @@ struct cmp_blob {
     bool is_refused;      /* the obstacle is in the files, and not in the cluster */
 };
 
+/* An obstacle that shows without packing the files, or NULL. */
+const char *cmp_blobs_obstacle(const struct cmp_blob_source *source);
 struct cmp_blob cmp_blobs_pack(const struct cmp_blob_source *source);
 /* Let an entry of a service's `volumes` mount the pack. */
 void cmp_blobs_mark(struct cmp_apps *all, struct cmp_node *entry, json_t *pack);
@@ -32,5 +36,7 @@ void cmp_blobs_mark(struct cmp_apps *all, struct cmp_node *entry, json_t *pack);
 const json_t *cmp_blobs_get(const struct cmp_copy_place *at);
 /* The value of `blob` for a marked entry. A failure is an error. */
 const char *cmp_blobs_name(const struct cmp_copy_place *at);
+/* Warn if the stored blob has paths that git ignores, and the directory `local` lacks. */
+void cmp_blobs_warn_of_lost_paths(const struct cmp_copy_place *at, const char *local);
 
 #endif

@@ -112,7 +112,8 @@ bool cmp_copies_are_exact(const struct cmp_copy_place *at, const json_t *scan)
         (!is_folder && !S_ISREG(cli_integer(top, "mode")))) {
         return false;
     }
-    if (json_object_get(old, "owner") != NULL) {
+    /* A blob has no `owner`, but it is no plain copy, which would lack ignored files. */
+    if (json_object_get(old, "owner") != NULL || json_object_get(old, "blob") != NULL) {
         return true;
     }
     bool matters = is_folder || !is_ordinary(at, top);

@@ -6,6 +6,7 @@
 
 #include <muster/network.h>
 
+#include "base/alloc.h"
 #include "cli/compose/names/project_name.h"
 #include "cli/compose/names/volume_keys.h"
 #include "cli/compose/stores.h"
@@ -500,17 +501,22 @@ static void put_needs(json_t *holder, const struct cmp_app *a)
     }
 }
 
-/* Whether an app that this file does not define borrows the volume. */
+/* Whether a stored app or job borrows the volume, and this command leaves it as it is. */
 static bool
 is_lent_to_others(const struct cmp_apps *all, const char *id, const char *name)
 {
-    size_t i;
-    const json_t *app;
-    json_array_foreach (json_object_get(all->stored, "apps"), i, app) {
-        if (service_with_id(all, cli_text(app, "id")) == NULL &&
-            cli_is(cli_find(json_object_get(app, "borrows"), "volume", name), "app",
-                   id)) {
-            return true;
+    static const char *const lists[] = {"apps", "jobs"};
+    for (size_t k = 0, i; k < MU_COUNT_OF(lists); k++) {
+        const json_t *stored;
+        json_array_foreach (json_object_get(all->stored, lists[k]), i, stored) {
+            const struct cmp_app *a = service_with_id(all, cli_text(stored, "id"));
+            const json_t *run = json_object_get(stored, "run");
+            const json_t *borrows =
+                json_object_get(run != NULL ? run : stored, "borrows");
+            if ((a == NULL || a->is_left_out) &&
+                cli_is(cli_find(borrows, "volume", name), "app", id)) {
+                return true;
+            }
         }
     }
     return false;

@@ -449,6 +449,7 @@ static bool send_mount(struct mounting *m,
 {
     unsigned mode;
     const struct cmp_copy_place at = {m->all, m->a, entry, cmp_absolute(m->r, target)};
+    cmp_blobs_warn_of_lost_paths(&at, path);
     if (cmp_blobs_get(&at) != NULL) {
         return send_blob(m, &at, path);
     }

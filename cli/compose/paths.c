@@ -18,6 +18,7 @@
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
+#include "cli/images/key_files.h"
 
 /* The limits of `files`, with room for configs, secrets and Base64. */
 enum { COPIES_MAX = 224, COPIED_BYTES_MAX = 320 * 1024, PATHS_MAX = 1000 };
@@ -601,10 +602,27 @@ static void choose_owner_of_empty(struct path_plan *p, struct local_path *path)
     }
 }
 
+static struct cmp_blob_source blob_source_of(const struct local_path *path)
+{
+    return (struct cmp_blob_source){path->order, path->scan, path->mounts.v,
+                                    path->mounts.count, CLI_SUSPECTS_MAX};
+}
+
 static struct cmp_blob pack_path(const struct local_path *path)
 {
-    return cmp_blobs_pack(&(struct cmp_blob_source){path->order, path->scan,
-                                                    path->mounts.v, path->mounts.count});
+    const struct cmp_blob_source source = blob_source_of(path);
+    return cmp_blobs_pack(&source);
+}
+
+static void warn_of_needless_volume(struct path_plan *p, const struct local_path *path)
+{
+    const struct cmp_blob_source source = blob_source_of(path);
+    if (file_count(path) > 0 && cmp_blobs_obstacle(&source) == NULL) {
+        cmp_warn(p->r, path->at,
+                 "'%s' is read-only, but still in a volume, which ties its services to "
+                 "one host. To free them, change a file in this mount and deploy again.",
+                 path->key);
+    }
 }
 
 /* Whether a stored service has the files of the path's scan in a volume. A missing or
@@ -645,7 +663,11 @@ static bool leaves_volume(struct path_plan *p, struct local_path *path)
         return true;
     }
     scan_for_kind(p, path);
-    if (cmp_has_failed(p->r) || is_sent_unchanged(p, path)) {
+    if (cmp_has_failed(p->r)) {
+        return false;
+    }
+    if (is_sent_unchanged(p, path)) {
+        warn_of_needless_volume(p, path);
         return false;
     }
     if (!was_sent(p, path)) {
@@ -806,6 +828,43 @@ static bool fits_into_definitions(struct path_plan *p, const struct local_path *
     return true;
 }
 
+static size_t certain_key_count(const struct local_path *path)
+{
+    return json_array_size(json_object_get(path->pack, "keys")) -
+           (size_t)cli_integer(path->pack, "guessed");
+}
+
+static void
+add_secrets_to_loads(struct path_plan *p, const struct local_path *path, size_t count)
+{
+    for (size_t i = 0; i < path->mounts.count; i++) {
+        p->loads[path->mounts.v[i].a - p->all->v].files += count;
+    }
+}
+
+/* Suspects get only the entries of `files` that copies and certain keys have left. They
+ * stay secrets in later releases, so they also leave some entries for those. */
+static void fit_suspects(struct path_plan *p, struct local_path *path)
+{
+    struct cmp_blob_source source = blob_source_of(path);
+    for (size_t i = 0, repeats = 0; i < path->mounts.count; i++) {
+        const struct cmp_app *a = path->mounts.v[i].a;
+        size_t used = p->loads[a - p->all->v].files;
+        repeats = i > 0 && path->mounts.v[i - 1].a == a ? repeats + 1 : 1;
+        size_t left = used < COPIES_MAX ? (COPIES_MAX - used) / repeats : 0;
+        source.suspects_max = left < source.suspects_max ? left : source.suspects_max;
+    }
+    if ((size_t)cli_integer(path->pack, "guessed") > source.suspects_max) {
+        const struct cmp_blob blob = cmp_blobs_pack(&source);
+        if (blob.pack == NULL) {
+            cmp_error(p->r, path->at, "%s", blob.obstacle);
+            return;
+        }
+        path->pack = blob.pack;
+    }
+    add_secrets_to_loads(p, path, (size_t)cli_integer(path->pack, "guessed"));
+}
+
 /* The path is too large for the definition. Only an obstacle makes it a volume. */
 static void choose_blob(struct path_plan *p, struct local_path *path)
 {
@@ -829,10 +888,7 @@ static void choose_blob(struct path_plan *p, struct local_path *path)
                  "'%s' becomes a volume, which ties its services to one host. %s",
                  path->key, blob.obstacle);
     }
-    for (size_t i = 0; i < path->mounts.count; i++) {
-        p->loads[path->mounts.v[i].a - p->all->v].files +=
-            json_array_size(json_object_get(blob.pack, "keys"));
-    }
+    add_secrets_to_loads(p, path, certain_key_count(path));
 }
 
 /* The paths around this one have their roots. */
@@ -863,6 +919,9 @@ static void choose_root(struct path_plan *p, struct local_path *path)
     if (path->root != NULL) {
         path->root = path->kind != PATH_DATA && starts_empty(p, path) ? path : path->root;
         return;
+    }
+    if (is_copy && path->mounts.count == 0) {
+        return; /* it has left the file, and has no data to keep */
     }
     if (is_copy && file_count(path) == 0 &&
         cli_integer(p->stored, path->key) == PATH_FILES) {
@@ -1169,7 +1228,10 @@ static void plan_global_blobs(struct path_plan *p, struct cmp_app *a)
         } else if (!fits_global(p, &path, &p->loads[a - p->all->v])) {
             const struct cmp_blob blob = pack_path(&path);
             if (blob.pack != NULL) {
-                cmp_blobs_mark(p->all, entry, blob.pack);
+                path.pack = blob.pack;
+                add_secrets_to_loads(p, &path, certain_key_count(&path));
+                fit_suspects(p, &path);
+                cmp_blobs_mark(p->all, entry, path.pack);
             } else {
                 cmp_warn(p->r, entry, "'%s' must fit into the definition. %s", key,
                          blob.obstacle);
@@ -1211,6 +1273,9 @@ void cmp_paths_plan(struct cmp_apps *all)
         if (path->root != NULL || !path->is_file) {
             explain_path(&p, path);
         }
+    }
+    for (size_t i = 0; i < p.paths.count && !cmp_has_failed(p.r); i++) {
+        fit_suspects(&p, &p.paths.v[i]);
     }
     if (p.has_new_data) {
         cmp_note(all,

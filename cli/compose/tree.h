@@ -57,6 +57,8 @@ struct cmp_run {
     /* Counts for CMP_MEMORY_MAX beside the arena: files that were read, and texts that
      * nodes share but the definition repeats. */
     size_t counted_bytes;
+    /* The paths of all environment files, also of inactive services. May be NULL. */
+    struct cmp_node *env_files;
 };
 
 struct cmp_node {

@@ -7,20 +7,23 @@
 
 enum {
     CLI_SECRET_BYTES_MAX = 256 * 1024, /* the masters' limit */
+    CLI_SUSPECTS_MAX = 64,             /* of one mount; see cli_suspected_keys() */
     CLI_KEY_START_BYTES = 1024,        /* enough of a key for cli_has_private_key() */
 };
 
 bool cli_has_key_suffix(const char *path);
+/* Such as .env.production, but not .env.example. */
+bool cli_is_env_variant(const char *path);
 /* Whether this part of a file has the header of a private key. If the file is too large
  * for a secret, the key's data must follow, because libraries that parse keys have the
  * header too. */
 bool cli_has_private_key(const char *data, size_t len, size_t file_bytes);
 
-/* Return a new object for the files that git ignores beside tracked ones, or that other
- * users may not read. The value of a path is true if the file becomes a secret. A tree
- * such as node_modules has too many, so the smallest groups come first, up to `limit`
- * files. `is_private_checkout`: others may not read the project's directory. */
-json_t *
-cli_suspected_keys(const struct cli_scan *scan, bool is_private_checkout, size_t limit);
+/* Return a new object for the files that git ignores beside tracked ones, and the
+ * untracked files that other users may not read. The value of a path is true if the file
+ * becomes a secret, which up to `limit` do. Unreadable files come first. A tree such as
+ * node_modules has too many ignored files, so the smallest groups of them follow.
+ * `top_mode` is the mode of the scanned directory. */
+json_t *cli_suspected_keys(const struct cli_scan *scan, unsigned top_mode, size_t limit);
 
 #endif

@@ -21,17 +21,18 @@ enum {
     PACK_LAYER_SPREAD = 3 << 20,
     PACK_LAYER_FULL = PLUG_PACKED_LAYER_MAX - 2 * VF_PIECE_BYTES,
     /* Each secret takes one of the 256 files of a definition. */
-    PACK_SUSPECTS_MAX = 64,
     PACK_KEYS_MAX = 224,
+    PACK_IGNORED_MAX = 8,
 };
 
 struct packing {
     const json_t *order;
     struct cli_scan scan; /* its `error` also has the failures of the packing */
-    struct stat project;
+    struct stat project, top;
     int fd;
     struct mu_buf layer;
     json_t *layers, *keys, *suspects;
+    int guessed;
 };
 
 static void end_pack_layer(struct packing *p)
@@ -93,8 +94,7 @@ static bool is_key_file(const struct packing *p,
     const json_t *named = json_object_get(json_object_get(p->order, "keys"), e->path);
     return e->size > 0 &&
            (json_is_true(named) || (named != NULL && e->size <= CLI_SECRET_BYTES_MAX) ||
-            json_is_true(json_object_get(p->suspects, e->path)) ||
-            cli_has_key_suffix(e->path) ||
+            cli_is_env_variant(e->path) || cli_has_key_suffix(e->path) ||
             cli_has_private_key(piece->data, piece->len, (size_t)e->size));
 }
 
@@ -145,7 +145,9 @@ static void pack_file(struct packing *p, const struct vf_entry *e)
     struct vf_entry piece;
     for (int64_t offset = 0; read_pack_piece(p, e, offset, &piece);
          offset += (int64_t)piece.len) {
-        if (is_key_file(p, e, &piece)) {
+        bool is_key = is_key_file(p, e, &piece);
+        if (is_key || json_is_true(json_object_get(p->suspects, e->path))) {
+            p->guessed += !is_key;
             leave_key_out(p, e);
             return;
         }
@@ -162,14 +164,12 @@ static void pack_file(struct packing *p, const struct vf_entry *e)
 
 static void pack_entries(struct packing *p)
 {
-    struct stat top;
-    if (json_object_get(p->order, "only") == NULL &&
-        stat(p->scan.end.folder, &top) == 0) {
+    if (json_object_get(p->order, "only") == NULL && S_ISDIR(p->top.st_mode)) {
         pack_entry(p, &(struct vf_entry){.kind = VF_DIRECTORY,
                                          .path = "",
-                                         .mode = top.st_mode,
-                                         .uid = top.st_uid,
-                                         .gid = top.st_gid});
+                                         .mode = p->top.st_mode,
+                                         .uid = p->top.st_uid,
+                                         .gid = p->top.st_gid});
     }
     for (size_t i = 0; i < p->scan.entries.count && p->scan.error == NULL; i++) {
         const struct vf_entry *e = &p->scan.entries.v[i];
@@ -182,6 +182,30 @@ static void pack_entries(struct packing *p)
     end_pack_layer(p);
 }
 
+static json_t *list_packed_ignored(const struct packing *p)
+{
+    const char *path;
+    const json_t *unused;
+    json_auto_t *outermost = json_object();
+    json_object_foreach (p->suspects, path, unused) {
+        size_t len = strcspn(path, "/");
+        while (path[len] != '\0' &&
+               json_object_getn(p->scan.ignored, path, len) == NULL) {
+            len += 1 + strcspn(path + len + 1, "/");
+        }
+        (void)json_object_setn_new(outermost, path, len, json_true());
+    }
+    /* The scan is breadth-first, so vendor comes before many a/b/__pycache__. */
+    json_t *list = json_array();
+    json_object_foreach (p->scan.ignored, path, unused) {
+        if (json_object_get(outermost, path) != NULL &&
+            json_array_size(list) < PACK_IGNORED_MAX) {
+            (void)json_array_append_new(list, json_string(path));
+        }
+    }
+    return list;
+}
+
 json_t *cli_pack_write(int fd, const json_t *order)
 {
     struct mu_error err;
@@ -190,19 +214,19 @@ json_t *cli_pack_write(int fd, const json_t *order)
     mu_buf_init(&p.layer, PLUG_PACKED_LAYER_MAX);
     cli_scan_read(order, &p.scan);
     (void)stat(cli_text(order, "project"), &p.project); /* the Compose file lies there */
-    /* Without secrets, a suspect would get into the definition, which more people see. */
-    bool lacks_secrets = json_is_true(json_object_get(order, "lacksSecrets"));
-    p.suspects = cli_suspected_keys(&p.scan, (p.project.st_mode & S_IROTH) == 0,
-                                    lacks_secrets ? 0 : PACK_SUSPECTS_MAX);
+    (void)stat(p.scan.end.folder, &p.top); /* a missing directory has no entries */
+    p.suspects = cli_suspected_keys(&p.scan, p.top.st_mode,
+                                    (size_t)cli_integer(order, "suspectsMax"));
     if (digest_start(&err) < 0) {
         p.scan.error =
             mu_arena_printf(&p.scan.end.arena, "Cannot hash the files: %s.", err.text);
     } else {
         pack_entries(&p);
     }
-    json_t *pack =
-        json_pack("{sisosososo*}", "fd", fd, "layers", p.layers, "keys", p.keys,
-                  "suspects", p.suspects, "error", json_string_nocheck(p.scan.error));
+    json_t *pack = json_pack(
+        "{sisosososisossso*}", "fd", fd, "layers", p.layers, "keys", p.keys, "suspects",
+        p.suspects, "guessed", p.guessed, "ignored", list_packed_ignored(&p), "folder",
+        p.scan.end.folder, "error", json_string_nocheck(p.scan.error));
     mu_buf_release(&p.layer);
     cli_scan_release(&p.scan);
     return pack;
@@ -225,6 +249,29 @@ static const json_t *append_pack_json(int fd, json_t *json, json_t *blobs)
     return text != NULL ? cli_archive_append(fd, text, strlen(text), blobs) : NULL;
 }
 
+/* The engine follows links to a mount point, but the unpacker follows none. Return the
+ * point's path in the blob without links, or NULL if they lead out of it or nowhere. */
+static char *resolve_pack_point(const json_t *pack, const char *point)
+{
+    struct stat st;
+    mu_auto_free char *top = realpath(cli_text(pack, "folder"), NULL);
+    if (top == NULL) {
+        return NULL;
+    }
+    size_t len = strlen(top);
+    mu_auto_free char *whole = mu_xasprintf("%s/%s", top, point);
+    mu_auto_free char *existing = mu_xstrdup(whole);
+    while (strlen(existing) > len && lstat(existing, &st) < 0) {
+        *strrchr(existing, '/') = '\0';
+    }
+    mu_auto_free char *real = realpath(existing, NULL);
+    if (real == NULL || strncmp(real, top, len) != 0 ||
+        (real[len] != '/' && real[len] != '\0')) {
+        return NULL;
+    }
+    return mu_xasprintf(PLUG_PACKED_ROOT "%s%s", real + len, whole + strlen(existing));
+}
+
 json_t *cli_pack_finish(const json_t *pack, json_t *points)
 {
     size_t i;
@@ -234,8 +281,9 @@ json_t *cli_pack_finish(const json_t *pack, json_t *points)
     json_auto_t *blobs = json_copy(json_object_get(pack, "layers"));
     MU_AUTO_BUF(directories, PLUG_PACKED_LAYER_MAX);
     json_object_foreach (points, point, value) {
-        mu_auto_free char *path = mu_xasprintf(PLUG_PACKED_ROOT "/%s", point);
-        if (json_is_true(value)) {
+        mu_auto_free char *path =
+            json_is_true(value) ? resolve_pack_point(pack, point) : NULL;
+        if (path != NULL) {
             vf_encode(
                 &(struct vf_entry){.kind = VF_DIRECTORY, .path = path, .mode = 0755},
                 &directories);

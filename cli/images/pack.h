@@ -10,11 +10,14 @@
 #include <jansson.h>
 
 /* Write the layers to the empty file `fd`. `order` is a `folder` of cli/volumes/scan.h.
- * It may also have "lacksSecrets", and "keys": path -> true for the file of a secret, or
+ * It may also have "suspectsMax", and "keys": path -> true for the file of a secret, or
  * false for a file that an earlier release has stored as one. The new result has:
  *   "fd", "layers"  the file, and a list as in archive.h
  *   "keys"          the files that are left out: {"path", "mode", "owner"}
  *   "suspects"      its keys are the packed files that might hold passwords
+ *   "guessed"       how many of "keys" are mere suspects, at most "suspectsMax"
+ *   "ignored"       the first few of the outermost packed paths that git ignores
+ *   "folder"        as in `order`
  *   "error"         a sentence, if the pack is unusable */
 json_t *cli_pack_write(int fd, const json_t *order);
 /* Append a manifest for one mount of the pack. `points` has the paths below it that other

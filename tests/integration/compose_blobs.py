@@ -4,6 +4,7 @@ import json
 import os
 import random
 import shutil
+import subprocess
 from unittest import mock
 
 import access
@@ -79,6 +80,79 @@ def key_files_stay_secrets():
         p.refuses("site/dump' is a key file", web=SITE)
 
 
+def password_files_stay_out_of_a_blob():
+    with project() as p:
+        names = "credentials.json", ".env.production", "settings", "of-profile"
+        put(p.folder, {"site/big": LARGE, "site/.env.example": "A=", **{f"site/{name}": "A=1" for name in names}, **{f"site/{i}.pyc": "1" for i in range(70)}})
+        ignore(p.folder, "*.pyc\n*.json")
+        for umask in 0o022, 0o027:
+            set_umask(p.folder / "site", umask)
+            (p.folder / "site/credentials.json").chmod(0o600)
+            p.apps = {}
+            p.release(web={"volumes": SITE, "env_file": "site/settings"}, off={"profiles": ["off"], "env_file": [{"path": "site/of-profile"}]})
+            check(having("secret", p.apps["web"]) == {f"/site/{name}" for name in names}, "the secrets", p.apps)
+        p.put("small/.env.production", "A=1")
+        p.release(web=["./small:/small:ro"])
+        check(not having("secret", p.apps["web"]), "a small copy keeps the form that 0.4.0 gives it", p.apps)
+
+
+def set_umask(top, umask):
+    for path in top, *top.rglob("*"):
+        path.chmod((0o777 if path.is_dir() else 0o666) & ~umask)
+
+
+def a_strict_umask_makes_no_secrets():
+    with project() as p:
+        put(p.folder, {"site/big": LARGE, **{f"site/{i}": "1" for i in range(20)}})
+        p.release(web=SITE)
+        set_umask(p.folder / "site", 0o027)
+        check(p.run("diff", web=SITE) == 0, "a private directory in an open one changes nothing", p.sent)
+        set_umask(p.folder, 0o077)
+        (p.folder / "site/1").chmod(0o644)
+        check(p.run("diff", web=SITE) == 0, "nor does one open file in a private checkout", p.sent)
+        set_umask(p.folder, 0o022)
+        (p.folder / "site/1").chmod(0o600)
+        check(p.run("diff", web=SITE) == 7 and having("secret", p.sent["web"]) == {"/site/1"}, "a single private file is a secret", p.sent)
+        ignore(p.folder, "nothing")
+        subprocess.run(["git", "add", "site"], cwd=p.folder, check=True)
+        check(p.run("diff", web=SITE) == 0, "unless git tracks it", p.sent)
+
+
+def suspects_fit_into_the_definition():
+    with project() as p:
+        for name in "abcde":
+            put(p.folder / name, {"big": LARGE, **{f"{i}/a.pyc": "1" for i in range(60)}})
+        put(p.folder / "z", {str(i): "1" for i in range(100)})
+        ignore(p.folder, "*.pyc")
+        said = p.release(web=["./b:/again:ro", *(f"./{name}:/{name}:ro" for name in "abcdez")])
+        counts = [len(having(field, p.apps["web"])) for field in ("text", "secret", "blob")]
+        check(counts == [100, 124, 6] and "do not fit into secrets" in said, "the suspects get what the copies leave", counts, said)
+
+
+def a_fresh_clone_warns_of_ignored_files():
+    for index in "small", LARGE:
+        with project() as p:
+            put(p.folder, {"site/lib/index": index, "site/lib/vendor/a/big": LARGE})
+            ignore(p.folder, "vendor")
+            p.release(web=SITE)
+            shutil.rmtree(p.folder / ".git")
+            check(p.run("diff", web=SITE) == 0 and "loses" not in p.said, "the same files without git change nothing", p.said)
+            shutil.rmtree(p.folder / "site/lib/vendor")
+            check("loses /site/lib/vendor," in p.release(web=SITE) and "loses" not in p.said, "one release warns", p.said)
+
+
+def a_removed_mount_blocks_nothing():
+    for older in {}, OLD_AGENT:
+        with project() as p:
+            put(p.folder, {"site/index": "1", "site/sub/big": LARGE})
+            p.answers = older
+            p.release(web=["./site/sub:/sub:ro"])
+            p.answers = {}
+            shutil.rmtree(p.folder / "site/sub")
+            p.release(web=SITE)
+            check("borrows" not in p.apps["web"], "the directory around it is a copy", p.apps)
+
+
 def the_limit_names_the_way_forward():
     with project() as p:
         p.put("site/big")
@@ -103,6 +177,7 @@ def a_volume_is_left_when_its_files_change():
             before, p.answers = dict(p.apps), {}
             p.release(web=[mount])
             check(p.apps == before, "the upgrade changes nothing", p.apps)
+            check(p.said.count("To free them, change a file") == 1, "diff names the way forward", p.said)
             for text, p.answers, blobs in (LARGE + "3", {}, {"/m"}), (LARGE + "2", older, {"/m"}), ("small", {}, set()):
                 p.put(path, text)
                 p.release(web=[mount])
@@ -174,7 +249,7 @@ services:
     command: ready web
     deploy: {update_config: {monitor: 0s}}
     volumes: ["${OUT}:/out", "./site:/site:ro", "./one:/one:ro", "./small:/site/small:ro", "./one:/site/small/one:ro"]
-    tmpfs: [/site/tmp]
+    tmpfs: [/site/tmp, /site/current/cache]
   each: {<<: *web, deploy: {mode: global, update_config: {monitor: 0s}}, profiles: [all]}
 secrets: {word: {file: site/word}}
 """
@@ -212,13 +287,16 @@ def releases_and_rollbacks_bring_their_files():
             p.write(name, content)
         p.write("site/run", "#!/bin/sh\necho ran", 0o755)
         (p.dir / "site/link").symlink_to("index")
+        (p.dir / "site/current").symlink_to("a")
         check(p.command(NEW, "diff", "-f", "compose.yaml", "--network=private") == 7 and not list(c.dir.glob("work/pushed_images/*")), "diff uploads nothing", p.said)
         muster(p, "compose", "--profile=all", "config", "-q")
         p.up()
-        seen = inside(p, "cd /site; cat link empty word small/a; ./run; cmp /one small/one; touch tmp/a; cp a/video /out; touch new 2>/dev/null || echo refused")
+        seen = inside(p, "cd /site; cat link empty word small/a; ./run; cmp /one small/one; touch tmp/a a/cache/a; cp a/video /out; touch new 2>/dev/null || echo refused")
         check(seen == ["1", "hidden", "small", "ran", "refused"] and (p.out / "video").read_bytes() == video, "the task has all files", seen)
         stored = [path for name in ("pushed_images", "unpacked_files") for path in (c.dir / "work" / name).rglob("*") if path.is_file()]
         check(stored and not any(b"hidden" in path.read_bytes() for path in stored), "no blob and no tree has a key")
+        if not cluster.if_long(True):
+            return
         first, layers = trees(), set(c.dir.glob("work/pushed_images/*"))
 
         p.write("site/index", "2\n")
@@ -233,19 +311,20 @@ def releases_and_rollbacks_bring_their_files():
         put(c.dir, {f"work/unpacked_files/{gone}.part/root/leftover": "of a crash"})
         muster(p, "app", "rollback", "shop/web")
         check(inside(p, "cat /site/index; test -s /site/pem; test ! -e /site/leftover") == ["1"], "a rollback has the old files", p.said)
-        if cluster.if_long(True):
-            restart("1days")
-            p.write("site/index", "third\n")
-            check("third" in muster(p, "compose", "run", "--rm", "-T", "web", "cat", "/site/index"), "a one-off run uploads its files", p.said)
-            p.up("--profile=all")
-            check(inside(p, "cat /site/index", "each") == ["third"], "a global service has them", p.said)
-            muster(p, "compose", "--profile=all", "down")
-            restart("1secs")
-            wait(lambda: not list(c.dir.glob("work/unpacked_files/*")), "the agent removes everything")
+        restart("1days")
+        p.write("site/index", "third\n")
+        check("third" in muster(p, "compose", "run", "--rm", "-T", "web", "cat", "/site/index"), "a one-off run uploads its files", p.said)
+        p.up("--profile=all")
+        check(inside(p, "cat /site/index", "each") == ["third"], "a global service has them", p.said)
+        muster(p, "compose", "--profile=all", "down")
+        restart("1secs")
+        wait(lambda: not list(c.dir.glob("work/unpacked_files/*")), "the agent removes everything")
 
 
 if __name__ == "__main__":
     os.umask(0o022)
     os.environ["MUSTER_IMAGES_DISK_RESERVE"] = "1MB"
-    cluster.main(only_a_writer_makes_a_volume, each_checkout_gives_the_same_digest, key_files_stay_secrets, the_limit_names_the_way_forward,
-                 a_volume_is_left_when_its_files_change, a_deployer_uses_only_its_own_blobs, a_bad_blob_starts_no_task, releases_and_rollbacks_bring_their_files)
+    cluster.main(only_a_writer_makes_a_volume, each_checkout_gives_the_same_digest, the_limit_names_the_way_forward,
+                 password_files_stay_out_of_a_blob, a_strict_umask_makes_no_secrets, a_deployer_uses_only_its_own_blobs, releases_and_rollbacks_bring_their_files,
+                 *cluster.if_long(a_volume_is_left_when_its_files_change, suspects_fit_into_the_definition, a_fresh_clone_warns_of_ignored_files,
+                                  key_files_stay_secrets, a_removed_mount_blocks_nothing, a_bad_blob_starts_no_task))

@@ -55,6 +55,7 @@ def a_project_of_0_4_becomes_free():
             check(inside(p, "cat /site/index", service) == ["1"], "a rollback returns to the volume", p.said)
         release("3", NEW)
         check(not having("blob", release("4", versions.OLD)), "the older client still deploys")
+        check(p.command(NEW, "diff", "-f", "compose.yaml") == 0 and p.said.count("'./site' is read-only, but still") == 1, "diff names the volume", p.said)
         release("5", NEW)
 
         switch(versions.OLD)
@@ -66,6 +67,38 @@ def a_project_of_0_4_becomes_free():
         p.wait("web.ready", starts + 1)
 
 
+SHARED = """
+x-probe: &probe {image: probe, deploy: {update_config: {monitor: 0s}}}
+services:
+  web: {<<: *probe, command: ready web, volumes: ["${OUT}:/out", "./site:/site:ro", "./theme:/theme:ro", "./uploads:/uploads"]}
+  job: {image: probe, command: "true", volumes: ["./theme:/theme:ro"]}
+  worker:
+    <<: *probe
+    command: ready worker
+    volumes: ["${OUT}:/out", "./site:/site:ro"]
+    depends_on: {job: {condition: service_completed_successfully}}
+"""
+
+
+def one_service_leaves_a_shared_volume():
+    def volume_count():
+        return len(c.app("shop/volumes")["container"]["volumes"])
+    with one_host() as c, Project("shop", c) as p:
+        for name, content in {"compose.yaml": SHARED, "uploads/a": "1", "site/big": LARGE, "theme/big": LARGE}.items():
+            p.write(name, content)
+        p.muster = versions.OLD
+        p.up()
+        p.muster, before = NEW, volume_count()
+        p.write("site/new", "1")
+        p.write("theme/new", "1")
+        muster(p, "compose", "up", "-d", "--wait", "web")
+        check([inside(p, "ls /site", name) for name in ("web", "worker")] == [["big", "new"], ["big"]], "only web has the new files")
+        check(volume_count() == before, "the worker and the job keep their volumes")
+        p.up()
+        check(volume_count() == before - 2, "the last user's release drops them")
+
+
 if __name__ == "__main__":
     os.environ["MUSTER_IMAGES_DISK_RESERVE"] = "1MB"
-    cluster.main(a_project_of_0_4_becomes_free)
+    # The last test kills its host, whose name server then keeps its port.
+    cluster.main(one_service_leaves_a_shared_volume, a_project_of_0_4_becomes_free)

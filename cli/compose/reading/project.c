@@ -179,6 +179,24 @@ static void resolve_extends(struct file_set *f, struct cmp_node *document)
 
 /* ---- several files ---- */
 
+static void append_text(struct cmp_run *r, struct cmp_node *list, const char *text)
+{
+    cmp_append(list, cmp_new(r, CLI_NODE_SCALAR, NULL));
+    list->last->text = text;
+}
+
+static void record_env_files(struct cmp_run *r, const struct cmp_node *files)
+{
+    if (r->env_files == NULL) {
+        r->env_files = cmp_new(r, CLI_NODE_LIST, NULL);
+    }
+    CMP_EACH(file, cmp_is_full(r) ? NULL : files)
+    {
+        append_text(r, r->env_files,
+                    cmp_path(r, file->folder, cmp_text(file, "path", file->text)));
+    }
+}
+
 static void read_variables(struct file_set *f, const struct cmp_node *env_files)
 {
     f->scope.map = cmp_new(f->r, CLI_NODE_MAP, NULL);
@@ -188,6 +206,7 @@ static void read_variables(struct file_set *f, const struct cmp_node *env_files)
     if (cmp_first(env_files) == NULL && !is_off && is_a_file(f->r, usual)) {
         cmp_env_file_read(f->r, &f->scope, NULL, usual, false);
     }
+    record_env_files(f->r, env_files);
     CMP_EACH(file, env_files)
     {
         cmp_env_file_read(f->r, &f->scope, file, cmp_path(f->r, file->folder, file->text),
@@ -279,12 +298,6 @@ static struct cmp_node *merge_documents(struct file_set *f, struct cmp_node *doc
 }
 
 /* ---- the project ---- */
-
-static void append_text(struct cmp_run *r, struct cmp_node *list, const char *text)
-{
-    cmp_append(list, cmp_new(r, CLI_NODE_SCALAR, NULL));
-    list->last->text = text;
-}
 
 static struct cmp_node *
 list_of_texts(struct cmp_run *r, const char *const *texts, size_t count)
@@ -490,6 +503,7 @@ static void choose_services(struct file_set *f,
         {
             cmp_put_text(f->r, project->profiles, profile->text, "");
         }
+        record_env_files(f->r, cmp_get(service, "env_file"));
         if (is_active(service, mu_buf_str(&active))) {
             read_pair_files(f, service, "env_file", "environment");
             read_pair_files(f, service, "label_file", "labels");

@@ -136,7 +136,7 @@ is_folder_sent(const struct cmp_apps *all, const json_t *folder, bool takes_rele
         cmp_error(all->r, NULL,
                   "%s has changed since the release of the services that mount it. "
                   "Release them first with 'muster compose up -d', or add --no-build to "
-                  "use the released files and image.",
+                  "use its released files and the released image.",
                   cli_text(folder, "folder"));
     }
     return has_job && json_object_size(json_object_get(folder, "before")) == 0;
