@@ -891,6 +891,24 @@ static void choose_blob(struct path_plan *p, struct local_path *path)
     add_secrets_to_loads(p, path, certain_key_count(path));
 }
 
+static void place_read_only_directory(struct path_plan *p, struct local_path *path)
+{
+    if (path->mounts.count == 0) {
+        return; /* it has left the file, and has no data to keep */
+    }
+    if (file_count(path) == 0 && cli_integer(p->stored, path->key) == PATH_FILES) {
+        cmp_error(p->r, path->at,
+                  "'%s' is missing or empty, and the service would lose its files. Bring "
+                  "them back, or remove the mount.",
+                  path->key);
+    }
+    if (file_count(path) == 0 && !path->is_exact) {
+        path->root = path;
+    } else if (!fits_into_definitions(p, path)) {
+        choose_blob(p, path);
+    }
+}
+
 /* The paths around this one have their roots. */
 static void choose_root(struct path_plan *p, struct local_path *path)
 {
@@ -920,20 +938,10 @@ static void choose_root(struct path_plan *p, struct local_path *path)
         path->root = path->kind != PATH_DATA && starts_empty(p, path) ? path : path->root;
         return;
     }
-    if (is_copy && path->mounts.count == 0) {
-        return; /* it has left the file, and has no data to keep */
-    }
-    if (is_copy && file_count(path) == 0 &&
-        cli_integer(p->stored, path->key) == PATH_FILES) {
-        cmp_error(p->r, path->at,
-                  "'%s' is missing or empty, and the service would lose its files. Bring "
-                  "them back, or remove the mount.",
-                  path->key);
-    }
-    if (!is_copy || (file_count(path) == 0 && !path->is_exact)) {
+    if (is_copy) {
+        place_read_only_directory(p, path);
+    } else {
         path->root = path;
-    } else if (!fits_into_definitions(p, path)) {
-        choose_blob(p, path);
     }
 }
 
@@ -969,7 +977,7 @@ static void explain_path(struct path_plan *p, const struct local_path *path)
                                 path->key)
                  : json_sprintf("%s is %s.", path->key, meanings[path->kind]));
     p->has_new_data |= path->kind >= PATH_BOTH;
-    if (path->kind == PATH_DATA && !path->root->has_volume &&
+    if (path->kind == PATH_DATA && path->root != NULL && !path->root->has_volume &&
         (file_count(path) > 0 || has_withheld(path) ||
          json_object_get(path->scan, "error"))) {
         cmp_warn(p->r, path->at,

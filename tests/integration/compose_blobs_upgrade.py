@@ -65,6 +65,7 @@ def a_project_of_0_4_becomes_free():
         check(len(p.lines("web.ready")) == starts, "it starts none without its files")
         switch(NEW)
         p.wait("web.ready", starts + 1)
+        one_service_leaves_a_shared_volume(c)
 
 
 SHARED = """
@@ -80,10 +81,11 @@ services:
 """
 
 
-def one_service_leaves_a_shared_volume():
+def one_service_leaves_a_shared_volume(c):
+    """It shares the cluster, because a host's name server keeps its port after the host stops."""
     def volume_count():
-        return len(c.app("shop/volumes")["container"]["volumes"])
-    with one_host() as c, Project("shop", c) as p:
+        return len(c.app("blog/volumes")["container"]["volumes"])
+    with Project("blog", c) as p:
         for name, content in {"compose.yaml": SHARED, "uploads/a": "1", "site/big": LARGE, "theme/big": LARGE}.items():
             p.write(name, content)
         p.muster = versions.OLD
@@ -100,5 +102,4 @@ def one_service_leaves_a_shared_volume():
 
 if __name__ == "__main__":
     os.environ["MUSTER_IMAGES_DISK_RESERVE"] = "1MB"
-    # The last test kills its host, whose name server then keeps its port.
-    cluster.main(one_service_leaves_a_shared_volume, a_project_of_0_4_becomes_free)
+    cluster.main(a_project_of_0_4_becomes_free)
