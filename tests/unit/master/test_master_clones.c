@@ -178,6 +178,27 @@ static void the_clone_of_a_removed_host_is_not_expelled_unasked(void **state)
     kit_destroy(&k);
 }
 
+static void forget_soon(struct master_config *cfg)
+{
+    cfg->registry_gc_interval_ms = cfg->registry_max_agent_age_ms = 10000;
+}
+
+static void an_old_record_stays_while_its_clone_asks(void **state)
+{
+    (void)state;
+    struct kit k;
+    kit_create(&k, forget_soon);
+    lead_with(&k, &original, UNREACHABLE);
+    for (int i = 0; i < 3; i++) {
+        kit_expect(&k, connect_host(&k, &copy), MU_MSG_REFUSED);
+        kit_wait(&k, 65000);
+    }
+    assert_int_equal(k.commit_count, 0);
+    kit_wait(&k, 65000);
+    assert_int_equal(k.commit_count, 1);
+    kit_destroy(&k);
+}
+
 static bool
 may_not_remove(void *arg, const char *who, uint32_t action, const char *object)
 {
@@ -208,6 +229,7 @@ int main(void)
         cmocka_unit_test(only_volumes_with_a_new_name_and_address_need_a_confirmation),
         cmocka_unit_test(a_confirmation_is_stored_and_can_be_reversed),
         cmocka_unit_test(the_clone_of_a_removed_host_is_not_expelled_unasked),
+        cmocka_unit_test(an_old_record_stays_while_its_clone_asks),
         cmocka_unit_test(a_confirmation_needs_the_permission_to_remove_hosts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

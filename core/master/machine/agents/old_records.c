@@ -8,6 +8,7 @@
 
 #include "base/vec.h"
 #include "master/machine/agents/agents.h"
+#include "master/machine/agents/clones.h"
 #include "master/machine/effects.h"
 #include "master/machine/offers/allocator/allocator.h"
 #include "master/machine/registry_writes.h"
@@ -91,7 +92,8 @@ delete_old(struct master *m, struct mu_list *list, uint32_t state, size_t room)
             break;
         }
         place++;
-        if (!a->is_being_forgotten) {
+        /* Without the record, a refused clone would be admitted. */
+        if (!a->is_being_forgotten && !master_clone_is_waiting(m, a)) {
             a->is_being_forgotten = true;
             room--;
             master_commit(m, a, COMMIT_FORGET, &a->info);
