@@ -51,8 +51,7 @@ static struct mu_app *present_app(const struct mu_core *core, const char *id)
 static int stored_verdict(const struct plug_case *c, const struct mu_app *app)
 {
     struct mu_app judged = *app; /* borrows all fields */
-    if (!c->is_job && plug_is_retired_owner(app) &&
-        app->network_mode == MU_APP_NET_HOST) {
+    if (!c->is_job && plug_is_older_retired_owner(app)) {
         judged.network_mode = MU_APP_NET_NONE;
     }
     return plug_verdict(c, &judged);

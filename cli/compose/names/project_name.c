@@ -13,7 +13,6 @@
 #include "cli/fields.h"
 #include "cli/session.h"
 
-#define OWNER_LABEL_PROJECT "MUSTER_COMPOSE_PROJECT"
 #define ENGINE_LABEL_PROJECT "com.docker.compose.project="
 
 enum name_likeness { NAME_UNRELATED, NAME_COLLIDES, NAME_SAME };
@@ -58,7 +57,7 @@ static const char *stored_project_name(const json_t *app)
             return value + strlen(ENGINE_LABEL_PROJECT);
         }
     }
-    return cli_text(json_object_get(app, "labels"), OWNER_LABEL_PROJECT);
+    return cli_text(json_object_get(app, "labels"), PLUG_LABEL_PROJECT);
 }
 
 int cmp_project_name_check(struct cli_session *s, const char *name, const json_t *apps)
@@ -114,9 +113,9 @@ void cmp_project_name_write(const struct cmp_apps *all, const json_t *stored, js
     const json_t *labels = json_object_get(stored, "labels");
     /* An unchanged file must not change what an older CLI has stored. */
     bool is_older = json_object_get(labels, PLUG_LABEL_HOLDER) != NULL &&
-                    json_object_get(labels, OWNER_LABEL_PROJECT) == NULL;
+                    json_object_get(labels, PLUG_LABEL_PROJECT) == NULL;
     if (can_collide(all->project) && !is_older) {
-        cmp_json_set(json_object_get(app, "labels"), OWNER_LABEL_PROJECT,
+        cmp_json_set(json_object_get(app, "labels"), PLUG_LABEL_PROJECT,
                      json_string(all->project));
     }
 }

@@ -14,11 +14,25 @@
  * volume's key in the Compose file, a blank, and the name that Docker Compose gives it.
  * Without the label, the key is the persistent volume's name. */
 #define PLUG_LABEL_VOLUME "MUSTER_COMPOSE_VOLUME_"
+/* The Compose name of the project of a holder or a retired owner. */
+#define PLUG_LABEL_PROJECT "MUSTER_COMPOSE_PROJECT"
 
 static inline bool plug_is_retired_owner(const struct mu_app *app)
 {
     return !app->holds_only && app->instances == 0 && !app->every_host &&
            app->disk_count > 0 && mu_pairs_get(&app->labels, PLUG_LABEL_HOLDER) != NULL;
+}
+
+/* A CLI before 0.5.0 writes a retired owner without `networks`, which means the host's.
+ * It has an image and persistent volumes, and nothing else of a service. */
+static inline bool plug_is_older_retired_owner(const struct mu_app *app)
+{
+    size_t mounts = app->volumes.count + app->borrows.count + app->externals.count +
+                    app->files.count + app->fetch.count;
+    size_t settings = app->args.count + app->env.count + app->secrets.count +
+                      app->parameters.count + app->port_count + app->checks.count;
+    return plug_is_retired_owner(app) && app->network_mode == MU_APP_NET_HOST &&
+           app->pod == NULL && app->cmd == NULL && mounts + settings == 0;
 }
 
 #endif

@@ -17,7 +17,7 @@ struct bk_trial {
 };
 
 struct borrower_search {
-    const char *lender;
+    const struct mu_app *lender;
     const struct mu_app *first; /* by id; a reference */
 };
 
@@ -29,12 +29,21 @@ static bool is_same_top_group(const char *a, const char *b)
                        : strchr(b + 1, '/') == NULL;
 }
 
+static bool is_same_parent_group(const char *a, const char *b)
+{
+    size_t len = (size_t)(strrchr(a, '/') - a) + 1;
+    return strncmp(a, b, len) == 0 && strchr(b + len, '/') == NULL;
+}
+
 static void note_first_borrower(void *arg, const void *row)
 {
     struct borrower_search *s = arg;
     const struct mu_app *app = ((const struct mu_app_row *)row)->app;
-    if (plug_borrows_from(app, s->lender, NULL) &&
-        is_same_top_group(s->lender, app->id) &&
+    const char *id = s->lender->id;
+    /* A label can make any lender a retired owner, long after others began to borrow. */
+    bool is_near = s->lender->holds_only ? is_same_top_group(id, app->id)
+                                         : is_same_parent_group(id, app->id);
+    if (is_near && plug_borrows_from(app, id, NULL) &&
         (s->first == NULL || strcmp(app->id, s->first->id) < 0)) {
         mu_app_unref(s->first);
         s->first = mu_app_ref(app);
@@ -171,7 +180,7 @@ struct bk_trial *bk_trial_begin(struct bk_env *env,
             "verify.cmd runs as a job: add 'jobs' to the masters' --frameworks");
         return NULL;
     }
-    struct borrower_search s = {.lender = order->app->id};
+    struct borrower_search s = {.lender = order->app};
     bool only_lends = order->app->holds_only || plug_is_retired_owner(order->app);
     if (only_lends) {
         (void)env->core->query(env->core, MU_Q_APPS, NULL, note_first_borrower, &s);
@@ -190,7 +199,8 @@ struct bk_trial *bk_trial_begin(struct bk_env *env,
         .arg = t};
     int rc = user == NULL ? mu_fail(err, MU_E_NOT_FOUND,
                                     "verify.cmd runs like an app that borrows the "
-                                    "volume, and its top-level group has none")
+                                    "volume, and its %sgroup has none",
+                                    order->app->holds_only ? "top-level " : "")
              : run.task == NULL
                  ? mu_fail(err, MU_E_NOT_FOUND,
                            "verify.cmd runs like %s, which uses no volume of this backup",
