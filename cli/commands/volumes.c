@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "apps/app_of_task.h"
+#include "apps/backups/pins.h"
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
@@ -143,20 +144,88 @@ static bool is_on_node(const struct cli_session *s, const json_t *row)
     return node == NULL || cli_is(row, "host", node) || cli_is(row, "node", node);
 }
 
+/* An id is used up by its restore, so this command is safe to repeat. */
+static void
+hint_restore_command(struct cli_session *s, const json_t *row, const char *app)
+{
+    cli_hint(s, "  muster volume restore '%s' %s --node=%s  # kept since %s",
+             cli_text(row, "id"), app, cli_text(row, "host"), cli_text(row, "keptAt"));
+}
+
+/* Kept data has the first names of its volume and its service. */
+static void warn_of_unmatched(struct cli_session *s,
+                              const struct cli_selection *selection,
+                              const json_t *row)
+{
+    const char *owner, *path = cli_text(row, "path");
+    const json_t *volumes;
+    if (!cli_selection_has_row(selection, row) || plug_is_pin_name(path)) {
+        return;
+    }
+    cli_hint(s,
+             "Warning: The kept volume '%s' of %s is left out, because no such volume is "
+             "deployed.",
+             path, cli_text(row, "app"));
+    json_object_foreach (selection->owners, owner, volumes) {
+        if (json_object_get(volumes, path) != NULL) {
+            hint_restore_command(s, row, owner);
+            return;
+        }
+    }
+    cli_hint(s,
+             "Deploy a new project with the volume '%s', and rename it only after this "
+             "command:",
+             path);
+    hint_restore_command(s, row, "APP");
+}
+
+/* A kept volume may be what an earlier move or restore has replaced. The cluster does not
+ * record that, so only the user can prefer it to a present volume. */
+static int
+check_nothing_replaced(struct cli_session *s, const json_t *rows, const json_t *kept)
+{
+    size_t i;
+    const json_t *row;
+    bool replaces = false;
+    json_array_foreach (rows, i, row) {
+        replaces |= !cli_is(row, "state", "kept") &&
+                    cli_find(kept, "app", cli_text(row, "app")) != NULL;
+    }
+    if (!replaces) {
+        return CLI_DONE;
+    }
+    cli_error(s, "Nothing is restored, because the present volumes may have newer data.");
+    cli_hint(s, "Stop the services, and choose the copies that replace them:");
+    json_array_foreach (kept, i, row) {
+        /* One volume stands for all of its instance. */
+        const json_t *first = cli_find(kept, "instance", cli_text(row, "instance"));
+        if (first == NULL || cli_is(first, "path", cli_text(row, "path"))) {
+            hint_restore_command(s, row, cli_text(row, "app"));
+        }
+    }
+    return CLI_CONFLICT;
+}
+
 /* Collect the kept volumes of a project, a service or PROJECT:NAME. Lenders come first,
  * because the leader refuses them while their borrowers run. */
 static int find_selected(struct cli_session *s, const json_t *rows, json_t *out)
 {
     CLI_AUTO_SELECTION selection = {0};
     int status = cli_selection_read(s, s->args.words.v[0], rows, &selection);
+    if (status != CLI_DONE) {
+        return status;
+    }
     size_t i;
     json_t *row;
     json_array_foreach (rows, i, row) {
         const char *owner = cli_text(row, "app");
         const json_t *volumes = json_object_get(selection.owners, owner);
         if (!cli_is(row, "state", "kept") || !is_on_node(s, row) ||
-            json_object_get(volumes, cli_text(row, "path")) == NULL ||
             cli_selection_is_guest_of(&selection, owner)) {
+            continue;
+        }
+        if (json_object_get(volumes, cli_text(row, "path")) == NULL) {
+            warn_of_unmatched(s, &selection, row);
             continue;
         }
         const char *other = cli_selection_other_volume(&selection, owner);
@@ -175,7 +244,7 @@ static int find_selected(struct cli_session *s, const json_t *rows, json_t *out)
         }
         (void)json_array_insert(out, at, row);
     }
-    return status;
+    return selection.name != NULL ? CLI_DONE : check_nothing_replaced(s, rows, out);
 }
 
 /* Collect the rows that the first word names: a volume, or else an instance, or else (if
@@ -347,6 +416,7 @@ int cli_volume_restore(struct cli_session *s)
         }
         if (status != CLI_DONE && json_object_size(groups) > 1) {
             cli_hint(s, "Not restored: the volumes of %s.", owner);
+            hint_restore_command(s, json_array_get(rows, 0), owner);
         }
     }
     if (s->wants_json && json_object_size(groups) > 1) {

@@ -7,6 +7,7 @@
 
 #include "apps/local_volume.h"
 #include "base/alloc.h"
+#include "cli/compose/stores.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -26,6 +27,16 @@ struct volume_copy {
 static bool names_volume(const char *word)
 {
     return word[0] != '.' && strchr(word, ':') != NULL;
+}
+
+/* The path of a renamed volume is its former key, which may now mean another volume. */
+static bool is_volume_named(const json_t *row, const char *name)
+{
+    if (json_object_get(row, "name") == NULL) {
+        return cli_is(row, "path", name);
+    }
+    return cli_is(row, "name", name) ||
+           (cli_is(row, "path", name) && cmp_is_derived_name(name));
 }
 
 /* `word` is APP:VOLUME[/PATH]. APP may be an instance. */
@@ -49,7 +60,7 @@ static int choose_volume(struct volume_copy *c,
     const json_t *row;
     json_array_foreach (rows, i, row) {
         const char *id = cli_is(row, "instance", owner) ? cli_text(row, "app") : app;
-        if (cli_is_volume(row, id, name) &&
+        if (cli_is_volume(row, id, cli_text(row, "path")) && is_volume_named(row, name) &&
             (node == NULL || cli_is(row, "host", node) || cli_is(row, "node", node))) {
             c->remote.volume = row;
             count++;

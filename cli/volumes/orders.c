@@ -39,6 +39,23 @@ static bool is_own_app_selected(const struct cli_selection *selection)
            json_object_get(selection->owners, selection->id) != NULL;
 }
 
+/* Must two of the orders' owners end up on one host? */
+static bool has_tied_orders(const struct order_plan *p)
+{
+    size_t i, k;
+    const json_t *order, *other;
+    json_array_foreach (p->orders, i, order) {
+        json_auto_t *tied = json_object();
+        cli_collect_tied(p->selection->apps, cli_text(order, "app"), tied);
+        json_array_foreach (p->orders, k, other) {
+            if (k != i && json_object_get(tied, cli_text(other, "app")) != NULL) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* ---- moves ---- */
 
 /* The leader would refuse only when it is this volume's turn, with others moved already.
@@ -95,6 +112,21 @@ static bool is_tied_to_other_owner(const struct cli_selection *selection, const 
     return false;
 }
 
+/* The leader separates tied volumes only with `force`, which also skips other checks. */
+static void explain_tied_move(const struct order_plan *p)
+{
+    const struct cli_selection *selection = p->selection;
+    mu_auto_free char *project = mu_xstrdup(selection->id);
+    *strrchr(project, '/') = '\0';
+    cli_error(p->s, "These volumes move in several steps, and their services are down "
+                    "until the last one ends.");
+    cli_hint(
+        p->s,
+        "Make sure that the new host can run all of these services, and that the old one "
+        "has a --volume_retention. Then run: muster volume move %s --to=HOST --force",
+        is_own_app_selected(selection) ? project : p->s->args.words.v[0]);
+}
+
 /* Volumes that have arrived are left out, so a repeated command completes the move. */
 static int plan_moves(const struct order_plan *p)
 {
@@ -125,14 +157,13 @@ static int plan_moves(const struct order_plan *p)
         if (cli_find(p->orders, "app", owner) == NULL) {
             add_order(p, owner);
         }
-        /* The volumes are apart until the last one has arrived. */
-        if (is_tied_to_other_owner(selection, owner)) {
-            (void)json_object_set_new(cli_find(p->orders, "app", owner), "force",
-                                      json_true());
-        }
     }
     if (json_array_size(p->orders) == 0) {
         cli_error(p->s, "%s has no volume that is not there already.", selection->id);
+        return CLI_CONFLICT;
+    }
+    if (!p->is_forced && has_tied_orders(p)) {
+        explain_tied_move(p);
         return CLI_CONFLICT;
     }
     return CLI_DONE;
@@ -216,10 +247,33 @@ static bool takes_part(const struct order_plan *p, const char *owner)
     return true;
 }
 
+static void hint_shared_volumes(const struct order_plan *p)
+{
+    const char *owner;
+    json_t *volumes;
+    json_object_foreach (p->selection->owners, owner, volumes) {
+        const json_t *app = cli_find(p->selection->apps, "id", owner);
+        if (strcmp(owner, p->selection->id) != 0 && !has_only_pins(volumes) &&
+            json_is_object(json_object_get(app, "backup"))) {
+            cli_hint(p->s,
+                     "The shared volumes are left out. To restore all volumes of their "
+                     "owner: muster volume restore %s --backup=latest",
+                     owner);
+        }
+    }
+}
+
 static int plan_with_backups(const struct order_plan *p)
 {
     const struct cli_selection *selection = p->selection;
     if (is_own_app_selected(selection) && json_object_size(selection->owners) == 1) {
+        return CLI_DONE;
+    }
+    bool restores = cli_is(p->model, "kind", "restore");
+    /* Other services may write to the volumes that this one borrows. */
+    if (restores && is_own_app_selected(selection) &&
+        !has_only_pins(json_object_get(selection->owners, selection->id))) {
+        hint_shared_volumes(p);
         return CLI_DONE;
     }
     const char *owner, *wanted = cli_text(p->model, "backup");
@@ -239,6 +293,13 @@ static int plan_with_backups(const struct order_plan *p)
         cli_error(p->s, "No backup applies to '%s'. See 'muster volume backups %s'.",
                   p->s->args.words.v[0], selection->id);
         return CLI_CONFLICT;
+    }
+    if (status == CLI_DONE && restores && cli_has(&p->s->args, CLI_DETACH) &&
+        json_object_get(p->model, "node") == NULL && has_tied_orders(p)) {
+        cli_error(
+            p->s,
+            "These volumes must be on one host. Add --node, or leave out --detach.");
+        return CLI_USAGE;
     }
     return status;
 }

@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import shlex
 import subprocess
 
 import cluster
@@ -233,11 +234,16 @@ def owner(*names):
     return {"container": {"type": "MESOS", "volumes": volumes}, **({"backup": {"to": "safe", "schedule": "0 0 29 2 *"}} if names else {})}
 
 
-def commands_take_projects_services_and_names():
+def hosts_with_backups():
     c = Hosts()
     subprocess.run([cluster.MUSTER, "secret", "key", "create", c.dir / "key"], check=True, capture_output=True)
     c.processes[0].args.append(f"--secrets_key={c.dir}/key")
-    with c:
+    (c.dir / "safe").mkdir()
+    return c
+
+
+def commands_take_projects_services_and_names():
+    with hosts_with_backups() as c:
         def listed(word):
             return {row["path"]: row for row in json.loads(c.run("volume", "list", word, "--json")) if row["state"] not in ("kept", "releasing")}
 
@@ -249,6 +255,7 @@ def commands_take_projects_services_and_names():
                 path.write_text("later\n")
             said = c.run("volume", "restore", *line.split(), code=code)
             check({name for name, path in files().items() if path.read_text() == "saved\n"} == set(wanted.split()), f"'{line}' restores: {wanted}", said)
+            return said
         holder = {"id": "/shop/volumes", "holdsOnly": True, "labels": {"MUSTER_COMPOSE_HOLDER": "true"}, **owner("media", "logs")}
         c.accepted("PUT", "/v2/apps", [holder, service("db", ["data"], "media", "logs"), service("web", [], "media")])
         c.join()
@@ -256,19 +263,19 @@ def commands_take_projects_services_and_names():
         for word, names in {"shop/db": "data logs media", "shop/web": "media", "shop:logs": "logs", "shop/web:logs": ""}.items():
             check(sorted(listed(word)) == names.split(), f"the volumes of {word}", listed(word))
         c.run("volume", "move", "shop:absent", code=4)
-        c.run("volume", "move", "shop/web")
+        check("move /shop --to=HOST --force" in c.run("volume", "move", "shop/db", code=5), "only the user may skip the leader's checks")
+        c.run("volume", "move", "shop/web", "--force")
         check({row["host"] for row in listed("shop").values()} == {"new"} and len(files()) == 3, "all volumes that are tied together have moved")
         check([task["host"] for name in ("db", "web") for task in c.wait_running(f"shop/{name}", 1)] == ["new", "new"], "the services follow")
         if cluster.IS_SHORT:
             return
-        (c.dir / "safe").mkdir()
         c.run("backup", "target", "add", "safe", c.dir / "safe")
         c.run("volume", "backup", "shop:data")
         c.run("volume", "backup", "shop:media")
         backup = json.loads(c.run("volume", "backups", "shop/web", "--json"))["instances"][0]["backups"][0]["id"]
         restores("shop --backup=latest", "data logs media")
-        check("Not restored" in c.run("volume", "restore", "shop", "--node=old", code=None), "kept data waits until the services have stopped")
-        restores("shop/db --backup=latest", "data logs media")
+        restores("shop --backup=latest --detach", "", code=2)
+        check("restore /shop/volumes --backup" in restores("shop/db --backup=latest --force", "data"), "the command for the shared volumes is named")
         restores("shop:data --backup=latest", "data")
         restores(f"shop --backup={backup}", "logs media")
         restores("shop/web --backup=latest", "", code=5)
@@ -277,9 +284,48 @@ def commands_take_projects_services_and_names():
         for name in "db", "web":
             c.run("app", "scale", f"shop/{name}", "0")
         check("/shop/db (idle volume)" in c.run("volume", "backups"), "the backup of an idle volume is labelled")
-        c.run("volume", "restore", "shop", "--node=old")
+        commands = [shlex.split(line) for line in restores("shop --node=old", "", code=5).splitlines() if line.startswith("  muster")]
+        check(len(commands) == 2, "the copies that the move has left are only offered", commands)
+        for words in commands:
+            c.run(*words[1:words.index("#")])
         c.run("app", "scale", "shop/db", "1")
         check(c.running("shop/db")[0]["host"] == "old" and [path.read_text() for path in files().values()] == ["saved\n"] * 3, "the project has its kept data")
+
+
+def data_under_a_former_key_is_not_mistaken():
+    with hosts_with_backups() as c:
+        def deploy(name, keys):
+            labels = {f"MUSTER_COMPOSE_VOLUME_{path}": f"{key} own-{key}" for path, key in keys.items()}
+            c.accepted("POST", "/v2/apps", {**service(name, list(keys)), "labels": labels})
+            c.wait_quiet()
+        c.run("backup", "target", "add", "safe", c.dir / "safe")
+        deploy("a", {"v": "pg", "second": "v"})
+        wait(lambda: len(list(cluster.paths(c.dir / "old", "volumes/roles/*/*/row"))) == 2, "each volume has its file")
+        c.run("volume", "backup", "shop/a")
+        c.run("app", "scale", "shop/a", "0")
+        (c.dir / "copied").write_text("new")
+        c.run("volume", "copy", c.dir / "copied", "shop/a:v")
+        check(["#second#" in str(path) for path in cluster.paths(c.dir / "old", "volumes/roles/*/*/copied")] == [True], "a copy goes by the present key")
+        c.accepted("DELETE", "/v2/apps/shop/a")
+        deploy("b", {"pg": "pg", "second": "v"})
+        check("'v', but not 'pg'" in c.run("volume", "restore", "shop/a", "shop/b", "--backup=latest", code=1), "the restore of a backup fails")
+        wait(lambda: [row["state"] for row in c.get("/muster/volumes")["volumes"]].count("kept") >= 2, "the data is kept")
+        said = c.run("volume", "restore", "shop", code=None)
+        check("kept volume 'v' of /shop/a" in said and "' /shop/b --node" in said, "kept data of former names is pointed out", said)
+
+
+def a_retired_owner_is_verified_only_like_its_own_group():
+    with hosts_with_backups() as c:
+        c.run("backup", "target", "add", "safe", c.dir / "safe")
+        lender = {**service("volumes", ["data"]), "labels": {"MUSTER_COMPOSE_HOLDER": "true"}}
+        lender["backup"]["verify"] = {"schedule": "0 0 29 2 *", "cmd": "true"}
+        c.accepted("POST", "/v2/apps", lender)
+        c.wait_quiet()
+        c.run("volume", "backup", "shop/volumes")
+        c.run("app", "scale", "shop/volumes", "0")
+        for name, code in ("other/db", 1), ("db", 0):
+            c.accepted("POST", "/v2/apps", {**service(name, [], "data"), "instances": 0})
+            c.run("volume", "verify", "shop/volumes", code=code)
 
 
 def new_volumes_avoid_a_nearly_full_disk():
@@ -329,4 +375,5 @@ def more_instances_are_announced():
 if __name__ == "__main__":
     main(nothing_stops_for_a_host_that_cannot_launch, *cluster.if_docker(docker_creates_a_container_and_starts_none), an_instance_that_never_started_goes_back,
          a_cancel_brings_a_pod_back, a_move_is_not_done_while_its_borrower_fails, a_volume_leaves_a_full_disk, more_instances_are_announced,
-         commands_take_projects_services_and_names, new_volumes_avoid_a_nearly_full_disk)
+         commands_take_projects_services_and_names, new_volumes_avoid_a_nearly_full_disk,
+         *cluster.if_long(data_under_a_former_key_is_not_mistaken, a_retired_owner_is_verified_only_like_its_own_group))

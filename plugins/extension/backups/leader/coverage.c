@@ -2,6 +2,7 @@
 #include "leader/coverage.h"
 
 #include "apps/app_borrows.h"
+#include "apps/applying/owners.h"
 #include "apps/backups/gaps.h"
 #include "kit/alloc.h"
 
@@ -194,9 +195,10 @@ static char *look_outside(const struct bk_env *env, const struct bk_restore *r)
     return o.on_host;
 }
 
-static void remark_on_unused(const struct bk_restore *r)
+/* Return one of the backup's volumes that the app lacks, or NULL. */
+static const char *remark_on_unused(const struct bk_restore *r)
 {
-    const char *name;
+    const char *name, *unused = NULL;
     const json_t *bytes;
     json_object_foreach (plug_get(r->download, RESULT.volumes), name, bytes) {
         if (json_integer_value(bytes) > 0 &&
@@ -205,8 +207,38 @@ static void remark_on_unused(const struct bk_restore *r)
                       "the backup's volume '%s' is not restored, because the app has "
                       "none of that name",
                       name);
+            unused = name;
         }
     }
+    return unused;
+}
+
+/* A backup has a Compose volume under its first key, and a new project under the present
+ * one. Only a volume with a `name` can have changed its key. */
+static int check_renamed(const struct bk_env *env,
+                         const struct bk_restore *r,
+                         const char *unused,
+                         struct mu_error *err)
+{
+    if (unused == NULL || plug_get_flag(r->record, OPERATION.force)) {
+        return 0;
+    }
+    int rc = 0;
+    struct mu_app *app = bk_app(env, plug_get_text(r->record, OPERATION.app));
+    for (size_t i = 0; rc == 0 && app != NULL && i < app->disk_count; i++) {
+        const char *name = app->disks[i].container_path;
+        mu_auto_free char *label = plug_format(PLUG_LABEL_VOLUME "%s", name);
+        if (mu_pairs_get(&app->labels, label) != NULL &&
+            plug_text(plug_get(r->download, RESULT.directories), name)[0] == '\0') {
+            rc = mu_fail(err, MU_E_CONFLICT,
+                         "the backup has the volume '%s', but not '%s'. Restore into a "
+                         "new project with the former key, and rename it afterwards. "
+                         "--force restores only the other volumes",
+                         unused, name);
+        }
+    }
+    mu_app_unref(app);
+    return rc;
 }
 
 /* Return true if the instance's present files must stay in this volume. */
@@ -288,7 +320,9 @@ json_t *bk_coverage_plan_restore(const struct bk_env *env,
         }
         json_array_append(carried, present);
     }
-    remark_on_unused(r);
+    if (check_renamed(env, r, remark_on_unused(r), err) < 0) {
+        return NULL;
+    }
     mu_auto_free char *on_host = look_outside(env, r);
     bool carries = json_array_size(carried) > 0;
     bool strands =
