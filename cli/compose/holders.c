@@ -382,23 +382,60 @@ static void write_users(struct cmp_apps *all, const struct cmp_store *store)
     }
 }
 
-/* The app that has used this store before its service left the file, or NULL. */
+static const char *first_id_of(const json_t *app)
+{
+    const char *first = cli_text(json_object_get(app, "labels"), PLUG_LABEL_FIRST_ID);
+    return first[0] != '\0' ? first : cli_text(app, "id");
+}
+
+static size_t untagged_length(const char *image)
+{
+    const char *slash = strrchr(image, '/'), *name = slash != NULL ? slash : image;
+    return (size_t)(name - image) + strcspn(name, ":@");
+}
+
+/* How much the stored app resembles `a` as a user of the store. 0: not at all. */
+static int rank_former_user(const json_t *app,
+                            const struct cmp_app *a,
+                            const struct cmp_store *store)
+{
+    if (!cli_is(app, "id", store->owner) &&
+        cli_find(json_object_get(app, "borrows"), "volume", store->name) == NULL) {
+        return 0;
+    }
+    const json_t *container = json_object_get(app, "container");
+    const char *image = cmp_text(a->service, "image", "");
+    const char *former = cli_text(json_object_get(container, "docker"), "image");
+    size_t len = untagged_length(image);
+    bool has_image = len == untagged_length(former) && strncmp(image, former, len) == 0;
+    const json_t *mount =
+        cli_find(json_object_get(container, "volumes"), "hostPath", store->name);
+    bool was_first =
+        cli_is(app, "id", store->owner) || !cli_is(app, "id", first_id_of(app));
+    return 4 * has_image + 2 * !cli_is(mount, "mode", "RO") + was_first;
+}
+
+/* The app that has used this store as `a` does, before its service left the file. A
+ * sidecar may have left too. NULL if there is none, or if several are equally likely. */
 static const json_t *find_former_user(const struct cmp_apps *all,
+                                      const struct cmp_app *a,
                                       const struct cmp_store *store)
 {
     size_t i;
-    const json_t *app;
-    /* After an earlier rename, the latest user is a borrower of the retired owner. */
-    const json_t *owner = stored_app(all, store->owner);
-    bool only_lends =
-        json_object_get(json_object_get(owner, "labels"), CMP_LABEL_HOLDER) != NULL;
+    const json_t *app, *best = NULL;
+    int best_rank = 0;
     json_array_foreach (json_object_get(all->stored, "apps"), i, app) {
-        if (only_lends && is_retired(all, cli_text(app, "id")) &&
-            cli_find(json_object_get(app, "borrows"), "volume", store->name) != NULL) {
-            return app;
+        int rank =
+            is_retired(all, cli_text(app, "id")) ? rank_former_user(app, a, store) : 0;
+        if (rank > best_rank) {
+            best = app;
+            best_rank = rank;
+        } else if (rank == best_rank &&
+                   strcmp(first_id_of(app), first_id_of(best)) != 0) {
+            best = NULL;
         }
     }
-    return is_retired(all, store->owner) ? owner : NULL;
+    return best;
 }
 
 /* A new service counts as renamed if it alone takes over the data of one that has left.
@@ -411,7 +448,7 @@ static const json_t *find_predecessor(const struct cmp_apps *all, const struct c
             json_is_true(json_object_get(store->folder, "readOnly"))) {
             continue;
         }
-        const json_t *former = find_former_user(all, store);
+        const json_t *former = find_former_user(all, a, store);
         if (former != NULL) {
             return former;
         }
@@ -548,8 +585,8 @@ static json_t *begin_lender(struct cmp_apps *all, const char *id)
     bool retires_now =
         json_object_get(json_object_get(stored, "labels"), CMP_LABEL_HOLDER) == NULL;
     /* The default is the host's network, which only an admin may use. If a CLI before
-     * 0.5.0 has stored that, a leader of that version lets no deployer change it. */
-    if (retires_now || json_object_get(all->stored, "lacksOverData") == NULL ||
+     * 0.5.0 has stored that, the leader corrects it with the app's next change. */
+    if (retires_now ||
         cli_find(json_object_get(stored, "networks"), "mode", "host") == NULL) {
         cmp_json_set(app, "networks", json_pack("[{ss}]", "mode", "none"));
     }

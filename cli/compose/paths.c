@@ -958,6 +958,9 @@ static void write_store(struct path_plan *p, struct local_path *path)
         path->order == NULL) {
         return;
     }
+    double mb = exp2(ceil(log2(cli_number(path->scan, "bytes") / 1048576 + 1)) + 1);
+    store->former_mb =
+        fmax(mb, path->kind == PATH_FILES || path->is_text ? 64 : store->former_mb);
     store->needs_holder = true;
     store->folder = path->order;
     cmp_json_set(path->order, "volume", json_string(store->name));

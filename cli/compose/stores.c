@@ -33,6 +33,7 @@ struct cmp_store *cmp_store_get(struct cmp_apps *all,
         *store = (struct cmp_store){.name = name,
                                     .shown = shown,
                                     .at = at,
+                                    .former_mb = STORE_FORMER_MB,
                                     .labels = cmp_new(all->r, CLI_NODE_MAP, at),
                                     .next = *link};
         *link = store;
@@ -167,6 +168,13 @@ bool cmp_lies_in(const char *path, const char *folder)
            !cmp_begins(path + len, "/../");
 }
 
+/* For a large folder, 0.4.0 has chosen a power of two. */
+static bool may_be_former_guess(const struct cmp_store *store, double mb)
+{
+    return mb <= STORE_FORMER_MB ||
+           (store->declared == NULL && mb == exp2(round(log2(mb))));
+}
+
 double cmp_store_usual_mb(const struct cmp_apps *all,
                           const struct cmp_store *store,
                           double stored_mb)
@@ -178,15 +186,21 @@ double cmp_store_usual_mb(const struct cmp_apps *all,
     if (stored_mb > 0) {
         return stored_mb;
     }
+    /* The output of `convert` may be applied over volumes that cannot shrink. */
+    if (all->stored == NULL) {
+        return store->former_mb;
+    }
     size_t i;
     const json_t *row;
-    double mb = STORE_USUAL_MB;
+    /* A CLI of 0.4.0 would raise the size to any guess but its default. */
+    double mb = store->former_mb == STORE_FORMER_MB ? STORE_USUAL_MB : store->former_mb;
     json_array_foreach (json_object_get(all->stored, "volumes"), i, row) {
         double row_mb = cli_number(row, "size") / 1048576;
         /* A dropped volume returns with its size. Kept data can be restored only into a
          * volume that is at least as large. */
-        bool may_return = cmp_is_home_of(row, store->owner) ||
-                          (cli_is(row, "state", "kept") && row_mb <= STORE_FORMER_MB);
+        bool may_return =
+            cmp_is_home_of(row, store->owner) ||
+            (cli_is(row, "state", "kept") && may_be_former_guess(store, row_mb));
         if (may_return && cli_is(row, "path", store->name)) {
             mb = fmax(mb, row_mb);
         }

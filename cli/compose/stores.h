@@ -24,6 +24,7 @@ struct cmp_store {
     bool users[CMP_SERVICES_MAX];    /* by the index of the app */
     bool is_pin;                     /* has no data, and keeps its users on their host */
     bool needs_holder;
+    double former_mb;                    /* the size that 0.4.0 guesses */
     const struct cmp_node *separated_at; /* a wish with `shared: false`, or NULL */
     const char *owner;                   /* the id of the app that has the volume */
     json_t *folder; /* borrowed from the list "folders" (volumes.h), or NULL */

@@ -1,7 +1,10 @@
 """Which volume, size and host name a Compose service gets after renames and upgrades. The master is the mock of compose_volumes.py."""
+import json
+import subprocess
+
 import cluster
 from cluster import check
-from compose_volumes import project
+from compose_volumes import MUSTER, project
 
 
 def persistent(app):
@@ -27,6 +30,40 @@ def only_new_volumes_get_the_small_size():
             check(persistent(p.sent["a"]) == [{"size": size}], "kept data of the former default size can be restored", p.sent)
 
 
+def the_sizes_of_the_former_version_still_fit():
+    with project() as p:
+        p.put("settings")
+        p.put("site/index")
+        p.run("diff", a=["./settings:/settings"])
+        check(persistent(p.sent["volumes"]) == [{"size": 64}], "0.4.0 would not raise the size of a text", p.sent)
+        p.run("diff", a=["./site:/site"])
+        p.rows = [{"app": "/shop/volumes", "path": p.sent["a"]["borrows"][0]["volume"], "state": "kept", "host": "one", "size": 4096 << 20}]
+        p.run("diff", a=["./site:/site", "v:/v"])
+        check(persistent(p.sent["volumes"]) == [{"size": 4096}], "the kept data of a large folder can be restored", p.sent)
+        group = json.loads(subprocess.run([MUSTER, "convert", "--network=private", "--json"], cwd=p.folder, check=True, capture_output=True).stdout)
+        check([persistent(app) for app in group["apps"]] == [[{"size": 1024}]] * 2, "the output of convert shrinks no volume", group)
+
+
+def a_key_and_its_name_must_find_one_volume():
+    with project() as p:
+        p.release(a=["v:/data"])
+        p.volumes = {"pg": {"name": "shop_v"}}
+        p.release(a=["pg:/data"])
+        p.rows.append({**p.rows[0], "path": "pg"})  # as a forced deploy of 0.4.0 leaves it
+        p.refuses("is in the volume 'v'", a=["pg:/data"])
+        p.volumes = {"third": {"name": "shop_v"}}
+        p.release(a=["third:/data"])
+        check(p.place("a", "/data") == ("a", "v"), "the advice leads back to the data")
+
+
+def a_sidecar_leaves_no_host_name():
+    for sidecar in {"image": "other", "volumes": ["v:/v"]}, ["v:/v:ro"]:
+        with project() as p:
+            p.release(backup=sidecar, db=["v:/v"])
+            p.release(pg={"image": "app:2", "volumes": ["v:/v"]})
+            check(p.apps["pg"]["labels"].get("MUSTER_COMPOSE_FIRST_ID") == "/shop/db", "the database is the predecessor", p.apps["pg"])
+
+
 def a_volume_is_found_by_its_name():
     for first, name, users in (None, "shop_v", "a"), ({"name": "own"}, "own", "a"), ({"name": "own"}, "own", "ab"):
         with project() as p:
@@ -49,6 +86,7 @@ def an_unknown_name_is_not_guessed():
         check(p.run("diff", a=["v:/data"]) == 0, "no service restarts only to record a name", p.sent)
         p.volumes = {"pg": {"name": "own"}}
         p.refuses("write 'name: shop_v'", a=["pg:/data"])
+        p.refuses("write 'name: shop_v'", renamed=["pg:/data"])
         p.run("apply --force", a=["pg:/data"])
         check({"containerPath": "/data", "hostPath": "pg", "mode": "RW"} in p.sent["a"]["container"]["volumes"], "--force starts empty", p.sent, p.said)
         p.volumes = {"v": None, "pg": {"name": "shop_v"}}
@@ -69,4 +107,5 @@ def only_a_successor_inherits_the_host_name():
 
 
 if __name__ == "__main__":
-    cluster.main(only_new_volumes_get_the_small_size, a_volume_is_found_by_its_name, an_unknown_name_is_not_guessed, only_a_successor_inherits_the_host_name)
+    cluster.main(only_new_volumes_get_the_small_size, a_volume_is_found_by_its_name, an_unknown_name_is_not_guessed, only_a_successor_inherits_the_host_name,
+                 the_sizes_of_the_former_version_still_fit, a_key_and_its_name_must_find_one_volume, a_sidecar_leaves_no_host_name)

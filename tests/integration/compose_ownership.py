@@ -33,6 +33,7 @@ def an_upgrade_moves_and_restarts_nothing():
         run(p, "compose up --wait")
         check(state() == before, "the new CLI changes nothing under the old leader", p.said)
         start_new(c)
+        run(p, "diff -f compose.yaml")
         for binary in NEW, versions.OLD, NEW:
             run(p, "compose up --wait", binary)
             check(state() == before, f"{binary} keeps all containers and volumes", p.said)
@@ -42,5 +43,26 @@ def an_upgrade_moves_and_restarts_nothing():
         run(p, "compose down -v")
 
 
+def the_former_cli_undoes_no_rename():
+    with one_host() as c, Project("new_shop", c) as p:
+        def deploy(name, key):
+            services = {name: service(name, f"{key}:/data"), "web": service("web", "./settings:/settings", "own:/own")}
+            p.write("compose.yaml", json.dumps({"services": services, "volumes": {key: {"name": "my-rows"}, "own": {"name": "my-own"}}}))
+            run(p, "compose up --wait")
+
+        def state():
+            apps = {app["id"]: (app["labels"], app["networks"], app["container"]["volumes"]) for app in c.get("/v2/apps")["apps"]}
+            return apps, {each["Id"] for each in p.containers()}
+        p.write("settings", "a")
+        deploy("db", "rows")
+        deploy("pg", "rows")
+        before = state()
+        run(p, "compose up --wait", versions.OLD)
+        check(state() == before, "labels, networks, sizes and containers stay", p.said, before, state())
+        deploy("pg", "renamed")
+        run(p, "compose up --wait", versions.OLD, status=1)
+        check("key was renamed" in p.said, "the leader refuses an empty volume for the new key", p.said)
+
+
 if __name__ == "__main__":
-    cluster.main(an_upgrade_moves_and_restarts_nothing, two_hundred_projects_fit_on_40_gb)
+    cluster.main(an_upgrade_moves_and_restarts_nothing, the_former_cli_undoes_no_rename, two_hundred_projects_fit_on_40_gb)

@@ -182,8 +182,12 @@ def a_renamed_service_keeps_its_data_and_host_name():
     C.wait_quiet()
     expect(403, C.api, "PUT", "/v2/apps/shop/named/db", {"cmd": "true"}, bearer(TOKENS["deployer"]))
     check(muster("operator", "compose", "-p", "shop/named", "exec", "-T", "pg", "sh", "-c", "hostname; cat /data/name") == host_name * 2, "both are kept")
-    apply("shop/named", renamed, volumes=volumes)
-    check(C.app("shop/named/db")["networks"] == [{"mode": "none"}] and C.running("shop/named/pg")[0]["id"] == task, "the next deploy corrects it, and restarts nothing")
+    muster("deployer", "diff", "-f", "compose.yaml", "--name=shop/named")
+    for env, status in ({"KEY": "value"}, 1), ({}, 0):  # the exception is only for the bare definition
+        C.accepted("PUT", "/v2/apps/shop/named/db", {"env": env})
+        C.wait_quiet()
+        apply("shop/named", renamed, status=status, volumes={"rows": {"name": "orders", "x-muster": {"size": "32m"}}})
+    check(C.app("shop/named/db")["networks"] == [{"mode": "none"}] and C.running("shop/named/pg")[0]["id"] == task, "the next change corrects it, and restarts nothing")
     if not cluster.IS_SHORT:
         apply("shop/back", {"db": {**SERVICE, "volumes": ["rows:/data"]}}, volumes=volumes)
         apply("shop/back", renamed, volumes=volumes)

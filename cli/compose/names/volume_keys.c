@@ -125,10 +125,9 @@ const char *cmp_volume_store_name(const struct cmp_apps *all,
 /* The key of the volume that the stored service has at `target`, if that key has left the
  * file, and its name is unknown. A CLI before 0.5.0 records no names. */
 static const char *
-find_replaced_key(const struct cmp_apps *all, const struct cmp_app *a, const char *target)
+replaced_key_of(const struct cmp_apps *all, const json_t *stored, const char *target)
 {
-    const char *path =
-        cli_text(cmp_stored_volume(cmp_stored(all, a), target), "hostPath");
+    const char *path = cli_text(cmp_stored_volume(stored, target), "hostPath");
     const struct volume_identity v =
         identity_of(all, mu_arena_memdup(&all->r->arena, path, strcspn(path, "/")));
     if (v.store == NULL || v.name != NULL || cmp_is_derived_name(v.store) ||
@@ -138,11 +137,60 @@ find_replaced_key(const struct cmp_apps *all, const struct cmp_app *a, const cha
     return v.key;
 }
 
+static bool is_service_in_file(const struct cmp_apps *all, const json_t *stored)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        if (cli_is(stored, "id", all->v[i].id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The service may have been renamed together with the key. */
+static const char *
+find_replaced_key(const struct cmp_apps *all, const struct cmp_app *a, const char *target)
+{
+    size_t i;
+    const json_t *app;
+    const char *key = replaced_key_of(all, cmp_stored(all, a), target);
+    json_array_foreach (json_object_get(all->stored, "apps"), i, app) {
+        if (key == NULL && !is_service_in_file(all, app)) {
+            key = replaced_key_of(all, app, target);
+        }
+    }
+    return key;
+}
+
+/* A CLI before 0.5.0 gives a renamed key a second, empty store. */
+static void check_single_store(struct cmp_apps *all, const struct cmp_node *volume)
+{
+    const char *name = cmp_volume_engine_name(all, volume);
+    const struct volume_identity keyed = find_by_key(all, volume->key);
+    const struct volume_identity named = find_by_name(all, name);
+    if (keyed.store == NULL || keyed.name != NULL || named.store == NULL ||
+        strcmp(keyed.store, named.store) == 0) {
+        return;
+    }
+    const char *text = mu_arena_printf(
+        &all->r->arena,
+        "The key '%s' has a volume, but the data of '%s' is in the volume '%s'. To use "
+        "that data, choose a new key. Otherwise remove 'name'.",
+        volume->key, name, named.store);
+    /* Without a record, the project may have run like this since before the upgrade. */
+    if (named.name == NULL || json_is_true(json_object_get(all->stored, "isForced"))) {
+        cmp_warn(all->r, volume, "%s", text);
+    } else {
+        cmp_error(all->r, volume, "%s", text);
+    }
+}
+
 void cmp_volume_check_name(struct cmp_apps *all,
                            const struct cmp_app *a,
                            const struct cmp_node *volume,
                            const char *target)
 {
+    check_single_store(all, volume);
     const char *name = cmp_volume_engine_name(all, volume);
     struct volume_identity v = find_by_key(all, volume->key);
     if (v.name != NULL && strcmp(v.name, name) != 0) {

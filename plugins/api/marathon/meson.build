@@ -4,6 +4,7 @@ marathon_sources = files(
     'apply/codec_report.c',
     'apply/delays.c',
     'apply/older_files.c',
+    'apply/older_owners.c',
     'apply/plan.c',
     'endpoints/app_view.c',
     'endpoints/apps_read.c',

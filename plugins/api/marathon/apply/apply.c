@@ -5,6 +5,7 @@
 #include "apply/apply.h"
 
 #include "apply/codec_report.h"
+#include "apply/older_owners.h"
 #include "apply/plan.h"
 #include "apps/applying/projects.h"
 #include "definitions/app_id.h"
@@ -388,7 +389,10 @@ void mrt_apply(struct mrt_call *c)
     if (p->batch.imagines_secrets && !p->is_dry) {
         mrt_batch_add_fault(&p->batch, "/changedSecrets", "", "This needs dryRun=true.");
     }
-    if (p->batch.fault_count > 0) {
+    int rc = p->batch.fault_count == 0 ? mrt_older_owners_complete(p, &c->rq.viewer) : 0;
+    if (rc < 0) {
+        mrt_call_not_ready(c, rc);
+    } else if (p->batch.fault_count > 0) {
         refuse_faults(c, 422);
     } else {
         begin_trial(c, p);

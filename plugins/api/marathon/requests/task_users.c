@@ -65,6 +65,13 @@ static void on_stored_version(void *arg, const void *row)
     mu_app_unref(app);
 }
 
+bool mrt_is_unchanged(const struct mu_app *app, const struct mu_app *stored)
+{
+    struct version_search s = {.given = app};
+    on_stored_version(&s, &(struct mu_app_row){.app = stored});
+    return s.is_found;
+}
+
 static bool is_stored_version(const struct mu_core *core, const struct mu_app *app)
 {
     struct version_search s = {.given = app};

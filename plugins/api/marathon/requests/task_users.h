@@ -21,4 +21,8 @@ int mrt_wall_refusal(const struct plug_viewer *v,
                      const struct mu_app *app,
                      struct mu_buf *out);
 
+/* Whether the definitions differ only in what the scheduler chooses, and in `instances`.
+ */
+bool mrt_is_unchanged(const struct mu_app *app, const struct mu_app *stored);
+
 #endif
