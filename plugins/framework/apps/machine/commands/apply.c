@@ -173,7 +173,7 @@ void proposal_apply(struct scheduler *s, struct proposal *p)
         }
     }
     if (p->doomed_home != NULL && home_get(s, p->doomed_home) != NULL) {
-        single_doom(s, home_get(s, p->doomed_home), p->doomed_path);
+        single_doom(s, home_get(s, p->doomed_home), p->doomed_path, p->wipes);
     }
     if (p->restored.home != NULL) {
         restore_apply(s, p);

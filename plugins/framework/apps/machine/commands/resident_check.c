@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
+#include "apps/applying/owners.h"
 #include "base/alloc.h"
 #include "base/decimal.h"
 #include "domain/app/app.h"
@@ -177,11 +178,25 @@ static int check_homes(const struct scheduler *s,
     return rc;
 }
 
+/* The definition of a retired owner lacks the mounts of its former service. */
+static bool runs_retired_owner(const struct mu_app *app)
+{
+    return app != NULL && !app->holds_only && app->instances > 0 &&
+           mu_pairs_get(&app->labels, PLUG_LABEL_HOLDER) != NULL;
+}
+
 int resident_check(const struct scheduler *s,
                    const struct mu_app *old,
                    const struct mu_app *app,
                    struct outcome *o)
 {
+    if (runs_retired_owner(app) && !runs_retired_owner(old)) {
+        o->path = "/instances";
+        return mu_fail(&o->err, MU_E_INVALID,
+                       "%.100s was removed, and only keeps its volumes. To run it again, "
+                       "use 'muster compose up'.",
+                       app->id);
+    }
     int rc = check_paths(app, &o->path, &o->err);
     if (rc == 0 && old != NULL && old->holds_only != app->holds_only) {
         o->path = "/holdsOnly";
@@ -228,6 +243,7 @@ static int propose_deletion(const struct scheduler *s,
                        "is over.",
                        h->app_id, path);
     }
+    p->wipes = !p->command->keeps_guards;
     int rc = borrow_check_unused(s, h->app_id, path, o);
     if (rc == 0 && volume_count == 1) {
         mu_strings_add(&p->given_up, h->key);
@@ -238,15 +254,15 @@ static int propose_deletion(const struct scheduler *s,
     return rc;
 }
 
-/* The id has the form "APP#PATH#HOME". */
+/* The id has the form "APP#PATH#HOME" or "APP#PATH#VERSION#HOME". */
 static bool is_being_deleted(const struct sched_home *h, const char *id)
 {
     bool is = false;
     for (size_t i = 0; h->state != HOME_GIVEN_UP && i < h->doomed.count; i++) {
-        mu_auto_free char *end = mu_xasprintf("#%s#%s", h->doomed.v[i], h->id.s);
-        is |= strcmp(strchr(id, '#'), end) == 0;
+        mu_auto_free char *path = mu_xasprintf("#%s#", h->doomed.v[i]);
+        is |= strncmp(strchr(id, '#'), path, strlen(path)) == 0;
     }
-    return is;
+    return is && strcmp(strrchr(id, '#') + 1, h->id.s) == 0;
 }
 
 bool resident_propose_deletion(const struct scheduler *s,

@@ -12,7 +12,8 @@ int resident_check(const struct scheduler *s,
                    const struct mu_app *app,
                    struct outcome *o);
 /* If p, a wipe with one id, names a single volume, fill p or o and return true. Only a
- * dropped volume (homes/single.h) can go alone. MU_E_EXISTS: its deletion has begun. */
+ * dropped volume (homes/single.h) can go alone. MU_E_EXISTS: its deletion has begun.
+ * If the command has `keeps_guards`, the agent retains the data. */
 bool resident_propose_deletion(const struct scheduler *s,
                                struct proposal *p,
                                struct outcome *o);

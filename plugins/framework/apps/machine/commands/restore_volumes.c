@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "apps/applying/bind_volumes.h"
 #include "base/alloc.h"
 #include "base/vec.h"
 #include "domain/texts.h"
@@ -11,7 +12,9 @@
 #include "machine/homes/fit.h"
 #include "machine/homes/numbers.h"
 #include "machine/homes/pauses.h"
+#include "machine/homes/restore.h"
 #include "machine/homes/settle.h"
+#include "machine/homes/single.h"
 #include "machine/homes/sites.h"
 #include "machine/homes/way_back.h"
 #include "machine/machine.h"
@@ -102,6 +105,52 @@ static int replace(const struct scheduler *s,
                ? mu_fail(err, MU_E_CONFLICT,
                          "The instances of %s have just changed. Try again.", app->id)
                : 0;
+}
+
+/* `compose down --volumes` deletes only some volumes of a home. When they are restored,
+ * the others pass from the replaced home to the new one. */
+static int inherit_volumes(const struct scheduler *s,
+                           const struct proposal *p,
+                           const struct mu_app *app,
+                           struct mu_error *err)
+{
+    struct scheduler_home_record *r = p->restored.home;
+    const struct sched_home *old =
+        p->given_up.count > 0 ? home_get(s, p->given_up.v[0]) : NULL;
+    if (old == NULL || old->is_missing || !home_may_have_data(old) ||
+        !single_is_of_compose(app)) {
+        return 0;
+    }
+    bool is_near = strcmp(old->agent_id.s, r->agent_id.s) == 0;
+    struct mu_pairs ids = {0}, roots = {0};
+    restore_list_kept_ids(old, &ids);
+    mu_pairs_copy(&roots, &old->restore_roots);
+    home_list_roots(&old->resources, &roots);
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < ids.count; i++) {
+        const char *path = ids.v[i].key, *root = mu_pairs_get(&roots, path);
+        if (mu_pairs_get(&r->restore, path) != NULL || plug_is_pin_name(path)) {
+            continue;
+        }
+        if (is_near && has_path(app, path)) {
+            mu_pairs_add(&r->restore, path, ids.v[i].value);
+            if (root != NULL && root[0] != '\0') {
+                mu_pairs_add(&r->restore_roots, path, root);
+            }
+            /* Live data must not expire while the service is stopped. */
+            r->is_switched = true;
+            r->is_kept = app->instances == 0;
+            r->is_hidden = old->is_hidden;
+        } else if (plug_is_bind_volume(path)) {
+            rc = mu_fail(err, MU_E_CONFLICT,
+                         "The restore would lose the bind mount '%s'. %s", path,
+                         is_near ? "Mount it again, or delete it first."
+                                 : "Move it to the host of the kept volume first.");
+        }
+    }
+    mu_pairs_release(&ids);
+    mu_pairs_release(&roots);
+    return rc;
 }
 
 struct kept_search {
@@ -291,6 +340,7 @@ void restore_propose(struct scheduler *s, struct proposal *p, struct outcome *o)
         return;
     }
     rc = rc < 0 ? rc : borrow_check_given_up(s, p, o);
+    rc = rc < 0 ? rc : inherit_volumes(s, p, app, &o->err);
     o->status = rc < 0 ? rc : choose_id(s, p, app, &o->err);
 }
 

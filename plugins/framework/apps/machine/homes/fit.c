@@ -14,6 +14,7 @@
 #include "domain/reservation.h"
 #include "launch/ports.h"
 #include "machine/homes/resources.h"
+#include "machine/homes/single.h"
 
 void home_operations_add(struct home_operations *ops,
                          uint32_t type,
@@ -275,15 +276,22 @@ static void fit_ports(struct fitting *f, const struct kind *k)
 
 /* Return the role of the new volume v on `disk`. Its reservation and the form of its id
  * are those of the home's volume `sibling`. */
-static char *role_of_new(const struct mu_resource *sibling,
+static char *role_of_new(const struct mu_app *app,
+                         const struct mu_resource *sibling,
                          const struct mu_resource *disk,
                          const struct mu_persistent_volume *v)
 {
     struct resource_details d = details_of(sibling->role), place = details_of(disk->role);
     const char *end = strrchr(d.volume_id, '#');
+    /* The agent may retain a deleted volume with this path, under a hash of its id. */
+    char version[24] = "";
+    if (single_is_of_compose(app)) {
+        (void)snprintf(version, sizeof(version), "#%llx",
+                       (unsigned long long)app->version_ms);
+    }
     mu_auto_free char *id =
-        mu_xasprintf("%.*s#%s%s", (int)strcspn(d.volume_id, "#"), d.volume_id,
-                     v->container_path, end != NULL ? end : "");
+        mu_xasprintf("%.*s#%s%s%s", (int)strcspn(d.volume_id, "#"), d.volume_id,
+                     v->container_path, version, end != NULL ? end : "");
     mu_text_set(&d.volume_id, id);
     mu_text_set(&d.container_path, v->container_path);
     mu_text_set(&d.root, place.root);
@@ -321,7 +329,7 @@ static void add_volume(struct fitting *f, const struct mu_persistent_volume *v)
     } else {
         int64_t size = v->disk == MU_DISK_MOUNT ? disk->scalar_milli : v->size_milli;
         mu_auto_free char *role =
-            role_of_new(home_find_volume(f->in->own, NULL), disk, v);
+            role_of_new(f->in->app, home_find_volume(f->in->own, NULL), disk, v);
         add(&volume, "disk", role, size);
         struct kind k = kind_beside(&volume.v[0], true);
         take(f, "disk", &k, size, "MB of disk");

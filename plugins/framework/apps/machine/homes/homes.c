@@ -123,6 +123,7 @@ void home_free(struct scheduler *s, struct sched_home *h)
     free(h->start_failure);
     mu_strings_release(&h->added);
     mu_strings_release(&h->doomed);
+    mu_strings_release(&h->wiped);
     free(h->resize.why);
     free(h->key);
     free(h->app_id);

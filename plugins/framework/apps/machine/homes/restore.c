@@ -7,7 +7,9 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "domain/kept.h"
 #include "domain/reservation.h"
+#include "domain/texts.h"
 #include "machine/emit.h"
 #include "machine/homes/settle.h"
 #include "machine/machine.h"
@@ -24,6 +26,42 @@ bool restore_needs_room(const struct sched_home *h)
     return is_restoring(h) && mu_resources_empty(&h->resources);
 }
 
+void restore_list_kept_ids(const struct sched_home *h, struct mu_pairs *out)
+{
+    if (restore_needs_room(h)) {
+        mu_pairs_copy(out, &h->restore);
+    }
+    for (size_t i = 0; i < h->resources.count; i++) {
+        struct resource_details d = {0};
+        if (resource_details_parse(h->resources.v[i].role, &d, NULL) == 0 &&
+            d.volume_id != NULL) {
+            mu_auto_free char *id = kept_id_of(d.volume_id);
+            mu_pairs_add(out, d.container_path, id);
+        }
+        resource_details_release(&d);
+    }
+}
+
+/* Does h inherit a volume that the replaced home has not released yet? */
+static bool awaits_inheritance(const struct scheduler *s, const struct sched_home *h)
+{
+    bool awaits = false;
+    for (const struct sched_home *old = homes_first(s, h->app_id); old != NULL;
+         old = homes_next(s, old)) {
+        if (old->state != HOME_GIVEN_UP || old->is_destroying) {
+            continue;
+        }
+        struct mu_pairs ids = {0};
+        restore_list_kept_ids(old, &ids);
+        for (size_t i = 0; i < ids.count; i++) {
+            awaits |=
+                texts_equal(mu_pairs_get(&h->restore, ids.v[i].key), ids.v[i].value);
+        }
+        mu_pairs_release(&ids);
+    }
+    return awaits;
+}
+
 bool restore_fits(const struct scheduler *s,
                   const struct sched_home *h,
                   const struct mu_offer *o)
@@ -31,7 +69,8 @@ bool restore_fits(const struct scheduler *s,
     /* An agent that has gone back to an older version would create empty volumes. */
     return (h->is_wanted || h->is_switched) && h->state == HOME_ASKED &&
            !h->is_being_given_up && strcmp(o->agent_id.s, h->agent_id.s) == 0 &&
-           roles_fit_home(s, h, o) && (o->abilities & MU_CAN_RESTORE) != 0;
+           roles_fit_home(s, h, o) && (o->abilities & MU_CAN_RESTORE) != 0 &&
+           !(h->is_switched && awaits_inheritance(s, h));
 }
 
 void restore_match_offer(struct scheduler *s,

@@ -15,6 +15,9 @@
 #include "machine/homes/homes.h"
 #include "machine/homes/resources.h"
 
+/* Fill the empty `out`: container path -> the id under which the agent keeps that data
+ * after h is given up. */
+void restore_list_kept_ids(const struct sched_home *h, struct mu_pairs *out);
 /* Return true if h is being restored and has no resources. */
 bool restore_needs_room(const struct sched_home *h);
 /* h needs room. Return true if this offer is the place to look for it. */

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
+#include "apps/applying/owners.h"
+#include "apps/compose_service.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "machine/apps/apps.h"
@@ -120,12 +122,31 @@ void single_on_report(struct scheduler *s, const struct mu_agent_info *agent)
 
 /* ---- deleted volumes ---- */
 
-void single_doom(struct scheduler *s, struct sched_home *h, const char *path)
+/* Returns list->count if the path is absent. */
+static size_t index_of_path(const struct mu_strings *list, const char *path)
+{
+    size_t i = 0;
+    while (i < list->count && strcmp(list->v[i], path) != 0) {
+        i++;
+    }
+    return i;
+}
+
+bool single_is_of_compose(const struct mu_app *app)
+{
+    return plug_is_compose_service(app) ||
+           mu_pairs_get(&app->labels, PLUG_LABEL_HOLDER) != NULL;
+}
+
+void single_doom(struct scheduler *s, struct sched_home *h, const char *path, bool wipes)
 {
     emit_log(s, MU_INFO, "a dropped volume will be destroyed: app=%s host=%s volume=%s",
              h->app_id, h->host, path);
     take_volume(&h->resources, path, NULL);
     mu_strings_add(&h->doomed, path);
+    if (wipes) {
+        mu_strings_add(&h->wiped, path);
+    }
     h->dooms++;
     h->destroyed_ms = 0;
     store_home(s, h);
@@ -134,11 +155,7 @@ void single_doom(struct scheduler *s, struct sched_home *h, const char *path)
 
 bool single_is_doomed(const struct sched_home *h, const char *path)
 {
-    bool is = false;
-    for (size_t i = 0; i < h->doomed.count; i++) {
-        is = is || strcmp(h->doomed.v[i], path) == 0;
-    }
-    return is;
+    return index_of_path(&h->doomed, path) < h->doomed.count;
 }
 
 void single_hide_doomed(const struct sched_home *h, struct mu_resources *offered)
@@ -148,6 +165,30 @@ void single_hide_doomed(const struct sched_home *h, struct mu_resources *offered
     }
 }
 
+/* keep_for: as in struct mu_operation. */
+static void destroy_volumes(const struct scheduler *s,
+                            struct sched_home *h,
+                            const struct mu_resources *volumes,
+                            char *keep_for,
+                            const struct resize_offer *o)
+{
+    if (mu_resources_empty(volumes)) {
+        return;
+    }
+    struct mu_msg m;
+    mu_msg_init(&m, MU_MSG_ACCEPT);
+    home_add_clearing(&m, volumes, h->id.s, keep_for);
+    for (size_t i = 0; i < m.operation_count; i++) {
+        struct mu_operation copy;
+        mu_operation_copy(&copy, &m.operations[i]);
+        MU_VEC_PUSH(o->ops, copy);
+    }
+    mu_msg_release(&m);
+    int rc = mu_resources_subtract(o->free, volumes, NULL);
+    MU_ASSERT(rc == 0); /* they were taken from o->free */
+    h->destroyed_ms = s->now.mono_ms;
+}
+
 void single_use_offer(struct scheduler *s,
                       struct sched_home *h,
                       const struct resize_offer *o)
@@ -155,34 +196,30 @@ void single_use_offer(struct scheduler *s,
     if (h->doomed.count == 0 || h->stored_dooms != h->dooms) {
         return;
     }
-    struct mu_resources own = {0}, volumes = {0};
+    struct mu_resources own = {0}, wiped = {0}, retained = {0};
     home_collect(o->free, h->id.s, &own);
     for (size_t i = h->doomed.count; i-- > 0;) {
+        size_t wipe = index_of_path(&h->wiped, h->doomed.v[i]);
         /* A command may name the path again as soon as this leader has forgotten it. The
          * next leader can still find it in the record, and must not destroy it then. */
         if (home_find_volume(&own, h->doomed.v[i]) != NULL &&
             plug_disk_at(app_definition(s, h->app_id), h->doomed.v[i]) == NULL) {
-            take_volume(&own, h->doomed.v[i], &volumes);
+            take_volume(&own, h->doomed.v[i], wipe < h->wiped.count ? &wiped : &retained);
         } else {
+            if (wipe < h->wiped.count) {
+                remove_at(&h->wiped, wipe);
+            }
             remove_at(&h->doomed, i);
             store_home(s, h);
         }
     }
     bool may_ask =
         h->destroyed_ms == 0 || s->now.mono_ms - h->destroyed_ms >= DESTROY_PAUSE_MS;
-    if (may_ask && !mu_resources_empty(&volumes)) {
-        struct mu_msg m;
-        mu_msg_init(&m, MU_MSG_ACCEPT);
-        home_add_clearing(&m, &volumes, h->id.s, NULL);
-        for (size_t i = 0; i < m.operation_count; i++) {
-            home_operations_add(o->ops, m.operations[i].type, &m.operations[i].resources,
-                                0);
-        }
-        mu_msg_release(&m);
-        int rc = mu_resources_subtract(o->free, &volumes, NULL);
-        MU_ASSERT(rc == 0); /* they were taken from o->free */
-        h->destroyed_ms = s->now.mono_ms;
+    if (may_ask) {
+        destroy_volumes(s, h, &wiped, NULL, o);
+        destroy_volumes(s, h, &retained, h->app_id, o);
     }
     mu_resources_release(&own);
-    mu_resources_release(&volumes);
+    mu_resources_release(&wiped);
+    mu_resources_release(&retained);
 }
