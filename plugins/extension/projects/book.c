@@ -53,10 +53,14 @@ void prj_book_set_chore(struct prj_book *b, enum prj_chore chore, const char *au
     b->chore = chore;
     mu_pairs_release(&b->dropped);
     mu_text_set(&b->chore_author, author);
-    mu_text_set(&b->problem, NULL);
     for (size_t i = 0; i < b->members.count; i++) {
         b->members.v[i].is_doomed = false;
     }
+}
+
+static bool is_removing(const struct prj_book *b)
+{
+    return b->chore == PRJ_REMOVE_PART || b->chore == PRJ_REMOVE_REST;
 }
 
 /* ---- which release a fact belongs to ---- */
@@ -73,6 +77,12 @@ static bool intent_is_open(const struct prj_intent *in,
 static void
 begin_intent(struct prj_book *b, enum prj_kind kind, const char *author, int64_t now_ms)
 {
+    if (is_removing(b)) {
+        mu_text_set(&b->problem, "A deploy or rollback has interrupted the last removal, "
+                                 "so some volumes, jobs or secrets may remain.");
+    } else if (!intent_is_open(&b->intent, kind, author, now_ms)) {
+        mu_text_set(&b->problem, NULL);
+    }
     free(b->intent.author);
     free(b->intent.commit);
     b->intent =
@@ -235,6 +245,7 @@ static void record_change_of(struct prj_book *b,
     c->after_ms = f->event == PRJ_DELETED ? 0 : f->at_ms;
     c->count_after = count;
     m->applied_ms = r->kind == PRJ_APPLY ? f->at_ms : m->applied_ms;
+    r->is_removal |= m->is_doomed && is_removing(b);
     m->is_doomed = false;
     note_step(r, f);
 }

@@ -59,6 +59,7 @@ struct prj_release {
     char *author, *commit, *deployment, *reason;
     bool is_partial; /* its last request has not arrived */
     bool is_undone;  /* the scheduler has taken its apps back */
+    bool is_removal; /* by `remove` or `delete` */
     MU_VEC(struct prj_change) changes;
 };
 
@@ -124,7 +125,7 @@ void prj_book_announce(struct prj_book *b,
                        const char *author,
                        const char *commit,
                        int64_t now_ms);
-/* This also forgets the last chore, its problem and its doomed members. */
+/* This also forgets the last chore and its doomed members. */
 void prj_book_set_chore(struct prj_book *b, enum prj_chore chore, const char *author);
 void prj_book_drop_oldest(struct prj_book *b);
 bool prj_book_is_sound(const struct prj_book *b);

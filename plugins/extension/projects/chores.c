@@ -20,8 +20,8 @@ struct chore_command {
 static void end_chore(struct prj *p, struct prj_project *j, const char *problem)
 {
     prj_book_set_chore(&j->book, PRJ_NO_CHORE, NULL);
-    mu_text_set(&j->book.problem, problem);
     if (problem != NULL) {
+        mu_text_set(&j->book.problem, problem);
         p->host->log(p->host, MU_WARN, "the change of a project is incomplete",
                      "project=%s reason=%s", j->id, problem);
     }
@@ -173,8 +173,13 @@ static void on_chore_volume(void *arg, const struct mu_command_result *r)
     struct chore_command *c = arg;
     struct prj_project *j = mu_omap_get(&c->p->projects, c->project);
     bool is_gone = r->status == MU_E_NOT_FOUND;
-    if (is_gone && j != NULL && j->is_at_chore) {
+    if (j != NULL && j->is_at_chore) {
+        mu_auto_free char *owner = mu_xstrdup(mu_pairs_get(&j->book.dropped, c->volume));
         forget_dropped(&j->book, c->volume);
+        /* It goes to the end, so that an unreachable host does not block the others. */
+        if (!is_gone && owner != NULL) {
+            mu_pairs_add(&j->book.dropped, c->volume, owner);
+        }
     }
     end_chore_command(
         c, is_gone ? 0 : r->status,
@@ -186,7 +191,13 @@ static void
 step_with_volume(struct prj *p, struct prj_project *j, const struct plug_viewer *v)
 {
     const struct mu_pair *next = &j->book.dropped.v[0];
-    if (!prj_may_change(v, next->value)) {
+    MU_AUTO_BUF(why, 4096);
+    int refusal = plug_wall_data_refusal(v, next->value, &why);
+    if (refusal == 503) {
+        prj_look_within(p, j, CHORE_LOOK_MS);
+        return;
+    }
+    if (refusal != 0 || !prj_may_change(v, next->value)) {
         end_chore(p, j,
                   "Some volumes stay, because the author of the removal has lost the "
                   "permission to delete them.");
@@ -199,6 +210,7 @@ step_with_volume(struct prj *p, struct prj_project *j, const struct plug_viewer 
                                            .ids = &id,
                                            .id_count = 1,
                                            .wipe = true,
+                                           .keeps_guards = true, /* retain the data */
                                            .principal = v->principal};
     struct chore_command *c = begin_chore_command(p, j);
     c->volume = mu_xstrdup(id);

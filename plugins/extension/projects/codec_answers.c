@@ -276,6 +276,30 @@ static json_t *image_values(const struct prj *p, const struct answering *a)
     return all;
 }
 
+struct awaited_host {
+    const char *home; /* the uuid at the end of the volume's id */
+    char *name;
+};
+
+static void note_awaited_host(void *arg, const void *row)
+{
+    struct awaited_host *host = arg;
+    const struct mu_home_row *h = row;
+    if (strstr(h->id, host->home) != NULL) {
+        mu_text_set(&host->name, h->host);
+    }
+}
+
+static json_t *wait_for_volume(const struct answering *a, const struct mu_pair *dropped)
+{
+    const char *end = strrchr(dropped->key, '#');
+    struct awaited_host host = {.home = end != NULL ? end + 1 : dropped->key};
+    (void)plug_view(a->v, MU_Q_HOMES, dropped->value, note_awaited_host, &host);
+    mu_auto_free char *name = host.name;
+    return json_sprintf("The project waits for %s to delete its volumes.",
+                        name != NULL ? name : "a host");
+}
+
 static json_t *wait_of(const struct answering *a)
 {
     const struct prj_book *b = &a->j->book;
@@ -293,7 +317,7 @@ static json_t *wait_of(const struct answering *a)
     }
     if (b->chore == PRJ_REMOVE_PART && b->dropped.count > 0 &&
         a->j->survey.deployments.count == 0) {
-        return json_string("The project waits for a host to delete its volumes.");
+        return wait_for_volume(a, &b->dropped.v[0]);
     }
     return json_string(a->j->survey.deployments.count > 0
                            ? "The project waits for its deployment to end."

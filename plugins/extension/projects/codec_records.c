@@ -30,7 +30,8 @@ PLUG_SHAPE(CHANGE, CHANGE_FIELDS);
     F(TEXT, author)                                                                      \
     F(TEXT, commit)                                                                      \
     F(TEXT, deployment)                                                                  \
-    F(TEXT, reason) F(FLAG, partial) F(FLAG, undone) F(RECORD_LIST, changes, CHANGE)
+    F(TEXT, reason)                                                                      \
+    F(FLAG, partial) F(FLAG, undone) F(FLAG, removal) F(RECORD_LIST, changes, CHANGE)
 PLUG_SHAPE(RELEASE, RELEASE_FIELDS);
 #define MEMBER_FIELDS(F)                                                                 \
     F(TEXT_ID, id)                                                                       \
@@ -142,6 +143,7 @@ static json_t *encode_release(const struct prj_release *r)
     put_text(o, RELEASE.reason, r->reason);
     put_flag(o, RELEASE.partial, r->is_partial);
     put_flag(o, RELEASE.undone, r->is_undone);
+    put_flag(o, RELEASE.removal, r->is_removal);
     for (size_t i = 0; i < r->changes.count; i++) {
         json_array_append_new(changes, encode_change(&r->changes.v[i]));
     }
@@ -162,7 +164,8 @@ static struct prj_release decode_release(const json_t *o)
                             .deployment = take_text(o, RELEASE.deployment),
                             .reason = take_text(o, RELEASE.reason),
                             .is_partial = plug_get_flag(o, RELEASE.partial),
-                            .is_undone = plug_get_flag(o, RELEASE.undone)};
+                            .is_undone = plug_get_flag(o, RELEASE.undone),
+                            .is_removal = plug_get_flag(o, RELEASE.removal)};
     size_t i;
     const json_t *change;
     json_array_foreach (plug_get(o, RELEASE.changes), i, change) {

@@ -411,6 +411,21 @@ static void mark_member(struct prj_book *b, const char *id, bool stops, bool goe
     }
 }
 
+/* A forced removal adds its work to that of an unfinished one. */
+static void set_removal_chore(const struct prj_operation *o)
+{
+    struct prj_book *b = &o->j->book;
+    if (b->chore == PRJ_REMOVE_PART && !o->plan.removes_project) {
+        mu_text_set(&b->chore_author, o->viewer.principal);
+    } else {
+        prj_book_set_chore(b, o->plan.removes_project ? PRJ_REMOVE_REST : PRJ_REMOVE_PART,
+                           o->viewer.principal);
+    }
+    for (size_t i = 0; i < o->plan.dropped.count; i++) {
+        mu_pairs_set(&b->dropped, o->plan.dropped.v[i].key, o->plan.dropped.v[i].value);
+    }
+}
+
 static void store_marks(struct prj_operation *o)
 {
     struct prj_book *b = &o->j->book;
@@ -428,9 +443,7 @@ static void store_marks(struct prj_operation *o)
             }
         }
     } else if (prj_action_deletes(action) && prj_plan_changes(&o->plan)) {
-        prj_book_set_chore(b, o->plan.removes_project ? PRJ_REMOVE_REST : PRJ_REMOVE_PART,
-                           o->viewer.principal);
-        mu_pairs_copy(&b->dropped, &o->plan.dropped);
+        set_removal_chore(o);
     } else if (b->chore == PRJ_RESUME_JOBS && is_for_all(o) && action != PRJ_DO_RESTART) {
         prj_book_set_chore(b, PRJ_NO_CHORE, NULL);
     }
@@ -620,7 +633,7 @@ static void check_members(struct prj_operation *o)
     /* Each question reads all turns, and an apply has its turn for all of its members. */
     enum { ASKED_MAX = 8 };
     o->is_busy = j->operation != NULL || j->is_at_chore;
-    /* Its own chore would replace that of the last removal, whose volumes would stay. */
+    /* The rest of the last removal would go on with this user's permissions. */
     o->is_busy |= o->order.action == PRJ_DO_REMOVE && j->book.chore == PRJ_REMOVE_PART &&
                   !o->order.forces && !o->order.is_dry;
     for (size_t i = 0; !o->order.is_dry && i < j->book.members.count;
@@ -653,7 +666,7 @@ static bool replaces_deployments(const struct prj_operation *o)
 static int plan_action(struct prj_operation *o, struct mu_error *err)
 {
     if (o->order.action == PRJ_DO_ROLLBACK) {
-        return prj_plan_rollback(o->j, &o->order, &o->plan, err);
+        return prj_plan_rollback(o->p, o->j, &o->order, &o->plan, err);
     }
     if (o->order.action == PRJ_DO_DELETE) {
         return prj_plan_removal(o->p, o->j, &o->viewer, o->order.forces, &o->plan, err);
@@ -662,6 +675,18 @@ static int plan_action(struct prj_operation *o, struct mu_error *err)
         return prj_plan_selection(o->p, o->j, &o->viewer, &o->order, &o->plan, err);
     }
     return prj_plan_switch(o->j, &o->order, &o->plan, err);
+}
+
+/* The owner of a dropped volume may be in no command whose permissions are checked. */
+static void check_dropped_volumes(struct prj_operation *o)
+{
+    for (size_t i = 0; o->status == 0 && i < o->plan.dropped.count; i++) {
+        MU_AUTO_BUF(why, 4096);
+        int status = plug_wall_data_refusal(&o->viewer, o->plan.dropped.v[i].value, &why);
+        if (status != 0) {
+            refuse_operation(o, status, mu_buf_str(&why));
+        }
+    }
 }
 
 static void make_plan(struct prj_operation *o)
@@ -674,6 +699,7 @@ static void make_plan(struct prj_operation *o)
     } else if (o->order.action == PRJ_DO_DOWN && is_for_all(o)) {
         prj_plan_down(o->j, &o->plan);
     }
+    check_dropped_volumes(o);
     o->replaces = replaces_deployments(o);
 }
 

@@ -376,6 +376,22 @@ static void judge_release(const struct recording *w, struct prj_release *r)
     }
 }
 
+static void end_cancelled_removal(struct prj_book *b, const struct prj_release *r)
+{
+    if (b->chore != PRJ_REMOVE_PART || !r->is_removal || r->outcome != PRJ_CANCELLED) {
+        return;
+    }
+    /* A later removal has taken over the work of this deployment. */
+    for (uint32_t number = r->number + 1; number <= b->last_number; number++) {
+        if (prj_book_numbered(b, number)->is_removal) {
+            return;
+        }
+    }
+    prj_book_set_chore(b, PRJ_NO_CHORE, NULL);
+    mu_text_set(&b->problem,
+                "The last removal was cancelled. Repeat it, or start the project.");
+}
+
 /* A `stop` during the watch cancels a release, and the next `start` completes it. */
 static bool was_completed_later(const struct prj_survey *s, const struct prj_release *r)
 {
@@ -431,6 +447,7 @@ int prj_catch_up(struct prj *p, struct prj_project *j)
         struct prj_release *r = &j->book.releases.v[i];
         if (r->outcome == PRJ_RUNNING || r->outcome == PRJ_PAUSED) {
             judge_release(&w, r);
+            end_cancelled_removal(&j->book, r);
         }
         if (r->number == j->book.last_number && was_completed_later(&j->survey, r)) {
             r->outcome = PRJ_SUCCEEDED;

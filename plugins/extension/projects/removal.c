@@ -136,14 +136,33 @@ static const char *written_path_of(const struct prj_app *owner, const char *volu
     return is_copy ? NULL : path;
 }
 
+bool prj_name_retention(const struct prj *p,
+                        const struct mu_home_row *h,
+                        const struct mu_local_volume *volume,
+                        struct prj_plan *plan)
+{
+    struct plug_retention retention;
+    char until[MU_TIME_TEXT];
+    plug_retention_of(p->from.core, h->agent_id, h->host, &retention);
+    if (!retention.is_known || retention.ms == 0) {
+        prj_plan_warn(plan,
+                      mu_xasprintf("%s may not keep the data of the volume %s of %s. %s",
+                                   h->host, volume->container_path, h->app_id,
+                                   retention.why_not));
+        return false;
+    }
+    mu_time_format(p->host->wall_ms(p->host) + (int64_t)retention.ms, until);
+    prj_plan_keep(plan, "data", volume->persistence_id,
+                  mu_xasprintf("%s keeps the data of the volume %s of %s until %.16sZ, "
+                               "for 'muster volume restore'.",
+                               h->host, volume->container_path, h->app_id, until));
+    return true;
+}
+
 static void name_home(void *arg, const void *row)
 {
     struct removal *r = arg;
     const struct mu_home_row *h = row;
-    struct plug_retention retention;
-    char until[MU_TIME_TEXT];
-    plug_retention_of(r->p->from.core, h->agent_id, h->host, &retention);
-    mu_time_format(r->p->host->wall_ms(r->p->host) + (int64_t)retention.ms, until);
     for (size_t i = 0; i < h->volume_count; i++) {
         const struct mu_local_volume *volume = &h->volumes[i];
         if (plug_is_pin(volume->container_path, volume->size_milli)) {
@@ -161,16 +180,8 @@ static void name_home(void *arg, const void *row)
                                        "the volume %s. Docker Compose would keep it.",
                                        path, name));
         }
-        if (retention.is_known && retention.ms > 0) {
-            prj_plan_keep(r->plan, "data", volume->persistence_id,
-                          mu_xasprintf("%s keeps the data of the volume %s until %.16sZ, "
-                                       "for 'muster volume restore'.",
-                                       h->host, name, until));
-        } else {
-            r->unkept_path = path != NULL ? path : r->unkept_path;
-            prj_plan_warn(r->plan,
-                          mu_xasprintf("%s may not keep the data of the volume %s. %s",
-                                       h->host, name, retention.why_not));
+        if (!prj_name_retention(r->p, h, volume, r->plan) && path != NULL) {
+            r->unkept_path = path;
         }
     }
 }

@@ -34,5 +34,10 @@ void prj_images_list(const struct prj *p,
                      const char *project,
                      bool only_own,
                      struct mu_pairs *out);
+/* Say how long the host retains a deleted volume. Returns false if it may not. */
+bool prj_name_retention(const struct prj *p,
+                        const struct mu_home_row *h,
+                        const struct mu_local_volume *volume,
+                        struct prj_plan *plan);
 
 #endif

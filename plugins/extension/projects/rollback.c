@@ -3,6 +3,7 @@
 
 #include "apps/app_borrows.h"
 #include "apps/app_fields.h"
+#include "apps/backups/pins.h"
 #include "apps/rollback/protection.h"
 #include "codec_records.h"
 #include "kit/texts.h"
@@ -254,7 +255,7 @@ uint32_t prj_rollback_default(const struct prj_project *j)
     }
     while (r != NULL) {
         struct prj_plan plan = {0};
-        bool differs = was_completed(r) && left_known_good_apps(j, r) &&
+        bool differs = !r->is_removal && was_completed(r) && left_known_good_apps(j, r) &&
                        (plan_way_back(j, r->number, &plan, NULL) < 0 ||
                         plan.apps.count + plan.jobs.count > 0);
         prj_plan_release(&plan);
@@ -266,8 +267,38 @@ uint32_t prj_rollback_default(const struct prj_project *j)
     return 0;
 }
 
+static void list_volume_names(void *arg, const void *row)
+{
+    const struct mu_home_row *h = row;
+    for (size_t i = 0; i < h->volume_count; i++) {
+        mu_strings_add(arg, h->volumes[i].container_path);
+    }
+}
+
+/* A volume that the step brings back although a removal has deleted it, or NULL. */
+static const char *find_deleted_volume(const struct prj *p, const struct prj_app_step *s)
+{
+    if (s->before == NULL || !prj_only_owns_volumes(s->before)) {
+        return NULL;
+    }
+    struct mu_strings present = {0};
+    const char *found = NULL;
+    (void)p->from.core->query(p->from.core, MU_Q_HOMES, s->before->id, list_volume_names,
+                              &present);
+    for (size_t i = 0; found == NULL && i < s->after->disk_count; i++) {
+        const char *name = s->after->disks[i].container_path;
+        if (plug_disk_at(s->before, name) == NULL && !plug_is_listed(&present, name) &&
+            !plug_is_pin_name(name)) {
+            found = name;
+        }
+    }
+    mu_strings_release(&present);
+    return found;
+}
+
 /* An app that has been deleted has given up its volumes. */
-static int check_data(const struct prj_plan *plan, struct mu_error *err)
+static int
+check_data(const struct prj *p, const struct prj_plan *plan, struct mu_error *err)
 {
     for (size_t i = 0; i < plan->apps.count; i++) {
         const struct prj_app_step *s = &plan->apps.v[i];
@@ -277,11 +308,19 @@ static int check_data(const struct prj_plan *plan, struct mu_error *err)
                            "Add --force, and then use 'muster volume restore'.",
                            s->after->id);
         }
+        const char *deleted = find_deleted_volume(p, s);
+        if (deleted != NULL) {
+            return mu_fail(err, MU_E_CONFLICT,
+                           "The volume %.80s was deleted, and would come back empty. "
+                           "Add --force, and then use 'muster volume restore'.",
+                           deleted);
+        }
     }
     return 0;
 }
 
-int prj_plan_rollback(const struct prj_project *j,
+int prj_plan_rollback(const struct prj *p,
+                      const struct prj_project *j,
                       const struct prj_order *order,
                       struct prj_plan *plan,
                       struct mu_error *err)
@@ -315,5 +354,5 @@ int prj_plan_rollback(const struct prj_project *j,
                          target));
     }
     int rc = plan_way_back(j, target, plan, err);
-    return rc != 0 || order->forces ? rc : check_data(plan, err);
+    return rc != 0 || order->forces ? rc : check_data(p, plan, err);
 }

@@ -9,7 +9,8 @@
  * rollback goes further back. 0: there is none. */
 uint32_t prj_rollback_default(const struct prj_project *j);
 /* Errors: MU_E_NOT_FOUND, MU_E_CONFLICT. The caller releases the plan in any case. */
-int prj_plan_rollback(const struct prj_project *j,
+int prj_plan_rollback(const struct prj *p,
+                      const struct prj_project *j,
                       const struct prj_order *order,
                       struct prj_plan *plan,
                       struct mu_error *err);

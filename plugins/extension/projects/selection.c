@@ -17,8 +17,8 @@ struct selection {
     const struct prj_order *order;
     struct prj_plan *plan;
     /* What the remaining apps and jobs need: */
-    struct mu_pairs used;     /* owner -> volume */
-    struct mu_strings models; /* apps whose definitions the runs of jobs copy */
+    struct mu_pairs used;        /* owner -> volume */
+    struct mu_strings unchanged; /* apps that must keep their definitions */
     struct mu_strings jobs;
 };
 
@@ -62,7 +62,7 @@ static bool selects_everything(const struct selection *s)
 
 /* ---- what the remaining apps and jobs need ---- */
 
-static void note_remaining(struct selection *s, const struct mu_app *app)
+static void note_borrowed(struct selection *s, const struct mu_app *app)
 {
     for (size_t i = 0; i < app->borrows.count; i++) {
         const struct plug_borrow b = plug_borrow_at(app, i);
@@ -70,6 +70,11 @@ static void note_remaining(struct selection *s, const struct mu_app *app)
             mu_pairs_add(&s->used, b.lender, b.volume);
         }
     }
+}
+
+static void note_remaining(struct selection *s, const struct mu_app *app)
+{
+    note_borrowed(s, app);
     for (size_t i = 0; i < app->jobs_before.count; i++) {
         mu_strings_add(&s->jobs, app->jobs_before.v[i]);
     }
@@ -101,7 +106,7 @@ static void note_remaining_job(void *arg, const struct job_row *row)
     const struct prj_app *model =
         job->like != NULL ? prj_survey_app(&s->j->survey, job->like) : NULL;
     if (model != NULL && job->has_like_volumes) {
-        mu_strings_add(&s->models, job->like);
+        mu_strings_add(&s->unchanged, job->like);
         note_remaining(s, model->now);
     }
 }
@@ -232,7 +237,18 @@ static struct mu_app *owner_of_kept_volumes(const struct division *d)
     return owner;
 }
 
-static void plan_owner(const struct division *d)
+static void name_retained_volumes(void *arg, const void *row)
+{
+    const struct division *d = arg;
+    const struct mu_home_row *h = row;
+    for (size_t i = 0; i < h->volume_count; i++) {
+        if (mu_pairs_get(&d->deleted, h->volumes[i].persistence_id) != NULL) {
+            (void)prj_name_retention(d->s->p, h, &h->volumes[i], d->s->plan);
+        }
+    }
+}
+
+static void plan_owner(struct division *d)
 {
     struct prj_plan *plan = d->s->plan;
     if (prj_only_owns_volumes(d->app) && d->deleted.count == 0) {
@@ -248,12 +264,9 @@ static void plan_owner(const struct division *d)
             mu_xasprintf("%s of %s", d->deleted.v[i].value, d->app->id);
         mu_pairs_add(&plan->removed, "volume", name);
         mu_pairs_add(&plan->dropped, d->deleted.v[i].key, d->app->id);
-        prj_plan_warn(
-            plan,
-            mu_xasprintf(
-                "The host keeps no copy of the volume %s for 'muster volume restore'.",
-                name));
     }
+    const struct mu_core *core = d->s->p->from.core;
+    (void)core->query(core, MU_Q_HOMES, d->app->id, name_retained_volumes, d);
 }
 
 /* ---- the plan ---- */
@@ -269,9 +282,45 @@ static void plan_unchanged_volumes(struct prj_plan *plan, const struct mu_app *a
                                app->id));
 }
 
+/* Only a Compose file would restore the rest of the definition. */
+static bool can_be_stripped(const struct mu_app *app)
+{
+    return app->pod == NULL && prj_is_of_compose(app);
+}
+
+static bool keeps_a_volume(const struct selection *s, const struct mu_app *app)
+{
+    struct prj_plan unused = {0};
+    struct selection trial = *s;
+    trial.plan = &unused;
+    struct division d = {.s = &trial, .app = app};
+    bool keeps = divide_volumes(&d) < 0 || d.kept.count > 0;
+    mu_strings_release(&d.kept);
+    mu_pairs_release(&d.deleted);
+    prj_plan_release(&unused);
+    return keeps;
+}
+
+/* A selected app that keeps its definition still borrows, so its lenders stay in turn. */
+static void find_unchanged_borrowers(struct selection *s)
+{
+    size_t known;
+    do {
+        known = s->unchanged.count;
+        for (size_t i = 0; i < s->j->survey.apps.count; i++) {
+            const struct mu_app *app = s->j->survey.apps.v[i].now;
+            if (app->borrows.count > 0 && !can_be_stripped(app) && is_in_reach(s, app) &&
+                !plug_is_listed(&s->unchanged, app->id) && keeps_a_volume(s, app)) {
+                mu_strings_add(&s->unchanged, app->id);
+                note_borrowed(s, app);
+            }
+        }
+    } while (s->unchanged.count > known);
+}
+
 static int plan_selected_app(const struct selection *s, const struct mu_app *app)
 {
-    if (plug_is_listed(&s->models, app->id)) {
+    if (plug_is_listed(&s->unchanged, app->id)) {
         plan_unchanged_volumes(s->plan, app);
         return 0;
     }
@@ -279,10 +328,9 @@ static int plan_selected_app(const struct selection *s, const struct mu_app *app
     int rc = divide_volumes(&d);
     if (d.kept.count == 0) {
         prj_plan_app_deletion(s->p, s->j, app, s->plan);
-    } else if (app->pod == NULL && prj_is_of_compose(app)) {
+    } else if (can_be_stripped(app)) {
         plan_owner(&d);
     } else {
-        /* No Compose file would restore the rest of this definition. */
         plan_unchanged_volumes(s->plan, app);
     }
     mu_strings_release(&d.kept);
@@ -330,6 +378,7 @@ int prj_plan_selection(const struct prj *p,
     struct selection s = {.p = p, .j = j, .v = v, .order = order, .plan = plan};
     plan->selects_all = selects_everything(&s);
     rc = find_remaining(&s);
+    find_unchanged_borrowers(&s);
     for (size_t i = 0; rc >= 0 && i < j->survey.jobs.count; i++) {
         plan_selected_job(&s, j->survey.jobs.v[i].now);
     }
@@ -340,7 +389,7 @@ int prj_plan_selection(const struct prj *p,
     }
     bool is_whole = leaves_nothing(&s);
     mu_pairs_release(&s.used);
-    mu_strings_release(&s.models);
+    mu_strings_release(&s.unchanged);
     mu_strings_release(&s.jobs);
     if (rc < 0) {
         return mu_fail(err, MU_E_UNAVAILABLE, "The leader has changed. Try again.");
