@@ -7,6 +7,7 @@
 #include "cli/apply/apply.h"
 #include "cli/compose/apps.h"
 #include "cli/compose/compose.h"
+#include "cli/compose/names/project_name.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
@@ -104,7 +105,11 @@ static int take_project_name(struct verb *v, const char *name)
         }
         v->group = mu_arena_printf(&v->texts.arena, "%s/%s", v->group, part);
     }
-    return CLI_DONE;
+    /* A name without '_' is the group's own, as `ls` prints it. */
+    bool deletes = verb_has(v, VERB_VOLUMES) || verb_has(v, VERB_REMOVE_PROJECT);
+    return deletes && strchr(name, '_') != NULL
+               ? cmp_project_name_ask(v->s, name, v->group)
+               : CLI_DONE;
 }
 
 int verb_find_project(struct verb *v, bool needs_file, bool shows_warnings)

@@ -142,7 +142,14 @@ void cmp_volume_check_name(struct cmp_apps *all,
 {
     const char *name = cmp_volume_engine_name(all, volume);
     struct volume_identity v = find_by_key(all, volume->key);
-    if (v.name != NULL && strcmp(v.name, name) != 0) {
+    bool is_forced = json_is_true(json_object_get(all->stored, "isForced"));
+    bool has_new_name = v.name != NULL && strcmp(v.name, name) != 0;
+    if (has_new_name && !is_forced) {
+        cmp_error(all->r, volume,
+                  "'%s' would get the data of the volume '%s'. For an empty volume, "
+                  "change its key too. To rename the volume, add --force.",
+                  volume->key, v.name);
+    } else if (has_new_name) {
         cmp_warn(all->r, volume,
                  "'%s' keeps its data, although its name was '%s'. For an empty volume, "
                  "change its key too.",
@@ -151,7 +158,6 @@ void cmp_volume_check_name(struct cmp_apps *all,
     if (v.store != NULL) {
         return;
     }
-    bool is_forced = json_is_true(json_object_get(all->stored, "isForced"));
     v = find_by_name(all, name);
     if (v.store != NULL && is_key_in_file(all, v.key) && !is_forced) {
         cmp_error(all->r, volume,
@@ -176,6 +182,15 @@ void cmp_volume_check_name(struct cmp_apps *all,
              "on the host, add 'external: true'.");
 }
 
+/* Without a record, a `name` may be as old as the volume, or come from an override that
+ * means another volume. Recording it would let that override delete the data. */
+static bool may_record_name(const struct cmp_apps *all, const char *key)
+{
+    const struct volume_identity v = identity_of(all, key);
+    return v.store == NULL || v.name != NULL ||
+           json_is_true(json_object_get(all->stored, "isForced"));
+}
+
 void cmp_volume_keys_write(struct cmp_apps *all,
                            const struct cmp_app *service,
                            json_t *app)
@@ -197,6 +212,9 @@ void cmp_volume_keys_write(struct cmp_apps *all,
         }
         label = label_of_store(all, store->name);
         bool is_renamed = strcmp(store->name, cmp_volume_name(all->r, volume->key)) != 0;
+        if (!is_renamed && !may_record_name(all, volume->key)) {
+            continue;
+        }
         if (!is_renamed && cmp_get(volume, "name") == NULL) {
             (void)json_object_del(labels, label); /* it may be absent */
         } else if (is_renamed || service == NULL ||
