@@ -72,7 +72,7 @@ static void find_deletable(struct folder_sync *y)
     bool is_read_only = json_is_true(json_object_get(y->folder, "readOnly"));
     for (size_t i = 0; i < y->sent.count; i++) {
         const struct vf_entry *e = &y->sent.v[i];
-        if ((is_read_only || e->is_tracked) &&
+        if ((is_read_only || (e->is_tracked && !cli_scan_omits(y->scan, e->path))) &&
             cli_entries_find(&y->scan->entries, e->path) == NULL) {
             MU_VEC_PUSH(&y->deletable, *e);
         }
@@ -98,6 +98,9 @@ static int look_at_volume(struct folder_sync *y)
     for (size_t i = 0; i < y->scan->entries.count; i++) {
         struct vf_entry e = y->scan->entries.v[i];
         e.is_tracked = is_tracked_file(y, &e);
+        e.is_seed = e.kind != VF_DIRECTORY &&
+                    json_object_get(y->scan->ignored, e.path) != NULL &&
+                    !json_is_true(json_object_get(y->folder, "readOnly"));
         MU_VEC_PUSH(&y->plan, e);
     }
     for (size_t i = 0; i < y->sent.count; i++) {
@@ -257,7 +260,7 @@ static void plan_path(struct folder_sync *y, struct vf_entry *e, const struct vf
     }
     struct vf_entry move = *e;
     vf_set_hash(move.was, now);
-    move.is_extra = move.is_tracked = false;
+    move.is_extra = move.is_tracked = move.is_seed = false;
     /* For a new mode or owner, no service must lose a file that it has open. */
     move.is_in_place |= is_hash(now, e->hash);
     if (v->kind == e->kind && !gets_rights) {
@@ -360,7 +363,7 @@ static void say_leftovers(const struct folder_sync *y)
              y->scan->tracked == NULL
                  ? "Without git, a deploy deletes nothing in a writable directory."
                  : "A deploy deletes only files that were sent as tracked by git, and "
-                   "are not ignored now.");
+                   "are not ignored or excluded from the checkout now.");
     for (size_t i = 0; i < y->leftovers.count && i < NAMED_MAX; i++) {
         cli_hint(y->s, "  %s", y->leftovers.v[i].path);
     }
@@ -381,6 +384,7 @@ static int write_record(struct folder_sync *y, bool is_done)
                                 .is_in_place = e->is_in_place,
                                 .is_extra = e->is_extra,
                                 .is_tracked = e->is_tracked,
+                                .is_seed = e->is_seed,
                                 .offset = (is_done ? e->mode : e->offset) & S_IXUSR};
         const struct vf_entry *sent = cli_entries_find(&y->sent, e->path);
         copy_rights(&line, is_done || sent == NULL ? e : sent);

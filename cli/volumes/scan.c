@@ -82,21 +82,41 @@ static void ask_git(struct cli_scan *scan, const char *below, json_t *counted)
     }
     const char *all = mu_buf_str(&names);
     for (const char *name = all; name < all + names.len; name += strlen(name) + 1) {
+        /* This is all that git lists in an uninitialized submodule. */
+        if (strcmp(name + 1, " ./") == 0) {
+            (void)json_object_set_new_nocheck(scan->omitted, below, json_true());
+            continue;
+        }
         /* A status letter and a space precede each name. */
         json_t *tracked = name[0] != '?' ? scan->tracked : NULL;
+        json_t *omitted = name[0] == 'S' ? scan->omitted : NULL;
         mu_auto_free char *path =
             mu_xstrdup(cli_end_join(&scan->end, below, name + strnlen(name, 2)));
         if (path[0] != '\0' && path[strlen(path) - 1] == '/') {
             path[strlen(path) - 1] = '\0';
         }
         (void)json_object_set_new_nocheck(counted, path, json_true());
+        (void)json_object_set_new_nocheck(omitted, path, json_true());
         (void)json_object_set_new_nocheck(tracked, path, json_true());
         for (char *slash; (slash = strrchr(path, '/')) != NULL;) {
             *slash = '\0';
             (void)json_object_set_new_nocheck(counted, path, json_false());
+            (void)json_object_set_new_nocheck(omitted, path, json_false());
             (void)json_object_set_new_nocheck(tracked, path, json_true());
         }
     }
+}
+
+bool cli_scan_omits(const struct cli_scan *scan, const char *path)
+{
+    mu_auto_free char *above = mu_xstrdup(path);
+    bool omits = json_object_get(scan->omitted, path) != NULL;
+    while (!omits && above[0] != '\0') {
+        const char *slash = strrchr(above, '/');
+        above[slash != NULL ? slash - above : 0] = '\0';
+        omits = json_is_true(json_object_get(scan->omitted, above));
+    }
+    return omits;
 }
 
 /* git refuses to judge a path behind a symbolic link, so the link stands for it. */
@@ -309,6 +329,7 @@ void cli_scan_read(const json_t *folder, struct cli_scan *out)
 {
     *out = (struct cli_scan){.end = {.folder = cli_text(folder, "folder")},
                              .ignored = json_object(),
+                             .omitted = json_object(),
                              .withheld = json_array()};
     if (access(out->end.folder, F_OK) < 0 && errno == ENOENT) {
         return;
@@ -345,6 +366,7 @@ void cli_scan_release(struct cli_scan *scan)
     MU_VEC_RELEASE(&scan->entries);
     json_decref(scan->ignored);
     json_decref(scan->tracked);
+    json_decref(scan->omitted);
     json_decref(scan->withheld);
     cli_end_release(&scan->end);
 }

@@ -13,6 +13,8 @@ struct cli_scan {
     json_t *ignored;  /* its keys are the paths among `entries` that git omits */
     json_t *withheld; /* a list of the ignored paths that do not count */
     json_t *tracked;  /* its keys are the paths that git tracks; NULL without git */
+    /* Path -> true if git has not checked it out, or false for a directory above one. */
+    json_t *omitted;
     bool is_too_large;
     const char *error; /* a sentence, or NULL */
 };
@@ -22,6 +24,8 @@ void cli_scan_read(const json_t *folder, struct cli_scan *out);
 void cli_scan_release(struct cli_scan *scan);
 /* Whether the path is none of the project's: it is data, or not the one file. */
 bool cli_scan_skips(const json_t *folder, const char *path);
+/* Whether the path is outside a sparse checkout, or in an uninitialized submodule. */
+bool cli_scan_omits(const struct cli_scan *scan, const char *path);
 /* Remove the paths that git ignores from the list, or all paths if git cannot tell. They
  * need not exist. */
 void cli_scan_drop_ignored(const struct cli_scan *scan, struct cli_entries *paths);

@@ -26,14 +26,16 @@ void vf_set_hash(char out[VF_HASH_SIZE], const char *hash)
 void vf_encode(const struct vf_entry *e, struct mu_buf *out)
 {
     /* Version 0.4.0 reads only the first letter. */
-    static const char *const options[2][2] = {{"", " t"}, {" i", " it"}};
+    char options[8];
+    (void)snprintf(options, sizeof(options), " %s%s%s", e->is_in_place ? "i" : "",
+                   e->is_tracked ? "t" : "", e->is_seed ? "s" : "");
     (void)mu_buf_printf(
         out,
         "%c%s %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 " %" PRId64
         " %zu %s %s%s",
         e->kind, e->is_extra ? "+" : "", e->mode, e->uid, e->gid, e->size, e->time_s,
         e->offset, e->len, e->hash[0] != '\0' ? e->hash : VF_ANY,
-        e->was[0] != '\0' ? e->was : VF_ANY, options[e->is_in_place][e->is_tracked]);
+        e->was[0] != '\0' ? e->was : VF_ANY, options[1] != '\0' ? options : "");
     const char *const texts[] = {"", e->path, e->target};
     for (size_t i = 0; i < PLUG_COUNT_OF(texts); i++) {
         (void)mu_buf_puts(out, texts[i] != NULL ? texts[i] : "");
@@ -77,6 +79,7 @@ bool vf_decode(const char **io_at, const char *end, struct vf_entry *out)
     e.len = (size_t)len;
     e.is_in_place = options[0] == 'i';
     e.is_tracked = strchr(options, 't') != NULL;
+    e.is_seed = strchr(options, 's') != NULL;
     *out = e;
     *io_at = at + len;
     return true;

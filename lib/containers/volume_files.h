@@ -60,6 +60,9 @@ struct vf_entry {
     /* Only in that record: git tracked the path when it was sent. Versions before 0.5.0
      * drop this mark when they rewrite the record. */
     bool is_tracked;
+    /* Likewise: git ignored this file of a writable directory, so no rollback deletes it.
+     */
+    bool is_seed;
 };
 
 void vf_set_hash(char out[VF_HASH_SIZE], const char *hash);

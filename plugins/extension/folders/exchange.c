@@ -78,6 +78,7 @@ static struct vf_entry entry_to_keep(const struct vf_entry *e, const struct vf_e
     kept.offset = e->offset;
     kept.is_extra = e->is_extra;
     kept.is_tracked = e->is_tracked;
+    kept.is_seed = e->is_seed;
     vf_set_hash(kept.was, e->was);
     /* The service has made the same change already, so no rollback takes it back. */
     vf_set_hash(kept.hash, is_same_hash(now->hash, e->hash) ? e->hash : e->was);
@@ -181,7 +182,9 @@ static void plan_exchange_of(struct exchange *x, struct vf_entry *e)
     if (is_there && !has_other_mode) {
         return;
     }
-    if (!is_untouched(&sent, now)) {
+    if (sent.is_seed && is_same_hash(goal.hash, VF_ABSENT)) {
+        vf_set_hash(e->hash, e->was);
+    } else if (!is_untouched(&sent, now)) {
         leave_alone(x, e->path);
     } else if (!is_there && is_content(goal.hash) &&
                !fld_shelf_has(x->shelf, goal.hash)) {
@@ -207,6 +210,7 @@ static void plan_exchange(struct exchange *x)
         struct vf_entry e = fld_list_get(&x->record, x->goal.v[i].path);
         e.is_extra = x->goal.v[i].is_extra;
         e.is_tracked = x->goal.v[i].is_tracked;
+        e.is_seed = x->goal.v[i].is_seed;
         if (is_same_hash(e.hash, VF_ABSENT) && is_same_hash(e.was, VF_ABSENT)) {
             MU_VEC_PUSH(&x->plan, e);
         }
