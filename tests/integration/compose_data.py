@@ -5,10 +5,11 @@ import shutil
 import subprocess
 
 import cluster
+import people_kit
 from applying import Repository
-from cluster import Cluster, check
+from cluster import Cluster, check, wait
 from pipelines import restart_master
-from projects import SHOP, act, counts, has, project, settle
+from projects import SHOP, act, app, closed_cluster, counts, has, job, project, settle
 from volume_files import directory, put, texts
 
 
@@ -75,10 +76,10 @@ def a_verb_takes_what_its_files_select():
         r.define("other.yaml", db=service("fixtures:/r"))
         r.define("named.yaml", {"volumes": {"rows": {"name": "fixtures"}}}, db=service("rows:/r"))
         everything = {"db", "web", "tool", "test"}
-        rows = [("-f test.yaml down -v", "test", "results at-test-anonymous"), ("down -v web", "web", "cache"), *cluster.if_long(
+        rows = [("-f test.yaml down -v", "test", "results at-test-anonymous"), ("down -v web", "web", "cache"),
                 ("down -v", "db web", "rows shared cache"), ("--profile x down -v", "db web tool", "rows shared cache tools"), ("down -v tool", "tool", "tools"),
                 ("down -v --remove-orphans", "db web test", "rows shared cache"), ("-f other.yaml down -v", "db", ""), ("-p shop down -v web", "web", "cache"),
-                ("down", "db web", ""), ("down --remove-orphans web", "web test", ""), ("-p shop stop", "db web tool test", "")), ("stop", "db web", "")]
+                ("down", "db web", ""), ("down --remove-orphans web", "web test", ""), ("-p shop stop", "db web tool test", ""), ("stop", "db web", "")]
         r.env["COMPOSE_PROJECT_NAME"] = "shop"
         for line, stopped, deleted in rows:
             r.up(flags="-f compose.yaml -f test.yaml --profile x")
@@ -149,6 +150,157 @@ def the_next_leader_finishes_a_removal():
         has(r.run("compose exec db find /m -type f", 0).split(), ["/m/rows/f"], "the named volume starts empty")
 
 
+def kept(c, path):
+    return {v["id"] for v in c.get("/muster/volumes")["volumes"] if v["state"] == "kept" and v["path"] == path}
+
+
+def a_deleted_volume_is_restored_beside_the_bind_mounts():
+    for has_holder in False, True:
+        with Cluster() as c:
+            r = Shop(c)
+            mounts = "rows:/m/rows", "./dumps:/m/dumps"
+            r.define(db=service(*mounts), **({"web": service(*mounts)} if has_holder else {}))
+            copies = {}
+            for name in "first", "second":
+                r.up()
+                r.run(f"compose exec db touch /m/rows/{name} /m/dumps/{name}", 0)
+                r.run("compose down -v", 0, "keeps the data of the volume rows")
+                copies[name], = wait(lambda: kept(c, "rows") - set(copies.values()), "the host retains each deleted volume")
+            r.up()
+            for name, volume in copies.items():
+                stops = has_holder or name == "second"
+                if stops:
+                    r.run("compose stop", 0)
+                r.run(f"volume restore {volume}", 0)
+                wait(lambda: volume not in kept(c, "rows"), "the restore does not wait for an instance")
+                if stops:
+                    r.run("compose start", 0)
+                c.wait_running("/shop/db", 1)
+                has(sorted(r.run("compose exec db find /m -type f", 0).split()), ["/m/dumps/first", "/m/dumps/second", f"/m/rows/{name}"], "both have their data")
+
+
+def another_name_deletes_nothing():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(top={"volumes": {"rows": {}, "logs": {"name": "journal"}}}, db=service("rows:/r", "logs:/l"))
+        r.up()
+        files = "-f compose.yaml -f test.yaml"
+        r.write("test.yaml", "volumes: {logs: {name: fixtures}}")
+        r.run(f"compose {files} up -d", 1, "would get the data of the volume 'journal'")
+        r.write("test.yaml", "{volumes: {rows: {name: fixtures}}, services: {db: {environment: [TEST=1]}}}")
+        r.up(flags=files)
+        r.run(f"compose {files} down -v", 1, "may be another file's")
+        has(r.volumes(), {"rows", "logs"}, "the override has deleted nothing")
+        r.up(flags="-f compose.yaml --name=my-app")
+        for flag in "-v", "--remove-project":
+            r.run(f"compose -p my_app down {flag}", 1, "'my-app'")
+        for name in "my_app", "my-app":
+            r.run("compose -p my-app down -v", 0)
+            r.up(flags="-f compose.yaml --name=my_app")
+            r.run(f"compose -p {name} down -v", 0)
+            has(c.ask("GET", "/v2/apps/my-app/db")[0], 404, f"{name} names the project")
+
+
+def a_deployer_cannot_remove_the_data_of_an_admins_service():
+    with closed_cluster() as c:
+        r = Shop(c)
+        r.env["MUSTER_TOKEN"] = people_kit.token(c.api, "admin", "admin")
+        r.define(db=service("rows:/r", "./dumps:/d", ipc="host"))
+        r.up()
+        r.define(db=service("./dumps:/d", ipc="host"))
+        r.up(flags="-f compose.yaml --force")
+        act(c, "remove")
+        act(c, "remove", by=people_kit.bearer(people_kit.token(c.api, "ci", "deployer", apps="/shop")), want=403, volumes=["rows"])
+        has(r.volumes(), {"rows", "dir-dumps"}, "the dropped volume stays")
+
+
+def a_removed_service_does_not_start_empty():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(db=service("rows:/r", "./dumps:/d"))
+        r.up()
+        r.run("compose down -v", 0)
+        check("come back empty" in act(c, "rollback", want=409)["message"], "a rollback needs force")
+        act(c, "rollback", force=True, dryRun=True)
+        status, _, answer = c.ask("PUT", "/v2/apps/shop/db?force=true", {"instances": 1})
+        check(status == 422 and "compose up" in str(answer), "the owner cannot be scaled", status, answer)
+        r.define(db=service("rows:/r", "./dumps:/d", environment=["V=2"]))
+        r.up()
+        restart_master(c)
+        has(project(c)["rollback"], 1, "the default target is not the removal")
+
+
+def a_cancelled_removal_deletes_nothing():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(db=service("rows:/r", "./dumps:/d", stop_signal="SIGCONT", stop_grace_period="5s"))
+        r.up()
+        r.write("job.json", json.dumps({"id": "/shop", "apps": [], "jobs": [job("report", "true")]}))
+        r.run("apply -f job.json", 0)
+        removal = c.accepted("POST", SHOP, {"action": "remove", "volumes": ["rows"]})
+        c.accepted("DELETE", f"/v2/deployments/{removal['deploymentId']}")
+        settle(c)
+        has((len(project(c)["jobs"]), r.volumes(), r.running()), (1, {"rows", "dir-dumps"}, {"db"}), "everything stays")
+        check("cancelled" in project(c)["problem"], "the project says why", project(c))
+
+
+def a_removal_waits_for_an_absent_host():
+    with Cluster(two_processes=True) as c:
+        r = Shop(c)
+        r.define(db=service("rows:/r", "logs:/l", "./db:/d"), web=service("cache:/c", "./web:/w"))
+        r.write("other.json", json.dumps(app("/shop/other", instances=0)))
+        r.up()
+        r.run("compose stop", 0)
+        c.processes[1].kill()
+        removal = r.start("compose", "down", "-v", "db")
+        wait(lambda: not r.volumes() & {"rows", "logs"}, "one waiting volume does not block the next")
+        check("waits for 127.0.0.1" in project(c)["why"], "the status names the host", project(c))
+        wait(lambda: c.ask("POST", SHOP, {"action": "remove", "services": ["/shop/web"], "force": True})[0] == 200, "a forced removal is accepted")
+        c.wait_quiet()
+        check("waits for 127.0.0.1" in project(c).get("why", ""), "the first removal goes on", project(c))
+        r.run("apply -f other.json", 0)
+        r.finish(removal, 1, "interrupted the last removal")
+        c.processes[0].kill()
+        for process in c.processes:
+            process.start()
+        c.wait_ready()
+        wait(lambda: c.ask("GET", "/muster/volumes")[0] == 200 and kept(c, "rows") and kept(c, "logs"), "the next leader retains the data too")
+
+
+def a_plain_app_that_stays_keeps_what_it_borrows():
+    with Cluster() as c:
+        r = Shop(c)
+        r.define(db=service("rows:/r"))
+        r.up()
+        own = {"type": "MESOS", "volumes": [{"containerPath": "own", "mode": "RW", "persistent": {"size": 8}}]}
+        c.accepted("POST", "/v2/apps?force=true", app("/shop/plain", container=own, borrows=[{"app": "/shop/db", "volume": "rows", "containerPath": "rows", "mode": "RO"}]))
+        settle(c)
+        r.run("compose down -v --remove-orphans", 0, "another service or job uses it")
+        has((r.volumes(), r.running()), ({"rows", "own"}, set()), "both volumes stay")
+
+
+def partial_checkouts_and_rollbacks_keep_files():
+    with Cluster() as c:
+        r, clone = Shop(c), Shop(c, "clone")
+        r.define(web=service("./site:/s", deploy={"replicas": 0}, **{"x-muster": {"mounts": {"/s": {"sendIgnored": True}}}}))
+        put(r.dir, {".gitignore": "*.jpg\n", "site/index": "1", "site/docs/page": "1", "site/theme/css/main": "1"})
+        for folder in "site/theme", ".":
+            for line in "init", "add -A", "commit -m one":
+                r.git("-C", folder, *line.split())
+        r.git("clone", ".", clone.dir)
+        clone.git("sparse-checkout", "set", "--no-cone", "/*", "!/site/docs")
+        r.up()
+        volume = directory(c, "dir-")
+        files = set(texts(volume))
+        clone.up("  docs/page", "  theme/css/main")
+        has(set(texts(volume)), files, "files that are not checked out stay")
+        put(r.dir, {"site/uploads/photo.jpg": "1", "site/draft": "1"})
+        for _ in range(2):
+            r.up()
+            r.run("app rollback shop/web", 0)
+            has(set(texts(volume)), files | {"uploads/photo.jpg"}, "a rollback keeps only the ignored file")
+
+
 def a_deploy_deletes_only_tracked_files():
     with Cluster() as c:
         r, clone = Shop(c), Shop(c, "clone")
@@ -189,7 +341,7 @@ def a_restart_names_the_files_that_it_would_not_send():
         r.define(top=top, web=service(*mounts, secrets=["word"], configs=["setting"]), other=service())
         r.up()
         first = r.run("compose ps -q web", 0)
-        for name in *(["one.conf", "site/index", "word"] if cluster.IS_SHORT else files), "conf/new":
+        for name in *files, "conf/new":
             r.write(name, "2")
             r.run("compose restart", 1, name.removesuffix("/index"), "compose up", "--keep-files")
             r.write(name, "1")
@@ -217,7 +369,9 @@ def a_run_says_how_to_fetch_its_files():
 
 
 if __name__ == "__main__":
-    cluster.main(down_deletes_volumes_and_keeps_bind_mounts, a_verb_takes_what_its_files_select, a_deploy_deletes_only_tracked_files,
-                 a_restart_names_the_files_that_it_would_not_send,
-                 *cluster.if_long(jobs_secrets_and_renamed_volumes_follow_the_selection, a_bind_mount_that_has_left_the_file_stays,
-                                  the_next_leader_finishes_a_removal, a_run_says_how_to_fetch_its_files, the_bridge_form_keeps_the_volumes_of_other_files))
+    cluster.main(down_deletes_volumes_and_keeps_bind_mounts, a_deploy_deletes_only_tracked_files, *cluster.if_long(
+        a_verb_takes_what_its_files_select, a_restart_names_the_files_that_it_would_not_send, jobs_secrets_and_renamed_volumes_follow_the_selection,
+        a_bind_mount_that_has_left_the_file_stays, the_next_leader_finishes_a_removal, a_run_says_how_to_fetch_its_files,
+        the_bridge_form_keeps_the_volumes_of_other_files, a_deleted_volume_is_restored_beside_the_bind_mounts, another_name_deletes_nothing,
+        a_deployer_cannot_remove_the_data_of_an_admins_service, a_removed_service_does_not_start_empty, a_cancelled_removal_deletes_nothing,
+        a_removal_waits_for_an_absent_host, a_plain_app_that_stays_keeps_what_it_borrows, partial_checkouts_and_rollbacks_keep_files))
