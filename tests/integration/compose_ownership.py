@@ -24,6 +24,7 @@ def an_upgrade_moves_and_restarts_nothing():
     with start_old(one_host()) as c, Project("old_shop", c) as p:
         def state():
             return {each["Id"] for each in p.containers()}, {(row["id"], row["size"]) for row in c.get("/muster/volumes")["volumes"]}
+        wait(lambda: c.get("/muster/network")["is_ready"], "the private network is ready")
         p.write("site/index", "a")
         for name in "db", "pg":
             services = {name: service(name, "rows:/data"), "web": service("web", "./site:/site", "own:/own", "both:/both"), "cron": service("cron", "both:/both")}
@@ -40,7 +41,7 @@ def an_upgrade_moves_and_restarts_nothing():
         run(p, "diff -f compose.yaml")
         check(len(json.loads(run(p, "volume list old-shop:./site --json"))) == 1, "a relative path names its volume", p.said)
         run(p, "volume copy old-shop/pg:rows ./saved")
-        run(p, "compose down -v")
+        run(p, "compose down -v --force")
 
 
 def the_former_cli_undoes_no_rename():
@@ -48,11 +49,12 @@ def the_former_cli_undoes_no_rename():
         def deploy(name, key):
             services = {name: service(name, f"{key}:/data"), "web": service("web", "./settings:/settings", "own:/own")}
             p.write("compose.yaml", json.dumps({"services": services, "volumes": {key: {"name": "my-rows"}, "own": {"name": "my-own"}}}))
-            run(p, "compose up --wait")
+            run(p, "apply -f compose.yaml --network=private")
 
         def state():
             apps = {app["id"]: (app["labels"], app["networks"], app["container"]["volumes"]) for app in c.get("/v2/apps")["apps"]}
             return apps, {each["Id"] for each in p.containers()}
+        wait(lambda: c.get("/muster/network")["is_ready"], "the private network is ready")
         p.write("settings", "a")
         deploy("db", "rows")
         deploy("pg", "rows")

@@ -2,6 +2,7 @@
 import contextlib
 import json
 import os
+import re
 import shlex
 import subprocess
 
@@ -284,10 +285,11 @@ def commands_take_projects_services_and_names():
         for name in "db", "web":
             c.run("app", "scale", f"shop/{name}", "0")
         check("/shop/db (idle volume)" in c.run("volume", "backups"), "the backup of an idle volume is labelled")
-        commands = [shlex.split(line) for line in restores("shop --node=old", "", code=5).splitlines() if line.startswith("  muster")]
-        check(len(commands) == 2, "the copies that the move has left are only offered", commands)
+        said = restores("shop --node=old", "", code=5)
+        commands = [shlex.split(line) for line in re.findall(r"muster (volume restore .*?) # kept", said)]
+        check(len(commands) == 2, "the copies that the move has left are only offered", said)
         for words in commands:
-            c.run(*words[1:words.index("#")])
+            c.run(*words)
         c.run("app", "scale", "shop/db", "1")
         check(c.running("shop/db")[0]["host"] == "old" and [path.read_text() for path in files().values()] == ["saved\n"] * 3, "the project has its kept data")
 
@@ -317,12 +319,13 @@ def data_under_a_former_key_is_not_mistaken():
 def a_retired_owner_is_verified_only_like_its_own_group():
     with hosts_with_backups() as c:
         c.run("backup", "target", "add", "safe", c.dir / "safe")
-        lender = {**service("volumes", ["data"]), "labels": {"MUSTER_COMPOSE_HOLDER": "true"}}
+        lender = service("volumes", ["data"])
         lender["backup"]["verify"] = {"schedule": "0 0 29 2 *", "cmd": "true"}
         c.accepted("POST", "/v2/apps", lender)
         c.wait_quiet()
         c.run("volume", "backup", "shop/volumes")
-        c.run("app", "scale", "shop/volumes", "0")
+        c.accepted("PUT", "/v2/apps/shop/volumes", {"instances": 0, "labels": {"MUSTER_COMPOSE_HOLDER": "true"}})
+        c.wait_quiet()
         for name, code in ("other/db", 1), ("db", 0):
             c.accepted("POST", "/v2/apps", {**service(name, [], "data"), "instances": 0})
             c.run("volume", "verify", "shop/volumes", code=code)
