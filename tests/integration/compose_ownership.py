@@ -39,7 +39,7 @@ def an_upgrade_moves_and_restarts_nothing():
         run(p, "diff -f compose.yaml")
         check(len(json.loads(run(p, "volume list old-shop:./site --json"))) == 1, "a relative path names its volume", p.said)
         run(p, "volume copy old-shop/pg:rows ./saved")
-        run(p, "compose down -v")
+        run(p, "compose down --remove-project")
 
 
 if __name__ == "__main__":
