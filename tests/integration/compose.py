@@ -378,6 +378,11 @@ def files_of_windows_give_the_same_apps():
                 check(convert(copy) == convert(project), f"{name} in {encoding}", convert(copy))
 
 
+def with_new_sizes(converted):
+    """`convert` cannot know that a volume is new, so it writes the former default size."""
+    return re.sub(r"\bsize: 1024\b", "size: 16", converted)
+
+
 def a_master_takes_each_project_and_its_conversion_alike():
     """No host has Docker, so nothing starts. `diff` ends with 0 if a file has the apps that are stored."""
     page = Page("compose.md", "how-to")
@@ -394,7 +399,8 @@ def a_master_takes_each_project_and_its_conversion_alike():
                 arguments = arguments_of(project) if project.name == "stages" else ["-f", "compose.yaml", *arguments_of(project)]
                 arguments += ["-f", "compose.override.yaml"] if project.name == "override" else []
                 for form in [], ["--network=private"]:
-                    (folder / "converted.yaml").write_text(muster(project, "convert", *form, *arguments).stdout)
+                    converted = muster(project, "convert", *form, *arguments).stdout
+                    (folder / "converted.yaml").write_text(with_new_sizes(converted) if form else converted)
                     muster(project, "apply", url, "--detach", "--force", *form, *arguments)
                     muster(folder, "diff", url, "-f", "converted.yaml")
                     c.accepted("DELETE", f"/v2/groups/{json.loads((project / 'answer.json').read_text())['name']}?force=true")
@@ -403,6 +409,7 @@ def a_master_takes_each_project_and_its_conversion_alike():
             page.run("muster convert", cwd=folder)
             muster(folder, "diff", url, "-f", "own.yaml", "--name", "own", code=7)
             said = muster(folder, "apply", url, "--detach", "--force", "--network=private", "-f", "compose.yaml", "--name", "shop")
+            (folder / "shop.yaml").write_text(with_new_sizes((folder / "shop.yaml").read_text()))
             muster(folder, "diff", url, "-f", "shop.yaml")
             (folder / "password.txt").write_text("hidden too")
             changed = muster(folder, "diff", url, "-f", "compose.yaml", "--name", "shop", code=7)
