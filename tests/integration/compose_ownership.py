@@ -24,6 +24,7 @@ def an_upgrade_moves_and_restarts_nothing():
     with start_old(one_host()) as c, Project("old_shop", c) as p:
         def state():
             return {each["Id"] for each in p.containers()}, {(row["id"], row["size"]) for row in c.get("/muster/volumes")["volumes"]}
+        wait(lambda: c.get("/muster/network")["is_ready"], "the private network is ready")
         p.write("site/index", "a")
         for name in "db", "pg":
             services = {name: service(name, "rows:/data"), "web": service("web", "./site:/site", "own:/own", "both:/both"), "cron": service("cron", "both:/both")}
@@ -33,14 +34,37 @@ def an_upgrade_moves_and_restarts_nothing():
         run(p, "compose up --wait")
         check(state() == before, "the new CLI changes nothing under the old leader", p.said)
         start_new(c)
+        run(p, "diff -f compose.yaml")
         for binary in NEW, versions.OLD, NEW:
             run(p, "compose up --wait", binary)
             check(state() == before, f"{binary} keeps all containers and volumes", p.said)
         run(p, "diff -f compose.yaml")
         check(len(json.loads(run(p, "volume list old-shop:./site --json"))) == 1, "a relative path names its volume", p.said)
         run(p, "volume copy old-shop/pg:rows ./saved")
-        run(p, "compose down -v")
+        run(p, "compose down --remove-project")
+
+
+def the_former_cli_undoes_no_rename():
+    with one_host() as c, Project("new_shop", c) as p:
+        def deploy(name, key):
+            services = {name: service(name, f"{key}:/data"), "web": service("web", "./settings:/settings", "own:/own")}
+            p.write("compose.yaml", json.dumps({"services": services, "volumes": {key: {"name": "my-rows"}, "own": {"name": "my-own"}}}))
+            run(p, "apply -f compose.yaml --network=private")
+
+        def state():
+            apps = {app["id"]: (app["labels"], app["networks"], app["container"]["volumes"]) for app in c.get("/v2/apps")["apps"]}
+            return apps, {each["Id"] for each in p.containers()}
+        wait(lambda: c.get("/muster/network")["is_ready"], "the private network is ready")
+        p.write("settings", "a")
+        deploy("db", "rows")
+        deploy("pg", "rows")
+        before = state()
+        run(p, "compose up --wait", versions.OLD)
+        check(state() == before, "labels, networks, sizes and containers stay", p.said, before, state())
+        deploy("pg", "renamed")
+        run(p, "compose up --wait", versions.OLD, status=1)
+        check("key was renamed" in p.said, "the leader refuses an empty volume for the new key", p.said)
 
 
 if __name__ == "__main__":
-    cluster.main(an_upgrade_moves_and_restarts_nothing, two_hundred_projects_fit_on_40_gb)
+    cluster.main(an_upgrade_moves_and_restarts_nothing, the_former_cli_undoes_no_rename, two_hundred_projects_fit_on_40_gb)
