@@ -247,9 +247,9 @@ struct scheduler_home_record {
     bool is_kept;     /* no instance is wanted there, but the data is kept */
     bool is_behind;   /* as in struct sched_home */
     bool keeps_data;  /* with is_given_up: the agent keeps the data for a while */
-    struct mu_pairs restore, restore_roots; /* as in struct sched_home */
-    struct mu_strings added, doomed;        /* likewise */
-    bool is_hidden, is_lost, is_switched;   /* likewise */
+    struct mu_pairs restore, restore_roots;    /* as in struct sched_home */
+    struct mu_strings added, doomed, retained; /* likewise */
+    bool is_hidden, is_lost, is_switched;      /* likewise */
 };
 /* One value of a stored secret: see secrets/values.h. */
 struct scheduler_secret_record {

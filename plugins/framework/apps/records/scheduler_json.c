@@ -451,6 +451,10 @@ static void home_encode(struct mu_jw *w, const struct scheduler_home_record *h)
         mu_jw_key(w, "doomed");
         mu_strings_encode(w, &h->doomed);
     }
+    if (h->retained.count > 0) {
+        mu_jw_key(w, "doomed_kept");
+        mu_strings_encode(w, &h->retained);
+    }
     if (!h->keeps_data && h->restore.count == 0 && !h->is_hidden) {
         home_state_encode(w, h);
         mu_jw_object_end(w);
@@ -487,6 +491,7 @@ static struct scheduler_home_record *home_decode(struct mu_jr *r, const struct m
     h->number = (uint32_t)mu_jr_uint(r, o, "number", UINT32_MAX);
     mu_strings_decode(r, o, "added", &h->added);
     mu_strings_decode(r, o, "doomed", &h->doomed);
+    mu_strings_decode(r, o, "doomed_kept", &h->retained);
     h->is_lost = mu_jr_bool(r, o, "lost");
     h->is_switched = mu_jr_bool(r, o, "switched");
     h->is_hidden = mu_jv_get(o, "hidden") != NULL;

@@ -123,7 +123,7 @@ void home_free(struct scheduler *s, struct sched_home *h)
     free(h->start_failure);
     mu_strings_release(&h->added);
     mu_strings_release(&h->doomed);
-    mu_strings_release(&h->wiped);
+    mu_strings_release(&h->retained);
     free(h->resize.why);
     free(h->key);
     free(h->app_id);
@@ -168,6 +168,7 @@ void homes_load(struct scheduler *s, const struct scheduler_home_record *r)
     }
     mu_strings_copy(&h->added, &r->added);
     mu_strings_copy(&h->doomed, &r->doomed);
+    mu_strings_copy(&h->retained, &r->retained);
     if (h->is_hidden || h->added.count > 0) {
         mu_omap_put(&s->homes.probed, h->key, h);
     }

@@ -129,9 +129,7 @@ struct sched_home {
     /* See single.h. Container paths of the volumes that were added and may not exist, and
      * of those that a user has deleted. */
     struct mu_strings added, doomed;
-    /* The doomed volumes whose data is not retained. This is not stored, so the next
-     * leader retains all. */
-    struct mu_strings wiped;
+    struct mu_strings retained;   /* the doomed ones whose data the agent keeps */
     uint32_t dooms, stored_dooms; /* deletions so far; those that the registry has */
     uint64_t destroyed_ms;        /* monotonic time of the last attempt; 0: none */
 };

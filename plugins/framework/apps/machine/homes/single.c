@@ -144,8 +144,8 @@ void single_doom(struct scheduler *s, struct sched_home *h, const char *path, bo
              h->app_id, h->host, path);
     take_volume(&h->resources, path, NULL);
     mu_strings_add(&h->doomed, path);
-    if (wipes) {
-        mu_strings_add(&h->wiped, path);
+    if (!wipes) {
+        mu_strings_add(&h->retained, path);
     }
     h->dooms++;
     h->destroyed_ms = 0;
@@ -199,15 +199,16 @@ void single_use_offer(struct scheduler *s,
     struct mu_resources own = {0}, wiped = {0}, retained = {0};
     home_collect(o->free, h->id.s, &own);
     for (size_t i = h->doomed.count; i-- > 0;) {
-        size_t wipe = index_of_path(&h->wiped, h->doomed.v[i]);
+        size_t at = index_of_path(&h->retained, h->doomed.v[i]);
         /* A command may name the path again as soon as this leader has forgotten it. The
          * next leader can still find it in the record, and must not destroy it then. */
         if (home_find_volume(&own, h->doomed.v[i]) != NULL &&
             plug_disk_at(app_definition(s, h->app_id), h->doomed.v[i]) == NULL) {
-            take_volume(&own, h->doomed.v[i], wipe < h->wiped.count ? &wiped : &retained);
+            take_volume(&own, h->doomed.v[i],
+                        at < h->retained.count ? &retained : &wiped);
         } else {
-            if (wipe < h->wiped.count) {
-                remove_at(&h->wiped, wipe);
+            if (at < h->retained.count) {
+                remove_at(&h->retained, at);
             }
             remove_at(&h->doomed, i);
             store_home(s, h);

@@ -211,6 +211,7 @@ void record_home(struct record_list *l, const struct sched_home *h)
     r->is_switched = h->is_switched;
     mu_strings_copy(&r->added, &h->added);
     mu_strings_copy(&r->doomed, &h->doomed);
+    mu_strings_copy(&r->retained, &h->retained);
     mu_pairs_copy(&r->restore, &h->restore);
     mu_pairs_copy(&r->restore_roots, &h->restore_roots);
     add(l, SCHED_REC_HOME, false)->home = r;
@@ -293,6 +294,7 @@ static void home_release(struct scheduler_home_record *h)
     mu_pairs_release(&h->restore_roots);
     mu_strings_release(&h->added);
     mu_strings_release(&h->doomed);
+    mu_strings_release(&h->retained);
     mu_resources_release(&h->resources);
     free(h);
 }
