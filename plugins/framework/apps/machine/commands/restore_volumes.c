@@ -14,7 +14,6 @@
 #include "machine/homes/pauses.h"
 #include "machine/homes/restore.h"
 #include "machine/homes/settle.h"
-#include "machine/homes/single.h"
 #include "machine/homes/sites.h"
 #include "machine/homes/way_back.h"
 #include "machine/machine.h"
@@ -118,7 +117,7 @@ static int inherit_volumes(const struct scheduler *s,
     const struct sched_home *old =
         p->given_up.count > 0 ? home_get(s, p->given_up.v[0]) : NULL;
     if (old == NULL || old->is_missing || !home_may_have_data(old) ||
-        !single_is_of_compose(app)) {
+        !home_is_of_compose(app)) {
         return 0;
     }
     bool is_near = strcmp(old->agent_id.s, r->agent_id.s) == 0;

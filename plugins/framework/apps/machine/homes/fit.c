@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
+#include "apps/applying/owners.h"
+#include "apps/compose_service.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/decimal.h"
@@ -14,7 +16,6 @@
 #include "domain/reservation.h"
 #include "launch/ports.h"
 #include "machine/homes/resources.h"
-#include "machine/homes/single.h"
 
 void home_operations_add(struct home_operations *ops,
                          uint32_t type,
@@ -274,6 +275,12 @@ static void fit_ports(struct fitting *f, const struct kind *k)
 
 /* ---- volumes ---- */
 
+bool home_is_of_compose(const struct mu_app *app)
+{
+    return plug_is_compose_service(app) ||
+           mu_pairs_get(&app->labels, PLUG_LABEL_HOLDER) != NULL;
+}
+
 /* Return the role of the new volume v on `disk`. Its reservation and the form of its id
  * are those of the home's volume `sibling`. */
 static char *role_of_new(const struct mu_app *app,
@@ -285,7 +292,7 @@ static char *role_of_new(const struct mu_app *app,
     const char *end = strrchr(d.volume_id, '#');
     /* The agent may retain a deleted volume with this path, under a hash of its id. */
     char version[24] = "";
-    if (single_is_of_compose(app)) {
+    if (home_is_of_compose(app)) {
         (void)snprintf(version, sizeof(version), "#%llx",
                        (unsigned long long)app->version_ms);
     }

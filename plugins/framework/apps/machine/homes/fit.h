@@ -62,5 +62,7 @@ void home_select_mounted(const struct mu_resources *from,
 /* Is the volume r on a disk of the type that v asks for? */
 bool home_volume_has_place(const struct mu_resource *r,
                            const struct mu_persistent_volume *v);
+/* Can `compose down --volumes` delete single volumes of this app? */
+bool home_is_of_compose(const struct mu_app *app);
 
 #endif

@@ -5,8 +5,6 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
-#include "apps/applying/owners.h"
-#include "apps/compose_service.h"
 #include "base/alloc.h"
 #include "base/check.h"
 #include "machine/apps/apps.h"
@@ -130,12 +128,6 @@ static size_t index_of_path(const struct mu_strings *list, const char *path)
         i++;
     }
     return i;
-}
-
-bool single_is_of_compose(const struct mu_app *app)
-{
-    return plug_is_compose_service(app) ||
-           mu_pairs_get(&app->labels, PLUG_LABEL_HOLDER) != NULL;
 }
 
 void single_doom(struct scheduler *s, struct sched_home *h, const char *path, bool wipes)

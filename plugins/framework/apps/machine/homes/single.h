@@ -27,8 +27,6 @@ void single_on_report(struct scheduler *s, const struct mu_agent_info *agent);
 /* A user deletes the dropped volume with this container path. Without `wipes`, its agent
  * retains the data. */
 void single_doom(struct scheduler *s, struct sched_home *h, const char *path, bool wipes);
-/* Can `compose down --volumes` delete single volumes of this app? */
-bool single_is_of_compose(const struct mu_app *app);
 bool single_is_doomed(const struct sched_home *h, const char *path);
 /* Take the doomed volumes out of `offered`, which is the part of an offer that is
  * reserved for h. */
