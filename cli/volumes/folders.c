@@ -101,6 +101,9 @@ static int look_at_volume(struct folder_sync *y)
         e.is_seed = e.kind != VF_DIRECTORY &&
                     json_object_get(y->scan->ignored, e.path) != NULL &&
                     !json_is_true(json_object_get(y->folder, "readOnly"));
+        /* A deploy without git cannot tell what is ignored. */
+        const struct vf_entry *sent = cli_entries_find(&y->sent, e.path);
+        e.is_seed |= y->scan->tracked == NULL && sent != NULL && sent->is_seed;
         MU_VEC_PUSH(&y->plan, e);
     }
     for (size_t i = 0; i < y->sent.count; i++) {

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "apps/app_borrows.h"
+#include "apps/applying/owners.h"
+#include "apps/compose_service.h"
 #include "apps/retention.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
@@ -37,6 +39,14 @@ static bool is_of_instance(const struct restore *r, const struct mst_volume *v)
  * of one copy were kept at about the same time. */
 static bool goes_along(const struct restore *r, const struct mst_volume *v)
 {
+    /* `compose down --volumes` also deletes single volumes. What an earlier command has
+     * deleted must not replace a live volume. */
+    enum { ONE_REMOVAL_MS = 60 * 1000 };
+    bool is_of_compose = plug_is_compose_service(r->app) ||
+                         mu_pairs_get(&r->app->labels, PLUG_LABEL_HOLDER) != NULL;
+    if (is_of_compose && llabs(v->kept_ms - r->kept->kept_ms) > ONE_REMOVAL_MS) {
+        return false;
+    }
     bool goes = is_of_instance(r, v);
     for (size_t i = 0; goes && i < r->all.count; i++) {
         const struct mst_volume *other = &r->all.v[i];

@@ -131,7 +131,13 @@ static int inherit_volumes(const struct scheduler *s,
         if (mu_pairs_get(&r->restore, path) != NULL || plug_is_pin_name(path)) {
             continue;
         }
-        if (is_near && has_path(app, path)) {
+        if (old->restore.count > 0 && !restore_needs_room(old)) {
+            /* The data may still be under its former id, or already in the home. */
+            rc = mu_fail(
+                err, MU_E_CONFLICT,
+                "An earlier restore of '%s' is not complete. Start the service first.",
+                path);
+        } else if (is_near && has_path(app, path)) {
             mu_pairs_add(&r->restore, path, ids.v[i].value);
             if (root != NULL && root[0] != '\0') {
                 mu_pairs_add(&r->restore_roots, path, root);

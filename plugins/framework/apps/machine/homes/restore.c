@@ -43,23 +43,42 @@ void restore_list_kept_ids(const struct sched_home *h, struct mu_pairs *out)
 }
 
 /* Does h inherit a volume that the replaced home has not released yet? */
+static bool is_heir_of(const struct sched_home *h, const struct sched_home *old)
+{
+    if (h->state == HOME_GIVEN_UP || old->state != HOME_GIVEN_UP || old->is_destroying ||
+        mu_resources_empty(&old->resources)) {
+        return false;
+    }
+    bool is = false;
+    struct mu_pairs ids = {0};
+    restore_list_kept_ids(old, &ids);
+    for (size_t i = 0; i < ids.count; i++) {
+        is |= texts_equal(mu_pairs_get(&h->restore, ids.v[i].key), ids.v[i].value);
+    }
+    mu_pairs_release(&ids);
+    return is;
+}
+
 static bool awaits_inheritance(const struct scheduler *s, const struct sched_home *h)
 {
-    bool awaits = false;
     for (const struct sched_home *old = homes_first(s, h->app_id); old != NULL;
          old = homes_next(s, old)) {
-        if (old->state != HOME_GIVEN_UP || old->is_destroying) {
-            continue;
+        if (is_heir_of(h, old)) {
+            return true;
         }
-        struct mu_pairs ids = {0};
-        restore_list_kept_ids(old, &ids);
-        for (size_t i = 0; i < ids.count; i++) {
-            awaits |=
-                texts_equal(mu_pairs_get(&h->restore, ids.v[i].key), ids.v[i].value);
-        }
-        mu_pairs_release(&ids);
     }
-    return awaits;
+    return false;
+}
+
+bool restore_has_heir(const struct scheduler *s, const struct sched_home *old)
+{
+    for (const struct sched_home *h = homes_first(s, old->app_id); h != NULL;
+         h = homes_next(s, h)) {
+        if (h->is_switched && is_heir_of(h, old)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool restore_fits(const struct scheduler *s,

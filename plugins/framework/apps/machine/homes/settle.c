@@ -12,6 +12,7 @@
 #include "machine/deployments/handover.h"
 #include "machine/emit.h"
 #include "machine/homes/resources.h"
+#include "machine/homes/restore.h"
 #include "machine/machine.h"
 #include "machine/orphans/ended.h"
 #include "machine/roles.h"
@@ -438,6 +439,11 @@ bool homes_clear_offer(struct scheduler *s, const struct mu_offer *o)
             continue;
         }
         if (h->keeps_data && awaits_successor(s, h)) {
+            continue;
+        }
+        /* The agent may have restarted without retention since the restore was accepted.
+         */
+        if ((o->abilities & MU_CAN_KEEP) == 0 && restore_has_heir(s, h)) {
             continue;
         }
         bool has_volumes = home_volume_is_in(&o->resources, h->id.s);
