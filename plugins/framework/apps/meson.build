@@ -59,6 +59,7 @@ scheduler_sources = files(
     'machine/health/results.c',
     'machine/holdups.c',
     'machine/homes/fit.c',
+    'machine/homes/heirs.c',
     'machine/homes/holders.c',
     'machine/homes/pauses.c',
     'machine/homes/sites.c',

@@ -10,6 +10,7 @@
 #include "machine/commands/borrow_check.h"
 #include "machine/emit.h"
 #include "machine/homes/fit.h"
+#include "machine/homes/heirs.h"
 #include "machine/homes/numbers.h"
 #include "machine/homes/pauses.h"
 #include "machine/homes/restore.h"
@@ -122,7 +123,7 @@ static int inherit_volumes(const struct scheduler *s,
     }
     bool is_near = strcmp(old->agent_id.s, r->agent_id.s) == 0;
     struct mu_pairs ids = {0}, roots = {0};
-    restore_list_kept_ids(old, &ids);
+    heirs_list_kept_ids(old, &ids);
     mu_pairs_copy(&roots, &old->restore_roots);
     home_list_roots(&old->resources, &roots);
     int rc = 0;

@@ -7,10 +7,9 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "domain/kept.h"
 #include "domain/reservation.h"
-#include "domain/texts.h"
 #include "machine/emit.h"
+#include "machine/homes/heirs.h"
 #include "machine/homes/settle.h"
 #include "machine/machine.h"
 #include "machine/roles.h"
@@ -26,61 +25,6 @@ bool restore_needs_room(const struct sched_home *h)
     return is_restoring(h) && mu_resources_empty(&h->resources);
 }
 
-void restore_list_kept_ids(const struct sched_home *h, struct mu_pairs *out)
-{
-    if (restore_needs_room(h)) {
-        mu_pairs_copy(out, &h->restore);
-    }
-    for (size_t i = 0; i < h->resources.count; i++) {
-        struct resource_details d = {0};
-        if (resource_details_parse(h->resources.v[i].role, &d, NULL) == 0 &&
-            d.volume_id != NULL) {
-            mu_auto_free char *id = kept_id_of(d.volume_id);
-            mu_pairs_add(out, d.container_path, id);
-        }
-        resource_details_release(&d);
-    }
-}
-
-/* Does h inherit a volume that the replaced home has not released yet? */
-static bool is_heir_of(const struct sched_home *h, const struct sched_home *old)
-{
-    if (h->state == HOME_GIVEN_UP || old->state != HOME_GIVEN_UP || old->is_destroying ||
-        mu_resources_empty(&old->resources)) {
-        return false;
-    }
-    bool is = false;
-    struct mu_pairs ids = {0};
-    restore_list_kept_ids(old, &ids);
-    for (size_t i = 0; i < ids.count; i++) {
-        is |= texts_equal(mu_pairs_get(&h->restore, ids.v[i].key), ids.v[i].value);
-    }
-    mu_pairs_release(&ids);
-    return is;
-}
-
-static bool awaits_inheritance(const struct scheduler *s, const struct sched_home *h)
-{
-    for (const struct sched_home *old = homes_first(s, h->app_id); old != NULL;
-         old = homes_next(s, old)) {
-        if (is_heir_of(h, old)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool restore_has_heir(const struct scheduler *s, const struct sched_home *old)
-{
-    for (const struct sched_home *h = homes_first(s, old->app_id); h != NULL;
-         h = homes_next(s, h)) {
-        if (h->is_switched && is_heir_of(h, old)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool restore_fits(const struct scheduler *s,
                   const struct sched_home *h,
                   const struct mu_offer *o)
@@ -89,7 +33,7 @@ bool restore_fits(const struct scheduler *s,
     return (h->is_wanted || h->is_switched) && h->state == HOME_ASKED &&
            !h->is_being_given_up && strcmp(o->agent_id.s, h->agent_id.s) == 0 &&
            roles_fit_home(s, h, o) && (o->abilities & MU_CAN_RESTORE) != 0 &&
-           !(h->is_switched && awaits_inheritance(s, h));
+           !(h->is_switched && heirs_must_wait(s, h));
 }
 
 void restore_match_offer(struct scheduler *s,

@@ -15,11 +15,6 @@
 #include "machine/homes/homes.h"
 #include "machine/homes/resources.h"
 
-/* Fill the empty `out`: container path -> the id under which the agent keeps that data
- * after h is given up. */
-void restore_list_kept_ids(const struct sched_home *h, struct mu_pairs *out);
-/* Does a home that replaces `old` wait for one of its live volumes? */
-bool restore_has_heir(const struct scheduler *s, const struct sched_home *old);
 /* Return true if h is being restored and has no resources. */
 bool restore_needs_room(const struct sched_home *h);
 /* h needs room. Return true if this offer is the place to look for it. */

@@ -11,8 +11,8 @@
 #include "machine/apps/apps.h"
 #include "machine/deployments/handover.h"
 #include "machine/emit.h"
+#include "machine/homes/heirs.h"
 #include "machine/homes/resources.h"
-#include "machine/homes/restore.h"
 #include "machine/machine.h"
 #include "machine/orphans/ended.h"
 #include "machine/roles.h"
@@ -443,7 +443,7 @@ bool homes_clear_offer(struct scheduler *s, const struct mu_offer *o)
         }
         /* The agent may have restarted without retention since the restore was accepted.
          */
-        if ((o->abilities & MU_CAN_KEEP) == 0 && restore_has_heir(s, h)) {
+        if ((o->abilities & MU_CAN_KEEP) == 0 && heirs_exist(s, h)) {
             continue;
         }
         bool has_volumes = home_volume_is_in(&o->resources, h->id.s);
