@@ -28,7 +28,8 @@ VARIABLES = [({"MESOS_DIRECTORY": "/"}, "MESOS_DIRECTORY"), ({"MARATHON_APP_ID":
 NETWORKS = [(None, ON_HOST), ([{"mode": "host"}], ON_HOST), ([{"mode": "container", "name": "theirs"}], "'networks'"), ([{"mode": "container", "name": "muster"}], OK)]
 FETCH = each([[{"uri": "/no/such/file"}], [{"uri": "http://files.example/a"}]], "'fetch'")
 SECRETS = [*(({"s": {"source": name}}, "the secret") for name in ("blog/key", "/blog/key", "shopping/key", "key")), ({"s": {"source": "shop/key"}}, OK)]
-FILES = [([{"path": "a", "secret": "blog/key"}], "the secret"), ([{"path": "/etc/a", "secret": "shop/key"}], OK)]
+FILES = [([{"path": "a", "secret": "blog/key"}], "the secret"), ([{"path": "/etc/a", "secret": "shop/key"}], OK),
+         ([{"path": "/a", "blob": f"localhost:5052/blog/web@{DIGEST}"}], "another group")]
 BORROWS = [([{"containerPath": "b", "app": app, "volume": "data"}], refusal) for app, refusal in (("/blog/web", "may not change"), ("/shop/mighty", "administrator"), ("/shop/web", OK))]
 VOLUMES = [*each(map(mount, ["/no/such/folder", "/.", "/usr/share/zoneinfo/../../../etc", "/etc/localtime2"]), "'hostPath'"),
            ([{**mount("/etc/localtime")[0], "mode": "RW"}], "':ro'"),
@@ -152,7 +153,7 @@ app.fetch: uri extract executable cache destPath
 app.borrows: app
 app.release: before
 app.expose: public loopback host redirectFrom
-app.files: secret
+app.files: secret blob
 app.portDefinitions: port name protocol labels
 app.networks: mode name
 app.ipAddress: networkName
