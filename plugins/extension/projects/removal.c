@@ -196,6 +196,10 @@ void prj_name_foreign_data(const struct prj_project *j,
         if (m->kind == PLUG_MOUNT_HOST_PATH) {
             prj_plan_keep(plan, "path", m->source,
                           mu_xasprintf("The host path %s stays.", m->source));
+        } else if (m->kind == PLUG_MOUNT_UNKNOWN) {
+            prj_plan_keep(plan, "path", m->target,
+                          mu_xasprintf("Any data that %s mounts at '%s' stays.", app->id,
+                                       m->target));
         } else if (m->kind == PLUG_MOUNT_EXTERNAL ||
                    m->kind == PLUG_MOUNT_ENGINE_VOLUME) {
             prj_plan_keep(plan, "external", m->source,

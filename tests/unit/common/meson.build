@@ -6,6 +6,6 @@ if dep_cmocka.found()
                 link_with: relay_kit, dependencies: [test_dep, dep_common, dep_http_wire]),
             suite: 'unit', timeout: 60)
     endforeach
-    test('plug_mounts', executable('test_plug_mounts', 'test_mounts.c', include_directories: inc_plugins,
-            dependencies: [test_dep, dep_common, autoscale_field]), suite: 'unit')
+    test('plug_mounts', executable('test_plug_mounts', 'test_mounts.c', projects_sources, include_directories: inc_plugins,
+            dependencies: [test_dep, dep_locked, autoscale_field, projects_deps]), suite: 'unit')
 endif

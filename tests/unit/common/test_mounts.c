@@ -13,6 +13,7 @@
 #include "base/hash.h"
 #include "codec_field.h"
 #include "kit/alloc.h"
+#include "removal.h"
 #include "rights/harmless.h"
 
 #define PIN "host-srv-0a1b2c3d"
@@ -81,9 +82,21 @@ static void print_harm(void *arg, const struct plug_harm *harm)
     (void)mu_buf_puts(arg, harm->setting != NULL ? harm->setting : "admin");
 }
 
+static bool is_kept_by_removal(const struct mu_app *app)
+{
+    static char id[] = "/shop";
+    static const struct prj_project project = {.id = id};
+    struct prj_plan plan = {0};
+    prj_name_foreign_data(&project, app, &plan);
+    bool is_kept = plan.kept.count > 0;
+    prj_plan_release(&plan);
+    return is_kept;
+}
+
 /* One letter for each answer that is yes:
  *   F  gets quickFailover        A  may autoscale       R  may be rebalanced
- *   G  is a gap in the backup    D  has data to guard   S  instances share it */
+ *   G  is a gap in the backup    D  has data to guard   S  instances share it
+ *   K  the removal of its project says that it is kept */
 static void ask_consumers(const struct mu_app *app, struct mu_buf *out)
 {
     PLUG_AUTO_MOUNTS mounts = plug_mounts_of(app);
@@ -99,9 +112,10 @@ static void ask_consumers(const struct mu_app *app, struct mu_buf *out)
         is_gap,
         plug_has_mount(app, plug_mount_keeps_data),
         mounts.count > 0 && mounts.v[0].is_shared,
+        is_kept_by_removal(app),
     };
     for (size_t i = 0; i < MU_COUNT_OF(answers); i++) {
-        (void)mu_buf_printf(out, "%c", answers[i] ? "FARGDS"[i] : '.');
+        (void)mu_buf_printf(out, "%c", answers[i] ? "FARGDSK"[i] : '.');
     }
 }
 
@@ -111,51 +125,51 @@ static const struct {
     const char *answers;
     const char *approval; /* that a deployer needs. NULL: the whole parameter */
 } rows[] = {
-    {"own", "RW", PLUG_MOUNT_DATA, "....D.", ""},
-    {"own", "RO", PLUG_MOUNT_DATA, "......", ""},
-    {"borrowed", "RW", PLUG_MOUNT_DATA, "...GDS", ""},
-    {"borrowed", "RO", PLUG_MOUNT_DATA, ".....S", ""},
-    {"dir", "data ./pg", PLUG_MOUNT_DATA, "....D.", ""},
-    {"dir", "files ./site", PLUG_MOUNT_PROJECT_FILES, "......", ""},
-    {"file", "files ./geo.db", PLUG_MOUNT_PROJECT_FILES, "......", ""},
-    {"pin", "", PLUG_MOUNT_PIN, "......", ""},
-    {"borrowed pin", "", PLUG_MOUNT_PIN, ".....S", ""},
-    {"external", "", PLUG_MOUNT_EXTERNAL, "...GDS", "admin"},
-    {"RW", "/srv", PLUG_MOUNT_HOST_PATH, "...GDS", "volumes=/srv"},
-    {"RO", "/srv", PLUG_MOUNT_HOST_PATH, "FAR..S", "volumes=/srv:ro"},
-    {"--v", "/srv:/m", PLUG_MOUNT_HOST_PATH, "...GDS", NULL},
-    {"mount", "type=bind,src=/srv,dst=/m,ro=T", PLUG_MOUNT_HOST_PATH, "FAR..S", NULL},
-    {"RW", "/run/docker.sock", PLUG_MOUNT_SYSTEM, ".....S", "volumes=/run/docker.sock"},
-    {"RO", "/etc/localtime", PLUG_MOUNT_SYSTEM, "FAR..S", ""},
-    {"mount", VOLUME ",source=a", PLUG_MOUNT_ENGINE_VOLUME, "...GDS", "volumes=a"},
-    {"mount", VOLUME ",source=a,readonly", PLUG_MOUNT_ENGINE_VOLUME, ".A...S",
+    {"own", "RW", PLUG_MOUNT_DATA, "....D..", ""},
+    {"own", "RO", PLUG_MOUNT_DATA, ".......", ""},
+    {"borrowed", "RW", PLUG_MOUNT_DATA, "...GDS.", ""},
+    {"borrowed", "RO", PLUG_MOUNT_DATA, ".....S.", ""},
+    {"dir", "data ./pg", PLUG_MOUNT_DATA, "....D..", ""},
+    {"dir", "files ./site", PLUG_MOUNT_PROJECT_FILES, ".......", ""},
+    {"file", "files ./geo.db", PLUG_MOUNT_PROJECT_FILES, ".......", ""},
+    {"pin", "", PLUG_MOUNT_PIN, ".......", ""},
+    {"borrowed pin", "", PLUG_MOUNT_PIN, ".....S.", ""},
+    {"external", "", PLUG_MOUNT_EXTERNAL, "...GDSK", "admin"},
+    {"RW", "/srv", PLUG_MOUNT_HOST_PATH, "...GDSK", "volumes=/srv"},
+    {"RO", "/srv", PLUG_MOUNT_HOST_PATH, "FAR..SK", "volumes=/srv:ro"},
+    {"--v", "/srv:/m", PLUG_MOUNT_HOST_PATH, "...GDSK", NULL},
+    {"mount", "type=bind,src=/srv,dst=/m,ro=T", PLUG_MOUNT_HOST_PATH, "FAR..SK", NULL},
+    {"RW", "/run/docker.sock", PLUG_MOUNT_SYSTEM, ".....S.", "volumes=/run/docker.sock"},
+    {"RO", "/etc/localtime", PLUG_MOUNT_SYSTEM, "FAR..S.", ""},
+    {"mount", VOLUME ",source=a", PLUG_MOUNT_ENGINE_VOLUME, "...GDSK", "volumes=a"},
+    {"mount", VOLUME ",source=a,readonly", PLUG_MOUNT_ENGINE_VOLUME, ".A...SK",
      "volumes=a:ro"},
-    {"mount", VOLUME ",source=a,readonly=0", PLUG_MOUNT_ENGINE_VOLUME, "...GDS",
+    {"mount", VOLUME ",source=a,readonly=0", PLUG_MOUNT_ENGINE_VOLUME, "...GDSK",
      "volumes=a"},
     {"mount", VOLUME ",source=a,\"volume-opt=o=bind,ro\"", PLUG_MOUNT_ENGINE_VOLUME,
-     "...GDS", "driver_opts=a,\"volume-opt=o=bind,ro\""},
-    {"mount", "source=a,target=/m", PLUG_MOUNT_ENGINE_VOLUME, "...GDS", NULL},
-    {"volume", "ro:/m", PLUG_MOUNT_ENGINE_VOLUME, "...GDS", NULL},
-    {"volumes-from", "other:ro", PLUG_MOUNT_ENGINE_VOLUME, ".A...S", NULL},
-    {"mount", VOLUME, PLUG_MOUNT_ANONYMOUS, ".A.G..", ""},
-    {"mount", VOLUME ",volume-opt=device=/", PLUG_MOUNT_ANONYMOUS, ".A.G..", NULL},
-    {"mount", VOLUME ",volume-driver=nfs", PLUG_MOUNT_ANONYMOUS, ".A.G..", NULL},
-    {"RW", "cache", PLUG_MOUNT_SANDBOX, ".A.G..", ""},
-    {"temporary", "", PLUG_MOUNT_SCRATCH, "FAR...", ""},
-    {"tmpfs", "/m:size=1m", PLUG_MOUNT_SCRATCH, "FAR...", ""},
-    {"mount", "type=tmpfs,target=/m", PLUG_MOUNT_SCRATCH, "FAR...", NULL},
-    {"RW", "a/../../b", PLUG_MOUNT_UNKNOWN, "...GDS", "admin"},
-    {"tmpfs", "/m:rbind", PLUG_MOUNT_UNKNOWN, "...GDS", NULL},
-    {"mount", VOLUME ",Source=a", PLUG_MOUNT_UNKNOWN, "...GDS", NULL},
-    {"mount", VOLUME ",source=a,src=b", PLUG_MOUNT_UNKNOWN, "...GDS",
+     "...GDSK", "driver_opts=a,\"volume-opt=o=bind,ro\""},
+    {"mount", "source=a,target=/m", PLUG_MOUNT_ENGINE_VOLUME, "...GDSK", NULL},
+    {"volume", "ro:/m", PLUG_MOUNT_ENGINE_VOLUME, "...GDSK", NULL},
+    {"volumes-from", "other:ro", PLUG_MOUNT_ENGINE_VOLUME, ".A...SK", NULL},
+    {"mount", VOLUME, PLUG_MOUNT_ANONYMOUS, ".A.G...", ""},
+    {"mount", VOLUME ",volume-opt=device=/", PLUG_MOUNT_ANONYMOUS, ".A.G...", NULL},
+    {"mount", VOLUME ",volume-driver=nfs", PLUG_MOUNT_ANONYMOUS, ".A.G...", NULL},
+    {"RW", "cache", PLUG_MOUNT_SANDBOX, ".A.G...", ""},
+    {"temporary", "", PLUG_MOUNT_SCRATCH, "FAR....", ""},
+    {"tmpfs", "/m:size=1m", PLUG_MOUNT_SCRATCH, "FAR....", ""},
+    {"mount", "type=tmpfs,target=/m", PLUG_MOUNT_SCRATCH, "FAR....", NULL},
+    {"RW", "a/../../b", PLUG_MOUNT_UNKNOWN, "...GDSK", "admin"},
+    {"tmpfs", "/m:rbind", PLUG_MOUNT_UNKNOWN, "...GDSK", NULL},
+    {"mount", VOLUME ",Source=a", PLUG_MOUNT_UNKNOWN, "...GDSK", NULL},
+    {"mount", VOLUME ",source=a,src=b", PLUG_MOUNT_UNKNOWN, "...GDSK",
      "driver_opts=a,src=b"},
-    {"mount", VOLUME ",source=a,ro,readonly=0", PLUG_MOUNT_UNKNOWN, "...GDS",
+    {"mount", VOLUME ",source=a,ro,readonly=0", PLUG_MOUNT_UNKNOWN, "...GDSK",
      "driver_opts=a,ro,readonly=0"},
-    {"mount", VOLUME ",\"readonly\"source=a", PLUG_MOUNT_UNKNOWN, "...GDS", NULL},
-    {"mount", VOLUME "\nsource=a", PLUG_MOUNT_UNKNOWN, "...GDS", NULL},
-    {"mount", "type=image,source=a,target=/m,readonly", PLUG_MOUNT_UNKNOWN, "...GDS",
+    {"mount", VOLUME ",\"readonly\"source=a", PLUG_MOUNT_UNKNOWN, "...GDSK", NULL},
+    {"mount", VOLUME "\nsource=a", PLUG_MOUNT_UNKNOWN, "...GDSK", NULL},
+    {"mount", "type=image,source=a,target=/m,readonly", PLUG_MOUNT_UNKNOWN, "...GDSK",
      NULL},
-    {"mount", "", PLUG_MOUNT_UNKNOWN, "...GDS", NULL},
+    {"mount", "", PLUG_MOUNT_UNKNOWN, "...GDSK", NULL},
 };
 
 static void each_consumer_agrees_on_each_kind(void **state)
@@ -192,7 +206,7 @@ static void a_blob_restricts_nothing(void **state)
     MU_AUTO_BUF(seen, 1000);
     ask_consumers(app, &seen);
     plug_harms_find(app, &(struct plug_harm_reader){print_harm, &seen});
-    assert_string_equal(mu_buf_str(&seen), "FAR...");
+    assert_string_equal(mu_buf_str(&seen), "FAR....");
     mu_app_unref(app);
 }
 
