@@ -11,6 +11,7 @@ from differential_kit import Project, one_host
 def two_hundred_projects_fit_on_40_gb():
     """An agent offers 35 GB of such a disk. The services have no instances, because their holders reserve the volumes anyway."""
     with one_host("cpus:4;mem:4096;disk:35840") as c, Project("site", c) as p:
+        wait(lambda: c.get("/muster/network")["is_ready"], "the private network is ready")
         p.write("uploads/file", "a")
         web = {"image": "probe", "scale": 0, "volumes": ["./uploads:/uploads", "data:/data"], "x-muster": {"mounts": {"/data": {"shared": True}}}}
         p.write("compose.yaml", json.dumps({"services": {"web": web}, "volumes": {"data": None}}))
