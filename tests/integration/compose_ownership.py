@@ -65,6 +65,7 @@ def the_former_cli_undoes_no_rename():
         deploy("pg", "renamed")
         run(p, "compose up --wait", versions.OLD, status=1)
         check("key was renamed" in p.said, "the leader refuses an empty volume for the new key", p.said)
+        run(p, "compose down --remove-project")
 
 
 if __name__ == "__main__":
