@@ -70,6 +70,7 @@ cli_sources = files(
     'compose/places.c',
     'compose/ports.c',
     'compose/reading/project.c',
+    'compose/stack.c',
     'compose/stores.c',
     'compose/starts/order.c',
     'compose/starts/restarts.c',

@@ -82,7 +82,7 @@ json_t *cli_again_choose(const struct cli_dry_runs *runs, bool with_reruns)
 {
     size_t i;
     json_t *one, *again = json_array();
-    json_array_foreach (json_object_get(runs->stack->storage, "oneOffs"), i, one) {
+    json_array_foreach (runs->stack->repeatable_jobs, i, one) {
         if (is_job_due(runs, one, with_reruns)) {
             (void)json_array_append(again, json_object_get(one, "id"));
         }

@@ -410,8 +410,7 @@ static int make_dry_runs(struct applying *a)
     a->request = json_pack("{s:O, s:o, s:O*}", "definitions", a->sources.definitions,
                            "newestSecrets", names, "keep", a->sources.stack.inactive);
     /* Only a Compose project has this field. */
-    (void)json_object_set(a->request, "digests",
-                          json_object_get(a->sources.stack.storage, "digests"));
+    (void)json_object_set(a->request, "digests", a->sources.stack.digests);
     a->secrets = json_array();
     const char *token = cli_value(&a->s->args, CLI_EXPECT);
     if (token != NULL) {
@@ -873,7 +872,7 @@ static json_t *warn_of_lost_hosts(struct cli_session *s, const json_t *answer)
 
 static bool only_prepares_run(const struct applying *a)
 {
-    return !has_changes(a) && json_object_get(a->sources.stack.storage, "oneOff") != NULL;
+    return !has_changes(a) && a->sources.stack.one_off != NULL;
 }
 
 static int finish_applying(struct applying *a)
@@ -909,7 +908,7 @@ static int finish_applying(struct applying *a)
 
 static const json_t *folders_of(const struct applying *a)
 {
-    return json_object_get(a->sources.stack.storage, "folders");
+    return a->sources.stack.folders;
 }
 
 /* Scripts run `diff` to learn whether the cluster matches the files. A default that an
@@ -998,14 +997,13 @@ static int check_secrets_exist(const struct applying *a)
 /* ---- the holders of a Compose project's volumes ---- */
 
 /* Return the holder as it is before the release: it drops no volume yet. */
-static json_t *early_holder(const json_t *storage, const json_t *final)
+static json_t *early_holder(const struct cli_stack *stack, const json_t *final)
 {
     const char *id = cli_text(final, "id");
-    const json_t *stored =
-        cli_find(json_object_get(json_object_get(storage, "stored"), "apps"), "id", id);
+    const json_t *stored = cli_find(stack->cluster.apps, "id", id);
     json_t *volume, *holder = json_deep_copy(final);
     json_t *volumes = json_object_get(json_object_get(holder, "container"), "volumes");
-    json_t *host = json_object_get(json_object_get(storage, "hosts"), id);
+    json_t *host = json_object_get(stack->holder_hosts, id);
     size_t i;
     json_array_foreach (json_object_get(json_object_get(stored, "container"), "volumes"),
                         i, volume) {
@@ -1054,7 +1052,8 @@ static int renew_dry_run(struct applying *a, const json_t *holders)
 static int make_holders(struct applying *a)
 {
     struct cli_session *s = a->s;
-    const json_t *app, *storage = a->sources.stack.storage;
+    const json_t *app;
+    const struct cli_stack *stack = &a->sources.stack;
     json_auto_t *holders = json_array();
     size_t i;
     json_array_foreach (json_object_get(a->sources.stack.group, "apps"), i, app) {
@@ -1063,9 +1062,9 @@ static int make_holders(struct applying *a)
         if (json_is_true(json_object_get(app, "holdsOnly")) &&
             (!cli_is(change, "action", "none") ||
              json_object_get(change, "deployment") != NULL) &&
-            (cli_find(json_object_get(storage, "folders"), "app", id) != NULL ||
-             json_object_get(json_object_get(storage, "hosts"), id) != NULL)) {
-            (void)json_array_append_new(holders, early_holder(storage, app));
+            (cli_find(stack->folders, "app", id) != NULL ||
+             json_object_get(stack->holder_hosts, id) != NULL)) {
+            (void)json_array_append_new(holders, early_holder(stack, app));
         }
     }
     if (json_array_size(holders) == 0) {
@@ -1113,7 +1112,7 @@ static int push_images(struct applying *a)
     bool sends = json_array_size(a->secrets) > 0 || is_changed(a->job_diff) ||
                  json_array_size(a->sources.images.unsent) > 0 ||
                  json_array_size(folders_of(a)) > 0 ||
-                 json_object_size(json_object_get(a->sources.stack.storage, "hosts")) > 0;
+                 json_object_size(a->sources.stack.holder_hosts) > 0;
     int status = sends ? check_before_storing(a) : CLI_DONE;
     return status != CLI_DONE ? status : cli_images_push(a->s, &a->sources.images);
 }
@@ -1177,10 +1176,14 @@ int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out)
     while ((status = attempt_change(&a)) == CLI_START_OVER) {
         forget_dry_runs(&a);
     }
-    *out =
-        (struct cli_applied){json_incref(a.sources.stack.storage), json_incref(a.diff),
-                             json_incref(a.job_diff),
-                             json_incref(json_object_get(a.reply.json, "deploymentId"))};
+    *out = (struct cli_applied){
+        .one_off = json_incref(a.sources.stack.one_off),
+        .awaited_jobs = json_incref(a.sources.stack.awaited_jobs),
+        .can_attach = cmp_host_before(&a.sources.stack.cluster, CMP_MASTERS_AND_AGENTS,
+                                      "0.4.0") == NULL,
+        .diff = json_incref(a.diff),
+        .job_diff = json_incref(a.job_diff),
+        .deployment = json_incref(json_object_get(a.reply.json, "deploymentId"))};
     cli_turn_end(&a.turn);
     if (status != CLI_DONE) {
         report_partial_change(&a);
@@ -1214,7 +1217,8 @@ int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out)
 
 void cli_applied_release(struct cli_applied *applied)
 {
-    json_decref(applied->storage);
+    json_decref(applied->one_off);
+    json_decref(applied->awaited_jobs);
     json_decref(applied->diff);
     json_decref(applied->job_diff);
     json_decref(applied->deployment);

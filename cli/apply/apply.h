@@ -2,6 +2,8 @@
 #ifndef MU_CLI_APPLY_APPLY_H
 #define MU_CLI_APPLY_APPLY_H
 
+#include <stdbool.h>
+
 #include <jansson.h>
 
 struct cli_session;
@@ -11,7 +13,8 @@ int cli_apply(struct cli_session *s);
 
 /* What an apply has worked with. The caller releases all members, which may be NULL. */
 struct cli_applied {
-    json_t *storage; /* of struct cli_stack */
+    json_t *one_off, *awaited_jobs; /* of struct cli_stack */
+    bool can_attach;                /* all hosts let a client attach to `one_off` */
     json_t *diff, *job_diff;
     json_t *deployment; /* the id of its own one */
 };

@@ -46,7 +46,7 @@ json_t *cli_corrected_restarting(const struct cli_stack *stack,
 {
     size_t i;
     json_t *postponed, *ids = NULL;
-    json_array_foreach (json_object_get(stack->storage, "postponed"), i, postponed) {
+    json_array_foreach (stack->postponed, i, postponed) {
         const char *id = json_string_value(postponed);
         if (gets_new_tasks(find_update(diff, NULL, id)) ||
             find_update(NULL, job_diff, id) != NULL) {
@@ -73,8 +73,7 @@ bool cli_corrected_withhold(struct cli_session *s,
         if (json_is_null(json_object_get(ids, id))) {
             continue;
         }
-        json_array_foreach (json_object_get(all->stack.storage, "corrections"), k,
-                            correction) {
+        json_array_foreach (all->stack.corrections, k, correction) {
             if (cli_is(correction, "id", id)) {
                 cli_hint(s,
                          "Warning: Your rights do not cover the change of %s, so it is "
@@ -93,7 +92,7 @@ comes_from_upgrade(const struct cli_stack *stack, const char *id, const char *me
 {
     size_t i;
     const json_t *correction;
-    json_array_foreach (json_object_get(stack->storage, "corrections"), i, correction) {
+    json_array_foreach (stack->corrections, i, correction) {
         if (cli_is(correction, "id", id) && cli_is(correction, "member", member)) {
             return true;
         }
@@ -120,7 +119,7 @@ void cli_corrected_mark(const struct cli_stack *stack, json_t *diff, json_t *job
 {
     size_t i;
     const json_t *correction;
-    json_array_foreach (json_object_get(stack->storage, "corrections"), i, correction) {
+    json_array_foreach (stack->corrections, i, correction) {
         const char *id = cli_text(correction, "id");
         json_t *row = find_update(diff, job_diff, id);
         if (row != NULL) {

@@ -70,8 +70,7 @@ static void
 warn_of_renaming(struct cli_session *s, const struct cli_stack *stack, const json_t *old)
 {
     size_t i, k;
-    const json_t *volume, *app,
-        *stored = json_object_get(json_object_get(stack->storage, "stored"), "apps");
+    const json_t *volume, *app, *stored = stack->cluster.apps;
     json_array_foreach (json_object_get(json_object_get(old, "container"), "volumes"), i,
                         volume) {
         const char *name = cli_text(volume, "containerPath");
@@ -90,19 +89,18 @@ warn_of_renaming(struct cli_session *s, const struct cli_stack *stack, const jso
 static void warn_of_empty_volumes(struct cli_session *s, const struct cli_stack *stack)
 {
     size_t i;
-    const json_t *old, *stored = json_object_get(stack->storage, "stored");
-    warn_of_docker_volumes(s, json_object_get(stack->storage, "fresh"));
-    json_array_foreach (json_object_get(stored, "apps"), i, old) {
-        if (!json_is_true(json_object_get(stored, "isPrivate")) &&
-            cli_find(json_object_get(stack->group, "apps"), "id", cli_text(old, "id")) ==
-                NULL) {
+    const json_t *old;
+    warn_of_docker_volumes(s, stack->fresh_volumes);
+    json_array_foreach (stack->cluster.apps, i, old) {
+        if (!stack->is_private && cli_find(json_object_get(stack->group, "apps"), "id",
+                                           cli_text(old, "id")) == NULL) {
             warn_of_renaming(s, stack, old);
         }
     }
 }
 
 static int
-refuse_release(struct cli_session *s, const json_t *stored, const json_t *hazard)
+refuse_release(struct cli_session *s, const struct cli_stack *stack, const json_t *hazard)
 {
     if (cli_is(hazard, "kind", "secondService")) {
         cli_error(s, "Nothing is changed, because two databases on the same files would "
@@ -112,7 +110,7 @@ refuse_release(struct cli_session *s, const json_t *stored, const json_t *hazard
     }
     cli_error(s, "Nothing is changed, because services would lose their data.");
     cli_hint(s, "Save it as shown above, and then add --force.%s",
-             json_is_false(json_object_get(stored, "isPrivate"))
+             stack->group != NULL && !stack->is_private
                  ? " With --network=private, later releases keep such data."
                  : "");
     return CLI_FAILED;
@@ -132,11 +130,9 @@ int cli_losses_check(struct cli_session *s,
         return status;
     }
     size_t i;
-    const json_t *hazard, *obstacle = NULL,
-                          *stored = json_object_get(stack->storage, "stored");
+    const json_t *hazard, *obstacle = NULL;
     json_array_foreach (hazards, i, hazard) {
-        const json_t *app =
-            cli_find(json_object_get(stored, "apps"), "id", cli_text(hazard, "app"));
+        const json_t *app = cli_find(stack->cluster.apps, "id", cli_text(hazard, "app"));
         if (app != NULL && cli_is(hazard, "kind", "anonymousVolume")) {
             explain_loss(s, app, cli_text(hazard, "path"));
         } else {
@@ -150,5 +146,5 @@ int cli_losses_check(struct cli_session *s,
      */
     bool may_stop =
         !cli_has(&s->args, CLI_FORCE) && strcmp(s->command->name, "apply") == 0;
-    return obstacle != NULL && may_stop ? refuse_release(s, stored, obstacle) : CLI_DONE;
+    return obstacle != NULL && may_stop ? refuse_release(s, stack, obstacle) : CLI_DONE;
 }

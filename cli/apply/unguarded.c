@@ -112,8 +112,7 @@ find_anonymous(const struct unguarded_search *u, const json_t *old, const json_t
         (!cli_is(change, "action", "delete") && !stops)) {
         return CLI_DONE;
     }
-    const json_t *temporary =
-        json_object_get(json_object_get(u->stack->storage, "temporary"), id);
+    const json_t *temporary = json_object_get(u->stack->temporary_paths, id);
     json_auto_t *paths = json_object();
     int status = find_unnamed(u->s, old, paths);
     json_object_foreach (paths, path, is_unnamed) {
@@ -132,8 +131,7 @@ find_unmounted(const struct unguarded_search *u, const json_t *old, const json_t
     const char *id = cli_text(old, "id");
     bool leaves_form =
         json_object_get(json_object_get(old, "labels"), CMP_LABEL_PRIVATE) != NULL &&
-        !json_is_true(
-            json_object_get(json_object_get(u->stack->storage, "stored"), "isPrivate"));
+        !u->stack->is_private;
     json_array_foreach (json_object_get(json_object_get(old, "container"), "volumes"), i,
                         mount) {
         const char *path = cli_text(mount, "containerPath"),
@@ -219,10 +217,9 @@ find_rival(const struct unguarded_search *u, const json_t *old, const json_t *ta
     const char *identity, *id = cli_text(old, "id");
     bool is_left_out = has_text(u->stack->inactive, id);
     const json_t *name,
-        *now = cli_find(
-            is_left_out ? json_array_get(json_object_get(u->stack->storage, "whole"), 0)
-                        : json_object_get(u->stack->group, "apps"),
-            "id", id);
+        *now = cli_find(is_left_out ? u->stack->whole_apps
+                                    : json_object_get(u->stack->group, "apps"),
+                        "id", id);
     /* The mounts of a service whose profile is off are not known. */
     if ((is_left_out ? now == NULL : u->has_guards) ||
         cli_number(json_object_get(old, "upgradeStrategy"), "maximumOverCapacity") > 0) {
@@ -256,8 +253,7 @@ int cli_unguarded_find(struct cli_session *s,
     const struct unguarded_search u = {s, stack, diff, hazards,
                                        json_object_get(diff, "hazards") != NULL};
     size_t i;
-    const json_t *old,
-        *stored_apps = json_object_get(json_object_get(stack->storage, "stored"), "apps");
+    const json_t *old, *stored_apps = stack->cluster.apps;
     json_auto_t *taken = taken_data(stack, stored_apps);
     json_array_foreach (stored_apps, i, old) {
         find_rival(&u, old, taken);

@@ -10,7 +10,8 @@
 
 bool cmp_anonymous_is_known(const struct cmp_apps *all)
 {
-    return all->stored != NULL && json_object_get(all->stored, "lacksOverData") == NULL;
+    return all->cluster->apps != NULL &&
+           cmp_host_before(all->cluster, CMP_MASTERS, "0.5.0") == NULL;
 }
 
 static void add_anonymous_paths(struct cmp_run *r,
@@ -48,9 +49,8 @@ void cmp_anonymous_write(struct cmp_apps *all, struct cmp_app *a)
         (void)json_object_del(field,
                               cmp_text(entry, "target", "")); /* it may be absent */
     }
-    add_anonymous_paths(
-        all->r, field, json_object_get(json_object_get(all->storage, "temporary"), a->id),
-        "temporary");
+    add_anonymous_paths(all->r, field, json_object_get(all->out->temporary_paths, a->id),
+                        "temporary");
     if (json_object_size(field) > 0) {
         cmp_json_set(a->json, ANONYMOUS_FIELD, json_incref(field));
     }

@@ -3,6 +3,7 @@
 #define MU_CLI_COMPOSE_APPS_H
 
 #include "base/vec.h"
+#include "cli/compose/stack.h"
 #include "cli/compose/tree.h"
 
 enum { CMP_SERVICES_MAX = 200 };
@@ -52,17 +53,17 @@ struct cmp_apps {
     size_t count;
     bool is_private; /* the project's form */
     bool reads_secrets;
-    json_t *secrets;                 /* see struct cmp_result */
-    const char *folder;              /* the project's */
-    const struct cmp_node *inactive; /* see struct cmp_project */
-    /* What the masters have: the project's "apps" with their tasks, its "jobs", the rows
-     * of its "volumes", and perhaps an "olderMaster" and an "olderAgent". NULL: no
-     * cluster was asked. */
-    const json_t *stored;
-    const json_t *restarting; /* see struct cmp_request */
-    const char *one_off;      /* see struct cmp_wishes */
-    bool withholds;           /* cmp_is_withheld() of the service being written */
-    json_t *storage;          /* see volumes.h */
+    bool is_forced;
+    const char *folder;                /* the project's */
+    const struct cmp_node *inactive;   /* see struct cmp_project */
+    const struct cmp_cluster *cluster; /* that of `out` */
+    const json_t *restarting;          /* see struct cmp_request */
+    const char *one_off;               /* see struct cmp_wishes */
+    bool withholds; /* cmp_is_withheld() of the service being written */
+    struct cli_stack *out;
+    json_t *notes;            /* see struct cmp_result */
+    json_t *scans, *packs;    /* see volumes.h */
+    json_t *facts;            /* a list that owns the apps' `image_facts` */
     struct cmp_store *stores; /* see stores.h */
 };
 

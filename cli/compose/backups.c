@@ -157,9 +157,8 @@ static bool cover_loan(struct cmp_apps *all,
         json_object_get(json_object_get(owner, "labels"), CMP_LABEL_HOLDER) != NULL;
     if (is_holder && json_object_get(owner, "backup") == NULL) {
         cmp_json_set(owner, "backup", json_incref(wanted));
-        if (json_object_get(
-                cli_find(json_object_get(all->stored, "apps"), "id", store->owner),
-                "backup") == NULL) {
+        if (json_object_get(cli_find(all->cluster->apps, "id", store->owner), "backup") ==
+            NULL) {
             cmp_note(all,
                      json_sprintf("%s has '%s' for '%s', so it gets a backup of all "
                                   "its volumes, which %s all services that use them.",

@@ -119,7 +119,7 @@ add_declared_keys(const struct cmp_apps *all, const json_t *order, json_t *keys)
 const char *cmp_blobs_obstacle(const struct cmp_blob_source *source)
 {
     const struct cmp_apps *all = source->mounts[0].all;
-    const json_t *older = json_object_get(all->stored, "hostWithoutBlobs");
+    const json_t *older = cmp_host_before(all->cluster, CMP_MASTERS_AND_AGENTS, "0.5.0");
     if (cli_integer(source->scan, "bytes") > CMP_BLOB_BYTES_MAX) {
         return "The masters store at most 1 GiB for a mount.";
     }
@@ -157,7 +157,7 @@ struct cmp_blob cmp_blobs_pack(const struct cmp_blob_source *source)
         add_stored_keys(&source->mounts[i], order, keys);
     }
     add_declared_keys(all, order, keys);
-    bool lacks_secrets = json_is_true(json_object_get(all->stored, "lacksSecrets"));
+    bool lacks_secrets = all->cluster->lacks_secrets;
     cmp_json_set(order, "keys", keys);
     /* Without secrets, a suspect would get into the definition, which more people see. */
     cmp_json_set(order, "suspectsMax",
@@ -180,7 +180,7 @@ struct cmp_blob cmp_blobs_pack(const struct cmp_blob_source *source)
 
 void cmp_blobs_mark(struct cmp_apps *all, struct cmp_node *entry, json_t *pack)
 {
-    json_t *packs = json_object_get(all->storage, "packs");
+    json_t *packs = all->packs;
     const char *key = mu_arena_printf(&all->r->arena, "%zu", json_object_size(packs));
     cmp_json_set(packs, key, json_incref(pack));
     cmp_put_text(all->r, entry, "pack", key);
@@ -188,8 +188,7 @@ void cmp_blobs_mark(struct cmp_apps *all, struct cmp_node *entry, json_t *pack)
 
 const json_t *cmp_blobs_get(const struct cmp_copy_place *at)
 {
-    return json_object_get(json_object_get(at->all->storage, "packs"),
-                           cmp_text(at->entry, "pack", ""));
+    return json_object_get(at->all->packs, cmp_text(at->entry, "pack", ""));
 }
 
 /* The value of this label is "ignored" of the mount's pack, as JSON. */

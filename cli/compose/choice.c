@@ -160,19 +160,19 @@ static json_t *read_stored_jobs(struct cmp_choice *c, const struct cmp_apps *all
     return jobs;
 }
 
-static bool is_before(const json_t *host, const char *wanted)
+static void keep_older_host(json_t **oldest, json_t *host)
 {
     const char *version = cli_text(host, "version");
-    return version[0] != '\0' && os_compare_numbered(version, wanted) < 0;
-}
-
-static bool is_older_host(const json_t *host)
-{
-    return is_before(host, "0.4.0");
+    if (version[0] != '\0' &&
+        (*oldest == NULL ||
+         os_compare_numbered(version, cli_text(*oldest, "version")) <= 0)) {
+        json_decref(*oldest);
+        *oldest = json_incref(host);
+    }
 }
 
 /* If the hosts cannot be listed, the masters still refuse what they cannot keep. */
-static void read_hosts(struct cmp_choice *c, json_t *stored)
+static void read_master_versions(struct cmp_choice *c, struct cmp_cluster *out)
 {
     struct cli_reply r;
     size_t i;
@@ -180,25 +180,22 @@ static void read_hosts(struct cmp_choice *c, json_t *stored)
     ask_about_form(c, "/muster/status", &r);
     json_array_foreach (json_object_get(r.json, "masters"), i, host) {
         /* The masters do not count one of them that has left, either. */
-        if (is_older_host(host) && !cli_is(host, "status", "away")) {
-            cmp_json_set(stored, "olderMaster", json_incref(host));
-        }
-        if (is_before(host, "0.5.0") && !cli_is(host, "status", "away")) {
-            cmp_json_set(stored, "lacksOverData", json_true());
-            cmp_json_set(stored, "hostWithoutBlobs", json_incref(host));
+        if (!cli_is(host, "status", "away")) {
+            keep_older_host(&out->oldest_master, host);
         }
     }
     cli_reply_release(&r);
+}
+
+static void read_agent_versions(struct cmp_choice *c, struct cmp_cluster *out)
+{
+    struct cli_reply r;
+    size_t i;
+    json_t *host;
     ask_about_form(c, "/muster/nodes", &r);
-    const json_t *nodes = json_object_get(r.json, "nodes");
-    cmp_json_set(stored, "hostCount", json_integer((json_int_t)json_array_size(nodes)));
-    json_array_foreach (nodes, i, host) {
-        if (is_before(host, "0.5.0")) {
-            cmp_json_set(stored, "hostWithoutBlobs", json_incref(host));
-        }
-        if (is_older_host(host)) {
-            cmp_json_set(stored, "olderAgent", json_incref(host));
-        }
+    json_array_foreach (json_object_get(r.json, "nodes"), i, host) {
+        out->host_count++;
+        keep_older_host(&out->oldest_agent, host);
     }
     cli_reply_release(&r);
 }
@@ -243,9 +240,8 @@ static bool is_deployer_of(const struct cmp_apps *all, const json_t *person)
     return false;
 }
 
-/* Whether somebody below `admin` may release the project, or null if that is unknown. An
- * administrator's `apply` must not lock that pipeline out. */
-static json_t *
+/* An administrator's `apply` must not lock a deployer's pipeline out. */
+static enum cmp_deployers
 find_deployers(struct cmp_choice *c, const struct cmp_apps *all, const json_t *me)
 {
     static const char *const lists[] = {"/muster/tokens", "/muster/users"};
@@ -262,12 +258,16 @@ find_deployers(struct cmp_choice *c, const struct cmp_apps *all, const json_t *m
         }
         cli_reply_release(&r);
     }
-    return is_unknown ? json_null() : json_boolean(is_found);
+    if (is_unknown) {
+        return CMP_UNKNOWN_DEPLOYERS;
+    }
+    return is_found ? CMP_HAS_DEPLOYERS : CMP_NO_DEPLOYERS;
 }
 
 /* Only a project that mounts something from this machine needs these answers. */
-static void
-read_mount_limits(struct cmp_choice *c, const struct cmp_apps *all, json_t *stored)
+static void read_mount_limits(struct cmp_choice *c,
+                              const struct cmp_apps *all,
+                              struct cmp_cluster *out)
 {
     bool mounts = cmp_get(all->root, "configs") != NULL;
     for (size_t i = 0; i < all->count; i++) {
@@ -282,23 +282,20 @@ read_mount_limits(struct cmp_choice *c, const struct cmp_apps *all, json_t *stor
     }
     struct cli_reply r;
     /* Only older hosts keep a deployer from a single file of a volume. */
-    if (json_object_get(stored, "olderMaster") != NULL ||
-        json_object_get(stored, "olderAgent") != NULL) {
+    if (cmp_host_before(out, CMP_MASTERS_AND_AGENTS, "0.4.0") != NULL) {
         ask_about_form(c, "/muster/people/me", &r);
-        cmp_json_set(stored, "hasDeployers", find_deployers(c, all, r.json));
+        out->deployers = find_deployers(c, all, r.json);
         cli_reply_release(&r);
     }
     ask_about_form(c, "/muster/secrets", &r);
-    cmp_json_set(
-        stored, "lacksSecrets",
-        json_boolean(r.status == 404 || (r.status == 200 && cli_is(r.json, "key", ""))));
+    out->lacks_secrets =
+        r.status == 404 || (r.status == 200 && cli_is(r.json, "key", ""));
     cli_reply_release(&r);
 }
 
-/* "approvals" stays absent for a caller who may take any name of a container or a volume.
- */
-static void
-read_name_limits(struct cmp_choice *c, const struct cmp_apps *all, json_t *stored)
+static void read_name_limits(struct cmp_choice *c,
+                             const struct cmp_apps *all,
+                             struct cmp_cluster *out)
 {
     bool has_name = false;
     for (size_t i = 0; i < all->count; i++) {
@@ -313,13 +310,12 @@ read_name_limits(struct cmp_choice *c, const struct cmp_apps *all, json_t *store
         cli_reply_release(&r);
         ask_about_form(c, "/muster/approvals", &r);
         json_t *list = json_object_get(r.json, "approvals");
-        cmp_json_set(stored, "approvals",
-                     list != NULL ? json_incref(list) : json_array());
+        out->approvals = list != NULL ? json_incref(list) : json_array();
     }
     cli_reply_release(&r);
 }
 
-json_t *cmp_read_stored(void *arg, const struct cmp_apps *all)
+void cmp_read_cluster(void *arg, const struct cmp_apps *all, struct cmp_cluster *out)
 {
     mu_auto_free char *group = cli_encode_app(all->group);
     mu_auto_free char *apps_path = mu_xasprintf(
@@ -339,23 +335,18 @@ json_t *cmp_read_stored(void *arg, const struct cmp_apps *all)
     if (c->status == CLI_DONE) {
         c->status = cmp_project_name_check(c->s, all->project, own);
     }
-    json_t *stored = json_pack("{sosbsb}", "apps", own, "isPrivate", all->is_private,
-                               "isForced", cli_has(&c->s->args, CLI_FORCE));
-    if (all->is_private) {
-        cmp_json_set(stored, "volumes", ask_for_list(arg, all, volumes_path, "volumes"));
-        cmp_json_set(stored, "jobs", read_stored_jobs(arg, all));
-        cmp_json_set(stored, "networks", read_shared_networks(arg, all));
-        read_hosts(arg, stored);
-        read_mount_limits(arg, all, stored);
-        read_name_limits(arg, all, stored);
-    } else {
-        /* The bridge form is frozen, so nothing else about the hosts may change it. */
-        json_auto_t *hosts = json_object();
-        read_hosts(arg, hosts);
-        (void)json_object_set(stored, "lacksOverData",
-                              json_object_get(hosts, "lacksOverData"));
+    out->apps = own;
+    read_master_versions(c, out);
+    /* The bridge form is frozen, so nothing else about the cluster may change it. */
+    if (!all->is_private) {
+        return;
     }
-    return stored;
+    out->volumes = ask_for_list(c, all, volumes_path, "volumes");
+    out->jobs = read_stored_jobs(c, all);
+    out->networks = read_shared_networks(c, all);
+    read_agent_versions(c, out);
+    read_mount_limits(c, all, out);
+    read_name_limits(c, all, out);
 }
 
 /* Return why not all agents can run tasks of the network, or NULL. The caller frees it.

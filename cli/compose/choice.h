@@ -19,8 +19,8 @@ struct cmp_choice {
 
 /* Return true for the private form. `arg` is a struct cmp_choice. */
 bool cmp_choose_form(void *arg, const struct cmp_apps *all);
-/* See `read_stored` of struct cmp_request. */
-json_t *cmp_read_stored(void *arg, const struct cmp_apps *all);
+/* See `read_cluster` of struct cmp_request. */
+void cmp_read_cluster(void *arg, const struct cmp_apps *all, struct cmp_cluster *out);
 /* Warn of the bridge form, and name the ports of `group` that it opens. */
 void cmp_choice_explain(const struct cmp_choice *c, const json_t *group);
 

@@ -154,7 +154,7 @@ static void print_notes(struct cli_session *s, const struct cmp_result *result)
         (void)mu_buf_printf(&line, "%s '%s'", line.len > 0 ? "," : " Muster skips", what);
     }
     (void)mu_buf_puts(&line, line.len > 0 ? "." : "");
-    json_array_foreach (json_object_get(result->storage, "notes"), i, note) {
+    json_array_foreach (result->notes, i, note) {
         (void)mu_buf_printf(&line, " %s", json_string_value(note));
     }
     if (line.len > 0) {
@@ -204,8 +204,9 @@ static int read_stack(struct cli_session *s,
     struct cmp_request request = {
         .name = cli_value(&s->args, CLI_NAME),
         .restarting = restarting,
+        .is_forced = cli_has(&s->args, CLI_FORCE),
         .choose_form = cmp_choose_form,
-        .read_stored = s->command->is_local ? NULL : cmp_read_stored,
+        .read_cluster = s->command->is_local ? NULL : cmp_read_cluster,
         .get_image = images != NULL ? get_built_image : NULL,
         .needs_build = images != NULL ? cmp_needs_build : NULL,
         .builds_all = cli_has(&s->args, CLI_BUILD) || cli_has(&s->args, CLI_NO_BUILD),
@@ -235,15 +236,14 @@ static int read_stack(struct cli_session *s,
     json_object_foreach (result.errors, message, nothing) {
         cli_error(s, "%s", message);
     }
-    int status = result.group != NULL ? choice.status : CLI_FAILED;
+    int status = result.stack.group != NULL ? choice.status : CLI_FAILED;
     if (status == CLI_DONE && restarting == NULL) {
         print_notes(s, &result);
-        cmp_choice_explain(&choice, result.group);
+        cmp_choice_explain(&choice, result.stack.group);
     }
     if (status == CLI_DONE) {
-        *out = (struct cli_stack){mu_steal(&result.group), mu_steal(&result.secrets),
-                                  mu_steal(&result.places), mu_steal(&result.inactive),
-                                  mu_steal(&result.storage)};
+        *out = result.stack;
+        result.stack = (struct cli_stack){0};
     }
     cmp_result_release(&result);
     free(choice.reason);
@@ -264,16 +264,6 @@ int cli_compose_read(struct cli_session *s,
 {
     s->has_compose = true;
     return read_stack(s, paths, count, images, inputs, restarting, out);
-}
-
-void cli_stack_release(struct cli_stack *stack)
-{
-    json_decref(stack->group);
-    json_decref(stack->secrets);
-    json_decref(stack->places);
-    json_decref(stack->inactive);
-    json_decref(stack->storage);
-    *stack = (struct cli_stack){0};
 }
 
 /* `muster apply` asks the gateways instead, but only for a Compose file. */

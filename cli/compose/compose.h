@@ -6,18 +6,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include <jansson.h>
+#include "cli/compose/stack.h"
 
 struct cli_images;
 struct cli_session;
-
-struct cli_stack {
-    json_t *group;    /* the definition of a group, with absolute ids */
-    json_t *secrets;  /* name -> value in Base64. These must be stored, and never shown */
-    json_t *places;   /* an app's id -> "FILE:LINE:COLUMN" of its service */
-    json_t *inactive; /* the ids of the services whose profiles are off */
-    json_t *storage;  /* see volumes.h */
-};
 
 /* Whether the document of a file is Compose's, and not a definition. */
 bool cli_is_compose(const json_t *document);
@@ -34,7 +26,6 @@ int cli_compose_read(struct cli_session *s,
                      json_t *inputs,
                      const json_t *restarting,
                      struct cli_stack *out);
-void cli_stack_release(struct cli_stack *stack);
 
 int cli_convert(struct cli_session *s);
 

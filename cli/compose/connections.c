@@ -149,8 +149,7 @@ static const char *choose_network(struct cmp_apps *all,
                                   const struct cmp_node *network,
                                   const char *name)
 {
-    const json_t *answer =
-        json_object_get(json_object_get(all->stored, "networks"), name);
+    const json_t *answer = json_object_get(all->cluster->networks, name);
     const char *id =
         answer != NULL ? cli_text(answer, "id")
                        : mu_arena_printf(&all->r->arena, PLUG_NETWORKS_PREFIX "%s", name);

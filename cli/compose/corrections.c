@@ -8,8 +8,7 @@
 
 const json_t *cmp_stored(const struct cmp_apps *all, const struct cmp_app *a)
 {
-    return cli_find(json_object_get(all->stored, a->is_job ? "jobs" : "apps"), "id",
-                    a->id);
+    return cli_find(a->is_job ? all->cluster->jobs : all->cluster->apps, "id", a->id);
 }
 
 bool cmp_stored_has_parameter(const struct cmp_apps *all,
@@ -43,8 +42,9 @@ void cmp_correct(struct cmp_apps *all,
     va_start(args, fmt);
     json_t *text = json_vsprintf(fmt, args);
     va_end(args);
-    cmp_json_add(all->storage, "corrections",
-                 json_pack("{ssss*so*}", "id", a->id, "member", member, "text", text));
+    (void)json_array_append_new(
+        all->out->corrections,
+        json_pack("{ssss*so*}", "id", a->id, "member", member, "text", text));
 }
 
 bool cmp_is_withheld(const struct cmp_apps *all, const struct cmp_app *a)
@@ -62,7 +62,7 @@ bool cmp_rides_along(struct cmp_apps *all, const struct cmp_app *a, bool is_stor
         return true;
     }
     /* Only the masters know what restarts. See cli/apply/corrected.h. */
-    cmp_json_add(all->storage, "postponed", json_string(a->id));
+    (void)json_array_append_new(all->out->postponed, json_string(a->id));
     return false;
 }
 
@@ -92,13 +92,9 @@ bool cmp_cluster_takes(const struct cmp_apps *all,
                        const struct cmp_node *at,
                        const char *instead)
 {
-    const char *role = "master";
-    const json_t *older = json_object_get(all->stored, "olderMaster");
-    if (older == NULL && hosts == CMP_MASTERS_AND_AGENTS) {
-        role = "agent";
-        older = json_object_get(all->stored, "olderAgent");
-    }
-    if (older != NULL && instead != NULL) {
+    const json_t *older = cmp_host_before(all->cluster, hosts, "0.4.0");
+    const char *role = older == all->cluster->oldest_master ? "master" : "agent";
+    if (all->is_private && older != NULL && instead != NULL) {
         cmp_warn(all->r, at, "%s The %s %s has version %s. Upgrade it, and apply again.",
                  instead, role, cli_text(older, "hostname"), cli_text(older, "version"));
     }

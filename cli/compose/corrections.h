@@ -5,13 +5,11 @@
  * how it behaves, so the next `apply` makes it, and `diff` names it. A change that is not
  * worth a restart rides along with the next change that restarts the service anyway.
  *
- * All functions need `stored` of struct cmp_apps, which the form's choice precedes. */
+ * All functions need `cluster` of struct cmp_apps, which the form's choice precedes. */
 #ifndef MU_CLI_COMPOSE_CORRECTIONS_H
 #define MU_CLI_COMPOSE_CORRECTIONS_H
 
 #include "cli/compose/apps.h"
-
-enum cmp_hosts { CMP_MASTERS, CMP_MASTERS_AND_AGENTS };
 
 /* The service's stored app with its tasks, or the stored definition of its job. NULL if
  * the service is new, or if no cluster was asked. */

@@ -261,7 +261,7 @@ write_rollback_policy(struct cmp_apps *all, const struct cmp_app *a, json_t *rel
     }
     const json_t *stored = json_object_get(cmp_stored(all, a), "release");
     if (json_object_get(stored, "overData") == NULL) {
-        if (json_object_get(all->stored, "lacksOverData") != NULL ||
+        if (cmp_host_before(all->cluster, CMP_MASTERS, "0.5.0") != NULL ||
             cmp_is_withheld(all, a)) {
             return;
         }

@@ -126,8 +126,8 @@ json_t *cmp_digests_choose(struct cmp_choice *c, struct cmp_apps *all)
 {
     json_t *chosen = json_object(), *sent = json_object();
     json_auto_t *rows = NULL;
-    cmp_json_set(all->storage, "digests", sent);
-    if (c->images == NULL || json_array_size(json_object_get(all->stored, "apps")) == 0) {
+    all->out->digests = sent;
+    if (c->images == NULL || json_array_size(all->cluster->apps) == 0) {
         return chosen;
     }
     if (c->images->pulled == NULL) {

@@ -9,7 +9,7 @@
 
 #include "cli/compose/choice.h"
 
-/* Set "digests" of all->storage, which is that field of POST /muster/apply, and
+/* Set all->out->digests, which is that field of POST /muster/apply, and
  * c->status. The result maps the ids of the services to the digests that they will run,
  * if these are known. The caller owns it. */
 json_t *cmp_digests_choose(struct cmp_choice *c, struct cmp_apps *all);

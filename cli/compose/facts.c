@@ -86,7 +86,7 @@ pursue_search(struct image_searches *w, struct image_search *q, const char **doi
         } else if (cli_reply_is_good(&reply)) {
             q->facts = reply.json;
             q->stage = ASKED_ALL;
-            cmp_json_add(w->all->storage, "facts", json_incref(reply.json));
+            (void)json_array_append_new(w->all->facts, json_incref(reply.json));
         } else if (reply.status == 400 || reply.status == 401 || reply.status == 403 ||
                    cli_reply_has_no_route(&reply)) {
             q->why = mu_arena_strdup(&r->arena, cli_text(reply.json, "message"));
@@ -126,7 +126,7 @@ static int look_for_facts(void *arg)
 static bool
 is_stored_image(const struct cmp_apps *all, const struct cmp_app *a, const char *image)
 {
-    const json_t *app = cli_find(json_object_get(all->stored, "apps"), "id", a->id);
+    const json_t *app = cli_find(all->cluster->apps, "id", a->id);
     return cli_is(json_object_get(json_object_get(app, "container"), "docker"), "image",
                   image);
 }
@@ -172,7 +172,7 @@ static void report_unknown_image(struct cli_session *s,
                                  const struct cmp_app *a,
                                  const struct image_search *q)
 {
-    const json_t *app = cli_find(json_object_get(all->stored, "apps"), "id", a->id);
+    const json_t *app = cli_find(all->cluster->apps, "id", a->id);
     /* A database could begin to write outside a persistent volume. The search cannot use
      * a pullConfig, so such a service would never pass. */
     bool has_login = cmp_get(a->service, "x-muster.container.docker.pullConfig") != NULL;
@@ -248,7 +248,7 @@ void cmp_read_facts(void *arg, struct cmp_apps *all)
 static int search_one_image(struct cli_session *s, struct image_search q, json_t **out)
 {
     struct cmp_run r = {0};
-    struct cmp_apps all = {.r = &r, .storage = json_object()};
+    struct cmp_apps all = {.r = &r, .facts = json_array()};
     struct image_searches w = {.all = &all, .v = &q, .count = 1};
     cli_status_line_begin(&w.line, s, "The search for the image");
     int status = cli_wait(&w.line, look_for_facts, &w);
@@ -257,7 +257,7 @@ static int search_one_image(struct cli_session *s, struct image_search q, json_t
     *out = q.facts != NULL ? json_deep_copy(q.facts)
                            : json_pack("{sssb}", "unknown", q.why != NULL ? q.why : "",
                                        "refused", q.is_refused);
-    json_decref(all.storage);
+    json_decref(all.facts);
     mu_arena_release(&r.arena);
     return status;
 }

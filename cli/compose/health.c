@@ -93,7 +93,7 @@ static bool gets_new_program(const struct cmp_app *a, const json_t *stored)
  * another task, so a service keeps its stored one until it gets a new program. */
 static void drop_delay(const struct cmp_apps *all, const struct cmp_app *a, json_t *check)
 {
-    const json_t *app = cli_find(json_object_get(all->stored, "apps"), "id", a->id);
+    const json_t *app = cli_find(all->cluster->apps, "id", a->id);
     const json_t *old = json_array_get(json_object_get(app, "healthChecks"), 0);
     mu_auto_free char *command = json_dumps(json_object_get(check, "command"), 0);
     if (command != NULL && plug_command_may_run_early(command) &&
@@ -106,7 +106,7 @@ static void drop_delay(const struct cmp_apps *all, const struct cmp_app *a, json
 /* While nobody can describe the image, the service keeps the command that it has. */
 static bool keep_stored_check(const struct cmp_apps *all, struct cmp_app *a)
 {
-    const json_t *app = cli_find(json_object_get(all->stored, "apps"), "id", a->id);
+    const json_t *app = cli_find(all->cluster->apps, "id", a->id);
     const json_t *check =
         cli_find(json_object_get(app, "healthChecks"), "protocol", "COMMAND");
     if (!all->is_private || a->image_facts != NULL || check == NULL) {

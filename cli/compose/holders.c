@@ -29,7 +29,7 @@ struct tied_set {
 
 static json_t *stored_app(const struct cmp_apps *all, const char *id)
 {
-    return cli_find(json_object_get(all->stored, "apps"), "id", id);
+    return cli_find(all->cluster->apps, "id", id);
 }
 
 static bool is_holder(const json_t *app)
@@ -92,7 +92,7 @@ static bool has_home(const struct cmp_apps *all, const char *id)
 {
     size_t i;
     const json_t *row;
-    json_array_foreach (json_object_get(all->stored, "volumes"), i, row) {
+    json_array_foreach (all->cluster->volumes, i, row) {
         if (cmp_is_home_of(row, id) && !cli_is(row, "state", "dropped")) {
             return true;
         }
@@ -106,7 +106,7 @@ static void warn_of_kept_data(struct cmp_apps *all, const struct cmp_store *stor
 {
     size_t i;
     const json_t *row;
-    json_array_foreach (json_object_get(all->stored, "volumes"), i, row) {
+    json_array_foreach (all->cluster->volumes, i, row) {
         if (cli_is(row, "state", "kept") && cli_is(row, "path", store->name)) {
             cmp_warn(all->r, store->at,
                      "'%s' starts empty, but %s keeps its data from the deleted app %s. "
@@ -255,7 +255,7 @@ static void meet_homes(struct cmp_apps *all, struct tied_set *set, const char *i
 {
     size_t i;
     const json_t *row;
-    json_array_foreach (json_object_get(all->stored, "volumes"), i, row) {
+    json_array_foreach (all->cluster->volumes, i, row) {
         if (cmp_is_home_of(row, id) && cli_text(row, "host")[0] != '\0') {
             meet_host(all, set, cli_text(row, "host"), id);
         }
@@ -327,8 +327,7 @@ static void settle_set(struct cmp_apps *all, struct tied_set *set)
         set->holder = set->holder != NULL ? set->holder : name_new_holder(all);
         store->owner = set->holder;
         if (set->host != NULL && !has_home(all, set->holder)) {
-            cmp_json_set(json_object_get(all->storage, "hosts"), set->holder,
-                         json_string(set->host));
+            cmp_json_set(all->out->holder_hosts, set->holder, json_string(set->host));
         }
     }
 }
@@ -425,7 +424,7 @@ static const json_t *find_former_user(const struct cmp_apps *all,
     size_t i;
     const json_t *app, *best = NULL;
     int best_rank = 0;
-    json_array_foreach (json_object_get(all->stored, "apps"), i, app) {
+    json_array_foreach (all->cluster->apps, i, app) {
         int rank =
             is_retired(all, cli_text(app, "id")) ? rank_former_user(app, a, store) : 0;
         if (rank > best_rank) {
@@ -477,7 +476,6 @@ static void label_first_id(const struct cmp_apps *all, struct cmp_app *a)
 void cmp_holders_plan(struct cmp_apps *all)
 {
     bool is_settled[CMP_SERVICES_MAX] = {0};
-    cmp_json_set(all->storage, "hosts", json_object());
     EACH_STORE(store, all)
     {
         choose_owner(all, store);
@@ -542,10 +540,10 @@ static void put_needs(json_t *holder, const struct cmp_app *a)
 static bool
 is_lent_to_others(const struct cmp_apps *all, const char *id, const char *name)
 {
-    static const char *const lists[] = {"apps", "jobs"};
+    const json_t *const lists[] = {all->cluster->apps, all->cluster->jobs};
     for (size_t k = 0, i; k < MU_COUNT_OF(lists); k++) {
         const json_t *stored;
-        json_array_foreach (json_object_get(all->stored, lists[k]), i, stored) {
+        json_array_foreach (lists[k], i, stored) {
             const struct cmp_app *a = service_with_id(all, cli_text(stored, "id"));
             const json_t *run = json_object_get(stored, "run");
             const json_t *borrows =

@@ -198,8 +198,7 @@ static bool store_as_secret(struct mounting *m,
         return false;
     }
     bool is_large = bytes->len > SECRET_BYTES_MAX;
-    if (is_large ||
-        (!was_secret && json_is_true(json_object_get(m->all->stored, "lacksSecrets")))) {
+    if (is_large || (!was_secret && m->all->cluster->lacks_secrets)) {
         cmp_warn(m->r, file, "Everybody who may see the app can read %s, because %s.",
                  at.target,
                  is_large
@@ -211,7 +210,7 @@ static bool store_as_secret(struct mounting *m,
     const char *place = mu_arena_printf(&m->r->arena, "%s:%s", owner->name, at.target);
     const char *name = mu_arena_printf(&m->r->arena, "%s/%s", m->all->group + 1,
                                        cmp_store_name(m->r, "file", place));
-    cmp_json_set(m->all->secrets, name,
+    cmp_json_set(m->all->out->secrets, name,
                  m->all->reads_secrets ? base64_json(mu_buf_str(bytes), bytes->len)
                                        : json_null());
     cmp_put_text(m->r, file, "secret", name);
@@ -427,8 +426,8 @@ scan_exact_folder(struct mounting *m, const struct cmp_copy_place *at, const cha
     unsigned mode;
     const struct cmp_world *w = m->r->world;
     if (!cmp_is_global(m->a) || !m->all->is_private || w->scan == NULL) {
-        return json_incref(json_object_get(json_object_get(m->all->storage, "scans"),
-                                           cmp_text(at->entry, "scan", "")));
+        return json_incref(
+            json_object_get(m->all->scans, cmp_text(at->entry, "scan", "")));
     }
     /* paths.c plans only blobs for a global service, which can have no volume. */
     json_auto_t *order = json_pack("{sssbsi}", "folder", real_path_of(m->r, path, &mode),
@@ -554,10 +553,10 @@ static void mount_secret(struct mounting *m, const struct cmp_node *entry)
         MU_AUTO_BUF(value, SECRET_BYTES_MAX);
         name = mu_arena_printf(&m->r->arena, "%s/%s", m->all->group + 1, name);
         if (!m->all->reads_secrets) {
-            cmp_json_set(m->all->secrets, name, json_null());
-        } else if (json_object_get(m->all->secrets, name) == NULL &&
+            cmp_json_set(m->all->out->secrets, name, json_null());
+        } else if (json_object_get(m->all->out->secrets, name) == NULL &&
                    read_content(m, secret, &value)) {
-            cmp_json_set(m->all->secrets, name,
+            cmp_json_set(m->all->out->secrets, name,
                          base64_json(mu_buf_str(&value), value.len));
         }
     }
@@ -619,8 +618,7 @@ mount_host_path(struct mounting *m, const struct cmp_node *entry, const char *ta
             cmp_warn(m->r, entry,
                      "'create_host_path' has no effect. A missing path is created.");
         }
-        if (strstr(source, "/docker.sock") != NULL &&
-            cli_integer(m->all->stored, "hostCount") != 1) {
+        if (strstr(source, "/docker.sock") != NULL && m->all->cluster->host_count != 1) {
             cmp_warn(m->r, entry,
                      "Through this socket, the service sees only the containers of its "
                      "own host%s.",
@@ -657,7 +655,7 @@ static bool is_mounted_now(const struct cmp_apps *all, const char *name)
     size_t i, k;
     const json_t *app, *parameter;
     bool is = false;
-    json_array_foreach (json_object_get(all->stored, "apps"), i, app) {
+    json_array_foreach (all->cluster->apps, i, app) {
         const json_t *docker =
             json_object_get(json_object_get(app, "container"), "docker");
         json_array_foreach (json_object_get(docker, "parameters"), k, parameter) {
@@ -682,7 +680,7 @@ static const char *engine_volume_name(const struct mounting *m,
         return usual;
     }
     mu_auto_free char *own = plug_own_volume_name(m->a->id, volume->key);
-    bool is_walled = json_object_get(m->all->stored, "approvals") != NULL;
+    bool is_walled = m->all->cluster->approvals != NULL;
     return is_mounted_now(m->all, own) || (is_walled && !is_mounted_now(m->all, usual))
                ? mu_arena_strdup(&m->r->arena, own)
                : usual;

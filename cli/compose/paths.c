@@ -80,7 +80,7 @@ static void read_stored_kinds(struct path_plan *p)
     size_t i;
     json_t *app, *value;
     const char *label;
-    json_array_foreach (json_object_get(p->all->stored, "apps"), i, app) {
+    json_array_foreach (p->all->cluster->apps, i, app) {
         json_object_foreach (json_object_get(app, "labels"), label, value) {
             const char *text = json_string_value(value),
                        *key = text != NULL ? strchr(text, ' ') : NULL;
@@ -443,7 +443,7 @@ static enum path_kind given_kind(const struct local_path *path, enum path_kind s
 
 static bool has_deployers(const struct path_plan *p)
 {
-    return json_is_true(json_object_get(p->all->stored, "hasDeployers"));
+    return p->all->cluster->deployers == CMP_HAS_DEPLOYERS;
 }
 
 static bool needs_several_hosts(const struct cmp_app *a)
@@ -460,8 +460,7 @@ static enum path_kind kind_of_file(struct path_plan *p, struct local_path *path)
         return PATH_BOTH;
     }
     /* Beside older hosts, a deployer may mount no single file of a volume. */
-    bool stays_copy = has_deployers(p) ||
-                      json_is_null(json_object_get(p->all->stored, "hasDeployers")) ||
+    bool stays_copy = p->all->cluster->deployers != CMP_NO_DEPLOYERS ||
                       !S_ISREG(p->r->world->find(p->r->world->arg, path->local, &real));
     for (size_t i = 0; i < path->mounts.count; i++) {
         const json_t *old = cmp_copies_stored(&path->mounts.v[i]);
@@ -1036,7 +1035,7 @@ static void write_store(struct path_plan *p, struct local_path *path)
     cmp_json_set(path->order, "writtenFiles", json_object());
     cmp_json_set(path->order, "onlyFrame", json_boolean(needs_frame(path)));
     cmp_json_set(path->order, "readOnly", json_boolean(path->kind == PATH_FILES));
-    cmp_json_add(p->all->storage, "folders", json_incref(path->order));
+    (void)json_array_append_new(p->all->out->folders, json_incref(path->order));
 }
 
 /* The label restarts the service with new files, and names the files of each version. */
@@ -1044,7 +1043,7 @@ static void
 label_files(struct path_plan *p, struct cmp_app *a, const struct local_path *path)
 {
     const char *label = path_label(p, PLUG_LABEL_FILES, path);
-    const json_t *stored = cli_find(json_object_get(p->all->stored, "apps"), "id", a->id);
+    const json_t *stored = cli_find(p->all->cluster->apps, "id", a->id);
     const char *old = cli_text(json_object_get(cmp_stored(p->all, a), "labels"), label);
     /* A file that is not sent stays in its volume as it is. */
     json_auto_t *hash = json_string(
@@ -1121,8 +1120,7 @@ static void mount_path(struct path_plan *p,
         cmp_put(entry, "copies", copies);
         if (path->is_exact && cmp_copies_are_exact(&at, path->scan)) {
             cmp_put_text(p->r, entry, "scan", path->key);
-            cmp_json_set(json_object_get(p->all->storage, "scans"), path->key,
-                         json_incref(path->scan));
+            cmp_json_set(p->all->scans, path->key, json_incref(path->scan));
         }
         /* The label guards the files against a checkout that lacks the folder. */
         if (file_count(path) > 0) {
@@ -1260,8 +1258,6 @@ void cmp_paths_plan(struct cmp_apps *all)
                           .wished_sends = json_object(),
                           .sends = json_object(),
                           .loads = mu_xcalloc(all->count + 1, sizeof(*p.loads))};
-    cmp_json_set(all->storage, "scans", json_object());
-    cmp_json_set(all->storage, "packs", json_object());
     read_stored_kinds(&p);
     for (size_t i = 0; i < all->count; i++) {
         collect_paths(&p, &all->v[i]);

@@ -5,7 +5,7 @@
 
 #include "cli/compose/apps.h"
 
-/* `places` is the member of struct cmp_result. */
+/* `places` is the member of struct cli_stack. */
 void cmp_places_note(const struct cmp_apps *all, const struct cmp_app *a, json_t *places);
 /* Return "FILE:LINE:COLUMN: KEY: VALUE", with the nearest place that the service has. The
  * caller frees it. */

@@ -447,7 +447,7 @@ static void search_service(struct mention_search *m)
 static void read_image_ports(const struct cmp_apps *all, struct cmp_app *a)
 {
     const json_t *v, *ports = json_object_get(a->image_facts, "exposed_ports"),
-                     *app = cli_find(json_object_get(all->stored, "apps"), "id", a->id);
+                     *app = cli_find(all->cluster->apps, "id", a->id);
     size_t i;
     /* The private network carries ports without knowing them. */
     if (json_array_size(ports) > IMAGE_PORTS_MAX) {
@@ -527,7 +527,7 @@ void cmp_ports_move(struct cmp_apps *all, const char *const *given, size_t count
     size_t index;
     const char *key;
     json_t *app, *value;
-    json_array_foreach (json_object_get(all->stored, "apps"), index, app) {
+    json_array_foreach (all->cluster->apps, index, app) {
         json_object_foreach (json_object_get(app, "labels"), key, value) {
             unsigned from =
                 cmp_begins(key, LABEL_MOVED) ? one_port(key + strlen(LABEL_MOVED)) : 0;

@@ -123,15 +123,14 @@ cmp_store_keeper(const struct cmp_apps *all, const char *name, const bool *users
     size_t i, k;
     const json_t *app, *row, *best = NULL;
     int best_rank = 0;
-    json_array_foreach (json_object_get(all->stored, "apps"), i, app) {
+    json_array_foreach (all->cluster->apps, i, app) {
         const char *id = cli_text(app, "id");
         bool has_data = false, is_used = false;
-        json_array_foreach (json_object_get(all->stored, "volumes"), k, row) {
+        json_array_foreach (all->cluster->volumes, k, row) {
             has_data |= cmp_is_home_of(row, id) && cli_is(row, "path", name);
         }
         for (k = 0; users != NULL && k < all->count; k++) {
-            const json_t *user =
-                cli_find(json_object_get(all->stored, "apps"), "id", all->v[k].id);
+            const json_t *user = cli_find(all->cluster->apps, "id", all->v[k].id);
             const json_t *loan =
                 cli_find(json_object_get(user, "borrows"), "volume", name);
             is_used |= users[k] && (user == app || cli_is(loan, "app", id));
@@ -187,14 +186,14 @@ double cmp_store_usual_mb(const struct cmp_apps *all,
         return stored_mb;
     }
     /* The output of `convert` may be applied over volumes that cannot shrink. */
-    if (all->stored == NULL) {
+    if (all->cluster->apps == NULL) {
         return store->former_mb;
     }
     size_t i;
     const json_t *row;
     /* A CLI of 0.4.0 would raise the size to any guess but its default. */
     double mb = store->former_mb == STORE_FORMER_MB ? STORE_USUAL_MB : store->former_mb;
-    json_array_foreach (json_object_get(all->stored, "volumes"), i, row) {
+    json_array_foreach (all->cluster->volumes, i, row) {
         double row_mb = cli_number(row, "size") / 1048576;
         /* A dropped volume returns with its size. Kept data can be restored only into a
          * volume that is at least as large. */
@@ -210,5 +209,5 @@ double cmp_store_usual_mb(const struct cmp_apps *all,
 
 void cmp_note(struct cmp_apps *all, json_t *text)
 {
-    cmp_json_add(all->storage, "notes", text);
+    (void)json_array_append_new(all->notes, text);
 }

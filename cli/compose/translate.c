@@ -273,7 +273,7 @@ static bool name_group(struct cmp_apps *all, const char *name)
 
 static void translate_services(struct cmp_apps *all,
                                const struct cmp_request *request,
-                               struct cmp_result *out)
+                               struct cli_stack *out)
 {
     CMP_EACH(service, cmp_get(all->root, "services"))
     {
@@ -284,9 +284,9 @@ static void translate_services(struct cmp_apps *all,
         cmp_part_choose(all, &request->wishes);
         cmp_networks_begin(all, request->choose_form(request->arg, all));
         cmp_builds_write(all, request);
-        if (request->read_stored != NULL) {
-            cmp_json_set(all->storage, "stored", request->read_stored(request->arg, all));
-            all->stored = json_object_get(all->storage, "stored");
+        out->is_private = all->is_private;
+        if (request->read_cluster != NULL) {
+            request->read_cluster(request->arg, all, &out->cluster);
         }
         if (request->read_facts != NULL) {
             request->read_facts(request->arg, all);
@@ -326,7 +326,7 @@ static void translate_services(struct cmp_apps *all,
 
 static void translate_project(struct cmp_apps *all,
                               const struct cmp_request *request,
-                              struct cmp_result *out)
+                              struct cli_stack *out)
 {
     const struct cmp_node *services = cmp_get(all->root, "services");
     cmp_forms_judge(all->r, all->root);
@@ -347,9 +347,13 @@ void cmp_translate(const struct cmp_world *world,
                    bool reads_secrets,
                    struct cmp_result *out)
 {
-    *out =
-        (struct cmp_result){NULL,          json_object(), json_object(), json_array(),
-                            json_object(), json_object(), json_object(), json_object()};
+    *out = (struct cmp_result){.notes = json_array(),
+                               .errors = json_object(),
+                               .warnings = json_object(),
+                               .needless = json_object()};
+    struct cli_stack *stack = &out->stack;
+    cli_stack_init(stack);
+    json_auto_t *scans = json_object(), *packs = json_object(), *facts = json_array();
     struct cmp_run r = {.world = world,
                         .errors = out->errors,
                         .warnings = out->warnings,
@@ -357,44 +361,46 @@ void cmp_translate(const struct cmp_world *world,
     struct cmp_project project;
     struct cmp_apps all = {.r = &r,
                            .reads_secrets = reads_secrets,
-                           .secrets = out->secrets,
+                           .is_forced = request->is_forced,
+                           .cluster = &stack->cluster,
                            .restarting = request->restarting,
                            .one_off = request->wishes.one_off,
-                           .storage = out->storage};
+                           .out = stack,
+                           .notes = out->notes,
+                           .scans = scans,
+                           .packs = packs,
+                           .facts = facts};
     if (cmp_project_read(&r, request, &project) && name_group(&all, project.name)) {
         all.root = project.root;
         all.folder = project.folder;
         all.inactive = project.inactive;
         if (request->wishes.only_reads) {
-            out->group = cmp_outline(&r, &project, all.group);
+            stack->group = cmp_outline(&r, &project, all.group);
         } else {
-            translate_project(&all, request, out);
+            translate_project(&all, request, stack);
         }
         CMP_EACH(service, project.inactive)
         {
             const char *name = cmp_app_name(&r, service->text);
             if (name != NULL) {
-                (void)json_array_append_new(out->inactive,
+                (void)json_array_append_new(stack->inactive,
                                             json_sprintf("%s/%s", all.group, name));
             }
         }
     }
     if (cmp_has_failed(&r)) {
-        json_decref(out->group);
-        out->group = NULL;
-    } else if (out->group == NULL && request->wishes.may_lack_file) {
-        out->group = json_object();
+        json_decref(stack->group);
+        stack->group = NULL;
+    } else if (stack->group == NULL && request->wishes.may_lack_file) {
+        stack->group = json_object();
     }
     mu_arena_release(&r.arena);
 }
 
 void cmp_result_release(struct cmp_result *result)
 {
-    json_decref(result->group);
-    json_decref(result->secrets);
-    json_decref(result->places);
-    json_decref(result->inactive);
-    json_decref(result->storage);
+    cli_stack_release(&result->stack);
+    json_decref(result->notes);
     json_decref(result->errors);
     json_decref(result->warnings);
     json_decref(result->needless);

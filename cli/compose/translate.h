@@ -4,15 +4,11 @@
 #define MU_CLI_COMPOSE_TRANSLATE_H
 
 #include "cli/compose/reading/project.h"
+#include "cli/compose/stack.h"
 
 struct cmp_result {
-    json_t *group; /* NULL if there are errors */
-    /* The name of each secret that the project brings along -> its value in Base64, or
-     * null without `reads_secrets`. */
-    json_t *secrets;
-    json_t *places;            /* an app's id -> "FILE:LINE:COLUMN" of its service */
-    json_t *inactive;          /* the ids of the services whose profiles are off */
-    json_t *storage;           /* see volumes.h */
+    struct cli_stack stack;    /* its `group` is NULL if there are errors */
+    json_t *notes;             /* sentences that name the choices */
     json_t *errors, *warnings; /* the keys are the messages */
     json_t *needless;          /* the keys are from cmp_needless() */
 };

@@ -42,7 +42,7 @@ struct cmp_world {
     unsigned (*find)(void *arg, const char *path, struct mu_buf *out);
     const char *const *environment; /* "NAME=value", and NULL at the end */
     const char *folder;             /* the current one, as an absolute path */
-    /* Look at an element of "folders" (volumes.h). cli/volumes/scan.h has the result.
+    /* Look at an element of `folders` (stack.h). cli/volumes/scan.h has the result.
      * The function may be NULL. */
     json_t *(*scan)(void *arg, const json_t *folder);
     const struct cmp_packer *packer; /* NULL: the command uploads nothing */

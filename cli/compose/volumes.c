@@ -86,7 +86,7 @@ static void add_image_volume(struct cmp_run *r, struct cmp_app *a, const char *p
 static void add_image_volumes(struct cmp_apps *all, struct cmp_app *a)
 {
     size_t i;
-    const json_t *v, *app = cli_find(json_object_get(all->stored, "apps"), "id", a->id);
+    const json_t *v, *app = cli_find(all->cluster->apps, "id", a->id);
     json_array_foreach (json_object_get(a->image_facts, "volumes"), i, v) {
         add_image_volume(all->r, a, json_string_value(v));
     }
@@ -194,7 +194,7 @@ static void apply_wish(struct cmp_apps *all, struct cmp_app *a, struct cmp_node 
         entry = declared != NULL ? declared : entry;
     } else if (cmp_is(wish, "kind", "temporary") && given->key[0] == '/' &&
                (entry == NULL || is_unnamed(entry))) {
-        cmp_json_add(json_object_get(all->storage, "temporary"), a->id,
+        cmp_json_add(all->out->temporary_paths, a->id,
                      json_string(cmp_absolute(all->r, given->key)));
     } else if (!all->is_private || cmp_is_global(a)) {
         cmp_error(
@@ -352,8 +352,8 @@ named_store(struct cmp_apps *all, const struct cmp_app *a, const struct cmp_node
         store->settings = cmp_get(volume, "x-muster");
     }
     if (cmp_store_keeper(all, name, NULL) == NULL) {
-        cmp_json_set(json_object_get(all->storage, "fresh"),
-                     cmp_volume_engine_name(all, volume), json_string(name));
+        cmp_json_set(all->out->fresh_volumes, cmp_volume_engine_name(all, volume),
+                     json_string(name));
     }
     return store;
 }
@@ -449,8 +449,6 @@ static void label_writers(struct cmp_apps *all, struct cmp_app *a)
 void cmp_volumes_plan(struct cmp_apps *all)
 {
     bool seen[CMP_SERVICES_MAX] = {0};
-    cmp_json_set(all->storage, "temporary", json_object());
-    cmp_json_set(all->storage, "fresh", json_object());
     for (size_t i = 0; i < all->count; i++) {
         prepare_entries(all, &all->v[i]);
     }
@@ -475,7 +473,7 @@ void cmp_volumes_plan(struct cmp_apps *all)
     for (size_t i = 0; i < all->count; i++) {
         label_writers(all, &all->v[i]);
     }
-    if (all->stored == NULL) {
+    if (all->cluster->apps == NULL) {
         cmp_note(all,
                  json_string("This is the translation of a first 'muster apply', without "
                              "the volumes that images declare, and it brings no folder's "

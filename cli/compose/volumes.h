@@ -2,20 +2,7 @@
  *
  * The plan marks the entries of each service's `volumes`, and mounts.c then writes them:
  * "store" is the path in the sandbox, "copies" lists the files of a plain folder, and
- * "scan" is the key of an exact one in "scans" of all->storage. blobs.h adds "pack".
- *
- * `muster apply` gets these members of all->storage. Each may be absent:
- *   "folders"    [{"app", "volume", "folder": a local path, "only": the one file of it,
- *                "skip": [paths below it], "sendsIgnored", "readOnly", "services": [id],
- *                "labels": the services' hashes of its files, "before": the stored ones,
- *                "sendsBelow": path -> its own "sendsIgnored", "maxBytes", "project": its
- *                folder, "onlyFrame": an empty volume gets the paths, but no content,
- *                "writtenFiles": its keys are the files with writable mounts of their
- * own}] "hosts"      the id of a new holder -> the host on which its home must be made
- *   "temporary"  an app's id -> the paths whose data may end with a task
- *   "fresh"      the name that Docker Compose gives a volume -> the new volume's name
- *   "corrections", "postponed"  see corrections.c
- *   "notes"      sentences that name the choices */
+ * "scan" is the key of an exact one in all->scans. blobs.h adds "pack". */
 #ifndef MU_CLI_COMPOSE_VOLUMES_H
 #define MU_CLI_COMPOSE_VOLUMES_H
 

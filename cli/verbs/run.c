@@ -229,13 +229,12 @@ static void warn_of_one_way_mount(struct verb *v, const json_t *run, const char 
     }
 }
 
-static int run_one_off(struct verb *v, const json_t *storage, const uint64_t key[2])
+static int
+run_one_off(struct verb *v, const struct cli_applied *applied, const uint64_t key[2])
 {
     struct cli_session *s = v->s;
-    json_t *job = json_object_get(storage, "oneOff");
-    const json_t *stored = json_object_get(storage, "stored");
-    bool is_old = json_object_get(stored, "olderAgent") != NULL ||
-                  json_object_get(stored, "olderMaster") != NULL;
+    json_t *job = applied->one_off;
+    bool is_old = !applied->can_attach;
     bool detaches = verb_has(v, VERB_RUN_DETACH), attaches = !detaches && !is_old;
     s->out = v->out;
     s->err = v->err;
@@ -291,10 +290,8 @@ int verb_run(struct verb *v)
     v->wishes.edit = add_one_off;
     v->wishes.arg = v;
     status = status != CLI_DONE ? status : verb_apply(v, &applied);
-    status = status != CLI_DONE
-                 ? status
-                 : run_awaited_jobs(v, json_object_get(applied.storage, "awaited"));
-    status = status != CLI_DONE ? status : run_one_off(v, applied.storage, key);
+    status = status != CLI_DONE ? status : run_awaited_jobs(v, applied.awaited_jobs);
+    status = status != CLI_DONE ? status : run_one_off(v, &applied, key);
     cli_applied_release(&applied);
     return status;
 }

@@ -257,14 +257,13 @@ static void compare_with_deployed(struct file_comparison *c)
     size_t i;
     const char *id;
     json_t *mounts, *folder;
-    const json_t *apps =
-        json_object_get(json_object_get(c->local.storage, "stored"), "apps");
+    const json_t *apps = c->local.cluster.apps;
     json_object_foreach (c->mounts, id, mounts) {
         const json_t *local = cli_find(json_object_get(c->local.group, "apps"), "id", id);
         compare_copies(c, mounts, json_object_get(local, "files"),
                        cli_find(apps, "id", id));
     }
-    json_array_foreach (json_object_get(c->local.storage, "folders"), i, folder) {
+    json_array_foreach (c->local.folders, i, folder) {
         compare_folder(c, folder, apps);
     }
 }

@@ -75,11 +75,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .paths = {&path, 1, 1}, .choose_form = choose_form, .arg = &in};
     struct cmp_result result;
     cmp_translate(&world, &request, true, &result);
-    MU_ASSERT((result.group == NULL) == (json_object_size(result.errors) > 0));
-    if (result.group != NULL) {
+    MU_ASSERT((result.stack.group == NULL) == (json_object_size(result.errors) > 0));
+    if (result.stack.group != NULL) {
         MU_AUTO_BUF(text, CMP_MEMORY_MAX);
         struct cli_documents documents = {0};
-        cli_yaml_text(result.group, &text);
+        cli_yaml_text(result.stack.group, &text);
         int status = cli_documents_parse("out", text.data, text.len, 0, &documents, NULL);
         MU_ASSERT(status == 0 || status == MU_E_LIMIT);
         cli_documents_release(&documents);

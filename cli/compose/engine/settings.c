@@ -195,7 +195,7 @@ static void write_for_watchers(struct cmp_apps *all, struct cmp_app *a)
 static bool may_take_name(struct cmp_apps *all, const struct cmp_app *a, const char *name)
 {
     size_t i;
-    const json_t *row, *approvals = json_object_get(all->stored, "approvals");
+    const json_t *row, *approvals = all->cluster->approvals;
     mu_auto_free char *setting = plug_setting_format("container_name", name);
     bool may = approvals == NULL || plug_is_own_container_name(a->id, name) ||
                cli_is(json_object_get(cmp_stored(all, a), "labels"),

@@ -202,7 +202,7 @@ write_join(struct cmp_apps *all, struct cmp_app *a, const struct shared_namespac
     a->must_stop_first |= strcmp(kind->key, "pid") != 0;
     if (partner == NULL) {
         cmp_app_parameter(a, kind->option, n->text);
-        if (json_integer_value(json_object_get(all->stored, "hostCount")) > 1) {
+        if (all->cluster->host_count > 1) {
             cmp_warn(all->r, n,
                      "'%s' starts only on a host that has this container. Name that host "
                      "in 'deploy.placement'.",

@@ -325,7 +325,7 @@ void cmp_traefik_advise(struct cmp_apps *all, const struct cmp_app *a)
     if (cmp_begins(image, "traefik") && strcspn(image, ":@") == strlen("traefik")) {
         warn_of_swarm_provider(all->r, cmp_get(a->service, "command"));
         warn_of_swarm_provider(all->r, cmp_get(a->service, "environment"));
-    } else if (cli_integer(all->stored, "hostCount") > 1 && is_routed(a) &&
+    } else if (all->cluster->host_count > 1 && is_routed(a) &&
                cmp_get(a->service, "x-muster.expose") == NULL) {
         advise_gateways(all, a);
     }

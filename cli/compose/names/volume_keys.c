@@ -48,7 +48,7 @@ find_recorded(const struct cmp_apps *all, enum identity_field field, const char 
     size_t i;
     const char *label;
     const json_t *app, *unused;
-    json_array_foreach (json_object_get(all->stored, "apps"), i, app) {
+    json_array_foreach (all->cluster->apps, i, app) {
         json_object_foreach (json_object_get(app, "labels"), label, unused) {
             if (!cmp_begins(label, PLUG_LABEL_VOLUME)) {
                 continue;
@@ -154,7 +154,7 @@ find_replaced_key(const struct cmp_apps *all, const struct cmp_app *a, const cha
     size_t i;
     const json_t *app;
     const char *key = replaced_key_of(all, cmp_stored(all, a), target);
-    json_array_foreach (json_object_get(all->stored, "apps"), i, app) {
+    json_array_foreach (all->cluster->apps, i, app) {
         if (key == NULL && !is_service_in_file(all, app)) {
             key = replaced_key_of(all, app, target);
         }
@@ -178,7 +178,7 @@ static void check_single_store(struct cmp_apps *all, const struct cmp_node *volu
         "that data, choose a new key. Otherwise remove 'name'.",
         volume->key, name, named.store);
     /* Without a record, the project may have run like this since before the upgrade. */
-    if (named.name == NULL || json_is_true(json_object_get(all->stored, "isForced"))) {
+    if (named.name == NULL || all->is_forced) {
         cmp_warn(all->r, volume, "%s", text);
     } else {
         cmp_error(all->r, volume, "%s", text);
@@ -193,7 +193,7 @@ void cmp_volume_check_name(struct cmp_apps *all,
     check_single_store(all, volume);
     const char *name = cmp_volume_engine_name(all, volume);
     struct volume_identity v = find_by_key(all, volume->key);
-    bool is_forced = json_is_true(json_object_get(all->stored, "isForced"));
+    bool is_forced = all->is_forced;
     bool has_new_name = v.name != NULL && strcmp(v.name, name) != 0;
     if (has_new_name && !is_forced) {
         cmp_error(all->r, volume,
@@ -238,8 +238,7 @@ void cmp_volume_check_name(struct cmp_apps *all,
 static bool may_record_name(const struct cmp_apps *all, const char *key)
 {
     const struct volume_identity v = identity_of(all, key);
-    return v.store == NULL || v.name != NULL ||
-           json_is_true(json_object_get(all->stored, "isForced"));
+    return v.store == NULL || v.name != NULL || all->is_forced;
 }
 
 void cmp_volume_keys_write(struct cmp_apps *all,
@@ -248,7 +247,7 @@ void cmp_volume_keys_write(struct cmp_apps *all,
 {
     const char *label, *id = cli_text(app, "id");
     json_t *value, *labels = json_object_get(app, "labels");
-    const json_t *stored = cli_find(json_object_get(all->stored, "apps"), "id", id);
+    const json_t *stored = cli_find(all->cluster->apps, "id", id);
     /* A volume that has left the file keeps its data, and may return. */
     json_object_foreach (json_object_get(stored, "labels"), label, value) {
         if (cmp_begins(label, PLUG_LABEL_VOLUME)) {

@@ -7,6 +7,7 @@
 #include "cli/compose/reading/variables.h"
 
 struct cmp_apps;
+struct cmp_cluster;
 struct cmp_project;
 
 /* What `muster compose` asks beyond `muster apply`. It borrows all members. */
@@ -41,8 +42,9 @@ struct cmp_request {
     const json_t *restarting;
     /* Return true for the private form (networks.h). The apps have their ids. */
     bool (*choose_form)(void *arg, const struct cmp_apps *all);
-    /* Return a new reference to `stored` of struct cmp_apps. The function may be NULL. */
-    json_t *(*read_stored)(void *arg, const struct cmp_apps *all);
+    bool is_forced; /* --force */
+    /* Fill the zeroed `out`. The function may be NULL. */
+    void (*read_cluster)(void *arg, const struct cmp_apps *all, struct cmp_cluster *out);
     /* Return a new answer of cli_images_get(), or NULL after a failure. Its facts outlive
      * the translation. The function is NULL if nothing may be built. */
     json_t *(*get_image)(void *arg, const json_t *wish);

@@ -169,7 +169,7 @@ static bool project_reruns(const struct cmp_apps *all)
 {
     size_t k, services = 0, with = 0, without = 0;
     const json_t *app;
-    json_array_foreach (json_object_get(all->stored, "apps"), k, app) {
+    json_array_foreach (all->cluster->apps, k, app) {
         if (json_object_get(json_object_get(app, "labels"), CMP_LABEL_HOLDER) != NULL) {
             continue;
         }
@@ -219,6 +219,6 @@ void cmp_rerun_write(struct cmp_apps *all, struct cmp_app *a)
         cmp_cluster_takes(
             all, CMP_MASTERS, a->service,
             "This job runs only before a release of a service that waits for it.")) {
-        cmp_json_add(all->storage, "oneOffs", json_incref(a->json));
+        (void)json_array_append_new(all->out->repeatable_jobs, json_incref(a->json));
     }
 }

@@ -12,7 +12,7 @@
 void cmp_restarts_write(struct cmp_apps *all, struct cmp_app *a);
 /* For a job, whose member `run` this is. */
 void cmp_retries_write(struct cmp_apps *all, const struct cmp_app *a, json_t *run);
-/* For both, when the definition has its `x-muster`. The list "oneOffs" of all->storage
+/* For both, when the definition has its `x-muster`. all->out->repeatable_jobs
  * gets the jobs that cli/apply/again.h may run. */
 void cmp_rerun_write(struct cmp_apps *all, struct cmp_app *a);
 

@@ -34,7 +34,7 @@ choose_with_needs(struct cmp_apps *all, struct cmp_app *a, const struct cmp_wish
         }
         choose_with_needs(all, other, w);
         if (other->is_job) {
-            cmp_json_add(all->storage, "awaited", json_string(other->id));
+            (void)json_array_append_new(all->out->awaited_jobs, json_string(other->id));
         }
     }
 }
@@ -94,13 +94,13 @@ static void cut_secrets(const struct cmp_apps *all)
     const char *name;
     json_t *value;
     void *next;
-    json_object_foreach_safe (all->secrets, next, name, value) {
+    json_object_foreach_safe (all->out->secrets, next, name, value) {
         bool is_used = false;
         for (size_t i = 0; i < all->count; i++) {
             is_used |= !all->v[i].is_left_out && uses_secret(&all->v[i], name);
         }
         if (!is_used) {
-            (void)json_object_del(all->secrets, name);
+            (void)json_object_del(all->out->secrets, name);
         }
     }
 }
@@ -145,10 +145,8 @@ is_folder_sent(const struct cmp_apps *all, const json_t *folder, bool takes_rele
 /* A one-off run leaves a holder alone that has all it needs. */
 static bool is_lender_needed(const struct cmp_apps *all, const char *id)
 {
-    const json_t *loan,
-        *stored = cli_find(json_object_get(all->stored, "apps"), "id", id);
-    bool is_needed =
-        cli_find(json_object_get(all->storage, "folders"), "app", id) != NULL;
+    const json_t *loan, *stored = cli_find(all->cluster->apps, "id", id);
+    bool is_needed = cli_find(all->out->folders, "app", id) != NULL;
     for (size_t i = 0, k; i < all->count; i++) {
         const struct cmp_app *a = &all->v[i];
         json_array_foreach (json_object_get(task_of_part(a), "borrows"), k, loan) {
@@ -186,23 +184,23 @@ void cmp_part_cut(struct cmp_apps *all,
     for (size_t i = 0; i < all->count; i++) {
         is_whole = is_whole && !all->v[i].is_left_out;
         if (all->v[i].original != NULL) {
-            cmp_json_set(all->storage, "oneOff", json_incref(all->v[i].json));
+            all->out->one_off = json_incref(all->v[i].json);
         }
     }
     if (is_whole) {
         return;
     }
     /* The apps borrow their definitions from these lists. */
-    cmp_json_add(all->storage, "whole", json_copy(json_object_get(group, "apps")));
-    cmp_json_add(all->storage, "whole", json_copy(json_object_get(group, "jobs")));
+    all->out->whole_apps = json_copy(json_object_get(group, "apps"));
+    all->out->whole_jobs = json_copy(json_object_get(group, "jobs"));
     cut_secrets(all);
-    json_t *folders = json_object_get(all->storage, "folders");
+    json_t *folders = all->out->folders;
     for (size_t i = json_array_size(folders); i-- > 0;) {
         if (!is_folder_sent(all, json_array_get(folders, i), wishes->takes_released)) {
             (void)json_array_remove(folders, i);
         }
     }
-    cut_list(all, json_object_get(all->storage, "oneOffs"), NULL);
+    cut_list(all, all->out->repeatable_jobs, NULL);
     cut_list(all, json_object_get(group, "apps"), kept);
     cut_list(all, json_object_get(group, "jobs"), kept);
 }

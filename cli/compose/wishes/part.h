@@ -11,7 +11,7 @@
 /* Set `is_left_out` and `original` of the apps. */
 void cmp_part_choose(struct cmp_apps *all, const struct cmp_wishes *wishes);
 /* Remove what is left out, with its holders, folders and secrets, and add its paths to
- * `kept`. The one-off copy moves to "oneOff" of all->storage, and "awaited" there lists
+ * `kept`. The one-off copy moves to all->out->one_off, and `awaited_jobs` there lists
  * the jobs that it needs. */
 void cmp_part_cut(struct cmp_apps *all,
                   const struct cmp_wishes *wishes,
