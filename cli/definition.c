@@ -47,6 +47,7 @@ static const char *const members[] = {
     "maxRestarts",
     "rerun",
     "anonymousVolumes",
+    "keptDefaults",
     "dependsOn",
     "whenUnhealthy",
     "quickFailover",

@@ -43,6 +43,7 @@ definitions_sources = files(
     'own/codec_expose.c',
     'own/codec_failover.c',
     'own/codec_files.c',
+    'own/codec_kept_defaults.c',
     'own/codec_lending.c',
     'own/codec_own.c',
     'own/codec_reach.c',

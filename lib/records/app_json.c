@@ -303,6 +303,10 @@ static void starts_encode(struct mu_jw *w, const struct mu_app *a)
     if (a->has_max_restarts) {
         mu_jw_kv_int(w, "max_restarts", a->max_restarts);
     }
+    if (a->has_kept_defaults) {
+        mu_jw_key(w, "kept_defaults");
+        mu_strings_encode(w, &a->kept_defaults);
+    }
     if (a->depends_on_count == 0) {
         return;
     }
@@ -329,6 +333,8 @@ static void starts_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app 
     mu_pairs_decode(r, o, "anonymous_volumes", &a->anonymous_volumes);
     a->has_max_restarts = mu_jv_get(o, "max_restarts") != NULL;
     a->max_restarts = (uint32_t)mu_jr_uint(r, o, "max_restarts", INT32_MAX);
+    a->has_kept_defaults = mu_jv_get(o, "kept_defaults") != NULL;
+    mu_strings_decode(r, o, "kept_defaults", &a->kept_defaults);
     mu_jv_foreach(item, mu_jr_array(r, o, "depends_on"))
     {
         mu_auto_free char *app_id = mu_jr_strdup(r, item, "app");

@@ -210,7 +210,8 @@ app.check.http: endpoint path scheme portIndex port
 app.check.tcp: endpoint portIndex port
 app.check.exec: command
 app.upgradeStrategy: minimumHealthCapacity maximumOverCapacity
-app: dependsOn whenUnhealthy maxRestarts rerun anonymousVolumes
+app: dependsOn whenUnhealthy maxRestarts rerun anonymousVolumes keptDefaults
+job.run: keptDefaults
 app.dependsOn: app condition job required restart
 app.unreachableStrategy: inactiveAfterSeconds expungeAfterSeconds
 app.ipAddress: labels groups discovery

@@ -358,6 +358,10 @@ struct mu_app {
     bool rolls_back_over_data;
     /* Since 0.12. Container path -> "data" or "temporary". A change restarts nothing. */
     struct mu_pairs anonymous_volumes;
+    /* Since 0.12. The defaults of earlier versions that a Compose service keeps. An empty
+     * list differs from none. mu_app_same_config() ignores both. */
+    struct mu_strings kept_defaults;
+    bool has_kept_defaults;
 };
 /* The tag is not resolved yet, so no task of this version starts. Afterwards the
  * scheduler replaces the definition with a copy that has the same version_ms. */

@@ -26,8 +26,8 @@ void mrt_whole_write(struct mu_jw *w, const struct mu_app *app)
 
 json_t *mrt_configuration_create(const struct mu_app *app)
 {
-    static const char *const left_out[] = {"version", "versionInfo", "instances", "ports",
-                                           "uris"};
+    static const char *const left_out[] = {"version", "versionInfo", "instances",
+                                           "ports",   "uris",        "keptDefaults"};
     struct mu_buf text;
     struct mu_jw w;
     mu_buf_init(&text, DEFINITION_MAX);
@@ -61,6 +61,13 @@ void mrt_files_by_path(json_t *c)
         (void)json_object_del(file, "path");
     }
     (void)json_object_set_new(c, "files", files); /* fails only if c is NULL */
+}
+
+void mrt_job_make_comparable(json_t *job)
+{
+    json_t *run = json_object_get(job, "run");
+    (void)json_object_del(run, "keptDefaults"); /* it may be absent */
+    mrt_files_by_path(run);
 }
 
 json_t *mrt_comparable_create(const struct mu_app *app)

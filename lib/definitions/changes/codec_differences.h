@@ -17,6 +17,8 @@ struct json_t *mrt_configuration_create(const struct mu_app *app);
 struct json_t *mrt_comparable_create(const struct mu_app *app);
 /* Give the member `files` of c that form. */
 void mrt_files_by_path(struct json_t *c);
+/* Bring a job's definition into the form of mrt_comparable_create(). */
+void mrt_job_make_comparable(struct json_t *job);
 void mrt_configuration_destroy(struct json_t *c);
 bool mrt_configuration_equal(const struct json_t *a, const struct json_t *b);
 /* A value that is missing or empty is NULL. */

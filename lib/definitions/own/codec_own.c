@@ -13,6 +13,7 @@
 #include "definitions/own/codec_expose.h"
 #include "definitions/own/codec_failover.h"
 #include "definitions/own/codec_files.h"
+#include "definitions/own/codec_kept_defaults.h"
 #include "definitions/own/codec_lending.h"
 #include "definitions/own/codec_reach.h"
 #include "definitions/own/codec_release.h"
@@ -64,6 +65,8 @@ static const struct own_member {
      mrt_unhealthy_write},
     {"maxRestarts", mrt_restarts_decode, mrt_restarts_keep, NULL, mrt_restarts_write},
     {"rerun", mrt_rerun_decode, mrt_rerun_keep, NULL, mrt_rerun_write},
+    {"keptDefaults", mrt_kept_defaults_decode, mrt_kept_defaults_keep, NULL,
+     mrt_kept_defaults_write},
     {"backup", mrt_backup_decode, mrt_backup_keep, mrt_backup_settle, mrt_backup_write},
 };
 
@@ -96,7 +99,7 @@ void mrt_own_decode(const struct mrt_at *at,
             (mrt_is_lending_member(m->key) || mrt_is_start_member(m->key) ||
              m->decode == mrt_finish_decode || m->decode == mrt_docker_stop_decode ||
              m->decode == mrt_anonymous_decode || m->decode == mrt_early_decode ||
-             m->decode == mrt_backup_decode)) {
+             m->decode == mrt_backup_decode || m->decode == mrt_kept_defaults_decode)) {
             /* A warning would not do, because the pod would run without its data or
              * backups, or would run again. */
             if (is_named) {

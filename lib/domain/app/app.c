@@ -175,6 +175,7 @@ void mu_app_unref(const struct mu_app *a)
     mu_strings_release(&own->aliases);
     mu_strings_release(&own->shared_networks);
     mu_pairs_release(&own->anonymous_volumes);
+    mu_strings_release(&own->kept_defaults);
     mu_pairs_release(&own->borrows);
     mu_pairs_release(&own->segments);
     free(own);
@@ -255,6 +256,7 @@ static struct mu_app *clone_plain(const struct mu_app *src)
     a->jobs_before = a->reachable_from = a->aliases = (struct mu_strings){0};
     a->shared_networks = (struct mu_strings){0};
     a->anonymous_volumes = (struct mu_pairs){0};
+    a->kept_defaults = (struct mu_strings){0};
     return a;
 }
 
@@ -299,6 +301,7 @@ struct mu_app *mu_app_clone(const struct mu_app *src)
     mu_strings_copy(&a->aliases, &src->aliases);
     mu_strings_copy(&a->shared_networks, &src->shared_networks);
     mu_pairs_copy(&a->anonymous_volumes, &src->anonymous_volumes);
+    mu_strings_copy(&a->kept_defaults, &src->kept_defaults);
     mu_strings_copy(&a->loopback_ports, &src->loopback_ports);
     mu_pairs_copy(&a->borrows, &src->borrows);
     mu_pairs_copy(&a->segments, &src->segments);
