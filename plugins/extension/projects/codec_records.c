@@ -319,7 +319,7 @@ json_t *prj_job_comparable(const struct job *job)
     mu_jw_init(&w, &text);
     write_whole_job(&w, job);
     json_t *c = json_loadb(mu_buf_str(&text), text.len, JSON_ALLOW_NUL, NULL);
-    mrt_files_by_path(json_object_get(c, "run"));
+    mrt_job_make_comparable(c);
     return c;
 }
 

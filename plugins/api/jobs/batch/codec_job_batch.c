@@ -198,7 +198,7 @@ static json_t *comparable_job(const struct job *job)
     mrt_job_write(&w, job, true);
     mu_jw_object_end(&w);
     json_t *c = json_loadb(mu_buf_str(&text), text.len, JSON_ALLOW_NUL, NULL);
-    mrt_files_by_path(json_object_get(c, "run"));
+    mrt_job_make_comparable(c);
     return c;
 }
 
