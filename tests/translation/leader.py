@@ -54,7 +54,7 @@ class Leader(http.server.HTTPServer):
         """`stored` and the result map ids to definitions. The result is None if the CLI refuses the project. `restarts`: each service restarts anyway."""
         self.stored, self.sent, self.masters, self.agents, self.restarts = stored, {}, masters, agents, restarts
         done = subprocess.run([client, "diff", "-f", "compose.yaml", "--name=shop", f"--url=127.0.0.1:{self.server_port}", *flags], cwd=folder,
-                              env={"OUT": "/out", "IMAGE": "app", "HOME": "/nonexistent", "DOCKER_HOST": f"unix://{folder}/no.sock"},
+                              env={"OUT": "/out", "IMAGE": "app", "FROM_PROCESS": "text", "HOME": "/nonexistent", "DOCKER_HOST": f"unix://{folder}/no.sock"},
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8", timeout=60, check=False)
         self.output = done.stdout
         assert done.returncode in (0, 1, 7), done
