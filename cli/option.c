@@ -57,6 +57,10 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_MOVED_PORT] = {"port", 0, "OLD=NEW", CLI_TEXT,
                         "For a Compose file: publish its port OLD at NEW. The project "
                         "remembers this, until OLD=OLD undoes it. Can be repeated."},
+    [CLI_DROP_DEFAULTS] =
+        {"drop-kept-defaults", 0, NULL, CLI_NOTHING,
+         "For a Compose file: give its services the defaults of a new project, in place "
+         "of the old ones that 'muster diff' lists. This may restart them."},
     [CLI_INSTANCES] = {"instances", 'n', "N", CLI_COUNT,
                        "How many instances to run. Default: 1."},
     [CLI_CPUS] = {"cpus", 0, "N", CLI_NUMBER, "CPU cores of each task. Default: 0.1."},

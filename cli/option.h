@@ -48,6 +48,7 @@ enum cli_option {
     CLI_PROFILE,
     CLI_NETWORK,
     CLI_MOVED_PORT,
+    CLI_DROP_DEFAULTS,
     CLI_BUILD,
     CLI_NO_BUILD,
     CLI_INSTANCES,

@@ -7,6 +7,7 @@
 #include "cli/apply/again.h"
 #include "cli/apply/faults.h"
 #include "cli/compose/apps.h"
+#include "cli/compose/defaults/table.h"
 #include "cli/fields.h"
 #include "cli/session.h"
 
@@ -115,8 +116,22 @@ static bool differs_only_by_upgrade(const struct cli_stack *stack, const json_t 
     return json_array_size(changes) > 0 && !replaces_instances(row);
 }
 
+static void mark_kept_defaults(const struct cli_stack *stack, json_t *rows)
+{
+    size_t i;
+    json_t *row;
+    json_array_foreach (rows, i, row) {
+        json_t *list = json_object_get(stack->kept_defaults, cli_text(row, "id"));
+        if (json_array_size(list) > 0) {
+            cmp_json_set(row, CMP_KEPT_FIELD, json_incref(list));
+        }
+    }
+}
+
 void cli_corrected_mark(const struct cli_stack *stack, json_t *diff, json_t *job_diff)
 {
+    mark_kept_defaults(stack, json_object_get(diff, "apps"));
+    mark_kept_defaults(stack, json_object_get(job_diff, "jobs"));
     size_t i;
     const json_t *correction;
     json_array_foreach (stack->corrections, i, correction) {
@@ -131,14 +146,14 @@ void cli_corrected_mark(const struct cli_stack *stack, json_t *diff, json_t *job
     }
 }
 
-/* `ids_by_text` maps a sentence to the list of its services. */
-static void gather_corrections(json_t *ids_by_text, const json_t *rows)
+/* `ids_by_text` maps each text in the rows' list `key` to its services. */
+static void gather_services(json_t *ids_by_text, const json_t *rows, const char *key)
 {
     size_t i, k;
     const json_t *row, *text;
     json_array_foreach (rows, i, row) {
         json_t *id = json_object_get(row, "id");
-        json_array_foreach (json_object_get(row, "corrections"), k, text) {
+        json_array_foreach (json_object_get(row, key), k, text) {
             const json_t *ids = json_object_get(ids_by_text, json_string_value(text));
             if (ids == NULL || json_array_get(ids, json_array_size(ids) - 1) != id) {
                 cmp_json_add(ids_by_text, json_string_value(text), json_incref(id));
@@ -147,17 +162,42 @@ static void gather_corrections(json_t *ids_by_text, const json_t *rows)
     }
 }
 
+static void
+print_kept_defaults(struct cli_session *s, const json_t *diff, const json_t *job_diff)
+{
+    json_auto_t *ids_by_entry = json_object();
+    gather_services(ids_by_entry, json_object_get(diff, "apps"), CMP_KEPT_FIELD);
+    gather_services(ids_by_entry, json_object_get(job_diff, "jobs"), CMP_KEPT_FIELD);
+    if (json_object_size(ids_by_entry) == 0) {
+        return;
+    }
+    cli_say(s, "%s",
+            cli_has(&s->args, CLI_DROP_DEFAULTS)
+                ? "Old defaults that stay, because this cluster or your permissions "
+                  "allow no other:"
+                : "Kept defaults (deploy with --drop-kept-defaults to drop them):");
+    const char *entry;
+    const json_t *ids;
+    json_object_foreach (ids_by_entry, entry, ids) {
+        mu_auto_free char *names = cli_joined(ids);
+        cli_say(s, "  %s (%s): %s", entry, names, cmp_default_meaning(entry));
+    }
+}
+
 void cli_corrected_print(struct cli_session *s,
                          const json_t *diff,
                          const json_t *job_diff)
 {
     json_auto_t *ids_by_text = json_object();
-    gather_corrections(ids_by_text, json_object_get(job_diff, "jobs"));
-    gather_corrections(ids_by_text, json_object_get(diff, "apps"));
+    gather_services(ids_by_text, json_object_get(job_diff, "jobs"), "corrections");
+    gather_services(ids_by_text, json_object_get(diff, "apps"), "corrections");
     const char *text;
     const json_t *ids;
     json_object_foreach (ids_by_text, text, ids) {
         mu_auto_free char *names = cli_joined(ids);
         cli_say(s, "Correction of %s: %s", names, text);
+    }
+    if (strcmp(s->command->name, "diff") == 0 || cli_has(&s->args, CLI_DROP_DEFAULTS)) {
+        print_kept_defaults(s, diff, job_diff);
     }
 }

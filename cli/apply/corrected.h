@@ -1,4 +1,4 @@
-/* Holds the corrections of a Compose project (cli/compose/corrections.h) against the
+/* Holds the corrections of a Compose project (cli/compose/defaults) against the
  * masters' dry runs. `diff` is the answer for the apps, and `job_diff`, which may be
  * NULL, that for the jobs. */
 #ifndef MU_CLI_APPLY_CORRECTED_H
@@ -20,9 +20,11 @@ bool cli_corrected_withhold(struct cli_session *s,
                             const json_t *details,
                             json_t *ids);
 /* Give each app and job that changes the sentences of its "corrections". An app gets
- * "onlyDefaults" if it restarts nothing, and differs only through the upgrade. */
+ * "onlyDefaults" if it restarts nothing, and differs only through the upgrade. Each
+ * service that keeps old defaults gets "keptDefaults". */
 void cli_corrected_mark(const struct cli_stack *stack, json_t *diff, json_t *job_diff);
-/* Print each of those sentences once, with its services. */
+/* Print each of those sentences once, with its services. `muster diff` also prints the
+ * kept defaults. */
 void cli_corrected_print(struct cli_session *s,
                          const json_t *diff,
                          const json_t *job_diff);

@@ -371,10 +371,9 @@ static int add_stack(struct gathering *g, const char *const *paths, size_t count
     if (count == 0 && g->s->wishes == NULL) {
         if (cli_has(args, CLI_NAME) || cli_has(args, CLI_ENV_FILE) ||
             cli_has(args, CLI_PROFILE) || cli_has(args, CLI_NETWORK) ||
-            cli_has(args, CLI_MOVED_PORT)) {
-            cli_error(g->s, "--name, --env-file, --profile, --port and --network are for "
-                            "Compose files, and "
-                            "-f names none.");
+            cli_has(args, CLI_MOVED_PORT) || cli_has(args, CLI_DROP_DEFAULTS)) {
+            cli_error(g->s, "--name, --env-file, --profile, --port, --drop-kept-defaults "
+                            "and --network are for Compose files, and -f names none.");
             return CLI_USAGE;
         }
         return CLI_DONE;

@@ -1,7 +1,7 @@
 /* See anonymous.h. */
 #include "cli/compose/anonymous.h"
 
-#include "cli/compose/corrections.h"
+#include "cli/compose/carried.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
@@ -29,9 +29,8 @@ static void add_anonymous_paths(struct cmp_run *r,
 
 void cmp_anonymous_write(struct cmp_apps *all, struct cmp_app *a)
 {
-    json_t *stored = json_object_get(cmp_stored(all, a), ANONYMOUS_FIELD);
     if (a->is_job || (all->is_private && !cmp_is_global(a)) ||
-        (stored == NULL && !cmp_anonymous_is_known(all))) {
+        (!cmp_carries_anonymous_volumes(all, a) && !cmp_anonymous_is_known(all))) {
         return;
     }
     const json_t *facts = a->image_facts != NULL ? a->image_facts : a->volume_facts;
@@ -40,7 +39,8 @@ void cmp_anonymous_write(struct cmp_apps *all, struct cmp_app *a)
     /* While no host can tell what the image declares, the stored paths stay. */
     const char *path;
     const json_t *unused;
-    json_object_foreach (facts == NULL ? stored : NULL, path, unused) {
+    json_t *stored = json_object_get(cmp_carried_image(all, a, facts), ANONYMOUS_FIELD);
+    json_object_foreach (stored, path, unused) {
         cmp_json_set(field, path, json_string("data"));
     }
     /* A database with a named volume at its image's path needs no entry. */

@@ -5,6 +5,8 @@
 #include <math.h>
 #include <string.h>
 
+#include "cli/fields.h"
+
 struct cmp_app *cmp_app_find(const struct cmp_apps *all, const char *service)
 {
     for (size_t i = 0; i < all->count; i++) {
@@ -45,6 +47,33 @@ const char *cmp_app_name(struct cmp_run *r, const char *service)
         return mu_arena_printf(&r->arena, "%s-service", name);
     }
     return name;
+}
+
+bool cmp_app_names_dependency(const struct cmp_app *a, const struct cmp_app *other)
+{
+    CMP_EACH(id, cmp_get(a->service, "x-muster.dependencies"))
+    {
+        const char *slash = strrchr(id->text, '/');
+        if (id->text[0] == '/'
+                ? strcmp(id->text, other->id) == 0
+                : strcmp(slash != NULL ? slash + 1 : id->text, other->name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool cmp_publishes_tcp(const json_t *app)
+{
+    size_t i;
+    const json_t *entry;
+    json_array_foreach (json_object_get(app, "expose"), i, entry) {
+        if (cli_integer(entry, "public") > 0 && !cli_is(entry, "protocol", "udp") &&
+            !json_is_true(json_object_get(entry, "loopback"))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void cmp_app_parameter(struct cmp_app *a, const char *key, const char *value)

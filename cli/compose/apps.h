@@ -8,6 +8,12 @@
 
 enum { CMP_SERVICES_MAX = 200 };
 
+/* A job has this label in place of the field `rerun`. */
+#define CMP_LABEL_RERUN "MUSTER_COMPOSE_RERUN"
+/* The private form reserves the least that a job may have. */
+#define CMP_LEAST_CPUS 0.01
+#define CMP_LEAST_MB 32.0
+
 struct cmp_port {
     unsigned number; /* in the container */
     bool is_udp, is_http;
@@ -25,6 +31,7 @@ struct cmp_app {
     json_t *json, *container, *docker, *parameters, *volumes, *files;
     MU_VEC(struct cmp_port) ports;   /* a number occurs once for each published port */
     struct cmp_node *aliases;        /* a map; the keys are further names */
+    struct cmp_node *kept_defaults;  /* a map; see defaults/defaults.h */
     const struct cmp_node *named_at; /* where another service refers to this one */
     /* By the index of the other app: its name is in a value, and it must start first. */
     bool calls[CMP_SERVICES_MAX], needs[CMP_SERVICES_MAX];
@@ -59,7 +66,7 @@ struct cmp_apps {
     const struct cmp_cluster *cluster; /* that of `out` */
     const json_t *restarting;          /* see struct cmp_request */
     const char *one_off;               /* see struct cmp_wishes */
-    bool withholds; /* cmp_is_withheld() of the service being written */
+    bool drops_defaults;               /* see struct cmp_request */
     struct cli_stack *out;
     json_t *notes;            /* see struct cmp_result */
     json_t *scans, *packs;    /* see volumes.h */
@@ -73,6 +80,10 @@ struct cmp_app *cmp_app_find(const struct cmp_apps *all, const char *service);
 const char *cmp_id_part(struct cmp_run *r, const char *name);
 /* The last part of the id of a service's app, or NULL. */
 const char *cmp_app_name(struct cmp_run *r, const char *service);
+/* Whether `x-muster.dependencies` of `a` has the other service. */
+bool cmp_app_names_dependency(const struct cmp_app *a, const struct cmp_app *other);
+/* Whether an app's definition has a TCP port that other machines can reach. */
+bool cmp_publishes_tcp(const json_t *app);
 /* Add an option of `docker run`. */
 void cmp_app_parameter(struct cmp_app *a, const char *key, const char *value);
 /* Append to the list `key` of the object, which is created if needed. Takes `value`. */

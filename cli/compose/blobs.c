@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "cli/compose/corrections.h"
+#include "cli/compose/carried.h"
 #include "cli/compose/stores.h"
 #include "cli/fields.h"
 #include "cli/images/images.h"
@@ -70,7 +70,7 @@ add_stored_keys(const struct cmp_copy_place *at, const json_t *order, json_t *ke
     if (json_object_get(cmp_copies_stored(at), "secret") != NULL) {
         cmp_json_set(keys, cli_text(order, "only"), json_false());
     }
-    json_array_foreach (cmp_stored_files(at), i, file) {
+    json_array_foreach (cmp_carried_files(at->all, at->a), i, file) {
         const char *point,
             *rest = rest_in_blob(at->all->r, cli_text(file, "path"), at->target);
         bool is_own = rest != NULL && json_object_get(file, "secret") != NULL;

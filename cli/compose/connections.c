@@ -4,50 +4,15 @@
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <string.h>
-#include <strings.h>
 
 #include "apps/app_network.h"
-#include "cli/compose/corrections.h"
+#include "cli/compose/carried.h"
+#include "cli/compose/defaults/defaults.h"
 #include "cli/compose/networks.h"
 #include "cli/fields.h"
 #include "containers/task_network.h"
 
-static const json_t *
-stored_member(const struct cmp_apps *all, const struct cmp_app *a, const char *key)
-{
-    const json_t *stored = cmp_stored(all, a);
-    return json_object_get(a->is_job ? json_object_get(stored, "run") : stored, key);
-}
-
-/* An entry is a text, or an object with a name. */
-static bool lists_name(const json_t *list, const char *name)
-{
-    size_t i;
-    const json_t *entry;
-    json_array_foreach (list, i, entry) {
-        const char *text =
-            json_is_string(entry) ? json_string_value(entry) : cli_text(entry, "name");
-        if (strcasecmp(text, name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* ---- connections without a proxy ---- */
-
-static bool has_public_tcp(const json_t *expose)
-{
-    size_t i;
-    const json_t *entry;
-    json_array_foreach (expose, i, entry) {
-        if (cli_integer(entry, "public") > 0 && !cli_is(entry, "protocol", "udp") &&
-            !json_is_true(json_object_get(entry, "loopback"))) {
-            return true;
-        }
-    }
-    return false;
-}
 
 static void
 write_direct_peers(struct cmp_apps *all, struct cmp_app *a, bool has_fixed_address)
@@ -55,32 +20,29 @@ write_direct_peers(struct cmp_apps *all, struct cmp_app *a, bool has_fixed_addre
     if (cmp_member(cmp_get(a->service, "x-muster"), "directPeers") != NULL) {
         return;
     }
-    if (stored_member(all, a, "directPeers") == NULL) {
-        bool matters = a->ports.count > 0 || has_fixed_address;
-        const char *instead =
-            "Services reach each other through a proxy, so a closed port looks open.";
-        if (!cmp_cluster_takes(all, CMP_MASTERS_AND_AGENTS, NULL,
-                               matters ? instead : NULL) ||
-            (!matters && !cmp_rides_along(all, a, false))) {
-            return;
-        }
-        cmp_correct(all, a, "directPeers",
-                    "Other services connect without a proxy, so a closed port is "
-                    "refused, and the peer's address shows. 'x-muster: {directPeers: "
-                    "false}' keeps the proxy.");
+    bool matters = a->ports.count > 0 || has_fixed_address;
+    const char *instead =
+        "Services reach each other through a proxy, so a closed port looks open.";
+    if (!CMP_KEEPS(all, a, CMP_OLD_PROXIED_PEERS, .is_minor = !matters,
+                   .instead = matters ? instead : NULL,
+                   .correction = "Other services connect without a proxy, so a closed "
+                                 "port is refused, and the peer's address shows. "
+                                 "'x-muster: {directPeers: false}' keeps the proxy.")) {
+        cmp_json_set(a->json, "directPeers", json_true());
     }
-    cmp_json_set(a->json, "directPeers", json_true());
 }
 
 /* A direct client passes by the host's firewall for incoming packets, as under Docker. So
- * a port that is published already keeps its proxy. cli/apply/gateways.c tells the user.
- */
+ * an older service keeps its proxy. cli/apply/gateways.c tells the user. */
 static void write_direct_clients(struct cmp_apps *all, struct cmp_app *a)
 {
-    if (stored_member(all, a, "directClients") != NULL ||
-        (has_public_tcp(json_object_get(a->json, "expose")) &&
-         !has_public_tcp(stored_member(all, a, "expose")) &&
-         cmp_cluster_takes(all, CMP_MASTERS_AND_AGENTS, NULL, NULL))) {
+    if (cmp_member(cmp_get(a->service, "x-muster"), "directClients") != NULL) {
+        return;
+    }
+    bool is_direct = cmp_publishes_tcp(a->json)
+                         ? !CMP_KEEPS(all, a, CMP_OLD_PROXIED_CLIENTS)
+                         : CMP_KEEPS(all, a, CMP_OLD_DIRECT_CLIENTS);
+    if (is_direct) {
         cmp_json_set(a->json, "directClients", json_true());
     }
 }
@@ -119,20 +81,12 @@ stored_network(const struct cmp_apps *all, const struct cmp_app *a, const char *
 {
     size_t i;
     const json_t *id;
-    json_array_foreach (stored_member(all, a, "sharedNetworks"), i, id) {
+    json_array_foreach (cmp_carried_networks(all, a), i, id) {
         if (json_string_length(id) > 0 && has_network_name(json_string_value(id), name)) {
             return json_string_value(id);
         }
     }
     return NULL;
-}
-
-static bool
-had_segment(const struct cmp_apps *all, const struct cmp_app *a, const char *key)
-{
-    const json_t *segments = stored_member(all, a, "segments");
-    return segments != NULL ? lists_name(segments, key)
-                            : cmp_stored(all, a) != NULL && strcmp(key, "default") == 0;
 }
 
 /* Docker takes more names than the masters do. */
@@ -169,29 +123,27 @@ static const char *choose_network(struct cmp_apps *all,
                  "most 63 letters, digits and '-_.' that begins with no dot.");
         return NULL;
     }
-    if (!cmp_cluster_takes(all, CMP_MASTERS_AND_AGENTS, network,
-                           "This network joins no other project.")) {
-        return NULL;
-    }
+    const struct cmp_default alone = {
+        .old = CMP_OLD_UNSHARED_NETWORK,
+        .subject = network->key,
+        .at = network,
+        .instead = "This network joins no other project.",
+        .correction = mu_arena_printf(
+            &all->r->arena,
+            "The network '%s' joins the other projects that name it, with all ports. "
+            "'x-muster: {sharedNetworks: null}' keeps a service out.",
+            name)};
     /* The masters refuse a new service that cannot get the external network it needs. */
-    bool was_alone = had_segment(all, a, network->key);
+    bool was_alone = cmp_default_state(all, a, alone) == CMP_KEEPS_OLD;
     if (is_barred && (was_alone || !cmp_is(network, "external", "true"))) {
         cmp_warn(all->r, network,
                  "This network joins no other project, because you lack that right. An "
                  "administrator can add %s to your --apps, or apply this file once.",
                  cli_text(answer, "right"));
+        cmp_default_keep(all, a, alone);
         return NULL;
     }
-    if (was_alone && cmp_correction_waits(all, a)) {
-        return NULL;
-    }
-    if (was_alone) {
-        cmp_correct(all, a, NULL,
-                    "The network '%s' joins the other projects that name it, with all "
-                    "ports. 'x-muster: {sharedNetworks: null}' keeps a service out.",
-                    name);
-    }
-    return id;
+    return cmp_keeps(all, a, alone) ? NULL : id;
 }
 
 static void join_network(struct cmp_apps *all, struct cmp_app *a, const char *key)
@@ -238,14 +190,10 @@ static bool write_fixed_address(struct cmp_apps *all,
         cmp_error(all->r, address, "'%s' is no IPv4 address.", address->text);
         return false;
     }
-    if (!lists_name(stored_member(all, a, "aliases"), address->text)) {
-        if (!cmp_cluster_takes(all, CMP_MASTERS_AND_AGENTS, address,
-                               "'ipv4_address' has no effect.")) {
-            return false;
-        }
-        if (stored_member(all, a, "directPeers") == NULL) {
-            cmp_correct(all, a, "aliases", "The 'ipv4_address' leads to the service.");
-        }
+    if (CMP_KEEPS(all, a, CMP_OLD_NO_FIXED_ADDRESS, .subject = address->text,
+                  .at = address, .instead = "'ipv4_address' has no effect.",
+                  .correction = "The 'ipv4_address' leads to the service.")) {
+        return false;
     }
     cmp_warn(all->r, address,
              "The project's services reach '%s' at %s, but its container has another "
@@ -265,20 +213,11 @@ chain_resolvers(struct cmp_apps *all, struct cmp_app *a, const struct cmp_node *
                  "them, remove 'dns', and set the name servers on the hosts.");
         return;
     }
-    if (!cmp_stored_has_parameter(all, a, "dns", PLUG_LOOPBACK_RESOLVER)) {
-        if (!cmp_cluster_takes(
-                all, CMP_MASTERS_AND_AGENTS, servers,
-                "With 'dns', this service does not find the others by name.")) {
-            return;
-        }
-        if (cmp_stored_has_parameter(all, a, "dns", "")) {
-            if (cmp_correction_waits(all, a)) {
-                return;
-            }
-            cmp_correct(all, a, NULL,
-                        "The servers of 'dns' get only outside names, so the other "
-                        "services are found.");
-        }
+    if (CMP_KEEPS(all, a, CMP_OLD_ONLY_OWN_DNS, .at = servers,
+                  .instead = "With 'dns', this service does not find the others by name.",
+                  .correction = "The servers of 'dns' get only outside names, so the "
+                                "other services are found.")) {
+        return;
     }
     size_t at = 0;
     while (at < json_array_size(a->parameters) &&

@@ -6,7 +6,8 @@
 
 #include "apps/task_files.h"
 #include "base/alloc.h"
-#include "cli/compose/corrections.h"
+#include "cli/compose/carried.h"
+#include "cli/compose/defaults/defaults.h"
 #include "cli/compose/networks.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
@@ -22,31 +23,9 @@ json_t *cmp_copies_look(struct cmp_run *r, const char *path)
                                                    : NULL;
 }
 
-const json_t *cmp_stored_files(const struct cmp_copy_place *at)
-{
-    const json_t *stored = cmp_stored(at->all, at->a);
-    return json_object_get(at->a->is_job ? json_object_get(stored, "run") : stored,
-                           "files");
-}
-
 const json_t *cmp_copies_stored(const struct cmp_copy_place *at)
 {
-    return cli_find(cmp_stored_files(at), "path", cmp_absolute(at->all->r, at->target));
-}
-
-bool cmp_copies_had_files(const struct cmp_copy_place *at)
-{
-    size_t i;
-    const json_t *file;
-    const char *target = cmp_absolute(at->all->r, at->target);
-    json_array_foreach (cmp_stored_files(at), i, file) {
-        const char *path = cli_text(file, "path");
-        if (json_object_get(file, "folder") == NULL && cmp_lies_in(path, target) &&
-            strcmp(path, target) != 0) {
-            return true;
-        }
-    }
-    return false;
+    return cmp_carried_file(at->all, at->a, at->target);
 }
 
 static unsigned mode_in(const char *text)
@@ -88,46 +67,27 @@ static bool may_rely_on_plain(const struct cmp_copy_place *at, const json_t *sca
     return may;
 }
 
-bool cmp_copies_must_wait(const struct cmp_copy_place *at)
+static struct cmp_default plain_copy_at(const struct cmp_copy_place *at)
 {
-    if (!at->a->is_job) {
-        return cmp_correction_waits(at->all, at->a);
-    }
-    /* A job that comes from the bridge runs anyway, because its services restart. */
-    const json_t *stored = cmp_stored(at->all, at->a);
-    bool moves =
-        cli_find(json_object_get(json_object_get(stored, "run"), "networks"), "mode",
-                 "container/bridge") != NULL &&
-        json_object_get(json_object_get(stored, "labels"), CMP_LABEL_PRIVATE) == NULL;
-    return stored != NULL && !moves &&
-           !(cmp_rides_along(at->all, at->a, false) &&
-             json_is_true(json_object_get(at->all->restarting, at->a->id)));
+    return (struct cmp_default){.old = CMP_OLD_PLAIN_COPY,
+                                .subject = cmp_absolute(at->all->r, at->target),
+                                .at = at->entry};
 }
 
 bool cmp_copies_are_exact(const struct cmp_copy_place *at, const json_t *scan)
 {
-    const json_t *top = json_object_get(scan, "top"), *old = cmp_copies_stored(at);
+    const json_t *top = json_object_get(scan, "top");
     bool is_folder = S_ISDIR(cli_integer(top, "mode"));
     if (!at->all->is_private || cmp_is(cmp_wish(at->entry), "kind", "copies") ||
         (!is_folder && !S_ISREG(cli_integer(top, "mode")))) {
         return false;
     }
-    /* A blob has no `owner`, but it is no plain copy, which would lack ignored files. */
-    if (json_object_get(old, "owner") != NULL || json_object_get(old, "blob") != NULL) {
-        return true;
-    }
-    bool matters = is_folder || !is_ordinary(at, top);
-    const char *instead = is_folder ? "This folder does not hide the image's files, and "
-                                      "lacks its owners and modes."
-                                    : "This file lacks its owner and mode.";
-    if (!cmp_cluster_takes(at->all, CMP_MASTERS_AND_AGENTS, at->entry,
-                           matters ? instead : NULL)) {
-        return false;
-    }
-    if (old == NULL && !cmp_copies_had_files(at)) {
-        return true;
-    }
-    if (!cmp_is(cmp_wish(at->entry), "kind", "files") && may_rely_on_plain(at, scan)) {
+    struct cmp_default plain = plain_copy_at(at);
+    plain.is_requested = cmp_is(cmp_wish(at->entry), "kind", "files");
+    if (!plain.is_requested &&
+        cmp_default_state(at->all, at->a, plain) == CMP_KEEPS_OLD &&
+        may_rely_on_plain(at, scan)) {
+        cmp_default_keep(at->all, at->a, plain);
         cmp_warn(at->all->r, at->entry,
                  "%s stays a plain copy, because the project's owners and modes may lock "
                  "the running service out. "
@@ -136,20 +96,20 @@ bool cmp_copies_are_exact(const struct cmp_copy_place *at, const json_t *scan)
                  at->target, at->target);
         return false;
     }
-    bool is_wished = cmp_is(cmp_wish(at->entry), "kind", "files");
-    if ((at->a->is_job || (matters && !is_wished)) && cmp_copies_must_wait(at)) {
-        return false;
-    }
-    if (matters) {
-        cmp_correct(
-            at->all, at->a, NULL,
+    plain.is_minor = !is_folder && is_ordinary(at, top);
+    if (!plain.is_minor) {
+        plain.instead = is_folder ? "This folder does not hide the image's files, and "
+                                    "lacks its owners and modes."
+                                  : "This file lacks its owner and mode.";
+        plain.correction = mu_arena_printf(
+            &at->all->r->arena,
             "%s %s. 'x-muster: {mounts: {%s: copies}}' keeps it as it is.", at->target,
             is_folder ? "becomes a read-only folder that hides the image's files, with "
                         "the project's owners, modes and ignored files"
                       : "gets the owner and the mode that it has in the project",
             at->target);
     }
-    return matters || cmp_rides_along(at->all, at->a, false);
+    return !cmp_keeps(at->all, at->a, plain);
 }
 
 /* ---- owners and modes ---- */
@@ -179,7 +139,7 @@ void cmp_copies_put_rights(const struct cmp_copy_place *at,
                            const json_t *found)
 {
     const json_t *old =
-        cli_find(cmp_stored_files(at), "path", cmp_text(file, "path", ""));
+        cli_find(cmp_carried_files(at->all, at->a), "path", cmp_text(file, "path", ""));
     const char *owner = cli_text(found, "owner");
     unsigned mode = (unsigned)cli_integer(found, "mode");
     unsigned old_mode =
@@ -189,7 +149,8 @@ void cmp_copies_put_rights(const struct cmp_copy_place *at,
         (old_mode != mode || !cli_is(old, "owner", owner)) &&
         (S_ISLNK(mode) || cli_mode_may_stay(old_mode, mode)) &&
         is_of_checkout(at, found) &&
-        (!cmp_rides_along(at->all, at->a, false) || cmp_copies_must_wait(at))) {
+        (!cmp_rides_along(at->all, at->a, false) ||
+         cmp_files_must_wait(at->all, at->a))) {
         owner = cli_text(old, "owner");
         mode = old_mode;
     }
@@ -205,7 +166,6 @@ static bool names_owner(const struct cmp_node *entry)
 static void put_written_rights(const struct cmp_copy_place *at, struct cmp_node *file)
 {
     struct cmp_run *r = at->all->r;
-    const json_t *old = cmp_copies_stored(at);
     const char *owner =
         mu_arena_printf(&r->arena, "%s:%s", cmp_text(at->entry, "uid", "0"),
                         cmp_text(at->entry, "gid", "0"));
@@ -216,24 +176,22 @@ static void put_written_rights(const struct cmp_copy_place *at, struct cmp_node 
         cmp_error(r, at->entry, "'uid' and 'gid' must be numbers, not '%s'.", owner);
         return;
     }
-    if (json_object_get(old, "owner") == NULL) {
-        if (!cmp_cluster_takes(at->all, CMP_MASTERS_AND_AGENTS, at->entry,
-                               is_named ? "'uid' and 'gid' have no effect." : NULL)) {
-            return;
-        }
-        if (old != NULL && (at->a->is_job || is_named) && cmp_copies_must_wait(at)) {
-            return;
-        }
-        /* The running service may read a closed file only because it owns it. */
-        if (old != NULL && !is_named && !cmp_is(cmp_wish(at->entry), "kind", "files") &&
-            ((mode & S_IROTH) == 0 || !cmp_rides_along(at->all, at->a, false))) {
-            return;
-        }
-        if (old != NULL && is_named) {
-            cmp_correct(at->all, at->a, NULL, "%s gets the owner %s.", at->target, owner);
-        }
+    struct cmp_default plain = plain_copy_at(at);
+    if (is_named) {
+        plain.instead = "'uid' and 'gid' have no effect.";
+        plain.correction =
+            mu_arena_printf(&r->arena, "%s gets the owner %s.", at->target, owner);
+    } else {
+        plain.is_requested = cmp_is(cmp_wish(at->entry), "kind", "files");
+        plain.is_minor = !plain.is_requested;
     }
-    put_owner_and_mode(at, file, owner, mode);
+    /* The running service may read a closed file only because it owns it. */
+    if (plain.is_minor && (mode & S_IROTH) == 0 &&
+        cmp_default_state(at->all, at->a, plain) == CMP_KEEPS_OLD) {
+        cmp_default_keep(at->all, at->a, plain);
+    } else if (!cmp_keeps(at->all, at->a, plain)) {
+        put_owner_and_mode(at, file, owner, mode);
+    }
 }
 
 void cmp_copies_put_declared(const struct cmp_copy_place *at,
@@ -288,7 +246,7 @@ void cmp_copies_warn_of_lost_keys(const struct cmp_copy_place *at,
 {
     size_t i;
     const json_t *old;
-    json_array_foreach (cmp_stored_files(at), i, old) {
+    json_array_foreach (cmp_carried_files(at->all, at->a), i, old) {
         const char *path = cli_text(old, "path");
         bool has_folder = false, has_key = false;
         CMP_EACH(file, json_object_get(old, "secret") != NULL ? files : NULL)

@@ -23,19 +23,12 @@ struct cmp_copy_place {
 
 /* The scan of only this path itself, or NULL. The caller releases it. */
 json_t *cmp_copies_look(struct cmp_run *r, const char *path);
-/* The stored service's `files`, or NULL. */
-const json_t *cmp_stored_files(const struct cmp_copy_place *at);
 /* The entry of the stored service's `files` at the target, or NULL. */
 const json_t *cmp_copies_stored(const struct cmp_copy_place *at);
-/* Whether the stored service has a file below the target. */
-bool cmp_copies_had_files(const struct cmp_copy_place *at);
 /* Warn if the stored service has a key file in a folder, and `files` has only the folder.
  */
 void cmp_copies_warn_of_lost_keys(const struct cmp_copy_place *at,
                                   const struct cmp_node *files);
-/* New `files` make a one-off service run, which no upgrade may do. So its corrections
- * wait until it runs for a change of its own. */
-bool cmp_copies_must_wait(const struct cmp_copy_place *at);
 /* Whether the copy is exact. If it is not, a warning names what is lost. */
 bool cmp_copies_are_exact(const struct cmp_copy_place *at, const json_t *scan);
 /* Give an entry of `files` the owner and the mode of `found`, a path of a scan. */

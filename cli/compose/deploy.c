@@ -6,7 +6,7 @@
 #include <strings.h>
 
 #include "base/alloc.h"
-#include "cli/compose/corrections.h"
+#include "cli/compose/defaults/defaults.h"
 #include "cli/compose/starts/restarts.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
@@ -15,9 +15,6 @@
  * amounts are small, and they are no limits. */
 #define RESERVED_CPUS 0.1
 #define RESERVED_MB 64.0
-/* The private form reserves the least that a job may have. */
-#define LEAST_CPUS 0.01
-#define LEAST_MB 32.0
 #define BYTES_OF_MB 1048576.0
 /* The defaults of Swarm. */
 #define WATCH_MS 5000.0
@@ -100,9 +97,8 @@ static void write_weight(struct cmp_apps *all, struct cmp_app *a)
     for (size_t i = 0; i < all->count; i++) {
         is_relative |= cmp_get(all->v[i].service, "cpu_shares") != NULL;
     }
-    bool was_relative = cmp_stored_has_parameter(all, a, "cpu-shares", "1024");
-    if (!cmp_rides_along(all, a, was_relative == is_relative)) {
-        is_relative = was_relative;
+    if (CMP_KEEPS(all, a, CMP_OLD_CPU_WEIGHT, .old_value = is_relative ? 102 : 1024)) {
+        is_relative = !is_relative;
     }
     cmp_app_parameter(a, "cpu-shares", is_relative ? "1024" : "102");
 }
@@ -113,24 +109,20 @@ static void shrink_sizes(struct cmp_apps *all, struct cmp_app *a)
     const struct cmp_node *own =
         cmp_get(a->service, a->is_job ? "x-muster.run" : "x-muster");
     const struct cmp_node *stated = cmp_get(a->service, "deploy.resources.reservations");
-    const json_t *stored = cmp_stored(all, a);
-    stored = a->is_job ? json_object_get(stored, "run") : stored;
     /* With this member, a reservation may be the limit too. */
     if (cmp_member(own, "resourceLimits") != NULL) {
         return;
     }
     if (cmp_number(stated, "memory", cmp_number(a->service, "mem_reservation", 0)) <= 0 &&
-        cmp_member(own, "mem") == NULL && cli_number(a->json, "mem") > LEAST_MB &&
-        cmp_rides_along(all, a, cli_number(stored, "mem") == LEAST_MB)) {
-        cmp_json_set(a->json, "mem", cmp_json_number(LEAST_MB));
+        cmp_member(own, "mem") == NULL && cli_number(a->json, "mem") > CMP_LEAST_MB &&
+        !CMP_KEEPS(all, a, CMP_OLD_LARGE_MEMORY)) {
+        cmp_json_set(a->json, "mem", cmp_json_number(CMP_LEAST_MB));
     }
     /* An older master refuses the weight in a deployer's definition. */
-    bool is_stored = cli_number(stored, "cpus") == LEAST_CPUS;
     if (cmp_number(stated, "cpus", 0) <= 0 && cmp_member(own, "cpus") == NULL &&
-        cli_number(a->json, "cpus") > LEAST_CPUS &&
-        (is_stored || cmp_cluster_takes(all, CMP_MASTERS, NULL, NULL)) &&
-        cmp_rides_along(all, a, is_stored)) {
-        cmp_json_set(a->json, "cpus", cmp_json_number(LEAST_CPUS));
+        cli_number(a->json, "cpus") > CMP_LEAST_CPUS &&
+        !CMP_KEEPS(all, a, CMP_OLD_LARGE_CPU)) {
+        cmp_json_set(a->json, "cpus", cmp_json_number(CMP_LEAST_CPUS));
         write_weight(all, a);
     }
 }
@@ -256,20 +248,12 @@ write_rollback_policy(struct cmp_apps *all, const struct cmp_app *a, json_t *rel
     bool is_written =
         cmp_is(a->service, "deploy.update_config.failure_action", "rollback") ||
         cmp_is(a->service, "x-muster.release.onFailure", "rollback");
-    if (!is_written) {
-        return;
+    if (is_written &&
+        !CMP_KEEPS(all, a, CMP_OLD_NO_ROLLBACK_OVER_DATA,
+                   .correction = "As its file says, a failed release is rolled back, "
+                                 "even if the new image may have changed its data.")) {
+        cmp_json_set(release, "overData", json_true());
     }
-    const json_t *stored = json_object_get(cmp_stored(all, a), "release");
-    if (json_object_get(stored, "overData") == NULL) {
-        if (cmp_host_before(all->cluster, CMP_MASTERS, "0.5.0") != NULL ||
-            cmp_is_withheld(all, a)) {
-            return;
-        }
-        cmp_correct(all, a, "release.overData",
-                    "As its file says, a failed release is rolled back, even if the new "
-                    "image may have changed its data.");
-    }
-    cmp_json_set(release, "overData", json_true());
 }
 
 void cmp_deploy_write(struct cmp_apps *all, struct cmp_app *a, json_t *before)

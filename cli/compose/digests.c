@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "cli/compose/corrections.h"
+#include "cli/compose/carried.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/images/images.h"

@@ -6,7 +6,8 @@
 
 #include "apps/early_commands.h"
 #include "base/alloc.h"
-#include "cli/compose/corrections.h"
+#include "cli/compose/carried.h"
+#include "cli/compose/defaults/defaults.h"
 #include "cli/compose/ports.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
@@ -67,38 +68,14 @@ command_check(const struct cmp_node *check, const json_t *image, const json_t *t
                      interval < 5 ? interval : 5);
 }
 
-/* This may miss a change, but it must not see one that leaves the tasks running. */
-static bool gets_new_program(const struct cmp_app *a, const json_t *stored)
-{
-    const json_t *docker =
-        json_object_get(json_object_get(stored, "container"), "docker");
-    const json_t *args = json_object_get(a->json, "args");
-    const char *name;
-    json_t *value;
-    bool has_new_value = false;
-    json_object_foreach (json_object_get(a->json, "env"), name, value) {
-        const json_t *old = json_object_get(json_object_get(stored, "env"), name);
-        has_new_value = has_new_value || (old != NULL && !json_equal(old, value));
-    }
-    /* `x-muster` is merged later, and may replace each of these members. */
-    const struct cmp_node *own = cmp_get(a->service, "x-muster");
-    return (has_new_value && cmp_member(own, "env") == NULL) ||
-           (json_array_size(args) > 0 && cmp_member(own, "args") == NULL &&
-            !json_equal(args, json_object_get(stored, "args"))) ||
-           (cmp_member(own, "container") == NULL &&
-            !cli_is(docker, "image", cli_text(a->docker, "image")));
-}
-
 /* Without a delay, the agent probes a starting instance early and often. Another delay is
  * another task, so a service keeps its stored one until it gets a new program. */
-static void drop_delay(const struct cmp_apps *all, const struct cmp_app *a, json_t *check)
+static void drop_delay(struct cmp_apps *all, const struct cmp_app *a, json_t *check)
 {
-    const json_t *app = cli_find(all->cluster->apps, "id", a->id);
-    const json_t *old = json_array_get(json_object_get(app, "healthChecks"), 0);
     mu_auto_free char *command = json_dumps(json_object_get(check, "command"), 0);
     if (command != NULL && plug_command_may_run_early(command) &&
-        (cli_integer(old, "delaySeconds") != cli_integer(check, "delaySeconds") ||
-         gets_new_program(a, app))) {
+        !CMP_KEEPS(all, a, CMP_OLD_CHECK_DELAY,
+                   .old_value = cli_integer(check, "delaySeconds"))) {
         cmp_json_set(check, "delaySeconds", json_integer(0));
     }
 }
@@ -106,21 +83,14 @@ static void drop_delay(const struct cmp_apps *all, const struct cmp_app *a, json
 /* While nobody can describe the image, the service keeps the command that it has. */
 static bool keep_stored_check(const struct cmp_apps *all, struct cmp_app *a)
 {
-    const json_t *app = cli_find(all->cluster->apps, "id", a->id);
+    const json_t *app = cmp_carried_image(all, a, a->image_facts);
     const json_t *check =
         cli_find(json_object_get(app, "healthChecks"), "protocol", "COMMAND");
-    if (!all->is_private || a->image_facts != NULL || check == NULL) {
+    if (!all->is_private || check == NULL) {
         return false;
     }
     cmp_json_add(a->json, "healthChecks", json_deep_copy(check));
     return true;
-}
-
-static const json_t *
-stored_check(const struct cmp_apps *all, const struct cmp_app *a, const char *protocol)
-{
-    return cli_find(json_object_get(cmp_stored(all, a), "healthChecks"), "protocol",
-                    protocol);
 }
 
 /* Write `whenUnhealthy`. Returns true if the app has it. A check in `x-muster` asks for
@@ -128,43 +98,33 @@ stored_check(const struct cmp_apps *all, const struct cmp_app *a, const char *pr
 static bool limit_check(struct cmp_apps *all, struct cmp_app *a)
 {
     const struct cmp_node *own = cmp_get(a->service, "x-muster");
-    json_t *stored = json_object_get(cmp_stored(all, a), "whenUnhealthy");
     if (!all->is_private || cmp_member(own, "whenUnhealthy") != NULL ||
         cmp_member(own, "healthChecks") != NULL) {
         return all->is_private && cmp_get(own, "whenUnhealthy") != NULL;
     }
-    if (stored != NULL) {
-        cmp_json_set(a->json, "whenUnhealthy", json_incref(stored));
-        return true;
-    }
-    if (!cmp_cluster_takes(all, CMP_MASTERS, NULL,
-                           "A health check replaces an instance that fails it.")) {
+    if (CMP_KEEPS(
+            all, a, CMP_OLD_MARATHON_CHECKS,
+            .instead = "A health check replaces an instance that fails it.",
+            .correction =
+                "Its check ends no instance that has not been healthy yet, and traffic "
+                "goes on while none is healthy. An instance that has become unhealthy is "
+                "still replaced, unless you add 'x-muster: {whenUnhealthy: keep}'.")) {
         return false;
     }
-    bool replaces = stored_check(all, a, "COMMAND") != NULL;
+    bool replaces = CMP_KEEPS(all, a, CMP_OLD_REPLACE_UNHEALTHY);
     cmp_json_set(a->json, "whenUnhealthy", json_string(replaces ? "replace" : "keep"));
-    if (replaces) {
-        cmp_correct(all, a, "whenUnhealthy",
-                    "Its check ends no instance that has not been healthy yet, and "
-                    "traffic goes on while none is healthy. "
-                    "An instance that has become unhealthy is still replaced, unless you "
-                    "add 'x-muster: {whenUnhealthy: keep}'.");
-    }
     return true;
 }
 
-/* A check that ends no starting container needs no more time than its file gives it. A
- * stored one keeps its time, because a change would restart the service. */
-static void
-shorten_grace(const struct cmp_apps *all, const struct cmp_app *a, json_t *made)
+/* A check that ends no starting container needs no more time than its file gives it. */
+static void shorten_grace(struct cmp_apps *all, const struct cmp_app *a, json_t *made)
 {
-    if (cli_integer(stored_check(all, a, "COMMAND"), "gracePeriodSeconds") !=
-        cli_integer(made, "gracePeriodSeconds")) {
-        json_int_t start =
-            seconds_of(cmp_number(a->service, "healthcheck.start_period", 0),
-                       cli_number(image_check(all, a), "StartPeriod"), 0);
-        cmp_json_set(made, "gracePeriodSeconds",
-                     json_integer(start + cli_integer(made, "intervalSeconds")));
+    json_int_t longer = cli_integer(made, "gracePeriodSeconds");
+    json_int_t exact = cli_integer(made, "intervalSeconds") +
+                       seconds_of(cmp_number(a->service, "healthcheck.start_period", 0),
+                                  cli_number(image_check(all, a), "StartPeriod"), 0);
+    if (exact != longer && !CMP_KEEPS(all, a, CMP_OLD_LONG_GRACE, .old_value = longer)) {
+        cmp_json_set(made, "gracePeriodSeconds", json_integer(exact));
     }
 }
 
@@ -183,14 +143,10 @@ judge_start_interval(struct cmp_run *r, const struct cmp_node *check, const json
 }
 
 /* Only the cautious order (starts/order.h) waits for a database without a check. */
-static bool wants_port_check(const struct cmp_apps *all, const struct cmp_app *a)
+static bool wants_port_check(struct cmp_apps *all, const struct cmp_app *a)
 {
-    if (cmp_get(a->service, "x-muster.healthChecks") != NULL) {
-        return false;
-    }
-    return all->is_private && cmp_stored(all, a) != NULL
-               ? stored_check(all, a, "MESOS_TCP") != NULL
-               : !cmp_cluster_takes(all, CMP_MASTERS, NULL, NULL);
+    return cmp_get(a->service, "x-muster.healthChecks") == NULL &&
+           CMP_KEEPS(all, a, CMP_OLD_PORT_CHECK);
 }
 
 void cmp_health_write(struct cmp_apps *all, struct cmp_app *a)

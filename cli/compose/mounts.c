@@ -13,7 +13,7 @@
 #include "base/utf8.h"
 #include "cli/compose/blobs.h"
 #include "cli/compose/copies.h"
-#include "cli/compose/corrections.h"
+#include "cli/compose/defaults/defaults.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
@@ -177,6 +177,12 @@ static bool may_be_sent(struct mounting *m, const struct cmp_node *at, const cha
     return true;
 }
 
+static struct cmp_default visible_key_at(struct cmp_run *r, const struct cmp_node *file)
+{
+    return (struct cmp_default){.old = CMP_OLD_VISIBLE_KEY,
+                                .subject = cmp_absolute(r, cmp_text(file, "path", ""))};
+}
+
 /* Return true if the content of a key file has become a stored secret. `is_suspect`: the
  * file may have passwords, whatever its content looks like. */
 static bool store_as_secret(struct mounting *m,
@@ -194,9 +200,7 @@ static bool store_as_secret(struct mounting *m,
     if (!m->all->is_private || bytes->len == 0 || !(is_key || is_suspect || was_secret)) {
         return false;
     }
-    if (old != NULL && !was_secret && cmp_copies_must_wait(&at)) {
-        return false;
-    }
+    struct cmp_default visible = visible_key_at(m->r, file);
     bool is_large = bytes->len > SECRET_BYTES_MAX;
     if (is_large || (!was_secret && m->all->cluster->lacks_secrets)) {
         cmp_warn(m->r, file, "Everybody who may see the app can read %s, because %s.",
@@ -204,6 +208,16 @@ static bool store_as_secret(struct mounting *m,
                  is_large
                      ? "a secret has at most 256 KiB"
                      : "the masters store no secrets. See 'muster secret key create'");
+        if (!is_large) {
+            cmp_default_keep(m->all, m->a, visible);
+        }
+        return false;
+    }
+    visible.correction = mu_arena_printf(
+        &m->r->arena,
+        "%s becomes a stored secret. Earlier versions of the app still show it.",
+        at.target);
+    if (cmp_keeps(m->all, m->a, visible)) {
         return false;
     }
     const struct cmp_app *owner = m->a->original != NULL ? m->a->original : m->a;
@@ -214,12 +228,6 @@ static bool store_as_secret(struct mounting *m,
                  m->all->reads_secrets ? base64_json(mu_buf_str(bytes), bytes->len)
                                        : json_null());
     cmp_put_text(m->r, file, "secret", name);
-    if (old != NULL && !was_secret) {
-        cmp_correct(
-            m->all, m->a, NULL,
-            "%s becomes a stored secret. Earlier versions of the app still show it.",
-            at.target);
-    }
     return true;
 }
 
@@ -229,13 +237,17 @@ static bool fill_file(struct mounting *m,
                       const char *path,
                       const struct mu_buf *bytes)
 {
-    const struct cmp_copy_place at = {m->all, m->a, file, cmp_text(file, "path", "")};
+    const struct cmp_default visible = visible_key_at(m->r, file);
+    bool looks_secret = path != NULL && cmp_copies_look_secret(file, path);
     /* A mere suspicion is not worth the restart of a service that has a plain copy. */
-    bool may_change = cmp_get(file, "owner") != NULL || cmp_copies_stored(&at) == NULL;
-    bool is_suspect = m->is_suspect ||
-                      (may_change && path != NULL && cmp_copies_look_secret(file, path));
-    if (store_as_secret(m, file, path, bytes, is_suspect)) {
+    bool stays = looks_secret && cmp_get(file, "owner") == NULL &&
+                 cmp_default_state(m->all, m->a, visible) == CMP_KEEPS_OLD;
+    if (store_as_secret(m, file, path, bytes,
+                        m->is_suspect || (looks_secret && !stays))) {
         return true;
+    }
+    if (stays && bytes->len > 0) {
+        cmp_default_keep(m->all, m->a, visible);
     }
     put_content(m, file, mu_buf_str(bytes), bytes->len);
     return path == NULL || (m->all->is_private && bytes->len == 0) ||

@@ -12,8 +12,9 @@
 #include "base/alloc.h"
 #include "base/utf8.h"
 #include "cli/compose/blobs.h"
+#include "cli/compose/carried.h"
 #include "cli/compose/copies.h"
-#include "cli/compose/corrections.h"
+#include "cli/compose/defaults/defaults.h"
 #include "cli/compose/holders.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
@@ -526,7 +527,7 @@ static void scan_for_kind(struct path_plan *p, struct local_path *path)
         const struct cmp_copy_place *at = &path->mounts.v[i];
         bool is_exact = cmp_copies_are_exact(at, path->scan);
         path->is_exact |= is_exact;
-        is_plain |= !is_exact && cmp_copies_had_files(at);
+        is_plain |= !is_exact && cmp_carries_files_below(at->all, at->a, at->target);
     }
     /* A service that keeps its plain copies keeps the same files. */
     is_plain = (is_plain || path->wants_copies) && !path->is_exact;
@@ -1051,14 +1052,14 @@ label_files(struct path_plan *p, struct cmp_app *a, const struct local_path *pat
     bool is_corrected = cli_is(path->scan, "plainHash", old) &&
                         !cli_is(path->scan, "hash", old) &&
                         rule_for(p->wished_sends, path) == NULL;
-    bool waits = is_corrected &&
-                 cmp_copies_must_wait(&(struct cmp_copy_place){.all = p->all, .a = a});
-    if (is_corrected) {
-        cmp_correct(p->all, a, NULL,
-                    "The read-only folder '%s' gets the files that git ignores. "
-                    "'sendIgnored: false' in 'x-muster.mounts' leaves them out.",
-                    path->key);
-    }
+    bool waits =
+        is_corrected &&
+        CMP_KEEPS(p->all, a, CMP_OLD_NO_IGNORED_FILES, .subject = path->key,
+                  .correction = mu_arena_printf(
+                      &p->r->arena,
+                      "The read-only folder '%s' gets the files that git ignores. "
+                      "'sendIgnored: false' in 'x-muster.mounts' leaves them out.",
+                      path->key));
     /* A folder that gets no files lacks both objects, and a new service has no label. */
     (void)json_object_set(json_object_get(path->root->order, "labels"), label, hash);
     (void)json_object_set(json_object_get(path->root->order, "before"), label,

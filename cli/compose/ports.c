@@ -7,7 +7,8 @@
 #include <strings.h>
 
 #include "base/alloc.h"
-#include "cli/compose/corrections.h"
+#include "cli/compose/carried.h"
+#include "cli/compose/defaults/defaults.h"
 #include "cli/compose/networks.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
@@ -224,19 +225,6 @@ static void read_declared_ports(struct cmp_apps *all, struct cmp_app *a)
 
 /* ---- names ---- */
 
-static bool
-has_stored_alias(const struct cmp_apps *all, const struct cmp_app *a, const char *name)
-{
-    size_t i;
-    const json_t *alias;
-    json_array_foreach (json_object_get(cmp_stored(all, a), "aliases"), i, alias) {
-        if (json_is_string(alias) && strcmp(json_string_value(alias), name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* `names` maps each name of a service, as a part of an id, to the index of its app. */
 static void add_alias(struct cmp_apps *all,
                       json_t *names,
@@ -253,7 +241,7 @@ static void add_alias(struct cmp_apps *all,
     if (taken != NULL && a->is_private &&
         strcmp(all->v[json_integer_value(taken)].name, name) != 0 &&
         a->aliases->count < ALIASES_MAX &&
-        cmp_rides_along(all, a, has_stored_alias(all, a, name))) {
+        !CMP_KEEPS(all, a, CMP_OLD_NO_SHARED_ALIAS, .subject = name)) {
         cmp_put_text(all->r, a->aliases, name, "");
         return;
     }
@@ -447,7 +435,7 @@ static void search_service(struct mention_search *m)
 static void read_image_ports(const struct cmp_apps *all, struct cmp_app *a)
 {
     const json_t *v, *ports = json_object_get(a->image_facts, "exposed_ports"),
-                     *app = cli_find(all->cluster->apps, "id", a->id);
+                     *app = cmp_carried_image(all, a, a->image_facts);
     size_t i;
     /* The private network carries ports without knowing them. */
     if (json_array_size(ports) > IMAGE_PORTS_MAX) {
@@ -462,11 +450,9 @@ static void read_image_ports(const struct cmp_apps *all, struct cmp_app *a)
     }
     json_array_foreach (
         json_object_get(json_object_get(app, "container"), "portMappings"), i, v) {
-        if (a->image_facts == NULL) {
-            add_app_port(
-                a, (struct cmp_port){.number = (unsigned)cli_integer(v, "containerPort"),
-                                     .is_udp = cli_is(v, "protocol", "udp")});
-        }
+        add_app_port(
+            a, (struct cmp_port){.number = (unsigned)cli_integer(v, "containerPort"),
+                                 .is_udp = cli_is(v, "protocol", "udp")});
     }
 }
 

@@ -14,6 +14,7 @@ void cli_stack_init(struct cli_stack *stack)
         .holder_hosts = json_object(),
         .temporary_paths = json_object(),
         .fresh_volumes = json_object(),
+        .kept_defaults = json_object(),
         .corrections = json_array(),
         .postponed = json_array(),
         .repeatable_jobs = json_array(),
@@ -44,6 +45,7 @@ void cli_stack_release(struct cli_stack *stack)
     json_decref(stack->holder_hosts);
     json_decref(stack->temporary_paths);
     json_decref(stack->fresh_volumes);
+    json_decref(stack->kept_defaults);
     json_decref(stack->corrections);
     json_decref(stack->postponed);
     json_decref(stack->repeatable_jobs);

@@ -58,8 +58,9 @@ struct cli_stack {
     json_t *temporary_paths; /* an app's id -> the paths whose data may end with a task */
     json_t *fresh_volumes;   /* Docker Compose's name of a new volume -> Muster's name */
 
-    json_t *corrections; /* [{"id", "text", "member"}], for cli/apply/corrected.h */
-    json_t *postponed;   /* the ids of services with a change that waits for a restart */
+    json_t *kept_defaults; /* a service's id -> the list of its old defaults */
+    json_t *corrections;   /* [{"id", "text", "member"}], for cli/apply/corrected.h */
+    json_t *postponed; /* the ids of services with a change that waits for a restart */
     json_t *repeatable_jobs; /* the definitions that cli/apply/again.h may run again */
 
     /* The definitions before a part was selected. NULL if `group` has them all. */

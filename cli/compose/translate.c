@@ -8,7 +8,7 @@
 #include "cli/compose/backups.h"
 #include "cli/compose/builds.h"
 #include "cli/compose/connections.h"
-#include "cli/compose/corrections.h"
+#include "cli/compose/defaults/defaults.h"
 #include "cli/compose/deploy.h"
 #include "cli/compose/engine/hooks.h"
 #include "cli/compose/engine/settings.h"
@@ -195,6 +195,7 @@ static void begin_app(struct cmp_apps *all, struct cmp_node *service)
     a->id = mu_arena_printf(&all->r->arena, "%s/%s", all->group, name);
     cmp_job_begin(all, a);
     a->aliases = cmp_new(all->r, CLI_NODE_MAP, service);
+    a->kept_defaults = cmp_new(all->r, CLI_NODE_MAP, service);
     a->json = json_pack("{sss{sss{}s[]}}", "id", a->id, "container", "type", "DOCKER",
                         "docker", "volumes");
     a->container = json_object_get(a->json, "container");
@@ -242,6 +243,7 @@ static void finish_app(struct cmp_apps *all, size_t index)
     cmp_rerun_write(all, a);
     cmp_networks_label(all, a);
     cmp_ports_label(a);
+    cmp_defaults_write(all, a);
 }
 
 /* The name may be a path, such as team/shop. */
@@ -283,6 +285,11 @@ static void translate_services(struct cmp_apps *all,
     if (all->count == cmp_get(all->root, "services")->count) {
         cmp_part_choose(all, &request->wishes);
         cmp_networks_begin(all, request->choose_form(request->arg, all));
+        if (all->drops_defaults && !all->is_private) {
+            cmp_error(all->r, NULL,
+                      "The bridge form has only the old defaults. For "
+                      "--drop-kept-defaults, also give --network=private.");
+        }
         cmp_builds_write(all, request);
         out->is_private = all->is_private;
         if (request->read_cluster != NULL) {
@@ -293,18 +300,14 @@ static void translate_services(struct cmp_apps *all,
         }
         cmp_volumes_plan(all);
         for (size_t i = 0; i < all->count; i++) {
-            all->withholds = cmp_is_withheld(all, &all->v[i]);
             cmp_mounts_write(all, &all->v[i]);
-            all->withholds = false;
         }
         cmp_ports_find(all);
         cmp_sharing_write(all);
         cmp_ports_move(all, request->moved_ports.v, request->moved_ports.count);
         cmp_order_read(all);
         for (size_t i = 0; i < all->count; i++) {
-            all->withholds = cmp_is_withheld(all, &all->v[i]);
             finish_app(all, i);
-            all->withholds = false;
         }
     }
     out->group = json_pack("{ss}", "id", all->group);
@@ -362,6 +365,7 @@ void cmp_translate(const struct cmp_world *world,
     struct cmp_apps all = {.r = &r,
                            .reads_secrets = reads_secrets,
                            .is_forced = request->is_forced,
+                           .drops_defaults = request->drops_defaults,
                            .cluster = &stack->cluster,
                            .restarting = request->restarting,
                            .one_off = request->wishes.one_off,

@@ -39,6 +39,7 @@ const struct cli_command cli_area_compose[] = {
                             CLI_DRY_RUN,
                             CLI_NETWORK,
                             CLI_MOVED_PORT,
+                            CLI_DROP_DEFAULTS,
                             VERB_TIMESTAMPS,
                             VERB_NO_COLOR,
                             VERB_NO_PREFIX),

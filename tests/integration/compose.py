@@ -220,14 +220,18 @@ def a_stored_service_keeps_its_stop_and_gets_what_traefik_needs():
         for name in ("plain", "routed"):  # as version 0.3.0 has stored them
             container = stored(name)["container"]
             container["docker"]["parameters"] = [p for p in container["docker"]["parameters"] if p["key"] not in ("label", "expose")]
-            c.accepted("PUT", f"/v2/apps/old/{name}?force=true", {"container": container, "dockerStop": False})
+            c.accepted("PUT", f"/v2/apps/old/{name}?force=true", {"container": container, "dockerStop": False, "keptDefaults": None})
         said = apply("")
         check("Correction of /old/routed: Traefik" in said and "update /old/plain" not in said, "only the routed service is corrected", said)
         values = {p["value"] for p in stored("routed")["container"]["docker"]["parameters"]}
         check({"81", "traefik.enable=true"} <= values and not stored("routed").get("dockerStop"), "it keeps its stop", stored("routed"))
         apply(", x-muster: {dockerStop: true}")
         apply("")
-        check(stored("plain").get("dockerStop"), "a service remembers the choice")
+        check(stored("plain").get("dockerStop"), "a written setting ends the old default")
+        check(stored("routed")["keptDefaults"] == ["muster-stop"], "the leader stores the list", stored("routed"))
+        apply(", x-muster: {dockerStop: false}")
+        apply("")
+        check(stored("plain").get("dockerStop"), "a removed setting returns to its default")
 
 
 def a_hook_leaves_replicas_their_own_volumes():

@@ -74,6 +74,7 @@ def an_unusual_name_keeps_a_network_alone():
 def a_port_that_was_published_keeps_its_proxy():
     service = {"ports": ["8001:80"]}
     check("client's address" not in muster("apply", "older", {**service, "x-muster": {"directPeers": False, "directClients": False}}), "a choice gets no warning")
+    C.accepted("PUT", "/v2/apps/older/web?force=true", {"keptDefaults": None, "rerun": None})  # as version 0.3.0 has stored it
     check("connect without a proxy" in muster("diff", "older", service), "diff names the correction")
     check("directClients: true" in muster("apply", "older", service), "apply says how to get the client's address")
     check(stored("older")["directPeers"] and "directClients" not in stored("older"), "only the peers are direct")

@@ -60,7 +60,7 @@ def a_stored_service_keeps_its_rules(c, p):
     p.up()
     check(rules() == ("keep", True, True), "a new project has Compose's rules", rules())
     for name in "db", "web":
-        c.accepted("PUT", f"/v2/apps/stored/{name}", {"whenUnhealthy": None, "dependsOn": None, "rerun": None})
+        c.accepted("PUT", f"/v2/apps/stored/{name}", {"whenUnhealthy": None, "dependsOn": None, "rerun": None, "keptDefaults": None})
     c.wait_quiet()
     check(diff(p) == 0 and "Correction of /stored/db" in p.said, "diff names the correction", p.said)
     p.up()

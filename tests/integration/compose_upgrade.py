@@ -79,6 +79,13 @@ def small_changes_ride_along(c, p):
     check(p.lines("again") == ["start"] * 2 and reserved()[1] == 0.01, "the database keeps its data in a smaller reservation", p.lines("again"), reserved())
 
 
+def one_flag_drops_the_kept_defaults(c, p):
+    check(diff(p) == 0 and "no-rerun (" in p.said and "ordinary.migrate" in p.said, "diff lists them, as no difference", p.said)
+    check(p.command(NEW, "compose", "-p", p.name, "up", "-d", "--drop-kept-defaults") == 0, "up drops them", p.said)
+    check(diff(p) == 0 and "Kept defaults" not in p.said, "none is left", p.said)
+    check(c.get("/muster/jobs/ordinary.migrate")["definition"]["run"]["keptDefaults"] == [], "the job has a list too")
+
+
 def diff_names_the_corrections(p):
     check(diff(p) == 7 and "Correction of /corrected/folder" in p.said, "diff names a correction", p.said)
     diff(p, "--json")
@@ -140,6 +147,9 @@ def projects_of_0_4_pass_an_upgrade():
         ordinary.up()
         ordinary.wait("web.ready", 2)
         check(len(ordinary.lines("db.ready") + ordinary.lines("worker.ready")) == 2, "only the changed service restarts", ordinary.said)
+        ordinary.muster = versions.OLD
+        check(c.get("/v2/apps/ordinary/web?embed=app.muster")["app"]["keptDefaults"] == [] and diff(ordinary) == 0, "the older CLI sees no difference in the list", ordinary.said)
+        ordinary.muster = NEW
         check(ordinary.command(NEW, "app", "rollback", "ordinary/web") == 0, "the version from before the upgrade is a rollback target", ordinary.said)
         ordinary.write(".env", "RELEASE=1\n")
         check(diff(ordinary) == 0, "that version matches the old file", ordinary.said)
@@ -150,6 +160,7 @@ def projects_of_0_3_get_their_corrections():
         no_correction_runs_a_script(scripts)
         diff_names_the_corrections(corrected)
         small_changes_ride_along(c, ordinary)
+        one_flag_drops_the_kept_defaults(c, ordinary)
 
 
 if __name__ == "__main__":

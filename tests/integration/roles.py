@@ -255,7 +255,7 @@ def a_correction_does_not_lock_a_deployer_out():
     for name in "own", "routed":  # as version 0.3.0 has stored them
         container = C.app(f"shop/old/{name}")["container"]
         container["docker"]["parameters"] = [p for p in container["docker"]["parameters"] if p["key"] != "expose" and "com.docker" not in p["value"]]
-        C.accepted("PUT", f"/v2/apps/shop/old/{name}?force=true", {"container": container, "directPeers": False})
+        C.accepted("PUT", f"/v2/apps/shop/old/{name}?force=true", {"container": container, "directPeers": False, "keptDefaults": None})
     said = apply("deployer")
     check("Correction of /shop/old/own:" in said and "/shop/old/routed, so it is tried without" in said, "only the deployer's service is corrected", said)
     check("Only an administrator" in apply("deployer", 1, command="other"), "a change is still refused")

@@ -4,7 +4,8 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "cli/compose/corrections.h"
+#include "cli/compose/carried.h"
+#include "cli/compose/defaults/defaults.h"
 #include "cli/compose/engine/traefik.h"
 #include "cli/compose/networks.h"
 #include "cli/compose/values.h"
@@ -28,7 +29,7 @@ void cmp_settings_require(struct cmp_apps *all,
                   "--network=private.",
                   at->key, at->text[0] != '\0' ? ": " : "", at->text);
     } else if (parameter != NULL && !cmp_is_withheld(all, a) &&
-               !cmp_stored_has_parameter(all, a, parameter, "") &&
+               !cmp_carries_parameter(all, a, parameter, "") &&
                !cmp_cluster_takes(all, CMP_MASTERS_AND_AGENTS, at, NULL)) {
         cmp_error(all->r, at,
                   "This '%s' needs version 0.4.0 on all hosts. Upgrade those that "
@@ -37,33 +38,19 @@ void cmp_settings_require(struct cmp_apps *all,
     }
 }
 
-static bool
-has_stored_label(const struct cmp_apps *all, const struct cmp_app *a, const char *key)
-{
-    return json_object_get(json_object_get(cmp_stored(all, a), "labels"), key) != NULL;
-}
-
-/* A stored service keeps its stop, because a program below its shell may rely on the
- * signal. */
 static void write_docker_stop(struct cmp_apps *all, struct cmp_app *a)
 {
-    const json_t *stored = cmp_stored(all, a);
-    if (cmp_member(cmp_get(a->service, "x-muster"), "dockerStop") != NULL) {
+    if (cmp_member(cmp_get(a->service, "x-muster"), "dockerStop") != NULL ||
+        CMP_KEEPS(all, a, CMP_OLD_MUSTER_STOP)) {
         return;
     }
-    if (a->is_job && !has_stored_label(all, a, CMP_LABEL_PRIVATE) && cmp_has_address(a)) {
-        stored =
-            NULL; /* it moves into the private form, or its deleted project has left it */
-    }
-    bool takes_member = !a->is_job && cmp_cluster_takes(all, CMP_MASTERS, NULL, NULL);
-    if (stored != NULL ? json_is_true(json_object_get(stored, "dockerStop"))
-                       : takes_member) {
-        cmp_json_set(a->json, "dockerStop", json_true());
-    } else if (stored == NULL || has_stored_label(all, a, PLUG_LABEL_DOCKER_STOP)) {
+    if (a->is_job || CMP_KEEPS(all, a, CMP_OLD_STOP_LABEL)) {
         cmp_json_set(json_object_get(a->json, "labels"), PLUG_LABEL_DOCKER_STOP,
                      json_string("true"));
+    } else {
+        cmp_json_set(a->json, "dockerStop", json_true());
     }
-    if (stored == NULL && cmp_is(a->service, "init", "true")) {
+    if (cmp_is_new(all, a) && cmp_is(a->service, "init", "true")) {
         (void)cmp_cluster_takes(
             all, CMP_MASTERS_AND_AGENTS, cmp_get(a->service, "init"),
             "On an older host, a stop lets a shell go on with its next command.");
@@ -77,38 +64,21 @@ static void write_open_stdin(struct cmp_apps *all, struct cmp_app *a)
         cmp_warn(all->r, at,
                  "'stdin_open' has no effect. 'muster task exec' gives you a shell in "
                  "the container.");
-    } else if (cmp_stored_has_parameter(all, a, "open-stdin", "")) {
-        cmp_app_parameter(a, "open-stdin", "true");
-    } else if (cmp_cluster_takes(all, CMP_MASTERS_AND_AGENTS, at,
-                                 "'stdin_open' has no effect.") &&
-               (cmp_is(a->service, "tty", "true") ? cmp_rides_along(all, a, false)
-                                                  : !cmp_correction_waits(all, a))) {
-        /* A terminal keeps the input open in any case. */
-        cmp_correct(all, a, NULL, "The standard input stays open, as 'stdin_open' asks.");
+        return;
+    }
+    /* A terminal keeps the input open in any case. */
+    if (!CMP_KEEPS(
+            all, a, CMP_OLD_CLOSED_STDIN, .is_minor = cmp_is(a->service, "tty", "true"),
+            .at = at, .instead = "'stdin_open' has no effect.",
+            .correction = "The standard input stays open, as 'stdin_open' asks.")) {
         cmp_app_parameter(a, "open-stdin", "true");
     }
 }
 
-static bool has_stored_unset(const json_t *docker, const char *name)
-{
-    size_t i;
-    const json_t *parameter;
-    json_array_foreach (json_object_get(docker, "parameters"), i, parameter) {
-        if (cli_is(parameter, "key", "unset-env") && cli_is(parameter, "value", name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A variable without a value removes the image's. A stored service that runs with the
- * image's value keeps it, because that may be the path of its data. */
+/* A variable without a value removes the image's. An older service keeps the image's
+ * value, because that may be the path of its data. */
 static void write_unset_variables(struct cmp_apps *all, struct cmp_app *a)
 {
-    const json_t *stored = cmp_stored(all, a);
-    const json_t *task = a->is_job ? json_object_get(stored, "run") : stored;
-    const json_t *docker =
-        json_object_get(a->is_job ? task : json_object_get(task, "container"), "docker");
     const struct cmp_node *own =
         cmp_get(a->service, a->is_job ? "x-muster.run.env" : "x-muster.env");
     CMP_EACH(variable, cmp_get(a->service, "environment"))
@@ -116,12 +86,9 @@ static void write_unset_variables(struct cmp_apps *all, struct cmp_app *a)
         if (variable->kind == CLI_NODE_SCALAR || cmp_member(own, variable->key) != NULL) {
             continue;
         }
-        bool had_value =
-            json_object_get(json_object_get(task, "env"), variable->key) != NULL;
-        if (has_stored_unset(docker, variable->key) ||
-            ((stored == NULL || had_value) &&
-             cmp_cluster_takes(all, CMP_MASTERS_AND_AGENTS, variable,
-                               "A variable without a value keeps that of the image."))) {
+        if (!CMP_KEEPS(
+                all, a, CMP_OLD_IMAGE_VARIABLE, .subject = variable->key, .at = variable,
+                .instead = "A variable without a value keeps that of the image.")) {
             cmp_app_parameter(a, "unset-env", variable->key);
         }
     }
@@ -169,12 +136,11 @@ static void add_engine_label(struct cmp_app *a, const char *key, const char *val
  * containers that also have its labels `config-hash` and `oneoff`, so never add those. */
 static void write_for_watchers(struct cmp_apps *all, struct cmp_app *a)
 {
-    bool is_stored = cmp_stored_has_parameter(all, a, "label", LABEL_SERVICE "=");
-    if (!is_stored && cmp_traefik_needs_engine(a) && !cmp_correction_waits(all, a)) {
-        cmp_correct(
-            all, a, NULL,
-            "Traefik sees the ports, the service's name and its own 'deploy.labels'.");
-    } else if (!cmp_rides_along(all, a, is_stored)) {
+    bool is_routed = cmp_traefik_needs_engine(a);
+    const char *correction =
+        "Traefik sees the ports, the service's name and its own 'deploy.labels'.";
+    if (CMP_KEEPS(all, a, CMP_OLD_NO_ENGINE_LABELS, .is_minor = !is_routed,
+                  .correction = is_routed ? correction : NULL)) {
         return;
     }
     add_engine_label(a, LABEL_PROJECT, all->project);
@@ -198,8 +164,7 @@ static bool may_take_name(struct cmp_apps *all, const struct cmp_app *a, const c
     const json_t *row, *approvals = all->cluster->approvals;
     mu_auto_free char *setting = plug_setting_format("container_name", name);
     bool may = approvals == NULL || plug_is_own_container_name(a->id, name) ||
-               cli_is(json_object_get(cmp_stored(all, a), "labels"),
-                      PLUG_LABEL_CONTAINER_NAME, name);
+               cmp_carries_container_name(all, a, name);
     json_array_foreach (approvals, i, row) {
         may |= cli_is(row, "app", a->id) && cli_is(row, "setting", setting);
     }
@@ -229,7 +194,7 @@ void cmp_settings_write(struct cmp_apps *all, struct cmp_app *a)
     }
     write_for_watchers(all, a);
     if (name[0] != '\0' && may_take_name(all, a, name) &&
-        cmp_rides_along(all, a, has_stored_label(all, a, PLUG_LABEL_CONTAINER_NAME))) {
+        !CMP_KEEPS(all, a, CMP_OLD_NO_CONTAINER_NAME)) {
         cmp_json_set(json_object_get(a->json, "labels"), PLUG_LABEL_CONTAINER_NAME,
                      json_string(name));
     }

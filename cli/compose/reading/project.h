@@ -38,11 +38,12 @@ struct cmp_request {
     struct cmp_wishes wishes;
     MU_VEC(const char *) moved_ports; /* "8080=8081" */
     const char *name;                 /* NULL: as Compose chooses it */
-    /* The keys are the ids of services that restart anyway (corrections.h), or NULL. */
+    /* The keys are the ids of services that restart anyway (defaults/), or NULL. */
     const json_t *restarting;
     /* Return true for the private form (networks.h). The apps have their ids. */
     bool (*choose_form)(void *arg, const struct cmp_apps *all);
-    bool is_forced; /* --force */
+    bool is_forced;      /* --force */
+    bool drops_defaults; /* --drop-kept-defaults */
     /* Fill the zeroed `out`. The function may be NULL. */
     void (*read_cluster)(void *arg, const struct cmp_apps *all, struct cmp_cluster *out);
     /* Return a new answer of cli_images_get(), or NULL after a failure. Its facts outlive

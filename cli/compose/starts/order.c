@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "cli/compose/corrections.h"
+#include "cli/compose/defaults/defaults.h"
 #include "cli/compose/health.h"
 #include "cli/fields.h"
 
@@ -71,57 +71,6 @@ static void add_implied_needs(struct cmp_apps *all, size_t index)
     }
 }
 
-/* ---- which order ---- */
-
-static bool is_in_own_dependencies(const struct cmp_app *a, const struct cmp_app *other)
-{
-    CMP_EACH(id, cmp_get(a->service, "x-muster.dependencies"))
-    {
-        const char *slash = strrchr(id->text, '/');
-        if (id->text[0] == '/'
-                ? strcmp(id->text, other->id) == 0
-                : strcmp(slash != NULL ? slash + 1 : id->text, other->name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool keeps_cautious_order(const struct cmp_apps *all, const struct cmp_app *a)
-{
-    const json_t *id, *stored = cmp_stored(all, a);
-    size_t k;
-    bool is_of_new_project = json_object_get(stored, "rerun") != NULL &&
-                             cmp_get(a->service, "x-muster.rerun") == NULL;
-    if (is_of_new_project || json_object_get(stored, "dependsOn") != NULL ||
-        cmp_get(a->service, "x-muster.dependsOn") != NULL) {
-        return false;
-    }
-    json_array_foreach (json_object_get(stored, "dependencies"), k, id) {
-        for (const struct cmp_app *other = all->v; other < all->v + all->count; other++) {
-            if (json_is_string(id) && strcmp(json_string_value(id), other->id) == 0 &&
-                !is_in_own_dependencies(a, other)) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-static bool has_exact_order(const struct cmp_apps *all, const struct cmp_app *a)
-{
-    const struct cmp_node *stated = cmp_get(a->service, "depends_on");
-    const json_t *stored = cmp_stored(all, a);
-    if (!all->is_private || keeps_cautious_order(all, a)) {
-        return false;
-    }
-    return json_object_get(stored, "dependsOn") != NULL ||
-           (stated == NULL && json_object_get(stored, "rerun") != NULL) ||
-           cmp_cluster_takes(all, CMP_MASTERS, stated,
-                             stated != NULL ? "Each 'depends_on' waits for health."
-                                            : NULL);
-}
-
 void cmp_order_read(struct cmp_apps *all)
 {
     for (size_t i = 0; i < all->count; i++) {
@@ -171,6 +120,21 @@ static void add_needs(struct cmp_apps *all, const struct cmp_app *of, struct wai
     }
 }
 
+static bool has_exact_order(struct cmp_apps *all, const struct cmp_app *a)
+{
+    struct waits cautious = {0};
+    bool waits = false;
+    add_needs(all, a, &cautious);
+    for (size_t i = 0; i < all->count; i++) {
+        waits |= cautious.seen[i] && !all->v[i].is_job &&
+                 !cmp_app_names_dependency(a, &all->v[i]);
+    }
+    const struct cmp_node *stated = cmp_get(a->service, "depends_on");
+    const char *instead = stated != NULL ? "Each 'depends_on' waits for health." : NULL;
+    return !CMP_KEEPS(all, a, CMP_OLD_CAUTIOUS_ORDER, .is_unused = !waits, .at = stated,
+                      .instead = instead);
+}
+
 /* `of` is the app itself, or one of its jobs. */
 static void
 write_conditions(struct cmp_apps *all, struct cmp_app *a, const struct cmp_app *of)
@@ -178,7 +142,7 @@ write_conditions(struct cmp_apps *all, struct cmp_app *a, const struct cmp_app *
     for (size_t i = 0; i < all->count; i++) {
         const struct cmp_app *other = &all->v[i];
         if (!of->needs[i] || of->is_implied[i] || other->is_job ||
-            is_in_own_dependencies(a, other)) {
+            cmp_app_names_dependency(a, other)) {
             continue;
         }
         const struct cmp_node *rule = rule_for(of, other);
@@ -213,14 +177,13 @@ write_depends_on(struct cmp_apps *all, struct cmp_app *a, const struct waits *w)
     for (size_t k = 0; has_jobs && k < w->job_count; k++) {
         const struct cmp_app *job = &all->v[w->jobs[k]];
         write_conditions(all, a, job);
-        if (w->is_required[w->jobs[k]]) {
+        if (w->is_required[w->jobs[k]] ||
+            CMP_KEEPS(all, a, CMP_OLD_REQUIRED_JOBS,
+                      .correction = "A job with 'required: false' may fail.")) {
             continue;
         }
         cmp_json_add(a->json, "dependsOn",
                      json_pack("{sssb}", "job", job->id, "required", false));
-        if (json_object_get(cmp_stored(all, a), "dependsOn") == NULL) {
-            cmp_correct(all, a, "dependsOn", "A job with 'required: false' may fail.");
-        }
     }
     write_conditions(all, a, a);
 }

@@ -6,9 +6,8 @@
 
 #include "base/alloc.h"
 #include "base/parse.h"
-#include "cli/compose/corrections.h"
+#include "cli/compose/defaults/defaults.h"
 #include "cli/compose/engine/hooks.h"
-#include "cli/compose/holders.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
 
@@ -76,24 +75,18 @@ static struct restart_rule rule_of(struct cmp_apps *all, const struct cmp_app *a
 /* An older agent reports a stop of the engine as a failure of the program. */
 static void write_limit(struct cmp_apps *all, struct cmp_app *a, struct restart_rule rule)
 {
-    const json_t *stored = cmp_stored(all, a);
-    bool is_stored = json_object_get(stored, "maxRestarts") != NULL;
     const struct cmp_node *own = cmp_get(a->service, "x-muster");
     if (cmp_member(own, "maxRestarts") != NULL ||
-        (cmp_member(own, "mayFinish") != NULL && !cmp_is(own, "mayFinish", "true")) ||
-        !(is_stored ||
-          cmp_cluster_takes(all, CMP_MASTERS_AND_AGENTS,
-                            rule.retries > 0 ? rule.retries_at : rule.at,
-                            "This service starts again whenever it fails."))) {
+        (cmp_member(own, "mayFinish") != NULL && !cmp_is(own, "mayFinish", "true"))) {
         return;
     }
-    cmp_json_set(a->json, "maxRestarts", json_integer((json_int_t)rule.retries));
-    /* A service with `rerun` is of this version, so its file has changed. */
-    if (!is_stored && json_object_get(stored, "rerun") == NULL &&
-        json_object_get(stored, "mayFinish") != NULL) {
-        cmp_correct(all, a, "maxRestarts",
-                    "After a failure, it starts again only as often as its 'restart' "
-                    "says. For no limit, write 'restart: on-failure'.");
+    if (!CMP_KEEPS(all, a, CMP_OLD_UNLIMITED_RESTARTS,
+                   .at = rule.retries > 0 ? rule.retries_at : rule.at,
+                   .instead = "This service starts again whenever it fails.",
+                   .correction =
+                       "After a failure, it starts again only as often as its 'restart' "
+                       "says. For no limit, write 'restart: on-failure'.")) {
+        cmp_json_set(a->json, "maxRestarts", json_integer((json_int_t)rule.retries));
     }
 }
 
@@ -135,16 +128,13 @@ void cmp_retries_write(struct cmp_apps *all, const struct cmp_app *a, json_t *ru
         return;
     }
     json_t *restart = json_pack("{ss}", "policy", "ON_FAILURE");
-    const json_t *stored =
-        json_object_get(json_object_get(cmp_stored(all, a), "run"), "restart");
     double delay_ms = cmp_number(a->service, "deploy.restart_policy.delay", 0);
-    bool is_corrected =
-        rule.retries_at != rule.at && json_object_get(stored, "retries") == NULL;
-    if (rule.retries > 0 && !(is_corrected && cmp_is_withheld(all, a))) {
+    /* All versions have obeyed the number in `on-failure:N`. */
+    if (rule.retries > 0 &&
+        (rule.retries_at == rule.at ||
+         !CMP_KEEPS(all, a, CMP_OLD_UNLIMITED_RETRIES,
+                    .correction = "'max_attempts' limits its retries."))) {
         cmp_json_set(restart, "retries", cmp_json_number((double)rule.retries));
-        if (is_corrected) {
-            cmp_correct(all, a, NULL, "'max_attempts' limits its retries.");
-        }
     }
     if (delay_ms > 0) {
         cmp_json_set(restart, "delaySeconds", cmp_json_number(ceil(delay_ms / 1000)));
@@ -153,47 +143,6 @@ void cmp_retries_write(struct cmp_apps *all, const struct cmp_app *a, json_t *ru
 }
 
 /* ---- rerun ---- */
-
-static bool writes_rerun(const struct cmp_apps *all, const char *id)
-{
-    for (size_t i = 0; i < all->count; i++) {
-        if (strcmp(all->v[i].id, id) == 0) {
-            return cmp_get(all->v[i].service, "x-muster.rerun") != NULL;
-        }
-    }
-    return false;
-}
-
-/* Is the project new, or have all its apps the member without asking for it? */
-static bool project_reruns(const struct cmp_apps *all)
-{
-    size_t k, services = 0, with = 0, without = 0;
-    const json_t *app;
-    json_array_foreach (all->cluster->apps, k, app) {
-        if (json_object_get(json_object_get(app, "labels"), CMP_LABEL_HOLDER) != NULL) {
-            continue;
-        }
-        services++;
-        if (!writes_rerun(all, cli_text(app, "id"))) {
-            with += json_object_get(app, "rerun") != NULL;
-            without += json_object_get(app, "rerun") == NULL;
-        }
-    }
-    return (services == 0 || (with > 0 && without == 0)) &&
-           cmp_cluster_takes(all, CMP_MASTERS, NULL, NULL);
-}
-
-static bool reruns_by_default(const struct cmp_apps *all, const struct cmp_app *a)
-{
-    const json_t *stored = cmp_stored(all, a);
-    if (stored != NULL && !a->is_job) {
-        return json_object_get(stored, "rerun") != NULL;
-    }
-    /* A job outlives the deletion of its group, and an older command removes its label.
-     */
-    return json_object_get(json_object_get(stored, "labels"), CMP_LABEL_RERUN) != NULL ||
-           project_reruns(all);
-}
 
 void cmp_rerun_write(struct cmp_apps *all, struct cmp_app *a)
 {
@@ -206,7 +155,8 @@ void cmp_rerun_write(struct cmp_apps *all, struct cmp_app *a)
     if (value != NULL && !json_is_boolean(value)) {
         cmp_error(all->r, own, "'rerun' must be true or false.");
     }
-    bool reruns = own != NULL ? json_is_true(value) : reruns_by_default(all, a);
+    bool reruns =
+        own != NULL ? json_is_true(value) : !CMP_KEEPS(all, a, CMP_OLD_NO_RERUN);
     (void)json_object_del(a->json, "rerun"); /* it may be absent */
     if (reruns && !a->is_job) {
         cmp_json_set(a->json, "rerun", json_true());
@@ -215,7 +165,7 @@ void cmp_rerun_write(struct cmp_apps *all, struct cmp_app *a)
         (void)json_object_set_new(json_object_get(a->json, "labels"), CMP_LABEL_RERUN,
                                   json_string("true"));
     }
-    if (a->is_job &&
+    if (a->is_job && !cmp_is_withheld(all, a) &&
         cmp_cluster_takes(
             all, CMP_MASTERS, a->service,
             "This job runs only before a release of a service that waits for it.")) {

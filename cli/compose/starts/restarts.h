@@ -5,9 +5,6 @@
 
 #include "cli/compose/apps.h"
 
-/* A job has this label in place of the member `rerun`. */
-#define CMP_LABEL_RERUN "MUSTER_COMPOSE_RERUN"
-
 /* For an app. */
 void cmp_restarts_write(struct cmp_apps *all, struct cmp_app *a);
 /* For a job, whose member `run` this is. */

@@ -89,6 +89,7 @@ export type JobDefinition = {
       internal?: boolean;
     })[] | null;
     sharedNetworks?: string[] | null;
+    keptDefaults?: string[] | null;
     borrows?: {
       containerPath: string;
       app: string;

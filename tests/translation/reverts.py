@@ -1,0 +1,123 @@
+"""Deploying file A and then file B gives the settings of B, apart from the kept defaults. Usage: reverts.py [SEED]"""
+import json
+import os
+import random
+import re
+import sys
+import tempfile
+
+from leader import Leader, differences, task_of, without_lists
+from recorded import HERE, checkout, read_record
+
+# Writable volumes and `cpu_shares` are absent, because data placement and the CPU weight carry over.
+COMMON = {
+    "environment": [{"A": "1"}, {"A": None}, {"B": None}],
+    "stdin_open": [True],
+    "tty": [True],
+    "dns": [["192.0.2.1"], ["127.0.0.1"]],
+    "mem_reservation": ["64m", "100m"],
+    "networks": [["edge"], ["default", "edge"], {"default": {"aliases": ["pool"]}}],
+    "restart": ["no", "on-failure", "on-failure:2"],
+    "configs": [["text"], [{"source": "text", "mode": "0400"}], [{"source": "text", "uid": "4"}]],
+    "volumes": [["./conf:/mounted:ro"], ["./plain:/mounted:ro"], ["./site.key:/key:ro"]],
+    "deploy": [{"restart_policy": {"condition": "on-failure", "max_attempts": 2}}, {"resources": {"reservations": {"cpus": "0.1"}}},
+               {"update_config": {"failure_action": "rollback"}}],
+}
+APP = {
+    "image": ["postgres"],
+    "ports": [["80"], ["8000:80"], ["127.0.0.1:8000:80"]],
+    "labels": [["traefik.enable=true"]],
+    "healthcheck": [{"test": "true"}, {"test": "true", "start_period": "60s"}, {"test": "pg_isready"}, {"disable": True}],
+}
+APP_EXTENSIONS = {
+    "whenUnhealthy": ["replace", "keep", None],
+    "rerun": [False, True],
+    "dockerStop": [False, True],
+    "directClients": [False, True],
+    "directPeers": [False],
+    "maxRestarts": [5, None],
+    "sharedNetworks": [None],
+    "dependsOn": [None, []],
+    "healthChecks": [[{"protocol": "MESOS_TCP", "port": 80}], [{"protocol": "COMMAND", "command": {"value": "true"}, "delaySeconds": 5}]],
+}
+JOB_EXTENSIONS = {"rerun": [False, True], "labels": [{"MUSTER_COMPOSE_DOCKER_STOP": None}], "run": [{"mem": 64}, {"sharedNetworks": None}]}
+
+
+def some(rng, choices):
+    return {key: rng.choice(values) for key, values in choices.items() if rng.random() < 0.4}
+
+
+def random_file(rng):
+    services = {}
+    for number in range(12):
+        if rng.random() < 0.1:
+            continue
+        app = {"image": "app", **some(rng, {**COMMON, **APP, "container_name": [f"name{number}"]}), "x-muster": some(rng, APP_EXTENSIONS), "depends_on": {}}
+        app["ports"] = [port.replace("8000", str(8000 + number)) for port in app.get("ports", [])]
+        if "app0" in services and rng.random() < 0.5:
+            app["depends_on"]["app0"] = {"condition": rng.choice(["service_started", "service_healthy"])}
+        if rng.random() < 0.5:
+            services[f"job{number}"] = {"image": "app", **some(rng, COMMON), "x-muster": some(rng, JOB_EXTENSIONS)}
+            app["depends_on"][f"job{number}"] = {"condition": "service_completed_successfully", "required": rng.random() < 0.5}
+        services[f"app{number}"] = app
+    for service in services.values():
+        if "volumes" in service and rng.random() < 0.3:
+            service["x-muster"]["mounts"] = {service["volumes"][0].split(":")[1]: "copies"}
+    return {"services": services, "networks": {"edge": rng.choice([{}, {"name": "edge"}])}, "configs": {"text": {"content": "text"}}}
+
+
+def deploy(leader, folder, stored, *flags, **cluster):
+    sent = leader.translate(folder, stored, *flags, **cluster)
+    assert sent, leader.output
+    return sent
+
+
+def expect_same(found, wanted, promise):
+    assert found == wanted, (promise, differences(wanted, found), "in place of", differences(found, wanted))
+
+
+def only_the_list_carries_over(leader, folder, older):
+    """`older` has definitions without lists. Returns the file's translation for a new project."""
+    fresh, kept = deploy(leader, folder, {}), deploy(leader, folder, older)
+    for name, definition in kept.items():
+        entries = task_of(definition).get("keptDefaults", [])
+        assert entries or definition == fresh[name], ("a service differs without a listed reason", name, differences(fresh[name], definition))
+        assert all(re.search(rf"^  {re.escape(entry)} \(.*{name}\b.*\): \S", leader.output, re.M) for entry in entries), ("diff shows", entries, leader.output)
+    expect_same(deploy(leader, folder, kept), kept, "a second deploy changes nothing")
+    expect_same(deploy(leader, folder, kept, "--drop-kept-defaults"), fresh, "the flag gives a new project's settings")
+    return fresh
+
+
+def a_then_b_equals_b(leader, folder, seed):
+    print("seed", seed, flush=True)
+    rng = random.Random(seed)
+    (folder / "compose.yaml").write_text(json.dumps(random_file(rng)))
+    after_a = deploy(leader, folder, {})
+    (folder / "compose.yaml").write_text(json.dumps(random_file(rng)))
+    only_b = only_the_list_carries_over(leader, folder, without_lists(after_a))
+    expect_same(deploy(leader, folder, after_a), only_b, "A and then B equals B")
+
+
+def the_reference_lists_each_default():
+    table = set(re.findall(r'\] =\s*\{\s*"([a-z-]+)"', (HERE / "../../cli/compose/defaults/table.c").read_text()))
+    section = (HERE / "../../docs/reference/compose.md").read_text().split("### Kept defaults")[1].split("\n#")[0]
+    assert table and table == set(re.findall(r"^\| `([a-z-]+)", section, re.M)), table
+
+
+def main(*seeds):
+    leader = Leader()
+    with tempfile.TemporaryDirectory() as scratch:
+        folder = checkout(HERE / "everything", scratch)
+        stored = read_record(folder)["stored"]
+        stored["0.3.0"]["/shop/db"]["container"]["volumes"][0]["persistent"]["size"] = 16  # A volume keeps its size, so give it today's.
+        only_the_list_carries_over(leader, folder, stored["0.3.0"])
+        assert "keptDefaults" not in json.dumps(deploy(leader, folder, stored["0.3.0"], masters="0.4.0")), "an older leader gets no list"
+        assert "keptDefaults" not in json.dumps(deploy(leader, folder, stored["bridge"])), "the bridge form gets no list"
+        assert leader.translate(folder, stored["bridge"], "--drop-kept-defaults") is None and "--network=private" in leader.output, leader.output
+        for seed in seeds or range(6 if os.environ.get("TEST_SHORT") else 100):
+            a_then_b_equals_b(leader, folder, int(seed))
+    the_reference_lists_each_default()
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
