@@ -241,7 +241,8 @@ static void add_alias(struct cmp_apps *all,
     if (taken != NULL && a->is_private &&
         strcmp(all->v[json_integer_value(taken)].name, name) != 0 &&
         a->aliases->count < ALIASES_MAX &&
-        !CMP_KEEPS(all, a, CMP_OLD_NO_SHARED_ALIAS, .subject = name)) {
+        !CMP_KEEPS(all, a, CMP_OLD_NO_SHARED_ALIAS, .subject = name,
+                   .is_unused = a->is_job)) {
         cmp_put_text(all->r, a->aliases, name, "");
         return;
     }

@@ -234,6 +234,25 @@ def a_stored_service_keeps_its_stop_and_gets_what_traefik_needs():
         check(stored("plain").get("dockerStop"), "a removed setting returns to its default")
 
 
+def the_leader_keeps_no_removed_setting():
+    settings = {"whenUnhealthy": "replace", "rerun": False, "dockerStop": False, "directClients": False, "directPeers": False, "quickFailover": False,
+                "keepSpread": False, "maxRestarts": 3, "reachableFrom": ["/ops"], "aliases": ["other"], "neverTwice": True, "backoffSeconds": 9,
+                "release": {"onFailure": "pause"}, "constraints": [["hostname", "UNIQUE"]], "killSelection": "OLDEST_FIRST", "acceptedResourceRoles": ["*"]}
+    with tempfile.TemporaryDirectory() as scratch, Cluster(docker="") as c:
+        def stored_after(own, job):
+            web = {"image": "a", "scale": 0, "ports": ["8000:80"], "healthcheck": {"test": "true"}, "x-muster": own,
+                   "depends_on": {"job": {"condition": "service_completed_successfully"}}}
+            pathlib.Path(scratch, "compose.yaml").write_text(json.dumps({"services": {"web": web, "job": {"image": "a", **job}}}))
+            muster(scratch, "apply", f"--url=127.0.0.1:{c.api}", "--force", "--detach", "--network=private", "-f", "compose.yaml", "--name=shop")
+            both = c.get("/v2/apps/shop/web?embed=app.muster")["app"], c.get("/muster/jobs/shop.job")["definition"]
+            return [{key: value for key, value in each.items() if key not in ("version", "versionInfo", "deployments")} for each in both]
+
+        first = stored_after({}, {})
+        changed = stored_after(settings, {"mem_reservation": "64m", "x-muster": {"rerun": False, "labels": {"MUSTER_COMPOSE_DOCKER_STOP": None}}})
+        last = stored_after({}, {})
+        check(changed[0] != first[0] and changed[1] != first[1] and last == first, "a reverted file reverts the app and the job", first, last)
+
+
 def a_hook_leaves_replicas_their_own_volumes():
     with tempfile.TemporaryDirectory() as scratch:
         pathlib.Path(scratch, "compose.yaml").write_text(service("scale: 2\n    volumes: [/own]\n    pre_start: [{command: x}]\n"))
@@ -435,6 +454,7 @@ def the_reference_lists_the_table_of_keys():
 
 if __name__ == "__main__":
     cluster.main(projects_are_read_as_compose_reads_them, services_become_apps, services_join_the_private_network, a_project_keeps_its_form,
-                 a_stored_service_keeps_its_stop_and_gets_what_traefik_needs, a_hook_leaves_replicas_their_own_volumes, a_hook_pulls_like_its_service,
+                 a_stored_service_keeps_its_stop_and_gets_what_traefik_needs,
+                 the_leader_keeps_no_removed_setting, a_hook_leaves_replicas_their_own_volumes, a_hook_pulls_like_its_service,
                  faults_are_refused_with_the_way_out, files_of_windows_give_the_same_apps, only_another_behaviour_gets_a_warning,
                  compose_variables_choose_the_files, a_master_takes_each_project_and_its_conversion_alike, the_reference_lists_the_table_of_keys)

@@ -20,7 +20,7 @@ struct cmp_default {
     enum cmp_old_default old;
     const char *subject;  /* a variable, path, network or name. NULL: the whole service */
     json_int_t old_value; /* of a default that is a number */
-    bool is_unused;       /* the service cannot rely on it any more */
+    bool is_unused;       /* it makes no difference to this service */
     bool is_minor;        /* it hardly matters here, so it ends with a restart */
     bool is_requested;    /* the file asks for the new default, so an app does not wait */
     /* The next three may be NULL. A warning at `at` has the sentence `instead` if a host

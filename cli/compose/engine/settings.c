@@ -40,7 +40,10 @@ void cmp_settings_require(struct cmp_apps *all,
 
 static void write_docker_stop(struct cmp_apps *all, struct cmp_app *a)
 {
-    if (cmp_member(cmp_get(a->service, "x-muster"), "dockerStop") != NULL ||
+    const struct cmp_node *own = cmp_get(a->service, "x-muster");
+    if (cmp_member(own, "dockerStop") != NULL ||
+        (a->is_job &&
+         cmp_member(cmp_get(own, "labels"), PLUG_LABEL_DOCKER_STOP) != NULL) ||
         CMP_KEEPS(all, a, CMP_OLD_MUSTER_STOP)) {
         return;
     }
