@@ -684,7 +684,10 @@ static bool on_check(void *arg,
         *out_principal = mu_buf_str(&g->principal);
         return true;
     }
-    if (g->cfg.must_sign_in[permissions_realm(v->action)]) {
+    if (v->acts_for != NULL && v->acts_for[0] != '\0') {
+        (void)mu_buf_puts(&g->principal, v->acts_for);
+        who = mu_buf_str(&g->principal);
+    } else if (g->cfg.must_sign_in[permissions_realm(v->action)]) {
         int status = authenticate(g, v->request, v->holdable);
         if (status != 0) {
             *out_refusal = (struct http_refusal){
@@ -696,7 +699,7 @@ static bool on_check(void *arg,
         }
         who = mu_buf_str(&g->principal);
     }
-    if (is_over_rate(g, v, name_in_rules(who))) {
+    if (v->acts_for == NULL && is_over_rate(g, v, name_in_rules(who))) {
         *out_refusal = (struct http_refusal){
             .status = 429, .text = g->text, .retry_after = g->retry_after};
         return false;

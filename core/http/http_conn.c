@@ -356,6 +356,9 @@ static void conn_destroy(struct http_conn *c)
     http_share_drop(c->client);
     mu_buf_release(&c->pending);
     mu_buf_release(&c->out);
+    if (c->is_subrequest) {
+        c->sink(c->sink_arg, NULL, 0);
+    }
     free(c);
 }
 

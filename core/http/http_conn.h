@@ -162,6 +162,7 @@ struct http_conn {
     bool linger;
     bool counted;         /* counted towards max_connections */
     bool is_adopted;      /* counted in stats.adopted_open */
+    bool is_subrequest;   /* `principal` is given, and the sink gets NULL at the end */
     bool in_reserve;      /* only some requests are served: http_crowd.h */
     bool is_event_stream; /* counted in the listener */
     /* Closing the connection marks the end of a finite answer (HTTP/1.0). */

@@ -644,6 +644,7 @@ static bool refuse_visitor(struct http_conn *c, bool may_hold)
     }
     struct http_visit visit = visit_of(c);
     visit.holdable = may_hold ? &c->x : NULL;
+    visit.acts_for = c->is_subrequest ? mu_buf_str(&c->principal) : NULL;
     const char *principal = NULL;
     struct http_refusal no = {0};
     if (gate->check(gate->arg, &visit, &principal, &no)) {

@@ -22,6 +22,7 @@ struct http_visit {
     /* The request came through a connection that this process opened itself, to its
      * master. See http_server_adopt(). */
     bool is_adopted;
+    const char *acts_for; /* the principal of a subrequest; NULL: the sender signs in */
     /* NULL, or the exchange that check() may keep: it then refuses with the status 0, and
      * calls http_exchange_check_again() once. */
     struct mu_http_exchange *holdable;

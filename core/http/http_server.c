@@ -210,6 +210,24 @@ void http_server_end_admitted(struct http_server *s,
     }
 }
 
+void http_server_subrequest(struct http_server *s,
+                            const char *principal,
+                            const char *peer,
+                            struct mu_slice request,
+                            http_sink_cb sink,
+                            void *arg)
+{
+    MU_PRE(!s->stopping);
+    struct http_conn *c =
+        http_conn_create(s, http_listener_get(s, "master"), &http_exchange_events);
+    c->is_subrequest = true;
+    c->sink = sink;
+    c->sink_arg = arg;
+    (void)snprintf(c->peer, sizeof(c->peer), "%s", peer);
+    (void)mu_buf_puts(&c->principal, principal != NULL ? principal : "");
+    http_conn_feed(c, request.data, request.len);
+}
+
 void http_server_set_gate(struct http_server *s, const struct http_gate *gate)
 {
     s->gate = gate != NULL ? *gate : (struct http_gate){0};

@@ -110,6 +110,13 @@ MU_NODISCARD int http_server_adopt(struct http_server *s,
                                    const char *peer,
                                    const char *data,
                                    size_t len);
+/* See subrequest() in <muster/locked/api.h>. */
+void http_server_subrequest(struct http_server *s,
+                            const char *principal,
+                            const char *peer,
+                            struct mu_slice request,
+                            void (*sink)(void *arg, const char *data, size_t len),
+                            void *arg);
 /* The connections that handlers have taken over. byte_stream.h has functions for streams
  * that wait for such a connection. */
 struct byte_streams *http_server_streams(struct http_server *s);

@@ -17,6 +17,7 @@
 #include "host/host.h"
 #include "http/http_crowd.h"
 #include "http/http_exchange.h"
+#include "http/http_server.h"
 #include "master/driver/master_driver.h"
 #include "process/backup_setup.h"
 #include "process/framework_role.h"
@@ -555,6 +556,17 @@ static int core_listen(const struct mu_locked_core *c,
     return rt->listen(rt, listener, flag, port, err);
 }
 
+static void core_subrequest(const struct mu_locked_core *c,
+                            const char *principal,
+                            const char *peer,
+                            struct mu_slice request,
+                            void (*sink)(void *arg, const char *data, size_t len),
+                            void *arg)
+{
+    http_server_subrequest(of_core(&c->core)->runtime->http, principal, peer, request,
+                           sink, arg);
+}
+
 void core_calls_init(struct core_calls *calls,
                      const struct runtime *runtime,
                      uint32_t roles,
@@ -589,6 +601,7 @@ void core_calls_init(struct core_calls *calls,
         .watch_kept = http_crowd_watch,
         .keeps_another = http_crowd_keeps_another,
         .path_key = http_exchange_path_key,
+        .subrequest = core_subrequest,
         .listen = core_listen,
         .plugin_of = rt_host_plugin,
     };

@@ -175,10 +175,16 @@ bool plug_answer_finish(struct plug_answer *a)
 
 const char *plug_answer_header(const struct plug_answer *a, const char *name)
 {
+    return plug_answer_nth_header(a, name, 0);
+}
+
+const char *
+plug_answer_nth_header(const struct plug_answer *a, const char *name, size_t n)
+{
     for (size_t at = 0; at < a->head.len;) {
         const char *key = a->head.data + at;
         const char *value = key + strlen(key) + 1;
-        if (strcasecmp(key, name) == 0) {
+        if (strcasecmp(key, name) == 0 && n-- == 0) {
             return value;
         }
         at += strlen(key) + strlen(value) + 2;

@@ -63,5 +63,8 @@ plug_answer_read_upgrade(struct plug_answer *a, const char **data, size_t *len);
 bool plug_answer_finish(struct plug_answer *a);
 /* The value of a header, or NULL. It is valid until the next read. */
 const char *plug_answer_header(const struct plug_answer *a, const char *name);
+/* The same for a header that may be repeated. The first one has the number 0. */
+const char *
+plug_answer_nth_header(const struct plug_answer *a, const char *name, size_t n);
 
 #endif

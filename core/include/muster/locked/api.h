@@ -68,6 +68,16 @@ struct mu_locked_core {
     /* The secret key that the server has removed from the request's path, or "". */
     const char *(*path_key)(struct mu_http_exchange *x);
 
+    /* Serve a request with "Connection: close" inside this process, on the listener
+     * "master", with the permissions of `principal`. `sink` gets the response, and later
+     * NULL. */
+    void (*subrequest)(const struct mu_locked_core *c,
+                       const char *principal,
+                       const char *peer,
+                       struct mu_slice request,
+                       void (*sink)(void *arg, const char *data, size_t len),
+                       void *arg);
+
     /* Open a port for a scheduler's own API, during start. The port has the address, the
      * TLS and the sign-in of Marathon's port. `listener` is a new name for routes, and
      * `flag` is named in the error. */
