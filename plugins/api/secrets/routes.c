@@ -159,7 +159,7 @@ struct change {
     const struct mu_http_request *req;
     struct plug_secret_name name;
     struct mu_buf sealed; /* empty: the value is the newest one */
-    bool is_deletion, force, dry_run, rolls, has_new_key;
+    bool is_deletion, force, dry_run, rolls, has_new_key, stages;
     bool is_trial; /* a dry run that finds out which apps a forced change would roll */
 };
 
@@ -224,6 +224,10 @@ static void answer_change(const struct change *c, const struct mu_command_result
     if (!c->is_deletion) {
         (void)r->core->query(r->core, MU_Q_SECRETS, c->name.s, write_newest_version, &w);
         mu_jw_kv_bool(&a.w, "changed", c->sealed.len > 0);
+        if (c->stages && c->sealed.len > 0 && !c->dry_run) {
+            mu_auto_free char *staged = plug_format("%" PRId64, result->version_ms);
+            mu_jw_kv_string(&a.w, "staged", staged);
+        }
         plug_kv_array(&a.w, "apps");
         for (size_t i = 0; i < result->app_count; i++) {
             if (may_for_change(c, MU_ACTION_VIEW_APPS, result->apps[i]->id)) {
@@ -301,9 +305,10 @@ static void submit_change(struct change *c)
     const char *ids[] = {c->name.s, mu_buf_str(&c->sealed)};
     char ip[64];
     plug_hops_peer_ip(c->req->peer, ip, sizeof(ip));
+    uint32_t storing = c->stages ? MU_CMD_SECRET_STAGE : MU_CMD_SECRET_SET;
     const struct mu_command_request command = {
         .struct_size = sizeof(command),
-        .type = c->is_deletion ? MU_CMD_SECRET_DELETE : MU_CMD_SECRET_SET,
+        .type = c->is_deletion ? MU_CMD_SECRET_DELETE : storing,
         .ids = ids,
         .id_count = c->is_deletion ? 1 : 2,
         .force = c->force,
@@ -334,6 +339,7 @@ static struct change *begin_change(struct sec_routes *r,
     } options[] = {{"force", &c.force},
                    {"dryRun", &c.dry_run},
                    {"roll", &c.rolls},
+                   {"stage", &c.stages},
                    {"newKey", &c.has_new_key}};
     size_t known = 0, given = req->query[0] != '\0';
     for (const char *at = strchr(req->query, '&'); at != NULL; at = strchr(at + 1, '&')) {

@@ -125,6 +125,8 @@ static void take_fields(struct mu_command_request *dst,
     size_t size = offsetof(struct mu_command_request, groups);
     if (src->struct_size >= sizeof(*dst)) {
         size = sizeof(*dst);
+    } else if (src->struct_size >= offsetof(struct mu_command_request, deployment_id)) {
+        size = offsetof(struct mu_command_request, deployment_id);
     } else if (src->struct_size >= offsetof(struct mu_command_request, declared)) {
         size = offsetof(struct mu_command_request, declared);
     } else if (src->struct_size >= offsetof(struct mu_command_request, again)) {

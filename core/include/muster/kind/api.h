@@ -89,6 +89,12 @@ enum mu_command_type {
      * create_only is set, one deployment brings all its users to that value. */
     MU_CMD_SECRET_SET = 50,
     MU_CMD_SECRET_DELETE, /* ids[0]: the name of a secret that no app uses */
+    /* Since 0.12. As SECRET_SET, but the secret keeps its current value, if it has one.
+     */
+    MU_CMD_SECRET_STAGE,
+    /* Since 0.12. ids: for each secret its name, its current version, and the stored
+     * version that becomes current. No app changes. */
+    MU_CMD_SECRET_SELECT,
     /* Move instances to emptier hosts. With dry_run, only return the `moves`. */
     MU_CMD_REBALANCE = 60,
 };
@@ -152,6 +158,8 @@ struct mu_command_request {
         accepted_hazards; /* since 0.12: the enum mu_hazard_kind that need no force */
     bool
         keeps_guards; /* since 0.12: `force` cancels deployments, but accepts no hazard */
+    const char *deployment_id; /* since 0.12: APPS_PUT: an unused UUID; NULL: any */
+    bool is_rollback; /* since 0.12: APPS_PUT: `release.before` has run for these apps */
 };
 
 enum mu_move_state { MU_MOVE_PLANNED, MU_MOVE_RUNNING, MU_MOVE_DONE, MU_MOVE_GIVEN_UP };
@@ -367,6 +375,9 @@ struct mu_app_row {
     /* Since 0.12. The release of this version has failed, and was not rolled back because
      * the new image may have changed the data. The version has not become ready since. */
     bool is_kept_for_data;
+    /* Since 0.12, in the views of versions. */
+    bool is_undo;        /* its deployment has undone another one */
+    bool is_behind_data; /* a later image may have changed the data */
 };
 /* Since 0.6: a container of an instance of a pod. */
 struct mu_container_row {

@@ -416,6 +416,8 @@ static int check_objects(const struct plug_viewer *v,
     case MU_CMD_ORPHANS_DELETE:
     case MU_CMD_SECRET_SET:
     case MU_CMD_SECRET_DELETE:
+    case MU_CMD_SECRET_STAGE:
+    case MU_CMD_SECRET_SELECT:
     case MU_CMD_REBALANCE:
         break;
     }

@@ -254,7 +254,7 @@ struct scheduler_home_record {
 /* One value of a stored secret: see secrets/values.h. */
 struct scheduler_secret_record {
     char *name, *sealed;
-    int64_t version_ms;
+    int64_t version_ms, selected_ms;
 };
 /* As struct mu_release_failure. releases/failure.h copies and frees it. */
 struct scheduler_release_failure {
@@ -287,6 +287,7 @@ struct scheduler_version_note {
     int64_t before_ms;      /* the version that this one has replaced */
     uint32_t before;        /* enum mu_release: the result of that version */
     struct mu_uuid made_by; /* its deployment */
+    bool is_undo;           /* that deployment has undone another one */
     bool owes_jobs;         /* see releases/before.h */
     struct scheduler_release_failure *failure; /* owned; NULL: none */
     char *author;                              /* owned; NULL: not known */

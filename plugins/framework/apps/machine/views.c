@@ -463,6 +463,9 @@ static int query_versions(
             .release_failure = fill_release_failure(r, &failure),
             .rollback = r->failure != NULL ? r->failure->rollback : 0,
             .made_by = maker_of(r),
+            .is_undo = r->is_undo,
+            .is_behind_data =
+                migration_since(a, a->versions.v[i - 1]).state != MIGRATION_NONE,
             .author = r->author,
             .evidence = evidence_of(r),
             .is_known_good = known_good_as_target(a, i - 1),

@@ -517,6 +517,7 @@ static void secret_encode(struct mu_jw *w, const struct scheduler_secret_record 
     mu_jw_object_begin(w);
     mu_jw_kv_string(w, "name", secret->name);
     mu_jw_kv_int(w, "version", secret->version_ms);
+    mu_jw_opt_uint(w, "selected", (uint64_t)secret->selected_ms);
     mu_jw_opt_text(w, "sealed", secret->sealed);
     mu_jw_object_end(w);
 }
@@ -527,6 +528,7 @@ static struct scheduler_secret_record *secret_decode(struct mu_jr *r,
     struct scheduler_secret_record *secret = mu_xcalloc(1, sizeof(*secret));
     secret->name = mu_jr_strdup(r, o, "name");
     secret->version_ms = (int64_t)mu_jr_uint(r, o, "version", INT64_MAX - 1);
+    secret->selected_ms = (int64_t)mu_jr_uint(r, o, "selected", INT64_MAX - 1);
     secret->sealed = mu_jr_strdup(r, o, "sealed");
     if (secret->name == NULL || secret->sealed == NULL) {
         mu_jr_fail(r, "name", "a secret needs a name and a sealed value");
@@ -606,6 +608,7 @@ static void version_encode(struct mu_jw *w, const struct scheduler_record *rec)
         mu_jw_kv_int(w, "before_result", rec->note.before);
     }
     mu_jw_opt_string(w, "made_by", rec->note.made_by.s);
+    mu_jw_opt_true(w, "undo", rec->note.is_undo);
     mu_jw_opt_true(w, "owes_jobs", rec->note.owes_jobs);
     mu_jw_opt_uint(w, "standing", rec->note.marks.standing);
     mu_jw_opt_true(w, "used_data", rec->note.marks.has_used_data);
@@ -635,6 +638,7 @@ note_decode(struct mu_jr *r, const struct mu_jv *o, struct scheduler_version_not
     out->before_ms = mu_jr_int(r, o, "before");
     out->before = result_decode(r, o, "before_result");
     MU_JR_ID(r, o, "made_by", &out->made_by);
+    out->is_undo = mu_jr_bool(r, o, "undo");
     out->owes_jobs = mu_jr_bool(r, o, "owes_jobs");
     out->marks.standing = (uint32_t)mu_jr_uint(r, o, "standing", UINT32_MAX);
     out->marks.has_used_data = mu_jr_bool(r, o, "used_data");

@@ -223,6 +223,11 @@ void commands_add(struct scheduler *s, uint64_t token, const struct mu_command_r
     c->dry_run = r->dry_run;
     c->force = r->force;
     c->keeps_guards = r->keeps_guards;
+    c->is_rollback = r->is_rollback;
+    if (r->deployment_id != NULL) {
+        (void)snprintf(c->deployment_id.s, sizeof(c->deployment_id.s), "%s",
+                       r->deployment_id);
+    }
     c->accepted_hazards = r->accepted_hazards;
     c->scale = r->scale;
     c->wipe = MU_HAS(struct mu_command_request, r, wipe) && r->wipe;
@@ -619,6 +624,8 @@ void commands_run(struct scheduler *s)
         case MU_CMD_VOLUME_RESTORE:
         case MU_CMD_SECRET_SET:
         case MU_CMD_SECRET_DELETE:
+        case MU_CMD_SECRET_STAGE:
+        case MU_CMD_SECRET_SELECT:
             run_change(s, c);
             break;
         default:

@@ -139,10 +139,15 @@ static int64_t next_version(struct scheduler *s)
     return s->last_version_ms;
 }
 
-static struct deployment *new_deployment(struct scheduler *s)
+static struct deployment *new_deployment(struct scheduler *s,
+                                         const struct queued_command *c)
 {
     struct deployment *d = deployment_create();
-    mu_uuid_draw(&s->prng, &d->id);
+    d->id = c->deployment_id;
+    if (MU_ID_EMPTY(d->id)) {
+        mu_uuid_draw(&s->prng, &d->id);
+    }
+    d->author = mu_xstrdup(c->principal);
     d->version_ms = next_version(s);
     return d;
 }
@@ -520,24 +525,38 @@ static void give_up_deleted(const struct scheduler *s, struct proposal *p)
     }
 }
 
+static bool changes_definitions(const struct queued_command *c)
+{
+    switch (c->type) {
+    case MU_CMD_TASKS_KILL:
+        return c->scale;
+    case MU_CMD_DEPLOYMENT_STOP:
+        return !c->force;
+    case MU_CMD_CALLBACK_ADD:
+    case MU_CMD_CALLBACK_REMOVE:
+    case MU_CMD_APP_VERSIONS_ADD:
+    case MU_CMD_VOLUME_RESTORE:
+    case MU_CMD_SECRET_DELETE:
+    case MU_CMD_SECRET_SELECT:
+        return false;
+    default:
+        return true;
+    }
+}
+
 void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
 {
     const struct queued_command *c = p->command;
-    bool kills = c->type == MU_CMD_TASKS_KILL && !c->scale;
-    bool stops = c->type == MU_CMD_DEPLOYMENT_STOP && c->force;
-    bool is_callback =
-        c->type == MU_CMD_CALLBACK_ADD || c->type == MU_CMD_CALLBACK_REMOVE;
-    bool adds_versions = c->type == MU_CMD_APP_VERSIONS_ADD;
-    /* Killing tasks, stopping a deployment with force, changing a callback, adding
-     * older versions and restoring volumes all leave the current definitions as they are.
-     */
-    p->changes_tree = !kills && !stops && !is_callback && !adds_versions &&
-                      c->type != MU_CMD_VOLUME_RESTORE && c->type != MU_CMD_SECRET_DELETE;
+    /* The sender has repeated a command whose outcome it did not learn. */
+    if (!MU_ID_EMPTY(c->deployment_id) && deployment_get(s, c->deployment_id.s) != NULL) {
+        o->status = mu_fail(&o->err, MU_E_CONFLICT, "This deployment has begun already.");
+        return;
+    }
+    p->changes_tree = changes_definitions(c);
     if (p->changes_tree) {
         /* Create the deployment even if it will have no steps, because the changes take
          * their version from it. */
-        p->deployment = new_deployment(s);
-        p->deployment->author = mu_xstrdup(p->command->principal);
+        p->deployment = new_deployment(s, c);
     }
     switch ((enum mu_command_type)c->type) {
     case MU_CMD_APPS_PUT:
@@ -555,7 +574,7 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
         propose_named(s, p, false, o);
         break;
     case MU_CMD_TASKS_KILL:
-        if (kills) {
+        if (!c->scale) {
             propose_kill(s, p, o);
         } else {
             propose_kill_and_scale(s, p, o);
@@ -574,7 +593,11 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
         restore_propose(s, p, o);
         break;
     case MU_CMD_SECRET_SET:
+    case MU_CMD_SECRET_STAGE:
         secrets_propose_set(s, p, o);
+        break;
+    case MU_CMD_SECRET_SELECT:
+        secrets_propose_select(s, p, next_version(s), o);
         break;
     case MU_CMD_SECRET_DELETE:
         secrets_propose_delete(s, p, o);

@@ -110,6 +110,23 @@ static const struct mu_app *find_former_user(const struct deployment *d,
     return NULL;
 }
 
+/* A Compose service that d has added belongs to the rejected release. But an app that
+ * stays ahead for its data may need it, also without saying so in depends_on. */
+static bool stops_with_rollback(const struct deployment *d,
+                                const struct scheduler_change *c)
+{
+    if (c->from != NULL || c->to == NULL || !plug_is_compose_service(c->to) ||
+        c->to->holds_only || c->to->instances == 0) {
+        return false;
+    }
+    for (size_t i = 0; i < d->change_count; i++) {
+        if (d->states[i].is_kept && d->states[i].may_migrate) {
+            return false;
+        }
+    }
+    return true;
+}
+
 void release_return_claims(struct proposal *p, const struct deployment *d)
 {
     struct mu_map needed = {0};
@@ -120,15 +137,21 @@ void release_return_claims(struct proposal *p, const struct deployment *d)
     }
     for (size_t i = 0; i < d->change_count; i++) {
         const struct scheduler_change *c = &d->changes[i];
-        if (!release_restores(d, c) &&
-            (claims_meet(c->to, &needed) || find_former_user(d, c->to) != NULL)) {
+        if (release_restores(d, c)) {
+            continue;
+        }
+        bool is_in_the_way =
+            claims_meet(c->to, &needed) || find_former_user(d, c->to) != NULL;
+        if (is_in_the_way || stops_with_rollback(d, c)) {
             /* With instances, the rollback would wait for an app that may never start. */
             struct mu_app *to = mu_app_clone(c->to);
             if (!d->states[i].is_kept || find_former_user(d, c->to) != NULL) {
                 to->instances = 0;
             }
             to->version_ms = to->last_scaling_ms = p->deployment->version_ms;
-            mu_app_clear_exposed(to);
+            if (is_in_the_way) {
+                mu_app_clear_exposed(to);
+            }
             proposal_add_change(p, c->app_id, c->to, to);
             mu_app_unref(to);
         }
@@ -704,8 +727,11 @@ void release_prepare(const struct scheduler *s, struct proposal *p)
 {
     struct deployment *d = p->deployment;
     for (size_t i = 0; i < d->change_count; i++) {
-        before_prepare(app_get(s, d->changes[i].app_id), &d->changes[i], d,
-                       p->command->type == MU_CMD_DEPLOYMENT_STOP);
+        const struct sched_app *a = app_get(s, d->changes[i].app_id);
+        if (!p->command->is_rollback || before_has_never_run(a, d->changes[i].to)) {
+            before_prepare(a, &d->changes[i], d,
+                           p->command->type == MU_CMD_DEPLOYMENT_STOP);
+        }
         before_repeat(&d->changes[i], d, &p->command->again);
     }
     excuses_prepare(s, d, p->command->type == MU_CMD_DEPLOYMENT_STOP);

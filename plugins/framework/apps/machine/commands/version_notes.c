@@ -67,6 +67,7 @@ version_notes_again(struct proposal *p, const struct sched_app *a, size_t index)
     note->number = a->releases.v[index].number;
     note->stopped = a->releases.v[index].stopped;
     note->made_by = a->releases.v[index].made_by;
+    note->is_undo = a->releases.v[index].is_undo;
     note->owes_jobs = a->releases.v[index].owes_jobs;
     note->author = mu_xstrdup(a->releases.v[index].author);
     note->evidence = a->releases.v[index].evidence;
@@ -196,6 +197,7 @@ static void note_change(struct proposal *p,
         note->author = mu_xstrdup(p->deployment->author);
     }
     note->made_by = p->deployment->id;
+    note->is_undo = p->command->type == MU_CMD_DEPLOYMENT_STOP;
     note->owes_jobs = c->owes_jobs;
 }
 

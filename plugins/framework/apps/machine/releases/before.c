@@ -51,6 +51,21 @@ static bool would_owe(const struct sched_app *a, const struct mu_app *to, bool i
     return !is_undo;
 }
 
+bool before_has_never_run(const struct sched_app *a, const struct mu_app *to)
+{
+    bool owes = false;
+    for (size_t i = 0; a != NULL && a->def != NULL && to != NULL && i < a->versions.count;
+         i++) {
+        if (runs_same_code(a->versions.v[i], to)) {
+            if (!version_owes(a, i)) {
+                return false;
+            }
+            owes = true;
+        }
+    }
+    return owes;
+}
+
 /* After a repeated job has failed, its app still serves, and may need more instances. */
 static bool only_scales(const struct sched_app *a, const struct mu_app *to)
 {

@@ -34,5 +34,8 @@ bool before_is_stalled(const struct sched_app *a);
  */
 const struct mu_app *before_launchable(const struct sched_app *a,
                                        const struct mu_app *wanted);
+/* Do the kept versions show that the jobs have never succeeded for this code? Only then
+ * does a project's rollback run them. Both arguments may be NULL. */
+bool before_has_never_run(const struct sched_app *a, const struct mu_app *to);
 
 #endif

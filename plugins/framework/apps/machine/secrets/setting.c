@@ -139,7 +139,8 @@ static void propose_resealed(const struct scheduler *s, struct proposal *p)
         const struct secret_value *v =
             secret_value_get(mu_omap_get(&s->secrets.by_name, ids->v[i]), ids->v[i + 2]);
         if (v != NULL) {
-            secrets_record(&p->secrets, ids->v[i], v->version_ms, ids->v[i + 1]);
+            secrets_record(&p->secrets, ids->v[i], v->version_ms, v->selected_ms,
+                           ids->v[i + 1]);
         }
     }
 }
@@ -169,16 +170,25 @@ void secrets_propose_set(struct scheduler *s, struct proposal *p, struct outcome
         o->status = check_new_value(s, secret == NULL, strlen(sealed), o);
     }
     o->status = o->status == 0 ? check_masters_keep_secrets(s, o) : o->status;
+    /* An older leader would take a staged value for the current one. */
+    if (o->status == 0 && c->type == MU_CMD_SECRET_STAGE) {
+        o->status = version_check(s, "0.5.0", "staged secrets", "/secrets", o);
+    }
     if (o->status != 0) {
         return;
     }
     int64_t version_ms = p->deployment->version_ms;
+    if (sealed[0] != '\0' && c->type == MU_CMD_SECRET_STAGE) {
+        secrets_record(&p->secrets, name.s, version_ms,
+                       secret != NULL ? SECRET_STAGED_MS : version_ms, sealed);
+        return;
+    }
     if (sealed[0] != '\0') {
-        secrets_record(&p->secrets, name.s, version_ms, sealed);
+        secrets_record(&p->secrets, name.s, version_ms, 0, sealed);
     } else if (secret != NULL) {
         version_ms = secret->v[0].version_ms;
     }
-    if (!c->create_only) {
+    if (!c->create_only && c->type == MU_CMD_SECRET_SET) {
         o->status = roll_secret_users(s, p, name.s, version_ms, &o->err);
     }
     mu_list_each (const struct deployment, d, &s->deployments, link) {
@@ -188,7 +198,58 @@ void secrets_propose_set(struct scheduler *s, struct proposal *p, struct outcome
     }
 }
 
+void secrets_propose_select(const struct scheduler *s,
+                            struct proposal *p,
+                            int64_t now_ms,
+                            struct outcome *o)
+{
+    const struct mu_strings *ids = &p->command->ids;
+    for (size_t i = 0; i + 2 < ids->count; i += 3) {
+        const char *name = ids->v[i];
+        const struct sched_secret *secret = mu_omap_get(&s->secrets.by_name, name);
+        const struct secret_value *wanted = secret_value_get(secret, ids->v[i + 2]);
+        if (secret == NULL || wanted == NULL) {
+            o->status = mu_fail(&o->err, MU_E_NOT_FOUND,
+                                "That value of the secret '%.200s' is not kept.", name);
+            return;
+        }
+        const struct secret_value *current = &secret->v[0];
+        if (current == wanted) {
+            continue;
+        }
+        if (strcmp(current->version, ids->v[i + 1]) != 0) {
+            o->status = mu_fail(&o->err, MU_E_CONFLICT,
+                                "Somebody has just set the secret '%.200s'.", name);
+            return;
+        }
+        /* The mark keeps the replaced value for a rollback, even if no app pins it. */
+        if (current->selected_ms == 0) {
+            secrets_record(&p->secrets, name, current->version_ms, current->version_ms,
+                           current->sealed);
+        }
+        secrets_record(&p->secrets, name, wanted->version_ms, now_ms, wanted->sealed);
+    }
+}
+
 /* ---- old values ---- */
+
+/* Jobs pin no values, so the latest values of releases stay without a pin. Staged values
+ * are counted separately, so that refused releases cannot displace the way back. */
+static bool
+is_kept_for_release(const struct sched_secret *secret, size_t index, int64_t now_ms)
+{
+    enum { KEPT_MAX = 10, STAGED_MS = 3600 * 1000 };
+    bool is_staged = secret->v[index].selected_ms == SECRET_STAGED_MS;
+    if (is_staged && now_ms - secret->v[index].version_ms > STAGED_MS) {
+        return false;
+    }
+    size_t newer = 0;
+    for (size_t i = 1; i < index; i++) {
+        int64_t ms = secret->v[i].selected_ms;
+        newer += ms != 0 && (ms == SECRET_STAGED_MS) == is_staged;
+    }
+    return secret->v[index].selected_ms != 0 && newer < KEPT_MAX;
+}
 
 static void note_pinned(const struct mu_app *app, struct mu_omap *pinned)
 {
@@ -219,8 +280,9 @@ static void find_unpinned(const struct scheduler *s, struct record_list *out)
     mu_omap_foreach (e, &s->secrets.by_name) {
         const struct sched_secret *secret = e->value;
         for (size_t i = 1; i < secret->count && out->count < SWEPT_MAX; i++) {
-            if (mu_omap_get(&pinned, secret->v[i].version) == NULL) {
-                secrets_record(out, e->key, secret->v[i].version_ms, NULL);
+            if (mu_omap_get(&pinned, secret->v[i].version) == NULL &&
+                !is_kept_for_release(secret, i, s->now.wall_ms)) {
+                secrets_record(out, e->key, secret->v[i].version_ms, 0, NULL);
             }
         }
     }
@@ -303,7 +365,7 @@ void secrets_propose_delete(struct scheduler *s, struct proposal *p, struct outc
     }
     o->status = check_secret_unused(s, name.s, o);
     for (size_t i = 0; i < secret->count; i++) {
-        secrets_record(&p->secrets, name.s, secret->v[i].version_ms, NULL);
+        secrets_record(&p->secrets, name.s, secret->v[i].version_ms, 0, NULL);
     }
 }
 
@@ -313,7 +375,7 @@ void secrets_record_proposal(const struct proposal *p, struct record_list *out)
 {
     for (size_t i = 0; i < p->secrets.count; i++) {
         const struct scheduler_secret_record *r = p->secrets.v[i].secret;
-        secrets_record(out, r->name, r->version_ms, r->sealed);
+        secrets_record(out, r->name, r->version_ms, r->selected_ms, r->sealed);
     }
 }
 

@@ -1,4 +1,4 @@
-/* MU_CMD_SECRET_SET and MU_CMD_SECRET_DELETE. A new value and the new versions of the
+/* The commands MU_CMD_SECRET_*. A new value and the new versions of the
  * apps that use it are one proposal, and so one commit and one deployment.
  *
  * The scheduler removes old values with a command of its own. So no removal overtakes a
@@ -14,6 +14,11 @@
 
 /* With create_only, the command stores the value and changes no app. */
 void secrets_propose_set(struct scheduler *s, struct proposal *p, struct outcome *o);
+/* MU_E_CONFLICT: a secret has another current value. MU_E_NOT_FOUND: a value is gone. */
+void secrets_propose_select(const struct scheduler *s,
+                            struct proposal *p,
+                            int64_t now_ms,
+                            struct outcome *o);
 /* Without an id, the command removes the old values that nothing pins. */
 void secrets_propose_delete(struct scheduler *s, struct proposal *p, struct outcome *o);
 /* Choose the pins of a definition that a command brings. See pins_choose(). */

@@ -27,6 +27,13 @@ const struct secret_value *secret_value_get(const struct sched_secret *secret,
     return NULL;
 }
 
+static bool comes_before(const struct secret_value *a, const struct secret_value *b)
+{
+    int64_t a_ms = a->selected_ms != 0 ? a->selected_ms : a->version_ms;
+    int64_t b_ms = b->selected_ms != 0 ? b->selected_ms : b->version_ms;
+    return a_ms != b_ms ? a_ms > b_ms : a->version_ms > b->version_ms;
+}
+
 void secrets_take_record(struct scheduler *s, const struct scheduler_record *r)
 {
     const struct scheduler_secret_record *given = r->secret;
@@ -35,17 +42,20 @@ void secrets_take_record(struct scheduler *s, const struct scheduler_record *r)
         secret = MU_NEW(struct sched_secret);
         mu_omap_put(&s->secrets.by_name, given->name, secret);
     }
-    size_t i = 0;
-    while (i < secret->count && secret->v[i].version_ms > given->version_ms) {
-        i++;
-    }
-    if (i < secret->count && secret->v[i].version_ms == given->version_ms) {
-        s->secrets.sealed_bytes -= strlen(secret->v[i].sealed);
-        free(secret->v[i].sealed);
-        MU_VEC_REMOVE(secret, i);
+    for (size_t i = secret->count; i-- > 0;) {
+        if (secret->v[i].version_ms == given->version_ms) {
+            s->secrets.sealed_bytes -= strlen(secret->v[i].sealed);
+            free(secret->v[i].sealed);
+            MU_VEC_REMOVE(secret, i);
+        }
     }
     if (!r->remove) {
-        struct secret_value value = {given->version_ms, "", mu_xstrdup(given->sealed)};
+        struct secret_value value = {given->version_ms, given->selected_ms, "",
+                                     mu_xstrdup(given->sealed)};
+        size_t i = 0;
+        while (i < secret->count && comes_before(&secret->v[i], &value)) {
+            i++;
+        }
         (void)snprintf(value.version, sizeof(value.version), "%" PRId64,
                        value.version_ms);
         MU_VEC_INSERT(secret, i, value);
@@ -54,6 +64,9 @@ void secrets_take_record(struct scheduler *s, const struct scheduler_record *r)
         /* The clock of a new leader may be behind. */
         if (value.version_ms > s->last_version_ms) {
             s->last_version_ms = value.version_ms;
+        }
+        if (value.selected_ms > s->last_version_ms) {
+            s->last_version_ms = value.selected_ms;
         }
     }
     if (secret->count == 0) {
@@ -66,13 +79,14 @@ void secrets_take_record(struct scheduler *s, const struct scheduler_record *r)
 void secrets_record(struct record_list *out,
                     const char *name,
                     int64_t version_ms,
+                    int64_t selected_ms,
                     const char *sealed)
 {
     struct scheduler_record r = {.kind = SCHED_REC_SECRET,
                                  .remove = sealed == NULL,
                                  .secret = MU_NEW(struct scheduler_secret_record)};
     *r.secret = (struct scheduler_secret_record){mu_xstrdup(name), mu_xstrdup(sealed),
-                                                 version_ms};
+                                                 version_ms, selected_ms};
     MU_VEC_PUSH(out, r);
 }
 
