@@ -31,6 +31,8 @@ struct plug_project_calls {
                         bool is_applied);
     /* Call cb for each definition that only the release of a project can bring back. */
     void (*each_copy)(void *instance, plug_definition_cb cb, void *arg);
+    /* Is the leader about to change the apps for this release of this principal? */
+    bool (*is_changing_apps)(void *instance, const char *release, const char *principal);
 };
 
 /* Return NULL if this process has --no-projects. */
@@ -59,6 +61,13 @@ struct plug_job_rights_calls {
                    const struct job *job,
                    const struct job *stored,
                    struct mu_buf *out);
+    /* Write a change into the audit log and the history. run_id may be NULL. */
+    void (*audit)(const struct mu_host *host,
+                  const char *principal,
+                  const char *peer,
+                  const char *action,
+                  const char *job_id,
+                  const char *run_id);
 };
 
 #define PLUG_GROUP_IMAGES_INTERFACE "group_images"

@@ -79,11 +79,21 @@ void jap_audit(const struct jap_request *rq,
                const char *job_id,
                const char *run_id)
 {
+    jap_audit_for(rq->api->host, rq->http->principal, rq->http->peer, action, job_id,
+                  run_id);
+}
+
+void jap_audit_for(const struct mu_host *host,
+                   const char *principal,
+                   const char *peer,
+                   const char *action,
+                   const char *job_id,
+                   const char *run_id)
+{
     /* The core's line has only the URL, which may not name the job or the run. */
-    const struct mu_host *host = rq->api->host;
     host->log(host, MU_INFO, "audit", "principal=%s action=%s job=%s run=%s from=%s",
-              rq->http->principal != NULL ? rq->http->principal : "-", action, job_id,
-              run_id != NULL ? run_id : "-", rq->http->peer);
+              principal != NULL ? principal : "-", action, job_id,
+              run_id != NULL ? run_id : "-", peer);
     if (strcmp(action, "refuse") != 0) {
         char path[JOB_ID_MAX + 2];
         job_path(job_id, path);
@@ -95,7 +105,7 @@ void jap_audit(const struct jap_request *rq,
                                           : strcmp(action, "store") == 0 ? "stored"
                                                                          : "stopped");
         const struct mu_notice n = {sizeof(n), "change", text, path,
-                                    .principal = rq->http->principal};
+                                    .principal = principal};
         mu_notice_tell(host, &n);
     }
 }

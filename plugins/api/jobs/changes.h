@@ -59,4 +59,12 @@ void jap_audit(const struct jap_request *rq,
 /* The job was stored or deleted. is_applied: as a part of a batch. */
 void jap_tell_projects(const struct jap_request *rq, const char *job_id, bool is_applied);
 
+/* jap_audit() for a change that another plugin has made. */
+void jap_audit_for(const struct mu_host *host,
+                   const char *principal,
+                   const char *peer,
+                   const char *action,
+                   const char *job_id,
+                   const char *run_id);
+
 #endif

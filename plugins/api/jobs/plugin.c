@@ -2,6 +2,7 @@
 #include <muster/locked/plugin.h>
 
 #include "apps/applying/projects.h"
+#include "changes.h"
 #include "cron/cron.h"
 #include "kit/alloc.h"
 #include "kit/openapi.h"
@@ -101,8 +102,8 @@ static int refusal_of_job(const struct plug_viewer *v,
     return status;
 }
 
-static const struct plug_job_rights_calls job_rights_calls = {sizeof(job_rights_calls),
-                                                              refusal_of_job};
+static const struct plug_job_rights_calls job_rights_calls = {
+    sizeof(job_rights_calls), refusal_of_job, jap_audit_for};
 static const struct mu_locked_api_ops jobs_api_ops = {
     .api = {.struct_size = sizeof(jobs_api_ops), .attach = jobs_api_attach}};
 static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NULL,

@@ -5,6 +5,7 @@
 
 /* The files of folders travel between the holders and the services. */
 enum { APPLY_MS = 3600 * 1000 };
+enum { ORIGINS_BYTES_MAX = 128 * 1024, COMMIT_TEXT_MAX = 80 };
 
 static size_t member_place(const struct prj_book *b, const char *id)
 {
@@ -181,9 +182,39 @@ static void note_step(struct prj_release *r, const struct prj_fact *f)
     }
 }
 
+static struct prj_release *find_labelled(const struct prj_book *b,
+                                         const struct prj_label *label)
+{
+    for (size_t i = b->releases.count; i-- > 0;) {
+        if (plug_same_text(b->releases.v[i].record, label->id.s)) {
+            return &b->releases.v[i];
+        }
+    }
+    return NULL;
+}
+
+static struct prj_release *
+release_of_label(struct prj_book *b, const struct prj_label *label, int64_t at_ms)
+{
+    struct prj_release *r = find_labelled(b, label);
+    /* As in release_of_intent(), only the newest release grows. */
+    if (r == NULL || r->number != b->last_number) {
+        r = begin_release(b, label->kind, label->author, at_ms);
+        r->record = mu_xstrdup(label->id.s);
+        r->commit = mu_xstrdup(label->commit);
+        /* The project may have been removed meanwhile, with its numbers. */
+        r->restores = label->restores < r->number ? label->restores : 0;
+        r->outcome = PRJ_RUNNING;
+    }
+    return r;
+}
+
 static struct prj_release *release_for(struct prj_book *b, const struct prj_fact *f)
 {
     struct prj_release *last = prj_book_numbered(b, b->last_number);
+    if (!MU_ID_EMPTY(f->label.id)) {
+        return release_of_label(b, &f->label, f->at_ms);
+    }
     if (join_intent(b, f)) {
         return release_of_intent(b, f);
     }
@@ -201,6 +232,13 @@ static void close_intent(struct prj_book *b, const struct prj_fact *f)
     bool is_retry = f->deployment != NULL && last != NULL &&
                     (last->outcome == PRJ_FAILED || last->outcome == PRJ_INTERRUPTED) &&
                     !last->is_undone;
+    if (!MU_ID_EMPTY(f->label.id)) {
+        struct prj_release *own = find_labelled(b, &f->label);
+        if (own != NULL || is_retry) {
+            note_step(own != NULL ? own : release_of_label(b, &f->label, f->at_ms), f);
+        }
+        return;
+    }
     bool is_joined = join_intent(b, f);
     MU_ASSERT(is_joined);
     b->intent.is_closed = true;
@@ -210,6 +248,27 @@ static void close_intent(struct prj_book *b, const struct prj_fact *f)
 }
 
 /* ---- what a fact changes ---- */
+
+/* A service can begin to crash after its deployment, and then goes back alone. The rest
+ * of its release must follow, unless somebody has built on that release since. */
+static bool
+record_late_failure(struct prj_book *b, struct prj_member *m, const struct prj_fact *f)
+{
+    struct prj_release *r = prj_book_numbered(b, b->last_number);
+    const struct prj_change *c = change_in(r, f->id);
+    if (f->failure == NULL || r == NULL || c == NULL || c->after_ms != m->config_ms ||
+        r->record == NULL || r->kind != PRJ_APPLY) {
+        return false;
+    }
+    if (!r->is_undone && !f->is_in_subgroup && !is_removing(b)) {
+        prj_book_set_chore(b, PRJ_FINISH_ROLLBACK, NULL);
+    }
+    r->is_undone = true;
+    r->outcome = PRJ_FAILED;
+    mu_text_set(&r->reason, f->failure);
+    m->applied_ms = f->at_ms;
+    return true;
+}
 
 /* The scheduler's own rollback is the end of a release, and no new one. */
 static bool
@@ -223,7 +282,7 @@ record_undoing(struct prj_book *b, struct prj_member *m, const struct prj_fact *
             return true;
         }
     }
-    return false;
+    return f->is_revert || record_late_failure(b, m, f);
 }
 
 static void record_change_of(struct prj_book *b,
@@ -276,10 +335,157 @@ void prj_book_record(struct prj_book *b, const struct prj_fact *f)
     m->config_ms = f->event == PRJ_SCALED ? m->config_ms : f->at_ms;
     if (f->event == PRJ_DELETED) {
         free(m->id);
+        free(m->origin);
         MU_VEC_REMOVE(&b->members, at);
     } else if (!prj_is_job(f->id) && f->at_ms > b->seen_ms) {
         b->seen_ms = f->at_ms;
     }
+}
+
+/* ---- what only a release record knows ---- */
+
+bool prj_is_commit(const char *text)
+{
+    size_t len = strspn(
+        text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/");
+    return len > 0 && len <= COMMIT_TEXT_MAX && text[len] == '\0';
+}
+
+struct prj_label prj_label_in(const struct prj_label *label, const char *project)
+{
+    if (label->project == NULL || strcmp(label->project, project) == 0) {
+        return *label;
+    }
+    return (struct prj_label){.id = label->id, .kind = PRJ_EDIT, .author = label->author};
+}
+
+void prj_book_expect(struct prj_book *b, const struct prj_label *label, int64_t now_ms)
+{
+    /* The client has created the holders of its volumes, to upload files into them. */
+    struct prj_release *begun = prj_book_numbered(b, b->intent.number);
+    if (begun != NULL && begun->is_partial &&
+        intent_is_open(&b->intent, label->kind, label->author, now_ms)) {
+        begun->is_partial = false;
+        begun->outcome = PRJ_RUNNING;
+        mu_text_set(&begun->reason, NULL);
+        mu_text_set(&begun->record, label->id.s);
+        mu_text_set(&begun->commit, label->commit);
+    }
+    begin_intent(b, label->kind, label->author, now_ms);
+    b->intent.is_closed = true;
+    b->since_ms = b->since_ms != 0 ? b->since_ms : now_ms;
+}
+
+void prj_book_record_secret(struct prj_book *b,
+                            const struct prj_label *label,
+                            const struct prj_secret_change *change,
+                            int64_t at_ms)
+{
+    prj_secret_changes_add(&release_of_label(b, label, at_ms)->secrets, change->name,
+                           change->before, change->after);
+}
+
+static void set_origin(struct prj_member *m, const char *origin)
+{
+    if (m != NULL) {
+        mu_text_set(&m->origin, origin[0] != '\0' ? origin : NULL);
+    }
+}
+
+bool prj_book_record_origin(struct prj_book *b,
+                            const struct prj_label *label,
+                            const char *id,
+                            const char *origin)
+{
+    struct prj_member *m = prj_book_member(b, id);
+    const char *before = m != NULL && m->origin != NULL ? m->origin : "";
+    if (m == NULL || strcmp(before, origin) == 0) {
+        return true;
+    }
+    size_t bytes = strlen(origin);
+    for (size_t i = 0; i < b->members.count; i++) {
+        const struct prj_member *other = &b->members.v[i];
+        bytes += other != m && other->origin != NULL ? strlen(other->origin) : 0;
+    }
+    bool fits = bytes <= ORIGINS_BYTES_MAX;
+    struct prj_release *r = find_labelled(b, label);
+    if (r != NULL && fits) {
+        mu_pairs_set(&r->origins, id, origin);
+        mu_pairs_set(&r->origins_before, id, before);
+    }
+    set_origin(m, fits ? origin : "");
+    return fits;
+}
+
+const char *
+prj_book_origin_at(const struct prj_book *b, const struct prj_member *m, uint32_t number)
+{
+    for (size_t i = 0; i < b->releases.count; i++) {
+        const struct prj_release *r = &b->releases.v[i];
+        const char *origin = NULL;
+        if (r->number >= number) {
+            origin = mu_pairs_get(r->number == number ? &r->origins : &r->origins_before,
+                                  m->id);
+        }
+        if (origin != NULL) {
+            return origin[0] != '\0' ? origin : NULL;
+        }
+    }
+    return m->origin;
+}
+
+void prj_book_record_revert(struct prj_book *b,
+                            const struct prj_label *label,
+                            bool was_refused)
+{
+    for (size_t i = 0; i < b->releases.count; i++) {
+        struct prj_release *r = &b->releases.v[i];
+        if (!plug_same_text(r->record, label->id.s)) {
+            continue;
+        }
+        r->is_undone = true;
+        if (was_refused) {
+            r->outcome = PRJ_FAILED;
+            mu_text_set(&r->reason, "The leader has refused its apps.");
+        } else if (r->outcome == PRJ_SUCCEEDED) {
+            r->outcome = PRJ_CANCELLED;
+        }
+        for (size_t k = 0; k < r->origins_before.count; k++) {
+            const struct mu_pair *before = &r->origins_before.v[k];
+            set_origin(prj_book_member(b, before->key), before->value);
+        }
+    }
+}
+
+void prj_secret_changes_add(struct prj_secret_changes *all,
+                            const char *name,
+                            const char *before,
+                            const char *after)
+{
+    const struct prj_secret_change c = {mu_xstrdup(name), mu_xstrdup(before),
+                                        mu_xstrdup(after)};
+    MU_VEC_PUSH(all, c);
+}
+
+const struct prj_secret_change *
+prj_secret_change_get(const struct prj_secret_changes *all, const char *name)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        if (strcmp(all->v[i].name, name) == 0) {
+            return &all->v[i];
+        }
+    }
+    return NULL;
+}
+
+void prj_secret_changes_release(struct prj_secret_changes *all)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        free(all->v[i].name);
+        free(all->v[i].before);
+        free(all->v[i].after);
+    }
+    MU_VEC_RELEASE(all);
 }
 
 /* ---- the whole book ---- */
@@ -296,6 +502,10 @@ void prj_book_drop_oldest(struct prj_book *b)
     free(r->commit);
     free(r->deployment);
     free(r->reason);
+    free(r->record);
+    prj_secret_changes_release(&r->secrets);
+    mu_pairs_release(&r->origins);
+    mu_pairs_release(&r->origins_before);
     MU_VEC_REMOVE(&b->releases, 0);
 }
 
@@ -320,6 +530,7 @@ void prj_book_release(struct prj_book *b)
     }
     for (size_t i = 0; i < b->members.count; i++) {
         free(b->members.v[i].id);
+        free(b->members.v[i].origin);
     }
     MU_VEC_RELEASE(&b->releases);
     MU_VEC_RELEASE(&b->members);

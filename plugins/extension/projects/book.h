@@ -39,9 +39,10 @@ enum prj_event {
 enum prj_chore {
     PRJ_NO_CHORE,
     PRJ_RESUME_JOBS,
-    PRJ_DROP_JOBS,
+    PRJ_DROP_JOBS, /* only a leader of 0.4.0 begins this */
     PRJ_REMOVE_REST,
-    PRJ_REMOVE_PART
+    PRJ_REMOVE_PART,
+    PRJ_FINISH_ROLLBACK /* a service of the newest release has gone back alone */
 };
 
 struct prj_change {
@@ -49,6 +50,24 @@ struct prj_change {
     enum prj_event event;
     int64_t before_ms, after_ms; /* versions; 0: none, or not known */
     uint32_t count_before, count_after;
+    bool is_ahead; /* the release has failed, but the app keeps it to protect its data */
+};
+
+struct prj_secret_change {
+    char *name, *before, *after; /* versions */
+};
+struct prj_secret_changes {
+    struct prj_secret_change *v;
+    size_t count, cap;
+};
+
+/* What a release record (releases/record.h) says about all its changes. */
+struct prj_label {
+    struct mu_uuid id;
+    enum prj_kind kind;
+    char *author, *commit;
+    char *project;     /* of a rollback; NULL for an apply */
+    uint32_t restores; /* a number of that project */
 };
 
 struct prj_release {
@@ -61,6 +80,10 @@ struct prj_release {
     bool is_undone;  /* the scheduler has taken its apps back */
     bool is_removal; /* by `remove` or `delete` */
     MU_VEC(struct prj_change) changes;
+    /* Only a release that has come with a record has the rest. */
+    char *record;
+    struct prj_secret_changes secrets;
+    struct mu_pairs origins, origins_before; /* those that it has changed; "": none */
 };
 
 struct prj_member {
@@ -71,9 +94,12 @@ struct prj_member {
     uint32_t count;     /* its instances, unless a person has suspended it */
     bool is_stopped;    /* by `stop` or `down` */
     bool is_doomed;     /* the chore deletes it, or waits for its deletion */
+    /* The repository, files and variables of its last release, as JSON. NULL: not known.
+     */
+    char *origin;
 };
 
-/* An apply or a rollback has several requests. They all belong to one release. */
+/* An apply without a release record has several requests. They belong to one release. */
 struct prj_intent {
     enum prj_kind kind; /* PRJ_CHANGE: there is none */
     char *author, *commit;
@@ -107,6 +133,13 @@ struct prj_fact {
     int64_t at_ms;      /* also the member's new version */
     uint32_t count_before, count;
     bool is_prelude; /* the holders of an apply, which go ahead of its services */
+    struct prj_label
+        label;      /* borrowed; with an empty id, no record has made this change */
+    bool is_revert; /* that record takes its own change back */
+    /* Why the scheduler has taken the app's last version back by itself; NULL: it has
+     * not. */
+    const char *failure;
+    bool is_in_subgroup;
 };
 
 static inline bool prj_is_job(const char *id)
@@ -125,10 +158,40 @@ void prj_book_announce(struct prj_book *b,
                        const char *author,
                        const char *commit,
                        int64_t now_ms);
+
+/* A release record is about to make changes. */
+void prj_book_expect(struct prj_book *b, const struct prj_label *label, int64_t now_ms);
+void prj_book_record_secret(struct prj_book *b,
+                            const struct prj_label *label,
+                            const struct prj_secret_change *change,
+                            int64_t at_ms);
+/* Returns false if the book has no space for it. "" removes the origin. */
+bool prj_book_record_origin(struct prj_book *b,
+                            const struct prj_label *label,
+                            const char *id,
+                            const char *origin);
+void prj_book_record_revert(struct prj_book *b,
+                            const struct prj_label *label,
+                            bool was_refused);
+/* Lend the origin that a member had after this release. NULL: none. */
+const char *
+prj_book_origin_at(const struct prj_book *b, const struct prj_member *m, uint32_t number);
+/* For the projects around or inside its own, a rollback is just an edit. */
+struct prj_label prj_label_in(const struct prj_label *label, const char *project);
+bool prj_is_commit(const char *text);
+
 /* This also forgets the last chore and its doomed members. */
 void prj_book_set_chore(struct prj_book *b, enum prj_chore chore, const char *author);
 void prj_book_drop_oldest(struct prj_book *b);
 bool prj_book_is_sound(const struct prj_book *b);
 void prj_book_release(struct prj_book *b);
+
+void prj_secret_changes_add(struct prj_secret_changes *all,
+                            const char *name,
+                            const char *before,
+                            const char *after);
+const struct prj_secret_change *
+prj_secret_change_get(const struct prj_secret_changes *all, const char *name);
+void prj_secret_changes_release(struct prj_secret_changes *all);
 
 #endif

@@ -4,9 +4,14 @@
 #include <inttypes.h>
 
 #include "codec_records.h"
+#include "kit/texts.h"
 #include "notes.h"
+#include "releases/booking.h"
+#include "releases/restoration.h"
+#include "releases/runner.h"
 #include "removal.h"
 #include "rights/walls.h"
+#include "rollback.h"
 
 enum { CHORE_LOOK_MS = 500 };
 
@@ -294,6 +299,42 @@ step_with_rest(struct prj *p, struct prj_project *j, const struct plug_viewer *v
     prj_plan_release(&plan);
 }
 
+/* ---- the rest of a failed release ---- */
+
+/* Like the scheduler's own rollback, this needs nobody's permission. */
+static void finish_rollback(struct prj *p, struct prj_project *j)
+{
+    struct prj_release *failed = prj_book_numbered(&j->book, j->book.last_number);
+    struct prj_plan plan = {0};
+    if (rel_record_in(p, j->id, REL_WRITING_PHASES | MU_SM_TO(REL_DEPLOYING)) != NULL) {
+        prj_look_within(p, j, CHORE_LOOK_MS);
+        return;
+    }
+    if (failed == NULL || !failed->is_undone ||
+        prj_plan_automatic_rollback(p, j, &plan, NULL) < 0) {
+        prj_plan_release(&plan);
+        end_chore(p, j,
+                  "A service was rolled back, but the rest of its release was not. Roll "
+                  "the project back, or deploy a fix.");
+        return;
+    }
+    for (size_t i = 0; i < failed->changes.count; i++) {
+        failed->changes.v[i].is_ahead =
+            plug_is_listed(&plan.ahead, failed->changes.v[i].id);
+    }
+    /* The record and the end of the chore are one commit. */
+    struct rel_record *r = rel_record_create(p, PRJ_ROLLBACK, NULL, "");
+    rel_restoration_fill(r, j, &plan, false);
+    end_chore(p, j, NULL);
+    if (prj_plan_changes(&plan)) {
+        rel_runner_start(r, NULL, NULL);
+    } else {
+        rel_booking_commit(r); /* the origins */
+        rel_record_destroy(r);
+    }
+    prj_plan_release(&plan);
+}
+
 /* The chore is stored before the apps change, and somebody may cancel their deployment.
  */
 static bool has_lost_its_reason(const struct prj_project *j)
@@ -316,6 +357,10 @@ void prj_chore_step(struct prj *p, struct prj_project *j)
 {
     if (j->book.chore == PRJ_NO_CHORE || j->operation != NULL || j->is_at_chore ||
         j->survey.deployments.count > 0) {
+        return;
+    }
+    if (j->book.chore == PRJ_FINISH_ROLLBACK) {
+        finish_rollback(p, j);
         return;
     }
     struct plug_viewer v;

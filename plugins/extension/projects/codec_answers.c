@@ -5,7 +5,9 @@
 
 #include "apps/app_borrows.h"
 #include "apps/app_fields.h"
+#include "apps/app_secrets.h"
 #include "apps/applying/folders.h"
+#include "codec_fields.h"
 #include "codec_records.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/changes/codec_digests.h"
@@ -13,6 +15,7 @@
 #include "kit/codec_routes.h"
 #include "kit/texts.h"
 #include "pulls.h"
+#include "releases/record.h"
 #include "removal.h"
 #include "rights/walls.h"
 #include "rollback.h"
@@ -129,30 +132,72 @@ static json_t *change_value(struct answering *a, const struct prj_change *c)
                       changes);
 }
 
+/* The files and variables of all apps and jobs that the release has changed, or NULL. */
+static json_t *origin_value(const struct answering *a, const struct prj_release *r)
+{
+    struct mu_strings files = {0}, variables = {0};
+    json_auto_t *repository = NULL;
+    for (size_t i = 0; r->record != NULL && i < r->changes.count; i++) {
+        const struct prj_member *m = prj_book_member(&a->j->book, r->changes.v[i].id);
+        const char *text =
+            m != NULL ? prj_book_origin_at(&a->j->book, m, r->number) : NULL;
+        json_auto_t *origin = text != NULL ? json_loads(text, 0, NULL) : NULL;
+        prj_list_decode(json_object_get(origin, "files"), &files);
+        prj_list_decode(json_object_get(origin, "variables"), &variables);
+        if (repository == NULL) {
+            repository = json_incref(json_object_get(origin, "repository"));
+        }
+    }
+    plug_texts_sort(&files);
+    plug_texts_sort(&variables);
+    json_t *all = NULL;
+    if (repository != NULL || files.count + variables.count > 0) {
+        all =
+            json_pack("{s:O*, s:o, s:o}", "repository", repository, "files",
+                      prj_list_encode(&files), "variables", prj_list_encode(&variables));
+    }
+    mu_strings_release(&files);
+    mu_strings_release(&variables);
+    return all;
+}
+
 /* NULL: the release has changed only what the reader may not see. */
 static json_t *
 release_value(struct answering *a, const struct prj_release *r, bool with_changes)
 {
     json_auto_t *changes = with_changes ? json_array() : NULL;
+    json_auto_t *ahead = json_array(), *secrets = json_array();
     size_t hidden = 0;
     for (size_t i = 0; i < r->changes.count; i++) {
         if (!prj_may_see(a->v, r->changes.v[i].id)) {
             hidden++;
-        } else if (with_changes) {
+            continue;
+        }
+        if (with_changes) {
             json_array_append_new(changes, change_value(a, &r->changes.v[i]));
+        }
+        if (r->changes.v[i].is_ahead) {
+            json_array_append_new(ahead, plug_string(r->changes.v[i].id));
+        }
+    }
+    for (size_t i = 0; i < r->secrets.count; i++) {
+        mu_auto_free char *as_app = mu_xasprintf("/%s", r->secrets.v[i].name);
+        if (prj_may_see(a->v, as_app)) {
+            json_array_append_new(secrets, plug_string(r->secrets.v[i].name));
         }
     }
     if (hidden > 0 && hidden == r->changes.count) {
         return NULL;
     }
-    return json_pack("{s:o, s:o, s:s, s:o*, s:o*, s:o*, s:s*, s:s, s:o*, s:b, s:O*}",
-                     "number", json_integer(r->number), "at", time_value(r->at_ms),
-                     "kind", prj_kind_names[r->kind], "author", optional_text(r->author),
-                     "commit", optional_text(r->commit), "restores",
-                     optional_number(r->restores), "deploymentId", r->deployment,
-                     "outcome", prj_outcome_names[r->outcome], "reason",
-                     optional_text(hidden == 0 ? r->reason : NULL), "rolledBack",
-                     r->is_undone, "changes", changes);
+    return json_pack(
+        "{s:o, s:o, s:s, s:o*, s:o*, s:o*, s:s*, s:s, s:o*, s:b, s:O*, s:O, s:O, s:o*}",
+        "number", json_integer(r->number), "at", time_value(r->at_ms), "kind",
+        prj_kind_names[r->kind], "author", optional_text(r->author), "commit",
+        optional_text(r->commit), "restores", optional_number(r->restores),
+        "deploymentId", r->deployment, "outcome", prj_outcome_names[r->outcome], "reason",
+        optional_text(hidden == 0 ? r->reason : NULL), "rolledBack", r->is_undone,
+        "changes", changes, "ahead", ahead, "secrets", secrets, "origin",
+        with_changes && hidden == 0 ? origin_value(a, r) : NULL);
 }
 
 /* ---- projects ---- */
@@ -300,19 +345,23 @@ static json_t *wait_for_volume(const struct answering *a, const struct mu_pair *
                         name != NULL ? name : "a host");
 }
 
-static json_t *wait_of(const struct answering *a)
+static json_t *wait_of(const struct prj *p, const struct answering *a)
 {
     const struct prj_book *b = &a->j->book;
+    const struct rel_record *r =
+        rel_record_in(p, a->j->id, REL_WRITING_PHASES | MU_SM_TO(REL_PRUNING));
     for (size_t i = 0; i < a->j->survey.jobs.count; i++) {
         const struct prj_job *job = &a->j->survey.jobs.v[i];
         const struct prj_member *m = prj_book_member(b, job->now->id);
-        if (job->active_count > 0 && (b->is_down || (m != NULL && m->is_doomed)) &&
+        bool goes = (m != NULL && m->is_doomed) ||
+                    (r != NULL && mu_pairs_get(&r->pruned, job->now->id) != NULL);
+        if (job->active_count > 0 && (b->is_down || goes) &&
             prj_may_see(a->v, job->now->id)) {
             return json_sprintf("The project waits for a run of the job %s to end.",
                                 job->now->id);
         }
     }
-    if (b->chore == PRJ_NO_CHORE) {
+    if (b->chore == PRJ_NO_CHORE && r == NULL) {
         return NULL;
     }
     if (b->chore == PRJ_REMOVE_PART && b->dropped.count > 0 &&
@@ -355,11 +404,11 @@ json_t *prj_project_answer(const struct prj *p,
     json_t *o = prj_row_answer(j, &t, v);
     json_auto_t *rest =
         json_pack("{s:b, s:o*, s:o*, s:o, s:o, s:o, s:o, s:o, s:o*, s:o*}", "mayChange",
-                  prj_may_change(v, j->id), "why", wait_of(&a), "problem",
+                  prj_may_change(v, j->id), "why", wait_of(p, &a), "problem",
                   optional_text(j->book.problem), "apps", apps, "jobs", jobs, "volumes",
                   volumes, "secrets", secret_values(p, &a), "images", image_values(p, &a),
                   "releases", releases, "rollback",
-                  optional_number(with_releases ? prj_rollback_default(j) : 0));
+                  optional_number(with_releases ? prj_rollback_default(p, j) : 0));
     json_object_update(o, rest);
     return o;
 }
@@ -433,6 +482,10 @@ json_t *prj_plan_answer(const struct prj_project *j,
     for (size_t i = 0; i < plan->jobs.count; i++) {
         json_array_append_new(steps, job_step_value(&a, &plan->jobs.v[i]));
     }
+    for (size_t i = 0; i < plan->secrets.count; i++) {
+        json_array_append_new(
+            steps, step_value("secret", plan->secrets.v[i].name, "update", NULL));
+    }
     for (size_t i = 0; i < plan->removed.count; i++) {
         json_array_append_new(
             steps,
@@ -453,6 +506,22 @@ json_t *prj_plan_answer(const struct prj_project *j,
                      optional_number(plan->restores), "newest",
                      optional_number(j->book.last_number), "steps", steps, "kept", kept,
                      "warnings", warnings);
+}
+
+int prj_status_of_code(int code)
+{
+    switch (code) {
+    case MU_E_NOT_FOUND:
+        return 404;
+    case MU_E_INVALID:
+        return 422;
+    case MU_E_CONFLICT:
+    case MU_E_EXISTS:
+    case MU_E_LIMIT:
+        return 409;
+    default:
+        return 503;
+    }
 }
 
 json_t *prj_refusal_answer(const char *text, bool is_busy, const char *deployment)

@@ -20,5 +20,10 @@ json_t *prj_plan_answer(const struct prj_project *j,
                         const char *deployment,
                         int64_t version_ms);
 json_t *prj_refusal_answer(const char *text, bool is_busy, const char *deployment);
+/* The HTTP status for a scheduler's error. 503: the command may work later. */
+int prj_status_of_code(int code);
+
+#define PRJ_DEPLOYMENT_IN_THE_WAY                                                        \
+    "A running deployment is in the way. Wait for its end, or add --force to cancel it."
 
 #endif

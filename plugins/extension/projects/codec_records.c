@@ -2,11 +2,13 @@
 #include "codec_records.h"
 
 #include "base/hash.h"
+#include "codec_fields.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/jobs/codec_job.h"
 #include "definitions/json/codec_value.h"
 #include "kit/codec_routes.h"
 #include "records/app_json.h"
+#include "releases/record_shape.h"
 
 /* The projects share each of the first two amounts. Copies cannot push books out. */
 #define BOOKS_BYTES ((size_t)6 << 20)
@@ -18,7 +20,8 @@
 #define CHANGE_FIELDS(F)                                                                 \
     F(TEXT_ID, id)                                                                       \
     F(TEXT, event)                                                                       \
-    F(NUMBER, before) F(NUMBER, after) F(NUMBER, countBefore) F(NUMBER, countAfter)
+    F(NUMBER, before)                                                                    \
+    F(NUMBER, after) F(NUMBER, countBefore) F(NUMBER, countAfter) F(FLAG, ahead)
 PLUG_SHAPE(CHANGE, CHANGE_FIELDS);
 #define RELEASE_FIELDS(F)                                                                \
     F(NUMBER_ID, number)                                                                 \
@@ -31,12 +34,15 @@ PLUG_SHAPE(CHANGE, CHANGE_FIELDS);
     F(TEXT, commit)                                                                      \
     F(TEXT, deployment)                                                                  \
     F(TEXT, reason)                                                                      \
-    F(FLAG, partial) F(FLAG, undone) F(FLAG, removal) F(RECORD_LIST, changes, CHANGE)
+    F(TEXT, record)                                                                      \
+    F(LIST, secrets) F(MAP, origins) F(MAP, originsBefore) F(FLAG, partial)              \
+        F(FLAG, undone) F(FLAG, removal) F(RECORD_LIST, changes, CHANGE)
 PLUG_SHAPE(RELEASE, RELEASE_FIELDS);
 #define MEMBER_FIELDS(F)                                                                 \
     F(TEXT_ID, id)                                                                       \
     F(NUMBER, version)                                                                   \
-    F(NUMBER, config) F(NUMBER, applied) F(NUMBER, count) F(FLAG, stopped) F(FLAG, doomed)
+    F(NUMBER, config)                                                                    \
+    F(NUMBER, applied) F(NUMBER, count) F(FLAG, stopped) F(FLAG, doomed) F(TEXT, origin)
 PLUG_SHAPE(MEMBER, MEMBER_FIELDS);
 #define INTENT_FIELDS(F)                                                                 \
     F(TEXT, kind)                                                                        \
@@ -58,62 +64,32 @@ PLUG_SHAPE(INTENT, INTENT_FIELDS);
 PLUG_SHAPE(BOOK, BOOK_FIELDS);
 
 /* A copy is written once, so a newer version's fields stay without a declaration. */
-const struct plug_record_kind prj_record_kinds[] = {
-    {"p", PLUG_FIELDS(BOOK)}, {"c", NULL}, {0}};
+const struct plug_record_kind prj_record_kinds[] = {{"p", PLUG_FIELDS(BOOK)},
+                                                    {"c", NULL},
+                                                    {"r", PLUG_FIELDS(REL_HEAD)},
+                                                    {"d", NULL},
+                                                    {0}};
 const char *const prj_kind_names[] = {"change",  "apply",    "edit",
                                       "restart", "rollback", NULL};
 const char *const prj_outcome_names[] = {"unknown",     "running", "paused",
                                          "succeeded",   "failed",  "cancelled",
                                          "interrupted", NULL};
 const char *const prj_event_names[] = {"update", "create", "restart", "delete", NULL};
-static const char *const chore_names[] = {"none",   "resume", "drop",
-                                          "remove", "part",   NULL};
-
-/* ---- fields, which are left out if they are NULL, 0 or false ---- */
-
-static void put_text(json_t *o, struct plug_text_key field, const char *text)
-{
-    plug_set(o, field, text != NULL ? plug_string(text) : NULL);
-}
-
-static void put_number(json_t *o, struct plug_number_key field, int64_t number)
-{
-    plug_set(o, field, number != 0 ? json_integer(number) : NULL);
-}
-
-static void put_flag(json_t *o, struct plug_flag_key field, bool is_set)
-{
-    plug_set(o, field, is_set ? json_true() : NULL);
-}
-
-static char *take_text(const json_t *o, struct plug_text_key field)
-{
-    return mu_xstrdup(json_string_value(plug_get(o, field)));
-}
-
-/* A word of a newer version is read as the first one. */
-static unsigned
-take_word(const json_t *o, struct plug_text_key field, const char *const *names)
-{
-    for (unsigned i = 0; names[i] != NULL; i++) {
-        if (plug_has_text(o, field, names[i])) {
-            return i;
-        }
-    }
-    return 0;
-}
+static const char *const chore_names[] = {"none", "resume",   "drop", "remove",
+                                          "part", "rollback", NULL};
 
 /* ---- books ---- */
 
 static json_t *encode_change(const struct prj_change *c)
 {
     json_t *o = json_object();
-    put_text(o, CHANGE.id, c->id);
-    put_text(o, CHANGE.event, prj_event_names[c->event]);
-    put_number(o, CHANGE.before, c->before_ms);
-    put_number(o, CHANGE.after, c->after_ms);
-    put_number(o, CHANGE.countBefore, c->count_before);
-    put_number(o, CHANGE.countAfter, c->count_after);
+    prj_put_text(o, CHANGE.id, c->id);
+    prj_put_text(o, CHANGE.event, prj_event_names[c->event]);
+    prj_put_number(o, CHANGE.before, c->before_ms);
+    prj_put_number(o, CHANGE.after, c->after_ms);
+    prj_put_number(o, CHANGE.countBefore, c->count_before);
+    prj_put_number(o, CHANGE.countAfter, c->count_after);
+    prj_put_flag(o, CHANGE.ahead, c->is_ahead);
     return o;
 }
 
@@ -121,29 +97,34 @@ static struct prj_change decode_change(const json_t *o)
 {
     return (struct prj_change){
         .id = mu_xstrdup(plug_get_text(o, CHANGE.id)),
-        .event = take_word(o, CHANGE.event, prj_event_names),
+        .event = prj_take_word(o, CHANGE.event, prj_event_names),
         .before_ms = plug_get_number(o, CHANGE.before),
         .after_ms = plug_get_number(o, CHANGE.after),
         .count_before = (uint32_t)plug_get_number(o, CHANGE.countBefore),
-        .count_after = (uint32_t)plug_get_number(o, CHANGE.countAfter)};
+        .count_after = (uint32_t)plug_get_number(o, CHANGE.countAfter),
+        .is_ahead = plug_get_flag(o, CHANGE.ahead)};
 }
 
 static json_t *encode_release(const struct prj_release *r)
 {
     json_t *o = json_object(), *changes = json_array();
-    put_number(o, RELEASE.number, r->number);
-    put_number(o, RELEASE.restores, r->restores);
-    put_text(o, RELEASE.kind, prj_kind_names[r->kind]);
-    put_text(o, RELEASE.outcome, prj_outcome_names[r->outcome]);
-    put_number(o, RELEASE.at, r->at_ms);
-    put_number(o, RELEASE.version, r->version_ms);
-    put_text(o, RELEASE.author, r->author);
-    put_text(o, RELEASE.commit, r->commit);
-    put_text(o, RELEASE.deployment, r->deployment);
-    put_text(o, RELEASE.reason, r->reason);
-    put_flag(o, RELEASE.partial, r->is_partial);
-    put_flag(o, RELEASE.undone, r->is_undone);
-    put_flag(o, RELEASE.removal, r->is_removal);
+    prj_put_number(o, RELEASE.number, r->number);
+    prj_put_number(o, RELEASE.restores, r->restores);
+    prj_put_text(o, RELEASE.kind, prj_kind_names[r->kind]);
+    prj_put_text(o, RELEASE.outcome, prj_outcome_names[r->outcome]);
+    prj_put_number(o, RELEASE.at, r->at_ms);
+    prj_put_number(o, RELEASE.version, r->version_ms);
+    prj_put_text(o, RELEASE.author, r->author);
+    prj_put_text(o, RELEASE.commit, r->commit);
+    prj_put_text(o, RELEASE.deployment, r->deployment);
+    prj_put_text(o, RELEASE.reason, r->reason);
+    prj_put_flag(o, RELEASE.partial, r->is_partial);
+    prj_put_flag(o, RELEASE.undone, r->is_undone);
+    prj_put_flag(o, RELEASE.removal, r->is_removal);
+    prj_put_text(o, RELEASE.record, r->record);
+    plug_set(o, RELEASE.secrets, prj_secret_changes_encode(&r->secrets));
+    plug_set(o, RELEASE.origins, prj_map_encode(&r->origins));
+    plug_set(o, RELEASE.originsBefore, prj_map_encode(&r->origins_before));
     for (size_t i = 0; i < r->changes.count; i++) {
         json_array_append_new(changes, encode_change(&r->changes.v[i]));
     }
@@ -155,17 +136,22 @@ static struct prj_release decode_release(const json_t *o)
 {
     struct prj_release r = {.number = (uint32_t)plug_get_number(o, RELEASE.number),
                             .restores = (uint32_t)plug_get_number(o, RELEASE.restores),
-                            .kind = take_word(o, RELEASE.kind, prj_kind_names),
-                            .outcome = take_word(o, RELEASE.outcome, prj_outcome_names),
+                            .kind = prj_take_word(o, RELEASE.kind, prj_kind_names),
+                            .outcome =
+                                prj_take_word(o, RELEASE.outcome, prj_outcome_names),
                             .at_ms = plug_get_number(o, RELEASE.at),
                             .version_ms = plug_get_number(o, RELEASE.version),
-                            .author = take_text(o, RELEASE.author),
-                            .commit = take_text(o, RELEASE.commit),
-                            .deployment = take_text(o, RELEASE.deployment),
-                            .reason = take_text(o, RELEASE.reason),
+                            .author = prj_take_text(o, RELEASE.author),
+                            .commit = prj_take_text(o, RELEASE.commit),
+                            .deployment = prj_take_text(o, RELEASE.deployment),
+                            .reason = prj_take_text(o, RELEASE.reason),
                             .is_partial = plug_get_flag(o, RELEASE.partial),
                             .is_undone = plug_get_flag(o, RELEASE.undone),
-                            .is_removal = plug_get_flag(o, RELEASE.removal)};
+                            .is_removal = plug_get_flag(o, RELEASE.removal),
+                            .record = prj_take_text(o, RELEASE.record)};
+    prj_secret_changes_decode(plug_get(o, RELEASE.secrets), &r.secrets);
+    prj_map_decode(plug_get(o, RELEASE.origins), &r.origins);
+    prj_map_decode(plug_get(o, RELEASE.originsBefore), &r.origins_before);
     size_t i;
     const json_t *change;
     json_array_foreach (plug_get(o, RELEASE.changes), i, change) {
@@ -177,13 +163,14 @@ static struct prj_release decode_release(const json_t *o)
 static json_t *encode_member(const struct prj_member *m)
 {
     json_t *o = json_object();
-    put_text(o, MEMBER.id, m->id);
-    put_number(o, MEMBER.version, m->version_ms);
-    put_number(o, MEMBER.config, m->config_ms);
-    put_number(o, MEMBER.applied, m->applied_ms);
-    put_number(o, MEMBER.count, m->count);
-    put_flag(o, MEMBER.stopped, m->is_stopped);
-    put_flag(o, MEMBER.doomed, m->is_doomed);
+    prj_put_text(o, MEMBER.id, m->id);
+    prj_put_number(o, MEMBER.version, m->version_ms);
+    prj_put_number(o, MEMBER.config, m->config_ms);
+    prj_put_number(o, MEMBER.applied, m->applied_ms);
+    prj_put_number(o, MEMBER.count, m->count);
+    prj_put_flag(o, MEMBER.stopped, m->is_stopped);
+    prj_put_flag(o, MEMBER.doomed, m->is_doomed);
+    prj_put_text(o, MEMBER.origin, m->origin);
     return o;
 }
 
@@ -195,53 +182,34 @@ static struct prj_member decode_member(const json_t *o)
                                .applied_ms = plug_get_number(o, MEMBER.applied),
                                .count = (uint32_t)plug_get_number(o, MEMBER.count),
                                .is_stopped = plug_get_flag(o, MEMBER.stopped),
-                               .is_doomed = plug_get_flag(o, MEMBER.doomed)};
+                               .is_doomed = plug_get_flag(o, MEMBER.doomed),
+                               .origin = prj_take_text(o, MEMBER.origin)};
 }
 
 static json_t *encode_intent(const struct prj_intent *in)
 {
     json_t *o = json_object();
-    put_text(o, INTENT.kind, prj_kind_names[in->kind]);
-    put_text(o, INTENT.author, in->author);
-    put_text(o, INTENT.commit, in->commit);
-    put_number(o, INTENT.at, in->at_ms);
-    put_number(o, INTENT.number, in->number);
-    put_number(o, INTENT.restores, in->restores);
-    put_flag(o, INTENT.announced, in->is_announced);
-    put_flag(o, INTENT.closed, in->is_closed);
+    prj_put_text(o, INTENT.kind, prj_kind_names[in->kind]);
+    prj_put_text(o, INTENT.author, in->author);
+    prj_put_text(o, INTENT.commit, in->commit);
+    prj_put_number(o, INTENT.at, in->at_ms);
+    prj_put_number(o, INTENT.number, in->number);
+    prj_put_number(o, INTENT.restores, in->restores);
+    prj_put_flag(o, INTENT.announced, in->is_announced);
+    prj_put_flag(o, INTENT.closed, in->is_closed);
     return o;
 }
 
 static struct prj_intent decode_intent(const json_t *o)
 {
-    return (struct prj_intent){.kind = take_word(o, INTENT.kind, prj_kind_names),
-                               .author = take_text(o, INTENT.author),
-                               .commit = take_text(o, INTENT.commit),
+    return (struct prj_intent){.kind = prj_take_word(o, INTENT.kind, prj_kind_names),
+                               .author = prj_take_text(o, INTENT.author),
+                               .commit = prj_take_text(o, INTENT.commit),
                                .at_ms = plug_get_number(o, INTENT.at),
                                .number = (uint32_t)plug_get_number(o, INTENT.number),
                                .restores = (uint32_t)plug_get_number(o, INTENT.restores),
                                .is_announced = plug_get_flag(o, INTENT.announced),
                                .is_closed = plug_get_flag(o, INTENT.closed)};
-}
-
-static json_t *encode_optional_map(const struct mu_pairs *pairs)
-{
-    json_t *o = pairs->count > 0 ? json_object() : NULL;
-    for (size_t i = 0; i < pairs->count; i++) {
-        json_object_set_new(o, pairs->v[i].key, json_string(pairs->v[i].value));
-    }
-    return o;
-}
-
-static void decode_optional_map(json_t *o, struct mu_pairs *out)
-{
-    const char *key;
-    const json_t *value;
-    json_object_foreach (o, key, value) {
-        if (json_is_string(value)) {
-            mu_pairs_add(out, key, json_string_value(value));
-        }
-    }
 }
 
 static char *encode_book(const struct prj_book *b)
@@ -258,19 +226,19 @@ static char *encode_book(const struct prj_book *b)
         json_object_set_new(secrets, b->secrets.v[i].key,
                             json_string(b->secrets.v[i].value));
     }
-    plug_set(o, BOOK.pulled, encode_optional_map(&b->pulled));
-    plug_set(o, BOOK.dropped, encode_optional_map(&b->dropped));
+    plug_set(o, BOOK.pulled, prj_map_encode(&b->pulled));
+    plug_set(o, BOOK.dropped, prj_map_encode(&b->dropped));
     plug_set(o, BOOK.releases, releases);
     plug_set(o, BOOK.members, members);
     plug_set(o, BOOK.secrets, secrets);
     plug_set(o, BOOK.intent, encode_intent(&b->intent));
-    put_number(o, BOOK.since, b->since_ms);
-    put_number(o, BOOK.seen, b->seen_ms);
-    put_number(o, BOOK.last, b->last_number);
-    put_flag(o, BOOK.down, b->is_down);
-    put_text(o, BOOK.chore, chore_names[b->chore]);
-    put_text(o, BOOK.choreAuthor, b->chore_author);
-    put_text(o, BOOK.problem, b->problem);
+    prj_put_number(o, BOOK.since, b->since_ms);
+    prj_put_number(o, BOOK.seen, b->seen_ms);
+    prj_put_number(o, BOOK.last, b->last_number);
+    prj_put_flag(o, BOOK.down, b->is_down);
+    prj_put_text(o, BOOK.chore, chore_names[b->chore]);
+    prj_put_text(o, BOOK.choreAuthor, b->chore_author);
+    prj_put_text(o, BOOK.problem, b->problem);
     return json_dumps(o, JSON_COMPACT);
 }
 
@@ -282,9 +250,9 @@ static bool decode_book(struct mu_slice text, struct prj_book *b)
                            .seen_ms = plug_get_number(o, BOOK.seen),
                            .last_number = (uint32_t)plug_get_number(o, BOOK.last),
                            .is_down = plug_get_flag(o, BOOK.down),
-                           .chore = take_word(o, BOOK.chore, chore_names),
-                           .chore_author = take_text(o, BOOK.choreAuthor),
-                           .problem = take_text(o, BOOK.problem)};
+                           .chore = prj_take_word(o, BOOK.chore, chore_names),
+                           .chore_author = prj_take_text(o, BOOK.choreAuthor),
+                           .problem = prj_take_text(o, BOOK.problem)};
     size_t i;
     const char *name;
     json_t *item;
@@ -298,8 +266,8 @@ static bool decode_book(struct mu_slice text, struct prj_book *b)
         mu_pairs_add(&b->secrets, name,
                      json_is_string(item) ? json_string_value(item) : "");
     }
-    decode_optional_map(plug_get(o, BOOK.pulled), &b->pulled);
-    decode_optional_map(plug_get(o, BOOK.dropped), &b->dropped);
+    prj_map_decode(plug_get(o, BOOK.pulled), &b->pulled);
+    prj_map_decode(plug_get(o, BOOK.dropped), &b->dropped);
     return json_is_object(o) && prj_book_is_sound(b);
 }
 
@@ -332,7 +300,7 @@ bool prj_jobs_are_alike(const struct job *a, const struct job *b, bool ignores_p
     return json_equal(x, y) != 0;
 }
 
-static void encode_copy(const struct prj_copy *c, struct mu_buf *out)
+void prj_copy_encode(const struct prj_copy *c, struct mu_buf *out)
 {
     MU_PRE(c->app != NULL || c->job != NULL);
     struct mu_jw w;
@@ -348,10 +316,13 @@ static void encode_copy(const struct prj_copy *c, struct mu_buf *out)
     mu_jw_object_end(&w);
 }
 
-static struct job *decode_job_copy(const void *value, size_t len)
+struct job *prj_job_copy_decode(const void *value, size_t len)
 {
     struct mrt_problems problems = {0};
     json_auto_t *o = json_loadb(value, len, JSON_ALLOW_NUL, NULL);
+    if (json_object_get(o, "job") == NULL) {
+        return NULL;
+    }
     struct job *job =
         mrt_job_decode(&(struct mrt_at){&problems, ""}, json_object_get(o, "job"),
                        &(struct mrt_job_source){0});
@@ -363,18 +334,21 @@ static struct job *decode_job_copy(const void *value, size_t len)
     return job;
 }
 
+const struct mu_app *prj_app_copy_decode(const void *value, size_t len)
+{
+    struct mu_error ignored;
+    mu_auto_jv struct mu_jv *o = mu_jv_parse(value, len);
+    const struct mu_jv *app = mu_jv_get(o, "app");
+    return app != NULL ? app_decode(&(struct mu_jr){.err = &ignored}, app) : NULL;
+}
+
 /* A copy that this version cannot read stays in the store, and counts as not kept. */
 static void decode_copy(void *arg, const char *key, const void *value, size_t len)
 {
     struct prj_project *j = arg;
     struct prj_copy *c = MU_NEW(struct prj_copy);
-    struct mu_error ignored;
-    mu_auto_jv struct mu_jv *o = mu_jv_parse(value, len);
-    if (mu_jv_get(o, "app") != NULL) {
-        c->app = app_decode(&(struct mu_jr){.err = &ignored}, mu_jv_get(o, "app"));
-    } else if (mu_jv_get(o, "job") != NULL) {
-        c->job = decode_job_copy(value, len);
-    }
+    c->app = prj_app_copy_decode(value, len);
+    c->job = c->app == NULL ? prj_job_copy_decode(value, len) : NULL;
     c->stored_bytes = len;
     (void)mu_omap_put(&j->copies, strchr(key, ' ') + 1, c);
 }
@@ -422,6 +396,16 @@ put_stored(struct prj *p, const char *key, const char *text, size_t limit_bytes)
     p->stored_bytes = p->stored_bytes - old + bytes;
     prj_look_within(p, NULL, 0);
     return true;
+}
+
+bool prj_records_put(struct prj *p, const char *key, const char *text)
+{
+    return put_stored(p, key, text, ALL_BYTES - BOOKS_BYTES / 4);
+}
+
+bool prj_records_erase(struct prj *p, const char *key)
+{
+    return record_bytes(p, key) > 0 && put_stored(p, key, NULL, 0);
 }
 
 void prj_records_collect(void *prj, struct plug_batch *batch)
@@ -505,7 +489,7 @@ make_copy(const struct copying *w, const char *id, int64_t version_ms)
     const struct prj_copy_name name = prj_copy_name(id, version_ms);
     mu_auto_free char *key = mu_xasprintf("c%s %s", w->j->id, name.s);
     MU_AUTO_BUF(text, MU_REGISTRY_VALUE_MAX);
-    encode_copy(c, &text);
+    prj_copy_encode(c, &text);
     if (mu_buf_ok(&text) &&
         put_stored(w->p, key, mu_buf_str(&text), ALL_BYTES - BOOKS_BYTES / 2)) {
         c->stored_bytes = text.len;
@@ -569,7 +553,10 @@ static void trim_book(struct prj_book *b, size_t share_bytes)
                            (kept < 2 || (bytes < share_bytes && bytes < ONE_BOOK_BYTES));
          kept++) {
         const struct prj_release *r = &b->releases.v[b->releases.count - 1 - kept];
-        bytes += RELEASE_BYTES;
+        bytes += RELEASE_BYTES * (1 + r->secrets.count);
+        for (size_t i = 0; i < r->origins.count; i++) {
+            bytes += 2 * (CHANGE_BYTES + strlen(r->origins.v[i].value));
+        }
         for (size_t i = 0; i < r->changes.count; i++) {
             bytes += CHANGE_BYTES + strlen(r->changes.v[i].id);
         }

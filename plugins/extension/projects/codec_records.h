@@ -22,9 +22,17 @@ int prj_records_read(struct prj *p, struct prj_project *j);
 void prj_records_write(struct prj *p,
                        struct prj_project *j,
                        const struct prj_survey *older);
+/* For release records. False: the store has no space, or does not have the key. */
+bool prj_records_put(struct prj *p, const char *key, const char *text);
+bool prj_records_erase(struct prj *p, const char *key);
 /* For struct plug_records_user. */
 void prj_records_collect(void *prj, struct plug_batch *batch);
 void prj_records_forget_saved(struct prj *p, uint64_t version);
+
+/* The decoders return NULL for a copy of the other kind, or one that they cannot read. */
+void prj_copy_encode(const struct prj_copy *c, struct mu_buf *out);
+const struct mu_app *prj_app_copy_decode(const void *value, size_t len);
+struct job *prj_job_copy_decode(const void *value, size_t len);
 
 /* The job in the form of mrt_comparable_create(). */
 json_t *prj_job_comparable(const struct job *job);

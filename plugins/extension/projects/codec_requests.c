@@ -14,8 +14,9 @@
 #include "operation.h"
 #include "pulls.h"
 #include "recorder.h"
+#include "releases/runner.h"
 
-enum { LISTED_IDS_MAX = 10000, PROJECTS_AT_ONCE = 64, COMMIT_TEXT_MAX = 80 };
+enum { LISTED_IDS_MAX = 10000, PROJECTS_AT_ONCE = 64 };
 
 static void refuse_unready(struct prj *p, struct mu_http_exchange *x, int code)
 {
@@ -93,6 +94,7 @@ static struct prj_project *open_project(struct prj *p,
         return NULL;
     }
     int rc = plug_records_check(&p->records, NULL);
+    rel_runner_advance(p);
     struct prj_project *j = rc == 0 ? prj_project_get(p, id) : NULL;
     rc = j != NULL ? prj_catch_up(p, j) : rc;
     if (j != NULL && (!prj_project_exists(j) || j->book.chore != PRJ_NO_CHORE)) {
@@ -436,7 +438,7 @@ on_announcement(void *arg, struct mu_http_exchange *x, const struct mu_http_requ
     if (json_unpack(body, "{s:o, s?o, s?s, s:b !}", "ids", &id_list, "secrets",
                     &secret_list, "commit", &commit, "changed", &has_changes) < 0 ||
         !read_ids(id_list, &ids) || !read_ids(secret_list, &secrets) ||
-        (commit != NULL && (!is_plain_id(commit) || strlen(commit) > COMMIT_TEXT_MAX))) {
+        (commit != NULL && !prj_is_commit(commit))) {
         plug_refuse(p->host, x, 400,
                     "The body needs 'ids' of apps and jobs, and 'changed'. It may have "
                     "'secrets', and a 'commit' of up to 80 letters and digits.");
@@ -446,6 +448,7 @@ on_announcement(void *arg, struct mu_http_exchange *x, const struct mu_http_requ
                     "or --acls does not allow it.");
     } else {
         int rc = plug_records_check(&p->records, NULL);
+        rel_runner_spare(p, &ids);
         if (rc == 0 && has_changes) {
             rc = announce_to_all(p, req->principal, commit, &ids);
         } else if (rc == 0) {

@@ -3,6 +3,7 @@
 
 #include "apps/secret_names.h"
 #include "kit/texts.h"
+#include "releases/record.h"
 
 /* One report, which gives each of its projects one note. */
 struct report {
@@ -56,6 +57,10 @@ void prj_on_event(void *prj, const struct mu_event *ev)
         !((ev->type == MU_EV_DEPLOYMENT_INFO && d->current_step <= 1) ||
           ev->type == MU_EV_DEPLOYMENT_SUCCESS || ev->type == MU_EV_DEPLOYMENT_FAILED)) {
         return;
+    }
+    /* The jobs of a release must follow its apps without delay. */
+    if (rel_record_get(prj, d->id) != NULL) {
+        prj_look_within(prj, NULL, 0);
     }
     struct report r = {.p = prj,
                        .type = PRJ_NOTE_DEPLOYMENT,

@@ -1,15 +1,14 @@
 /* See operation.h. Both dry runs pass before anything is stored. The marks are stored
  * before the commands, so that the next leader knows what was meant. The jobs change
- * before the apps, whose releases may run them. */
+ * before the apps, whose releases may run them. A rollback becomes a release record
+ * instead. */
 #include "operation.h"
-
-#include <inttypes.h>
 
 #include <muster/notices.h>
 
+#include "app_command.h"
 #include "apps/applying/image_wishes.h"
 #include "apps/applying/project_keys.h"
-#include "apps/secret_names.h"
 #include "base/sm.h"
 #include "codec_answers.h"
 #include "codec_records.h"
@@ -17,10 +16,15 @@
 #include "kit/hops.h"
 #include "kit/texts.h"
 #include "notes.h"
+#include "releases/codec_responses.h"
+#include "releases/restoration.h"
+#include "releases/runner.h"
 #include "removal.h"
 #include "rights/walls.h"
 #include "rollback.h"
 #include "selection.h"
+
+#define BUSY_TEXT "Another command is changing the project. Try again in a moment."
 
 enum stage {
     PLANNED,
@@ -30,17 +34,19 @@ enum stage {
     CHANGING_JOBS,
     CHANGING_APPS,
     STOPPING_RUNS,
+    RELEASING,
     STAGE_COUNT
 };
 
 static const struct mu_sm_state stage_rows[] = {
     [PLANNED] = {"planned", MU_SM_INITIAL, MU_SM_TO(TRYING_APPS)},
     [TRYING_APPS] = {"trying apps", 0, MU_SM_TO(TRYING_JOBS)},
-    [TRYING_JOBS] = {"trying jobs", 0, MU_SM_TO(MARKING)},
+    [TRYING_JOBS] = {"trying jobs", 0, MU_SM_TO(MARKING) | MU_SM_TO(RELEASING)},
     [MARKING] = {"marking", 0, MU_SM_TO(CHANGING_JOBS)},
     [CHANGING_JOBS] = {"changing jobs", 0, MU_SM_TO(CHANGING_APPS)},
     [CHANGING_APPS] = {"changing apps", 0, MU_SM_TO(STOPPING_RUNS)},
     [STOPPING_RUNS] = {"stopping runs", MU_SM_FINAL, 0},
+    [RELEASING] = {"releasing", MU_SM_FINAL, 0},
 };
 static const struct mu_sm stages = {"operation of a project", stage_rows, STAGE_COUNT};
 
@@ -80,12 +86,10 @@ static void refuse_operation(struct prj_operation *o, int status, const char *te
 static void refuse_for_code(struct prj_operation *o, int code, const char *text)
 {
     /* Clients repeat a request after 503, and a second restart is not the same as one. */
-    int status = code == MU_E_NOT_FOUND ? 404
-                 : code == MU_E_INVALID ? 422
-                 : code == MU_E_CONFLICT || code == MU_E_EXISTS || code == MU_E_LIMIT
-                     ? 409
-                 : o->stage <= MARKING ? 503
-                                       : 504;
+    int status = prj_status_of_code(code);
+    if (status == 503 && o->stage > MARKING) {
+        status = 504;
+    }
     refuse_operation(o, status, text != NULL ? text : mu_strerror(code));
 }
 
@@ -101,67 +105,6 @@ static bool is_chosen(const struct prj_operation *o, const char *path)
 
 /* ---- apps ---- */
 
-struct app_command {
-    MU_VEC(const struct mu_app *) apps;
-    MU_VEC(const char *) ids;
-    struct mu_pairs expected;
-};
-
-static void expect_version(struct mu_pairs *expected, const char *id, int64_t version_ms)
-{
-    mu_auto_free char *text = mu_xasprintf("%" PRId64, version_ms);
-    mu_pairs_add(expected, id, text);
-}
-
-static bool is_in_the_way(const struct prj_operation *o, const struct prj_deployment *d)
-{
-    bool is = false;
-    for (size_t i = 0; i < d->affected.count && !is; i++) {
-        is = prj_plan_step_of(&o->plan, d->affected.v[i]) != NULL;
-    }
-    return is;
-}
-
-/* The new deployment finishes the work of one that it replaces. */
-static void add_unfinished_apps(const struct prj_operation *o, struct app_command *c)
-{
-    const struct prj_survey *s = &o->j->survey;
-    for (size_t i = 0; i < s->deployments.count; i++) {
-        const struct prj_deployment *d = &s->deployments.v[i];
-        size_t count = is_in_the_way(o, d) ? d->affected.count : 0;
-        for (size_t k = 0; k < count; k++) {
-            const struct prj_app *a = prj_survey_app(s, d->affected.v[k]);
-            if (a != NULL && mu_pairs_get(&c->expected, a->now->id) == NULL) {
-                MU_VEC_PUSH(&c->apps, mu_app_ref(a->now));
-                expect_version(&c->expected, a->now->id, a->now->version_ms);
-            }
-        }
-    }
-}
-
-static void fill_app_command(const struct prj_operation *o, struct app_command *c)
-{
-    for (size_t i = 0; i < o->plan.apps.count; i++) {
-        const struct prj_app_step *s = &o->plan.apps.v[i];
-        expect_version(&c->expected, prj_app_step_id(s),
-                       s->before != NULL ? s->before->version_ms : 0);
-        if (s->after == NULL) {
-            MU_VEC_PUSH(&c->ids, prj_app_step_id(s));
-            continue;
-        }
-        struct mu_app *app = mu_app_clone(s->after);
-        if (s->pins_of_ms != 0) {
-            plug_wish_pins_of(app, s->pins_of_ms);
-        } else if (s->verb == PRJ_VERB_RESTORE && app->image_digests.count > 0) {
-            mu_pairs_set(&app->secret_versions, PLUG_PINS_OWN_DIGESTS, "");
-        }
-        MU_VEC_PUSH(&c->apps, app);
-    }
-    if (o->replaces && o->order.action != PRJ_DO_RESTART) {
-        add_unfinished_apps(o, c);
-    }
-}
-
 static void on_apps_answered(void *arg, const struct mu_command_result *r)
 {
     struct prj_operation *o = arg;
@@ -169,9 +112,7 @@ static void on_apps_answered(void *arg, const struct mu_command_result *r)
     if (r->conflict_count > 0) {
         o->is_busy = true;
         mu_text_set(&o->deployment, r->conflicts[0]);
-        refuse_operation(o, 409,
-                         "A running deployment is in the way. Wait for its end, or add "
-                         "--force to cancel it.");
+        refuse_operation(o, 409, PRJ_DEPLOYMENT_IN_THE_WAY);
     } else if (r->status < 0) {
         refuse_for_code(o, r->status, plug_view_text(&o->viewer, r->text, r->named));
     } else if (o->stage == CHANGING_APPS && o->plan.apps.count > 0) {
@@ -181,50 +122,38 @@ static void on_apps_answered(void *arg, const struct mu_command_result *r)
     advance(o);
 }
 
-static void submit_if_allowed(struct prj_operation *o, struct mu_command_request *cmd)
+/* Ask with the real command, because a dry run would not check that the images exist. */
+static bool may_change_apps(struct prj_operation *o, const struct mu_command_request *cmd)
 {
     void *unused;
-    struct mu_error err;
     MU_AUTO_BUF(why, 4096);
     const struct plug_app_rights_calls *rights =
         o->p->host->find_interface(o->p->host, PLUG_APP_RIGHTS_INTERFACE, &unused);
     if (rights == NULL) {
         refuse_operation(o, 501, "The leader needs 'marathon' in --api to change apps.");
-        return;
+        return false;
     }
-    /* A dry run would not check that the images exist. */
     int status = rights->refusal(&o->viewer, cmd, &why);
-    cmd->dry_run = o->stage == TRYING_APPS;
     if (status != 0) {
         refuse_operation(o, status, mu_buf_str(&why));
-    } else if (cmd->dry_run && cmd->type == MU_CMD_APP_RESTART) {
+    }
+    return status == 0;
+}
+
+static void submit_if_allowed(struct prj_operation *o, struct mu_command_request *cmd)
+{
+    struct mu_error err;
+    if (!may_change_apps(o, cmd)) {
+        return;
+    }
+    cmd->dry_run = o->stage == TRYING_APPS;
+    if (cmd->dry_run && cmd->type == MU_CMD_APP_RESTART) {
         return; /* it is the operation's only command */
-    } else if (o->p->from.core->submit(o->p->from.core, cmd, on_apps_answered, o, &err) <
-               0) {
+    }
+    if (o->p->from.core->submit(o->p->from.core, cmd, on_apps_answered, o, &err) < 0) {
         refuse_for_code(o, err.code, err.text);
     } else {
         o->awaited++;
-    }
-}
-
-static bool restores_deleted_app(const struct prj_plan *plan)
-{
-    for (size_t i = 0; i < plan->apps.count; i++) {
-        if (plan->apps.v[i].verb == PRJ_VERB_RESTORE && plan->apps.v[i].before == NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Append the apps of the project, and those that the plan brings back. */
-static void list_app_ids(const struct prj_operation *o, struct mu_strings *out)
-{
-    for (size_t i = 0; i < o->j->survey.apps.count; i++) {
-        mu_strings_add(out, o->j->survey.apps.v[i].now->id);
-    }
-    for (size_t i = 0; i < o->plan.apps.count; i++) {
-        mu_strings_add(out, prj_app_step_id(&o->plan.apps.v[i]));
     }
 }
 
@@ -232,36 +161,23 @@ static void submit_apps(struct prj_operation *o)
 {
     const struct mu_http_request *req = o->p->host->http_request_of(o->x);
     const char *group = o->j->id;
-    struct app_command c = {0};
+    bool restarts = o->order.action == PRJ_DO_RESTART;
+    struct prj_app_command c;
     char ip[64];
     plug_hops_peer_ip(req->peer, ip, sizeof(ip));
-    fill_app_command(o, &c);
-    struct mu_command_request cmd = {
-        .struct_size = sizeof(cmd),
-        .type = o->order.action == PRJ_DO_RESTART ? MU_CMD_APP_RESTART : MU_CMD_APPS_PUT,
-        .apps = c.apps.v,
-        .app_count = c.apps.count,
-        .ids = c.ids.v,
-        .id_count = c.ids.count,
-        .expected = &c.expected,
-        .gone_groups = &group,
-        .gone_group_count = o->plan.removes_group,
-        .force = o->replaces,
-        .keeps_guards = !o->order.forces,
-        /* After Docker Compose's `down`, a service also gets new anonymous volumes. */
-        .accepted_hazards =
-            o->order.action == PRJ_DO_DOWN || prj_action_deletes(o->order.action)
-                ? MU_HAZARD_ANONYMOUS_VOLUME | MU_HAZARD_UNMOUNTED_VOLUME
-                : 0,
-        .client_ip = ip,
-        .uri = req->path,
-        .principal = req->principal};
-    /* The scheduler has forgotten with which services a deleted one has shared data. */
-    struct mu_strings declared = {0};
-    if (restores_deleted_app(&o->plan)) {
-        list_app_ids(o, &declared);
-        cmd.declared = (const char *const *)declared.v;
-        cmd.declared_count = declared.count;
+    prj_app_command_fill(o->j, &o->plan, o->replaces && !restarts, &c);
+    struct mu_command_request cmd = prj_app_command_request(&c);
+    cmd.type = restarts ? MU_CMD_APP_RESTART : MU_CMD_APPS_PUT;
+    cmd.gone_groups = &group;
+    cmd.gone_group_count = o->plan.removes_group;
+    cmd.force = o->replaces;
+    cmd.keeps_guards = !o->order.forces;
+    cmd.client_ip = ip;
+    cmd.uri = req->path;
+    cmd.principal = req->principal;
+    /* After Docker Compose's `down`, a service also gets new anonymous volumes. */
+    if (o->order.action == PRJ_DO_DOWN || prj_action_deletes(o->order.action)) {
+        cmd.accepted_hazards = MU_HAZARD_ANONYMOUS_VOLUME | MU_HAZARD_UNMOUNTED_VOLUME;
     }
     if (o->order.keeps_images) {
         plug_restart_keep_images(&cmd);
@@ -269,13 +185,7 @@ static void submit_apps(struct prj_operation *o)
     if (o->plan.apps.count > 0 || o->plan.removes_group) {
         submit_if_allowed(o, &cmd);
     }
-    for (size_t i = 0; i < c.apps.count; i++) {
-        mu_app_unref(c.apps.v[i]);
-    }
-    MU_VEC_RELEASE(&c.apps);
-    MU_VEC_RELEASE(&c.ids);
-    mu_strings_release(&declared);
-    mu_pairs_release(&c.expected);
+    prj_app_command_release(&c);
 }
 
 /* ---- jobs ---- */
@@ -297,9 +207,8 @@ static void on_jobs_answered(void *arg, const struct job_result *r)
     } else if (o->stage == CHANGING_JOBS && o->j != NULL) {
         o->has_changed_jobs = true;
         for (size_t i = 0; i < o->plan.jobs.count; i++) {
-            prj_on_own_job(o->p, o->j,
-                           o->order.action == PRJ_DO_ROLLBACK ? PRJ_ROLLBACK : PRJ_EDIT,
-                           prj_job_step_id(&o->plan.jobs.v[i]), o->viewer.principal);
+            prj_on_own_job(o->p, o->j, PRJ_EDIT, prj_job_step_id(&o->plan.jobs.v[i]),
+                           o->viewer.principal);
         }
     }
     advance(o);
@@ -322,19 +231,11 @@ static void submit_to_jobs(struct prj_operation *o, const struct job_command *cm
 /* A pause changes nothing that a run gets, so it needs only the right to the job. */
 static void check_restored_job(struct prj_operation *o, const struct prj_job_step *s)
 {
-    void *unused;
     MU_AUTO_BUF(why, 4096);
-    const struct plug_job_rights_calls *rights =
-        o->p->host->find_interface(o->p->host, PLUG_JOB_RIGHTS_INTERFACE, &unused);
-    int status =
-        rights != NULL ? rights->refusal(&o->viewer, s->after, s->before, &why) : 501;
+    int status = prj_job_authorize(&o->viewer, s->after, s->before, &why);
     if (status != 0) {
-        refuse_operation(o, status,
-                         rights != NULL
-                             ? mu_buf_str(&why)
-                             : "The leader needs 'jobs' in --api to change jobs.");
+        refuse_operation(o, status, mu_buf_str(&why));
     }
-    s->after->is_walled |= plug_is_walled(&o->viewer);
 }
 
 static void submit_jobs(struct prj_operation *o)
@@ -352,8 +253,8 @@ static void submit_jobs(struct prj_operation *o)
             MU_VEC_PUSH(&ids, prj_job_step_id(s));
         } else if (s->after != NULL) {
             MU_VEC_PUSH(&jobs, s->after);
-            expect_version(&expected, s->after->id,
-                           s->before != NULL ? s->before->version_ms : 0);
+            prj_expect_version(&expected, s->after->id,
+                               s->before != NULL ? s->before->version_ms : 0);
         }
     }
     const struct job_command cmd = {.type = JOB_CMD_PUT,
@@ -430,19 +331,8 @@ static void store_marks(struct prj_operation *o)
 {
     struct prj_book *b = &o->j->book;
     enum prj_action action = o->order.action;
-    int64_t now_ms = o->p->host->wall_ms(o->p->host);
     mu_text_set(&b->problem, NULL);
-    if (action == PRJ_DO_ROLLBACK && prj_plan_changes(&o->plan)) {
-        prj_book_announce(b, PRJ_ROLLBACK, o->viewer.principal, NULL, now_ms);
-        const struct prj_release *target = prj_book_numbered(b, o->plan.restores);
-        mu_text_set(&b->intent.commit, target != NULL ? target->commit : NULL);
-        b->intent.restores = o->plan.restores;
-        for (size_t i = 0; i < o->plan.jobs.count; i++) {
-            if (o->plan.jobs.v[i].verb == PRJ_VERB_DELETE) {
-                prj_book_set_chore(b, PRJ_DROP_JOBS, o->viewer.principal);
-            }
-        }
-    } else if (prj_action_deletes(action) && prj_plan_changes(&o->plan)) {
+    if (prj_action_deletes(action) && prj_plan_changes(&o->plan)) {
         set_removal_chore(o);
     } else if (b->chore == PRJ_RESUME_JOBS && is_for_all(o) && action != PRJ_DO_RESTART) {
         prj_book_set_chore(b, PRJ_NO_CHORE, NULL);
@@ -494,12 +384,6 @@ static void record_success(struct prj_operation *o)
             m->count = 0;
         }
     }
-    if (o->order.action == PRJ_DO_ROLLBACK) {
-        struct prj_note *n =
-            prj_note_add(o->p, o->j, PRJ_NOTE_CLOSING, PRJ_ROLLBACK, o->viewer.principal);
-        n->deployment = mu_xstrdup(o->deployment);
-        n->at_ms = o->deployment != NULL ? o->version_ms : n->at_ms;
-    }
     mu_auto_free char *target = mu_xasprintf(" to release %u", o->plan.restores);
     mu_auto_free char *text = mu_xasprintf(
         "%s project %s was %s%s.", is_for_all(o) ? "The" : "A part of the", o->j->id,
@@ -507,6 +391,45 @@ static void record_success(struct prj_operation *o)
     const struct mu_notice notice = {sizeof(notice), "change", text, o->j->id,
                                      .principal = o->viewer.principal};
     mu_notice_tell(o->p->host, &notice);
+}
+
+/* ---- rollbacks ---- */
+
+static void on_rollback_begun(void *arg, struct rel_response *response)
+{
+    struct prj_operation *o = arg;
+    o->awaited--;
+    o->deployment = rel_response_deployment(response, &o->version_ms);
+    if (response->status != 200) {
+        mu_auto_free char *text = rel_response_message(response);
+        o->is_busy = o->deployment != NULL;
+        /* A client would repeat a 503, and then go back by two releases. */
+        refuse_operation(o, response->status == 503 ? 504 : response->status, text);
+    } else if (o->j != NULL) {
+        record_success(o);
+    }
+    advance(o);
+}
+
+static void submit_rollback(struct prj_operation *o)
+{
+    const struct mu_http_request *req = o->p->host->http_request_of(o->x);
+    struct rel_record *r =
+        rel_record_create(o->p, PRJ_ROLLBACK, req->principal, req->peer);
+    r->forces = o->order.forces;
+    rel_restoration_fill(r, o->j, &o->plan, o->replaces);
+    /* The project may have other deployments than at the dry run. */
+    struct mu_command_request cmd = prj_app_command_request(&r->apps.command);
+    o->is_busy = rel_runner_is_busy(r);
+    if (o->is_busy) {
+        refuse_operation(o, 409, BUSY_TEXT);
+    }
+    if (o->is_busy || (cmd.app_count > 0 && !may_change_apps(o, &cmd))) {
+        rel_record_destroy(r);
+        return;
+    }
+    o->awaited++;
+    rel_runner_start(r, on_rollback_begun, o);
 }
 
 /* ---- the order of the stages ---- */
@@ -568,6 +491,9 @@ static void enter_stage(struct prj_operation *o)
             stop_runs(o);
         }
         break;
+    case RELEASING:
+        submit_rollback(o);
+        break;
     case PLANNED:
     case STAGE_COUNT:
         MU_ASSERT(false);
@@ -578,13 +504,16 @@ static void advance(struct prj_operation *o)
 {
     const struct plug_records *store = &o->p->records;
     while (o->awaited == 0) {
-        if (o->status != 0 ||
-            o->stage == (o->order.is_dry ? TRYING_JOBS : STOPPING_RUNS)) {
+        if (o->status != 0 || mu_sm_is_final(&stages, o->stage) ||
+            (o->order.is_dry && o->stage == TRYING_JOBS)) {
             end_operation(o);
             return;
         }
         if (store->saved_version >= o->marks_version) {
-            o->stage = mu_sm_move(&stages, o->stage, o->stage + 1);
+            bool releases = o->stage == TRYING_JOBS &&
+                            o->order.action == PRJ_DO_ROLLBACK &&
+                            prj_plan_changes(&o->plan);
+            o->stage = mu_sm_move(&stages, o->stage, releases ? RELEASING : o->stage + 1);
             enter_stage(o);
         } else if (store->failure.code != 0) {
             refuse_operation(o, 503, store->failure.text);
@@ -632,7 +561,8 @@ static void check_members(struct prj_operation *o)
     }
     /* Each question reads all turns, and an apply has its turn for all of its members. */
     enum { ASKED_MAX = 8 };
-    o->is_busy = j->operation != NULL || j->is_at_chore;
+    o->is_busy = j->operation != NULL || j->is_at_chore ||
+                 rel_record_in(o->p, j->id, REL_WRITING_PHASES) != NULL;
     /* The rest of the last removal would go on with this user's permissions. */
     o->is_busy |= o->order.action == PRJ_DO_REMOVE && j->book.chore == PRJ_REMOVE_PART &&
                   !o->order.forces && !o->order.is_dry;
@@ -641,8 +571,7 @@ static void check_members(struct prj_operation *o)
         o->is_busy = o->is_busy || prj_is_being_applied(o->p, j->book.members.v[i].id);
     }
     if (o->is_busy) {
-        refuse_operation(
-            o, 409, "Another command is changing the project. Try again in a moment.");
+        refuse_operation(o, 409, BUSY_TEXT);
     }
 }
 
@@ -654,7 +583,7 @@ static bool replaces_deployments(const struct prj_operation *o)
          has_any = false;
     for (size_t i = 0; i < o->j->survey.deployments.count; i++) {
         const struct prj_deployment *d = &o->j->survey.deployments.v[i];
-        if (is_in_the_way(o, d)) {
+        if (prj_is_in_the_way(&o->plan, d)) {
             has_any = true;
             does &= !d->has_others && (is_for_all(o) || d->affected.count == 1 ||
                                        d->phase == MU_PHASE_ROLLING);
@@ -666,7 +595,7 @@ static bool replaces_deployments(const struct prj_operation *o)
 static int plan_action(struct prj_operation *o, struct mu_error *err)
 {
     if (o->order.action == PRJ_DO_ROLLBACK) {
-        return prj_plan_rollback(o->p, o->j, &o->order, &o->plan, err);
+        return prj_plan_rollback(o->p, o->j, &o->viewer, &o->order, &o->plan, err);
     }
     if (o->order.action == PRJ_DO_DELETE) {
         return prj_plan_removal(o->p, o->j, &o->viewer, o->order.forces, &o->plan, err);

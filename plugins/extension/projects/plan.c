@@ -36,6 +36,12 @@ void prj_plan_doom_job(struct prj_plan *plan, const struct job *job)
     }
 }
 
+void prj_job_retire(struct job *job)
+{
+    job->schedule.is_enabled = false;
+    mu_strings_release(&job->dependencies);
+}
+
 void prj_plan_retire(struct prj_plan *plan, const struct mu_app *app)
 {
     struct mu_app *after = prj_plan_app(plan, PRJ_VERB_RETIRE, app, app)->after;
@@ -111,6 +117,9 @@ void prj_plan_release(struct prj_plan *plan)
     MU_VEC_RELEASE(&plan->apps);
     MU_VEC_RELEASE(&plan->jobs);
     MU_VEC_RELEASE(&plan->kept);
+    prj_secret_changes_release(&plan->secrets);
+    mu_pairs_release(&plan->origins);
+    mu_strings_release(&plan->ahead);
     mu_pairs_release(&plan->removed);
     mu_pairs_release(&plan->dropped);
     mu_strings_release(&plan->warnings);

@@ -55,8 +55,11 @@ struct prj_kept {
 struct prj_plan { /* zeroed: empty */
     MU_VEC(struct prj_app_step) apps;
     MU_VEC(struct prj_job_step) jobs;
-    struct mu_pairs removed; /* "secret", "volume" or "image" -> its name */
-    struct mu_pairs dropped; /* as in the book */
+    struct prj_secret_changes secrets; /* that a rollback makes current */
+    struct mu_pairs origins;           /* that it restores: id -> text, or "" */
+    struct mu_strings ahead;           /* the apps that it leaves alone for their data */
+    struct mu_pairs removed;           /* "secret", "volume" or "image" -> its name */
+    struct mu_pairs dropped;           /* as in the book */
     MU_VEC(struct prj_kept) kept;
     struct mu_strings warnings;
     uint32_t restores;
@@ -92,6 +95,9 @@ struct prj_job_step *prj_plan_job(struct prj_plan *plan,
                                   const struct job *model);
 /* The job starts no more runs, and goes with the chore. */
 void prj_plan_doom_job(struct prj_plan *plan, const struct job *job);
+/* A job that a failed release has added stays, because its logs may explain the failure.
+ * But it must not start by itself. */
+void prj_job_retire(struct job *job);
 /* The app stops, and lets go of the jobs that the plan deletes. */
 void prj_plan_retire(struct prj_plan *plan, const struct mu_app *app);
 void prj_copy_disk(struct mu_app *app, const struct mu_persistent_volume *from);
@@ -118,7 +124,9 @@ static inline const char *prj_job_step_id(const struct prj_job_step *s)
 
 static inline bool prj_plan_changes(const struct prj_plan *plan)
 {
-    return plan->apps.count + plan->jobs.count + plan->removed.count > 0 ||
+    return plan->apps.count + plan->jobs.count + plan->secrets.count +
+                   plan->removed.count >
+               0 ||
            plan->removes_group;
 }
 

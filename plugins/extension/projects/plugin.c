@@ -10,6 +10,8 @@
 #include "notes.h"
 #include "operation.h"
 #include "recorder.h"
+#include "releases/codec_release_routes.h"
+#include "releases/runner.h"
 
 #include "extension_projects_openapi.h" /* NOLINT(include): the build makes it */
 
@@ -56,6 +58,7 @@ static void on_projects_timer(void *arg)
     struct prj *p = arg;
     bool has_looked = false;
     p->timer = NULL;
+    rel_runner_advance(p);
     mu_omap_foreach_safe (e, &p->projects) {
         struct prj_project *j = e->value;
         prj_operation_resume(j->operation);
@@ -86,6 +89,7 @@ static void on_projects_loaded(void *arg, bool is_restored)
     (void)is_restored; /* the books come from the same backup as the apps */
     p->watching_since_ms = p->host->wall_ms(p->host);
     prj_records_list(p);
+    rel_runner_resume(p);
     prj_look_within(p, NULL, CENSUS_DELAY_MS);
 }
 
@@ -104,6 +108,7 @@ static void on_projects_lost(void *arg)
         prj_operation_abandon(j->operation);
         prj_project_forget(p, j);
     }
+    rel_runner_abandon(p);
     prj_records_forget_saved(p, UINT64_MAX);
     p->host->timer_cancel(p->host, mu_steal(&p->timer));
     p->has_census = false;
@@ -159,6 +164,7 @@ static int projects_start(void *instance, struct mu_error *err)
                                            .saved = on_projects_saved};
     p->from.jobs = locked->framework(locked, "jobs", &p->from.scheduler);
     int rc = prj_routes_add(p, err);
+    rc = rc < 0 ? rc : rel_routes_add(p, err);
     rc = rc < 0 ? rc : plug_records_open(&p->records, p->host, &user, p, err);
     if (rc == 0) {
         p->watch = p->from.core->watch(p->from.core, prj_on_event, p);
@@ -185,9 +191,14 @@ static void projects_destroy(void *instance)
 
 static const struct mu_api_ops projects_ops = {sizeof(projects_ops), projects_attach};
 static const struct plug_project_calls project_calls = {
-    sizeof(project_calls), prj_on_applied, prj_on_job_changed, each_project_copy};
+    sizeof(project_calls), prj_on_applied, prj_on_job_changed, each_project_copy,
+    rel_is_changing_apps};
+static const struct mu_problem_calls release_problem_calls = {
+    sizeof(release_problem_calls), NULL, rel_each_problem};
 static const struct mu_interface projects_offers[] = {
-    {PLUG_PROJECTS_INTERFACE, &project_calls}, {0}};
+    {PLUG_PROJECTS_INTERFACE, &project_calls},
+    {MU_PROBLEMS_INTERFACE, &release_problem_calls},
+    {0}};
 
 MU_PLUGIN_DEFINE(extension_projects) = {
     MU_LOCKED_HEAD,

@@ -34,6 +34,7 @@ struct prj_copy {
 };
 
 struct prj_operation;
+struct rel_record;
 
 struct prj_project {
     char *id;
@@ -58,6 +59,7 @@ struct prj {
     struct plug_jobs commands; /* that the schedulers have not answered */
     struct mu_watch *watch;
     struct mu_omap projects;
+    MU_VEC(struct rel_record *) releases; /* oldest first: see releases/runner.h */
     bool has_census;
     int64_t watching_since_ms;
     struct mu_timer *timer;

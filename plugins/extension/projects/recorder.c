@@ -3,6 +3,7 @@
 
 #include "codec_records.h"
 #include "kit/texts.h"
+#include "releases/record.h"
 
 enum { PARTIAL_LOOK_MS = 2000 };
 
@@ -60,6 +61,37 @@ static const char *find_undone(const struct prj_survey *s, const char *deploymen
     return NULL;
 }
 
+/* The runner has the books catch up at the end of each phase that changes jobs. */
+static const struct rel_record *find_record_of_job(const struct prj *p,
+                                                   const struct prj_fact *f)
+{
+    for (size_t i = p->releases.count; i-- > 0;) {
+        const struct rel_record *r = p->releases.v[i];
+        bool is_pruned = r->state.phase == REL_PRUNING && f->event == PRJ_DELETED &&
+                         mu_pairs_get(&r->pruned, f->id) != NULL;
+        if (is_pruned ||
+            (rel_is_writing(&r->state) && rel_record_job(r, f->id) != NULL)) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
+/* A change that a release record has made needs no guess about its release. */
+static void label_fact(const struct recording *w, struct prj_fact *f)
+{
+    const struct rel_record *r = rel_record_get(w->p, f->deployment);
+    /* Only a request to the job API leaves a note. */
+    if (f->id != NULL && prj_is_job(f->id) && f->source == PRJ_CHANGE) {
+        r = find_record_of_job(w->p, f);
+        f->is_revert = r != NULL && r->state.phase == REL_REVERTING;
+    }
+    if (r != NULL) {
+        f->label = prj_label_in(&r->label, w->j->id);
+        f->source = f->label.kind;
+    }
+}
+
 static void add_fact(struct recording *w, struct prj_fact f)
 {
     const struct prj_note *own = prj_is_job(f.id) ? last_note_about(w->j, f.id) : NULL;
@@ -110,16 +142,20 @@ static void find_app_facts(struct recording *w, const struct prj_app *a)
         m != NULL && count < a->versions.count ? a->versions.v[count].app : NULL;
     bool is_new =
         m == NULL && (w->j->book.since_ms != 0 || a->versions.v[count - 1].number == 1);
+    mu_auto_free char *innermost = prj_innermost_project(a->now->id);
     while (count-- > 0) {
         const struct prj_version *v = &a->versions.v[count];
-        add_fact(w, (struct prj_fact){.event = is_new ? PRJ_CREATED
-                                                      : event_between(old, v->app),
-                                      .id = a->now->id,
-                                      .author = v->author,
-                                      .deployment = v->made_by,
-                                      .at_ms = v->app->version_ms,
-                                      .count_before = old != NULL ? old->instances : 0,
-                                      .count = v->app->instances});
+        bool follows_failure = count + 1 < a->versions.count && v[1].went_back_by_itself;
+        add_fact(w, (struct prj_fact){
+                        .event = is_new ? PRJ_CREATED : event_between(old, v->app),
+                        .id = a->now->id,
+                        .author = v->author,
+                        .deployment = v->made_by,
+                        .at_ms = v->app->version_ms,
+                        .count_before = old != NULL ? old->instances : 0,
+                        .count = v->app->instances,
+                        .failure = follows_failure ? v[1].reason : NULL,
+                        .is_in_subgroup = !plug_same_text(innermost, w->j->id)});
         old = v->app;
         is_new = false;
     }
@@ -210,6 +246,7 @@ static void record_facts(struct recording *w)
             w->facts.count - i <= PRJ_MEMBERS_MAX) {
             f->undoes = find_undone(&j->survey, f->deployment);
         }
+        label_fact(w, f);
         prj_book_record(&j->book, f);
     }
     MU_VEC_RELEASE(&w->facts);
@@ -217,22 +254,6 @@ static void record_facts(struct recording *w)
 }
 
 /* ---- what an apply has left ---- */
-
-static void take_newest_secret(void *arg, const void *row)
-{
-    char **version = arg;
-    if (*version == NULL) {
-        *version = mu_xstrdup(((const struct mu_secret_row *)row)->version);
-    }
-}
-
-static char *newest_secret_version(const struct prj *p, const char *name)
-{
-    char *version = NULL;
-    (void)p->from.core->query(p->from.core, MU_Q_SECRETS, name, take_newest_secret,
-                              &version);
-    return version;
-}
 
 static void record_apply(const struct recording *w, const struct prj_note *n)
 {
@@ -258,7 +279,7 @@ static void record_apply(const struct recording *w, const struct prj_note *n)
         has_paused_job |= m->is_stopped && a == NULL && m->applied_ms == 0;
     }
     for (size_t i = 0; i < n->secrets.count; i++) {
-        mu_auto_free char *version = newest_secret_version(w->p, n->secrets.v[i]);
+        mu_auto_free char *version = prj_secret_current(&w->p->from, n->secrets.v[i]);
         if (version != NULL) {
             mu_pairs_set(&b->secrets, n->secrets.v[i], version);
         }
@@ -269,13 +290,37 @@ static void record_apply(const struct recording *w, const struct prj_note *n)
     }
 }
 
+/* Has a release record made this version current, or is one about to? */
+static bool
+is_version_of_release(const struct recording *w, const char *name, const char *version)
+{
+    for (size_t i = 0; i < w->j->book.releases.count; i++) {
+        const struct prj_secret_change *c =
+            prj_secret_change_get(&w->j->book.releases.v[i].secrets, name);
+        if (c != NULL &&
+            (strcmp(c->before, version) == 0 || strcmp(c->after, version) == 0)) {
+            return true;
+        }
+    }
+    for (size_t i = 0; i < w->p->releases.count; i++) {
+        const struct prj_secret_change *c =
+            prj_secret_change_get(&w->p->releases.v[i]->changes.secrets, name);
+        if (c != NULL &&
+            (strcmp(c->before, version) == 0 || strcmp(c->after, version) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A secret is no longer the file's once somebody has given it another value. */
 static void settle_secrets(const struct recording *w)
 {
     struct mu_pairs *all = &w->j->book.secrets, kept = {0};
     for (size_t i = 0; i < all->count; i++) {
-        mu_auto_free char *version = newest_secret_version(w->p, all->v[i].key);
-        if (plug_same_text(version, all->v[i].value)) {
+        mu_auto_free char *version = prj_secret_current(&w->p->from, all->v[i].key);
+        if (plug_same_text(version, all->v[i].value) ||
+            (version != NULL && is_version_of_release(w, all->v[i].key, version))) {
             mu_pairs_add(&kept, all->v[i].key, version);
         }
     }
@@ -369,6 +414,14 @@ static void judge_release(const struct recording *w, struct prj_release *r)
                 s->deployments.v[i].phase == MU_PHASE_PAUSED ? PRJ_PAUSED : PRJ_RUNNING;
         }
     }
+    const struct rel_record *record = rel_record_get(w->p, r->record);
+    if (record != NULL && record->state.phase == REL_CHANGING) {
+        r->outcome = PRJ_RUNNING;
+    }
+    for (size_t i = 0; r->outcome == PRJ_FAILED && i < r->changes.count; i++) {
+        const struct prj_app *a = prj_survey_app(s, r->changes.v[i].id);
+        r->changes.v[i].is_ahead = a != NULL && a->versions.v[0].is_kept_for_data;
+    }
     if (r->outcome == PRJ_SUCCEEDED && r->is_undone) {
         r->outcome = PRJ_CANCELLED;
     } else if (r->outcome == PRJ_SUCCEEDED && r->is_partial) {
@@ -418,7 +471,8 @@ static void settle_existence(const struct recording *w)
                       w->now_ms - b->intent.at_ms < PRJ_ANNOUNCED_MS;
     if (prj_project_exists(w->j)) {
         b->since_ms = b->since_ms != 0 ? b->since_ms : w->now_ms;
-    } else if (is_awaited || w->j->operation != NULL) {
+    } else if (is_awaited || w->j->operation != NULL ||
+               rel_record_in(w->p, w->j->id, REL_WRITING_PHASES) != NULL) {
         prj_look_within(w->p, w->j, PARTIAL_LOOK_MS);
     } else {
         prj_book_release(b);

@@ -5,11 +5,16 @@
 #include "apps/app_fields.h"
 #include "apps/backups/pins.h"
 #include "apps/rollback/protection.h"
+#include "apps/secret_names.h"
 #include "codec_records.h"
 #include "kit/texts.h"
+#include "peers/older/masters.h"
 #include "rights/walls.h"
 
 struct way_back {
+    const struct prj *p;
+    const struct plug_viewer *v; /* NULL: no user asks */
+    bool is_automatic;
     const struct prj_project *j;
     struct prj_plan *plan;
     /* id -> its first change after the target, and the first one with another count. */
@@ -39,7 +44,9 @@ static bool take_job_back(struct way_back *w, const struct prj_change *c)
     const struct job *old = prj_job_at(w->j, c->id, c->before_ms);
     const struct prj_member *m = prj_book_member(&w->j->book, c->id);
     bool is_paused = m != NULL && m->is_stopped;
-    if (c->event == PRJ_CREATED && now != NULL) {
+    if (c->event == PRJ_CREATED && now != NULL && w->is_automatic) {
+        prj_job_retire(prj_plan_job(w->plan, PRJ_VERB_RESTORE, now, now)->after);
+    } else if (c->event == PRJ_CREATED && now != NULL) {
         prj_plan_doom_job(w->plan, now);
     } else if (old != NULL && (now == NULL || !prj_jobs_are_alike(old, now, is_paused))) {
         prj_plan_job(w->plan, PRJ_VERB_RESTORE, now, old)->after->schedule.is_enabled &=
@@ -149,11 +156,60 @@ restored_app(const struct way_back *w, const struct mu_app *old, const struct mu
     return app;
 }
 
+static const struct prj_version *version_before(const struct prj_app *a,
+                                                const struct prj_change *c)
+{
+    for (size_t i = 0; i < a->versions.count; i++) {
+        if (a->versions.v[i].app->version_ms == c->before_ms) {
+            return &a->versions.v[i];
+        }
+    }
+    return NULL;
+}
+
+/* Only a user may start an old image on data that a new one may have changed. */
+static void find_apps_ahead(struct way_back *w)
+{
+    mu_omap_foreach (e, &w->first) {
+        const struct prj_change *c = e->value;
+        const struct prj_app *a = prj_survey_app(&w->j->survey, c->id);
+        if (a == NULL || c->event == PRJ_CREATED || a->versions.v[0].is_undo ||
+            a->now->holds_only) {
+            continue;
+        }
+        const struct prj_version *old = version_before(a, c);
+        if (old == NULL || old->is_behind_data) {
+            mu_strings_add(&w->plan->ahead, c->id);
+        }
+    }
+}
+
+static bool may_go_back_automatically(const struct way_back *w,
+                                      const struct prj_app *a,
+                                      const struct prj_change *c)
+{
+    if (a == NULL) {
+        return true;
+    }
+    if (a->versions.v[0].is_undo || plug_is_listed(&w->plan->ahead, c->id)) {
+        return false;
+    }
+    /* As in the scheduler: an app that stays ahead may need an added one. */
+    if (c->event == PRJ_CREATED) {
+        return w->plan->ahead.count == 0;
+    }
+    const struct prj_version *old = version_before(a, c);
+    return old == NULL || old->is_known_good || old->result != MU_RELEASE_FAILED;
+}
+
 static bool take_app_back(struct way_back *w, const struct prj_change *c)
 {
     const struct prj_app *present = prj_survey_app(&w->j->survey, c->id);
     const struct mu_app *now = present != NULL ? present->now : NULL;
     const struct mu_app *old = prj_app_at(w->j, c->id, c->before_ms);
+    if (w->is_automatic && !may_go_back_automatically(w, present, c)) {
+        return true;
+    }
     if (c->event == PRJ_CREATED && now != NULL && !now->holds_only) {
         retire_added_app(w, now);
     }
@@ -185,17 +241,104 @@ static bool take_app_back(struct way_back *w, const struct prj_change *c)
     return true;
 }
 
+/* ---- secrets and origins ---- */
+
+/* NULL: nothing keeps the secret from going back. */
+static const char *
+find_secret_obstacle(const struct way_back *w, const char *name, const char *version)
+{
+    MU_AUTO_BUF(why, 4096);
+    if (w->v != NULL && (!plug_may(w->v, MU_ACTION_SET_SECRETS, name) ||
+                         plug_wall_secret_refusal(w->v, name, &why) != 0)) {
+        return "you may not set it";
+    }
+    if (!prj_secret_has_version(&w->p->from, name, version)) {
+        return "the earlier one is not kept";
+    }
+    return plug_has_older_master(w->p->from.core, "0.5.0")
+               ? "a master is older than 0.5.0"
+               : NULL;
+}
+
+/* Fill name -> version with the values that the project's secrets had in the target. */
+static void find_earlier_secrets(const struct way_back *w, struct mu_pairs *out)
+{
+    const struct prj_book *b = &w->j->book;
+    for (size_t i = b->releases.count;
+         i-- > 0 && b->releases.v[i].number > w->plan->restores;) {
+        const struct prj_release *r = &b->releases.v[i];
+        for (size_t k = 0; k < r->secrets.count; k++) {
+            mu_pairs_set(out, r->secrets.v[k].name, r->secrets.v[k].before);
+        }
+    }
+    /* `muster secret set` and older clients leave their trace only in the apps' pins. */
+    for (size_t i = 0; !w->is_automatic && i < w->plan->apps.count; i++) {
+        const struct prj_app_step *s = &w->plan->apps.v[i];
+        size_t count =
+            s->pins_of_ms != 0 && s->before != NULL ? s->after->secret_versions.count : 0;
+        for (size_t k = 0; k < count; k++) {
+            struct plug_secret_name name;
+            const struct mu_pair *pin = &s->after->secret_versions.v[k];
+            const char *now = mu_pairs_get(&s->before->secret_versions, pin->key);
+            /* Other projects may share a secret outside this one. */
+            if (now != NULL && strcmp(now, pin->value) != 0 &&
+                plug_secret_name(pin->key, &name) && prj_is_secret_of(w->j->id, name.s)) {
+                mu_pairs_set(out, name.s, pin->value);
+            }
+        }
+    }
+}
+
+/* Jobs get the current value of a secret, so that must go back too. */
+static void take_secrets_back(struct way_back *w)
+{
+    struct mu_pairs earlier = {0};
+    find_earlier_secrets(w, &earlier);
+    for (size_t i = 0; i < earlier.count; i++) {
+        const char *name = earlier.v[i].key, *version = earlier.v[i].value;
+        mu_auto_free char *current = prj_secret_current(&w->p->from, name);
+        /* The book lists a secret until somebody sets it by hand. */
+        bool is_manual = mu_pairs_get(&w->j->book.secrets, name) == NULL;
+        if (current == NULL || strcmp(current, version) == 0 ||
+            (w->is_automatic && is_manual)) {
+            continue;
+        }
+        const char *obstacle = find_secret_obstacle(w, name, version);
+        if (obstacle == NULL) {
+            prj_secret_changes_add(&w->plan->secrets, name, current, version);
+        } else {
+            prj_plan_warn(
+                w->plan,
+                mu_xasprintf(
+                    "Jobs keep getting the current value of the secret %s, because %s.",
+                    name, obstacle));
+        }
+    }
+    mu_pairs_release(&earlier);
+}
+
+static void take_origins_back(struct way_back *w)
+{
+    const struct prj_book *b = &w->j->book;
+    for (size_t i = 0; i < b->members.count; i++) {
+        const struct prj_member *m = &b->members.v[i];
+        const char *origin = prj_book_origin_at(b, m, w->plan->restores);
+        if (origin != NULL && !plug_same_text(origin, m->origin)) {
+            mu_pairs_add(&w->plan->origins, m->id, origin);
+        }
+    }
+}
+
 /* ---- the whole project ---- */
 
-static int plan_way_back(const struct prj_project *j,
-                         uint32_t target,
-                         struct prj_plan *plan,
-                         struct mu_error *err)
+static int plan_way_back(struct way_back w, uint32_t target, struct mu_error *err)
 {
-    struct way_back w = {.j = j, .plan = plan};
     int rc = 0;
-    plan->restores = target;
+    w.plan->restores = target;
     collect_later_changes(&w, target);
+    if (w.is_automatic) {
+        find_apps_ahead(&w);
+    }
     /* The jobs come first, because a retired app must let go of the doomed ones. */
     for (const struct mu_omap_entry *e = w.first.last; e != NULL && rc == 0;
          e = e->prev) {
@@ -206,6 +349,8 @@ static int plan_way_back(const struct prj_project *j,
                          e->key, target);
         }
     }
+    take_secrets_back(&w);
+    take_origins_back(&w);
     mu_omap_release(&w.first);
     mu_omap_release(&w.first_count);
     return rc;
@@ -246,7 +391,7 @@ static uint32_t origin_of(const struct prj_book *b, const struct prj_release *r)
     return number;
 }
 
-uint32_t prj_rollback_default(const struct prj_project *j)
+uint32_t prj_rollback_default(const struct prj *p, const struct prj_project *j)
 {
     const struct prj_release *r = prj_book_numbered(&j->book, j->book.last_number);
     /* A rollback that has not reached its target is repeated. */
@@ -255,9 +400,9 @@ uint32_t prj_rollback_default(const struct prj_project *j)
     }
     while (r != NULL) {
         struct prj_plan plan = {0};
+        const struct way_back w = {.p = p, .j = j, .plan = &plan};
         bool differs = !r->is_removal && was_completed(r) && left_known_good_apps(j, r) &&
-                       (plan_way_back(j, r->number, &plan, NULL) < 0 ||
-                        plan.apps.count + plan.jobs.count > 0);
+                       (plan_way_back(w, r->number, NULL) < 0 || prj_plan_changes(&plan));
         prj_plan_release(&plan);
         if (differs) {
             return r->number;
@@ -366,13 +511,27 @@ static int check_handovers(const struct prj_plan *plan, struct mu_error *err)
     return rc;
 }
 
+int prj_plan_automatic_rollback(const struct prj *p,
+                                const struct prj_project *j,
+                                struct prj_plan *plan,
+                                struct mu_error *err)
+{
+    const struct way_back w = {.p = p, .j = j, .plan = plan, .is_automatic = true};
+    int rc = plan_way_back(w, j->book.last_number - 1, err);
+    if (rc == 0) {
+        rc = check_handovers(plan, err);
+    }
+    return rc != 0 ? rc : check_data(p, plan, err);
+}
+
 int prj_plan_rollback(const struct prj *p,
                       const struct prj_project *j,
+                      const struct plug_viewer *v,
                       const struct prj_order *order,
                       struct prj_plan *plan,
                       struct mu_error *err)
 {
-    uint32_t target = order->release != 0 ? order->release : prj_rollback_default(j);
+    uint32_t target = order->release != 0 ? order->release : prj_rollback_default(p, j);
     const struct prj_release *r = prj_book_numbered(&j->book, target);
     if (target == 0) {
         return mu_fail(err, MU_E_NOT_FOUND,
@@ -400,7 +559,8 @@ int prj_plan_rollback(const struct prj *p,
                          "and the apps that were deleted then do not come back.",
                          target));
     }
-    int rc = plan_way_back(j, target, plan, err);
+    int rc = plan_way_back((struct way_back){.p = p, .v = v, .j = j, .plan = plan},
+                           target, err);
     if (rc == 0 && !order->forces) {
         rc = check_handovers(plan, err);
     }

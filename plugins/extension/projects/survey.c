@@ -5,9 +5,11 @@
 
 #include "apps/applying/owners.h"
 #include "apps/applying/project_keys.h"
+#include "apps/applying/projects.h"
 #include "definitions/app_id.h"
 #include "kit/first_clause.h"
 #include "kit/texts.h"
+#include "rights/walls.h"
 
 bool prj_is_of_compose(const struct mu_app *app)
 {
@@ -44,6 +46,29 @@ bool prj_may_change(const struct plug_viewer *v, const char *id)
            plug_may(v, MU_ACTION_CHANGE_APPS, path);
 }
 
+int prj_job_authorize(const struct plug_viewer *v,
+                      struct job *job,
+                      const struct job *stored,
+                      struct mu_buf *out_why)
+{
+    void *unused;
+    const struct plug_job_rights_calls *rights =
+        v->host->find_interface(v->host, PLUG_JOB_RIGHTS_INTERFACE, &unused);
+    if (rights == NULL) {
+        (void)mu_buf_puts(out_why, "The leader needs 'jobs' in --api to change jobs.");
+        return 501;
+    }
+    int status = rights->refusal(v, job, stored, out_why);
+    job->is_walled |= plug_is_walled(v);
+    return status;
+}
+
+bool prj_is_secret_of(const char *project, const char *name)
+{
+    mu_auto_free char *path = mu_xasprintf("/%s", name);
+    return mrt_is_below(path, project);
+}
+
 void prj_projects_around(const char *id, struct mu_strings *out)
 {
     mu_auto_free char *path = prj_path_of(id);
@@ -54,6 +79,15 @@ void prj_projects_around(const char *id, struct mu_strings *out)
         mu_strings_add(out, path);
         *slash = '/';
     }
+}
+
+char *prj_innermost_project(const char *id)
+{
+    struct mu_strings around = {0};
+    prj_projects_around(id, &around);
+    char *project = around.count > 0 ? mu_xstrdup(around.v[around.count - 1]) : NULL;
+    mu_strings_release(&around);
+    return project;
 }
 
 /* ---- one project ---- */
@@ -74,6 +108,10 @@ static void survey_version(void *arg, const void *data)
         .number = row->number,
         .result = row->release,
         .is_known_good = row->is_known_good,
+        .is_undo = row->is_undo,
+        .is_kept_for_data = row->is_kept_for_data,
+        .is_behind_data = row->is_behind_data,
+        .went_back_by_itself = row->rollback == MU_ROLLBACK_AUTOMATIC,
         .author = mu_xstrdup(row->author),
         .made_by = mu_xstrdup(row->made_by),
         .reason = f != NULL ? mu_xasprintf("%s: %.*s.", row->app->id,
@@ -90,7 +128,8 @@ static void survey_app(void *arg, const void *data)
     if (mrt_is_below(row->app->id, w->project) && ++w->member_count <= PRJ_MEMBERS_MAX) {
         const struct prj_app a = {.now = mu_app_ref(row->app),
                                   .instances = row->app->instances,
-                                  .running = row->running - row->unknown};
+                                  .running = row->running - row->unknown,
+                                  .is_deploying = row->deployment_count > 0};
         MU_VEC_PUSH(&w->s.apps, a);
     }
 }
@@ -191,7 +230,7 @@ int prj_survey_take(const struct prj_sources *from,
     return 0;
 }
 
-static void release_surveyed_app(struct prj_app *a)
+void prj_app_release(struct prj_app *a)
 {
     for (size_t i = 0; i < a->versions.count; i++) {
         struct prj_version *v = &a->versions.v[i];
@@ -208,7 +247,7 @@ static void release_surveyed_app(struct prj_app *a)
 void prj_survey_release(struct prj_survey *s)
 {
     for (size_t i = 0; i < s->apps.count; i++) {
-        release_surveyed_app(&s->apps.v[i]);
+        prj_app_release(&s->apps.v[i]);
     }
     for (size_t i = 0; i < s->jobs.count; i++) {
         job_unref(s->jobs.v[i].now);
@@ -223,6 +262,66 @@ void prj_survey_release(struct prj_survey *s)
     MU_VEC_RELEASE(&s->apps);
     MU_VEC_RELEASE(&s->jobs);
     MU_VEC_RELEASE(&s->deployments);
+}
+
+static void note_deploying(void *app, const void *row)
+{
+    ((struct prj_app *)app)->is_deploying =
+        ((const struct mu_app_row *)row)->deployment_count > 0;
+}
+
+bool prj_app_find(const struct prj_sources *from, const char *id, struct prj_app *out)
+{
+    const struct mu_core *core = from->core;
+    *out = (struct prj_app){0};
+    if (core->query(core, MU_Q_APPS, id, note_deploying, out) > 0) {
+        (void)core->query(core, MU_Q_APP_VERSIONS, id, survey_version, out);
+    } else if (core->query(core, MU_Q_PODS, id, note_deploying, out) > 0) {
+        (void)core->query(core, MU_Q_POD_VERSIONS, id, survey_version, out);
+    }
+    out->now = out->versions.count > 0 ? mu_app_ref(out->versions.v[0].app) : NULL;
+    return out->now != NULL;
+}
+
+static void keep_found_job(void *out, const struct job_row *row)
+{
+    *(struct prj_job *)out = (struct prj_job){job_ref(row->job), row->active_count};
+}
+
+int prj_job_find(const struct prj_sources *from, const char *id, struct prj_job *out)
+{
+    *out = (struct prj_job){0};
+    int rc = from->jobs != NULL
+                 ? from->jobs->job(from->scheduler, id, keep_found_job, out)
+                 : MU_E_UNSUPPORTED;
+    return rc < 0 && rc != MU_E_NOT_FOUND ? rc : 0;
+}
+
+static void list_secret_version(void *versions, const void *row)
+{
+    mu_strings_add(versions, ((const struct mu_secret_row *)row)->version);
+}
+
+char *prj_secret_current(const struct prj_sources *from, const char *name)
+{
+    struct mu_strings versions = {0};
+    (void)from->core->query(from->core, MU_Q_SECRETS, name, list_secret_version,
+                            &versions);
+    char *current = versions.count > 0 ? mu_xstrdup(versions.v[0]) : NULL;
+    mu_strings_release(&versions);
+    return current;
+}
+
+bool prj_secret_has_version(const struct prj_sources *from,
+                            const char *name,
+                            const char *version)
+{
+    struct mu_strings versions = {0};
+    (void)from->core->query(from->core, MU_Q_SECRETS, name, list_secret_version,
+                            &versions);
+    bool has = plug_is_listed(&versions, version);
+    mu_strings_release(&versions);
+    return has;
 }
 
 static int compare_id_to_surveyed_app(const void *id, const void *app)

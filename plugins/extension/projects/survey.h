@@ -22,12 +22,15 @@ struct prj_version {
     uint32_t number, result; /* enum mu_release */
     char *author, *made_by;
     char *reason, *rollback_id; /* of its failure */
-    bool is_known_good;
+    bool is_known_good, is_undo, is_kept_for_data,
+        is_behind_data; /* of struct mu_app_row */
+    bool went_back_by_itself;
 };
 
 struct prj_app {
     const struct mu_app *now;
     uint32_t instances, running;
+    bool is_deploying;
     MU_VEC(struct prj_version) versions; /* newest first, and at least one */
 };
 
@@ -62,15 +65,35 @@ const struct mu_app *
 prj_survey_version(const struct prj_survey *s, const char *id, int64_t version_ms);
 const struct job *prj_survey_job(const struct prj_survey *s, const char *id);
 
+/* These ask the schedulers for one thing, in any project. False: there is no such app. */
+bool prj_app_find(const struct prj_sources *from, const char *id, struct prj_app *out);
+void prj_app_release(struct prj_app *a);
+/* out->now is a reference, or NULL. Errors: those of the job scheduler. */
+int prj_job_find(const struct prj_sources *from, const char *id, struct prj_job *out);
+/* The caller frees the version. NULL: the secret is not stored. */
+char *prj_secret_current(const struct prj_sources *from, const char *name);
+bool prj_secret_has_version(const struct prj_sources *from,
+                            const char *name,
+                            const char *version);
+
+bool prj_is_secret_of(const char *project, const char *name);
 bool prj_is_of_compose(const struct mu_app *app);
 /* A holder of a Compose project, or a removed service that still has volumes. */
 bool prj_only_owns_volumes(const struct mu_app *app);
 /* Add the projects around the app or job to the empty list `out`, outermost first. */
 void prj_projects_around(const char *id, struct mu_strings *out);
+/* The last one of those, which the caller frees, or NULL. */
+char *prj_innermost_project(const char *id);
 /* The object of the rights for an app or job. The caller frees it. */
 char *prj_path_of(const char *id);
 bool prj_may_see(const struct plug_viewer *v, const char *id);
 bool prj_may_change(const struct plug_viewer *v, const char *id);
+/* Check that the user may store this job, and mark it with the user's limits. Returns 0,
+ * or an HTTP status with a sentence in out_why. `stored` may be NULL. */
+int prj_job_authorize(const struct plug_viewer *v,
+                      struct job *job,
+                      const struct job *stored,
+                      struct mu_buf *out_why);
 
 struct prj_tally {
     uint32_t services, wanted, active, jobs;

@@ -66,8 +66,9 @@ static void tell_projects(const struct mrt_call *c, const struct mu_command_resu
 
 static void answer_plan(struct mrt_call *c, const struct mu_command_result *r)
 {
+    const struct mrt_plan *p = c->state;
     tell_projects(c, r);
-    mrt_report_write(c->state, &c->rq.viewer, r, &c->body);
+    mrt_report_write(p, &c->rq.viewer, p->is_dry ? NULL : r, &c->body);
     mrt_answer(c->rq.m, c->rq.x, 200, &c->body);
 }
 
@@ -125,7 +126,8 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
         .expected = &expected,
         .again = (const char *const *)p->batch.again.v,
         .again_count = p->batch.again.count,
-        .dry_run = is_trial,
+        .dry_run = is_trial || p->is_dry,
+        .deployment_id = MU_ID_EMPTY(p->release) ? NULL : p->release.s,
         /* A diff names the deployments that are in the way, and does not fail. */
         .force = p->forces || is_trial,
         .declared = (const char *const *)declared.v,
@@ -252,7 +254,7 @@ static void after_trial(struct mrt_call *c)
          * answer was lost. */
         token[sizeof(token) - 1] = '\0';
         refuse_stale(c, token);
-    } else if (p->is_dry || !mrt_plan_changes(p)) {
+    } else if ((p->is_dry && !p->rehearses) || !mrt_plan_changes(p)) {
         mrt_warn_in_headers(&c->rq, &c->notes);
         answer_plan(c, NULL);
         mrt_call_end(c);
@@ -287,6 +289,23 @@ static void check_rights(struct mrt_call *c, struct mrt_batch *b)
     mu_buf_release(&why);
 }
 
+/* Only the leader itself may choose the id of a deployment. */
+static bool
+read_release(const struct mrt_call *c, const char *parameter, struct mu_uuid *out)
+{
+    static const char name[] = "release=";
+    void *instance;
+    const struct plug_project_calls *projects =
+        plug_projects_find(c->rq.viewer.host, &instance);
+    if (projects == NULL || strncmp(parameter, name, strlen(name)) != 0 ||
+        !projects->is_changing_apps(instance, parameter + strlen(name),
+                                    c->rq.http->principal)) {
+        return false;
+    }
+    (void)snprintf(out->s, sizeof(out->s), "%.36s", parameter + strlen(name));
+    return true;
+}
+
 /* A misspelled dryRun must not change the cluster. If this returns false, the call has
  * been answered. */
 static bool read_query(struct mrt_call *c, struct mrt_plan *p)
@@ -301,6 +320,7 @@ static bool read_query(struct mrt_call *c, struct mrt_plan *p)
         char *flag = plug_format(" %s ", text);
         bool is_known =
             strncmp(text, "expect=", 7) == 0 || len == 0 ||
+            strcmp(text, "rehearse=true") == 0 || read_release(c, text, &p->release) ||
             (strchr(text, ' ') == NULL && strstr(" dryRun=true dryRun=false prune=true "
                                                  "prune=false force=true force=false "
                                                  "allWarnings=true allWarnings=false ",
@@ -322,7 +342,8 @@ static bool read_query(struct mrt_call *c, struct mrt_plan *p)
         }
         s += len;
     }
-    p->is_dry = mrt_query_flag(req, "dryRun", false);
+    p->rehearses = mrt_query_flag(req, "rehearse", false);
+    p->is_dry = p->rehearses || mrt_query_flag(req, "dryRun", false);
     p->prunes = mrt_query_flag(req, "prune", false);
     p->forces = mrt_query_flag(req, "force", false);
     p->warns_of_all = mrt_query_flag(req, "allWarnings", false);

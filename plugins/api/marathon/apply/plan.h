@@ -47,6 +47,10 @@ struct mrt_plan {
     /* A CLI of 0.3.0 or 0.4.0 checks anonymous volumes itself, and does not say which of
      * them are temporary. */
     bool is_from_older_cli;
+    /* For POST /muster/releases. A rehearsal is a dry run that a running deployment can
+     * refuse. `release` becomes the id of the deployment, unless it is empty. */
+    bool rehearses;
+    struct mu_uuid release;
     struct mu_strings named_groups; /* sorted */
     /* One for each of batch.apps, in that order. The unlisted ones follow. */
     struct mrt_item *items;

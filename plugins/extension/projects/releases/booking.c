@@ -1,0 +1,148 @@
+/* See booking.h. */
+#include "releases/booking.h"
+
+#include "apps/app_secrets.h"
+#include "codec_records.h"
+#include "notes.h"
+#include "recorder.h"
+
+/* Each project takes a survey while all clients wait. Further ones catch up later, and
+ * then lack the release's secrets and origins. */
+enum { BOOKED_PROJECTS_MAX = 64 };
+
+typedef void (*booking_cb)(const struct rel_record *r, struct prj_project *j);
+
+static void list_projects_of(const struct rel_record *r, struct mu_strings *out)
+{
+    for (size_t i = 0; i < r->changes.ids.count; i++) {
+        struct mu_strings around = {0};
+        prj_projects_around(r->changes.ids.v[i], &around);
+        for (size_t k = 0; k < around.count; k++) {
+            mu_strings_add(out, around.v[k]);
+        }
+        mu_strings_release(&around);
+    }
+    /* A rollback may restore only a secret. */
+    if (r->label.project != NULL) {
+        mu_strings_add(out, r->label.project);
+    }
+    plug_texts_sort(out);
+}
+
+/* cb may be NULL. */
+static void update_books(const struct rel_record *r, booking_cb cb)
+{
+    struct mu_strings projects = {0};
+    list_projects_of(r, &projects);
+    for (size_t i = 0; i < projects.count; i++) {
+        struct prj_project *j = prj_project_get(r->p, projects.v[i]);
+        if (i < BOOKED_PROJECTS_MAX && prj_catch_up(r->p, j) == 0 && cb != NULL) {
+            cb(r, j);
+            prj_records_write(r->p, j, NULL);
+        }
+        prj_look_within(r->p, j, 0);
+    }
+    mu_strings_release(&projects);
+}
+
+void rel_booking_catch_up(const struct rel_record *r)
+{
+    update_books(r, NULL);
+}
+
+/* Returns the entry in the innermost project around the id, or NULL. */
+static const struct prj_member *find_member(struct prj *p, const char *id)
+{
+    mu_auto_free char *project = prj_innermost_project(id);
+    struct prj_project *j = project != NULL ? mu_omap_get(&p->projects, project) : NULL;
+    return j != NULL && prj_records_read(p, j) == 0 ? prj_book_member(&j->book, id)
+                                                    : NULL;
+}
+
+const char *rel_booking_origin(struct prj *p, const char *id)
+{
+    const struct prj_member *m = find_member(p, id);
+    return m != NULL ? m->origin : NULL;
+}
+
+static void begin_in_book(const struct rel_record *r, struct prj_project *j)
+{
+    if (prj_label_in(&r->label, j->id).kind != PRJ_EDIT) {
+        prj_book_expect(&j->book, &r->label, r->at_ms);
+    }
+}
+
+void rel_booking_begin(struct rel_record *r)
+{
+    update_books(r, begin_in_book);
+    for (size_t i = 0; i < r->changes.jobs.count; i++) {
+        const struct prj_member *m = find_member(r->p, r->changes.jobs.v[i].after->id);
+        r->changes.jobs.v[i].was_stopped =
+            m != NULL && m->is_stopped && r->label.kind == PRJ_APPLY;
+    }
+}
+
+static void commit_in_book(const struct rel_record *r, struct prj_project *j)
+{
+    const struct prj_label label = prj_label_in(&r->label, j->id);
+    for (size_t i = 0; i < r->changes.secrets.count; i++) {
+        if (prj_is_secret_of(j->id, r->changes.secrets.v[i].name)) {
+            prj_book_record_secret(&j->book, &label, &r->changes.secrets.v[i], r->at_ms);
+        }
+    }
+    for (size_t i = 0; i < r->changes.origins.count; i++) {
+        const struct mu_pair *origin = &r->changes.origins.v[i];
+        mu_auto_free char *project = prj_innermost_project(origin->key);
+        if (project != NULL && strcmp(project, j->id) == 0 &&
+            !prj_book_record_origin(&j->book, &label, origin->key, origin->value)) {
+            mu_text_set(
+                &j->book.problem,
+                "The project has too many files and variables to record them all.");
+        }
+    }
+}
+
+void rel_booking_commit(const struct rel_record *r)
+{
+    if (r->label.kind == PRJ_APPLY) {
+        prj_on_unchanged(r->p, r->label.author, &r->changes.ids,
+                         &r->changes.secret_names);
+    }
+    update_books(r, commit_in_book);
+}
+
+static void finish_in_book(const struct rel_record *r, struct prj_project *j)
+{
+    if (r->state.result == REL_ROLLED_BACK || r->state.result == REL_REFUSED) {
+        prj_book_record_revert(&j->book, &r->label, r->state.result == REL_REFUSED);
+    }
+    if (r->problem != NULL) {
+        mu_text_set(
+            &j->book.problem,
+            "The last release could not delete or restore some jobs or secrets, because "
+            "others need them or have changed them. Deploy the files again.");
+    } else if (r->state.result == REL_REFUSED && r->label.kind == PRJ_ROLLBACK) {
+        mu_text_set(
+            &j->book.problem,
+            "The last rollback was refused. Repeat it, or deploy the earlier files.");
+    }
+}
+
+void rel_booking_finish(const struct rel_record *r)
+{
+    update_books(r, finish_in_book);
+}
+
+bool rel_booking_is_outdated(const struct rel_record *r)
+{
+    struct mu_strings projects = {0};
+    bool is = false;
+    list_projects_of(r, &projects);
+    for (size_t i = 0; i < projects.count && !is; i++) {
+        struct prj_project *j = mu_omap_get(&r->p->projects, projects.v[i]);
+        is = j != NULL && prj_records_read(r->p, j) == 0 && j->book.intent.is_announced &&
+             j->book.intent.at_ms > r->at_ms;
+    }
+    mu_strings_release(&projects);
+    return is;
+}

@@ -1,0 +1,20 @@
+/* Writes the progress of a release record into the books of the projects that it
+ * concerns. The changes of apps and jobs reach the books through recorder.h, which knows
+ * them by the record's label. Loop thread. */
+#ifndef REL_BOOKING_H
+#define REL_BOOKING_H
+
+#include "releases/record.h"
+
+/* Call these before the first change, when the apps have changed, and at the end. A
+ * release without any change only commits. */
+void rel_booking_begin(struct rel_record *r);
+void rel_booking_commit(const struct rel_record *r);
+void rel_booking_finish(const struct rel_record *r);
+void rel_booking_catch_up(const struct rel_record *r);
+/* Has an older client deployed to the project since the record was made? */
+bool rel_booking_is_outdated(const struct rel_record *r);
+/* Lend the recorded origin of an app or job. NULL: there is none. */
+const char *rel_booking_origin(struct prj *p, const char *id);
+
+#endif

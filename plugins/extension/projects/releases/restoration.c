@@ -1,0 +1,41 @@
+/* See restoration.h. */
+#include "releases/restoration.h"
+
+#include "apps/app_secrets.h"
+
+void rel_restoration_fill(struct rel_record *r,
+                          const struct prj_project *j,
+                          const struct prj_plan *plan,
+                          bool replaces)
+{
+    struct rel_changes *c = &r->changes;
+    const struct prj_release *target = prj_book_numbered(&j->book, plan->restores);
+    r->label.project = mu_xstrdup(j->id);
+    r->label.restores = plan->restores;
+    r->label.commit = mu_xstrdup(target != NULL ? target->commit : NULL);
+    prj_app_command_fill(j, plan, replaces, &r->apps.command);
+    for (size_t i = 0; i < plan->apps.count; i++) {
+        mu_strings_add(&c->ids, prj_app_step_id(&plan->apps.v[i]));
+    }
+    for (size_t i = 0; i < plan->jobs.count; i++) {
+        const struct prj_job_step *s = &plan->jobs.v[i];
+        mu_strings_add(&c->ids, prj_job_step_id(s));
+        if (s->after != NULL) {
+            bool was_defined = s->before != NULL && !s->before->is_once;
+            const struct rel_job job = {.before = was_defined ? job_ref(s->before) : NULL,
+                                        .after = job_ref(s->after)};
+            MU_VEC_PUSH(&c->jobs, job);
+        }
+        if (s->verb == PRJ_VERB_DELETE && s->before != NULL) {
+            prj_expect_version(&r->pruned, s->before->id, s->before->version_ms);
+        }
+    }
+    for (size_t i = 0; i < plan->secrets.count; i++) {
+        const struct prj_secret_change *s = &plan->secrets.v[i];
+        mu_strings_add(&c->secret_names, s->name);
+        prj_secret_changes_add(&c->secrets, s->name, s->before, s->after);
+    }
+    mu_pairs_copy(&c->origins, &plan->origins);
+    plug_texts_sort(&c->ids);
+    plug_texts_sort(&c->secret_names);
+}
