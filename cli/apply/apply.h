@@ -1,4 +1,5 @@
-/* The commands `muster diff` and `muster apply`. Each returns the exit status. */
+/* The command `muster apply`, which `muster compose up` uses too. The functions return
+ * the exit status. */
 #ifndef MU_CLI_APPLY_APPLY_H
 #define MU_CLI_APPLY_APPLY_H
 
@@ -8,7 +9,6 @@
 
 struct cli_session;
 
-int cli_diff(struct cli_session *s);
 int cli_apply(struct cli_session *s);
 
 /* What an apply has worked with. The caller releases all members, which may be NULL. */

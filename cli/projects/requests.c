@@ -2,9 +2,7 @@
 #include "cli/projects/requests.h"
 
 #include <errno.h>
-#include <libgen.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include <muster/task.h>
 
@@ -16,10 +14,9 @@
 #include "cli/output/status_line.h"
 #include "cli/session.h"
 #include "cli/volumes/replaced.h"
-#include "kit/program_call.h"
 #include "system/clock.h"
 
-enum { OBSTACLE_PATIENCE_MS = 60000, GIT_LIMIT_MS = 5000 };
+enum { OBSTACLE_PATIENCE_MS = 60000 };
 
 static char *project_path(const char *id, const char *query)
 {
@@ -272,79 +269,4 @@ int cli_project_act(struct cli_session *s,
         (void)json_object_set_new(order, "keepImages", json_true());
     }
     return cli_project_order(s, id, order);
-}
-
-/* ---- the announcement of an apply ---- */
-
-static void skip_git_line(void *arg, const char *text, bool is_stderr)
-{
-    (void)arg;
-    (void)text;
-    (void)is_stderr;
-}
-
-/* Return "HEX", "HEX-dirty" if tracked files have changed, or NULL outside a checkout. */
-static char *find_git_commit(const char *source)
-{
-    static const char *const argv[] = {
-        "git", "describe", "--always", "--dirty", "--abbrev=64", "--exclude=*", NULL};
-    struct stat st;
-    mu_auto_free char *path = mu_xstrdup(source != NULL ? source : ".");
-    MU_AUTO_BUF(text, 256);
-    struct program_call call = {
-        .argv = argv,
-        .dir = stat(path, &st) == 0 && S_ISDIR(st.st_mode)
-                   ? path
-                   : dirname(path), /* NOLINT(concurrency-mt-unsafe) */
-        .output = &text,
-        .line = skip_git_line,
-        .limit_ms = GIT_LIMIT_MS};
-    if (program_call(&call) != 0 || text.len == 0) {
-        return NULL;
-    }
-    return mu_xstrndup(mu_buf_str(&text), strcspn(mu_buf_str(&text), "\n"));
-}
-
-static void add_applied_ids(const json_t *rows, json_t *ids)
-{
-    size_t i;
-    const json_t *row;
-    json_array_foreach (rows, i, row) {
-        if (!cli_is(row, "action", "unlisted") && !cli_is(row, "action", "missing")) {
-            (void)json_array_append(ids, json_object_get(row, "id"));
-        }
-    }
-}
-
-void cli_project_announce(struct cli_session *s,
-                          const json_t *diff,
-                          const json_t *job_diff,
-                          const json_t *secrets,
-                          bool has_changes)
-{
-    const char *name, *source = NULL;
-    for (size_t i = 0; i < s->args.values.count && source == NULL; i++) {
-        source =
-            s->args.values.v[i].option == CLI_SOURCE ? s->args.values.v[i].text : NULL;
-    }
-    json_t *unused, *ids = json_array(), *names = json_array();
-    json_auto_t *values =
-        json_deep_copy(secrets); /* jansson has no loop for a constant */
-    json_object_foreach (values, name, unused) {
-        (void)json_array_append_new(names, json_string(name));
-    }
-    add_applied_ids(json_object_get(diff, "apps"), ids);
-    add_applied_ids(json_object_get(job_diff, "jobs"), ids);
-    mu_auto_free char *commit = has_changes ? find_git_commit(source) : NULL;
-    json_auto_t *request = json_pack("{s:o, s:o, s:s*, s:b}", "ids", ids, "secrets",
-                                     names, "commit", commit, "changed", has_changes);
-    mu_auto_free char *body = json_dumps(request, JSON_COMPACT);
-    struct cli_answer a = {0};
-    struct mu_error err;
-    int rc = cli_client_call(s->client, "POST", "/muster/projects", body, &a, &err);
-    if (commit != NULL && (rc < 0 || a.status == 409 || a.status > 501)) {
-        cli_hint(s, "Warning: The release may lack its git commit, because the leader "
-                    "could not store it.");
-    }
-    mu_buf_release(&a.body);
 }

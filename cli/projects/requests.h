@@ -37,14 +37,6 @@ int cli_project_knows_action(struct cli_session *s,
                              const char *action,
                              bool *out);
 
-/* Tell the leader of the `apply` that is about to send its secrets, jobs and apps, or
- * that has nothing to send. The diffs are the answers of its dry runs, and the keys of
- * `secrets` are names. job_diff and secrets may be NULL. A failure is only a warning. */
-void cli_project_announce(struct cli_session *s,
-                          const json_t *diff,
-                          const json_t *job_diff,
-                          const json_t *secrets,
-                          bool has_changes);
 /* The `apps` of the project. The caller owns *out, which is NULL if the leader does not
  * know the project, or has no projects. */
 int cli_project_apps(struct cli_session *s, const char *id, json_t **out);

@@ -2,6 +2,7 @@
 #include "cli/table/areas.h"
 
 #include "cli/apply/apply.h"
+#include "cli/apply/diff.h"
 #include "cli/commands/app_changes.h"
 #include "cli/commands/app_views.h"
 #include "cli/commands/cluster.h"

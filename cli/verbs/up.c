@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "cli/apply/apply.h"
+#include "cli/apply/diff.h"
 #include "cli/apply/diff_text.h"
 #include "cli/commands/progress.h"
 #include "cli/connection/addresses.h"

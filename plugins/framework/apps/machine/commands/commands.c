@@ -6,6 +6,7 @@
 #include "machine/commands/commands.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,0 +1,10 @@
+/* Finds the git commit of the files that a command deploys. */
+#ifndef MU_CLI_APPLY_COMMIT_H
+#define MU_CLI_APPLY_COMMIT_H
+
+#include "cli/session.h"
+
+/* Return "HEX", "HEX-dirty" if tracked files have changed, or NULL outside a checkout. */
+char *cli_commit_find(const struct cli_session *s);
+
+#endif

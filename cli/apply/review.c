@@ -1,0 +1,113 @@
+/* See review.h. */
+#include "cli/apply/review.h"
+
+#include "cli/apply/corrected.h"
+#include "cli/apply/counted_ports.h"
+#include "cli/apply/diff_text.h"
+#include "cli/apply/gateways.h"
+#include "cli/apply/losses.h"
+#include "cli/apply/stepwise/sequence.h"
+#include "cli/exit_status.h"
+#include "cli/fields.h"
+#include "cli/session.h"
+
+void cli_review_print(const struct cli_applying *a, bool is_brief)
+{
+    for (size_t i = 0; i < json_array_size(a->secrets); i++) {
+        cli_say(a->s, "set the secret %s (restarts the apps that use it)",
+                json_string_value(json_array_get(a->secrets, i)));
+    }
+    cli_diff_print_jobs(a->s, a->job_diff, a->diff, is_brief);
+    cli_diff_print(a->s, a->diff, is_brief);
+    cli_corrected_print(a->s, a->diff, a->job_diff);
+}
+
+void cli_review_print_unlisted(const struct cli_applying *a)
+{
+    cli_diff_print_unlisted(a->s, a->diff);
+    cli_diff_print_unlisted(a->s, a->job_diff);
+}
+
+/* Such a deployment would wait forever, and may be in the way of `muster secret set`. */
+static int check_secrets_exist(const struct cli_applying *a)
+{
+    size_t i;
+    json_t *app;
+    json_array_foreach (json_object_get(a->diff, "apps"), i, app) {
+        const char *name = cli_diff_missing_secret(app);
+        if (name != NULL) {
+            cli_error(a->s, "Nothing is changed, because %s needs the secret %s.",
+                      cli_text(app, "id"), name);
+            cli_hint(a->s,
+                     "Store it first, or add --force to wait for an agent that has it.");
+            return CLI_FAILED;
+        }
+    }
+    return CLI_DONE;
+}
+
+int cli_review_plan(struct cli_applying *a)
+{
+    struct cli_session *s = a->s;
+    if (!s->wants_json) {
+        cli_review_print(a, true);
+    }
+    cli_review_print_unlisted(a);
+    /* ORIGINS: compare a->origins with this checkout here, and warn in diff.c. */
+    int status = cli_gateways_check(s, a->sources.stack.group);
+    if (status != CLI_DONE || !cli_applying_changes(a)) {
+        return status;
+    }
+    if (!cli_has(&s->args, CLI_FORCE) && check_secrets_exist(a) != CLI_DONE) {
+        return CLI_FAILED;
+    }
+    status = cli_counted_ports_check(s, a->sources.stack.group);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    return cli_losses_check(s, &a->sources.stack, a->diff);
+}
+
+/* A paused release gives way to a fix, but only the master knows whether this is one.
+ * After a refusal, images do no harm and files go back. But the secrets and jobs
+ * of the stepwise method would stay. */
+static bool may_try_fix(const struct cli_applying *a, const char *deployment)
+{
+    size_t i;
+    const json_t *app;
+    bool is_paused = false;
+    json_array_foreach (json_object_get(a->diff, "apps"), i, app) {
+        is_paused |=
+            cli_is(app, "deployment", deployment) && cli_is(app, "release", "paused");
+    }
+    bool leaves_parts = a->method == &cli_stepwise && (json_array_size(a->secrets) > 0 ||
+                                                       cli_plan_changes(a->job_diff));
+    return is_paused && a->turn.state != CLI_TURN_ABSENT && !leaves_parts;
+}
+
+int cli_review_obstacles(struct cli_applying *a)
+{
+    size_t i;
+    json_t *app;
+    json_array_foreach (json_object_get(a->diff, "apps"), i, app) {
+        bool changes =
+            !cli_is(app, "action", "none") && !cli_is(app, "action", "unlisted");
+        if (changes && json_object_get(app, "deployment") != NULL &&
+            !cli_has(&a->s->args, CLI_FORCE) &&
+            !may_try_fix(a, cli_text(app, "deployment")) &&
+            !cli_turn_may_replace(&a->turn, a->diff, cli_text(app, "deployment"))) {
+            return cli_turn_await(&a->turn, cli_text(app, "deployment"));
+        }
+    }
+    json_t *job;
+    json_array_foreach (json_object_get(a->job_diff, "jobs"), i, job) {
+        if (cli_is(job, "action", "delete") && cli_integer(job, "activeRuns") > 0 &&
+            !cli_has(&a->s->args, CLI_FORCE)) {
+            cli_error(a->s, "Nothing is changed, because the job %s is running.",
+                      cli_text(job, "id"));
+            cli_hint(a->s, "Wait for its end, or add --force to stop and delete it.");
+            return CLI_CONFLICT;
+        }
+    }
+    return CLI_DONE;
+}
