@@ -37,7 +37,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             data = b"".join(b"? 0 0 0 0 0 0 0 - *\0%s\0\0" % name for name in body.split(b"\0")[1::3])
         else:
             data = json.dumps(self.server.response(path, body)).encode()
-        self.send_response(200)
+        # Released CLIs send apps and jobs separately. Without this route, the current one does too.
+        self.send_response(405 if path == "/muster/releases" else 200)
         self.send_header("Content-Length", str(len(data)))
         self.end_headers()
         self.wfile.write(data)
