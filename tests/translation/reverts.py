@@ -25,7 +25,6 @@ COMMON = {
 }
 APP = {
     "image": ["postgres"],
-    "ports": [["80"], ["8000:80"], ["127.0.0.1:8000:80"]],
     "labels": [["traefik.enable=true"]],
     "healthcheck": [{"test": "true"}, {"test": "true", "start_period": "60s"}, {"test": "pg_isready"}, {"disable": True}],
 }
@@ -53,7 +52,7 @@ def random_file(rng):
         if rng.random() < 0.1:
             continue
         app = {"image": "app", **some(rng, {**COMMON, **APP, "container_name": [f"name{number}"]}), "x-muster": some(rng, APP_EXTENSIONS), "depends_on": {}}
-        app["ports"] = [port.replace("8000", str(8000 + number)) for port in app.get("ports", [])]
+        app["ports"] = rng.choice([[], [f"127.0.0.1:{8000 + number}:80"], *[[f"{8000 + number}:80"]] * 4])
         if "app0" in services and rng.random() < 0.5:
             app["depends_on"]["app0"] = {"condition": rng.choice(["service_started", "service_healthy"])}
         if rng.random() < 0.5:
