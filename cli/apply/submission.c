@@ -37,7 +37,8 @@ static int post_release(struct cli_applying *a,
         return status;
     }
     /* After 413, the parts may still fit into a request each. */
-    if (cli_lacks_route(&a->reply) || a->reply.status == 501 || a->reply.status == 413) {
+    if (a->reply.status == 404 || a->reply.status == 405 || a->reply.status == 501 ||
+        a->reply.status == 413) {
         return CLI_NEEDS_STEPS;
     }
     return cli_applying_explain(a);
@@ -111,7 +112,7 @@ static int report_record(const struct cli_applying *a, const json_t *record, int
 {
     if (json_object_get(record, "problem") != NULL) {
         cli_error(a->s, "%s", cli_text(record, "problem"));
-        return CLI_FAILED;
+        return status == CLI_DONE ? CLI_CONFLICT : status;
     }
     if (cli_is(record, "result", "rolledBack")) {
         cli_hint(a->s, "The jobs and secrets of the release are rolled back too.");

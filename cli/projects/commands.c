@@ -87,6 +87,10 @@ put_release_changes(const json_t *release, const char *project, struct mu_buf *o
         }
         (void)mu_buf_puts(out, k > 0 ? ")" : "");
     }
+    json_array_foreach (json_object_get(release, "secrets"), k, change) {
+        (void)mu_buf_printf(out, "%sset secret %s", i + k == 0 ? ": " : "; ",
+                            json_string_value(change));
+    }
 }
 
 static void add_release_row(struct cli_table *t, const char *id, const json_t *release)
@@ -95,13 +99,17 @@ static void add_release_row(struct cli_table *t, const char *id, const json_t *r
     mu_auto_free char *commit = short_commit(release);
     MU_AUTO_BUF(changes, RELEASE_TEXT_MAX);
     put_release_changes(release, id, &changes);
+    const json_t *ahead = json_object_get(release, "ahead");
+    mu_auto_free char *names = cli_joined(ahead);
+    mu_auto_free char *exception = mu_xasprintf(", ahead for its data: %s", names);
     cli_table_addf(t, CLI_BOLD, "%d", (int)cli_integer(release, "number"));
     cli_table_addf(t,
                    cli_is(release, "outcome", "succeeded") ? CLI_GREEN
                    : cli_is(release, "outcome", "failed")  ? CLI_RED
                                                            : CLI_YELLOW,
-                   "%s%s", cli_text(release, "outcome"),
-                   has_project_flag(release, "rolledBack") ? ", rolled back" : "");
+                   "%s%s%s", cli_text(release, "outcome"),
+                   has_project_flag(release, "rolledBack") ? ", rolled back" : "",
+                   json_array_size(ahead) > 0 ? exception : "");
     cli_table_add(t, CLI_PLAIN,
                   cli_format_age(cli_text(release, "at"), rt_clock_wall_ms(), age));
     cli_table_add(t, CLI_PLAIN, cli_text(release, "author"));

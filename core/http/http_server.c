@@ -197,8 +197,9 @@ void http_server_end_admitted(struct http_server *s,
     mu_list_each (struct http_conn, c, &s->conns, link) {
         const struct http_admission a = {c->x.request.principal, c->x.action,
                                          c->x.ticket};
+        /* A subrequest has no ticket, and is over in a moment. */
         if (c->state == CONN_EXCHANGE && c->x.state != EXCHANGE_NONE &&
-            must_end(arg, &a)) {
+            !c->is_subrequest && must_end(arg, &a)) {
             http_conn_close(c);
         }
     }

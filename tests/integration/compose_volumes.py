@@ -32,6 +32,8 @@ class Master(http.server.BaseHTTPRequestHandler):
             return self.reply(b"{}", 202)
         if path == "/muster/image-facts" and body["image"] == "closed":
             return self.reply(b'{"message": "The registry wants a login."}', 422)
+        if path == "/muster/releases":
+            return self.reply(b"{}", 501)
         if path == "/muster/apply":
             p.sent = {app["id"].split("/")[-1]: app for app in body["definitions"][0].get("apps", [])}
         elif path == "/muster/jobs":

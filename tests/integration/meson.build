@@ -232,6 +232,7 @@ scripts = [
     ['gateway_visitors', 300, 'root debian_13'],
     ['watching_story', 600, 'root zookeeper debian_13'],
     ['whole_release', 7200, 'root package long', {'script': '../package/whole_release'}],
+    ['whole_releases', 900, 'root docker', {'release': 'afe6d770'}],
     ['without_root', 600, 'root zookeeper'],
     ['zk_access', 600, 'root zookeeper'],
     ['zk_ensemble', 600, 'root zookeeper'],

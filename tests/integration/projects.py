@@ -86,7 +86,6 @@ def a_rollback_takes_back_a_whole_release():
         settle(c)
         has(story(c)[2:], ["3 rollback succeeded", "4 rollback succeeded", "5 apply failed"], "an automatic rollback is no release")
         r.run("app why shop", 0, "Release 5 has not succeeded. /shop/web", "/shop/new is")
-        r.run("app rollback shop", 0, "goes back to release 4")
         has(jobs(c)["report"][0], "echo 2", "the job of the failed release goes back")
 
 

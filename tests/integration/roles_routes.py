@@ -116,6 +116,7 @@ GET /muster/addresses
 GET /muster/backup/ready =200,409
 GET /muster/projects
 GET /muster/projects/{id...} /muster/projects/$g
+GET /muster/releases/{id} =404
 GET /muster/backups
 GET /muster/backups/operations/{id} =404
 GET /muster/session
@@ -136,6 +137,7 @@ POST /muster/volumes/{id}/restore /muster/volumes/$kept/restore?app=/$g/none =40
 POST /muster/turns =400
 POST /muster/folders =400
 POST /muster/projects =400
+POST /muster/releases /muster/releases?dryRun=true <apply
 POST /muster/projects/{id...} =400
 PATCH /muster/projects/{id...} =400
 GET /muster/tasks/{task}/file /muster/tasks/$task/file?path=copy

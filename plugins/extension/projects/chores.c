@@ -318,6 +318,14 @@ static void finish_rollback(struct prj *p, struct prj_project *j)
                   "the project back, or deploy a fix.");
         return;
     }
+    /* Another service may be failing too. The end of its deployment brings the next look.
+     */
+    for (size_t i = 0; i < j->survey.deployments.count; i++) {
+        if (prj_is_in_the_way(&plan, &j->survey.deployments.v[i])) {
+            prj_plan_release(&plan);
+            return;
+        }
+    }
     for (size_t i = 0; i < failed->changes.count; i++) {
         failed->changes.v[i].is_ahead =
             plug_is_listed(&plan.ahead, failed->changes.v[i].id);
@@ -355,12 +363,14 @@ static bool has_lost_its_reason(const struct prj_project *j)
 
 void prj_chore_step(struct prj *p, struct prj_project *j)
 {
-    if (j->book.chore == PRJ_NO_CHORE || j->operation != NULL || j->is_at_chore ||
-        j->survey.deployments.count > 0) {
+    if (j->book.chore == PRJ_NO_CHORE || j->operation != NULL || j->is_at_chore) {
         return;
     }
     if (j->book.chore == PRJ_FINISH_ROLLBACK) {
         finish_rollback(p, j);
+        return;
+    }
+    if (j->survey.deployments.count > 0) {
         return;
     }
     struct plug_viewer v;

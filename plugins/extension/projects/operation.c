@@ -58,9 +58,9 @@ struct prj_operation {
     struct prj_order order;
     struct prj_plan plan;
     enum stage stage;
-    size_t awaited; /* commands without an answer */
-    uint64_t marks_version;
-    bool replaces; /* the running deployments */
+    size_t awaited;                     /* commands without an answer */
+    uint64_t planned_at, marks_version; /* versions of struct prj */
+    bool replaces;                      /* the running deployments */
     bool has_changed_jobs;
     char *deployment;
     int64_t version_ms;
@@ -420,7 +420,7 @@ static void submit_rollback(struct prj_operation *o)
     rel_restoration_fill(r, o->j, &o->plan, o->replaces);
     /* The project may have other deployments than at the dry run. */
     struct mu_command_request cmd = prj_app_command_request(&r->apps.command);
-    o->is_busy = rel_runner_is_busy(r);
+    o->is_busy = rel_runner_is_busy(r, o->planned_at);
     if (o->is_busy) {
         refuse_operation(o, 409, BUSY_TEXT);
     }
@@ -638,7 +638,8 @@ void prj_operation_begin(struct prj *p,
                          const struct prj_order *order)
 {
     struct prj_operation *o = MU_NEW(struct prj_operation);
-    *o = (struct prj_operation){.p = p, .j = j, .x = x, .order = *order};
+    *o = (struct prj_operation){
+        .p = p, .j = j, .x = x, .order = *order, .planned_at = p->version};
     o->order.services = o->order.volumes = (struct mu_strings){0};
     mu_strings_copy(&o->order.volumes, &order->volumes);
     mu_strings_copy(&o->order.services, &order->services);

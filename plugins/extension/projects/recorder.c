@@ -107,7 +107,7 @@ static void add_fact(struct recording *w, struct prj_fact f)
             continue;
         }
         if (n->type == PRJ_NOTE_DEPLOYMENT) {
-            f.undoes = n->undoes;
+            f.undoes = n->undoes != NULL ? n->undoes : f.undoes;
         } else {
             f.source = n->source;
             f.is_prelude = n->type == PRJ_NOTE_PRELUDE;
@@ -154,6 +154,7 @@ static void find_app_facts(struct recording *w, const struct prj_app *a)
                         .at_ms = v->app->version_ms,
                         .count_before = old != NULL ? old->instances : 0,
                         .count = v->app->instances,
+                        .undoes = follows_failure ? v[1].made_by : NULL,
                         .failure = follows_failure ? v[1].reason : NULL,
                         .is_in_subgroup = !plug_same_text(innermost, w->j->id)});
         old = v->app;

@@ -511,13 +511,32 @@ static int check_handovers(const struct prj_plan *plan, struct mu_error *err)
     return rc;
 }
 
+/* The scheduler returns to a version that ran well, and so passes over such a release. */
+static bool was_passed_over(const struct prj_project *j, const struct prj_release *r)
+{
+    for (size_t i = 0; r != NULL && !was_completed(r) && i < r->changes.count; i++) {
+        const struct prj_app *a = prj_survey_app(&j->survey, r->changes.v[i].id);
+        const struct mu_app *had =
+            prj_app_at(j, r->changes.v[i].id, r->changes.v[i].after_ms);
+        if (a != NULL && a->versions.v[0].is_undo && had != NULL &&
+            !mu_app_same_config(had, a->now)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int prj_plan_automatic_rollback(const struct prj *p,
                                 const struct prj_project *j,
                                 struct prj_plan *plan,
                                 struct mu_error *err)
 {
     const struct way_back w = {.p = p, .j = j, .plan = plan, .is_automatic = true};
-    int rc = plan_way_back(w, j->book.last_number - 1, err);
+    uint32_t target = j->book.last_number - 1;
+    while (target > 1 && was_passed_over(j, prj_book_numbered(&j->book, target))) {
+        target--;
+    }
+    int rc = plan_way_back(w, target, err);
     if (rc == 0) {
         rc = check_handovers(plan, err);
     }

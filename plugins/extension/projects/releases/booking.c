@@ -10,8 +10,6 @@
  * then lack the release's secrets and origins. */
 enum { BOOKED_PROJECTS_MAX = 64 };
 
-typedef void (*booking_cb)(const struct rel_record *r, struct prj_project *j);
-
 static void list_projects_of(const struct rel_record *r, struct mu_strings *out)
 {
     for (size_t i = 0; i < r->changes.ids.count; i++) {
@@ -29,8 +27,7 @@ static void list_projects_of(const struct rel_record *r, struct mu_strings *out)
     plug_texts_sort(out);
 }
 
-/* cb may be NULL. */
-static void update_books(const struct rel_record *r, booking_cb cb)
+void rel_booking_update(const struct rel_record *r, rel_booking_cb cb)
 {
     struct mu_strings projects = {0};
     list_projects_of(r, &projects);
@@ -43,11 +40,6 @@ static void update_books(const struct rel_record *r, booking_cb cb)
         prj_look_within(r->p, j, 0);
     }
     mu_strings_release(&projects);
-}
-
-void rel_booking_catch_up(const struct rel_record *r)
-{
-    update_books(r, NULL);
 }
 
 /* Returns the entry in the innermost project around the id, or NULL. */
@@ -74,7 +66,7 @@ static void begin_in_book(const struct rel_record *r, struct prj_project *j)
 
 void rel_booking_begin(struct rel_record *r)
 {
-    update_books(r, begin_in_book);
+    rel_booking_update(r, begin_in_book);
     for (size_t i = 0; i < r->changes.jobs.count; i++) {
         const struct prj_member *m = find_member(r->p, r->changes.jobs.v[i].after->id);
         r->changes.jobs.v[i].was_stopped =
@@ -108,7 +100,7 @@ void rel_booking_commit(const struct rel_record *r)
         prj_on_unchanged(r->p, r->label.author, &r->changes.ids,
                          &r->changes.secret_names);
     }
-    update_books(r, commit_in_book);
+    rel_booking_update(r, commit_in_book);
 }
 
 static void finish_in_book(const struct rel_record *r, struct prj_project *j)
@@ -130,7 +122,7 @@ static void finish_in_book(const struct rel_record *r, struct prj_project *j)
 
 void rel_booking_finish(const struct rel_record *r)
 {
-    update_books(r, finish_in_book);
+    rel_booking_update(r, finish_in_book);
 }
 
 bool rel_booking_is_outdated(const struct rel_record *r)

@@ -11,7 +11,9 @@
 void rel_booking_begin(struct rel_record *r);
 void rel_booking_commit(const struct rel_record *r);
 void rel_booking_finish(const struct rel_record *r);
-void rel_booking_catch_up(const struct rel_record *r);
+/* Have each of the projects catch up, and then call cb, which may be NULL. */
+typedef void (*rel_booking_cb)(const struct rel_record *r, struct prj_project *j);
+void rel_booking_update(const struct rel_record *r, rel_booking_cb cb);
 /* Has an older client deployed to the project since the record was made? */
 bool rel_booking_is_outdated(const struct rel_record *r);
 /* Lend the recorded origin of an app or job. NULL: there is none. */

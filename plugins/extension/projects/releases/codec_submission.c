@@ -5,6 +5,7 @@
 #include <stdarg.h>
 
 #include "apps/app_secrets.h"
+#include "chores.h"
 #include "codec_answers.h"
 #include "kit/codec_routes.h"
 #include "kit/texts.h"
@@ -26,6 +27,7 @@ struct submission {
     const struct mu_http_request *http;
     struct rel_request request;
     enum submission_stage stage;
+    uint64_t planned_at;            /* see rel_runner_is_busy() */
     struct planned_secret *secrets; /* one for each of the request */
     size_t next_secret;
     json_t *app_plan, *job_plan; /* the responses of the routes; NULL: not asked */
@@ -513,19 +515,55 @@ static void on_release_begun(void *arg, struct rel_response *response)
     end_submission(arg);
 }
 
+/* A repeated request differs from the cluster only in the jobs that its first record is
+ * going to prune. Returns that record, or NULL. */
+static const struct rel_record *find_repeated(const struct submission *s,
+                                              const struct rel_record *r)
+{
+    if (plan_changes(s->app_plan) || changes_secrets(s) || r->changes.jobs.count > 0 ||
+        r->pruned.count == 0) {
+        return NULL;
+    }
+    for (size_t i = 0; i < s->p->releases.count; i++) {
+        const struct rel_record *first = s->p->releases.v[i];
+        if (mu_pairs_equal(&first->pruned, &r->pruned) && first->forces == r->forces &&
+            plug_same_text(first->label.author, r->label.author)) {
+            return first;
+        }
+    }
+    return NULL;
+}
+
+/* Otherwise the new release would take the rejected jobs for its way back. */
+static void finish_rollback_first(const struct rel_record *r, struct prj_project *j)
+{
+    if (j->book.chore == PRJ_FINISH_ROLLBACK) {
+        prj_chore_step(r->p, j);
+    }
+}
+
+static bool complete_record(struct submission *s, struct rel_record *r)
+{
+    rel_booking_update(r, finish_rollback_first);
+    if (rel_runner_is_busy(r, s->planned_at)) {
+        return refuse_as_busy(s);
+    }
+    return record_secrets(s, &r->changes) && record_jobs(s, r);
+}
+
 static void submit_record(struct submission *s)
 {
     struct rel_record *r = create_record_of_apps(s);
-    if (rel_runner_is_busy(r)) {
-        refuse_as_busy(s);
-    } else if (record_secrets(s, &r->changes) && record_jobs(s, r) &&
-               changes_anything(s)) {
+    bool is_complete = complete_record(s, r);
+    const struct rel_record *first = is_complete ? find_repeated(s, r) : NULL;
+    if (first != NULL) {
+        s->release = first->label.id;
+    } else if (is_complete && changes_anything(s)) {
         s->release = r->label.id;
         rel_runner_start(r, on_release_begun, s);
         return;
-    }
-    /* The files are still the source of these definitions, and may have moved. */
-    if (s->status == 0) {
+    } else if (is_complete) {
+        /* The files are still the source of these definitions, and may have moved. */
         rel_runner_spare(s->p, &r->changes.ids);
         rel_booking_commit(r);
     }
@@ -583,7 +621,8 @@ void rel_submission_begin(struct prj *p, struct mu_http_exchange *x)
 {
     struct submission *s = MU_NEW(struct submission);
     struct mu_error err;
-    *s = (struct submission){.p = p, .x = x, .http = p->host->http_request_of(x)};
+    *s = (struct submission){
+        .p = p, .x = x, .planned_at = p->version, .http = p->host->http_request_of(x)};
     int rc = rel_request_decode(s->http, &s->request, &err);
     s->secrets = mu_xcalloc(s->request.secrets.count + 1, sizeof(*s->secrets));
     if (rc < 0) {

@@ -33,7 +33,9 @@ struct rel_apps {
 /* What a leader knows about a record beside its stored form. */
 struct rel_progress {
     uint64_t store_version; /* of struct prj, when the phase was written */
-    uint64_t retry_ms;      /* no action before this time */
+    uint64_t
+        commit_version; /* the same, when the apps changed; 0: not under this leader */
+    uint64_t retry_ms;  /* no action before this time */
     uint64_t phase_since_ms;
     enum rel_action in_flight;
     bool was_refused[REL_ACTION_COUNT];

@@ -293,7 +293,7 @@ change_phase(struct rel_record *r, struct rel_state next, const struct rel_obser
 {
     /* The books know the record's changes of jobs by its phase. */
     if (r->state.phase != REL_DEPLOYING && r->changes.jobs.count + r->pruned.count > 0) {
-        rel_booking_catch_up(r);
+        rel_booking_update(r, NULL);
     }
     bool was_changing = r->state.phase == REL_CHANGING;
     r->state = next;
@@ -309,6 +309,9 @@ change_phase(struct rel_record *r, struct rel_state next, const struct rel_obser
         finish_release(r);
     }
     rel_record_store_phase(r);
+    if (was_changing) {
+        r->progress.commit_version = r->progress.store_version;
+    }
 }
 
 /* Returns true if the release has entered another phase. */
@@ -372,14 +375,15 @@ void rel_runner_advance(struct prj *p)
 
 /* ---- new releases ---- */
 
-bool rel_runner_is_busy(const struct rel_record *r)
+bool rel_runner_is_busy(const struct rel_record *r, uint64_t planned_at)
 {
     /* A release whose apps have just gone back must revert before the next one begins. */
     rel_runner_advance(r->p);
     for (size_t i = 0; i < r->p->releases.count; i++) {
         const struct rel_record *other = r->p->releases.v[i];
-        bool writes =
-            rel_is_writing(&other->state) || other->progress.in_flight != REL_WAIT;
+        bool writes = rel_is_writing(&other->state) ||
+                      other->progress.in_flight != REL_WAIT ||
+                      other->progress.commit_version > planned_at;
         if (writes && rel_records_overlap(r, other)) {
             return true;
         }

@@ -5,9 +5,10 @@
 
 #include "releases/record.h"
 
-/* Must `r` wait because another release is writing to the same things? Ask this in the
- * same turn of the loop as rel_runner_start(). */
-bool rel_runner_is_busy(const struct rel_record *r);
+/* Must `r` wait because another release is writing to the same things, or has done so
+ * while `r` was planned? `planned_at` is p->version from before the planning. Ask this in
+ * the same turn of the loop as rel_runner_start(). */
+bool rel_runner_is_busy(const struct rel_record *r, uint64_t planned_at);
 /* Takes the record. cb runs once, later: when the apps have changed, when a refused
  * release has been taken back, or with 503 if neither is known in time. It may be NULL.
  */

@@ -25,6 +25,10 @@ export function Reason({ release: { deploymentId, reason } }: { release: Project
   return reason ? <p className="why"><WithRuns text={sentence(reason)} /></p> : null;
 }
 
+export function Ahead({ release: { ahead = [] } }: { release: ProjectRelease }) {
+  return ahead.length > 0 ? <p className="why">Not rolled back, because the new image may have changed the data: {ahead.join(", ")}.</p> : null;
+}
+
 /* onOrder is missing if the user may not change the project. */
 export function Releases({ project: { id, releases = [], rollback }, onOrder }: { project: ProjectPage; onOrder?: (order: Order) => void }) {
   const [isLong, setLong] = useState(false);
@@ -45,6 +49,8 @@ export function Releases({ project: { id, releases = [], rollback }, onOrder }: 
               )}
             </div>
             <div className="why">{releaseText(id, r)}</div>
+            {r.secrets && r.secrets.length > 0 && <div className="why">Changed secrets: {r.secrets.join(", ")}</div>}
+            <Ahead release={r} />
             {r.reason && <Fold title={r.outcome === "failed" ? "Why it failed" : "Why"}><Reason release={r} /></Fold>}
             {r.changes?.some((step) => step.action === "update") && <Fold title="Differences"><StepList project={id} steps={r.changes} hasDetails /></Fold>}
             <div className="hint" title={exactMoment(r.at)}>

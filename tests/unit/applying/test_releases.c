@@ -1,0 +1,186 @@
+/* A release ends as a whole, at whichever step its client or its leader dies. */
+#include <ctype.h>
+
+#include "cm.h"
+#include "lib/stride.h"
+#include "release_world.h"
+#include "releases/machine.h"
+
+enum { SEEDS = 2, STEPS_MAX = 2000 };
+
+struct story {
+    const char *name;
+    /* A digit submits that release, 'r' rolls back to release 1, and '.' waits for the
+     * end. */
+    const char *script;
+    enum world_verdict verdicts[WORLD_RELEASES];
+    int final;        /* the release that runs at the end, if the client lives */
+    uint32_t numbers; /* of the project's releases then; 0: that depends on the deaths */
+};
+
+struct deaths { /* the numbers of steps; 0: never */
+    unsigned client, leader, next_leader;
+};
+
+struct client {
+    const char *next; /* in the script */
+    struct mu_http_exchange x;
+    bool is_waiting;
+    int acknowledged; /* the last release that the leader has accepted */
+};
+
+/* Like the CLI, it repeats a request until it has a clear response. */
+static void step_client(struct client *c, bool is_idle)
+{
+    if (c->is_waiting && c->x.status != 0) {
+        c->is_waiting = false;
+        if (c->x.status == 200) {
+            c->acknowledged = *c->next == 'r' ? 1 : *c->next - '0';
+        }
+        c->next += c->x.status == 200 || c->x.status == 422;
+        return;
+    }
+    c->next += *c->next == '.' && is_idle;
+    if (c->is_waiting || *c->next == '.' || *c->next == '\0') {
+        return;
+    }
+    c->is_waiting = true;
+    if (*c->next == 'r') {
+        world_roll_back(&c->x);
+    } else {
+        world_submit(&c->x, *c->next - '0');
+    }
+}
+
+static const char *find_violation(const struct story *story, const struct client *c)
+{
+    const struct world_state s = world_look();
+    bool hangs = story->verdicts[s.app] == WORLD_HANGS;
+    if (s.job != s.app || s.secret != s.app || s.pinned != s.app) {
+        return "the parts have different releases";
+    }
+    if (!hangs && (s.has_old_job != (s.app == 1) || s.unfinished_records > 0)) {
+        return "the release has not finished its work";
+    }
+    if (story->verdicts[c->acknowledged] == WORLD_SUCCEEDS && s.app < c->acknowledged &&
+        *c->next != 'r') {
+        return "an acknowledged release is lost";
+    }
+    if (*c->next != '\0') {
+        return NULL;
+    }
+    if (s.app != story->final) {
+        return "the wrong release runs";
+    }
+    return story->numbers != 0 && world_book()->last_number != story->numbers
+               ? "the book has split or lost a release"
+               : NULL;
+}
+
+/* Returns the number of steps. */
+static unsigned run_story(const struct story *story, uint64_t seed, struct deaths d)
+{
+    struct client c = {.next = story->script, .acknowledged = 1};
+    unsigned step = 0;
+    world_begin(seed, story->verdicts);
+    for (bool is_idle = false, has_work = true;
+         (has_work || !is_idle) && step < STEPS_MAX;) {
+        step++;
+        if (step == d.leader || step == d.next_leader) {
+            world_kill_leader();
+        }
+        has_work = *c.next != '\0' && (d.client == 0 || step < d.client);
+        if (has_work) {
+            step_client(&c, is_idle);
+        }
+        is_idle = !world_step();
+    }
+    const char *violation =
+        step < STEPS_MAX ? find_violation(story, &c) : "it never ends";
+    if (violation != NULL) {
+        const struct world_state s = world_look();
+        fail_msg("%s: %s. Seed %d, deaths %u %u %u, app %d, job %d, secret %d",
+                 story->name, violation, (int)seed, d.client, d.leader, d.next_leader,
+                 s.app, s.job, s.secret);
+    }
+    world_end();
+    return step;
+}
+
+static void each_death_leaves_one_whole_release(void **state)
+{
+    static const struct story stories[] = {
+        {"success", "2", {0}, 2, 2},
+        {"failure", "2", {[2] = WORLD_FAILS}, 1, 0},
+        {"failure after the deployment", "2", {[2] = WORLD_FAILS_LATE}, 1, 0},
+        {"refusal", "2", {[2] = WORLD_IS_REFUSED}, 1, 0},
+        {"fix during the rollback", "23", {[2] = WORLD_FAILS}, 3, 0},
+        {"fix of a stuck release", "23", {[2] = WORLD_HANGS}, 3, 3},
+        {"failed fix", "23", {[2] = WORLD_HANGS, [3] = WORLD_FAILS}, 1, 0},
+        {"fix that fails late", "23", {[2] = WORLD_HANGS, [3] = WORLD_FAILS_LATE}, 1, 0},
+        {"rollback", "2.3.r", {0}, 1, 4},
+        {"rollback of a stuck release", "2r", {[2] = WORLD_HANGS}, 1, 3},
+        {"rollback of a failing release", "2r", {[2] = WORLD_FAILS}, 1, 0},
+    };
+    unsigned runs = 0;
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(stories); i++) {
+        for (unsigned seed = 1; seed <= test_rounds(SEEDS); seed++) {
+            unsigned steps = run_story(&stories[i], seed, (struct deaths){0});
+            for (unsigned at = 1; at <= steps; at += test_stride()) {
+                const struct deaths all[] = {
+                    {at, 0, 0}, {0, at, 0}, {at, at, 0}, {at, at, at + seed}};
+                for (size_t k = 0; k < MU_COUNT_OF(all); k++, runs++) {
+                    (void)run_story(&stories[i], seed, all[k]);
+                }
+            }
+        }
+    }
+    print_message("%u runs\n", runs);
+}
+
+static void the_versions_of_an_app_tell_its_fate(void **state)
+{
+    /* Each letter is a version: it has [s]ucceeded, has [n]ot, or is an [u]ndo. A capital
+     * letter has the configuration of the release. */
+    static const struct {
+        const char *versions;
+        bool is_deploying, is_adopted;
+        enum rel_fate fate;
+    } rows[] = {
+        {"S", false, false, REL_APPS_SUCCEEDED},
+        {"N", true, false, REL_APPS_DEPLOYING},
+        {"N", false, false, REL_APPS_FAILED},
+        {"Nu", true, false, REL_APPS_BACK},
+        {"U", true, false, REL_APPS_BACK},
+        {"NU", true, false, REL_APPS_BACK},
+        {"NU", true, true, REL_APPS_DEPLOYING},
+        {"Nu", true, true, REL_APPS_BACK},
+        {"NS", false, false, REL_APPS_SUCCEEDED},
+        {"Ns", false, false, REL_APPS_REPLACED},
+        {"Nn", true, false, REL_APPS_DEPLOYING},
+        {"Nn", false, false, REL_APPS_REPLACED},
+        {"Nnu", true, false, REL_APPS_BACK},
+        {"Snu", true, false, REL_APPS_SUCCEEDED},
+    };
+    (void)state;
+    assert_int_equal(mu_sm_check(&rel_phases, NULL), 0);
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        struct rel_version v[3];
+        struct rel_history h = {v, 0, rows[i].is_deploying, rows[i].is_adopted};
+        for (const char *c = rows[i].versions; *c != '\0'; c++) {
+            v[h.count++] = (struct rel_version){tolower(*c) == 's', tolower(*c) == 'u',
+                                                isupper(*c) != 0};
+        }
+        assert_int_equal(rel_fate_of(&h), rows[i].fate);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_versions_of_an_app_tell_its_fate),
+        cmocka_unit_test(each_death_leaves_one_whole_release),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
