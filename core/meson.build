@@ -17,7 +17,7 @@ mu_runtime = static_library('mu_runtime', runtime_sources, empty_plugin_table, o
     pic: true, gnu_symbol_visibility: 'hidden',
     c_args: ['-DMUSTER_LOCKED_FILES="@0@"'.format(locked_files),
         '-DMUSTER_HAS_V1="@0@"'.format(has_v1)],
-    link_with: [mu_election, mu_master, mu_agent, mu_probe, mu_store, mu_join, mu_zk_url, plug_common], dependencies: runtime_deps)
+    link_with: [mu_election, mu_master, mu_agent, mu_gzip, mu_probe, mu_store, mu_join, mu_zk_url, plug_common], dependencies: runtime_deps)
 
 # The daemon is build/core/muster. It has the name of the command line, which replaces itself with the daemon.
 daemon_sources = files('process/main.c')

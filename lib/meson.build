@@ -1,7 +1,7 @@
 # Each folder's meson.build names its sources.
 inc_plugins = [inc_public, inc_lib]
 lib_kwargs = {'include_directories': inc_plugins, 'pic': true, 'gnu_symbol_visibility': 'hidden'}
-foreach folder : ['base', 'domain', 'system', 'tls', 'codec', 'credentials', 'join', 'backup', 'store', 'checks', 'probe']
+foreach folder : ['base', 'domain', 'system', 'tls', 'gzip', 'codec', 'credentials', 'join', 'backup', 'store', 'checks', 'probe']
     subdir(folder)
 endforeach
 foreach list : is_batched ? ['base_sources', 'domain_sources', 'codec_sources'] : []
@@ -19,6 +19,7 @@ mu_codec = static_library('mu_codec', codec_sources, kwargs: lib_kwargs, link_wi
 mu_system = static_library('mu_system', system_sources, kwargs: lib_kwargs, c_args: '-DMUSTER_LIBEXECDIR="@0@"'.format(libexecdir),
     link_with: mu_base, dependencies: [loaded_deps, dep_uv.partial_dependency(compile_args: true, includes: true), dep_dl, dep_threads])
 mu_tls = static_library('mu_tls', tls_sources, kwargs: lib_kwargs, link_with: mu_base, dependencies: [loaded_deps, dep_dl, dep_threads])
+mu_gzip = static_library('mu_gzip', gzip_sources, kwargs: lib_kwargs, link_with: mu_base, dependencies: dep_zlib)
 mu_credentials = static_library('mu_credentials', credentials_sources, kwargs: lib_kwargs, link_with: [mu_codec, mu_tls],
     dependencies: [loaded_deps, dep_jansson])
 mu_join = static_library('mu_join', join_sources, kwargs: lib_kwargs, link_with: [mu_credentials, mu_system], dependencies: [loaded_deps, dep_jansson])

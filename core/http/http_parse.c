@@ -16,8 +16,8 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "gzip/http_gzip.h"
 #include "http/http_conn.h"
-#include "http/http_gzip.h"
 #include "http/http_share.h"
 
 static struct http_conn *conn_of(const llhttp_t *p)

@@ -6,7 +6,6 @@ runtime_sources += files(
     'http_conn.c',
     'http_crowd.c',
     'http_exchange.c',
-    'http_gzip.c',
     'http_handover.c',
     'http_listener.c',
     'http_origin.c',

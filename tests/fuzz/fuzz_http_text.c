@@ -8,7 +8,7 @@
 
 #include <muster/http.h>
 
-#include "http/http_gzip.h"
+#include "gzip/http_gzip.h"
 
 static void try_decode(const char *text, size_t len, size_t cap, bool in_query)
 {

@@ -59,6 +59,7 @@ ARROWS = {
     "lib/mesos": f"{PURE} codec jansson.h protobuf-c/",
     "lib/system": "base uv.h curl/",
     "lib/tls": "base openssl/",
+    "lib/gzip": "base zlib.h",
     "lib/credentials": "base codec tls jansson.h",
     "lib/join": "base system tls credentials jansson.h",
     "lib/backup": "base",
@@ -96,7 +97,7 @@ ARROWS = {
     "core/agent": f"locked {PURE} checks probe codec common system http flags link uv.h",
 
     "core/link": f"{PURE} codec common",
-    "core/http": "base system tls uv.h curl/ llhttp.h zlib.h",
+    "core/http": "base system tls gzip uv.h curl/ llhttp.h",
     "core/access": "base codec rights tls credentials http jansson.h",
     "core/journal": "base system uv.h",
     "core/host": "base system tls http journal uv.h",

@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-#include "http/http_gzip.h"
+#include "gzip/http_gzip.h"
 
 #define HOST "Host: x\r\n"
 

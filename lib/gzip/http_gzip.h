@@ -4,8 +4,8 @@
  * All functions work synchronously. A deflater takes about 270 KB. So the server shares
  * one deflater among all answers that it sends in one piece. Only a compressed stream
  * gets a deflater of its own. Loop thread only. */
-#ifndef MU_HTTP_HTTP_GZIP_H
-#define MU_HTTP_HTTP_GZIP_H
+#ifndef MU_GZIP_HTTP_GZIP_H
+#define MU_GZIP_HTTP_GZIP_H
 
 #include <muster/buf.h>
 #include <muster/error.h>

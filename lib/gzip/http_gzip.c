@@ -1,6 +1,6 @@
 /* A small interface to zlib. It uses level 1, because compression blocks the loop: for
  * JSON, level 1 saves nine tenths of what level 6 saves, in a third of the time. */
-#include "http/http_gzip.h"
+#include "gzip/http_gzip.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,0 +1,1 @@
+gzip_sources = files('http_gzip.c')
