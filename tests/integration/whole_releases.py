@@ -9,6 +9,7 @@ import versions
 from applying import Repository, task_ids
 from cluster import Cluster, check, wait
 from differential_kit import Project, build, one_host
+from howto import Page
 from pipelines import restart_master
 from projects import act, closed_cluster, counts, has, project, settle, story
 
@@ -51,11 +52,12 @@ def next_run(c):
 def one_request_releases_and_takes_back_all_parts():
     with Cluster(docker="") as c:
         project(c)
-        curl = ["curl", "-fsS", "--noproxy", "*", "--json", json.dumps(body(c, 1)), f"http://127.0.0.1:{c.api}{ROUTE}"]
-        has((result(c, json.loads(subprocess.check_output(curl))), runs(c)), ("succeeded", ["code1 secret1"]), "curl alone makes a release")
+        example = json.loads(Page("release-api.md").run("curl", MUSTER_URL=f"http://127.0.0.1:{c.api}", no_proxy="*"))
+        has((result(c, example), len(c.running("blog/web")), c.get("/muster/jobs/blog.migrate")["successCount"]), ("succeeded", 1, 1), "curl alone makes a release")
+        has((result(c, c.accepted("POST", ROUTE, body(c, 1))), runs(c)), ("succeeded", ["code1 secret1"]), "the job gets its secret")
 
         plan = c.accepted("POST", ROUTE + "?dryRun=true", gated(c, 2))
-        has((plan["changedSecrets"], c.get("/muster/secrets")["secrets"][0]["versions"]), (["shop/key"], 1), "a dry run stores nothing")
+        has((plan["changedSecrets"], c.get("/muster/secrets")["secrets"][-1]["versions"]), (["shop/key"], 1), "a dry run stores nothing")
         failing = c.accepted("POST", f"{ROUTE}?expect={plan['token']}", gated(c, 2))
         wait(lambda: len(c.running("shop/web")) == 2, "the new instance starts after its migration", every=0.1)
         status, _, refusal = c.ask("POST", ROUTE, body(c, 9))
@@ -147,6 +149,7 @@ def a_compose_project_goes_back_as_a_whole():
 
         write_project(p, 3, "until test -e /gate/fail; do sleep 0.1; done; exit 1", db={**db, "image": "newer"}, side={})
         compose(p, 0, "up", "-d")
+        settle(c)  # the command does not wait for the end of the deployment
         count = len(runs(c))
         (p.out / "fail").touch()
         wait(lambda: served(c) == {"web": "1", "db": "3", "side": "1"}, "a later crash takes back all but the upgraded database", 180, every=0.2)
@@ -167,6 +170,7 @@ def clients_and_leaders_without_release_records():
             for number in 1, 2:
                 write_project(p, number)
                 compose(p, 0, "up", "-d", client=client)
+                c.wait_quiet()
             has((served(c), runs(c)), ({"web": "2"}, ["code1 secret1", "code2 secret2"]), "the sequence deploys all parts")
             if not flags:
                 has(story(c), ["1 apply succeeded", "2 apply succeeded"], "each deploy is one release")

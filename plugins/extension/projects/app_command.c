@@ -6,11 +6,18 @@
 #include "apps/applying/image_wishes.h"
 #include "apps/applying/project_keys.h"
 #include "apps/secret_names.h"
+#include "base/parse.h"
 
 void prj_expect_version(struct mu_pairs *expected, const char *id, int64_t version_ms)
 {
     mu_auto_free char *text = mu_xasprintf("%" PRId64, version_ms);
     mu_pairs_add(expected, id, text);
+}
+
+int64_t prj_version_parse(const char *text)
+{
+    int64_t version_ms;
+    return mu_parse_i64(text, &version_ms, NULL) == 0 ? version_ms : -1;
 }
 
 bool prj_is_in_the_way(const struct prj_plan *plan, const struct prj_deployment *d)

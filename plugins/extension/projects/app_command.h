@@ -23,5 +23,7 @@ void prj_app_command_release(struct prj_app_command *c);
 bool prj_is_in_the_way(const struct prj_plan *plan, const struct prj_deployment *d);
 /* Add id -> version, as both schedulers expect it. */
 void prj_expect_version(struct mu_pairs *expected, const char *id, int64_t version_ms);
+/* The reverse. -1: the text is no number. */
+int64_t prj_version_parse(const char *text);
 
 #endif

@@ -35,8 +35,10 @@ PLUG_SHAPE(CHANGE, CHANGE_FIELDS);
     F(TEXT, deployment)                                                                  \
     F(TEXT, reason)                                                                      \
     F(TEXT, record)                                                                      \
-    F(LIST, secrets) F(MAP, origins) F(MAP, originsBefore) F(FLAG, partial)              \
-        F(FLAG, undone) F(FLAG, removal) F(RECORD_LIST, changes, CHANGE)
+    F(LIST, secrets)                                                                     \
+    F(MAP, origins)                                                                      \
+    F(MAP, originsBefore)                                                                \
+    F(FLAG, partial) F(FLAG, undone) F(FLAG, removal) F(RECORD_LIST, changes, CHANGE)
 PLUG_SHAPE(RELEASE, RELEASE_FIELDS);
 #define MEMBER_FIELDS(F)                                                                 \
     F(TEXT_ID, id)                                                                       \

@@ -468,7 +468,7 @@ static bool record_jobs(struct submission *s, struct rel_record *r)
         }
         if (prj_job_find(&s->p->from, id, &found) < 0 ||
             (found.now != NULL ? found.now->version_ms : 0) !=
-                strtoll(version, NULL, 10)) {
+                prj_version_parse(version)) {
             refuse_as_busy(s);
         } else if (has_action(row, "delete")) {
             mu_pairs_add(&r->pruned, id, version);

@@ -156,7 +156,7 @@ is_still_prunable(const struct rel_record *r, const struct job *now, const char 
 {
     const struct rel_job *paused = rel_record_job(r, now->id);
     return paused != NULL ? is_same_job(now, paused->after)
-                          : now->version_ms == strtoll(version, NULL, 10);
+                          : now->version_ms == prj_version_parse(version);
 }
 
 static int observe_pruned(const struct rel_record *r, struct rel_observation *o)
@@ -293,7 +293,7 @@ static enum rel_fate fate_of_release(const struct rel_record *r)
         struct prj_app a;
         enum rel_fate fate = REL_APPS_REPLACED;
         if (prj_app_find(&r->p->from, r->watched.v[i].key, &a)) {
-            fate = fate_of_app(r, &a, strtoll(r->watched.v[i].value, NULL, 10));
+            fate = fate_of_app(r, &a, prj_version_parse(r->watched.v[i].value));
             prj_app_release(&a);
         } else {
             gone++;

@@ -7,10 +7,17 @@
 
 #define REL_HEAD_FIELDS(F)                                                               \
     F(TEXT, phase)                                                                       \
-    F(TEXT, result) F(TEXT, kind) F(TEXT, author) F(TEXT, commit) F(TEXT, peer)          \
-        F(NUMBER, restores) F(TEXT, project) F(NUMBER, at) F(NUMBER, ended)              \
-            F(FLAG, force) F(FLAG, adopted) F(MAP, pruned) F(MAP, watched)               \
-                F(TEXT, reason) F(TEXT, problem)
+    F(TEXT, result)                                                                      \
+    F(TEXT, kind)                                                                        \
+    F(TEXT, author)                                                                      \
+    F(TEXT, commit)                                                                      \
+    F(TEXT, peer)                                                                        \
+    F(NUMBER, restores)                                                                  \
+    F(TEXT, project)                                                                     \
+    F(NUMBER, at)                                                                        \
+    F(NUMBER, ended)                                                                     \
+    F(FLAG, force)                                                                       \
+    F(FLAG, adopted) F(MAP, pruned) F(MAP, watched) F(TEXT, reason) F(TEXT, problem)
 PLUG_SHAPE(REL_HEAD, REL_HEAD_FIELDS);
 
 #endif
