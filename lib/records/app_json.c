@@ -292,6 +292,21 @@ static void exposed_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app
     }
 }
 
+static void owners_encode(struct mu_jw *w, const struct mu_app *a)
+{
+    mu_jw_opt_true(w, "knows_owners", a->knows_owners);
+    if (a->manual_settings.count > 0) {
+        mu_jw_key(w, "manual_settings");
+        mu_strings_encode(w, &a->manual_settings);
+    }
+}
+
+static void owners_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *a)
+{
+    a->knows_owners = mu_jr_bool(r, o, "knows_owners");
+    mu_strings_decode(r, o, "manual_settings", &a->manual_settings);
+}
+
 static void starts_encode(struct mu_jw *w, const struct mu_app *a)
 {
     mu_jw_opt_uint(w, "when_unhealthy", a->when_unhealthy);
@@ -539,6 +554,7 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     mu_jw_opt_true(w, "keeps_spread", a->keeps_spread);
     mu_jw_opt_true(w, "never_twice", a->never_twice);
     mu_jw_opt_text(w, "backup", a->backup_json);
+    owners_encode(w, a);
     mu_jw_opt_true(w, "every_host", a->every_host);
     list_encode(w, "secret_versions", &a->secret_versions);
     list_encode(w, "image_digests", &a->image_digests);
@@ -620,6 +636,7 @@ struct mu_app *app_decode(struct mu_jr *r, const struct mu_jv *o)
     a->keeps_spread = mu_jr_bool(r, o, "keeps_spread");
     a->never_twice = mu_jr_bool(r, o, "never_twice");
     a->backup_json = mu_jr_strdup(r, o, "backup");
+    owners_decode(r, o, a);
     a->every_host = mu_jr_bool(r, o, "every_host");
     mu_pairs_decode(r, o, "secret_versions", &a->secret_versions);
     mu_pairs_decode(r, o, "image_digests", &a->image_digests);

@@ -358,6 +358,13 @@ struct mu_app {
     bool rolls_back_over_data;
     /* Since 0.12. Container path -> "data" or "temporary". A change restarts nothing. */
     struct mu_pairs anonymous_volumes;
+    /* Since 0.12. The settings of a Compose service that were added outside its file,
+     * sorted: "backup", and "domain " followed by a host and its path. The scheduler
+     * derives the list from each change, unless the given app has sets_owners, which is
+     * never stored. Without knows_owners, the list lacks what was added before 0.5.0.
+     * mu_app_same_config() ignores all three. */
+    struct mu_strings manual_settings;
+    bool knows_owners, sets_owners;
 };
 /* The tag is not resolved yet, so no task of this version starts. Afterwards the
  * scheduler replaces the definition with a copy that has the same version_ms. */

@@ -1,2 +1,2 @@
-# The app scheduler, the api plugin `muster` and the extension `turns` link this library.
-plug_protection = static_library('plug_protection', 'protection.c', kwargs: lib_kwargs, link_with: plug_mounts)
+# The app scheduler, the api plugins `muster` and `marathon`, and the extensions `turns` and `projects` link this library.
+plug_protection = static_library('plug_protection', 'protection.c', '../applying/manual.c', kwargs: lib_kwargs, link_with: plug_mounts)

@@ -5,14 +5,12 @@
 
 #include <muster/buf.h>
 
-#include "apps/app_borrows.h"
 #include "apps/app_failover.h"
 #include "apps/app_ports.h"
 #include "base/alloc.h"
 #include "kit/texts.h"
 #include "services/traffic/networks.h"
 #include "services/traffic/public_ports.h"
-#include "services/traffic/role_check.h"
 #include "services/traffic/site.h"
 
 enum { OPTIONS_BYTES_MAX = 16 * 1024 };
@@ -26,25 +24,6 @@ static bool path_contains(const char *outer, const char *inner)
     size_t len = strlen(outer);
     return inner != NULL && strncmp(outer, inner, len) == 0 &&
            (inner[len] == '\0' || inner[len] == '/');
-}
-
-/* ---- backup ---- */
-
-/* The rules of mrt_backup_settle(). That file writes the JSON without blanks, and a quote
- * inside a text has a backslash before it. So the search finds only the member. */
-static bool backup_fits(const char *json, const struct mu_app *app)
-{
-    static const char key[] = ",\"path\":\"";
-    const char *dump = strstr(json, key);
-    if (dump == NULL) {
-        return app->disk_count > 0;
-    }
-    if (strstr(json, ",\"followsRole\":true") != NULL && !plug_has_role_check(app)) {
-        return false;
-    }
-    dump += strlen(key);
-    mu_auto_free char *volume = mu_xstrndup(dump, strcspn(dump, "/\""));
-    return plug_disk_at(app, volume) != NULL;
 }
 
 /* ---- reachableFrom ---- */
@@ -303,6 +282,12 @@ static void keep_failover(struct mu_app *next, const struct mu_app *present)
 
 /* ---- the whole ---- */
 
+static bool same_owners(const struct mu_app *old, const struct mu_app *next)
+{
+    return mu_strings_equal(&old->manual_settings, &next->manual_settings) &&
+           !(next->knows_owners && plug_manual_is_incomplete(old));
+}
+
 const struct mu_app *plug_protected_version(const struct mu_app *old,
                                             const struct mu_app *present,
                                             plug_route_taken_cb is_taken,
@@ -314,11 +299,16 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
                          plug_same_text(old->image, present->image);
     if (!lacks_volumes && present->backup_json == NULL && !present->has_reachable_from &&
         present->exposed_options.count == 0 && present->loopback_ports.count == 0 &&
+        present->manual_settings.count == 0 && same_owners(old, present) &&
         old->direct_clients == present->direct_clients && same_failover(old, present)) {
         return mu_app_ref(old);
     }
     struct mu_app *next = mu_app_clone(old);
-    if (present->backup_json != NULL && backup_fits(present->backup_json, old)) {
+    /* This comes first, because a kept domain may need a guarded path of `present`. */
+    const struct plug_manual_change change = {
+        .present = present, .is_rollback = true, .is_taken = is_taken, .arg = arg};
+    plug_manual_keep(next, &change, NULL);
+    if (present->backup_json != NULL && plug_backup_fits(present->backup_json, old)) {
         mu_text_set(&next->backup_json, present->backup_json);
     }
     if (old->is_private && reach_widens(present, old)) {
@@ -342,7 +332,8 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
             keep_guarded_route(next, present, p);
         }
     }
-    if (mu_app_same_config(next, old)) {
+    plug_manual_record(next, present, old);
+    if (mu_app_same_config(next, old) && same_owners(old, next)) {
         mu_app_unref(next);
         return mu_app_ref(old);
     }
@@ -382,6 +373,15 @@ void plug_protection_lost(const struct mu_app *present,
     if (present->backup_json != NULL && next->backup_json == NULL) {
         mu_strings_add(out, "Its backups end. Set a 'backup' that fits the volumes of "
                             "this version.");
+    }
+    for (size_t i = 0; i < present->manual_settings.count; i++) {
+        const char *name = present->manual_settings.v[i];
+        if (strcmp(name, PLUG_MANUAL_BACKUP) != 0 &&
+            !plug_is_listed(&next->manual_settings, name)) {
+            mu_auto_free char *text =
+                mu_xasprintf("It loses the %s, which was added outside the file.", name);
+            mu_strings_add(out, text);
+        }
     }
     for (size_t i = 0; i < present->field_count; i++) {
         if (mu_app_get_field(next, present->fields[i].name) == NULL) {

@@ -1,6 +1,7 @@
 /* The settings that a rollback keeps, because they protect an app: `backup`,
  * `neverTwice` with its strategies, `quickFailover`, `keepSpread`,
  * `reachableFrom`, and `allowFrom`, `loopback` and the redirect to HTTPS in `expose`.
+ * It also keeps the manual settings of apps/applying/manual.h.
  * None of them is a part of a task, so the instances of the old version can stay.
  *
  * A rollback does not weaken these settings. If the old version was stricter, its setting
@@ -10,12 +11,11 @@
 
 #include <muster/app.h>
 
+#include "apps/applying/manual.h"
+
 /* A second id of MU_CMD_DEPLOYMENT_STOP, which asks for this rule. It is no part of the
  * stable ABI. */
 #define PLUG_UNDO_PROTECTED "protected"
-
-/* Return true if another app needs this host and path. */
-typedef bool (*plug_route_taken_cb)(const void *arg, const struct mu_exposed *route);
 
 /* Return the definition with which `present` goes back to `old`. The caller owns the
  * reference. It is `old` itself if nothing is kept. is_taken may be NULL. */

@@ -17,8 +17,6 @@
 #include "services/traffic/routes.h"
 #include "services/traffic/site.h"
 
-/* There is a limit because each entry is compared with all others. */
-enum { EXPOSED_MAX = 256 };
 enum { SITE_JSON_MAX = 6144, SITE_SECONDS_MAX = 86400 };
 
 /* ---- reading ---- */
@@ -250,7 +248,7 @@ void mrt_expose_decode(const struct mrt_at *at, const json_t *body, struct mu_ap
     size_t i;
     json_t *o;
     mu_app_clear_exposed(app);
-    if (json_array_size(list) > EXPOSED_MAX) {
+    if (json_array_size(list) > PLUG_EXPOSED_MAX) {
         mrt_refuse(at, "expose", "got too many entries, expected 256 or less");
         return;
     }

@@ -142,6 +142,7 @@ void mu_app_unref(const struct mu_app *a)
     free(own->role);
     free(own->extra_json);
     free(own->backup_json);
+    mu_strings_release(&own->manual_settings);
     mu_strings_release(&own->args);
     mu_strings_release(&own->network_names);
     mu_strings_release(&own->dependencies);
@@ -225,6 +226,7 @@ static struct mu_app *clone_plain(const struct mu_app *src)
     a->refs = 1;
     a->id = a->cmd = a->user = a->executor = NULL;
     a->image = a->role = a->extra_json = a->backup_json = NULL;
+    a->manual_settings = (struct mu_strings){0};
     a->args = a->network_names = a->dependencies = (struct mu_strings){0};
     a->accepted_roles = (struct mu_strings){0};
     a->env = a->labels = a->parameters = (struct mu_pairs){0};
@@ -269,6 +271,7 @@ struct mu_app *mu_app_clone(const struct mu_app *src)
     a->role = mu_xstrdup(src->role);
     a->extra_json = mu_xstrdup(src->extra_json);
     a->backup_json = mu_xstrdup(src->backup_json);
+    mu_strings_copy(&a->manual_settings, &src->manual_settings);
     mu_strings_copy(&a->args, &src->args);
     mu_strings_copy(&a->network_names, &src->network_names);
     mu_strings_copy(&a->dependencies, &src->dependencies);

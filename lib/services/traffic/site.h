@@ -13,6 +13,8 @@
 
 #include "services/traffic/routes.h"
 
+/* There is a limit because each entry is compared with all others. */
+enum { PLUG_EXPOSED_MAX = 256 };
 enum { PLUG_REDIRECTS_MAX = 8 }; /* in one entry */
 
 /* Return the entry's JSON object, or NULL. */

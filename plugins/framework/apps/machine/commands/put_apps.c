@@ -5,7 +5,10 @@
 #include <string.h>
 
 #include "apps/app_secrets.h"
+#include "apps/applying/manual.h"
+#include "apps/secret_names.h"
 #include "base/alloc.h"
+#include "base/parse.h"
 #include "base/vec.h"
 #include "domain/app/app.h"
 #include "domain/pattern.h"
@@ -266,6 +269,24 @@ static int check_given(struct scheduler *s,
     return rc == 0 ? check_jobs(s, p, old, given, o) : rc;
 }
 
+/* All routes that edit an app end here, so none of them has to know about owners. */
+static void
+settle_owners(const struct scheduler *s, const struct mu_app *old, struct mu_app *app)
+{
+    if (app->sets_owners || old == NULL) {
+        app->sets_owners = false;
+        return;
+    }
+    /* A client's rollback is a whole definition that asks for a version's secrets. */
+    const char *wish = mu_pairs_get(&app->secret_versions, PLUG_PINS_OF);
+    const struct mu_app *restored = NULL;
+    int64_t version_ms = 0;
+    if (wish != NULL && mu_parse_i64(wish, &version_ms, NULL) == 0) {
+        restored = app_version(app_get(s, app->id), version_ms);
+    }
+    plug_manual_record(app, old, restored);
+}
+
 static int put_app(struct scheduler *s,
                    struct proposal *p,
                    const struct mu_app *given,
@@ -290,6 +311,7 @@ static int put_app(struct scheduler *s,
     }
     struct mu_app *app = mu_app_clone(given);
     app_pod_collect_checks(app);
+    settle_owners(s, old, app);
     app->is_private = launch_network_admits(s->cfg.network, old, given);
     rc = version_check_app(s, old, app, o);
     /* Choose the service ports before the comparison. Otherwise an app that lets Muster
@@ -368,5 +390,6 @@ bool put_apps_changes_nothing(const struct mu_app *old, const struct mu_app *app
 {
     return old != NULL && old->instances == app->instances &&
            mu_app_same_config(old, app) &&
+           mu_strings_equal(&old->manual_settings, &app->manual_settings) &&
            mu_pairs_equal(&old->image_digests, &app->image_digests);
 }

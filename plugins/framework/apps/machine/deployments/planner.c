@@ -186,8 +186,9 @@ static uint32_t action_kind(const struct planner_input *in, size_t change)
     if (c->from == NULL) {
         return c->to->instances > 0 ? MU_ACTION_SCALE : 0;
     }
-    bool is_same =
-        c->from->instances == c->to->instances && mu_app_same_config(c->from, c->to);
+    bool is_same = c->from->instances == c->to->instances &&
+                   mu_app_same_config(c->from, c->to) &&
+                   mu_strings_equal(&c->from->manual_settings, &c->to->manual_settings);
     bool runs_jobs = c->before.since_ms != 0;
     return replaces || has_victims || runs_jobs || !is_same ? MU_ACTION_SCALE : 0;
 }
