@@ -231,6 +231,11 @@ static void say_project_parts(struct cli_session *s, const json_t *project)
     }
     cli_say_titled(s, "Images", json_object_get(project, "images"));
     json_array_foreach (json_object_get(project, "apps"), i, row) {
+        if (json_object_get(row, "manual") != NULL) {
+            mu_auto_free char *names = cli_joined(json_object_get(row, "manual"));
+            cli_say(s, "%-10s %s: %s. Deploys keep that.", "Manual", cli_text(row, "id"),
+                    names);
+        }
         if (json_object_get(row, "edited") != NULL) {
             mu_auto_free char *members = cli_joined(json_object_get(row, "edited"));
             cli_say(s, "%-10s %s: %s. The next 'muster apply' undoes that.", "Edited",

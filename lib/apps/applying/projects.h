@@ -31,6 +31,8 @@ struct plug_project_calls {
                         bool is_applied);
     /* Call cb for each definition that only the release of a project can bring back. */
     void (*each_copy)(void *instance, plug_definition_cb cb, void *arg);
+    /* See plug_projects_complete_owners(). */
+    int (*complete_owners)(void *instance, struct mu_app **app);
 };
 
 /* Return NULL if this process has --no-projects. */
@@ -40,6 +42,17 @@ plug_projects_find(const struct mu_host *host, void **out_instance)
     return host->find_interface != NULL
                ? host->find_interface(host, PLUG_PROJECTS_INTERFACE, out_instance)
                : NULL;
+}
+
+/* *app is a reference to an app's present definition. If a master before 0.5.0 has stored
+ * it, replace it with a copy that lists its manual settings (manual.h). Returns 0, or
+ * MU_E_UNAVAILABLE while the leader loads its records. */
+static inline int plug_projects_complete_owners(const struct mu_host *host,
+                                                struct mu_app **app)
+{
+    void *instance;
+    const struct plug_project_calls *projects = plug_projects_find(host, &instance);
+    return projects != NULL ? projects->complete_owners(instance, app) : 0;
 }
 
 /* The checks of the two APIs. Both return 0, or an HTTP status with a sentence in `out`.

@@ -16,6 +16,7 @@
 #include "removal.h"
 #include "rights/walls.h"
 #include "rollback.h"
+#include "setting_owners.h"
 
 /* All clients wait while definitions are compared. Further changes get no details. */
 enum { COMPARISONS_MAX = 60 };
@@ -209,7 +210,9 @@ static json_t *edits_of(const struct prj_project *j,
     const struct mu_app *applied = prj_app_at(j, m->id, m->applied_ms);
     json_auto_t *names = json_array();
     if (applied != NULL && !mu_app_same_config(applied, now)) {
-        json_auto_t *before = comparable_for_edits(applied),
+        PLUG_AUTO_APP *next = plug_manual_removed(applied);
+        plug_manual_keep(next, &(struct plug_manual_change){.present = now}, NULL);
+        json_auto_t *before = comparable_for_edits(next),
                     *after = comparable_for_edits(now);
         mrt_differences_each(before, after, name_edit, names);
     }
@@ -220,15 +223,25 @@ static json_t *edits_of(const struct prj_project *j,
     return json_array_size(names) > 0 ? json_incref(names) : NULL;
 }
 
+static json_t *manual_settings_of(const struct mu_app *app)
+{
+    json_t *names = app->manual_settings.count > 0 ? json_array() : NULL;
+    for (size_t i = 0; i < app->manual_settings.count; i++) {
+        json_array_append_new(names, plug_string(app->manual_settings.v[i]));
+    }
+    return names;
+}
+
 static json_t *app_value(const struct prj_project *j, const struct prj_app *app)
 {
     const struct prj_member *m = prj_book_member(&j->book, app->now->id);
-    return json_pack("{s:s, s:i, s:i, s:b, s:b, s:b, s:o*, s:s*, s:s*}", "id", m->id,
-                     "instances", app->now->holds_only ? 0 : (int)app->instances,
+    PLUG_AUTO_APP *now = prj_with_owners(j, app->now);
+    return json_pack("{s:s, s:i, s:i, s:b, s:b, s:b, s:o*, s:o*, s:s*, s:s*}", "id",
+                     m->id, "instances", app->now->holds_only ? 0 : (int)app->instances,
                      "running", (int)app->running, "holder", app->now->holds_only,
                      "stopped", m->is_stopped, "applied",
                      m->applied_ms != 0 || prj_is_of_compose(app->now), "edited",
-                     edits_of(j, m, app->now), "digest",
+                     edits_of(j, m, now), "manual", manual_settings_of(now), "digest",
                      app->now->pod == NULL ? plug_image_at(app->now, 0).digest : NULL,
                      "pulled", prj_pulls_get(&j->book, app->now));
 }

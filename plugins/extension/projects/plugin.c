@@ -10,6 +10,7 @@
 #include "notes.h"
 #include "operation.h"
 #include "recorder.h"
+#include "setting_owners.h"
 
 #include "extension_projects_openapi.h" /* NOLINT(include): the build makes it */
 
@@ -185,7 +186,8 @@ static void projects_destroy(void *instance)
 
 static const struct mu_api_ops projects_ops = {sizeof(projects_ops), projects_attach};
 static const struct plug_project_calls project_calls = {
-    sizeof(project_calls), prj_on_applied, prj_on_job_changed, each_project_copy};
+    sizeof(project_calls), prj_on_applied, prj_on_job_changed, each_project_copy,
+    prj_complete_owners};
 static const struct mu_interface projects_offers[] = {
     {PLUG_PROJECTS_INTERFACE, &project_calls}, {0}};
 

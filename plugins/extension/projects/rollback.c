@@ -8,6 +8,7 @@
 #include "codec_records.h"
 #include "kit/texts.h"
 #include "rights/walls.h"
+#include "setting_owners.h"
 
 struct way_back {
     const struct prj_project *j;
@@ -132,7 +133,7 @@ restored_app(const struct way_back *w, const struct mu_app *old, const struct mu
         return holder;
     }
     const struct mu_app *guarded =
-        now != NULL ? plug_protected_version(old, now, is_route_needed, w)
+        now != NULL ? prj_protected_version(w->j, old, now, is_route_needed, w)
                     : mu_app_ref(old);
     struct mu_app *app = mu_app_clone(guarded);
     const struct prj_change *counted = mu_omap_get(&w->first_count, old->id);

@@ -5,6 +5,7 @@
 
 #include <muster/time.h>
 
+#include "apps/applying/projects.h"
 #include "apps/rollback/protection.h"
 #include "base/parse.h"
 #include "containers/images/pins.h"
@@ -46,6 +47,11 @@ static void keep_version(void *arg, const void *row)
     const struct mu_app_row *r = row;
     size_t i = --all->missing;
     struct mu_app *shown = plug_app_shown(all->viewer, r->app);
+    if (i == all->count - 1) {
+        /* If the records are still loading, the response lists a lost domain as a change.
+         */
+        (void)plug_projects_complete_owners(all->viewer->host, &shown);
+    }
     struct kept_version *v = &all->v[i];
     *v = (struct kept_version){.app = shown,
                                .number = r->number,
