@@ -123,6 +123,14 @@ static void print_app_diff(struct cli_session *s, const json_t *app, bool is_bri
          json_object_get(app, "runsAgain") != NULL)) {
         return;
     }
+    if (json_is_true(json_object_get(app, "onlyDefaults")) &&
+        json_array_size(changes) == 0) {
+        cli_say(
+            s,
+            "record which backups and domains of %s the file sets (restarts 0 instances)",
+            id);
+        return;
+    }
     append_names(&names, is_brief ? changes : tasks);
     if (!stays) {
         cli_say(s, "%s %s (%zu instance%s)", action, id, instances, plural_s(instances));
@@ -158,6 +166,29 @@ static void print_app_diff(struct cli_session *s, const json_t *app, bool is_bri
                 "    The deployment %s is not over. If it is in the way, 'muster apply "
                 "--force' cancels it.",
                 cli_text(app, "deployment"));
+    }
+}
+
+static void print_manual_settings(struct cli_session *s, const json_t *app)
+{
+    const char *id = cli_text(app, "id");
+    const json_t *kept = json_object_get(app, "manualSettings"),
+                 *dropped = json_object_get(app, "droppedSettings"),
+                 *target =
+                     cli_find(json_object_get(app, "changes"), "member", "backup.to");
+    if (kept != NULL) {
+        mu_auto_free char *names = cli_joined(kept);
+        cli_say(s, "keep %s: %s (added outside the file)", id, names);
+    }
+    if (dropped != NULL) {
+        mu_auto_free char *names = cli_joined(dropped);
+        cli_hint(s, "Warning: %s loses settings that were added outside the file: %s", id,
+                 names);
+    }
+    /* An older leader keeps no backup, and neither does an app without a Compose file. */
+    if (target != NULL && json_object_get(target, "after") == NULL) {
+        cli_hint(s, "Warning: The backups of %s stop, because the file has no 'backup'.",
+                 id);
     }
 }
 
@@ -205,6 +236,7 @@ void cli_diff_print(struct cli_session *s, const json_t *diff, bool is_brief)
             print_app_diff(s, one, is_brief);
             print_obstacles(s, one);
         }
+        print_manual_settings(s, one);
     }
     if (json_object_get(diff, "again") != NULL) {
         mu_auto_free char *names = cli_joined(json_object_get(diff, "again"));

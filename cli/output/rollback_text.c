@@ -51,7 +51,8 @@ void cli_rollback_lines(const json_t *rollback, struct mu_strings *out)
     }
     add_sentence("What goes back", &members, out);
     add_sentence("These secrets get the values of that version again", &secrets, out);
-    add_sentence("What stays, because it protects the app", &kept, out);
+    add_sentence("What stays, because it was added by hand or protects the app", &kept,
+                 out);
     const json_t *warnings = json_object_get(rollback, "warnings");
     for (i = 0; json_is_string(json_array_get(warnings, i)); i++) {
         mu_auto_free char *line =

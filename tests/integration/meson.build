@@ -60,6 +60,7 @@ scripts = [
     ['deletions', 300, ''],
     ['deletions_older', 1200, 'root long', {'script': 'deletions', 'release': 'ddc266ff'}],
     ['data_guards', 900, 'root docker', {'release': 'afe6d770'}],
+    ['manual_settings', 900, 'root docker', {'release': 'afe6d770'}],
     ['deployers', 600, 'root docker'],
     ['differential', 900, 'root docker compose_peer'],
     ['docker_and_native', 600, 'root docker docker_28'],

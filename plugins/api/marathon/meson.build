@@ -3,6 +3,7 @@ marathon_sources = files(
     'apply/apply.c',
     'apply/codec_report.c',
     'apply/delays.c',
+    'apply/manual_settings.c',
     'apply/older_files.c',
     'apply/older_owners.c',
     'apply/plan.c',
@@ -47,5 +48,5 @@ marathon_sources = files(
     'rows/task_row.c',
     'rows/task_stats.c',
 )
-marathon_deps = [dep_common, dep_marathon_definitions, declare_dependency(include_directories: '.')]
+marathon_deps = [dep_common, dep_marathon_definitions, declare_dependency(link_with: plug_protection, include_directories: '.')]
 plugin_list += {'api_marathon': {'sources': marathon_sources, 'deps': marathon_deps}}

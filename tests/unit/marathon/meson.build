@@ -5,7 +5,7 @@ marathon_kit = static_library('marathon_kit', 'kit.c', include_directories: mara
     c_args: [test_args, '-DGOLDEN_DIR="@0@/golden"'.format(meson.current_source_dir())])
 marathon_fake = static_library('marathon_fake', 'fake_core.c', 'fake_host.c', include_directories: marathon_inc,
     dependencies: [dep_cmocka, dep_jansson], c_args: test_args)
-foreach name : ['app_codec', 'app_id', 'body', 'group_codec', 'pod_codec', 'pure']
+foreach name : ['app_codec', 'app_id', 'body', 'group_codec', 'manual', 'pod_codec', 'pure']
     test('marathon_' + name,
         executable('unit_marathon_' + name, 'test_' + name + '.c', include_directories: marathon_inc,
             link_with: [marathon_kit, marathon_lib, mu_base], dependencies: [dep_cmocka, dep_jansson, dep_m], c_args: test_args),

@@ -5,7 +5,6 @@
 #include "apply/apply.h"
 
 #include "apply/codec_report.h"
-#include "apply/older_owners.h"
 #include "apply/plan.h"
 #include "apps/applying/projects.h"
 #include "definitions/app_id.h"
@@ -389,7 +388,7 @@ void mrt_apply(struct mrt_call *c)
     if (p->batch.imagines_secrets && !p->is_dry) {
         mrt_batch_add_fault(&p->batch, "/changedSecrets", "", "This needs dryRun=true.");
     }
-    int rc = p->batch.fault_count == 0 ? mrt_older_owners_complete(p, &c->rq.viewer) : 0;
+    int rc = p->batch.fault_count == 0 ? mrt_plan_complete(p, &c->rq.viewer) : 0;
     if (rc < 0) {
         mrt_call_not_ready(c, rc);
     } else if (p->batch.fault_count > 0) {

@@ -23,6 +23,7 @@ enum { TASKS_AT_ONCE = 64 };
 struct report {
     struct mu_jw w;
     const struct plug_viewer *v;
+    const struct mu_pairs *dropped;
     const struct mrt_item *item;
     char *failed_in; /* the running deployment in which the item has failed; NULL: none */
     uint32_t running; /* instances of the item */
@@ -96,7 +97,7 @@ bool mrt_report_prepare(struct mrt_plan *p, const struct plug_viewer *v)
     }
     struct mrt_item *item = &p->items[p->prepared];
     if (item->details.max == 0) { /* the item's first step */
-        mrt_item_confirm(item);
+        mrt_item_confirm(p, item);
         if (item->fate == MRT_STAYS) {
             p->prepared++;
             return true;
@@ -195,6 +196,24 @@ static bool runs_jobs(struct report *r)
     return !r->has_served;
 }
 
+static void write_manual(struct report *r)
+{
+    const struct mrt_item *item = r->item;
+    struct mu_strings dropped = {0};
+    if (item->settled != NULL && item->settled->manual_settings.count > 0) {
+        mrt_strings_write(&r->w, "manualSettings", &item->settled->manual_settings);
+    }
+    for (size_t i = 0; i < r->dropped->count; i++) {
+        if (strcmp(r->dropped->v[i].key, item->id) == 0) {
+            mu_strings_add(&dropped, r->dropped->v[i].value);
+        }
+    }
+    if (dropped.count > 0) {
+        mrt_strings_write(&r->w, "droppedSettings", &dropped);
+    }
+    mu_strings_release(&dropped);
+}
+
 static void write_item(struct report *r)
 {
     static const char *const actions[] = {
@@ -216,6 +235,7 @@ static void write_item(struct report *r)
     if (app->disk_count > 0) {
         mu_jw_kv_bool(&r->w, "hasVolumes", true);
     }
+    write_manual(r);
     r->running = 0;
     /* An app that does not exist has no row. */
     (void)plug_view(r->v, is_pod ? MU_Q_PODS : MU_Q_APPS, item->id, write_state, r);
@@ -290,7 +310,7 @@ void mrt_report_write(const struct mrt_plan *p,
                       const struct mu_command_result *result,
                       struct mu_buf *out)
 {
-    struct report r = {.v = v};
+    struct report r = {.v = v, .dropped = &p->dropped};
     mu_jw_init(&r.w, out);
     mu_jw_object_begin(&r.w);
     mu_jw_kv_bool(&r.w, "changed", mrt_plan_changes(p));

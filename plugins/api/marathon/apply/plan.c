@@ -4,7 +4,9 @@
 #include <inttypes.h>
 
 #include "apply/delays.h"
+#include "apply/manual_settings.h"
 #include "apply/older_files.h"
+#include "apply/older_owners.h"
 #include "apps/app_fields.h"
 #include "apps/app_secrets.h"
 #include "apps/compose_service.h"
@@ -125,6 +127,9 @@ static int find_unlisted(struct mrt_plan *p,
             bool goes = p->prunes && app->disk_count == 0;
             add_item(p, app->id, goes ? MRT_DELETED : MRT_UNLISTED)->stored =
                 mu_app_ref(app);
+            for (size_t k = 0; goes && k < app->manual_settings.count; k++) {
+                mu_pairs_add(&p->dropped, app->id, app->manual_settings.v[k]);
+            }
         }
     }
     mrt_apps_release(&all);
@@ -207,6 +212,15 @@ const char *mrt_plan_newer_than(const struct mrt_plan *p, const char *token)
     return NULL;
 }
 
+int mrt_plan_complete(struct mrt_plan *p, const struct plug_viewer *v)
+{
+    int rc = mrt_manual_keep(&p->batch, v, p->forces, p->prunes, &p->dropped);
+    if (rc < 0) {
+        return rc;
+    }
+    return mrt_older_owners_complete(p, v);
+}
+
 int mrt_plan_begin(struct mrt_plan *p, const struct plug_viewer *v)
 {
     struct mu_strings existing = {0};
@@ -284,10 +298,34 @@ void mrt_plan_settle(struct mrt_plan *p, const struct mu_command_result *r)
     }
 }
 
-void mrt_item_confirm(struct mrt_item *item)
+/* The given definition may differ in details that no user sees, and that would restart
+ * the instances. So submit the stored one with the new owners. */
+static void submit_only_owners(struct mrt_batch_app *given, struct mrt_item *item)
+{
+    struct mu_app *app = mu_app_clone(item->stored);
+    mu_strings_copy(&app->manual_settings, &item->settled->manual_settings);
+    mu_pairs_copy(&app->secret_versions, &given->app->secret_versions); /* its wishes */
+    app->knows_owners = app->sets_owners = true;
+    mu_app_unref(given->app);
+    given->app = app;
+    item->id = app->id;
+    mu_buf_clear(&item->replaced);
+}
+
+void mrt_item_confirm(struct mrt_plan *p, struct mrt_item *item)
 {
     if (item->fate == MRT_UPDATED && looks_the_same(item->stored, item->settled)) {
-        item->fate = MRT_STAYS;
+        /* A new owner is no difference, but it must be stored. */
+        if (mu_strings_equal(&item->stored->manual_settings,
+                             &item->settled->manual_settings)) {
+            item->fate = MRT_STAYS;
+        } else {
+            /* An equal configuration replaces instances only to finish a deployment. */
+            if (!mu_app_same_config(item->stored, item->settled)) {
+                submit_only_owners(&p->batch.apps[item - p->items], item);
+            }
+            item->gains_only_defaults = item->replaced.len == 0;
+        }
     }
     if (item->fate == MRT_UPDATED && item->gains_defaults && item->replaced.len == 0) {
         struct mu_app *copy = mu_app_clone(item->settled);
@@ -328,6 +366,7 @@ void mrt_plan_destroy(struct mrt_plan *p)
     mu_strings_release(&p->new_groups);
     mu_strings_release(&p->enforcing);
     mu_strings_release(&p->lenient);
+    mu_pairs_release(&p->dropped);
     free(p->trial_text);
     mu_buf_release(&p->hazards);
     free(p);

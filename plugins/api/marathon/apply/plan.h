@@ -32,7 +32,7 @@ struct mrt_item {
     uint32_t misfit_kind;   /* enum mu_misfit */
     int64_t token_ms;       /* the version of `stored` that the token stands for */
     /* The defaults of `apply` are new to the stored app. mrt_item_confirm() finds out
-     * whether nothing else changes. */
+     * whether nothing else changes. A new owner of a setting counts like a default. */
     bool gains_defaults, gains_only_defaults;
 };
 
@@ -52,7 +52,8 @@ struct mrt_plan {
     struct mrt_item *items;
     size_t item_count, item_cap;
     struct mu_strings new_groups, enforcing,
-        lenient; /* as in struct mu_command_request */
+        lenient;             /* as in struct mu_command_request */
+    struct mu_pairs dropped; /* app's id -> a manual setting that the request removes */
     /* It stands for the stored versions of all apps that the request could overwrite. */
     char token[MRT_TOKEN_TEXT];
     /* The outcome of the dry run. */
@@ -65,6 +66,10 @@ struct mrt_plan {
     struct mrt_shown shown;
 };
 
+/* Add to the given definitions what they inherit from the stored ones. Call this once,
+ * before permissions are checked: a deployer may repeat an administrator's app only if it
+ * is unchanged. It may add faults to p->batch. Returns 0, or the error of a view. */
+int mrt_plan_complete(struct mrt_plan *p, const struct plug_viewer *v);
 /* Look up the stored state. Set the members up to named_groups first. Returns 0, or the
  * error of a view. */
 int mrt_plan_begin(struct mrt_plan *p, const struct plug_viewer *v);
@@ -72,7 +77,7 @@ int mrt_plan_begin(struct mrt_plan *p, const struct plug_viewer *v);
 void mrt_plan_settle(struct mrt_plan *p, const struct mu_command_result *r);
 /* An update may turn out to change nothing. Finding that out is slow, so call this for
  * one item at a time after mrt_plan_settle(). */
-void mrt_item_confirm(struct mrt_item *item);
+void mrt_item_confirm(struct mrt_plan *p, struct mrt_item *item);
 bool mrt_item_changes(const struct mrt_item *item);
 bool mrt_plan_changes(const struct mrt_plan *p);
 /* Return the id of an app that has changed since this token was made, or NULL if the

@@ -873,7 +873,9 @@ export interface AppliedApp {
   kind: "app" | "pod";
   action: "none" | "create" | "update" | "redeploy" | "delete" | "unlisted"; // `redeploy`: only instances of another version are replaced, or failed jobs run again
   instances: number;
-  onlyDefaults?: boolean; // the update only adds `quickFailover` or `keepSpread`
+  onlyDefaults?: boolean; // the update only adds `quickFailover` or `keepSpread`, or records who owns a backup or domain
+  manualSettings?: string[]; // the settings that were added outside the Compose file, and stay: `backup`, or `domain` with a host and path
+  droppedSettings?: string[]; // such settings that `force` or `prune` removes
   hasVolumes?: boolean;
   version?: string; // the stored one
   runsAgain?: boolean; // it has `rerun` and has ended
@@ -1497,7 +1499,8 @@ export interface ProjectApp {
   applied: boolean; // it comes from a file
   digest?: string; // of its image
   pulled?: string; // the digest that the next `up` deploys
-  edited?: string[]; // the members that differ from the last `apply`
+  edited?: string[]; // the edited fields that the next `apply` resets
+  manual?: string[]; // the settings that were added outside the Compose file, and that `apply` keeps: `backup`, or `domain` with a host and path
 }
 
 export interface ProjectPage {
