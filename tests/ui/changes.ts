@@ -93,7 +93,7 @@ export const changeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await cluster.ask("PUT", "/v2/apps/guarded?force=true", { cmd: "false", expose: [local] });
     await page.goto(`${cluster.url}/ui/apps/guarded`);
     await page.getByRole("button", { name: "Go back to version 1" }).click();
-    await page.getByRole("dialog").getByText("it protects the app: expose[0].loopback.").waitFor();
+    await page.getByRole("dialog").getByText("protects the app: expose[0].loopback.").waitFor();
     await page.getByRole("dialog").getByRole("button", { name: "Go back" }).click();
     await until("the old command is back, on the loopback", () => isBack(local));
     const guarded = { ...local, allowFrom: ["127.0.0.1"] };

@@ -13,6 +13,7 @@ const button = (within: Page | Locator, name: string | RegExp) => within.getByRo
 const card = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
 const dialog = (page: Page) => page.getByRole("dialog");
 const tab = (page: Page, name: string) => page.getByRole("navigation", { name: "Project" }).getByRole("link", { name });
+const promisesToKeep = (page: Page) => dialog(page).getByText("Deploys keep this setting").waitFor();
 const warnsOfApply = (page: Page) => dialog(page).getByText("The next apply undoes this change").waitFor();
 
 const textOf = async (shop: Shop, path: string) => JSON.stringify(await shop.ask("GET", path));
@@ -89,7 +90,7 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     await page.getByLabel("URL").fill(cluster.backups);
     await page.getByLabel("I have saved it").check();
     await button(page, "Test and add").click();
-    await warnsOfApply(page);
+    await promisesToKeep(page);
     cluster.keepEdit("db", await dialog(page).locator("pre").innerText());
     await confirm(page, "Save");
     await settled(cluster);
@@ -183,7 +184,7 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     await page.getByLabel("Domain", { exact: true }).fill("https://Shop.example.org/");
     assert.ok(await button(dialog(page), "Add").isDisabled(), "the database is not proposed");
     await page.getByLabel("Service", { exact: true }).selectOption("web");
-    await warnsOfApply(page);
+    await promisesToKeep(page);
     cluster.keepEdit("web", await dialog(page).locator("pre").innerText());
     await checkAccess(page, "domain");
     await confirm(page, "Add");

@@ -1,4 +1,4 @@
-/* Says that the next `muster apply` undoes a change that was made by hand. */
+/* Says whether the next `muster apply` undoes a change that was made by hand. */
 import { projectUrl } from "../data/projects";
 import { useAnswer } from "../data/store";
 import type { ProjectApp, ProjectPage } from "../data/types";
@@ -14,15 +14,34 @@ function useProjectOf(id: string): { project?: ProjectPage; isUnknown: boolean }
   return { project: data, isUnknown: group === "/" || (data === undefined && error !== undefined) };
 }
 
-/* For each dialog that changes an app. `member` is the same change in YAML. */
-export function ApplyNote({ id, member }: { id: string; member?: string }) {
+/* For each dialog that changes an app. `removes` names a setting as the app's `manual` list does. */
+export function ApplyNote({ id, removes, isEditor }: { id: string; removes?: string; isEditor?: boolean }) {
   const { project, isUnknown } = useProjectOf(id);
-  if (isUnknown) return <p className="hint">If this app comes from a file, the next apply undoes this change.</p>;
-  if (!project?.apps.some((app) => app.id === id && app.applied)) return null;
+  if (isUnknown) return <p className="hint">If this app comes from a file, the next apply restores what the file says.</p>;
+  const app = project?.apps.find((one) => one.id === id);
+  if (!app?.applied || (removes !== undefined && app.manual?.some((name) => name.toLowerCase() === removes))) return null;
   return (
     <div className="undone" role="note">
-      <b>The next apply undoes this change,</b> because {nameOf(id)} comes from a file. To keep it, {member === undefined ? "change the file too." : `add this to ${nameOf(id)} there:`}
-      {member !== undefined && <Copyable text={project.compose ? `x-muster:\n${member.replace(/^/gm, "  ")}` : member} />}
+      <b>The next apply undoes this change,</b> because {nameOf(id)} comes from a file. To keep it, change the file too.
+      {isEditor && project?.compose && " Only backups and domains that the file does not set stay."}
+    </div>
+  );
+}
+
+/* For a dialog that adds a backup or a domain. `yaml` is the same setting for the file. */
+export function AdditionNote({ id, yaml }: { id: string; yaml: string }) {
+  const { project, isUnknown } = useProjectOf(id);
+  if (isUnknown) return <p className="hint">Deploys of a Compose file keep this setting. Applying any other file removes it.</p>;
+  if (!project?.apps.some((app) => app.id === id && app.applied)) return null;
+  return project.compose ? (
+    <div role="note">
+      <p><b>Deploys keep this setting,</b> unless the Compose file sets it. To manage it there instead, add:</p>
+      <Copyable text={`x-muster:\n${yaml.replace(/^/gm, "  ")}`} />
+    </div>
+  ) : (
+    <div className="undone" role="note">
+      <b>The next apply undoes this change,</b> because {nameOf(id)} comes from a file. To keep it, add this to {nameOf(id)} there:
+      <Copyable text={yaml} />
     </div>
   );
 }

@@ -57,7 +57,7 @@ function GoBack({ app: atFirst, versions, to, onClose }: { app: AppPage; version
       {answer.error && <p className="problem" role="alert">{answer.error.message}</p>}
       {next && splitsData(app.definition, next) && <SplitWarning ids={[app.id]} />}
       {next && <Changes changes={[...differences(app.definition, next), ...secrets]} />}
-      {kept.length > 0 && <p>What stays, because it protects the app: {kept.join(", ")}.</p>}
+      {kept.length > 0 && <p>What stays, because it was added by hand or protects the app: {kept.join(", ")}.</p>}
       {answer.back?.warnings.map((text) => <p key={text} className="problem">{text}</p>)}
       <ApplyNote id={app.id} />
     </ChangeDialog>

@@ -5,7 +5,7 @@ import { changeMembers } from "../../data/changes";
 import { useRole } from "../../data/people";
 import { useAnswer } from "../../data/store";
 import type { BackupTargetList, SavedBackup, SavedInstance } from "../../data/types";
-import { ApplyNote } from "../../parts/applied";
+import { AdditionNote } from "../../parts/applied";
 import { ChangeDialog, TypeToConfirm } from "../../parts/dialog";
 import { exactMoment, nameOf } from "../../text/format";
 import { Choice } from "../edit/fields";
@@ -33,7 +33,7 @@ export function SetUpBackups({ app, onClose }: { app: string; onClose: () => voi
           <Choice label="Target" value={to} choices={names.map((name) => [name, name])} onChange={setChosen} />
           <Choice label="When" value={schedule} choices={SCHEDULES} onChange={setSchedule} />
           <p>No instance restarts. Each backup pauses the app for at most 10 seconds.</p>
-          <ApplyNote id={app} member={`backup:\n  to: "${to}"\n  schedule: "${schedule}"`} />
+          <AdditionNote id={app} yaml={`backup:\n  to: "${to}"\n  schedule: "${schedule}"`} />
         </>
       )}
     </ChangeDialog>

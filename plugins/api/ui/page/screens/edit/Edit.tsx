@@ -125,7 +125,7 @@ function Editor({ start, id }: EditorProps) {
         <ChangeDialog title={`Deploy these changes of ${nameOf(id)}?`} verb="Deploy" run={async (force) => rememberWarnings(id, (await saveApp(id, start, definition, force)).warnings)} done={`${nameOf(id)} is being updated.`} onDone={() => go(toApp(id))} onRefused={refuse} onClose={() => setAsking(false)}>
           {splitsData(start, definition) && <SplitWarning ids={[id]} />}
           <Changes changes={differences(start, definition)} />
-          <ApplyNote id={id} />
+          <ApplyNote id={id} isEditor />
         </ChangeDialog>
       )}
     </>

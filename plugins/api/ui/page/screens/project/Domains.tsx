@@ -3,7 +3,7 @@ import { useState } from "react";
 import { changeMembers, inUrl } from "../../data/changes";
 import { CERTIFICATES, SERVICES, useAnswer, useAnswers } from "../../data/store";
 import type { AppPage, AppRow, CertificateList, ServiceList } from "../../data/types";
-import { ApplyNote } from "../../parts/applied";
+import { AdditionNote, ApplyNote } from "../../parts/applied";
 import { Card, Fold } from "../../parts/basics";
 import { ChangeDialog, Input, useDialog } from "../../parts/dialog";
 import { entryFor, exposedOf, hostOf, portsOf, withoutDomain } from "../../text/domains";
@@ -33,7 +33,7 @@ function AddDomain({ id, apps, first, onClose }: { id: string; apps: AppRow[]; f
         The port must speak HTTP. Point the domain&apos;s DNS records to the cluster&apos;s gateways. No instance restarts.{" "}
         {hasHttps ? "Muster orders its certificate." : hasHttps === false && <>It gets a certificate once an admin has run <code>muster https enable</code>.</>}
       </p>
-      {entry && <ApplyNote id={app} member={`expose:\n- ${Object.entries(entry).map(([key, value]) => `${key}: ${JSON.stringify(value)}`).join("\n  ")}`} />}
+      {entry && <AdditionNote id={app} yaml={`expose:\n- ${Object.entries(entry).map(([key, value]) => `${key}: ${JSON.stringify(value)}`).join("\n  ")}`} />}
     </ChangeDialog>
   );
 }
@@ -44,7 +44,7 @@ function RemoveDomain({ app, address, onClose }: { app: string; address: string;
   return (
     <ChangeDialog title={`Remove ${address}?`} verb="Remove" isGrave run={run} done={`${address} is removed.`} onClose={onClose}>
       <p>Visitors no longer reach {app} at this address.</p>
-      <ApplyNote id={app} />
+      <ApplyNote id={app} removes={`domain ${hostOf(address)}`} />
     </ChangeDialog>
   );
 }
