@@ -78,6 +78,10 @@ def each_setting_has_one_owner():
         p.define()
         p.up()
         p.has("hand", "a file that has set a domain also removes it")
+        p.do("app rollback @")
+        p.has("hand both", "a rollback restores that domain")
+        p.up()
+        p.has("hand", "as the file's")
         check(p.tasks() == tasks, "without a restart")
 
         p.define(port=81)

@@ -87,7 +87,8 @@ static void add_fact(struct recording *w, struct prj_fact f)
 /* `old` is NULL if it is not kept. */
 static enum prj_event event_between(const struct mu_app *old, const struct mu_app *app)
 {
-    if (old == NULL || !mu_app_same_config(old, app)) {
+    if (old == NULL || !mu_app_same_config(old, app) ||
+        !mu_strings_equal(&old->manual_settings, &app->manual_settings)) {
         return PRJ_UPDATED;
     }
     return old->last_config_ms != app->last_config_ms ? PRJ_RESTARTED : PRJ_SCALED;
