@@ -34,12 +34,14 @@ static int ask_for_plan(struct cli_applying *a)
     if (status != CLI_NEEDS_STEPS) {
         return status;
     }
-    bool is_too_large = a->reply.status == 413;
+    bool is_too_large = a->reply.status == 413 || a->reply.status == 507;
     a->method = &cli_stepwise;
     status = a->method->plan(a);
     if (status == CLI_DONE && is_too_large) {
-        cli_hint(a->s, "Warning: The release is too large for one request, so a rollback "
-                       "will not restore its jobs and secrets automatically.");
+        cli_hint(
+            a->s,
+            "Warning: This release is sent in parts, because it is too large or you have "
+            "too many unfinished ones. If it fails, its jobs and secrets stay.");
     }
     return status;
 }

@@ -38,7 +38,7 @@ static int post_release(struct cli_applying *a,
     }
     /* After 413, the parts may still fit into a request each. */
     if (a->reply.status == 404 || a->reply.status == 405 || a->reply.status == 501 ||
-        a->reply.status == 413) {
+        a->reply.status == 413 || a->reply.status == 507) {
         return CLI_NEEDS_STEPS;
     }
     return cli_applying_explain(a);

@@ -101,11 +101,19 @@ def a_refused_release_changes_nothing():
             people_kit.expect(status, c.api, "POST", ROUTE + query, {**second, **wrong}, ci)
             check(not c.accepted("POST", ROUTE + "?dryRun=true", first)["changed"], "nothing has changed", query, list(wrong))
         people_kit.expect(400, c.api, "POST", f"/muster/apply?release={release['release']}", {"definitions": [web]}, ci)
+        check("hunter" not in str(people_kit.expect(400, c.api, "POST", ROUTE, b'{"secrets": {"shop/key": hunter2}}', ci)), "a syntax error shows no value")
         # Only the last step finds that an image was never pushed.
         second["definitions"][0]["container"] = {"type": "DOCKER", "docker": {"image": "localhost:5052/shop/web@sha256:" + "0" * 64, "network": "BRIDGE"}}
         second["jobs"].append({**job, "id": "shop.added"})
         people_kit.expect(422, c.api, "POST", ROUTE, second, ci)
         check(not c.accepted("POST", ROUTE + "?dryRun=true&prune=true&group=shop", first)["changed"], "the jobs and the secret have gone back")
+
+        stuck = people_kit.expect(200, c.api, "POST", ROUTE, {"definitions": [{**web, "instances": 1, "cpus": 1000}], "secrets": {"shop/key": "3"}}, ci)
+        c.accepted("PUT", "/muster/jobs/on-host", {"run": body(c, 1)["jobs"][0]["run"]})
+        people_kit.expect(200, c.api, "DELETE", f"/v2/deployments/{stuck['release']}", None, ci)
+        has(result(c, stuck), "rolledBack", "a cancelled release goes back")
+        check(not c.accepted("PUT", "/muster/secrets/shop/key?dryRun=true", b"3")["changed"], "but a deployer cannot choose the secret of an administrator's job that way")
+        check("keeps its new value" in str(c.get("/muster/status")["problems"]), "the status names the secret")
 
 
 def write_project(p, number, web="exec sleep 1000", **more):

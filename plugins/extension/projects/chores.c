@@ -337,6 +337,7 @@ static void finish_rollback(struct prj *p, struct prj_project *j)
     if (prj_plan_changes(&plan)) {
         rel_runner_start(r, NULL, NULL);
     } else {
+        rel_runner_spare_project(p, j);
         rel_booking_commit(r); /* the origins */
         rel_record_destroy(r);
     }

@@ -336,7 +336,7 @@ struct job *prj_job_copy_decode(const void *value, size_t len)
     return job;
 }
 
-const struct mu_app *prj_app_copy_decode(const void *value, size_t len)
+struct mu_app *prj_app_copy_decode(const void *value, size_t len)
 {
     struct mu_error ignored;
     mu_auto_jv struct mu_jv *o = mu_jv_parse(value, len);

@@ -31,7 +31,7 @@ void prj_records_forget_saved(struct prj *p, uint64_t version);
 
 /* The decoders return NULL for a copy of the other kind, or one that they cannot read. */
 void prj_copy_encode(const struct prj_copy *c, struct mu_buf *out);
-const struct mu_app *prj_app_copy_decode(const void *value, size_t len);
+struct mu_app *prj_app_copy_decode(const void *value, size_t len);
 struct job *prj_job_copy_decode(const void *value, size_t len);
 
 /* The job in the form of mrt_comparable_create(). */

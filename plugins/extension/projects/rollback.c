@@ -14,7 +14,7 @@
 
 struct way_back {
     const struct prj *p;
-    const struct plug_viewer *v; /* NULL: no user asks */
+    const struct plug_viewer *v; /* NULL: the plan is only compared */
     bool is_automatic;
     const struct prj_project *j;
     struct prj_plan *plan;
@@ -249,8 +249,10 @@ static const char *
 find_secret_obstacle(const struct way_back *w, const char *name, const char *version)
 {
     MU_AUTO_BUF(why, 4096);
-    if (w->v != NULL && (!plug_may(w->v, MU_ACTION_SET_SECRETS, name) ||
-                         plug_wall_secret_refusal(w->v, name, &why) != 0)) {
+    /* An automatic rollback follows the rule of a revert (releases/observation.c). */
+    bool may_set =
+        w->v == NULL || w->is_automatic || plug_may(w->v, MU_ACTION_SET_SECRETS, name);
+    if (w->v != NULL && (!may_set || plug_wall_secret_refusal(w->v, name, &why) != 0)) {
         return "you may not set it";
     }
     if (!prj_secret_has_version(&w->p->from, name, version)) {
@@ -532,7 +534,11 @@ int prj_plan_automatic_rollback(const struct prj *p,
                                 struct prj_plan *plan,
                                 struct mu_error *err)
 {
-    const struct way_back w = {.p = p, .j = j, .plan = plan, .is_automatic = true};
+    struct plug_viewer author;
+    plug_viewer_init_person(&author, p->host, p->from.core,
+                            prj_book_numbered(&j->book, j->book.last_number)->author);
+    const struct way_back w = {
+        .p = p, .v = &author, .j = j, .plan = plan, .is_automatic = true};
     uint32_t target = j->book.last_number - 1;
     while (target > 1 && was_passed_over(j, prj_book_numbered(&j->book, target))) {
         target--;

@@ -30,12 +30,8 @@ struct mu_app *prj_protected_version(const struct prj_project *j,
 
 static struct prj_project *innermost_project(struct prj *p, const char *app_id)
 {
-    struct mu_strings ids = {0};
-    prj_projects_around(app_id, &ids);
-    struct prj_project *j =
-        ids.count > 0 ? prj_project_get(p, ids.v[ids.count - 1]) : NULL;
-    mu_strings_release(&ids);
-    return j;
+    mu_auto_free char *id = prj_innermost_project(app_id);
+    return id != NULL ? prj_project_get(p, id) : NULL;
 }
 
 struct applied_search {

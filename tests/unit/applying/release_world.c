@@ -253,6 +253,7 @@ static int list_versions(size_t max, mu_row_cb cb, void *arg)
                                      .release = v->result,
                                      .made_by = v->made_by.s,
                                      .is_undo = v->is_undo,
+                                     .author = v->is_undo ? NULL : "ci",
                                      .deployment_count = v->result == MU_RELEASE_RUNNING,
                                      .is_known_good = v->result == MU_RELEASE_SUCCEEDED,
                                      .release_failure = has_failed ? &failure : NULL,

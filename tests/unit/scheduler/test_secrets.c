@@ -148,6 +148,73 @@ static void sealing_again_restarts_nothing_and_revives_nothing(void **state)
     world_close(&w);
 }
 
+/* Returns the version of the value. */
+static int64_t store_value(struct world *w, uint32_t type, const char *sealed)
+{
+    const char *ids[] = {"db", sealed};
+    const struct mu_command_request cmd = {
+        .struct_size = sizeof(cmd), .type = type, .ids = ids, .id_count = 2};
+    uint64_t c = world_command(w, &cmd);
+    world_run(w);
+    assert_ok(w, c);
+    return world_reply(w, c)->version_ms;
+}
+
+static int select_value(struct world *w, int64_t from, int64_t to)
+{
+    mu_auto_free char *current = mu_xasprintf("%" PRId64, from);
+    mu_auto_free char *wanted = mu_xasprintf("%" PRId64, to);
+    const char *ids[] = {"db", current, wanted};
+    const struct mu_command_request cmd = {.struct_size = sizeof(cmd),
+                                           .type = MU_CMD_SECRET_SELECT,
+                                           .ids = ids,
+                                           .id_count = 3};
+    uint64_t c = world_command(w, &cmd);
+    world_run(w);
+    return world_reply(w, c)->status;
+}
+
+static void a_staged_value_is_current_only_while_it_is_selected(void **state)
+{
+    struct world w;
+    (void)state;
+    world_open(&w);
+    int64_t one = store_value(&w, MU_CMD_SECRET_SET, "one");
+    int64_t two = store_value(&w, MU_CMD_SECRET_STAGE, "two");
+    assert_string_equal(table(&w), "db=one;db=two;");
+    assert_int_equal(select_value(&w, one, two), 0);
+    assert_string_equal(table(&w), "db=two;db=one;");
+    assert_int_equal(select_value(&w, two, one), 0);
+    world_crash(&w);
+    settle_all(&w);
+    put_settled(&w, user_of("/a", "db"));
+    assert_string_equal(table(&w), "db=one /a;db=two;");
+    set_settled(&w, "db", "three");
+    assert_int_equal(select_value(&w, one, two), MU_E_CONFLICT);
+    assert_int_equal(select_value(&w, one, 7), MU_E_NOT_FOUND);
+    assert_string_equal(table(&w), "db=three /a;db=one;db=two;");
+    world_close(&w);
+}
+
+static void the_unpinned_values_of_releases_are_limited(void **state)
+{
+    struct world w;
+    (void)state;
+    world_open(&w);
+    int64_t current = store_value(&w, MU_CMD_SECRET_STAGE, "first");
+    for (int i = 0; i < 15; i++) {
+        int64_t next = store_value(&w, MU_CMD_SECRET_STAGE, "used");
+        assert_int_equal(select_value(&w, current, next), 0);
+        (void)store_value(&w, MU_CMD_SECRET_STAGE, "refused");
+        current = next;
+    }
+    assert_int_equal(world_records(&w, "secrets/"), 21);
+    world_advance(&w, 2 * 3600 * 1000);
+    assert_int_equal(world_records(&w, "secrets/"), 11);
+    assert_null(strstr(table(&w), "refused"));
+    world_close(&w);
+}
+
 static void a_new_value_rolls_its_users_with_one_commit(void **state)
 {
     struct world w;
@@ -519,6 +586,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(names_are_spelled_in_one_way),
         cmocka_unit_test(sealing_again_restarts_nothing_and_revives_nothing),
+        cmocka_unit_test(a_staged_value_is_current_only_while_it_is_selected),
+        cmocka_unit_test(the_unpinned_values_of_releases_are_limited),
         cmocka_unit_test(a_new_value_rolls_its_users_with_one_commit),
         cmocka_unit_test(a_running_deployment_is_a_conflict_and_can_be_undone),
         cmocka_unit_test(a_failed_release_brings_the_old_value_back),

@@ -42,13 +42,17 @@ void rel_booking_update(const struct rel_record *r, rel_booking_cb cb)
     mu_strings_release(&projects);
 }
 
-/* Returns the entry in the innermost project around the id, or NULL. */
-static const struct prj_member *find_member(struct prj *p, const char *id)
+static const struct prj_book *find_innermost_book(struct prj *p, const char *id)
 {
     mu_auto_free char *project = prj_innermost_project(id);
     struct prj_project *j = project != NULL ? mu_omap_get(&p->projects, project) : NULL;
-    return j != NULL && prj_records_read(p, j) == 0 ? prj_book_member(&j->book, id)
-                                                    : NULL;
+    return j != NULL && prj_records_read(p, j) == 0 ? &j->book : NULL;
+}
+
+static const struct prj_member *find_member(struct prj *p, const char *id)
+{
+    const struct prj_book *b = find_innermost_book(p, id);
+    return b != NULL ? prj_book_member(b, id) : NULL;
 }
 
 const char *rel_booking_origin(struct prj *p, const char *id)
@@ -127,14 +131,12 @@ void rel_booking_finish(const struct rel_record *r)
 
 bool rel_booking_is_outdated(const struct rel_record *r)
 {
-    struct mu_strings projects = {0};
-    bool is = false;
-    list_projects_of(r, &projects);
-    for (size_t i = 0; i < projects.count && !is; i++) {
-        struct prj_project *j = mu_omap_get(&r->p->projects, projects.v[i]);
-        is = j != NULL && prj_records_read(r->p, j) == 0 && j->book.intent.is_announced &&
-             j->book.intent.at_ms > r->at_ms;
+    /* A group around the project also sees the deploys of its neighbours. */
+    for (size_t i = 0; i < r->changes.ids.count; i++) {
+        const struct prj_book *b = find_innermost_book(r->p, r->changes.ids.v[i]);
+        if (b != NULL && b->intent.is_announced && b->intent.at_ms > r->at_ms) {
+            return true;
+        }
     }
-    mu_strings_release(&projects);
-    return is;
+    return false;
 }

@@ -7,7 +7,9 @@
 #include "codec_records.h"
 #include "releases/record_shape.h"
 
-enum { PIECE_BYTES = 512 * 1024 };
+enum { PIECE_BYTES = 512 * 1024, AUTHOR_BYTES_MAX = 2 * 1024 * 1024 };
+/* With ASCII, no piece ends inside a character. */
+#define PART_FORMAT (JSON_COMPACT | JSON_ENSURE_ASCII)
 
 const char *const rel_result_names[REL_RESULT_COUNT] = {
     "running", "succeeded", "failed", "rolledBack", "refused", "replaced"};
@@ -150,13 +152,15 @@ static bool decode_apps(const json_t *o, struct rel_apps *a)
     size_t i;
     const json_t *text;
     json_array_foreach (json_object_get(o, "apps"), i, text) {
-        const struct mu_app *app =
+        struct mu_app *app =
             json_is_string(text)
                 ? prj_app_copy_decode(json_string_value(text), json_string_length(text))
                 : NULL;
         if (app == NULL) {
             return false;
         }
+        app->sets_owners =
+            true; /* the plan has chosen them, but no copy stores this flag */
         MU_VEC_PUSH(&a->command.apps, app);
     }
     return json_is_object(o) && strpbrk(a->query, " \r\n") == NULL;
@@ -182,12 +186,9 @@ static struct record_key piece_key(const struct rel_record *r, const char *part,
     return key;
 }
 
-/* Takes `value`. */
-static bool write_part(const struct rel_record *r, const char *part, json_t *value)
+static bool write_part(const struct rel_record *r, const char *part, const json_t *value)
 {
-    /* With ASCII, no piece ends inside a character. */
-    mu_auto_free char *text = json_dumps(value, JSON_COMPACT | JSON_ENSURE_ASCII);
-    json_decref(value);
+    mu_auto_free char *text = json_dumps(value, PART_FORMAT);
     size_t len = text != NULL ? strlen(text) : 0;
     for (size_t at = 0; at < len; at += PIECE_BYTES) {
         mu_auto_free char *piece =
@@ -246,8 +247,13 @@ void rel_record_store_phase(struct rel_record *r)
 
 void rel_record_store_new(struct rel_record *r)
 {
-    r->progress.lacks_space = !write_part(r, "changes", encode_changes(&r->changes)) ||
-                              !write_part(r, "apps", encode_apps(&r->apps));
+    json_auto_t *changes = encode_changes(&r->changes), *apps = encode_apps(&r->apps);
+    r->progress.changes_bytes = json_dumpb(changes, NULL, 0, PART_FORMAT);
+    /* A deployment may never end, and one user must not fill the store of all projects.
+     */
+    r->progress.lacks_space =
+        rel_usage_of(r->p, r->label.author).bytes > AUTHOR_BYTES_MAX ||
+        !write_part(r, "changes", changes) || !write_part(r, "apps", apps);
     rel_record_store_phase(r);
 }
 
@@ -261,6 +267,7 @@ static bool read_record(struct rel_record *r)
         return true;
     }
     json_auto_t *changes = read_part(r, "changes"), *apps = read_part(r, "apps");
+    r->progress.changes_bytes = json_dumpb(changes, NULL, 0, PART_FORMAT);
     return decode_changes(changes, &r->changes) &&
            (r->state.phase != REL_CHANGING || decode_apps(apps, &r->apps));
 }

@@ -224,6 +224,17 @@ static int split_release_body(struct rel_request *out, struct mu_error *err)
     return rc < 0 ? rc : read_origins(origins, &out->origins, err);
 }
 
+/* A syntax error quotes the wrong word. That may be a secret, and would end up in the log
+ * of a pipeline. */
+static void hide_quoted_text(char *message)
+{
+    char *first = strchr(message, '\''), *last = strrchr(message, '\'');
+    if (first != NULL && last - first > 3) {
+        memset(first + 1, '.', 3);
+        memmove(first + 4, last, strlen(last) + 1);
+    }
+}
+
 int rel_request_decode(const struct mu_http_request *http,
                        struct rel_request *out,
                        struct mu_error *err)
@@ -235,6 +246,7 @@ int rel_request_decode(const struct mu_http_request *http,
     }
     struct mrt_body *body = mrt_body_parse(http->body, http->body_len, err);
     if (body == NULL) {
+        hide_quoted_text(err->text);
         return MU_E_INVALID;
     }
     out->apps = json_incref(body->root);

@@ -24,16 +24,6 @@ static bool check_release_store(struct prj *p, struct mu_http_exchange *x)
     return rc == 0;
 }
 
-static size_t count_unfinished(const struct prj *p, const char *author)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < p->releases.count; i++) {
-        const struct rel_record *r = p->releases.v[i];
-        count += r->state.phase != REL_DONE && plug_same_text(r->label.author, author);
-    }
-    return count;
-}
-
 static void on_submit_release(void *arg,
                               struct mu_http_exchange *x,
                               const struct mu_http_request *req)
@@ -42,15 +32,15 @@ static void on_submit_release(void *arg,
     if (!check_release_store(p, x)) {
         return;
     }
+    const struct rel_usage usage = rel_usage_of(p, req->principal);
     if (plug_has_older_master(p->from.core, "0.5.0")) {
         plug_refuse(p->host, x, 501,
                     "Release records need version 0.5.0 on all masters, so that each can "
                     "resume them.");
-    } else if (count_unfinished(p, req->principal) >= UNFINISHED_MAX) {
-        plug_refuse(
-            p->host, x, 501,
-            "The leader keeps records of at most %d unfinished releases of one user.",
-            UNFINISHED_MAX);
+    } else if (usage.count >= UNFINISHED_MAX || usage.bytes >= MU_HTTP_BODY_MAX) {
+        plug_refuse(p->host, x, 507,
+                    "You have too many unfinished releases. Wait for their deployments, "
+                    "or cancel them.");
     } else {
         rel_submission_begin(p, x);
     }

@@ -5,6 +5,7 @@
 
 #include "codec_records.h"
 #include "kit/texts.h"
+#include "rights/walls.h"
 
 void rel_observation_release(struct rel_observation *o)
 {
@@ -17,6 +18,7 @@ void rel_observation_release(struct rel_observation *o)
     mu_pairs_release(&o->expected_jobs);
     mu_pairs_release(&o->watched);
     free(o->obstacle);
+    free(o->problem);
 }
 
 static void note_conflict(struct rel_observation *o, const char *kind, const char *name)
@@ -28,23 +30,57 @@ static void note_conflict(struct rel_observation *o, const char *kind, const cha
 
 /* ---- secrets ---- */
 
-static void observe_secrets(const struct rel_record *r, struct rel_observation *o)
+static void select_secret(struct rel_observation *o,
+                          const char *name,
+                          const char *from,
+                          const char *to)
 {
-    bool reverts = r->state.phase == REL_REVERTING;
-    for (size_t i = 0; i < r->changes.secrets.count; i++) {
+    mu_strings_add(&o->selections, name);
+    mu_strings_add(&o->selections, from);
+    mu_strings_add(&o->selections, to);
+    o->facts.has_secrets_left = true;
+}
+
+/* The author may have chosen the old value, and an administrator's job may have begun to
+ * use the secret since. No other permission is needed, because tokens expire. */
+static int observe_secret_revert(const struct rel_record *r,
+                                 const struct prj_secret_change *c,
+                                 struct rel_observation *o)
+{
+    struct plug_viewer author;
+    MU_AUTO_BUF(why, 4096);
+    plug_viewer_init_person(&author, r->p->host, r->p->from.core, r->label.author);
+    int refusal = plug_wall_secret_refusal(&author, c->name, &why);
+    if (refusal == 503 && o->problem == NULL) {
+        return MU_E_UNAVAILABLE;
+    }
+    if (refusal == 0 && prj_secret_has_version(&r->p->from, c->name, c->before)) {
+        select_secret(o, c->name, c->after, c->before);
+    } else if (o->problem == NULL) {
+        o->problem =
+            mu_xasprintf("The secret %s keeps its new value, because %s.", c->name,
+                         refusal != 0 ? "only an administrator may set it now"
+                                      : "the old one is not kept");
+    }
+    return 0;
+}
+
+static int observe_secrets(const struct rel_record *r, struct rel_observation *o)
+{
+    int rc = 0;
+    for (size_t i = 0; i < r->changes.secrets.count && rc == 0; i++) {
         const struct prj_secret_change *c = &r->changes.secrets.v[i];
-        const char *from = reverts ? c->after : c->before,
-                   *to = reverts ? c->before : c->after;
         mu_auto_free char *current = prj_secret_current(&r->p->from, c->name);
-        if (plug_same_text(current, from)) {
-            mu_strings_add(&o->selections, c->name);
-            mu_strings_add(&o->selections, from);
-            mu_strings_add(&o->selections, to);
-        } else if (!reverts && !plug_same_text(current, to)) {
+        bool is_selected = plug_same_text(current, c->after);
+        if (r->state.phase == REL_REVERTING) {
+            rc = is_selected ? observe_secret_revert(r, c, o) : 0;
+        } else if (plug_same_text(current, c->before)) {
+            select_secret(o, c->name, c->before, c->after);
+        } else if (!is_selected) {
             note_conflict(o, "secret", c->name);
         }
     }
-    o->facts.has_secrets_left = o->selections.count > 0;
+    return rc;
 }
 
 /* ---- jobs ---- */
@@ -247,29 +283,32 @@ static enum rel_fate
 fate_of_app(const struct rel_record *r, const struct prj_app *a, int64_t version_ms)
 {
     MU_VEC(struct rel_version) versions = {0};
-    const struct mu_app *own = NULL;
+    const struct prj_version *own = NULL;
     for (size_t i = a->versions.count; i-- > 0;) {
         const struct prj_version *v = &a->versions.v[i];
         if (v->app->version_ms == version_ms) {
-            own = v->app;
+            own = v;
         }
         if (own != NULL) {
-            const struct rel_version row = {.has_succeeded =
-                                                v->result == MU_RELEASE_SUCCEEDED,
-                                            .is_undo = v->is_undo,
-                                            .is_same = runs_same_release(own, v->app)};
+            const struct rel_version row = {
+                .has_succeeded = v->result == MU_RELEASE_SUCCEEDED,
+                .is_undo = v->is_undo,
+                .is_same = runs_same_release(own->app, v->app)};
             MU_VEC_PUSH(&versions, row);
         }
     }
     if (own == NULL) {
         /* The scheduler has dropped the version, because it keeps only a few. */
-        return a->versions.v[0].is_undo ? REL_APPS_BACK : REL_APPS_REPLACED;
+        return a->versions.v[0].is_undo && !r->is_adopted ? REL_APPS_BACK
+                                                          : REL_APPS_REPLACED;
     }
     const struct rel_history history = {versions.v, versions.count, a->is_deploying,
                                         r->is_adopted};
     enum rel_fate fate = rel_fate_of(&history);
     MU_VEC_RELEASE(&versions);
-    return fate;
+    /* A user must not undo another user's secrets by cancelling an own deployment. */
+    bool is_foreign = r->is_adopted && !plug_same_text(own->author, r->label.author);
+    return fate == REL_APPS_BACK && is_foreign ? REL_APPS_REPLACED : fate;
 }
 
 static bool has_undone_deletion(const struct rel_record *r)
@@ -336,12 +375,18 @@ int rel_observe(const struct rel_record *r, struct rel_observation *out)
         out->facts.has_successor = out->facts.apps == REL_APPS_BACK && has_successor(r);
         return 0;
     }
-    if (r->state.phase == REL_PRUNING) {
-        return observe_pruned(r, out);
-    }
     if (r->state.phase == REL_CHANGING && r->progress.may_have_changed_apps) {
         observe_commit(r, own.is_running, out);
     }
-    observe_secrets(r, out);
-    return observe_jobs(r, out);
+    rc = r->state.phase == REL_PRUNING ? observe_pruned(r, out) : observe_jobs(r, out);
+    /* Waiting would not help, and would block each further change of the project. */
+    if (rc == MU_E_CORRUPT || rc == MU_E_UNSUPPORTED) {
+        out->problem =
+            mu_xstrdup("The leader has no job scheduler, or its store is damaged.");
+        out->facts.has_conflict = true;
+        mu_text_set(&out->obstacle, out->problem);
+    } else if (rc < 0) {
+        return rc;
+    }
+    return r->state.phase == REL_PRUNING ? 0 : observe_secrets(r, out);
 }

@@ -16,6 +16,8 @@ struct rel_observation { /* zeroed: empty */
     /* For the record, if its apps have just changed: */
     struct mu_pairs watched;
     bool is_adopted;
+    char *problem; /* a sentence about work that the release must leave undone; NULL: none
+                    */
     char *obstacle; /* a sentence about the conflict or the running job; NULL: none */
 };
 

@@ -91,6 +91,19 @@ rel_record_in(const struct prj *p, const char *project, uint64_t phases)
     return NULL;
 }
 
+struct rel_usage rel_usage_of(const struct prj *p, const char *author)
+{
+    struct rel_usage usage = {0};
+    for (size_t i = 0; i < p->releases.count; i++) {
+        const struct rel_record *r = p->releases.v[i];
+        if (r->state.phase != REL_DONE && plug_same_text(r->label.author, author)) {
+            usage.count++;
+            usage.bytes += r->progress.changes_bytes;
+        }
+    }
+    return usage;
+}
+
 static bool share_a_name(const struct mu_strings *a, const struct mu_strings *b)
 {
     for (size_t i = 0; i < a->count; i++) {

@@ -40,9 +40,10 @@ struct rel_progress {
     enum rel_action in_flight;
     bool was_refused[REL_ACTION_COUNT];
     bool may_have_changed_apps, has_changed_apps;
-    bool lacks_space;  /* in the store, so the record is only in memory */
-    bool is_abandoned; /* the leadership has ended while a command was in flight */
-    char *why;         /* what it waits for; NULL: only for its next commit */
+    size_t changes_bytes; /* in their stored form */
+    bool lacks_space;     /* in the store, so the record is only in memory */
+    bool is_abandoned;    /* the leadership has ended while a command was in flight */
+    char *why;            /* what it waits for; NULL: only for its next commit */
     /* The results of the last command and of the refused one, and the waiting request. */
     struct rel_response response, refusal;
     rel_response_cb respond;
@@ -80,6 +81,11 @@ struct rel_record *rel_record_get(const struct prj *p, const char *id);
 /* The oldest record that concerns the project and is in one of these phases, or NULL. */
 const struct rel_record *
 rel_record_in(const struct prj *p, const char *project, uint64_t phases);
+/* What the unfinished records of one user take up. */
+struct rel_usage {
+    size_t count, bytes;
+};
+struct rel_usage rel_usage_of(const struct prj *p, const char *author);
 /* Do the releases name the same app, job or secret? */
 bool rel_records_overlap(const struct rel_record *a, const struct rel_record *b);
 /* Do they both change the same job or secret? */

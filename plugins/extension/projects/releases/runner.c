@@ -28,8 +28,8 @@ static void respond_to_client(struct rel_record *r)
     g->respond = NULL;
     if (g->lacks_space) {
         mu_strings_add(&g->response.warnings,
-                       "299 muster \"The store of the projects is full, so another "
-                       "leader could not resume this release. Remove some projects.\"");
+                       "299 muster \"The record does not fit into the store, so another "
+                       "leader could not resume this release.\"");
     }
     if (cb != NULL) {
         cb(g->respond_arg, &g->response);
@@ -211,6 +211,17 @@ static void change_release_apps(struct rel_record *r)
     }
 }
 
+static void audit_selections(const struct rel_record *r, const struct mu_strings *ids)
+{
+    const struct mu_host *host = r->p->host;
+    for (size_t i = 0; i < ids->count; i += 3) {
+        host->log(host, MU_INFO, "audit",
+                  "principal=%s action=select secret=%s version=%s release=%s",
+                  r->label.author != NULL ? r->label.author : "-", ids->v[i],
+                  ids->v[i + 2], r->label.id.s);
+    }
+}
+
 static void begin_action(struct rel_record *r,
                          enum rel_action action,
                          const struct rel_observation *o)
@@ -219,6 +230,7 @@ static void begin_action(struct rel_record *r,
     switch (action) {
     case REL_SELECT_SECRETS:
     case REL_RESTORE_SECRETS:
+        audit_selections(r, &o->selections);
         submit_to_apps(
             r, (struct mu_command_request){.type = MU_CMD_SECRET_SELECT,
                                            .ids = (const char *const *)o->selections.v,
@@ -327,6 +339,9 @@ static bool step_release(struct rel_record *r)
         rel_observation_release(&o);
         return false;
     }
+    if (o.problem != NULL && r->state.phase != REL_CHANGING) {
+        mu_text_set(&r->problem, o.problem);
+    }
     enum rel_action action = rel_step(&next, &o.facts);
     bool moves = next.phase != r->state.phase;
     if (moves) {
@@ -413,6 +428,16 @@ void rel_runner_spare(struct prj *p, const struct mu_strings *ids)
     }
 }
 
+void rel_runner_spare_project(struct prj *p, const struct prj_project *j)
+{
+    struct mu_strings ids = {0};
+    for (size_t i = 0; i < j->survey.jobs.count; i++) {
+        mu_strings_add(&ids, j->survey.jobs.v[i].now->id);
+    }
+    rel_runner_spare(p, &ids);
+    mu_strings_release(&ids);
+}
+
 void rel_runner_start(struct rel_record *r, rel_response_cb cb, void *arg)
 {
     struct prj *p = r->p;
@@ -425,6 +450,9 @@ void rel_runner_start(struct rel_record *r, rel_response_cb cb, void *arg)
     r->progress.respond = cb;
     r->progress.respond_arg = arg;
     rel_runner_spare(p, &r->changes.ids);
+    if (r->label.project != NULL) {
+        rel_runner_spare_project(p, prj_project_get(p, r->label.project));
+    }
     rel_booking_begin(r);
     MU_VEC_PUSH(&p->releases, r);
     rel_record_store_new(r);

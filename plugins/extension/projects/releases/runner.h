@@ -15,6 +15,9 @@ bool rel_runner_is_busy(const struct rel_record *r, uint64_t planned_at);
 void rel_runner_start(struct rel_record *r, rel_response_cb cb, void *arg);
 /* A later deploy has these ids in its files, so no earlier release may prune them. */
 void rel_runner_spare(struct prj *p, const struct mu_strings *ids);
+/* The release that a rollback restores may have jobs that a later one is about to prune.
+ */
+void rel_runner_spare_project(struct prj *p, const struct prj_project *j);
 /* Take each step that is due. */
 void rel_runner_advance(struct prj *p);
 
