@@ -103,8 +103,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                        "Create the apps without instances. 'muster app scale' starts "
                        "them."},
     [CLI_BUILD] = {"build", 0, NULL, CLI_NOTHING,
-                   "For a Compose file: also build the services whose 'image' "
-                   "the hosts can pull, and push them to the masters."},
+                   "Build even if the inputs are unchanged, or if the hosts can pull the "
+                   "'image' of a Compose service."},
     [CLI_NO_BUILD] = {"no-build", 0, NULL, CLI_NOTHING,
                       "Build and push nothing, and keep the pushed images that the apps "
                       "and jobs have."},

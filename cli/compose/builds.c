@@ -192,6 +192,8 @@ static bool is_built(const struct cmp_apps *all,
     json_auto_t *wish = wish_for(all, a, a);
     cmp_json_set(wish, "neverPull",
                  json_boolean(cmp_is(a->service, "pull_policy", "never")));
+    cmp_json_set(wish, "alwaysPulls",
+                 json_boolean(cmp_is(a->service, "pull_policy", "always")));
     return request->needs_build(request->arg, wish);
 }
 
@@ -255,6 +257,8 @@ void cmp_builds_write(struct cmp_apps *all, const struct cmp_request *request)
         } else if (maker != NULL) {
             json_t *wish = wish_for(all, owner, maker);
             cmp_json_set(wish, "build", order_of_build(all, maker->service));
+            cmp_json_set(wish, "alwaysBuilds",
+                         json_boolean(cmp_is(maker->service, "pull_policy", "build")));
             cmp_json_set(wishes, a->id, wish);
         }
     }

@@ -7,7 +7,7 @@
 
 #include "base/alloc.h"
 #include "cli/fields.h"
-#include "credentials/digest.h"
+#include "cli/images/reuse/hash.h"
 
 #define OCI_TYPE "application/vnd.oci.image."
 #define OCI_BLOBS "blobs/sha256/"
@@ -78,11 +78,8 @@ static char *archive_text(int fd, const json_t *file)
 static char *digest_of_bytes(const char *data, size_t len)
 {
     struct digest d;
-    char hex[2 * DIGEST_SIZE + 1];
     digest_of(data, len, &d);
-    for (size_t i = 0; i < DIGEST_SIZE; i++) {
-        (void)snprintf(hex + 2 * i, 3, "%02x", d.bytes[i]);
-    }
+    mu_auto_free char *hex = cli_hash_format(&d);
     return mu_xasprintf("sha256:%s", hex);
 }
 
@@ -172,4 +169,52 @@ int cli_archive_read(int fd, json_t **out, struct mu_error *err)
     }
     *out = mu_steal(&blobs);
     return 0;
+}
+
+static bool hash_layer_without_times(struct digest *hash, int fd, const json_t *file)
+{
+    int64_t at = cli_integer(file, "at"), end = at + cli_integer(file, "size");
+    struct tar_head h;
+    while (end - at >= TAR_BLOCK && pread(fd, &h, sizeof(h), at) == TAR_BLOCK &&
+           memcmp(h.rest, "ustar", 5) == 0) {
+        int64_t size = (tar_number(h.size) + TAR_BLOCK - 1) / TAR_BLOCK * TAR_BLOCK;
+        memset(h.times, 0, sizeof(h.times)); /* with the header's checksum */
+        cli_hash_bytes(hash, &h, sizeof(h));
+        at += TAR_BLOCK;
+        if (size > end - at || !cli_hash_range(hash, fd, at, size)) {
+            return false;
+        }
+        at += size;
+    }
+    /* The rest is the end of the archive, or a whole compressed layer. */
+    return file != NULL && cli_hash_range(hash, fd, at, end - at);
+}
+
+char *cli_archive_hash(int fd)
+{
+    json_auto_t *files = index_archive(fd, lseek(fd, 0, SEEK_END));
+    mu_auto_free char *list_text = archive_text(fd, archive_file(files, "manifest.json"));
+    json_auto_t *list = list_text != NULL ? json_loads(list_text, 0, NULL) : NULL;
+    const json_t *name, *image = json_array_get(list, 0);
+    mu_auto_free char *config_text =
+        archive_text(fd, archive_file(files, cli_text(image, "Config")));
+    json_auto_t *config =
+        config_text != NULL ? json_loads(config_text, JSON_ALLOW_NUL, NULL) : NULL;
+    /* The classic builder notes the id of the previous step there. */
+    (void)json_object_del(json_object_get(config, "config"), "Image");
+    mu_auto_free char *settings =
+        json_dumps(json_object_get(config, "config"), JSON_SORT_KEYS);
+    if (settings == NULL) {
+        return NULL;
+    }
+    struct digest hash = {0};
+    size_t i;
+    cli_hash_text(&hash, settings);
+    json_array_foreach (json_object_get(image, "Layers"), i, name) {
+        if (!hash_layer_without_times(&hash, fd,
+                                      archive_file(files, json_string_value(name)))) {
+            return NULL;
+        }
+    }
+    return cli_hash_format(&hash);
 }

@@ -17,5 +17,8 @@ MU_NODISCARD int cli_archive_read(int fd, json_t **out, struct mu_error *err);
 /* Append one blob to the file and to such a list, after digest_start(). Returns the new
  * element, or NULL if the file cannot be written. */
 const json_t *cli_archive_append(int fd, const char *data, size_t len, json_t *blobs);
+/* Hash the settings and files of the image without their times, after digest_start().
+ * Returns NULL if the archive is damaged. The caller frees the text. */
+char *cli_archive_hash(int fd);
 
 #endif

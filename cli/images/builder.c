@@ -240,6 +240,7 @@ inspect_image(struct cli_session *s, const char *image, bool is_quiet, json_t **
                      "exposed_ports", keys_of_config(config, "ExposedPorts"), "user",
                      cli_text(config, "User"));
     (void)json_object_set(*out, "tags", json_object_get(one, "RepoTags"));
+    (void)json_object_set(*out, "digests", json_object_get(one, "RepoDigests"));
     /* Only containerd's store has descriptors, and only the classic builder parents. */
     if (json_is_object(json_object_get(one, "Descriptor")) &&
         cli_text(one, "Parent")[0] != '\0') {
@@ -251,6 +252,12 @@ inspect_image(struct cli_session *s, const char *image, bool is_quiet, json_t **
 int cli_builder_inspect(struct cli_session *s, const char *image, json_t **out)
 {
     return inspect_image(s, image, false, out);
+}
+
+json_t *cli_builder_find(struct cli_session *s, const char *image)
+{
+    json_t *found = NULL;
+    return inspect_image(s, image, true, &found) == CLI_DONE ? found : NULL;
 }
 
 /* Docker before 23 uses BuildKit only on request. Later ones refuse that request if they
@@ -388,4 +395,21 @@ int cli_builder_save(struct cli_session *s, const char *id, int fd)
     json_auto_t *words = json_pack("[sss]", "save", "--", id);
     return run_builder(s, &(struct builder_run){
                               .doing = "Saving the image", .words = words, .out_fd = fd});
+}
+
+/* The file has no name, so it goes with the process. /tmp is often in memory. */
+int cli_builder_open_file(struct cli_session *s)
+{
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): the command has one thread */
+    const char *folder = getenv("TMPDIR");
+    folder = folder != NULL && folder[0] != '\0' ? folder : "/var/tmp";
+    mu_auto_free char *path = mu_xasprintf("%s/muster-image-XXXXXX", folder);
+    int fd = mkostemp(path, O_CLOEXEC);
+    if (fd < 0) {
+        cli_error(s, "Cannot save the image in %s: %s. Set TMPDIR to another folder.",
+                  folder, mu_strerror(-errno));
+        return -1;
+    }
+    (void)unlink(path); /* this process has just made it */
+    return fd;
 }

@@ -1,8 +1,6 @@
 /* See images.h. */
 #include "cli/images/images.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -14,17 +12,16 @@
 #include "cli/fields.h"
 #include "cli/images/archive.h"
 #include "cli/images/builder.h"
+#include "cli/images/builds.h"
 #include "cli/images/old_builds.h"
 #include "cli/images/pack.h"
 #include "cli/images/platforms.h"
+#include "cli/images/reuse/history.h"
 #include "cli/images/upload.h"
 #include "cli/output/amounts.h"
 #include "cli/session.h"
 #include "containers/images/built.h"
 #include "containers/images/pushed.h"
-
-/* The `image_id` of a pack in the masters' list. */
-#define PACK_ID "files"
 
 int cli_images_list(struct cli_session *s, json_t **out)
 {
@@ -100,30 +97,6 @@ static int keep_stored_image(struct cli_session *s, const json_t *wish, json_t *
     return CLI_DONE;
 }
 
-/* *out also gets the "marks" and "stages" for old_builds.h. */
-static int
-build_image(struct cli_session *s, const json_t *wish, const char *platform, json_t **out)
-{
-    const char *container = cli_text(wish, "container");
-    mu_auto_free char *marks =
-        mu_xasprintf(PLUG_PUSHED_HOST "%s" PLUG_BUILT_SUFFIX "%s%s",
-                     cli_text(wish, "path"), container[0] != '\0' ? "-" : "", container);
-    json_auto_t *stages = json_array();
-    const struct cli_build build = {.order = json_object_get(wish, "build"),
-                                    .platform = platform,
-                                    .tag = cli_text(wish, "tag"),
-                                    .marks = marks,
-                                    .stages = stages};
-    int status = cli_builder_build(s, &build, out);
-    if (status == CLI_DONE) {
-        (void)json_object_set_new(*out, "marks", json_string(marks));
-        (void)json_object_set(*out, "stages", stages);
-    } else {
-        cli_old_builds_note_failure(s, marks, stages);
-    }
-    return status;
-}
-
 /* `is_chosen`: the file has asked for this platform, so the hosts may emulate it. */
 static int check_platform(struct cli_session *s,
                           const json_t *listing,
@@ -153,58 +126,33 @@ static int check_platform(struct cli_session *s,
     return CLI_FAILED;
 }
 
-/* *out is an answer of cli_builder_inspect() in all->local. Wishes with the same source
- * get the same one. */
-static int find_local_image(struct cli_session *s,
-                            struct cli_images *all,
-                            const json_t *wish,
-                            json_t **out)
+/* Wishes with the same source get the same local image. */
+static int choose_image(struct cli_session *s,
+                        struct cli_images *all,
+                        const json_t *wish,
+                        struct cli_build_choice *out)
 {
-    const json_t *order = json_object_get(wish, "build");
-    const json_t *platforms = json_object_get(all->cluster, "platforms");
-    const char *tag = cli_text(wish, order != NULL ? "tag" : "local");
-    const json_t *wanted = json_object_get(order, "platform");
-    const char *platform =
-        json_string_value(wanted != NULL ? wanted : json_array_get(platforms, 0));
-    mu_auto_free char *key =
-        order != NULL ? json_dumps(order, JSON_SORT_KEYS) : mu_xstrdup(tag);
-    *out = json_object_get(all->local, key);
-    if (*out != NULL) {
+    if (json_object_get(wish, "build") != NULL) {
+        return cli_builds_choose(s, all, wish, out);
+    }
+    const char *tag = cli_text(wish, "local");
+    *out = (struct cli_build_choice){.local = json_object_get(all->local, tag)};
+    out->is_repeated = out->local != NULL;
+    if (out->is_repeated) {
         return CLI_DONE;
     }
-    int status = order != NULL
-                     ? build_image(s, wish, platform != NULL ? platform : "linux", out)
-                     : cli_builder_inspect(s, tag, out);
-    if (status != CLI_DONE) {
-        return status;
+    int status = cli_builder_inspect(s, tag, &out->local);
+    if (status == CLI_DONE) {
+        (void)json_object_set_new_nocheck(all->local, tag, out->local);
     }
-    (void)json_object_set_new_nocheck(all->local, key, *out);
-    return check_platform(s, all->cluster, tag, cli_text(*out, "platform"),
-                          wanted != NULL);
-}
-
-/* The file has no name, so it goes with the process. /tmp is often in memory. */
-static int open_image_file(struct cli_session *s)
-{
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe): the command has one thread */
-    const char *folder = getenv("TMPDIR");
-    folder = folder != NULL && folder[0] != '\0' ? folder : "/var/tmp";
-    mu_auto_free char *path = mu_xasprintf("%s/muster-image-XXXXXX", folder);
-    int fd = mkostemp(path, O_CLOEXEC);
-    if (fd < 0) {
-        cli_error(s, "Cannot save the image in %s: %s. Set TMPDIR to another folder.",
-                  folder, mu_strerror(-errno));
-        return -1;
-    }
-    (void)unlink(path); /* this process has just made it */
-    return fd;
+    return status;
 }
 
 static int save_local_image(struct cli_session *s, json_t *local)
 {
     struct mu_error err;
     json_t *blobs;
-    int fd = open_image_file(s);
+    int fd = cli_builder_open_file(s);
     if (fd < 0) {
         return CLI_FAILED;
     }
@@ -248,13 +196,78 @@ static void begin_images(struct cli_images *all)
     }
 }
 
+/* Queue the image, unless the masters have both it and the record of its build. */
+static void queue_local_image(struct cli_images *all,
+                              const json_t *wish,
+                              const char *name,
+                              const struct cli_build_choice *choice)
+{
+    const char *repository = cli_text(wish, "path") + 1;
+    const json_t *row = cli_find(json_object_get(all->cluster, "images"), "name", name);
+    const struct cli_finished_build finished = {choice->inputs, choice->built_ms,
+                                                choice->local, choice->bases,
+                                                cli_text(wish, "tag")};
+    json_auto_t *build =
+        json_object_get(wish, "build") != NULL &&
+                json_is_true(json_object_get(all->cluster, "keeps_builds"))
+            ? cli_builds_encode(&finished, json_object_get(row, "build"))
+            : NULL;
+    bool is_kept = find_kept_image(all, repository, "name", name) != NULL;
+    if ((is_kept && build == NULL) || cli_find(all->unsent, "name", name) != NULL) {
+        return;
+    }
+    json_t *unsent = json_pack("{sssssssO*}", "name", name, "repository", repository,
+                               "id", cli_text(choice->local, "id"), "build", build);
+    if (!is_kept) {
+        (void)json_object_update_missing(unsent, choice->local);
+    }
+    (void)json_array_append_new(all->unsent, unsent);
+}
+
+static int name_chosen_image(struct cli_session *s,
+                             struct cli_images *all,
+                             const json_t *wish,
+                             const struct cli_build_choice *choice,
+                             json_t **out)
+{
+    const char *repository = cli_text(wish, "path") + 1;
+    const json_t *order = json_object_get(wish, "build");
+    const json_t *about =
+        choice->stored != NULL ? json_object_get(choice->stored, "build") : choice->local;
+    if (!choice->is_repeated &&
+        check_platform(s, all->cluster, cli_text(wish, order != NULL ? "tag" : "local"),
+                       cli_text(about, "platform"),
+                       json_object_get(order, "platform") != NULL) != CLI_DONE) {
+        return CLI_FAILED;
+    }
+    const char *kept =
+        choice->stored != NULL
+            ? cli_text(choice->stored, "name")
+            : find_kept_image(all, repository, "image_id", cli_text(about, "id"));
+    if (kept == NULL && json_object_get(about, "blobs") == NULL &&
+        save_local_image(s, choice->local) != CLI_DONE) {
+        return CLI_FAILED;
+    }
+    const json_t *blobs = json_object_get(about, "blobs");
+    const char *digest =
+        cli_text(json_array_get(blobs, json_array_size(blobs) - 1), "digest");
+    mu_auto_free char *name =
+        kept != NULL ? mu_xstrdup(kept)
+                     : mu_xasprintf(PLUG_PUSHED_HOST "/%s@%s", repository, digest);
+    if (choice->stored == NULL) {
+        queue_local_image(all, wish, name, choice);
+    }
+    *out =
+        json_pack("{s:s, s:O*}", "name", name, "facts", json_object_get(about, "facts"));
+    return CLI_DONE;
+}
+
 int cli_images_get(struct cli_session *s,
                    struct cli_images *all,
                    const json_t *wish,
                    json_t **out)
 {
     const char *repository = cli_text(wish, "path") + 1;
-    json_t *local = NULL;
     if (repository[0] == '\0' || repository[strlen(repository) - 1] == '/') {
         cli_error(s, "An image needs the id of an app or job, such as shop/web.");
         return CLI_FAILED;
@@ -264,34 +277,20 @@ int cli_images_get(struct cli_session *s,
     }
     begin_images(all);
     int status = all->cluster != NULL ? CLI_DONE : cli_images_list(s, &all->cluster);
-    status = status != CLI_DONE ? status : find_local_image(s, all, wish, &local);
-    const char *kept =
-        find_kept_image(all, repository, "image_id", cli_text(local, "id"));
-    if (status == CLI_DONE && kept == NULL && json_object_get(local, "blobs") == NULL) {
-        status = save_local_image(s, local);
-    }
-    /* This follows the saving, because another command may remove a marked build. */
-    if (json_object_get(local, "marks") != NULL) {
-        cli_old_builds_replace(s, local, json_object_get(all->cluster, "images"));
-        (void)json_object_del(local, "marks");
-    }
     if (status != CLI_DONE) {
         return status;
     }
-    const json_t *blobs = json_object_get(local, "blobs");
-    const char *digest =
-        cli_text(json_array_get(blobs, json_array_size(blobs) - 1), "digest");
-    json_t *name = kept != NULL
-                       ? json_string(kept)
-                       : json_sprintf(PLUG_PUSHED_HOST "/%s@%s", repository, digest);
-    if (kept == NULL && find_kept_image(all, repository, "digest", digest) == NULL) {
-        json_t *unsent = json_copy(local);
-        (void)json_object_set_new(unsent, "repository", json_string(repository));
-        (void)json_array_append_new(all->unsent, unsent);
+    struct cli_build_choice choice;
+    status = choose_image(s, all, wish, &choice);
+    if (status == CLI_DONE) {
+        status = name_chosen_image(s, all, wish, &choice, out);
     }
-    *out =
-        json_pack("{s:o, s:O}", "name", name, "facts", json_object_get(local, "facts"));
-    return CLI_DONE;
+    /* This follows the saving, because another command may remove a marked build. */
+    if (json_object_get(choice.local, "marks") != NULL) {
+        cli_old_builds_replace(s, choice.local, json_object_get(all->cluster, "images"));
+        (void)json_object_del(choice.local, "marks");
+    }
+    return status;
 }
 
 /* all->cluster stays NULL if the masters have --no-images or --no-store. */
@@ -308,6 +307,25 @@ static int look_for_image_store(struct cli_session *s, struct cli_images *all)
     return status;
 }
 
+int cli_images_prefers_build(struct cli_session *s,
+                             struct cli_images *all,
+                             const json_t *wish,
+                             const char *stored,
+                             bool *out)
+{
+    const char *flag = cli_value(&s->args, VERB_PULL), *tag = cli_text(wish, "tag");
+    bool pulls = flag != NULL && strcmp(flag, "policy") != 0
+                     ? strcmp(flag, "always") == 0
+                     : json_is_true(json_object_get(wish, "alwaysPulls"));
+    int status = pulls || all->cluster != NULL ? CLI_DONE : look_for_image_store(s, all);
+    const json_t *images = json_object_get(all->cluster, "images");
+    *out =
+        !pulls && json_is_true(json_object_get(all->cluster, "keeps_builds")) &&
+        (cli_is(json_object_get(cli_find(images, "name", stored), "build"), "tag", tag) ||
+         cli_builds_awaits_deploy(s, images, cli_text(wish, "path"), tag));
+    return status;
+}
+
 int cli_images_pack(struct cli_session *s,
                     struct cli_images *all,
                     const json_t *order,
@@ -321,7 +339,7 @@ int cli_images_pack(struct cli_session *s,
     }
     mu_auto_free char *key = json_dumps(order, JSON_SORT_KEYS);
     if (json_object_get(all->local, key) == NULL) {
-        int fd = open_image_file(s);
+        int fd = cli_builder_open_file(s);
         if (fd < 0) {
             return CLI_FAILED;
         }
@@ -344,9 +362,9 @@ char *cli_images_name_pack(struct cli_images *all, const struct cli_pack_use *us
         find_kept_image(all, use->repository, "digest", digest) == NULL &&
         cli_find(all->unsent, "name", name) == NULL) {
         (void)json_array_append_new(
-            all->unsent,
-            json_pack("{sssssssOsO}", "name", name, "repository", use->repository, "id",
-                      PACK_ID, "fd", json_object_get(use->pack, "fd"), "blobs", blobs));
+            all->unsent, json_pack("{sssssssOsO}", "name", name, "repository",
+                                   use->repository, "id", CLI_PACK_ID, "fd",
+                                   json_object_get(use->pack, "fd"), "blobs", blobs));
     }
     return name;
 }
@@ -362,8 +380,11 @@ int cli_images_push(struct cli_session *s, struct cli_images *all)
         if (status != CLI_DONE) {
             return status;
         }
+        if (json_object_get(image, "blobs") == NULL) {
+            continue;
+        }
         cli_hint(s, "Pushed the %s of %s (%s sent).",
-                 cli_is(image, "id", PACK_ID) ? "read-only files" : "image",
+                 cli_is(image, "id", CLI_PACK_ID) ? "read-only files" : "image",
                  cli_text(image, "repository"),
                  cli_format_bytes((double)(all->sent_bytes - before), sent));
     }
@@ -379,6 +400,8 @@ void cli_images_release(struct cli_images *all)
             (void)close((int)cli_integer(local, "fd")); /* nobody needs its bytes */
         }
     }
+    cli_builds_release(all);
+    json_decref(all->explicit_options);
     json_decref(all->cluster);
     json_decref(all->local);
     json_decref(all->pulled);

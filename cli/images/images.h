@@ -11,6 +11,7 @@
 
 #include <jansson.h>
 
+struct cli_planned_build;
 struct cli_session;
 
 struct cli_images {  /* zeroed: none */
@@ -19,10 +20,15 @@ struct cli_images {  /* zeroed: none */
     json_t *unsent;  /* a list, for upload.h */
     json_t *pulled;  /* image name -> digest or null, so that a command pulls once */
     int64_t sent_bytes;
+    struct cli_planned_build *builds; /* of builds.c, the last one first */
+    /* Only `compose build` sets this list of further options for the builder. They do not
+     * count as inputs, so that a plain `up` finds the result. */
+    json_t *explicit_options;
+    bool builds_again; /* the next command cannot reuse one of the builds */
 };
 
 /* `wish` has the "path" of an app, pod or job, and one of these:
- *   "build": an order of builder.h, with a "tag" beside it
+ *   "build": an order of builder.h, with a "tag" and perhaps "alwaysBuilds" beside it
  *   "local": the name of a local image
  * With --no-build, the answer is the pushed image of the stored definition. For that, a
  * wish may have "isJob", the name of a pod's "container", and an image to use
@@ -37,6 +43,15 @@ int cli_images_get(struct cli_session *s,
 /* *out_name gets the image of the wish's stored definition, or "". The caller frees it in
  * any case. */
 int cli_images_stored(struct cli_session *s, const json_t *wish, char **out_name);
+/* For a service with both `build` and `image`: whether a build has taken that name, so
+ * that the registry's image would be a step back. As under Docker Compose, that lasts
+ * until the name changes or a pull is demanded, as by "alwaysPulls" in the wish. `stored`
+ * is the result of cli_images_stored(). */
+int cli_images_prefers_build(struct cli_session *s,
+                             struct cli_images *all,
+                             const json_t *wish,
+                             const char *stored,
+                             bool *out);
 
 /* *out gets the result of cli_pack_write(), which `all` owns. It is NULL if the masters
  * have no image store. */

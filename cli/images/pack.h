@@ -9,6 +9,9 @@
 
 #include <jansson.h>
 
+/* The `image_id` of a pack in the masters' list. */
+#define CLI_PACK_ID "files"
+
 /* Write the layers to the empty file `fd`. `order` is a `folder` of cli/volumes/scan.h.
  * It may also have "suspectsMax", and "keys": path -> true for the file of a secret, or
  * false for a file that an earlier release has stored as one. The new result has:

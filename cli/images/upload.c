@@ -103,15 +103,31 @@ static int upload_blob(struct upload *u, const json_t *blob, int64_t offset)
     return CLI_DONE;
 }
 
+static int upload_record(void *arg)
+{
+    struct upload *u = arg;
+    mu_auto_free char *text =
+        mu_xasprintf("Pushing %s: the masters store it", u->repository);
+    if (u->blobs != NULL) {
+        cli_status_line_show(&u->line, text);
+    }
+    return upload_post(u, "/muster/images",
+                       json_pack("{s:s, s:s, s:s, s:O*}", "repository", u->repository,
+                                 "manifest", strrchr(cli_text(u->image, "name"), '@') + 1,
+                                 "image_id", cli_text(u->image, "id"), "build",
+                                 json_object_get(u->image, "build")));
+}
+
 static int upload_round(void *arg)
 {
     struct upload *u = arg;
     const json_t *one;
     size_t i;
     int64_t sent_before = u->sent_bytes;
-    int status = upload_post(
-        u, "/muster/images/missing",
-        json_pack("{s:s, s:O}", "repository", u->repository, "blobs", u->blobs));
+    int status =
+        upload_post(u, "/muster/images/missing",
+                    json_pack("{s:s, s:O, s:O*}", "repository", u->repository, "blobs",
+                              u->blobs, "build", json_object_get(u->image, "build")));
     json_auto_t *missing = json_incref(json_object_get(u->reply.json, "missing"));
     u->left_bytes = 0;
     json_array_foreach (missing, i, one) {
@@ -124,14 +140,7 @@ static int upload_round(void *arg)
                              cli_integer(one, "offset"));
     }
     if (status == CLI_DONE) {
-        mu_auto_free char *text =
-            mu_xasprintf("Pushing %s: the masters store it", u->repository);
-        cli_status_line_show(&u->line, text);
-        one = json_array_get(u->blobs, json_array_size(u->blobs) - 1);
-        status = upload_post(u, "/muster/images",
-                             json_pack("{s:s, s:s, s:s}", "repository", u->repository,
-                                       "manifest", cli_text(one, "digest"), "image_id",
-                                       cli_text(u->image, "id")));
+        status = upload_record(u);
     }
     /* The patience of cli_wait() begins at the last answer, and a round may be long. */
     return status == CLI_LOOK_NO_ANSWER && u->sent_bytes > sent_before ? CLI_LOOK_AGAIN
@@ -146,7 +155,7 @@ int cli_upload_image(struct cli_session *s, const json_t *image, int64_t *sent_b
                        .piece = mu_xcalloc(UPLOAD_PIECE, 1)};
     cli_status_line_begin(&u.line, s, NULL);
     cli_client_set_patience(s->client, UPLOAD_PATIENCE_MS);
-    int status = cli_wait(&u.line, upload_round, &u);
+    int status = cli_wait(&u.line, u.blobs != NULL ? upload_round : upload_record, &u);
     cli_client_reset_patience(s->client);
     cli_status_line_clear(&u.line);
     cli_status_line_release(&u.line);

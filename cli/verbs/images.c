@@ -139,12 +139,6 @@ void verb_edit_builds(void *arg, struct cmp_run *r, const struct cmp_project *pr
     CMP_EACH(service, cmp_get(project->root, "services"))
     {
         struct cmp_node *build = cmp_get(service, "build");
-        if (build != NULL && verb_has(v, VERB_NO_CACHE)) {
-            cmp_put_text(r, build, "no_cache", "true");
-        }
-        if (build != NULL && verb_has(v, VERB_PULL_BASE)) {
-            cmp_put_text(r, build, "pull", "true");
-        }
         for (size_t i = 0;
              build != NULL && (text = verb_value_at(v, VERB_BUILD_ARG, i)) != NULL; i++) {
             const char *pair = verb_variable(v, text);
@@ -155,6 +149,26 @@ void verb_edit_builds(void *arg, struct cmp_run *r, const struct cmp_project *pr
             }
         }
     }
+}
+
+static json_t *options_of_build_verb(struct verb *v)
+{
+    const char *text;
+    json_t *options = json_array();
+    if (verb_has(v, VERB_NO_CACHE)) {
+        (void)json_array_append_new(options, json_string("--no-cache=true"));
+    }
+    if (verb_has(v, VERB_PULL_BASE)) {
+        (void)json_array_append_new(options, json_string("--pull=true"));
+    }
+    for (size_t i = 0; (text = verb_value_at(v, VERB_BUILD_ARG, i)) != NULL; i++) {
+        const char *pair = verb_variable(v, text);
+        if (pair != NULL) {
+            mu_auto_free char *option = mu_xasprintf("--build-arg=%s", pair);
+            (void)json_array_append_new(options, json_string_nocheck(option));
+        }
+    }
+    return options;
 }
 
 int verb_build(struct verb *v)
@@ -172,16 +186,14 @@ int verb_build(struct verb *v)
         cli_hint(v->s, "Warning: There is no service with 'build'.");
         return CLI_DONE;
     }
-    struct cli_images images = {0};
+    struct cli_images images = {.explicit_options = options_of_build_verb(v)};
     struct cli_stack stack = {0};
     v->wishes.services = names.v;
     v->wishes.service_count = names.count;
     v->wishes.skips_needs = true;
-    v->wishes.edit = verb_edit_builds;
-    v->wishes.arg = v;
     verb_pass(v, CLI_BUILD, NULL);
     int status = verb_translate(v, &images, false, &stack);
-    if (status == CLI_DONE && verb_has(v, VERB_BUILD_ARG)) {
+    if (status == CLI_DONE && images.builds_again && verb_has(v, VERB_BUILD_ARG)) {
         v->s->err = v->err;
         cli_hint(v->s, "Warning: 'muster compose up' builds again, from the cache. Give "
                        "it the same --build-arg.");

@@ -72,17 +72,17 @@ def compose_files(s):
     check(not s.pushed() and not s.c.get("/v2/apps")["apps"], "nothing has reached the cluster")
 
     s.compose(f"apply --expect={token}", services)
-    check(s.calls == ["build", "image", "save"], "one build serves three services", s.calls)
+    check(s.calls.count("build") == 1, "one build serves three services", s.calls)
     first = s.image("web")
     check(f"SEEN={TRICKY}" in json.loads(docker("image", "inspect", first))[0]["Config"]["Env"], "an argument arrives as it is")
     s.compose("apply", services, 0, "Nothing to change")
-    check("save" not in s.calls, "a known image is not saved", s.calls)
+    check(not {"build", "save"} & set(s.calls), "a known image is neither built nor saved", s.calls)
     put(s.dir / "web/data", "summer")
     s.compose("apply --no-build", services, 0, "Nothing to change")
     check(not s.calls, "--no-build needs no builder", s.calls)
     for more in {}, {"pull_policy": "never"}:
         s.compose("diff", {"web": {**web, "image": "busybox", **more}}, 7)
-        check(not s.calls, "an image that a host has is not built", more, s.calls)
+        check("build" not in s.calls, "an image that a host has is not built", more, s.calls)
     s.compose("diff", {"new": {"build": "web", "image": "127.0.0.1:9/absent", "pull_policy": "never"}}, 1, "RUN false")
     for line, more in ("diff --build", {}), ("diff", {"pull_policy": "build"}):
         s.compose(line, {"web": {"build": "web", "image": "busybox", **more}}, 1, "RUN false")

@@ -5,6 +5,9 @@
  *   build-ID          the image is such a build. ID is the beginning of its id
  *   build-ID-STAGE    the image is an earlier stage of that build
  *
+ * The result of `compose build` also gets explicit-APP_HASH-INPUTS-TIME in the repository
+ * localhost:5052/GROUP/muster_build (cli/images/reuse/history.h).
+ *
  * A label would change the image's id, and images that others build on it would inherit
  * it. The functions are pure. The caller frees each result. */
 #ifndef PLUG_IMAGES_BUILT_H
@@ -18,7 +21,10 @@
 #define PLUG_BUILT_SUFFIX "/muster_build"
 #define PLUG_NAME_MARK ":name-"
 #define PLUG_BUILD_MARK ":build-"
+#define PLUG_EXPLICIT_MARK ":explicit-"
 enum { PLUG_SHORT_ID = 12 };
+/* The limit for the field `build` of a pushed image, in bytes of compact JSON. */
+enum { PLUG_BUILD_RECORD_MAX = 8192 };
 
 static inline bool plug_image_is_mark(const char *name)
 {

@@ -3,6 +3,7 @@
 
 #include <jansson.h>
 
+#include "containers/images/built.h"
 #include "containers/images/packed.h"
 #include "containers/images/pins.h"
 #include "containers/images/pushed.h"
@@ -13,10 +14,16 @@
 #define OCI "application/vnd.oci.image."
 #define DOCKER "application/vnd.docker."
 
-void img_image_release(struct img_image *image)
+static void release_blobs(struct img_image *image)
 {
     free(mu_steal(&image->blobs));
     image->count = 0;
+}
+
+void img_image_release(struct img_image *image)
+{
+    release_blobs(image);
+    free(mu_steal(&image->build));
 }
 
 bool img_parse_digest(const char *text, char out_hex[IMG_HEX + 1])
@@ -161,7 +168,7 @@ int img_decode_manifest(const char *text,
         rc = mu_fail(err, MU_E_INVALID,
                      "it is no manifest of one image, in OCI's or Docker's format");
     }
-    img_image_release(image);
+    release_blobs(image);
     image->media_type = types[plug_same_text(type, types[1])];
     image->blobs = PLUG_NEW(struct img_blob);
     image->blobs[image->count++].size = len;
@@ -177,6 +184,42 @@ int img_decode_manifest(const char *text,
     }
     json_decref(root);
     return rc;
+}
+
+enum { BUILD_DEPTH_MAX = 8 };
+
+/* One deeply nested record would make the list of images unreadable for all clients. */
+/* NOLINTNEXTLINE(misc-no-recursion): at most `levels` deep */
+static bool is_shallow(json_t *value, int levels)
+{
+    size_t i;
+    const char *key;
+    json_t *inner;
+    bool fits = levels > 0;
+    json_array_foreach (value, i, inner) {
+        fits = fits && is_shallow(inner, levels - 1);
+    }
+    json_object_foreach (value, key, inner) {
+        fits = fits && is_shallow(inner, levels - 1);
+    }
+    return fits;
+}
+
+static int decode_build(json_t *build, struct img_image *image, struct mu_error *err)
+{
+    size_t len = json_dumpb(build, NULL, 0, JSON_COMPACT);
+    bool is_valid = len <= PLUG_BUILD_RECORD_MAX &&
+                    json_is_object(json_object_get(build, "inputs")) &&
+                    json_is_object(json_object_get(build, "facts")) &&
+                    text_of(build, "platform") != NULL;
+    if (!is_valid || !is_shallow(build, BUILD_DEPTH_MAX)) {
+        return mu_fail(err, MU_E_INVALID,
+                       "'build' needs 'inputs', 'platform' and 'facts', in at most %d "
+                       "bytes and %d levels",
+                       PLUG_BUILD_RECORD_MAX, BUILD_DEPTH_MAX);
+    }
+    image->build = json_dumps(build, JSON_COMPACT);
+    return 0;
 }
 
 int img_decode(const char *text, size_t len, struct img_image *out, struct mu_error *err)
@@ -204,6 +247,9 @@ int img_decode(const char *text, size_t len, struct img_image *out, struct mu_er
         (void)snprintf(out->repository, sizeof(out->repository), "%s", repository);
         (void)snprintf(out->id, sizeof(out->id), "%s", id != NULL ? id : "");
     }
+    if (rc == 0 && json_object_get(root, "build") != NULL) {
+        rc = decode_build(json_object_get(root, "build"), out, err);
+    }
     for (size_t i = 0; rc == 0 && i < json_array_size(blobs); i++) {
         rc = add_blob(out, json_array_get(blobs, i), err);
     }
@@ -217,6 +263,14 @@ void img_write_digest(struct mu_jw *w, const char *key, const char *hex)
     mu_jw_kv_string(w, key, digest);
 }
 
+void img_write_build(struct mu_jw *w, const struct img_image *image)
+{
+    if (image->build != NULL) {
+        mu_jw_key(w, "build");
+        mu_jw_raw(w, image->build, strlen(image->build));
+    }
+}
+
 void img_encode(const struct img_image *image, struct mu_buf *out)
 {
     struct mu_jw w;
@@ -226,6 +280,7 @@ void img_encode(const struct img_image *image, struct mu_buf *out)
     img_write_digest(&w, "manifest", image->manifest);
     mu_jw_kv_string(&w, "image_id", image->id);
     mu_jw_kv_int(&w, "pushed_ms", image->pushed_ms);
+    img_write_build(&w, image);
     plug_kv_array(&w, "blobs");
     for (size_t i = 0; i < image->count; i++) {
         mu_jw_object_begin(&w);

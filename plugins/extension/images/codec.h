@@ -29,6 +29,7 @@ struct img_image {
     const char *media_type;             /* static; set by img_decode_manifest() */
     bool is_packed;                     /* likewise; see containers/images/packed.h */
     int64_t pushed_ms;
+    char *build;            /* a JSON object that only clients interpret, or NULL */
     struct img_blob *blobs; /* of a whole image: the manifest comes first */
     size_t count;
 };
@@ -52,6 +53,7 @@ int img_decode_manifest(const char *text,
 /* A record, or the body of a POST. Release `out` after an error too. */
 int img_decode(const char *text, size_t len, struct img_image *out, struct mu_error *err);
 void img_encode(const struct img_image *image, struct mu_buf *out);
+void img_write_build(struct mu_jw *w, const struct img_image *image);
 void img_write_digest(struct mu_jw *w, const char *key, const char *hex);
 
 /* As img_encode() writes them. */
@@ -60,7 +62,8 @@ PLUG_SHAPE(IMG_STORED_BLOB, IMG_STORED_BLOB_FIELDS);
 #define IMG_STORED_FIELDS(F)                                                             \
     F(TEXT, repository)                                                                  \
     F(TEXT, manifest)                                                                    \
-    F(TEXT, image_id) F(NUMBER, pushed_ms) F(RECORD_LIST, blobs, IMG_STORED_BLOB)
+    F(TEXT, image_id)                                                                    \
+    F(MAP, build) F(NUMBER, pushed_ms) F(RECORD_LIST, blobs, IMG_STORED_BLOB)
 PLUG_SHAPE(IMG_STORED, IMG_STORED_FIELDS);
 
 #endif

@@ -550,6 +550,10 @@ static void list_image(void *arg, const struct img_image *image)
     mu_jw_kv_string(&l->w, "repository", image->repository);
     img_write_digest(&l->w, "digest", image->manifest);
     mu_jw_kv_string(&l->w, "image_id", image->id);
+    /* A viewer who knows the source could test guesses of build arguments against it. */
+    if (is_allowed(env, l->x, MU_ACTION_CHANGE_APPS, image->repository)) {
+        img_write_build(&l->w, image);
+    }
     plug_kv_uint(&l->w, "size", size);
     mu_jw_kv_string(&l->w, "pushed", pushed);
     plug_kv_uint(&l->w, "copies", count);
@@ -591,6 +595,7 @@ on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
         list_image(&l, &l.record->image);
     }
     mu_jw_array_end(&l.w);
+    mu_jw_kv_bool(&l.w, "keeps_builds", true);
     img_write_platforms(l.r->env, &l.w);
     mu_jw_object_end(&l.w);
     img_reply(l.r->env, x, 200, &json);

@@ -34,7 +34,8 @@ void img_judge_versions(struct img_version *v, size_t count, bool is_deploying)
 uint64_t img_record_bytes(const struct img_image *image)
 {
     return RECORD_HEAD_BYTES + 2 * strlen(image->repository) +
-           RECORD_BLOB_BYTES * image->count;
+           RECORD_BLOB_BYTES * image->count +
+           (image->build != NULL ? strlen(",\"build\":") + strlen(image->build) : 0);
 }
 
 static uint64_t bytes_beyond(const struct mu_map *blobs, const struct img_image *image)

@@ -1297,11 +1297,21 @@ export interface HostCredential {
   why?: string;
 }
 
+/* What the CLI needs to reuse an image, in at most 8 KiB. Only callers who may change the app see it. */
+export interface ImageBuild {
+  inputs: Record<string, number>; // the time of the build in milliseconds, by the digest of its inputs
+  tag?: string; // the name that the builder gave the image
+  platform: string;
+  facts: Record<string, unknown>; // the image's volumes, ports, health check and user
+  bases?: Record<string, string>; // the content hashes of base images that come from no registry, by image id
+}
+
 export interface Image {
   name: string; // for definitions
   repository: string;
   digest: string;
   image_id: string;
+  build?: ImageBuild;
   size: number;
   pushed: string;
   copies: number; // how many masters answer and have all its blobs

@@ -1,0 +1,15 @@
+/* Asks git about the checkout from which a command deploys. git is optional, so a failure
+ * prints nothing. */
+#ifndef MU_CLI_CHECKOUT_H
+#define MU_CLI_CHECKOUT_H
+
+#include <stddef.h>
+
+#define CLI_GIT(...)                                                                     \
+    ((const char *const[]){"git", "--literal-pathspecs", __VA_ARGS__, NULL})
+
+/* Run a CLI_GIT() in the directory. Returns its output without the last newline, which
+ * the caller frees. Returns NULL if git fails, or prints nothing or more than 64 KiB. */
+char *cli_checkout_ask(const char *directory, const char *const *argv);
+
+#endif
