@@ -278,6 +278,14 @@ bool cmp_needs_build(void *arg, const json_t *wish)
         return false;
     }
     c->status = cli_images_stored(c->s, wish, &stored);
+    bool prefers_build = false;
+    if (c->status == CLI_DONE) {
+        c->status =
+            cli_images_prefers_build(c->s, c->images, wish, stored, &prefers_build);
+    }
+    if (prefers_build) {
+        return true;
+    }
     /* An outage of the registry must not replace what runs with this machine's files. */
     if (c->status != CLI_DONE || strcmp(stored, image) == 0) {
         return false;
