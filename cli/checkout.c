@@ -1,6 +1,8 @@
 /* See checkout.h. */
 #include "cli/checkout.h"
 
+#include <string.h>
+
 #include "base/alloc.h"
 #include "kit/program_call.h"
 
@@ -24,4 +26,17 @@ char *cli_checkout_ask(const char *directory, const char *const *argv)
     }
     const char *text = mu_buf_str(&output);
     return mu_xstrndup(text, output.len - (text[output.len - 1] == '\n'));
+}
+
+bool cli_checkout_tracks(const char *path)
+{
+    mu_auto_free char *real = realpath(path, NULL);
+    if (real == NULL) {
+        return false;
+    }
+    const char *name = strrchr(real, '/') + 1;
+    mu_auto_free char *directory = mu_xstrndup(real, (size_t)(name - real));
+    mu_auto_free char *listed =
+        cli_checkout_ask(directory, CLI_GIT("ls-files", "--", name));
+    return listed != NULL;
 }

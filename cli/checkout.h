@@ -3,6 +3,7 @@
 #ifndef MU_CLI_CHECKOUT_H
 #define MU_CLI_CHECKOUT_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #define CLI_GIT(...)                                                                     \
@@ -11,5 +12,7 @@
 /* Run a CLI_GIT() in the directory. Returns its output without the last newline, which
  * the caller frees. Returns NULL if git fails, or prints nothing or more than 64 KiB. */
 char *cli_checkout_ask(const char *directory, const char *const *argv);
+/* Whether git tracks the file, or the one to which this link leads. */
+bool cli_checkout_tracks(const char *path);
 
 #endif

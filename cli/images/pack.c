@@ -82,7 +82,10 @@ static void pack_entry(struct packing *p, const struct vf_entry *e)
     if (e->uid != p->project.st_uid) {
         order.uid = e->uid;
         order.gid = e->gid;
-        order.mode = (e->mode & 0777) | (e->kind == VF_DIRECTORY ? S_IRWXU : 0);
+        order.mode =
+            0777 & (e->kind == VF_DIRECTORY
+                        ? cli_mode_to_deploy(S_IFDIR | S_IRWXU | e->mode, false, true)
+                        : e->mode);
     }
     pack_order(p, e->path, &order);
 }

@@ -11,6 +11,7 @@
 
 #include "base/alloc.h"
 #include "base/hash.h"
+#include "cli/checkout.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "kit/program_call.h"
@@ -325,7 +326,7 @@ static void mark_extras(struct cli_scan *scan)
     }
 }
 
-void cli_scan_read(const json_t *folder, struct cli_scan *out)
+static void scan_checkout(const json_t *folder, struct cli_scan *out)
 {
     *out = (struct cli_scan){.end = {.folder = cli_text(folder, "folder")},
                              .ignored = json_object(),
@@ -361,6 +362,37 @@ void cli_scan_read(const json_t *folder, struct cli_scan *out)
     mark_extras(out);
 }
 
+int64_t cli_mode_to_deploy(int64_t mode, bool is_tracked, bool is_read_only)
+{
+    bool is_from_umask = S_ISDIR(mode) ? is_read_only : S_ISREG(mode) && is_tracked;
+    return is_from_umask ? mode & ~(int64_t)S_IWOTH : mode;
+}
+
+static int64_t mode_with_type(const struct vf_entry *e)
+{
+    if (e->kind == VF_DIRECTORY) {
+        return S_IFDIR | e->mode;
+    }
+    return (e->kind == VF_LINK ? S_IFLNK : S_IFREG) | e->mode;
+}
+
+void cli_scan_settle_mode(const struct cli_scan *scan,
+                          const json_t *folder,
+                          struct vf_entry *e)
+{
+    e->mode &= cli_mode_to_deploy(mode_with_type(e),
+                                  json_object_get(scan->tracked, e->path) != NULL,
+                                  json_is_true(json_object_get(folder, "readOnly")));
+}
+
+void cli_scan_read(const json_t *folder, struct cli_scan *out)
+{
+    scan_checkout(folder, out);
+    for (size_t i = 0; i < out->entries.count; i++) {
+        cli_scan_settle_mode(out, folder, &out->entries.v[i]);
+    }
+}
+
 void cli_scan_release(struct cli_scan *scan)
 {
     MU_VEC_RELEASE(&scan->entries);
@@ -379,12 +411,12 @@ static json_t *encode_rights(int64_t mode, int64_t uid, int64_t gid)
                      json_sprintf("%" PRId64 ":%" PRId64, uid, gid));
 }
 
-static json_t *encode_found(const struct vf_entry *e)
+static json_t *encode_found(const struct cli_scan *scan, const struct vf_entry *e)
 {
-    int64_t type = e->kind == VF_DIRECTORY ? S_IFDIR
-                   : e->kind == VF_LINK    ? S_IFLNK
-                                           : S_IFREG;
-    json_t *found = encode_rights(type | e->mode, e->uid, e->gid);
+    json_t *found = encode_rights(mode_with_type(e), e->uid, e->gid);
+    (void)json_object_set_new(
+        found, "isTracked",
+        json_boolean(json_object_get(scan->tracked, e->path) != NULL));
     (void)json_object_set_new(found, "path", json_string(e->path));
     (void)json_object_set_new(found, "link", json_string(e->target));
     (void)json_object_set_new(found, "isExtra", json_boolean(e->is_extra));
@@ -411,7 +443,7 @@ static json_t *encode_scan(const struct cli_scan *scan)
             (void)json_array_append_new(files, json_string(e->path));
         }
         if (entries != NULL) {
-            (void)json_array_append_new(entries, encode_found(e));
+            (void)json_array_append_new(entries, encode_found(scan, e));
         }
     }
     return json_pack("{soso*sIsOsbsososo*}", "files", files, "entries", entries, "bytes",
@@ -429,11 +461,17 @@ json_t *cli_folder_scan(void *arg, const json_t *folder)
     json_auto_t *top = encode_rights(st.st_mode, st.st_uid, st.st_gid);
     (void)arg;
     if (json_is_true(json_object_get(folder, "onlyTop"))) {
+        /* git is asked only if its response matters. */
+        if (cli_mode_to_deploy(st.st_mode, true, false) != st.st_mode) {
+            (void)json_object_set_new(
+                top, "isTracked",
+                json_boolean(cli_checkout_tracks(cli_text(folder, "folder"))));
+        }
         return exists ? json_pack("{sOsI}", "top", top, "bytes", (json_int_t)st.st_size)
                       : NULL;
     }
     struct cli_scan scan;
-    cli_scan_read(folder, &scan);
+    scan_checkout(folder, &scan);
     json_t *result = encode_scan(&scan);
     (void)json_object_set(result, "top", top);
     cli_scan_release(&scan);

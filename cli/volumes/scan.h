@@ -19,6 +19,15 @@ struct cli_scan {
     const char *error; /* a sentence, or NULL */
 };
 
+/* The st_mode that a path of the checkout gets in the cluster. git stores no write
+ * permissions, so they come from the umask, which is 0000 on some runners. But the mode
+ * of a writable directory or an untracked file may be deliberate. */
+int64_t cli_mode_to_deploy(int64_t mode, bool is_tracked, bool is_read_only);
+/* Apply that to a path of `folder`. cli_scan_read() does it for all entries. */
+void cli_scan_settle_mode(const struct cli_scan *scan,
+                          const json_t *folder,
+                          struct vf_entry *e);
+
 /* A missing folder has no entries. The caller releases `out` in any case. */
 void cli_scan_read(const json_t *folder, struct cli_scan *out);
 void cli_scan_release(struct cli_scan *scan);
@@ -36,7 +45,8 @@ void cli_scan_drop_ignored(const struct cli_scan *scan, struct cli_entries *path
  *              "isExtra" for one that git ignores beside files that it does not
  *   "files", "bytes", "hash"  of the files and links
  *   "plainHash"  the hash without the extra ones
- *   "withheld", "isTooLarge", "error"  see struct cli_scan */
+ *   "withheld", "isTooLarge", "error"  see struct cli_scan
+ * The modes are still the checkout's, with "isTracked" for cli_mode_to_deploy(). */
 json_t *cli_folder_scan(void *arg, const json_t *folder);
 
 /* Whether git gives a file or folder this mode, with the umask 022 or 002. */
