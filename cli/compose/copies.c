@@ -181,14 +181,19 @@ void cmp_copies_put_rights(const struct cmp_copy_place *at,
     const json_t *old =
         cli_find(cmp_stored_files(at), "path", cmp_text(file, "path", ""));
     const char *owner = cli_text(found, "owner");
-    unsigned mode = (unsigned)cli_integer(found, "mode");
+    unsigned own_mode = (unsigned)cli_integer(found, "mode");
+    unsigned mode = (unsigned)cli_mode_to_deploy(
+        own_mode, json_is_true(json_object_get(found, "isTracked")), true);
     unsigned old_mode =
         S_ISLNK(mode) ? mode : (mode & S_IFMT) | mode_in(cli_text(old, "mode"));
+    /* Version 0.4.0 deployed the checkout's own mode, and an upgrade restarts nothing. */
+    bool is_as_deployed = own_mode != mode && ((old_mode ^ own_mode) & 0777) == 0 &&
+                          cli_is(old, "owner", owner);
     /* Two people who apply the same commit must not restart the service in turn. */
     if (json_object_get(old, "owner") != NULL &&
         (old_mode != mode || !cli_is(old, "owner", owner)) &&
-        (S_ISLNK(mode) || cli_mode_may_stay(old_mode, mode)) &&
-        is_of_checkout(at, found) &&
+        (is_as_deployed || ((S_ISLNK(mode) || cli_mode_may_stay(old_mode, mode)) &&
+                            is_of_checkout(at, found))) &&
         (!cmp_rides_along(at->all, at->a, false) || cmp_copies_must_wait(at))) {
         owner = cli_text(old, "owner");
         mode = old_mode;

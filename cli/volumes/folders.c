@@ -422,6 +422,7 @@ static void give_top(struct folder_sync *y)
     if (cli_end_list(&y->remote, "", &there) == CLI_DONE && there.count == 0 &&
         cli_end_ask(&y->scan->end, &(struct vf_entry){.kind = VF_STAT}, &here) ==
             CLI_DONE) {
+        cli_scan_settle_mode(y->scan, y->folder, here.v);
         here.v->mode |= cli_is(y->folder, "only", "") ? S_IRWXU : 0755;
         (void)cli_end_order(&y->remote, here.v);
     }
