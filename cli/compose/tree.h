@@ -59,6 +59,9 @@ struct cmp_run {
     size_t counted_bytes;
     /* The paths of all environment files, also of inactive services. May be NULL. */
     struct cmp_node *env_files;
+    /* A gap is an unset variable without a default, or a missing environment file. */
+    size_t gap_count;
+    bool tolerates_gaps; /* they are no errors */
 };
 
 struct cmp_node {

@@ -109,6 +109,10 @@ static int prepare_and_run(struct verb *v, const struct verb_row *row)
         row->traits == CHANGES &&
         (!verb_has(v, VERB_PROJECT) || has_verb_value(v, VERB_PROJECT, "") ||
          verb_variable(v, "COMPOSE_FILE") != NULL);
+    if ((row->traits & NEEDS_FILE) != NEEDS_FILE) {
+        v->wishes.has_gaps = &v->has_gaps;
+        v->wishes.needs_volumes = verb_has(v, VERB_VOLUMES);
+    }
     if ((row->traits & NEEDS_PROJECT) != 0) {
         status = verb_find_project(v, (row->traits & NEEDS_FILE) == NEEDS_FILE,
                                    row->run == verb_config);

@@ -23,6 +23,7 @@ struct verb {
         *outline; /* compose/wishes/outline.h; NULL: only the project's name is known */
     const char *group;
     struct cli_screen out, err; /* the real ones; the session's may lead elsewhere */
+    bool has_gaps;              /* see struct cmp_wishes */
     bool has_program_status;    /* the verb returns the status of the user's program */
     struct cmp_run texts;       /* for its arena, and for paths in containers */
 };

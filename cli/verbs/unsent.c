@@ -91,7 +91,8 @@ static int read_local_files(struct file_comparison *c)
 }
 
 /* With -p, the verb needs no file, and the one in this directory may be another
- * project's. So errors in it are not shown, and do not prevent the restart. */
+ * project's. Without .env, the file may be incomplete. So errors in it are not shown, and
+ * do not prevent the restart. */
 static void try_local_files(struct file_comparison *c)
 {
     struct verb *v = c->v;
@@ -101,7 +102,8 @@ static void try_local_files(struct file_comparison *c)
     v->s->err = sink >= 0 ? (struct cli_screen){.fd = sink} : real;
     v->wishes.may_lack_file = true;
     bool is_read =
-        verb_find_project(v, false, false) == CLI_DONE && read_local_files(c) == CLI_DONE;
+        (v->outline != NULL || verb_find_project(v, false, false) == CLI_DONE) &&
+        read_local_files(c) == CLI_DONE;
     v->s->err = real;
     v->group = group;
     if (sink >= 0) {
@@ -109,8 +111,9 @@ static void try_local_files(struct file_comparison *c)
     }
     if (!is_read) {
         (void)json_object_clear(c->mounts);
-        cli_hint(v->s, "Warning: The mounted files are not compared, because the local "
-                       "Compose file has errors. A restart sends no files.");
+        cli_hint(v->s,
+                 "Warning: The mounted files are not compared, because the local "
+                 "Compose file has errors or lacks variables. A restart sends no files.");
     }
 }
 
@@ -292,7 +295,7 @@ int verb_check_unsent(struct verb *v)
 {
     json_auto_t *mounts = json_object(), *differing = json_object();
     struct file_comparison c = {.v = v, .mounts = mounts, .differing = differing};
-    if (v->outline == NULL) {
+    if (v->outline == NULL || v->has_gaps) {
         try_local_files(&c);
     } else {
         c.status = read_local_files(&c);

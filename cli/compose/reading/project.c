@@ -10,7 +10,10 @@
 #include "base/parse.h"
 #include "base/utf8.h"
 #include "cli/compose/reading/forms.h"
+#include "kit/texts.h"
 
+/* Stands for a value that a translation needs, in a reading that tolerates gaps. */
+#define GAP_TEXT "unknown"
 enum { CHAIN_MAX = 10 }; /* of `extends` and of `include` */
 
 /* The files that are read together: those of the command, or of one `include`. */
@@ -19,6 +22,7 @@ struct file_set {
     struct cmp_scope scope;
     const char *folder;
     int depth;
+    const struct cmp_wishes *wishes;
 };
 
 static const char *folder_of(struct cmp_run *r, const char *path)
@@ -119,9 +123,86 @@ static void interpolate_tree(struct file_set *f, struct cmp_node *n)
     }
 }
 
+/* For the values that decide what a verb acts on. */
+static void interpolate_strictly(struct file_set *f, struct cmp_node *n)
+{
+    bool tolerates = f->r->tolerates_gaps;
+    f->r->tolerates_gaps = false;
+    interpolate_tree(f, n);
+    f->r->tolerates_gaps = tolerates;
+}
+
+static bool interpolates_whole(struct file_set *f, struct cmp_node *n)
+{
+    size_t before = f->r->gap_count;
+    interpolate_tree(f, n);
+    return f->r->gap_count == before;
+}
+
+static bool has_key(const struct cmp_node *n, const char *key)
+{
+    return n->key != NULL && strcmp(n->key, key) == 0;
+}
+
+/* A gap would make a port or a size invalid, so such a setting is removed. `restart`
+ * still translates the rest, to compare the mounted files. */
+static void
+interpolate_or_drop(struct file_set *f, struct cmp_node *entry, struct cmp_node *setting)
+{
+    static const char *const mounts[] = {"volumes", "configs", "secrets"};
+    if (has_key(setting, "extends") || has_key(setting, "profiles") ||
+        (has_key(setting, "volumes") && f->wishes->needs_volumes)) {
+        interpolate_strictly(f, setting);
+        return;
+    }
+    if (plug_is_among(setting->key, mounts, MU_COUNT_OF(mounts))) {
+        CMP_EACH(mount, setting)
+        {
+            if (!interpolates_whole(f, mount)) {
+                cmp_remove(setting, mount);
+            }
+        }
+        return;
+    }
+    if (interpolates_whole(f, setting) || has_key(setting, "environment") ||
+        has_key(setting, "x-muster")) {
+        return;
+    }
+    if (has_key(setting, "image") || has_key(setting, "build") ||
+        has_key(setting, "content")) {
+        cmp_become(setting,
+                   &(struct cmp_node){.kind = CLI_NODE_SCALAR, .text = GAP_TEXT});
+    } else {
+        cmp_remove(entry, setting);
+    }
+}
+
+static void interpolate_around_gaps(struct file_set *f, struct cmp_node *section)
+{
+    if (has_key(section, "include") ||
+        (has_key(section, "volumes") && f->wishes->needs_volumes)) {
+        interpolate_strictly(f, section);
+        return;
+    }
+    CMP_EACH(entry, section)
+    {
+        CMP_EACH(setting, entry->kind == CLI_NODE_MAP ? entry : NULL)
+        {
+            interpolate_or_drop(f, entry, setting);
+        }
+    }
+}
+
 static bool settle_document(struct file_set *f, struct cmp_node *document)
 {
-    interpolate_tree(f, document);
+    if (f->r->tolerates_gaps) {
+        CMP_EACH(section, document)
+        {
+            interpolate_around_gaps(f, section);
+        }
+    } else {
+        interpolate_tree(f, document);
+    }
     if (!cmp_has_failed(f->r)) {
         cmp_forms_settle(f->r, document);
     }
@@ -197,6 +278,13 @@ static void record_env_files(struct cmp_run *r, const struct cmp_node *files)
     }
 }
 
+static bool is_tolerated_gap(struct cmp_run *r, const char *env_file)
+{
+    bool is_gap = r->tolerates_gaps && !is_a_file(r, env_file);
+    r->gap_count += is_gap;
+    return is_gap;
+}
+
 static void read_variables(struct file_set *f, const struct cmp_node *env_files)
 {
     f->scope.map = cmp_new(f->r, CLI_NODE_MAP, NULL);
@@ -209,8 +297,10 @@ static void read_variables(struct file_set *f, const struct cmp_node *env_files)
     record_env_files(f->r, env_files);
     CMP_EACH(file, env_files)
     {
-        cmp_env_file_read(f->r, &f->scope, file, cmp_path(f->r, file->folder, file->text),
-                          false);
+        const char *path = cmp_path(f->r, file->folder, file->text);
+        if (!is_tolerated_gap(f->r, path)) {
+            cmp_env_file_read(f->r, &f->scope, file, path, false);
+        }
     }
 }
 
@@ -237,6 +327,9 @@ static void take_from_scope(struct file_set *f, struct cmp_node *root)
             if (name != NULL && name->value == NULL) {
                 name->value = cmp_variable(&f->scope, name->text);
             }
+            if (name != NULL && name->value == NULL && f->r->tolerates_gaps) {
+                name->value = GAP_TEXT;
+            }
         }
     }
 }
@@ -261,7 +354,8 @@ include_files(struct file_set *outer, const struct cmp_node *entry, struct cmp_n
         {&outer->scope, NULL},
         folder != NULL ? cmp_path(r, entry->folder, folder)
                        : folder_of(r, cmp_path(r, entry->folder, paths->first->text)),
-        outer->depth + 1};
+        outer->depth + 1,
+        outer->wishes};
     struct cmp_node *documents = cmp_new(r, CLI_NODE_LIST, NULL);
     read_variables(&f, cmp_get(entry, "env_file"));
     CMP_EACH(path, paths)
@@ -451,7 +545,8 @@ static void read_pair_files(struct file_set *f,
     CMP_EACH(file, cmp_get(service, files))
     {
         const char *path = cmp_path(r, file->folder, cmp_text(file, "path", file->text));
-        if (!cmp_is(file, "required", "false") || is_a_file(r, path)) {
+        if (cmp_is(file, "required", "false") ? is_a_file(r, path)
+                                              : !is_tolerated_gap(r, path)) {
             cmp_env_file_read(r, &scope, file, path, cmp_is(file, "format", "raw"));
         }
     }
@@ -527,7 +622,8 @@ bool cmp_project_read(struct cmp_run *r,
                              {&process, NULL},
                              request->paths.count > 0 ? folder_of(r, request->paths.v[0])
                                                       : "",
-                             0};
+                             0,
+                             &request->wishes};
     const char *given = request->wishes.folder;
     start.folder = given != NULL ? given : start.folder;
     const struct cmp_node *env_files =
@@ -542,7 +638,8 @@ bool cmp_project_read(struct cmp_run *r,
     struct file_set f = {r,
                          {&start.scope, NULL},
                          given != NULL ? given : folder_of(r, paths->first->text),
-                         0};
+                         0,
+                         &request->wishes};
     /* COMPOSE_FILE may lead to another folder, which has its own .env. */
     if (env_files->count == 0 && strcmp(f.folder, start.folder) != 0) {
         read_variables(&f, NULL);
@@ -555,9 +652,15 @@ bool cmp_project_read(struct cmp_run *r,
     out->folder = f.folder;
     out->name = choose_name(&f, request->name, documents);
     cmp_put_text(r, process.map, "COMPOSE_PROJECT_NAME", out->name);
+    /* Not earlier, because a gap in the name or in --env-file may select another project.
+     */
+    r->tolerates_gaps = request->wishes.has_gaps != NULL;
     out->root = merge_documents(&f, documents);
     if (!cmp_has_failed(r)) {
         choose_services(&f, request, out);
+    }
+    if (request->wishes.has_gaps != NULL) {
+        *request->wishes.has_gaps = r->gap_count > 0;
     }
     if (!cmp_has_failed(r) && request->wishes.edit != NULL) {
         request->wishes.edit(request->wishes.arg, r, out);

@@ -16,6 +16,11 @@ struct cmp_wishes {
     bool only_reads;    /* the result is that of wishes/outline.h */
     bool may_lack_file; /* with only_reads: the result is then an empty object */
     bool skips_images;  /* no image is built, pulled or inspected */
+    /* Only for a verb that deploys nothing, or else NULL. The settings are left out that
+     * lack a variable or an environment file, and *has_gaps tells whether there are any.
+     */
+    bool *has_gaps;
+    bool needs_volumes; /* with has_gaps: volumes are never left out */
     /* The next members choose a part of the project (wishes/part.h). Named services
      * switch their profiles on. */
     const char *const *services;

@@ -54,6 +54,7 @@ static void put_variable(struct expansion *x, const char *name, bool may_be_unse
 {
     const char *value = cmp_variable(x->scope, name);
     if (value == NULL && !may_be_unset) {
+        x->r->gap_count++;
         cmp_warn(x->r, x->at,
                  "The variable %s is not set, so it counts as empty. Set it, or write $$ "
                  "for a dollar sign.",
@@ -99,7 +100,9 @@ static bool expand_braces(struct expansion *x, const char *s, const char *end, i
     if (*sign == '+' ? is_set : *sign == '-' && !is_set) {
         return expand_text(x, sign + 1, end, depth + 1);
     }
-    if (*sign == '?' && !is_set) {
+    if (*sign == '?' && !is_set && x->r->tolerates_gaps) {
+        x->r->gap_count++;
+    } else if (*sign == '?' && !is_set) {
         cmp_error(x->r, x->at,
                   "The variable %s needs a value%s%.*s. Set it, or add it to .env.", name,
                   sign + 1 < end ? ": " : "", (int)(end - sign - 1), sign + 1);
