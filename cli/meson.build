@@ -78,6 +78,7 @@ cli_sources = files(
     'compose/translate.c',
     'compose/tree.c',
     'compose/values.c',
+    'compose/reading/provenance.c',
     'compose/reading/variables.c',
     'compose/volumes.c',
     'compose/wishes/outline.c',

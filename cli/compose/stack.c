@@ -39,6 +39,7 @@ void cli_stack_release(struct cli_stack *stack)
     json_decref(stack->places);
     json_decref(stack->inactive);
     release_cluster_state(&stack->cluster);
+    cmp_provenance_release(&stack->provenance);
     json_decref(stack->digests);
     json_decref(stack->folders);
     json_decref(stack->holder_hosts);

@@ -10,6 +10,8 @@
 
 #include <jansson.h>
 
+#include "cli/compose/reading/provenance.h"
+
 /* Whether somebody below the role `admin` may release the project. */
 enum cmp_deployers { CMP_NO_DEPLOYERS, CMP_HAS_DEPLOYERS, CMP_UNKNOWN_DEPLOYERS };
 
@@ -40,6 +42,7 @@ struct cli_stack {
     json_t *inactive; /* the ids of the services that are not selected */
     bool is_private;  /* the project's form (networks.h) */
     struct cmp_cluster cluster;
+    struct cmp_provenance provenance;
     json_t *digests; /* that field of POST /muster/apply, or NULL */
 
     /* The directories to send into volumes. Each is an object with these keys:

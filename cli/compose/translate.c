@@ -320,6 +320,7 @@ static void translate_services(struct cmp_apps *all,
     cmp_holders_write(all, out->group);
     if (!cmp_has_failed(all->r)) {
         cmp_backups_write(all, out->group);
+        cmp_provenance_collect(all, &out->provenance);
         cmp_part_cut(all, &request->wishes, out->group, out->inactive);
     }
 }

@@ -91,6 +91,10 @@ bool cmp_read_file(struct cmp_run *r,
 {
     bool is_folder;
     int status = cmp_read(r, path, out, &is_folder);
+    if (r->read_files == NULL) {
+        r->read_files = cmp_new(r, CLI_NODE_MAP, NULL);
+    }
+    cmp_put_text(r, r->read_files, cmp_absolute(r, path), "");
     if (is_folder) {
         cmp_error(r, at, "'%s' is a folder. Name a file.", path);
     } else if (status == -EFBIG) {
@@ -147,6 +151,7 @@ cmp_new(struct cmp_run *r, enum cli_node_kind kind, const struct cmp_node *like)
     if (like != NULL) {
         n->place = like->place;
         n->folder = like->folder;
+        n->uses = like->uses;
     }
     return n;
 }

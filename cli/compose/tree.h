@@ -23,6 +23,7 @@ enum {
 };
 
 struct cli_pack_use;
+struct cmp_use;
 
 /* See cli_images_pack() and cli_images_name_pack(). */
 struct cmp_packer {
@@ -59,6 +60,7 @@ struct cmp_run {
     size_t counted_bytes;
     /* The paths of all environment files, also of inactive services. May be NULL. */
     struct cmp_node *env_files;
+    struct cmp_node *read_files; /* a map of cmp_read_file()'s absolute paths, or NULL */
     /* A gap is an unset variable without a default, or a missing environment file. */
     size_t gap_count;
     bool tolerates_gaps; /* they are no errors */
@@ -71,6 +73,7 @@ struct cmp_node {
     struct cli_place place;
     const char *folder; /* where a relative path in `text` begins */
     const char *value; /* of the variable that `text` names, if project.c has found one */
+    const struct cmp_use *uses; /* see reading/provenance.h */
     bool is_quoted;
     bool resets, overrides; /* the tags !reset and !override */
     struct cmp_node *first, *last, *next;
@@ -114,7 +117,7 @@ const char *cmp_path(struct cmp_run *r, const char *folder, const char *path);
 /* The path from the root, without "." and "..". Links are not followed. */
 const char *cmp_absolute(struct cmp_run *r, const char *path);
 
-/* A new node with the place of `like`, which may be NULL. */
+/* A new node with the place and the uses of `like`, which may be NULL. */
 struct cmp_node *
 cmp_new(struct cmp_run *r, enum cli_node_kind kind, const struct cmp_node *like);
 struct cmp_node *cmp_copy(struct cmp_run *r, const struct cmp_node *n);

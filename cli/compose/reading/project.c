@@ -10,6 +10,7 @@
 #include "base/parse.h"
 #include "base/utf8.h"
 #include "cli/compose/reading/forms.h"
+#include "cli/compose/reading/provenance.h"
 #include "kit/texts.h"
 
 /* Stands for a value that a translation needs, in a reading that tolerates gaps. */
@@ -253,6 +254,7 @@ static void resolve_extends(struct file_set *f, struct cmp_node *document)
             !cmp_is_full(f->r)) {
             struct cmp_node *whole = cmp_new(f->r, CLI_NODE_MAP, service);
             merge_extended(f, document, service, 0, whole);
+            cmp_inherit_uses(f->r, service, cmp_get(service, "extends"));
             cmp_become(service, whole);
         }
     }
@@ -302,6 +304,13 @@ static void read_variables(struct file_set *f, const struct cmp_node *env_files)
             cmp_env_file_read(f->r, &f->scope, file, path, false);
         }
     }
+    /* Only the command line can leave a file out. An `include` names its own files. */
+    CMP_EACH(variable,
+             f->depth == 0 && cmp_first(env_files) != NULL ? f->scope.map : NULL)
+    {
+        cmp_note_use(f->r, variable, CMP_USES_FILE,
+                     cmp_absolute(f->r, variable->place.file));
+    }
 }
 
 /* Give the variables their values that the files leave to the caller. */
@@ -312,8 +321,11 @@ static void take_from_scope(struct file_set *f, struct cmp_node *root)
         for (int i = 0; i < 2; i++) {
             CMP_EACH(variable, cmp_get(service, i == 0 ? "environment" : "build.args"))
             {
-                const char *value = cmp_variable(&f->scope, variable->key);
-                if (variable->kind == CLI_NODE_NULL && value != NULL) {
+                const char *value =
+                    variable->kind == CLI_NODE_NULL
+                        ? cmp_use_variable(f->r, &f->scope, variable->key, variable)
+                        : NULL;
+                if (value != NULL) {
                     variable->kind = CLI_NODE_SCALAR;
                     variable->text = value;
                 }
@@ -325,10 +337,34 @@ static void take_from_scope(struct file_set *f, struct cmp_node *root)
         {
             struct cmp_node *name = cmp_get(n, "environment");
             if (name != NULL && name->value == NULL) {
-                name->value = cmp_variable(&f->scope, name->text);
+                name->value = cmp_use_variable(f->r, &f->scope, name->text, name);
             }
             if (name != NULL && name->value == NULL && f->r->tolerates_gaps) {
                 name->value = GAP_TEXT;
+            }
+        }
+    }
+}
+
+/* Each service, volume and so on of the document then depends on the uses of `reason`,
+ * which say why the document was read. That holds even if it only resets a value. */
+static void merge_document(struct cmp_run *r,
+                           struct cmp_node *root,
+                           const struct cmp_node *document,
+                           const struct cmp_node *reason)
+{
+    cmp_forms_merge(r, NULL, root, document);
+    CMP_EACH(section, document)
+    {
+        CMP_EACH(entry, section->kind == CLI_NODE_MAP ? section : NULL)
+        {
+            struct cmp_node *merged =
+                cmp_member(cmp_member(root, section->key), entry->key);
+            /* A file for other services may declare a shared volume again, without
+             * settings. */
+            if (merged != NULL && (entry->count > 0 || entry->overrides)) {
+                cmp_inherit_uses(r, merged, reason);
+                cmp_inherit_uses(r, merged, &(struct cmp_node){.uses = entry->uses});
             }
         }
     }
@@ -365,7 +401,7 @@ include_files(struct file_set *outer, const struct cmp_node *entry, struct cmp_n
     }
     struct cmp_node *included = merge_documents(&f, documents);
     cmp_remove(included, cmp_member(included, "name"));
-    cmp_forms_merge(r, NULL, root, included);
+    merge_document(r, root, included, entry);
 }
 
 static struct cmp_node *merge_documents(struct file_set *f, struct cmp_node *documents)
@@ -377,15 +413,21 @@ static struct cmp_node *merge_documents(struct file_set *f, struct cmp_node *doc
             break;
         }
         resolve_extends(f, document);
+        struct cmp_node reason = {0};
+        if (f->depth == 0) {
+            cmp_note_use(f->r, &reason, CMP_USES_FILE,
+                         cmp_absolute(f->r, document->place.file));
+        }
         const struct cmp_node *include = cmp_member(document, "include");
         CMP_EACH(entry, include)
         {
             if (!cmp_has_failed(f->r)) {
+                cmp_inherit_uses(f->r, entry, &reason);
                 include_files(f, entry, root);
             }
         }
         cmp_remove(document, include);
-        cmp_forms_merge(f->r, NULL, root, document);
+        merge_document(f->r, root, document, &reason);
     }
     take_from_scope(f, root);
     return root;

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/utf8.h"
+#include "cli/compose/reading/provenance.h"
 #include "cli/documents/clean_text.h"
 
 #define VARIABLE_START "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_"
@@ -24,14 +25,36 @@ struct cmp_node *cmp_process_variables(struct cmp_run *r)
     return map;
 }
 
+static const struct cmp_node *find_variable(const struct cmp_scope *scope,
+                                            const char *name)
+{
+    const struct cmp_node *found = NULL;
+    for (; scope != NULL; scope = scope->outer) {
+        const struct cmp_node *n = cmp_member(scope->map, name);
+        found = n != NULL && n->kind == CLI_NODE_SCALAR ? n : found;
+    }
+    return found;
+}
+
 const char *cmp_variable(const struct cmp_scope *scope, const char *name)
 {
-    if (scope == NULL) {
-        return NULL;
+    const struct cmp_node *n = find_variable(scope, name);
+    return n != NULL ? n->text : NULL;
+}
+
+const char *cmp_use_variable(struct cmp_run *r,
+                             const struct cmp_scope *scope,
+                             const char *name,
+                             struct cmp_node *user)
+{
+    const struct cmp_node *n = find_variable(scope, name);
+    const struct cmp_use *before = user->uses;
+    cmp_note_use(r, user, n != NULL ? CMP_USES_VARIABLE : CMP_USES_UNSET, name);
+    /* A value in .env may be made of other variables. */
+    if (user->uses != before) {
+        cmp_inherit_uses(r, user, n);
     }
-    const char *outer = cmp_variable(scope->outer, name);
-    const struct cmp_node *n = outer == NULL ? cmp_member(scope->map, name) : NULL;
-    return n != NULL && n->kind == CLI_NODE_SCALAR ? n->text : outer;
+    return n != NULL ? n->text : NULL;
 }
 
 /* ---- interpolation ---- */
@@ -39,7 +62,7 @@ const char *cmp_variable(const struct cmp_scope *scope, const char *name)
 struct expansion {
     struct cmp_run *r;
     const struct cmp_scope *scope;
-    const struct cmp_node *at;
+    struct cmp_node *at;
     struct mu_buf out;
 };
 
@@ -52,7 +75,7 @@ static size_t variable_length(const char *s)
 
 static void put_variable(struct expansion *x, const char *name, bool may_be_unset)
 {
-    const char *value = cmp_variable(x->scope, name);
+    const char *value = cmp_use_variable(x->r, x->scope, name, x->at);
     if (value == NULL && !may_be_unset) {
         x->r->gap_count++;
         cmp_warn(x->r, x->at,
@@ -87,7 +110,7 @@ static bool expand_braces(struct expansion *x, const char *s, const char *end, i
 {
     size_t len = variable_length(s);
     mu_auto_free char *name = mu_xstrndup(s, len);
-    const char *value = cmp_variable(x->scope, name);
+    const char *value = cmp_use_variable(x->r, x->scope, name, x->at);
     const char *sign = s + len + (s[len] == ':');
     bool is_set = value != NULL && (s[len] != ':' || value[0] != '\0');
     if (len > 0 && s + len == end) {
@@ -249,8 +272,9 @@ static bool read_env_line(struct env_reader *e)
     e->s += len + strspn(e->s + len, " \t");
     if (len > 0 && (*e->s == '\n' || *e->s == '\0')) {
         /* A name alone passes on a variable that is set. */
-        value->text = cmp_variable(e->scope, value->key);
+        value->text = cmp_use_variable(e->r, e->scope, value->key, value);
         if (value->text == NULL) {
+            cmp_inherit_uses(e->r, e->scope->map, value);
             return true;
         }
     } else if (len == 0 || (*e->s != '=' && *e->s != ':')) {
