@@ -10,6 +10,8 @@ cli_sources = files(
     'apply/job_list.c',
     'apply/losses.c',
     'apply/unguarded.c',
+    'apply/origin.c',
+    'apply/origin_rules.c',
     'apply/sources.c',
     'apply/turn.c',
     'arguments.c',

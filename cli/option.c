@@ -105,6 +105,9 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_BUILD] = {"build", 0, NULL, CLI_NOTHING,
                    "Build even if the inputs are unchanged, or if the hosts can pull the "
                    "'image' of a Compose service."},
+    [CLI_NEW_ORIGIN] = {"new-origin", 0, NULL, CLI_NOTHING,
+                        "Go on although the services were deployed from another "
+                        "repository, or with files or variables that are missing here."},
     [CLI_NO_BUILD] = {"no-build", 0, NULL, CLI_NOTHING,
                       "Build and push nothing, and keep the pushed images that the apps "
                       "and jobs have."},

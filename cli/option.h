@@ -50,6 +50,7 @@ enum cli_option {
     CLI_MOVED_PORT,
     CLI_BUILD,
     CLI_NO_BUILD,
+    CLI_NEW_ORIGIN,
     CLI_INSTANCES,
     CLI_CPUS,
     CLI_MEM,

@@ -4,7 +4,8 @@
 
 #define VERB .leading = before_verb, .fails_with_one = true, .run = verb_dispatch
 #define BUILDS                                                                           \
-    CLI_BUILD, CLI_NO_BUILD, VERB_BUILD_ARG, VERB_PULL, VERB_QUIET_PULL, VERB_NO_DEPS
+    CLI_BUILD, CLI_NO_BUILD, CLI_NEW_ORIGIN, VERB_BUILD_ARG, VERB_PULL, VERB_QUIET_PULL, \
+        VERB_NO_DEPS
 #define LISTS VERB_ALL, VERB_NAMES, VERB_FORMAT, VERB_FILTER
 #define RUNS                                                                             \
     CLI_ENV, VERB_USER, VERB_WORKDIR, CLI_INTERACTIVE, CLI_TTY, CLI_NO_TTY, VERB_NO_TTY
@@ -116,6 +117,7 @@ const struct cli_command cli_area_compose[] = {
                             VERB_MOUNT,
                             VERB_CAP_ADD,
                             VERB_CAP_DROP,
+                            VERB_FORCE,
                             CLI_LABEL),
      VERB},
     {.name = "compose restart",

@@ -61,6 +61,7 @@ scripts = [
     ['deletions_older', 1200, 'root long', {'script': 'deletions', 'release': 'ddc266ff'}],
     ['data_guards', 900, 'root docker', {'release': 'afe6d770'}],
     ['deployers', 600, 'root docker'],
+    ['deploying_machines', 900, 'root docker', {'release': 'afe6d770'}],
     ['differential', 900, 'root docker compose_peer'],
     ['docker_and_native', 600, 'root docker docker_28'],
     ['drain_under_load', 600, 'root zookeeper'],

@@ -1,0 +1,222 @@
+"""One project is deployed from several checkouts and builders. Run under with-dockerd."""
+import itertools
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+
+import cluster
+import versions
+from cluster import check, wait
+from differential_kit import one_host
+from registry import Registry, busybox, save_image
+
+MUSTER = os.path.abspath(cluster.MUSTER)
+HOST = one_host()
+NUMBERS = itertools.count()
+FRESH_ENGINE = pathlib.Path(__file__).resolve().with_name("with-dockerd")
+os.environ.update(DOCKER_BUILDKIT="0", MUSTER_URL=f"http://127.0.0.1:{HOST.api}")
+os.umask(0o022)
+
+
+def service(**more):
+    return {"command": "sleep 900", "init": True, "x-muster": {"release": {"watchSeconds": 0}}, **({} if "build" in more else {"image": "busybox"}), **more}
+
+
+def idle(**more):
+    return service(scale=0, **more)
+
+
+class Checkout:
+    def __init__(self, name, files=None):
+        self.name, self.dir = name, HOST.dir / f"checkout-{next(NUMBERS)}" / name
+        self.dir.mkdir(parents=True)
+        if files:
+            self.sh("git init -q; git remote add origin git@example.org:team/shop.git")
+            self.commit({".gitignore": "*.env\n", **files})
+
+    def sh(self, script):
+        return subprocess.run(["sh", "-ec", script], cwd=self.dir, check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
+
+    def commit(self, files):
+        for name, text in files.items():
+            (self.dir / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.dir / name).write_text(text if isinstance(text, str) else json.dumps(text))
+        self.sh("git add -A; git -c user.name=a -c user.email=a@example.org commit -qm change")
+
+    def clone(self):
+        """As a pipeline does: without history, with the umask 0000, and with a token in the remote's URL."""
+        other = Checkout(self.name)
+        other.sh(f"umask 0; git clone -q --depth=1 file://{self.dir} .; git remote set-url origin https://ci:plum@example.org/team/shop")
+        return other
+
+    def __call__(self, line, status=0, says="", is_fresh=False, **env):
+        with open("/proc/self/ns/net") as network:
+            engine = [FRESH_ENGINE, "nsenter", f"--net=/proc/self/fd/{network.fileno()}"] * is_fresh
+            done = subprocess.run([*engine, MUSTER, *line.split()], cwd=self.dir, env={**os.environ, **env}, stdin=subprocess.DEVNULL, pass_fds=[network.fileno()],
+                                  capture_output=True, text=True, timeout=200, check=False)
+        check(done.returncode == status and says in done.stdout + done.stderr, f"{line} exits with {status} and says {says!r}", done.returncode, done.stderr, done.stdout)
+        return done.stdout.strip()
+
+    def deploy(self, flags="", name="web", **more):
+        self(f"compose up -d {flags}", **more)
+        return HOST.app(f"/{self.name}/{name}")["container"]["docker"]["image"]
+
+
+def the_newest_build_of_the_same_inputs_is_deployed():
+    a = Checkout("built", {"compose.yaml": {"services": {"web": idle(build=".")}}, "Dockerfile": "FROM busybox\nCOPY page /\n", "page": "spring"})
+    first = a.deploy()
+    check(a.clone().deploy(is_fresh=not cluster.IS_SHORT) == first, "another clone reuses the image")
+    a("compose build --no-cache")
+    second = a.deploy()
+    check(second != first and a.clone().deploy() == second, "the result of 'compose build' is deployed, and stays")
+    third = a.clone().deploy("--build")
+    check(third not in (first, second) and a.deploy() == third, "neither the cache nor the earlier 'compose build' undoes --build")
+    a.commit({"page": "summer"})
+    check(a.deploy() not in (first, second, third), "a changed file is built")
+
+
+def base_images_and_options_decide_too():
+    files = {"base/Dockerfile": "FROM busybox\nLABEL v=1\n", "web/Dockerfile": "FROM layers-base\nARG V\nLABEL w=$V\n"}
+    a = Checkout("layers", {**files, "compose.yaml": {"services": {"base": idle(build="base"), "web": idle(build="web")}}})
+    seen = [a.deploy()]
+
+    def is_new(image, why):
+        check(image not in seen, why)
+        seen.append(image)
+    check(a.clone().deploy(is_fresh=True) == seen[0], "a fresh engine gets the image that FROM names")
+    a.commit({"base/Dockerfile": "FROM busybox\nLABEL v=2\n"})
+    is_new(a.deploy(), "a changed base image is built")
+    a("compose build --build-arg V=1 web")
+    is_new(a.deploy(), "up takes the arguments of 'compose build'")
+    for web in idle(build="web", pull_policy="build"), idle(build={"context": "web", "no_cache": True}):
+        a.commit({"compose.yaml": {"services": {"base": idle(build="base"), "web": web}}})
+        is_new(a.deploy(is_fresh=True), f"{web} always builds")
+
+    a = Checkout("named", {"Dockerfile": "FROM busybox\nLABEL v=3\n", "compose.yaml": {"services": {"web": idle(build=".", image="libmesos/ubuntu")}}})
+    check(a.deploy() == "libmesos/ubuntu", "an image that the host has is not built")
+    built = a.deploy("--build", is_fresh=True)
+    check("@" in built and a.deploy(is_fresh=True) == built, "the service does not return to that image")
+    check(a.deploy("--pull always") == "libmesos/ubuntu", "unless a pull is demanded")
+    a("compose build")
+    check(a.deploy() not in (built, "libmesos/ubuntu"), "'compose build' replaces it too")
+
+
+def a_base_image_of_a_registry_counts_by_its_digest():
+    with Registry(has_password=False) as registry:
+        base = f"{registry.host}/base:1"
+        a = Checkout("pulled", {"compose.yaml": {"services": {"web": idle(build=".")}}, "Dockerfile": f"FROM {base}\nLABEL v=1\n"})
+        images = []
+        for version in "1", "1", "2":
+            save_image(HOST.dir / "base.tar", [busybox()], Env=[f"V={version}"])
+            registry.push(HOST.dir / "base.tar", "base:1")
+            images.append(a.deploy())
+            a.sh(f"docker rmi -f $(docker images -q pulled-web) {base}")
+        check(images[0] == images[1] != images[2], "only a moved tag is built", images)
+
+
+def the_modes_of_the_older_client_restart_nothing():
+    a = Checkout("older", {"compose.yaml": {"services": {"web": service(volumes=["./conf:/conf:ro", "./my.cnf:/my.cnf:ro", "./data:/data"])}},
+                           "conf/a": "1", "my.cnf": "1", "data/a": "1"}).clone()
+    a.sh(f"{os.path.abspath(versions.OLD)} compose up --wait")
+    tasks, ask = a("compose ps -q"), "compose exec -T web stat -c %a /conf /conf/a /my.cnf /data/a"
+    a("compose up --wait")
+    check(a("compose ps -q") == tasks and a(ask).split() == ["777", "666", "666", "664"], "only the volume changes", a(ask))
+    a.commit({"my.cnf": "2"})
+    a("compose up --wait")
+    check(a(ask).split() == ["775", "664", "664", "664"], "the next change corrects the copies", a(ask))
+
+
+def the_leader_limits_the_record_of_a_build():
+    good = {"inputs": {}, "platform": "linux/amd64", "facts": {}}
+    for build in 7, {}, {**good, "tag": "x" * 9000}, {**good, "more": json.loads("[" * 50 + "]" * 50)}:
+        response = HOST.ask("POST", "/muster/images", {"repository": "a", "manifest": "sha256:" + "0" * 64, "build": build})
+        check(response[0] == 400 and "'build'" in str(response[2]), "a bad record is refused", response)
+
+
+def neither_the_umask_nor_a_missing_env_file_matters():
+    web = service(volumes=["./conf:/conf:ro", "./my.cnf:/my.cnf:ro", "./data:/data", "kept:/kept"], env_file="web.env", image="${IMAGE:?}", mem_limit="${MEM}", environment={"A": "${A:?}"})
+    origin = Checkout("modes", {"compose.yaml": {"services": {"web": web}, "volumes": {"kept": {"name": "modes_${KEPT:?}"}}}, "conf/sub/a": "1", "my.cnf": "1", "data/sub/a": "1"})
+    a = origin.clone()
+    a.sh("umask 0; echo 1 | tee conf/own data/own; echo B=1 >web.env; printf 'A=1\nIMAGE=busybox\nMEM=64m\nKEPT=kept' >.env")
+    a("compose up --wait")
+    a.sh("rm .env web.env")
+    modes = {"/my.cnf": "664", "/conf": "775", "/conf/sub": "775", "/conf/sub/a": "664", "/conf/own": "666", "/data": "777", "/data/sub": "777", "/data/sub/a": "664", "/data/own": "666"}
+    found = dict(zip(modes, a(f"compose exec -T web stat -c %a {' '.join(modes)}").split()))
+    check(found == modes, "tracked files and read-only directories are not world-writable", found)
+    for verb in "ps", "logs", *cluster.if_long("cp web:/my.cnf copy", "restart", "stop", "start"):
+        a(f"compose {verb}")
+    a.sh("echo 2 >my.cnf")
+    a("compose restart", 1, "my.cnf")
+    a("compose up -d", 1, "IMAGE needs a value")
+    a("compose down -v", 1, "KEPT needs a value")
+    a("compose down")
+
+
+def a_deploy_from_other_sources_stops():
+    web = idle(environment={"PASSWORD": "${PASSWORD:-dev}", "MODE": "${MODE:-dev}", "SAME": "${SAME:-1}", "TAG": "${TAG:-0}"}, env_file=[{"path": "web.env", "required": False}])
+    a = Checkout("shop", {"compose.yaml": {"services": {"web": web, "other": idle(environment=["TAG"])}}, "prod.yaml": {"services": {"web": {"environment": {"MODE": "prod"}}}},
+                          "tools.yaml": {"services": {"tool": idle()}}, ".env": "PASSWORD=plum\nMODE=x\nSAME=1\n", "web.env": "KEY=1\n"})
+    both = "-f compose.yaml -f prod.yaml"
+    a(f"compose {both} -f tools.yaml up -d")
+    a("compose up -d", 1, "/shop/web: the file prod.yaml is left out")
+    a("compose run --rm web true", 1, "prod.yaml is left out")
+    a("compose up -d other", TAG="1")
+    b = a.clone()
+    b(f"apply {both}", 5, "/shop/other: the variable TAG was set")
+    b(f"diff {both}", 7, "the variable PASSWORD was set")
+    b(f"compose {both} run --rm web true", 1, "--new-origin")
+    b(f"apply {both}", 5, "web.env:KEY", PASSWORD="plum", TAG="1")
+    check(HOST.app("/shop/web")["env"]["PASSWORD"] == "plum", "the password stays")
+    b.sh("echo KEY=2 >web.env")
+    b(f"apply {both}", PASSWORD="pear", TAG="2")  # MODE is overridden, SAME has its default, and tools.yaml is for another service
+
+    b.sh("git remote set-url origin https://ci:plum@example.org/team/blog")
+    b(f"apply {both}", PASSWORD="pear", TAG="2")
+    b(f"apply {both}", 5, "was example.org/team/shop, and is now example.org/team/blog", PASSWORD="pear", TAG="3")
+    shutil.rmtree(b.dir / ".git")
+    b(f"apply {both}", PASSWORD="pear", TAG="3")
+
+    a.sh("rm prod.yaml")
+    a("compose up -d", 1, "prod.yaml is left out", TAG="3")
+    a.commit({})
+    shallow = a.clone()
+    shallow.sh(f"cp {a.dir}/.env {a.dir}/web.env .")
+    shallow("compose run --rm web true", TAG="3")
+    a("compose up -d", TAG="3")
+    a("compose up -d --new-origin")
+    a("compose up -d", PASSWORD="fig")
+
+
+def the_origin_covers_secrets_jobs_and_plain_apps():
+    job = {"image": "busybox", "command": "true", "secrets": ["key"]}
+    web = idle(secrets=["key"], depends_on={"report": {"condition": "service_completed_successfully"}})
+    a = Checkout("keys", {"compose.yaml": {"services": {"web": web, "report": job}, "secrets": {"key": {"environment": "KEY"}}},
+                          ".env": "KEY=${VAULT:-dev}\n", "prod.env": "KEY=prod\n", "app.json": {"id": "/keys/plain", "cmd": "true", "instances": 0}})
+    a("compose up -d", VAULT="plum")
+    a("compose up -d", 1, "/keys/web, keys.report: the variable VAULT")
+    a("compose run --rm report", 1, "keys.report: the variable VAULT")
+    a("compose --env-file prod.env up -d")
+    a("compose up -d", 1, "prod.env is left out")
+    a("compose run --rm --force report")
+    a("apply -f app.json")
+    a.sh("git remote set-url origin example.org:blog; sed -i s/true/false/ app.json")
+    a("apply -f app.json", 5, "is now example.org/blog")
+    a("apply -f app.json --force")
+
+
+def main():
+    with HOST:
+        wait(lambda: HOST.get("/muster/network")["is_ready"], "the private network is ready")
+        try:
+            cluster.main(the_newest_build_of_the_same_inputs_is_deployed, the_leader_limits_the_record_of_a_build, neither_the_umask_nor_a_missing_env_file_matters,
+                         a_deploy_from_other_sources_stops,
+                         *cluster.if_long(base_images_and_options_decide_too, a_base_image_of_a_registry_counts_by_its_digest,
+                                          the_modes_of_the_older_client_restart_nothing, the_origin_covers_secrets_jobs_and_plain_apps))
+        except SystemExit as end:
+            return end.code
+
+
+sys.exit(main())
