@@ -110,14 +110,39 @@ static void list_planned_ids(const struct submission *s, struct mu_strings *out)
 
 /* ---- the response ---- */
 
+/* `compose run` needs the origin of a service that it leaves alone. `keep` names a job by
+ * its path, and no dry run has checked the sender's permission for it. */
+static void list_kept_ids(const struct submission *s, struct mu_strings *out)
+{
+    struct plug_viewer v;
+    plug_viewer_init(&v, s->p->host, s->p->from.core, s->http);
+    size_t i;
+    const json_t *entry;
+    json_array_foreach (json_object_get(s->request.apps, "keep"), i, entry) {
+        const char *path = json_string_value(entry);
+        if (path == NULL || path[0] != '/' || strlen(path) > JOB_ID_MAX + 1) {
+            continue;
+        }
+        mu_auto_free char *job = mu_xstrdup(path + 1);
+        for (char *slash = job; (slash = strchr(slash, '/')) != NULL;) {
+            *slash = '.';
+        }
+        if (prj_may_see(&v, path) && prj_may_see(&v, job)) {
+            mu_strings_add(out, path);
+            mu_strings_add(out, job);
+        }
+    }
+}
+
 static json_t *encode_recorded_origins(const struct submission *s)
 {
     struct mu_strings ids = {0};
     json_t *origins = json_object();
     list_planned_ids(s, &ids);
+    list_kept_ids(s, &ids);
     for (size_t i = 0; i < ids.count; i++) {
         const char *text = rel_booking_origin(s->p, ids.v[i]);
-        if (text != NULL) {
+        if (text != NULL && json_object_get(origins, ids.v[i]) == NULL) {
             json_object_set_new(origins, ids.v[i], json_loads(text, 0, NULL));
         }
     }

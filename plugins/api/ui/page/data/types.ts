@@ -932,6 +932,7 @@ export interface SecretChange {
   name: string;
   version?: string;
   changed: boolean; // the value is new
+  staged?: string; // the version of a staged value
   apps: string[]; // their instances are replaced
   deploymentId?: string;
 }
@@ -1451,6 +1452,46 @@ export interface TokenWish extends Rights {
   seconds?: number; // 90 days by default
 }
 
+export interface ReleaseOrigin {
+  repository?: string; // HOST/PATH
+  files?: string[]; // the Compose files and environment files
+  variables?: string[]; // the names of the variables that were set
+}
+
+export interface ReleaseRequest {
+  definitions?: Record<string, unknown>[]; // apps, pods and groups, as for `/muster/apply`
+  jobs?: Record<string, unknown>[]; // as for `/muster/jobs`
+  secrets?: Record<string, string | {
+    base64: string;
+  }>; // up to 1,000 values by name
+  jobGroups?: string[]; // further groups whose other jobs `prune` deletes
+  keep?: string[]; // the paths of apps and jobs that are neither pruned nor listed
+  again?: string[]; // apps and jobs that run again
+  digests?: Record<string, string>; // as for `/muster/apply`
+  commit?: string; // the git commit
+  origins?: Record<string, ReleaseOrigin>; // by the ids of apps and jobs
+}
+
+export interface ReleasePlan {
+  changed: boolean;
+  release?: string; // the id for `/muster/releases/{id}`; missing in a dry run, and if nothing has changed
+  deploymentId?: string;
+  token: string; // for `expect`
+  changedSecrets: string[];
+  appPlan: Record<string, unknown>; // the response of `/muster/apply`
+  jobPlan?: Record<string, unknown>; // the response to a dry run of `/muster/jobs`
+  origins?: Record<string, ReleaseOrigin>; // in a dry run: those that are recorded, also for `keep`
+}
+
+export interface ReleaseRecord {
+  id: string;
+  phase: "changing" | "deploying" | "pruning" | "reverting" | "done";
+  result: "running" | "succeeded" | "failed" | "rolledBack" | "refused" | "replaced";
+  why?: string; // what it waits for, apart from its deployment
+  reason?: string; // why it was refused
+  problem?: string; // why it could not prune or revert everything
+}
+
 /* What a release has done to one thing, or what an action would do. */
 export interface Step {
   kind: string;
@@ -1478,6 +1519,9 @@ export interface ProjectRelease {
   outcome: "unknown" | "running" | "paused" | "succeeded" | "failed" | "cancelled" | "interrupted";
   reason?: string;
   rolledBack: boolean;
+  ahead?: string[]; // the services that have kept this failed release, because their new image may have changed their data
+  secrets?: string[]; // the secrets whose values it has replaced
+  origin?: ReleaseOrigin;
   changes?: Step[]; // the newest 60 whose definitions are kept have `changes` as in a diff
 }
 
