@@ -4,6 +4,7 @@
 #include "cli/apply/counted_ports.h"
 #include "cli/apply/gateways.h"
 #include "cli/apply/losses.h"
+#include "cli/apply/origin.h"
 #include "cli/apply/outcome.h"
 #include "cli/apply/planning.h"
 #include "cli/apply/review.h"
@@ -76,6 +77,7 @@ static int show_plan_as_diff(struct cli_applying *a)
     } else {
         print_diff_text(a, status == CLI_DONE && !files_differ);
     }
+    (void)cli_origins_check(a); /* a diff only warns */
     return status == CLI_DONE && differs ? CLI_DIFFERENT : status;
 }
 

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "cli/apply/applying.h"
 #include "cli/apply/origin_rules.h"
 #include "cli/checkout.h"
 #include "cli/compose/stack.h"
@@ -148,11 +149,11 @@ static const struct cmp_service_sources *sources_with_id(const struct cli_stack 
 }
 
 /* Return a new list with the rows of the apps and jobs that the command defines. */
-static json_t *rows_with_origins(const struct cli_origin_plan *plan)
+static json_t *rows_with_origins(const struct cli_applying *a)
 {
     static const char *const actions[] = {"none", "create", "update", "redeploy"};
-    const json_t *lists[] = {json_object_get(plan->diff, "apps"),
-                             json_object_get(plan->job_diff, "jobs")};
+    const json_t *lists[] = {json_object_get(a->diff, "apps"),
+                             json_object_get(a->job_diff, "jobs")};
     json_t *row, *rows = json_array();
     for (size_t k = 0, i; k < MU_COUNT_OF(lists); k++) {
         json_array_foreach (lists[k], i, row) {
@@ -214,14 +215,14 @@ static json_t *describe_origin(const struct origin_checkout *c,
                      "variables", variables);
 }
 
-static bool would_change(const struct cli_origin_plan *plan,
+static bool would_change(const struct cli_applying *a,
                          const json_t *row,
                          const struct cmp_service_sources *service)
 {
     size_t i;
     const json_t *name;
     /* The definition of a job stays the same when its secret changes. */
-    json_array_foreach (plan->changed_secrets, i, name) {
+    json_array_foreach (a->secrets, i, name) {
         if (json_is_string(name) &&
             plug_is_listed(&service->secrets, json_string_value(name))) {
             return true;
@@ -235,25 +236,24 @@ static bool confirms_origin(const struct cli_session *s)
     return cli_has(&s->args, CLI_NEW_ORIGIN) || cli_has(&s->args, CLI_FORCE);
 }
 
-json_t *cli_origins_describe(const struct cli_session *s,
-                             const struct cli_stack *stack,
-                             const struct cli_origin_plan *plan)
+json_t *cli_origins_describe(const struct cli_applying *a)
 {
+    const struct cli_stack *stack = &a->sources.stack;
     size_t i;
     const json_t *row;
     struct origin_checkout c;
-    json_auto_t *rows = rows_with_origins(plan);
+    json_auto_t *rows = rows_with_origins(a);
     json_t *origins = json_object();
-    open_origin_checkout(s, stack, &c);
+    open_origin_checkout(a->s, stack, &c);
     json_array_foreach (rows, i, row) {
         const char *id = cli_text(row, "id");
         const struct cmp_service_sources *service = sources_with_id(stack, id);
-        json_t *old = json_object_get(plan->recorded, id);
+        json_t *old = json_object_get(a->origins, id);
         const char *repository = json_string_value(json_object_get(old, "repository"));
         /* An equal definition in another repository must not take the service over. */
         bool stays = repository != NULL && !plug_same_text(repository, c.repository) &&
-                     !confirms_origin(s) && !cli_is(row, "action", "create") &&
-                     !would_change(plan, row, service);
+                     !confirms_origin(a->s) && !cli_is(row, "action", "create") &&
+                     !would_change(a, row, service);
         (void)json_object_set_new(
             origins, id, stays ? json_incref(old) : describe_origin(&c, service));
     }
@@ -264,7 +264,7 @@ json_t *cli_origins_describe(const struct cli_session *s,
 /* ---- the check ---- */
 
 struct origin_check {
-    const struct cli_origin_plan *plan;
+    const struct cli_applying *a;
     struct origin_checkout checkout;
     struct mu_strings read_files;
     json_t *reasons; /* a sentence -> the ids that it concerns */
@@ -316,7 +316,7 @@ static void check_one_origin(struct origin_check *k,
                              const char *id,
                              const struct cmp_service_sources *service)
 {
-    const json_t *record = json_object_get(k->plan->recorded, id);
+    const json_t *record = json_object_get(k->a->origins, id);
     struct cli_origin recorded = {
         .repository = json_string_value(json_object_get(record, "repository"))};
     decode_origin_names(json_object_get(record, "files"), &recorded.files);
@@ -348,11 +348,10 @@ static void check_one_origin(struct origin_check *k,
     mu_strings_release(&recorded.variables);
 }
 
-static int report_origin_reasons(struct cli_session *s, json_t *reasons)
+static int report_origin_reasons(struct cli_session *s, json_t *reasons, bool only_warns)
 {
     const char *reason;
     const json_t *ids;
-    bool only_warns = strcmp(s->command->name, "diff") == 0;
     (only_warns ? cli_hint : cli_error)(
         s, "%s, because these services were deployed from other sources:",
         only_warns ? "Warning: A deploy would stop" : "Nothing is changed");
@@ -365,19 +364,18 @@ static int report_origin_reasons(struct cli_session *s, json_t *reasons)
     return only_warns ? CLI_DONE : CLI_CONFLICT;
 }
 
-int cli_origins_check(struct cli_session *s,
-                      const struct cli_stack *stack,
-                      const struct cli_origin_plan *plan)
+int cli_origins_check(const struct cli_applying *a)
 {
-    if (confirms_origin(s) || json_object_size(plan->recorded) == 0) {
+    const struct cli_stack *stack = &a->sources.stack;
+    if (confirms_origin(a->s) || json_object_size(a->origins) == 0) {
         return CLI_DONE;
     }
     size_t i;
     const json_t *row;
     const struct cmp_provenance *p = &stack->provenance;
-    json_auto_t *rows = rows_with_origins(plan), *reasons = json_object();
-    struct origin_check k = {.plan = plan, .reasons = reasons};
-    open_origin_checkout(s, stack, &k.checkout);
+    json_auto_t *rows = rows_with_origins(a), *reasons = json_object();
+    struct origin_check k = {.a = a, .reasons = reasons};
+    open_origin_checkout(a->s, stack, &k.checkout);
     for (i = 0; i < p->read_files.count; i++) {
         mu_auto_free char *name = name_in_checkout(&k.checkout, p->read_files.v[i]);
         mu_strings_add(&k.read_files, name);
@@ -385,7 +383,7 @@ int cli_origins_check(struct cli_session *s,
     json_array_foreach (rows, i, row) {
         const struct cmp_service_sources *service =
             sources_with_id(stack, cli_text(row, "id"));
-        if (would_change(plan, row, service)) {
+        if (would_change(a, row, service)) {
             check_one_origin(&k, cli_text(row, "id"), service);
         }
     }
@@ -397,5 +395,7 @@ int cli_origins_check(struct cli_session *s,
     }
     mu_strings_release(&k.read_files);
     close_origin_checkout(&k.checkout);
-    return json_object_size(reasons) > 0 ? report_origin_reasons(s, reasons) : CLI_DONE;
+    return json_object_size(reasons) > 0
+               ? report_origin_reasons(a->s, reasons, a->is_diff)
+               : CLI_DONE;
 }

@@ -7,24 +7,13 @@
 
 #include <jansson.h>
 
-struct cli_session;
-struct cli_stack;
+struct cli_applying;
 
-/* Parts of the response to a dry run of POST /muster/releases. Each may be NULL. */
-struct cli_origin_plan {
-    json_t *recorded; /* its `origins` */
-    const json_t *diff, *job_diff;
-    const json_t *changed_secrets; /* a list of names */
-};
+/* Both functions need the plan of planning.h. */
 
-/* Return a new `origins` for the request that follows this dry run. `stack` is zeroed if
- * the command has no Compose file. */
-json_t *cli_origins_describe(const struct cli_session *s,
-                             const struct cli_stack *stack,
-                             const struct cli_origin_plan *plan);
+/* Return a new `origins` for POST /muster/releases. */
+json_t *cli_origins_describe(const struct cli_applying *a);
 /* Prints the reasons, and returns the exit status. `diff` only gets warnings. */
-int cli_origins_check(struct cli_session *s,
-                      const struct cli_stack *stack,
-                      const struct cli_origin_plan *plan);
+int cli_origins_check(const struct cli_applying *a);
 
 #endif

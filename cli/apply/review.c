@@ -6,6 +6,7 @@
 #include "cli/apply/diff_text.h"
 #include "cli/apply/gateways.h"
 #include "cli/apply/losses.h"
+#include "cli/apply/origin.h"
 #include "cli/apply/stepwise/sequence.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -53,8 +54,11 @@ int cli_review_plan(struct cli_applying *a)
         cli_review_print(a, true);
     }
     cli_review_print_unlisted(a);
-    /* ORIGINS: compare a->origins with this checkout here, and warn in diff.c. */
-    int status = cli_gateways_check(s, a->sources.stack.group);
+    int status = cli_origins_check(a);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    status = cli_gateways_check(s, a->sources.stack.group);
     if (status != CLI_DONE || !cli_applying_changes(a)) {
         return status;
     }

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "cli/apply/commit.h"
+#include "cli/apply/origin.h"
 #include "cli/commands/progress.h"
 #include "cli/connection/client.h"
 #include "cli/exit_status.h"
@@ -64,7 +65,7 @@ static int send_release(struct cli_applying *a)
     if (commit != NULL) {
         (void)json_object_set_new(request, "commit", json_string(commit));
     }
-    /* ORIGINS: set "origins" of the request here. It may name only its apps and jobs. */
+    (void)json_object_set_new(request, "origins", cli_origins_describe(a));
     /* With the tokens, the leader makes only the change that the user has been shown. */
     mu_auto_free char *token =
         mu_xasprintf("%s.%s", cli_text(a->diff, "token"), cli_text(a->job_diff, "token"));
