@@ -12,6 +12,7 @@
 #include "recorder.h"
 #include "releases/codec_release_routes.h"
 #include "releases/runner.h"
+#include "setting_owners.h"
 
 #include "extension_projects_openapi.h" /* NOLINT(include): the build makes it */
 
@@ -191,8 +192,8 @@ static void projects_destroy(void *instance)
 
 static const struct mu_api_ops projects_ops = {sizeof(projects_ops), projects_attach};
 static const struct plug_project_calls project_calls = {
-    sizeof(project_calls), prj_on_applied, prj_on_job_changed, each_project_copy,
-    rel_is_changing_apps};
+    sizeof(project_calls), prj_on_applied,      prj_on_job_changed,
+    each_project_copy,     prj_complete_owners, rel_is_changing_apps};
 static const struct mu_problem_calls release_problem_calls = {
     sizeof(release_problem_calls), NULL, rel_each_problem};
 static const struct mu_interface projects_offers[] = {
