@@ -51,6 +51,7 @@ enum cli_option {
     CLI_DROP_DEFAULTS,
     CLI_BUILD,
     CLI_NO_BUILD,
+    CLI_NEW_ORIGIN,
     CLI_INSTANCES,
     CLI_CPUS,
     CLI_MEM,
