@@ -6,21 +6,35 @@
 #include <muster/time.h>
 
 #include "apps/app_of_task.h"
+#include "apps/applying/shelf_paths.h"
 #include "apps/local_volume.h"
 #include "codec.h"
 #include "exchange.h"
 #include "kit/hops.h"
+#include "stage.h"
 
 #define MASTER_PEER "master "
 
 enum { SWEEP_MS = 10 * 60 * 1000, ORDERS_WAITING_MAX = 256 };
-enum work_kind { WORK_KEEP, WORK_FOLLOW, WORK_LAUNCH, WORK_SWEEP };
+/* How long a stage stays if the leader confirms that no definition names it, and without
+ * word from the leader. An agent that is cut off may have the only copy of a release. */
+enum { STAGE_UNWANTED_MS = 60 * 60 * 1000, STAGE_FORGOTTEN_MS = 7 * 24 * 60 * 60 * 1000 };
+enum work_kind {
+    WORK_KEEP,
+    WORK_FOLLOW,
+    WORK_LAUNCH,
+    WORK_STAGE,
+    WORK_SEAL,
+    WORK_PLACE,
+    WORK_SWEEP
+};
 
 struct fld_work {
     struct fld_agent *agent;
     enum work_kind kind;
     struct mu_strings directories;
-    struct mu_pairs labels, before;
+    int64_t wall_ms;
+    struct fld_stage upload; /* a direct upload has only `labels` and `before` */
     struct fld_wishes wishes;
     struct mu_http_exchange *x; /* NULL: no master waits */
     plug_folders_cb launch_cb;
@@ -29,16 +43,31 @@ struct fld_work {
     int outcome; /* enum fld_outcome, or an error */
     struct mu_error err;
     struct fld_shelf shelf;
+    int64_t capacity; /* of a new stage */
     bool has_news;
     bool has_wrong_files; /* an exchange has failed; other errors stop no launch */
 };
 
 /* ---- the worker ---- */
 
+static int settle_stage(struct fld_work *w)
+{
+    int rc = fld_stage_settle(&w->shelf, &w->wishes, &w->err);
+    w->has_wrong_files = rc < 0;
+    return rc;
+}
+
 static int follow_wishes(struct fld_work *w)
 {
     struct fld_state *state = &w->shelf.state;
-    bool is_order = w->kind == WORK_FOLLOW;
+    bool is_order = w->kind != WORK_LAUNCH;
+    int rc = settle_stage(w);
+    if (rc < 0) {
+        return rc;
+    }
+    if (is_order) {
+        fld_shelf_expire_stage(&w->shelf, w->wall_ms - STAGE_UNWANTED_MS);
+    }
     if (state->digest == 0) {
         return FLD_UNKNOWN;
     }
@@ -52,23 +81,54 @@ static int follow_wishes(struct fld_work *w)
     }
     w->has_news = state->has_news || (has_changed && outcome == FLD_LACKS);
     state->has_news = w->has_news && !is_order;
-    int rc = fld_shelf_save(&w->shelf, &w->err);
+    rc = fld_shelf_save(&w->shelf, &w->err);
     return rc < 0 ? rc : outcome;
+}
+
+/* The volume first gets the committed version, which may still be in the earlier stage.
+ * So the CLI plans against files that no later order of the leader changes. */
+static int open_stage(struct fld_work *w)
+{
+    int outcome = follow_wishes(w);
+    if (outcome < 0) {
+        return outcome;
+    }
+    (void)fld_note_wishes(&w->shelf.state, &w->wishes, true); /* for a new shelf */
+    int rc = fld_stage_open(&w->shelf, &w->capacity, &w->err);
+    return rc < 0 ? rc : outcome;
+}
+
+static int work_on_shelf(struct fld_work *w)
+{
+    switch (w->kind) {
+    case WORK_KEEP:
+        return fld_keep(&w->shelf, &w->upload.labels, &w->upload.before, &w->err);
+    case WORK_STAGE:
+        return open_stage(w);
+    case WORK_SEAL:
+        return fld_stage_seal(&w->shelf, &w->upload, &w->err);
+    case WORK_PLACE:
+        return settle_stage(w);
+    case WORK_FOLLOW:
+    case WORK_LAUNCH:
+        return follow_wishes(w);
+    case WORK_SWEEP: /* it names no volume */
+        break;
+    }
+    return 0;
 }
 
 static void do_work(void *arg)
 {
     struct fld_work *w = arg;
     if (w->kind == WORK_SWEEP) {
-        fld_shelves_sweep(w->agent->root);
+        fld_shelves_sweep(w->agent->root, w->wall_ms - STAGE_FORGOTTEN_MS);
     }
     for (size_t i = 0; i < w->directories.count && !w->has_wrong_files; i++) {
         fld_shelf_close(&w->shelf);
         int rc = fld_shelf_open(&w->shelf, w->agent->root, w->directories.v[i], &w->err);
         if (rc == 0) {
-            rc = w->kind == WORK_KEEP
-                     ? fld_keep(&w->shelf, &w->labels, &w->before, &w->err)
-                     : follow_wishes(w);
+            rc = work_on_shelf(w);
         }
         w->outcome = w->outcome < 0 ? w->outcome : rc;
     }
@@ -82,20 +142,21 @@ static json_t *encode_outcome(const struct fld_work *w)
         [FLD_MATCHES] = "matches", [FLD_LACKS] = "lacks", [FLD_UNKNOWN] = "unknown"};
     const struct fld_state *state = &w->shelf.state;
     if (w->outcome < 0) {
-        return json_pack("{s:b, s:o, s:b}", "ok", false, "reason",
+        return json_pack("{s:b, s:b, s:o, s:b}", "ok", false, "attempted", true, "reason",
                          plug_string(w->err.text), "too_large", w->outcome == -EFBIG);
     }
-    return json_pack("{s:b, s:s, s:o, s:o, s:I, s:b}", "ok", true, "state",
+    return json_pack("{s:b, s:s, s:o, s:o, s:I, s:b, s:I, s:I}", "ok", true, "state",
                      names[w->outcome], "labels", fld_labels_encode(&state->current),
                      "left", fld_texts_encode(&state->left), "left_count",
-                     (json_int_t)state->left_count, "news", w->has_news);
+                     (json_int_t)state->left_count, "news", w->has_news, "stage",
+                     (json_int_t)state->stage.number, "capacity",
+                     (json_int_t)w->capacity);
 }
 
 static void destroy_work(struct fld_work *w)
 {
     mu_strings_release(&w->directories);
-    mu_pairs_release(&w->labels);
-    mu_pairs_release(&w->before);
+    fld_stage_release(&w->upload);
     fld_wishes_release(&w->wishes);
     fld_shelf_close(&w->shelf);
     free(w);
@@ -130,6 +191,7 @@ static void queue_work(struct fld_agent *a, struct fld_work *w, enum work_kind k
 {
     w->agent = a;
     w->kind = kind;
+    w->wall_ms = a->host->wall_ms(a->host);
     MU_VEC_PUSH(&a->queue, w);
     if (a->queue.count == 1) {
         plug_jobs_work(&a->jobs, do_work, on_work_done, w);
@@ -147,10 +209,10 @@ bool fld_agent_prepare(struct fld_agent *a,
     struct fld_wishes wishes = {0};
     int64_t version_ms;
     const char *version = mu_pairs_get(&task->command.env, "MARATHON_APP_VERSION");
-    /* A job keeps its new definition after a rollback, so it has no say. */
+    bool is_job = plug_job_of_task(task->id.s, &app);
     if (a->root == NULL || a->is_stopping || version == NULL ||
         mu_time_parse(version, &version_ms, NULL) < 0 ||
-        plug_is_task_of_run(task->id.s) || !plug_app_of_task(task->id.s, &app)) {
+        (!is_job && !plug_app_of_task(task->id.s, &app))) {
         return false;
     }
     fld_wishes_add(&wishes, app.s, &task->labels, version_ms);
@@ -160,7 +222,9 @@ bool fld_agent_prepare(struct fld_agent *a,
     struct fld_work *w = MU_NEW(struct fld_work);
     *w = (struct fld_work){.wishes = wishes, .launch_cb = cb, .launch_arg = arg};
     mu_strings_copy(&w->directories, &task->own_volumes);
-    queue_work(a, w, WORK_LAUNCH);
+    /* A migration needs the files of its release. But only apps choose among the kept
+     * versions, because a job may have another definition than they have. */
+    queue_work(a, w, is_job ? WORK_PLACE : WORK_LAUNCH);
     return true;
 }
 
@@ -172,6 +236,22 @@ static void add_directory(void *arg, const void *row)
 static void on_master_left(void *arg)
 {
     ((struct fld_work *)arg)->x = NULL;
+}
+
+static enum work_kind kind_of_order(const json_t *order)
+{
+    const char *step = plug_text(order, "step");
+    if (strcmp(step, "stage") == 0) {
+        return WORK_STAGE;
+    }
+    if (strcmp(step, "seal") == 0) {
+        return WORK_SEAL;
+    }
+    if (strcmp(step, "place") == 0) {
+        return WORK_PLACE;
+    }
+    /* A leader of version 0.4.0 names no step. */
+    return json_object_get(order, "wishes") != NULL ? WORK_FOLLOW : WORK_KEEP;
 }
 
 static void
@@ -199,12 +279,11 @@ on_order(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
         destroy_work(w);
         return;
     }
-    fld_labels_decode(json_object_get(order, "labels"), &w->labels);
-    fld_labels_decode(json_object_get(order, "before"), &w->before);
+    fld_stage_decode(order, &w->upload);
     fld_wishes_decode(json_object_get(order, "wishes"), &w->wishes);
     w->x = x;
     a->host->http_on_close(x, on_master_left, w);
-    queue_work(a, w, json_object_get(order, "wishes") != NULL ? WORK_FOLLOW : WORK_KEEP);
+    queue_work(a, w, kind_of_order(order));
 }
 
 static void on_sweep_due(void *arg)
@@ -217,7 +296,7 @@ static void on_sweep_due(void *arg)
 static void note_root(void *arg, const void *row)
 {
     ((struct fld_agent *)arg)->root =
-        mu_xasprintf("%s/replaced-files", ((const struct mu_agent_row *)row)->work_dir);
+        plug_shelves_path(((const struct mu_agent_row *)row)->work_dir);
 }
 
 int fld_agent_start(struct fld_agent *a, struct plug_routes *routes, struct mu_error *err)
@@ -228,6 +307,7 @@ int fld_agent_start(struct fld_agent *a, struct plug_routes *routes, struct mu_e
     }
     static const struct plug_route rows[] = {
         {"POST", FLD_ORDER_PATH, MU_ACTION_CHANGE, PLUG_AT_AGENT, on_order},
+        {"POST", FLD_STAGE_PATH, MU_ACTION_CHANGE, PLUG_AT_AGENT, on_order},
     };
     const struct plug_route_table table = {PLUG_ROWS(rows), .arg = a};
     int rc = plug_routes_add(routes, &table, err);

@@ -28,10 +28,11 @@ json_t *fld_wishes_encode(const struct fld_wishes *all)
     json_t *json = json_array();
     for (size_t i = 0; i < all->count; i++) {
         const struct fld_wish *w = &all->v[i];
-        json_array_append_new(json, json_pack("{s:s, s:s, s:s, s:I, s:I}", "app", w->app,
-                                              "label", w->label, "hash", w->hash,
+        json_array_append_new(json, json_pack("{s:s, s:s, s:s, s:I, s:I, s:b}", "app",
+                                              w->app, "label", w->label, "hash", w->hash,
                                               "version", (json_int_t)w->version_ms,
-                                              "since", (json_int_t)w->since_ms));
+                                              "since", (json_int_t)w->since_ms,
+                                              "overtaken", w->is_overtaken));
     }
     return json;
 }
@@ -45,9 +46,30 @@ void fld_wishes_decode(const json_t *json, struct fld_wishes *out)
                                    .label = mu_xstrdup(plug_text(one, "label")),
                                    .hash = mu_xstrdup(plug_text(one, "hash")),
                                    .version_ms = plug_number(one, "version"),
-                                   .since_ms = plug_number(one, "since")};
+                                   .since_ms = plug_number(one, "since"),
+                                   .is_overtaken =
+                                       json_is_true(json_object_get(one, "overtaken"))};
         MU_VEC_PUSH(out, w);
     }
+}
+
+static json_t *encode_stage(const struct fld_stage *stage)
+{
+    return json_pack("{s:I, s:s*, s:o, s:o, s:o, s:b}", "stage",
+                     (json_int_t)stage->number, "base", stage->base, "labels",
+                     fld_labels_encode(&stage->labels), "before",
+                     fld_labels_encode(&stage->before), "awaited",
+                     fld_wishes_encode(&stage->awaited), "has_begun", stage->has_begun);
+}
+
+void fld_stage_decode(const json_t *json, struct fld_stage *out)
+{
+    out->number = plug_number(json, "stage");
+    out->base = mu_xstrdup(plug_text(json, "base"));
+    fld_labels_decode(json_object_get(json, "labels"), &out->labels);
+    fld_labels_decode(json_object_get(json, "before"), &out->before);
+    fld_wishes_decode(json_object_get(json, "awaited"), &out->awaited);
+    out->has_begun = json_is_true(json_object_get(json, "has_begun"));
 }
 
 json_t *fld_texts_encode(const struct mu_strings *texts)
@@ -77,6 +99,9 @@ char *fld_state_encode(const struct fld_state *s)
     json_object_set_new(json, "left_count", json_integer(s->left_count));
     json_object_set_new(json, "left", fld_texts_encode(&s->left));
     json_object_set_new(json, "has_news", json_boolean(s->has_news));
+    if (s->stage.number != 0) {
+        json_object_set_new(json, "staged", encode_stage(&s->stage));
+    }
     return json_dumps(json, JSON_COMPACT);
 }
 
@@ -105,5 +130,6 @@ void fld_state_decode(const char *text, struct fld_state *out)
             mu_strings_add(&out->left, json_string_value(one));
         }
     }
+    fld_stage_decode(json_object_get(json, "staged"), &out->stage);
     out->has_news = json_is_true(json_object_get(json, "has_news"));
 }

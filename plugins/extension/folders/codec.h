@@ -8,11 +8,14 @@
 
 /* The route of an agent for the leader's orders. */
 #define FLD_ORDER_PATH "/muster/folder-orders"
+/* The same for a stage. Version 0.4.0 would take an unknown order above for "keep". */
+#define FLD_STAGE_PATH "/muster/folder-stages"
 
 json_t *fld_labels_encode(const struct mu_pairs *labels);
 void fld_labels_decode(json_t *json, struct mu_pairs *out);
 json_t *fld_wishes_encode(const struct fld_wishes *all);
 void fld_wishes_decode(const json_t *json, struct fld_wishes *out);
+void fld_stage_decode(const json_t *json, struct fld_stage *out);
 json_t *fld_texts_encode(const struct mu_strings *texts);
 /* The caller frees the result. */
 char *fld_state_encode(const struct fld_state *s);

@@ -13,6 +13,7 @@ enum { LEFT_NAMED_MAX = 10, LEFT_NAME_MAX = 200 };
 struct exchange {
     struct fld_shelf *shelf;
     const char *volume;
+    const char *stage; /* the directory of the new files; NULL: they are kept ones */
     struct fld_list record, goal, plan;
     struct fld_list moves; /* `was` is the path's present hash */
     struct vf_entry record_file;
@@ -21,12 +22,6 @@ struct exchange {
 static bool is_same_hash(const char *a, const char *b)
 {
     return strcmp(a, b) == 0;
-}
-
-/* A file or a link. The other values have one character. */
-static bool is_content(const char *hash)
-{
-    return strlen(hash) == VF_HASH_SIZE - 1;
 }
 
 static bool is_directory_hash(const char *hash)
@@ -98,13 +93,13 @@ static int shelve(struct fld_shelf *s,
         const struct vf_entry *e = &plan->v[i];
         struct vf_entry now = fld_look(s->state.directory, e->path, false);
         bool changes = !is_same_hash(e->was, e->hash);
-        bytes += changes && is_content(e->was) ? now.size : 0;
+        bytes += changes && fld_is_content(e->was) ? now.size : 0;
         if (bytes > FLD_VERSION_BYTES_MAX) {
             rc = mu_fail(err, -EFBIG, "they have more than 1 GiB");
             break;
         }
         now = changes ? fld_look(s->state.directory, e->path, true) : now;
-        if (changes && is_content(e->was) && is_same_hash(now.hash, e->was)) {
+        if (changes && fld_is_content(e->was) && is_same_hash(now.hash, e->was)) {
             rc = fld_shelf_add_file(s, e->path, e->was, err);
         }
         MU_VEC_PUSH(&list, entry_to_keep(e, &now));
@@ -114,33 +109,63 @@ static int shelve(struct fld_shelf *s,
     return rc;
 }
 
-int fld_keep(struct fld_shelf *s,
-             const struct mu_pairs *labels,
-             const struct mu_pairs *before,
-             struct mu_error *err)
+static int keep_replaced(struct fld_shelf *s,
+                         const struct fld_list *record,
+                         const struct mu_pairs *labels,
+                         const struct mu_pairs *before,
+                         struct mu_error *err)
 {
     struct fld_state *state = &s->state;
-    struct fld_list record;
-    int rc = fld_list_read(state->directory, PLUG_SENT, &record, err);
     const struct mu_pairs *old = NULL;
-    if (state->digest_before == 0 && state->digest == digest_of(&record, true)) {
+    if (state->digest_before == 0 && state->digest == digest_of(record, true)) {
         old = &state->current;
     } else if (before->count > 0 && fld_find_version(state, before) < 0) {
         old = before;
     }
     old = old != NULL && fld_same_labels(old, labels) ? NULL : old;
-    rc = rc < 0 ? rc : fld_shelf_make(s, err);
-    rc = rc < 0 ? rc : shelve(s, &record, old, err);
+    int rc = fld_shelf_make(s, err);
+    rc = rc < 0 ? rc : shelve(s, record, old, err);
+    if (rc < 0) {
+        (void)fld_shelf_prune(s, NULL); /* it frees the files that were copied */
+        return rc;
+    }
+    set_current(state, labels, record);
+    state->digest_before = 0;
+    state->has_news = false;
+    forget_left(state);
+    return 0;
+}
+
+int fld_keep(struct fld_shelf *s,
+             const struct mu_pairs *labels,
+             const struct mu_pairs *before,
+             struct mu_error *err)
+{
+    struct fld_list record;
+    fld_stage_release(&s->state.stage); /* a direct upload supersedes it */
+    int rc = fld_list_read(s->state.directory, PLUG_SENT, &record, err);
     if (rc == 0) {
-        set_current(state, labels, &record);
-        state->digest_before = 0;
-        state->has_news = false;
-        forget_left(state);
+        rc = keep_replaced(s, &record, labels, before, err);
     }
     fld_list_release(&record);
-    /* After a failure, this frees the space of the files that were copied. */
-    int pruned = fld_shelf_prune(s, rc < 0 ? NULL : err);
-    return rc < 0 ? rc : pruned;
+    return rc < 0 ? rc : fld_shelf_prune(s, err);
+}
+
+int fld_keep_for_stage(struct fld_shelf *s,
+                       const struct fld_list *announced,
+                       struct mu_error *err)
+{
+    const struct fld_stage *stage = &s->state.stage;
+    struct fld_list record;
+    int rc = fld_list_read(s->state.directory, PLUG_SENT, &record, err);
+    if (rc == 0) {
+        rc = keep_replaced(s, announced, &stage->labels, &stage->before, err);
+    }
+    if (rc == 0) {
+        s->state.digest_before = digest_of(&record, false);
+    }
+    fld_list_release(&record);
+    return rc;
 }
 
 /* ---- the plan of an exchange ---- */
@@ -186,7 +211,7 @@ static void plan_exchange_of(struct exchange *x, struct vf_entry *e)
         vf_set_hash(e->hash, e->was);
     } else if (!is_untouched(&sent, now)) {
         leave_alone(x, e->path);
-    } else if (!is_there && is_content(goal.hash) &&
+    } else if (!is_there && fld_is_content(goal.hash) &&
                !fld_shelf_has(x->shelf, goal.hash)) {
         /* The file stays the project's, so that the next `apply` may replace it. */
         vf_set_hash(e->hash, e->was);
@@ -227,6 +252,10 @@ static void plan_exchange(struct exchange *x)
 /* These errors mean that the service has put something of its own in the way. */
 static int tolerate_service(struct exchange *x, const char *path, int rc)
 {
+    /* A rollback restores what it can, but a release must be complete. */
+    if (x->stage != NULL) {
+        return rc;
+    }
     if (rc == -ESTALE || rc == -ENOTDIR || rc == -EMLINK || rc == -EXDEV) {
         leave_alone(x, path);
         return 0;
@@ -240,13 +269,14 @@ static int put_back(struct exchange *x, struct vf_entry e, struct mu_error *err)
         e.kind = VF_DIRECTORY;
         return fld_change(x->volume, &e, err);
     }
-    if (!is_content(e.hash)) {
+    if (!fld_is_content(e.hash)) {
         return 0;
     }
     if (is_same_hash(e.hash, e.was)) { /* only the mode changes */
         return fld_copy(x->volume, e.path, x->volume, e, err);
     }
-    return fld_copy(x->shelf->path, e.hash, x->volume, e, err);
+    return fld_copy(x->stage != NULL ? x->stage : x->shelf->path, e.hash, x->volume, e,
+                    err);
 }
 
 static int make_moves(struct exchange *x, struct mu_error *err)
@@ -257,8 +287,8 @@ static int make_moves(struct exchange *x, struct mu_error *err)
     for (size_t i = x->moves.count; rc == 0 && i-- > 0;) {
         struct vf_entry *e = &x->moves.v[i], removal = *e;
         removal.kind = VF_REMOVE;
-        if (!is_same_hash(e->was, VF_ABSENT) &&
-            !(is_content(e->was) && is_content(e->hash))) {
+        if (!is_same_hash(e->was, VF_ABSENT) && !is_same_hash(e->was, e->hash) &&
+            !(fld_is_content(e->was) && fld_is_content(e->hash))) {
             rc = tolerate_service(x, e->path, fld_change(x->volume, &removal, err));
             vf_set_hash(e->was, VF_ABSENT);
         }
@@ -267,6 +297,16 @@ static int make_moves(struct exchange *x, struct mu_error *err)
         rc = tolerate_service(x, x->moves.v[i].path, put_back(x, x->moves.v[i], err));
     }
     return rc;
+}
+
+int fld_move_staged(struct fld_shelf *s,
+                    const char *stage,
+                    struct fld_list *moves,
+                    struct mu_error *err)
+{
+    struct exchange x = {
+        .shelf = s, .volume = s->state.directory, .stage = stage, .moves = *moves};
+    return make_moves(&x, err);
 }
 
 /* The write fails if an `apply` has written the record meanwhile. */
@@ -297,6 +337,7 @@ exchange_for(struct exchange *x, size_t index, bool is_whole, struct mu_error *e
         return rc;
     }
     mu_pairs_copy(&labels, &state->kept.v[index].labels);
+    fld_stage_release(&state->stage); /* its plan is for the version that goes */
     plan_exchange(x);
     /* The way back matters more than a later way forward. */
     (void)shelve(x->shelf, &x->plan, is_whole ? &state->current : NULL, NULL);

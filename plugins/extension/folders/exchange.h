@@ -18,6 +18,16 @@ int fld_keep(struct fld_shelf *s,
              const struct mu_pairs *labels,
              const struct mu_pairs *before,
              struct mu_error *err);
+/* The same for the shelf's stage, whose record is not written yet. The caller saves the
+ * state, in which an exchange is then unfinished. */
+int fld_keep_for_stage(struct fld_shelf *s,
+                       const struct fld_list *announced,
+                       struct mu_error *err);
+/* Carry out the moves with the files of the directory `stage`. A conflict is an error. */
+int fld_move_staged(struct fld_shelf *s,
+                    const char *stage,
+                    struct fld_list *moves,
+                    struct mu_error *err);
 /* Give the folder the version that the wishes ask for. Returns an enum fld_outcome, or an
  * error. */
 int fld_follow(struct fld_shelf *s, struct mu_error *err);

@@ -12,13 +12,30 @@
 #include "rights/walls.h"
 
 #define UNABLE_AGENT "the agent is older than 0.4.0, or has --no-folders"
+#define UNABLE_TO_STAGE "the agent is older than 0.5.0, or has --no-folders"
 
 enum {
     LOOK_MS = 250,
     RETRY_MS = 3000,
+    STAGE_LOOK_MS = 60000,
     SILENCE_MS = 80000,
     OWN_ORDERS_MAX = 16,
     KEEP_BODY_MAX = 256 * 1024
+};
+
+enum folder_step { STEP_FOLLOW, STEP_KEEP, STEP_STAGE, STEP_SEAL, STEP_PLACE };
+
+static const struct folder_step_rule {
+    const char *name, *failure;
+    bool is_for_stage, has_wishes;
+    int failure_status; /* if the agent has attempted the step */
+} folder_steps[] = {
+    [STEP_FOLLOW] = {"follow", "replaced files cannot be restored", false, true, 502},
+    [STEP_KEEP] = {"keep", "replaced files cannot be kept", false, false, 502},
+    /* After 501 the CLI uploads directly, which also repairs a failed exchange. */
+    [STEP_STAGE] = {"stage", "new files cannot be staged", true, true, 501},
+    [STEP_SEAL] = {"seal", "new files cannot be staged", true, false, 409},
+    [STEP_PLACE] = {"place", "new files cannot be put in place", true, true, 409},
 };
 
 struct due_volume {
@@ -33,7 +50,8 @@ struct fld_order {
     struct fld_wishes wishes;
     struct plug_channel *channel;
     struct mu_http_exchange *x; /* NULL: no client waits */
-    bool is_held, is_keeping, is_answered;
+    enum folder_step step;
+    bool is_held, is_answered;
 };
 
 static void on_look(void *arg);
@@ -146,22 +164,30 @@ static void on_agent_answer(void *arg, const json_t *answer, bool is_last)
     const char *reason = plug_text(answer, "reason");
     bool is_done = json_is_true(json_object_get(answer, "ok"));
     bool is_unable = strcmp(reason, UNABLE_AGENT) == 0 ||
+                     strcmp(reason, UNABLE_TO_STAGE) == 0 ||
                      json_is_true(json_object_get(answer, "too_large"));
     o->is_answered = true;
     if (o->x != NULL && is_done) {
         plug_reply(l->host, mu_steal(&o->x), 200, json_deep_copy(answer));
     } else if (o->x != NULL) {
-        plug_refuse(l->host, mu_steal(&o->x), is_unable ? 501 : 502,
-                    "The replaced files cannot be %s: %s.",
-                    o->is_keeping ? "kept" : "restored", reason);
+        const struct folder_step_rule *rule = &folder_steps[o->step];
+        int status = json_is_true(json_object_get(answer, "attempted"))
+                         ? rule->failure_status
+                         : 502;
+        plug_refuse(l->host, mu_steal(&o->x), is_unable ? 501 : status, "The %s: %s.",
+                    rule->failure, reason);
     }
     if (json_is_true(json_object_get(answer, "news"))) {
         tell_of_exchange(o, answer);
     }
     /* The turn may have run out during a long copy, and its command will renew it. */
     bool is_due = mu_map_get(&l->due, o->volume_id) != NULL;
-    if (o->is_keeping ? is_due : !is_done && !is_unable) {
+    bool must_repeat = o->step == STEP_FOLLOW && !is_done && !is_unable;
+    if (must_repeat || (o->step == STEP_KEEP && is_due)) {
         mark_due(l, o->owner, o->volume_id, RETRY_MS);
+    } else if (!is_due && plug_number(answer, "stage") != 0) {
+        /* The agent drops an abandoned stage when it hears that no app names it. */
+        mark_due(l, o->owner, o->volume_id, STAGE_LOOK_MS);
     }
     look_soon(l);
 }
@@ -170,8 +196,13 @@ static void on_agent_answer(void *arg, const json_t *answer, bool is_last)
 static bool send_order(struct fld_order *o, json_t *body)
 {
     struct fld_leader *l = o->leader;
-    const struct plug_order order = {o->agent_id, FLD_ORDER_PATH, body, UNABLE_AGENT,
-                                     SILENCE_MS};
+    struct plug_order order = {o->agent_id, FLD_ORDER_PATH, body, UNABLE_AGENT,
+                               SILENCE_MS};
+    if (folder_steps[o->step].is_for_stage) {
+        order.path = FLD_STAGE_PATH;
+        order.unsupported = UNABLE_TO_STAGE;
+    }
+    json_object_set_new(body, "step", json_string(folder_steps[o->step].name));
     json_object_set_new(body, "volume", json_string(o->volume_id));
     /* A move or a backup is copying a held volume. */
     o->channel = o->is_held
@@ -328,15 +359,33 @@ static void on_client_left(void *arg)
     ((struct fld_order *)arg)->x = NULL;
 }
 
-static bool send_keep(struct fld_order *o, const json_t *body)
+static bool send_requested(struct fld_order *o, const json_t *body)
 {
+    static const char *const fields[] = {"labels", "before", "stage", "base", "awaited"};
+    if (folder_steps[o->step].has_wishes) {
+        return send_wishes(o);
+    }
     /* If the command dies, the old files come back at the end of its turn. */
     if (is_being_applied(o->leader, o->owner)) {
         mark_due(o->leader, o->owner, o->volume_id, 0);
     }
-    return send_order(o,
-                      json_pack("{s:O*, s:O*}", "labels", json_object_get(body, "labels"),
-                                "before", json_object_get(body, "before")));
+    json_t *order = json_object();
+    for (size_t i = 0; i < MU_COUNT_OF(fields); i++) {
+        (void)json_object_set(order, fields[i],
+                              json_object_get(body, fields[i])); /* optional */
+    }
+    return send_order(o, order);
+}
+
+static bool parse_folder_step(const char *name, enum folder_step *out)
+{
+    for (size_t i = 0; i < MU_COUNT_OF(folder_steps); i++) {
+        if (strcmp(folder_steps[i].name, name) == 0) {
+            *out = (enum folder_step)i;
+            return true;
+        }
+    }
+    return false;
 }
 
 static void on_folder_request(void *arg,
@@ -347,25 +396,25 @@ static void on_folder_request(void *arg,
     json_auto_t *body = req->body_len <= KEEP_BODY_MAX
                             ? json_loadb(req->body, req->body_len, 0, NULL)
                             : NULL;
-    const char *owner = plug_text(body, "app"), *step = plug_text(body, "step");
-    bool keeps = strcmp(step, "keep") == 0;
+    const char *owner = plug_text(body, "app");
+    enum folder_step step;
     if (owner[0] != '/' || strlen(owner) >= MU_APP_ID_MAX ||
-        (!keeps && strcmp(step, "follow") != 0)) {
+        !parse_folder_step(plug_text(body, "step"), &step)) {
         plug_refuse(l->host, x, 400,
-                    "The body needs an 'app', a 'volume', and the 'step' keep or follow, "
-                    "in at most 256 KiB.");
+                    "The body needs an 'app', a 'volume', and the 'step' stage, seal, "
+                    "place, keep or follow, in at most 256 KiB.");
         return;
     }
     if (!may_change_files(l, x, owner)) {
         return;
     }
     struct fld_order *o = create_order(l, owner, plug_text(body, "volume"));
-    o->is_keeping = keeps;
+    o->step = step;
     if (o->agent_id == NULL) {
         plug_refuse(l->host, x, 422, "%s has no such volume.", owner);
-    } else if (!keeps && is_being_applied(l, owner)) {
+    } else if (step == STEP_FOLLOW && is_being_applied(l, owner)) {
         plug_refuse(l->host, x, 409, "A 'muster apply' is sending files to this volume.");
-    } else if (keeps ? send_keep(o, body) : send_wishes(o)) {
+    } else if (send_requested(o, body)) {
         o->x = x;
         l->host->http_on_close(x, on_client_left, o);
         return;

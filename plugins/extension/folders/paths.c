@@ -27,6 +27,11 @@ static int ask_about(const char *top,
     return rc;
 }
 
+bool fld_is_content(const char *hash)
+{
+    return strlen(hash) == VF_HASH_SIZE - 1;
+}
+
 struct vf_entry fld_look(const char *top, const char *path, bool hashes)
 {
     MU_AUTO_BUF(answer, VF_ANSWER_MAX);

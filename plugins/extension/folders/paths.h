@@ -16,6 +16,8 @@ struct fld_list {
     struct mu_buf bytes; /* the texts of a list that was read */
 };
 
+/* Whether the hash is that of a file or a link. The other values have one character. */
+bool fld_is_content(const char *hash);
 /* The result has no texts. A path that cannot be read has the hash VF_BLOCKED. */
 struct vf_entry fld_look(const char *top, const char *path, bool hashes);
 int fld_change(const char *top, const struct vf_entry *order, struct mu_error *err);

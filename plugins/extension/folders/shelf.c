@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "apps/app_secrets.h"
-#include "base/hash.h"
+#include "apps/applying/shelf_paths.h"
 #include "codec.h"
 #include "kit/files.h"
 #include "kit/tree.h"
@@ -29,9 +29,7 @@ int fld_shelf_open(struct fld_shelf *s,
                    const char *directory,
                    struct mu_error *err)
 {
-    uint64_t name = mu_siphash(0, 0, directory, strlen(directory));
-    *s = (struct fld_shelf){.root = root,
-                            .path = mu_xasprintf("%s/%016" PRIx64, root, name)};
+    *s = (struct fld_shelf){.root = root, .path = plug_shelf_path(root, directory)};
     int rc = load_state(s, err);
     mu_text_set(&s->state.directory, directory);
     return rc;
@@ -204,11 +202,12 @@ int fld_shelf_prune(struct fld_shelf *s, struct mu_error *err)
         drop_version(&s->state, count);
     }
     rc = rc < 0 ? rc : fld_shelf_save(s, err);
+    mu_auto_free char *stage = plug_stage_path(s->path, s->state.stage.number);
     for (size_t i = 0; rc == 0 && i < k.names.count; i++) {
         mu_auto_free char *path = mu_xasprintf("%s/%s", s->path, k.names.v[i]);
-        if (strcmp(k.names.v[i], STATE_FILE) != 0 &&
+        if (strcmp(k.names.v[i], STATE_FILE) != 0 && strcmp(path, stage) != 0 &&
             (k.needed_from[i] == 0 || k.needed_from[i] > count)) {
-            (void)unlink(path); /* the next call tries again */
+            (void)plug_tree_remove(AT_FDCWD, path, NULL, NULL); /* or the next call */
         }
     }
     mu_strings_release(&k.names);
@@ -216,7 +215,41 @@ int fld_shelf_prune(struct fld_shelf *s, struct mu_error *err)
     return rc;
 }
 
-void fld_shelves_sweep(const char *root)
+int fld_shelf_add_stage(struct fld_shelf *s, struct mu_error *err)
+{
+    int rc = fld_shelf_make(s, err);
+    if (rc < 0) {
+        return rc;
+    }
+    fld_stage_release(&s->state.stage);
+    s->state.stage.number = ++s->state.last_number;
+    rc = fld_shelf_prune(s, err);
+    if (rc < 0) {
+        return rc;
+    }
+    mu_auto_free char *path = plug_stage_path(s->path, s->state.stage.number);
+    rc = make_lasting_directory(path);
+    return rc < 0 ? mu_fail(err, rc, "'%s': %s", path, mu_strerror(rc)) : 0;
+}
+
+int fld_shelf_drop_stage(struct fld_shelf *s, struct mu_error *err)
+{
+    fld_stage_release(&s->state.stage);
+    return fld_shelf_prune(s, err);
+}
+
+void fld_shelf_expire_stage(struct fld_shelf *s, int64_t since_ms)
+{
+    mu_auto_free char *path = plug_stage_path(s->path, s->state.stage.number);
+    if (s->state.stage.number != 0 &&
+        fld_look(path, "", false).time_s < since_ms / 1000) {
+        /* The files go first, because they may have left no space for the state. */
+        (void)plug_tree_remove(AT_FDCWD, path, NULL, NULL);
+        (void)fld_shelf_drop_stage(s, NULL); /* the next call tries both again */
+    }
+}
+
+void fld_shelves_sweep(const char *root, int64_t since_ms)
 {
     struct mu_strings names = {0};
     read_directory(root, &names);
@@ -226,6 +259,8 @@ void fld_shelves_sweep(const char *root)
             (s.state.directory == NULL ||
              (access(s.state.directory, F_OK) < 0 && errno == ENOENT))) {
             (void)plug_tree_remove(AT_FDCWD, s.path, NULL, NULL); /* or the next sweep */
+        } else {
+            fld_shelf_expire_stage(&s, since_ms);
         }
         fld_shelf_close(&s);
     }

@@ -50,7 +50,13 @@ int fld_shelf_read_version(const struct fld_shelf *s,
                            struct mu_error *err);
 /* Drop the versions beyond the limits, save the state, and remove what nothing needs. */
 int fld_shelf_prune(struct fld_shelf *s, struct mu_error *err);
-/* Remove the shelves of volumes that are gone. */
-void fld_shelves_sweep(const char *root);
+
+/* Make an empty directory for a new stage (stage.h), in place of any earlier one. */
+int fld_shelf_add_stage(struct fld_shelf *s, struct mu_error *err);
+int fld_shelf_drop_stage(struct fld_shelf *s, struct mu_error *err);
+/* Drop the stage if nothing was uploaded to it since this wall-clock time. */
+void fld_shelf_expire_stage(struct fld_shelf *s, int64_t since_ms);
+/* Remove the shelves of volumes that are gone, and expire the stages of the others. */
+void fld_shelves_sweep(const char *root, int64_t since_ms);
 
 #endif

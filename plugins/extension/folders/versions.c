@@ -8,7 +8,7 @@ static struct fld_wish
 make_wish(const char *app, const char *label, const char *hash, int64_t version_ms)
 {
     return (struct fld_wish){mu_xstrdup(app), mu_xstrdup(label), mu_xstrdup(hash),
-                             version_ms, version_ms};
+                             version_ms,      version_ms,        false};
 }
 
 static void drop_wish(struct fld_wishes *all, size_t i)
@@ -40,8 +40,18 @@ void fld_wishes_release(struct fld_wishes *all)
     MU_VEC_RELEASE(all);
 }
 
+void fld_stage_release(struct fld_stage *stage)
+{
+    mu_pairs_release(&stage->labels);
+    mu_pairs_release(&stage->before);
+    fld_wishes_release(&stage->awaited);
+    free(stage->base);
+    *stage = (struct fld_stage){0};
+}
+
 void fld_state_release(struct fld_state *s)
 {
+    fld_stage_release(&s->stage);
     for (size_t i = 0; i < s->kept.count; i++) {
         mu_pairs_release(&s->kept.v[i].labels);
     }
@@ -91,7 +101,7 @@ static bool note_wish(struct fld_wishes *all, const struct fld_wish *w)
         return false;
     }
     /* Neither may a scaling or a restart, if another service has chosen other files. */
-    if (known != NULL && strcmp(known->hash, w->hash) == 0) {
+    if (known != NULL && !known->is_overtaken && strcmp(known->hash, w->hash) == 0) {
         known->version_ms = w->version_ms;
         return false;
     }
@@ -118,6 +128,29 @@ bool fld_note_wishes(struct fld_state *s, const struct fld_wishes *news, bool ar
         has_changed |= note_wish(&s->wishes, &news->v[i]);
     }
     return has_changed;
+}
+
+bool fld_commits_stage(const struct fld_state *s, const struct fld_wishes *committed)
+{
+    for (size_t i = 0; i < committed->count; i++) {
+        const struct fld_wish *w = &committed->v[i];
+        const struct fld_wish *awaited = find_wish(&s->stage.awaited, w);
+        const struct fld_wish *known = find_wish(&s->wishes, w);
+        /* An instance of an earlier version may name the same files. */
+        bool is_outdated = known != NULL && known->version_ms > w->version_ms;
+        if (awaited != NULL && !is_outdated && strcmp(awaited->hash, w->hash) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void fld_overtake_wishes(struct fld_state *s)
+{
+    for (size_t i = 0; i < s->wishes.count; i++) {
+        struct fld_wish *known = &s->wishes.v[i];
+        known->is_overtaken |= find_wish(&s->stage.awaited, known) != NULL;
+    }
 }
 
 static const char *

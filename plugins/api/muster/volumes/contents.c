@@ -5,6 +5,7 @@
 
 #include "agent/container_root.h"
 #include "agent/sandbox.h"
+#include "apps/applying/shelf_paths.h"
 #include "apps/home_keys.h"
 #include "apps/local_volume.h"
 #include "containers/volume_files.h"
@@ -97,6 +98,7 @@ struct file_job {
 struct volume_search {
     char *directory, *task_id;
     size_t count;
+    uint64_t stage; /* 0: the orders are for the volume itself */
 };
 
 static void on_directory(void *arg, const void *row)
@@ -105,6 +107,18 @@ static void on_directory(void *arg, const void *row)
     free(s->directory);
     s->directory = plug_strdup(row);
     s->count++;
+}
+
+/* Only the extension `folders` creates a stage, so orders for an unknown one fail. */
+static void redirect_to_stage(void *arg, const void *row)
+{
+    struct volume_search *s = arg;
+    const struct mu_agent_row *agent = row;
+    mu_auto_free char *shelves = plug_shelves_path(agent->work_dir);
+    mu_auto_free char *shelf = plug_shelf_path(shelves, s->directory);
+    free(s->directory);
+    s->directory = plug_stage_path(shelf, (int64_t)s->stage);
+    s->count = 1;
 }
 
 static bool has_directory(const struct mu_volumes *volumes, const char *directory)
@@ -210,12 +224,17 @@ void mst_on_local_volume_files(void *arg,
     struct mst *m = arg;
     struct volume_search s = {0};
     bool must_be_idle = false;
-    if (!mst_get_flag(m, x, "idle", &must_be_idle)) {
+    if (!mst_get_flag(m, x, "idle", &must_be_idle) ||
+        !mst_get_number(m, x, "stage", INT64_MAX, &s.stage)) {
         return;
     }
     (void)m->core->query(m->core, PLUG_Q_LOCAL_VOLUME, req->params[0], on_directory, &s);
     if (s.count == 1 && must_be_idle) {
         (void)m->core->query(m->core, MU_Q_LOCAL_TASKS, NULL, on_local_task, &s);
+    }
+    if (s.count == 1 && s.stage != 0) {
+        s.count = 0; /* if the query fails, the orders must not reach the volume */
+        (void)m->core->query(m->core, MU_Q_LOCAL_AGENT, NULL, redirect_to_stage, &s);
     }
     /* The agent does not know the volume's app. */
     if (!m->host->may(m->host, req->principal, MU_ACTION_CHANGE_APPS, NULL)) {
