@@ -203,6 +203,7 @@ cli_sources = files(
     'verbs/states.c',
     'verbs/unsent.c',
     'verbs/up.c',
+    'volumes/awaited.c',
     'volumes/backups.c',
     'volumes/copy.c',
     'volumes/ends.c',
@@ -214,6 +215,7 @@ cli_sources = files(
     'volumes/scaling.c',
     'volumes/scan.c',
     'volumes/selection.c',
+    'volumes/staging.c',
 )
 foreach list : is_batched ? ['cli_sources'] : []
     set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))

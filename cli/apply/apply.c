@@ -52,6 +52,28 @@ static int push_images(struct cli_applying *a)
     return status != CLI_DONE ? status : cli_images_push(a->s, &a->sources.images);
 }
 
+static int upload_folders(struct cli_applying *a)
+{
+    const struct cli_stack *stack = &a->sources.stack;
+    size_t i;
+    const json_t *entry;
+    json_auto_t *jobs = json_array();
+    json_array_foreach (a->sources.jobs.jobs, i, entry) {
+        (void)json_array_append(jobs, json_object_get(entry, "job"));
+    }
+    /* The stepwise method stages nothing, because its stored jobs prove no release. */
+    if (a->method == &cli_submission) {
+        a->staging.users =
+            (struct cli_folder_users){json_object_get(stack->group, "apps"), jobs,
+                                      stack->cluster.apps, stack->cluster.jobs};
+    }
+    int status =
+        cli_folders_bring(a->s, stack->folders,
+                          (struct cli_permit){cli_turn_confirm, &a->turn}, &a->staging);
+    a->staging.users = (struct cli_folder_users){0};
+    return status;
+}
+
 /* The turn is taken also without a change, because these files may take back a commit
  * that is still building. */
 static int upload_files_in_turn(struct cli_applying *a, bool files_differ)
@@ -68,8 +90,7 @@ static int upload_files_in_turn(struct cli_applying *a, bool files_differ)
         return status;
     }
     a->has_sent_files |= files_differ;
-    return cli_folders_bring(a->s, a->sources.stack.folders,
-                             (struct cli_permit){cli_turn_confirm, &a->turn});
+    return upload_folders(a);
 }
 
 /* Returns an exit status, or CLI_START_OVER. */
@@ -148,6 +169,7 @@ int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out)
     cli_sources_release(&a.sources);
     cli_turn_release(&a.turn);
     json_decref(a.steps.owed);
+    json_decref(a.staging.sealed);
     json_decref(a.result);
     free(a.release);
     return status;

@@ -8,6 +8,7 @@
 #include "cli/apply/sources.h"
 #include "cli/apply/turn.h"
 #include "cli/connection/api.h"
+#include "cli/volumes/staging.h"
 
 #define CLI_STALE_HINT                                                                   \
     "No app is changed. 'muster diff' shows what the files would overwrite."
@@ -42,6 +43,7 @@ struct cli_applying {
     struct cli_turn turn;
     unsigned stale_count;
     bool has_sent_files;
+    struct cli_staging staging;
     struct cli_steps_taken steps;
 
     /* The plan: see planning.h. */

@@ -224,6 +224,8 @@ int cli_outcome_await(struct cli_applying *a)
     json_auto_t *answer = json_incref(cli_applying_changes(a) ? a->result : a->diff);
     json_auto_t *deployments = cli_outcome_deployments(answer);
     bool has_failed = cli_outcome_report_failed(a, answer);
+    /* Without its files the deployment fails too, so the command still follows it. */
+    has_failed |= cli_staging_confirm(s, &a->staging) != CLI_DONE;
     int status = json_object_size(deployments) == 0
                      ? a->method->conclude(a, CLI_DONE, false)
                      : CLI_DONE;

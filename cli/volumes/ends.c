@@ -26,15 +26,24 @@ void cli_end_release(struct cli_end *e)
     mu_arena_release(&e->arena);
 }
 
-static int post_orders(struct cli_end *e)
+static char *route_of_end(const struct cli_end *e)
 {
     mu_auto_free char *id =
         cli_encode(e->task != NULL ? e->task : cli_text(e->volume, "id"));
-    mu_auto_free char *folder = cli_encode(e->task != NULL ? e->folder : "");
-    mu_auto_free char *path =
-        e->task != NULL
-            ? mu_xasprintf("/muster/tasks/%s/copy?folder=%s", id, folder)
-            : mu_xasprintf("/muster/volumes/%s/files?idle=%d", id, e->must_be_idle);
+    if (e->task != NULL) {
+        mu_auto_free char *folder = cli_encode(e->folder);
+        return mu_xasprintf("/muster/tasks/%s/copy?folder=%s", id, folder);
+    }
+    if (e->stage != 0) {
+        return mu_xasprintf("/muster/volumes/%s/files?stage=%lld", id,
+                            (long long)e->stage);
+    }
+    return mu_xasprintf("/muster/volumes/%s/files?idle=%d", id, e->must_be_idle);
+}
+
+static int post_orders(struct cli_end *e)
+{
+    mu_auto_free char *path = route_of_end(e);
     struct cli_reply r = {0};
     int status = CLI_DONE;
     for (int i = 0; i < BUSY_TRIES && status == CLI_DONE &&

@@ -21,6 +21,7 @@ struct folder_sync {
     const json_t *folder;
     struct cli_scan *scan;
     struct cli_end remote;
+    struct cli_stage stage;
     struct mu_buf record; /* as the volume has it */
     char record_hash[VF_HASH_SIZE];
     struct cli_entries sent;  /* of the record */
@@ -375,10 +376,9 @@ static void say_leftovers(const struct folder_sync *y)
     }
 }
 
-/* The write fails if another apply has written the record since this one saw it. */
-static int write_record(struct folder_sync *y, bool is_done)
+static void
+encode_sent_record(const struct folder_sync *y, bool is_done, struct mu_buf *out)
 {
-    MU_AUTO_BUF(bytes, VF_ANSWER_MAX);
     MU_AUTO_BUF(extras, VF_ANSWER_MAX);
     for (size_t i = 0; i < y->plan.count; i++) {
         const struct vf_entry *e = &y->plan.v[i];
@@ -394,10 +394,17 @@ static int write_record(struct folder_sync *y, bool is_done)
         vf_set_hash(line.hash, e->hash);
         vf_set_hash(line.was, is_done ? e->hash : e->was);
         if (!is_done || !is_hash(e->hash, VF_ABSENT)) {
-            vf_encode(&line, e->is_extra ? &extras : &bytes);
+            vf_encode(&line, e->is_extra ? &extras : out);
         }
     }
-    (void)mu_buf_append(&bytes, mu_buf_str(&extras), extras.len);
+    (void)mu_buf_append(out, mu_buf_str(&extras), extras.len);
+}
+
+/* The write fails if another apply has written the record since this one saw it. */
+static int write_record(struct folder_sync *y, bool is_done)
+{
+    MU_AUTO_BUF(bytes, VF_ANSWER_MAX);
+    encode_sent_record(y, is_done, &bytes);
     if (y->moves.count == 0 && bytes.len == y->record.len &&
         memcmp(mu_buf_str(&bytes), mu_buf_str(&y->record), bytes.len) == 0) {
         return CLI_DONE;
@@ -429,7 +436,7 @@ static void give_top(struct folder_sync *y)
     MU_VEC_RELEASE(&there);
 }
 
-static int carry_out_plan(struct folder_sync *y)
+static int upload_directly(struct folder_sync *y)
 {
     if (y->moves.count > 0) {
         give_top(y);
@@ -459,6 +466,28 @@ static int carry_out_plan(struct folder_sync *y)
         }
     }
     return status != CLI_DONE ? status : write_record(y, true);
+}
+
+static int carry_out_plan(struct folder_sync *y)
+{
+    if (y->stage.number == 0) {
+        return upload_directly(y);
+    }
+    MU_AUTO_BUF(announced, VF_ANSWER_MAX);
+    MU_AUTO_BUF(record, VF_ANSWER_MAX);
+    encode_sent_record(y, false, &announced);
+    encode_sent_record(y, true, &record);
+    const struct cli_stage_plan plan = {.project = &y->scan->end,
+                                        .moves = &y->moves,
+                                        .there = &y->there,
+                                        .base = y->record_hash,
+                                        .announced = &announced,
+                                        .record = &record};
+    int status = cli_stage_send(&y->stage, &plan);
+    if (status != CLI_DONE || y->stage.number != 0) {
+        return status;
+    }
+    return upload_directly(y);
 }
 
 /* The mount gets no content from this machine. But a single file must exist, or else the
@@ -493,6 +522,35 @@ static bool is_frame(const json_t *folder)
     return json_is_true(json_object_get(folder, "onlyFrame"));
 }
 
+static int check_volume_files(struct folder_sync *y, bool *out_differ)
+{
+    int status = is_frame(y->folder) ? CLI_DONE : make_plan(y);
+    if (status == CLI_DONE) {
+        say_moves(y);
+        say_leftovers(y);
+        *out_differ |= y->moves.count > 0;
+    }
+    return status;
+}
+
+static int bring_volume_files(struct folder_sync *y)
+{
+    if (is_frame(y->folder)) {
+        return make_frame(y);
+    }
+    y->stage.folder = y->folder;
+    y->stage.remote = &y->remote;
+    int status = cli_stage_open(&y->stage);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    status = make_plan(y);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    return carry_out_plan(y);
+}
+
 /* `volume` is NULL if it does not exist yet. Without out_differ, the files travel. */
 static int sync_volume(struct folder_sync y, const json_t *volume, bool *out_differ)
 {
@@ -504,14 +562,8 @@ static int sync_volume(struct folder_sync y, const json_t *volume, bool *out_dif
     const json_t *labels = json_object_get(y.folder, "labels");
     y.remote.is_optional = json_object_size(labels) > 0 &&
                            json_equal(labels, json_object_get(y.folder, "before"));
-    int status = is_frame(y.folder) ? CLI_DONE : make_plan(&y);
-    if (status == CLI_DONE && out_differ != NULL) {
-        say_moves(&y);
-        say_leftovers(&y);
-        *out_differ |= y.moves.count > 0;
-    } else if (status == CLI_DONE) {
-        status = is_frame(y.folder) ? make_frame(&y) : carry_out_plan(&y);
-    }
+    int status =
+        out_differ != NULL ? check_volume_files(&y, out_differ) : bring_volume_files(&y);
     if (y.remote.is_forbidden && out_differ != NULL) {
         cli_hint(y.s,
                  "The files of %s are those of the last release. You may not compare "
@@ -526,21 +578,22 @@ static int sync_volume(struct folder_sync y, const json_t *volume, bool *out_dif
     MU_VEC_RELEASE(&y.deletable);
     MU_VEC_RELEASE(&y.leftovers);
     mu_buf_release(&y.record);
+    json_decref(y.stage.awaited);
     cli_end_release(&y.remote);
     return status;
 }
 
-static int sync_folder(struct cli_session *s,
+static int sync_folder(struct folder_sync y,
                        const json_t *folder,
                        const json_t *volumes,
-                       struct cli_permit permit,
                        bool *out_differ)
 {
+    struct cli_session *s = y.s;
     struct cli_scan scan;
     cli_scan_read(folder, &scan);
     scan.end.s = s;
-    const struct folder_sync y = {
-        .s = s, .folder = folder, .scan = &scan, .remote = {.s = s, .permit = permit}};
+    y.folder = folder;
+    y.scan = &scan;
     int status = scan.error != NULL ? CLI_FAILED : CLI_DONE;
     /* A missing or empty folder deletes nothing. */
     bool has_files = scan.file_count > 0 || is_frame(folder), is_found = false;
@@ -569,28 +622,34 @@ static int sync_folder(struct cli_session *s,
 static int sync_folders(struct cli_session *s,
                         const json_t *folders,
                         struct cli_permit permit,
+                        struct cli_staging *staging,
                         bool *out_differ)
 {
+    const struct folder_sync y = {
+        .s = s, .remote = {.s = s, .permit = permit}, .stage.staging = staging};
     json_auto_t *answer = NULL;
     int status =
         json_array_size(folders) > 0 ? cli_get(s, "/muster/volumes", &answer) : CLI_DONE;
     for (size_t i = 0; status == CLI_DONE && i < json_array_size(folders); i++) {
-        status = sync_folder(s, json_array_get(folders, i),
-                             json_object_get(answer, "volumes"), permit, out_differ);
+        status = sync_folder(y, json_array_get(folders, i),
+                             json_object_get(answer, "volumes"), out_differ);
     }
     return status;
 }
 
 int cli_folders_check(struct cli_session *s, const json_t *folders, bool *out_differ)
 {
-    return sync_folders(s, folders, (struct cli_permit){0}, out_differ);
+    return sync_folders(s, folders, (struct cli_permit){0}, NULL, out_differ);
 }
 
 int cli_folders_bring(struct cli_session *s,
                       const json_t *folders,
-                      struct cli_permit permit)
+                      struct cli_permit permit,
+                      struct cli_staging *staging)
 {
-    int status = sync_folders(s, folders, permit, NULL);
+    json_decref(staging->sealed); /* of an attempt that has started over */
+    staging->sealed = json_array();
+    int status = sync_folders(s, folders, permit, staging, NULL);
     if (status != CLI_DONE) {
         cli_hint(s, "No service is changed, but some files may have arrived. It is safe "
                     "to repeat the command.");

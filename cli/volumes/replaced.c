@@ -9,16 +9,21 @@
 #include "cli/session.h"
 #include "cli/volumes/ends.h"
 
+json_t *cli_replaced_request(const char *step, const json_t *folder, const json_t *volume)
+{
+    return json_pack("{s:s, s:s, s:s, s:O*, s:O*}", "step", step, "app",
+                     cli_text(volume, "app"), "volume", cli_text(volume, "id"), "labels",
+                     json_object_get(folder, "labels"), "before",
+                     json_object_get(folder, "before"));
+}
+
 static int send_folder_step(struct cli_session *s,
                             const char *step,
                             const json_t *folder,
                             const json_t *volume,
                             struct cli_reply *out)
 {
-    json_auto_t *request = json_pack(
-        "{s:s, s:s, s:s, s:O*, s:O*}", "step", step, "app", cli_text(volume, "app"),
-        "volume", cli_text(volume, "id"), "labels", json_object_get(folder, "labels"),
-        "before", json_object_get(folder, "before"));
+    json_auto_t *request = cli_replaced_request(step, folder, volume);
     return cli_ask(s, "POST", "/muster/folders", request, out);
 }
 
@@ -83,8 +88,7 @@ report_folder(struct cli_session *s, const json_t *folder, const struct cli_repl
                           json_object_get(folder, "labels"))) {
         cli_hint(s, "The volume of %s has the files of this checkout.", name);
     } else {
-        cli_hint(s, "The volume of %s has the files of the services' version again.",
-                 name);
+        cli_hint(s, "The volume of %s has the files of the services' version.", name);
         name_left_files(s, r);
     }
 }

@@ -10,6 +10,9 @@
 
 struct cli_session;
 
+/* The body of POST /muster/folders. `folder` may be NULL. */
+json_t *
+cli_replaced_request(const char *step, const json_t *folder, const json_t *volume);
 /* The volume's record must announce the new files. Returns an exit status. */
 int cli_replaced_keep(struct cli_session *s,
                       const json_t *folder,

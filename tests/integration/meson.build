@@ -203,6 +203,7 @@ scripts = [
     ['small_core', 600, 'root'],
     ['small_system', 600, 'root docker zookeeper', {'script': 'small_core', 'args': ['the_minimal_build_runs_the_story_of_2014']}],
     ['spreading', 300, 'root'],
+    ['staged_files', 600, 'root docker', {'release': 'afe6d770'}],
     ['story', 600, 'root docker docker_28'],
     ['standby', 3000, 'root package long', {'script': '../package/standby'}],
     ['standby_short', 1200, 'root docker zookeeper', {'script': '../package/standby_short', 'downloads': true}],

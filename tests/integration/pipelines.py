@@ -234,13 +234,14 @@ def a_rollback_without_its_files_fails():
 
 
 def the_files_of_a_killed_command_go_back():
+    """So many files are not staged."""
     with Cluster(two_processes=True) as c:
         r, line = Repository(c, "shop"), "apply -f compose.yaml --network=private"
         r.write("compose.yaml", json.dumps({"services": {"web": {"image": "busybox", "scale": 0, "volumes": ["./app:/app"]}}}))
         r.write("app/a", "1")
         r.run(line, 0)
         volume, version = directory(c, "dir-"), c.app("shop/web")["version"]
-        put(r.dir / "app", {"a": "2", **{f"new/{i}": "2" for i in range(1000)}})
+        put(r.dir / "app", {"a": "2", **{f"new/{i}": "2" for i in range(5001)}})
         process = r.start(*line.split())
         wait(lambda: (volume / "new").exists(), "the first files have arrived", every=0.005)
         process.kill()

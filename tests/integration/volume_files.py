@@ -131,11 +131,12 @@ def apply_brings_a_folder_and_keeps_the_changes_of_the_service():
         check("site/kind," in run(code=5), "no file takes the place of the service's files")
         (volume / "kind/upload").unlink()
 
-        # No file can be renamed to a mount point, so this apply ends after it has sent `index`.
+        # No file can be renamed to a mount point, so the agent fails after it has placed `index`.
         put(site, {"theirs": "3"})
         put(volume, {"theirs": "1"})
         subprocess.run(["mount", "--bind", volume / "theirs", volume / "theirs"], check=True)
-        check("version again" in run(code=1), "the command says that the files are back")
+        check("cannot be put in place" in run(code=1), "the command says that the files are missing")
+        muster(c, "app", "rollback", "shop/web")
         subprocess.run(["umount", volume / "theirs"], check=True)
         check(texts(volume)["index"] == "2", "an apply that has ended half way is taken back")
         put(site, {"index": "2"})
@@ -150,7 +151,7 @@ def apply_brings_a_folder_and_keeps_the_changes_of_the_service():
         c.wait_quiet()
         failing = {**service, "deploy": {}, "x-muster": {"cpus": 1000, "release": {"deadlineSeconds": 1}}}
         put(site.parent, {"compose.yaml": json.dumps({"services": {"web": failing}})})
-        check("version again" in run(code=1) and texts(volume) == third, "a failed release takes its files back", texts(volume))
+        check("of the services' version" in run(code=1) and texts(volume) == third, "a failed release takes its files back", texts(volume))
         c.wait_quiet()
         put(site.parent, {"compose.yaml": json.dumps({"services": {"web": service}})})
 

@@ -1,0 +1,151 @@
+"""The files of a writable bind mount wait for their release. Run under with-dockerd, with version 0.4.0 in MUSTER_TEST_OLD_BINARY."""
+import contextlib
+import json
+import re
+import socket
+import threading
+from unittest import mock
+
+import cluster
+import versions
+from applying import Repository
+from cluster import Cluster, check, wait
+from volume_files import IDLE, directory, put, texts
+
+APPLY = "apply -f compose.yaml --network=private"
+SEAL, SUBMIT, PLACE = rb'"step": ?"seal"', rb"POST /muster/releases", rb'"step": ?"place"'
+
+
+class Shop(Repository):
+    """A service and its migration. Each appends the version that it starts with to the file `starts`."""
+
+    def __init__(self, c):
+        super().__init__(c, "shop")
+        both = {"image": "busybox", "volumes": ["./app:/app"], "network_mode": "none", "stop_signal": "SIGKILL", "working_dir": "/app"}
+        self.services = {"job": {**both, "command": ["sh", "-c", "echo job$$(cat version) >>starts"]},
+                         "web": {**both, "command": ["sh", "-c", f"echo web$$(cat version) >>starts; {IDLE}"],
+                                 "depends_on": {"job": {"condition": "service_completed_successfully"}}, "x-muster": {"release": {"watchSeconds": 0}}}}
+        self.change(version="1", config="1")
+        self.run(APPLY, 0)
+        self.volume = directory(c, "dir-")
+        self.has_started("job1 web1")
+
+    def change(self, **files):
+        self.write("compose.yaml", json.dumps({"services": self.services}))
+        put(self.dir / "app", files)
+
+    def has_started(self, expected):
+        def starts():
+            return (self.volume / "starts").read_text().split()
+
+        wait(lambda: len(starts()) >= len(expected.split()), f"{expected} have started", every=0.1)
+        check(starts() == expected.split(), "each task has the files of its release", starts())
+
+    def apply_with(self, *stops):
+        """Apply through a relay. For each (pattern, action) in turn, call action(process) before the matching request passes."""
+        stops = list(stops)
+
+        def copy(source, target, is_request):
+            with contextlib.suppress(OSError):
+                while data := source.recv(65536):
+                    if is_request and stops and re.search(stops[0][0], data):
+                        stops.pop(0)[1](process)
+                    if process.returncode is not None:
+                        break
+                    target.sendall(data)
+                target.shutdown(socket.SHUT_RDWR)
+
+        def relay():
+            with contextlib.suppress(OSError):
+                while True:
+                    client, master = server.accept()[0], socket.create_connection(("127.0.0.1", self.c.api))
+                    for args in (client, master, True), (master, client, False):
+                        threading.Thread(target=copy, args=args, daemon=True).start()
+
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            relayed = Repository(self.c, "shop")
+            relayed.env["MUSTER_URL"] = f"127.0.0.1:{server.getsockname()[1]}"
+            process = relayed.start(*APPLY.split())
+            threading.Thread(target=relay, daemon=True).start()
+            said = process.communicate(timeout=120)[0]
+        check(not stops, "the CLI has sent the expected requests", stops, said)
+        return process.returncode, said
+
+
+def go_on(process):
+    pass
+
+
+def kill(process):
+    process.kill()
+    process.wait()
+
+
+def files_change_only_after_the_commit_and_need_no_client():
+    with Cluster() as c:
+        shop = Shop(c)
+        before, seen = texts(shop.volume), []
+        shop.change(version="2", config="2", added="2")
+        code, said = shop.apply_with((SEAL, lambda _: put(shop.volume, {"config": "service"})))
+        check(code == 5 and "'config'" in said and texts(shop.volume) == {**before, "config": "service"}, "a conflict during the upload changes nothing", code, said)
+        put(shop.volume, {"config": "1"})
+        # The killed CLI's turn holds the leader's order back, so the migration's launch places the files.
+        shop.apply_with((SEAL, go_on), (SUBMIT, lambda _: seen.append(texts(shop.volume))), (rb'"step": ?"end"', kill))
+        check(seen == [before], "the upload has changed nothing", seen)
+        shop.has_started("job1 web1 job2 web2")
+        check(not cluster.paths(c.dir, "*/replaced-files/*/staged-*"), "no stage stays")
+
+
+def a_stage_survives_restarts_and_an_abandoned_one_is_never_placed():
+    with Cluster(two_processes=True) as c:
+        shop, (master, agent) = Shop(c), c.processes
+        shop.change(version="2")
+        shop.apply_with((SEAL, go_on), (SUBMIT, kill))
+        shop.run("job start shop.job", 0)
+        shop.run("app restart shop/web", 0)
+        shop.has_started("job1 web1 job1 web1")
+        shop.change(version="3")
+        shop.apply_with((SEAL, go_on), (SUBMIT, lambda _: agent.kill()), (PLACE, kill))
+        master.kill()
+        master.start()
+        agent.start()
+        shop.has_started("job1 web1 job1 web1 job3 web3")
+
+
+def a_conflict_after_the_upload_fails_the_release():
+    with Cluster() as c:
+        shop = Shop(c)
+        before = texts(shop.volume)
+        shop.change(version="2", config="2")
+        code, said = shop.apply_with((SEAL, go_on), (SUBMIT, lambda _: put(shop.volume, {"config": "service"})))
+        check(code == 1 and "'config'" in said and texts(shop.volume) == {**before, "config": "service"}, "no file changes, and no task starts", code, said)
+
+
+def a_new_file_with_its_own_mount_is_uploaded_directly():
+    with Cluster() as c:
+        shop = Shop(c)
+        shop.services["web"]["volumes"] = ["./app:/app", "./app/extra:/etc/other"]
+        shop.change(version="2", extra="2")
+        shop.run(APPLY, 0, "A mount may depend")
+        shop.has_started("job1 web1 job2 web2")
+
+
+def an_older_leader_or_agent_gets_a_direct_upload():
+    with contextlib.ExitStack() as stack:
+        with mock.patch.object(cluster, "MUSTER", versions.OLD):
+            c = stack.enter_context(Cluster(two_processes=True))
+        shop = Shop(c)
+        shop.change(version="2")
+        shop.run(APPLY, 0)
+        c.processes[0].stop()
+        c.processes[0].start()
+        c.wait_ready()
+        shop.change(version="3")
+        shop.run(APPLY, 0, "the agent is older than 0.5.0")
+        shop.has_started("job1 web1 job2 web2 job3 web3")
+
+
+if __name__ == "__main__":
+    cluster.main(files_change_only_after_the_commit_and_need_no_client,
+                 *cluster.if_long(a_stage_survives_restarts_and_an_abandoned_one_is_never_placed, a_conflict_after_the_upload_fails_the_release,
+                                  a_new_file_with_its_own_mount_is_uploaded_directly, an_older_leader_or_agent_gets_a_direct_upload))
