@@ -72,8 +72,11 @@ static int follow_wishes(struct fld_work *w)
         return FLD_UNKNOWN;
     }
     bool has_changed = fld_note_wishes(state, &w->wishes, is_order);
+    /* An old instance must not undo a placement that is stuck. That would drop the stage,
+     * and the new instances would start with the old files. */
+    bool must_resume = state->digest_before != 0 && !state->stage.has_begun;
     /* Only the leader knows whether an `apply` is still sending files. */
-    bool acts = is_order || has_changed || state->digest_before != 0;
+    bool acts = is_order || has_changed || must_resume;
     int outcome = acts ? fld_follow(&w->shelf, &w->err) : FLD_MATCHES;
     if (outcome < 0) {
         w->has_wrong_files = true;
