@@ -452,7 +452,7 @@ on_announcement(void *arg, struct mu_http_exchange *x, const struct mu_http_requ
         if (rc == 0 && has_changes) {
             rc = announce_to_all(p, req->principal, commit, &ids);
         } else if (rc == 0) {
-            prj_on_unchanged(p, req->principal, &ids, &secrets);
+            prj_on_unchanged(p, PRJ_NOTE_CLOSING, req->principal, &ids, &secrets);
         }
         if (rc == 0) {
             answer_when_stored(p, x, has_changes ? p->version : 0, json_object());

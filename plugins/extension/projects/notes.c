@@ -126,12 +126,12 @@ void prj_on_applied(void *prj, const struct plug_applied *applied)
 }
 
 void prj_on_unchanged(struct prj *p,
+                      enum prj_note_type type,
                       const char *principal,
                       const struct mu_strings *ids,
                       const struct mu_strings *secrets)
 {
-    struct report r = {
-        .p = p, .type = PRJ_NOTE_CLOSING, .source = PRJ_APPLY, .author = principal};
+    struct report r = {.p = p, .type = type, .source = PRJ_APPLY, .author = principal};
     for (size_t i = 0; i < ids->count; i++) {
         report_id(&r, OF_IDS, ids->v[i]);
     }

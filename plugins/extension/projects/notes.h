@@ -12,8 +12,10 @@ void prj_on_job_changed(void *prj,
                         const char *id,
                         const char *principal,
                         bool is_applied);
-/* An apply has found these members and secrets as its files have them. */
+/* An apply has found these members and secrets as its files have them. `type` is
+ * PRJ_NOTE_CLOSING or PRJ_NOTE_LISTING. */
 void prj_on_unchanged(struct prj *p,
+                      enum prj_note_type type,
                       const char *principal,
                       const struct mu_strings *ids,
                       const struct mu_strings *secrets);

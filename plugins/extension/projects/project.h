@@ -14,7 +14,8 @@ enum prj_note_type {
     PRJ_NOTE_DEPLOYMENT,
     PRJ_NOTE_JOB,
     PRJ_NOTE_PRELUDE,
-    PRJ_NOTE_CLOSING
+    PRJ_NOTE_CLOSING,
+    PRJ_NOTE_LISTING /* what a release record lists. Its intent is closed already */
 };
 struct prj_note {
     enum prj_note_type type;

@@ -495,8 +495,10 @@ int prj_catch_up(struct prj *p, struct prj_project *j)
     }
     record_facts(&w);
     for (size_t i = 0; i < j->notes.count; i++) {
-        if (j->notes.v[i].type == PRJ_NOTE_CLOSING && j->notes.v[i].source == PRJ_APPLY) {
-            record_apply(&w, &j->notes.v[i]);
+        const struct prj_note *n = &j->notes.v[i];
+        if (n->type == PRJ_NOTE_LISTING ||
+            (n->type == PRJ_NOTE_CLOSING && n->source == PRJ_APPLY)) {
+            record_apply(&w, n);
         }
     }
     for (size_t i = 0; i < j->book.releases.count; i++) {

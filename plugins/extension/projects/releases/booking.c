@@ -101,7 +101,7 @@ static void commit_in_book(const struct rel_record *r, struct prj_project *j)
 void rel_booking_commit(const struct rel_record *r)
 {
     if (r->label.kind == PRJ_APPLY) {
-        prj_on_unchanged(r->p, r->label.author, &r->changes.ids,
+        prj_on_unchanged(r->p, PRJ_NOTE_LISTING, r->label.author, &r->changes.ids,
                          &r->changes.secret_names);
     }
     rel_booking_update(r, commit_in_book);
