@@ -225,7 +225,12 @@ int cli_outcome_await(struct cli_applying *a)
     json_auto_t *deployments = cli_outcome_deployments(answer);
     bool has_failed = cli_outcome_report_failed(a, answer);
     /* Without its files the deployment fails too, so the command still follows it. */
-    has_failed |= cli_staging_confirm(s, &a->staging) != CLI_DONE;
+    int placed = cli_staging_confirm(s, &a->staging);
+    if (placed == CLI_INTERRUPTED || placed == CLI_UNREACHABLE) {
+        cli_hint(s, "Stopped waiting. The leader goes on with the release.");
+        return placed;
+    }
+    has_failed |= placed != CLI_DONE;
     int status = json_object_size(deployments) == 0
                      ? a->method->conclude(a, CLI_DONE, false)
                      : CLI_DONE;

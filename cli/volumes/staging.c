@@ -185,7 +185,10 @@ ask_to_place(struct cli_session *s, const json_t *request, struct cli_reply *out
         int status = cli_ask(s, "POST", "/muster/folders", request, out);
         /* A new leader responds with 422 until it has loaded the volumes. */
         bool is_temporary = out->status == 422 || out->status >= 502;
-        if (status != CLI_DONE || !is_temporary || tries == PLACE_TRIES) {
+        /* cli_ask() does not repeat a POST whose leader died, but this one is harmless.
+         */
+        is_temporary |= status == CLI_UNREACHABLE && tries == 1;
+        if (!is_temporary || tries == PLACE_TRIES) {
             return status;
         }
         cli_reply_release(out);

@@ -241,8 +241,9 @@ int fld_shelf_drop_stage(struct fld_shelf *s, struct mu_error *err)
 void fld_shelf_expire_stage(struct fld_shelf *s, int64_t since_ms)
 {
     mu_auto_free char *path = plug_stage_path(s->path, s->state.stage.number);
-    if (s->state.stage.number != 0 &&
-        fld_look(path, "", false).time_s < since_ms / 1000) {
+    struct stat st;
+    bool is_old = stat(path, &st) == 0 ? st.st_mtime < since_ms / 1000 : errno == ENOENT;
+    if (s->state.stage.number != 0 && is_old) {
         /* The files go first, because they may have left no space for the state. */
         (void)plug_tree_remove(AT_FDCWD, path, NULL, NULL);
         (void)fld_shelf_drop_stage(s, NULL); /* the next call tries both again */
@@ -259,7 +260,7 @@ void fld_shelves_sweep(const char *root, int64_t since_ms)
             (s.state.directory == NULL ||
              (access(s.state.directory, F_OK) < 0 && errno == ENOENT))) {
             (void)plug_tree_remove(AT_FDCWD, s.path, NULL, NULL); /* or the next sweep */
-        } else {
+        } else if (!s.state.stage.has_begun) {
             fld_shelf_expire_stage(&s, since_ms);
         }
         fld_shelf_close(&s);

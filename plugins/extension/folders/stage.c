@@ -69,6 +69,8 @@ static int check_moves(struct upload *u, struct mu_error *err)
             return mu_fail(err, -ESTALE,
                            "a service has changed '%.150s' during the deploy", e->path);
         }
+        /* A service may have opened a file that an earlier attempt has placed. */
+        e->is_in_place |= strcmp(now, e->hash) == 0;
         vf_set_hash(e->was, now);
     }
     return 0;
@@ -122,17 +124,33 @@ int fld_stage_seal(struct fld_shelf *s, struct fld_stage *sealed, struct mu_erro
 
 /* ---- the placement ---- */
 
-/* Whether the volume's record is the one that the plan is based on, or one of its own. */
-static bool is_plan_valid(const struct fld_shelf *s, const char *record)
+enum stage_progress { STAGE_DUE, STAGE_PLACED, STAGE_OUTDATED, STAGE_UNREADABLE };
+
+/* Compare the volume's record with the one that the plan is based on, and with its own.
+ */
+static enum stage_progress progress_of_stage(const struct fld_shelf *s,
+                                             const char *record)
 {
     const struct fld_stage *stage = &s->state.stage;
-    mu_auto_free char *path = plug_stage_path(s->path, stage->number);
-    if (strcmp(record, stage->base) == 0) {
-        return true;
+    if (strcmp(record, VF_BLOCKED) == 0) {
+        return STAGE_UNREADABLE;
     }
-    return stage->has_begun &&
-           (strcmp(record, fld_look(path, PLUG_STAGE_ANNOUNCED, true).hash) == 0 ||
-            strcmp(record, fld_look(path, PLUG_STAGE_RECORD, true).hash) == 0);
+    if (strcmp(record, stage->base) == 0) {
+        return STAGE_DUE;
+    }
+    if (!stage->has_begun) {
+        return STAGE_OUTDATED;
+    }
+    mu_auto_free char *path = plug_stage_path(s->path, stage->number);
+    const struct vf_entry announced = fld_look(path, PLUG_STAGE_ANNOUNCED, true);
+    const struct vf_entry final = fld_look(path, PLUG_STAGE_RECORD, true);
+    if (strcmp(announced.hash, VF_BLOCKED) == 0 || strcmp(final.hash, VF_BLOCKED) == 0) {
+        return STAGE_UNREADABLE;
+    }
+    if (strcmp(record, announced.hash) == 0) {
+        return STAGE_DUE;
+    }
+    return strcmp(record, final.hash) == 0 ? STAGE_PLACED : STAGE_OUTDATED;
 }
 
 /* One write of the state records the way back, and that the volume is about to change. */
@@ -197,8 +215,17 @@ int fld_stage_settle(struct fld_shelf *s,
         return 0;
     }
     const struct vf_entry record = fld_look(s->state.directory, PLUG_SENT, true);
-    if (!is_plan_valid(s, record.hash)) {
+    switch (progress_of_stage(s, record.hash)) {
+    case STAGE_UNREADABLE:
+        return is_wanted ? mu_fail(err, -EIO, "the list of sent files cannot be read")
+                         : 0;
+    case STAGE_PLACED:
+        s->state.digest_before = 0;
         return fld_shelf_drop_stage(s, err);
+    case STAGE_OUTDATED:
+        return fld_shelf_drop_stage(s, err);
+    case STAGE_DUE:
+        break;
     }
     struct upload u;
     int rc = read_upload(&u, s, err);
