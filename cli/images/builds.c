@@ -225,16 +225,18 @@ static struct cli_stored_build newest_stored_build(const struct cli_images *all,
 static bool choose_earlier_build(struct cli_session *s,
                                  struct cli_images *all,
                                  struct cli_planned_build *b,
-                                 const char *path,
+                                 const json_t *wish,
                                  struct cli_build_choice *out)
 {
+    const char *path = cli_text(wish, "path");
     find_build_digest(s, all, b);
     if (b->digest == NULL) {
         return false;
     }
     const struct cli_stored_build stored = newest_stored_build(all, b, path);
     out->built_ms = stored.built_ms;
-    mu_auto_free char *tag = cli_builds_find_explicit(s, path, b->digest, &out->built_ms);
+    mu_auto_free char *tag = cli_builds_find_explicit(s, path, cli_text(wish, "tag"),
+                                                      b->digest, &out->built_ms);
     if (tag == NULL) {
         out->stored = stored.image;
         return stored.image != NULL;
@@ -249,9 +251,10 @@ static bool choose_earlier_build(struct cli_session *s,
 static int choose_new_build(struct cli_session *s,
                             struct cli_images *all,
                             struct cli_planned_build *b,
-                            const char *path,
+                            const json_t *wish,
                             struct cli_build_choice *out)
 {
+    const char *path = cli_text(wish, "path");
     int status = run_planned_build(s, all, b);
     out->local = b->local;
     if (status != CLI_DONE || b->digest == NULL) {
@@ -264,8 +267,10 @@ static int choose_new_build(struct cli_session *s,
     if (all->explicit_options == NULL) {
         return CLI_DONE;
     }
-    const struct cli_finished_build finished = {
-        .inputs = b->digest, .built_ms = out->built_ms, .image = b->local};
+    const struct cli_finished_build finished = {.inputs = b->digest,
+                                                .tag = cli_text(wish, "tag"),
+                                                .built_ms = out->built_ms,
+                                                .image = b->local};
     return cli_builds_mark_explicit(s, path, &finished);
 }
 
@@ -283,11 +288,10 @@ int cli_builds_choose(struct cli_session *s,
     if (status != CLI_DONE) {
         return status;
     }
-    const char *path = cli_text(wish, "path");
     bool is_forced = cli_has(&s->args, CLI_BUILD) || b->inputs.skips_cache ||
                      json_is_true(json_object_get(wish, "alwaysBuilds"));
-    if (is_forced || !choose_earlier_build(s, all, b, path, out)) {
-        status = choose_new_build(s, all, b, path, out);
+    if (is_forced || !choose_earlier_build(s, all, b, wish, out)) {
+        status = choose_new_build(s, all, b, wish, out);
     } else if (!out->is_repeated) {
         status =
             refresh_engine_tag(s, all, b,

@@ -18,6 +18,12 @@
 /* Several inputs give one image if they differ only in files that no step copies. */
 enum { INPUTS_PER_IMAGE_MAX = 8 };
 
+/* A pusher chooses the time, and the next build adds 1 to it. */
+static int64_t time_of_build(const json_t *ms)
+{
+    return json_integer_value(ms) < INT64_MAX ? json_integer_value(ms) : 0;
+}
+
 /* An older client or an unhashable build has pushed such an image, perhaps with --build.
  */
 static bool runs_newer_unknown(const json_t *images, const json_t *found)
@@ -44,12 +50,11 @@ cli_builds_find_stored(const json_t *images, const char *repository, const char 
     const json_t *row;
     struct cli_stored_build newest = {0};
     json_array_foreach (images, i, row) {
-        int64_t built_ms =
-            cli_integer(json_object_get(json_object_get(row, "build"), "inputs"), inputs);
+        int64_t built_ms = time_of_build(json_object_get(
+            json_object_get(json_object_get(row, "build"), "inputs"), inputs));
         /* A pusher can claim any inputs, but only for an app that it may change anyway.
          */
-        if (built_ms > newest.built_ms && built_ms < INT64_MAX &&
-            cli_is(row, "repository", repository)) {
+        if (built_ms > newest.built_ms && cli_is(row, "repository", repository)) {
             newest = (struct cli_stored_build){row, built_ms};
         }
     }
@@ -92,6 +97,13 @@ static char *explicit_repository(const char *path)
                         (int)(strrchr(path, '/') - path), path);
 }
 
+/* Another service with the same inputs must not get this build's --build-arg. */
+static char *explicit_prefix(const char *repository, const char *service_tag)
+{
+    return mu_xasprintf("%s" PLUG_EXPLICIT_MARK "%016" PRIx64 "-", repository,
+                        mu_siphash(0, 0, service_tag, strlen(service_tag)));
+}
+
 /* Returns 0 for any other tag. */
 static int64_t time_of_explicit_tag(const char *tag, const char *repository)
 {
@@ -116,9 +128,7 @@ int cli_builds_mark_explicit(struct cli_session *s,
 {
     mu_auto_free char *repository = explicit_repository(path);
     mu_auto_free char *earlier = list_explicit_tags(s, repository);
-    mu_auto_free char *start =
-        mu_xasprintf("%s" PLUG_EXPLICIT_MARK "%016" PRIx64 "-", repository,
-                     mu_siphash(0, 0, path, strlen(path)));
+    mu_auto_free char *start = explicit_prefix(repository, build->tag);
     mu_auto_free char *tag =
         mu_xasprintf("%s%s-%" PRId64, start, build->inputs, build->built_ms);
     mu_auto_free char *done =
@@ -141,15 +151,18 @@ int cli_builds_mark_explicit(struct cli_session *s,
 
 char *cli_builds_find_explicit(struct cli_session *s,
                                const char *path,
+                               const char *service_tag,
                                const char *inputs,
                                int64_t *built_ms)
 {
     mu_auto_free char *repository = explicit_repository(path);
     mu_auto_free char *tags = list_explicit_tags(s, repository);
+    mu_auto_free char *start = explicit_prefix(repository, service_tag);
     const char *newest = NULL;
     for (char *rest = tags, *line; (line = os_split(&rest, "\n")) != NULL;) {
         int64_t ms = time_of_explicit_tag(line, repository);
-        if (ms > *built_ms && strstr(line, inputs) != NULL) {
+        if (ms > *built_ms && strncmp(line, start, strlen(start)) == 0 &&
+            strstr(line, inputs) != NULL) {
             newest = line;
             *built_ms = ms;
         }
@@ -166,9 +179,8 @@ static int64_t last_stored_build_ms(const json_t *images, const char *repository
     json_array_foreach (images, i, row) {
         json_object_foreach (json_object_get(json_object_get(row, "build"), "inputs"),
                              inputs, ms) {
-            if (cli_is(row, "repository", repository) &&
-                json_integer_value(ms) > last_ms) {
-                last_ms = json_integer_value(ms);
+            if (cli_is(row, "repository", repository) && time_of_build(ms) > last_ms) {
+                last_ms = time_of_build(ms);
             }
         }
     }

@@ -37,11 +37,12 @@ json_t *cli_builds_encode(const struct cli_finished_build *build, const json_t *
 int cli_builds_mark_explicit(struct cli_session *s,
                              const char *path,
                              const struct cli_finished_build *build);
-/* Return the tag of the newest such build in the app's group, if it is newer than
+/* Return the tag of the newest such build of `service_tag`, if it is newer than
  * *built_ms, which then gets its time. Otherwise return NULL. The caller frees the tag.
  */
 char *cli_builds_find_explicit(struct cli_session *s,
                                const char *path,
+                               const char *service_tag,
                                const char *inputs,
                                int64_t *built_ms);
 

@@ -138,9 +138,14 @@ static unsigned mode_without_umask(mode_t mode, mode_t usual)
     if (S_ISLNK(mode)) {
         return S_IFLNK;
     }
-    mode_t own =
-        S_ISDIR(mode) ? mode & ~usual & S_IWOTH : mode & (S_IXUSR | S_ISUID | S_ISGID);
-    return (mode & S_IFMT) | own | ((mode ^ usual) & S_IROTH);
+    mode_t own = S_ISDIR(mode) ? 0 : mode & (S_IXUSR | S_ISUID | S_ISGID);
+    mode_t expected = usual & 066;
+    if ((mode & S_IXUSR) != 0) {
+        expected |= (usual & 044) >> 2;
+    }
+    /* Editors and generators often drop write permissions, so only added ones count. */
+    mode_t changed = ((mode ^ expected) & 055) | (mode & ~expected & 022);
+    return (mode & S_IFMT) | own | changed;
 }
 
 static bool hash_context_path(const struct context_walk *w, const struct context_path *p)
