@@ -109,9 +109,10 @@ static int prepare_and_run(struct verb *v, const struct verb_row *row)
         row->traits == CHANGES &&
         (!verb_has(v, VERB_PROJECT) || has_verb_value(v, VERB_PROJECT, "") ||
          verb_variable(v, "COMPOSE_FILE") != NULL);
-    if ((row->traits & NEEDS_FILE) != NEEDS_FILE) {
+    /* A missing .env may name another project, or mark a volume as external. */
+    bool deletes_data = verb_has(v, VERB_VOLUMES) || verb_has(v, VERB_REMOVE_PROJECT);
+    if ((row->traits & NEEDS_FILE) != NEEDS_FILE && !deletes_data) {
         v->wishes.has_gaps = &v->has_gaps;
-        v->wishes.needs_volumes = verb_has(v, VERB_VOLUMES);
     }
     if ((row->traits & NEEDS_PROJECT) != 0) {
         status = verb_find_project(v, (row->traits & NEEDS_FILE) == NEEDS_FILE,
@@ -122,6 +123,11 @@ static int prepare_and_run(struct verb *v, const struct verb_row *row)
         (row->traits & NEEDS_FILE) != NEEDS_FILE) {
         status = cmp_project_name_ask(
             s, cli_text(json_object_get(v->outline, "config"), "name"), v->group);
+    }
+    if (status == CLI_DONE && v->has_gaps && row->traits == CHANGES) {
+        cli_hint(s,
+                 "Note: Some variables are missing. This command acts on the project %s.",
+                 v->group);
     }
     for (size_t i = 0; status == CLI_DONE && i < v->wishes.service_count; i++) {
         const char *unused;

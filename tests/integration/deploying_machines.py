@@ -151,8 +151,9 @@ def neither_the_umask_nor_a_missing_env_file_matters():
     a.sh("echo 2 >my.cnf")
     a("compose restart", 1, "my.cnf")
     a("compose up -d", 1, "IMAGE needs a value")
-    a("compose down -v", 1, "KEPT needs a value")
-    a("compose down")
+    a("compose down -v", 1, "IMAGE needs a value")
+    a("compose down --remove-project", 1, "IMAGE needs a value")
+    a("compose down", 0, "acts on the project /modes")
 
 
 def a_deploy_from_other_sources_stops():

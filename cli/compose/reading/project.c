@@ -23,7 +23,6 @@ struct file_set {
     struct cmp_scope scope;
     const char *folder;
     int depth;
-    const struct cmp_wishes *wishes;
 };
 
 static const char *folder_of(struct cmp_run *r, const char *path)
@@ -151,8 +150,7 @@ static void
 interpolate_or_drop(struct file_set *f, struct cmp_node *entry, struct cmp_node *setting)
 {
     static const char *const mounts[] = {"volumes", "configs", "secrets"};
-    if (has_key(setting, "extends") || has_key(setting, "profiles") ||
-        (has_key(setting, "volumes") && f->wishes->needs_volumes)) {
+    if (has_key(setting, "extends") || has_key(setting, "profiles")) {
         interpolate_strictly(f, setting);
         return;
     }
@@ -180,8 +178,7 @@ interpolate_or_drop(struct file_set *f, struct cmp_node *entry, struct cmp_node 
 
 static void interpolate_around_gaps(struct file_set *f, struct cmp_node *section)
 {
-    if (has_key(section, "include") ||
-        (has_key(section, "volumes") && f->wishes->needs_volumes)) {
+    if (has_key(section, "include")) {
         interpolate_strictly(f, section);
         return;
     }
@@ -390,8 +387,7 @@ include_files(struct file_set *outer, const struct cmp_node *entry, struct cmp_n
         {&outer->scope, NULL},
         folder != NULL ? cmp_path(r, entry->folder, folder)
                        : folder_of(r, cmp_path(r, entry->folder, paths->first->text)),
-        outer->depth + 1,
-        outer->wishes};
+        outer->depth + 1};
     struct cmp_node *documents = cmp_new(r, CLI_NODE_LIST, NULL);
     read_variables(&f, cmp_get(entry, "env_file"));
     CMP_EACH(path, paths)
@@ -664,8 +660,7 @@ bool cmp_project_read(struct cmp_run *r,
                              {&process, NULL},
                              request->paths.count > 0 ? folder_of(r, request->paths.v[0])
                                                       : "",
-                             0,
-                             &request->wishes};
+                             0};
     const char *given = request->wishes.folder;
     start.folder = given != NULL ? given : start.folder;
     const struct cmp_node *env_files =
@@ -680,8 +675,7 @@ bool cmp_project_read(struct cmp_run *r,
     struct file_set f = {r,
                          {&start.scope, NULL},
                          given != NULL ? given : folder_of(r, paths->first->text),
-                         0,
-                         &request->wishes};
+                         0};
     /* COMPOSE_FILE may lead to another folder, which has its own .env. */
     if (env_files->count == 0 && strcmp(f.folder, start.folder) != 0) {
         read_variables(&f, NULL);

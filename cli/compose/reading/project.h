@@ -21,7 +21,6 @@ struct cmp_wishes {
      * lack a variable or an environment file, and *has_gaps tells whether there are any.
      */
     bool *has_gaps;
-    bool needs_volumes; /* with has_gaps: volumes are never left out */
     /* The next members choose a part of the project (wishes/part.h). Named services
      * switch their profiles on. */
     const char *const *services;
