@@ -19,8 +19,10 @@ class Pipeline(Repository):
 
     def __init__(self, c, commit, *options, project="shop"):
         super().__init__(c, tempfile.mkdtemp(dir=c.dir))
-        web = {"image": "web:${COMMIT}", "scale": 0, "secrets": ["key"], "depends_on": {"job": {"condition": "service_completed_successfully"}}}
-        self.write("compose.yaml", json.dumps({"services": {"web": web, "job": {"image": "job:${COMMIT}"}}, "secrets": {"key": {"file": "key"}}}))
+        # Each secret takes a version, so the version of the app can be ahead of the clock.
+        secrets = {f"key{n}": {"file": "key"} for n in range(8)}
+        web = {"image": "web:${COMMIT}", "scale": 0, "secrets": list(secrets), "depends_on": {"job": {"condition": "service_completed_successfully"}}}
+        self.write("compose.yaml", json.dumps({"services": {"web": web, "job": {"image": "job:${COMMIT}"}}, "secrets": secrets}))
         self.write("key", commit)
         self.write("same.env", f"COMMIT={commit}")
         os.mkfifo(self.dir / "slow.env")

@@ -165,12 +165,36 @@ static void on_turn_stored(void *arg, int status, const char *text)
     }
 }
 
+static void note_newest_version(void *newest_ms, const void *row)
+{
+    int64_t *ms = newest_ms,
+            version_ms = ((const struct mu_app_row *)row)->app->version_ms;
+    *ms = version_ms > *ms ? version_ms : *ms;
+}
+
+/* Each command takes a millisecond of its own as its version, so a release with secrets
+ * runs ahead of the clock. Its versions must still lie within its turn. */
+static int64_t end_of_turn(const struct turn_request *q)
+{
+    enum { LEAD_MAX_MS = 5000 }; /* more than this is a change of the clock */
+    const struct mu_core *core = q->t->core;
+    int64_t end_ms = q->now_ms;
+    for (size_t i = 0; i < json_array_size(q->paths); i++) {
+        const char *id = json_string_value(json_array_get(q->paths, i));
+        if (core->query(core, MU_Q_APP_VERSIONS, id, note_newest_version, &end_ms) < 0) {
+            /* A job has no versions. */
+            (void)core->query(core, MU_Q_POD_VERSIONS, id, note_newest_version, &end_ms);
+        }
+    }
+    return end_ms - q->now_ms <= LEAD_MAX_MS ? end_ms : q->now_ms;
+}
+
 static void store_turn(struct turn_request *q)
 {
     struct trn *t = q->t;
     struct mu_error err;
     MU_ASSERT(!t->is_committing);
-    q->turn.until_ms = q->now_ms + (q->step == STEP_END ? 0 : PLUG_TURN_MS);
+    q->turn.until_ms = q->step == STEP_END ? end_of_turn(q) : q->now_ms + PLUG_TURN_MS;
     t->is_committing = true;
     t->committer = q->x;
     t->host->http_on_close(q->x, on_committer_left, t);
