@@ -145,7 +145,35 @@ def an_older_leader_or_agent_gets_a_direct_upload():
         shop.has_started("job1 web1 job2 web2 job3 web3")
 
 
+def a_directory_that_only_a_job_mounts_goes_back():
+    with Cluster() as c:
+        r = Repository(c, "shop")
+
+        def apply(version, script, code, watch=0):
+            both = {"image": "busybox", "network_mode": "none", "stop_signal": "SIGKILL"}
+            job = {**both, "volumes": ["./app:/app"], "command": ["cat", "/app/version"]}
+            web = {**both, "command": ["sh", "-c", script], "depends_on": {"job": {"condition": "service_completed_successfully"}},
+                   "x-muster": {"release": {"watchSeconds": watch}}}
+            r.write("compose.yaml", json.dumps({"services": {"job": job, "web": web}}))
+            put(r.dir / "app", {"version": version})
+            r.run(APPLY, code)
+
+        def stored():
+            return (directory(c, "dir-") / "version").read_text()
+
+        apply("first", IDLE, 0)
+        apply("rejected", "exit 1", 1, watch=100)
+        check(stored() == "first", "the automatic rollback restores the file", stored())
+        apply("second", IDLE, 0)
+        check(stored() == "second", "a good release keeps its file", stored())
+        r.run("app rollback shop", 0)
+        wait(lambda: stored() == "first", "a manual rollback restores the file", every=0.1)
+        r.run("compose run --rm -T job", 0, "second")
+        check(stored() == "second", "the files of a run stay", stored())
+
+
 if __name__ == "__main__":
     cluster.main(files_change_only_after_the_commit_and_need_no_client,
                  *cluster.if_long(a_stage_survives_restarts_and_an_abandoned_one_is_never_placed, a_conflict_after_the_upload_fails_the_release,
-                                  a_new_file_with_its_own_mount_is_uploaded_directly, an_older_leader_or_agent_gets_a_direct_upload))
+                                  a_new_file_with_its_own_mount_is_uploaded_directly, a_directory_that_only_a_job_mounts_goes_back,
+                                  an_older_leader_or_agent_gets_a_direct_upload))

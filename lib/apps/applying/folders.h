@@ -24,6 +24,7 @@ static inline bool plug_is_files_label(const struct mu_pair *label)
 /* `failure` says why the task must not start. NULL: it may. */
 typedef void (*plug_folders_cb)(void *arg, const char *failure);
 
+struct mu_app;
 struct plug_folder_calls {
     uint32_t struct_size;
     /* Give the folders of a task that is being launched the files of its version. Returns
@@ -32,6 +33,9 @@ struct plug_folder_calls {
                     const struct mu_task_info *task,
                     plug_folders_cb cb,
                     void *arg);
+    /* On the leader: a release or its rollback has given a job other files labels. The
+     * volumes that no app mounts get those files. `task` is that of struct job. */
+    void (*follow_job)(void *instance, const struct mu_app *task, int64_t version_ms);
 };
 
 #endif

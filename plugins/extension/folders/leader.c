@@ -50,6 +50,7 @@ struct fld_order {
     struct fld_wishes wishes;
     struct plug_channel *channel;
     struct mu_http_exchange *x; /* NULL: no client waits */
+    uint64_t jobs_serial;       /* see job_wishes.h */
     enum folder_step step;
     bool is_held, is_answered;
 };
@@ -167,6 +168,9 @@ static void on_agent_answer(void *arg, const json_t *answer, bool is_last)
                      strcmp(reason, UNABLE_TO_STAGE) == 0 ||
                      json_is_true(json_object_get(answer, "too_large"));
     o->is_answered = true;
+    if (is_done || is_unable) {
+        fld_job_wishes_remove(&l->of_jobs, o->volume_id, o->jobs_serial);
+    }
     if (o->x != NULL && is_done) {
         plug_reply(l->host, mu_steal(&o->x), 200, json_deep_copy(answer));
     } else if (o->x != NULL) {
@@ -227,8 +231,15 @@ static void gather_wishes(void *arg, const void *row)
 static bool send_wishes(struct fld_order *o)
 {
     const struct mu_core *core = o->leader->core;
-    return core->query(core, MU_Q_APPS, NULL, gather_wishes, o) >= 0 &&
-           send_order(o, json_pack("{s:o}", "wishes", fld_wishes_encode(&o->wishes)));
+    if (core->query(core, MU_Q_APPS, NULL, gather_wishes, o) < 0) {
+        return false;
+    }
+    /* A service may stay ahead of its jobs, and then its files must stay too. */
+    if (o->wishes.count > 0) {
+        fld_job_wishes_remove(&o->leader->of_jobs, o->volume_id, UINT64_MAX);
+    }
+    o->jobs_serial = fld_job_wishes_copy(&o->leader->of_jobs, o->volume_id, &o->wishes);
+    return send_order(o, json_pack("{s:o}", "wishes", fld_wishes_encode(&o->wishes)));
 }
 
 static bool has_order_for(const struct fld_leader *l, const char *volume_id)
@@ -258,6 +269,9 @@ static void on_look(void *arg)
         }
         struct fld_order *o = create_order(l, due->owner, e->key);
         due->from_ms = now_ms + RETRY_MS;
+        if (o->agent_id == NULL) {
+            fld_job_wishes_remove(&l->of_jobs, o->volume_id, UINT64_MAX);
+        }
         if (o->agent_id == NULL || send_wishes(o)) {
             unmark(l, o->volume_id);
         }
@@ -297,12 +311,43 @@ static void mark_folders_of(void *arg, const void *row)
     }
 }
 
+struct followed_job {
+    struct fld_leader *leader;
+    const struct mu_app *task;
+    int64_t version_ms;
+};
+
+static void mark_home_for_job(void *arg, const void *row)
+{
+    const struct followed_job *job = arg;
+    const struct mu_home_row *h = row;
+    for (size_t i = 0; i < h->volume_count; i++) {
+        const char *id = h->volumes[i].persistence_id;
+        if (plug_borrows_from(job->task, h->app_id, h->volumes[i].container_path)) {
+            fld_job_wishes_add(&job->leader->of_jobs, id, job->task, job->version_ms);
+            mark_due(job->leader, h->app_id, id, 0);
+        }
+    }
+}
+
+void fld_leader_follow_job(struct fld_leader *l,
+                           const struct mu_app *task,
+                           int64_t version_ms)
+{
+    struct followed_job job = {l, task, version_ms};
+    for (size_t i = 0; l->watch != NULL && i < task->borrows.count; i++) {
+        const struct plug_borrow borrow = plug_borrow_at(task, i);
+        (void)l->core->query(l->core, MU_Q_HOMES, borrow.lender, mark_home_for_job, &job);
+    }
+}
+
 static void forget_orders(struct fld_leader *l)
 {
     mu_map_foreach_safe (e, &l->due) {
         unmark(l, e->key);
     }
     mu_map_release(&l->due);
+    fld_job_wishes_release(&l->of_jobs);
     for (size_t i = 0; i < l->orders.count; i++) {
         if (l->orders.v[i]->x != NULL) {
             plug_refuse(l->host, l->orders.v[i]->x, 503,
@@ -365,6 +410,7 @@ static bool send_requested(struct fld_order *o, const json_t *body)
     if (folder_steps[o->step].has_wishes) {
         return send_wishes(o);
     }
+    fld_job_wishes_remove(&o->leader->of_jobs, o->volume_id, UINT64_MAX);
     /* If the command dies, the old files come back at the end of its turn. */
     if (is_being_applied(o->leader, o->owner)) {
         mark_due(o->leader, o->owner, o->volume_id, 0);

@@ -24,6 +24,12 @@ static bool prepare_folders(void *instance,
     return fld_agent_prepare(&((struct folders *)instance)->agent, task, cb, arg);
 }
 
+static void
+follow_job_folders(void *instance, const struct mu_app *task, int64_t version_ms)
+{
+    fld_leader_follow_job(&((struct folders *)instance)->leader, task, version_ms);
+}
+
 static int folders_create(const struct mu_host *host,
                           const struct mu_flags *values,
                           void **out_instance,
@@ -77,8 +83,8 @@ static void folders_destroy(void *instance)
 }
 
 static const struct mu_api_ops folders_ops = {sizeof(folders_ops), folders_attach};
-static const struct plug_folder_calls folder_calls = {sizeof(folder_calls),
-                                                      prepare_folders};
+static const struct plug_folder_calls folder_calls = {
+    sizeof(folder_calls), prepare_folders, follow_job_folders};
 static const struct mu_interface folders_offers[] = {
     {PLUG_FOLDERS_INTERFACE, &folder_calls}, {0}};
 

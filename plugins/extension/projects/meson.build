@@ -2,6 +2,7 @@ projects_sources = files('app_command.c', 'book.c', 'chores.c', 'codec_answers.c
     'codec_records.c', 'codec_requests.c', 'notes.c', 'operation.c', 'plan.c',
     'project.c', 'pulls.c', 'recorder.c', 'removal.c', 'rollback.c', 'selection.c', 'setting_owners.c', 'survey.c',
     'releases/booking.c',
+    'releases/job_files.c',
     'releases/codec_record.c',
     'releases/codec_release_request.c',
     'releases/codec_release_routes.c',
