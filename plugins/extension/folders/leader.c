@@ -168,7 +168,7 @@ static void on_agent_answer(void *arg, const json_t *answer, bool is_last)
                      strcmp(reason, UNABLE_TO_STAGE) == 0 ||
                      json_is_true(json_object_get(answer, "too_large"));
     o->is_answered = true;
-    if (is_done || is_unable) {
+    if (is_done ? o->step != STEP_PLACE : is_unable && o->step == STEP_FOLLOW) {
         fld_job_wishes_remove(&l->of_jobs, o->volume_id, o->jobs_serial);
     }
     if (o->x != NULL && is_done) {
@@ -410,7 +410,9 @@ static bool send_requested(struct fld_order *o, const json_t *body)
     if (folder_steps[o->step].has_wishes) {
         return send_wishes(o);
     }
-    fld_job_wishes_remove(&o->leader->of_jobs, o->volume_id, UINT64_MAX);
+    if (o->step == STEP_KEEP) {
+        fld_job_wishes_remove(&o->leader->of_jobs, o->volume_id, UINT64_MAX);
+    }
     /* If the command dies, the old files come back at the end of its turn. */
     if (is_being_applied(o->leader, o->owner)) {
         mark_due(o->leader, o->owner, o->volume_id, 0);

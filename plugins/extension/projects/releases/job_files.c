@@ -4,15 +4,14 @@
 #include "apps/applying/folders.h"
 #include "kit/texts.h"
 
-static bool changes_job_files(const struct rel_job *job)
+/* Does `job` name files that `other` does not? Both may be NULL. */
+static bool names_other_files(const struct job *job, const struct job *other)
 {
-    if (job->before == NULL) {
-        return false;
-    }
-    const struct mu_pairs *old = &job->before->task->labels;
-    for (size_t i = 0; i < old->count; i++) {
-        const char *hash = mu_pairs_get(&job->after->task->labels, old->v[i].key);
-        if (plug_is_files_label(&old->v[i]) && !plug_same_text(old->v[i].value, hash)) {
+    for (size_t i = 0; job != NULL && i < job->task->labels.count; i++) {
+        const struct mu_pair *label = &job->task->labels.v[i];
+        const char *hash =
+            other != NULL ? mu_pairs_get(&other->task->labels, label->key) : NULL;
+        if (plug_is_files_label(label) && !plug_same_text(label->value, hash)) {
             return true;
         }
     }
@@ -35,7 +34,8 @@ void rel_job_files_follow(const struct rel_record *r)
     const struct prj_sources *from = &r->p->from;
     for (size_t i = 0; from->jobs != NULL && i < r->changes.jobs.count; i++) {
         const struct rel_job *job = &r->changes.jobs.v[i];
-        if (changes_job_files(job)) {
+        if (names_other_files(job->before, job->after) ||
+            names_other_files(job->after, job->before)) {
             /* Somebody may have changed or deleted the job since. */
             (void)from->jobs->job(from->scheduler, job->after->id, follow_stored_job,
                                   r->p);
