@@ -435,7 +435,7 @@ def commands_read_members_and_only_without_them_the_words_of_0_2():
     class Master(http.server.BaseHTTPRequestHandler):
         def answer(self):
             self.rfile.read(int(self.headers.get("Content-Length", 0)))
-            status, code, value = self.server.answer
+            status, code, value = (404, "no-route", {}) if self.path.startswith("/muster/releases") else self.server.answer
             body = json.dumps(value).encode()
             self.send_response(status)
             if code:
