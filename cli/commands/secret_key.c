@@ -16,8 +16,36 @@
 #include "cli/fields.h"
 #include "cli/host/local.h"
 #include "cli/session.h"
+#include "credentials/digest.h"
 #include "join/secrets_key.h"
 #include "system/file.h"
+
+struct secrets_key_id {
+    char s[17];
+};
+
+/* The id that the masters show for this key. It reveals nothing of the key. */
+static int secrets_key_identify(const struct secrets_key *key,
+                                struct secrets_key_id *out,
+                                struct mu_error *err)
+{
+    static const char digits[] = "0123456789abcdef";
+    uint8_t bytes[sizeof(key->digits) / 2] = {0};
+    struct digest digest;
+    int status = digest_start(err);
+    if (status < 0) {
+        return status;
+    }
+    for (size_t i = 0; i < 2 * sizeof(bytes); i++) {
+        size_t digit = (size_t)(strchr(digits, key->digits[i]) - digits);
+        bytes[i / 2] = (uint8_t)((size_t)bytes[i / 2] << 4 | digit);
+    }
+    digest_of(bytes, sizeof(bytes), &digest);
+    for (size_t i = 0; i < sizeof(out->s) / 2; i++) {
+        (void)snprintf(out->s + 2 * i, 3, "%02x", digest.bytes[i]);
+    }
+    return 0;
+}
 
 static char *secure_dir(struct cli_session *s)
 {

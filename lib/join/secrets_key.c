@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
-#include "credentials/digest.h"
 #include "system/file.h"
 
 enum { KEY_BYTES = 32, KEY_DIGITS = 2 * KEY_BYTES, KEY_FILE_MAX = 4096 };
@@ -115,23 +114,4 @@ int secrets_key_provide(const char *path, struct mu_error *err)
     write_key_digits(bytes, sizeof(bytes), key.digits);
     int status = secrets_key_write(path, key.digits, true, err);
     return status < 0 ? status : 1;
-}
-
-int secrets_key_identify(const struct secrets_key *key,
-                         struct secrets_key_id *out,
-                         struct mu_error *err)
-{
-    uint8_t bytes[KEY_BYTES] = {0};
-    struct digest digest;
-    int status = digest_start(err);
-    if (status < 0) {
-        return status;
-    }
-    for (size_t i = 0; i < KEY_DIGITS; i++) {
-        size_t digit = (size_t)(strchr(key_digits, key->digits[i]) - key_digits);
-        bytes[i / 2] = (uint8_t)((size_t)bytes[i / 2] << 4 | digit);
-    }
-    digest_of(bytes, sizeof(bytes), &digest);
-    write_key_digits(digest.bytes, sizeof(out->s) / 2, out->s);
-    return 0;
 }

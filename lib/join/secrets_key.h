@@ -11,9 +11,6 @@
 struct secrets_key {
     char digits[65]; /* in lower case */
 };
-struct secrets_key_id {
-    char s[17];
-};
 
 /* Blanks around the digits are allowed. The error MU_E_INVALID does not quote the text.
  */
@@ -32,9 +29,5 @@ MU_NODISCARD int secrets_key_write(const char *path,
                                    struct mu_error *err);
 /* Make a random key for a master, unless the file exists. Returns 1 if it made one. */
 MU_NODISCARD int secrets_key_provide(const char *path, struct mu_error *err);
-/* The id that the masters show for this key. It reveals nothing of the key. */
-MU_NODISCARD int secrets_key_identify(const struct secrets_key *key,
-                                      struct secrets_key_id *out,
-                                      struct mu_error *err);
 
 #endif
