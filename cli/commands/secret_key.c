@@ -194,7 +194,7 @@ static int export_key(struct cli_session *s, const char *file)
 /* Put a new key, or the one in the file `source`, into `path`. NULL is this host's. */
 static int install_key(struct cli_session *s, const char *path, const char *source)
 {
-    struct secrets_key key;
+    struct secrets_key key = {""};
     struct mu_error err;
     mu_auto_free char *dir = secure_dir(s);
     mu_auto_free char *own = mu_xasprintf("%s/" SECRETS_KEY_FILE, dir);
