@@ -172,6 +172,11 @@ static void add_pair(struct cli_table *t, const json_t *pair)
         cli_table_add(t, CLI_PLAIN, "");
     }
     add_mtu(t, pair);
+    if (json_object_get(pair, "loss_percent") != NULL && cli_integer(pair, "mtu") > 0) {
+        cli_table_addf(t, CLI_PLAIN, "%.0f%%", cli_number(pair, "loss_percent"));
+    } else {
+        cli_table_add(t, CLI_PLAIN, "");
+    }
 }
 
 int cli_network_check(struct cli_session *s)
@@ -182,6 +187,7 @@ int cli_network_check(struct cli_session *s)
         {.title = "STATE"},
         {.title = "ROUND TRIP", .is_right = true},
         {.title = "MTU", .is_right = true},
+        {.title = "LOSS", .is_right = true},
     };
     json_auto_t *answer = NULL, *problems = json_array();
     int status = ask_network(s, "POST", "/muster/network/check", &answer);

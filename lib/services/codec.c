@@ -33,12 +33,12 @@ static const char *const line_types[] = {
     [SVC_LINE_REQUESTS] = "requests",
     [SVC_LINE_ROLE] = "role",
     [SVC_LINE_SITE] = "site",
+    [SVC_LINE_EJECTION] = "ejection",
 };
-static const char *const path_states[] = {[SVC_PATH_UNKNOWN] = "unknown",
-                                          [SVC_PATH_GOOD] = "good",
-                                          [SVC_PATH_NO_HANDSHAKE] = "no_handshake",
-                                          [SVC_PATH_NO_ANSWER] = "no_answer",
-                                          [SVC_PATH_TOO_NARROW] = "too_narrow"};
+static const char *const path_states[] = {
+    [SVC_PATH_UNKNOWN] = "unknown",           [SVC_PATH_GOOD] = "good",
+    [SVC_PATH_NO_HANDSHAKE] = "no_handshake", [SVC_PATH_NO_ANSWER] = "no_answer",
+    [SVC_PATH_TOO_NARROW] = "too_narrow",     [SVC_PATH_LOSSY] = "lossy"};
 static const char *const door_kinds[] = {[SVC_INNER] = "inner",
                                          [SVC_PUBLIC] = "public",
                                          [SVC_ROUTE] = "route",
@@ -785,6 +785,7 @@ void svc_encode_line(struct mu_buf *out, const struct svc_line *line)
         mu_jw_kv_string(&w, "path", path_states[line->path]);
         put_number(&w, "mtu", line->mtu);
         put_number(&w, "round_trip_us", line->round_trip_us);
+        put_number(&w, "loss_percent", line->loss_percent);
     }
     end_line(&w);
 }
@@ -815,6 +816,7 @@ static void decode_plain(const json_t *o, struct svc_line *line, const char **ba
                               SVC_PATH_UNKNOWN, bad);
         line->mtu = get_port(o, "mtu", bad);
         line->round_trip_us = get_number(o, "round_trip_us", bad);
+        line->loss_percent = get_number(o, "loss_percent", bad);
     }
 }
 

@@ -64,9 +64,9 @@ enum svc_line_type {
     /* The private network. A host reports about itself with an SVC_LINE_NODE of the kind
      * SVC_PEER, after its hello and after each change. */
     SVC_LINE_PROBE, /* from the leader; probe: try all peers, and answer with this */
-    /* From a host; id: the peer's agent; path, mtu, round_trip_us; text (the address of a
-     * task there that has not answered the probe); probe (0: the host has noticed a
-     * change by itself). A new connection starts with all paths unknown. */
+    /* From a host; id: the peer's agent; path, mtu, round_trip_us, loss_percent; text
+     * (the address of a task there that has not answered the probe); probe (0: the host
+     * has noticed a change by itself). A new connection starts with all paths unknown. */
     SVC_LINE_PATH,
 
     /* From a host: requests, bad and slow since its last such line. Either id: an
@@ -80,15 +80,20 @@ enum svc_line_type {
 
     /* From a gateway; id: a site's name; the thumbprint and the version that it serves;
        text: a phrase that says what is in the way. A new connection starts with none. */
-    SVC_LINE_SITE
+    SVC_LINE_SITE,
+
+    /* From a host; id: an instance that fails its requests; is_gateway: which of its
+     * proxies has ejected it; passes: that is over. A new connection starts with none. */
+    SVC_LINE_EJECTION
 };
 
 enum svc_path {
     SVC_PATH_UNKNOWN = 0,
     SVC_PATH_GOOD,
     SVC_PATH_NO_HANDSHAKE,
-    SVC_PATH_NO_ANSWER, /* to a small packet, in spite of a handshake */
-    SVC_PATH_TOO_NARROW /* only packets of up to `mtu` bytes get an answer */
+    SVC_PATH_NO_ANSWER,  /* to a small packet, in spite of a handshake */
+    SVC_PATH_TOO_NARROW, /* only packets of up to `mtu` bytes get an answer */
+    SVC_PATH_LOSSY
 };
 
 struct svc_line {
@@ -114,7 +119,7 @@ struct svc_line {
     const char *port_id;
     uint64_t open;
     uint64_t requests, bad, slow;
-    uint64_t probe, round_trip_us;
+    uint64_t probe, round_trip_us, loss_percent;
     uint32_t path; /* enum svc_path */
     uint16_t mtu;
     /* Only the decoder fills these. Set one to NULL if you take its entry. */

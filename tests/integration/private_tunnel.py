@@ -98,6 +98,18 @@ def a_narrow_path_is_measured(c):
     c.agents[2].host.heal()
 
 
+def packet_loss_is_measured(c):
+    def lossy_pairs():
+        pairs = [pair for pair in c.accepted("POST", "/muster/network/check")["pairs"] if pair["state"] == "lossy" and pair["loss_percent"] > 0]
+        return sorted(third in (pair["from"], pair["to"]) for pair in pairs)
+    third = host_of(c, c.agents[2])["hostname"]
+    c.agents[2].host.run("nft", "table ip loss { chain input { type filter hook input priority 0; udp dport 61820 numgen random mod 100 < 30 drop; }; }")
+    wait(lambda: lossy_pairs() == [True] * 4, "the check names the paths of that host", 120)
+    wait(lambda: any(f"{third} loses packets" in text for text in c.get("/muster/status")["problems"]), "the status names the host")
+    c.agents[2].host.run("nft", "delete table ip loss")
+    wait(lambda: not lossy_pairs(), "the loss is forgotten", 120)
+
+
 def a_task_that_gets_no_packets_is_named(c, task):
     second = c.agents[1]
     rule = ["PREROUTING", "-d", task.ip, "-j", "DROP"]
@@ -148,6 +160,8 @@ def three_hosts():
         a_restart_disturbs_no_session(c, task)
         a_task_that_gets_no_packets_is_named(c, task)
         a_narrow_path_is_measured(c)
+        if not cluster.IS_SHORT:
+            packet_loss_is_measured(c)
         after_a_boot_the_gateway_opens_behind_the_tunnel(c, task)
         a_host_leaves(c)
 

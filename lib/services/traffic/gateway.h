@@ -33,12 +33,22 @@ struct plug_gateway_facts {
     bool is_ready;
 };
 
+struct plug_cluster_host {
+    const char *agent_id; /* NULL: this is the last known leader */
+    const char *ip;
+    uint16_t port;
+    bool has_bad_tunnel; /* the private network loses many or all packets to it */
+};
+typedef void (*plug_cluster_host_cb)(void *arg, const struct plug_cluster_host *host);
+
 struct plug_own_gateway_calls {
     uint32_t struct_size;
     /* The first call must come before `traffic` starts. */
     void (*wish)(void *instance, const struct plug_gateway_wishes *wishes);
     /* The result is valid until the caller returns to the loop. */
     struct plug_gateway_facts (*describe)(void *instance);
+    /* Lists the agents, this one too, and the leader. It needs no master. */
+    void (*hosts)(void *instance, plug_cluster_host_cb cb, void *arg);
 };
 
 #endif

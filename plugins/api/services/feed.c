@@ -311,6 +311,8 @@ static void end_link(struct feed_link *l)
         free_host_problem(e->value);
     }
     mu_map_release(&l->peer.problems);
+    mu_map_release(&l->peer.ejected[false]);
+    mu_map_release(&l->peer.ejected[true]);
     mu_map_foreach (e, &l->peer.sites) {
         free_peer_site(e->value);
     }
@@ -650,6 +652,16 @@ static void take_problem(struct svl_peer *peer, const struct svc_line *line)
     }
 }
 
+static void take_ejection(struct svl_peer *peer, const struct svc_line *line)
+{
+    struct mu_map *ids = &peer->ejected[line->is_gateway];
+    if (line->passes) {
+        (void)mu_map_remove(ids, line->id);
+    } else if (ids->count < PEER_PROBLEMS_MAX) {
+        (void)mu_map_put(ids, line->id, peer);
+    }
+}
+
 static void take_site(struct svl_peer *peer, const struct svc_line *line)
 {
     free_peer_site(mu_map_remove(&peer->sites, line->id));
@@ -705,6 +717,8 @@ static const char *take_line(struct feed_link *l, const struct svc_line *line)
         l->feed->events->role(l->feed->arg, &l->peer, line);
     } else if (line->type == SVC_LINE_PROBLEM) {
         take_problem(&l->peer, line);
+    } else if (line->type == SVC_LINE_EJECTION) {
+        take_ejection(&l->peer, line);
     } else if (line->type == SVC_LINE_SITE) {
         take_site(&l->peer, line);
     } else if (line->type == SVC_LINE_PATH ||

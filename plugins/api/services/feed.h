@@ -33,6 +33,8 @@ struct svl_peer {
     uint16_t http_port, https_port;
     struct mu_map problems; /* id -> struct svl_host_problem */
     struct mu_map sites;    /* a name -> struct svl_peer_site */
+    /* The ids of the instances that its inner proxy and its gateway have ejected. */
+    struct mu_map ejected[2];
     /* When it last advanced, or was last up to date. 0: it has applied all changes. */
     uint64_t behind_since_ms;
 };

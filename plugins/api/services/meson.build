@@ -4,6 +4,7 @@ services_api_sources = files(
     'claims.c',
     'codec_discovery.c',
     'doors.c',
+    'ejected.c',
     'feed.c',
     'instances.c',
     'kept.c',

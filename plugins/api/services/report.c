@@ -7,6 +7,7 @@
 #include "apps/task_key.h"
 #include "claims.h"
 #include "doors.h"
+#include "ejected.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
 #include "kit/leadership.h"
@@ -1030,6 +1031,11 @@ static void destroy_report(struct plug_pieces *p)
     free(p);
 }
 
+static bool reader_sees_app(const void *report, const struct svl_app *a)
+{
+    return sees_app(report, a);
+}
+
 void svl_report_problems(struct svl_leader *l, const struct mu_problem_reader *reader)
 {
     struct report r = {
@@ -1046,6 +1052,7 @@ void svl_report_problems(struct svl_leader *l, const struct mu_problem_reader *r
         write_problems(&r, id, mu_map_get(&l->catalog.apps, id),
                        mu_map_get(&l->catalog.vips, id));
     }
+    svl_ejected_tell(&l->catalog, svl_feed_peers(l->feed), reader_sees_app, &r, reader);
     if (r.told > STATUS_PROBLEMS_MAX) {
         const struct mu_finding more = {.key = PLUG_KEY_SERVICES,
                                         .text =

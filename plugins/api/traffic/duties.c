@@ -575,6 +575,11 @@ struct plug_gateway_facts trf_duties_describe_gateway(const struct trf_duties *d
         .is_ready = has_table && !front->lacks_web_port && !front->awaits_keys};
 }
 
+void trf_duties_list_hosts(const struct trf_duties *d, plug_cluster_host_cb cb, void *arg)
+{
+    trf_table_list_hosts(&d->table, cb, arg);
+}
+
 void trf_duties_front_changed(const struct trf_duties *d)
 {
     if (d->table.hap != NULL) {

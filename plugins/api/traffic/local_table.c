@@ -412,7 +412,16 @@ on_hap_problem(void *arg, const char *source, const char *service_id, const char
 /* Without a feed the count is lost. A later leader could not tell how old it is. */
 static void on_requests(void *arg, const struct svc_line *line)
 {
-    send_up(arg, line);
+    const struct trf_table *t = arg;
+    if (line->type == SVC_LINE_EJECTION && line->passes) {
+        t->host->log(t->host, MU_INFO, "an instance is no longer ejected", "instance=%s",
+                     line->id);
+    } else if (line->type == SVC_LINE_EJECTION) {
+        t->host->log(t->host, MU_WARN,
+                     "an instance is ejected, because it fails its requests",
+                     "instance=%s", line->id);
+    }
+    send_up(t, line);
 }
 
 const struct hap_events trf_table_hap_events = {.applied = on_applied,
@@ -446,6 +455,41 @@ void trf_table_tell_hap(struct trf_table *t)
         hap_node_changed(t->hap, NULL, e->value);
     }
     begin_hap(t);
+}
+
+/* ---- the other hosts ---- */
+
+void trf_table_set_path(struct trf_table *t,
+                        const char *agent_id,
+                        bool is_mute,
+                        bool is_poor)
+{
+    if (!is_mute && !is_poor) {
+        (void)mu_map_remove(&t->bad_paths, agent_id);
+    } else if (mu_map_put(&t->bad_paths, agent_id, t) == NULL) {
+        t->host->log(t->host, MU_INFO,
+                     "traffic avoids a host, because the tunnel loses packets",
+                     "agent=%s loses_all=%d", agent_id, is_mute);
+    }
+    if (t->hap != NULL) {
+        hap_set_path(t->hap, agent_id, is_poor);
+    }
+}
+
+void trf_table_list_hosts(const struct trf_table *t, plug_cluster_host_cb cb, void *arg)
+{
+    mu_map_foreach (e, &t->copy.table.nodes) {
+        const struct svc_node *n = e->value;
+        const char *colon = strchr(n->id, ':');
+        struct plug_cluster_host host = {.ip = n->ip, .port = n->port};
+        if (n->kind == SVC_AGENT && colon != NULL) {
+            host.agent_id = colon + 1;
+            host.has_bad_tunnel = mu_map_get(&t->bad_paths, host.agent_id) != NULL;
+        }
+        if (n->ip != NULL && (host.agent_id != NULL || n->kind == SVC_LEADER)) {
+            cb(arg, &host);
+        }
+    }
 }
 
 /* ---- the feed ---- */
@@ -560,6 +604,7 @@ void trf_table_release(struct trf_table *t)
     mu_map_release(&t->busy);
     mu_map_release(&t->public_ports);
     mu_map_release(&t->kept);
+    mu_map_release(&t->bad_paths);
     free(t->peer_id);
     free(t->absence);
     mu_buf_release(&t->changes);

@@ -12,6 +12,7 @@
 #include "name_server.h"
 #include "network.h"
 #include "services/copy.h"
+#include "services/traffic/gateway.h"
 #include "store.h"
 
 /* The private network hears of the changes after the load, and of the feed. */
@@ -43,10 +44,11 @@ struct trf_table {
     bool is_behind;
     bool did_programs_run, awaits_tunnel;
     bool is_loading, has_hap_begun, has_snapshot_ended;
-    struct mu_buf changes;  /* the lines since the feed last paused */
-    struct mu_map problems; /* id -> struct trf_problem */
-    struct mu_map busy;     /* the leaving instances whose last count was not 0 */
-    struct mu_map kept;     /* the ids of the nodes of the kind SVC_KEPT */
+    struct mu_buf changes;   /* the lines since the feed last paused */
+    struct mu_map problems;  /* id -> struct trf_problem */
+    struct mu_map busy;      /* the leaving instances whose last count was not 0 */
+    struct mu_map kept;      /* the ids of the nodes of the kind SVC_KEPT */
+    struct mu_map bad_paths; /* the ids of the agents that the tunnel serves badly */
     struct mu_map
         public_ports; /* the set of those that the gateway has got, in decimal */
     /* HAProxy's marks grow from feed to feed, while each leader counts anew. */
@@ -79,6 +81,13 @@ void trf_table_limit_marks(struct trf_table *t, uint64_t limit);
 void trf_table_direct_connections(struct trf_table *t,
                                   const char *instance_id,
                                   uint32_t count);
+/* Takes the event quality() of private/paths.h. */
+void trf_table_set_path(struct trf_table *t,
+                        const char *agent_id,
+                        bool is_mute,
+                        bool is_poor);
+/* See hosts() in services/traffic/gateway.h. */
+void trf_table_list_hosts(const struct trf_table *t, plug_cluster_host_cb cb, void *arg);
 /* Takes the content of `ports`. */
 void trf_table_set_public_ports(struct trf_table *t, struct mu_map *ports);
 /* Return for whom the leader keeps this port of this host, or NULL. */

@@ -377,10 +377,19 @@ static struct plug_gateway_facts gateway_describe(void *instance)
                              : (struct plug_gateway_facts){.is_unknown = t->has_duties};
 }
 
+static void gateway_hosts(void *instance, plug_cluster_host_cb cb, void *arg)
+{
+    const struct traffic *t = instance;
+    if (t->duties != NULL) {
+        trf_duties_list_hosts(t->duties, cb, arg);
+    }
+}
+
 static const struct plug_own_gateway_calls gateway_calls = {
     .struct_size = sizeof(gateway_calls),
     .wish = gateway_wish,
     .describe = gateway_describe,
+    .hosts = gateway_hosts,
 };
 
 static const struct mu_interface traffic_interfaces[] = {

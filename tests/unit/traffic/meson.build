@@ -11,6 +11,8 @@ if dep_cmocka.found()
     traffic_dir = '../../../plugins/api/traffic'
     test('traffic_drains', executable('test_traffic_drains', 'test_drains.c', traffic_dir / 'private/drains.c', traffic_dir / 'addresses.c',
         include_directories: include_directories(traffic_dir), dependencies: [test_dep, dep_services, dep_common]), suite: 'unit', timeout: 120)
+    test('traffic_loss', executable('test_traffic_loss', 'test_loss.c', traffic_dir / 'private/loss.c',
+        include_directories: include_directories(traffic_dir), dependencies: [test_dep]), suite: 'unit')
     test('traffic_leases', executable('test_traffic_leases', 'test_leases.c', traffic_dir / 'private/leases.c', traffic_dir / 'addresses.c',
         include_directories: include_directories(traffic_dir), dependencies: [test_dep, dep_services, dep_common]), suite: 'unit', timeout: 120)
 endif

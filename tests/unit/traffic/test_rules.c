@@ -495,6 +495,28 @@ static void direct_flows_leave_a_mute_host(void **state)
     close_world(&w);
 }
 
+static void new_direct_flows_avoid_poor_paths_to_at_most_half(void **state)
+{
+    (void)state;
+    struct world w;
+    open_world(&w);
+    svc_table_put_service(&w.table, new_service(0, "open"));
+    put_instance(&w, 1, FIRST_TASK, 0, "open", SVC_UP);
+    put_instance(&w, 2, FIRST_TASK + 1, 0, "open", SVC_UP);
+    assert_true(prv_rules_poor(w.rules, "agent1", true));
+    (void)apply(&w, 0, false, &w.kernel);
+    mu_auto_free char *pool =
+        mu_xstrdup(look(&w, "direct_doors", trf_ip_format(FIRST_SERVICE).s, "80"));
+    assert_string_equal(
+        look(&w, "direct_ends", look(&w, "direct_only", pool, NULL), "80"),
+        "10.56.1.3 . 8080");
+    put_instance(&w, 0, FIRST_TASK + 2, 0, "open", SVC_UP);
+    assert_true(prv_rules_poor(w.rules, "agent0", true));
+    (void)apply(&w, 0, false, &w.kernel);
+    assert_null(look(&w, "direct_only", pool, NULL));
+    close_world(&w);
+}
+
 static void direct_flows_end_when_their_mute_host_is_removed(void **state)
 {
     const struct trf_flow flow = {.address = FIRST_SERVICE,
@@ -580,6 +602,7 @@ int main(void)
         cmocka_unit_test(direct_clients_wait_only_for_a_successor),
         cmocka_unit_test(peers_reach_an_instance_with_closed_ports_while_none_is_up),
         cmocka_unit_test(direct_flows_leave_a_mute_host),
+        cmocka_unit_test(new_direct_flows_avoid_poor_paths_to_at_most_half),
         cmocka_unit_test(direct_flows_end_when_their_mute_host_is_removed),
         cmocka_unit_test(a_removed_host_leaves_the_flows_of_its_heir_alone),
         cmocka_unit_test(a_fixed_address_passes_to_a_renamed_service),

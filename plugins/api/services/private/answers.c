@@ -149,11 +149,10 @@ static void write_pair(const struct prl_network *n,
                        const char *to,
                        const struct prl_path *path)
 {
-    static const char *const states[] = {[SVC_PATH_UNKNOWN] = "unknown",
-                                         [SVC_PATH_GOOD] = "good",
-                                         [SVC_PATH_NO_HANDSHAKE] = "no_handshake",
-                                         [SVC_PATH_NO_ANSWER] = "no_answer",
-                                         [SVC_PATH_TOO_NARROW] = "too_narrow"};
+    static const char *const states[] = {
+        [SVC_PATH_UNKNOWN] = "unknown",           [SVC_PATH_GOOD] = "good",
+        [SVC_PATH_NO_HANDSHAKE] = "no_handshake", [SVC_PATH_NO_ANSWER] = "no_answer",
+        [SVC_PATH_TOO_NARROW] = "too_narrow",     [SVC_PATH_LOSSY] = "lossy"};
     static const struct prl_path none;
     path = path != NULL && path->probe == n->probe ? path : &none;
     MU_AUTO_BUF(text, SENTENCE_MAX);
@@ -182,6 +181,7 @@ static void write_pair(const struct prl_network *n,
                                : states[prl_path_state(n, from, to, path)]);
     mu_jw_kv_milli(w, "round_trip_ms", (int64_t)path->round_trip_us);
     plug_kv_uint(w, "mtu", path->mtu);
+    plug_kv_uint(w, "loss_percent", path->loss_percent);
     mu_jw_kv_string(w, "text", text.data);
     mu_jw_object_end(w);
 }

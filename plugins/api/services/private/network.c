@@ -234,9 +234,10 @@ take_path(struct prl_network *n, struct prl_host *host, const struct svc_line *l
     if (mu_map_get(&n->peers, line->id) != NULL &&
         (is_fault || silent_task != 0 ||
          ((is_answer || had_answer) && n->peers.count <= PRL_LISTED_PEERS_MAX))) {
-        const struct prl_path path = {line->path, line->mtu, line->round_trip_us,
-                                      is_answer || had_answer ? n->probe : 0,
-                                      silent_task};
+        const struct prl_path path = {
+            line->path,          line->mtu,
+            line->round_trip_us, is_answer || had_answer ? n->probe : 0,
+            silent_task,         line->loss_percent};
         (void)mu_map_put(&host->paths, line->id, plug_copy(&path, sizeof(path)));
     }
     (void)mu_map_put(&n->touched, host->id, n);

@@ -18,6 +18,7 @@ struct prl_path {
     uint16_t mtu;
     uint64_t round_trip_us, probe;
     uint32_t silent_task; /* the address of one that has not answered the probe, or 0 */
+    uint64_t loss_percent;
 };
 /* A host with a feed. */
 struct prl_host {

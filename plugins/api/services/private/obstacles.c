@@ -239,7 +239,8 @@ bool prl_engine_obstacle_of(const struct prl_network *n,
 static const char *const path_faults[] = {
     [SVC_PATH_NO_HANDSHAKE] = "has no handshake with",
     [SVC_PATH_NO_ANSWER] = "gets no answer through the tunnel from",
-    [SVC_PATH_TOO_NARROW] = "loses large packets on the way to"};
+    [SVC_PATH_TOO_NARROW] = "loses large packets on the way to",
+    [SVC_PATH_LOSSY] = "loses packets on the way to and from"};
 
 static const struct prl_path *
 path_between(const struct prl_network *n, const char *from, const char *to)
@@ -268,6 +269,12 @@ static void put_remedy(const struct prl_network *n,
 {
     const struct svc_node *a = prl_network_peer(n, from), *b = prl_network_peer(n, to);
     uint32_t state = prl_path_state(n, from, to, path);
+    if (state == SVC_PATH_LOSSY) {
+        (void)mu_buf_puts(text,
+                          ". Requests between them are slow. Check the network "
+                          "interfaces with 'ip -s link', and the network between them");
+        return;
+    }
     /* A handshake stays valid for minutes after the port has been closed. */
     if (state != SVC_PATH_TOO_NARROW) {
         (void)mu_buf_printf(text, ". Open UDP port %u of %s at %s", a->port,
@@ -455,7 +462,7 @@ void prl_host_problems(const struct prl_network *n, struct mu_strings *out)
 void prl_problems(const struct prl_network *n, struct mu_strings *out)
 {
     prl_host_problems(n, out);
-    for (uint32_t state = SVC_PATH_NO_HANDSHAKE; state <= SVC_PATH_TOO_NARROW; state++) {
+    for (uint32_t state = SVC_PATH_NO_HANDSHAKE; state <= SVC_PATH_LOSSY; state++) {
         add_path_problem(n, state, out);
     }
 }

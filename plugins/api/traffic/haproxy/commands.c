@@ -5,6 +5,7 @@
 
 #include "answers.h"
 #include "config.h"
+#include "ejections.h"
 #include "kit/alloc.h"
 #include "pins.h"
 #include "requests.h"
@@ -320,6 +321,7 @@ void hap_write_changes(struct hap_model *m, bool is_sweep, struct hap_batch *b)
         (void)mu_map_put(&touched, p->key, m);
         write_pool_change(m, p, b);
     }
+    hap_ejections_settle(m);
     /* Whether a mute server is wanted depends on the others of its pool. */
     if (!mu_list_empty(&m->changed_servers)) {
         mu_list_each (struct hap_server, s, &m->mute_servers, mute) {

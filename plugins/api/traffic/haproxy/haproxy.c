@@ -356,6 +356,13 @@ void hap_node_changed(struct hap *h,
     }
 }
 
+void hap_set_path(struct hap *h, const char *agent_id, bool is_poor)
+{
+    for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {
+        hap_process_set_path(p->process, agent_id, is_poor);
+    }
+}
+
 void hap_keepers_changed(struct hap *h)
 {
     for (struct hap_part *p = NULL; (p = next_part(h, p)) != NULL;) {

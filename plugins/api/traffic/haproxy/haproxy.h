@@ -53,7 +53,8 @@ struct hap_events {
                     const char *source,
                     const char *service_id,
                     const char *text);
-    /* A line of the type SVC_LINE_REQUESTS, SVC_LINE_ROLE or SVC_LINE_SITE. */
+    /* A line of the type SVC_LINE_REQUESTS, SVC_LINE_EJECTION, SVC_LINE_ROLE or
+     * SVC_LINE_SITE. */
     void (*requests)(void *arg, const struct svc_line *line);
 };
 
@@ -82,6 +83,8 @@ void hap_instance_changed(struct hap *h,
 void hap_node_changed(struct hap *h,
                       const struct svc_node *before,
                       const struct svc_node *after);
+/* See hap_ejections_set_path(). */
+void hap_set_path(struct hap *h, const char *agent_id, bool is_poor);
 /* keeper() may have other answers. */
 void hap_keepers_changed(struct hap *h);
 /* Ask for the event applied(). A later mark may stand in for an earlier one. */

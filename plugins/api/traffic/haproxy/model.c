@@ -38,6 +38,7 @@ void hap_model_init(struct hap_model *m, uint64_t seed)
     mu_list_init(&m->draining);
     mu_list_init(&m->mute_servers);
     mu_list_init(&m->role_pools);
+    mu_list_init(&m->watched_pools);
 }
 
 static void free_service(struct hap_service *s)
@@ -70,6 +71,7 @@ static void free_pool(struct hap_pool *p)
 {
     hap_drop_pins(&p->live_pins);
     mu_list_remove(&p->with_role);
+    mu_list_remove(&p->watched);
     mu_map_release(&p->servers);
     free(p->role_path);
     free(p->port_id);
@@ -116,6 +118,8 @@ void hap_model_release(struct hap_model *m)
         mu_map_release(&m->spares[kind]);
     }
     hap_drop_notes(m);
+    mu_map_release(&m->poor_paths);
+    mu_map_release(&m->reported_ejections);
     free(m->groups);
 }
 
@@ -130,6 +134,7 @@ struct hap_pool *hap_touch_pool(struct hap_model *m, const char *key)
         mu_map_init(&p->servers, m->pools.seed);
         mu_list_init(&p->changed);
         mu_list_init(&p->with_role);
+        mu_list_init(&p->watched);
     }
     enlist(&m->changed_pools, &p->changed);
     return p;
@@ -211,7 +216,7 @@ static bool has_answering_server(const struct hap_pool *p)
 /* Only the agent brings a mute server back, and it may die. So the last ones stay. */
 bool hap_server_is_wanted(const struct hap_server *s)
 {
-    return s->up_count > 0 && s->pool->service != NULL &&
+    return s->up_count > 0 && s->pool->service != NULL && !s->is_ejected &&
            !(mu_list_linked(&s->mute) && has_answering_server(s->pool));
 }
 
@@ -532,6 +537,7 @@ static void count_up(struct hap_model *m, const struct svc_instance *i, int step
         }
         if (s != NULL && step > 0 && !plug_same_text(s->instance_id, i->id)) {
             s->tally.is_mixed = s->presence == HAP_ON;
+            s->outlier = (struct hap_outlier){0};
             mu_text_set(&s->instance_id, i->id);
             mu_text_set(&s->agent_id, i->agent_id);
         }

@@ -8,6 +8,7 @@
 #define HAP_MODEL_H
 
 #include "base/list.h"
+#include "outlier.h"
 #include "services/codec.h"
 
 #define HAP_MAP "table.map"
@@ -54,6 +55,7 @@ struct hap_server_tally {
     uint64_t silent_ms, prompt; /* the time and the pool's count when the wait began */
     uint32_t arrivals;          /* looks during the wait that have found more requests */
     uint32_t habit;             /* rises with prompt answers, and falls with slow ones */
+    struct hap_sample unread;   /* for ejections.c */
     bool is_mixed; /* another instance has had the address since the last look */
 };
 
@@ -74,6 +76,8 @@ struct hap_pool {
      * ever changes its check. */
     char *role_path, *port_id;
     struct mu_list with_role;
+    struct mu_list watched; /* see ejections.h */
+    uint64_t watched_until_ms;
 };
 
 #define HAP_ROLE_MARK '_' /* in the name of a server */
@@ -95,6 +99,8 @@ struct hap_server {
     char *instance_id, *agent_id; /* of the last instance here; NULL: not known */
     uint64_t version;             /* of that instance; 0: not known */
     struct hap_server_tally tally;
+    struct hap_outlier outlier;
+    bool is_ejected;
 };
 
 struct hap_claim {
@@ -156,6 +162,11 @@ struct hap_model {
     uint64_t now_ms;
     bool drops_counts;   /* the growth may be old, or reported by an earlier agent */
     struct mu_map notes; /* a key of the stick table -> uint64_t: its last value */
+
+    /* For ejections.c. */
+    struct mu_list watched_pools;
+    struct mu_map poor_paths;         /* a set of agents' ids */
+    struct mu_map reported_ejections; /* a set of instances' ids */
 };
 
 void hap_model_init(struct hap_model *m, uint64_t seed);

@@ -10,6 +10,7 @@
 #include "answers.h"
 #include "base/hash.h"
 #include "dead_peers.h"
+#include "ejections.h"
 #include "kit/alloc.h"
 #include "metrics.h"
 #include "own_answers.h"
@@ -216,6 +217,7 @@ static void count_clients(struct hap_process *h, uint64_t count)
 static void repeat_reports(struct hap_process *h)
 {
     h->must_repeat = false;
+    hap_ejections_report_again(&h->model);
     mu_map_foreach (e, &h->model.leavers) {
         const struct hap_leaver *l = e->value;
         if (l->is_reported) {
@@ -432,6 +434,7 @@ static bool take_requests(struct hap_process *h, char *answers)
     for (char *answer; (answer = hap_next_answer(&answers)) != NULL;) {
         hap_requests_take(&h->model, answer);
     }
+    hap_ejections_settle(&h->model); /* so that the next round begins at once */
     return answers[strspn(answers, "\n")] == '\0';
 }
 
@@ -1103,6 +1106,11 @@ void hap_process_set_mute(struct hap_process *h, const char *address, bool is_mu
 {
     hap_model_set_mute(&h->model, address, is_mute);
     wake_in(h, 0);
+}
+
+void hap_process_set_path(struct hap_process *h, const char *agent_id, bool is_poor)
+{
+    hap_ejections_set_path(&h->model, agent_id, is_poor);
 }
 
 void hap_process_mark(struct hap_process *h, uint64_t mark)

@@ -50,6 +50,7 @@ void hap_process_node_changed(struct hap_process *h,
                               const struct svc_node *after);
 void hap_process_keepers_changed(struct hap_process *h);
 void hap_process_set_mute(struct hap_process *h, const char *address, bool is_mute);
+void hap_process_set_path(struct hap_process *h, const char *agent_id, bool is_poor);
 void hap_process_mark(struct hap_process *h, uint64_t mark);
 void hap_process_report_again(struct hap_process *h);
 void hap_process_begin(struct hap_process *h);

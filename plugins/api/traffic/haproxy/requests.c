@@ -2,6 +2,7 @@
 #include "requests.h"
 
 #include "answers.h"
+#include "ejections.h"
 #include "kit/alloc.h"
 
 /* management.txt, section 9.1. These columns never move. */
@@ -56,17 +57,21 @@ void hap_requests_notice(struct hap_pool *p, uint64_t sessions, uint64_t open)
     p->tally.was_open = open > 0;
 }
 
-void hap_requests_ask(const struct hap_model *m, bool of_releases, struct mu_buf *out)
+static bool is_urgent_pool(const struct hap_pool *p)
+{
+    return p->service != NULL && (p->service->has_release || mu_list_linked(&p->watched));
+}
+
+void hap_requests_ask(const struct hap_model *m, bool only_urgent, struct mu_buf *out)
 {
     /* The notes are read until they have expired, because they then begin at zero. */
-    if (!of_releases && m->notes.count > 0) {
+    if (!only_urgent && m->notes.count > 0) {
         (void)mu_buf_puts(out, HAP_NOTES_COMMAND "\n");
     }
     mu_map_foreach (e, &m->backends) {
         const struct hap_pool *p = e->value;
         if (!hap_is_tcp(p->live_kind) &&
-            (of_releases ? p->service != NULL && p->service->has_release
-                         : p->tally.is_due)) {
+            (only_urgent ? is_urgent_pool(p) : p->tally.is_due)) {
             (void)mu_buf_printf(out, "%sshow stat %s 6 -1\n",
                                 out->len == 0 ? HAP_NOTES_COMMAND "\n" : "", e->key);
         }
@@ -236,18 +241,26 @@ static void count_server(const struct hap_model *m, struct hap_server *s, char *
                                   .slow = slow};
     if (s->instance_id != NULL && !t->is_mixed) {
         report_count(m, line);
+        /* HAProxy itself takes out a server that refuses connections, as one does while
+         * it starts, and brings it back within a second. */
+        uint64_t refusals = refused + retried + moved - 2 * smaller(retried, moved);
+        const struct hap_sample sample = {.good = line.requests - line.bad,
+                                          .bad = line.bad - smaller(refusals, failed),
+                                          .slow = slow};
+        hap_sample_add(&t->unread, &sample);
     }
     t->is_mixed = false;
 }
 
 /* The backend's line follows those of its servers. Its econ has theirs, and the requests
  * that found no server. */
-static void count_unserved(const struct hap_model *m, struct hap_pool *p, char *const *f)
+static void count_unserved(struct hap_model *m, struct hap_pool *p, char *const *f)
 {
     uint64_t count = growth_of(hap_number(f[COLUMN_ECON]), &p->tally.unconnected);
     count -= draw(&p->tally.refused, count);
     p->tally.stalled = 0;
     p->tally.is_due = false;
+    hap_ejections_read(m, p, count);
     if (p->service != NULL) {
         report_count(m, (struct svc_line){.service_id = p->service->id,
                                           .requests = count,

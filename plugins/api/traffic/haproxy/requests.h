@@ -17,8 +17,8 @@
 /* Tell of a backend's sessions: all so far, and the open ones. */
 void hap_requests_notice(struct hap_pool *p, uint64_t sessions, uint64_t open);
 /* Write the questions about the pools that have had sessions, or about those with a
- * release. There may be none. */
-void hap_requests_ask(const struct hap_model *m, bool of_releases, struct mu_buf *out);
+ * release or recent failures. There may be none. */
+void hap_requests_ask(const struct hap_model *m, bool only_urgent, struct mu_buf *out);
 /* Take the answer to one of those questions, or to any "show stat". */
 void hap_requests_take(struct hap_model *m, char *answer);
 /* A new worker counts from zero. */

@@ -27,6 +27,20 @@ const struct svc_endpoint *prv_endpoint_of(const struct svc_instance *i, const c
 
 /* ---- the instances ---- */
 
+/* The remaining instances must carry the load, so at most half are left out. */
+static bool may_avoid_poor_paths(const struct prv_pool_view *v)
+{
+    size_t usable = 0, poor = 0;
+    for (size_t i = 0; i < v->candidate_count; i++) {
+        const struct prv_candidate *c = &v->candidates[i];
+        if (c->instance->state == SVC_UP && !c->is_mute) {
+            usable++;
+            poor += c->has_poor_path;
+        }
+    }
+    return poor <= usable / 2;
+}
+
 /* Only the instances of the highest rank get connections, and those of rank 0 never. */
 static int rank_of(const struct prv_pool_view *v, const struct prv_candidate *c)
 {
@@ -34,7 +48,7 @@ static int rank_of(const struct prv_pool_view *v, const struct prv_candidate *c)
         /* The instance may open its ports only after a peer has reached another one. */
         return v->kind == SVC_INNER && c->instance->awaits_ports ? 1 : 0;
     }
-    if (c->is_mute) {
+    if (c->is_mute || (c->has_poor_path && may_avoid_poor_paths(v))) {
         return 2;
     }
     return c->is_here && v->kind == SVC_PUBLIC && v->service->prefers_own_host ? 4 : 3;

@@ -21,7 +21,7 @@ struct prv_pool {
 
 struct prv_candidate {
     const struct svc_instance *instance;
-    bool is_here, is_mute;
+    bool is_here, is_mute, has_poor_path;
 };
 
 struct prv_pool_view {

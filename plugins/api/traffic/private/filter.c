@@ -420,8 +420,14 @@ void prv_filter_set_lease(struct prv_filter *f, uint32_t address, const char *me
     note_change(f);
 }
 
-void prv_filter_set_mute(struct prv_filter *f, const char *agent_id, bool is_mute)
+void prv_filter_set_path(struct prv_filter *f,
+                         const char *agent_id,
+                         bool is_mute,
+                         bool is_poor)
 {
+    if (f->rules != NULL && prv_rules_poor(f->rules, agent_id, is_poor)) {
+        note_change(f);
+    }
     if (f->rules != NULL && prv_rules_mute(f->rules, agent_id, is_mute)) {
         note_change(f);
     }

@@ -31,8 +31,12 @@ void prv_filter_start(struct prv_filter *f);
 void prv_filter_set_place(struct prv_filter *f, const struct prv_place *place);
 /* A task of this host has this address. member NULL: it has ended, and its flows go. */
 void prv_filter_set_lease(struct prv_filter *f, uint32_t address, const char *member);
-/* See prv_rules_mute(). The filter may forget a mute host, so repeat the call. */
-void prv_filter_set_mute(struct prv_filter *f, const char *agent_id, bool is_mute);
+/* See prv_rules_mute() and prv_rules_poor(). The filter may forget a bad path, so repeat
+ * the call. */
+void prv_filter_set_path(struct prv_filter *f,
+                         const char *agent_id,
+                         bool is_mute,
+                         bool is_poor);
 /* See prv_rules_ports(). */
 void prv_filter_ports(struct prv_filter *f);
 /* Call these for each change of the table. */

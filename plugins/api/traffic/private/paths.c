@@ -8,6 +8,7 @@
 #include "addresses.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
+#include "private/loss.h"
 
 enum {
     ROUND_MS = 5000,
@@ -38,7 +39,8 @@ struct path {
     uint32_t silent_task; /* 0: none */
     unsigned bad_rounds;
     unsigned open_beats; /* sent since the last answer */
-    bool is_mute;
+    struct prv_loss loss;
+    bool is_bad; /* at the last beat */
     /* Since the peer has stopped answering. */
     bool has_session;
     struct prv_session session;
@@ -57,7 +59,7 @@ struct prv_paths {
     int fd; /* -1: none yet */
     uv_poll_t poll;
     struct mu_timer *timer, *beat_timer;
-    uint16_t echo_id, beat_id, round;
+    uint16_t echo_id, beat_id, round, beat;
     unsigned step; /* 0: between two rounds */
     uint64_t began_ms;
     uint64_t probes[PROBES_MAX];
@@ -82,7 +84,8 @@ static uint64_t now_ns(void)
 static void
 send_packet(const struct prv_paths *p, uint32_t address, uint32_t size, uint16_t id)
 {
-    struct echo echo = {.head = {.type = ICMP_ECHO, .un.echo = {id, p->round}},
+    uint16_t sequence = id == p->beat_id ? p->beat : p->round;
+    struct echo echo = {.head = {.type = ICMP_ECHO, .un.echo = {id, sequence}},
                         .sent_ns = now_ns()};
     /* RFC 1071. The zeros behind the struct add nothing to the sum. */
     uint16_t words[sizeof(echo) / 2];
@@ -128,6 +131,8 @@ static void on_echoes(uv_poll_t *poll, int status, int events)
         }
         if (from != NULL && echo.head.un.echo.id == p->beat_id) {
             from->open_beats = 0;
+            prv_loss_answered(&from->loss,
+                              (uint16_t)(p->beat - echo.head.un.echo.sequence));
         }
         if (from != NULL && echo.head.type == ICMP_ECHOREPLY &&
             echo.head.un.echo.id == p->echo_id &&
@@ -228,6 +233,9 @@ static enum svc_path judge(const struct prv_paths *p, const struct path *path)
     if (p->fd < 0) {
         return SVC_PATH_UNKNOWN;
     }
+    if (path->passed > 0 && path->loss.is_lossy) {
+        return SVC_PATH_LOSSY;
+    }
     if (path->passed > 0) {
         return path->passed >= p->mtu ? SVC_PATH_GOOD : SVC_PATH_TOO_NARROW;
     }
@@ -244,7 +252,8 @@ static void conclude(struct prv_paths *p, struct path *path)
                             .id = path->id + strlen(SVC_PEER_PREFIX),
                             .path = judge(p, path),
                             .mtu = (uint16_t)path->passed,
-                            .round_trip_us = path->round_trip_us};
+                            .round_trip_us = path->round_trip_us,
+                            .loss_percent = prv_loss_percent(&path->loss)};
     path->bad_rounds = line.path == SVC_PATH_GOOD ? 0 : path->bad_rounds + 1;
     if (path->passed > 0) {
         path->has_session = false;
@@ -325,11 +334,12 @@ static void on_step(void *arg)
 
 /* ---- beats ---- */
 
-static void set_mute(const struct prv_paths *p, struct path *path, bool is_mute)
+static void
+tell_quality(const struct prv_paths *p, struct path *path, bool is_mute, bool is_poor)
 {
-    if (is_mute || path->is_mute) {
-        path->is_mute = is_mute;
-        p->events->mute(p->arg, path->id + strlen(SVC_PEER_PREFIX), is_mute);
+    if (is_mute || is_poor || path->is_bad) {
+        path->is_bad = is_mute || is_poor;
+        p->events->quality(p->arg, path->id + strlen(SVC_PEER_PREFIX), is_mute, is_poor);
     }
 }
 
@@ -347,9 +357,12 @@ static void on_beat(void *arg)
     if (p->fd < 0) {
         return;
     }
+    p->beat++;
     mu_map_foreach (e, &p->paths) {
         struct path *path = e->value;
-        set_mute(p, path, path->open_beats >= MUTE_BEATS);
+        prv_loss_sent(&path->loss);
+        tell_quality(p, path, path->open_beats >= MUTE_BEATS,
+                     path->loss.is_lossy || path->reported.path == SVC_PATH_TOO_NARROW);
         path->open_beats++;
         send_packet(p, path->address, SMALL_BYTES, p->beat_id);
     }
@@ -397,7 +410,7 @@ void prv_paths_follow(struct prv_paths *p, const struct prv_plan *plan, uint32_t
         (void)mu_map_put(&p->paths, trf_ip_format(path->address).s, path);
     }
     mu_map_foreach (e, &old) {
-        set_mute(p, e->value, false);
+        tell_quality(p, e->value, false, false);
     }
     release_paths(&old);
     p->mtu = mtu;

@@ -8,7 +8,8 @@
  * there as the packets of other tasks.
  *
  * Beside the rounds, each peer gets a small echo twice a second: a beat. A peer that
- * misses several in a row is mute. Loop thread only. */
+ * misses several in a row is mute. The beats also measure the packet loss. Loop thread
+ * only. */
 #ifndef PRV_PATHS_H
 #define PRV_PATHS_H
 
@@ -23,8 +24,9 @@ struct prv_paths_events {
     void (*send)(void *arg, const struct svc_line *line);
     /* A peer does not answer. Call prv_paths_take_sessions() soon. */
     void (*wants_sessions)(void *arg);
-    /* Called at each beat of a mute peer, and once when it answers or is no peer. */
-    void (*mute)(void *arg, const char *agent_id, bool is_mute);
+    /* Called at each beat of a bad path, and once when it is good or gone. A poor path
+     * loses many packets, or the large ones. */
+    void (*quality)(void *arg, const char *agent_id, bool is_mute, bool is_poor);
 };
 
 struct prv_paths *prv_paths_create(const struct mu_host *host,

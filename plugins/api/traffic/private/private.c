@@ -641,12 +641,13 @@ static void on_sessions_wanted(void *arg)
     plan_tick(n, 0);
 }
 
-static void on_peer_mute(void *arg, const char *agent_id, bool is_mute)
+static void on_path_quality(void *arg, const char *agent_id, bool is_mute, bool is_poor)
 {
     struct prv_network *n = arg;
     if (n->filter != NULL) {
-        prv_filter_set_mute(n->filter, agent_id, is_mute);
+        prv_filter_set_path(n->filter, agent_id, is_mute, is_poor);
     }
+    trf_table_set_path(n->table, agent_id, is_mute, is_poor);
 }
 
 static void on_service_changed(void *arg,
@@ -757,7 +758,7 @@ struct prv_network *prv_network_open(struct trf_table *table,
                                      const struct prv_options *options)
 {
     static const struct prv_paths_events path_events = {on_path_line, on_sessions_wanted,
-                                                        on_peer_mute};
+                                                        on_path_quality};
     static const struct trf_table_follower follower = {
         {on_service_changed, on_instance_changed, on_node_changed},
         on_feed_opened,

@@ -77,11 +77,11 @@ struct prv_rules {
     struct mu_map sets[PRV_SET_COUNT], touched[PRV_SET_COUNT]; /* key -> element */
     struct mu_map policies, members, scopes, apps, addresses;
     struct mu_map changed_apps, changed_addresses, apps_in_gap, ended;
-    struct mu_map mute_agents;  /* a set of ids */
-    struct mu_map silent;       /* address -> struct silent_instance */
-    struct mu_map leased;       /* those of `addresses` that have a lease */
-    struct mu_map patient_apps; /* a pool of each is patient */
-    struct mu_map fixed_apps;   /* an alias of each is an address */
+    struct mu_map mute_agents, poor_agents; /* sets of ids */
+    struct mu_map silent;                   /* address -> struct silent_instance */
+    struct mu_map leased;                   /* those of `addresses` that have a lease */
+    struct mu_map patient_apps;             /* a pool of each is patient */
+    struct mu_map fixed_apps;               /* an alias of each is an address */
     uint32_t last_number, last_direct_number;
     bool has_seen_udp;
 };
@@ -604,7 +604,10 @@ static bool list_candidates(struct prv_rules *r,
         }
         if (fits(r, i, (struct wish){NULL, i->state == SVC_UP})) {
             bool is_here = mu_map_get(&r->leased, i->container_ip) != NULL;
-            out[count++] = (struct prv_candidate){i, is_here, is_on_mute_host(r, i)};
+            bool is_poor =
+                i->agent_id != NULL && mu_map_get(&r->poor_agents, i->agent_id) != NULL;
+            out[count++] =
+                (struct prv_candidate){i, is_here, is_on_mute_host(r, i), is_poor};
             if (is_on_mute_host(r, i)) {
                 note_silent(r, i, now_ms);
             }
@@ -874,14 +877,15 @@ void prv_rules_lease(struct prv_rules *r, uint32_t address, const char *member)
     }
 }
 
-bool prv_rules_mute(struct prv_rules *r, const char *agent_id, bool is_mute)
+/* Returns whether the set has changed. The apps then choose their instances again. */
+static bool
+mark_agent(struct prv_rules *r, struct mu_map *set, const char *agent_id, bool is_marked)
 {
-    bool is_news = is_mute ? mu_map_put(&r->mute_agents, agent_id, r) == NULL
-                           : mu_map_remove(&r->mute_agents, agent_id) != NULL;
+    bool is_news = is_marked ? mu_map_put(set, agent_id, r) == NULL
+                             : mu_map_remove(set, agent_id) != NULL;
     if (!is_news) {
         return false;
     }
-    forget_silent(r, agent_id);
     mu_map_foreach (e, &r->apps) {
         const struct app *a = e->value;
         const struct svc_instance *i =
@@ -892,6 +896,20 @@ bool prv_rules_mute(struct prv_rules *r, const char *agent_id, bool is_mute)
         }
     }
     return true;
+}
+
+bool prv_rules_mute(struct prv_rules *r, const char *agent_id, bool is_mute)
+{
+    if (!mark_agent(r, &r->mute_agents, agent_id, is_mute)) {
+        return false;
+    }
+    forget_silent(r, agent_id);
+    return true;
+}
+
+bool prv_rules_poor(struct prv_rules *r, const char *agent_id, bool is_poor)
+{
+    return mark_agent(r, &r->poor_agents, agent_id, is_poor);
 }
 
 bool prv_rules_are_needed(struct prv_rules *r, uint64_t now_ms)
@@ -1084,6 +1102,7 @@ void prv_rules_destroy(struct prv_rules *r)
         mu_map_release(maps[i]);
     }
     mu_map_release(&r->mute_agents);
+    mu_map_release(&r->poor_agents);
     forget_silent(r, NULL);
     mu_map_release(&r->silent);
     mu_map_release(&r->leased);

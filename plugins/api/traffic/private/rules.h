@@ -61,6 +61,9 @@ void prv_rules_lease(struct prv_rules *r, uint32_t address, const char *member);
 /* A host answers nothing, or answers again. Its instances are chosen only if no other
  * fits. Returns whether that is news. */
 bool prv_rules_mute(struct prv_rules *r, const char *agent_id, bool is_mute);
+/* The path to a host loses packets, or no longer does. Direct connections avoid its
+ * instances if they are at most half of an app's. Returns whether that is news. */
+bool prv_rules_poor(struct prv_rules *r, const char *agent_id, bool is_poor);
 /* False: the host has no place, and no service has a UDP port. */
 bool prv_rules_are_needed(struct prv_rules *r, uint64_t now_ms);
 /* Write a script that replaces the whole table, or one with the changes since the last

@@ -1039,8 +1039,9 @@ export interface NetworkAdvice {
 export interface NetworkPair {
   from: string;
   to: string;
-  state: "good" | "no_handshake" | "no_answer" | "too_narrow" | "silent_task" | "unknown";
+  state: "good" | "no_handshake" | "no_answer" | "too_narrow" | "lossy" | "silent_task" | "unknown";
   round_trip_ms: number;
+  loss_percent?: number; // of the last 62 pings, which take about 30 seconds
   mtu: number;
   text: string | null; // the remedy
 }
