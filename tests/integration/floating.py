@@ -61,7 +61,7 @@ class Gateway(cluster.Process):
         """The carrier stays up."""
         hosts.run("ip", "link", "set", f"muv{self.host.number}", *(["master", "mubr0"] if is_in else ["nomaster"]))
 
-    def hears_leader(self, address):
+    def has_majority(self, address):
         return int((self.dir / "floating" / address / "priority").read_text()) > 125
 
 
@@ -218,7 +218,7 @@ def faults_move_the_address(address=V4):
         check(address not in old.ip("route", "get", address[:-2]), "the address is no source")
         old.plug(False)
         new = s.successor(address, old)
-        wait(lambda: new.hears_leader(address) and not old.hears_leader(address), "the hosts know who is cut off")
+        wait(lambda: new.has_majority(address) and not old.has_majority(address), "the hosts know who is cut off")
         check(old.holds(address), "both sides have a holder")
         old.plug(True)
         check(s.holder(address) is new, "the address stays when the partition heals")
@@ -252,6 +252,63 @@ def faults_move_the_address(address=V4):
         check(address not in s.muster("node", "list", "--json"), "no agent takes the address for its own")
 
 
+@contextlib.contextmanager
+def cut_off(gateway, *hooks):
+    """A firewall drops the packets between the gateway and the other gateways: its own, or with "postrouting" that of the network."""
+    others = "{ 10.77.0.2-10.77.0.4 }", "{ fd77::2-fd77::4 }"
+    run, family, port = (hosts.run, "bridge", f'oifname "muv{gateway.host.number}"') if hooks == ("postrouting",) else (gateway.host.run, "inet", "")
+    for hook in hooks:
+        end = "daddr" if hook == "output" else "saddr"
+        run("nft", f"table {family} cut {{ chain {hook} {{ type filter hook {hook} priority -10; {port} ip {end} {others[0]} drop; {port} ip6 {end} {others[1]} drop; }}; }}")
+    yield
+    run("nft", f"delete table {family} cut")
+
+
+def a_cut_off_gateway_yields_and_the_last_one_serves(address=V4):
+    def wait_for_health(failing):
+        wait(lambda: all(status_at(g.host.ip) == (503 if g is failing else 200) for g in s.gateways), "only a gateway that is cut off fails its check", every=0.3)
+    with Site() as s:
+        s.muster("address", "add", address, "--timeout=60s")
+        s.wait_standbys(2)
+        s.master.kill()
+        for hooks in cluster.if_long(["output"], ["input", "output"], ["postrouting"]):
+            old = s.holder(address)
+            with cut_off(old, *hooks):
+                wait_for_health(failing=old)
+                wait(lambda: s.holder(address) is not old and status_at(address) == 200, "visitors reach another gateway")
+            wait_for_health(failing=None)
+        old = s.holder(address)
+        with cut_off(old, "input"):
+            wait_for_health(failing=old)
+            wait(lambda: s.holder(address) is not old and status_at(address) == 200, "visitors reach another gateway")
+            for g in set(s.gateways) - {old}:
+                g.plug(False)
+            wait(lambda: old.holds(address) and status_at(address) == 200, "the last gateway takes the address back, and passes its check", every=0.3)
+
+
+def the_check_needs_no_floating_address():
+    with Site() as s:
+        first = s.gateways[0]
+        s.master.kill()
+        with cut_off(first, "input", "output"):
+            wait(lambda: [status_at(g.host.ip) for g in s.gateways] == [503, 200, 200], "only the gateway that is cut off fails its check", every=0.3)
+            first.stop()
+        wait(lambda: status_at(first.host.ip) == 200, "an agent that has stopped leaves no failing check behind", every=0.3)
+
+
+def a_holder_that_receives_nothing_stops_advertising():
+    with Site() as s:
+        s.muster("address", "add", V4, "--timeout=60s")
+        s.wait_standbys(2)
+        old = s.holder(V4)
+        for g in set(s.gateways) - {old}:  # or its advertisements would end when ARP does
+            old.ip("neigh", "replace", g.host.ip, "dev", "eth0", "nud", "permanent", "lladdr", json.loads(g.ip("-j", "link", "show", "eth0"))[0]["address"])
+        hosts.run("nft", f'table bridge deaf {{ chain out {{ type filter hook postrouting priority 0; oifname "muv{old.host.number}" drop; }}; }}')
+        new = s.successor(V4, old)
+        hosts.run("nft", "delete table bridge deaf")
+        check(s.holder(V4) is new, "the address stays when the fault ends")
+
+
 def a_program_tells_the_provider(address=RENTED):
     """The provider is a route in the network of the test."""
     with Site(started=2) as s:
@@ -281,6 +338,7 @@ def a_program_tells_the_provider(address=RENTED):
 def the_other_families_work_too():
     planned_work_moves_the_address(V4)
     faults_move_the_address(V6)
+    a_cut_off_gateway_yields_and_the_last_one_serves(V6)
     a_program_tells_the_provider("2001:db8::10")
 
 
@@ -329,4 +387,6 @@ if __name__ == "__main__":
     if os.geteuid() != 0 or not shutil.which("keepalived"):
         sys.exit("this test needs root, and the package keepalived")
     cluster.main(planned_work_moves_the_address, faults_move_the_address, a_program_tells_the_provider, a_restore_neither_claims_nor_drops_an_address,
+                 a_cut_off_gateway_yields_and_the_last_one_serves,
+                 *cluster.if_long(the_check_needs_no_floating_address, a_holder_that_receives_nothing_stops_advertising),
                  *cluster.if_long(the_other_families_work_too, one_gateway_keeps_what_the_masters_have_lost))

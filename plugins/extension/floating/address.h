@@ -134,7 +134,7 @@ enum flo_wish {
 struct flo_order {
     struct flo_address address;
     enum flo_wish wish;
-    bool hears_leader;
+    bool has_majority;
     const char *gateway_dir, *program, *hostname, *own_ip;
 };
 

@@ -183,7 +183,7 @@ json_t *flo_order_encode(const struct flo_order *order)
     json_t *json = json_object();
     plug_set(json, ORDER.address, encode_address(&order->address));
     plug_set(json, ORDER.wish, json_integer(order->wish));
-    plug_set(json, ORDER.hears_leader, json_boolean(order->hears_leader));
+    plug_set(json, ORDER.hears_leader, json_boolean(order->has_majority));
     plug_set(json, ORDER.gateway_dir, json_string(order->gateway_dir));
     plug_set(json, ORDER.program, json_string(order->program));
     plug_set(json, ORDER.hostname, json_string(order->hostname));
@@ -195,7 +195,7 @@ bool flo_order_decode(const json_t *json, struct flo_order *out)
 {
     int64_t wish = plug_get_number(json, ORDER.wish);
     out->wish = wish >= 0 && wish < FLO_WISHES ? (enum flo_wish)wish : FLO_CARRY_ON;
-    out->hears_leader = plug_get_flag(json, ORDER.hears_leader);
+    out->has_majority = plug_get_flag(json, ORDER.hears_leader);
     out->gateway_dir = plug_get_text(json, ORDER.gateway_dir);
     out->program = plug_get_text(json, ORDER.program);
     out->hostname = plug_get_text(json, ORDER.hostname);

@@ -2,4 +2,6 @@
 if dep_cmocka.found()
     test('floating_rules', executable('test_floating', 'test_floating.c', link_with: plugin_parts['extension_floating'], c_args: test_args,
         dependencies: [test_dep, dep_floating]), suite: 'unit')
+    test('floating_contact', executable('test_floating_contact', 'test_contact.c', link_with: plugin_parts['extension_floating'], c_args: test_args,
+        dependencies: [test_dep, dep_floating]), suite: 'unit')
 endif

@@ -8,6 +8,7 @@
 #include "agent/stance.h"
 #include "base/vec.h"
 #include "codec.h"
+#include "contact/rounds.h"
 #include "kit/alloc.h"
 #include "kit/codec_routes.h"
 #include "kit/hops.h"
@@ -27,6 +28,8 @@ struct flo_agent {
     struct flo_plan plan;
     MU_VEC(struct flo_handle *) keepers; /* in the order of the plan */
     struct flo_stance stance;
+    struct flo_rounds rounds;
+    bool is_cut_off;
     struct flo_chores chores;
     struct mu_timer *timer;
     uint64_t began_ms;
@@ -54,9 +57,10 @@ static void on_own_row(void *arg, const void *data)
     look->now.is_draining = row->drain != MU_DRAIN_NONE;
     look->now.is_shutting_down = row->is_shutting_down;
     g->is_retiring = row->is_retiring;
+    g->rounds.notice.sender = row->id != NULL ? flo_contact_token(row->id) : 0;
     if (g->own_ip == NULL) {
         g->hostname = plug_strdup(row->hostname);
-        g->chores.own_ip = g->own_ip = plug_strdup(row->ip);
+        g->rounds.own_ip = g->chores.own_ip = g->own_ip = plug_strdup(row->ip);
     }
 }
 
@@ -88,10 +92,60 @@ static bool takes_addresses(const struct flo_agent *g)
 
 /* ---- each tick ---- */
 
+static void tell_other_gateways(struct flo_agent *g)
+{
+    struct flo_rounds *r = &g->rounds;
+    if (takes_addresses(g) && g->stop_by_ms == 0 && g->own_ip != NULL) {
+        flo_rounds_start(r);
+    } else {
+        flo_rounds_stop(r);
+    }
+    r->is_registered = g->stance.now.is_registered;
+    r->notice = (struct flo_notice){.sender = r->notice.sender,
+                                    .is_healthy = g->wishes.is_healthy};
+    r->sources.count = 0;
+    for (size_t i = 0; i < g->keepers.count; i++) {
+        const struct flo_status *s = &g->keepers.v[i]->status;
+        if (s->state == FLO_HOLDING || s->state == FLO_STANDBY) {
+            r->notice.router_ids[i] = (uint8_t)g->plan.v[i].router_id;
+            (void)flo_ips_add(&r->sources, &s->source);
+        }
+    }
+}
+
+static void look_at_contact(struct flo_agent *g)
+{
+    bool is_cut_off = flo_contact_yields_health(&g->rounds.contact);
+    if (is_cut_off && !g->is_cut_off) {
+        g->host->log(g->host, MU_WARN,
+                     "this gateway is cut off from the cluster, and leaves its visitors "
+                     "to the others",
+                     NULL);
+    }
+    g->is_cut_off = is_cut_off;
+}
+
+/* A holder keeps its keeper through upgrades, so this uses only orders that all know. */
+static void apply_contact(const struct flo_contact *c,
+                          const struct flo_status *s,
+                          struct flo_order *order)
+{
+    order->has_majority = flo_contact_is_steady(c);
+    if (order->wish <= FLO_TAKE_PART &&
+        flo_contact_yields_address(c, order->address.router_id)) {
+        order->wish = FLO_YIELD;
+    }
+    /* The others may still hear this host. Without its advertisements they take over,
+     * and if they are dead, this host serves on. */
+    if (c->is_alone && flo_ips_has(&order->address.peers, &s->source)) {
+        order->address.peers = (struct flo_ips){.v = {s->source}, .count = 1};
+    }
+}
+
 static void tell_gateway(struct flo_agent *g)
 {
     if (g->gateway_dir != NULL && flo_stance_knows_health(&g->stance)) {
-        g->wishes.is_healthy = flo_stance_is_healthy(&g->stance);
+        g->wishes.is_healthy = flo_stance_is_healthy(&g->stance) && !g->is_cut_off;
         flo_chores_set_health(&g->chores, g->wishes.is_healthy);
     }
     g->wishes.address_count = g->plan.count;
@@ -112,15 +166,15 @@ static void tell_keepers(struct flo_agent *g)
             (void)flo_ips_add(&g->plan.removed, &a->ip);
         }
         bool is_removed = flo_ips_has(&g->plan.removed, &a->ip);
-        const struct flo_order order = {
-            .address = *a,
-            .wish =
-                is_removed && !g->is_retiring ? FLO_DROP : flo_stance_wish(&g->stance, a),
-            .hears_leader = flo_stance_hears_leader(&g->stance),
-            .gateway_dir = g->gateway_dir,
-            .program = g->chores.program,
-            .hostname = g->hostname,
-            .own_ip = g->own_ip};
+        struct flo_order order = {.address = *a,
+                                  .wish = is_removed && !g->is_retiring
+                                              ? FLO_DROP
+                                              : flo_stance_wish(&g->stance, a),
+                                  .gateway_dir = g->gateway_dir,
+                                  .program = g->chores.program,
+                                  .hostname = g->hostname,
+                                  .own_ip = g->own_ip};
+        apply_contact(&g->rounds.contact, &g->keepers.v[i]->status, &order);
         flo_handle_tell(g->keepers.v[i], &order);
         if (is_removed && g->keepers.v[i]->has_ended) {
             (void)flo_ips_remove(&g->plan.removed, &a->ip);
@@ -160,8 +214,10 @@ static void on_agent_tick(void *arg)
         return;
     }
     look_at_host(g);
+    look_at_contact(g);
     tell_keepers(g);
     tell_gateway(g);
+    tell_other_gateways(g);
     flo_chores_store(&g->chores, &g->plan);
     if (g->stop_by_ms != 0 && (has_handed_over(g) || age_of(g) >= g->stop_by_ms)) {
         close_keepers(g);
@@ -206,7 +262,15 @@ static void send_report(struct flo_agent *g,
     mu_auto_free struct flo_report *r = PLUG_NEW(struct flo_report);
     r->is_gateway = takes_addresses(g);
     for (; r->count < g->keepers.count; r->count++) {
-        r->v[r->count] = g->keepers.v[r->count]->status;
+        struct flo_status *s = &r->v[r->count];
+        *s = g->keepers.v[r->count]->status;
+        if (s->state == FLO_LEAVING &&
+            flo_contact_yields_address(&g->rounds.contact,
+                                       g->plan.v[r->count].router_id)) {
+            s->state = FLO_UNFIT;
+            FLO_PRINT(s->why, "it does not reach most hosts. Run 'muster network check', "
+                              "and let the firewalls pass the agents' port");
+        }
     }
     if (trial->number != 0 && r->is_gateway) {
         const struct flo_trial *result = flo_chores_try(
@@ -274,6 +338,9 @@ int flo_agent_start(struct flo_agent *g, struct plug_routes *routes, struct mu_e
     }
     g->began_ms = g->host->now_ms(g->host);
     g->gateway = g->host->find_interface(g->host, PLUG_GATEWAY_INTERFACE, &g->traffic);
+    g->rounds.host = g->host;
+    g->rounds.gateway = g->gateway;
+    g->rounds.traffic = g->traffic;
     g->chores.dir = g->dir = plug_format("%s/floating", g->host->work_dir(g->host));
     flo_chores_load(&g->chores, &g->plan);
     for (size_t i = 0; i < g->plan.count; i++) {
@@ -289,13 +356,21 @@ void flo_agent_stop(struct flo_agent *g)
 {
     g->host->timer_cancel(g->host, mu_steal(&g->timer));
     g->stop_by_ms = age_of(g) + HANDOVER_MS;
+    bool was_isolated = g->rounds.contact.lacks_majority || g->rounds.contact.is_alone;
+    flo_rounds_stop(&g->rounds);
     look_at_host(g);
     if (g->stance.now.is_ending && (g->stance.now.is_gateway || g->is_retiring)) {
         plug_jobs_begin(g->chores.jobs);
         on_agent_tick(g);
-    } else {
-        close_keepers(g);
+        return;
     }
+    /* Without an agent, nobody would take those orders back when the network heals. */
+    if (was_isolated) {
+        g->is_cut_off = false;
+        tell_keepers(g);
+        tell_gateway(g);
+    }
+    close_keepers(g);
 }
 
 void flo_agent_destroy(struct flo_agent *g)

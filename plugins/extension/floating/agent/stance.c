@@ -27,11 +27,7 @@ static bool counts_as_drained(const struct flo_stance *s)
 void flo_stance_note_question(struct flo_stance *s, uint64_t age_ms, bool is_drained)
 {
     s->drained_until_ms = is_drained ? age_ms + DRAIN_MS : 0;
-    if (!s->was_asked || age_ms > s->last_question_ms + QUESTION_GAP_MS) {
-        s->first_question_ms = age_ms;
-    }
     s->was_asked = true;
-    s->last_question_ms = age_ms;
 }
 
 enum flo_wish flo_stance_wish(const struct flo_stance *s, const struct flo_address *a)
@@ -47,14 +43,6 @@ enum flo_wish flo_stance_wish(const struct flo_stance *s, const struct flo_addre
     }
     bool is_informed = s->was_asked || s->now.age_ms >= LEADER_WAIT_MS;
     return is_informed && s->now.is_ready ? FLO_TAKE_PART : FLO_CARRY_ON;
-}
-
-/* This becomes true late, so that a host that was cut off still ranks low when it meets
- * the other holder. */
-bool flo_stance_hears_leader(const struct flo_stance *s)
-{
-    return s->last_question_ms >= s->first_question_ms + QUESTION_GAP_MS &&
-           s->now.age_ms <= s->last_question_ms + QUESTION_GAP_MS;
 }
 
 static bool is_leaving(const struct flo_stance *s)

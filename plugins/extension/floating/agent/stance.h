@@ -16,7 +16,6 @@ struct flo_stance {
     struct flo_situation now;
     uint64_t drained_until_ms;
     bool was_asked;
-    uint64_t first_question_ms, last_question_ms; /* of the present run of them */
 };
 
 void flo_stance_look(struct flo_stance *s, const struct flo_situation *now);
@@ -24,7 +23,6 @@ void flo_stance_look(struct flo_stance *s, const struct flo_situation *now);
 void flo_stance_note_question(struct flo_stance *s, uint64_t age_ms, bool is_drained);
 
 enum flo_wish flo_stance_wish(const struct flo_stance *s, const struct flo_address *a);
-bool flo_stance_hears_leader(const struct flo_stance *s);
 /* False: leave the health as an earlier agent has set it. */
 bool flo_stance_knows_health(const struct flo_stance *s);
 bool flo_stance_is_healthy(const struct flo_stance *s);

@@ -2,6 +2,7 @@
 #include "host/links.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <netdb.h>
 #include <poll.h>
 
@@ -10,7 +11,7 @@
 #include "kit/files.h"
 #include "system/floating_mark.h"
 
-enum { NEIGHBOUR_MS = 300 };
+enum { NEIGHBOUR_MS = 300, DISCARD_PORT = 9 };
 
 static const uint8_t *bytes_of(const struct sockaddr *at, int family)
 {
@@ -116,24 +117,60 @@ bool flo_link_find(const struct flo_address *a, const char *own_ip, struct flo_l
     return true;
 }
 
+size_t flo_link_indexes(const struct flo_ips *sources,
+                        const char *own_ip,
+                        unsigned out[FLO_PEERS_MAX])
+{
+    struct ifaddrs *all = NULL;
+    size_t count = 0;
+    if (getifaddrs(&all) < 0) {
+        return 0;
+    }
+    for (const struct ifaddrs *i = all; i != NULL && count < FLO_PEERS_MAX;
+         i = i->ifa_next) {
+        struct flo_ip ip;
+        if (is_shared(i) && read_ip(i, &ip) &&
+            (flo_ips_has(sources, &ip) || strcmp(ip.s, own_ip) == 0)) {
+            out[count++] = if_nametoindex(i->ifa_name);
+        }
+    }
+    freeifaddrs(all);
+    return count;
+}
+
+int flo_link_dial(const struct flo_ip *ip, uint16_t port, int type)
+{
+    const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
+                                   .ai_socktype = type};
+    mu_auto_free char *service = plug_format("%u", port);
+    struct addrinfo *to = NULL;
+    if (getaddrinfo(ip->s, service, &hints, &to) != 0) {
+        return -EINVAL;
+    }
+    int fd = socket(to->ai_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0 ||
+        (connect(fd, to->ai_addr, to->ai_addrlen) < 0 && errno != EINPROGRESS)) {
+        int rc = -errno;
+        plug_close(fd);
+        fd = rc;
+    }
+    freeaddrinfo(to);
+    return fd;
+}
+
 /* Any packet makes the kernel ask for the neighbour, and no firewall hides that answer.
  */
 bool flo_link_is_answered(const struct flo_link *link, const struct flo_ip *ip)
 {
-    static const char discard_port[] = "9";
-    const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_DGRAM};
-    struct addrinfo *to = NULL;
     if (!flo_tool_run(FLO_WORDS("ip", "neigh", "flush", "to", ip->s, "dev", link->name),
-                      NULL) ||
-        getaddrinfo(ip->s, discard_port, &hints, &to) != 0) {
+                      NULL)) {
         return false;
     }
-    int fd = socket(to->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (sendto(fd, "", 0, MSG_DONTWAIT, to->ai_addr, to->ai_addrlen) == 0) {
+    int fd = flo_link_dial(ip, DISCARD_PORT, SOCK_DGRAM);
+    if (fd >= 0 && send(fd, "", 0, 0) == 0) {
         (void)poll(NULL, 0, NEIGHBOUR_MS);
     }
     plug_close(fd);
-    freeaddrinfo(to);
     MU_AUTO_BUF(found, FLO_MESSAGE_BYTES);
     return flo_tool_run(FLO_WORDS("ip", "neigh", "show", "to", ip->s, "dev", link->name,
                                   "nud", "reachable"),

@@ -19,5 +19,12 @@ struct flo_link {
 bool flo_link_find(const struct flo_address *a, const char *own_ip, struct flo_link *out);
 /* Whether another machine on the link has the address. This takes a third of a second. */
 bool flo_link_is_answered(const struct flo_link *link, const struct flo_ip *ip);
+/* List the Ethernet links that have own_ip or one of the sources. Returns their number.
+ */
+size_t flo_link_indexes(const struct flo_ips *sources,
+                        const char *own_ip,
+                        unsigned out[FLO_PEERS_MAX]);
+/* Begin to connect, without waiting. Returns a socket or a negative errno. */
+int flo_link_dial(const struct flo_ip *ip, uint16_t port, int type);
 
 #endif

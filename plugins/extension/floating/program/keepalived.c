@@ -68,6 +68,8 @@ write_peers(const struct flo_address *a, const struct flo_ip *source, struct mu_
 static void
 write_config(const struct flo_address *a, const struct flo_link *link, struct mu_buf *out)
 {
+    /* A host that is cut off has no peers, and must not outshout the true holder. */
+    int refresh_s = a->peers.count > 1 ? 1 : 300;
     (void)mu_buf_printf(out,
                         "global_defs {\n"
                         "    router_id muster\n" /* or it would look up the host's name */
@@ -86,8 +88,8 @@ write_config(const struct flo_address *a, const struct flo_link *link, struct mu
                         "    advert_int 0.5\n"
                         /* After a partition, neighbours may remember the loser. */
                         "    higher_prio_send_advert true\n"
-                        "    garp_master_refresh 5\n",
-                        news_file, priority_file, link->name, a->router_id);
+                        "    garp_master_refresh %d\n",
+                        news_file, priority_file, link->name, a->router_id, refresh_s);
     write_peers(a, &link->source, out);
     write_addresses(a, link, out);
     (void)mu_buf_puts(out, "}\n");

@@ -141,7 +141,7 @@ bool flo_keeper_turn(struct flo_keeper *k)
     uint32_t effects = flo_machine_step(&k->machine, &f);
     uint32_t priority =
         flo_priority(&a->peers, &k->link.source,
-                     k->order.hears_leader && f.now_ms - k->ordered_ms < ORDER_MS);
+                     k->order.has_majority && f.now_ms - k->ordered_ms < ORDER_MS);
     if ((effects & FLO_FX_CANCEL_CALL) != 0) {
         flo_child_kill(&k->call);
     }
@@ -188,7 +188,7 @@ static enum flo_state describe_other(const struct flo_keeper *k, struct flo_stat
     uint64_t now_ms = rt_clock_now_ms();
     enum flo_state waiting = now_ms - k->began_ms < START_MS ? FLO_STARTING : FLO_UNFIT;
     if (wish_of(k) >= FLO_YIELD) {
-        return explain(s, FLO_LEAVING, "it is drained, or stops");
+        return explain(s, FLO_LEAVING, "it is drained, cut off, or stops");
     }
     if (k->link.obstacle[0] != '\0') {
         bool is_elsewhere = k->link.name[0] == '\0' && !k->link.is_own;

@@ -151,9 +151,9 @@ uint32_t flo_machine_step(struct flo_machine *m, const struct flo_facts *f)
  * which of two holders stays when a partition heals. The gaps are wide, because the
  * standbys' delays differ by only 2 ms for each step (RFC 5798, section 6.1). */
 uint32_t
-flo_priority(const struct flo_ips *peers, const struct flo_ip *source, bool hears_leader)
+flo_priority(const struct flo_ips *peers, const struct flo_ip *source, bool has_majority)
 {
     enum { BAND = 125, SPREAD = 120 };
     size_t behind = flo_ips_find(peers, source) * SPREAD / (peers->count + 1);
-    return (hears_leader ? 2 * BAND : BAND) - (uint32_t)behind;
+    return (has_majority ? 2 * BAND : BAND) - (uint32_t)behind;
 }

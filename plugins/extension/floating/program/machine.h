@@ -54,6 +54,6 @@ struct flo_machine {
 uint32_t flo_machine_step(struct flo_machine *m, const struct flo_facts *f);
 /* VRRP's priority of the host with this source. */
 uint32_t
-flo_priority(const struct flo_ips *peers, const struct flo_ip *source, bool hears_leader);
+flo_priority(const struct flo_ips *peers, const struct flo_ip *source, bool has_majority);
 
 #endif
