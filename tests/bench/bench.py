@@ -23,7 +23,7 @@ LARGE = {"compose": "compose_builds", "volumes": "volume_times", "scale": "scale
          "million_failover": "large_failover.with_a_million", "tunnel": "network.between_hosts", "watching": "watching", "https": "https",
          "tokens": "tokens", "waits": "waits", "shop": "waits.shop", "long_life": "long_life", "leaks": "long_life.with_short_lists",
          "host_memory": "host_memory", "dead_host": "dead_host", "idle_agents": "idle_agents", "distant_target": "volume_times.distant_target",
-         **{f"dead_host_{part}": f"dead_host.only_{part}" for part in ("cuts", "swarm", "upgrade", "saturated", "busy", "standby")}}
+         **{f"dead_host_{part}": f"dead_host.only_{part}" for part in ("partial", "cuts", "swarm", "upgrade", "saturated", "busy", "standby")}}
 SECOND_PARTS = {"services": ["large_table"], "network": ["network.between_hosts", "network.one_change"], "dead_host": ["dead_host.only_standby", "idle_agents"],
                 "volumes": ["volume_times.distant_target"]}  # they need a wrapper of their own
 WRAPPERS = {  # sections that need a server: the wrapper that starts the server, and the message to print if the wrapper fails

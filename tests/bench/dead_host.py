@@ -2,7 +2,7 @@
 
     dead_host.py [--quick] PART...
 
-The parts are cuts, upgrade, saturated and swarm. The part busy is saturated without load of its own, for a machine that has other work.
+The parts are partial, cuts, upgrade, saturated and swarm. The part busy is saturated without load of its own, for a machine that has other work.
 The hosts get the package in MUSTER_TEST_PACKAGE, or else one of this tree."""
 import contextlib
 import os
@@ -17,6 +17,7 @@ sys.path[:0] = [str(TESTS / "package"), str(TESTS / "integration")]
 
 import machines  # noqa: E402  these need the changed sys.path
 import meter  # noqa: E402
+import partial_faults  # noqa: E402
 import power_cuts  # noqa: E402
 from alert_kit import Webhook  # noqa: E402
 from cluster import check, wait  # noqa: E402
@@ -24,7 +25,7 @@ from cluster_life import PACKAGE, ask, leader, provide_package, voters  # noqa: 
 from power_cuts import containers, without  # noqa: E402
 from visitors import SOLO, WEB, Visitors, visit  # noqa: E402
 
-PARTS = "cuts", "upgrade", "saturated", "busy", "swarm"
+PARTS = "partial", "cuts", "upgrade", "saturated", "busy", "swarm"
 WHOSE = "another host", "the leader's host"
 RATE = 40  # requests per second
 
@@ -50,7 +51,8 @@ def cut_muster(table, hosts, alerts, whose, rounds):
         found.append(power_cuts.cut(victim, hosts, alerts, RATE))
         power_cuts.bring_back(victim, hosts)
     times = power_cuts.Times(*zip(*found))
-    table.row(f"{whose}: until no new request fails", seconds(times.last_failed), "< 3 s", f"until none takes over 1.5 s: {seconds(times.last_slow)}; {load()}")
+    table.row(f"{whose}: until no new request fails", seconds(times.last_failed), "< 3 s", load())
+    table.row(f"{whose}: until none takes over 1.5 s", seconds(times.last_slow), "< 5 s")
     table.row(f"{whose}: until the replacement runs", seconds(times.replaced), "half of Swarm's", f"until it answers a visitor: {seconds(times.served)}")
     table.row(f"{whose}: until the status is true", seconds(times.status), "< 15 s")
     table.row(f"{whose}: until the alert arrives", seconds(times.alert), "< 30 s")
@@ -83,10 +85,14 @@ def upgrade(table, hosts):
 
 def saturate(table, hosts, duration, loops):
     """The loops are services of the hosts. As children of this program, they might all share one part of the processors."""
+    before = partial_faults.count_reactions(hosts)
+    check(before[1] > 0, "the journals show who has taken the floating IP")
     with counted_replacements(table, hosts, f"in {duration} s with {loops * len(hosts)} busy loops"):
         for host in hosts * loops:
             host.run(f"systemd-run --collect --property=RuntimeMaxSec={duration} sh -c 'while :; do :; done'")
         time.sleep(duration)
+    for what, then, now in zip(("ejections", "moves of the floating IP"), before, partial_faults.count_reactions(hosts)):
+        table.row(f"needless {what} in that time", str(now - then), "0")
 
 
 def make_swarm(hosts):
@@ -132,6 +138,10 @@ def measure(table, parts, quick):
     with Webhook(address=machines.VISITOR) as alerts:
         if parts != {"swarm"}:
             power_cuts.make_cluster(hosts, alerts)
+            partial_faults.add_address(hosts)
+        if "partial" in parts:
+            for title, times, goal in partial_faults.measure(hosts, alerts, rounds):
+                table.row(title, seconds(times), goal, load())
         if "cuts" in parts:
             ours = {whose: cut_muster(table, hosts, alerts, whose, rounds) for whose in WHOSE}
         if "upgrade" in parts:
@@ -157,8 +167,8 @@ def section(*parts, program=__file__):
     return run_parts
 
 
-run = section("cuts", "upgrade", "saturated", "swarm")
-only_cuts, only_upgrade, only_saturated, only_busy, only_swarm = map(section, PARTS)
+run = section("partial", "cuts", "upgrade", "saturated", "swarm")
+only_partial, only_cuts, only_upgrade, only_saturated, only_busy, only_swarm = map(section, PARTS)
 only_standby = section(program=TESTS / "bench/dead_host_standby.py")
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""The five rules of the drills, applied after each step. README.md lists them. The checker asks Muster only to compare its words with what it sees itself."""
+"""The rules of the drills. README.md lists them. The checker asks Muster only to compare its words with what it sees itself."""
 import collections
 import contextlib
 import ipaddress
@@ -15,10 +15,13 @@ from first_year import WORLD
 
 # Seconds on a machine without other work. A crashed instance may wait a minute for its next start.
 RETURN_SECONDS, CALM_SECONDS, TIDY_SECONDS = 75, 30, 15
+# The loss of a path is an average, and an ejected instance waits for the end of its back-off.
+MEMORY_SECONDS = {"packet_loss": 60, "failing_instance": 300}
 PRIVATE_RANGE = ipaddress.ip_network("10.56.0.0/13")
 MORE_DESCRIPTORS = 25  # than at the first look: connections come and go
 IMAGES_OF_BUILDS = 12
-ABRUPT = {"power_cut", "partition", "crash", "silent_target"}
+ABRUPT = {"power_cut", "partition", "crash", "silent_target", "one_way_partition"}
+LASTING_SECONDS, RECOVERY_SECONDS = 25, 45
 
 
 def has_certificate(site, host, name):
@@ -82,6 +85,23 @@ def wait_for_return(scene):
         raise Stuck(f"the site does not return: {last[0]}\n{last}\nthe status says {problems}")
 
 
+def must_recover(scene, part):
+    """Whether rule 6 applies. Ask before the fault."""
+    if not scene.is_alone() or scene.site.old_hosts or part.end - part.begin < LASTING_SECONDS:
+        return False
+    if part.name == "failing_instance":
+        return scene.site.facts["replicas"] > 1
+    return scene.targets[part.target].name not in facts_of(instances())["place"]
+
+
+def check_recovery(scene, customers):
+    """Rule 6, while the fault lasts. Orders from its first seconds prove nothing, because the cluster has not reacted yet."""
+    since = time.time() - rules.PATIENCE_SECONDS
+    if scene.site.until(lambda: not rules.has_recovered(customers.orders, customers.open.copy(), since), RECOVERY_SECONDS):
+        failed = [order for order in customers.orders if order.status != 200]
+        scene.find(6, f"the site does not recover while the fault lasts\n{len(customers.open)} orders wait, and {len(failed)} have failed: {failed[-3:]}")
+
+
 def expire_locks(scene):
     """As the manual says, an abrupt end of restic blocks its repository for 30 minutes. This lets them pass, and returns whether there was such a lock."""
     ends = [scene.begin + part.end + 2 for part in scene.step if part.name in ABRUPT]
@@ -103,7 +123,7 @@ def check_calm(scene):
     # A failed backup is a true problem until somebody repeats it.
     if expire_locks(scene) or f"muster volume backup {DATABASE}" in dict(rules.remedies((site.status() or {}).get("problems", []))):
         backup(scene, None)
-    for text in site.until(complaints, CALM_SECONDS):
+    for text in site.until(complaints, max(CALM_SECONDS, *(MEMORY_SECONDS.get(part.name, 0) for part in scene.step))):
         site.known.add(kind_of(text))
         scene.find(2, f"all works, but a problem stays: {text}")
 

@@ -1,8 +1,11 @@
 """What happens to the cluster of a drill. Each function brings its fault about, yields a pattern for the words that name it, and undoes it."""
 import contextlib
+import pathlib
 import shutil
 import urllib.parse
+import uuid
 
+from drill_site import FLOATING_IP, instances
 from machines import call
 
 
@@ -19,6 +22,48 @@ def partition(site, host):
     """The host keeps its carrier. A rule by name also holds after a reboot, which makes a new link."""
     with dropping("bridge", prerouting=f'iifname "vb-{host}"', postrouting=f'oifname "vb-{host}"'):
         yield host.name
+
+
+@contextlib.contextmanager
+def one_way_partition(site, host):
+    """The host receives no IP packet from the other hosts. Visitors still reach it."""
+    with dropping("bridge", postrouting=f'oifname "vb-{host}" ip saddr 10.0.0.0/24 ip saddr != {FLOATING_IP}'):
+        yield host.name
+
+
+@contextlib.contextmanager
+def packet_loss(site, host):
+    with dropping("bridge", postrouting=f'oifname "vb-{host}" numgen random mod 100 < 20'):
+        yield host.name
+
+
+@contextlib.contextmanager
+def pause(site, host):
+    """No process runs, but the kernel still accepts connections."""
+    host.freeze()
+    try:
+        yield host.name
+    finally:
+        host.freeze(False)
+
+
+@contextlib.contextmanager
+def hung_disk(site, host):
+    """A process that waits for a frozen disk cannot be killed, so the disk must thaw in every case."""
+    call("fsfreeze", "--freeze", host.disk)
+    try:
+        yield host.name
+    finally:
+        call("fsfreeze", "--unfreeze", host.disk)
+
+
+@contextlib.contextmanager
+def failing_instance(site, host):
+    """One instance fails every order, and passes its health check."""
+    mark = pathlib.Path(f"/proc/{next(one.pid for one in instances() if one.app == 'web')}/root/broken")
+    mark.touch()
+    yield "/shop/web"
+    mark.unlink(missing_ok=True)
 
 
 @contextlib.contextmanager
@@ -62,9 +107,10 @@ def crash(site, host):
 def dropping(family, **matches):
     """Drop packets in the test's own network, at the hooks that the arguments name."""
     chains = "".join(f"chain {hook} {{ type filter hook {hook} priority 0; {match} drop; }}; " for hook, match in matches.items())
-    call("nft", f"table {family} drill {{ {chains} }}")
+    table = f"table {family} drill{uuid.uuid4().hex}"
+    call("nft", f"{table} {{ {chains} }}")
     yield
-    call("nft", f"delete table {family} drill")
+    call("nft", f"delete {table}")
 
 
 @contextlib.contextmanager
@@ -80,4 +126,5 @@ def silent_ca(site, host):
 
 
 # Ctrl-C belongs to the command that it interrupts: see drill_acts.py.
-FAULTS = {fault.__name__: fault for fault in (power_cut, partition, full_disk, docker_stop, firewall_restart, crash, silent_target, silent_ca)}
+FAULTS = {fault.__name__: fault for fault in (power_cut, partition, full_disk, docker_stop, firewall_restart, crash, silent_target, silent_ca,
+                                              one_way_partition, packet_loss, pause, hung_disk, failing_instance)}

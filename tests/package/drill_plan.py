@@ -29,6 +29,11 @@ Fault = collections.namedtuple("Fault", "weight has_target seconds needs")
 FAULTS = {
     "power_cut": Fault(4, True, (1, 1, 8, 25, 25, 25, 90), ()),
     "partition": Fault(4, True, (3, 8, 8, 25, 25, 25, 90), ()),
+    "one_way_partition": Fault(4, True, (8, 25, 25, 90), ()),
+    "packet_loss": Fault(3, True, (25, 25, 90), ()),
+    "pause": Fault(6, True, (8, 25, 25, 90), ()),
+    "hung_disk": Fault(6, True, (25, 25, 90), ()),
+    "failing_instance": Fault(6, False, (25,), ()),
     "full_disk": Fault(3, True, (8, 25, 25), ()),
     "docker_stop": Fault(3, True, (0, 0, 25), ()),
     "firewall_restart": Fault(2, True, (0,), ()),
@@ -37,7 +42,9 @@ FAULTS = {
     "silent_ca": Fault(20, False, (8, 25), ("new_name",)),
     "ctrl_c": Fault(4, False, (0,), tuple(name for name in ACTS if name != "upgrade")),
 }
-SHAPES = {("act",): 2, ("fault",): 2, ("act", "fault"): 8, ("act", "act"): 3, ("fault", "fault"): 1}
+# The drill could neither run a command on such a host, nor cut its power. A release would be rolled back for the failing instance.
+ALWAYS_ALONE = {"pause", "hung_disk", "failing_instance"}
+SHAPES = {("act",): 2, ("fault",): 5, ("act", "fault"): 8, ("act", "act"): 3, ("fault", "fault"): 1}
 DELAYS = 0, 1, 1, 2, 3, 5, 8, 13
 HOSTS = 3
 
@@ -77,7 +84,8 @@ def goes_together(step):
     names = [part.name for part in step]
     decided = [thing for name in names if name in ACTS for thing in ACTS[name].decides]
     is_noticed = all(set(FAULTS[name].needs) & set(names) for name in names if name in FAULTS and FAULTS[name].needs)
-    return len(set(names)) == len(names) <= 2 and len(set(decided)) == len(decided) and is_noticed
+    most = 1 if ALWAYS_ALONE & set(names) else 2
+    return len(set(names)) == len(names) <= most and len(set(decided)) == len(decided) and is_noticed
 
 
 def draw_part(dice, table, begin):

@@ -6,6 +6,7 @@ import itertools
 import re
 
 NOTICE_SECONDS = 15
+RECOVERED_ORDERS, PATIENCE_SECONDS = 40, 10
 # `answer` is that of `muster status --json`, or None if the command has failed.
 Status = collections.namedtuple("Status", "begin end answer")
 # From `begin` on, a problem that matches `pattern` names the cause of an outage.
@@ -59,6 +60,13 @@ def outages(orders):
     """The beginnings of the first and the last order of each series of failures."""
     series = (list(run) for is_good, run in itertools.groupby(sorted(orders, key=lambda order: order.begin), lambda order: order.status == 200) if not is_good)
     return [(run[0].begin, run[-1].begin) for run in series]
+
+
+def has_recovered(orders, open_numbers, since):
+    """Rule 6: many orders in a row have been taken in time. One that still waits ends the row."""
+    good = {order.number for order in orders if order.status == 200 and order.begin >= since and order.end - order.begin < PATIENCE_SECONDS}
+    numbers = sorted({order.number for order in orders} | open_numbers)
+    return any(is_good and len(list(run)) >= RECOVERED_ORDERS for is_good, run in itertools.groupby(numbers, good.__contains__))
 
 
 def is_memory(problem):

@@ -9,6 +9,7 @@ import pathlib
 import re
 import threading
 import time
+import types
 
 import machines
 from machines import ROOT, Machine
@@ -22,6 +23,7 @@ from first_year import TARGET, WORLD, check_out, enter, init, join, point_dns, r
 OLD_RELEASE = "afe6d770"
 DISK = "4g"  # pushed images leave 2 GB free, and each restore keeps the old data
 ORDERS_PER_SECOND = 4
+FLOATING_IP = "10.0.0.100"
 APPLY = "muster apply -f shop/compose.yaml --name shop"
 COMMANDS = {"web": b"python3\0shop.py\0web\0", "worker": b"python3\0shop.py\0worker\0", "db": b"postgres\0-c\0listen_addresses=*\0"}
 Instance = collections.namedtuple("Instance", "app host pid version note")
@@ -130,12 +132,24 @@ class Site:
             join(first, host)
         point_dns(self, hosts)
         enter(self.laptop, "muster rebalance")
+        enter(self.laptop, f"muster address add {FLOATING_IP} --timeout=60s")
         self.customers.start()
         in_background(self.watch_status)
 
     def close(self):
         self.customers.ending.set()
         machines.destroy_all()
+
+    @contextlib.contextmanager
+    def floating_customers(self):
+        """Further customers, who know only the floating IP."""
+        crowd = Crowd(self.ca.root)
+        crowd.gateways, crowd.numbers = [types.SimpleNamespace(name=FLOATING_IP, address=FLOATING_IP)], self.customers.numbers
+        crowd.start()
+        try:
+            yield crowd
+        finally:
+            crowd.ending.set()
 
     def write_project(self, version):
         check_out(self.laptop, version)

@@ -27,9 +27,12 @@ def happen(scene, part):
         drill_acts.ACTS[part.name](scene, host)
         return
     print(f"{time.strftime('%T')} ! {part.name} {host or ''}\n", end="", flush=True)
-    with drill_faults.FAULTS[part.name](scene.site, host) as pattern:
+    watched = scene.site.floating_customers() if drill_checker.must_recover(scene, part) else contextlib.nullcontext()
+    with watched as customers, drill_faults.FAULTS[part.name](scene.site, host) as pattern:
         scene.blame(pattern)
         time.sleep(part.end - part.begin)
+        if customers:
+            drill_checker.check_recovery(scene, customers)
         # While it starts again, the database is the cause.
         scene.blame(drill_acts.DATABASE)
     print(f"{time.strftime('%T')} ! {part.name} is over\n", end="", flush=True)

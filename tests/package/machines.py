@@ -186,9 +186,9 @@ class Machine:
         """Let all that is written so far survive a power cut, as Linux does after 30 seconds."""
         call("sync", "--file-system", self.disk)
 
-    def freeze(self):
+    def freeze(self, is_frozen=True):
         group, = (group for group in self.groups if (group / "payload/cgroup.freeze").exists())
-        (group / "payload/cgroup.freeze").write_text("1")
+        (group / "payload/cgroup.freeze").write_text("1" if is_frozen else "0")
 
     def copy_disk(self):
         """The copy lacks all that is only in the page cache."""

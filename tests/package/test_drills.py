@@ -106,6 +106,15 @@ class Return(unittest.TestCase):
                 self.assertEqual(checker.what_does_not_work(scene, 10), complaints)
 
 
+class Recovery(unittest.TestCase):
+    def test_neither_a_failing_nor_a_hanging_share_of_orders_is_a_recovery(self):
+        good, bad = orders(number for number in range(200) if number % 3), range(0, 200, 3)
+        self.assertFalse(rules.has_recovered(good + orders(bad, 500), set(), 0))
+        self.assertFalse(rules.has_recovered(good, set(bad), 0))
+        self.assertTrue(rules.has_recovered(good + orders(range(200, 240)), set(bad), 0))
+        self.assertFalse(rules.has_recovered(orders(range(60)), set(), 30))
+
+
 class Leftovers(unittest.TestCase):
     def test_only_an_address_of_an_ended_task_is_stray(self):
         text = "10.56.1.0/24 via 10.56.2.1; elements = { 10.56.1.7 : 3, 10.56.1.8 : 4, 10.0.0.2 }"

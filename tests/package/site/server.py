@@ -1,7 +1,10 @@
-"""Answers with its version and the time of its start, and keeps connections alive. /via/NAME:PORT asks another service. Muster does not know the port 8001."""
+"""Answers with its version and the time of its start, and keeps connections alive. /via/NAME:PORT asks another service. Muster does not know the port 8001.
+
+The files /fail, /fail-most and /hang break the requests of visitors. The health check still passes."""
 import http.client
 import http.server
 import os
+import random
 import signal
 import threading
 import time
@@ -15,6 +18,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
         status, body = 200, ANSWER
+        if self.client_address[0] != "127.0.0.1":
+            while os.path.exists("/hang"):
+                time.sleep(1)
+            if os.path.exists("/fail") or (os.path.exists("/fail-most") and random.random() < 0.8):
+                status = 500
         if self.path == "/slow":
             time.sleep(0.3)
         if self.path.startswith("/via/"):

@@ -63,7 +63,7 @@ class Shop(http.server.BaseHTTPRequestHandler):
             self.answer_from("select string_agg(number::text, ' ') from orders" + (" where is_shipped" if self.path == "/shipped" else ""))
 
     def do_POST(self):
-        table = "odrers" if VERSION == "broken" else "orders"
+        table = "odrers" if VERSION == "broken" or pathlib.Path("/broken").exists() else "orders"
         self.answer_from(f"insert into {table} values ({int(self.path.split('/')[-1])}) returning pg_postmaster_start_time()")
 
 
