@@ -60,7 +60,7 @@ def hung_disk(site, host):
 @contextlib.contextmanager
 def failing_instance(site, host):
     """One instance fails every order, and passes its health check."""
-    mark = pathlib.Path(f"/proc/{next(one.pid for one in instances() if one.app == 'web')}/root/broken")
+    mark = pathlib.Path("/proc", str(next(one.pid for one in instances() if one.app == "web")), "root", "broken")
     mark.touch()
     yield "/shop/web"
     mark.unlink(missing_ok=True)

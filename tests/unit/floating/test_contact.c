@@ -9,7 +9,7 @@
 #include "contact/contact.h"
 #include "kit/alloc.h"
 
-enum { HOSTS_MAX = 5, ROUTER_ID = 7, SETTLE_ROUNDS = 20 };
+enum { HOSTS_MAX = 5, ROUTER_ID = 7, SETTLE_ROUNDS = 20, TUNNEL_ROUNDS = 70 };
 
 static const char *const ips[HOSTS_MAX] = {"192.0.2.1", "192.0.2.2", "192.0.2.3",
                                            "192.0.2.4", "192.0.2.5"};
@@ -93,15 +93,17 @@ static void only_the_smaller_side_yields_and_only_to_a_gateway_that_serves(void 
         size_t count;
         unsigned side, dead, without_agent, drained, bad_tunnel, yielding, alone;
     } rows[] = {
-        {3, .side = 4, .yielding = 4, .alone = 4},
-        {3, .side = 1, .yielding = 1, .alone = 1}, /* although it was the leader */
+        {3, .side = 4, .yielding = 4},
+        {3, .side = 1, .yielding = 1}, /* although it was the leader */
         {3, .bad_tunnel = 2, .yielding = 2},
+        {3, .bad_tunnel = 7},
         {3, .dead = 3, .alone = 4},
         {3, .without_agent = 3},
-        {3, .side = 4, .drained = 3, .alone = 4},
-        {3, .side = 4, .dead = 1, .alone = 6}, /* nothing tells which is better */
-        {2, .side = 2, .yielding = 2, .alone = 3},
+        {3, .side = 4, .drained = 3},
+        {3, .side = 4, .dead = 1}, /* nothing tells which is better */
+        {2, .side = 2},
         {2, .dead = 1, .alone = 2},
+        {4, .side = 12, .yielding = 12},
         {5, .side = 3, .yielding = 3},
         {5, .dead = 7},
     };
@@ -115,7 +117,7 @@ static void only_the_smaller_side_yields_and_only_to_a_gateway_that_serves(void 
         n->without_agent = rows[r].without_agent;
         n->drained = rows[r].drained;
         n->bad_tunnel = rows[r].bad_tunnel;
-        run(n, SETTLE_ROUNDS);
+        run(n, TUNNEL_ROUNDS);
         assert_int_equal(n->yielding, rows[r].yielding);
         assert_int_equal(n->ever_yielding, rows[r].yielding);
         assert_int_equal(n->alone, rows[r].alone);

@@ -219,6 +219,35 @@ static void a_poor_path_is_avoided_while_another_is_good(void **state)
     hap_model_release(&s.m);
 }
 
+static void a_poor_path_is_used_if_the_other_server_fails(void **state)
+{
+    (void)state;
+    struct site s;
+    open_site(&s, 2, 2);
+    hap_ejections_set_path(&s.m, "0", true);
+    run(&s, 1);
+    assert_int_equal(s.out, 1);
+    s.percent[1] = 100;
+    run(&s, 3);
+    assert_int_equal(s.out, 2);
+    hap_model_release(&s.m);
+}
+
+static void a_sticky_server_stays_while_it_serves_anybody(void **state)
+{
+    (void)state;
+    struct site s;
+    open_site(&s, 3, 3);
+    s.pool->live_kind = HAP_STICKY;
+    s.percent[0] = 80;
+    run(&s, 300);
+    assert_int_equal(s.ever_out, 0);
+    s.percent[0] = 100;
+    run(&s, 12);
+    assert_int_equal(s.out, 1);
+    hap_model_release(&s.m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -227,6 +256,8 @@ int main(void)
         cmocka_unit_test(probations_cost_little_and_a_recovered_server_returns),
         cmocka_unit_test(an_ejected_server_returns_when_the_other_cannot_serve),
         cmocka_unit_test(a_poor_path_is_avoided_while_another_is_good),
+        cmocka_unit_test(a_poor_path_is_used_if_the_other_server_fails),
+        cmocka_unit_test(a_sticky_server_stays_while_it_serves_anybody),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -3,7 +3,7 @@
 
 #include "kit/alloc.h"
 
-enum { WATCH_MS = 10000 };
+enum { WATCH_MS = 10000, POOR_PATHS_MS = 60000 };
 
 static void watch_pool(struct hap_model *m, struct hap_pool *p)
 {
@@ -58,12 +58,17 @@ void hap_ejections_read(struct hap_model *m, struct hap_pool *p, uint64_t unserv
         }
         hap_sample_add(&all, &s->tally.unread);
     }
+    /* A poor path is better than no service. */
+    if (all.bad > all.good) {
+        p->needs_poor_paths_until_ms = m->now_ms + POOR_PATHS_MS;
+    }
     bool has_suspect = false;
     mu_map_foreach (e, &p->servers) {
         struct hap_server *s = e->value;
         const struct hap_sample own = s->tally.unread;
         const struct hap_reading reading = {
             .now_ms = m->now_ms,
+            .is_sticky = p->live_kind == HAP_STICKY,
             .own = own,
             .others = {all.good - own.good, all.bad - own.bad, all.slow - own.slow},
             .waiting = s->tally.waiting};
@@ -133,7 +138,8 @@ static void choose_ejected(struct hap_model *m, struct hap_pool *p, struct mu_ma
     /* Failed requests are worse than a poor path, so they come first. */
     size_t half = c.comparable / 2;
     size_t for_failures = c.failing < half ? c.failing : half;
-    size_t for_paths = c.sound > 0 ? half - for_failures : 0;
+    bool has_better_path = c.sound > 0 && m->now_ms >= p->needs_poor_paths_until_ms;
+    size_t for_paths = has_better_path ? half - for_failures : 0;
     mu_map_foreach (e, &p->servers) {
         struct hap_server *s = e->value;
         bool is_out = s->outlier.standing == HAP_FAILING && take_one(&for_failures);

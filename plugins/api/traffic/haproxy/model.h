@@ -78,6 +78,7 @@ struct hap_pool {
     struct mu_list with_role;
     struct mu_list watched; /* see ejections.h */
     uint64_t watched_until_ms;
+    uint64_t needs_poor_paths_until_ms;
 };
 
 #define HAP_ROLE_MARK '_' /* in the name of a server */

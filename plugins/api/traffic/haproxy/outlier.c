@@ -1,8 +1,6 @@
 /* See outlier.h. */
 #include "outlier.h"
 
-#include <stdbool.h>
-
 #include "base/sm.h"
 
 enum {
@@ -10,6 +8,7 @@ enum {
     FAILED_ONE_IN = 5, /* a smaller share never ejects a server */
     /* Equal servers differ this much in about 4 of a million samples. */
     CHI_SQUARED_MIN = 20,
+    STICKY_SAMPLE_MS = 10 * 1000,
     SAMPLE_REQUESTS = 200,
     SAMPLE_MS = 10 * 60 * 1000,
 
@@ -90,10 +89,18 @@ static bool is_beyond_chance(const struct hap_outlier *o)
            CHI_SQUARED_MIN * (a + b) * (c + d) * (a + c) * (b + d);
 }
 
-static void read_trusted(struct hap_outlier *o, uint64_t now_ms)
+static void read_trusted(struct hap_outlier *o, const struct hap_reading *r)
 {
+    /* With a cookie, all failures of one visitor hit one server, and its ejection ends
+     * the sessions of the others. So it must serve nobody for some time. */
+    if (r->is_sticky && o->own.good > 0) {
+        drop_sample(o);
+    }
+    if (r->is_sticky && r->now_ms - o->since_ms < STICKY_SAMPLE_MS) {
+        return;
+    }
     if (is_worse_than_others(o, FAILURES_MIN) && is_beyond_chance(o)) {
-        add_strike(o, now_ms);
+        add_strike(o, r->now_ms);
     } else if (!fails_often(&o->own) || sample_size(&o->own) >= SAMPLE_REQUESTS) {
         drop_sample(o);
     }
@@ -133,7 +140,7 @@ void hap_outlier_read(struct hap_outlier *o, const struct hap_reading *r)
     hap_sample_add(&o->others, &r->others);
     switch (o->standing) {
     case HAP_IN_SERVICE:
-        read_trusted(o, r->now_ms);
+        read_trusted(o, r);
         break;
     case HAP_FAILING:
         read_failing(o, r);

@@ -7,6 +7,7 @@
 #ifndef HAP_OUTLIER_H
 #define HAP_OUTLIER_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 enum hap_standing { HAP_IN_SERVICE = 0, HAP_FAILING, HAP_ON_PROBATION, HAP_STANDINGS };
@@ -19,6 +20,7 @@ struct hap_sample {
 /* The requests since the last reading of HAProxy's counters. */
 struct hap_reading {
     uint64_t now_ms;
+    bool is_sticky; /* a cookie chooses the server */
     struct hap_sample own, others;
     uint64_t
         waiting; /* open requests that have arrived since the server's last response */

@@ -356,7 +356,7 @@ void flo_agent_stop(struct flo_agent *g)
 {
     g->host->timer_cancel(g->host, mu_steal(&g->timer));
     g->stop_by_ms = age_of(g) + HANDOVER_MS;
-    bool was_isolated = g->rounds.contact.lacks_majority || g->rounds.contact.is_alone;
+    bool was_isolated = g->rounds.contact.lacks_majority;
     flo_rounds_stop(&g->rounds);
     look_at_host(g);
     if (g->stance.now.is_ending && (g->stance.now.is_gateway || g->is_retiring)) {

@@ -6,9 +6,12 @@
 
 enum {
     LOST_ROUNDS = 4,
+    ALONE_ROUNDS = LOST_ROUNDS + 2, /* by then, a notice would have come */
     NOTICE_ROUNDS = 6,
     /* Both ends of a broken path lower their scores, but not in the same round. */
     OUTRANK_ROUNDS = 3,
+    /* A restarted agent needs this long to find a fault that all tunnels share. */
+    TUNNEL_ROUNDS = 60,
     STEADY_ROUNDS = 6,
     /* About a day. The leader stops listing an unreachable host, which still runs. */
     UNLISTED_ROUNDS = 2 * 24 * 60 * 60,
@@ -103,16 +106,19 @@ static bool is_lost_peer(const struct flo_contact_peer *p)
 static void settle_score(struct flo_contact *c, bool is_registered)
 {
     uint32_t agents = 1, reached = 1;
-    bool has_leader = c->is_leader_here;
+    bool has_leader = false;
     for (size_t i = 0; i < c->count; i++) {
         const struct flo_contact_peer *p = &c->v[i];
-        has_leader |= p->is_leader && p->unaccepted < LOST_ROUNDS;
+        bool is_reached = p->was_reached && !is_lost_peer(p);
+        has_leader |= p->is_leader && is_reached;
         /* A cluster works although its agents could never connect to each other. */
-        if (p->token != 0 && (p->was_reached || !is_registered)) {
+        if (p->token != 0 && (p->was_reached || (!is_registered && is_lost_peer(p)))) {
             agents++;
-            reached += !is_lost_peer(p);
+            reached += is_reached;
         }
     }
+    /* A leader that reaches nobody may be the broken host. */
+    has_leader |= c->is_leader_here && reached > 1;
     c->score = (uint8_t)(2 * reached + has_leader);
     c->lacks_majority = c->score <= agents;
     count_streak(&c->majority_rounds, !c->lacks_majority);
@@ -123,7 +129,8 @@ static void settle_alone(struct flo_contact *c)
     bool had_company = false, has_company = false;
     for (size_t i = 0; i < c->count; i++) {
         had_company |= c->v[i].token != 0 && c->v[i].was_reached;
-        has_company |= c->v[i].unanswered < LOST_ROUNDS;
+        has_company |=
+            c->v[i].unanswered < ALONE_ROUNDS || c->v[i].notice_rounds_left > 0;
     }
     c->is_alone = had_company && !has_company;
 }
@@ -154,10 +161,15 @@ void flo_contact_step(struct flo_contact *c, bool is_registered)
 
 /* ---- results ---- */
 
+static bool is_better_gateway(const struct flo_contact_peer *p)
+{
+    return p->outranks >= (p->unaccepted >= LOST_ROUNDS ? OUTRANK_ROUNDS : TUNNEL_ROUNDS);
+}
+
 bool flo_contact_yields_address(const struct flo_contact *c, uint32_t router_id)
 {
     for (size_t i = 0; i < c->count; i++) {
-        if (c->v[i].outranks >= OUTRANK_ROUNDS &&
+        if (is_better_gateway(&c->v[i]) &&
             memchr(c->v[i].notice.router_ids, (int)router_id, FLO_ADDRESSES_MAX) !=
                 NULL) {
             return true;
@@ -169,7 +181,7 @@ bool flo_contact_yields_address(const struct flo_contact *c, uint32_t router_id)
 bool flo_contact_yields_health(const struct flo_contact *c)
 {
     for (size_t i = 0; i < c->count; i++) {
-        if (c->v[i].outranks >= OUTRANK_ROUNDS && c->v[i].notice.is_healthy) {
+        if (is_better_gateway(&c->v[i]) && c->v[i].notice.is_healthy) {
             return true;
         }
     }

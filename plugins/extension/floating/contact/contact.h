@@ -45,7 +45,7 @@ struct flo_contact {
     /* The results of the last step. */
     uint8_t score;
     bool lacks_majority;
-    bool is_alone; /* no host answers any more, not even its kernel */
+    bool is_alone; /* no answer and no notice comes any more, from any host */
     uint32_t majority_rounds;
 };
 
