@@ -33,6 +33,7 @@ static const char *const line_types[] = {
     [SVC_LINE_REQUESTS] = "requests",
     [SVC_LINE_ROLE] = "role",
     [SVC_LINE_SITE] = "site",
+    [SVC_LINE_TCP_COUNTS] = "tcp_counts",
 };
 static const char *const path_states[] = {[SVC_PATH_UNKNOWN] = "unknown",
                                           [SVC_PATH_GOOD] = "good",
@@ -857,7 +858,8 @@ int svc_decode_line(const char *text,
                 out->id != NULL || type == SVC_LINE_PING || type == SVC_LINE_BEGIN ||
                     type == SVC_LINE_END || type == SVC_LINE_APPLIED ||
                     type == SVC_LINE_ASK || type == SVC_LINE_TOLD ||
-                    type == SVC_LINE_PROBE || type == SVC_LINE_REQUESTS);
+                    type == SVC_LINE_PROBE || type == SVC_LINE_REQUESTS ||
+                    type == SVC_LINE_TCP_COUNTS);
     }
     if (type == SVC_LINE_SERVICE) {
         out->service = decode_service(o, &bad);
@@ -868,7 +870,7 @@ int svc_decode_line(const char *text,
     } else if (type == SVC_LINE_NODE) {
         out->node = decode_node(o, &bad);
         instead = SVC_LINE_NODE_GONE;
-    } else if (type == SVC_LINE_REQUESTS) {
+    } else if (type == SVC_LINE_REQUESTS || type == SVC_LINE_TCP_COUNTS) {
         decode_requests(o, out, &bad);
     } else if (type != SVC_LINE_SKIPPED) {
         decode_plain(o, out, &bad);

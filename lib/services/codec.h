@@ -80,7 +80,11 @@ enum svc_line_type {
 
     /* From a gateway; id: a site's name; the thumbprint and the version that it serves;
        text: a phrase that says what is in the way. A new connection starts with none. */
-    SVC_LINE_SITE
+    SVC_LINE_SITE,
+
+    /* From a host; service_id; requests: new connections to its TCP ports; bad: those
+     * that have reached no instance. */
+    SVC_LINE_TCP_COUNTS
 };
 
 enum svc_path {

@@ -57,6 +57,9 @@ static void on_requests(void *arg, const struct svc_line *line)
                line->text != NULL ? line->text : "");
         return;
     }
+    if (line->type == SVC_LINE_TCP_COUNTS) {
+        return; /* outages.py tests them */
+    }
     printf("requests\t%s\t%" PRIu64 " %" PRIu64 " %" PRIu64 "\n",
            line->id != NULL ? line->id : line->service_id, line->requests, line->bad,
            line->slow);

@@ -699,7 +699,7 @@ static const char *take_line(struct feed_link *l, const struct svc_line *line)
         take_applied(l, line->number);
     } else if (line->type == SVC_LINE_CONNECTIONS) {
         l->feed->events->connections(l->feed->arg, &l->peer, line->id, line->open);
-    } else if (line->type == SVC_LINE_REQUESTS) {
+    } else if (line->type == SVC_LINE_REQUESTS || line->type == SVC_LINE_TCP_COUNTS) {
         l->feed->events->requests(l->feed->arg, line);
     } else if (line->type == SVC_LINE_ROLE) {
         l->feed->events->role(l->feed->arg, &l->peer, line);

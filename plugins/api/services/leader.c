@@ -213,7 +213,8 @@ on_network_line(void *arg, const struct svl_peer *p, const struct svc_line *line
 static void on_requests_line(void *arg, const struct svc_line *line)
 {
     const struct svl_leader *l = arg;
-    svl_requests_tell(l->listeners, &l->catalog, line);
+    bool is_tcp = line->type == SVC_LINE_TCP_COUNTS;
+    svl_requests_tell(is_tcp ? l->tcp_listeners : l->listeners, &l->catalog, line);
 }
 
 static void on_role_line(void *arg, const struct svl_peer *p, const struct svc_line *line)

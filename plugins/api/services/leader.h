@@ -26,6 +26,7 @@ struct svl_leader {
     struct prl_askers askers;
     struct svl_roles roles;         /* the owner sets its callback */
     struct svl_listener *listeners; /* the owner keeps the list */
+    struct svl_listener *tcp_listeners;
     struct mu_task_watcher watcher;
     struct mu_watch *watch; /* of the app scheduler */
     struct mu_timer *step, *due, *tick, *sweep;

@@ -22,6 +22,7 @@
 #include "services/traffic/role_check.h"
 #include "sites.h"
 #include "traefik/config.h"
+#include "views/connection_counts.h"
 #include "views/supplies.h"
 
 #include "api_services_openapi.h" /* NOLINT(include): the build makes it */
@@ -412,6 +413,11 @@ static void on_listen(void *instance, mu_request_count_cb cb, void *arg)
     svl_requests_listen(&((struct services *)instance)->leader.listeners, cb, arg);
 }
 
+static void on_listen_to_tcp(void *instance, mu_request_count_cb cb, void *arg)
+{
+    svl_requests_listen(&((struct services *)instance)->leader.tcp_listeners, cb, arg);
+}
+
 static uint32_t role_result(void *instance, const struct mu_app *app, const char *task_id)
 {
     return svl_roles_result(&((const struct services *)instance)->leader.roles, app,
@@ -607,6 +613,7 @@ static void services_destroy(void *instance)
 {
     prl_askers_release(&((struct services *)instance)->leader.askers);
     svl_requests_release(&((struct services *)instance)->leader.listeners);
+    svl_requests_release(&((struct services *)instance)->leader.tcp_listeners);
     free(instance);
 }
 
@@ -629,6 +636,8 @@ static const struct plug_isolation_calls isolation_calls = {sizeof(isolation_cal
                                                             isolates_groups};
 static const struct plug_role_calls role_calls = {sizeof(role_calls), role_result,
                                                   watch_roles};
+static const struct mu_request_count_calls tcp_calls = {sizeof(tcp_calls),
+                                                        on_listen_to_tcp};
 static const struct mu_interface services_interfaces[] = {
     {PLUG_ROLES_INTERFACE, &role_calls},
     {PLUG_ISOLATION_INTERFACE, &isolation_calls},
@@ -636,6 +645,7 @@ static const struct mu_interface services_interfaces[] = {
     {PLUG_GATEWAYS_INTERFACE, &gateway_calls},
     {PLUG_KEY_KEEPER_INTERFACE, &keeper_calls},
     {MU_REQUEST_COUNTS_INTERFACE, &count_calls},
+    {PLUG_CONNECTION_COUNTS_INTERFACE, &tcp_calls},
     {MU_NETWORK_HOSTS_INTERFACE, &host_calls},
     {PLUG_ENGINE_HOSTS_INTERFACE, &engine_host_calls},
     {MU_PROBLEMS_INTERFACE, &problem_calls},

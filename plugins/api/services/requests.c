@@ -63,7 +63,8 @@ void svl_requests_tell(const struct svl_listener *list,
         count.agent_id = t->agent->id;
     } else if (line->id != NULL) {
         a = find_ended(c, line, &count);
-    } else if (line->service_id != NULL && line->bad == line->requests) {
+    } else if (line->service_id != NULL &&
+               (line->bad == line->requests || line->type == SVC_LINE_TCP_COUNTS)) {
         a = mu_map_get(&c->apps, line->service_id);
     }
     if (a == NULL) {

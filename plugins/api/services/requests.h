@@ -12,8 +12,8 @@ struct svl_listener;
 
 /* As `listen` of the interface. A list begins as NULL. */
 void svl_requests_listen(struct svl_listener **list, mu_request_count_cb cb, void *arg);
-/* Take a line of the type SVC_LINE_REQUESTS. It is dropped unless it is about an app or a
- * pod of the catalog. */
+/* Take a line of the type SVC_LINE_REQUESTS or SVC_LINE_TCP_COUNTS. It is dropped unless
+ * it is about an app or a pod of the catalog. */
 void svl_requests_tell(const struct svl_listener *list,
                        const struct svl_catalog *c,
                        const struct svc_line *line);

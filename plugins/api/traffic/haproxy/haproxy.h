@@ -53,7 +53,8 @@ struct hap_events {
                     const char *source,
                     const char *service_id,
                     const char *text);
-    /* A line of the type SVC_LINE_REQUESTS, SVC_LINE_ROLE or SVC_LINE_SITE. */
+    /* A line of the type SVC_LINE_REQUESTS, SVC_LINE_TCP_COUNTS, SVC_LINE_ROLE or
+     * SVC_LINE_SITE. */
     void (*requests)(void *arg, const struct svc_line *line);
 };
 

@@ -64,9 +64,9 @@ void hap_requests_ask(const struct hap_model *m, bool of_releases, struct mu_buf
     }
     mu_map_foreach (e, &m->backends) {
         const struct hap_pool *p = e->value;
-        if (!hap_is_tcp(p->live_kind) &&
-            (of_releases ? p->service != NULL && p->service->has_release
-                         : p->tally.is_due)) {
+        bool is_judged =
+            !hap_is_tcp(p->live_kind) && p->service != NULL && p->service->has_release;
+        if (of_releases ? is_judged : p->tally.is_due) {
             (void)mu_buf_printf(out, "%sshow stat %s 6 -1\n",
                                 out->len == 0 ? HAP_NOTES_COMMAND "\n" : "", e->key);
         }
@@ -121,7 +121,6 @@ static void take_notes(struct hap_model *m, char *answer)
 static void report_count(const struct hap_model *m, struct svc_line line)
 {
     if (line.requests > 0 && !m->drops_counts && m->counted != NULL) {
-        line.type = SVC_LINE_REQUESTS;
         m->counted(m->counted_arg, &line);
     }
 }
@@ -229,7 +228,8 @@ static void count_server(const struct hap_model *m, struct hap_server *s, char *
     failed -= draw(&t->hung, failed);
     answers -= draw(&slow, draw(&t->hung, slow));
     failed += count_hung(m, s, hap_number(f[COLUMN_OPEN]), has_answered);
-    const struct svc_line line = {.id = s->instance_id,
+    const struct svc_line line = {.type = SVC_LINE_REQUESTS,
+                                  .id = s->instance_id,
                                   .agent_id = s->agent_id,
                                   .requests = answers + failed,
                                   .bad = smaller(errors, answers) + failed,
@@ -249,9 +249,26 @@ static void count_unserved(const struct hap_model *m, struct hap_pool *p, char *
     p->tally.stalled = 0;
     p->tally.is_due = false;
     if (p->service != NULL) {
-        report_count(m, (struct svc_line){.service_id = p->service->id,
+        report_count(m, (struct svc_line){.type = SVC_LINE_REQUESTS,
+                                          .service_id = p->service->id,
                                           .requests = count,
                                           .bad = count});
+    }
+}
+
+/* A backend's econ has the connections that were refused or timed out at their last try,
+ * and those that found no server. */
+static void count_tcp(const struct hap_model *m, struct hap_pool *p, char *const *f)
+{
+    uint64_t begun = growth_of(hap_number(f[COLUMN_SESSIONS]), &p->tally.connections);
+    uint64_t failed = growth_of(hap_number(f[COLUMN_ECON]), &p->tally.unconnected);
+    p->tally.is_due = false;
+    if (p->service != NULL) {
+        /* A connection may have begun before the last look. */
+        report_count(m, (struct svc_line){.type = SVC_LINE_TCP_COUNTS,
+                                          .service_id = p->service->id,
+                                          .requests = begun > failed ? begun : failed,
+                                          .bad = failed});
     }
 }
 
@@ -266,12 +283,18 @@ void hap_requests_take(struct hap_model *m, char *answer)
         struct hap_pool *p = hap_split(line, ',', f, COLUMN_COUNT) == COLUMN_COUNT
                                  ? mu_map_get(&m->backends, f[COLUMN_BACKEND])
                                  : NULL;
-        struct hap_server *s =
-            p != NULL ? mu_map_get(&p->servers, f[COLUMN_SERVER]) : NULL;
-        if (s != NULL) {
-            count_server(m, s, f);
-        } else if (p != NULL && strcmp(f[COLUMN_SERVER], "BACKEND") == 0) {
+        if (p == NULL) {
+            continue;
+        }
+        struct hap_server *s = mu_map_get(&p->servers, f[COLUMN_SERVER]);
+        bool is_backend = strcmp(f[COLUMN_SERVER], "BACKEND") == 0;
+        bool is_tcp = hap_is_tcp(p->live_kind);
+        if (is_backend && is_tcp) {
+            count_tcp(m, p, f);
+        } else if (is_backend) {
             count_unserved(m, p, f);
+        } else if (s != NULL && !is_tcp) {
+            count_server(m, s, f);
         }
     }
 }
