@@ -151,6 +151,18 @@ put_holders(const struct flo_leader *l, const struct flo_ip *ip, struct mu_buf *
     }
 }
 
+/* A host can hold the IP without its agent, but only a standby would hear it. So if the
+ * remaining gateways are unfit, the IP has most likely gone with the lost host. */
+static bool has_only_unfit_gateways(const struct flo_leader *l, const struct flo_ip *ip)
+{
+    size_t counts[FLO_STATES] = {0};
+    mu_map_foreach (e, &l->hosts) {
+        counts[flo_status_of(e->value, ip)->state]++;
+    }
+    return counts[FLO_UNFIT] > 0 &&
+           counts[FLO_HOLDING] + counts[FLO_STANDBY] + counts[FLO_STARTING] == 0;
+}
+
 static void tell_of_holders(const struct flo_leader *l,
                             const struct flo_finding *found,
                             const struct mu_problem_reader *reader)
@@ -188,8 +200,9 @@ static void tell_of_holders(const struct flo_leader *l,
                             "'%s' shows the gateways",
                             ip, list_command);
     }
+    bool is_outage = found->verdict == FLO_NONE || has_only_unfit_gateways(l, &found->ip);
     mu_auto_free char *key =
-        plug_format("%saddress/%s", found->verdict == FLO_NONE ? MU_KEY_OUTAGE : "", ip);
+        plug_format("%saddress/%s", is_outage ? MU_KEY_OUTAGE : "", ip);
     const struct mu_finding f = {
         .key = key, .text = mu_buf_str(&text), .command = list_command};
     reader->tell(reader->arg, &f, NULL);
