@@ -1,5 +1,5 @@
 # These files need neither a host nor a core.
-muster_api_pure = files('agent/exec_frames.c', 'agent/output_file.c', 'master/ledger.c', 'verdict/app_verdict.c', 'verdict/outage.c', 'verdict/rollback.c', 'verdict/room.c', 'verdict/symptoms.c', 'verdict/words.c')
+muster_api_pure = files('agent/exec_frames.c', 'agent/output_file.c', 'master/ledger.c', 'verdict/app_verdict.c', 'verdict/error_rate.c', 'verdict/outage.c', 'verdict/rollback.c', 'verdict/room.c', 'verdict/symptoms.c', 'verdict/words.c')
 muster_api_sources = muster_api_pure + files(
     'agent/container_root.c',
     'agent/exec.c',

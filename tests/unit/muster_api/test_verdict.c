@@ -334,9 +334,11 @@ static void symptoms_come_and_go_with_their_evidence(void **state)
         {ANSWER, 1, 10, 25, 0, 20, 1, "10 of 200 requests failed in the last 5 min"},
         {ANSWER, 1, 10, 25, 0, 21, 1, ""},
         {ANSWER, 1, 99, 40, 0, 1, 1, ""},
-        {ANSWER, 1, 1, 0, 59, 50, 50, "50 of 109 requests failed in the last 5 min"},
-        {ANSWER, 1, 1, 0, 90, 50, 50, ""},
-        {REFUSE, 1, 1, 0, 5, 50, 50, "50 of 55 requests failed in the last 5 min"},
+        {ANSWER, 1, 1, 0, 4, 50, 50, "50 of 54 requests failed in the last 5 min"},
+        {ANSWER, 1, 1, 0, 5, 50, 50, ""},
+        {ANSWER, 1, 10, 5, 30, 10, 1, "10 of 130 requests failed in the last 5 min"},
+        {ANSWER, 1, 10, 5, 90, 10, 1, ""},
+        {REFUSE, 1, 1, 0, 4, 50, 50, "50 of 54 requests failed in the last 5 min"},
         {REFUSE, 1, 1, 0, 11, 50, 50, ""},
     };
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
@@ -400,8 +402,8 @@ static void a_failing_site_names_the_trouble_of_its_dependency(void **state)
         int64_t age_ms;
         const char *end;
     } cases[] = {
-        {1, 0, 0, 0, 60000, "a row. See 'muster app why /a' and 'muster app logs /a'"},
-        {2, 1, 0, 0, 60000, "a row. See 'muster app why /a' and 'muster app logs /a'"},
+        {1, 0, 0, 0, 60000, "in 5 s. See 'muster app why /a' and 'muster app logs /a'"},
+        {2, 1, 0, 0, 60000, "in 5 s. See 'muster app why /a' and 'muster app logs /a'"},
         {1, 0, 0, 0, 5000, "on /db, which has just started. See 'muster app why /a'"},
         {1, 0, 1, 0, 5000, "which has no healthy instance. See 'muster app why /db'"},
         {2, 2, 0, 0, 60000, "which has no healthy instance. See 'muster app why /db'"},
@@ -411,7 +413,7 @@ static void a_failing_site_names_the_trouble_of_its_dependency(void **state)
     (void)state;
     struct world w;
     healthy_world(&w);
-    w.facts.symptoms.streak = 10;
+    w.facts.symptoms.outage = (struct mst_error_rate){10, 10, 5000};
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
         MU_AUTO_BUF(text, 4096);
         const struct mst_crowd db = {.running = cases[i].running,
@@ -443,31 +445,99 @@ static void an_app_with_stand_ins_runs(void **state)
     expect(&w, MST_RUNNING, "others stand in for its instances on h3, which is away");
 }
 
-static void a_streak_of_failures_ends_with_one_success_or_a_pause(void **state)
+/* Three hosts report every five seconds, each at its own time. A fault begins at second
+ * 0. By default, an outage must last for 12 seconds to become an alert. */
+static void an_outage_is_a_share_of_failed_requests(void **state)
 {
-    struct mst_tally t = {0};
+    static const struct {
+        int gap_ms;  /* between two requests */
+        int bad, of; /* during the fault */
+        int fault_s;
+        int alert_by_s; /* 0: never */
+    } cases[] = {
+        {10, 1, 1, 60, 17},      {10, 8, 9, 60, 17},
+        {125, 1, 2, 60, 19},     {1000, 1, 1, 60, 25},
+        {10000, 1, 1, 300, 110}, {10, 1, 5, 300, 0}, /* one broken URL */
+        {10, 1, 1, 5, 0},                            /* a switchover */
+        {5000, 1, 1, 45, 0},                         /* nine errors of a quiet site */
+        {30000, 1, 1, 300, 0},
+    };
     (void)state;
-    mst_tally_requests(&t, NOW - 5000, 100000, 0);
-    mst_tally_requests(&t, NOW, 9, 9);
-    assert_int_equal(mst_streak_of(&t, NOW), 0);
-    mst_tally_requests(&t, NOW, 1, 1);
-    assert_int_equal(mst_streak_of(&t, NOW + 5000), 10);
-    assert_int_equal(mst_streak_of(&t, NOW + 10000), 0);
-    mst_tally_requests(&t, NOW + 60000, 1, 1);
-    assert_int_equal(mst_streak_of(&t, NOW + 80000), 11);
-    mst_tally_requests(&t, NOW + 80000, 50, 49);
-    assert_int_equal(mst_streak_of(&t, NOW + 80000), 0);
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        struct mst_tally t = {0};
+        struct mst_error_rate hosts[3] = {0};
+        int down_s = 0, alert_s = 0, n = 0;
+        for (int s = -200; s < 400; s++) {
+            int64_t now_ms = NOW + INT64_C(1000) * s;
+            for (; n * cases[i].gap_ms < (s + 201) * 1000; n++) {
+                hosts[n % 3].all++;
+                hosts[n % 3].bad +=
+                    s >= 0 && s < cases[i].fault_s && n % cases[i].of < cases[i].bad;
+            }
+            int phase = (s + 200) % 5;
+            if (phase % 2 == 0) {
+                struct mst_error_rate *h = &hosts[phase / 2];
+                mst_tally_requests(&t, now_ms, h->all, h->bad);
+                *h = (struct mst_error_rate){0};
+            }
+            down_s = mst_outage_of_tallies(&t, &t, NULL, now_ms).bad > 0 ? down_s + 1 : 0;
+            alert_s = down_s == 13 ? s : alert_s;
+            assert_true(down_s == 0 ||
+                        s <= cases[i].fault_s + 10 + 2 * cases[i].gap_ms / 1000);
+        }
+        assert_in_range(alert_s, cases[i].alert_by_s > 0, cases[i].alert_by_s);
+    }
 }
 
-static void a_release_hides_no_streak_once_both_definitions_fail(void **state)
+static void an_outage_ends_when_its_reports_end(void **state)
+{
+    struct mst_tally refused = {0};
+    (void)state;
+    mst_tally_requests(&refused, NOW, 500, 500);
+    assert_int_equal(mst_outage_of_tallies(NULL, NULL, &refused, NOW + 6000).bad, 500);
+    assert_int_equal(mst_outage_of_tallies(NULL, NULL, &refused, NOW + 7000).bad, 0);
+    assert_int_equal(mst_outage_of_tallies(NULL, NULL, &refused, NOW - 3600000).bad, 0);
+}
+
+static void a_bad_canary_alone_is_no_outage(void **state)
 {
     struct mst_tally oldest = {0}, newest = {0};
     (void)state;
+    mst_tally_requests(&oldest, NOW, 20, 0);
+    mst_tally_requests(&newest, NOW, 20, 20);
+    assert_int_equal(mst_outage_of_tallies(&oldest, &newest, NULL, NOW).bad, 0);
     mst_tally_requests(&oldest, NOW, 20, 20);
-    mst_tally_requests(&newest, NOW + 1000, 20, 19);
-    assert_int_equal(mst_streak_of_both(&oldest, &newest, NOW + 1000), 0);
-    mst_tally_requests(&newest, NOW + 6000, 20, 20);
-    assert_int_equal(mst_streak_of_both(&oldest, &newest, NOW + 6000), 20);
+    assert_int_equal(mst_outage_of_tallies(&oldest, &newest, NULL, NOW).bad, 40);
+    mst_tally_requests(&newest, NOW, 200, 0);
+    assert_int_equal(mst_outage_of_tallies(&oldest, &newest, NULL, NOW).bad, 0);
+}
+
+static void a_role_that_nobody_holds_is_an_outage(void **state)
+{
+    static const struct {
+        uint32_t primaries, standbys, undecided;
+        bool is_first_release;
+        enum mst_outage kind;
+    } cases[] = {{1, 2, 0, false, MST_NO_OUTAGE},
+                 {0, 2, 0, false, MST_NO_PRIMARY},
+                 {0, 2, 1, false, MST_NO_OUTAGE},
+                 {0, 0, 0, false, MST_NO_OUTAGE},
+                 {0, 3, 0, true, MST_NO_OUTAGE}};
+    static const struct mst_deployment first;
+    struct world w;
+    (void)state;
+    healthy_world(&w);
+    w.facts.crowd = &w.crowd;
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        w.crowd.primaries.count = cases[i].primaries;
+        w.crowd.standbys = cases[i].standbys;
+        w.crowd.undecided = cases[i].undecided;
+        w.facts.deployment = cases[i].is_first_release ? &first : NULL;
+        assert_int_equal(mst_outage_of(&(struct mst_outage_facts){.app = &w.facts}),
+                         cases[i].kind);
+    }
+    mst_room_release(&w.room);
+    mu_app_unref(w.app);
 }
 
 static void a_site_whose_instances_all_crash_is_down_without_visitors(void **state)
@@ -483,7 +553,7 @@ static void a_site_whose_instances_all_crash_is_down_without_visitors(void **sta
     w.app->exposed = MU_NEW(struct mu_exposed);
     w.app->exposed->public_port = 80;
     w.app->exposed_count = 1;
-    assert_int_equal(mst_outage_of(&o), MST_FAILS_ALL);
+    assert_int_equal(mst_outage_of(&o), MST_FAILS_REQUESTS);
     w.crowd.just_started = 2;
     assert_int_equal(mst_outage_of(&o), MST_NO_OUTAGE);
     w.facts.symptoms.counts[MST_CRASHING] = 0;
@@ -493,12 +563,14 @@ static void a_site_whose_instances_all_crash_is_down_without_visitors(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_release_hides_no_streak_once_both_definitions_fail),
+        cmocka_unit_test(a_bad_canary_alone_is_no_outage),
         cmocka_unit_test(a_site_whose_instances_all_crash_is_down_without_visitors),
         cmocka_unit_test(an_outage_names_the_host_the_backup_and_the_way_on),
         cmocka_unit_test(a_failing_site_names_the_trouble_of_its_dependency),
         cmocka_unit_test(an_app_with_stand_ins_runs),
-        cmocka_unit_test(a_streak_of_failures_ends_with_one_success_or_a_pause),
+        cmocka_unit_test(an_outage_is_a_share_of_failed_requests),
+        cmocka_unit_test(an_outage_ends_when_its_reports_end),
+        cmocka_unit_test(a_role_that_nobody_holds_is_an_outage),
         cmocka_unit_test(symptoms_come_and_go_with_their_evidence),
         cmocka_unit_test(an_app_with_all_instances_runs),
         cmocka_unit_test(a_running_app_mentions_a_failure_for_some_minutes),

@@ -279,6 +279,7 @@ static void count_task(struct mst_cluster *c,
         break;
     case MU_TASK_RUNNING:
         crowd->running++;
+        crowd->undecided += t->role_check == MU_ROLE_CHECK_UNKNOWN;
         crowd->just_started += c->now_ms - t->started_ms < MST_JUST_STARTED_MS;
         if (mst_failed_check(t) != NULL) {
             exemplify(c, &crowd->sick, t, mst_failed_check(t));
@@ -307,6 +308,11 @@ static void on_app_task(void *arg, const void *row)
         crowd->app_id = keep(c, t->app_id);
     }
     count_task(c, crowd, t);
+    /* The proxies of other hosts also check an instance whose agent is away. */
+    if (t->role_check == MU_ROLE_CHECK_PASSES) {
+        exemplify(c, &crowd->primaries, t, NULL);
+    }
+    crowd->standbys += t->role_check == MU_ROLE_CHECK_FAILS;
     const struct mst_lost_node *lost =
         t->agent_id != NULL ? index_find(&c->lost, t->agent_id) : NULL;
     crowd->lost_host = lost != NULL ? lost->host : crowd->lost_host;

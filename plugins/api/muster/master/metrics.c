@@ -130,7 +130,7 @@ static void on_app(void *arg, const void *data)
     for (size_t i = 0; i < MST_SYMPTOMS; i++) {
         row->values[APP_SYMPTOMS + i] = !has_finished && facts.symptoms.counts[i] > 0;
     }
-    if (facts.symptoms.streak > 0) {
+    if (facts.symptoms.outage.bad > 0) {
         row->values[APP_SYMPTOMS + MST_FAILING_REQUESTS] = 1;
     }
     if (crowd != NULL) {

@@ -9,9 +9,12 @@
 #include "base/map.h"
 #include "kit/alloc.h"
 #include "master/history.h"
+#include "views/connection_counts.h"
 
 /* In place of a definition's last_config_ms: the requests that found no instance. */
 #define REFUSED (-1)
+/* Likewise: the connections to TCP ports. */
+#define CONNECTIONS (-2)
 /* Refusals that are reported this soon after an instance's start happened before it. */
 #define REPORTED_MS 15000
 
@@ -97,11 +100,12 @@ static void count_requests(void *arg, const struct mu_request_count *c)
         struct kept_tally *k = find_tally(t, c->app_id, config_ms, true);
         mst_tally_requests(&k->tally, k->used_ms, c->requests, c->bad);
     }
-    struct kept_tally *refused =
-        c->requests > c->bad ? find_tally(t, c->app_id, REFUSED, false) : NULL;
-    if (refused != NULL) {
-        refused->tally.streak = 0;
-    }
+}
+
+static void count_connections(void *arg, const struct mu_request_count *c)
+{
+    struct kept_tally *k = find_tally(arg, c->app_id, CONNECTIONS, true);
+    mst_tally_requests(&k->tally, k->used_ms, c->requests, c->bad);
 }
 
 static void take_app_config(void *arg, const void *row)
@@ -131,26 +135,36 @@ tally_of(struct mst_tallies *t, const struct mu_app *app, int64_t config_ms)
     return k != NULL ? &k->tally : NULL;
 }
 
-/* Return how many requests have failed in a row, if the app as a whole serves none. */
-static uint64_t streak_of_app(struct mst_tallies *t, const struct mst_app_facts *f)
+/* Return the tally REFUSED or CONNECTIONS, unless a start explains its failures. */
+static const struct mst_tally *
+refusals_of(struct mst_tallies *t, const struct mst_app_facts *f, int64_t kind)
 {
-    const struct mu_app *app = f->row->app;
-    const struct mst_crowd *crowd = f->crowd;
-    const struct mst_tally *refused = tally_of(t, app, REFUSED);
-    /* A first release has never served anybody, so it takes nothing away. */
-    bool is_new = f->deployment != NULL && f->row->number <= 1;
-    if (!is_new && mst_streak_of(refused, f->now_ms) > 0 &&
-        (crowd == NULL || f->row->running == f->row->unhealthy ||
-         f->symptoms.counts[MST_CRASHING] > 0 ||
-         refused->bad.last_ms > crowd->started_ms + REPORTED_MS)) {
-        return refused->streak;
+    const struct mst_tally *refused = tally_of(t, f->row->app, kind);
+    if (refused == NULL || f->crowd == NULL || f->row->running == f->row->unhealthy ||
+        f->symptoms.counts[MST_CRASHING] > 0) {
+        return refused;
     }
-    /* During a release, the old and the new instances must both fail. */
+    return refused->bad.last_ms > f->crowd->started_ms + REPORTED_MS ? refused : NULL;
+}
+
+static void judge_error_rate(struct mst_tallies *t, struct mst_app_facts *f)
+{
+    if (mst_is_first_release(f)) {
+        return;
+    }
+    const struct mu_app *app = f->row->app;
     const struct mst_tally *newest = tally_of(t, app, app->last_config_ms);
-    const struct mst_tally *oldest = crowd != NULL && crowd->oldest_config_ms != 0
-                                         ? tally_of(t, app, crowd->oldest_config_ms)
+    const struct mst_tally *oldest = f->crowd != NULL && f->crowd->oldest_config_ms != 0
+                                         ? tally_of(t, app, f->crowd->oldest_config_ms)
                                          : newest;
-    return mst_streak_of_both(oldest, newest, f->now_ms);
+    struct mst_symptoms *s = &f->symptoms;
+    s->outage =
+        mst_outage_of_tallies(oldest, newest, refusals_of(t, f, REFUSED), f->now_ms);
+    if (s->outage.bad == 0) {
+        s->outage =
+            mst_outage_of_tallies(NULL, NULL, refusals_of(t, f, CONNECTIONS), f->now_ms);
+        s->is_tcp = s->outage.bad > 0;
+    }
 }
 
 void mst_tallies_judge(struct mst_tallies *t, struct mst_app_facts *f)
@@ -179,14 +193,14 @@ void mst_tallies_judge(struct mst_tallies *t, struct mst_app_facts *f)
                                       refuses && i == 1 ? &refused->tally : NULL,
                                       app->instances, f->now_ms);
     }
-    f->symptoms.streak = streak_of_app(t, f);
+    judge_error_rate(t, f);
 }
 
-static void listen_to_counts(struct mst *m, mu_request_count_cb cb)
+static void listen_to_counts(struct mst *m, const char *name, mu_request_count_cb cb)
 {
     void *instance;
     const struct mu_request_count_calls *calls =
-        m->host->find_interface(m->host, MU_REQUEST_COUNTS_INTERFACE, &instance);
+        m->host->find_interface(m->host, name, &instance);
     if (calls != NULL) {
         calls->listen(instance, cb, m->tallies);
     }
@@ -198,14 +212,16 @@ void mst_tallies_start(struct mst *m)
         m->tallies = PLUG_NEW(struct mst_tallies);
         m->tallies->m = m;
         m->tallies->watch = m->core->watch(m->core, count_crash, m->tallies);
-        listen_to_counts(m, count_requests);
+        listen_to_counts(m, MU_REQUEST_COUNTS_INTERFACE, count_requests);
+        listen_to_counts(m, PLUG_CONNECTION_COUNTS_INTERFACE, count_connections);
     }
 }
 
 void mst_tallies_stop(struct mst *m)
 {
     if (m->tallies != NULL) {
-        listen_to_counts(m, NULL);
+        listen_to_counts(m, MU_REQUEST_COUNTS_INTERFACE, NULL);
+        listen_to_counts(m, PLUG_CONNECTION_COUNTS_INTERFACE, NULL);
         if (m->tallies->watch != NULL) {
             m->core->unwatch(m->tallies->watch);
         }

@@ -105,9 +105,15 @@ static bool is_expected(const struct mst_outages *l,
     if (kind == MST_NO_GATEWAY) {
         return l->has_stopped_gateway;
     }
-    if (kind == MST_FAILS_ALL) {
+    if (kind == MST_NO_PRIMARY) {
+        /* These end with a switchover, unless a host dies meanwhile. */
+        bool is_switching = f->deployment != NULL || c->has_drains;
+        return c->has_shutdowns || (is_switching && was_stopped_in_order(f));
+    }
+    if (kind == MST_FAILS_REQUESTS) {
         /* A release may stop the old instance before it starts the new one. */
-        bool is_replacing = f->deployment != NULL && f->row->running == 0 &&
+        bool is_replacing = f->deployment != NULL &&
+                            (f->row->running == 0 || f->symptoms.is_tcp) &&
                             f->symptoms.counts[MST_CRASHING] == 0;
         return is_replacing || c->has_shutdowns;
     }

@@ -42,6 +42,11 @@ uint32_t mst_unknown_count(const struct mst_app_facts *f)
     return f->crowd != NULL ? f->crowd->away.count : 0;
 }
 
+bool mst_is_first_release(const struct mst_app_facts *f)
+{
+    return f->deployment != NULL && f->row->number <= 1;
+}
+
 bool mst_is_cut_off(const struct mst_app_facts *f)
 {
     /* An instance that has finished waits for no host. */

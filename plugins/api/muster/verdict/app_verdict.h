@@ -77,6 +77,10 @@ struct mst_crowd {
     } doubted;
     uint32_t running;      /* without those */
     uint32_t just_started; /* of `running` */
+    /* The results of the app's first role check. */
+    struct mst_example primaries;
+    uint32_t standbys;
+    uint32_t undecided; /* of `running`, without a result */
     /* measured */
     bool is_measured;
     int64_t used_cpus_milli;
@@ -109,6 +113,8 @@ struct mst_app_facts {
 
 /* Return the number of instances whose host gives no news. */
 uint32_t mst_unknown_count(const struct mst_app_facts *f);
+/* A first release has never served anybody, so its failures are no outage. */
+bool mst_is_first_release(const struct mst_app_facts *f);
 /* Is a host without news the reason why no instance is known to run? */
 bool mst_is_cut_off(const struct mst_app_facts *f);
 /* For such an app: what is known about that host. */

@@ -51,18 +51,23 @@ const char *mst_outage_host(const struct mst_outage_facts *o)
     return f->stranded.host != NULL ? f->stranded.host : f->crowd->away.host;
 }
 
-/* This needs no visitors. A first release has never served any. */
+/* This needs no visitors. */
 static bool is_crashed_site(const struct mst_app_facts *f)
 {
     const struct mu_app *app = f->row->app;
-    bool is_new = f->deployment != NULL && f->row->number <= 1;
     if (f->row->given_up > 0 && f->row->ended >= app->instances) {
         return public_entry(app) != NULL;
     }
     bool has_finished = app->may_finish && f->queued == NULL && f->crowd == NULL;
-    return f->symptoms.counts[MST_CRASHING] > 0 && !is_new && !has_finished &&
-           public_entry(app) != NULL &&
+    return f->symptoms.counts[MST_CRASHING] > 0 && !mst_is_first_release(f) &&
+           !has_finished && public_entry(app) != NULL &&
            f->row->running <= (f->crowd != NULL ? f->crowd->just_started : 0);
+}
+
+static bool lacks_primary(const struct mst_crowd *crowd)
+{
+    return crowd != NULL && crowd->standbys > 0 &&
+           crowd->primaries.count + crowd->undecided == 0;
 }
 
 enum mst_outage mst_outage_of(const struct mst_outage_facts *o)
@@ -71,8 +76,12 @@ enum mst_outage mst_outage_of(const struct mst_outage_facts *o)
         if (o->gateway_host != NULL && o->app->row->app->instances > 0) {
             return MST_NO_GATEWAY;
         }
-        return o->app->symptoms.streak > 0 || is_crashed_site(o->app) ? MST_FAILS_ALL
-                                                                      : MST_NO_OUTAGE;
+        if (lacks_primary(o->app->crowd) && o->app->row->app->instances > 0 &&
+            !mst_is_first_release(o->app)) {
+            return MST_NO_PRIMARY;
+        }
+        bool fails = o->app->symptoms.outage.bad > 0 || is_crashed_site(o->app);
+        return fails ? MST_FAILS_REQUESTS : MST_NO_OUTAGE;
     }
     if (o->app->stranded.host != NULL) {
         return MST_DATA_DOWN;
@@ -89,6 +98,9 @@ mst_need_of(const struct mu_app_row *row, const struct mst_crowd *crowd, int64_t
     }
     if (crowd->running == 0) {
         return crowd->away.count > 0 ? MST_NEED_AWAY : MST_NEED_NOT_RUNNING;
+    }
+    if (lacks_primary(crowd)) {
+        return MST_NEED_NO_PRIMARY;
     }
     if (crowd->sick.count + crowd->unchecked.count >= crowd->running) {
         return MST_NEED_NOT_HEALTHY;
@@ -136,10 +148,14 @@ static void put_ways_to_data(const struct mst_outage_facts *o, struct mu_buf *ou
     const struct mst_stranded *s = &o->app->stranded;
     bool is_removed = s->absence == MST_REMOVED;
     if (!is_removed) {
-        (void)mu_buf_printf(out,
-                            ". Bring %s back, which has its volumes. If that host is "
-                            "off for good, run 'muster node remove %s'",
-                            s->host, s->host);
+        (void)mu_buf_printf(out, ". Bring %s back, which has its volumes", s->host);
+        if (o->omits_last_resort) {
+            (void)mu_buf_printf(out, ". If it stays away, see 'muster app why %s'",
+                                o->app->row->app->id);
+            return;
+        }
+        (void)mu_buf_printf(
+            out, ". If that host is off for good, run 'muster node remove %s'", s->host);
     }
     if (o->backup_ms != 0) {
         (void)mu_buf_printf(out, "%s 'muster volume restore %s --backup=latest'",
@@ -175,6 +191,9 @@ static void put_ways_to_instance(const struct mst_outage_facts *o, struct mu_buf
                             ". If %s stays away, Muster replaces the instances. 'muster "
                             "app why %s' says what it waits for",
                             host, id);
+    } else if (o->omits_last_resort) {
+        (void)mu_buf_printf(
+            out, ". Bring %s back. If it stays away, see 'muster app why %s'", host, id);
     } else {
         (void)mu_buf_printf(out,
                             ". Bring %s back. If that host is off for good, 'muster "
@@ -183,17 +202,40 @@ static void put_ways_to_instance(const struct mst_outage_facts *o, struct mu_buf
     }
 }
 
-static void put_failed_requests(const struct mst_outage_facts *o, struct mu_buf *out)
+static void put_failures(const struct mst_outage_facts *o, struct mu_buf *out)
 {
     if (o->app->row->given_up > 0) {
         (void)mu_buf_puts(out,
                           " is down: it has failed, and does not start again by itself");
-    } else if (o->app->symptoms.streak == 0) {
+    } else if (o->app->symptoms.outage.bad == 0) {
         (void)mu_buf_puts(out, " is down: its instances keep crashing");
     } else {
-        (void)mu_buf_printf(out, " is down: it fails all requests, %" PRIu64 " in a row",
-                            o->app->symptoms.streak);
+        const struct mst_error_rate *rate = &o->app->symptoms.outage;
+        (void)mu_buf_puts(out, " is down");
+        if (rate->bad < rate->all) {
+            (void)mu_buf_printf(out, " for %" PRIu64 "%% of its traffic",
+                                rate->bad * 100 / rate->all);
+        }
+        (void)mu_buf_puts(out, ": ");
+        mst_put_error_rate(&o->app->symptoms, out);
     }
+}
+
+static void put_missing_primary(const struct mst_outage_facts *o, struct mu_buf *out)
+{
+    const char *host = o->app->crowd->lost_host, *id = o->app->row->app->id;
+    (void)mu_buf_puts(out, " is down: it has no primary");
+    if (host != NULL) {
+        (void)mu_buf_printf(
+            out, ", and %s does not answer. If no standby takes over, bring %s back",
+            host, host);
+    }
+    (void)mu_buf_printf(out, ". See 'muster app logs %s'", id);
+}
+
+static void put_failed_requests(const struct mst_outage_facts *o, struct mu_buf *out)
+{
+    put_failures(o, out);
     if (o->need == MST_NEED_AWAY) {
         (void)mu_buf_printf(out, ". It depends on %s, whose host %s is away",
                             o->needed_app, o->needed_host);
@@ -202,6 +244,7 @@ static void put_failed_requests(const struct mst_outage_facts *o, struct mu_buf 
     static const char *const troubles[] = {
         [MST_NEED_JUST_STARTED] = "has just started",
         [MST_NEED_NOT_HEALTHY] = "has no healthy instance",
+        [MST_NEED_NO_PRIMARY] = "has no primary",
         [MST_NEED_NOT_RUNNING] = "has no running instance"};
     if (o->need != MST_NEED_MET) {
         (void)mu_buf_printf(out, ". It depends on %s, which %s", o->needed_app,
@@ -217,8 +260,12 @@ void mst_put_outage(const struct mst_outage_facts *o, struct mu_buf *out)
 {
     enum mst_outage kind = mst_outage_of(o);
     (void)mst_put_site(o->app->row->app, out);
-    if (kind == MST_FAILS_ALL) {
+    if (kind == MST_FAILS_REQUESTS) {
         put_failed_requests(o, out);
+        return;
+    }
+    if (kind == MST_NO_PRIMARY) {
+        put_missing_primary(o, out);
         return;
     }
     if (kind == MST_NO_GATEWAY) {
@@ -239,4 +286,15 @@ void mst_put_outage(const struct mst_outage_facts *o, struct mu_buf *out)
     } else {
         put_ways_to_instance(o, out);
     }
+}
+
+void mst_put_outage_effect(const struct mst_outage_facts *o, struct mu_buf *out)
+{
+    (void)mst_put_site(o->app->row->app, out);
+    if (mst_outage_of(o) == MST_FAILS_REQUESTS) {
+        put_failures(o, out);
+        return;
+    }
+    bool is_uncertain = mst_is_cut_off(o->app) && mst_absence_of(o->app) < MST_SILENT;
+    (void)mu_buf_puts(out, is_uncertain ? " may be down" : " is down");
 }

@@ -11,7 +11,8 @@ enum mst_outage {
     MST_DATA_DOWN, /* no instance can start without the lost host */
     MST_SITE_DOWN,
     MST_NO_GATEWAY,
-    MST_FAILS_ALL, /* requests; or all instances of a site crash */
+    MST_NO_PRIMARY,
+    MST_FAILS_REQUESTS, /* see error_rate.h; or all instances of a site crash */
     MST_APP_DOWN,
     MST_NO_OUTAGE
 };
@@ -21,6 +22,7 @@ enum mst_need {
     MST_NEED_MET,
     MST_NEED_JUST_STARTED,
     MST_NEED_NOT_HEALTHY,
+    MST_NEED_NO_PRIMARY,
     MST_NEED_NOT_RUNNING,
     MST_NEED_AWAY
 };
@@ -38,6 +40,7 @@ struct mst_outage_facts {
     enum mst_need need;
     const char *needed_app;
     const char *needed_host; /* with MST_NEED_AWAY */
+    bool omits_last_resort;  /* name no command that discards data */
 };
 
 /* `crowd` has the tasks of the dependency `row`. NULL: there are none. */
@@ -47,6 +50,8 @@ enum mst_outage mst_outage_of(const struct mst_outage_facts *o);
 /* Return the host that has taken the app down, or NULL. */
 const char *mst_outage_host(const struct mst_outage_facts *o);
 void mst_put_outage(const struct mst_outage_facts *o, struct mu_buf *out);
+/* Append only what the clients get, for the line of another cause. */
+void mst_put_outage_effect(const struct mst_outage_facts *o, struct mu_buf *out);
 /* Append the app's id, with its public address. Returns false if it has no address. */
 bool mst_put_site(const struct mu_app *app, struct mu_buf *out);
 

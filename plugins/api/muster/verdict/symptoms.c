@@ -9,9 +9,6 @@ enum {
     REQUEST_PERIOD_MS = 5 * MINUTE_MS / MST_PERIODS,
     TOGETHER_MS = 2000,
     TWO_REPORTS_MS = 10 * 1000,
-    STREAK_MIN = 10,
-    STREAK_QUIET_MS = 6500, /* a little more than the time between two reports */
-    STREAK_GAP_MS = 2 * MINUTE_MS,
 };
 
 const char *const mst_symptom_names[MST_SYMPTOMS] = {"out of memory", "crashing",
@@ -59,36 +56,36 @@ void mst_tally_crash(struct mst_tally *t, int64_t at_ms, bool lacked_memory)
 
 void mst_tally_requests(struct mst_tally *t, int64_t at_ms, uint64_t all, uint64_t bad)
 {
-    if (t->streak == 0 || imaxabs(at_ms - t->bad.last_ms) > STREAK_GAP_MS) {
-        t->streak = 0;
-        t->streak_began_ms = at_ms;
-    }
-    t->streak = all > bad ? 0 : t->streak + bad;
+    mst_samples_add(&t->latest, at_ms, all, bad);
     window_add(&t->good, REQUEST_PERIOD_MS, at_ms, all > bad ? all - bad : 0);
     window_add(&t->bad, REQUEST_PERIOD_MS, at_ms, bad);
 }
 
-uint64_t mst_streak_of(const struct mst_tally *t, int64_t now_ms)
+static const struct mst_samples *samples_of(const struct mst_tally *t)
 {
-    if (t == NULL || t->streak < STREAK_MIN) {
-        return 0;
-    }
-    /* One burst from a broken client ends before it becomes an alert. A streak that has
-     * lasted long survives the pauses between rare visitors. */
-    int64_t quiet_ms = imaxabs(now_ms - t->bad.last_ms);
-    int64_t lasted_ms = t->bad.last_ms - t->streak_began_ms;
-    bool goes_on = quiet_ms < STREAK_QUIET_MS ||
-                   (quiet_ms < lasted_ms / 2 && quiet_ms < STREAK_GAP_MS);
-    return goes_on ? t->streak : 0;
+    return t != NULL ? &t->latest : NULL;
 }
 
-uint64_t mst_streak_of_both(const struct mst_tally *oldest,
-                            const struct mst_tally *newest,
-                            int64_t now_ms)
+struct mst_error_rate mst_outage_of_tallies(const struct mst_tally *oldest,
+                                            const struct mst_tally *newest,
+                                            const struct mst_tally *refused,
+                                            int64_t now_ms)
 {
-    bool serves = newest != NULL && oldest != NULL && newest->streak < STREAK_MIN &&
-                  newest->good.last_ms >= oldest->streak_began_ms;
-    return serves ? 0 : mst_streak_of(oldest, now_ms);
+    struct mst_traffic traffic = {{samples_of(oldest), samples_of(refused)}};
+    struct mst_error_rate rate = mst_outage_rate(&traffic, now_ms);
+    /* If only the new instances fail, the release fails, which has its own alert. */
+    if (rate.bad == 0 || newest == oldest) {
+        return rate;
+    }
+    traffic.parts[2] = samples_of(newest);
+    return mst_outage_rate(&traffic, now_ms);
+}
+
+/* Have so many requests succeeded that, at the earlier rate, three would have failed? */
+static bool has_recovered(const struct mst_traffic *traffic, uint64_t all, uint64_t bad)
+{
+    struct mst_error_rate latest = mst_latest_rate(traffic, 3 * all / bad);
+    return latest.bad * 100 < latest.all;
 }
 
 struct mst_symptoms mst_symptoms_of(const struct mst_tally *t,
@@ -113,7 +110,7 @@ struct mst_symptoms mst_symptoms_of(const struct mst_tally *t,
     if (refused == NULL || t->good.last_ms > refused->bad.last_ms + TWO_REPORTS_MS) {
         refused = &none;
     }
-    /* A good last minute ends the symptom, so that a short outage causes no alert. */
+    /* A good last minute also ends the symptom, because a quiet app has few requests. */
     const int periods[] = {MST_PERIODS, 3};
     uint64_t bad[2], all[2];
     for (size_t i = 0; i < 2; i++) {
@@ -121,7 +118,9 @@ struct mst_symptoms mst_symptoms_of(const struct mst_tally *t,
                  window_sum(&refused->bad, REQUEST_PERIOD_MS, now_ms, periods[i]);
         all[i] = bad[i] + window_sum(&t->good, REQUEST_PERIOD_MS, now_ms, periods[i]);
     }
-    if (bad[0] >= 10 && bad[0] * 20 >= all[0] && bad[1] * 100 >= all[1]) {
+    const struct mst_traffic traffic = {{&t->latest, &refused->latest}};
+    if (bad[0] >= 10 && bad[0] * 20 >= all[0] && bad[1] * 100 >= all[1] &&
+        !has_recovered(&traffic, all[0], bad[0])) {
         s.counts[MST_FAILING_REQUESTS] = bad[0];
         s.requests = all[0];
     }
@@ -135,7 +134,15 @@ const char *mst_symptom(const struct mst_symptoms *s)
             return mst_symptom_names[i];
         }
     }
-    return s->streak > 0 ? mst_symptom_names[MST_FAILING_REQUESTS] : NULL;
+    return s->outage.bad > 0 ? mst_symptom_names[MST_FAILING_REQUESTS] : NULL;
+}
+
+void mst_put_error_rate(const struct mst_symptoms *s, struct mu_buf *out)
+{
+    (void)mu_buf_printf(out, "%" PRIu64 " of %" PRIu64 " %s failed in %" PRId64 " s",
+                        s->outage.bad, s->outage.all,
+                        s->is_tcp ? "connections" : "requests",
+                        s->outage.window_ms / 1000);
 }
 
 void mst_put_symptoms(const struct mst_symptoms *s, struct mu_buf *out)
@@ -154,8 +161,8 @@ void mst_put_symptoms(const struct mst_symptoms *s, struct mu_buf *out)
         (void)mu_buf_printf(
             out, "%s%" PRIu64 " of %" PRIu64 " requests failed in the last 5 min",
             out->len > 0 ? "; " : "", s->counts[MST_FAILING_REQUESTS], s->requests);
-    } else if (s->streak > 0) {
-        (void)mu_buf_printf(out, "%sthe last %" PRIu64 " requests failed",
-                            out->len > 0 ? "; " : "", s->streak);
+    } else if (s->outage.bad > 0) {
+        (void)mu_buf_puts(out, out->len > 0 ? "; " : "");
+        mst_put_error_rate(s, out);
     }
 }

@@ -5,6 +5,8 @@
 
 #include <muster/buf.h>
 
+#include "verdict/error_rate.h"
+
 enum { MST_PERIODS = 10, MST_CRASHES_MS = 30 * 60 * 1000 };
 /* The first one that applies is shown. */
 enum mst_symptom { MST_OUT_OF_MEMORY, MST_CRASHING, MST_FAILING_REQUESTS, MST_SYMPTOMS };
@@ -17,14 +19,14 @@ struct mst_window {
 /* What the instances of one definition have done. It begins zeroed. */
 struct mst_tally {
     struct mst_window crashes, kills, good, bad;
-    int64_t gap_ms;  /* the longest of the recent times between two crashes */
-    uint64_t streak; /* bad requests since the last good one */
-    int64_t streak_began_ms;
+    int64_t gap_ms; /* the longest of the recent times between two crashes */
+    struct mst_samples latest;
 };
 struct mst_symptoms {
     uint64_t counts[MST_SYMPTOMS]; /* 0: the app does not have this symptom */
     uint64_t requests;
-    uint64_t streak; /* not 0: the app fails all requests, and so many in a row */
+    struct mst_error_rate outage; /* zeroed: none */
+    bool is_tcp;                  /* `outage` counts connections */
 };
 
 void mst_tally_crash(struct mst_tally *t, int64_t at_ms, bool lacked_memory);
@@ -34,12 +36,14 @@ struct mst_symptoms mst_symptoms_of(const struct mst_tally *t,
                                     const struct mst_tally *refused,
                                     uint32_t instances,
                                     int64_t now_ms);
-/* Return the tally's streak if it is long and goes on, or else 0. t may be NULL. */
-uint64_t mst_streak_of(const struct mst_tally *t, int64_t now_ms);
-/* The same for the old definition of a release, unless the new one serves requests. */
-uint64_t mst_streak_of_both(const struct mst_tally *oldest,
-                            const struct mst_tally *newest,
-                            int64_t now_ms);
+/* Judge the requests of a whole app. `oldest` and `newest` differ during a release. All
+ * tallies may be NULL. */
+struct mst_error_rate mst_outage_of_tallies(const struct mst_tally *oldest,
+                                            const struct mst_tally *newest,
+                                            const struct mst_tally *refused,
+                                            int64_t now_ms);
+/* Append the numbers of s->outage. */
+void mst_put_error_rate(const struct mst_symptoms *s, struct mu_buf *out);
 /* The name of the first symptom, or NULL. */
 const char *mst_symptom(const struct mst_symptoms *s);
 /* Append the evidence, each part behind "; " unless `out` is empty. */
