@@ -31,22 +31,6 @@ char *programs_helper(const char *name)
                : mu_steal(&own);
 }
 
-char **programs_environment(bool (*is_kept)(const char *variable))
-{
-    size_t count = 0, used = 0;
-    while (environ[count] != NULL) {
-        count++;
-    }
-    char **out = mu_xalloc((count + 1) * sizeof(*out));
-    for (size_t i = 0; i < count; i++) {
-        if (is_kept(environ[i])) {
-            out[used++] = environ[i];
-        }
-    }
-    out[used] = NULL;
-    return out;
-}
-
 /* True if arg is this flag. Like the flag parser, this function ignores the case and
  * accepts hyphens for underscores. */
 static bool is_flag(const char *arg, const char *name)

@@ -15,9 +15,6 @@ char *programs_own_dir(void);
 /* The path of a helper program: beside the running executable, or else in the place where
  * it is installed. The file may be missing. The caller frees the path. */
 char *programs_helper(const char *name);
-/* The variables of this process that is_kept accepts, for a program that it starts. The
- * caller frees only the array. */
-char **programs_environment(bool (*is_kept)(const char *variable));
 
 /* The flags that ask for a text. They are valid with and without a subcommand. */
 struct programs_ask {

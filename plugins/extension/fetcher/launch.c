@@ -19,6 +19,7 @@
 #include "base/hash.h"
 #include "base/utf8.h"
 #include "containers/users.h"
+#include "system/environment.h"
 #include "system/fetch_board.h"
 #include "system/file.h"
 #include "system/log_sinks.h"
@@ -243,7 +244,7 @@ static int start(const char *dir, const int *fds, pid_t *out_pid)
 {
     char name[] = FETCHER_NAME;
     char *const argv[] = {name, NULL};
-    mu_auto_free char **envp = programs_environment(is_for_fetcher);
+    mu_auto_free char **envp = environment_filter(is_for_fetcher);
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
     sigset_t none;

@@ -14,7 +14,7 @@
 #include "base/alloc.h"
 #include "kit/program_call.h"
 #include "names.h"
-#include "system/programs.h"
+#include "system/environment.h"
 
 enum { ARCHIVE_FD = 3, LINE_SIZE = 512 };
 
@@ -196,7 +196,7 @@ static int run_program(struct fetch_board *b,
     /* The messages must be in English, and unzip must keep names that are UTF-8.
      * NOLINTNEXTLINE(concurrency-mt-unsafe): the other thread only reads a pipe */
     (void)setenv("LC_ALL", "C.UTF-8", 1);
-    mu_auto_free char **envp = programs_environment(is_for_program);
+    mu_auto_free char **envp = environment_filter(is_for_program);
     struct unpacking u = {.board = b, .archive = archive, .messages = &m};
     u.call = (struct program_call){.argv = commands[program],
                                    .env = envp,
