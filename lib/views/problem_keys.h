@@ -11,5 +11,9 @@
 /* No gateway serves the app, and the status makes an outage of that. The text is only the
  * name of the lost host. The cause is MU_CAUSE_EXPECTED or NULL. */
 #define PLUG_KEY_NO_GATEWAY "no-gateway/"
+/* The text is about a recent event. It goes to the field `notes`, and makes no alert. */
+#define PLUG_KEY_NOTE "recent-event/"
+/* A host's name follows. It explains the problems whose cause is that host. */
+#define PLUG_KEY_HUNG_DISK "hung-disk/"
 
 #endif

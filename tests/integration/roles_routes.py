@@ -271,6 +271,7 @@ GET /muster/masters/roster
 GET /muster/one-port
 PUT /muster/one-port
 DELETE /muster/one-port
+GET /muster/supplies/disk
 GET /muster/supplies/master
 PUT /muster/secrets-key
 GET /muster/services/feed

@@ -13,9 +13,11 @@
 #include "election/driver/permit_client.h"
 #include "election/driver/permit_server.h"
 #include "peers/member.h"
+#include "views/fitness.h"
 
 #define STAND_AGAIN_MS 500u   /* pause after a withdrawal, whose cause may persist */
 #define LOST_WAIT_MS 1000u    /* wait for `lost` after the lease expired */
+#define FITNESS_MS 1000u      /* between two checks of a leader's fitness */
 #define WITHDRAW_MAX_MS 2000u /* limit for the withdrawal in a stop */
 
 enum withdrawal { WITHDRAW_NO, WITHDRAW_ASKED, WITHDRAW_DONE };
@@ -60,6 +62,7 @@ struct candidate {
     struct mu_timer *lost_wait;    /* waits for `lost` after the lease expired */
     struct mu_timer *stand_again;  /* the pause after a withdrawal */
     struct mu_timer *withdraw_max; /* limit for the withdrawal in a stop */
+    struct mu_timer *fitness;      /* runs while this process leads */
     enum withdrawal withdrawal;
     bool leading, stopping;
     uint64_t leader_changes; /* how often another leader was named */
@@ -187,11 +190,32 @@ static int on_silent(void *arg,
 
 /* ---- the election ---- */
 
+/* Withdraw if a plugin finds this process unfit to lead. Otherwise check again later. */
+static void check_fitness(void *arg)
+{
+    struct candidate *c = arg;
+    void *plugin;
+    const struct plug_fitness_calls *calls =
+        c->host->find_interface(c->host, PLUG_FITNESS_INTERFACE, &plugin);
+    const char *why = calls != NULL ? calls->why_yield(plugin) : NULL;
+    c->fitness = NULL;
+    if (why != NULL) {
+        c->host->log(c->host, MU_WARN, "declining to lead", "why=%s", why);
+        candidate_abdicate(c, MU_WARN, why);
+    } else if (calls != NULL) {
+        c->fitness = c->host->timer_start(c->host, FITNESS_MS, check_fitness, c);
+    }
+}
+
 static void on_elected(void *arg, uint64_t epoch)
 {
     struct candidate *c = arg;
     if (c->stopping || c->withdrawal != WITHDRAW_NO) {
         return; /* the election sent this report before it got our withdrawal */
+    }
+    check_fitness(c);
+    if (c->withdrawal != WITHDRAW_NO) {
+        return;
     }
     char address[MEMBER_ADDRESS_MAX];
     member_address(&c->self, address);
@@ -212,6 +236,7 @@ static void step_down(struct candidate *c, int level, const char *why)
     }
     c->host->log(c->host, level, c->say->standing_by, "why=%s", why);
     c->leading = false;
+    host_timer_stop(c->host, &c->fitness);
     permit_server_lead(c->permit_server, false);
     c->cfg.standing_by(c->cfg.arg, why);
     /* The election may still name this process, but this process has stopped serving. */

@@ -7,6 +7,8 @@
 #include "base/parse.h"
 #include "kit/administrator.h"
 #include "kit/alloc.h"
+#include "kit/texts.h"
+#include "views/problem_keys.h"
 
 #define ROWS_PATH "/muster/history-rows"
 #define TROUBLE_HEADER "X-Muster-History-Fault"
@@ -147,22 +149,45 @@ static const char *own_trouble(const struct hst *h)
     return h->worker.trouble;
 }
 
-static void
-tell_trouble(const char *master, const char *trouble, mu_problem_cb cb, void *arg)
+struct name_search {
+    const char *address;
+    char *cause;
+};
+
+static void blame_disk(void *arg, const void *row)
 {
-    if (trouble != NULL && trouble[0] != '\0') {
-        mu_auto_free char *text =
-            plug_format("the history of the master %s %s", master, trouble);
-        cb(arg, text, false);
+    struct name_search *s = arg;
+    const struct mu_member *m = ((const struct mu_member_row *)row)->member;
+    mu_auto_free char *address = plug_master_address(m);
+    if (s->cause == NULL && m->hostname != NULL && plug_same_text(address, s->address)) {
+        s->cause = plug_format(PLUG_KEY_HUNG_DISK "%s", m->hostname);
     }
 }
 
-void hst_copies_problems(void *instance, mu_problem_cb cb, void *arg)
+static void tell_trouble(const struct hst *h,
+                         const char *master,
+                         const char *trouble,
+                         const struct mu_problem_reader *reader)
+{
+    if (trouble == NULL || trouble[0] == '\0') {
+        return;
+    }
+    struct name_search s = {.address = master};
+    (void)h->calls.core->query(h->calls.core, MU_Q_MASTERS, NULL, blame_disk, &s);
+    mu_auto_free char *text =
+        plug_format("the history of the master %s %s", master, trouble);
+    /* Open alerts and Alertmanager's routes know this key. */
+    const struct mu_finding f = {"plugin/thehistoryofthemaster", text, .cause = s.cause};
+    reader->tell(reader->arg, &f, NULL);
+    free(s.cause);
+}
+
+void hst_copies_problems(void *instance, const struct mu_problem_reader *reader)
 {
     const struct hst *h = instance;
-    tell_trouble(h->host->master_address(h->host), own_trouble(h), cb, arg);
+    tell_trouble(h, h->host->master_address(h->host), own_trouble(h), reader);
     for (const struct hst_peer *p = h->peers; p != NULL; p = p->next) {
-        tell_trouble(p->address, p->is_listed ? p->trouble : NULL, cb, arg);
+        tell_trouble(h, p->address, p->is_listed ? p->trouble : NULL, reader);
     }
 }
 

@@ -12,6 +12,6 @@ int hst_copies_start(struct hst *h, struct mu_error *err);
 void hst_copies_reset(struct hst *h);
 void hst_copies_release(struct hst *h);
 /* The faults of this master and of those that it asks. */
-void hst_copies_problems(void *instance, mu_problem_cb cb, void *arg);
+void hst_copies_problems(void *instance, const struct mu_problem_reader *reader);
 
 #endif

@@ -125,7 +125,7 @@ static void history_destroy(void *instance)
 
 static const struct mu_api_ops history_ops = {sizeof(history_ops), history_attach};
 static const struct mu_problem_calls problem_calls = {
-    .struct_size = sizeof(problem_calls), .each = hst_copies_problems};
+    .struct_size = sizeof(problem_calls), .each_for = hst_copies_problems};
 static const struct mu_notice_calls notice_calls = {sizeof(notice_calls), hst_on_notice};
 static const struct mu_interface history_offers[] = {
     {MU_PROBLEMS_INTERFACE, &problem_calls}, {MU_HISTORY_INTERFACE, &notice_calls}, {0}};

@@ -74,6 +74,7 @@ char *sup_report_encode(const struct sup_report *r)
         plug_string(r->platform.s), "disks", disks, "certificates", certificates, "files",
         encode_amount(r->files), "connections", encode_amount(r->connections), "failure",
         r->failure != NULL ? plug_string(r->failure) : NULL);
+    (void)json_object_set_new(json, "hung_ms", json_integer((json_int_t)r->hung_ms));
     mu_auto_free char *text = json_dumps(json, JSON_COMPACT);
     return plug_format("%s\n", text);
 }
@@ -98,6 +99,8 @@ bool sup_report_decode(const json_t *json, struct sup_report *out)
     if (platform[strspn(platform, "abcdefghijklmnopqrstuvwxyz0123456789_/")] == '\0') {
         (void)snprintf(out->platform.s, sizeof(out->platform.s), "%s", platform);
     }
+    int64_t hung_ms = plug_number(json, "hung_ms");
+    out->hung_ms = hung_ms > 0 ? (uint64_t)hung_ms : 0;
     const char *failure = plug_text(json, "failure");
     out->failure = failure[0] != '\0' ? sup_text_copy(failure) : NULL;
     return true;
@@ -122,4 +125,17 @@ char *sup_decode_disk_root(const struct mu_resource *resource)
     const json_t *place = json_object_get(source, "path");
     place = place != NULL ? place : json_object_get(source, "mount");
     return place != NULL ? plug_strdup(plug_text(place, "root")) : NULL;
+}
+
+json_t *sup_disk_health_encode(struct sup_disk_health health)
+{
+    return json_pack("{s:b,s:b}", "writing", health.is_writing, "reliable",
+                     health.is_reliable);
+}
+
+struct sup_disk_health sup_disk_health_parse(const char *text)
+{
+    json_auto_t *json = json_loads(text, 0, NULL);
+    return (struct sup_disk_health){json_is_true(json_object_get(json, "writing")),
+                                    json_is_true(json_object_get(json, "reliable"))};
 }

@@ -15,4 +15,11 @@ bool sup_report_parse(const char *text, struct sup_report *out);
 /* The directory of a PATH or MOUNT disk, or NULL. The caller frees it. */
 char *sup_decode_disk_root(const struct mu_resource *resource);
 
+/* What masters tell each other about their disks. See struct sup_successors. */
+struct sup_disk_health {
+    bool is_writing, is_reliable;
+};
+json_t *sup_disk_health_encode(struct sup_disk_health health);
+struct sup_disk_health sup_disk_health_parse(const char *text);
+
 #endif

@@ -2,11 +2,13 @@
 #include <muster/kind/extension.h>
 
 #include "codec.h"
+#include "disk_probe.h"
 #include "kit/alloc.h"
 #include "kit/codec_routes.h"
 #include "kit/hops.h"
 #include "kit/openapi.h"
 #include "members.h"
+#include "views/fitness.h"
 #include "views/supplies.h"
 
 #include "extension_supplies_openapi.h" /* NOLINT(include): the build makes it */
@@ -18,6 +20,7 @@ struct supplies {
     struct plug_routes routes;
     struct sup_meter meter;
     struct sup_members members;
+    struct sup_probe probe;
     struct mu_http_exchange *asker; /* it waits for the measurement; NULL: none */
     bool has_rules;                 /* a flag for masters was given */
     bool is_stopping;
@@ -28,6 +31,7 @@ struct supplies {
 static void on_measured(void *arg)
 {
     struct supplies *s = arg;
+    s->meter.latest.hung_ms = sup_probe_hung_ms(&s->probe);
     mu_auto_free char *line = sup_report_encode(&s->meter.latest);
     sup_members_own_report(&s->members, line);
     if (s->asker != NULL) {
@@ -68,7 +72,19 @@ static void on_question_to_agent(void *arg,
     }
 }
 
+static void
+on_disk_question(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    (void)req;
+    sup_probe_reply(&((const struct supplies *)arg)->probe, x);
+}
+
 /* ---- interfaces ---- */
+
+static const char *why_yield(void *instance)
+{
+    return sup_probe_why_yield(&((const struct supplies *)instance)->probe);
+}
 
 static void each_problem(void *instance, const struct mu_problem_reader *reader)
 {
@@ -107,6 +123,9 @@ static const struct mu_flag supplies_flags[] = {
     {"dirs", MU_FLAG_LIST, 0, NULL, "DIR,...",
      "More directories on this host whose disks are watched, such as the dataDir of your "
      "own ZooKeeper."},
+    {"disk_timeout", MU_FLAG_DURATION, 0, "20secs", NULL,
+     "The disk of --work_dir counts as hung if a small write takes this long. A master "
+     "then gives up leadership, if another can lead. With 0secs, nothing is written."},
     {"disk_percent", MU_FLAG_INT, 0, "90", NULL,
      "For masters. A disk of any host is a problem if more than this percentage of its "
      "bytes or inodes is used. With 100, none is."},
@@ -134,9 +153,16 @@ static int supplies_create(const struct mu_host *host,
         return mu_fail(err, MU_E_INVALID,
                        "--supplies_interval must be from 100ms to 1hrs");
     }
+    uint64_t timeout_ms = mu_flags_duration_ms(values, "disk_timeout");
+    if (timeout_ms != 0 && (timeout_ms < 1000 || timeout_ms > UINT64_C(3600000))) {
+        return mu_fail(err, MU_E_INVALID,
+                       "--supplies_disk_timeout must be 0secs, or from 1secs to 1hrs");
+    }
     struct supplies *s = PLUG_NEW(struct supplies);
     s->host = host;
     s->jobs.host = host;
+    s->probe = (struct sup_probe){.calls = {host, .jobs = &s->jobs},
+                                  .stall.timeout_ms = timeout_ms};
     s->rules.disk_percent = (uint32_t)percent;
     s->rules.notice_ms = (int64_t)mu_flags_duration_ms(values, "certificate_notice");
     s->has_rules = mu_flags_is_set(values, "disk_percent") ||
@@ -160,6 +186,8 @@ static void supplies_attach(void *instance, uint32_t roles, const struct mu_core
     s->meter.roles = roles;
     s->meter.core = core;
     s->members.calls = (struct plug_calls){s->host, core, .jobs = &s->jobs};
+    s->probe.calls.core = core;
+    s->probe.is_master = (roles & MU_ROLE_MASTER) != 0;
     plug_routes_init(&s->routes, s->host, core, roles);
     plug_openapi_add(s->host, "supplies", openapi_part);
 }
@@ -171,17 +199,22 @@ static int supplies_start(void *instance, struct mu_error *err)
         {"POST", SUP_AGENT_PATH, MU_ACTION_READ, PLUG_AT_AGENT, on_question_to_agent},
         {"GET", SUP_MASTER_PATH, MU_ACTION_REGISTER_MASTERS,
          PLUG_AT_ANY_MASTER | PLUG_MASTER_PORT_ONLY, on_question},
+        {"GET", SUP_PROBE_PATH, MU_ACTION_REGISTER_MASTERS,
+         PLUG_AT_ANY_MASTER | PLUG_MASTER_PORT_ONLY, on_disk_question},
     };
     const struct plug_route_table table = {PLUG_ROWS(rows), .arg = s};
     int rc = plug_routes_add(&s->routes, &table, err);
     if (s->has_rules && (s->meter.roles & MU_ROLE_MASTER) == 0) {
         /* This is no error, because a master and an agent may share an environment. */
-        s->host->log(
-            s->host, MU_INFO,
-            "an agent uses only --supplies_dirs: give the other flags to the masters",
-            NULL);
+        s->host->log(s->host, MU_INFO,
+                     "an agent uses only --supplies_dirs and --supplies_disk_timeout: "
+                     "give the other flags to the masters",
+                     NULL);
     }
     sup_meter_start(&s->meter);
+    if (rc == 0) {
+        sup_probe_start(&s->probe);
+    }
     if (rc == 0 && (s->meter.roles & MU_ROLE_MASTER) != 0) {
         sup_members_start(&s->members);
     }
@@ -193,6 +226,7 @@ static void supplies_stop(void *instance, mu_cb stopped_cb, void *arg)
     struct supplies *s = instance;
     s->is_stopping = true;
     sup_members_stop(&s->members);
+    sup_probe_stop(&s->probe);
     plug_jobs_wait(&s->jobs, stopped_cb, arg);
 }
 
@@ -210,7 +244,9 @@ static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NUL
 static const struct plug_disks_calls disks_calls = {sizeof(disks_calls), each_disk};
 static const struct plug_platforms_calls platforms_calls = {sizeof(platforms_calls),
                                                             platform_of_agent};
+static const struct plug_fitness_calls fitness_calls = {sizeof(fitness_calls), why_yield};
 static const struct mu_interface supplies_offers[] = {
+    {PLUG_FITNESS_INTERFACE, &fitness_calls},
     {MU_PROBLEMS_INTERFACE, &problem_calls},
     {PLUG_DISKS_INTERFACE, &disks_calls},
     {PLUG_PLATFORMS_INTERFACE, &platforms_calls},

@@ -40,6 +40,7 @@ struct sup_report {
     struct sup_amount files, connections;
     struct plug_platform platform; /* the leader has no other question to all agents */
     char *failure;                 /* why a disk was not measured; NULL: all were */
+    uint64_t hung_ms;              /* see sup_stall_hung_ms() */
 };
 
 /* Copy at most SUP_TEXT_MAX bytes, with '?' for control characters. */

@@ -4,6 +4,7 @@
 #include <muster/time.h>
 
 #include "kit/alloc.h"
+#include "views/problem_keys.h"
 #include "views/supplies.h"
 
 #define DAY_MS (INT64_C(24) * 3600 * 1000)
@@ -130,6 +131,16 @@ static void judge_certificate(struct sup_verdict *v,
     tell_of_host(v, s, "own-certificate", detail, text);
 }
 
+static void tell_of_hung_disk(struct sup_verdict *v, const struct sup_subject *s)
+{
+    mu_auto_free char *key = plug_format(PLUG_KEY_HUNG_DISK "%s", s->host);
+    mu_auto_free char *text =
+        plug_format("the disk of %s hangs: a write to --work_dir has waited for %" PRIu64
+                    " s. Check the storage and 'dmesg' on that host, or power it off",
+                    s->host, s->report.hung_ms / 1000);
+    tell_once(v, &(struct mu_finding){.key = key, .text = text});
+}
+
 void sup_verdict_add(struct sup_verdict *v, const struct sup_subject *s)
 {
     const struct sup_report *r = &s->report;
@@ -150,7 +161,9 @@ void sup_verdict_add(struct sup_verdict *v, const struct sup_subject *s)
         judge_disk(v, s, &r->disks.v[i]);
     }
     judge_counts(v, s);
-    if (r->failure != NULL) {
+    if (r->hung_ms > 0) {
+        tell_of_hung_disk(v, s);
+    } else if (r->failure != NULL) {
         char *text =
             plug_format("a disk of %s cannot be measured: %s", s->host, r->failure);
         tell_of_host(v, s, "unmeasured", "", text);

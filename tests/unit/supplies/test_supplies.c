@@ -10,6 +10,7 @@
 
 #include "codec.h"
 #include "kit/alloc.h"
+#include "stall.h"
 #include "verdict.h"
 
 #define DAY_MS (INT64_C(24) * 3600 * 1000)
@@ -112,6 +113,47 @@ static void the_notice_of_a_certificate_follows_its_lifetime(void **state)
     }
 }
 
+static void a_hung_master_yields_only_if_another_can_lead(void **state)
+{
+    static const struct {
+        uint64_t waited_ms;
+        struct sup_successors others;
+        bool yields;
+    } cases[] = {
+        {19999, {2, 2, 2, true}, false}, {20000, {2, 2, 2, true}, true},
+        {20000, {2, 2, 1, true}, true},  {20000, {2, 2, 0, true}, false},
+        {20000, {2, 1, 1, true}, false}, {20000, {2, 1, 1, false}, true},
+        {20000, {1, 1, 1, true}, false}, {20000, {0, 0, 0, false}, false},
+    };
+    struct sup_stall s = {.timeout_ms = 20000};
+    (void)state;
+    sup_stall_begin_write(&s, 0);
+    for (size_t i = 0; i < PLUG_COUNT_OF(cases); i++) {
+        assert_int_equal(sup_stall_should_yield(&s, &cases[i].others, cases[i].waited_ms),
+                         cases[i].yields);
+    }
+}
+
+/* For an hour, one of three disks after the other needs 30 seconds for a write. */
+static void slow_disks_do_not_pass_the_leadership_around(void **state)
+{
+    struct sup_stall disks[] = {
+        {.timeout_ms = 20000}, {.timeout_ms = 20000}, {.timeout_ms = 20000}};
+    size_t elections = 0;
+    (void)state;
+    for (uint64_t turn = 0; turn < 120; turn++) {
+        uint64_t end_ms = (turn + 1) * 30000;
+        sup_stall_begin_write(&disks[turn % 3], turn * 30000);
+        struct sup_successors others = {2, 2, 0, true};
+        for (size_t i = 1; i < 3; i++) {
+            others.reliable += sup_stall_is_reliable(&disks[(elections + i) % 3], end_ms);
+        }
+        elections += sup_stall_should_yield(&disks[elections % 3], &others, end_ms);
+        sup_stall_end_write(&disks[turn % 3], end_ms);
+    }
+    assert_int_equal(elections, 2);
+}
+
 static void only_the_status_cuts_a_long_list(void **state)
 {
     const char *full = "'disks':[{'bytes':{'used':99,'all':100}}]";
@@ -126,6 +168,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_amount_has_its_threshold),
         cmocka_unit_test(the_notice_of_a_certificate_follows_its_lifetime),
+        cmocka_unit_test(a_hung_master_yields_only_if_another_can_lead),
+        cmocka_unit_test(slow_disks_do_not_pass_the_leadership_around),
         cmocka_unit_test(only_the_status_cuts_a_long_list),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
