@@ -219,7 +219,12 @@ static void on_requests_line(void *arg, const struct svc_line *line)
 
 static void on_role_line(void *arg, const struct svl_peer *p, const struct svc_line *line)
 {
-    svl_roles_heard(&((struct svl_leader *)arg)->roles, p->agent_id, line);
+    struct svl_leader *l = arg;
+    svl_roles_heard(&l->roles, p->agent_id, line);
+    if (line->service_id != NULL) {
+        svl_primaries_update(&l->primaries, l->host, &l->roles,
+                             mu_map_get(&l->catalog.apps, line->service_id));
+    }
 }
 
 static enum svl_place place_of_task(void *arg, const struct svl_agent *a, const char *ip)
@@ -549,6 +554,7 @@ static void fall_asleep(struct svl_leader *l)
     retire_table(l);
     prl_network_close(&l->network);
     svl_roles_clear(&l->roles);
+    svl_primaries_prune(&l->primaries, NULL);
     svcw_destroy(l->withdrawal);
     traefik_release(&l->traefik);
     mu_map_release(&l->expected);

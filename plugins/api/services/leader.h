@@ -8,6 +8,7 @@
 
 #include "catalog.h"
 #include "feed.h"
+#include "primaries.h"
 #include "private/obstacles.h"
 #include "requests.h"
 #include "roles.h"
@@ -27,6 +28,7 @@ struct svl_leader {
     struct svl_roles roles;         /* the owner sets its callback */
     struct svl_listener *listeners; /* the owner keeps the list */
     struct svl_listener *tcp_listeners;
+    struct svl_primaries primaries;
     struct mu_task_watcher watcher;
     struct mu_watch *watch; /* of the app scheduler */
     struct mu_timer *step, *due, *tick, *sweep;

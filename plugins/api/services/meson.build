@@ -20,6 +20,7 @@ services_api_sources = files(
     'private/why.c',
     'report.c',
     'requests.c',
+    'primaries.c',
     'roles.c',
     'sites.c',
     'traefik/codec_labels.c',

@@ -1030,6 +1030,22 @@ static void destroy_report(struct plug_pieces *p)
     free(p);
 }
 
+static void tell_of_primaries(struct report *r)
+{
+    struct svl_leader *l = r->leader;
+    svl_primaries_prune(&l->primaries, &l->catalog.apps);
+    mu_map_foreach (e, &l->primaries.by_app) {
+        const struct svl_app *a = mu_map_get(&l->catalog.apps, e->key);
+        /* The votes of a lost host end without a line. */
+        svl_primaries_update(&l->primaries, l->host, &l->roles, a);
+        mu_auto_free char *text = svl_primaries_note(&l->primaries, l->host, e->key);
+        if (text != NULL && sees_app(r, a)) {
+            const struct mu_finding f = {PLUG_KEY_NOTE "primary", text, .app_id = a->id};
+            r->reader->tell(r->reader->arg, &f, NULL);
+        }
+    }
+}
+
 void svl_report_problems(struct svl_leader *l, const struct mu_problem_reader *reader)
 {
     struct report r = {
@@ -1038,6 +1054,7 @@ void svl_report_problems(struct svl_leader *l, const struct mu_problem_reader *r
     if (!reader->is_survey) {
         plug_viewer_init_person(&r.viewer, l->host, l->core, reader->principal);
     }
+    tell_of_primaries(&r);
     visit_hosts(&r, tell_of_host);
     select_services(&r, NULL);
     for (size_t i = 0; i < r.ids.count; i++) {
