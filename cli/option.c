@@ -277,6 +277,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_ALL_GONE] = {"gone", 0, NULL, CLI_NOTHING,
                       "The old hosts are lost for good, so remove them. Volumes without "
                       "backups then begin empty."},
+    [CLI_DETAILS] = {"details", 0, NULL, CLI_NOTHING,
+                     "Also show the consequences of each problem."},
     [CLI_EXACT] =
         {"exact", 0, NULL, CLI_NOTHING,
          "Store every byte, also the end of a single line, and accept an empty value."},

@@ -145,6 +145,7 @@ enum cli_option {
     CLI_REPLACE_URL,
     CLI_SAVE_ID,
     CLI_ALL_GONE,
+    CLI_DETAILS,
     CLI_CA_SHA256,
     CLI_AS_CLUSTER,
     CLI_ROLE,

@@ -27,12 +27,60 @@
 
 /* ---- muster status ---- */
 
+/* Long enough for an orderly change of leader, and short enough for an emergency. */
+enum { STATUS_WAIT_MS = 4000 };
+
 static void say_remarks(struct cli_session *s, const char *title, const json_t *texts)
 {
     size_t i;
     json_t *text;
     json_array_foreach (texts, i, text) {
         cli_say(s, "%-12s %s", i == 0 ? title : "", json_string_value(text));
+    }
+}
+
+static void say_details(struct cli_session *s, const json_t *cause)
+{
+    size_t i;
+    json_t *detail;
+    json_array_foreach (json_object_get(cause, "details"), i, detail) {
+        cli_say(s, "%-12s - %s", "", cli_text(detail, "text"));
+    }
+    if (cli_integer(cause, "details_omitted") > 0) {
+        cli_say(s, "%-12s - and %d more", "", (int)cli_integer(cause, "details_omitted"));
+    }
+}
+
+static void say_causes(struct cli_session *s, const json_t *status)
+{
+    enum { BRIEF_CAUSES = 20 };
+    const json_t *causes = json_object_get(status, "causes");
+    if (causes == NULL) { /* a leader before 0.5.0 */
+        say_remarks(s, "Problems", json_object_get(status, "problems"));
+        return;
+    }
+    bool wants_details = cli_has(&s->args, CLI_DETAILS);
+    int64_t omitted = cli_integer(status, "causes_omitted");
+    size_t hidden = 0, i;
+    json_t *cause;
+    json_array_foreach (causes, i, cause) {
+        if (i >= BRIEF_CAUSES && !wants_details) {
+            omitted++;
+            continue;
+        }
+        cli_say(s, "%-12s %s", i == 0 ? "Problems" : "", cli_text(cause, "text"));
+        if (wants_details) {
+            say_details(s, cause);
+        } else {
+            hidden += json_array_size(json_object_get(cause, "details"));
+        }
+    }
+    if (omitted > 0) {
+        cli_say(s, "%-12s and %d more: see 'muster %s'", "", (int)omitted,
+                wants_details ? "app list" : "status --details");
+    } else if (hidden > 0) {
+        cli_say(s, "%-12s ('muster status --details' shows %zu consequence%s)", "",
+                hidden, hidden == 1 ? "" : "s");
     }
 }
 
@@ -88,11 +136,16 @@ static void say_status(struct cli_session *s, const json_t *status)
     mu_auto_free char *away = format_rest(agents, "away");
     mu_auto_free char *lost = format_rest(agents, "unreachable");
     mu_auto_free char *unknown = format_rest(instances, "unknown");
+    mu_auto_free char *surplus = format_rest(instances, "surplus");
+    int64_t running =
+        cli_integer(instances, "running") - cli_integer(instances, "surplus");
     int deployments = (int)cli_integer(status, "deployments");
     /* An app that is down is the first thing that a reader must see. */
-    bool has_outages = cli_integer(status, "outages") > 0;
+    bool has_outages = cli_integer(status, "outages") > 0 ||
+                       cli_is(json_array_get(json_object_get(status, "causes"), 0),
+                              "severity", "critical");
     if (has_outages) {
-        say_remarks(s, "Problems", json_object_get(status, "problems"));
+        say_causes(s, status);
     }
     /* This form of the address has no password. */
     cli_say(s, "%-12s %s", "Master", cli_client_shown_url(s->client));
@@ -111,15 +164,16 @@ static void say_status(struct cli_session *s, const json_t *status)
                 lost);
     }
     cli_address_say_all(s, status);
-    cli_say(s, "%-12s %d, with %d of %d instances running%s", "Apps",
-            (int)cli_integer(status, "apps"), (int)cli_integer(instances, "running"),
-            (int)cli_integer(instances, "wanted"), unknown);
+    cli_say(s, "%-12s %d, with %d of %d instances running%s%s", "Apps",
+            (int)cli_integer(status, "apps"), (int)running,
+            (int)cli_integer(instances, "wanted"), surplus, unknown);
     if (deployments > 0) {
         cli_say(s, "%-12s %d running", "Deployments", deployments);
     }
     if (!has_outages) {
-        say_remarks(s, "Problems", json_object_get(status, "problems"));
+        say_causes(s, status);
     }
+    say_remarks(s, "Notes", json_object_get(status, "notes"));
     say_remarks(s, "Advice", json_object_get(status, "advice"));
 }
 
@@ -174,16 +228,33 @@ static int marathon_status(struct cli_session *s, json_t **out)
     return status;
 }
 
+static void hint_at_recovery(struct cli_session *s, const struct cli_reply *r)
+{
+    /* A refusal with a code has its own remedy. */
+    if (r->status != 503 || r->refusal.s[0] != '\0') {
+        return;
+    }
+    cli_hint(s, "Running tasks keep serving, but no host starts a task without a leader, "
+                "not even after a reboot.");
+    cli_hint(s, "An election takes up to 30 s. If this lasts, start the missing masters: "
+                "'muster master list' shows them.");
+    cli_hint(s, "If most masters are lost for good, run 'muster master recover' on one "
+                "that is left.");
+}
+
 int cli_status(struct cli_session *s)
 {
     struct cli_reply r;
     json_t *answer = NULL;
+    cli_client_limit_leader_wait(s->client, STATUS_WAIT_MS);
     /* cli_get() would report an error if an older master does not have this path. */
-    int status = cli_ask(s, "GET", "/muster/status", NULL, &r);
+    int status = cli_ask(s, "GET", "/muster/status?wait=false", NULL, &r);
+    cli_client_reset_patience(s->client);
     if (status == CLI_DONE && cli_reply_has_no_route(&r)) {
         status = marathon_status(s, &answer);
     } else if (status == CLI_DONE && !cli_reply_is_good(&r)) {
         status = cli_reply_explain(s, &r);
+        hint_at_recovery(s, &r);
     } else {
         answer = json_incref(r.json);
     }

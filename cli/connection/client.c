@@ -52,6 +52,8 @@ struct cli_client {
     char *session;
     struct curl_slist *headers, *binary_headers;
     long timeout_ms, ready_ms;
+    bool is_wait_strict;     /* ready_ms also cuts attempts short */
+    uint64_t deadline_ms;    /* of such an attempt; 0: none */
     MU_VEC(char *) warnings; /* of all answers, each once */
     size_t warnings_taken;
 };
@@ -162,8 +164,15 @@ void cli_client_set_patience(struct cli_client *c, long ms)
     c->ready_ms = ms;
 }
 
+void cli_client_limit_leader_wait(struct cli_client *c, long ms)
+{
+    c->ready_ms = ms;
+    c->is_wait_strict = true;
+}
+
 void cli_client_reset_patience(struct cli_client *c)
 {
+    c->is_wait_strict = false;
     c->timeout_ms = TIMEOUT_MS;
     c->ready_ms = READY_MS;
 }
@@ -357,6 +366,16 @@ static void set_haste(struct cli_client *c, bool only_reads)
     }
 }
 
+static long time_limit_ms(const struct cli_client *c)
+{
+    if (c->deadline_ms == 0) {
+        return c->timeout_ms;
+    }
+    uint64_t now_ms = rt_clock_now_ms();
+    return c->deadline_ms > now_ms ? (long)(c->deadline_ms - now_ms)
+                                   : 1; /* 0: no limit */
+}
+
 static CURLcode send_request(struct cli_client *c,
                              const char *method,
                              const char *path,
@@ -370,7 +389,7 @@ static CURLcode send_request(struct cli_client *c,
                    body != NULL && body->is_binary ? c->binary_headers : c->headers);
     /* "" stands for all encodings that libcurl can decode. */
     CLI_SET_OPTION(c->easy, CURLOPT_ACCEPT_ENCODING, "");
-    CLI_SET_OPTION(c->easy, CURLOPT_TIMEOUT_MS, c->timeout_ms);
+    CLI_SET_OPTION(c->easy, CURLOPT_TIMEOUT_MS, time_limit_ms(c));
     CLI_SET_OPTION(c->easy, CURLOPT_WRITEFUNCTION, on_data);
     CLI_SET_OPTION(c->easy, CURLOPT_WRITEDATA, &out->body);
     CLI_SET_OPTION(c->easy, CURLOPT_HEADERFUNCTION, on_header);
@@ -515,6 +534,26 @@ int cli_client_peek(struct cli_client *c,
     return status;
 }
 
+/* Repeat a GET. If no master responds in time, `out` keeps the earlier response. */
+static int repeat_until(struct cli_client *c,
+                        const char *path,
+                        uint64_t until_ms,
+                        struct cli_answer *out,
+                        struct mu_error *err)
+{
+    struct cli_answer next = {0};
+    c->deadline_ms = until_ms;
+    int status = call_once(c, "GET", path, NULL, &next, err);
+    c->deadline_ms = 0;
+    if (status < 0) {
+        mu_buf_release(&next.body);
+        return status == MU_E_UNAVAILABLE ? 0 : status;
+    }
+    mu_buf_release(&out->body);
+    *out = next;
+    return 0;
+}
+
 int cli_client_send(struct cli_client *c,
                     const char *method,
                     const char *path,
@@ -523,8 +562,8 @@ int cli_client_send(struct cli_client *c,
                     struct mu_error *err)
 {
     uint64_t until_ms = rt_clock_now_ms() + (uint64_t)c->ready_ms;
+    int status = call_once(c, method, path, body, out, err);
     for (;;) {
-        int status = call_once(c, method, path, body, out, err);
         /* While a new master takes over, others answer 503 for a moment. A change is not
          * sent again, because 503 can also mean that the master may have applied the
          * change. */
@@ -538,5 +577,7 @@ int cli_client_send(struct cli_client *c,
         }
         /* This master may be cut off from the others. */
         c->current = (c->current + 1) % c->addresses.items.count;
+        status = c->is_wait_strict ? repeat_until(c, path, until_ms, out, err)
+                                   : call_once(c, method, path, body, out, err);
     }
 }

@@ -88,6 +88,9 @@ const char *cli_client_next_warning(struct cli_client *c);
 /* Limit later requests, and their wait for a leader, to this time. By default, a request
  * may take 90 seconds. */
 void cli_client_set_patience(struct cli_client *c, long ms);
+/* If a master responds that there is no leader, return that response at most this long
+ * after the start of the request, even if another attempt is under way. */
+void cli_client_limit_leader_wait(struct cli_client *c, long ms);
 void cli_client_reset_patience(struct cli_client *c);
 
 /* Like cli_client_call() with GET, for something that the command can do without. It

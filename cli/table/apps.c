@@ -41,6 +41,7 @@ const struct cli_command cli_area_apps[] = {
      .name = "status",
      .arguments = "",
      .summary = "show the leader, the agents, and what is wrong",
+     .options = CLI_OPTIONS(CLI_DETAILS),
      .run = cli_status},
     {.name = "run",
      .arguments = "IMAGE|COMMAND [ARGUMENT...]",

@@ -46,10 +46,25 @@ export const jobTests: [string, (w: { cluster: Cluster; page: Page }) => Promise
     await cluster.ask("DELETE", "/v2/apps/migrated?force=true");
   }],
 
+  ["a cause shows its consequences on request", async ({ cluster, page }) => {
+    const status = (await cluster.ask("GET", "/muster/status")) as object;
+    const causes = [{ key: "host/one", severity: "critical", text: "/web is down", details: [{ key: "masters", text: "no master may fail" }] }];
+    await page.route("**/muster/status", (route) => route.fulfill({ json: { ...status, causes } }));
+    try {
+      await page.goto(`${cluster.url}/ui/cluster`);
+      await page.getByText("There is an outage.").waitFor();
+      await page.getByText("no master may fail").waitFor({ state: "hidden" });
+      await page.getByText("1 consequence").click();
+      await page.getByText("no master may fail").waitFor();
+    } finally {
+      await page.unroute("**/muster/status");
+    }
+  }],
+
   ["the problem of a job is shown once, also after many other problems", async ({ cluster, page }) => {
     const status = (await cluster.ask("GET", "/muster/status")) as { problems: string[] };
     const problems = [...Array.from({ length: 12 }, (_, n) => `the disk ${n} is full`), ...status.problems];
-    await page.route("**/muster/status", (route) => route.fulfill({ json: { ...status, problems } }));
+    await page.route("**/muster/status", (route) => route.fulfill({ json: { ...status, problems, causes: undefined } }));
     try {
       await page.goto(`${cluster.url}/ui/cluster`);
       await page.getByText("The last run of the job migrate has failed.").waitFor();

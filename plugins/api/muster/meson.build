@@ -46,6 +46,7 @@ muster_api_sources = muster_api_pure + files(
     'requests/arguments.c',
     'requests/task_names.c',
     'routes.c',
+    'verdict/causes.c',
     'verdict/exposure.c',
     'verdict/findings.c',
     'volumes/contents.c',

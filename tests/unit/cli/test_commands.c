@@ -159,7 +159,7 @@ static void the_status_names_each_master(void **state)
 {
     (void)state;
     static const struct answer answers[] = {
-        {"/muster/status", 200,
+        {"/muster/status?wait=false", 200,
          "{\"version\":\"2\",\"leader\":{\"hostname\":\"m2\",\"port\":5050},\"masters\":["
          "{\"hostname\":\"m2\",\"port\":5050,\"version\":\"2\",\"status\":\"leading\"},"
          "{\"hostname\":\"m1\",\"port\":5050,\"version\":\"1\",\"status\":\"standby\"},"
@@ -173,6 +173,26 @@ static void the_status_names_each_master(void **state)
                                 "Standby      m1:5050, version 1\n"
                                 "             m3:5051\n"
                                 "Away         m4:5050\n"));
+}
+
+static void the_status_shows_consequences_on_request(void **state)
+{
+    (void)state;
+    static const struct answer answers[] = {
+        {"/muster/status?wait=false", 200,
+         "{\"apps\":2,\"instances\":{\"running\":9,\"wanted\":7,\"surplus\":3},"
+         "\"causes\":[{\"severity\":\"critical\",\"text\":\"the cause\","
+         "\"details\":[{\"text\":\"an effect\"}]}]}",
+         false},
+        {NULL, 0, NULL, false}};
+    char out[4096];
+    assert_int_equal(run(answers, "status", (const char *const[]){NULL}, out), CLI_DONE);
+    assert_ptr_equal(strstr(out, "Problems     the cause\n"), out);
+    assert_null(strstr(out, "an effect"));
+    assert_non_null(strstr(out, "6 of 7 instances running, and 3 surplus\n"));
+    assert_int_equal(
+        run(answers, "status", (const char *const[]){"--details", NULL}, out), CLI_DONE);
+    assert_non_null(strstr(out, "the cause\n             - an effect\n"));
 }
 
 static void app_show_lists_the_host_and_state_of_volumes(void **state)
@@ -293,6 +313,7 @@ int main(void)
         cmocka_unit_test(events_cannot_control_the_terminal),
         cmocka_unit_test(status_shows_the_leader_of_a_master_without_musters_api),
         cmocka_unit_test(the_status_names_each_master),
+        cmocka_unit_test(the_status_shows_consequences_on_request),
         cmocka_unit_test(app_show_lists_the_host_and_state_of_volumes),
         cmocka_unit_test(app_show_leaves_out_defaults_without_effect),
         cmocka_unit_test(logs_end_the_line_and_reset_the_colour_when_a_stream_breaks),

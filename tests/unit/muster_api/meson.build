@@ -6,6 +6,10 @@ test('muster_api_cluster',
     executable('unit_muster_api_cluster', 'test_cluster.c', include_directories: muster_api_inc,
         link_with: [muster_api_lib, mu_base], dependencies: [dep_cmocka, dep_common, dep_marathon_definitions, dep_m], c_args: test_args),
     suite: 'unit', timeout: 60)
+test('muster_api_causes',
+    executable('unit_muster_api_causes', 'test_causes.c', include_directories: muster_api_inc,
+        link_with: [muster_api_lib, mu_base], dependencies: [dep_cmocka, dep_common, dep_marathon_definitions], c_args: test_args),
+    suite: 'unit', timeout: 60)
 test('muster_api_access',
     executable('unit_muster_api_access', 'test_access.c', include_directories: muster_api_inc,
         link_with: [muster_api_lib, plug_volume_files, mu_runtime, mu_base], dependencies: [dep_cmocka, dep_common, dep_marathon_definitions, dep_m], c_args: test_args),

@@ -373,6 +373,8 @@ static void an_outage_names_the_host_the_backup_and_the_way_on(void **state)
          "'muster node remove h3' and 'muster volume restore /owner --backup=latest'"},
         {MST_UNHEARD, 0,
          "/a may be down, because the agent on h3 is away. It has no backup",
+         "Bring h3 back, which has its volumes"},
+        {MST_SILENT, 0, "/a is down, because h3 does not answer. It has no backup",
          "'muster node remove h3', which gives up the data"},
         {MST_REMOVED, -1, "/a is down, because its volumes on h3 are lost",
          "not known. Run 'muster volume restore /owner --backup=latest'"},

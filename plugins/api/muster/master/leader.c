@@ -59,3 +59,12 @@ bool mst_lead(struct mst *m, struct mu_http_exchange *x, mu_http_handler_cb agai
 {
     return plug_to_leader(&m->to_leader, x, again, m);
 }
+
+bool mst_lead_now(struct mst *m, struct mu_http_exchange *x, mu_http_handler_cb again)
+{
+    /* A request gets its time limit inside the call. */
+    m->to_leader.wait_ms = 0;
+    bool leads = mst_lead(m, x, again);
+    m->to_leader.wait_ms = WAIT_MS;
+    return leads;
+}

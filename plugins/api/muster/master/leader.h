@@ -11,5 +11,7 @@
 bool mst_lead(struct mst *m, struct mu_http_exchange *x, mu_http_handler_cb again);
 /* Prepare m for passing requests on to the leader. */
 void mst_leader_init(struct mst *m);
+/* The same, but without a leader the request is refused at once. */
+bool mst_lead_now(struct mst *m, struct mu_http_exchange *x, mu_http_handler_cb again);
 
 #endif

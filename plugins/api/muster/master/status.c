@@ -20,6 +20,7 @@
 #include "apps/last_backup.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
+#include "kit/texts.h"
 #include "master/exempt.h"
 #include "master/leader.h"
 #include "master/orphans.h"
@@ -27,6 +28,7 @@
 #include "outages/outages.h"
 #include "peers/seats.h"
 #include "requests/answers.h"
+#include "requests/arguments.h"
 #include "verdict/exposure.h"
 #include "verdict/findings.h"
 #include "verdict/words.h"
@@ -86,16 +88,17 @@ struct status_survey {
 struct summary {
     struct plug_viewer viewer;
     struct mu_strings problems; /* unless there are `findings` */
+    struct mst_causes causes;   /* likewise */
     struct mst_outages *outages;
     struct mst_findings *findings;
     struct mu_strings *postponed; /* gets the ids of the apps; NULL: judge them at once */
     struct mst_cluster *cluster;
-    uint32_t apps, wanted, running, unknown, deployments, tasks;
+    uint32_t apps, wanted, running, surplus, unknown, deployments, tasks;
     struct trouble by_status[MST_SUSPENDED + 1];
     bool has_backups;            /* an app has the member `backup` */
     struct mst_array named_apps; /* the apps that the problems name */
     struct mu_pairs ownerless;   /* a field without its plugin -> the first app with it */
-    struct mu_strings advice;
+    struct mu_strings advice, notes, noted_apps;
     /* The problems of services and jobs. They come last, because they are often effects.
      */
     struct mu_strings late;
@@ -107,6 +110,7 @@ static void report(struct summary *s, const struct mu_finding *f, enum mst_loss 
         mst_findings_add(s->findings, f, loss);
     } else {
         mu_strings_add(&s->problems, f->text);
+        mst_causes_add(&s->causes, &(struct mst_problem){*f, .loss = loss});
     }
 }
 
@@ -165,10 +169,13 @@ static const char *host_to_blame(const struct mst_cluster *c,
     return has_failed ? last->host : NULL;
 }
 
+/* The field `problems` only counts most apps. With is_spelled_out, it gets the sentence.
+ */
 static void app_finding(struct summary *s,
                         const struct mst_app_facts *f,
                         enum mst_status status,
-                        struct mu_buf *why)
+                        struct mu_buf *why,
+                        bool is_spelled_out)
 {
     const struct mu_app_row *r = f->row;
     const char *id = r->app->id, *host = host_to_blame(s->cluster, f, status);
@@ -185,28 +192,37 @@ static void app_finding(struct summary *s,
             r->app->instances, status == MST_UNHEALTHY ? "fail a health check" : "run");
     }
     mu_auto_free char *key = plug_format("app%s", id);
-    mu_auto_free char *text = plug_format(
-        "%s is %s: ", id, symptom != NULL ? symptom : mst_status_name(status));
+    mu_auto_free char *text =
+        plug_format("%s is %s: %s", id,
+                    symptom != NULL ? symptom : mst_status_name(status), mu_buf_str(why));
     mu_auto_free char *command = plug_format("muster app why %s", id);
     mu_auto_free char *cause = host != NULL ? plug_format("host/%s", host) : NULL;
     int64_t since_ms =
         status == MST_WAITING && f->queued != NULL ? f->queued->since_ms : 0;
-    problem(s, (struct mu_finding){key, text, command, id, cause, since_ms},
-            mu_buf_str(why));
+    if (cause == NULL && status == MST_UNHEALTHY && f->crowd != NULL &&
+        f->crowd->sick.count > 0) {
+        cause = plug_format(PLUG_KEY_HUNG_DISK "%s", f->crowd->sick.host);
+    }
+    const struct mst_problem p = {.f = {key, text, command, id, cause, since_ms}};
+    if (is_spelled_out) {
+        report(s, &p.f, MST_NO_LOSS);
+    } else {
+        mst_causes_add(&s->causes, &p);
+    }
 }
 
 /* The reason for the wait of a database is why its site fails. The site's requests may
  * hang, and then no count shows that for a long time. */
-static void
-report_blocked_site(struct summary *s, const struct mst_app_facts *f, struct mu_buf *why)
+static bool
+put_blocked_site(struct summary *s, const struct mst_app_facts *f, struct mu_buf *why)
 {
     const char *site = f->row->running == 0
                            ? mst_outages_site_of(s->outages, s->cluster, f->row->app->id)
                            : NULL;
     if (site != NULL) {
         (void)mu_buf_printf(why, ". It is down, and the site %s depends on it", site);
-        app_finding(s, f, MST_WAITING, why);
     }
+    return site != NULL;
 }
 
 static void add_name(struct trouble *t, const char *name)
@@ -242,6 +258,20 @@ static void field_problems(struct summary *s)
     mu_pairs_release(&s->ownerless);
 }
 
+/* A leader that was elected after the loss of a host has not seen the primary move. */
+static void note_primary(struct summary *s, const struct mst_crowd *crowd)
+{
+    if (s->findings != NULL || crowd == NULL || crowd->lost_host == NULL ||
+        crowd->primaries.count != 1 || plug_is_listed(&s->noted_apps, crowd->app_id) ||
+        strcmp(crowd->primaries.host, crowd->lost_host) == 0) {
+        return;
+    }
+    mu_auto_free char *text =
+        plug_format("the primary of %s is on %s, while its instance on %s is away",
+                    crowd->app_id, crowd->primaries.host, crowd->lost_host);
+    mu_strings_add(&s->notes, text);
+}
+
 static void on_app(void *arg, const void *row)
 {
     struct summary *s = arg;
@@ -268,21 +298,25 @@ static void on_app(void *arg, const void *row)
                                   : NULL;
     const char *outage = mst_outages_judge(s->outages, s->cluster, &facts, missed_host);
     if (is_bad && s->findings != NULL) {
-        app_finding(s, &facts, status, &why);
+        app_finding(s, &facts, status, &why, true);
     } else if (is_bad) {
         add_name(&s->by_status[status], r->app->id);
-        if (s->by_status[status].count <= NAMES_MAX) {
+        bool is_named = s->by_status[status].count <= NAMES_MAX;
+        if (is_named) {
             mu_jw_string(&s->named_apps.w, r->app->id);
-            if (status == MST_FAILING && mst_symptom(&facts.symptoms) != NULL) {
-                app_finding(s, &facts, status, &why);
-            } else if (status == MST_WAITING && outage == NULL) {
-                report_blocked_site(s, &facts, &why);
-            }
         }
+        bool has_symptom = status == MST_FAILING && mst_symptom(&facts.symptoms) != NULL;
+        bool blocks_site =
+            status == MST_WAITING && outage == NULL && put_blocked_site(s, &facts, &why);
+        app_finding(s, &facts, status, &why, is_named && (has_symptom || blocks_site));
     }
     mu_buf_release(&why);
+    note_primary(s, facts.crowd);
     s->apps++;
-    s->wanted += r->app->holds_only || status == MST_FINISHED ? 0 : r->app->instances;
+    uint32_t wanted =
+        r->app->holds_only || status == MST_FINISHED ? 0 : r->app->instances;
+    s->wanted += wanted;
+    s->surplus += facts.row->running > wanted ? facts.row->running - wanted : 0;
     s->running += facts.row->running;
     s->unknown += mst_unknown_count(&facts);
 }
@@ -305,6 +339,24 @@ static void app_problems(struct summary *s)
                             t->count > NAMES_MAX ? ", ..." : "");
         mu_strings_add(&s->problems, mu_buf_str(&text));
         mu_buf_release(&text);
+    }
+}
+
+/* These lead the groups of their hosts, so they must be added first. */
+static void add_lost_hosts(struct summary *s)
+{
+    const struct mst_lost_node *lost = s->cluster->lost.v;
+    for (size_t i = 0; i < s->cluster->lost.count; i++) {
+        const char *host = lost[i].host;
+        mu_auto_free char *key = plug_format("host/%s", host);
+        mu_auto_free char *command = plug_format("muster node show %s", host);
+        mu_auto_free char *remedy = plug_format("Bring it back, or see '%s'", command);
+        MU_AUTO_BUF(text, 4096);
+        mst_put_absence(lost[i].absence, host, &text);
+        const struct mst_problem p = {.f = {key, mu_buf_str(&text), .command = command},
+                                      .loss = MST_LOST_AGENT,
+                                      .remedy = remedy};
+        mst_causes_add(&s->causes, &p);
     }
 }
 
@@ -374,11 +426,17 @@ static void on_plugin_finding(void *arg, const struct mu_finding *f, const char 
         if (s->findings == NULL) {
             mu_strings_add(&s->advice, f->text);
         }
+    } else if (key_begins(f, PLUG_KEY_NOTE)) {
+        if (s->findings == NULL) {
+            mu_strings_add(&s->notes, f->text);
+            mu_strings_add(&s->noted_apps, f->app_id != NULL ? f->app_id : "");
+        }
     } else if (key_begins(f, PLUG_KEY_NO_GATEWAY)) {
         mst_outages_note_gateway(s->outages, f);
     } else if (s->findings == NULL &&
                (is_of_service || key_begins(f, PLUG_KEY_LAST_RUN))) {
         mu_strings_add(&s->late, f->text);
+        mst_causes_add(&s->causes, &(struct mst_problem){.f = *f});
         if (is_of_service && f->app_id != NULL) {
             mu_jw_string(&s->named_apps.w, f->app_id);
         }
@@ -431,11 +489,20 @@ static void on_master(void *arg, const void *row)
     const struct mu_master_row *r = row;
     const struct mst_lost_node *lost = s->cluster->lost.v;
     mu_auto_free char *cause = NULL; /* a new leader waits for the agents that are away */
-    for (size_t i = 0; s->findings != NULL && i < s->cluster->lost.count; i++) {
-        if (mst_index_find(&s->cluster->nodes, lost[i].id) == NULL) {
+    for (size_t i = 0; i < s->cluster->lost.count; i++) {
+        bool is_unreachable = mst_index_find(&s->cluster->nodes, lost[i].id) == NULL;
+        if (is_unreachable && s->findings != NULL) {
             mu_auto_free char *text =
                 plug_format("agent %s cannot be reached", lost[i].host);
             host_problem(s, lost[i].host, text, lost[i].unreachable_ms, MST_LOST_AGENT);
+        } else if (is_unreachable) {
+            mu_auto_free char *key = plug_format("host/%s", lost[i].host);
+            mu_auto_free char *text =
+                plug_format("agent %s cannot be reached. If it will not come back, run "
+                            "'muster node remove %s'",
+                            lost[i].host, lost[i].host);
+            mst_causes_add(&s->causes, &(struct mst_problem){{key, .text = text},
+                                                             .loss = MST_LOST_AGENT});
         } else if (cause == NULL) {
             cause = plug_format("host/%s", lost[i].host);
         }
@@ -741,6 +808,33 @@ static void write_sentences(struct mu_jw *w, const struct mu_strings *texts)
     }
 }
 
+static void write_app_counts(struct mu_jw *w, const struct summary *s)
+{
+    mu_jw_kv_int(w, "apps", s->apps);
+    plug_kv_object(w, "instances");
+    mu_jw_kv_int(w, "running", s->running);
+    mu_jw_kv_int(w, "wanted", s->wanted);
+    if (s->surplus > 0) {
+        mu_jw_kv_int(w, "surplus", s->surplus);
+    }
+    if (s->unknown > 0) {
+        mu_jw_kv_int(w, "unknown", s->unknown);
+    }
+    mu_jw_object_end(w);
+    mu_jw_kv_int(w, "tasks", s->tasks);
+    mu_jw_kv_int(w, "deployments", s->deployments);
+}
+
+static void
+write_remarks(struct mu_jw *w, const char *key, const struct mu_strings *texts)
+{
+    if (texts->count > 0) {
+        plug_kv_array(w, key);
+        write_sentences(w, texts);
+        mu_jw_array_end(w);
+    }
+}
+
 static enum mst_progress answer(struct mst_survey *survey)
 {
     struct mst *m = survey->m;
@@ -760,6 +854,7 @@ static enum mst_progress answer(struct mst_survey *survey)
     /* This pass counts and collects the problems at the same time. The problems go to a
      * buffer of their own, because the counts come first in the answer. */
     mu_jw_array_begin(&list);
+    add_lost_hosts(&s);
     (void)read_summary(&s, (const struct status_survey *)survey); /* a problem says why */
     size_t outages = mst_outages_write(s.outages, &list, &s.named_apps.w);
     write_sentences(&list, &s.problems);
@@ -780,25 +875,15 @@ static enum mst_progress answer(struct mst_survey *survey)
     (void)plug_view(&s.viewer, MU_Q_REGISTRY, NULL, write_registry, &o.w);
     mu_jw_array_end(&o.w);
     plug_floating_write_addresses(m->host, &o.w);
-    mu_jw_kv_int(&o.w, "apps", s.apps);
-    plug_kv_object(&o.w, "instances");
-    mu_jw_kv_int(&o.w, "running", s.running);
-    mu_jw_kv_int(&o.w, "wanted", s.wanted);
-    if (s.unknown > 0) {
-        mu_jw_kv_int(&o.w, "unknown", s.unknown);
-    }
-    mu_jw_object_end(&o.w);
-    mu_jw_kv_int(&o.w, "tasks", s.tasks);
-    mu_jw_kv_int(&o.w, "deployments", s.deployments);
+    write_app_counts(&o.w, &s);
     mst_exempt_write(((const struct status_survey *)survey)->exempt, &o.w);
     mst_array_write(&s.named_apps, &o.w, "problem_apps");
     mst_array_drop(&s.named_apps);
     mst_exposure_advise(&s.viewer, &s.advice);
-    if (s.advice.count > 0) {
-        plug_kv_array(&o.w, "advice");
-        write_sentences(&o.w, &s.advice);
-        mu_jw_array_end(&o.w);
-    }
+    write_remarks(&o.w, "advice", &s.advice);
+    write_remarks(&o.w, "notes", &s.notes);
+    mst_outages_add_causes(s.outages, &s.causes);
+    mst_causes_write(&s.causes, &o.w);
     plug_kv_uint(&o.w, "outages", outages);
     mu_jw_kv_bool(&o.w, "problems_complete", is_complete);
     mu_jw_key(&o.w, "problems");
@@ -815,6 +900,9 @@ static enum mst_progress answer(struct mst_survey *survey)
     }
     mu_buf_release(&problems);
     mu_strings_release(&s.advice);
+    mu_strings_release(&s.notes);
+    mu_strings_release(&s.noted_apps);
+    mst_causes_release(&s.causes);
     mu_strings_release(&s.problems);
     mu_strings_release(&s.late);
     return MST_ANSWERED;
@@ -897,7 +985,13 @@ void mst_on_status(void *arg,
                    const struct mu_http_request *req)
 {
     (void)req;
-    if (!mst_lead(arg, x, mst_on_status)) {
+    bool may_wait = true;
+    if (!mst_get_flag(arg, x, "wait", &may_wait)) {
+        return;
+    }
+    bool leads =
+        may_wait ? mst_lead(arg, x, mst_on_status) : mst_lead_now(arg, x, mst_on_status);
+    if (!leads) {
         return;
     }
     mst_survey_run(&plan_status(arg, x)->survey);

@@ -129,6 +129,14 @@ void mst_outages_note_gateway(struct mst_outages *l, const struct mu_finding *f)
     }
 }
 
+static const char *lost_host_of(const struct mst_outage_facts *o, enum mst_outage kind)
+{
+    if (kind == MST_NO_PRIMARY) {
+        return o->app->crowd->lost_host;
+    }
+    return kind == MST_NO_GATEWAY ? o->gateway_host : mst_outage_host(o);
+}
+
 const char *mst_outages_judge(struct mst_outages *l,
                               const struct mst_cluster *c,
                               const struct mst_app_facts *f,
@@ -152,13 +160,23 @@ const char *mst_outages_judge(struct mst_outages *l,
     }
     MU_AUTO_BUF(text, OUTAGE_TEXT_MAX);
     mst_put_outage(&o, &text);
-    const char *host = kind == MST_NO_GATEWAY ? o.gateway_host : mst_outage_host(&o);
-    const struct mst_down_app down = {.id = plug_strdup(f->row->app->id),
-                                      .text = plug_strdup(mu_buf_str(&text)),
-                                      .host = plug_strdup(host),
-                                      .is_early = mst_is_cut_off(f) &&
-                                                  mst_absence_of(f) == MST_JUST_LEFT,
-                                      .is_expected = is_expected(l, c, f, kind)};
+    MU_AUTO_BUF(headline, OUTAGE_TEXT_MAX);
+    o.omits_last_resort = true;
+    mst_put_outage(&o, &headline);
+    MU_AUTO_BUF(effect, OUTAGE_TEXT_MAX);
+    mst_put_outage_effect(&o, &effect);
+    bool is_victim = kind == MST_FAILS_REQUESTS && o.need > MST_NEED_JUST_STARTED;
+    const struct mst_down_app down = {
+        .id = plug_strdup(f->row->app->id),
+        .text = plug_strdup(mu_buf_str(&text)),
+        .headline = plug_strdup(mu_buf_str(&headline)),
+        .effect = plug_strdup(mu_buf_str(&effect)),
+        .needed_app = is_victim ? plug_strdup(o.needed_app) : NULL,
+        .is_site = mst_is_site(f->row->app),
+        .sick_host = f->crowd != NULL ? plug_strdup(f->crowd->sick.host) : NULL,
+        .host = plug_strdup(lost_host_of(&o, kind)),
+        .is_early = mst_is_cut_off(f) && mst_absence_of(f) == MST_JUST_LEFT,
+        .is_expected = is_expected(l, c, f, kind)};
     MU_VEC_PUSH(&l->by_kind[kind], down);
     l->count++;
     return down.text;
@@ -220,6 +238,23 @@ void mst_outages_report(const struct mst_outages *l, struct mst_findings *out)
     }
 }
 
+void mst_outages_add_causes(const struct mst_outages *l, struct mst_causes *out)
+{
+    for (size_t i = 0; i < l->count; i++) {
+        const struct mst_down_app *down = outage_at(l, i);
+        mu_auto_free char *key = plug_format(MU_KEY_OUTAGE "%s", down->id + 1);
+        mu_auto_free char *command = plug_format("muster app why %s", down->id);
+        const char *host = down->host != NULL ? down->host : down->sick_host;
+        mu_auto_free char *cause = host != NULL ? plug_format("host/%s", host) : NULL;
+        const struct mst_problem p = {.f = {key, down->text, command, down->id, cause, 0},
+                                      .headline = down->headline,
+                                      .effect = down->effect,
+                                      .needed_app = down->needed_app,
+                                      .is_site = down->is_site};
+        mst_causes_add(out, &p);
+    }
+}
+
 void mst_outages_release(struct mst_outages *l)
 {
     for (size_t i = 0; i < l->count; i++) {
@@ -227,6 +262,10 @@ void mst_outages_release(struct mst_outages *l)
         free(down->id);
         free(down->text);
         free(down->host);
+        free(down->headline);
+        free(down->effect);
+        free(down->needed_app);
+        free(down->sick_host);
     }
     for (size_t kind = 0; kind < MST_NO_OUTAGE; kind++) {
         free(l->by_kind[kind].v);

@@ -8,11 +8,14 @@
 
 #include "base/vec.h"
 #include "master/cluster.h"
-#include "verdict/findings.h"
+#include "verdict/causes.h"
 #include "verdict/outage.h"
 
 struct mst_down_app {
     char *id, *text;
+    char *headline, *effect, *needed_app; /* as in struct mst_problem */
+    bool is_site;
+    char *sick_host;  /* of an unhealthy instance; NULL: none */
     char *host;       /* NULL: no host is to blame */
     bool is_expected; /* see MU_CAUSE_EXPECTED */
     bool is_early;    /* no finding yet, which gives an agent more time for a restart */
@@ -44,6 +47,7 @@ size_t mst_outages_write(const struct mst_outages *l,
                          struct mu_jw *apps);
 /* Add a finding for each outage, and name the apps in the findings of their hosts. */
 void mst_outages_report(const struct mst_outages *l, struct mst_findings *out);
+void mst_outages_add_causes(const struct mst_outages *l, struct mst_causes *out);
 /* Return the name of a site that depends on the app, or NULL. l owns it. */
 const char *
 mst_outages_site_of(struct mst_outages *l, const struct mst_cluster *c, const char *id);

@@ -26,6 +26,11 @@ static const struct mu_exposed *public_entry(const struct mu_app *app)
     return found;
 }
 
+bool mst_is_site(const struct mu_app *app)
+{
+    return public_entry(app) != NULL;
+}
+
 bool mst_put_site(const struct mu_app *app, struct mu_buf *out)
 {
     const struct mu_exposed *e = public_entry(app);
@@ -109,24 +114,33 @@ mst_need_of(const struct mu_app_row *row, const struct mst_crowd *crowd, int64_t
                                                         : MST_NEED_MET;
 }
 
-static void put_lost_host(const struct mst_outage_facts *o, struct mu_buf *out)
+void mst_put_absence(enum mst_absence absence, const char *host, struct mu_buf *out)
 {
-    const char *host = mst_outage_host(o);
-    switch (mst_is_cut_off(o->app) ? mst_absence_of(o->app) : MST_SILENT) {
+    switch (absence) {
     case MST_JUST_LEFT:
     case MST_UNHEARD:
-        (void)mu_buf_printf(out, " may be down, because the agent on %s is away", host);
+        (void)mu_buf_printf(out, "the agent on %s is away", host);
         break;
     case MST_SILENT:
-        (void)mu_buf_printf(out, " is down, because %s does not answer", host);
+        (void)mu_buf_printf(out, "%s does not answer", host);
         break;
     case MST_SHUT_DOWN:
-        (void)mu_buf_printf(out, " is down, because %s has been shut down", host);
+        (void)mu_buf_printf(out, "%s has been shut down", host);
         break;
     case MST_REMOVED:
-        (void)mu_buf_printf(out, " is down, because its volumes on %s are lost", host);
+        (void)mu_buf_printf(out, "its volumes on %s are lost", host);
         break;
     }
+}
+
+static enum mst_absence absence_behind(const struct mst_outage_facts *o)
+{
+    return mst_is_cut_off(o->app) ? mst_absence_of(o->app) : MST_SILENT;
+}
+
+static void put_down(const struct mst_outage_facts *o, struct mu_buf *out)
+{
+    (void)mu_buf_puts(out, absence_behind(o) < MST_SILENT ? " may be down" : " is down");
 }
 
 static void put_backup_age(const struct mst_outage_facts *o, struct mu_buf *out)
@@ -149,6 +163,9 @@ static void put_ways_to_data(const struct mst_outage_facts *o, struct mu_buf *ou
     bool is_removed = s->absence == MST_REMOVED;
     if (!is_removed) {
         (void)mu_buf_printf(out, ". Bring %s back, which has its volumes", s->host);
+        if (s->absence < MST_SILENT) {
+            return; /* after an election, every host is away for a moment */
+        }
         if (o->omits_last_resort) {
             (void)mu_buf_printf(out, ". If it stays away, see 'muster app why %s'",
                                 o->app->row->app->id);
@@ -276,7 +293,9 @@ void mst_put_outage(const struct mst_outage_facts *o, struct mu_buf *out)
             o->gateway_host);
         return;
     }
-    put_lost_host(o, out);
+    put_down(o, out);
+    (void)mu_buf_puts(out, ", because ");
+    mst_put_absence(absence_behind(o), mst_outage_host(o), out);
     if (o->dependent_site != NULL) {
         (void)mu_buf_printf(out, ". The site %s depends on it", o->dependent_site);
     }
@@ -295,6 +314,5 @@ void mst_put_outage_effect(const struct mst_outage_facts *o, struct mu_buf *out)
         put_failures(o, out);
         return;
     }
-    bool is_uncertain = mst_is_cut_off(o->app) && mst_absence_of(o->app) < MST_SILENT;
-    (void)mu_buf_puts(out, is_uncertain ? " may be down" : " is down");
+    put_down(o, out);
 }

@@ -52,6 +52,9 @@ const char *mst_outage_host(const struct mst_outage_facts *o);
 void mst_put_outage(const struct mst_outage_facts *o, struct mu_buf *out);
 /* Append only what the clients get, for the line of another cause. */
 void mst_put_outage_effect(const struct mst_outage_facts *o, struct mu_buf *out);
+/* Append a clause such as "host1 does not answer". */
+void mst_put_absence(enum mst_absence absence, const char *host, struct mu_buf *out);
+bool mst_is_site(const struct mu_app *app);
 /* Append the app's id, with its public address. Returns false if it has no address. */
 bool mst_put_site(const struct mu_app *app, struct mu_buf *out);
 

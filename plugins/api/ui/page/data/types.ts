@@ -183,6 +183,18 @@ export interface Amounts {
   gpus?: number;
 }
 
+export interface Cause {
+  key: string; // as in alerts, such as `host/host1`; not always unique
+  severity: "critical" | "warning"; // `critical` if the cause or a consequence is an outage
+  text: string; // what visitors get, why, and what to do
+  command?: string; // shows more
+  details: {
+    key: string;
+    text: string;
+  }[]; // the consequences
+  details_omitted?: number; // the consequences beyond the first 100
+}
+
 export interface Status {
   version: string;
   build?: string;
@@ -208,6 +220,7 @@ export interface Status {
   instances: {
     running: number;
     wanted: number;
+    surplus?: number; // the part of `running` that exceeds what each app wants
     unknown?: number;
   };
   tasks: number;
@@ -216,6 +229,9 @@ export interface Status {
   outages: number; // so many of the first `problems` are about apps that are down
   problem_apps: string[]; // the apps that `problems` names
   problems_complete: boolean; // `problems` includes those of jobs and services
+  causes?: Cause[]; // the problems grouped by cause, worst first; since 0.5.0
+  causes_omitted?: number; // the causes beyond the first 100
+  notes?: string[]; // recent events, such as a primary that has moved
   advice?: string[];
   exemptFromRunTasks?: {
     apps: string[];

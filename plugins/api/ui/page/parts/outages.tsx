@@ -1,6 +1,6 @@
 /* The apps that are down, with the cause and the ways on. The server writes the sentences. */
 import { useAnswer } from "../data/store";
-import type { Status as ClusterStatus } from "../data/types";
+import type { Cause, Status as ClusterStatus } from "../data/types";
 import { Link, toApp } from "../router";
 import { count, sentence } from "../text/format";
 import { Notice, Status } from "./basics";
@@ -17,19 +17,39 @@ export function OutageText({ text }: { text: string }) {
   );
 }
 
-export function Outages() {
-  const { data: status } = useAnswer<ClusterStatus>("/muster/status");
-  const texts = status?.problems.slice(0, status.outages ?? 0) ?? [];
-  if (texts.length === 0) return null;
+/* A leader before 0.5.0 does not group its problems. */
+export function causesOf(status: ClusterStatus | undefined, severity: Cause["severity"]): Cause[] {
+  const all = status?.causes ?? status?.problems.map((text, n): Cause => ({ key: "", severity: n < status.outages ? "critical" : "warning", text, details: [] }));
+  return (all ?? []).filter((cause) => cause.severity === severity);
+}
+
+export function Consequences({ cause }: { cause: Cause }) {
+  const omitted = cause.details_omitted ?? 0;
+  if (cause.details.length === 0) return null;
   return (
-    <Notice tone="bad" title={texts.length === 1 ? "An app is not available." : "Some apps are not available."}>
-      {texts.map((text, n) => <OutageText key={n} text={text} />)}
+    <details>
+      <summary>{count(cause.details.length + omitted, "consequence")}</summary>
+      <ul>
+        {cause.details.map(({ text }, n) => <li key={n}>{text}</li>)}
+        {omitted > 0 && <li>and {omitted} more</li>}
+      </ul>
+    </details>
+  );
+}
+
+export function Outages() {
+  const causes = causesOf(useAnswer<ClusterStatus>("/muster/status").data, "critical");
+  if (causes.length === 0) return null;
+  return (
+    <Notice tone="bad" title={causes.length === 1 ? "There is an outage." : `There are ${causes.length} outages.`}>
+      {causes.map((cause, n) => <div key={n}><OutageText text={cause.text} /><Consequences cause={cause} /></div>)}
     </Notice>
   );
 }
 
 /* Apps can all run while a backup fails or a disk fills up. */
 export function Attention() {
-  const n = useAnswer<ClusterStatus>("/muster/status").data?.problems.length ?? 0;
+  const { data: status } = useAnswer<ClusterStatus>("/muster/status");
+  const n = (status?.causes ?? status?.problems ?? []).length + (status?.causes_omitted ?? 0);
   return n === 0 ? null : <Link className="attention" to="/cluster"><Status tone="busy">{count(n, "thing needs", "things need")} attention</Status></Link>;
 }

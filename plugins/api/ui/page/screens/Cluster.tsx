@@ -8,7 +8,7 @@ import { Age, Empty, Loading, Meter, Notice, Status, type Tone } from "../parts/
 import { Certificates } from "../parts/certificates";
 import { ChangeDialog, TypeToConfirm, useDialog } from "../parts/dialog";
 import { HowToAddHost } from "../parts/instructions";
-import { Outages } from "../parts/outages";
+import { causesOf, Consequences, Outages } from "../parts/outages";
 import { For } from "../parts/role";
 import { Link, toApp, toNode } from "../router";
 import { count, cpusText, number, sentence, size, sizeOf } from "../text/format";
@@ -194,7 +194,9 @@ export function Cluster() {
     return error === undefined ? <Loading /> : <Notice tone="bad" title="The cluster cannot be shown."><p>{error.message}</p></Notice>;
   }
   const leader = status?.leader;
-  const problems = [...(status?.problems ?? []).slice(status?.outages ?? 0).map((text) => splitAtApps(sentence(text), status?.problem_apps)), ...trafficProblems(services)];
+  const warnings = causesOf(status, "warning");
+  /* The line of a host may begin with its name, which gets no capital. */
+  const problems = [...warnings.map(({ key, text }) => splitAtApps(key.startsWith("host/") ? `${text}.` : sentence(text), status?.problem_apps)), ...trafficProblems(services)];
   return (
     <>
       <div className="top">
@@ -214,9 +216,21 @@ export function Cluster() {
       <Outages />
       {problems.length > 0 && (
         <Notice title={problems.length === 1 ? "One thing needs attention." : `${problems.length} things need attention.`}>
-          <ul>{problems.map((parts, row) => <li key={row}>{parts.map((part, n) => (n % 2 === 0 ? part : <Link key={n} to={toApp(part)}>{part}</Link>))}</li>)}</ul>
+          <ul>
+            {problems.map((parts, row) => {
+              const cause = warnings[row];
+              return (
+                <li key={row}>
+                  {parts.map((part, n) => (n % 2 === 0 ? part : <Link key={n} to={toApp(part)}>{part}</Link>))}
+                  {cause && <Consequences cause={cause} />}
+                </li>
+              );
+            })}
+            {status?.causes_omitted !== undefined && <li>And {status.causes_omitted} more.</li>}
+          </ul>
         </Notice>
       )}
+      {status?.notes?.map((text) => <p key={text} className="hint">{sentence(text)}</p>)}
       {status !== undefined && leader && (
         <section>
           <h2>Masters</h2>
