@@ -13,6 +13,7 @@ from alerts import is_loaded, says
 from cluster import Cluster, check, free_ports, wait
 
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/failures.md"
+PAGER_EXAMPLE = re.search(r"```yaml\n(route:.*?)```", MANUAL.read_text(), re.S)[1]
 
 
 class StrictMail(Mail):
@@ -64,13 +65,13 @@ class Discord(Webhook):
 
 
 @contextlib.contextmanager
-def alertmanager(folder, port):
-    """Yield a function that lists its open alerts. It has no receiver, and no peers."""
+def alertmanager(folder, port, config="route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"):
+    """Yield a function that lists its open alerts. It has no peers."""
     def open_alerts():
         with contextlib.suppress(OSError), urllib.request.urlopen(f"http://127.0.0.1:{port}/api/v2/alerts", timeout=60) as answer:
             return {alert["labels"]["key"]: alert for alert in json.load(answer)}
 
-    (folder / "alertmanager.yml").write_text("route: {receiver: nobody}\nreceivers: [{name: nobody}]\n")
+    (folder / "alertmanager.yml").write_text(config)
     with subprocess.Popen(["prometheus-alertmanager", f"--config.file={folder}/alertmanager.yml", f"--storage.path={folder}/alertmanager", "--log.level=error",
                            f"--web.listen-address=127.0.0.1:{port}", "--cluster.listen-address="]) as server:
         try:
@@ -130,7 +131,7 @@ def chats_and_alertmanager_hear_of_many_problems():
             check(labels == {"alertname": "muster_app", "cluster": "Muster", "key": key, "app": f"/{names[0]}", "severity": "warning"}, "the labels", labels)
             c.accepted("DELETE", f"/v2/apps/{names[0]}?force=true")
             wait(lambda: key not in open_alerts() and f"app/{names[1]}" in open_alerts(), "only the alert of the deleted app ends")
-        (c.dir / "example.yml").write_text(re.search(r"```yaml\n(route:.*?)```", MANUAL.read_text(), re.S)[1])
+        (c.dir / "example.yml").write_text(PAGER_EXAMPLE)
         subprocess.run(["amtool", "config", "routes", "test", f"--config.file={c.dir}/example.yml", "--verify.receivers=pager", "severity=critical"], check=True, timeout=120)
 
 

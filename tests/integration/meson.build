@@ -121,6 +121,7 @@ scripts = [
     ['host_credentials_older', 1200, 'root zookeeper long', {'script': 'host_credentials', 'args': ['hosts_change_over_by_themselves'], 'release': '4e893318'}],
     ['https_story', 600, 'root zookeeper debian_13'],
     ['host_names', 300, ''],
+    ['hung_disk', 900, 'root zookeeper'],
     ['image_store', 300, 'root'],
     ['installed_engines', 300, ''],
     ['job_commands', 300, ''],

@@ -10,6 +10,7 @@ import time
 import cluster
 from access import basic, files, only, signed_in
 from alert_kit import Webhook
+from alerts_strict import PAGER_EXAMPLE, alertmanager
 from cluster import Cluster, Process, check, free_ports, wait
 from command_line import User
 from services_kit import PATIENT, SMALL
@@ -62,16 +63,19 @@ def problems(c):
     return "\n".join(answer["problems"]) if status == 200 else ""
 
 
-def visit(c):
+def visit(c, path="/"):
     with contextlib.suppress(OSError):
-        return cluster.request(c.public, "GET", "/")[0]
+        return cluster.request(c.public, "GET", path)[0]
 
 
 def nothing_on_the_host_is_shown_as_running(c, user):
     wait(lambda: re.match("/shop/db (is|may be) down", problems(c)) and c.get("/muster/status")["instances"] == {"running": 1, "wanted": 3, "unknown": 2},
          "the status begins with the database, and counts only the site", every=0.3)
     first = user.out("status").splitlines()[0]
-    check(all(part in first for part in ("/shop/db", f"site /shop/web (port {c.public})", "no backup", "muster node remove 127.0.0.1")), "the first line says it all", first)
+    check(all(part in first for part in ("/shop/db", f"site /shop/web (port {c.public})", "no backup", "Bring 127.0.0.1 back")), "the first line says it all", first)
+    check("node remove" not in first, "it offers no command that discards data", first)
+    causes = c.get("/muster/status")["causes"]
+    check([(one["key"], one["severity"]) for one in causes] == [("host/127.0.0.1", "critical")], "the host is the only cause", causes)
     tasks = [t for t in c.get("/muster/tasks")["tasks"] if t.get("app") in ("/shop/db", "/shop/pod")]
     tasks += [c.get(f"/muster/tasks/{t['name']}") for t in tasks] + c.get("/muster/apps/shop/db")["tasks"] + c.get("/muster/apps/shop/pod")["tasks"]
     check([(t["state"], t.get("healthy")) for t in tasks] == [("unknown", None)] * 6, "each view has the tasks as unknown", tasks)
@@ -95,7 +99,7 @@ def a_silent_host_is_told_by_its_effect():
         check(c.app("shop/db")["tasksRunning"] == 1, "Marathon's API keeps the last state")
         wait(lambda: any(text.startswith("Problem: /shop/db is down, because 127.0.0.1") for text in hook.texts()), "a message begins with the database", every=0.2)
         check(any(a["key"] == "host/127.0.0.1" and a["text"].startswith("/shop/db") for a in hook.alerts()), "the host's alert names the database", hook.alerts())
-        wait(lambda: visit(c) and re.search(r"/shop/web .* fails all requests.* depends on /shop/db", str(hook.texts())), "the host does not hide the site", every=0.2)
+        wait(lambda: visit(c) and re.search(r"/shop/web .* is down: .* requests failed.* depends on /shop/db", str(hook.texts())), "the host does not hide the site", every=0.2)
         master.kill()
         master.start()
         nothing_on_the_host_is_shown_as_running(c, user)
@@ -114,8 +118,35 @@ def a_site_that_hangs_is_down():
 
         def is_named():
             visitors.enter_context(socket.create_connection(("127.0.0.1", c.public))).sendall(b"GET / HTTP/1.1\r\nHost: shop\r\n\r\n")
-            return re.match("/shop/web .* is down: it fails all requests", problems(c))
+            return re.match("/shop/web .* is down.* requests failed", problems(c))
         wait(is_named, "the status names the site long before the requests time out", 90, every=0.5)
+
+
+def the_example_of_the_manual_pages_for_a_half_dead_site():
+    with shop(DB, []) as (c, user, _), Webhook() as pagerduty:
+        c.accepted("PUT", "/v2/apps/shop/web", {"cmd": FAILS.replace("return 500;", "location /order { return 500; } location / { return 200; }")})
+        c.wait_quiet()
+        port = free_ports(1)[0]
+        with alertmanager(c.dir, port, f"global: {{pagerduty_url: 'http://127.0.0.1:{pagerduty.port}/'}}\n{PAGER_EXAMPLE}"):
+            user.run("alert", "add", "pager", *pagerduty.options(c.dir, kind="alertmanager", url=f"http://127.0.0.1:{port}/"))
+            begin = time.monotonic()
+            wait(lambda: visit(c) and visit(c, "/order") and pagerduty.taken, "the pager rings", 90, every=0.2)
+            print(f"paged after {time.monotonic() - begin:.0f} s")
+        page = json.loads(pagerduty.taken[0][1])["payload"]
+        check(page["severity"] == "critical" and re.match(r"/shop/web .* is down for \d+% of its traffic", page["summary"]), "the page says what visitors get", page)
+        wait(lambda: visit(c) and not problems(c), "the status is clean once requests succeed", every=0.2)
+
+
+def a_tcp_port_that_refuses_is_down():
+    with shop(DB) as (c, _, hook), contextlib.ExitStack() as clients:
+        c.accepted("PUT", "/v2/apps/shop/web", {"cmd": "exec sleep 1000", "expose": [{"port": "http", "public": c.public, "protocol": "tcp"}]})
+        c.wait_quiet()
+
+        def is_told():
+            with contextlib.suppress(OSError):
+                clients.enter_context(socket.create_connection(("127.0.0.1", c.public)))
+            return re.search(r"/shop/web .* is down.* connections failed", str(hook.texts()))
+        wait(is_told, "a message names the app", 90, every=0.2)
 
 
 def lose_the_gateway(c):
@@ -169,4 +200,5 @@ def the_commands_of_the_status_bring_the_data_back():
 
 if __name__ == "__main__":
     cluster.main(a_silent_host_is_told_by_its_effect, a_stalled_gateway_is_an_outage_but_is_not_removed,
-                 *cluster.if_long(a_site_that_hangs_is_down, the_commands_of_the_status_bring_the_data_back, a_given_pending_time_holds_and_a_new_leader_misses_the_gateway))
+                 *cluster.if_long(the_example_of_the_manual_pages_for_a_half_dead_site, a_tcp_port_that_refuses_is_down, a_site_that_hangs_is_down,
+                                  the_commands_of_the_status_bring_the_data_back, a_given_pending_time_holds_and_a_new_leader_misses_the_gateway))

@@ -128,6 +128,7 @@ def a_reload_gives_standbys_nothing(c):
     give_role(c, "nobody")
     await_closed(files, "an old worker closes its connection to a former holder")
     wait(lambda: "No instance has the role" in str(c.get("/muster/status")["problems"]), "the status has the problem")
+    wait(lambda: [(one["key"], one["severity"]) for one in c.get("/muster/status")["causes"]] == [("outage/shop/db", "critical")], "it is one outage")
 
 
 def the_role_moves_without_health_masters_and_agents(c):
@@ -178,6 +179,7 @@ def a_restart_takes_the_holder_last(c):
         await_holder(c, heir)
     stops = (c.shared / "stops").read_text().split()
     check(stops[2:] == [holder] and seen <= {holder, heir, ""}, "the holder stops last, and no new standby gets traffic", stops, seen)
+    check(f"to {tasks(c)[heir]['host']} " in str(c.get("/muster/status").get("notes")), "the status says where the primary has moved")
     await_closed([idle], "the idle connection ends")
 
 
