@@ -7,8 +7,8 @@ import drill_faults
 from cluster import wait
 from cluster_life import ask
 from drill_site import FLOATING_IP
-from power_cuts import tasks_of
-from visitors import WEB, Visitors
+from power_cuts import tasks_of, without
+from visitors import PINNED, WEB, Visitors
 
 FLOATING = types.SimpleNamespace(name="the floating IP", address=FLOATING_IP)
 RATE = 20  # requests per second
@@ -48,14 +48,14 @@ def broken(host, count, how):
         host.run(f"muster task exec {task} -- rm /{how}")
 
 
-def recovery(fault, seconds, share):
+def recovery(fault, kind, seconds, share):
     """The time from the fault until at most `share` of the remaining requests fail, and the next 50 all succeed. Infinite if that never happens."""
-    with contextlib.ExitStack() as faults, Visitors([FLOATING], WEB[:1], RATE) as visitors:
+    with contextlib.ExitStack() as faults, Visitors([FLOATING], [kind], RATE) as visitors:
         time.sleep(6)
         began = time.time()
         faults.enter_context(fault)
         time.sleep(seconds)
-    visits = sorted(visitors.of("web", began), key=lambda visit: visit.began)
+    visits = sorted(visitors.of(kind.app, began), key=lambda visit: visit.began)
     failed = [bool(visit.fault) for visit in visits]
     first = failed.index(True) if any(failed) else 0
     return next((visits[at].began - began for at in range(first, len(visits) - 200)
@@ -75,23 +75,26 @@ def time_to_alert(hosts, alerts):
 def measure(hosts, alerts, rounds):
     """Yields the title, the times and the goal of each row."""
     def partitioned(is_holder):
-        return drill_faults.one_way_partition(None, next(host for host in hosts if (host in holders(hosts)) == is_holder))
+        """The site must be on another host, as a database would be."""
+        victim = next(host for host in hosts if (host in holders(hosts)) == is_holder)
+        victim.run(f"HOST={without(hosts, victim)[0]} muster apply -f site/pinned.yaml --name remote")
+        return drill_faults.one_way_partition(None, victim)
     hosts[0].run("muster app scale site/web 3")
     wait_until_calm(hosts)
     # An alert stays open for some minutes, so this row comes first and has one round.
     yield "most requests fail: until the alert arrives", [time_to_alert(hosts, alerts)], "< 30 s"
-    rows = [("one of three instances returns 500: until under 2 % fail", lambda: broken(hosts[0], 1, "fail"), 60, 0.02, "< 10 s"),
-            ("one of three instances hangs: until under 2 % fail", lambda: broken(hosts[0], 1, "hang"), 100, 0.02, "< 30 s"),
-            ("the active gateway hears no host: until requests succeed", lambda: partitioned(True), 30, 0, "< 10 s"),
-            ("a standby gateway hears no host: until requests succeed", lambda: partitioned(False), 30, 0, "< 10 s")]
-    for title, fault, seconds, share, goal in rows:
+    rows = [("one of three instances returns 500: until under 2 % fail", lambda: broken(hosts[0], 1, "fail"), WEB[0], 60, 0.02, "< 10 s"),
+            ("one of three instances hangs: until under 2 % fail", lambda: broken(hosts[0], 1, "hang"), WEB[0], 100, 0.02, "< 30 s"),
+            ("the active gateway hears no host: until requests succeed", lambda: partitioned(True), PINNED, 30, 0, "< 10 s"),
+            ("a standby gateway hears no host: until requests succeed", lambda: partitioned(False), PINNED, 30, 0, "< 10 s")]
+    for title, fault, kind, seconds, share, goal in rows:
         times = []
         for _ in range(rounds):
             renew_instances(hosts)
-            times.append(recovery(fault(), seconds, share))
+            times.append(recovery(fault(), kind, seconds, share))
         yield title, times, goal
     wait_until_calm(hosts)
-    hosts[0].run("muster app scale site/web 2")
+    hosts[0].run("muster app scale site/web 2; muster app delete remote/pinned")
 
 
 def count_reactions(hosts):
