@@ -159,15 +159,26 @@ inc_core = [include_directories('core', 'cli/modes'), inc_lib]
 # If the web page is not built, the default of --api does not contain "ui".
 esbuild = find_program('esbuild', required: get_option('ui'))
 dep_wslay = cc.find_library('wslay', has_headers: 'wslay/wslay.h', required: get_option('ui'))
-has_react = true
-foreach module : ['react-dom', 'xterm', 'chart.js']
-    has_react = has_react and fs.exists('/usr/share/nodejs' / module / 'package.json')
+ui_needs = {
+    'esbuild': esbuild.found(),
+    'libwslay-dev': dep_wslay.found(),
+    'node-react-dom': fs.exists('/usr/share/nodejs/react-dom/package.json'),
+    'node-chart.js': fs.exists('/usr/share/nodejs/chart.js/package.json'),
+    'node-xterm': fs.exists('/usr/share/nodejs/xterm/package.json') or fs.exists('/usr/share/nodejs/@xterm/xterm/package.json'),
+}
+ui_lacks = []
+foreach package, is_found : ui_needs
+    ui_lacks += is_found ? [] : [package]
 endforeach
-if get_option('ui').enabled() and not has_react
-    error('React, xterm.js or Chart.js is missing: install the packages node-react, node-react-dom, node-xterm and node-chart.js, or use -Dui=disabled')
+wants_ui = get_option('ui').allowed() and ('all' in chosen_plugins or 'api_ui' in chosen_plugins)
+has_ui = wants_ui and ui_lacks.length() == 0
+if wants_ui and not has_ui
+    ui_advice = 'The web UI cannot be built. Install what Debian calls @0@, or use -Dui=disabled'.format(', '.join(ui_lacks))
+    if get_option('ui').enabled()
+        error(ui_advice)
+    endif
+    warning(ui_advice)
 endif
-has_ui = esbuild.found() and has_react and dep_wslay.found() and (
-    'all' in chosen_plugins or 'api_ui' in chosen_plugins)
 has_v0 = 'all' in chosen_plugins or 'api_mesos_v0' in chosen_plugins
 has_v1 = 'all' in chosen_plugins or 'api_mesos_v1' in chosen_plugins # the default of --mesos_v1
 

@@ -1,5 +1,9 @@
 # README.md lists the folders and the suites that their tests belong to.
 dep_cmocka = dependency('cmocka', required: has_tests or get_option('contract'))
+if dep_cmocka.found() and dep_cmocka.version().version_compare('>= 2')
+    # The replacements of the deprecated macros do not exist in cmocka 1.
+    dep_cmocka = declare_dependency(include_directories: 'lib/wrappers', compile_args: '-DCMOCKA_DISABLE_DEPRECATION_WARNINGS', dependencies: dep_cmocka.as_system())
+endif
 test_inc = [inc_public, inc_core, include_directories('.'), include_directories('../plugins'), inc_cli, inc_apps, inc_mesos_v1, inc_mesos_v0]
 busy_args = ['-Wno-conversion', '-Wno-missing-prototypes', '-Wno-float-conversion']
 test_args = busy_args + ['-O0'] # most tests take longer to compile than to run

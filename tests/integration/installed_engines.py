@@ -1,4 +1,5 @@
 """The recommendations of the package leave an installed engine alone. apt only simulates, with stand-ins for all packages."""
+import itertools
 import os
 import pathlib
 import re
@@ -16,16 +17,17 @@ OTHERS = {**dict.fromkeys(["docker-ce", "docker-ce-cli", "docker-ce-rootless-ext
           "containerd.io": "Provides: containerd, runc\nConflicts: containerd, runc", "moby-containerd": "Conflicts: containerd", "moby-runc": "Conflicts: runc"}
 
 
-def entries(packages, more):
-    return "".join(f"Package: {name}\nVersion: 1\nArchitecture: all\n{more}\n{fields}".strip() + "\n\n" for name, fields in packages.items())
+def entries(packages, more, version=1):
+    return "".join(f"Package: {name}\nVersion: {version}\nArchitecture: all\n{more}\n{fields}".strip() + "\n\n" for name, fields in packages.items())
 
 
-def changes(installed, *words):
+def changes(installed, *words, version=20):
     recommends = re.search(r"^Recommends: .*", (ROOT / "scripts/package").read_text(), re.M)[0]
     with tempfile.TemporaryDirectory(prefix="muster-apt-") as name:
         folder = pathlib.Path(name)
         (folder / "status").write_text(entries(installed, "Status: install ok installed"))
-        (folder / "Packages").write_text(entries({**DEBIAN, "muster": recommends}, "Filename: none.deb\nSize: 1"))
+        buildx = {"docker-buildx": "Depends: docker.io"} if version >= 23 else {}
+        (folder / "Packages").write_text(entries({**DEBIAN, **buildx, "muster": recommends}, "Filename: none.deb\nSize: 1", version))
         (folder / "config").write_text(f'Dir "{folder}"; Dir::State::status "{folder}/status"; Dir::Cache::pkgcache ""; Dir::Cache::srcpkgcache "";\n')
         done = subprocess.run(["apt-get", "--simulate", f"--with-source={folder}/Packages", "install", "muster", *words],
                               env={**os.environ, "APT_CONFIG": f"{folder}/config"}, capture_output=True, text=True, timeout=60)
@@ -35,14 +37,15 @@ def changes(installed, *words):
 
 def only_a_host_without_an_engine_gets_one():
     check("Inst docker.io" in changes({}), "a fresh host gets Docker")
-    for name, fields in OTHERS.items():
-        found = changes({name: fields})
+    check({"Inst docker.io", "Inst docker-buildx"} <= set(changes({}, version=28)), "a newer Docker comes with BuildKit")
+    for (name, fields), version in itertools.product(OTHERS.items(), (20, 28)):
+        found = changes({name: fields}, version=version)
         check(found == ["Inst muster"], f"{name} stays alone", found)
 
 
 def the_command_for_an_engine_that_apt_cannot_see_installs_none():
     words = re.search(r"apt install \./muster\.deb (\S+-(?: \S+-)*)", (ROOT / "docs/how-to/install.md").read_text())[1].split()
-    check(changes({}, *words) == ["Inst muster"], "only Muster is installed", words)
+    check(changes({}, *words) == changes({}, *words, version=28) == ["Inst muster"], "only Muster is installed", words)
 
 
 if __name__ == "__main__":

@@ -237,6 +237,7 @@ scripts = [
     ['watching_story', 600, 'root zookeeper debian_13'],
     ['whole_release', 7200, 'root package long', {'script': '../package/whole_release'}],
     ['whole_releases', 900, 'root docker', {'release': 'afe6d770'}],
+    ['without_apt', 3600, 'root docker long', {'script': '../platforms/without_apt', 'downloads': true}],
     ['without_root', 600, 'root zookeeper'],
     ['zk_access', 600, 'root zookeeper'],
     ['zk_ensemble', 600, 'root zookeeper'],
@@ -314,7 +315,7 @@ foreach row : scripts
     if ('zookeeper' in suites and not has_zk_plugins) or ('docker' in suites and 'containerizer_docker' not in plugin_targets)
         continue
     endif
-    if sanitizing and row[0] == 'bare_runners' # such a client does not contain its libraries
+    if sanitizing and row[0] in ['bare_runners', 'without_apt'] # such a client does not contain its libraries; the second test builds its own
         continue
     endif
     command = [python.full_path(), meson.current_source_dir() / options.get('script', row[0]) + '.py', options.get('args', [])]

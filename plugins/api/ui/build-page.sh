@@ -8,8 +8,10 @@ tmp=$(mktemp -d)
 trap 'rm -rf "$tmp"' EXIT
 
 modules=${NODE_PATH:-/usr/share/nodejs}
-# Debian 12 has xterm.js 3, and Debian 13 has xterm.js 5.
-if [ -d "$modules/xterm-addon-fit" ]; then
+# Debian 12 has xterm.js 3, and Debian 13 has xterm.js 5.3. Later versions have another name.
+if [ -d "$modules/@xterm/xterm" ]; then
+    terminal=xterm6.ts terminal_css=$modules/@xterm/xterm/css/xterm.css
+elif [ -d "$modules/xterm-addon-fit" ]; then
     terminal=xterm5.ts terminal_css=$modules/xterm/css/xterm.css
 else
     terminal=xterm3.ts terminal_css=$modules/xterm/lib/xterm.css

@@ -1,5 +1,5 @@
-/* What the page needs of xterm.js. Debian 12 has version 3 and Debian 13 has version 5, so
- * build-page.sh bundles either xterm3.ts or xterm5.ts. The bundle is a separate file that is
+/* What the page needs of xterm.js. Each Debian release has another version, so
+ * build-page.sh bundles xterm3.ts, xterm5.ts or xterm6.ts. The bundle is a separate file that is
  * loaded on demand, because most visits never need it. */
 import type { Options } from "xterm";
 

@@ -1,5 +1,5 @@
-/* The parts of xterm.js that the page uses. Debian 12's package has no types, and both
- * xterm3.ts and xterm5.ts are checked on every system. */
+/* The parts of xterm.js that the page uses. Debian 12's package has no types, and the files
+ * of all versions are checked on every system. */
 declare module "xterm" {
   export interface Options {
     cols?: number;
@@ -20,7 +20,7 @@ declare module "xterm" {
     destroy(): void;
     on(event: "data", listener: (text: string) => void): void;
     on(event: "resize", listener: (size: { cols: number; rows: number }) => void): void;
-    /* Only version 5 has these. */
+    /* Later versions have these. */
     dispose(): void;
     loadAddon(addon: object): void;
     onData(listener: (text: string) => void): void;
@@ -38,6 +38,14 @@ declare module "xterm-addon-fit" {
   export class FitAddon {
     fit(): void;
   }
+}
+
+declare module "@xterm/xterm" {
+  export { Terminal } from "xterm";
+}
+
+declare module "@xterm/addon-fit" {
+  export { FitAddon } from "xterm-addon-fit";
 }
 
 declare module "xterm/lib/addons/fit/fit" {

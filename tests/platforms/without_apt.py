@@ -1,0 +1,116 @@
+"""The README's two commands and scripts/package, typed on a system that has only bash, BusyBox and Docker's client. Run it with --download, and then under with-dockerd.
+
+The base image has all packages already, because the test has no network."""
+import contextlib
+import hashlib
+import os
+import pathlib
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+
+from platform_kit import machines
+import cluster
+from cluster import check, wait
+from machines import ROOT, call
+
+PROJECT = """services:
+  web:
+    build: .
+    command: [/bin/busybox, sh, -c, "echo start >> /data/index.html; exec /bin/busybox httpd -f -p 80 -h /data"]
+    init: true
+    restart: unless-stopped
+    ports: ["8080:80"]
+    volumes: ["data:/data"]
+volumes: {data: {}}
+"""
+
+
+def base_archive():
+    script = ROOT / "scripts/install-packages"
+    return machines.cached(f"container-{hashlib.sha256(script.read_bytes()).hexdigest()[:8]}.tar", lambda path: call(
+        "unshare", "--mount", "mmdebstrap", "--variant=apt", f"--customize-hook=upload {script} /tmp/install",
+        '--customize-hook=chroot "$1" bash /tmp/install container build traffic docker first package', "bookworm", path, machines.mirror()))
+
+
+class Laptop:
+    """The engine resolves the paths of mounts, so the home directory has the same path inside and outside of the root."""
+
+    def __init__(self, directory):
+        self.root, self.home = directory / "root", directory / "my home"
+        self.checkout = self.home / "muster"
+        (self.root / "usr/bin").mkdir(parents=True)
+        (self.root / "tmp").mkdir()
+        programs = ["/usr/bin/bash", "/usr/bin/cksum", "/usr/bin/docker"]
+        call("cp", "--parents", *programs, *set(re.findall(r"(/\S+) \(0x", call("ldd", *programs))), self.root)
+        shutil.copy(shutil.which("busybox"), self.root / "usr/bin")
+        for name in set(call("busybox", "--list").split()) - {"busybox", "cksum", "dpkg", "dpkg-deb"}:
+            (self.root / "usr/bin" / name).symlink_to("busybox")
+        call("git", "clone", "--quiet", "--depth=1", f"file://{ROOT}", self.checkout)
+
+    def start(self, line):
+        enter = 'line=$1; shift; for path; do mount --rbind --mkdir "$path" "$0$path"; done; exec chroot "$0" /usr/bin/bash -c "cd ~/muster; exec $line"'
+        shared = self.home, pathlib.Path(os.environ["MUSTER_TEST_DOCKER_SOCKET"]).parent, "/dev", "/proc"
+        env = {"PATH": "/usr/bin:/usr/sbin", "HOME": self.home, "DOCKER_HOST": os.environ["DOCKER_HOST"], "MUSTER_BASE_IMAGE": "base", "BASH_COMPAT": "32", "TEST_SHORT": "1"}
+        return subprocess.Popen(["unshare", "--mount", "sh", "-ec", enter, self.root, line, *shared], env=env, stdout=subprocess.PIPE, text=True)
+
+    def run(self, line, status=0):
+        with self.start(line) as process:
+            output = process.stdout.read()
+        print(output[-6000:], flush=True)
+        check(process.returncode == status, f"`{line}` exits with {status}", process.returncode)
+        return output
+
+
+def page(port):
+    with contextlib.suppress(cluster.Failed):
+        return call("curl", "--silent", "--fail", "--noproxy", "*", f"http://127.0.0.1:{port}/")
+
+
+def the_quickstart_serves_the_sample_on_loopback():
+    with laptop.start("scripts/quickstart") as process:
+        check(any(line.startswith("Ctrl-C") for line in process.stdout), "the quickstart starts")
+        try:
+            wait(lambda: page(8000) == "Hello from Muster\n" and "page.js" in call("curl", "-sL", "--noproxy", "*", "http://127.0.0.1:8080/"), "the sample and the web UI respond")
+            listeners = call("ss", "-Hltn").split()[3::5]
+            check(listeners and all(one.startswith("127.0.0.1:") for one in listeners), "only loopback has ports", listeners)
+            laptop.run("scripts/quickstart", status=1)
+            check(page(8000), "a second start leaves the first alone")
+        finally:
+            process.send_signal(signal.SIGTERM)
+    wait(lambda: not call("docker", "ps", "--all", "--quiet"), "no container is left")
+    check(not call("git", "-C", laptop.checkout, "status", "--short", "--ignored"), "the checkout is unchanged")
+
+
+def a_project_keeps_its_data_until_the_next_start():
+    project = laptop.home / "site"
+    project.mkdir()
+    shutil.copy(shutil.which("busybox"), project)
+    (project / "Dockerfile").write_text("FROM scratch\nCOPY busybox /bin/\n")
+    (project / "compose.yaml").write_text(PROJECT)
+    for starts in 1, 2:
+        output = laptop.run("scripts/quickstart --background ../site/compose.yaml")
+        wait(lambda: page(8080) == "start\n" * starts, "the project responds at its published port")
+        laptop.run(re.search(r"Try: +(.*)", output)[1])
+        laptop.run(re.search(r"'(docker stop .*)' stops it", output)[1])
+        wait(lambda: not call("docker", "ps", "--all", "--quiet"), "no container is left")
+
+
+def the_tests_pass():
+    check(re.search(r"\d+ passed, 0 failed, 0 skipped", laptop.run("scripts/test")), "no test fails or is skipped")
+
+
+def the_package_is_built():
+    check(call("dpkg-deb", "--field", laptop.run("scripts/package ../debs").strip(), "Package") == "muster\n", "the printed path is the package")
+
+
+if sys.argv[1:] == ["--download"]:
+    base_archive()
+else:
+    call("docker", "import", "--change=ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", base_archive(), "base")
+    with tempfile.TemporaryDirectory(prefix="muster-laptop-") as name:
+        laptop = Laptop(pathlib.Path(name))
+        cluster.main(the_quickstart_serves_the_sample_on_loopback, a_project_keeps_its_data_until_the_next_start, the_tests_pass, the_package_is_built)
