@@ -64,5 +64,7 @@ native_dep = declare_dependency(include_directories: '.', compile_args: '-DNAT_L
 native_deps = [dep_images, dep_common, dep_jansson, dep_uv, native_dep]
 if dep_seccomp.found()
     native_deps += [dep_seccomp, declare_dependency(compile_args: '-DNAT_HAS_SECCOMP')]
+else
+    warning('libseccomp 2.5 is missing, so native tasks cannot have a seccomp profile. Install libseccomp-dev')
 endif
 plugin_list += {'containerizer_mesos': {'sources': native_sources, 'deps': native_deps}}
