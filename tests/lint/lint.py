@@ -152,7 +152,7 @@ ARROWS = {
     "plugins/extension/people": "muster-kit apps services/traffic views credentials",
     "plugins/extension/turns": "muster-kit apps rights",
     "plugins/extension/store": "locked base backup common",
-    "plugins/extension/supplies": "muster-kit views tls jansson.h",
+    "plugins/extension/supplies": "muster-kit views peers tls jansson.h",
     "plugins/extension/volume_program": "muster-kit",
 
     "plugins/framework/apps/machine": f"{PURE} launch jobs",

@@ -12,8 +12,8 @@
 #include "election/driver/member.h"
 #include "election/driver/permit_client.h"
 #include "election/driver/permit_server.h"
+#include "peers/fitness.h"
 #include "peers/member.h"
-#include "views/fitness.h"
 
 #define STAND_AGAIN_MS 500u   /* pause after a withdrawal, whose cause may persist */
 #define LOST_WAIT_MS 1000u    /* wait for `lost` after the lease expired */

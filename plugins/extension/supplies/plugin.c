@@ -8,7 +8,7 @@
 #include "kit/hops.h"
 #include "kit/openapi.h"
 #include "members.h"
-#include "views/fitness.h"
+#include "peers/fitness.h"
 #include "views/supplies.h"
 
 #include "extension_supplies_openapi.h" /* NOLINT(include): the build makes it */
