@@ -192,7 +192,7 @@ def three_masters(network, h1, h2):
 
     old = h3.ip
     reboot(h3, lambda: network.renumber(h3, 13))
-    wait(lambda: "--replace=host3 --address=NEW" in h1.run("muster status", code=None), "the status names the remedy", every=0.5)
+    wait(lambda: "--replace=host3 --address=NEW" in h1.run("muster status --details", code=None), "the status names the remedy", every=0.5)
     if isinstance(network, TwoCards):
         wait(lambda: f"waits for the address {old}" in log_of(h3, "muster-zookeeper"), "ZooKeeper names the lost address")
     join = invite(h1, "master", "host3")

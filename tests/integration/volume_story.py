@@ -161,7 +161,7 @@ def lose_a_host(s, writers, saved):
     s.processes[host].kill()
     s.kill_below(s.root / host / "agent")
     shutil.rmtree(s.root / host / "agent", ignore_errors=True)
-    wait(lambda: f"agent {host}: waits" in s.run("status"), "the master misses the agent", every=0.3)
+    wait(lambda: f"agent {host}: waits" in s.run("status", "--details"), "the master misses the agent", every=0.3)
     follow(s, "node remove", DEAD=host)
     wait(lambda: s.run("volume", "backups").count("has lost its data") == 2, "both instances are lost", every=0.3)
     # Redis has the whole restore of PostgreSQL to start by mistake.

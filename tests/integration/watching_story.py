@@ -71,7 +71,7 @@ def people_are_told(c, *receivers):
 def a_healthy_app_that_fails_requests_is_not_green(c, hook):
     muster(c, "ops", "apply", "-f", "-", given=site("/blog", 500, instances=1))
     wait(lambda: visit("/blog") and "/blog is failing requests" in str(hook.texts()), "the symptom becomes an alert", 120, every=0.1)
-    said = muster(c, "ops", "status") + muster(c, "ops", "app", "list")
+    said = muster(c, "ops", "status", "--details") + muster(c, "ops", "app", "list")
     check(len(re.findall(r"/blog .*failing.* requests failed", said)) == 2, "the status and the list show the symptom", said)
     check('muster_app_failing_requests{app="/blog"} 1' in c.get("/metrics/prometheus", c.wait_leader()), "a metric shows it")
 
