@@ -137,6 +137,23 @@ def the_example_of_the_manual_pages_for_a_half_dead_site():
         check(page["severity"] == "critical" and re.match(r"/shop/web .* is down for \d+% of its traffic", page["summary"]), "the page says what visitors get", page)
 
 
+def a_failing_instance_is_ejected_and_named():
+    with shop(DB) as (c, user, _):
+        c.accepted("PUT", "/v2/apps/shop/web", {"instances": 3, "cmd": FAILS.replace("return 500;", "if (-f $PWD/broken) { return 500; } return 200;")})
+        c.wait_quiet()
+        task = c.running("shop/web")[0]["id"]
+        user.run("task", "exec", task, "--", "touch", "broken")
+        wait(lambda: visit(c) and f"ejected for failed requests: {task} on host2" in problems(c), "the status names the instance")
+        wait(lambda: [visit(c) for _ in range(30)] == [200] * 30, "the other instances get all requests")
+        check("shop" not in str(c.ask("GET", "/muster/status", headers=basic("blogger", "secret"))[2]), "others learn nothing of it")
+        if not cluster.IS_SHORT:
+            c.processes[0].kill()
+            c.processes[0].start()
+            wait(lambda: task in problems(c), "a new leader learns of the ejection", every=0.3)
+            user.run("task", "exec", task, "--", "rm", "broken")
+            wait(lambda: visit(c) and not problems(c), "the instance is readmitted", 120)
+
+
 def a_tcp_port_that_refuses_is_down():
     with shop(DB) as (c, _, hook), contextlib.ExitStack() as clients:
         c.accepted("PUT", "/v2/apps/shop/web", {"cmd": "exec sleep 1000", "expose": [{"port": "http", "public": c.public, "protocol": "tcp"}]})
@@ -199,6 +216,6 @@ def the_commands_of_the_status_bring_the_data_back():
 
 
 if __name__ == "__main__":
-    cluster.main(a_silent_host_is_told_by_its_effect, a_stalled_gateway_is_an_outage_but_is_not_removed,
+    cluster.main(a_silent_host_is_told_by_its_effect, a_stalled_gateway_is_an_outage_but_is_not_removed, a_failing_instance_is_ejected_and_named,
                  *cluster.if_long(the_example_of_the_manual_pages_for_a_half_dead_site, a_tcp_port_that_refuses_is_down, a_site_that_hangs_is_down,
                                   the_commands_of_the_status_bring_the_data_back, a_given_pending_time_holds_and_a_new_leader_misses_the_gateway))

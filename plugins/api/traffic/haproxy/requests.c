@@ -2,6 +2,7 @@
 #include "requests.h"
 
 #include "answers.h"
+#include "ejections.h"
 #include "kit/alloc.h"
 
 /* management.txt, section 9.1. These columns never move. */
@@ -56,17 +57,22 @@ void hap_requests_notice(struct hap_pool *p, uint64_t sessions, uint64_t open)
     p->tally.was_open = open > 0;
 }
 
-void hap_requests_ask(const struct hap_model *m, bool of_releases, struct mu_buf *out)
+static bool is_urgent_pool(const struct hap_pool *p)
+{
+    bool is_judged =
+        !hap_is_tcp(p->live_kind) && p->service != NULL && p->service->has_release;
+    return is_judged || mu_list_linked(&p->watched);
+}
+
+void hap_requests_ask(const struct hap_model *m, bool only_urgent, struct mu_buf *out)
 {
     /* The notes are read until they have expired, because they then begin at zero. */
-    if (!of_releases && m->notes.count > 0) {
+    if (!only_urgent && m->notes.count > 0) {
         (void)mu_buf_puts(out, HAP_NOTES_COMMAND "\n");
     }
     mu_map_foreach (e, &m->backends) {
         const struct hap_pool *p = e->value;
-        bool is_judged =
-            !hap_is_tcp(p->live_kind) && p->service != NULL && p->service->has_release;
-        if (of_releases ? is_judged : p->tally.is_due) {
+        if (only_urgent ? is_urgent_pool(p) : p->tally.is_due) {
             (void)mu_buf_printf(out, "%sshow stat %s 6 -1\n",
                                 out->len == 0 ? HAP_NOTES_COMMAND "\n" : "", e->key);
         }
@@ -236,18 +242,26 @@ static void count_server(const struct hap_model *m, struct hap_server *s, char *
                                   .slow = slow};
     if (s->instance_id != NULL && !t->is_mixed) {
         report_count(m, line);
+        /* HAProxy itself takes out a server that refuses connections, as one does while
+         * it starts, and brings it back within a second. */
+        uint64_t refusals = refused + retried + moved - 2 * smaller(retried, moved);
+        const struct hap_sample sample = {.good = line.requests - line.bad,
+                                          .bad = line.bad - smaller(refusals, failed),
+                                          .slow = slow};
+        hap_sample_add(&t->unread, &sample);
     }
     t->is_mixed = false;
 }
 
 /* The backend's line follows those of its servers. Its econ has theirs, and the requests
  * that found no server. */
-static void count_unserved(const struct hap_model *m, struct hap_pool *p, char *const *f)
+static void count_unserved(struct hap_model *m, struct hap_pool *p, char *const *f)
 {
     uint64_t count = growth_of(hap_number(f[COLUMN_ECON]), &p->tally.unconnected);
     count -= draw(&p->tally.refused, count);
     p->tally.stalled = 0;
     p->tally.is_due = false;
+    hap_ejections_read(m, p, count);
     if (p->service != NULL) {
         report_count(m, (struct svc_line){.type = SVC_LINE_REQUESTS,
                                           .service_id = p->service->id,
@@ -258,11 +272,12 @@ static void count_unserved(const struct hap_model *m, struct hap_pool *p, char *
 
 /* A backend's econ has the connections that were refused or timed out at their last try,
  * and those that found no server. */
-static void count_tcp(const struct hap_model *m, struct hap_pool *p, char *const *f)
+static void count_tcp(struct hap_model *m, struct hap_pool *p, char *const *f)
 {
     uint64_t begun = growth_of(hap_number(f[COLUMN_SESSIONS]), &p->tally.connections);
     uint64_t failed = growth_of(hap_number(f[COLUMN_ECON]), &p->tally.unconnected);
     p->tally.is_due = false;
+    hap_ejections_read(m, p, failed);
     if (p->service != NULL) {
         /* A connection may have begun before the last look. */
         report_count(m, (struct svc_line){.type = SVC_LINE_TCP_COUNTS,
