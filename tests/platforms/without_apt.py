@@ -65,6 +65,25 @@ class Laptop:
         return output
 
 
+class WithPodman(Laptop):
+    """This machine itself, with a Podman that keeps everything in the directory."""
+
+    def __init__(self, directory):
+        super().__init__(directory)
+        for path in "/run", "/var/lib/containers", "/var/lib/cni":
+            call("mount", "--mkdir", "-t", "tmpfs", "podman", path)
+        (directory / "storage.conf").write_text(f'[storage]\ndriver = "overlay"\ngraphroot = "{directory}/storage"\nrunroot = "/run/storage"\n'
+                                                '[storage.options.overlay]\nskip_mount_home = "true"\n')
+        (directory / "containers.conf").write_text(f'[containers]\ndefault_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n[network]\nnetwork_config_dir = "{directory}/networks"\n'
+                                                   '[engine]\ncgroup_manager = "cgroupfs"\nevents_logger = "file"\nruntime = "runc"\n')
+        self.env = {"PATH": "/usr/bin:/usr/sbin", "CONTAINERS_STORAGE_CONF": directory / "storage.conf", "CONTAINERS_CONF": directory / "containers.conf",
+                    "MUSTER_IN_CONTAINER": "1", "MUSTER_ENGINE": "podman", "MUSTER_BASE_IMAGE": "localhost/base"}
+        call("podman", "import", f"--change=ENV PATH={machines.PATH}", base_archive(), "localhost/base", env=self.env)
+
+    def start(self, line):
+        return subprocess.Popen(["bash", "-c", line], cwd=self.checkout, env=self.env, stdout=subprocess.PIPE, text=True)
+
+
 def page(port):
     with contextlib.suppress(cluster.Failed):
         return call("curl", "--silent", "--fail", "--noproxy", "*", f"http://127.0.0.1:{port}/")
@@ -85,7 +104,8 @@ def the_quickstart_serves_the_sample_on_loopback():
     check(not call("git", "-C", laptop.checkout, "status", "--short", "--ignored"), "the checkout is unchanged")
 
 
-def a_project_keeps_its_data_until_the_next_start():
+def a_project_keeps_its_data_with_podman():
+    laptop = WithPodman(pathlib.Path(name, "podman"))
     project = laptop.home / "site"
     project.mkdir()
     shutil.copy(shutil.which("busybox"), project)
@@ -95,8 +115,8 @@ def a_project_keeps_its_data_until_the_next_start():
         output = laptop.run("scripts/quickstart --background ../site/compose.yaml")
         wait(lambda: page(8080) == "start\n" * starts, "the project responds at its published port")
         laptop.run(re.search(r"Try: +(.*)", output)[1])
-        laptop.run(re.search(r"'(docker stop .*)' stops it", output)[1])
-        wait(lambda: not call("docker", "ps", "--all", "--quiet"), "no container is left")
+        laptop.run(re.search(r"'(podman stop .*)' stops it", output)[1])
+        wait(lambda: not laptop.run("podman ps --all --quiet"), "no container is left")
 
 
 def the_tests_pass():
@@ -109,8 +129,9 @@ def the_package_is_built():
 
 if sys.argv[1:] == ["--download"]:
     base_archive()
+    call(ROOT / "scripts/install-packages", "podman")
 else:
-    call("docker", "import", "--change=ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", base_archive(), "base")
-    with tempfile.TemporaryDirectory(prefix="muster-laptop-") as name:
+    call("docker", "import", f"--change=ENV PATH={machines.PATH}", base_archive(), "base")
+    with tempfile.TemporaryDirectory(prefix="muster-laptop-", ignore_cleanup_errors=True) as name:
         laptop = Laptop(pathlib.Path(name))
-        cluster.main(the_quickstart_serves_the_sample_on_loopback, a_project_keeps_its_data_until_the_next_start, the_tests_pass, the_package_is_built)
+        cluster.main(the_quickstart_serves_the_sample_on_loopback, the_tests_pass, the_package_is_built, a_project_keeps_its_data_with_podman)
