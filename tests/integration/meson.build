@@ -207,6 +207,7 @@ scripts = [
     ['spreading', 300, 'root'],
     ['staged_files', 600, 'root docker', {'release': 'afe6d770'}],
     ['story', 600, 'root docker docker_28'],
+    ['postgres_faults', 3000, 'root docker long', {'script': '../package/postgres_faults', 'downloads': true}],
     ['standby', 3000, 'root package long', {'script': '../package/standby'}],
     ['standby_short', 1200, 'root docker zookeeper', {'script': '../package/standby_short', 'downloads': true}],
     ['story_of_2014', 1200, 'root package'],

@@ -20,7 +20,8 @@ from power_cuts import without
 from registry import save_image
 
 ADDRESS = "10.0.0.100"
-DOCKERFILE = (ROOT / "docs/examples/postgres17/Dockerfile").read_text().replace("\\\n", "")
+TEMPLATE = "docs/examples/postgres17"
+DOCKERFILE = (ROOT / TEMPLATE / "Dockerfile").read_text().replace("\\\n", "")
 # Each host must unpack the image, so the tests leave out what the database does not run.
 UNUSED = ("usr/share/{doc,man,info,locale,i18n,perl,perl5,postgresql/17/man} usr/lib/*/{libLLVM*,libz3*,libperl*,perl,gconv} usr/lib/postgresql/17/lib/{bitcode,llvmjit*} "
           "etc/apt/sources.list etc/apt/sources.list.d/* var/cache/debconf/*-old")
@@ -39,6 +40,11 @@ def debian_image():
     hooks = [f'--customize-hook=chroot "$1" bash -ec {shlex.quote(line)}' for line in (*steps, f"cd /; rm -rf {UNUSED}")]
     return machines.cached(f"postgres-{hashlib.sha256(repr(hooks).encode()).hexdigest()[:8]}.tar",
                            lambda path: call("unshare", "--mount", "mmdebstrap", "--variant=minbase", *hooks, "trixie", path, f"deb {machines.mirror()} trixie main"))
+
+
+def write_released_template(folder):
+    folder.mkdir()
+    call("bash", "-o", "pipefail", "-c", f'git archive afe6d770:{TEMPLATE} | tar -xC "$0"', folder, cwd=ROOT)
 
 
 def new_host(name):

@@ -1,8 +1,11 @@
 FROM debian:13-slim
+# More of Debian's packages, such as postgresql-17-pgvector.
+ARG PACKAGES=
 RUN mkdir -p /etc/postgresql-common/createcluster.d \
     && echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.d/none.conf \
     && apt-get update \
-    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends postgresql-17 patroni python3-etcd etcd-server locales \
+    && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
+        postgresql-17 patroni python3-etcd etcd-server pgbackrest openssl ca-certificates locales tzdata-legacy $PACKAGES \
     && rm -rf /var/lib/apt/lists/*
 # Dumps of Docker's image `postgres` name this locale.
 RUN locale -a | grep -q en_US.utf8 || localedef -i en_US -f UTF-8 en_US.UTF-8

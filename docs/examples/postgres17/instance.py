@@ -5,9 +5,11 @@ import http.client
 import json
 import os
 import pathlib
+import socket
 import urllib.request
 from typing import Any
 
+import psutil
 import psycopg2
 
 SERVICE = os.environ.get("MARATHON_APP_ID", "db").split("/")[-1]
@@ -25,6 +27,10 @@ LOCAL = {"host": "/run/postgresql", "user": USER}
 
 def say(text: str) -> None:
     print(text, flush=True)
+
+
+def own_address() -> str:
+    return next(str(entry.address) for link, entries in psutil.net_if_addrs().items() for entry in entries if link != "lo" and entry.family == socket.AF_INET)
 
 
 def password(name: str) -> str:

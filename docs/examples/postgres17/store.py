@@ -11,14 +11,14 @@ from collections.abc import Callable
 
 from instance import DATA, NAME, NAMES, PEERS, ask, has_data, say, states
 
-PORT = 2379
+PORT, PEER_PORT = 2379, 2380
 FOLDER = DATA / "etcd"
 FORMED = FOLDER / "formed"  # this member has been part of a majority
 DISCARD = DATA / "discard-etcd"
 
 
 def peer_url(name: str) -> str:
-    return f"http://{name}:2380"
+    return f"http://{name}:{PEER_PORT}"
 
 
 def has_majority(name: str) -> bool:
@@ -62,8 +62,8 @@ def command(tell: Callable[[str], None]) -> list[str]:
         shutil.rmtree(FOLDER, ignore_errors=True)
         DISCARD.unlink()
     return ["etcd", f"--name={NAME}", f"--data-dir={FOLDER}", "--log-level=error", "--auto-compaction-retention=1h", "--snapshot-count=10000",
-            f"--listen-peer-urls={peer_url('0.0.0.0')}", f"--initial-advertise-peer-urls={peer_url(NAME)}",
-            f"--listen-client-urls=http://0.0.0.0:{PORT}", f"--advertise-client-urls=http://{NAME}:{PORT}",
+            f"--listen-peer-urls={peer_url('127.0.0.1')}", f"--initial-advertise-peer-urls={peer_url(NAME)}",
+            f"--listen-client-urls=http://127.0.0.1:{PORT}", f"--advertise-client-urls=http://{NAME}:{PORT}",
             "--initial-cluster=" + ",".join(f"{name}={peer_url(name)}" for name in NAMES), f"--initial-cluster-state={enter(tell)}"]
 
 

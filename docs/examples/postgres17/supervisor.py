@@ -10,7 +10,6 @@ import pathlib
 import re
 import shutil
 import signal
-import socket
 import sys
 import threading
 import time
@@ -20,17 +19,25 @@ import psutil
 import psycopg2
 
 import dumps
+import gate
+import rules
 import store
+import watchdog
 from instance import (LOCAL, NAME, NAMES, PATRONI_PORT, PEERS, PGDATA, SERVICE, SUPERVISOR_PORT, USER,
-                      ask, has_data, login, password, primary, query, request, say, states)
+                      ask, has_data, login, own_address, password, primary, query, request, say, states)
 
 STUCK_SECONDS = 60
 ETCD_STOP_SECONDS = 10
-# By default, a standby that is 1 MiB behind never takes over. The quorum already protects acknowledged commits, so lag is no reason to refuse.
-NO_LAG_LIMIT = {"maximum_lag_on_failover": 1 << 62}
+ETCD_STALL_SECONDS = 15
+# A database that an older image has created gets these too.
+ADDED_SETTINGS = {
+    # By default, a standby that is 1 MiB behind never takes over. The quorum already protects acknowledged commits, so lag is no reason to refuse.
+    "maximum_lag_on_failover": 1 << 62,
+    # A primary that cannot reach etcd keeps its role while all other instances confirm it.
+    "failsafe_mode": True}
 # The store keeps these from the first start on. `patronictl edit-config` changes them.
 FIRST_SETTINGS = {
-    "ttl": 20, "loop_wait": 1, "retry_timeout": 9, "primary_start_timeout": 30, **NO_LAG_LIMIT,
+    "ttl": 20, "loop_wait": 1, "retry_timeout": 9, "primary_start_timeout": 30, **ADDED_SETTINGS,
     # A commit waits for either standby, also while there is none.
     "synchronous_mode": "quorum", "synchronous_mode_strict": True,
     "postgresql": {"use_pg_rewind": True, "remove_data_directory_on_rewind_failure": True, "parameters": {
@@ -41,15 +48,11 @@ FIRST_SETTINGS = {
         "tcp_keepalives_idle": 10, "tcp_keepalives_interval": 5, "tcp_keepalives_count": 3}}}
 
 
-def own_address() -> str:
-    """Patroni remembers the address of a name for ten minutes, and each container gets a new one. Without the other standby's answer, none takes over."""
-    return next(str(entry.address) for link, entries in psutil.net_if_addrs().items() for entry in entries if link != "lo" and entry.family == socket.AF_INET)
-
-
 def patroni_command(may_initialize: bool) -> list[str]:
     own = {"username": "patroni", "password": password("patroni")}
     settings = {
         "scope": SERVICE, "name": NAME, "log": {"level": "WARNING"}, "watchdog": {"mode": "off"},
+        # Patroni remembers the address of a name for ten minutes, and each container gets a new one. Without the other standby's answer, none takes over.
         "restapi": {"listen": f"0.0.0.0:{PATRONI_PORT}", "connect_address": f"{own_address()}:{PATRONI_PORT}", "authentication": own, "request_queue_size": 128},
         # Patroni asks only its own member, so it never waits for a dead host.
         "etcd3": {"hosts": [f"127.0.0.1:{store.PORT}"], "use_proxies": True},
@@ -67,14 +70,15 @@ def patroni_command(may_initialize: bool) -> list[str]:
     return ["patroni", str(path)]
 
 
-def lift_lag_limit() -> bool:
-    """Add the setting to a store that lacks it, and keep a value that a user has set. Returns whether the store has the setting.
+def add_settings() -> bool:
+    """Add the settings that the store lacks, and keep the values that a user has set. Returns whether the store has them all.
 
-    Standbys do this too, because the limit may be the reason why there is no primary."""
+    Standbys do this too, because the limit on the lag may be the reason why there is no primary."""
     stored = ask("127.0.0.1", PATRONI_PORT, "/config")
     if not stored:
         return False
-    return NO_LAG_LIMIT.keys() <= stored.keys() or bool(ask("127.0.0.1", PATRONI_PORT, "/config", NO_LAG_LIMIT, method="PATCH", headers=login()))
+    missing = {key: value for key, value in ADDED_SETTINGS.items() if key not in stored}
+    return not missing or bool(ask("127.0.0.1", PATRONI_PORT, "/config", missing, method="PATCH", headers=login()))
 
 
 def has_standby(status: dict[str, Any]) -> bool:
@@ -95,6 +99,9 @@ class Supervisor:
         self.has_set_password = False
         self.position: str | None = None
         self.position_since = 0.0
+        self.stuck_at: int | None = None  # the end of the WAL of a standby that cannot catch up
+        self.store_seen_at = time.monotonic()
+        self.watchdog = watchdog.Watchdog()
         self.synchronous_term: tuple[Any, Any] | None = None
 
     def tell(self, fault: str | None) -> None:
@@ -107,12 +114,14 @@ class Supervisor:
         self.children[command[0]] = os.posix_spawnp(command[0], command, os.environ)
 
     def end_if_due(self) -> None:
+        if self.watchdog.is_fenced:
+            self.children.clear()
         if self.is_stopping:
             self.stop()
         # The first process also inherits PostgreSQL's processes.
-        while self.children and (pid := os.waitpid(-1, os.WNOHANG)[0]):
+        while self.children and not self.watchdog.is_fenced and (pid := os.waitpid(-1, os.WNOHANG)[0]):
             for name in self.children:
-                if self.children[name] == pid:
+                if self.children[name] == pid and not self.watchdog.is_fenced:
                     sys.exit(f"{name} has ended")
 
     def stop_child(self, name: str) -> None:
@@ -150,23 +159,28 @@ class Supervisor:
             time.sleep(1)
         return False
 
-    def renew_if_stuck(self) -> None:
-        """After a long absence, the primary has deleted the log that this standby needs. Patroni would wait for ever."""
+    def note_progress(self, status: dict[str, Any]) -> None:
         position = replayed_file()
         if position is None or position != self.position:
-            self.position, self.position_since = position, time.monotonic()
+            self.position, self.position_since, self.stuck_at = position, time.monotonic(), None
         elif time.monotonic() - self.position_since > STUCK_SECONDS:
-            self.position = None
-            # This copy may go only while there are two good ones.
-            streaming = query(primary(), "select application_name from pg_stat_replication where state = 'streaming'")
-            if NAME not in streaming and set(streaming) & set(PEERS):
-                say(f"{NAME} cannot catch up, and copies the primary's data")
-                # Such a slot would never keep the log again. Patroni makes a new one.
-                query(primary(), "select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_type = 'physical' and wal_status = 'lost'")
-                request("127.0.0.1", PATRONI_PORT, "/reinitialize", {}, headers=login()).close()
+            self.stuck_at = max(status.get("xlog", {}).get(key) or 0 for key in ("received_location", "replayed_location"))
+
+    def rebuild(self, stuck_at: int) -> str:
+        """The primary has deleted the WAL that this standby needs, and Patroni would wait for ever. Returns the fault."""
+        streaming = query(primary(), "select application_name from pg_stat_replication where state = 'streaming'")
+        if not rules.may_rebuild(NAME, stuck_at, streaming, states(PEERS)):
+            return f"cannot catch up, and keeps its data until the other standby works. If that one is lost, run 'patronictl reinit --force {SERVICE} {NAME}'"
+        # Such a slot would never keep the log again. Patroni makes a new one.
+        query(primary(), "select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_type = 'physical' and wal_status = 'lost'")
+        self.position = self.stuck_at = None
+        request("127.0.0.1", PATRONI_PORT, "/reinitialize", {}, headers=login()).close()
+        return "cannot catch up, and copies the primary's data"
 
     def holds_role(self) -> bool:
         """Patroni 4.0 lets a first or lone primary commit by itself until a standby has come, even in strict mode. So clients must wait for that."""
+        if self.watchdog.is_fenced:
+            return False
         status = ask("127.0.0.1", PATRONI_PORT, "/primary") or {}
         if status.get("role") != "primary":
             return False
@@ -178,7 +192,9 @@ class Supervisor:
     def look(self) -> str | None:
         """Returns the fault. Planned work stops an instance while the others are healthy, so a healthy standby must be able to take over."""
         status = ask("127.0.0.1", PATRONI_PORT, "/patroni") or {}
+        self.watchdog.observe(status)
         if status.get("role") == "primary" and status["state"] == "running":
+            self.position = self.stuck_at = None
             if not self.has_set_password:
                 dumps.set_password(LOCAL, USER, "postgres")
                 self.has_set_password = True
@@ -188,29 +204,59 @@ class Supervisor:
             # A stuck standby streams for a moment at each try, so only its place in the quorum proves progress.
             if not status.get("quorum_standby"):
                 return "catches up with the primary"
-            self.position = None
+            self.position = self.stuck_at = None
             return None
-        self.renew_if_stuck()
+        self.note_progress(status)
+        if self.stuck_at is not None:
+            return self.rebuild(self.stuck_at)
         return f"follows no primary (PostgreSQL: {status.get('state', 'not started')})"
 
+    def store_fault(self) -> str | None:
+        """While this member is stalled, stopping another instance would cost the majority."""
+        if store.has_majority("127.0.0.1"):
+            self.store_seen_at = time.monotonic()
+        return "gets no response from etcd" if time.monotonic() - self.store_seen_at > ETCD_STALL_SECONDS else None
+
+    def state(self) -> dict[str, Any]:
+        return {"hasStore": store.FORMED.exists(), "hasData": has_data(), "restored": dumps.restored_times(), "stuckAt": self.stuck_at,
+                "hasGoodDisk": self.watchdog.has_good_disk(), "wasFenced": self.watchdog.disk().was_fenced}
+
+    def restart_after_fence(self) -> None:
+        self.tell(f"has stopped PostgreSQL so that a standby takes over, because it {self.watchdog.fault() or 'could not write to its disk'}")
+        with contextlib.suppress(OSError):
+            dumps.tidy()
+        while self.watchdog.fault():
+            time.sleep(0.2)
+            self.end_if_due()
+        watchdog.FENCED.touch()
+        sys.exit("The disk works again, so this instance restarts.")
+
     def run(self) -> None:
+        self.watchdog.start()
+        # A primary that restarts again and again on a full disk would renew its lease each time.
+        while self.watchdog.error and rules.others_can_serve(states(PEERS)):
+            self.tell(self.watchdog.fault())
+            time.sleep(1)
+        gate.open_port(store.PORT)
+        gate.open_port(store.PEER_PORT)
         self.start(store.command(self.tell))
         while not store.has_majority("127.0.0.1"):
             self.tell("waits for a majority of the store")
             time.sleep(0.2)
         store.FORMED.touch()
         self.start(patroni_command(self.is_first_database()))
-        has_lag_setting = False
-        while True:
-            has_lag_setting = has_lag_setting or lift_lag_limit()
+        has_settings = False
+        while not self.watchdog.is_fenced:
+            has_settings = has_settings or add_settings()
             try:
                 fault = self.look()
             except (OSError, psycopg2.Error) as error:
                 fault = f"cannot ask PostgreSQL: {error}"
-            self.tell(fault)
+            self.tell(self.watchdog.fault() or self.store_fault() or fault)
             for _ in range(10):
                 time.sleep(0.1)
                 self.end_if_due()
+        self.restart_after_fence()
 
 
 class Requests(http.server.BaseHTTPRequestHandler):
@@ -234,13 +280,14 @@ class Requests(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         if self.path == "/health":
-            fault = self.supervisor.fault
+            # A hung disk may block the supervisor's loop.
+            fault = self.supervisor.watchdog.fault() or self.supervisor.fault
             self.answer(503 if fault else 200, fault)
         elif self.path == "/primary":
             holds = self.supervisor.holds_role()
             self.answer(200 if holds else 503, holds)
         elif self.path == "/state":
-            self.answer(200, {"hasStore": store.FORMED.exists(), "hasData": has_data(), "restored": dumps.restored_times()})
+            self.answer(200, self.supervisor.state())
         elif self.may_have_dump():
             with dumps.RESTORED.open("rb") as file:
                 self.send_response_only(200)
@@ -260,8 +307,9 @@ def run() -> None:
         sys.exit("POSTGRES_PASSWORD and PATRONI_PASSWORD must not be empty, and POSTGRES_USER must not be 'patroni'.")
     os.umask(0o077)
     dumps.tidy()
-    # In a new container, the process id in this file may be that of another program.
-    (PGDATA / "postmaster.pid").unlink(missing_ok=True)
+    # After a restart of the container, the process id in these files may be that of another process.
+    for lock in PGDATA / "postmaster.pid", pathlib.Path(LOCAL["host"], ".s.PGSQL.5432.lock"):
+        lock.unlink(missing_ok=True)
     server = http.server.ThreadingHTTPServer(("", SUPERVISOR_PORT), Requests)
     server.socket.listen(128)  # each host checks the role
     Requests.supervisor = Supervisor()
