@@ -49,6 +49,7 @@ cli_sources = files(
     'commands/secret_key.c',
     'commands/secrets.c',
     'commands/services.c',
+    'commands/template.c',
     'commands/transfer.c',
     'commands/volumes.c',
     'completion.c',
@@ -234,7 +235,12 @@ cli_sources = files(
 foreach list : is_batched ? ['cli_sources'] : []
     set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
 endforeach
+template_files = []
+foreach name : ['Dockerfile', 'compose.yaml', 'database.py', 'dumps.py', 'gate.py', 'instance.py', 'rules.py', 'store.py', 'supervisor.py', 'watchdog.py']
+    template_files += files('../docs/examples/postgres17' / name)
+endforeach
+templates = custom_target(output: 'template_files.inc', input: template_files, command: [find_program('../scripts/embed-templates'), '@INPUT@'], capture: true)
 inc_cli = include_directories('..') # "cli/session.h"
-mu_cli = static_library('mu_cli', cli_sources, include_directories: [inc_public, inc_lib, inc_cli], pic: true, gnu_symbol_visibility: 'hidden',
+mu_cli = static_library('mu_cli', cli_sources, templates, include_directories: [inc_public, inc_lib, inc_cli], pic: true, gnu_symbol_visibility: 'hidden',
     c_args: ['-DCURL_DISABLE_DEPRECATION', '-DMUSTER_DAEMON="@0@"'.format(libexecdir / 'muster'), '-DMUSTER_DAEMON_FROM_BINDIR="@0@"'.format(ways['to_daemon'] / 'muster')],
     link_with: mu_cli_parts, dependencies: [loaded_deps, dep_jansson, dep_yaml, dep_m])

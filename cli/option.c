@@ -171,6 +171,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
         {"force", 0, NULL, CLI_NOTHING,
          "Go on although a borrower must then wait until its other "
          "volumes are on the same host, or a path of the old host stays behind."},
+    [CLI_OVERWRITE] = {"overwrite", 0, NULL, CLI_NOTHING,
+                       "Replace the files that differ from the template."},
     [CLI_ACCEPT_SIZE] = {"accept-size", 0, NULL, CLI_NOTHING,
                          "The data has shrunk on purpose. Take this backup's size as "
                          "right, and let the larger backups be pruned."},

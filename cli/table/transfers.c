@@ -2,6 +2,7 @@
 #include "cli/table/areas.h"
 
 #include "cli/commands/backup.h"
+#include "cli/commands/template.h"
 #include "cli/commands/transfer.h"
 #include "cli/compose/compose.h"
 #include "cli/masters/targets.h"
@@ -78,6 +79,18 @@ const struct cli_command cli_area_transfers[] = {
          CLI_SOURCE, CLI_NAME, CLI_ENV_FILE, CLI_PROFILE, CLI_NETWORK, CLI_MOVED_PORT),
      .is_local = true,
      .run = cli_convert},
+    {.name = "template",
+     .arguments = "[NAME [DIRECTORY]]",
+     .summary = "copy an included service, such as a database, into your project",
+     .text = "Without arguments, it lists the templates. DIRECTORY defaults to NAME, and "
+             "its other files stay. After an upgrade of Muster, run it with --overwrite, "
+             "and review the changes with 'git diff'. It needs no cluster.",
+     .options = CLI_OPTIONS(CLI_OVERWRITE),
+     .most = 2,
+     .first = CLI_TEXT,
+     .rest = CLI_FILE,
+     .is_local = true,
+     .run = cli_template},
     {.name = "export",
      .arguments = "[FILE]",
      .summary = "write all apps, jobs and groups to a file, or to standard output",

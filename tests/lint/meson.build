@@ -20,7 +20,7 @@ test('generated', lint_python, suite: 'lint', timeout: 60, args: [test_source_ro
 flake8 = find_program('flake8', required: false)
 if flake8.found()
     test('python', flake8, suite: 'lint', timeout: 120, workdir: test_source_root,
-        args: ['--max-line-length=190', 'docs/examples', 'scripts/batch-sources', 'scripts/embed-openapi', 'scripts/generate-from-api', 'tests', 'tests/integration/with-zookeeper', 'tests/package/boot',
+        args: ['--max-line-length=190', 'docs/examples', 'scripts/batch-sources', 'scripts/embed-openapi', 'scripts/embed-templates', 'scripts/generate-from-api', 'tests', 'tests/integration/with-zookeeper', 'tests/package/boot',
             'tests/platforms/with-debian-13', 'tests/platforms/with-docker-28'])
 endif
 mypy = find_program('mypy', required: false)
@@ -28,7 +28,7 @@ if mypy.found()
     test('python_types', mypy, suite: 'lint', timeout: 120, args: ['--strict', '--cache-dir=/dev/null', test_source_root / 'scripts' / 'batch-sources',
         files('../runner/passes.py', '../runner/phase.py', '../runner/summary.py', '../swaps/swaps.py')])
     test('python_types_api', mypy, suite: 'lint', timeout: 120, args: ['--strict', '--cache-dir=/dev/null', '--scripts-are-modules',
-        test_source_root / 'scripts' / 'embed-openapi', test_source_root / 'scripts' / 'generate-from-api'])
+        test_source_root / 'scripts' / 'embed-openapi', test_source_root / 'scripts' / 'embed-templates', test_source_root / 'scripts' / 'generate-from-api'])
     # Only the image has psycopg2 and psutil.
     test('python_types_postgres', mypy, suite: 'lint', timeout: 120,
         args: ['--strict', '--cache-dir=/dev/null', '--disable-error-code=import', test_source_root / 'docs/examples/postgres17'])

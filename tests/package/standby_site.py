@@ -87,6 +87,7 @@ class Site:
         self.desk.run(f"docker import image.tar {DOCKERFILE.split()[1]}; muster token create ci --role=deployer --apps=/shop --hosts={SITE} >token")
         shutil.copytree(ROOT / "tests/package/shop/app", self.desk.path("shop/app"))
         self.desk.write("shop/.env", SETTINGS)
+        self.desk.run("cd shop; muster template postgres17")
         self.write_file()
 
     def write_file(self, scale=3):

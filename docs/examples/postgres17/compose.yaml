@@ -2,7 +2,10 @@
 # The manual has its steps in how-to/postgres.md, and its settings in reference/postgres.md.
 services:
   db:
-    build: .
+    build:
+      context: .
+      args:
+        PACKAGES: ${POSTGRES_PACKAGES:-}
     restart: always
     environment:
       POSTGRES_USER: ${POSTGRES_USER:-postgres}
