@@ -192,6 +192,11 @@ cli_sources = files(
     'projects/commands.c',
     'projects/requests.c',
     'session.c',
+    'ssh/known.c',
+    'ssh/remote.c',
+    'ssh/settle.c',
+    'ssh/setup.c',
+    'ssh/upgrade_hosts.c',
     'table/apps.c',
     'table/compose.c',
     'table/data.c',
@@ -240,7 +245,8 @@ foreach name : ['Dockerfile', 'compose.yaml', 'database.py', 'dumps.py', 'gate.p
     template_files += files('../docs/examples/postgres17' / name)
 endforeach
 templates = custom_target(output: 'template_files.inc', input: template_files, command: [find_program('../scripts/embed-templates'), '@INPUT@'], capture: true)
+ssh_steps = custom_target(output: 'ssh_steps.inc', input: 'ssh/steps.sh', command: [find_program('../scripts/embed-templates'), '@INPUT@'], capture: true)
 inc_cli = include_directories('..') # "cli/session.h"
-mu_cli = static_library('mu_cli', cli_sources, templates, include_directories: [inc_public, inc_lib, inc_cli], pic: true, gnu_symbol_visibility: 'hidden',
+mu_cli = static_library('mu_cli', cli_sources, templates, ssh_steps, include_directories: [inc_public, inc_lib, inc_cli], pic: true, gnu_symbol_visibility: 'hidden',
     c_args: ['-DCURL_DISABLE_DEPRECATION', '-DMUSTER_DAEMON="@0@"'.format(libexecdir / 'muster'), '-DMUSTER_DAEMON_FROM_BINDIR="@0@"'.format(ways['to_daemon'] / 'muster')],
     link_with: mu_cli_parts, dependencies: [loaded_deps, dep_jansson, dep_yaml, dep_m])

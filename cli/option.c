@@ -215,6 +215,15 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_ONE_PORT] =
         {"one-port", 0, NULL, CLI_NOTHING,
          "Leave port 8080 to your apps. The page and all APIs are at port 5050."},
+    [CLI_PACKAGE] = {"package", 0, "FILE", CLI_FILE,
+                     "Muster's Debian package. Default: the only muster*.deb in the "
+                     "current directory or in build-package."},
+    [CLI_FIRST_ADDRESS] = {"address", 0, "IP", CLI_TEXT,
+                           "The first host's address in the network that the hosts "
+                           "share. Default: that of its default route."},
+    [CLI_SETTLE_TIMEOUT] = {"timeout", 0, "TIME", CLI_DURATION,
+                            "Fail if the cluster has not recovered this long after a "
+                            "host's upgrade. Default: 2m."},
     [CLI_NO_GATEWAY] = {"no-gateway", 0, NULL, CLI_NOTHING,
                         "The host may be no gateway, and gets no keys of sites."},
     [CLI_ADDRESS] =

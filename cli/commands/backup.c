@@ -105,6 +105,11 @@ int cli_backup_save(struct cli_session *s)
         cli_error(s, "A backup needs the name of a file. For a file named -, write ./-");
         return CLI_USAGE;
     }
+    return cli_backup_save_to(s, path);
+}
+
+int cli_backup_save_to(struct cli_session *s, const char *path)
+{
     struct mu_buf body = {0};
     struct backup_file file;
     struct mu_error err;

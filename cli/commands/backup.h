@@ -7,6 +7,7 @@
 struct cli_session;
 
 int cli_backup_save(struct cli_session *s);
+int cli_backup_save_to(struct cli_session *s, const char *path);
 int cli_backup_restore(struct cli_session *s);
 /* `path` is only shown. has_keys: the leader has the keys of the file's secrets. */
 int cli_backup_restore_bytes(struct cli_session *s,

@@ -25,6 +25,7 @@
 
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
+#include "cli/commands/secrets.h"
 #include "cli/connection/client.h"
 #include "cli/connection/join_request.h"
 #include "cli/exit_status.h"
@@ -35,6 +36,7 @@
 #include "cli/masters/list.h"
 #include "cli/people/credentials.h"
 #include "cli/session.h"
+#include "cli/user_files.h"
 #include "join/as_owner.h"
 #include "join/authority.h"
 #include "join/header_limit.h"
@@ -838,6 +840,11 @@ static int join(struct cli_session *s, bool is_master)
         .is_master = is_master};
     const char *option = cli_value(&s->args, CLI_ADDRESS);
     choose_source(&j, option != NULL ? mu_xstrdup(option) : NULL);
+    MU_AUTO_BUF(input, (size_t)2 * JOIN_TOKEN_TEXT_SIZE);
+    if (strcmp(j.token, "-") == 0 && cli_read_input("-", &input) == 0) {
+        cli_secret_trim(&input);
+        j.token = mu_buf_str(&input);
+    }
     const char *fingerprint = join_token_fingerprint(j.token);
     char own[AUTHORITY_FINGERPRINT_SIZE] = "";
     mu_auto_free char *ca = NULL;

@@ -296,6 +296,8 @@ static bool find_console(struct cli_session *s,
     return p->url != NULL;
 }
 
+#define CA_FILE_STEM "%s/ca-%.16s"
+
 /* Sets p->url and p->ca. */
 static int
 confirm_authority(struct cli_session *s, const char *address, struct cli_profile *p)
@@ -323,8 +325,8 @@ confirm_authority(struct cli_session *s, const char *address, struct cli_profile
      * line break. */
     bool is_one = cli_has(&s->args, CLI_CA_SHA256) || strstr(first, ca) != NULL;
     /* Each CA has a file of its own, so other profiles keep their CAs. */
-    p->ca = is_one ? mu_xasprintf("%s/ca-%.16s.pem", p->dir, digits)
-                   : mu_xasprintf("%s/ca-%.16s-%s.pem", p->dir, digits, address);
+    p->ca = is_one ? mu_xasprintf(CA_FILE_STEM ".pem", p->dir, digits)
+                   : mu_xasprintf(CA_FILE_STEM "-%s.pem", p->dir, digits, address);
     return file_make_dirs(p->dir, 0700, &err) < 0 ||
                    file_write_text(p->ca, is_one ? first : ca, 0600, &err) < 0
                ? fail(s, &err)
@@ -360,4 +362,36 @@ int cli_login(struct cli_session *s)
     cli_client_destroy(mu_steal(&s->client));
     cli_profile_release(&p);
     return status;
+}
+
+int cli_login_as_admin(struct cli_session *s,
+                       const char *address,
+                       const char *ca,
+                       const char *password)
+{
+    const char *name = cli_value(&s->args, CLI_AS_CLUSTER);
+    char digits[AUTHORITY_FINGERPRINT_SIZE];
+    struct mu_error err;
+    mu_auto_free char *first = NULL;
+    if (authority_first_cert(ca, &first, &err) < 0 ||
+        authority_fingerprint(ca, digits, &err) < 0) {
+        return fail(s, &err);
+    }
+    mu_auto_free char *dir = cli_profile_own_dir();
+    __attribute__((cleanup(cli_profile_release))) struct cli_profile p = {
+        .url = mu_xasprintf("https://%s", address),
+        .user = mu_xstrdup("admin"),
+        .password = mu_xstrdup(password),
+        .dir = file_absolute(dir)};
+    p.ca = mu_xasprintf(CA_FILE_STEM ".pem", p.dir, digits);
+    if (file_make_dirs(p.dir, 0700, &err) < 0 ||
+        file_write_text(p.ca, first, 0600, &err) < 0) {
+        return fail(s, &err);
+    }
+    p.cluster = name != NULL ? mu_xstrdup(name) : cli_clusters_choose_name(&p);
+    int status = connect_with(s, &p, p.password, NULL);
+    if (status == CLI_DONE) {
+        status = check_secret(s, &p);
+    }
+    return status == CLI_DONE ? cli_clusters_store(s, &p) : status;
 }

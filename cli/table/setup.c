@@ -6,10 +6,38 @@
 #include "cli/masters/list.h"
 #include "cli/masters/one_port.h"
 #include "cli/masters/recover.h"
+#include "cli/ssh/setup.h"
+#include "cli/ssh/upgrade_hosts.h"
 
 const struct cli_command cli_area_setup[] = {
     {.heading = "Set up a cluster",
-     .name = "init",
+     .name = "setup",
+     .arguments = "[USER@]HOST...",
+     .summary = "turn hosts into a secure cluster through ssh, and log in",
+     .text = "Each host needs Debian or Ubuntu, and root or sudo. The command checks all "
+             "hosts before it changes any. All become agents and gateways, and the first "
+             "five also masters. Run it again after an interruption, or with more hosts.",
+     .options = CLI_OPTIONS(CLI_PACKAGE, CLI_FIRST_ADDRESS, CLI_AS_CLUSTER),
+     .least = 1,
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_TEXT,
+     .rest = CLI_TEXT,
+     .is_local = true,
+     .run = cli_setup},
+    {.name = "upgrade",
+     .arguments = "PACKAGE [[USER@]HOST...]",
+     .summary = "install a new package on all hosts through ssh, one at a time",
+     .text =
+         "Saves the cluster's state, and upgrades the standby masters, the leader and "
+         "then the agents. It stops at the first new problem. Tasks keep running. List "
+         "the hosts unless this machine has set them up or upgraded them before.",
+     .options = CLI_OPTIONS(CLI_YES, CLI_SETTLE_TIMEOUT),
+     .least = 1,
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_FILE,
+     .rest = CLI_TEXT,
+     .run = cli_upgrade_hosts},
+    {.name = "init",
      .arguments = "[NAME...]",
      .summary = "make this host the first master of a secure cluster",
      .text =
@@ -34,7 +62,7 @@ const struct cli_command cli_area_setup[] = {
      .is_local = true,
      .run = cli_agent_token},
     {.name = "agent join",
-     .arguments = "URL TOKEN",
+     .arguments = "URL TOKEN|-",
      .summary = "make this host an agent of a secure cluster",
      .text = "In a cluster of 'muster init --start', this also starts the agent and "
              "waits for it, unless --dir is given. Run it again if it was interrupted.",
@@ -58,7 +86,7 @@ const struct cli_command cli_area_setup[] = {
      .is_local = true,
      .run = cli_master_token},
     {.name = "master join",
-     .arguments = "URL TOKEN",
+     .arguments = "URL TOKEN|-",
      .summary = "make this host a master of a secure cluster",
      .text =
          "In a cluster of 'muster init --start', this also starts ZooKeeper, a master "
