@@ -62,12 +62,22 @@ static void read_limit(const char *dir, const char *file, struct mu_container_us
     }
 }
 
+/* The kernel counts shared memory and tmpfs as page cache, but cannot drop them. */
+static void add_shared(const char *dir, const char *name, struct mu_container_usage *out)
+{
+    uint64_t bytes;
+    if (read_value(dir, "memory.stat", name, &bytes)) {
+        out->mem_rss_bytes += bytes;
+    }
+}
+
 bool plug_cgroup_usage_v2(const char *dir, struct mu_container_usage *out)
 {
     bool has_cpu = read_value(dir, "cpu.stat", "user_usec", &out->cpu_user_us) &&
                    read_value(dir, "cpu.stat", "system_usec", &out->cpu_system_us);
     /* The figure "anon" does not include cached files. v1 calls this figure "rss". */
     bool has_memory = read_value(dir, "memory.stat", "anon", &out->mem_rss_bytes);
+    add_shared(dir, "shmem", out);
     read_limit(dir, "memory.max", out);
     out->processes = count_processes(dir);
     return has_cpu && has_memory;
@@ -86,6 +96,7 @@ bool plug_cgroup_usage_v1(const char *cpu_dir,
     if (!read_value(memory_dir, "memory.stat", "total_rss", &out->mem_rss_bytes)) {
         return false;
     }
+    add_shared(memory_dir, "total_shmem", out);
     read_limit(memory_dir, "memory.limit_in_bytes", out);
     out->processes = count_processes(memory_dir);
     return has_cpu;

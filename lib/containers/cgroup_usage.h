@@ -5,9 +5,9 @@
 
 #include <muster/kind/containerizer.h>
 
-/* Both functions fill in *out, which the caller has zeroed. As in Mesos, the memory
- * figure does not include the page cache. They return false if the CPU time or the memory
- * figure cannot be read. */
+/* Both functions fill in *out, which the caller has zeroed. The memory figure
+ * includes shared memory, but no cached files. They return false if the CPU time or the
+ * memory figure cannot be read. */
 bool plug_cgroup_usage_v2(const char *dir, struct mu_container_usage *out);
 /* cpu_dir is in the hierarchy of the controller cpuacct. */
 bool plug_cgroup_usage_v1(const char *cpu_dir,

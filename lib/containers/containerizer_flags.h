@@ -3,6 +3,8 @@
 #ifndef PLUG_CONTAINERIZER_FLAGS_H
 #define PLUG_CONTAINERIZER_FLAGS_H
 
+#include <string.h>
+
 #include <muster/error.h>
 #include <muster/flag.h>
 
@@ -16,6 +18,12 @@
     {.name = "cgroups_limit_swap", .type = MU_FLAG_BOOL, .bits = MU_FLAG_GLOBAL_NAME, \
      .default_text = "false", \
      .help = "Let the memory limit count swap, too. With cgroups v2, tasks then get no swap."}
+
+#define PLUG_FLAG_TASK_SLICE \
+    {.name = "task_slice", .type = MU_FLAG_STRING, .bits = MU_FLAG_GLOBAL_NAME, \
+     .value_name = "NAME.slice", \
+     .help = "The systemd slice whose limits all new tasks share. The package's service " \
+             "sets muster.slice. Empty: none."}
 
 #define PLUG_FLAG_RLIMITS \
     {.name = "rlimits", .type = MU_FLAG_STRING, .bits = MU_FLAG_GLOBAL_NAME, .value_name = "JSON", \
@@ -71,6 +79,28 @@ plug_output_max(const struct mu_flags *values, uint64_t *out_bytes, struct mu_er
                        "--max_sandbox_log_size is below 64KB (0 means no limit)");
     }
     *out_bytes = bytes;
+    return 0;
+}
+
+/* Read --task_slice. *out_name belongs to values, and is NULL if there is no slice. */
+static inline int plug_task_slice(const struct mu_flags *values,
+                                  const char **out_name,
+                                  struct mu_error *err)
+{
+    const char *name = mu_flags_string(values, "task_slice");
+    if (name == NULL || name[0] == '\0') {
+        *out_name = NULL;
+        return 0;
+    }
+    /* With a hyphen, systemd would nest the slice, and its name would not be its path. */
+    size_t len = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789");
+    if (len == 0 || len > 64 || strcmp(name + len, ".slice") != 0) {
+        return mu_fail(err, MU_E_INVALID,
+                       "--task_slice: '%.80s' must be up to 64 lowercase letters and "
+                       "digits, followed by '.slice'",
+                       name);
+    }
+    *out_name = name;
     return 0;
 }
 

@@ -1,6 +1,6 @@
 containers_libc_sources = files('output_limit.c', 'output_times.c', 'stop_plan.c')
 plug_libc_sources = kit_libc_sources + containers_libc_sources # muster-container compiles these files without the library
-common_sources += containers_libc_sources + files('cgroup_usage.c', 'handover.c', 'sandbox_file.c', 'sandboxes.c', 'users.c')
+common_sources += containers_libc_sources + files('cgroup_usage.c', 'handover.c', 'oom.c', 'sandbox_file.c', 'sandboxes.c', 'users.c')
 
 # Code about images, networks and limits that the containerizers `docker` and `mesos` use. It needs jansson.
 plug_images = static_library('plug_images', 'codec_dns.c', 'codec_rlimits.c', 'images/codec_credentials.c', 'images/codec_gc_config.c', 'images/credentials.c', 'images/disk.c', 'task_dns.c',

@@ -84,7 +84,7 @@ def check_newcomer_path(lint: Lint, pages: dict[str, str]) -> None:
 
 def check_quotes(lint: Lint, files: list[str], text: str) -> None:
     """Programs build their messages from pieces, so each part between two "…" is looked up alone."""
-    paths = [path for path in files if path.endswith(".c") and not path.startswith("tests/")]
+    paths = [path for path in files if path.endswith((".c", ".h")) and not path.startswith("tests/")]
     source = re.sub(r'"\s+"', "", "".join((lint.root / path).read_text() for path in paths))
     for match in re.finditer(r"“([^”]*)”", text):
         for part in match.group(1).split("…"):

@@ -18,8 +18,11 @@ struct dkr_instance {
     char *socket, *sandbox_directory;
     /* --docker_config: the path or the content of a file with credentials. NULL: none. */
     char *docker_config;
-    char *dns;        /* --default_container_dns; NULL: none */
-    char *images_dir; /* --docker_engine_images_dir. NULL: find it */
+    char *dns;           /* --default_container_dns; NULL: none */
+    char *images_dir;    /* --docker_engine_images_dir. NULL: find it */
+    char *task_slice;    /* --task_slice; NULL: none */
+    char *cgroup_parent; /* see container/codec_slice.h */
+    uint64_t cgroup_parent_until_ms;
     bool enable_cfs;
     bool has_own_prefix; /* --docker_name_prefix=muster- */
     bool limits_swap;

@@ -28,6 +28,7 @@ dkr_codec_sources = files(
 dkr_log_files = files('output/log_files.c')
 dkr_driver_sources = dkr_log_files + files(
     'container/client.c',
+    'container/codec_slice.c',
     'container/codec_submounts.c',
     'container/container.c',
     'container/driver.c',

@@ -85,6 +85,7 @@ static const struct mu_flag flags[] = {
     PLUG_FLAG_SANDBOX_DIRECTORY,
     PLUG_FLAG_ENABLE_CFS,
     PLUG_FLAG_LIMIT_SWAP,
+    PLUG_FLAG_TASK_SLICE,
     PLUG_FLAG_RLIMITS,
     PLUG_FLAG_IMAGE_GC_CONFIG,
     PLUG_FLAG_OUTPUT_MAX,
@@ -164,16 +165,19 @@ static int dkr_create(const struct mu_host *host,
                        prefix == NULL ? "" : prefix);
     }
     uint64_t output_max = 0;
+    const char *slice = NULL;
     struct plug_rlimits rlimits;
     const char *dns = mu_flags_string(values, "default_container_dns");
     if ((rc = plug_output_max(values, &output_max, err)) < 0 ||
         (rc = plug_rlimits_of_flag(values, &rlimits, err)) < 0 ||
+        (rc = plug_task_slice(values, &slice, err)) < 0 ||
         (rc = plug_dns_check(dns, err)) < 0) {
         return rc;
     }
     struct dkr_instance *in = plug_alloc(sizeof(*in));
     in->host = host;
     in->jobs.host = in->exec_jobs.host = host;
+    in->task_slice = plug_strdup(slice);
     in->dns = plug_strdup(dns);
     in->docker_config = plug_strdup(config);
     in->socket = plug_strdup(socket);
@@ -273,6 +277,8 @@ static void dkr_destroy(void *instance)
         mu_strings_release(&in->dirs);
         free(in->docker_config);
         free(in->dns);
+        free(in->task_slice);
+        free(in->cgroup_parent);
         free(in->sandbox_directory);
         free(in);
     }

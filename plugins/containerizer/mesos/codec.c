@@ -5,6 +5,7 @@
 
 #include "apps/app_of_task.h"
 #include "cgroups/limits.h"
+#include "containers/oom.h"
 #include "rootfs/rootfs.h"
 
 /* Write the directories of a program that runs in an image: the path of the sandbox
@@ -170,6 +171,16 @@ static void put_groups(const struct nat_launch *l, struct nat_out *out)
     put_leave(l->layout->leave_v2, NAT_CGROUP_V2, out);
 }
 
+static void put_oom_score(const struct mu_task_info *t, struct nat_out *out)
+{
+    char text[16];
+    int score = plug_oom_score(nat_limits_memory_bytes(&t->resources),
+                               nat_limits_hard_bytes(&t->resources, &t->limits),
+                               plug_host_memory_bytes());
+    (void)snprintf(text, sizeof(text), "%d", score); /* fits */
+    nat_out_text(out, NAT_KEY_OOM_SCORE, text);
+}
+
 static void put_volumes(const struct mu_volumes *volumes, struct nat_out *out)
 {
     for (size_t i = 0; i < volumes->count; i++) {
@@ -235,6 +246,7 @@ bool nat_codec_spec(const struct nat_launch *l, struct nat_out *out)
                     (l->rootfs != NULL && mu_pairs_get(&l->rootfs->env, "HOME") != NULL);
     nat_codec_user(l->user, has_home ? NULL : l->home, out);
     put_groups(l, out);
+    put_oom_score(l->task, out);
     put_volumes(&l->task->container.volumes, out);
     if (l->rootfs != NULL) {
         put_image(l, out);

@@ -255,6 +255,11 @@ static void on_limits_applied(void *arg)
     inquiry_free(q);
 }
 
+static const struct nat_layout *layout_of(const struct nat_instance *n, const char *id)
+{
+    return nat_cgroups_has(&n->outside_slice, id) ? &n->outside_slice : &n->layout;
+}
+
 static int containerizer_update(void *instance,
                                 const struct mu_container_id *id,
                                 const struct mu_resources *resources,
@@ -270,7 +275,8 @@ static int containerizer_update(void *instance,
     struct inquiry *q = inquiry_create(c, arg);
     q->status_cb = cb;
     q->cpus_limit_milli = mu_resources_scalar(resources, "cpus");
-    nat_limits_make(&n->layout, &n->limits, id->s, resources, NULL, &q->settings);
+    nat_limits_make(layout_of(n, id->s), &n->limits, id->s, resources, NULL,
+                    &q->settings);
     /* The kernel may take long to write a limit, for example when it has to free memory
      * first. */
     plug_jobs_work(&n->jobs, apply_limits, on_limits_applied, q);
@@ -280,7 +286,7 @@ static int containerizer_update(void *instance,
 static void read_usage(void *arg)
 {
     struct inquiry *q = arg;
-    q->code = nat_usage_read(&q->n->layout, q->id.s, q->supervisor, &q->usage);
+    q->code = nat_usage_read(layout_of(q->n, q->id.s), q->id.s, q->supervisor, &q->usage);
 }
 
 static void on_usage_read(void *arg)

@@ -59,6 +59,9 @@ struct nat_instance {
      * agent. */
     uint64_t descriptors_soft, descriptors_hard;
     struct nat_layout layout;
+    /* For containers that started before the agent had a task slice. Zeroed without one.
+     */
+    struct nat_layout outside_slice;
     struct nat_limit_flags limits;
     struct { /* see nat_containers_protect() */
         struct mu_timer *timer;

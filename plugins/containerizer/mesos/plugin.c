@@ -44,9 +44,11 @@ static const struct mu_flag flags[] = {
     {"cgroups_hierarchy", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, "/sys/fs/cgroup", "DIR",
      "Where the cgroups are mounted."},
     {"cgroups_root", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, "muster", "NAME",
-     "Parent cgroup of the cgroups of native containers."},
+     "Parent cgroup of the cgroups of native containers. If set, it overrides "
+     "--task_slice."},
     PLUG_FLAG_ENABLE_CFS,
     PLUG_FLAG_LIMIT_SWAP,
+    PLUG_FLAG_TASK_SLICE,
     PLUG_FLAG_RLIMITS,
     {"cgroups_destroy_timeout", MU_FLAG_DURATION, MU_FLAG_GLOBAL_NAME, "60secs", NULL,
      "How long to wait for the end of a killed native container. After that, its removal "
@@ -123,18 +125,27 @@ static int choose_isolation(struct nat_instance *n,
 }
 
 /* Find the cgroups that this agent may use, and log what is missing. */
-static void find_cgroups(struct nat_instance *n, const struct mu_flags *values)
+static void
+find_cgroups(struct nat_instance *n, const struct mu_flags *values, const char *slice)
 {
     if (strcmp(mu_flags_string(values, "launcher"), "posix") == 0) {
         /* The operator does not want cgroups. */
         return;
     }
-    const struct nat_cgroups_config config = {
+    struct nat_cgroups_config config = {
         .hierarchy = mu_flags_string(values, "cgroups_hierarchy"),
         .root = mu_flags_string(values, "cgroups_root"),
     };
     struct mu_buf missing;
     mu_buf_init(&missing, 1024);
+    mu_auto_free char *root_in_slice = NULL;
+    if (slice != NULL && !mu_flags_is_set(values, "cgroups_root")) {
+        nat_cgroups_detect(&config, &n->outside_slice, &missing);
+        mu_buf_clear(&missing);
+        /* systemd cannot disable a controller that this level has enabled below it. */
+        root_in_slice = plug_format("%s/native", slice);
+        config.root_in_slice = root_in_slice;
+    }
     nat_cgroups_detect(&config, &n->layout, &missing);
     nat_cgroups_try(&n->layout, &missing);
     if (missing.len > 0 || !n->has_namespaces) {
@@ -241,6 +252,10 @@ static void on_child_ended(uv_signal_t *handle, int signal_number)
 static int start(void *instance, struct mu_error *err)
 {
     struct nat_instance *n = instance;
+    const char *slice = NULL;
+    if (plug_task_slice(n->values, &slice, err) < 0) {
+        return MU_E_INVALID;
+    }
     const char *work_dir = n->host->work_dir(n->host);
     if (work_dir != NULL) {
         n->root = plug_format("%s/containers", work_dir);
@@ -252,7 +267,7 @@ static int start(void *instance, struct mu_error *err)
     }
     n->networks = nat_networks_create(n);
     learn_environment(n);
-    find_cgroups(n, n->values);
+    find_cgroups(n, n->values, slice);
     uv_signal_init(n->loop, &n->child_ended);
     n->child_ended.data = n;
     /* From here on, stop() has to close the signal handle. */

@@ -68,6 +68,7 @@ struct dkr_container {
     struct dkr_client *client;
     struct mu_timer *client_wait;
     bool had_client, has_tty;
+    void (*after_slice)(struct dkr_container *c); /* see codec_slice.h */
     /* See signals/stop_order.h. */
     bool has_begun_stop;
     struct mu_timer *kill_timer;

@@ -6,9 +6,11 @@
 #include <stdlib.h>
 
 #include "client.h"
+#include "codec_slice.h"
 #include "codec_submounts.h"
 #include "container.h"
 #include "containers/images/credentials.h"
+#include "containers/oom.h"
 #include "containers/task_dns.h"
 #include "containers/task_network.h"
 #include "engine/codec_answers.h"
@@ -219,6 +221,11 @@ static void have_image(struct dkr_container *c, bool force)
     c->credentials_search = plug_credentials_find(&c->in->jobs, &ask, on_credentials, c);
 }
 
+static void cover_submounts(struct dkr_container *c)
+{
+    dkr_submounts_cover(c, dkr_owner_create);
+}
+
 static void on_network_seen(void *arg, const struct dkr_reply *reply)
 {
     struct dkr_container *c = arg;
@@ -237,13 +244,13 @@ static void on_network_seen(void *arg, const struct dkr_reply *reply)
     free(mu_steal(&c->network));
     free(mu_steal(&c->nameless_body));
     free(mu_steal(&c->nameless_bounded_body));
-    dkr_submounts_cover(c, dkr_owner_create);
+    dkr_slice_join(c, cover_submounts);
 }
 
 static void create_container(struct dkr_container *c)
 {
     if (c->network == NULL) {
-        dkr_submounts_cover(c, dkr_owner_create);
+        dkr_slice_join(c, cover_submounts);
         return;
     }
     MU_AUTO_BUF(path, SIZE_MAX);
@@ -413,6 +420,7 @@ static struct dkr_spec_options spec_options(const struct dkr_instance *in,
                                      .enable_cfs = in->enable_cfs,
                                      .limits_swap = in->limits_swap,
                                      .rlimits = in->rlimits,
+                                     .host_memory_bytes = plug_host_memory_bytes(),
                                      .has_own_prefix = in->has_own_prefix,
                                      .api_version = dkr_engine_api_version(in->engine)};
 }

@@ -4,9 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "containers/oom.h"
 #include "engine/codec_answers.h"
 #include "engine/engine.h"
 #include "kit/alloc.h"
+#include "kit/files.h"
 #include "machine.h"
 #include "naming.h"
 #include "parts.h"
@@ -111,6 +113,28 @@ static bool look_at_events(struct dkr_container *c, const struct dkr_inspect *in
     return true;
 }
 
+/* The engine reports every OOM kill alike, and the container's cgroup is gone by now.
+ * Only the kernel's log, which is in memory and never blocks, tells whose limit was
+ * reached. */
+static bool was_killed_for_host(const struct dkr_inspect *inspect)
+{
+    if (!inspect->oom || inspect->is_running) {
+        return false;
+    }
+    if (!inspect->has_memory_limit) {
+        return true;
+    }
+    bool is_host = false;
+    int fd = plug_oom_log_open();
+    for (struct plug_oom_kill found; plug_oom_log_next(fd, &found);) {
+        if (strstr(found.victim_cgroup, inspect->id) != NULL) {
+            is_host = strstr(found.full_cgroup, inspect->id) == NULL;
+        }
+    }
+    plug_close(fd);
+    return is_host;
+}
+
 static void learn_from_inspect(struct dkr_container *c, const struct dkr_inspect *inspect)
 {
     if (inspect->was_started) {
@@ -165,6 +189,7 @@ static void on_reply(void *arg, const struct dkr_reply *reply)
                 .was_started = inspect.was_started,
                 .was_stopped = c->was_stopped,
                 .oom = inspect.oom,
+                .is_host_oom = was_killed_for_host(&inspect),
                 .is_private = inspect.is_private,
                 .pid = inspect.pid,
                 .exit_code = inspect.exit_code,

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "containers/oom.h"
 #include "effects.h"
 
 enum {
@@ -42,8 +43,10 @@ static void exit_lost(struct dkr_machine *m, const char *why)
     m->exit.message = m->exit_text;
 }
 
-static void set_status(struct dkr_machine *m, int64_t code, bool oom, const char *error)
+static void set_status(struct dkr_machine *m, const struct dkr_found *found)
 {
+    int64_t code = found->exit_code;
+    const char *error = found->error;
     char signal[32] = "";
     if (code > 128 && code < 128 + 65) {
         /* As a shell does, an engine reports 128 plus the signal's number for a program
@@ -51,21 +54,24 @@ static void set_status(struct dkr_machine *m, int64_t code, bool oom, const char
         (void)snprintf(signal, sizeof(signal), " (signal %d)",
                        (int)code - 128); /* fits */
     }
+    /* The engine also sets OOMKilled when the kernel killed only a child of the main
+     * process. Such a container may still end with status 0. */
+    bool oom = found->oom && code != 0;
+    const char *cause =
+        found->is_host_oom ? PLUG_HOST_OOM_TEXT ": " : "Memory limit exceeded: ";
     m->exit = (struct mu_container_exit){
         .struct_size = sizeof(m->exit),
         .has_status = true,
         /* The layout of waitpid(): the exit code is in the second byte. */
         .wait_status = (int32_t)((code & 0xff) << 8),
-        /* The engine also sets OOMKilled when the kernel killed only a child of the main
-         * process. Such a container may still end with status 0. */
-        .oom = oom && code != 0,
+        .oom = oom && !found->is_host_oom,
         .message = m->exit_text,
-        .plain_end = (oom && code != 0) || *error != '\0' ? 0 : MU_END_OF_CONTAINER,
+        .plain_end = oom || *error != '\0' ? 0 : MU_END_OF_CONTAINER,
     };
     (void)snprintf(m->exit_text, /* long enough for the longest error text */
                    sizeof(m->exit_text), "%sContainer exited with status %d%s%s%s",
-                   m->exit.oom ? "Memory limit exceeded: " : "", (int)code, signal,
-                   *error != '\0' ? ": " : "", error);
+                   oom ? cause : "", (int)code, signal, *error != '\0' ? ": " : "",
+                   error);
 }
 
 /* An inspect call has found that the container does not run. Describe the end from the
@@ -82,7 +88,7 @@ static void exit_from(struct dkr_machine *m, const struct dkr_found *found)
                            ", and exited with status %d", (int)found->exit_code);
         }
     } else if (found->was_started) {
-        set_status(m, found->exit_code, found->oom, found->error);
+        set_status(m, found);
     } else {
         exit_lost(m, "Container is there but was never started");
     }
@@ -95,7 +101,7 @@ static void exit_of_missing(struct dkr_machine *m)
     if (m->has_wait_code) {
         /* The long poll reports the exit status, but not whether the container exceeded
          * its memory limit. */
-        set_status(m, m->wait_code, false, "");
+        set_status(m, &(struct dkr_found){.exit_code = m->wait_code, .error = ""});
     } else {
         exit_lost(m, "Container is gone: removed by someone else, or the engine lost it");
     }

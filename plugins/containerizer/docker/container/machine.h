@@ -42,6 +42,7 @@ enum dkr_event_type {
 struct dkr_found {
     const char *id;
     bool is_ours, is_running, was_started, oom, is_private;
+    bool is_host_oom; /* with `oom`: the container had not reached its own limit */
     bool was_stopped; /* from outside; known only with may_finish */
     int64_t pid, exit_code;
     int stop_signal; /* 0: none is named, so use SIGTERM */

@@ -219,6 +219,8 @@ int dkr_decode_inspect(const char *body,
     made.is_running = json_is_true(json_object_get(state, "Running"));
     made.was_started = is_started(state);
     made.oom = json_is_true(json_object_get(state, "OOMKilled"));
+    made.has_memory_limit =
+        integer(json_object_get(json_object_get(root, "HostConfig"), "Memory")) > 0;
     made.pid = integer(json_object_get(state, "Pid"));
     made.exit_code = integer(json_object_get(state, "ExitCode"));
     const char *finished = json_string_value(json_object_get(state, "FinishedAt"));
@@ -364,6 +366,7 @@ int dkr_decode_usage(const char *body,
     if (made.mem_rss_bytes == 0) {
         made.mem_rss_bytes = unsigned_member(detail, "anon");
     }
+    made.mem_rss_bytes += unsigned_member(detail, "shmem");
     if (made.mem_rss_bytes == 0) {
         made.mem_rss_bytes = unsigned_member(memory, "usage");
     }

@@ -21,7 +21,7 @@ struct dkr_inspect {
     char id[DKR_ENGINE_ID_SIZE];
     bool is_ours; /* it has the label of this agent */
     char container_id[sizeof(struct mu_container_id)]; /* from its label; "": none */
-    bool is_running, was_started, oom;
+    bool is_running, was_started, oom, has_memory_limit;
     int64_t pid, exit_code;
     int64_t finished_wall_ms; /* not positive: it has not ended */
     int stop_signal;          /* 0: none is named */

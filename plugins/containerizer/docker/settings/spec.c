@@ -10,6 +10,7 @@
 #include "apps/local_volume.h"
 #include "containers/codec_dns.h"
 #include "containers/compose_labels.h"
+#include "containers/oom.h"
 #include "containers/partners.h"
 #include "containers/task_network.h"
 #include "containers/volume_parts.h"
@@ -519,6 +520,17 @@ static void build_default_limits(struct build *b)
     }
 }
 
+static void build_default_oom_score(struct build *b)
+{
+    const struct dkr_field *limit = dkr_fields_find(b->fields, "HostConfig.Memory");
+    int64_t reserved = memory_bytes(mu_resources_scalar(&b->task->resources, "mem"));
+    int score = plug_oom_score(reserved, limit != NULL ? limit->number : 0,
+                               b->options->host_memory_bytes);
+    if (score != 0 && dkr_fields_find(b->fields, "HostConfig.OomScoreAdj") == NULL) {
+        dkr_fields_int(b->fields, "HostConfig.OomScoreAdj", score);
+    }
+}
+
 static int build_joins(struct build *b, struct mu_error *err)
 {
     const struct mu_pairs *list = &b->container->parameters;
@@ -613,6 +625,7 @@ static int build_all(struct build *b, struct dkr_spec *out, struct mu_error *err
     build_dns(b);
     build_default_host_name(b);
     build_default_limits(b);
+    build_default_oom_score(b);
     build_labels(b);
     const struct dkr_field *tty = dkr_fields_find(b->fields, "Tty");
     out->has_tty = tty != NULL && tty->number != 0;

@@ -38,6 +38,7 @@ struct dkr_spec_options {
     unsigned api_version;        /* 141 is 1.41 */
     bool limits_swap;            /* --cgroups_limit_swap */
     struct plug_rlimits rlimits; /* --rlimits */
+    uint64_t host_memory_bytes;  /* for the OOM score; 0: unknown */
     bool pins_parts;             /* see container/parts.h */
 };
 

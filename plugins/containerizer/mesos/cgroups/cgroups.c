@@ -268,10 +268,13 @@ void nat_cgroups_detect(const struct nat_cgroups_config *config,
                         struct mu_buf *missing)
 {
     *out = (struct nat_layout){0};
+    const struct nat_cgroups_config of_tasks = {
+        .hierarchy = config->hierarchy,
+        .root = config->root_in_slice != NULL ? config->root_in_slice : config->root};
     if (exists(config->hierarchy, "cgroup.controllers")) {
-        detect_v2(config, out, missing);
+        detect_v2(&of_tasks, out, missing);
     } else {
-        detect_v1(config, out, missing);
+        detect_v1(&of_tasks, out, missing);
     }
     find_leaves(config, out);
 }
@@ -375,6 +378,13 @@ void nat_cgroups_of(const struct nat_layout *layout,
     add_group(out, layout->cpu, id, layout->has_joint_cpu ? "cpu,cpuacct" : "cpu", false);
     add_group(out, layout->cpuacct, id, "cpuacct", false);
     add_group(out, layout->memory, id, "memory", true);
+}
+
+bool nat_cgroups_has(const struct nat_layout *layout, const char *id)
+{
+    struct nat_group_list groups;
+    nat_cgroups_of(layout, id, &groups);
+    return groups.count > 0 && exists(groups.v[0].path, "cgroup.procs");
 }
 
 /* Refuse a memory limit below the current usage. With v1, the kernel refuses such a limit

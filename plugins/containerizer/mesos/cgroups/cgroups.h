@@ -20,6 +20,9 @@
 struct nat_cgroups_config {
     const char *hierarchy; /* "/sys/fs/cgroup" */
     const char *root;      /* "muster" */
+    /* NULL, or the containers' root group in place of `root`. Supervisors stay below
+     * `root`, because they must work while the task slice is full. */
+    const char *root_in_slice;
 };
 
 /* Find the cgroups of this host and create the root groups. Append a short description of
@@ -48,6 +51,9 @@ struct nat_group_list {
 void nat_cgroups_of(const struct nat_layout *layout,
                     const char *id,
                     struct nat_group_list *out);
+
+/* Does the container have its groups in this layout? Any thread. */
+bool nat_cgroups_has(const struct nat_layout *layout, const char *id);
 
 /* Write the settings in order, and stop at the first failure. A memory limit below the
  * current usage is refused. */

@@ -118,6 +118,15 @@ int64_t nat_limits_memory_bytes(const struct mu_resources *resources)
     return has_mem ? memory_bytes(mu_resources_scalar(resources, "mem")) : 0;
 }
 
+int64_t nat_limits_hard_bytes(const struct mu_resources *resources,
+                              const struct mu_limits *limits)
+{
+    if (limits == NULL || limits->mem_milli == 0) {
+        return nat_limits_memory_bytes(resources);
+    }
+    return limits->mem_milli == MU_UNLIMITED ? 0 : memory_bytes(limits->mem_milli);
+}
+
 /* Return the CPU quota. 0: there is none. A task's own limit overrides the agent's
  * --cgroups_enable_cfs. */
 static int64_t quota_of(const struct nat_limit_flags *flags,
@@ -147,10 +156,7 @@ void nat_limits_make(const struct nat_layout *layout,
         put_cpu_v1(layout, id, cpus_milli, quota_milli, out_settings);
     }
     int64_t soft = nat_limits_memory_bytes(resources);
-    int64_t own = limits == NULL ? 0 : limits->mem_milli;
-    /* If the task specifies a memory limit, that value is the hard limit. Otherwise the
-     * requested memory is the hard limit. */
-    int64_t hard = own == 0 ? soft : own == MU_UNLIMITED ? 0 : memory_bytes(own);
+    int64_t hard = nat_limits_hard_bytes(resources, limits);
     if (soft > 0 && layout->has_memory) {
         put_memory(layout, flags->has_swap_limit, id, soft, hard, out_settings);
     }

@@ -50,5 +50,8 @@ void nat_limits_make(const struct nat_layout *layout,
                      struct mu_pairs *out_settings);
 /* The requested memory in bytes. 0: none is requested. */
 int64_t nat_limits_memory_bytes(const struct mu_resources *resources);
+/* The task's own memory limit, or else the requested memory. 0: there is no limit. */
+int64_t nat_limits_hard_bytes(const struct mu_resources *resources,
+                              const struct mu_limits *limits);
 
 #endif

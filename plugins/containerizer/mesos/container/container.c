@@ -86,6 +86,8 @@ void nat_container_free(struct nat_container *c)
 static void protect_memory(void *arg)
 {
     struct nat_instance *n = arg;
+    /* This sum only shrinks, so a failure costs no task its protection. */
+    (void)nat_cgroups_protect(&n->outside_slice);
     n->protection.code = nat_cgroups_protect(&n->layout);
 }
 

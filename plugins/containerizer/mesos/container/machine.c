@@ -62,7 +62,7 @@ static void keep_exit(struct nat_machine *m, const struct nat_status *s)
         .oom = s->oom,
         .was_killed = s->asked || m->was_killed,
         .message = m->exit_text,
-        .plain_end = s->oom || s->is_overdue ? 0 : MU_END_OF_COMMAND,
+        .plain_end = s->oom || s->is_host_oom || s->is_overdue ? 0 : MU_END_OF_COMMAND,
     };
 }
 

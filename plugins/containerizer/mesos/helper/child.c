@@ -256,7 +256,7 @@ int nat_child_prepare(const struct nat_spec *spec, bool is_in_v2, struct nat_fau
     sigemptyset(&none);
     (void)pthread_sigmask(SIG_SETMASK, &none, NULL); /* main() has reset the handlers */
     if ((spec->flags & NAT_ON_HOST) == 0) {
-        nat_inherited_reset_own();
+        nat_inherited_reset_own(spec->oom_score);
     }
     /* Entering the cgroups needs root's rights, so do it before switching the user. */
     int rc = nat_groups_enter(spec, is_in_v2, fault);

@@ -192,24 +192,29 @@ static void drain(int fd)
 {
     char text[512];
     if (fd >= 0) {
-        /* lseek() fails for an eventfd, but an eventfd needs no rewinding. */
         (void)lseek(fd, 0, SEEK_SET);
         (void)!read(fd, text, sizeof(text));
     }
 }
 
-int nat_oom_open(const struct nat_spec *spec)
+struct nat_oom_watch nat_oom_open(const struct nat_spec *spec)
 {
+    struct nat_oom_watch w = {.fd = -1, .parent_fd = -1};
     const struct nat_cgroup *m = memory_group(spec);
     if (m == NULL) {
-        return -1;
+        return w;
     }
-    if ((m->flags & NAT_CGROUP_V2) == 0) {
-        return oom_open_v1(m->path);
+    if ((m->flags & NAT_CGROUP_V2) != 0) {
+        w.fd = open_in(m->path, "memory.events", O_RDONLY);
+        drain(w.fd);
+        return w;
     }
-    int fd = open_in(m->path, "memory.events", O_RDONLY);
-    drain(fd);
-    return fd;
+    char parent[PATH_MAX];
+    if (nat_join(parent, sizeof(parent), m->path, "..") == 0) {
+        w.parent_fd = oom_open_v1(parent);
+    }
+    w.fd = oom_open_v1(m->path);
+    return w;
 }
 
 /* v2's memory.events is always readable, and poll reports its changes as POLLPRI. */
@@ -256,12 +261,26 @@ uint64_t nat_oom_kills(const struct nat_spec *spec)
                            "oom_kill");
 }
 
-/* With v1, every event is an OOM. With v2, memory.events also changes for other reasons,
- * so check the number of kills. */
-bool nat_oom_happened(const struct nat_spec *spec, int oom_fd)
+static uint64_t take_events(int event_fd)
 {
-    drain(oom_fd);
-    return nat_oom_poll_events(spec) == POLLIN || nat_oom_kills(spec) > 0;
+    eventfd_t count;
+    return event_fd >= 0 && eventfd_read(event_fd, &count) == 0 ? count : 0;
+}
+
+bool nat_oom_is_at_limit(const struct nat_spec *spec, struct nat_oom_watch *w)
+{
+    const struct nat_cgroup *m = memory_group(spec);
+    if (m != NULL && (m->flags & NAT_CGROUP_V2) != 0) {
+        drain(w->fd);
+        /* "oom" counts in the group whose limit was reached, "oom_kill" in the victim's.
+         */
+        return read_line_value(m->path, "memory.events", "oom") > 0 &&
+               nat_oom_kills(spec) > 0;
+    }
+    /* The kernel notifies a parent before its children, so read the parent last. */
+    w->events += take_events(w->fd);
+    w->parent_events += take_events(w->parent_fd);
+    return w->events > w->parent_events;
 }
 
 uint64_t nat_memory_max_bytes(const struct nat_spec *spec)

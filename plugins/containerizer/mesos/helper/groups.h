@@ -25,13 +25,18 @@ int nat_groups_open_v2(const struct nat_cgroup *v, size_t count);
  * in that group. Otherwise the child is in the parent's group. */
 pid_t nat_fork_into(int group_fd, bool *out_is_inside);
 
-/* Open a descriptor that reports OOM. Poll it for nat_oom_poll_events(). Returns -1 if
- * there is no memory group, or if the descriptor cannot be opened. */
-int nat_oom_open(const struct nat_spec *spec);
+struct nat_oom_watch {
+    int fd; /* poll it for nat_oom_poll_events(); -1: OOM cannot be watched */
+    /* v1 also reports each OOM of an ancestor on `fd`. Those are the ones that the parent
+     * group reports too. */
+    int parent_fd;
+    uint64_t events, parent_events;
+};
+struct nat_oom_watch nat_oom_open(const struct nat_spec *spec);
 short nat_oom_poll_events(const struct nat_spec *spec);
-/* Call this function when poll() has reported an event on oom_fd. Returns true if there
- * was an OOM. */
-bool nat_oom_happened(const struct nat_spec *spec, int oom_fd);
+/* Consume the pending events. Returns true if the container has run out of memory at its
+ * own limit. */
+bool nat_oom_is_at_limit(const struct nat_spec *spec, struct nat_oom_watch *w);
 uint64_t nat_oom_kills(const struct nat_spec *spec);        /* by the OOM killer */
 uint64_t nat_memory_max_bytes(const struct nat_spec *spec); /* 0: not known */
 /* Return the current memory limit, or 0 if there is none. */

@@ -39,11 +39,11 @@ void nat_inherited_reset_shared(void)
     (void)personality(PER_LINUX);
 }
 
-void nat_inherited_reset_own(void)
+void nat_inherited_reset_own(const char *oom_score)
 {
     /* Operators shield the agent from the OOM killer, and the supervisor keeps that
      * shield. A task with the shield would hang at its memory limit. */
-    (void)nat_write_file("/proc/self/oom_score_adj", "0");
+    (void)nat_write_file("/proc/self/oom_score_adj", oom_score != NULL ? oom_score : "0");
     /* Every holder of the agent's session keyring can use its keys, whatever its user is.
      * An agent without root's rights runs tasks as its own user, whose quota of 200 keys
      * must not be spent on keyrings. */

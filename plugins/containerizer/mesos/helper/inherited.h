@@ -14,7 +14,8 @@ void nat_inherited_reset_basics(void);
  * supervisors. */
 void nat_inherited_reset_shared(void);
 /* Reset the settings that a program must not share with its supervisor or with other
- * tasks. Call this function in the program's process, before it switches the user. */
-void nat_inherited_reset_own(void);
+ * tasks. Call this function in the program's process, before it switches the user.
+ * oom_score may be NULL. */
+void nat_inherited_reset_own(const char *oom_score);
 
 #endif

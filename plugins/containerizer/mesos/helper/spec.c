@@ -123,6 +123,8 @@ static char **text_member(struct nat_spec *s, uint8_t key)
         return &s->workdir;
     case NAT_KEY_NETWORK:
         return &s->network_dir;
+    case NAT_KEY_OOM_SCORE:
+        return &s->oom_score;
     case NAT_KEY_RESOLVERS:
         return &s->resolvers;
     default:

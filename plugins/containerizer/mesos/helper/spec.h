@@ -39,6 +39,7 @@ struct nat_spec {
     char *lower, *inside, *workdir; /* only with NAT_IMAGE; workdir may be NULL */
     char *network_dir;              /* NULL: the host's network */
     char *resolvers;                /* NAT_KEY_RESOLVERS; may be NULL */
+    char *oom_score;                /* may be NULL */
     uint32_t flags;                 /* enum nat_spec_flags */
     char **argv, **envp;            /* end with NULL */
     size_t argc, envc;              /* envp has room for one more variable */

@@ -27,6 +27,9 @@ void nat_status_encode(struct nat_out *out,
     }
     nat_out_u64(out, NAT_KEY_STATUS_OOM, s->oom);
     nat_out_u64(out, NAT_KEY_STATUS_ASKED, s->asked);
+    if (s->is_host_oom) {
+        nat_out_u64(out, NAT_KEY_STATUS_HOST_OOM, 1);
+    }
     if (s->is_overdue) {
         nat_out_u64(out, NAT_KEY_STATUS_OVERDUE, 1);
     }
@@ -51,6 +54,9 @@ bool nat_status_decode(const struct nat_frame *frame, struct nat_status *out)
             break;
         case NAT_KEY_STATUS_OOM:
             s.oom = v != 0;
+            break;
+        case NAT_KEY_STATUS_HOST_OOM:
+            s.is_host_oom = v != 0;
             break;
         case NAT_KEY_STATUS_ASKED:
             s.asked = v != 0;

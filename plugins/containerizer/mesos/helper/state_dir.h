@@ -27,7 +27,8 @@ struct nat_status {
      * destroy request. leftover: cgroups or processes may be left. started: the command
      * may have run. */
     bool oom, asked, leftover, started;
-    bool is_overdue; /* the supervisor has killed it for its time limit */
+    bool is_host_oom; /* instead of `oom`: it had not reached its own limit */
+    bool is_overdue;  /* the supervisor has killed it for its time limit */
     uint64_t mem_limit_bytes, mem_max_bytes;
 };
 

@@ -67,7 +67,8 @@ struct supervisor {
     struct nat_stopping stopping;
     uint64_t search_ms; /* when `stopping` searches again, in the grace period */
     uint64_t latest_ms; /* when the command is killed for its time limit; 0: never */
-    int state_fd, signal_fd, oom_fd;
+    int state_fd, signal_fd;
+    struct nat_oom_watch oom;
     int lock_fd;           /* see start() */
     bool has_foreign_proc; /* /proc shows another PID namespace */
     /* A socket on which the child reports whether its exec succeeded. -1 after the
@@ -241,7 +242,9 @@ static _Noreturn void finish(struct supervisor *s)
         s->status.wait_status = W_EXITCODE(0, SIGTERM);
     }
     /* The command may have ended before poll() reported the OOM. */
-    s->status.oom |= nat_oom_kills(&s->spec) > 0;
+    s->status.oom |= nat_oom_is_at_limit(&s->spec, &s->oom);
+    s->status.is_host_oom = !s->status.oom && !s->status.asked &&
+                            s->status.wait_status != 0 && nat_oom_kills(&s->spec) > 0;
     s->status.mem_limit_bytes = nat_memory_limit_bytes(&s->spec);
     s->status.mem_max_bytes = nat_memory_max_bytes(&s->spec);
     s->status.leftover = !remove_groups(s);
@@ -316,8 +319,8 @@ static bool is_over(const struct supervisor *s)
  * can rarely work without it. So kill the whole container. */
 static void on_oom(struct supervisor *s)
 {
-    if (nat_oom_happened(&s->spec, s->oom_fd)) {
-        s->status.oom = true;
+    s->status.oom |= nat_oom_is_at_limit(&s->spec, &s->oom);
+    if (s->status.oom || nat_oom_kills(&s->spec) > 0) {
         kill_all(s);
     }
 }
@@ -466,7 +469,7 @@ static _Noreturn void wait_for_events(struct supervisor *s)
             /* Wake up when the child closes its end, and not for each of its messages. */
             [POLL_START] = {.fd = s->start_fd, .events = 0},
             [POLL_CHILD] = {.fd = s->signal_fd, .events = POLLIN},
-            [POLL_OOM] = {.fd = s->oom_fd, .events = nat_oom_poll_events(&s->spec)},
+            [POLL_OOM] = {.fd = s->oom.fd, .events = nat_oom_poll_events(&s->spec)},
             [POLL_LISTEN] = {.fd = s->channel.listen_fd, .events = POLLIN},
         };
         struct nat_client *clients = s->channel.clients;
@@ -619,7 +622,7 @@ static int set_up(struct supervisor *s)
     if (rc < 0) {
         return rc;
     }
-    s->oom_fd = nat_oom_open(&s->spec);
+    s->oom = nat_oom_open(&s->spec);
     s->spec.flags |= NAT_FORKED;
     return write_record(s, start_ticks);
 }
@@ -677,7 +680,7 @@ _Noreturn void nat_supervise(int plugin_fd, int listen_fd)
 {
     struct supervisor s = {.state_fd = -1,
                            .signal_fd = -1,
-                           .oom_fd = -1,
+                           .oom = {.fd = -1, .parent_fd = -1},
                            .start_fd = -1,
                            .terminal = {.fd = -1, .client_fd = -1}};
     sigset_t all;

@@ -100,6 +100,7 @@ enum nat_key {
     NAT_KEY_STATUS_LEFTOVER, /* 1: a cgroup could not be removed, so `clean` must run */
     NAT_KEY_STATUS_STARTED,  /* in NAT_CLEANED, 1: the command may have run */
     NAT_KEY_STATUS_OVERDUE,  /* 1: killed after NAT_KEY_TIMEOUT_MS */
+    NAT_KEY_STATUS_HOST_OOM, /* 1: an OOM kill below the container's own limit */
     /* With NAT_IMAGE, repeated: the controllers of a v1 hierarchy ("" for v2), NUL, the
      * group that the container sees under that name in /sys/fs/cgroup. */
     NAT_KEY_VIEW = 64,
@@ -115,6 +116,7 @@ enum nat_key {
     /* In NAT_SPEC: at NAT_KEY_TIMEOUT_MS, the command gets its stop signal, and is killed
      * only this much later. */
     NAT_KEY_GRACE_MS,
+    NAT_KEY_OOM_SCORE, /* oom_score_adj as text; default: 0 */
 };
 
 /* A NAT_WARNING begins with this text if NAT_KEY_RESOLVERS has no effect. */
