@@ -127,7 +127,7 @@ def pipeline(team, version, status=0):
 
 
 def containers(hosts):
-    return {name for host in hosts for name in host.run("cd /sys/fs/cgroup/system.slice; find -name 'docker-*.scope'").split()}
+    return {name for host in hosts for name in host.run("cd /sys/fs/cgroup; find *.slice -name 'docker-*.scope'").split()}
 
 
 def database_host(team):
