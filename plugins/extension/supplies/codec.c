@@ -58,6 +58,39 @@ static void decode_certificate(const json_t *json, struct sup_report *r)
     }
 }
 
+static json_t *encode_memory(const struct sup_memory *m)
+{
+    json_t *largest = json_array();
+    for (size_t i = 0; i < SUP_CONSUMERS_MAX && m->largest[i].id != NULL; i++) {
+        (void)json_array_append_new(
+            largest, json_pack("{s:o,s:I}", "id", plug_string(m->largest[i].id), "bytes",
+                               (json_int_t)m->largest[i].bytes));
+    }
+    return json_pack("{s:o,s:o,s:b,s:I,s:o}", "host", encode_amount(m->host), "slice",
+                     encode_amount(m->slice), "oom", m->had_oom, "tasks",
+                     (json_int_t)m->task_bytes, "largest", largest);
+}
+
+static uint64_t decode_bytes(const json_t *parent, const char *key)
+{
+    int64_t bytes = plug_number(parent, key);
+    return bytes > 0 ? (uint64_t)bytes : 0;
+}
+
+static void decode_memory(const json_t *json, struct sup_memory *out)
+{
+    out->host = decode_amount(json, "host");
+    out->slice = decode_amount(json, "slice");
+    out->had_oom = json_is_true(json_object_get(json, "oom"));
+    out->task_bytes = decode_bytes(json, "tasks");
+    const json_t *largest = json_object_get(json, "largest");
+    for (size_t i = 0; i < json_array_size(largest) && i < SUP_CONSUMERS_MAX; i++) {
+        const json_t *one = json_array_get(largest, i);
+        out->largest[i] = (struct sup_consumer){sup_text_copy(plug_text(one, "id")),
+                                                decode_bytes(one, "bytes")};
+    }
+}
+
 char *sup_report_encode(const struct sup_report *r)
 {
     json_t *disks = json_array();
@@ -74,6 +107,8 @@ char *sup_report_encode(const struct sup_report *r)
         plug_string(r->platform.s), "disks", disks, "certificates", certificates, "files",
         encode_amount(r->files), "connections", encode_amount(r->connections), "failure",
         r->failure != NULL ? plug_string(r->failure) : NULL);
+    (void)json_object_set_new(json, "memory", encode_memory(&r->memory));
+    (void)json_object_set_new(json, "pids", encode_amount(r->pids));
     mu_auto_free char *text = json_dumps(json, JSON_COMPACT);
     return plug_format("%s\n", text);
 }
@@ -92,6 +127,8 @@ bool sup_report_decode(const json_t *json, struct sup_report *out)
     for (size_t i = 0; i < json_array_size(certificates) && i < SUP_LIST_MAX; i++) {
         decode_certificate(json_array_get(certificates, i), out);
     }
+    decode_memory(json_object_get(json, "memory"), &out->memory);
+    out->pids = decode_amount(json, "pids");
     out->files = decode_amount(json, "files");
     out->connections = decode_amount(json, "connections");
     const char *platform = plug_text(json, "platform");

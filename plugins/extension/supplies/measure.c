@@ -122,6 +122,7 @@ static void run_measurement(void *arg)
                                      mu_strerror(rc));
         }
     }
+    sup_memory_measure(&m->memory, m->began_ms, r);
     r->files = count_files();
     r->connections.used = read_count("/proc/sys/net/netfilter/nf_conntrack_count");
     r->connections.all = read_count("/proc/sys/net/netfilter/nf_conntrack_max");
@@ -179,6 +180,7 @@ void sup_meter_measure(struct sup_meter *m)
     }
     add_certificate(&m->next, SUP_ZOOKEEPER, "ZooKeeper", m->zookeeper);
     sup_places_find(m->host, m->core, m->roles, &m->places);
+    sup_memory_find_consumers(m->core, &m->next.memory);
     m->is_busy = true;
     m->began_ms = now_ms;
     plug_jobs_work(m->jobs, run_measurement, on_measurement_done, m);
@@ -186,6 +188,7 @@ void sup_meter_measure(struct sup_meter *m)
 
 void sup_meter_start(struct sup_meter *m)
 {
+    sup_memory_init(&m->memory, m->core);
     const char *dir = mu_core_flag(m->core, "secure_dir").text;
     if ((m->roles & MU_ROLE_MASTER) == 0 || dir == NULL || dir[0] == '\0') {
         return;
@@ -201,5 +204,6 @@ void sup_meter_release(struct sup_meter *m)
 {
     assert(!m->is_busy);
     mu_strings_release(&m->dirs);
+    sup_memory_release(&m->memory);
     sup_report_release(&m->latest);
 }

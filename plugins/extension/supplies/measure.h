@@ -7,6 +7,7 @@
 #include <muster/kind/api.h>
 
 #include "kit/jobs.h"
+#include "memory_gauge.h"
 #include "report.h"
 #include "tls/tls_ends.h"
 
@@ -24,9 +25,10 @@ struct sup_meter {
     struct tls_span zookeeper;
     bool is_busy;
     uint64_t began_ms;
-    /* These two belong to the worker while is_busy. */
+    /* These belong to the worker while is_busy. */
     struct mu_pairs places;
     struct sup_report next;
+    struct sup_memory_gauge memory;
 };
 
 void sup_meter_start(struct sup_meter *m);

@@ -1,2 +1,2 @@
-plugin_list += {'extension_supplies': {'always': true, 'sources': files('codec.c', 'measure.c', 'members.c', 'places.c', 'plugin.c', 'report.c', 'verdict.c'),
-    'deps': [dep_json_routes, dep_map, declare_dependency(link_with: mu_tls)]}}
+plugin_list += {'extension_supplies': {'always': true, 'sources': files('codec.c', 'measure.c', 'members.c', 'memory_gauge.c', 'places.c', 'plugin.c', 'report.c', 'verdict.c'),
+    'deps': [dep_json_routes, dep_map, dep_common, declare_dependency(link_with: mu_tls)]}}

@@ -73,8 +73,10 @@ static void on_question_to_agent(void *arg,
 static void each_problem(void *instance, const struct mu_problem_reader *reader)
 {
     const struct supplies *s = instance;
-    struct sup_verdict v = {
-        .rules = s->rules, .wall_ms = s->host->wall_ms(s->host), .reader = reader};
+    struct sup_verdict v = {.rules = s->rules,
+                            .wall_ms = s->host->wall_ms(s->host),
+                            .reader = reader,
+                            .host = s->host};
     sup_members_judge(&s->members, &v);
     sup_verdict_end(&v);
 }
@@ -96,6 +98,14 @@ each_disk(void *instance, const char *agent_id, plug_disk_use_cb cb, void *arg)
     }
 }
 
+static struct plug_host_memory memory_of_agent(void *instance, const char *agent_id)
+{
+    const struct supplies *s = instance;
+    const struct sup_report *r = sup_members_get(&s->members, agent_id);
+    return r != NULL ? sup_rate_memory(&s->rules, &r->memory)
+                     : (struct plug_host_memory){0};
+}
+
 static const char *platform_of_agent(void *instance, const char *agent_id)
 {
     return sup_members_platform(&((const struct supplies *)instance)->members, agent_id);
@@ -110,6 +120,9 @@ static const struct mu_flag supplies_flags[] = {
     {"disk_percent", MU_FLAG_INT, 0, "90", NULL,
      "For masters. A disk of any host is a problem if more than this percentage of its "
      "bytes or inodes is used. With 100, none is."},
+    {"memory_percent", MU_FLAG_INT, 0, "90", NULL,
+     "For masters. A host is a problem if more than this percentage of its memory is "
+     "used. With 100, only an OOM kill is."},
     {"certificate_notice", MU_FLAG_DURATION, 0, "0secs", NULL,
      "For masters. The certificate of a host or of its CA is a problem for this long "
      "before it expires. With 0secs, that is a twelfth of its lifetime, from 14 to 90 "
@@ -130,6 +143,11 @@ static int supplies_create(const struct mu_host *host,
         return mu_fail(err, MU_E_INVALID,
                        "--supplies_disk_percent must be from 1 to 100");
     }
+    int64_t memory_percent = mu_flags_int(values, "memory_percent");
+    if (memory_percent < 1 || memory_percent > 100) {
+        return mu_fail(err, MU_E_INVALID,
+                       "--supplies_memory_percent must be from 1 to 100");
+    }
     if (interval_ms < 100 || interval_ms > UINT64_C(3600000)) {
         return mu_fail(err, MU_E_INVALID,
                        "--supplies_interval must be from 100ms to 1hrs");
@@ -138,8 +156,10 @@ static int supplies_create(const struct mu_host *host,
     s->host = host;
     s->jobs.host = host;
     s->rules.disk_percent = (uint32_t)percent;
+    s->rules.memory_percent = (uint32_t)memory_percent;
     s->rules.notice_ms = (int64_t)mu_flags_duration_ms(values, "certificate_notice");
     s->has_rules = mu_flags_is_set(values, "disk_percent") ||
+                   mu_flags_is_set(values, "memory_percent") ||
                    mu_flags_is_set(values, "certificate_notice") ||
                    mu_flags_is_set(values, "interval");
     s->meter = (struct sup_meter){
@@ -210,9 +230,12 @@ static const struct mu_problem_calls problem_calls = {sizeof(problem_calls), NUL
 static const struct plug_disks_calls disks_calls = {sizeof(disks_calls), each_disk};
 static const struct plug_platforms_calls platforms_calls = {sizeof(platforms_calls),
                                                             platform_of_agent};
+static const struct plug_host_memory_calls memory_calls = {sizeof(memory_calls),
+                                                           memory_of_agent};
 static const struct mu_interface supplies_offers[] = {
     {MU_PROBLEMS_INTERFACE, &problem_calls},
     {PLUG_DISKS_INTERFACE, &disks_calls},
+    {PLUG_HOST_MEMORY_INTERFACE, &memory_calls},
     {PLUG_PLATFORMS_INTERFACE, &platforms_calls},
     {0}};
 

@@ -23,6 +23,9 @@ void sup_report_release(struct sup_report *r)
     for (size_t i = 0; i < r->certificates.count; i++) {
         free(r->certificates.v[i].source);
     }
+    for (size_t i = 0; i < SUP_CONSUMERS_MAX; i++) {
+        free(r->memory.largest[i].id);
+    }
     free(r->disks.v);
     free(r->certificates.v);
     free(r->failure);

@@ -34,7 +34,22 @@ struct sup_certificate {
     int64_t from_ms, until_ms;
 };
 
+enum { SUP_CONSUMERS_MAX = 3 };
+struct sup_consumer {
+    char *id; /* of an app, or of a task that has no app; NULL: the list has ended */
+    uint64_t bytes;
+};
+
+struct sup_memory {
+    struct sup_amount host, slice; /* bytes */
+    bool had_oom;                  /* in the last ten minutes */
+    uint64_t task_bytes;           /* of all tasks */
+    struct sup_consumer largest[SUP_CONSUMERS_MAX];
+};
+
 struct sup_report {
+    struct sup_memory memory;
+    struct sup_amount pids; /* of the task slice */
     MU_VEC(struct sup_disk) disks;
     MU_VEC(struct sup_certificate) certificates;
     struct sup_amount files, connections;

@@ -1,6 +1,7 @@
 /* See verdict.h. */
 #include "verdict.h"
 
+#include <muster/buf.h>
 #include <muster/time.h>
 
 #include "kit/alloc.h"
@@ -9,6 +10,8 @@
 #define DAY_MS (INT64_C(24) * 3600 * 1000)
 enum {
     SHOWN_MAX = 10,
+    /* Placement avoids a host this many percentage points before it is a problem. */
+    TIGHT_POINTS = 10,
     /* An agent with fewer ports has them for certain apps, which are meant to take all.
      */
     PORTS_MIN = 10,
@@ -67,6 +70,64 @@ judge_disk(struct sup_verdict *v, const struct sup_subject *s, const struct sup_
     }
 }
 
+struct plug_host_memory sup_rate_memory(const struct sup_rules *rules,
+                                        const struct sup_memory *m)
+{
+    struct sup_amount a = m->host;
+    if (m->slice.all > 0 && m->slice.all - m->slice.used < a.all - a.used) {
+        a = m->slice;
+    }
+    struct plug_host_memory rated = {a.used, a.all, PLUG_MEMORY_AMPLE};
+    if (m->had_oom || percent_of(a) > rules->memory_percent) {
+        rated.level = PLUG_MEMORY_LOW;
+    } else if (percent_of(a) + TIGHT_POINTS > rules->memory_percent) {
+        rated.level = PLUG_MEMORY_TIGHT;
+    }
+    return rated;
+}
+
+static void
+put_consumers(const struct sup_verdict *v, const struct sup_memory *m, struct mu_buf *out)
+{
+    if (m->largest[0].id == NULL) {
+        return;
+    }
+    (void)mu_buf_puts(out, ". Largest consumers: ");
+    for (size_t i = 0; i < SUP_CONSUMERS_MAX && m->largest[i].id != NULL; i++) {
+        const struct sup_consumer *c = &m->largest[i];
+        bool may_see =
+            v->host == NULL || v->reader->is_survey ||
+            v->host->may(v->host, v->reader->principal, MU_ACTION_VIEW_APPS, c->id);
+        (void)mu_buf_printf(out, "%s%s %" PRIu64 " MB", i > 0 ? ", " : "",
+                            may_see ? c->id : "another app", c->bytes >> 20);
+    }
+    if (m->host.used > m->task_bytes) {
+        (void)mu_buf_printf(out, "; outside of tasks %" PRIu64 " MB",
+                            (m->host.used - m->task_bytes) >> 20);
+    }
+}
+
+static void judge_memory(struct sup_verdict *v, const struct sup_subject *s)
+{
+    const struct sup_memory *m = &s->report.memory;
+    const struct plug_host_memory rated = sup_rate_memory(&v->rules, m);
+    if (rated.level != PLUG_MEMORY_LOW) {
+        return;
+    }
+    MU_AUTO_BUF(consumers, 4096);
+    put_consumers(v, m, &consumers);
+    char *text = plug_format(
+        "%s %s: %" PRIu64 " of %" PRIu64 " MB are available%s%s. %s", s->host,
+        m->had_oom
+            ? "ran out of memory in the last 10 minutes, and the kernel killed a process"
+            : "is low on memory",
+        (rated.all_bytes - rated.used_bytes) >> 20, rated.all_bytes >> 20,
+        rated.all_bytes != m->host.all ? " to tasks" : "", mu_buf_str(&consumers),
+        consumers.len > 0 ? "Set memory limits, or add memory or a host"
+                          : "Find the cause with 'top' there, or add memory");
+    tell_of_host(v, s, "memory", "", text);
+}
+
 static void judge_counts(struct sup_verdict *v, const struct sup_subject *s)
 {
     const struct sup_report *r = &s->report;
@@ -77,6 +138,13 @@ static void judge_counts(struct sup_verdict *v, const struct sup_subject *s)
             " open files. Raise LimitNOFILE of its service, and restart it",
             s->is_agent ? "agent" : "master", s->host, r->files.used, r->files.all);
         tell_of_host(v, s, "files", s->is_agent ? "/agent" : "/master", text);
+    }
+    if (plug_is_scarce(r->pids.used, r->pids.all)) {
+        char *text = plug_format("the tasks on %s have %" PRIu64 " of at most %" PRIu64
+                                 " processes and threads. Find the task with "
+                                 "'systemd-cgtop -t' there, and give it a pids_limit",
+                                 s->host, r->pids.used, r->pids.all);
+        tell_of_host(v, s, "pids", "", text);
     }
     if (plug_is_scarce(r->connections.used, r->connections.all)) {
         char *text =
@@ -149,6 +217,7 @@ void sup_verdict_add(struct sup_verdict *v, const struct sup_subject *s)
     for (size_t i = 0; i < r->disks.count; i++) {
         judge_disk(v, s, &r->disks.v[i]);
     }
+    judge_memory(v, s);
     judge_counts(v, s);
     if (r->failure != NULL) {
         char *text =

@@ -9,9 +9,11 @@
 
 #include "base/map.h"
 #include "report.h"
+#include "views/host_memory.h"
 
 struct sup_rules {
-    uint32_t disk_percent; /* a disk that is fuller is a problem */
+    uint32_t disk_percent;   /* a disk that is fuller is a problem */
+    uint32_t memory_percent; /* likewise */
     int64_t notice_ms; /* before a certificate ends; 0: it follows from the lifetime */
 };
 
@@ -24,13 +26,16 @@ struct sup_subject {
 };
 
 struct sup_verdict {
-    /* The caller sets these three members of a zeroed struct. */
+    /* The caller sets these four members of a zeroed struct. */
     struct sup_rules rules;
     int64_t wall_ms;
     const struct mu_problem_reader *reader;
+    const struct mu_host *host; /* for permissions; NULL: the reader may see all apps */
     struct mu_map told;
 };
 
+struct plug_host_memory sup_rate_memory(const struct sup_rules *rules,
+                                        const struct sup_memory *m);
 void sup_verdict_add(struct sup_verdict *v, const struct sup_subject *s);
 /* Say how many problems the status has left out, and free the verdict's memory. */
 void sup_verdict_end(struct sup_verdict *v);

@@ -33,8 +33,9 @@ static struct heard judge(const char *members, int hosts, bool is_survey, bool i
 {
     struct heard h = {0};
     const struct mu_problem_reader reader = {NULL, is_survey, on_problem, &h};
-    struct sup_verdict v = {
-        .rules = {.disk_percent = 90}, .wall_ms = NOW_MS, .reader = &reader};
+    struct sup_verdict v = {.rules = {.disk_percent = 90, .memory_percent = 90},
+                            .wall_ms = NOW_MS,
+                            .reader = &reader};
     struct sup_subject s = {.is_stale = is_stale};
     mu_auto_free char *json = plug_format("{'ok':true,%s}", members);
     for (char *c = json; (c = strchr(c, '\'')) != NULL;) {
@@ -72,6 +73,18 @@ static void each_amount_has_its_threshold(void **state)
         {"'files':{'used':700,'all':1024}", 2, "LimitNOFILE"},
         {"'connections':{'used':89,'all':100}", 0, ""},
         {"'connections':{'used':90,'all':100}", 1, "nf_conntrack_max"},
+        {"'memory':{'host':{'used':900,'all':1000}}", 0, ""},
+        {"'memory':{'host':{'used':901,'all':1000}}", 1, "h0 is low on memory"},
+        {"'memory':{'host':{'used':500,'all':1000},'slice':{'used':95,'all':100}}", 1,
+         "available to tasks"},
+        {"'memory':{'host':{'used':990,'all':1000},'slice':{'used':5,'all':900}}", 1,
+         "are available. Find"},
+        {"'memory':{'host':{'used':5242880,'all':99999999},'oom':true,'tasks':2097152,'"
+         "largest':[{'id':'/a','bytes':2097152}]}",
+         1, "consumers: /a 2 MB; outside of tasks 3 MB"},
+        {"'memory':{'oom':true,'largest':[1,2,3,4,5]}", 1, "ran out of memory"},
+        {"'pids':{'used':89,'all':100}", 0, ""},
+        {"'pids':{'used':90,'all':100}", 1, "pids_limit"},
         {"'failure':'it hangs'", 1, "cannot be measured: it hangs"},
     };
     (void)state;
