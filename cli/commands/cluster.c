@@ -248,6 +248,13 @@ static int percent_used(const json_t *disk, const char *used, const char *all)
     return size > 0 ? 100 - (int)(100 * (size - cli_number(disk, used)) / size) : 0;
 }
 
+/* Returns "" if the agent has not reported, or is of an older version. */
+static const char *format_available(const json_t *node, char out[CLI_AMOUNT_TEXT])
+{
+    const json_t *bytes = json_object_get(node, "mem_available");
+    return bytes != NULL ? cli_format_bytes(json_number_value(bytes), out) : "";
+}
+
 /* Add the use of the fullest disk that the node needs. */
 static void add_disk_use(struct cli_table *t, const json_t *node)
 {
@@ -312,7 +319,7 @@ static void say_room(struct cli_session *s, const json_t *nodes)
     }
     if (best != NULL && json_array_size(nodes) > 1) {
         char cpus[CLI_AMOUNT_TEXT], mem[CLI_AMOUNT_TEXT];
-        cli_hint(s, "The most memory is free on %s: %s, and %s.",
+        cli_hint(s, "The most memory is unreserved on %s: %s, and %s.",
                  cli_text(best, "hostname"), cli_format_bytes(free_on(best, "mem"), mem),
                  cli_format_cores(free_on(best, "cpus"), cpus));
     }
@@ -327,6 +334,7 @@ int cli_node_list(struct cli_session *s)
         {.title = "CPUS", .is_right = true},
         {.title = "MEMORY", .is_right = true},
         {.title = "IN USE", .is_right = true},
+        {.title = "MEM FREE", .is_right = true},
         {.title = "DISK", .is_right = true},
         {.title = "VERSION"},
         {.title = "BUILD", .can_shrink = true},
@@ -360,6 +368,8 @@ int cli_node_list(struct cli_session *s)
         add_share(&t, node, "cpus", false);
         add_share(&t, node, "mem", true);
         add_use(&t, json_object_get(node, "used"));
+        char available[CLI_AMOUNT_TEXT];
+        cli_table_add(&t, CLI_PLAIN, format_available(node, available));
         add_disk_use(&t, node);
         cli_table_add(&t, CLI_PLAIN, cli_text(node, "version"));
         cli_table_add(&t, CLI_PLAIN, cli_text(node, "build"));
@@ -439,6 +449,10 @@ static void say_node(struct cli_session *s, const json_t *node)
     }
     say_resource(s, node, "CPUs", "cpus");
     say_resource(s, node, "Memory", "mem");
+    char available[CLI_AMOUNT_TEXT];
+    if (format_available(node, available)[0] != '\0') {
+        cli_say(s, "%-10s %s free on the host", "", available);
+    }
     say_resource(s, node, "Disk", "disk");
     say_disks(s, node);
     say_resource(s, node, "GPUs", "gpus");

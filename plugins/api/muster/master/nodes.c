@@ -12,6 +12,7 @@
 #include "views/absence.h"
 #include "views/clone_view.h"
 #include "views/floating.h"
+#include "views/host_memory.h"
 #include "views/supplies.h"
 #include "views/version_member.h"
 
@@ -117,6 +118,21 @@ static void write_disks(struct mu_jw *w, const struct mu_host *host, const char 
     }
 }
 
+static void
+write_host_memory(struct mu_jw *w, const struct mu_host *host, const char *agent_id)
+{
+    void *instance;
+    const struct plug_host_memory_calls *calls =
+        host->find_interface(host, PLUG_HOST_MEMORY_INTERFACE, &instance);
+    if (calls == NULL) {
+        return;
+    }
+    const struct plug_host_memory m = calls->of_agent(instance, agent_id);
+    if (m.all_bytes > 0) {
+        plug_kv_uint(w, "mem_available", m.all_bytes - m.used_bytes);
+    }
+}
+
 static void write_ports(struct mu_jw *w, const struct mu_resources *total)
 {
     plug_kv_array(w, "ports");
@@ -175,6 +191,7 @@ static void write_members(void *arg, const void *row)
     write_reserved(w, a);
     write_used(w, n);
     write_disks(w, l->survey.m->host, a->id);
+    write_host_memory(w, l->survey.m->host, a->id);
     if (a->drain != MU_DRAIN_NONE) {
         plug_floating_write_wait(l->survey.m->host, a->id, w);
     }

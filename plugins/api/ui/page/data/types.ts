@@ -553,6 +553,7 @@ export interface Node {
   offered: Amounts;
   used?: Amounts; // measured
   ports: number[][]; // the first and the last port of each range
+  mem_available?: number; // measured: the bytes that tasks can still allocate on the host
   disks?: {
     mount: string;
     purpose: string;

@@ -45,7 +45,7 @@ function Room({ nodes }: { nodes: Node[] }) {
   const best = open.reduce((a, b) => (free(b, "mem") > free(a, "mem") ? b : a));
   return (
     <p>
-      The most memory is free on <Link to={toNode(best.id)}>{best.hostname}</Link>: room for an instance with up to {cpusText(free(best, "cpus"))} and {size(free(best, "mem"))}.
+      The most memory is unreserved on <Link to={toNode(best.id)}>{best.hostname}</Link>: room for an instance with up to {cpusText(free(best, "cpus"))} and {size(free(best, "mem"))}.
     </p>
   );
 }
