@@ -35,6 +35,7 @@
 #include "store/registry_store.h"
 #include "task_loader.h"
 #include "views/free_space.h"
+#include "views/host_memory.h"
 
 /* The array of effects is kept for the next step if its capacity is at most this number.
  * That is enough for the launches of one offer. */
@@ -80,6 +81,8 @@ struct scheduler_driver {
     struct scheduler *machine;
     struct task_loader loader;
     struct launch_network network;
+    const struct plug_host_memory_calls *memory; /* NULL: nothing measures it */
+    void *memory_instance;
     struct plug_roles roles;
     struct remote_checks *checks;     /* NULL: this process has run no check */
     struct job_watch *job_watch;      /* from the first leadership on; NULL: none */
@@ -803,6 +806,13 @@ static bool is_low_on_space(void *arg, const char *agent_id)
     return plug_free_space_of(r->host, agent_id).is_low;
 }
 
+static uint32_t memory_level(void *arg, const char *agent_id)
+{
+    const struct scheduler_driver *r = arg;
+    return r->memory != NULL ? r->memory->of_agent(r->memory_instance, agent_id).level
+                             : PLUG_MEMORY_AMPLE;
+}
+
 void scheduler_driver_attach(struct scheduler_driver *r,
                              const struct mu_framework_core *core,
                              const struct scheduler_config *machine)
@@ -811,6 +821,7 @@ void scheduler_driver_attach(struct scheduler_driver *r,
     cfg.explain_registry = explain_registry;
     cfg.query_master = query_master;
     cfg.is_low_on_space = is_low_on_space;
+    cfg.memory_level = memory_level;
     cfg.find_jobs = find_jobs;
     cfg.explain_arg = r;
     cfg.network = &r->network;
@@ -828,6 +839,10 @@ void scheduler_driver_lead(void *instance, uint64_t epoch)
     watch_jobs(r, true);
     watch_network(r, true);
     watch_role_checks(r, true);
+    if (!r->core->has_remote_master) {
+        r->memory = r->host->find_interface(r->host, PLUG_HOST_MEMORY_INTERFACE,
+                                            &r->memory_instance);
+    }
     task_loader_reset(&r->loader, true);
     struct scheduler_event ev = {.type = SCHED_EV_START, .epoch = epoch};
     /* The machine first loads the apps of the last leader, and then subscribes with the

@@ -6,6 +6,7 @@
 #include "machine/launch/spread.h"
 #include "machine/moves/balance.h"
 #include "machine/moves/crowding.h"
+#include "views/host_memory.h"
 
 #define MINUTE_MS 60000u
 
@@ -818,6 +819,42 @@ static void stand_ins_spread_and_their_surplus_keeps_the_spread(void **state)
     world_close(&w);
 }
 
+static uint32_t first_hosts_lack_memory(void *arg, const char *agent_id)
+{
+    const struct world *w = arg;
+    if (strcmp(agent_id, w->agents[0].id.s) == 0) {
+        return PLUG_MEMORY_LOW;
+    }
+    return strcmp(agent_id, w->agents[1].id.s) == 0 ? PLUG_MEMORY_TIGHT
+                                                    : PLUG_MEMORY_AMPLE;
+}
+
+static void free_memory_only_breaks_ties(void **state)
+{
+    static const struct {
+        uint32_t instances;
+        bool is_pinned;
+        const char *spread;
+    } rows[] = {{1, false, "001"},
+                {2, false, "011"},
+                {3, false, "111"},
+                {4, false, "112"},
+                {2, true, "200"}};
+    (void)state;
+    for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
+        struct world w;
+        open_with(&w, 3);
+        w.cfg.memory_level = first_hosts_lack_memory;
+        world_crash(&w);
+        world_run(&w);
+        struct mu_app *a = web_of("v1", rows[i].instances);
+        put_and_wait(&w,
+                     rows[i].is_pinned ? with_rule(a, MU_OP_LIKE, w.agents[0].host) : a);
+        assert_string_equal(spread(&w, "v1"), rows[i].spread);
+        world_close(&w);
+    }
+}
+
 static void new_volumes_spread(void **state)
 {
     struct world w;
@@ -1008,6 +1045,7 @@ int main(void)
         cmocka_unit_test(each_kind_of_release_spreads),
         cmocka_unit_test(stand_ins_spread_and_their_surplus_keeps_the_spread),
         cmocka_unit_test(new_volumes_spread),
+        cmocka_unit_test(free_memory_only_breaks_ties),
         cmocka_unit_test(no_launch_waits_for_a_host_that_is_full_or_forbidden),
         cmocka_unit_test(the_wait_for_an_offer_is_short_and_explained),
         cmocka_unit_test(a_host_where_starts_fail_loses_its_preference),

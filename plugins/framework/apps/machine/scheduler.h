@@ -77,10 +77,12 @@ struct scheduler_config {
         void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb_arg);
     /* Is the measured free space of this agent low (views/free_space.h)? May be NULL. */
     bool (*is_low_on_space)(void *arg, const char *agent_id);
+    /* Return its enum plug_memory_level (views/host_memory.h). May be NULL. */
+    uint32_t (*memory_level)(void *arg, const char *agent_id);
     /* Return the calls of the job scheduler, or NULL if this process has none. The
      * machine only reads their views, during a step or a query. May be NULL. */
     const struct job_calls *(*find_jobs)(void *arg, void **out_instance);
-    void *explain_arg; /* for all three functions */
+    void *explain_arg; /* for all these functions */
     /* The driver owns it, and fills it before SCHED_EV_START. May be NULL. */
     const struct launch_network *network;
     const struct plug_roles *role_checks; /* likewise */

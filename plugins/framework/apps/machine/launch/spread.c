@@ -13,13 +13,15 @@
 #include "machine/launch/offers.h"
 #include "machine/machine.h"
 #include "machine/tasks/agents.h"
+#include "views/host_memory.h"
 
 /* A waiting app asks for all offers again after this time, because the emptier host may
  * have lost its room, or the master may hold its offer back. */
 #define ASK_AGAIN_MS 50u
 /* After this many failed starts, the hosts where they have failed are not preferred. */
 #define FAILED_STARTS_MAX 3u
-#define LEVEL_PER_INSTANCE 2u
+#define LEVEL_PER_FULL_DISK ((uint32_t)PLUG_MEMORY_LEVELS)
+#define LEVEL_PER_INSTANCE (2 * LEVEL_PER_FULL_DISK)
 #define LARGE_LAUNCH 100u /* instances */
 /* See sched_offers.work_left. */
 #define WORK_PER_COUNT 8
@@ -66,12 +68,16 @@ static uint32_t count_on_agent(struct scheduler *s,
     return count;
 }
 
-/* A nearly full disk counts as half an instance, so it never brings replicas together. */
+/* A nearly full disk and scarce memory add up to less than one instance, so they never
+ * bring replicas together. The disk weighs more, because a volume stays on it. */
 static uint32_t
 level_of(struct scheduler *s, const struct sched_app *a, const struct mu_agent_id *id)
 {
+    uint32_t memory =
+        s->cfg.memory_level != NULL ? s->cfg.memory_level(s->cfg.explain_arg, id->s) : 0;
     return LEVEL_PER_INSTANCE * count_on_agent(s, a, id) +
-           room_is_low_for_volumes(s, a->launch.def, id->s);
+           LEVEL_PER_FULL_DISK * room_is_low_for_volumes(s, a->launch.def, id->s) +
+           memory;
 }
 
 /* The instances that bring this host up to the level. */

@@ -4,6 +4,7 @@
  * emptier hosts up to the offer's host. Only instances that will stay count, and only
  * hosts that can take one. So constraints and room come first. Of two hosts with equally
  * many instances, the one with a nearly full disk is the fuller one for new volumes.
+ * After that, the one whose measured memory is scarcer is the fuller one.
  *
  * An emptier host may have no offer in the round, for example while the registry stores
  * another launch there. Then the app waits for it, at most SPREAD_WAIT_MS. Afterwards it
