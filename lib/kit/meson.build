@@ -12,6 +12,7 @@ kit_sources = kit_libc_sources + files(
     'program_run.c',
     'records.c',
     'relay.c',
+    'replaced_code.c',
     'route_table.c',
     'shapes.c',
     'to_leader.c',

@@ -23,6 +23,7 @@
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "kit/program_call.h"
+#include "kit/replaced_code.h"
 
 #define SYSTEM_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
@@ -31,6 +32,7 @@ enum {
     LONGEST_PAUSE_MS = 10000,
     STEADY_MS = 10000, /* a process that lives this long resets the pauses */
     GRACE_MS = 2000,
+    UPDATE_CHECK_MS = 5000,
     LOOK_MS = 100, /* without a pidfd */
     /* wg waits for ever for a wireguard-go that hangs. nft and ip may load modules on a
      * host that is busy with its boot, or have a long script. */
@@ -60,6 +62,9 @@ struct trf_program {
 
     struct process_record process; /* pid 0: none runs */
     bool is_child;
+    bool was_outdated;    /* at the last check */
+    pid_t replaced_child; /* not collected yet; 0: none */
+    struct mu_timer *update_timer;
 
     uint64_t began_ms, pause_ms;
     bool is_restarting;
@@ -445,6 +450,8 @@ static void forget_process(struct trf_program *p)
     unwatch_fd(&p->exit_watch);
     stop_program_timer(p, &p->look_timer);
     stop_program_timer(p, &p->kill_timer);
+    stop_program_timer(p, &p->update_timer);
+    p->was_outdated = false;
     p->process = (struct process_record){0};
 }
 
@@ -500,8 +507,32 @@ static void on_look(void *arg)
     }
 }
 
+static void on_update_check(void *arg)
+{
+    struct trf_program *p = arg;
+    p->update_timer = p->host->timer_start(p->host, UPDATE_CHECK_MS, on_update_check, p);
+    if (p->replaced_child != 0 && waitpid(p->replaced_child, NULL, WNOHANG) != 0) {
+        p->replaced_child = 0;
+    }
+    /* Act at the second sighting: by then the package manager has also replaced the files
+     * that belong together, such as libssl and libcrypto. */
+    bool was_outdated = p->was_outdated;
+    p->was_outdated = plug_runs_replaced_code((int)p->process.pid);
+    if (was_outdated && p->was_outdated && !p->is_closing) {
+        p->was_outdated = false;
+        p->host->log(p->host, MU_INFO,
+                     "renewing a process after an update of its binary or libraries",
+                     "program=%s", p->name);
+        p->events.outdated(p->arg);
+    }
+}
+
 static void watch_process(struct trf_program *p)
 {
+    if (p->events.outdated != NULL) {
+        p->update_timer =
+            p->host->timer_start(p->host, UPDATE_CHECK_MS, on_update_check, p);
+    }
     int fd = (int)syscall(SYS_pidfd_open, (pid_t)p->process.pid, 0);
     if (!p->is_child &&
         !process_runs(&p->process)) { /* the pid may be another's by now */
@@ -539,6 +570,9 @@ static int start_process(struct trf_program *p)
     int pid = trf_program_spawn(argv, p->dir, -1, p->output->fd);
     if (pid < 0) {
         return pid;
+    }
+    if (p->is_child && p->process.pid != 0) {
+        p->replaced_child = (pid_t)p->process.pid;
     }
     forget_process(p);
     p->process = (struct process_record){(uint64_t)pid, start_ticks_of((uint64_t)pid),

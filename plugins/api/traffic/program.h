@@ -29,6 +29,9 @@ struct trf_program_events {
     void (*ended)(void *arg, const char *why);
     /* Gets each line of output in place of the log, also before ended(). May be NULL. */
     void (*output)(void *arg, const char *line);
+    /* An update has replaced its binary or one of its libraries. Repeated until the owner
+     * has renewed the process. NULL: it cannot be renewed without losing traffic. */
+    void (*outdated)(void *arg);
 };
 struct trf_program_spec {
     const char *name; /* for the files and the log */
@@ -58,7 +61,7 @@ bool trf_program_signal(struct trf_program *p, int signal_number);
 void trf_program_widen_udp(const struct trf_program *p, int size_bytes);
 /* End the process. ended() and a new start follow without a pause. */
 void trf_program_restart(struct trf_program *p);
-/* Start a new process beside one that was found, which must then end by itself. */
+/* Start a new process beside the running one, which must then end by itself. */
 void trf_program_replace(struct trf_program *p);
 /* No event follows. With must_end, the process and its children get SIGTERM, and SIGKILL
  * two seconds later, and cb runs when the process is gone. Otherwise it runs on. */
