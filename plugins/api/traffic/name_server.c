@@ -235,6 +235,11 @@ static void on_names_running(void *arg, enum trf_start how)
     }
 }
 
+static void on_names_outdated(void *arg)
+{
+    trf_program_replace(((struct trf_names *)arg)->program);
+}
+
 static void on_names_ended(void *arg, const char *why)
 {
     struct trf_names *n = arg;
@@ -259,7 +264,9 @@ struct trf_names *trf_names_open(const struct mu_host *host,
                                  void *arg)
 {
     static const struct trf_program_events program_events = {.running = on_names_running,
-                                                             .ended = on_names_ended};
+                                                             .ended = on_names_ended,
+                                                             .outdated =
+                                                                 on_names_outdated};
     struct trf_names *n = PLUG_NEW(struct trf_names);
     n->host = host;
     n->core = core;

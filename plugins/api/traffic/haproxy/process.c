@@ -81,6 +81,7 @@ struct hap_process {
     uint64_t fresh_until_ms; /* the counters have only new growth until then */
     uint64_t began_ms, changed_ms, resume_ms;
 
+    bool is_outdated;  /* the worker runs code that an update has replaced */
     bool must_compare; /* the frame with that of the worker */
     bool is_blamed;    /* a certificate is the cause of this load's failure */
     bool lists_early;  /* see hap_processes_command() */
@@ -309,7 +310,7 @@ static void reload_if_needed(struct hap_process *h)
     struct mu_error err;
     h->must_compare = false;
     if (!hap_setup_prepare(&h->setup, &h->model, &h->facts, true, time_of(h)) &&
-        !h->model.lacks_backends) {
+        !h->model.lacks_backends && !h->is_outdated) {
         hap_certificates_confirm(&h->setup.certificates);
         set_failure(h, NULL, NULL);
         h->events.settled(h->arg);
@@ -369,6 +370,7 @@ static void take_new_worker(struct hap_process *h, const struct hap_processes *f
     h->omits_certificates = false;
     h->must_learn = true;
     h->awaits_handover = true;
+    h->is_outdated = false;
     h->counted_hash = 0;
 }
 
@@ -914,6 +916,14 @@ static void on_haproxy_running(void *arg, enum trf_start how)
     wake_in(h, 0);
 }
 
+/* A reload executes the master anew. */
+static void on_haproxy_outdated(void *arg)
+{
+    struct hap_process *h = arg;
+    h->is_outdated = h->must_compare = true;
+    wake_in(h, 0);
+}
+
 static void on_haproxy_ended(void *arg, const char *why)
 {
     struct hap_process *h = arg;
@@ -995,6 +1005,7 @@ static void open_program(struct hap_process *h, bool may_start)
     static const struct trf_program_events events = {.starting = on_haproxy_starting,
                                                      .running = on_haproxy_running,
                                                      .ended = on_haproxy_ended,
+                                                     .outdated = on_haproxy_outdated,
                                                      .output = on_haproxy_output};
     const struct trf_program_spec spec = {.name = HAP_PROGRAM,
                                           .dir = h->setup.options.dir,
