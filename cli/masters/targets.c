@@ -139,8 +139,8 @@ static int target_add(struct cli_session *s)
     }
     if (!s->wants_json) {
         cli_say(s,
-                "The target %s works. The leader saves the cluster there now, and every "
-                "night.",
+                "The target %s works for the leader, which saves the cluster there now, "
+                "and every night.",
                 name);
     }
     bool has_printed =

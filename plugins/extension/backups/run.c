@@ -1,6 +1,7 @@
 /* See run.h. */
 #include "run.h"
 
+#include "containers/oom.h"
 #include "kit/alloc.h"
 #include "kit/program_run.h"
 
@@ -67,6 +68,13 @@ static void on_run_socket(void *arg, struct uv_stream_s *from)
     }
 }
 
+/* restic can need gigabytes, so the kernel treats it like a task without a limit. */
+static void on_run_started(void *arg, int pid)
+{
+    (void)arg;
+    plug_oom_set_score(pid, PLUG_OOM_SCORE_MAX);
+}
+
 struct bk_run *
 bk_run_begin(struct bk_env *env, const json_t *order, bk_line_cb cb, void *arg)
 {
@@ -81,6 +89,7 @@ bk_run_begin(struct bk_env *env, const json_t *order, bk_line_cb cb, void *arg)
                                       .input = &input,
                                       .answer_max = RUN_LINE_MAX,
                                       .limit_ms = MU_NEVER_MS,
+                                      .started = on_run_started,
                                       .line = on_run_line,
                                       .socket = on_run_socket};
     struct bk_run *r = PLUG_NEW(struct bk_run);

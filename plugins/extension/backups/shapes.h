@@ -120,7 +120,8 @@ PLUG_SHAPE(SAVED, SAVED_FIELDS);
 
 #define TARGET_STATE_FIELDS(F) \
     SAVED_FIELDS(F) F(NUMBER, due) F(NUMBER, rest) F(NUMBER, opened) F(NUMBER, since) \
-    F(NUMBER, awaited) F(TEXT, failure) F(TEXT, pruning)
+    F(NUMBER, awaited) F(TEXT, failure) F(TEXT, pruning) F(NUMBER, probeDue) \
+    F(NUMBER, probes) F(TEXT, unusable) F(TEXT, snapshot)
 PLUG_SHAPE(TARGET_STATE, TARGET_STATE_FIELDS);
 
 /* ---- steps (agent/README.md) ---- */

@@ -19,6 +19,7 @@
 #include "program/freeze.h"
 #include "program/restic.h"
 #include "program/scratch.h"
+#include "program/sharing.h"
 
 /* Put the order's `directories` that exist into the result. */
 static int
@@ -40,13 +41,37 @@ check_arrivals(const json_t *order, bool must_sync, json_t *result, struct mu_er
     return rc;
 }
 
+static int master_step(const json_t *order, json_t *result, struct mu_error *err)
+{
+    const char *step = plug_get_text(order, ORDER.step);
+    if (strcmp(step, "probe") == 0) {
+        return sharing_probe(plug_get_text(order, ORDER.path),
+                             plug_get_text(order, ORDER.snapshot), err);
+    }
+    const char *url = plug_get_text(plug_get(order, ORDER.repository), REPOSITORY.url);
+    if (url[0] != '/') {
+        return restic_step(order, result, err);
+    }
+    /* Where the repository should exist, a bare mount point needs another remedy. */
+    bool may_create =
+        strcmp(step, "check") == 0 && !plug_get_flag(order, ORDER.mustExist);
+    int rc = sharing_check_access(url, may_create, err);
+    if (rc < 0) {
+        return rc;
+    }
+    sharing_begin();
+    rc = restic_step(order, result, err);
+    sharing_end(url);
+    return rc;
+}
+
 /* A master's order has no scratch. */
 static int dispatch(const json_t *order, json_t *result, struct mu_error *err)
 {
     const char *step = plug_get_text(order, ORDER.step),
                *scratch = plug_get_text(order, ORDER.scratch);
     if (scratch[0] == '\0') {
-        return restic_step(order, result, err);
+        return master_step(order, result, err);
     }
     freeze_undo(scratch);
     if (strcmp(step, "clean") == 0) {

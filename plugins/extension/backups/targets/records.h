@@ -6,14 +6,17 @@
 #ifndef BACKUPS_TARGETS_RECORDS_H
 #define BACKUPS_TARGETS_RECORDS_H
 
+#include "kit/master_calls.h"
 #include "parts.h"
 
 #define BK_TARGET_KEY "target/"
 #define BK_SAVED_KEY "~target/" /* {saved}: the time of the last save */
 
 struct bk_targets {
-    size_t commits;  /* without an answer */
-    bool is_reading; /* a save reads the state, which only one can do at a time */
+    struct plug_calls calls;
+    struct bk_probe *probes; /* that this master runs for the leader */
+    size_t commits;          /* without an answer */
+    bool is_reading;         /* a save reads the state, which only one can do at a time */
     /* For each target: name -> {due, rest, opened (monotonic times), saved, since (times
      * of the wall clock), failure, pruning (phrases), awaited (1: a person waits, so
      * `rest` does not count)} */

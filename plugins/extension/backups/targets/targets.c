@@ -9,6 +9,7 @@
 #include "kit/alloc.h"
 #include "targets/address.h"
 #include "targets/errands.h"
+#include "targets/probes.h"
 
 enum {
     TICK_MS = 1000,
@@ -126,6 +127,10 @@ static void on_saved(struct bk_errand *e)
         json_pack("{s:o, s:s}", TARGET_STATE.failure.key,
                   bk_string(e->error.code < 0 ? e->error.text : ""),
                   TARGET_STATE.pruning.key, plug_get_text(e->result, RESULT.pruning)));
+    plug_set(state, TARGET_STATE.snapshot,
+             bk_string(plug_get_text(e->result, RESULT.snapshot)));
+    /* Also after a failure: a standby may own files that it has not shared yet. */
+    bk_probe_standbys(e->env, e->name, state);
     if (e->error.code < 0) {
         host->log(host, MU_WARN, "the cluster was not saved", "target=%s reason=%s",
                   e->name, e->error.text);
@@ -161,6 +166,13 @@ static void save(struct bk_env *env, const char *name, json_t *state)
     bk_errand_begin(&e);
 }
 
+static bool is_probe_due(const struct bk_env *env, const char *name, const json_t *state)
+{
+    return env->records.is_loaded &&
+           plug_get_number(state, TARGET_STATE.probeDue) <= now_of(env) &&
+           !is_saving(env, name);
+}
+
 static void on_tick(void *arg)
 {
     struct bk_env *env = arg;
@@ -177,6 +189,8 @@ static void on_tick(void *arg)
              plug_get_number(state, TARGET_STATE.awaited) != 0) &&
             !env->targets->is_reading && !bk_errand_exists(env, "save", name)) {
             save(env, name, state);
+        } else if (is_probe_due(env, name, state)) {
+            bk_probe_standbys(env, name, state);
         } else if (plug_get_number(state, TARGET_STATE.opened) + REST_MS <= now_of(env)) {
             /* This notices a new key of the secrets. */
             plug_set(state, TARGET_STATE.opened, json_integer(now_of(env)));
@@ -213,6 +227,9 @@ static char *problem_of(const struct bk_env *env, const json_t *state)
         return mu_xasprintf("the cluster was not saved for %d hours",
                             (int)(age_ms / HOUR_MS));
     }
+    if (plug_get_text(state, TARGET_STATE.unusable)[0] != '\0') {
+        return mu_xstrdup(plug_get_text(state, TARGET_STATE.unusable));
+    }
     return plug_get_text(state, TARGET_STATE.pruning)[0] != '\0'
                ? mu_xasprintf("old saves were not removed: %s",
                               plug_get_text(state, TARGET_STATE.pruning))
@@ -245,6 +262,9 @@ static json_t *describe(const struct bk_env *env, const char *name)
     const json_t *state = state_of(env, name);
     json_auto_t *record = bk_record_get(env, BK_TARGET_KEY, name);
     mu_auto_free char *problem = problem_of(env, state);
+    /* `target add` waits for this, and then reports the problem. */
+    bool is_busy =
+        is_saving(env, name) || plug_get_number(state, TARGET_STATE.probes) > 0;
     char saved[MU_TIME_TEXT];
     mu_time_format(plug_get_number(state, TARGET_STATE.saved), saved);
     json_t *apps = json_array();
@@ -254,8 +274,7 @@ static json_t *describe(const struct bk_env *env, const char *name)
                      TARGET_ROW.hostKey.key, plug_get_text(record, TARGET.hostKey),
                      TARGET_ROW.apps.key, apps, TARGET_ROW.saved.key,
                      plug_get_number(state, TARGET_STATE.saved) != 0 ? saved : NULL,
-                     TARGET_ROW.saving.key, is_saving(env, name), TARGET_ROW.problem.key,
-                     problem);
+                     TARGET_ROW.saving.key, is_busy, TARGET_ROW.problem.key, problem);
 }
 
 /* A definition must name a target. Its address is of no use for that. */
@@ -488,9 +507,12 @@ static int targets_start(struct bk_env *env, struct mu_error *err)
 {
     struct bk_targets *t = env->targets = PLUG_NEW(struct bk_targets);
     t->states = json_object();
+    t->calls = (struct plug_calls){env->host, env->core, .jobs = &env->jobs};
     static const char one[] = BK_PATH "/targets/{name}";
     static const struct plug_route lists[] = {
         {"GET", BK_PATH "/targets", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER, on_list},
+        {"POST", BK_PROBE_PATH, MU_ACTION_REGISTER_MASTERS,
+         PLUG_AT_ANY_MASTER | PLUG_MASTER_PORT_ONLY, bk_probe_on_request},
     };
     static const struct plug_route rows[] = {
         {"PUT", one, MU_ACTION_CHANGE, PLUG_AT_LEADER, on_put},
@@ -553,4 +575,5 @@ const struct bk_part bk_targets_part = {.roles = MU_ROLE_MASTER | MU_ROLE_SCHEDU
                                         .loaded = targets_loaded,
                                         .lost = targets_lost,
                                         .problems = targets_problems,
+                                        .stop = bk_probes_stop,
                                         .destroy = targets_destroy};
