@@ -32,6 +32,8 @@ static const char *const metric_helps[][2] = {
     {"certificates/issued", "Certificates that this master has got from the CA."},
     {"certificates/order_failures", "Orders that have brought no certificate."},
     {"certificates/lacking", "Names whose certificate is missing or about to end."},
+    {"certificates/first_expiry_timestamp_seconds",
+     "When the first certificate of a domain expires, in seconds since 1970. 0: none."},
     {"backups/operations", "Backups, trials, restores and moves that wait or run."},
     {"backups/overdue", "Instances whose backup is overdue."},
     {"backups/failed", "Instances whose last backup has failed."},
@@ -256,4 +258,42 @@ const char *plug_metric_help(const char *name)
         }
     }
     return NULL;
+}
+
+/* The first pattern that matches wins. All other metrics are gauges. */
+static const char *const metric_types[][2] = {
+    /* Mesos has gauges whose names end as those of Prometheus' counters and summaries. */
+    {"master/*_total", "untyped"},
+    {"slave/*_total", "untyped"},
+    {"system/*_total", "untyped"},
+    {"*/total", "untyped"},
+    {"*/count", "untyped"},
+    {"*_total", "counter"},
+    {"*.counter*", "counter"},
+    {"alerts/sent", "counter"},
+    {"alerts/send_failures", "counter"},
+    {"autoscale/scalings", "counter"},
+    {"certificates/issued", "counter"},
+    {"certificates/order_failures", "counter"},
+    {"containerizer/fetcher/cache_hits", "counter"},
+    {"containerizer/fetcher/cache_misses", "counter"},
+    {"election/depositions", "counter"},
+    {"election/leader_changes", "counter"},
+    {"history/dropped_entries", "counter"},
+    {"http/refused/*", "counter"},
+    {"services/feed/*", "counter"},
+    {"services/withdrawals/*", "counter"},
+    {"slave/volumes_evicted", "counter"},
+    {"traffic/bad_lines", "counter"},
+    {"v0/*", "counter"},
+};
+
+const char *plug_metric_type(const char *name)
+{
+    for (size_t i = 0; i < PLUG_COUNT_OF(metric_types); i++) {
+        if (fnmatch(metric_types[i][0], name, 0) == 0) {
+            return metric_types[i][1];
+        }
+    }
+    return "gauge";
 }

@@ -51,22 +51,6 @@ static void write_label(struct mu_buf *out, const struct plug_prom_label *label)
 
 /* ---- the host's metrics ---- */
 
-/* Prometheus keeps the end "_total" for counters, and "_count" for summaries. Mesos has
- * gauges with such names, and dashboards need these names, so they get no type. */
-static const char *type_of(const char *name)
-{
-    static const char *const ends[] = {"_total", "/total", "/count"};
-    size_t len = strlen(name);
-    for (size_t i = 0; i < PLUG_COUNT_OF(ends); i++) {
-        if (len > strlen(ends[i]) && strcmp(name + len - strlen(ends[i]), ends[i]) == 0) {
-            return "untyped";
-        }
-    }
-    /* "marathon.tasks.killed.counter" is a counter. All other metrics are gauges, whose
-     * values may also decrease. */
-    return strstr(name, ".counter") != NULL ? "counter" : "gauge";
-}
-
 /* `source` is the metric's name in the host, or the pattern of that name. */
 static void describe(struct mu_buf *out, const char *name, const char *source)
 {
@@ -78,7 +62,7 @@ static void describe(struct mu_buf *out, const char *name, const char *source)
     }
     (void)mu_buf_puts(out, "# TYPE ");
     write_name(out, name);
-    (void)mu_buf_printf(out, " %s\n", type_of(source));
+    (void)mu_buf_printf(out, " %s\n", plug_metric_type(source));
 }
 
 /* A metric whose name has parts that become labels. */
@@ -263,8 +247,7 @@ void plug_prom_host(struct mu_buf *out, const struct plug_viewer *v)
 
 void plug_prom_gauge(struct mu_buf *out, const char *name, const char *help)
 {
-    (void)mu_buf_printf(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name,
-                        type_of(name));
+    (void)mu_buf_printf(out, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name);
 }
 
 void plug_prom_sample(struct mu_buf *out,

@@ -17,7 +17,8 @@ def metrics(port):
     for line in answer.read().decode().splitlines():
         if line.startswith("# TYPE "):
             typed.append(line.split()[2])
-            check(not line.endswith(("_total gauge", "_count gauge")), "no gauge has a name that Prometheus keeps for other types", line)
+            is_of_mesos = typed[-1].startswith(("master_", "slave_", "system_", "allocator_", "registrar_", "containerizer_"))
+            check(is_of_mesos or not line.endswith(" untyped"), "Muster's own metrics have a type", line)
         elif line.startswith("# HELP "):
             explained.append(line.split()[2])
         elif not line.startswith("#"):

@@ -397,11 +397,17 @@ static void publish(struct certificates *c)
     json_auto_t *before = c->published;
     bool is_enabled = plug_get(c->settings, SETTINGS.authority) != NULL;
     int lacking = 0;
+    int64_t first_expiry_s = 0;
     c->published = json_object();
     c->must_publish = false;
     mu_map_foreach (e, &c->book.names) {
         const struct crt_name *n = e->value;
         json_t *served = crt_served(&c->book, n);
+        int64_t expiry_s = plug_get_number(served, CERTIFICATE.until) / 1000;
+        if (n->is_wanted && expiry_s > 0 &&
+            (first_expiry_s == 0 || expiry_s < first_expiry_s)) {
+            first_expiry_s = expiry_s;
+        }
         lacking += n->is_wanted && !n->is_impossible &&
                    (is_enabled || crt_is_from(served, "own")) &&
                    crt_left_ms(served, 6) <= c->book.now_ms;
@@ -420,6 +426,8 @@ static void publish(struct certificates *c)
         }
     }
     c->host->gauge_set(c->host, "certificates/lacking", lacking);
+    c->host->gauge_set(c->host, "certificates/first_expiry_timestamp_seconds",
+                       (double)first_expiry_s);
     if (c->listener != NULL && !json_equal(before, c->published)) {
         c->listener(c->listener_arg);
     }
@@ -530,6 +538,7 @@ static void on_lost(void *arg)
     struct certificates *c = arg;
     if (c->is_used) {
         c->host->gauge_set(c->host, "certificates/lacking", 0);
+        c->host->gauge_set(c->host, "certificates/first_expiry_timestamp_seconds", 0);
     }
     c->is_used = false;
     c->host->timer_cancel(c->host, mu_steal(&c->timer));

@@ -100,7 +100,7 @@ static void frameworks_and_roles_become_labels(void **state)
         "\"calls/x\"} 1\n"
         "# HELP traffic_apps_requests_total HTTP requests that this host has had for the "
         "app.\n"
-        "# TYPE traffic_apps_requests_total untyped\n"
+        "# TYPE traffic_apps_requests_total counter\n"
         "traffic_apps_requests_total{app=\"/shop/web\"} 4\n");
     mu_buf_release(&out);
 }
