@@ -17,6 +17,7 @@
 #include "codec.h"
 #include "host/gateway.h"
 #include "kit/alloc.h"
+#include "kit/replaced_code.h"
 #include "program/keeper.h"
 #include "system/clock.h"
 
@@ -92,12 +93,6 @@ static enum flo_state answer_agent(struct keeping *k)
     return status.state;
 }
 
-static bool is_deleted(const char *path)
-{
-    struct stat st;
-    return stat(path, &st) == 0 && st.st_nlink == 0;
-}
-
 static bool take_turn(struct keeping *k)
 {
     struct flo_keeper *keeper = &k->keeper;
@@ -116,7 +111,8 @@ static bool take_turn(struct keeping *k)
     bool goes_on = flo_keeper_turn(keeper);
     if (k->agent_size != 0 && answer_agent(k) == FLO_STANDBY) {
         /* After an upgrade, the agent starts the new program. A holder waits for that. */
-        keeper->must_end |= is_deleted("/proc/self/exe");
+        keeper->must_end |= plug_runs_replaced_code(getpid()) ||
+                            plug_runs_replaced_code(keeper->keepalived.child.pid);
     }
     return goes_on;
 }
