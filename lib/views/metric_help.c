@@ -63,6 +63,9 @@ static const char *const metric_helps[][2] = {
     {"traffic/gateway/connections_limit", "Connections that the gateway takes at once."},
     {"traffic/gateway/*/answers_total", "Answers that the gateway has made itself."},
     {"traffic/gateway/log_lines_lost_total", "Lines that the access log lacks."},
+    {"traffic/services", "Services in this host's copy of the table."},
+    {"traffic/instances", "Tasks in this host's copy of the table."},
+    {"traffic/bad_lines", "Updates of the table that this host could not read."},
     {"traffic/haproxy/starts_total", "Times that this agent has started HAProxy."},
     {"traffic/haproxy/reloads_total",
      "Reloads of HAProxy for new ports, certificates or many new services."},
@@ -262,6 +265,7 @@ const char *plug_metric_help(const char *name)
 
 /* The first pattern that matches wins. All other metrics are gauges. */
 static const char *const metric_types[][2] = {
+    {"*/log/fsync_ms/count", "counter"},
     /* Mesos has gauges whose names end as those of Prometheus' counters and summaries. */
     {"master/*_total", "untyped"},
     {"slave/*_total", "untyped"},

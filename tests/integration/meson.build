@@ -193,6 +193,7 @@ scripts = [
     ['restrictions', 300, 'root docker'],
     ['rights', 300, 'root docker'],
     ['roles', 600, 'root docker'],
+    ['grafana', 300, 'root long'],
     ['full_hosts', 300, 'root docker'],
     ['running_out', 600, 'root docker zookeeper'],
     ['scheduler', 300, 'root'],
