@@ -38,8 +38,8 @@ void nat_exit_text(const struct nat_status *s, char *out, size_t size)
                  (unsigned long long)(s->mem_limit_bytes >> 20),
                  (unsigned long long)(s->mem_max_bytes >> 20));
     } else if (s->is_host_oom) {
-        snprintf(out, size,
-                 PLUG_HOST_OOM_TEXT ": the kernel killed a process of the task");
+        (void)snprintf(out, size,
+                       PLUG_HOST_OOM_TEXT ": the kernel killed a process of the task");
     } else if (!s->has_status) {
         snprintf(out, size, "lost: its supervisor is gone and left no exit status");
     } else if (WIFSIGNALED(s->wait_status)) {
