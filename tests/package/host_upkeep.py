@@ -50,7 +50,7 @@ def only_new_tasks_enter_the_slice():
     with step("an upgrade"):
         host.install(PACKAGE)
         groups.update({9003: start_sleeper(host, 9003, True), 9004: start_sleeper(host, 9004, False)})
-        check(groups[9003].startswith("/muster.slice/docker-") and groups[9004].startswith("/muster.slice/native/"), "new tasks are in the slice", groups)
+        check(groups[9003].startswith("/muster.slice/muster-docker.slice/") and groups[9004].startswith("/muster.slice/native/"), "new tasks are in the slice", groups)
         host.run("systemctl daemon-reload; systemctl restart muster-agent")
         check_tasks()
         enter(host, "muster node list")

@@ -22,11 +22,15 @@ static char *choose_cgroup_parent(const char *slice, const struct dkr_reply *rep
     json_auto_t *info =
         json_loadb(reply->body, reply->len, JSON_DECODE_INT_AS_REAL, NULL);
     const char *driver = plug_text(info, "CgroupDriver");
+    /* The containers get a level of their own. Directly in the slice, their small CPU
+     * weights would compete with the default weight of the native tasks' parent. */
     if (dkr_equal(driver, "cgroupfs")) {
-        /* systemd manages the controllers of the slice's direct children. */
         return plug_format("/%s/docker", slice);
     }
-    return plug_strdup(dkr_equal(driver, "systemd") ? slice : "");
+    if (dkr_equal(driver, "systemd")) {
+        return plug_format("%.*s-docker.slice", (int)strcspn(slice, "."), slice);
+    }
+    return plug_strdup("");
 }
 
 static void encode_cgroup_parent(char **body, const char *parent)

@@ -1,6 +1,7 @@
 #include "engine_calls.h"
 
 #include <assert.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -113,26 +114,26 @@ static bool look_at_events(struct dkr_container *c, const struct dkr_inspect *in
     return true;
 }
 
-/* The engine reports every OOM kill alike, and the container's cgroup is gone by now.
- * Only the kernel's log, which is in memory and never blocks, tells whose limit was
- * reached. */
-static bool was_killed_for_host(const struct dkr_inspect *inspect)
+/* The engine does not tell whose limit was reached. With cgroup v2 it can even miss the
+ * kill, if the cgroup is removed first. The kernel's log has both, and never blocks. */
+static void find_oom_cause(const struct dkr_container *c,
+                           const struct dkr_inspect *inspect,
+                           struct dkr_found *found)
 {
-    if (!inspect->oom || inspect->is_running) {
-        return false;
+    bool is_unexplained_kill = inspect->exit_code == 128 + SIGKILL &&
+                               !c->machine.was_killed && !c->machine.is_destroying;
+    if (inspect->is_running || !(inspect->oom || is_unexplained_kill)) {
+        return;
     }
-    if (!inspect->has_memory_limit) {
-        return true;
-    }
-    bool is_host = false;
+    found->is_host_oom = !inspect->has_memory_limit;
     int fd = plug_oom_log_open();
-    for (struct plug_oom_kill found; plug_oom_log_next(fd, &found);) {
-        if (strstr(found.victim_cgroup, inspect->id) != NULL) {
-            is_host = strstr(found.full_cgroup, inspect->id) == NULL;
+    for (struct plug_oom_kill logged; plug_oom_log_next(fd, &logged);) {
+        if (strstr(logged.victim_cgroup, inspect->id) != NULL) {
+            found->oom = true;
+            found->is_host_oom = strstr(logged.full_cgroup, inspect->id) == NULL;
         }
     }
     plug_close(fd);
-    return is_host;
 }
 
 static void learn_from_inspect(struct dkr_container *c, const struct dkr_inspect *inspect)
@@ -189,7 +190,6 @@ static void on_reply(void *arg, const struct dkr_reply *reply)
                 .was_started = inspect.was_started,
                 .was_stopped = c->was_stopped,
                 .oom = inspect.oom,
-                .is_host_oom = was_killed_for_host(&inspect),
                 .is_private = inspect.is_private,
                 .pid = inspect.pid,
                 .exit_code = inspect.exit_code,
@@ -199,6 +199,7 @@ static void on_reply(void *arg, const struct dkr_reply *reply)
             ev.found = &found;
             if (found.is_ours) {
                 learn_from_inspect(c, &inspect);
+                find_oom_cause(c, &inspect, &found);
             }
         }
     }
