@@ -84,7 +84,11 @@ enum svc_line_type {
 
     /* From a host; id: an instance that fails its requests; is_gateway: which of its
      * proxies has ejected it; passes: that is over. A new connection starts with none. */
-    SVC_LINE_EJECTION
+    SVC_LINE_EJECTION,
+
+    /* From a host; service_id; requests: new connections to its TCP ports; bad: those
+     * that have reached no instance. */
+    SVC_LINE_TCP_COUNTS
 };
 
 enum svc_path {

@@ -122,6 +122,7 @@ scripts = [
     ['host_credentials_older', 1200, 'root zookeeper long', {'script': 'host_credentials', 'args': ['hosts_change_over_by_themselves'], 'release': '4e893318'}],
     ['https_story', 600, 'root zookeeper debian_13'],
     ['host_names', 300, ''],
+    ['hung_disk', 900, 'root zookeeper'],
     ['image_store', 300, 'root'],
     ['installed_engines', 300, ''],
     ['job_commands', 300, ''],
@@ -239,6 +240,7 @@ scripts = [
     ['watching_story', 600, 'root zookeeper debian_13'],
     ['whole_release', 7200, 'root package long', {'script': '../package/whole_release'}],
     ['whole_releases', 900, 'root docker', {'release': 'afe6d770'}],
+    ['without_apt', 3600, 'root docker long', {'script': '../platforms/without_apt', 'downloads': true}],
     ['without_root', 600, 'root zookeeper'],
     ['zk_access', 600, 'root zookeeper'],
     ['zk_ensemble', 600, 'root zookeeper'],
@@ -316,7 +318,7 @@ foreach row : scripts
     if ('zookeeper' in suites and not has_zk_plugins) or ('docker' in suites and 'containerizer_docker' not in plugin_targets)
         continue
     endif
-    if sanitizing and row[0] == 'bare_runners' # such a client does not contain its libraries
+    if sanitizing and row[0] in ['bare_runners', 'without_apt'] # such a client does not contain its libraries; the second test builds its own
         continue
     endif
     command = [python.full_path(), meson.current_source_dir() / options.get('script', row[0]) + '.py', options.get('args', [])]

@@ -44,6 +44,7 @@ struct hap_pool_tally {
     uint64_t sessions, unconnected; /* the worker's counters at the last look */
     uint64_t refused, stalled;      /* not yet set off against other counters */
     uint64_t prompt, uploads;       /* answers that were not slow; open uploads */
+    uint64_t connections;           /* the sessions of a TCP pool that are reported */
     bool was_open, is_due;
 };
 struct hap_server_tally {
@@ -78,6 +79,7 @@ struct hap_pool {
     struct mu_list with_role;
     struct mu_list watched; /* see ejections.h */
     uint64_t watched_until_ms;
+    uint64_t needs_poor_paths_until_ms;
 };
 
 #define HAP_ROLE_MARK '_' /* in the name of a server */
