@@ -41,13 +41,14 @@ static void text_line_without_pairs(void **state)
 
 static void pairs_of_all_types(void **state)
 {
+    const char *volatile missing = NULL; /* gcc 16 rejects a NULL that it can see */
     (void)state;
     assert_string_equal(
         format(false, "election_zk",
                "i=%d u=%u l=%ld q=%" PRIu64 " z=%zu x=%#x c=%c f=%.2f s=%s "
                "r=%d/%d p=%.*s n=%s pct=5%%",
                -1, 2u, 3L, UINT64_MAX, (size_t)4, 255, 'y', 1.005, "text", 1, 2, 3,
-               "abcdef", (const char *)NULL),
+               "abcdef", missing),
         TEXT_HEAD " plugin=election_zk i=-1 u=2 l=3 q=18446744073709551615 z=4 "
                   "x=0xff c=y f=1.00 s=text r=1/2 p=abc n=(none) pct=5%\n");
 }
