@@ -100,6 +100,14 @@ static char *find_new_problem(const json_t *known, const json_t *problems)
     return NULL;
 }
 
+void cli_settle_list_problems(struct cli_session *s, const json_t *problems)
+{
+    for (size_t i = 0; i < json_array_size(problems); i++) {
+        const char *text = json_string_value(json_array_get(problems, i));
+        cli_hint(s, "Problem: %s", text != NULL ? text : "");
+    }
+}
+
 static char *find_unsettled(const struct cli_settle *w)
 {
     json_auto_t *status = cli_peek_json(w->all->s, "/muster/status");

@@ -25,11 +25,12 @@ static bool is_new_host(const struct cli_remote *h)
     return cli_remote_is(h, "role", "none");
 }
 
+/* A master gets the CA's key. So only the user's list can make one, and no host's claim.
+ */
 static bool becomes_master(const struct cli_remotes *all, size_t index)
 {
-    const struct cli_remote *h = all->hosts.v[index];
-    return is_new_host(h) ? index < SETUP_MASTERS_MAX
-                          : cli_remote_is(h, "role", "master");
+    return index < SETUP_MASTERS_MAX &&
+           !cli_remote_is(all->hosts.v[index], "role", "agent");
 }
 
 static bool needs_zookeeper(const struct cli_remotes *all, size_t index)
@@ -136,7 +137,7 @@ static int check_network(struct cli_remotes *all, size_t index)
     if (status != CLI_DONE || index == 0) {
         return status;
     }
-    const char *ports = has_zookeeper ? "5050 2888 3888" : "5050";
+    const char *ports = has_zookeeper ? "5050 5051 2888 3888" : "5050 5051";
     status = CLI_REMOTE_STEP(h, "reach", first_address(all), ports);
     if (status != CLI_DONE || !has_zookeeper) {
         return status;
@@ -289,6 +290,8 @@ describe_new_cluster(struct cli_session *s, const char *endpoint, const char *pa
     cli_say(s, "  user      admin");
     cli_say(s, "  password  %s",
             password != NULL ? password : "(see /etc/muster/client.json on a master)");
+    json_auto_t *status = cli_peek_json(s, "/muster/status");
+    cli_settle_list_problems(s, json_object_get(status, "problems"));
     cli_say(s, "Next, run 'muster compose up -d' in your project.");
 }
 

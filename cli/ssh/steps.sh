@@ -7,6 +7,7 @@ export LC_ALL=C PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin:/snap/bin DEBIAN_FRON
 # Muster must use this host's own cluster, and not one that root has logged in to.
 unset "${!MUSTER_@}"
 secure=/etc/muster/secure
+founding=/etc/muster/setup-begun # exists from before `muster init` until it has succeeded
 staged=/var/cache/muster-setup/muster.deb
 apt=(apt-get --quiet --yes --no-remove -o DPkg::Lock::Timeout=300 -o Dpkg::Options::=--force-confold)
 
@@ -23,6 +24,19 @@ change() {
     trap '' HUP PIPE
     output=$(flock --close /run/muster-setup.lock "$@" 2>&1) || fail "$(tail -n 20 <<<"$output")"
 }
+
+# A new server often updates itself during its first minutes.
+when_unlocked() {
+    local output
+    for _ in {1..60}; do
+        output=$("$@" 2>&1) && return
+        [[ $output == *' lock '* ]] || break
+        sleep 5
+    done
+    return 1
+}
+
+is_dpkg_interrupted() { [ -n "$(ls /var/lib/dpkg/updates)" ] || [[ $(dpkg-query --show --showformat='${db:Status-Status} ') =~ half-|unpacked ]]; }
 
 # ---- steps that leave the system as it is ----
 
@@ -56,11 +70,11 @@ step_facts() {
     result zookeeper "$(installed_version zookeeper)"
     result time "$(date +%s)"
     [ ! -e $secure/host.pem ] || result ca "$(<$secure/ca.pem)"
-    [ ! -e $secure/joining ] || result joining yes
-    if [ ! -e $secure/joining ] && runs muster-agent && { [ "$role" = agent ] || runs muster-master; }; then
+    [ ! -e $secure/joining ] || [ "$role" = none ] || result joining yes
+    if [ ! -e $secure/joining ] && [ ! -e $founding ] && runs muster-agent && { [ "$role" = agent ] || runs muster-master; }; then
         result running yes
     fi
-    if runs muster-master && [ ! -e $secure/managed ]; then
+    if [ "$role" = master ] && [ ! -e $secure/managed ] && [ ! -e $founding ]; then
         result by_hand yes
     fi
 }
@@ -97,7 +111,8 @@ step_upload() { # step_upload BYTES, with the package on standard input
 step_simulate() { # step_simulate PACKAGES, in which "muster" is the uploaded file
     local packages output
     read -ra packages <<<"${1/muster/$staged}"
-    apt-get --quiet update >/dev/null 2>&1 || true # one broken repository need not matter, and the simulation tells
+    when_unlocked apt-get --quiet update || true # one broken repository need not matter, and the simulation tells
+    ! is_dpkg_interrupted || return 0 # apt cannot plan before finish_dpkg
     output=$("${apt[@]}" --simulate --no-install-recommends install "${packages[@]}" 2>&1) || fail "$(tail -n 20 <<<"$output")"
 }
 
@@ -106,7 +121,10 @@ step_discard() { rm -rf "${staged%/*}"; }
 # ---- changes ----
 
 finish_dpkg() {
-    [ -z "$(dpkg --audit)$(ls /var/lib/dpkg/updates)" ] || change dpkg --force-confold --configure --pending
+    is_dpkg_interrupted || return 0
+    when_unlocked dpkg --force-confold --configure --pending || true # apt adds the missing dependencies
+    [ "$(dpkg-query --show --showformat='${db:Status-Status}' muster 2>/dev/null)" != half-installed ] || change dpkg --unpack $staged
+    change "${apt[@]}" --fix-broken install
 }
 
 step_install() { # step_install PACKAGES
@@ -131,11 +149,14 @@ step_upgrade() {
 step_init() { # step_init ADDRESS NAME
     local options=()
     if [ ! -e $secure/host.pem ]; then
+        rm -f $secure/joining # of a join that has not begun
+        touch $founding
         options=(--one-port "--address=$1" -- "$2")
-    elif [ ! -e /var/lib/muster/master/replicated_log ]; then # an interrupted attempt
+    elif [ -e $founding ]; then
         options=(--one-port "--address=$1")
     fi
     change muster init --start --timeout=5m "${options[@]}"
+    rm -f $founding
 }
 
 # A join binds its token to a secret claim (lib/join/join_tokens.h). Doing that in advance makes the token worthless to anybody else:

@@ -129,10 +129,7 @@ static int accept_problems(const struct host_upgrade *u)
 {
     struct cli_session *s = u->all.s;
     const json_t *problems = json_object_get(u->status, "problems");
-    for (size_t i = 0; i < json_array_size(problems); i++) {
-        const char *text = json_string_value(json_array_get(problems, i));
-        cli_hint(s, "Problem: %s", text != NULL ? text : "");
-    }
+    cli_settle_list_problems(s, problems);
     bool goes_on = json_array_size(problems) == 0 || cli_has(&s->args, CLI_YES) ||
                    cli_confirm(s, "Upgrade in spite of these problems?");
     return goes_on ? CLI_DONE : CLI_FAILED;
@@ -175,6 +172,50 @@ static enum upgrade_turn turn_of_host(const struct host_upgrade *u,
     return cli_remote_is(h, "role", "master") ? TURN_OF_STANDBYS : TURN_OF_AGENTS;
 }
 
+/* Fills the object with the ids of the apps' tasks that run on the host. */
+static int
+list_tasks_on(const struct host_upgrade *u, const struct cli_remote *h, json_t *ids)
+{
+    json_auto_t *response = NULL;
+    int status = cli_get(u->all.s, "/v2/tasks?status=running", &response);
+    const json_t *tasks = json_object_get(response, "tasks"),
+                 *nodes = json_object_get(u->nodes, "nodes");
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        const json_t *node = json_array_get(nodes, i);
+        size_t count = cli_settle_is_host(h, node) ? json_array_size(tasks) : 0;
+        for (size_t k = 0; k < count; k++) {
+            const json_t *task = json_array_get(tasks, k);
+            if (cli_is(task, "slaveId", cli_text(node, "id"))) {
+                (void)json_object_set_new(ids, cli_text(task, "id"), json_true());
+            }
+        }
+    }
+    return status;
+}
+
+/* A replacement would leave no problem in the status. */
+static int check_tasks_survived(const struct host_upgrade *u,
+                                const struct cli_remote *h,
+                                json_t *before)
+{
+    json_auto_t *after = json_object();
+    int status = list_tasks_on(u, h, after);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    const char *id;
+    json_t *value;
+    json_object_foreach (before, id, value) {
+        if (json_object_get(after, id) == NULL) {
+            cli_error(u->all.s,
+                      "A task has stopped during the upgrade. See 'muster task show %s'.",
+                      id);
+            return CLI_FAILED;
+        }
+    }
+    return CLI_DONE;
+}
+
 static int upgrade_one_host(const struct host_upgrade *u, struct cli_remote *h)
 {
     struct cli_session *s = u->all.s;
@@ -191,6 +232,11 @@ static int upgrade_one_host(const struct host_upgrade *u, struct cli_remote *h)
         cli_hint(s, "%s: has %s already", h->destination, version);
         return cli_settle_wait(&settle);
     }
+    json_auto_t *tasks = json_object();
+    status = list_tasks_on(u, h, tasks);
+    if (status != CLI_DONE) {
+        return status;
+    }
     cli_hint(s, "%s: installing %s", h->destination, version);
     status = CLI_REMOTE_STEP(h, "upgrade");
     if (status != CLI_DONE) {
@@ -198,7 +244,8 @@ static int upgrade_one_host(const struct host_upgrade *u, struct cli_remote *h)
     }
     cli_hint(s, "%s: watching the cluster", h->destination);
     settle.calm_ms = UPGRADE_CALM_MS;
-    return cli_settle_wait(&settle);
+    status = cli_settle_wait(&settle);
+    return status == CLI_DONE ? check_tasks_survived(u, h, tasks) : status;
 }
 
 int cli_upgrade_hosts(struct cli_session *s)

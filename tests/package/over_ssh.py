@@ -38,7 +38,7 @@ def rent(name, laptop):
     host.write("/etc/ssh/sshd_config", "AuthorizedKeysFile /etc/ssh/authorized\nStrictModes no\n")
     host.write("/etc/sudoers.d/users", "free ALL=(ALL) NOPASSWD: ALL\nasked ALL=(ALL) ALL\n")
     host.run("rm muster.deb; for user in sshd free asked; do useradd -m -p '*' $user; done; chpasswd; mkdir /run/sshd\n"
-             "ssh-keygen -q -N '' -t ed25519 -f /etc/ssh/ssh_host_ed25519_key; systemd-run -p Type=forking /usr/sbin/sshd", text=f"asked:{SUDO_PASSWORD}\n")
+             "ssh-keygen -q -N '' -t ed25519 -f /etc/ssh/ssh_host_ed25519_key; systemd-run -p Type=notify /usr/sbin/sshd -D", text=f"asked:{SUDO_PASSWORD}\n")
     return host
 
 

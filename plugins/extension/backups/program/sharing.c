@@ -41,10 +41,16 @@ static void share_entry(const char *path, const struct stat *st)
     }
 }
 
+/* The walk enters each directory and verifies it. With whole paths, another writer could
+ * swap a directory for a link to the master's keys. */
 static FTS *walk_repository(const char *target)
 {
+    if (chdir("/") <
+        0) { /* fts uses whole paths if it cannot open the current directory */
+        return NULL;
+    }
     mu_auto_free char *path = mu_xasprintf("%s/cluster", target);
-    return fts_open((char *[]){path, NULL}, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
+    return fts_open((char *[]){path, NULL}, FTS_PHYSICAL, NULL);
 }
 
 void sharing_end(const char *target)
@@ -64,7 +70,7 @@ void sharing_end(const char *target)
     }
     for (const FTSENT *e; (e = fts_read(walk)) != NULL;) {
         if (e->fts_info == FTS_D || e->fts_info == FTS_F) {
-            share_entry(e->fts_path, e->fts_statp);
+            share_entry(e->fts_accpath, e->fts_statp);
         }
     }
     (void)fts_close(walk); /* it was only read */
@@ -127,7 +133,7 @@ int sharing_probe(const char *target, const char *snapshot, struct mu_error *err
         /* The temporary files of a running restic are private, and have longer names. */
         is_denied = e->fts_namelen <= RESTIC_ID_LEN &&
                     strncmp(e->fts_name, "probe-", 6) != 0 &&
-                    access(e->fts_path, is_dir ? R_OK | W_OK | X_OK : R_OK) < 0 &&
+                    access(e->fts_accpath, is_dir ? R_OK | W_OK | X_OK : R_OK) < 0 &&
                     errno == EACCES;
         has_snapshot |= strncmp(e->fts_name, snapshot, strlen(snapshot)) == 0;
     }
