@@ -132,7 +132,7 @@ def the_example_of_the_manual_pages_for_a_half_dead_site():
             begin = time.monotonic()
             wait(lambda: visit(c) and visit(c, "/order") and pagerduty.taken, "the pager rings", 90, every=0.2)
             print(f"paged after {time.monotonic() - begin:.0f} s")
-            wait(lambda: visit(c) and not problems(c), "the status is clean once requests succeed", every=0.2)
+            wait(lambda: visit(c) and "/shop/web" not in problems(c), "the status drops the site once requests succeed", every=0.2)
         page = json.loads(pagerduty.taken[0][1])["payload"]
         check(page["severity"] == "critical" and re.match(r"/shop/web .* is down for \d+% of its traffic", page["summary"]), "the page says what visitors get", page)
 
@@ -151,7 +151,7 @@ def a_failing_instance_is_ejected_and_named():
             c.processes[0].start()
             wait(lambda: task in problems(c), "a new leader learns of the ejection", every=0.3)
             user.run("task", "exec", task, "--", "rm", "broken")
-            wait(lambda: visit(c) and not problems(c), "the instance is readmitted", 120)
+            wait(lambda: visit(c) and "/shop/web" not in problems(c), "the instance is readmitted", 120)
 
 
 def a_tcp_port_that_refuses_is_down():
