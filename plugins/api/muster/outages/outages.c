@@ -131,7 +131,7 @@ void mst_outages_note_gateway(struct mst_outages *l, const struct mu_finding *f)
 
 static const char *lost_host_of(const struct mst_outage_facts *o, enum mst_outage kind)
 {
-    if (kind == MST_NO_PRIMARY) {
+    if (kind == MST_NO_PRIMARY && o->app->crowd != NULL) {
         return o->app->crowd->lost_host;
     }
     return kind == MST_NO_GATEWAY ? o->gateway_host : mst_outage_host(o);
