@@ -66,11 +66,10 @@ void sup_probe_reply(const struct sup_probe *p, struct mu_http_exchange *x)
     plug_reply(p->calls.host, x, 200, sup_disk_health_encode(health));
 }
 
-static void on_peer_health(void *arg, const char *address, const struct mu_http_answer *a)
+static void on_peer_health(void *arg, const struct mu_http_answer *a)
 {
     struct sup_probe *p = arg;
     struct sup_disk_health health = {0};
-    (void)address;
     if (a->status == 200) {
         health = sup_disk_health_parse(a->body);
     } else if (a->status == 404) {
@@ -79,13 +78,22 @@ static void on_peer_health(void *arg, const char *address, const struct mu_http_
     }
     p->next_others.writing += health.is_writing;
     p->next_others.reliable += health.is_reliable;
+    if (--p->awaited == 0) {
+        p->others = p->next_others;
+    }
 }
 
-static void count_peer(void *arg, const char *address, const struct mu_member_row *row)
+/* A master that has just given up leadership is listed as away for a moment, but its disk
+ * still counts. So those that are away are asked too. */
+static void ask_peer(void *arg, const char *address, const struct mu_member_row *row)
 {
-    (void)address;
+    static const struct plug_question q = {
+        .path = SUP_PROBE_PATH, .timeout_ms = PEER_TIMEOUT_MS, .max_body = 4096};
+    struct sup_probe *p = arg;
     (void)row;
-    ((struct sup_successors *)arg)->known++;
+    p->next_others.known++;
+    p->awaited++;
+    (void)plug_ask_master(&p->calls, address, &q, on_peer_health, p);
 }
 
 static void note_registry(void *arg, const void *row)
@@ -95,23 +103,15 @@ static void note_registry(void *arg, const void *row)
         strcmp(r->plugin, "replicated_log") == 0;
 }
 
-static void on_peers_asked(void *arg)
-{
-    struct sup_probe *p = arg;
-    p->is_asking = false;
-    p->others = p->next_others;
-}
-
 static void ask_peers(struct sup_probe *p)
 {
-    static const struct plug_question q = {
-        .path = SUP_PROBE_PATH, .timeout_ms = PEER_TIMEOUT_MS, .max_body = 4096};
     const struct mu_core *core = p->calls.core;
-    p->is_asking = true;
     p->next_others = (struct sup_successors){0};
-    plug_each_other_master(&p->calls, count_peer, &p->next_others);
     (void)core->query(core, MU_Q_REGISTRY, NULL, note_registry, &p->next_others);
-    plug_ask_all(&p->calls, &q, on_peer_health, on_peers_asked, p);
+    plug_each_other_master(&p->calls, ask_peer, p);
+    if (p->awaited == 0) {
+        p->others = p->next_others;
+    }
 }
 
 /* ---- on the loop ---- */
@@ -132,7 +132,7 @@ static void on_probe_tick(void *arg)
     if (!p->stall.is_writing) {
         sup_stall_begin_write(&p->stall, probe_now_ms(p));
         plug_jobs_work(p->calls.jobs, run_probe, on_probe_done, p);
-    } else if (p->is_master && !p->is_asking) {
+    } else if (p->is_master && p->awaited == 0) {
         ask_peers(p);
     }
 }

@@ -20,7 +20,7 @@ struct sup_probe {
 
     const char *work_dir;
     struct mu_timer *timer;
-    bool is_asking;
+    size_t awaited; /* responses */
     struct sup_successors others,
         next_others; /* of the last round, and the present one */
 };
