@@ -106,7 +106,7 @@ static void hint_own_group(struct cli_session *s, const char *word)
 static bool may_be_of_versions(const struct cli_session *s, int exit_status)
 {
     long status = cli_client_last_status(s->client);
-    if (s->command->has_program ||
+    if (s->command->has_program || strcmp(s->command->name, "upgrade") == 0 ||
         (exit_status != CLI_FAILED && exit_status != CLI_USAGE)) {
         return false;
     }

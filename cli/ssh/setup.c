@@ -16,7 +16,7 @@
 #include "cli/ssh/settle.h"
 #include "join/authority.h"
 
-enum { SETUP_MASTERS_MAX = 5, SETUP_CLOCK_SKEW_S = 60, SETUP_MASTER_PORT = 5050 };
+enum { SETUP_MASTERS_MAX = 3, SETUP_CLOCK_SKEW_S = 60, SETUP_MASTER_PORT = 5050 };
 
 /* ---- what each host needs ---- */
 

@@ -14,9 +14,10 @@ const struct cli_command cli_area_setup[] = {
      .name = "setup",
      .arguments = "[USER@]HOST...",
      .summary = "turn hosts into a secure cluster through ssh, and log in",
-     .text = "Each host needs Debian or Ubuntu, and root or sudo. The command checks all "
-             "hosts before it changes any. All become agents and gateways, and the first "
-             "five also masters. Run it again after an interruption, or with more hosts.",
+     .text =
+         "Each host needs Debian or Ubuntu, and root or sudo. The command checks all "
+         "hosts before it changes any. All become agents and gateways, and the first "
+         "three also masters. Run it again after an interruption, or with more hosts.",
      .options = CLI_OPTIONS(CLI_PACKAGE, CLI_FIRST_ADDRESS, CLI_AS_CLUSTER),
      .least = 1,
      .most = CLI_ANY_NUMBER,

@@ -125,7 +125,7 @@ ARROWS = {
     "plugins/api/muster": "base common definitions",
     "plugins/api/secrets": "base common openssl/",
     "plugins/api/services": "base common services",
-    "plugins/api/traffic": "common base/sm.h services uv.h openssl/",
+    "plugins/api/traffic": "common muster-kit services uv.h openssl/",
     "plugins/api/traffic/names": "base system services uv.h ldns/",  # a program, and no plugin
     "plugins/api/ui": "common wslay/ openssl/",
 

@@ -152,7 +152,7 @@ def add_host_with_sudo_password(laptop):
         print(said, process.stderr.read(), flush=True)
     check(process.returncode == 0 and len(ask(laptop, "node list")["nodes"]) == 4, "the host joins")
     lines, password = set().union(*seen), json.loads(laptop.run("cat .config/muster/client.json"))["password"]
-    joins = [line for line in lines if line.startswith("muster master join")]
+    joins = [line for line in lines if line.startswith("muster agent join")]
     check(joins and all(line.endswith(" - ") for line in joins) and not any(SUDO_PASSWORD in line or password in line for line in lines), "no command line has a secret", joins)
 
 
