@@ -12,19 +12,19 @@ KINDS = ("account", "container", "object")
 
 
 @contextlib.contextmanager
-def swift(folder):
+def swift(folder, address="127.0.0.1"):
     """Yield the URL of an empty bucket. Its certificate is folder/cert.pem. Without TLS, restic would sign chunks, which this Swift refuses."""
     (folder / "disk").mkdir(parents=True)
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=swift", "-addext", "subjectAltName=IP:127.0.0.1",
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=swift", "-addext", f"subjectAltName=IP:{address}",
                     "-out", folder / "cert.pem", "-keyout", folder / "key.pem"], check=True, capture_output=True)
-    with subprocess.Popen([sys.executable, __file__, folder], stdout=subprocess.PIPE, text=True) as server:
+    with subprocess.Popen([sys.executable, __file__, folder, address], stdout=subprocess.PIPE, text=True) as server:
         try:
-            yield f"s3:https://127.0.0.1:{int(server.stdout.readline())}/bucket"
+            yield f"s3:https://{address}:{int(server.stdout.readline())}/bucket"
         finally:
             server.kill()
 
 
-def serve(folder):
+def serve(folder, address):
     import eventlet.wsgi
     from swift.common import ring, swob, utils
     from swift.common.middleware import tempauth
@@ -32,7 +32,7 @@ def serve(folder):
     from swift.proxy import server as proxy
 
     def start(app, **tls):
-        listener = eventlet.listen(("127.0.0.1", 0))
+        listener = eventlet.listen((address if tls else "127.0.0.1", 0))
         listener = eventlet.wrap_ssl(listener, server_side=True, **tls) if tls else listener
         return eventlet.spawn(eventlet.wsgi.server, listener, app, log_output=False), listener.getsockname()[1]
 
@@ -56,4 +56,4 @@ def serve(folder):
 
 
 if __name__ == "__main__":
-    serve(pathlib.Path(sys.argv[1]))
+    serve(pathlib.Path(sys.argv[1]), sys.argv[2])

@@ -38,7 +38,7 @@ if shellcheck.found()
     test('shell', shellcheck, suite: 'lint', timeout: 120, workdir: test_source_root,
         args: ['--severity=warning', '.ci/run', 'core/include/muster/locked/build-id.sh', 'plugins/api/ui/build-page.sh', 'tests/ui/run', 'scripts/bench', 'scripts/debian/preinst', 'scripts/debian/postinst', 'scripts/debian/prerm', 'scripts/debian/postrm', 'scripts/debian/start', 'scripts/debian/zookeeper',
             'tests/integration/systemctl', 'scripts/ha-demo', 'scripts/install-packages', 'scripts/package', 'scripts/quickstart',
-            'scripts/build-name', 'scripts/image', 'scripts/release',
+            'docs/examples/postgres17/pgbackrest-push.sh', 'scripts/build-name', 'scripts/image', 'scripts/release',
             'scripts/test', 'tests/integration/released', 'tests/integration/with-dockerd', 'tests/integration/with-own-network', 'tests/model/run_model.sh', 'tests/package/inside',
             'tests/runner/tiers', 'tests/runner/timed', 'tests/runner/without-reports', 'tests/integration/cheaper/containerd', 'tests/integration/cheaper/restic'])
 endif

@@ -1,10 +1,13 @@
 #!/usr/bin/env python3
 """The site's address and its database survive a dead host, with nobody awake. README.md tells the story. The commands are those of how-to/postgres.md."""
+import contextlib
 import json
 import pathlib
+import re
+import shutil
 
 import machines
-from machines import VISITOR
+from machines import VISITOR, call
 import cluster
 from both_servers import postgres_image
 from cluster import check, wait
@@ -12,11 +15,21 @@ from cluster_life import ask, join, provide_package, step, with_hosts
 from first_year import REGISTRY
 from howto import Page
 from power_cuts import without
-from standby_site import ADDRESS, WEB, Site, debian_image, load_image, new_host
+from standby_site import ADDRESS, ARCHIVE_PASSWORD, WEB, Site, archive_settings, debian_image, load_image, new_host, write_released_template
+from swift_kit import SECRET, swift
 from volume_story import sftp_server
 
 HOW_TO = Page("postgres.md", "how-to")
-SFTP = pathlib.Path("/run/sftp")
+SFTP, S3 = pathlib.Path("/run/sftp"), pathlib.Path("/run/s3")
+SERVERS = contextlib.ExitStack()
+
+
+def follow(site, text, before=""):
+    """Type the how-to's example that contains the text."""
+    block = HOW_TO.block(text)
+    output = site.desk.run("\n".join(["cd shop", before, *(re.findall(r"^\$ (.*)", block, re.M) or [block])]), 900)
+    print(output, flush=True)
+    return output
 
 
 def take_orders(site):
@@ -38,15 +51,50 @@ def volumes(site, state):
     return [volume["id"] for volume in ask(site.desk, "volume list shop/db") if volume["state"] == state]
 
 
-def the_orders_move_to_three_instances(site):
-    site.desk.run("cd shop\n" + HOW_TO.block("pg_dumpall"))
+def move_orders(site):
+    follow(site, "pg_dumpall")
     site.write_file(scale=0)
-    print(site.desk.run("cd shop\n" + HOW_TO.block("database load"), 600))
+    follow(site, "database load")
     site.write_file()
     site.deploy()
     site.wait_until_whole()
+
+
+def major_version(site):
+    return int(site.desk.run("muster task exec shop/db postgres --version 2>/dev/null").split()[2].split(".")[0])
+
+
+def a_major_upgrade_has_a_way_back(site):
+    single, version, home = site.desk.path("shop/compose.yaml").read_text(), major_version(site), machines.Machine(site.tasks()[0]["host"])
+    move_orders(site)
+    site.book.audit()
+    print(f"     from PostgreSQL {version} to {major_version(site)}")
+    site.move_primary(without(site.hosts, home)[0])  # this host lacks the old volume
+    site.desk.write("shop/compose.yaml", single)
+    others = [volume["id"] for volume in ask(site.desk, "volume list shop/db") if volume["host"] != home.name]
+    follow(site, "$OTHERS", f"OTHERS='{' '.join(others)}'")
+    check(major_version(site) == version, "the old server is back")
+    take_orders(site)
+
+
+def the_orders_move_to_the_released_database(site):
+    for volume in volumes(site, "dropped"):
+        site.desk.run(f"muster volume delete {volume}")
+    shutil.rmtree(site.desk.path("shop/postgres17"))
+    write_released_template(site.desk.path("shop/postgres17"))
+    move_orders(site)
     dropped, = volumes(site, "dropped")
     site.desk.run(f"muster volume delete {dropped}")
+
+
+def one_deploy_upgrades_it_and_closes_etcd(site):
+    def responses():
+        probe = "for n in 0 1 2; do for port in 2379 2380; do wget -qO- http://$n.db:$port/version; done; done; true"
+        return site.desk.run(f"muster task exec shop/web sh -c '{probe}'").count("etcdserver")
+    check(responses() == 6, "the web app reaches the released etcd")
+    follow(site, "--overwrite", "git() { :; }")
+    print(f"NUMBER gap of the upgrade: {site.planned(site.deploy).gap():.1f} s", flush=True)
+    check(responses() == 0, "the web app gets no response from etcd")
 
 
 def other_groups_reach_no_port(site):
@@ -91,6 +139,20 @@ def leader_holder_and_primary_lose_their_power(site):
 
 def the_primary_is_cut_off(site):
     cut(site, "primary", True)
+
+
+def the_primarys_disk_hangs(site):
+    """The disk also has the host's system, Muster's data and Docker's."""
+    victim = site.choose("primary")
+    check(victim.disk.is_mount(), "only the host's own file system is frozen")
+    with site.client() as client:
+        call("fsfreeze", "--freeze", victim.disk)
+        try:
+            client.wait_for_orders()
+        finally:
+            call("fsfreeze", "--unfreeze", victim.disk)
+    print(f"NUMBER gap with a hung disk: {client.gap():.1f} s", flush=True)
+    site.wait_until_whole()
 
 
 def planned_work_needs_one_switchover_each(site):
@@ -171,8 +233,47 @@ def two_disks_are_lost(site):
     take_orders(site)
 
 
+def archiving_is_turned_on(site):
+    settings = {**archive_settings(SERVERS.enter_context(swift(S3, VISITOR)), S3), "POSTGRES_ARCHIVE_SECRET_KEY": SECRET, "POSTGRES_ARCHIVE_PASSWORD": ARCHIVE_PASSWORD}
+    site.desk.run("cat >>shop/.env", text="".join(f'{name}="{value}"\n' for name, value in settings.items()))
+    site.write_file(include="archive.yaml")
+    site.planned(site.deploy)
+    wait(lambda: "restores from" in follow(site, "database archives"), "the first base backup ends", 300, every=5)
+    follow(site, "test-restore")
+
+
+def orders_return_from_just_before_a_delete(site):
+    take_orders(site)
+    saved = site.book.stored()
+    at = site.desk.run("muster task exec shop/db psql -Atq -c 'select now()' -c 'delete from orders' -c 'insert into orders values (-2)' 2>/dev/null").strip()
+    count = follow(site, 'recover "$TIME"', f"TIME='{at}'").split()[-1]
+    check(int(count) == len(saved) and site.book.stored() == {-2}, "the copy has the orders, and production is untouched")
+    follow(site, "orders.sql")
+    check(site.book.stored() == saved | {-2}, "the rows are back, beside the later one")
+    follow(site, '--replace "$TIME"', f"TIME='{at}'")
+    check(site.book.stored() == saved, "production is as it was before the DELETE")
+
+
+def the_status_reports_an_unreachable_bucket(site):
+    def is_reported():
+        return "/shop/db-archive" in site.desk.attempt("muster status")[1]
+    port = re.search(r"ARCHIVE_URL=.*:(\d+)", site.desk.path("shop/.env").read_text())[1]
+    call("nft", f"table ip bucket {{ chain in {{ type filter hook input priority 0; tcp dport {port} reject with tcp reset; }}; }}")
+    with site.client():
+        wait(is_reported, "the status names the archive", 300, every=3)
+        why = site.desk.attempt("muster app why shop/db-archive")[1]
+        check(re.search("WAL cannot be archived|Archiving is", why), "the cause is shown", why)
+        print(why, site.deploy())
+        call("nft", "delete table ip bucket")
+        wait(lambda: not is_reported(), "the problem ends", 300, every=3)
+
+
 def all_hosts_are_lost(site):
     site.desk.run("muster volume backup shop/db")
+    dumped = site.book.stored()
+    take_orders(site)
+    follow(site, "test-restore")  # waits until these orders are archived
+    old = re.search(r"shop-db-\d+", follow(site, "database archives"))[0]
     machines.cut_power(*site.hosts)
     site.begin_cluster()
     site.desk.run(f"muster backup recover {target(site.desk)} --gone")
@@ -180,18 +281,24 @@ def all_hosts_are_lost(site):
     site.desk.run(f"muster address add {ADDRESS}")
     site.desk.run("muster volume restore shop/db --backup=latest", 600)
     site.wait_until_whole()
+    check(site.book.stored() == dumped, "the database starts with the dump")
+    wait(lambda: any(task.get("healthy") for task in site.tasks("db-archive")), "the new database archives", 300, every=2)
+    site.desk.run("mkdir shop")
+    follow(site, "$OLD", f"OLD={old}")
 
 
-STEPS = (a_single_database_takes_orders, the_orders_move_to_three_instances, other_groups_reach_no_port, the_backup_proves_itself,
+STEPS = (a_single_database_takes_orders, a_major_upgrade_has_a_way_back, the_orders_move_to_the_released_database,
+         one_deploy_upgrades_it_and_closes_etcd, other_groups_reach_no_port, the_backup_proves_itself, the_primarys_disk_hangs,
          leader_holder_and_primary_lose_their_power, the_primary_is_cut_off, planned_work_needs_one_switchover_each, both_passwords_change,
          a_standby_misses_more_than_the_primary_keeps, a_bad_dump_changes_nothing, a_restore_brings_deleted_orders_back,
-         the_primarys_disk_is_lost, two_disks_are_lost, all_hosts_are_lost)
+         the_primarys_disk_is_lost, two_disks_are_lost, archiving_is_turned_on, orders_return_from_just_before_a_delete,
+         the_status_reports_an_unreachable_bucket, all_hosts_are_lost)
 
 
 @with_hosts
 def address_and_database_survive_a_dead_host():
     site = Site(rate=4)
-    with sftp_server(SFTP, VISITOR), site.logs_after_failure():
+    with SERVERS, sftp_server(SFTP, VISITOR), site.logs_after_failure():
         with step("three masters and a floating address"):
             site.set_up()
         for part in STEPS:

@@ -18,6 +18,7 @@ from howto import Page
 from orders import SITE, Book, Client
 from power_cuts import without
 from registry import save_image
+from swift_kit import KEY_ID
 
 ADDRESS = "10.0.0.100"
 TEMPLATE = "docs/examples/postgres17"
@@ -29,6 +30,7 @@ WEB = {"build": "./app", "restart": "always", "command": "python3 shop.py web", 
        "secrets": [{"source": "postgres-password", "target": "password"}], "x-muster": {"expose": [{"host": SITE, "protocol": "http"}]},
        "healthcheck": {"test": ["CMD", "wget", "-qO-", "http://127.0.0.1:8000/health"]}}
 SETTINGS = "POSTGRES_PASSWORD=correct-horse\nPATRONI_PASSWORD=\"battery: st'aple\"\nPOSTGRES_BACKUP_CHECK=select count(*) > 0 from orders\n"
+ARCHIVE_PASSWORD = "the archive's #1 = password"
 APPLY = "muster apply -f compose.yaml --timeout=8m"
 # Seconds. `promotion` counts from the cut, and is None if the primary has stayed.
 Outage = collections.namedtuple("Outage", "gap promotion")
@@ -45,6 +47,12 @@ def debian_image():
 def write_released_template(folder):
     folder.mkdir()
     call("bash", "-o", "pipefail", "-c", f'git archive afe6d770:{TEMPLATE} | tar -xC "$0"', folder, cwd=ROOT)
+
+
+def archive_settings(url, folder):
+    """For a server of swift_kit.py, without the two secrets."""
+    return {"POSTGRES_ARCHIVE_URL": url.removeprefix("s3:") + "/shop", "POSTGRES_ARCHIVE_REGION": "us-east-1", "POSTGRES_ARCHIVE_KEY_ID": KEY_ID,
+            "POSTGRES_ARCHIVE_CA": (folder / "cert.pem").read_text().replace("\n", "\\n")}
 
 
 def new_host(name):
@@ -90,8 +98,8 @@ class Site:
         self.desk.run("cd shop; muster template postgres17")
         self.write_file()
 
-    def write_file(self, scale=3):
-        self.desk.write("shop/compose.yaml", Page("postgres.md", "how-to").block("include:") + f"services: {json.dumps({'web': {**WEB, 'scale': scale}})}\n")
+    def write_file(self, scale=3, include="include: ["):
+        self.desk.write("shop/compose.yaml", Page("postgres.md", "how-to").block(include) + f"services: {json.dumps({'web': {**WEB, 'scale': scale}})}\n")
 
     def deploy(self, commands=APPLY):
         """With a deployer's token."""

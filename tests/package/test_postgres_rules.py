@@ -10,6 +10,14 @@ RELEASED = {"hasData": True}
 GOOD = {**RELEASED, "hasGoodDisk": True, "wasFenced": False, "stuckAt": None}
 
 
+def wal(timeline, number):
+    return f"{timeline:08X}{number:016X}"
+
+
+def backup(kind, stop):
+    return {"type": kind, "timestamp": {"stop": stop}, "archive": {"start": wal(1, 1)}}
+
+
 class Rules(unittest.TestCase):
     def test_a_primary_is_fenced_only_if_that_helps(self):
         hung, full = rules.Disk(21, None, 21, False), rules.Disk(21, "full", 0, False)
@@ -43,6 +51,27 @@ class Rules(unittest.TestCase):
                 ([], {"0.db": {"stuckAt": 100}}, False)):
             with self.subTest(streaming=streaming, peers=peers):
                 self.assertEqual(rules.may_rebuild("1.db", 100, streaming, peers), expected)
+
+    def test_base_backups_are_due(self):
+        full, day = backup("full", 0), 86400
+        for backups, timeline, has_gap, now, expected in (
+                ([], 1, False, 0, "full"),
+                ([full], 1, False, day - 1, None),
+                ([full], 1, False, day + 1, "diff"),
+                ([full], 2, False, 5, "diff"),
+                ([full], 1, True, 5, "diff"),
+                ([full, backup("diff", 7 * day)], 1, False, 7 * day + 1, "full")):
+            with self.subTest(timeline=timeline, has_gap=has_gap, now=now):
+                self.assertEqual(rules.due_backup(backups, f"{timeline:08X}", has_gap, now), expected)
+
+    def test_a_restore_starts_from_a_backup_that_has_ended(self):
+        first, second = backup("full", 10), backup("diff", 20)
+        for target, expected in (10.5, None), (11, first), (20.5, first), (21, second), (None, second):
+            self.assertEqual(rules.base_backup([first, second], target), expected)
+
+    def test_only_complete_wal_files_are_inherited(self):
+        done = [wal(1, 3), wal(1, 4), wal(1, 5), wal(1, 6), wal(2, 6), "00000002.history", wal(2, 7) + ".partial"]
+        self.assertEqual(rules.inherited_wal(done, [*done, wal(3, 7), wal(1, 9)], wal(1, 4)), [wal(1, 4), wal(1, 5), wal(2, 6)])
 
 
 if __name__ == "__main__":

@@ -20,6 +20,7 @@ DUMP = DATA / "dump/all.sql"
 OWN_STAMP = DATA / "dump.stamp"  # tells this instance's dump from a restored one
 RESTORED = DATA / "restored.sql"
 SCRATCH = DATA / "scratch"
+STAGED = re.compile(r"loading_\d{8}_\d{6}_\d+")
 LAST_LINE = b"-- PostgreSQL database cluster dump complete"
 PSQL = "psql", "--no-psqlrc", "--quiet", "--output=/dev/null"
 
@@ -113,13 +114,17 @@ def scratch_server(path: pathlib.Path) -> Iterator[Server]:
             call("pg_ctl", "stop", "--mode=immediate")
 
 
-def verify() -> None:
+def check_content(server: Server) -> None:
     check = os.environ.get("POSTGRES_BACKUP_CHECK")
+    if check and query(server, check, database=DATABASE) != [True]:
+        sys.exit(f"POSTGRES_BACKUP_CHECK is not true in the backup: {check}")
+    if not any(query(server, "select 1 from pg_stat_user_tables where pg_relation_size(relid) > 0", database=name) for name in databases(server)):
+        sys.exit("No table in the backup has a row.")
+
+
+def verify() -> None:
     with scratch_server(DUMP) as server:
-        if check and query(server, check, database=DATABASE) != [True]:
-            sys.exit(f"POSTGRES_BACKUP_CHECK is not true in the backup: {check}")
-        if not any(query(server, "select 1 from pg_stat_user_tables where pg_relation_size(relid) > 0", database=name) for name in databases(server)):
-            sys.exit("No table in the backup has a row.")
+        check_content(server)
     say("The backup loads, and has data.")
 
 
@@ -140,11 +145,13 @@ def initialize() -> None:
 # ---- replacing the databases ----
 
 def copy_database(source: Server, name: str) -> None:
+    # libpq does not try the next host if a standby lacks the new database.
+    target = {**primary(), "host": query(primary(), "select host(inet_server_addr())")[0]}
     with subprocess.Popen(["pg_dump", "--create"], env=variables(source, name), stdout=subprocess.PIPE) as reader:
-        subprocess.run([*PSQL, "--set=ON_ERROR_STOP=1"], env=variables(primary()), stdin=reader.stdout, check=True)
+        subprocess.run([*PSQL, "--set=ON_ERROR_STOP=1"], env=variables(target), stdin=reader.stdout, check=True)
     if reader.returncode:
         sys.exit("pg_dump has failed. No database was replaced.")
-    query(primary(), "analyze", database=name)
+    query(target, "analyze", database=name)
 
 
 def exchange(staged: dict[str, str], kept: dict[str, str]) -> None:
@@ -163,26 +170,31 @@ def exchange(staged: dict[str, str], kept: dict[str, str]) -> None:
     sys.exit("Clients keep connecting, so no database was replaced. Stop them, and try again.")
 
 
-def load(source: BinaryIO) -> None:
-    """The dump passes a scratch server. So a bad one changes nothing, and its databases can arrive under other names, with all their settings."""
+def replace_databases(server: Server) -> None:
+    """Copy the databases of a private server to the primary. They are renamed there first, so that they arrive under other names, with all their settings."""
     now = time.strftime("%Y%m%d_%H%M%S", time.gmtime())
+    staged = {name: f"loading_{now}_{number}" for number, name in enumerate(databases(server)) if name != "template1" and not STAGED.fullmatch(name)}
+    set_logins(server)
+    with scratch_folder() as folder:
+        subprocess.run(["pg_dumpall", "--globals-only", f"--file={folder}/roles.sql"], env=variables(server), check=True)
+        replay(folder / "roles.sql", primary())
+    for name in filter(STAGED.fullmatch, databases(primary())):  # from an interrupted load
+        query(primary(), named("drop database {} with (force)", name))
+    for name in staged:
+        query(server, named("alter database {} rename to {}", name, staged[name]), database="template1")
+        copy_database(server, staged[name])
+    kept = {name: f"before_{now}_{name}" for name in databases(primary()) if name in staged}
+    exchange(staged, kept)
+    say(f"Loaded: {', '.join(staged)}. The replaced data stays until you drop these databases: {', '.join(kept.values())}.")
+
+
+def load(source: BinaryIO) -> None:
+    """The dump passes a scratch server, so a bad one changes nothing."""
     with scratch_folder() as folder:
         with open(folder / "all.sql", "wb") as file:
             shutil.copyfileobj(source, file)
         with scratch_server(folder / "all.sql") as server:
-            staged = {name: f"loading_{now}_{number}" for number, name in enumerate(databases(server)) if name != "template1"}
-            set_logins(server)
-            subprocess.run(["pg_dumpall", "--globals-only", f"--file={folder}/roles.sql"], env=variables(server), check=True)
-            replay(folder / "roles.sql", primary())
-            for name in databases(primary()):
-                if re.fullmatch(r"loading_\d{8}_\d{6}_\d+", name):  # from an interrupted load
-                    query(primary(), named("drop database {} with (force)", name))
-            for name in staged:
-                query(server, named("alter database {} rename to {}", name, staged[name]), database="template1")
-                copy_database(server, staged[name])
-    kept = {name: f"before_{now}_{name}" for name in databases(primary()) if name in staged}
-    exchange(staged, kept)
-    say(f"Loaded: {', '.join(staged)}. The replaced data stays until you drop these databases: {', '.join(kept.values())}.")
+            replace_databases(server)
 
 
 def load_input() -> None:

@@ -12,17 +12,18 @@ from typing import Any
 import psutil
 import psycopg2
 
-SERVICE = os.environ.get("MARATHON_APP_ID", "db").split("/")[-1]
+OWN_SERVICE = os.environ.get("MARATHON_APP_ID", "db").split("/")[-1]
+SERVICE = os.environ.get("POSTGRES_SERVICE", OWN_SERVICE)  # differs in `db-archive`
 NAMES = [f"{number}.{SERVICE}" for number in range(3)]
-NAME = f"{os.environ.get('MUSTER_INSTANCE_NUMBER')}.{SERVICE}"
+NAME = f"{os.environ.get('MUSTER_INSTANCE_NUMBER')}.{OWN_SERVICE}"
 PEERS = [name for name in NAMES if name != NAME]
 PATRONI_PORT, SUPERVISOR_PORT = 8008, 8009
 
 USER, DATABASE = os.environ["POSTGRES_USER"], os.environ["POSTGRES_DB"]
-DATA = pathlib.Path("/data")
+DATA, RUN = pathlib.Path("/data"), pathlib.Path("/run/postgresql")
 PGDATA = DATA / "postgres"
 Server = dict[str, str]  # libpq's parameters
-LOCAL = {"host": "/run/postgresql", "user": USER}
+LOCAL = {"host": str(RUN), "user": USER}
 
 
 def say(text: str) -> None:
@@ -43,7 +44,7 @@ def login() -> dict[str, str]:
 
 
 def primary() -> Server:
-    return {"host": ",".join([NAME, *PEERS]), "user": "patroni", "password": password("patroni"), "target_session_attrs": "primary"}
+    return {"host": ",".join([NAME, *PEERS] if NAME in NAMES else NAMES), "user": "patroni", "password": password("patroni"), "target_session_attrs": "primary"}
 
 
 def has_data() -> bool:

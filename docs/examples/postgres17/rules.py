@@ -1,4 +1,4 @@
-"""The decisions that stop a primary or delete a copy of the data. These functions do no I/O.
+"""The decisions that stop a primary, delete a copy of the data, or choose what to archive and restore. These functions do no I/O.
 
 `peers` maps the other instances to their /state. An unresponsive instance is missing, and an older image lacks some fields."""
 from typing import Any, NamedTuple
@@ -6,6 +6,7 @@ from typing import Any, NamedTuple
 SLOW_SECONDS, HUNG_SECONDS, PATIENT_SECONDS = 5, 20, 300
 # A full disk must gain much space to count as good again, so that three disks that fill together cause no failover.
 FULL_BYTES, SPARE_BYTES = 16 << 20, 128 << 20
+DAY_SECONDS = 86400
 
 
 class Disk(NamedTuple):
@@ -37,3 +38,33 @@ def may_rebuild(name: str, stuck_at: int, streaming: list[str], peers: dict[str,
     if any(peer in streaming for peer in peers):
         return True
     return any((stuck_at, name) < (state["stuckAt"], peer) for peer, state in peers.items() if state.get("stuckAt") is not None)
+
+
+# ---- the archive. `backups` is the list of `pgbackrest info`, oldest first ----
+
+def due_backup(backups: list[Any], timeline: str, has_gap: bool, now: float) -> str | None:
+    """A backup follows each failover, because the former primary may have taken unarchived WAL with it."""
+    if not any(backup["type"] == "full" and now - backup["timestamp"]["stop"] < 7 * DAY_SECONDS for backup in backups):
+        return "full"
+    last = backups[-1]
+    if has_gap or not last["archive"]["start"].startswith(timeline) or now - last["timestamp"]["stop"] > DAY_SECONDS:
+        return "diff"
+    return None
+
+
+def usable_from(backup: Any) -> int:
+    """pgBackRest rounds the end of a backup down."""
+    return int(backup["timestamp"]["stop"]) + 1
+
+
+def base_backup(backups: list[Any], target: float | None) -> Any:
+    return next((backup for backup in reversed(backups) if target is None or usable_from(backup) <= target), None)
+
+
+def inherited_wal(done: list[str], local: list[str], start: str) -> list[str]:
+    """The complete WAL files from `start` on. A name has 8 digits for the timeline, and 16 for the position.
+
+    The file in which a timeline ends is incomplete, and the next timeline has its content."""
+    first = {name[:8]: name[8:] for name in sorted(local, reverse=True) if len(name) == 24}
+    return [name for name in done if len(name) == 24 and name >= start
+            and not any(timeline > name[:8] and position <= name[8:] for timeline, position in first.items())]

@@ -18,8 +18,10 @@ from typing import Any
 import psutil
 import psycopg2
 
+import archiver
 import dumps
 import gate
+import repository
 import rules
 import store
 import watchdog
@@ -58,7 +60,7 @@ def patroni_command(may_initialize: bool) -> list[str]:
         "etcd3": {"hosts": [f"127.0.0.1:{store.PORT}"], "use_proxies": True},
         "postgresql": {
             "listen": "0.0.0.0:5432", "connect_address": f"{NAME}:5432", "data_dir": str(PGDATA), "pgpass": "/run/postgresql/pgpass",
-            "use_unix_socket": True, "use_unix_socket_repl": True, "parameters": {"unix_socket_directories": LOCAL["host"]},
+            "use_unix_socket": True, "use_unix_socket_repl": True, "parameters": {"unix_socket_directories": LOCAL["host"], **archiver.parameters()},
             "authentication": {"superuser": {"username": USER}, "replication": own, "rewind": own}, "basebackup": {"checkpoint": "fast"},
             # md5 means SCRAM, except for a role that has come from a dump with an old hash.
             "pg_hba": ["local all all trust", "local replication all trust", "host all all all md5", "host replication patroni all scram-sha-256"]}}
@@ -102,6 +104,7 @@ class Supervisor:
         self.stuck_at: int | None = None  # the end of the WAL of a standby that cannot catch up
         self.store_seen_at = time.monotonic()
         self.watchdog = watchdog.Watchdog()
+        self.archiver = archiver.Archiver()
         self.synchronous_term: tuple[Any, Any] | None = None
 
     def tell(self, fault: str | None) -> None:
@@ -119,9 +122,10 @@ class Supervisor:
         if self.is_stopping:
             self.stop()
         # The first process also inherits PostgreSQL's processes.
-        while self.children and not self.watchdog.is_fenced and (pid := os.waitpid(-1, os.WNOHANG)[0]):
+        while self.children and not self.watchdog.is_fenced and (ended := os.waitpid(-1, os.WNOHANG))[0]:
+            self.archiver.note_exit(*ended)
             for name in self.children:
-                if self.children[name] == pid and not self.watchdog.is_fenced:
+                if self.children[name] == ended[0] and not self.watchdog.is_fenced:
                     sys.exit(f"{name} has ended")
 
     def stop_child(self, name: str) -> None:
@@ -198,6 +202,7 @@ class Supervisor:
             if not self.has_set_password:
                 dumps.set_password(LOCAL, USER, "postgres")
                 self.has_set_password = True
+            self.archiver.start_if_due(status.get("timeline"))
             return None if has_standby(status) else "is the primary, but writes wait for a standby"
         self.has_set_password = False
         if status.get("replication_state") == "streaming":
@@ -272,8 +277,8 @@ class Requests(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(json.dumps(value).encode())
 
-    def may_have_dump(self) -> bool:
-        is_allowed = self.path == "/restored" and hmac.compare_digest(self.headers.get("Authorization", "").encode(), login()["Authorization"].encode())
+    def is_authorized(self, path: str) -> bool:
+        is_allowed = self.path == path and hmac.compare_digest(self.headers.get("Authorization", "").encode(), login()["Authorization"].encode())
         if not is_allowed:
             self.answer(403, "forbidden")
         return is_allowed
@@ -288,14 +293,17 @@ class Requests(http.server.BaseHTTPRequestHandler):
             self.answer(200 if holds else 503, holds)
         elif self.path == "/state":
             self.answer(200, self.supervisor.state())
-        elif self.may_have_dump():
+        elif self.path == "/archive":
+            if self.is_authorized("/archive"):
+                self.answer(200, self.supervisor.archiver.report() if self.supervisor.holds_role() else None)
+        elif self.is_authorized("/restored"):
             with dumps.RESTORED.open("rb") as file:
                 self.send_response_only(200)
                 self.end_headers()
                 shutil.copyfileobj(file, self.wfile)
 
     def do_DELETE(self) -> None:
-        if self.may_have_dump():
+        if self.is_authorized("/restored"):
             dumps.RESTORED.unlink(missing_ok=True)
             self.answer(200, "deleted")
 
@@ -306,6 +314,8 @@ def run() -> None:
     if not password("postgres") or not password("patroni") or USER == "patroni":
         sys.exit("POSTGRES_PASSWORD and PATRONI_PASSWORD must not be empty, and POSTGRES_USER must not be 'patroni'.")
     os.umask(0o077)
+    if repository.URL:
+        repository.configure()
     dumps.tidy()
     # After a restart of the container, the process id in these files may be that of another process.
     for lock in PGDATA / "postmaster.pid", pathlib.Path(LOCAL["host"], ".s.PGSQL.5432.lock"):
