@@ -33,12 +33,13 @@ static const char *const line_types[] = {
     [SVC_LINE_REQUESTS] = "requests",
     [SVC_LINE_ROLE] = "role",
     [SVC_LINE_SITE] = "site",
+    [SVC_LINE_EJECTION] = "ejection",
+    [SVC_LINE_TCP_COUNTS] = "tcp_counts",
 };
-static const char *const path_states[] = {[SVC_PATH_UNKNOWN] = "unknown",
-                                          [SVC_PATH_GOOD] = "good",
-                                          [SVC_PATH_NO_HANDSHAKE] = "no_handshake",
-                                          [SVC_PATH_NO_ANSWER] = "no_answer",
-                                          [SVC_PATH_TOO_NARROW] = "too_narrow"};
+static const char *const path_states[] = {
+    [SVC_PATH_UNKNOWN] = "unknown",           [SVC_PATH_GOOD] = "good",
+    [SVC_PATH_NO_HANDSHAKE] = "no_handshake", [SVC_PATH_NO_ANSWER] = "no_answer",
+    [SVC_PATH_TOO_NARROW] = "too_narrow",     [SVC_PATH_LOSSY] = "lossy"};
 static const char *const door_kinds[] = {[SVC_INNER] = "inner",
                                          [SVC_PUBLIC] = "public",
                                          [SVC_ROUTE] = "route",
@@ -785,6 +786,7 @@ void svc_encode_line(struct mu_buf *out, const struct svc_line *line)
         mu_jw_kv_string(&w, "path", path_states[line->path]);
         put_number(&w, "mtu", line->mtu);
         put_number(&w, "round_trip_us", line->round_trip_us);
+        put_number(&w, "loss_percent", line->loss_percent);
     }
     end_line(&w);
 }
@@ -815,6 +817,7 @@ static void decode_plain(const json_t *o, struct svc_line *line, const char **ba
                               SVC_PATH_UNKNOWN, bad);
         line->mtu = get_port(o, "mtu", bad);
         line->round_trip_us = get_number(o, "round_trip_us", bad);
+        line->loss_percent = get_number(o, "loss_percent", bad);
     }
 }
 
@@ -857,7 +860,8 @@ int svc_decode_line(const char *text,
                 out->id != NULL || type == SVC_LINE_PING || type == SVC_LINE_BEGIN ||
                     type == SVC_LINE_END || type == SVC_LINE_APPLIED ||
                     type == SVC_LINE_ASK || type == SVC_LINE_TOLD ||
-                    type == SVC_LINE_PROBE || type == SVC_LINE_REQUESTS);
+                    type == SVC_LINE_PROBE || type == SVC_LINE_REQUESTS ||
+                    type == SVC_LINE_TCP_COUNTS);
     }
     if (type == SVC_LINE_SERVICE) {
         out->service = decode_service(o, &bad);
@@ -868,7 +872,7 @@ int svc_decode_line(const char *text,
     } else if (type == SVC_LINE_NODE) {
         out->node = decode_node(o, &bad);
         instead = SVC_LINE_NODE_GONE;
-    } else if (type == SVC_LINE_REQUESTS) {
+    } else if (type == SVC_LINE_REQUESTS || type == SVC_LINE_TCP_COUNTS) {
         decode_requests(o, out, &bad);
     } else if (type != SVC_LINE_SKIPPED) {
         decode_plain(o, out, &bad);

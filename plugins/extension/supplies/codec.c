@@ -58,6 +58,39 @@ static void decode_certificate(const json_t *json, struct sup_report *r)
     }
 }
 
+static json_t *encode_memory(const struct sup_memory *m)
+{
+    json_t *largest = json_array();
+    for (size_t i = 0; i < SUP_CONSUMERS_MAX && m->largest[i].id != NULL; i++) {
+        (void)json_array_append_new(
+            largest, json_pack("{s:o,s:I}", "id", plug_string(m->largest[i].id), "bytes",
+                               (json_int_t)m->largest[i].bytes));
+    }
+    return json_pack("{s:o,s:o,s:b,s:I,s:o}", "host", encode_amount(m->host), "slice",
+                     encode_amount(m->slice), "oom", m->had_oom, "tasks",
+                     (json_int_t)m->task_bytes, "largest", largest);
+}
+
+static uint64_t decode_bytes(const json_t *parent, const char *key)
+{
+    int64_t bytes = plug_number(parent, key);
+    return bytes > 0 ? (uint64_t)bytes : 0;
+}
+
+static void decode_memory(const json_t *json, struct sup_memory *out)
+{
+    out->host = decode_amount(json, "host");
+    out->slice = decode_amount(json, "slice");
+    out->had_oom = json_is_true(json_object_get(json, "oom"));
+    out->task_bytes = decode_bytes(json, "tasks");
+    const json_t *largest = json_object_get(json, "largest");
+    for (size_t i = 0; i < json_array_size(largest) && i < SUP_CONSUMERS_MAX; i++) {
+        const json_t *one = json_array_get(largest, i);
+        out->largest[i] = (struct sup_consumer){sup_text_copy(plug_text(one, "id")),
+                                                decode_bytes(one, "bytes")};
+    }
+}
+
 char *sup_report_encode(const struct sup_report *r)
 {
     json_t *disks = json_array();
@@ -74,6 +107,9 @@ char *sup_report_encode(const struct sup_report *r)
         plug_string(r->platform.s), "disks", disks, "certificates", certificates, "files",
         encode_amount(r->files), "connections", encode_amount(r->connections), "failure",
         r->failure != NULL ? plug_string(r->failure) : NULL);
+    (void)json_object_set_new(json, "memory", encode_memory(&r->memory));
+    (void)json_object_set_new(json, "pids", encode_amount(r->pids));
+    (void)json_object_set_new(json, "hung_ms", json_integer((json_int_t)r->hung_ms));
     mu_auto_free char *text = json_dumps(json, JSON_COMPACT);
     return plug_format("%s\n", text);
 }
@@ -92,12 +128,16 @@ bool sup_report_decode(const json_t *json, struct sup_report *out)
     for (size_t i = 0; i < json_array_size(certificates) && i < SUP_LIST_MAX; i++) {
         decode_certificate(json_array_get(certificates, i), out);
     }
+    decode_memory(json_object_get(json, "memory"), &out->memory);
+    out->pids = decode_amount(json, "pids");
     out->files = decode_amount(json, "files");
     out->connections = decode_amount(json, "connections");
     const char *platform = plug_text(json, "platform");
     if (platform[strspn(platform, "abcdefghijklmnopqrstuvwxyz0123456789_/")] == '\0') {
         (void)snprintf(out->platform.s, sizeof(out->platform.s), "%s", platform);
     }
+    int64_t hung_ms = plug_number(json, "hung_ms");
+    out->hung_ms = hung_ms > 0 ? (uint64_t)hung_ms : 0;
     const char *failure = plug_text(json, "failure");
     out->failure = failure[0] != '\0' ? sup_text_copy(failure) : NULL;
     return true;
@@ -122,4 +162,17 @@ char *sup_decode_disk_root(const struct mu_resource *resource)
     const json_t *place = json_object_get(source, "path");
     place = place != NULL ? place : json_object_get(source, "mount");
     return place != NULL ? plug_strdup(plug_text(place, "root")) : NULL;
+}
+
+json_t *sup_disk_health_encode(struct sup_disk_health health)
+{
+    return json_pack("{s:b,s:b}", "writing", health.is_writing, "reliable",
+                     health.is_reliable);
+}
+
+struct sup_disk_health sup_disk_health_parse(const char *text)
+{
+    json_auto_t *json = json_loads(text, 0, NULL);
+    return (struct sup_disk_health){json_is_true(json_object_get(json, "writing")),
+                                    json_is_true(json_object_get(json, "reliable"))};
 }

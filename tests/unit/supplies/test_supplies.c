@@ -10,6 +10,7 @@
 
 #include "codec.h"
 #include "kit/alloc.h"
+#include "stall.h"
 #include "verdict.h"
 
 #define DAY_MS (INT64_C(24) * 3600 * 1000)
@@ -33,8 +34,9 @@ static struct heard judge(const char *members, int hosts, bool is_survey, bool i
 {
     struct heard h = {0};
     const struct mu_problem_reader reader = {NULL, is_survey, on_problem, &h};
-    struct sup_verdict v = {
-        .rules = {.disk_percent = 90}, .wall_ms = NOW_MS, .reader = &reader};
+    struct sup_verdict v = {.rules = {.disk_percent = 90, .memory_percent = 90},
+                            .wall_ms = NOW_MS,
+                            .reader = &reader};
     struct sup_subject s = {.is_stale = is_stale};
     mu_auto_free char *json = plug_format("{'ok':true,%s}", members);
     for (char *c = json; (c = strchr(c, '\'')) != NULL;) {
@@ -72,6 +74,18 @@ static void each_amount_has_its_threshold(void **state)
         {"'files':{'used':700,'all':1024}", 2, "LimitNOFILE"},
         {"'connections':{'used':89,'all':100}", 0, ""},
         {"'connections':{'used':90,'all':100}", 1, "nf_conntrack_max"},
+        {"'memory':{'host':{'used':900,'all':1000}}", 0, ""},
+        {"'memory':{'host':{'used':901,'all':1000}}", 1, "h0 is low on memory"},
+        {"'memory':{'host':{'used':500,'all':1000},'slice':{'used':95,'all':100}}", 1,
+         "available to tasks"},
+        {"'memory':{'host':{'used':990,'all':1000},'slice':{'used':5,'all':900}}", 1,
+         "are available. Find"},
+        {"'memory':{'host':{'used':5242880,'all':99999999},'oom':true,'tasks':2097152,'"
+         "largest':[{'id':'/a','bytes':2097152}]}",
+         1, "consumers: /a 2 MB; outside of tasks 3 MB"},
+        {"'memory':{'oom':true,'largest':[1,2,3,4,5]}", 1, "ran out of memory"},
+        {"'pids':{'used':89,'all':100}", 0, ""},
+        {"'pids':{'used':90,'all':100}", 1, "pids_limit"},
         {"'failure':'it hangs'", 1, "cannot be measured: it hangs"},
     };
     (void)state;
@@ -112,6 +126,47 @@ static void the_notice_of_a_certificate_follows_its_lifetime(void **state)
     }
 }
 
+static void a_hung_master_yields_only_if_another_can_lead(void **state)
+{
+    static const struct {
+        uint64_t waited_ms;
+        struct sup_successors others;
+        bool yields;
+    } cases[] = {
+        {19999, {2, 2, 2, true}, false}, {20000, {2, 2, 2, true}, true},
+        {20000, {2, 2, 1, true}, true},  {20000, {2, 2, 0, true}, false},
+        {20000, {2, 1, 1, true}, false}, {20000, {2, 1, 1, false}, true},
+        {20000, {1, 1, 1, true}, false}, {20000, {0, 0, 0, false}, false},
+    };
+    struct sup_stall s = {.timeout_ms = 20000};
+    (void)state;
+    sup_stall_begin_write(&s, 0);
+    for (size_t i = 0; i < PLUG_COUNT_OF(cases); i++) {
+        assert_int_equal(sup_stall_should_yield(&s, &cases[i].others, cases[i].waited_ms),
+                         cases[i].yields);
+    }
+}
+
+/* For an hour, one of three disks after the other needs 30 seconds for a write. */
+static void slow_disks_do_not_pass_the_leadership_around(void **state)
+{
+    struct sup_stall disks[] = {
+        {.timeout_ms = 20000}, {.timeout_ms = 20000}, {.timeout_ms = 20000}};
+    size_t elections = 0;
+    (void)state;
+    for (uint64_t turn = 0; turn < 120; turn++) {
+        uint64_t end_ms = (turn + 1) * 30000;
+        sup_stall_begin_write(&disks[turn % 3], turn * 30000);
+        struct sup_successors others = {2, 2, 0, true};
+        for (size_t i = 1; i < 3; i++) {
+            others.reliable += sup_stall_is_reliable(&disks[(elections + i) % 3], end_ms);
+        }
+        elections += sup_stall_should_yield(&disks[elections % 3], &others, end_ms);
+        sup_stall_end_write(&disks[turn % 3], end_ms);
+    }
+    assert_int_equal(elections, 2);
+}
+
 static void only_the_status_cuts_a_long_list(void **state)
 {
     const char *full = "'disks':[{'bytes':{'used':99,'all':100}}]";
@@ -126,6 +181,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_amount_has_its_threshold),
         cmocka_unit_test(the_notice_of_a_certificate_follows_its_lifetime),
+        cmocka_unit_test(a_hung_master_yields_only_if_another_can_lead),
+        cmocka_unit_test(slow_disks_do_not_pass_the_leadership_around),
         cmocka_unit_test(only_the_status_cuts_a_long_list),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

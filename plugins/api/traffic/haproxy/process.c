@@ -10,6 +10,7 @@
 #include "answers.h"
 #include "base/hash.h"
 #include "dead_peers.h"
+#include "ejections.h"
 #include "kit/alloc.h"
 #include "metrics.h"
 #include "own_answers.h"
@@ -81,6 +82,7 @@ struct hap_process {
     uint64_t fresh_until_ms; /* the counters have only new growth until then */
     uint64_t began_ms, changed_ms, resume_ms;
 
+    bool is_outdated;  /* the worker runs code that an update has replaced */
     bool must_compare; /* the frame with that of the worker */
     bool is_blamed;    /* a certificate is the cause of this load's failure */
     bool lists_early;  /* see hap_processes_command() */
@@ -216,6 +218,7 @@ static void count_clients(struct hap_process *h, uint64_t count)
 static void repeat_reports(struct hap_process *h)
 {
     h->must_repeat = false;
+    hap_ejections_report_again(&h->model);
     mu_map_foreach (e, &h->model.leavers) {
         const struct hap_leaver *l = e->value;
         if (l->is_reported) {
@@ -309,7 +312,7 @@ static void reload_if_needed(struct hap_process *h)
     struct mu_error err;
     h->must_compare = false;
     if (!hap_setup_prepare(&h->setup, &h->model, &h->facts, true, time_of(h)) &&
-        !h->model.lacks_backends) {
+        !h->model.lacks_backends && !h->is_outdated) {
         hap_certificates_confirm(&h->setup.certificates);
         set_failure(h, NULL, NULL);
         h->events.settled(h->arg);
@@ -369,6 +372,7 @@ static void take_new_worker(struct hap_process *h, const struct hap_processes *f
     h->omits_certificates = false;
     h->must_learn = true;
     h->awaits_handover = true;
+    h->is_outdated = false;
     h->counted_hash = 0;
 }
 
@@ -432,6 +436,7 @@ static bool take_requests(struct hap_process *h, char *answers)
     for (char *answer; (answer = hap_next_answer(&answers)) != NULL;) {
         hap_requests_take(&h->model, answer);
     }
+    hap_ejections_settle(&h->model); /* so that the next round begins at once */
     return answers[strspn(answers, "\n")] == '\0';
 }
 
@@ -914,6 +919,14 @@ static void on_haproxy_running(void *arg, enum trf_start how)
     wake_in(h, 0);
 }
 
+/* A reload executes the master anew. */
+static void on_haproxy_outdated(void *arg)
+{
+    struct hap_process *h = arg;
+    h->is_outdated = h->must_compare = true;
+    wake_in(h, 0);
+}
+
 static void on_haproxy_ended(void *arg, const char *why)
 {
     struct hap_process *h = arg;
@@ -995,6 +1008,7 @@ static void open_program(struct hap_process *h, bool may_start)
     static const struct trf_program_events events = {.starting = on_haproxy_starting,
                                                      .running = on_haproxy_running,
                                                      .ended = on_haproxy_ended,
+                                                     .outdated = on_haproxy_outdated,
                                                      .output = on_haproxy_output};
     const struct trf_program_spec spec = {.name = HAP_PROGRAM,
                                           .dir = h->setup.options.dir,
@@ -1103,6 +1117,11 @@ void hap_process_set_mute(struct hap_process *h, const char *address, bool is_mu
 {
     hap_model_set_mute(&h->model, address, is_mute);
     wake_in(h, 0);
+}
+
+void hap_process_set_path(struct hap_process *h, const char *agent_id, bool is_poor)
+{
+    hap_ejections_set_path(&h->model, agent_id, is_poor);
 }
 
 void hap_process_mark(struct hap_process *h, uint64_t mark)

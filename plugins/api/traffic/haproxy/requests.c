@@ -2,6 +2,7 @@
 #include "requests.h"
 
 #include "answers.h"
+#include "ejections.h"
 #include "kit/alloc.h"
 
 /* management.txt, section 9.1. These columns never move. */
@@ -56,17 +57,22 @@ void hap_requests_notice(struct hap_pool *p, uint64_t sessions, uint64_t open)
     p->tally.was_open = open > 0;
 }
 
-void hap_requests_ask(const struct hap_model *m, bool of_releases, struct mu_buf *out)
+static bool is_urgent_pool(const struct hap_pool *p)
+{
+    bool is_judged =
+        !hap_is_tcp(p->live_kind) && p->service != NULL && p->service->has_release;
+    return is_judged || mu_list_linked(&p->watched);
+}
+
+void hap_requests_ask(const struct hap_model *m, bool only_urgent, struct mu_buf *out)
 {
     /* The notes are read until they have expired, because they then begin at zero. */
-    if (!of_releases && m->notes.count > 0) {
+    if (!only_urgent && m->notes.count > 0) {
         (void)mu_buf_puts(out, HAP_NOTES_COMMAND "\n");
     }
     mu_map_foreach (e, &m->backends) {
         const struct hap_pool *p = e->value;
-        if (!hap_is_tcp(p->live_kind) &&
-            (of_releases ? p->service != NULL && p->service->has_release
-                         : p->tally.is_due)) {
+        if (only_urgent ? is_urgent_pool(p) : p->tally.is_due) {
             (void)mu_buf_printf(out, "%sshow stat %s 6 -1\n",
                                 out->len == 0 ? HAP_NOTES_COMMAND "\n" : "", e->key);
         }
@@ -121,7 +127,6 @@ static void take_notes(struct hap_model *m, char *answer)
 static void report_count(const struct hap_model *m, struct svc_line line)
 {
     if (line.requests > 0 && !m->drops_counts && m->counted != NULL) {
-        line.type = SVC_LINE_REQUESTS;
         m->counted(m->counted_arg, &line);
     }
 }
@@ -229,29 +234,56 @@ static void count_server(const struct hap_model *m, struct hap_server *s, char *
     failed -= draw(&t->hung, failed);
     answers -= draw(&slow, draw(&t->hung, slow));
     failed += count_hung(m, s, hap_number(f[COLUMN_OPEN]), has_answered);
-    const struct svc_line line = {.id = s->instance_id,
+    const struct svc_line line = {.type = SVC_LINE_REQUESTS,
+                                  .id = s->instance_id,
                                   .agent_id = s->agent_id,
                                   .requests = answers + failed,
                                   .bad = smaller(errors, answers) + failed,
                                   .slow = slow};
     if (s->instance_id != NULL && !t->is_mixed) {
         report_count(m, line);
+        /* HAProxy itself takes out a server that refuses connections, as one does while
+         * it starts, and brings it back within a second. */
+        uint64_t refusals = refused + retried + moved - 2 * smaller(retried, moved);
+        const struct hap_sample sample = {.good = line.requests - line.bad,
+                                          .bad = line.bad - smaller(refusals, failed),
+                                          .slow = slow};
+        hap_sample_add(&t->unread, &sample);
     }
     t->is_mixed = false;
 }
 
 /* The backend's line follows those of its servers. Its econ has theirs, and the requests
  * that found no server. */
-static void count_unserved(const struct hap_model *m, struct hap_pool *p, char *const *f)
+static void count_unserved(struct hap_model *m, struct hap_pool *p, char *const *f)
 {
     uint64_t count = growth_of(hap_number(f[COLUMN_ECON]), &p->tally.unconnected);
     count -= draw(&p->tally.refused, count);
     p->tally.stalled = 0;
     p->tally.is_due = false;
+    hap_ejections_read(m, p, count);
     if (p->service != NULL) {
-        report_count(m, (struct svc_line){.service_id = p->service->id,
+        report_count(m, (struct svc_line){.type = SVC_LINE_REQUESTS,
+                                          .service_id = p->service->id,
                                           .requests = count,
                                           .bad = count});
+    }
+}
+
+/* A backend's econ has the connections that were refused or timed out at their last try,
+ * and those that found no server. */
+static void count_tcp(struct hap_model *m, struct hap_pool *p, char *const *f)
+{
+    uint64_t begun = growth_of(hap_number(f[COLUMN_SESSIONS]), &p->tally.connections);
+    uint64_t failed = growth_of(hap_number(f[COLUMN_ECON]), &p->tally.unconnected);
+    p->tally.is_due = false;
+    hap_ejections_read(m, p, failed);
+    if (p->service != NULL) {
+        /* A connection may have begun before the last look. */
+        report_count(m, (struct svc_line){.type = SVC_LINE_TCP_COUNTS,
+                                          .service_id = p->service->id,
+                                          .requests = begun > failed ? begun : failed,
+                                          .bad = failed});
     }
 }
 
@@ -266,12 +298,18 @@ void hap_requests_take(struct hap_model *m, char *answer)
         struct hap_pool *p = hap_split(line, ',', f, COLUMN_COUNT) == COLUMN_COUNT
                                  ? mu_map_get(&m->backends, f[COLUMN_BACKEND])
                                  : NULL;
-        struct hap_server *s =
-            p != NULL ? mu_map_get(&p->servers, f[COLUMN_SERVER]) : NULL;
-        if (s != NULL) {
-            count_server(m, s, f);
-        } else if (p != NULL && strcmp(f[COLUMN_SERVER], "BACKEND") == 0) {
+        if (p == NULL) {
+            continue;
+        }
+        struct hap_server *s = mu_map_get(&p->servers, f[COLUMN_SERVER]);
+        bool is_backend = strcmp(f[COLUMN_SERVER], "BACKEND") == 0;
+        bool is_tcp = hap_is_tcp(p->live_kind);
+        if (is_backend && is_tcp) {
+            count_tcp(m, p, f);
+        } else if (is_backend) {
             count_unserved(m, p, f);
+        } else if (s != NULL && !is_tcp) {
+            count_server(m, s, f);
         }
     }
 }

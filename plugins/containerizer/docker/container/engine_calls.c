@@ -1,12 +1,15 @@
 #include "engine_calls.h"
 
 #include <assert.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "containers/oom.h"
 #include "engine/codec_answers.h"
 #include "engine/engine.h"
 #include "kit/alloc.h"
+#include "kit/files.h"
 #include "machine.h"
 #include "naming.h"
 #include "parts.h"
@@ -111,6 +114,28 @@ static bool look_at_events(struct dkr_container *c, const struct dkr_inspect *in
     return true;
 }
 
+/* The engine does not tell whose limit was reached. With cgroup v2 it can even miss the
+ * kill, if the cgroup is removed first. The kernel's log has both, and never blocks. */
+static void find_oom_cause(const struct dkr_container *c,
+                           const struct dkr_inspect *inspect,
+                           struct dkr_found *found)
+{
+    bool is_unexplained_kill = inspect->exit_code == 128 + SIGKILL &&
+                               !c->machine.was_killed && !c->machine.is_destroying;
+    if (inspect->is_running || !(inspect->oom || is_unexplained_kill)) {
+        return;
+    }
+    found->is_host_oom = !inspect->has_memory_limit;
+    int fd = plug_oom_log_open();
+    for (struct plug_oom_kill logged; plug_oom_log_next(fd, &logged);) {
+        if (strstr(logged.victim_cgroup, inspect->id) != NULL) {
+            found->oom = true;
+            found->is_host_oom = strstr(logged.full_cgroup, inspect->id) == NULL;
+        }
+    }
+    plug_close(fd);
+}
+
 static void learn_from_inspect(struct dkr_container *c, const struct dkr_inspect *inspect)
 {
     if (inspect->was_started) {
@@ -174,6 +199,7 @@ static void on_reply(void *arg, const struct dkr_reply *reply)
             ev.found = &found;
             if (found.is_ours) {
                 learn_from_inspect(c, &inspect);
+                find_oom_cause(c, &inspect, &found);
             }
         }
     }
