@@ -57,9 +57,12 @@ def maintain() -> None:
     """Each run decides from the repository's content, so it may be interrupted at any point."""
     name = own_name()
     timeline = query(LOCAL, "select pg_walfile_name(pg_current_wal_lsn())")[0][:8]
-    pgbackrest("stanza-create", f"--stanza={name}")
-    OPENED.touch()
     archive = repository.archive(name)
+    # stanza-create needs the lock that each upload holds, so it would fail on a busy primary.
+    if not archive["db"]:
+        pgbackrest("stanza-create", f"--stanza={name}")
+        archive = repository.archive(name)
+    OPENED.touch()
     queue_missing(archive, timeline)
     dropped_at = modified(GAP)
     if kind := rules.due_backup(archive["backup"], timeline, dropped_at is not None, time.time()):
