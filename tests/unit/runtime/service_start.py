@@ -13,8 +13,13 @@ START = sys.argv[1]
 SHOW = """#!/bin/sh
 printf '%s\\n' "$@"
 env | grep -E '^(MESOS_|MARATHON_|MUSTER_DOCKER|MUSTER_SECRETS|MUSTER_REQUIRE)' | sort
+cat "$MUSTER_CONFIG_ROOT/slept" 2>/dev/null
 ulimit -n
 """
+# The host's interfaces and addresses are files. The address in `late` arrives during the first sleep.
+MOCKS = {"show": SHOW,
+         "ip": '#!/bin/sh\nfor last; do :; done\ncat "$MUSTER_CONFIG_ROOT/$last"\n',
+         "sleep": '#!/bin/sh\ncd "$MUSTER_CONFIG_ROOT"\necho slept >>slept\n[ ! -f late ] || cat late >>address\n'}
 
 
 def flags(files, role, *more, warning=""):
@@ -25,9 +30,10 @@ def flags(files, role, *more, warning=""):
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_bytes(text if isinstance(text, bytes) else text.encode())
         program = pathlib.Path(root, "show")
-        program.write_text(SHOW)
-        program.chmod(0o755)
-        environment = {"PATH": os.environ["PATH"], "MUSTER_CONFIG_ROOT": root, "MUSTER_PROGRAM": str(program)}
+        for name, text in MOCKS.items():
+            pathlib.Path(root, name).write_text(text)
+            pathlib.Path(root, name).chmod(0o755)
+        environment = {"PATH": f"{root}:{os.environ['PATH']}", "MUSTER_CONFIG_ROOT": root, "MUSTER_PROGRAM": str(program)}
         done = subprocess.run(["bash", START, role, *more], env=environment, capture_output=True, text=True, check=True)
         assert warning in done.stderr if warning else done.stderr == "", done.stderr
         return done.stdout.replace(root, "").splitlines()
@@ -39,7 +45,23 @@ def check(what, got, wanted, missing=()):
     assert not absent and not unwanted, f"{what}: {absent} are missing, {unwanted} are unexpected in {got}"
 
 
+def check_late_addresses():
+    alone = {"link": "lo UNKNOWN\ndocker0 UP\nveth1@if2 UP\n", "address": "lo UNKNOWN 127.0.0.1/8\ndocker0 UP 172.17.0.1/16\n", "run/other": ""}
+    booting = {**alone, "link": alone["link"] + "eth0 DOWN\n"}
+    for what, files, more, sleeps in (("only loopback", alone, [], 0),
+                                      ("an address", {**booting, "address": "eth0 UP 10.0.0.1/24\n"}, [], 0),
+                                      ("a late address", {**booting, "late": "eth0 UP 10.0.0.1/24\n"}, [], 1),
+                                      ("no carrier", {**booting, "address": "eth0 DOWN 10.0.0.1/24\n"}, [], 60),
+                                      ("a second start", {**booting, "run/muster-no-address": ""}, [], 0),
+                                      ("a flag", {**booting, "etc/muster/master.conf": "ip=127.0.0.1"}, [], 0),
+                                      ("a variable", {**booting, "etc/default/mesos": "MESOS_IP=127.0.0.1"}, [], 0),
+                                      ("an argument", booting, ["--advertise_ip=fd00::1"], 0)):
+        got = flags(files, "master", *more, warning="waits up to a minute" if sleeps else "")
+        assert got.count("slept") == sleeps, f"{what}: {got}"
+
+
 def main():
+    check_late_addresses()
     got = flags({}, "master")
     check("a fresh host's master", got, ["master", "--work_dir=/var/lib/muster/master", "MUSTER_SECRETS_KEY=/etc/muster/secure/secrets.key"], ["--zk", "--ip"])
     check("a master with --secure_dir", flags({"etc/muster/master.conf": "secure_dir=/s"}, "master"), ["--secure_dir=/s"], ["MUSTER_SECRETS"])
