@@ -26,6 +26,7 @@ MUSTER = os.environ.get("MUSTER_TEST_BINARY", "build/muster")
 os.environ.update(MUSTER_SERVICES="false", MUSTER_GATEWAY="false")
 os.environ["MUSTER_SUPPLIES_DISK_PERCENT"] = "100"  # a nearly full disk of this machine is no problem of a test's cluster
 os.environ["MUSTER_SUPPLIES_MEMORY_PERCENT"] = "100"
+os.environ["MUSTER_DOCKER_SELF_TEST"] = "false"  # tests count the engine's containers, images and requests
 os.environ["MUSTER_TEST_STRICT"] = "1"  # a field that breaks its declaration aborts (lib/kit/shapes.h)
 DOCKER_SOCKET = os.environ.get("MUSTER_TEST_DOCKER_SOCKET")
 IS_SHORT = bool(os.environ.get("TEST_SHORT"))  # tests/README.md says what the short form leaves out

@@ -196,6 +196,7 @@ scripts = [
     ['rights', 300, 'root docker'],
     ['roles', 600, 'root docker'],
     ['grafana', 300, 'root long'],
+    ['engine_test', 400, 'root docker'],
     ['full_hosts', 300, 'root docker'],
     ['running_out', 600, 'root docker zookeeper'],
     ['scheduler', 300, 'root'],
@@ -267,6 +268,7 @@ sanitized_scripts = {
     'owned_fields': ['extension_autoscale'],
     'people': ['extension_people', 'extension_store'],
     'floating': ['extension_floating'],
+    'engine_test': ['extension_supplies', 'api_traffic'],
     'running_out': ['extension_supplies'],
     'pipelines': ['extension_folders', 'extension_turns'],
     'projects': ['extension_projects'],
@@ -320,7 +322,7 @@ foreach row : scripts
     if ('zookeeper' in suites and not has_zk_plugins) or ('docker' in suites and 'containerizer_docker' not in plugin_targets)
         continue
     endif
-    if sanitizing and row[0] in ['bare_runners', 'without_apt'] # such a client does not contain its libraries; the second test builds its own
+    if sanitizing and row[0] in ['bare_runners', 'engine_test', 'without_apt'] # such binaries do not contain their libraries; the last test builds its own
         continue
     endif
     command = [python.full_path(), meson.current_source_dir() / options.get('script', row[0]) + '.py', options.get('args', [])]

@@ -423,6 +423,20 @@ static bool has_own_network(const struct mu_task_info *task)
             task->executor->container.network > MU_NETWORK_HOST);
 }
 
+static bool serves_names(const struct trf_duties *d)
+{
+    return d->settings.wants_names && d->table.names != NULL && d->is_network_well &&
+           trf_names_can_answer(d->table.names);
+}
+
+char *trf_duties_name_server(const struct trf_duties *d)
+{
+    if (!serves_names(d) || d->is_walled || !d->table.copy.is_complete) {
+        return NULL;
+    }
+    return plug_strdup(trf_ip_format(trf_server_address(d->claim.range)).s);
+}
+
 void trf_duties_resolver(const struct trf_duties *d,
                          const struct mu_task_info *task,
                          struct mu_buf *out_server,
@@ -430,8 +444,7 @@ void trf_duties_resolver(const struct trf_duties *d,
 {
     const struct trf_table *t = &d->table;
     /* A server without a table would delay each lookup that goes through the list. */
-    if (d->settings.wants_names && t->names != NULL && d->is_network_well &&
-        !(d->is_walled && has_own_network(task)) && trf_names_can_answer(t->names) &&
+    if (serves_names(d) && !(d->is_walled && has_own_network(task)) &&
         (t->copy.is_complete || !trf_feed_is_refused(t->feed))) {
         mu_buf_puts(out_server, trf_ip_format(trf_server_address(d->claim.range)).s);
         write_search_list(task, out_search);

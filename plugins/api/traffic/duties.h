@@ -42,6 +42,8 @@ void trf_duties_resolver(const struct trf_duties *d,
                          const struct mu_task_info *task,
                          struct mu_buf *out_server,
                          struct mu_buf *out_search);
+/* As `address` of struct plug_name_server_calls. */
+char *trf_duties_name_server(const struct trf_duties *d);
 struct plug_gateway_facts trf_duties_describe_gateway(const struct trf_duties *d);
 void trf_duties_list_hosts(const struct trf_duties *d,
                            plug_cluster_host_cb cb,

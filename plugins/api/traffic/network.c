@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "addresses.h"
+#include "containers/engine_test.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
 #include "private/layout.h"
@@ -128,15 +129,17 @@ write_rules(const struct trf_network *n, const char *outer, struct mu_buf *out)
                   "ct state new meta l4proto { tcp, udp } reject\n}\n",
                   range.s, TRF_DNS_PORT, TRF_DNS_PORT, TRF_PROXY_PORT);
     /* No rule of ours can overrule a firewall. So count the containers' queries before
-     * and behind all firewalls. */
+     * and behind all firewalls. The counts decide whether tasks get the name server, so
+     * the engine test must not change them. */
     for (int is_behind = 0; is_behind < 2; is_behind++) {
         const char *name = is_behind ? "passed" : "arrived";
-        mu_buf_printf(
-            out,
-            "chain %s { counter; }\n"
-            "chain count_%s { type filter hook input priority %d;\n"
-            "ip daddr %s udp dport %d iif != \"lo\" ct status dnat jump %s; }\n",
-            name, name, is_behind ? 1000 : -1000, server.s, TRF_DNS_PORT, name);
+        mu_buf_printf(out,
+                      "chain %s { counter; }\n"
+                      "chain count_%s { type filter hook input priority %d;\n"
+                      "ip daddr %s udp dport %d udp sport != %d "
+                      "iif != \"lo\" ct status dnat jump %s; }\n",
+                      name, name, is_behind ? 1000 : -1000, server.s, TRF_DNS_PORT,
+                      PLUG_ENGINE_TEST_PORT, name);
     }
     mu_buf_puts(out, "}\n");
 }

@@ -6,6 +6,7 @@
 #include <muster/traffic.h>
 
 #include "addresses.h"
+#include "containers/engine_test.h"
 #include "duties.h"
 #include "kit/alloc.h"
 #include "services/codec.h"
@@ -392,8 +393,20 @@ static const struct plug_own_gateway_calls gateway_calls = {
     .hosts = gateway_hosts,
 };
 
+static char *name_server_address(void *instance)
+{
+    const struct traffic *t = instance;
+    return t->duties != NULL ? trf_duties_name_server(t->duties) : NULL;
+}
+
+static const struct plug_name_server_calls name_server_calls = {
+    .struct_size = sizeof(name_server_calls),
+    .address = name_server_address,
+};
+
 static const struct mu_interface traffic_interfaces[] = {
     {MU_NETWORK_INTERFACE, &network_calls},
+    {PLUG_NAME_SERVER_INTERFACE, &name_server_calls},
     {PLUG_TRANSIT_INTERFACE, &transit_calls},
     {PLUG_GATEWAY_INTERFACE, &gateway_calls},
     {0}};

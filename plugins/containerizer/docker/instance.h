@@ -44,6 +44,7 @@ struct dkr_instance {
     struct dkr_question *questions; /* images/facts.c */
     struct mu_strings dirs;         /* images/dirs.c */
     bool has_asked_dirs;
+    struct dkr_self_test *self_test; /* NULL: --no-docker_self_test */
 
     const struct mu_containerizer_events *events;
     void *events_arg;
@@ -59,7 +60,7 @@ struct dkr_instance {
 
     struct mu_exec *execs;      /* exec/driver.c: health checks and shells */
     struct dkr_client *clients; /* container/client.c */
-    struct plug_jobs exec_jobs; /* one job for each entry of execs and clients */
+    struct plug_jobs exec_jobs; /* one for each exec, client and engine test */
 
     /* the recovery, while it is under way */
     size_t recover_left;

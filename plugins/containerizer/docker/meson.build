@@ -9,6 +9,7 @@ dkr_pure_sources = files(
     'images/pull_stream.c',
     'images/pulled.c',
     'output/demux.c',
+    'self_test/findings.c',
     'settings/fields.c',
     'settings/hooks.c',
     'settings/params.c',
@@ -24,6 +25,7 @@ dkr_codec_sources = files(
     'engine/codec_user.c',
     'exec/codec_exec.c',
     'images/codec_images.c',
+    'self_test/codec_test.c',
 )
 dkr_log_files = files('output/log_files.c')
 dkr_driver_sources = dkr_log_files + files(
@@ -61,6 +63,8 @@ dkr_driver_sources = dkr_log_files + files(
     'images/pulls.c',
     'output/logs.c',
     'plugin.c',
+    'self_test/inputs.c',
+    'self_test/run.c',
     'signals/pid_signal.c',
     'signals/stop.c',
     'signals/stop_order.c',

@@ -36,6 +36,7 @@
 #include "images/pulls.h"
 #include "kit/alloc.h"
 #include "kit/jobs.h"
+#include "self_test/run.h"
 #include "signals/stop.h"
 #include "text.h"
 
@@ -81,6 +82,12 @@ static const struct mu_flag flags[] = {
      .bits = MU_FLAG_GLOBAL_NAME,
      .default_text = "false",
      .help = "Hide a container from Traefik if only its image has labels for Traefik."},
+    {.name = "docker_self_test",
+     .type = MU_FLAG_BOOL,
+     .bits = MU_FLAG_GLOBAL_NAME,
+     .default_text = "true",
+     .help = "Test the engine with a tiny container after the agent or the engine has "
+             "started. A failure is a problem in the status, and blocks no task."},
     PLUG_FLAG_DOCKER_CONFIG,
     PLUG_FLAG_SANDBOX_DIRECTORY,
     PLUG_FLAG_ENABLE_CFS,
@@ -107,6 +114,7 @@ static void on_engine_change(void *arg, bool is_ready, const char *text)
     in->engine_log = DKR_LOG_UNKNOWN;
     in->has_asked_dirs = false;
     dkr_image_gc_on_engine_change(in->image_gc);
+    dkr_self_test_on_engine_change(in->self_test);
     if (is_ready) {
         /* While the engine was unavailable, a call may have been reported as failed
          * although the engine carried it out. So there may be containers that the agent
@@ -199,6 +207,9 @@ static int dkr_create(const struct mu_host *host,
         dkr_destroy(in);
         return rc;
     }
+    if (mu_flags_bool(values, "docker_self_test")) {
+        in->self_test = dkr_self_test_create(in);
+    }
     dkr_images_sync_with(in->images, in);
     dkr_images_on_new(in->images, dkr_image_gc_on_pulled, in->image_gc);
     *out_instance = in;
@@ -253,6 +264,7 @@ static void dkr_stop(void *instance, mu_cb stopped_cb, void *arg)
     dkr_image_gc_stop(in->image_gc);
     dkr_ahead_cancel(in, NULL);
     dkr_facts_stop(in);
+    dkr_self_test_stop(in->self_test);
     dkr_stops_end(in);
     dkr_containers_stop(in);
     dkr_clients_stop(in);
@@ -268,6 +280,7 @@ static void dkr_destroy(void *instance)
     if (in != NULL) {
         dkr_image_gc_destroy(in->image_gc);
         assert(in->containers == NULL && in->execs == NULL && in->jobs.count == 0);
+        dkr_self_test_destroy(in->self_test);
         dkr_images_destroy(in->images);
         dkr_engine_destroy(in->engine);
         dkr_owner_forget_images(in);
@@ -292,6 +305,7 @@ static const struct mu_interface dkr_offers[] = {
     {PLUG_ENTRANCE_INTERFACE, &dkr_entrance_calls},
     {PLUG_ENGINE_DIRS_INTERFACE, &dirs_calls},
     {PLUG_ENGINE_NETWORK_INTERFACE, &dkr_private_engine_calls},
+    {PLUG_ENGINE_TEST_INTERFACE, &dkr_self_test_calls},
     {PLUG_FACTS_INTERFACE, &facts_calls},
     {0}};
 

@@ -110,6 +110,12 @@ char *sup_report_encode(const struct sup_report *r)
     (void)json_object_set_new(json, "memory", encode_memory(&r->memory));
     (void)json_object_set_new(json, "pids", encode_amount(r->pids));
     (void)json_object_set_new(json, "hung_ms", json_integer((json_int_t)r->hung_ms));
+    if (r->engine_problem != NULL) {
+        (void)json_object_set_new(json, "engine_problem", plug_string(r->engine_problem));
+    }
+    if (r->is_testing_engine) {
+        (void)json_object_set_new(json, "testing_engine", json_true());
+    }
     mu_auto_free char *text = json_dumps(json, JSON_COMPACT);
     return plug_format("%s\n", text);
 }
@@ -138,6 +144,9 @@ bool sup_report_decode(const json_t *json, struct sup_report *out)
     }
     int64_t hung_ms = plug_number(json, "hung_ms");
     out->hung_ms = hung_ms > 0 ? (uint64_t)hung_ms : 0;
+    const char *problem = plug_text(json, "engine_problem");
+    out->engine_problem = problem[0] != '\0' ? sup_problem_copy(problem) : NULL;
+    out->is_testing_engine = json_is_true(json_object_get(json, "testing_engine"));
     const char *failure = plug_text(json, "failure");
     out->failure = failure[0] != '\0' ? sup_text_copy(failure) : NULL;
     return true;

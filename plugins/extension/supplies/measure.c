@@ -10,6 +10,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "containers/engine_test.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "places.h"
@@ -148,6 +149,18 @@ static void on_ends(void *report, const char *flag, const struct tls_ends *ends)
     add_certificate(report, SUP_AUTHORITY, flag, ends->authority);
 }
 
+static void poll_engine_test(const struct mu_host *host, struct sup_report *r)
+{
+    void *instance;
+    const struct plug_engine_test_calls *test =
+        host->find_interface(host, PLUG_ENGINE_TEST_INTERFACE, &instance);
+    if (test != NULL) {
+        struct plug_engine_test_state state = test->poll(instance);
+        r->engine_problem = plug_strdup(state.problem);
+        r->is_testing_engine = state.is_running;
+    }
+}
+
 static void on_measurement_done(void *arg)
 {
     struct sup_meter *m = arg;
@@ -179,6 +192,7 @@ void sup_meter_measure(struct sup_meter *m)
         tls->each(instance, on_ends, &m->next);
     }
     add_certificate(&m->next, SUP_ZOOKEEPER, "ZooKeeper", m->zookeeper);
+    poll_engine_test(m->host, &m->next);
     sup_places_find(m->host, m->core, m->roles, &m->places);
     sup_memory_find_consumers(m->core, &m->next.memory);
     m->is_busy = true;

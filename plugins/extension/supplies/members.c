@@ -100,7 +100,12 @@ static bool take_turn(struct sup_member *m)
 {
     const struct mu_host *host = m->all->meter->host;
     uint64_t now_ms = host->now_ms(host);
-    if (m->is_asked || now_ms < m->due_ms) {
+    /* A user who has just added a host should not wait a whole interval for the result.
+     */
+    const struct sup_report *r = &m->subject.report;
+    bool awaits_test =
+        r->is_testing_engine && r->engine_problem == NULL && m->failures == 0;
+    if (m->is_asked || (now_ms < m->due_ms && !awaits_test)) {
         return false;
     }
     m->due_ms = now_ms + m->all->interval_ms * (m->failures < FAILURES_MAX ? 1 : RARELY);

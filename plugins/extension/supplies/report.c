@@ -3,15 +3,25 @@
 
 #include "kit/alloc.h"
 
-char *sup_text_copy(const char *text)
+static char *printable_copy(const char *text, size_t max)
 {
-    char *copy = plug_copy(text, strnlen(text, SUP_TEXT_MAX));
+    char *copy = plug_copy(text, strnlen(text, max));
     for (char *c = copy; *c != '\0'; c++) {
         if ((unsigned char)*c < ' ') {
             *c = '?';
         }
     }
     return copy;
+}
+
+char *sup_text_copy(const char *text)
+{
+    return printable_copy(text, SUP_TEXT_MAX);
+}
+
+char *sup_problem_copy(const char *text)
+{
+    return printable_copy(text, SUP_PROBLEM_MAX);
 }
 
 void sup_report_release(struct sup_report *r)
@@ -29,5 +39,6 @@ void sup_report_release(struct sup_report *r)
     free(r->disks.v);
     free(r->certificates.v);
     free(r->failure);
+    free(r->engine_problem);
     *r = (struct sup_report){0};
 }

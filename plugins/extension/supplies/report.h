@@ -9,7 +9,7 @@
 #include "views/platforms.h"
 
 /* The longest list and the longest text. A whole report fits into a line of a channel. */
-enum { SUP_LIST_MAX = 64, SUP_TEXT_MAX = 200 };
+enum { SUP_LIST_MAX = 64, SUP_TEXT_MAX = 200, SUP_PROBLEM_MAX = 600 };
 
 struct sup_amount {
     uint64_t used, all; /* all is 0 if there is no limit, or it is not known */
@@ -56,10 +56,14 @@ struct sup_report {
     struct plug_platform platform; /* the leader has no other question to all agents */
     char *failure;                 /* why a disk was not measured; NULL: all were */
     uint64_t hung_ms;              /* see sup_stall_hung_ms() */
+    char *engine_problem;          /* of the engine test, or NULL */
+    bool is_testing_engine;
 };
 
 /* Copy at most SUP_TEXT_MAX bytes, with '?' for control characters. */
 char *sup_text_copy(const char *text);
+/* The same, with SUP_PROBLEM_MAX. */
+char *sup_problem_copy(const char *text);
 void sup_report_release(struct sup_report *r);
 
 #endif

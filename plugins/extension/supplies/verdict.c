@@ -230,6 +230,11 @@ void sup_verdict_add(struct sup_verdict *v, const struct sup_subject *s)
     }
     judge_memory(v, s);
     judge_counts(v, s);
+    if (r->engine_problem != NULL) {
+        char *text = plug_format("the Docker engine of %s fails its test: %s", s->host,
+                                 r->engine_problem);
+        tell_of_host(v, s, "engine-test", "", text);
+    }
     if (r->hung_ms > 0) {
         tell_of_hung_disk(v, s);
     } else if (r->failure != NULL) {

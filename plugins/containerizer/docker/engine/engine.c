@@ -34,6 +34,8 @@ struct dkr_call {
     struct dkr_engine *engine;
     struct dkr_call *prev, *next;
     char *method, *path, *body, *registry_auth;
+    size_t body_len;
+    const char *content_type;
     uint64_t timeout_ms;
     void (*on_data)(void *arg, const char *data, size_t len);
     dkr_reply_cb cb; /* NULL: cancelled */
@@ -380,7 +382,7 @@ static void send_call(struct dkr_call *call)
                         e->api_version % 100, call->path);
     if (call->body != NULL) {
         headers[header_count++] =
-            (struct mu_http_header){"Content-Type", "application/json"};
+            (struct mu_http_header){"Content-Type", call->content_type};
     }
     if (call->registry_auth != NULL) {
         headers[header_count++] =
@@ -394,7 +396,7 @@ static void send_call(struct dkr_call *call)
         .headers = headers,
         .header_count = header_count,
         .body = call->body,
-        .body_len = call->body == NULL ? 0 : strlen(call->body),
+        .body_len = call->body_len,
         .timeout_ms = call->timeout_ms,
         .on_headers = call->on_data == NULL ? NULL : on_http_headers,
         .on_data = call->on_data == NULL ? NULL : on_http_data,
@@ -420,12 +422,17 @@ struct dkr_call *dkr_engine_ask(struct dkr_engine *e,
                               .next = e->calls,
                               .method = plug_strdup(ask->method),
                               .path = plug_strdup(ask->path),
-                              .body = plug_strdup(ask->body),
                               .registry_auth = plug_strdup(ask->registry_auth),
                               .timeout_ms = ask->timeout_ms,
                               .on_data = ask->on_data,
                               .cb = cb,
                               .arg = arg};
+    if (ask->body != NULL) {
+        bool is_archive = ask->archive_len > 0;
+        call->content_type = is_archive ? "application/x-tar" : "application/json";
+        call->body_len = is_archive ? ask->archive_len : strlen(ask->body);
+        call->body = plug_copy(ask->body, call->body_len);
+    }
     mu_buf_init(&call->error_body, ERROR_BODY_MAX);
     PLUG_DLIST_ADD(&e->calls, call);
     /* In the state ENGINE_UNASKED, the call waits until the engine has reported its API

@@ -22,7 +22,8 @@ struct dkr_ask {
     const char *method;
     /* Without the version, such as "/containers/json?all=1". It is copied. */
     const char *path;
-    const char *body; /* JSON, NULL: none; copied */
+    const char *body;   /* JSON, NULL: none; copied */
+    size_t archive_len; /* not 0: body is a tar archive of this length */
     /* The header X-Registry-Auth. NULL: none. It is copied. */
     const char *registry_auth;
     uint64_t timeout_ms; /* 0: no timeout, for long polls and streams */

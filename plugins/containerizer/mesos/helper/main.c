@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "clean.h"
+#include "engine_test.h"
 #include "exec.h"
 #include "inherited.h"
 #include "nursery.h"
@@ -51,6 +52,9 @@ static int usage(void)
 
 int main(int argc, char **argv)
 {
+    if (argc >= 4 && strcmp(argv[1], PLUG_ENGINE_TEST_MODE) == 0) {
+        return nat_engine_test(argv[2], argv[3], argv[4]);
+    }
     struct stat st;
     /* A user who starts this program by hand has no socket on this descriptor. */
     bool has_plugin = fstat(PLUGIN_FD, &st) == 0 && S_ISSOCK(st.st_mode);
