@@ -92,7 +92,8 @@ def a_firewall_is_a_problem_until_it_is_opened():
 
 class ReadOnlyProxy(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
-        self.wfile.write(subprocess.check_output(["curl", "-si0", "--unix-socket", cluster.DOCKER_SOCKET, f"http://localhost{self.path}"]))
+        with contextlib.suppress(BrokenPipeError):  # the agent has stopped
+            self.wfile.write(subprocess.check_output(["curl", "-si0", "--unix-socket", cluster.DOCKER_SOCKET, f"http://localhost{self.path}"]))
 
     def do_DELETE(self):
         self.wfile.write(b"HTTP/1.0 403 Forbidden\r\nContent-Length: 0\r\n\r\n")

@@ -268,7 +268,6 @@ sanitized_scripts = {
     'owned_fields': ['extension_autoscale'],
     'people': ['extension_people', 'extension_store'],
     'floating': ['extension_floating'],
-    'engine_test': ['extension_supplies', 'api_traffic'],
     'running_out': ['extension_supplies'],
     'pipelines': ['extension_folders', 'extension_turns'],
     'projects': ['extension_projects'],
