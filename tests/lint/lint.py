@@ -207,6 +207,8 @@ MAY_MATCH_WORDS = {
     "plugins/api/mesos_v1/plugin.c": "Mesos' refusals of malformed calls, which Muster's masters repeat",
     "plugins/api/traffic/haproxy/answers.c": "HAProxy's answers and log",
     "plugins/api/traffic/haproxy/https.c": "HAProxy's answers",
+    "plugins/containerizer/docker/self_test/codec_test.c": "the name of the engine's operating system",
+    "plugins/containerizer/docker/self_test/findings.c": "the engine's errors",
     "plugins/api/traffic/haproxy/process.c": "HAProxy's answers and log",
     "plugins/api/traffic/private/engine_rules.c": "the rules that iptables lists",
     "plugins/containerizer/docker/container/engine_calls.c": "Docker's errors",
