@@ -18,7 +18,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 Info = dict[str, Any]  # a test, as Meson describes it
 KINDS = {"lint", "tidy", "unit", "runtime", "contract", "abi", "oot", "stored", "story", "sanitized", "sim", "model", "fuzz", "integration"}
 NEEDS = {"root", "tools", "docker", "zookeeper", "package"}
-MARKS = {"long", "asan", "variant", "valgrind", "threads", "docker_28", "debian_13", "haproxy_32", "lego_435", "compose_peer", "drills"}
+MARKS = {"long", "asan", "variant", "valgrind", "threads", "docker_28", "debian_13", "haproxy_32", "lego_435", "compose_peer", "drills", "kernel"}
 TIMES = re.compile(r"\nprocessor time: .*\n(\d+)m([\d.]+)s (\d+)m([\d.]+)s\n")
 
 
@@ -61,6 +61,8 @@ def choose(tests: list[Info], only: str, without: str) -> list[Info]:
 def build_for(build: pathlib.Path, tests: list[Info]) -> int:
     needed = {target for test in tests for target in test["depends"]}
     files = [os.path.relpath(file, build) for target in introspect(build, "targets") if target["id"] in needed for file in target["filename"]]
+    if not files:  # without a target, ninja would build everything
+        return 0
     return subprocess.run(["ninja", "-C", str(build), *files], check=False).returncode
 
 
