@@ -63,9 +63,9 @@ def start(vm, definition):
 
 def failure_of(vm, definition):
     create(vm, definition)
-    failure = until(lambda: (ask(vm, f"app show {definition['id']}") or {}).get("lastTaskFailure"), f"{definition['id']} fails")
+    failure = until(lambda: re.search(rf"^{definition['id']} .*the last instance failed(.*)", vm.run("muster app list"), re.M), f"{definition['id']} fails")
     delete(vm, definition)
-    return failure["message"]
+    return failure[1]
 
 
 def number(vm, path):
@@ -121,7 +121,9 @@ def limits_are_enforced(vm):
         why = failure_of(vm, app(kind, "limited", allocate(100), 32, 32))
         check("Memory limit exceeded" in why, f"{kind}: the failure names the task's own limit", why)
         throttled = {**app(kind, "throttled", SPIN), "resourceLimits": {"cpus": 0.1}}
-        used, = cpu_usage(vm, start(vm, throttled))
+        group = start(vm, throttled)
+        vm.run("systemctl daemon-reload")  # systemd then rewrites the slice's settings
+        used, = cpu_usage(vm, group)
         check(0 < used < 0.15, f"{kind}: a busy task gets a tenth of the CPU", used)
         delete(vm, throttled)
 
