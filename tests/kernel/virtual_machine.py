@@ -59,7 +59,7 @@ class VirtualMachine:
         return self.name
 
     def create(self, package):
-        """Make the disk, with the package as /root/muster.deb, and the network interface."""
+        """Make the disk, with the package as muster.deb in root's home, and the network interface."""
         root = self.folder / "root"
         root.mkdir(parents=True)
         call("tar", "-C", root, "-xf", base_system())
@@ -88,7 +88,7 @@ class VirtualMachine:
     def power_on(self):
         self.qemu = subprocess.Popen(
             ["qemu-system-x86_64", *accelerator(), "-m", "1024", "-nodefaults", "-display", "none", "-serial", "file:console",
-             "-kernel", "vmlinuz", "-initrd", "initrd.img", "-append", f"root=/dev/vda console=ttyS0 net.ifnames=0 sysctl.kernel.threads-max={THREADS_MAX}",
+             "-kernel", "vmlinuz", "-initrd", "initrd.img", "-append", f"root=/dev/vda quiet console=ttyS0 net.ifnames=0 sysctl.kernel.threads-max={THREADS_MAX}",
              "-drive", "file=disk.img,format=raw,if=virtio", "-device", "virtio-rng-pci",
              "-netdev", f"tap,id=net,ifname=tap-{self},script=no,downscript=no", "-device", "virtio-net-pci,netdev=net,romfile="],
             cwd=self.folder, stdin=subprocess.DEVNULL)
