@@ -55,7 +55,7 @@ def only_new_tasks_enter_the_slice():
         check_tasks()
         enter(host, "muster node list")
     with step("the limit"):
-        for total_mb, limit_mb in (512, 256), (4096, 3712), (262144, 257728):
+        for total_mb, limit_mb in (512, 256), (4096, 3584), (262144, 257600):
             host.write("/srv/proc/meminfo", f"MemTotal: {total_mb << 10} kB\n")
             text = host.run("MUSTER_CONFIG_ROOT=/srv /lib/systemd/system-generators/muster-slice-generator /tmp; cat /tmp/muster.slice.d/*")
             check(f"MemoryMax={limit_mb << 10}K" in text, "the reserve suits the host", total_mb, text)
