@@ -250,6 +250,10 @@ int cli_status(struct cli_session *s)
     /* cli_get() would report an error if an older master does not have this path. */
     int status = cli_ask(s, "GET", "/muster/status?wait=false", NULL, &r);
     cli_client_reset_patience(s->client);
+    if (status == CLI_UNREACHABLE && s->url_source != NULL) {
+        cli_hint(s, "On a master's host, check 'systemctl status muster-master'. If most "
+                    "masters are lost for good, see 'muster help master recover'.");
+    }
     if (status == CLI_DONE && cli_reply_has_no_route(&r)) {
         status = marathon_status(s, &answer);
     } else if (status == CLI_DONE && !cli_reply_is_good(&r)) {

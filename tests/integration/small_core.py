@@ -99,6 +99,7 @@ def the_core_and_the_libraries_compile_only_their_own_files():
     for target in json.loads((BUILD / "meson-info/intro-targets.json").read_text()):
         top = pathlib.Path(target["defined_in"]).relative_to(ROOT).parts[0]
         sources = [pathlib.Path(path) for part in target["target_sources"] for path in part.get("sources", []) if not path.endswith(SHARED_SOURCES)]
+        sources = [path for path in sources if not path.is_relative_to(ROOT / "docs/examples")]  # the data of `muster template`
         folders = {path.relative_to(ROOT).parts[0] for path in sources if not path.is_relative_to(BUILD) and path.is_relative_to(ROOT)}
         if top in ("core", "lib", "cli", "plugins"):
             seen |= folders

@@ -17,7 +17,7 @@ BEYOND_POSIX = ROOT / "lib/os/beyond_posix.h"
 POSIX = set("""
     _exit abort accept accept4 access alphasort asprintf basename bind bsearch calloc ceil chdir chmod chown clock_gettime close closedir connect dirfd dirname
     dlerror dlopen dlsym dprintf dup dup2 environ execv execve execvp exp2 fabs fchmod fchmodat fchown fchownat fclose fcntl fdatasync fdopen fdopendir ferror fflush
-    fgets floor fmax fmin fmod fnmatch fopen fork fprintf fputc fputs fread free freeaddrinfo fscanf fstat fstatat fsync ftruncate futimens fwrite gai_strerror
+    fgets floor fmax fmin fmod fnmatch fopen fork fprintf fputc fputs fread free freeaddrinfo fscanf fstat fstatat fsync ftruncate futimens fwrite gai_strerror glob globfree
     getaddrinfo getcwd getegid getentropy getenv geteuid getgid gethostname getline getnameinfo getpid getppid getsockname getsockopt getuid gmtime_r htonl htons
     in6addr_loopback inet_ntop inet_pton isatty kill ldexp link listen llround log2 lround lseek lstat malloc memchr memcmp memcpy memmem memmove memset mkdir
     mkdirat mkdtemp mknodat mkostemp mktime nftw ntohl ntohs open openat opendir pipe pipe2 poll posix_spawn posix_spawn_file_actions_adddup2
