@@ -28,6 +28,8 @@ FLUSH_SECONDS = 90
 # These override the restored settings.
 ISOLATION = {
     "archive_mode": "off", "archive_command": "", "primary_conninfo": "", "synchronous_standby_names": "", "synchronized_standby_slots": "",
+    # The copy has the passwords of the past, which may have leaked. A superuser could read this container's secrets.
+    "listen_addresses": "",
     # Subscriptions would consume production's changes, and pg_cron would repeat its jobs.
     "max_logical_replication_workers": "0", "cron.launch_active_jobs": "off",
     # The first connection then proves that the recovery has ended.
@@ -125,10 +127,10 @@ def download(folder: pathlib.Path, archive: Any, backup: Any, target: datetime.d
 
 def replay(folder: pathlib.Path) -> Server | None:
     """Returns None if PostgreSQL gives up."""
-    is_public = folder == COPY
-    server = {"host": str(RUN if is_public else folder), "user": USER}
+    is_copy = folder == COPY
+    server = {"host": str(RUN if is_copy else folder), "user": USER}
     settings = {**ISOLATION, "hba_file": f"{folder}/data/pg_hba.conf", "ident_file": f"{folder}/data/pg_ident.conf", "unix_socket_directories": server["host"],
-                "listen_addresses": "*" if is_public else "", "default_transaction_read_only": "on" if is_public else "off"}
+                "default_transaction_read_only": "on" if is_copy else "off"}
     with open(folder / "data/postgresql.auto.conf", "a") as file:
         file.writelines(f"{name} = '{value}'\n" for name, value in settings.items())
     pg_ctl(folder, "start", f"--log={folder}/log")
@@ -199,7 +201,7 @@ def recover() -> None:
         return
     with locked(COPY):
         restore(COPY, name, target)
-    say(f"The read-only copy runs at {OWN_SERVICE}:5432 until 'database discard'. Production is unchanged.")
+    say(f"The read-only copy runs in {OWN_SERVICE} until 'database discard'. Production is unchanged.")
 
 
 def discard_copy() -> None:

@@ -31,6 +31,12 @@ def must_fence(disk: Disk, peers: dict[str, Any]) -> bool:
     return min(disk.unwritable_seconds, disk.idle_seconds) > (PATIENT_SECONDS if fenced >= 2 else HUNG_SECONDS)
 
 
+def wal_end(replayed_file: str, xlog: dict[str, Any]) -> int:
+    """Patroni may report no position. The name of the 1 MB file then gives one, so that the standby does not pass for empty."""
+    start = (int(replayed_file[8:16], 16) << 32) + (int(replayed_file[16:], 16) << 20)
+    return max(start, xlog.get("received_location") or 0, xlog.get("replayed_location") or 0)
+
+
 def may_rebuild(name: str, stuck_at: int, streaming: list[str], peers: dict[str, Any]) -> bool:
     """Whether a stuck standby may delete its data. The other standby must have every commit that this one has confirmed."""
     if name in streaming:

@@ -101,6 +101,7 @@ class Supervisor:
         self.has_set_password = False
         self.position: str | None = None
         self.position_since = 0.0
+        self.source: str | None = None  # the primary since then
         self.stuck_at: int | None = None  # the end of the WAL of a standby that cannot catch up
         self.store_seen_at = time.monotonic()
         self.watchdog = watchdog.Watchdog()
@@ -164,16 +165,17 @@ class Supervisor:
         return False
 
     def note_progress(self, status: dict[str, Any]) -> None:
-        position = replayed_file()
-        if position is None or position != self.position:
-            self.position, self.position_since, self.stuck_at = position, time.monotonic(), None
+        """Only the time under one primary counts, because no standby advances during an outage."""
+        position, source = replayed_file(), next((peer for peer in PEERS if ask(peer, PATRONI_PORT, "/primary")), None)
+        if position is None or source is None or (position, source) != (self.position, self.source):
+            self.position, self.source, self.position_since, self.stuck_at = position, source, time.monotonic(), None
         elif time.monotonic() - self.position_since > STUCK_SECONDS:
-            self.stuck_at = max(status.get("xlog", {}).get(key) or 0 for key in ("received_location", "replayed_location"))
+            self.stuck_at = max(self.stuck_at or 0, rules.wal_end(position, status.get("xlog", {})))
 
     def rebuild(self, stuck_at: int) -> str:
         """The primary has deleted the WAL that this standby needs, and Patroni would wait for ever. Returns the fault."""
         streaming = query(primary(), "select application_name from pg_stat_replication where state = 'streaming'")
-        if not rules.may_rebuild(NAME, stuck_at, streaming, states(PEERS)):
+        if not rules.may_rebuild(NAME, stuck_at, streaming, states([peer for peer in PEERS if peer != self.source])):
             return f"cannot catch up, and keeps its data until the other standby works. If that one is lost, run 'patronictl reinit --force {SERVICE} {NAME}'"
         # Such a slot would never keep the log again. Patroni makes a new one.
         query(primary(), "select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_type = 'physical' and wal_status = 'lost'")
