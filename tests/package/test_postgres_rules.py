@@ -64,6 +64,11 @@ class Rules(unittest.TestCase):
             with self.subTest(timeline=timeline, has_gap=has_gap, now=now):
                 self.assertEqual(rules.due_backup(backups, f"{timeline:08X}", has_gap, now), expected)
 
+    def test_a_standby_without_a_reported_position_is_not_empty(self):
+        file, start = "000000030000000200000005", 0x200500000
+        for xlog, expected in ({}, start), ({"received_location": None}, start), ({"received_location": start + 9, "replayed_location": start + 4}, start + 9):
+            self.assertEqual(rules.wal_end(file, xlog), expected)
+
     def test_a_restore_starts_from_a_backup_that_has_ended(self):
         first, second = backup("full", 10), backup("diff", 20)
         for target, expected in (10.5, None), (11, first), (20.5, first), (21, second), (None, second):

@@ -29,7 +29,6 @@ services:
       POSTGRES_BACKUP_CHECK: ${POSTGRES_BACKUP_CHECK:-}
       POSTGRES_ARCHIVE_TEST_MINUTES: ${POSTGRES_ARCHIVE_TEST_MINUTES:-1440}
     secrets: [postgres-password, patroni-password, postgres-archive-password, postgres-bucket-password]
-    expose: [5432]
     shm_size: 256m
     healthcheck: {test: [CMD, database, check-archive], interval: 15s, timeout: 30s, retries: 4, start_period: 2m}
     x-muster:
