@@ -14,8 +14,14 @@ from swift_kit import SECRET, swift
 SERVERS = contextlib.ExitStack()
 
 
+class ArchiveService(Container):
+    def psql(self):
+        """A restored copy listens on its Unix socket only."""
+        return ["docker", "exec", self.name, "psql", "-XAtq", "--set=ON_ERROR_STOP=1"]
+
+
 def service(db):
-    return Container(db.folder, 3)
+    return ArchiveService(db.folder, 3)
 
 
 def start_service(db, *variables):
@@ -89,6 +95,7 @@ def a_copy_has_the_rows_from_before_a_delete(db):
     primary.sql("delete from orders", "insert into orders values (-1)")
     check_recovery(db, at, saved)
     check(orders(primary) == {-1}, "production is untouched")
+    check(primary.attempt("pg_isready", f"--host={service(db).address}")[0] == 2, "the copy has no TCP port")
     check(service(db).sql("show archive_mode", "show transaction_read_only").split() == ["off", "on"], "the copy is read-only, and does not archive")
     check(not [name for name in stored_files(db) if f"/{primary.timeline() + 1:08X}" in name], "the copy's timeline is not in the repository")
     damaged_at = primary.sql("select now()")
