@@ -259,6 +259,7 @@ GET /api/v1/agent-channel
 POST /api/v1/agent-link
 GET,POST /api/v1/leader-watch
 POST /api/v1/task-secrets
+POST /muster/backups/probe
 GET /muster/directions
 GET /muster/history-rows
 GET /muster/images/agents/blobs/{hex}
