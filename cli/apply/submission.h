@@ -1,5 +1,6 @@
 /* Sends a release to the leader in one request, POST /muster/releases. The leader then
- * carries it out without the client: see docs/design/releases.md. */
+ * carries it out without the client: see plugins/extension/projects/releases/README.md.
+ */
 #ifndef MU_CLI_APPLY_SUBMISSION_H
 #define MU_CLI_APPLY_SUBMISSION_H
 

@@ -1,5 +1,5 @@
 /* The place of this `muster apply` among other releases: its turn to write, and its wait
- * for a deployment that is in the way. See docs/design/applying.md. The functions print
+ * for a deployment that is in the way. See cli/apply/README.md. The functions print
  * their errors, and return an exit status or CLI_START_OVER. */
 #ifndef MU_CLI_APPLY_TURN_H
 #define MU_CLI_APPLY_TURN_H

@@ -1,4 +1,4 @@
-/* See services.h. docs/design/api-formats.md describes the answers. */
+/* See services.h. plugins/api/muster/README.md describes the answers. */
 #include "cli/commands/services.h"
 
 #include <string.h>

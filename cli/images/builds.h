@@ -1,5 +1,6 @@
 /* Decides for each `build` of one command whether to run the builder, to take the result
- * of `compose build`, or to reuse a stored image. docs/design/images.md has the rules. */
+ * of `compose build`, or to reuse a stored image. plugins/extension/images/README.md has
+ * the rules. */
 #ifndef MU_CLI_IMAGES_BUILDS_H
 #define MU_CLI_IMAGES_BUILDS_H
 

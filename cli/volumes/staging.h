@@ -1,5 +1,5 @@
 /* Uploads the changes of a directory to a stage on its agent, where no service sees them.
- * The agent places them when the release is committed (docs/design/applying.md).
+ * The agent places them when the release is committed (cli/apply/README.md).
  * folders.c makes the plan. Functions that return an int return an exit status. */
 #ifndef MU_CLI_VOLUMES_STAGING_H
 #define MU_CLI_VOLUMES_STAGING_H

@@ -1,4 +1,4 @@
-/* The journal's file format (see journal_format.h and docs/design/journal.md).
+/* The journal's file format (see journal_format.h and core/journal/README.md).
  *
  * Three rules make reading safe:
  *  - The checksum of a frame covers the file's id and the frame's offset. So a frame is

@@ -1,7 +1,7 @@
 /* Encodes the journal's file format, and decides which bytes of a file are valid.
  *
  * These functions do no I/O and no allocation, and any thread may call them.
- * docs/design/journal.md describes the format. It also explains how a reader tells a
+ * core/journal/README.md describes the format. It also explains how a reader tells a
  * torn tail (a write that a crash interrupted) from damage. All integers are
  * little-endian.
  *

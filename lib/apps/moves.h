@@ -1,6 +1,7 @@
 /* What Muster's own plugins tell each other about a move of volumes.
  *
- * docs/design/backups.md describes the rehearsal before a move, and the way back. */
+ * plugins/extension/backups/README.md describes the rehearsal before a move, and the way
+ * back. */
 #ifndef PLUG_COMMON_MOVES_H
 #define PLUG_COMMON_MOVES_H
 

@@ -1,6 +1,6 @@
 /* One end of a tunnel that carries many TCP connections over one byte stream. `muster
  * forward` has one end, and the agent's extension `forward` the other. The frames are in
- * docs/design/api-formats.md.
+ * plugins/api/muster/README.md.
  *
  * Each connection is a lane, and the tunnel owns its socket. A lane sends only as much as
  * the other end has room for, so a slow reader holds up no other lane. The owner passes

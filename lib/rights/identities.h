@@ -1,5 +1,5 @@
 /* The interface "identities" of plugins/extension/identities: each host of a secure
- * cluster has a credential of its own. See docs/design/identities.md.
+ * cluster has a credential of its own. See plugins/extension/identities/README.md.
  *
  * A host signs in with the name PLUG_SHARED_NAME, and its secret says which host it is.
  * All calls answer from memory, and accept any principal, also NULL. Loop thread only. */

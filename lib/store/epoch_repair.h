@@ -5,7 +5,7 @@
  * such as an emptied ZooKeeper, begins again with low epochs, and then the registry would
  * refuse every master for ever. So a refused master asks the election to raise the epochs
  * of all later leaderships. It never takes a higher epoch by itself, because a deposed
- * master could then write again. docs/design/high-availability.md has the whole protocol.
+ * master could then write again. core/election/README.md has the whole protocol.
  *
  * Each store has its own epoch_repair. Loop thread only. */
 #ifndef MU_STORE_EPOCH_REPAIR_H

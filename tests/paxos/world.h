@@ -1,7 +1,7 @@
 /* The simulator of the replicated log: replicas with simulated disks and a simulated
  * network, in virtual time, from one seed. The state machine is the real one, and its
- * messages and entries pass through the real codecs. docs/design/replicated-log.md
- * explains the protocol and its terms.
+ * messages and entries pass through the real codecs.
+ * plugins/registry/replicated_log/README.md explains the protocol and its terms.
  *
  *   world.c    time, network, processes
  *   disk.c     disks

@@ -1,5 +1,5 @@
 /* ZooKeeper as the election sees it, and the lease of each master. The lease ends before
- * ZooKeeper can end the session. docs/design/high-availability.md describes both.
+ * ZooKeeper can end the session. core/election/README.md describes both.
  *
  * ZooKeeper ends a session when it has received nothing from the client for the session
  * timeout. It may end the session late. It ends a session too early only if the simulator

@@ -24,7 +24,7 @@ from zookeepers import ZooKeepers  # noqa: E402
 
 SETS = sorted(p.parent for p in HERE.glob("*/one"))
 NEW = {"id": "/new", "cmd": "true", "instances": 0}
-FRAME, SEAL = b"MUjr", b"MUjs"  # docs/design/journal.md
+FRAME, SEAL = b"MUjr", b"MUjs"  # core/journal/README.md
 SEAL_SIZE = 32
 
 

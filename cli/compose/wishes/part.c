@@ -117,7 +117,7 @@ static bool has_unreleased_files(const json_t *folder)
     return has;
 }
 
-/* A folder has the files of its services' version (docs/design/applying.md). So the
+/* A folder has the files of its services' version (cli/apply/README.md). So the
  * leader would take back what comes for a job alone. */
 static bool
 is_folder_sent(const struct cmp_apps *all, const json_t *folder, bool takes_released)

@@ -268,7 +268,7 @@ static void on_data(void *arg, const char *data, size_t len)
     }
 }
 
-/* Decide what a failed attempt to connect proves. docs/design/high-availability.md has
+/* Decide what a failed attempt to connect proves. core/election/README.md has
  * the same rules as a table. */
 static void judge(struct leader_watch *w,
                   const struct call *call,

@@ -1,4 +1,4 @@
-/* Fast failover (docs/design/high-availability.md). Each standby master keeps a stream
+/* Fast failover (core/election/README.md). Each standby master keeps a stream
  * open to the leading master, to notice at once when the leader's process ends. This
  * module has both ends of the stream.
  *

@@ -1,5 +1,5 @@
 /* Decides which standby masters may depose the leader when the leader's host is lost
- * (docs/design/high-availability.md). To depose the leader means to delete its entry in
+ * (core/election/README.md). To depose the leader means to delete its entry in
  * the election. This file is the leader's side, and permits.h is the standby's side. The
  * code does no I/O and reads no clock.
  *

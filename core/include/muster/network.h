@@ -1,4 +1,5 @@
-/* The cluster's private network, since 0.10. docs/design/network.md has the design.
+/* The cluster's private network, since 0.10. plugins/api/traffic/private/README.md has
+ * the design.
  *
  * On an agent, containerizers join it through the interface "network". On a master,
  * schedulers ask the interface "network_hosts" where such a task can start. Loop thread

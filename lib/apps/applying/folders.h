@@ -1,5 +1,5 @@
 /* What the extension `folders` shares with `muster apply` and with containerizers. See
- * docs/design/applying.md. Loop thread only. */
+ * cli/apply/README.md. Loop thread only. */
 #ifndef PLUG_APPLYING_FOLDERS_H
 #define PLUG_APPLYING_FOLDERS_H
 

@@ -1,6 +1,6 @@
 /* The interfaces between the extension `projects` and the plugins that change, guard or
- * keep the parts of a project. See docs/design/projects.md. They are no part of the
- * stable ABI. All arguments are borrowed. Loop thread only. */
+ * keep the parts of a project. See plugins/extension/projects/README.md. They are no part
+ * of the stable ABI. All arguments are borrowed. Loop thread only. */
 #ifndef PLUG_APPLYING_PROJECTS_H
 #define PLUG_APPLYING_PROJECTS_H
 

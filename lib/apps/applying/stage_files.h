@@ -1,4 +1,4 @@
-/* What the CLI uploads into a stage (docs/design/applying.md): each new file or link
+/* What the CLI uploads into a stage (cli/apply/README.md): each new file or link
  * under the name of its hash, and three lists in the format of containers/volume_files.h.
  */
 #ifndef PLUG_APPLYING_STAGE_FILES_H

@@ -1,5 +1,5 @@
 /* What the extension `turns` shares with `muster apply` and with other plugins. See
- * docs/design/applying.md. Loop thread only. */
+ * cli/apply/README.md. Loop thread only. */
 #ifndef PLUG_APPLYING_TURNS_H
 #define PLUG_APPLYING_TURNS_H
 

@@ -3,7 +3,7 @@
  *
  * Each layer of the manifest is a list of whole orders of containers/volume_files.h, so
  * the agent can verify a layer in memory before it writes anything. Together, the layers
- * create the path PLUG_PACKED_ROOT. See docs/design/images.md. */
+ * create the path PLUG_PACKED_ROOT. See plugins/extension/images/README.md. */
 #ifndef PLUG_IMAGES_PACKED_H
 #define PLUG_IMAGES_PACKED_H
 

@@ -1,5 +1,5 @@
 /* Images that were pushed to the masters: the interface "images" of
- * plugins/extension/images. See docs/design/images.md. Loop thread only. */
+ * plugins/extension/images. See plugins/extension/images/README.md. Loop thread only. */
 #ifndef PLUG_IMAGES_PUSHED_H
 #define PLUG_IMAGES_PUSHED_H
 

@@ -1,5 +1,6 @@
 /* Puts the names of the interface "https" into the table, and answers what the gateways
- * have of them. docs/design/gateway-certificates.md has the design. Loop thread only. */
+ * have of them. plugins/api/traffic/haproxy/README.md has the design. Loop thread only.
+ */
 #ifndef SVL_SITES_H
 #define SVL_SITES_H
 

@@ -496,7 +496,7 @@ static const struct zks_events session_events = {on_ready, on_suspended, on_expi
 
 /* The mark is the version of the znode's data in ZooKeeper, so the leader changes the
  * mark by writing the same data again. A standby may depose a silent leader only while
- * the znode still has the mark that the standby knows (docs/design/high-availability.md).
+ * the znode still has the mark that the standby knows (core/election/README.md).
  */
 
 /* With this value, zke_mark_delete() deletes the znode without checking its mark. */

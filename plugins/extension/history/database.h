@@ -1,4 +1,5 @@
-/* The history's SQLite file. docs/design/watching.md explains the tables and the copying.
+/* The history's SQLite file. plugins/extension/history/README.md explains the tables and
+ * the copying.
  *
  * Each operation takes a JSON object, returns one, and is one transaction. Operations
  * block, so worker.h runs them. Any thread may call them, but only one at a time. */

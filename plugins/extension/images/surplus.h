@@ -1,6 +1,6 @@
 /* Decides which images give way when the masters' store is full, and when to warn that
  * the others fill it. The functions are pure, and borrow all their arguments.
- * docs/design/images.md has the rules. */
+ * plugins/extension/images/README.md has the rules. */
 #ifndef IMAGES_SURPLUS_H
 #define IMAGES_SURPLUS_H
 

@@ -1,6 +1,6 @@
-/* Decides the changes of the masters. docs/design/masters.md describes the rules. The
- * code does no I/O and remembers nothing: each call looks at the facts, so a new leader
- * continues where the last one has stopped.
+/* Decides the changes of the masters. plugins/extension/masters/README.md describes the
+ * rules. The code does no I/O and remembers nothing: each call looks at the facts, so a
+ * new leader continues where the last one has stopped.
  *
  * ZooKeeper's configuration decides who votes. The roster's seats copy it, and the logs
  * follow the seats (peers/seats.h). */

@@ -1,6 +1,7 @@
 /* The extension `masters` adds, replaces and removes the masters of a cluster that
- * `muster init --start` has made. See docs/design/masters.md, and README.md for the other
- * files. Without a roster on the disk it only answers GET /muster/masters. */
+ * `muster init --start` has made. See plugins/extension/masters/README.md, and README.md
+ * for the other files. Without a roster on the disk it only answers GET /muster/masters.
+ */
 #include <errno.h>
 #include <stdlib.h>
 

@@ -1,4 +1,4 @@
-/* The records of users and tokens, as docs/design/people.md lists them.
+/* The records of users and tokens, as plugins/extension/people/README.md lists them.
  *
  * The book holds only what the store has confirmed. A *change* is a JSON object with the
  * store's keys, in which null deletes a record. No I/O: the time comes from the caller.

@@ -1,5 +1,5 @@
 /* The registry on a log that several masters replicate. See
- * docs/design/replicated-log.md, and README.md for the other files.
+ * plugins/registry/replicated_log/README.md, and README.md for the other files.
  *
  * This file contains the plugin's descriptor and its instance, which opens and closes the
  * logs. If a second process uses the same work_dir, it cannot open a store, because the

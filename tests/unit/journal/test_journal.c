@@ -1,7 +1,7 @@
 /* The journal on a real file: durability, groups, the order of callbacks, rewriting,
  * locks and limits. A group is a set of records that the journal writes and syncs
  * together. The seal is the empty frame that a clean close appends. See
- * docs/design/journal.md. */
+ * core/journal/README.md. */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* The file format in memory: which records a reader accepts when bytes are missing,
- * flipped or stale. docs/design/journal.md explains frames, groups and the seal. */
+ * flipped or stale. core/journal/README.md explains frames, groups and the seal. */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,8 +1,8 @@
 /* Several replicas of a replicated log in one process. The test moves everything by hand:
  * it delivers or drops messages, it decides when a journal entry is durable, and it lets
  * time pass. kit_run() and kit_pass() complete the writes and deliver the messages that
- * the test has not held back or dropped. docs/design/replicated-log.md explains the
- * protocol and its terms.
+ * the test has not held back or dropped. plugins/registry/replicated_log/README.md
+ * explains the protocol and its terms.
  *
  * The kit checks after every step that no position has two values, and that no append is
  * answered twice. */

@@ -1,6 +1,7 @@
-/* Notices within seconds that a host has fallen silent. docs/design/dead-hosts.md has the
- * reasons. Nothing is stored, no task changes its state, and only the frameworks of this
- * process are affected. timeouts.h has the slower time-outs that all frameworks see.
+/* Notices within seconds that a host has fallen silent.
+ * core/master/machine/agents/README.md has the reasons. Nothing is stored, no task
+ * changes its state, and only the frameworks of this process are affected. timeouts.h has
+ * the slower time-outs that all frameworks see.
  *
  * The leader counts rounds of one second instead of reading the clock, so time in which
  * it could not listen does not count. An agent without a message then

@@ -1,6 +1,7 @@
 /* Groups the problems of the status by their cause, and words one line for each group:
  * what visitors get, why, and what to do. Only keys and fields link problems, never their
- * texts. docs/design/watching.md lists the links. Pure functions. A zeroed list is empty.
+ * texts. plugins/extension/history/README.md lists the links. Pure functions. A zeroed
+ * list is empty.
  */
 #ifndef MST_CAUSES_H
 #define MST_CAUSES_H

@@ -2,8 +2,9 @@
  *
  * No block and no key ever has two holders. A host's word about the blocks that it has
  * counts at once, because it uses them anyway. A new block counts when it is stored.
- * docs/design/network-leader.md has the rules. The machine is pure: the owner reads
- * `changed`, publishes prl_blocks_peer(), and stores what prl_blocks_take() gives. */
+ * plugins/api/services/private/README.md has the rules. The machine is pure: the owner
+ * reads `changed`, publishes prl_blocks_peer(), and stores what prl_blocks_take() gives.
+ */
 #ifndef PRL_BLOCKS_H
 #define PRL_BLOCKS_H
 

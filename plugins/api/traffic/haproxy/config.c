@@ -1,4 +1,4 @@
-/* See config.h. docs/design/services.md gives the reasons for this layout. */
+/* See config.h. plugins/api/services/README.md gives the reasons for this layout. */
 #include "config.h"
 
 #include <inttypes.h>

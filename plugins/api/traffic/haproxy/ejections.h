@@ -1,5 +1,5 @@
 /* Takes outliers (outlier.h) and servers behind a poor network path out of their pools,
- * at most half of each pool. docs/design/services.md gives the reasons.
+ * at most half of each pool. plugins/api/services/README.md gives the reasons.
  *
  * requests.c delivers the counts, and commands.c carries the result out. The work is in
  * proportion to the watched pools: those with recent failures or an ejection. No I/O. */

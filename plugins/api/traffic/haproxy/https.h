@@ -1,6 +1,7 @@
 /* The cluster's certificates on a gateway: fetches their keys, gives them to the running
  * worker, keeps them on disk, and reports what is served.
- * docs/design/gateway-certificates.md has the design. Loop thread only. The calls block.
+ * plugins/api/traffic/haproxy/README.md has the design. Loop thread only. The calls
+ * block.
  *
  * HAP_SITES_MAP serves the rules, and tells an agent what a running worker has:
  *

@@ -1,5 +1,5 @@
 /* Keeps a gateway's visitor with one version of an app while a release replaces it.
- * docs/design/services.md gives the reasons. No I/O.
+ * plugins/api/services/README.md gives the reasons. No I/O.
  *
  * The cookie is muster_APP=VERSION.TARGET.STAGE, with hashes for the first three. TARGET
  * is the version of the app's definition, or 0 while no instance of it is up. STAGE

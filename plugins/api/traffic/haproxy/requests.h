@@ -1,5 +1,5 @@
 /* Turns the current worker's counters into counts of requests for each instance.
- * docs/design/watching.md says what counts, and why.
+ * plugins/extension/history/README.md says what counts, and why.
  *
  * The counters of a server tell most of it. The rules of config.c note the rest in a
  * stick table. Only the growth since the last look is reported, through the model's

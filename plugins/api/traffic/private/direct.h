@@ -1,5 +1,6 @@
 /* Decides where the kernel leads the TCP connections that no proxy carries: those of a
- * service with `direct_peers` or `direct_clients`. docs/design/network.md has the design.
+ * service with `direct_peers` or `direct_clients`. plugins/api/traffic/private/README.md
+ * has the design.
  *
  * A pool is the instances behind the inner ports of a service, or behind its public ones.
  * rules.c owns the pools, and keeps the elements that this module asks for. No I/O. */

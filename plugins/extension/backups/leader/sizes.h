@@ -1,5 +1,5 @@
-/* Notices a backup that has shrunk to nearly nothing. docs/design/backups.md has the
- * rule.
+/* Notices a backup that has shrunk to nearly nothing. plugins/extension/backups/README.md
+ * has the rule.
  *
  * The ledger's `shrunk` lists the parts that are too small, each with its `volume` (""
  * for the whole backup), its `bytes`, and the `earlierBytes` that it had in the `backup`.

@@ -5,7 +5,8 @@
  * abandons the one that is under way, except BK_RENEW, which has no answer.
  *
  * Only BK_SWITCH and BK_RETURN change which copy is the true one. So a new leader needs
- * one fact to go on: whether the switch holds. docs/design/backups.md has the reasons. */
+ * one fact to go on: whether the switch holds. plugins/extension/backups/README.md has
+ * the reasons. */
 #ifndef BACKUPS_MACHINE_OPERATION_H
 #define BACKUPS_MACHINE_OPERATION_H
 

@@ -1,4 +1,5 @@
-/* Decides the next step of a release. docs/design/releases.md explains the phases.
+/* Decides the next step of a release. plugins/extension/projects/releases/README.md
+ * explains the phases.
  *
  * The machine remembers only its phase. Everything else comes as facts, which the driver
  * reads from the schedulers before each step. So a new leader continues from the stored

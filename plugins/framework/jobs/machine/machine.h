@@ -1,5 +1,6 @@
 /* The job scheduler as a pure state machine: events go in, and effects come out. The
- * master sees an ordinary framework. docs/design/jobs.md explains the decisions.
+ * master sees an ordinary framework. plugins/framework/jobs/machine/README.md explains
+ * the decisions.
  *
  * Nothing is answered, launched, killed or acknowledged before the store has it. At most
  * one commit is under way, and the changes that arrive meanwhile share the next one.

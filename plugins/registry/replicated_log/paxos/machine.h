@@ -85,7 +85,7 @@ struct paxos_local { /* a message from this replica to itself */
     struct paxos_message m;
 };
 
-/* The states of a coordinator, see docs/design/replicated-log.md. */
+/* The states of a coordinator, see plugins/registry/replicated_log/README.md. */
 enum paxos_leading {
     PAXOS_IDLE,
     PAXOS_PROMISING,

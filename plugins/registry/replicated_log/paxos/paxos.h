@@ -1,6 +1,6 @@
 /* One replica of a replicated log, and the coordinator that writes the log when this
  * master leads. The machine does no I/O: paxos_step() takes an event and returns effects.
- * docs/design/replicated-log.md describes the protocol.
+ * plugins/registry/replicated_log/README.md describes the protocol.
  *
  * The driver (../driver.c) does the I/O:
  * - It keeps a journal. Each STORE and REWRITE effect takes effect in order, and the

@@ -1,7 +1,7 @@
 /* The basic types of the replicated log: ballots, values and members. The functions do no
  * I/O and read no clock.
  *
- * docs/design/replicated-log.md explains the terms.
+ * plugins/registry/replicated_log/README.md explains the terms.
  */
 #ifndef PAXOS_TYPES_H
 #define PAXOS_TYPES_H

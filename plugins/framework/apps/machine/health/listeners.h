@@ -4,7 +4,7 @@
  *
  * The agent only observes the ports (apps/port_check.h). It gets those checks with
  * SET_CHECKS while the task runs, so they are no part of a definition, and a change of
- * them restarts nothing. docs/design/checks.md describes the whole mechanism. */
+ * them restarts nothing. lib/probe/README.md describes the whole mechanism. */
 #ifndef MU_APPS_MACHINE_HEALTH_LISTENERS_H
 #define MU_APPS_MACHINE_HEALTH_LISTENERS_H
 

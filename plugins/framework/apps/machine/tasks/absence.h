@@ -1,6 +1,6 @@
 /* What the silence of a host means for each of its tasks. The master's
  * agents/silence.h gives the verdict about the host, and the app's definition decides the
- * rest. docs/design/dead-hosts.md has the reasons.
+ * rest. core/master/machine/agents/README.md has the reasons.
  *
  * A stand-in is an ordinary instance. It starts because the app does not count the absent
  * task. The registry stores none of this, and silence alone ends no task. */

@@ -28,7 +28,7 @@
 #define TO(state) (1u << PAXOS_##state)
 
 /* The allowed state transitions. Each state can also change to IDLE (coordinator_end()).
- * See docs/design/replicated-log.md, "The coordinator". */
+ * See plugins/registry/replicated_log/README.md, "The coordinator". */
 static const uint32_t moves[] = {
     [PAXOS_IDLE] = TO(PROMISING),
     [PAXOS_PROMISING] = TO(PROMISING) | TO(FETCHING) | TO(SETTLING),

@@ -1,6 +1,6 @@
 /* The coordinator of the leading master. It collects promises, finishes the values that
  * earlier coordinators left, and then writes new values. See
- * docs/design/replicated-log.md, "The coordinator". The code does no I/O. */
+ * plugins/registry/replicated_log/README.md, "The coordinator". The code does no I/O. */
 #ifndef PAXOS_COORDINATOR_H
 #define PAXOS_COORDINATOR_H
 

@@ -1,8 +1,8 @@
 /* Decides which replicas should be members. It replaces a member by a replica that asks
  * for membership, and it changes the number of members when the masters are restarted
  * with a different --quorum. The leader writes the result to the log. See
- * docs/design/replicated-log.md, "Members are a part of the log" and "Another number of
- * masters". The code does no I/O. */
+ * plugins/registry/replicated_log/README.md, "Members are a part of the log" and "Another
+ * number of masters". The code does no I/O. */
 #ifndef PAXOS_MEMBERS_H
 #define PAXOS_MEMBERS_H
 

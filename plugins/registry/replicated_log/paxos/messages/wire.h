@@ -10,8 +10,8 @@
 
 #include "../types.h"
 
-/* The states of a replica, see docs/design/replicated-log.md. The journal contains these
- * numbers, so they must not change. */
+/* The states of a replica, see plugins/registry/replicated_log/README.md. The journal
+ * contains these numbers, so they must not change. */
 enum paxos_status {
     PAXOS_VOTING = 1,
     PAXOS_RECOVERING = 2,

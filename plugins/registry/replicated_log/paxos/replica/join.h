@@ -1,6 +1,6 @@
 /* Decides when a replica may vote. Either a new log begins, or the replica joins a log
- * that exists. See docs/design/replicated-log.md, "States of a replica". The code does no
- * I/O. */
+ * that exists. See plugins/registry/replicated_log/README.md, "States of a replica". The
+ * code does no I/O. */
 #ifndef PAXOS_JOIN_H
 #define PAXOS_JOIN_H
 

@@ -1,7 +1,7 @@
 /* Makes a new log from one replica, after a majority of the members is lost for good.
  * This breaks the promise of Paxos, because values that only the others have accepted are
- * lost. So only an operator may ask for it. docs/design/replicated-log.md, "A lost
- * majority", has the reasons for each rule. The code does no I/O. */
+ * lost. So only an operator may ask for it. plugins/registry/replicated_log/README.md, "A
+ * lost majority", has the reasons for each rule. The code does no I/O. */
 #ifndef PAXOS_SALVAGE_H
 #define PAXOS_SALVAGE_H
 
