@@ -20,25 +20,27 @@ void sharing_begin(void)
     }
 }
 
-/* The other masters' probes report a failure of these calls. */
-static void share_entry(const char *path, const struct stat *st)
+/* Returns whether the entry is shared. Callers may ignore that, because the other
+ * masters' probes report it. */
+static bool share_entry(const char *path, const struct stat *st)
 {
     bool is_dir = S_ISDIR(st->st_mode);
     if (st->st_uid != geteuid() || (!is_dir && !S_ISREG(st->st_mode))) {
-        return;
+        return false;
     }
     /* A group with permissions is an administrator's own way of sharing. */
     if (st->st_gid != SHARED_GID &&
         ((st->st_mode & S_IRWXG) != 0 || lchown(path, (uid_t)-1, SHARED_GID) < 0)) {
-        return;
+        return false;
     }
     /* A master of 0.4.0 is not in the group, but may own the directories. So they alone
      * keep other users away from the encrypted files. */
     mode_t wanted = is_dir ? S_IRWXG : S_IRGRP | S_IROTH;
-    if ((st->st_mode & wanted) != wanted) {
-        (void)fchmodat(AT_FDCWD, path, (st->st_mode & ALLPERMS) | wanted,
-                       AT_SYMLINK_NOFOLLOW);
+    if ((st->st_mode & wanted) == wanted) {
+        return true;
     }
+    mode_t mode = (st->st_mode & ALLPERMS) | wanted;
+    return fchmodat(AT_FDCWD, path, mode, AT_SYMLINK_NOFOLLOW) == 0;
 }
 
 /* The walk enters each directory and verifies it. With whole paths, another writer could
@@ -116,6 +118,24 @@ static int probe_writing(const char *target, struct mu_error *err)
     return 0;
 }
 
+/* Returns why this master cannot use the entry as an errno value, or 0. */
+static int entry_errno(const FTSENT *e)
+{
+    /* The temporary files of a running restic are private, and have longer names. */
+    if (e->fts_namelen > RESTIC_ID_LEN || strncmp(e->fts_name, "probe-", 6) == 0) {
+        return 0;
+    }
+    int wanted = e->fts_info == FTS_D ? R_OK | W_OK | X_OK : R_OK;
+    int cause = 0;
+    if (e->fts_info == FTS_DNR || e->fts_info == FTS_ERR || e->fts_info == FTS_NS) {
+        cause = e->fts_errno;
+    } else if (access(e->fts_accpath, wanted) < 0) {
+        cause = errno;
+    }
+    /* Another master may delete a file during the walk. NFS reports that as ESTALE. */
+    return cause == ENOENT || cause == ESTALE ? 0 : cause;
+}
+
 int sharing_probe(const char *target, const char *snapshot, struct mu_error *err)
 {
     sharing_end(target);
@@ -127,19 +147,23 @@ int sharing_probe(const char *target, const char *snapshot, struct mu_error *err
     if (walk == NULL) {
         return mu_fail(err, -EIO, "read '%s': %s", target, mu_strerror(-errno));
     }
-    bool has_snapshot = snapshot[0] == '\0', is_denied = false;
-    for (const FTSENT *e; !is_denied && (e = fts_read(walk)) != NULL;) {
-        bool is_dir = e->fts_info == FTS_D;
-        /* The temporary files of a running restic are private, and have longer names. */
-        is_denied = e->fts_namelen <= RESTIC_ID_LEN &&
-                    strncmp(e->fts_name, "probe-", 6) != 0 &&
-                    access(e->fts_accpath, is_dir ? R_OK | W_OK | X_OK : R_OK) < 0 &&
-                    errno == EACCES;
+    bool has_snapshot = snapshot[0] == '\0';
+    int cause = 0;
+    while (cause == 0) {
+        const FTSENT *e = fts_read(walk);
+        if (e == NULL) {
+            cause = errno; /* 0 after the last entry */
+            break;
+        }
+        cause = entry_errno(e);
         has_snapshot |= strncmp(e->fts_name, snapshot, strlen(snapshot)) == 0;
     }
     (void)fts_close(walk); /* it was only read */
-    if (is_denied) {
+    if (cause == EACCES) {
         return fail_for_permission(target, err);
+    }
+    if (cause != 0) {
+        return mu_fail(err, -EIO, "read '%s': %s", target, mu_strerror(-cause));
     }
     if (!has_snapshot) {
         return mu_fail(err, MU_E_NOT_FOUND,
