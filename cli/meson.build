@@ -241,8 +241,8 @@ foreach list : is_batched ? ['cli_sources'] : []
     set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
 endforeach
 template_files = []
-foreach name : ['Dockerfile', 'archive.yaml', 'archiver.py', 'compose.yaml', 'database.py', 'dumps.py', 'gate.py', 'instance.py', 'monitor.py', 'pgbackrest-push.sh',
-        'recovery.py', 'repository.py', 'rules.py', 'store.py', 'supervisor.py', 'watchdog.py']
+foreach name : ['Dockerfile', 'README.md', 'archive.yaml', 'archiver.py', 'backlog.py', 'compose.yaml', 'database.py', 'dumps.py', 'gate.py', 'instance.py', 'monitor.py',
+        'pgbackrest-push.sh', 'recovery.py', 'repository.py', 'rules.py', 'run_patroni.py', 'store.py', 'supervisor.py', 'watchdog.py']
     template_files += files('../docs/examples/postgres17' / name)
 endforeach
 templates = custom_target(output: 'template_files.inc', input: template_files, command: [find_program('../scripts/embed-templates'), '@INPUT@'], capture: true)

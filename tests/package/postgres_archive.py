@@ -1,17 +1,34 @@
 #!/usr/bin/env python3
 """Point-in-time recovery of the included PostgreSQL, with a real S3 server. Run it with --download, and then under with-dockerd."""
 import contextlib
+import json
 import pathlib
 import subprocess
 import tempfile
 import time
 
 from postgres_kit import GATEWAY, Container, main, orders, report
+from machines import call
 from cluster import check, wait
 from standby_site import ARCHIVE_PASSWORD, archive_settings
 from swift_kit import SECRET, swift
 
 SERVERS = contextlib.ExitStack()
+AGE_BACKUPS = r"""
+import hashlib, re, subprocess, sys
+path, seconds = f"backup/{sys.argv[1]}/backup.info", int(sys.argv[2]) * 86400
+text = subprocess.check_output(["pgbackrest", "repo-get", path], text=True)
+text = re.sub(r'("backup-timestamp-\w+":)(\d+)', lambda found: f"{found[1]}{int(found[2]) - seconds}", text)
+# The checksum covers the other keys, as one JSON object.
+sections = []
+for section, body in re.findall(r"^\[(.*)\]\n((?:.+\n)+)", text, re.M)[:-1]:
+    keys = ",".join('"%s":%s' % tuple(line.split("=", 1)) for line in body.splitlines())
+    sections.append('"%s":{%s}' % (section, keys))
+checksum = hashlib.sha1(("{%s}" % ",".join(sections)).encode()).hexdigest()
+text = re.sub("backrest-checksum=.*", f'backrest-checksum="{checksum}"', text)
+for name in path, path + ".copy":
+    subprocess.run(["pgbackrest", "repo-put", name], input=text, text=True, check=True)
+"""
 
 
 class ArchiveService(Container):
@@ -90,8 +107,10 @@ def one_deploy_turns_archiving_on_for_a_released_database(db):
 
 
 def a_copy_has_the_rows_from_before_a_delete(db):
-    at, saved = mark(db)
     primary = db.primary()
+    primary.sql("create role dropped login", "create role reader login superuser password 'leaked'", "grant select on orders to reader", "create role demoted superuser")
+    at, saved = mark(db)
+    primary.sql("drop owned by reader", "drop role dropped, reader", "alter role demoted nosuperuser")
     primary.sql("delete from orders", "insert into orders values (-1)")
     check_recovery(db, at, saved)
     check(orders(primary) == {-1}, "production is untouched")
@@ -108,6 +127,8 @@ def a_copy_has_the_rows_from_before_a_delete(db):
     start_service(db)
     command(db, "recover", at, "--replace")
     check(orders(primary) == saved, "production has the orders again")
+    roles = primary.sql("select rolname, rolcanlogin or rolsuper or rolpassword is not null from pg_authid where rolname in ('dropped', 'reader', 'demoted') order by 1")
+    check(roles.split() == ["demoted|f", "reader|f"], "no role gets its access back", roles)
     check_recovery(db, damaged_at, {-1})
 
 
@@ -124,11 +145,15 @@ def bad_requests_change_nothing(db):
 
 def the_next_primary_archives_what_the_dead_one_has_not(db):
     primary = db.primary()
+    primary.run("patronictl", "edit-config", "--force", "-p", "wal_keep_size=16MB")
     with without_bucket(primary):
         before = mark(db)
+        # Without their slots, the standbys would delete the first files at these checkpoints.
         for _ in range(3):
-            primary.sql("select pg_switch_wal()")
+            primary.sql("select pg_logical_emit_message(true, '', repeat('x', 10000000))", "select pg_switch_wal()", "checkpoint")
             mark(db)
+            for standby in db.standbys():
+                standby.sql("checkpoint")
         wait_for_health(db, "WAL cannot be archived")
         primary.destroy()
         after = mark(db)
@@ -136,6 +161,10 @@ def the_next_primary_archives_what_the_dead_one_has_not(db):
     wait_for_backup(db)
     check_recovery(db, *before)
     check_recovery(db, *after)
+    check("gap" not in command(db, "archives"), "no gap is reported")
+    db.wait_until_whole()
+    released = f"select restart_lsn > '{db.primary().sql('select pg_switch_wal() - 2e6')}' from pg_replication_slots where slot_name = 'unarchived_wal'"
+    wait(lambda: all(instance.sql(released) == "t" for instance in db.instances), "all instances release the archived WAL", every=2)
 
 
 def a_long_outage_of_the_bucket_does_not_fill_the_disk(db):
@@ -151,6 +180,11 @@ def a_long_outage_of_the_bucket_does_not_fill_the_disk(db):
         wait_for_health(db, "WAL was dropped")
         check(len(db.passing("/health")) == 3, "a release could fix the settings")
     wait_for_health(db, "Archiving works")
+    wait(lambda: "has a gap" in command(db, "archives"), "the gap is listed", every=3)
+    service(db).run("touch", "--date=-11 minutes", "/data/started")
+    wait_for_health(db, "has a gap")
+    start_service(db)
+    wait_for_health(db, "Archiving works")  # a release passes
     refused(db, "before configured recovery target", "recover", lost_at, "--replace")
     check_recovery(db, *before)
     check_recovery(db, *mark(db))
@@ -175,7 +209,26 @@ def a_scheduled_test_restore_finds_a_missing_file(db):
     start_service(db)
 
 
+def old_backups_and_their_wal_expire(db):
+    """The test cannot move the clock. So it makes the backups older in pgBackRest's catalog."""
+    name = command(db, "archives").split()[0]
+    primary = db.primary()
+
+    def pass_days(days):
+        service(db).run("python3", "-", name, str(days), text=AGE_BACKUPS)
+        primary.run("env", "PGBACKREST_PG1_PATH=/data/postgres", "PGBACKREST_PG1_SOCKET_PATH=/run/postgresql", "database", "maintain-archive")
+        return [backup["label"] for backup in json.loads(service(db).run("pgbackrest", "info", "--output=json"))[0]["backup"] if backup["type"] == "full"]
+    wait(lambda: "maintain-archive" not in call("docker", "top", primary.name), "no backup runs", every=2)
+    oldest_wal = min(file for file in stored_files(db) if file.endswith(".zst"))
+    first, second = pass_days(8)
+    check(pass_days(8)[:2] == [first, second] and oldest_wal in stored_files(db), "a backup stays while the last 14 days need it")
+    check(pass_days(8)[0] == second and oldest_wal not in stored_files(db), "then it expires, with its WAL")
+    check("gap" not in command(db, "archives"), "its gaps are no longer listed")
+    check_recovery(db, *mark(db))
+
+
 def all_disks_are_lost(db):
+    db.primary().sql("create role app login")
     source = command(db, "archives").split()[0]
     primary = db.primary()
     with db.writer():
@@ -192,6 +245,7 @@ def all_disks_are_lost(db):
     wait_for_backup(db)
     refused(db, source, "recover", "latest", "--replace")
     command(db, "recover", "latest", f"--from={source}", "--replace")
+    check(db.primary().sql("select rolcanlogin from pg_roles where rolname = 'app'") == "t", "a new database gets the roles")
     stored = orders(db.primary())
     last = max(at for number, at in db.acknowledged.items() if number in stored)
     report("commits lost with all disks", max(db.acknowledged.values()) - last)
@@ -210,4 +264,5 @@ if __name__ == "__main__":
     with SERVERS:
         main(one_deploy_turns_archiving_on_for_a_released_database, a_copy_has_the_rows_from_before_a_delete, bad_requests_change_nothing,
              the_next_primary_archives_what_the_dead_one_has_not, a_long_outage_of_the_bucket_does_not_fill_the_disk,
-             a_scheduled_test_restore_finds_a_missing_file, all_disks_are_lost, a_dump_of_the_released_image_loads, first_image="released")
+             a_scheduled_test_restore_finds_a_missing_file, old_backups_and_their_wal_expire, all_disks_are_lost,
+             a_dump_of_the_released_image_loads, first_image="released")

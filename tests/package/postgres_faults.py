@@ -42,10 +42,15 @@ def legacy_time_zones_work(db):
     db.primary().sql(*(f"set timezone = '{zone}'" for zone in ("Asia/Calcutta", "Europe/Kiev", "US/Eastern")))
 
 
+def etcd_pid(instance):
+    pid, = (int(line.split()[0]) for line in call("docker", "top", instance.name, "-o", "pid,comm").splitlines() if line.endswith("etcd"))
+    return pid
+
+
 def a_stalled_etcd_member_demotes_nobody(db):
     primary = db.primary()
     timeline = primary.timeline()
-    etcd, = (int(line.split()[0]) for line in call("docker", "top", primary.name, "-o", "pid,comm").splitlines() if line.endswith("etcd"))
+    etcd = etcd_pid(primary)
     with db.writer() as writer:
         os.kill(etcd, signal.SIGSTOP)
         time.sleep(45)  # two leases
@@ -57,6 +62,24 @@ def a_stalled_etcd_member_demotes_nobody(db):
         writer.wait_for_commits()
     check(db.primary().timeline() == timeline, "the primary has stayed")
     report("gap with a stalled etcd member", writer.gap())
+
+
+def a_stalled_etcd_leader_demotes_nobody(db):
+    """Another member forwards the primary's lease renewal to etcd's leader."""
+    metrics = "import urllib.request as r; print(r.urlopen('http://127.0.0.1:2379/metrics').read().decode())"
+    primary = db.primary()
+    timeline = primary.timeline()
+    for _ in range(3):
+        leaders = wait(lambda: [one for one in db.instances if "etcd_server_is_leader 1" in one.run("python3", "-c", metrics)], "etcd has a leader", every=1)
+        etcd = etcd_pid(leaders[0])
+        with db.writer() as writer:
+            os.kill(etcd, signal.SIGSTOP)
+            time.sleep(15)  # longer than Patroni's retry_timeout
+            os.kill(etcd, signal.SIGCONT)
+            db.wait_until_whole()
+            writer.wait_for_commits()
+        check(db.primary().timeline() == timeline, "the primary has stayed")
+    print(f"NUMBER retried lease renewals: {sum(one.logs().count('Retrying the lease') for one in db.instances)}", flush=True)
 
 
 def slow_disks_cause_no_failover(db):
@@ -150,5 +173,5 @@ def the_primarys_disk_is_lost(db):
 
 if __name__ == "__main__":
     main(a_released_database_is_upgraded_and_rolled_back, only_instances_reach_etcd, legacy_time_zones_work, a_stalled_etcd_member_demotes_nobody,
-         a_hung_disk_causes_a_failover, slow_disks_cause_no_failover, a_full_disk_causes_a_failover, the_power_fails_under_bulk_writes,
+         a_stalled_etcd_leader_demotes_nobody, a_hung_disk_causes_a_failover, slow_disks_cause_no_failover, a_full_disk_causes_a_failover, the_power_fails_under_bulk_writes,
          the_power_fails_everywhere, both_standbys_lose_their_slots, the_primarys_disk_is_lost, first_image="released")

@@ -2,6 +2,8 @@
 
 The archive's name has the app's id and PostgreSQL's system identifier. So no other database writes to it, even with the same settings."""
 import contextlib
+import itertools
+import json
 import os
 import pathlib
 import re
@@ -17,7 +19,8 @@ from repository import pgbackrest
 PREFIX = re.sub(r"[^a-z0-9]+", "-", os.environ.get("MARATHON_APP_ID", "db")).strip("-")
 STATUS = PGDATA / "pg_wal/archive_status"
 PUSH_ERROR, GAP = RUN / "push-error", DATA / "archive-gap"  # see pgbackrest-push.sh
-OPENED, MAINTENANCE_ERROR = RUN / "archive-opened", RUN / "maintenance-error"
+OPENED = RUN / "archive-opened"  # has the timeline on which queue_missing() last ran
+PAST_GAPS, MAINTENANCE_ERROR = RUN / "past-gaps", RUN / "maintenance-error"
 RETRY_SECONDS, MAINTENANCE_SECONDS, LATE_SECONDS = 30, 900, 60
 
 
@@ -39,15 +42,38 @@ def modified(path: pathlib.Path) -> float | None:
     return None
 
 
+def waiting_wal() -> list[str]:
+    return [path.stem for path in STATUS.glob("*.ready") if len(path.stem) == 24]
+
+
+def stored_names(archive: Any, folders: set[str]) -> set[str]:
+    """The directory "" has the history files, and a directory for the first 16 digits of each WAL file."""
+    top = pathlib.PurePath("archive", archive["name"], archive["archive"][-1]["id"])
+    return {name.split("-")[0] for folder in folders for name in pgbackrest("repo-ls", str(top / folder)).split()}
+
+
+def record_gaps(archive: Any) -> None:
+    """Checks the WAL between two base backups once. The result is stored in the repository, so it survives a failover."""
+    for earlier, later in itertools.pairwise(archive["backup"]):
+        if rules.MISSING_WAL in later.get("annotation", {}):
+            continue
+        first, last = earlier["archive"]["start"], later["archive"]["start"]
+        folders = {name for name in stored_names(archive, {""}) if name.isalnum() and first[:16] <= name <= last[:16]}
+        missing = rules.count_missing_wal([*waiting_wal(), *stored_names(archive, folders)], first, last)
+        pgbackrest("annotate", f"--stanza={archive['name']}", f"--set={later['label']}", f"--annotation={rules.MISSING_WAL}={missing}")
+        later["annotation"] = {rules.MISSING_WAL: str(missing)}
+    draft = PAST_GAPS.with_suffix(".new")
+    draft.write_text(json.dumps(rules.gaps(archive["backup"])))
+    draft.rename(PAST_GAPS)
+
+
 def queue_missing(archive: Any, timeline: str) -> None:
     """A standby marks all WAL as archived, also the files that the former primary has not sent any more."""
     local = os.listdir(STATUS.parent)
     wanted = [name for name in local if name.endswith(".history")]
     if archive["backup"] and not (start := archive["backup"][-1]["archive"]["start"]).startswith(timeline):
         wanted += rules.inherited_wal([path.stem for path in STATUS.glob("*.done")], local, start)
-    top = f"archive/{archive['name']}/{archive['archive'][-1]['id']}"
-    folders = {top if name.endswith(".history") else f"{top}/{name[:16]}" for name in wanted}
-    stored = {name.split("-")[0] for folder in folders for name in pgbackrest("repo-ls", folder).split()}
+    stored = stored_names(archive, {"" if name.endswith(".history") else name[:16] for name in wanted})
     for name in set(wanted) - stored:
         (STATUS / f"{name}.ready").touch()
         (STATUS / f"{name}.done").unlink(missing_ok=True)
@@ -62,8 +88,8 @@ def maintain() -> None:
     if not archive["db"]:
         pgbackrest("stanza-create", f"--stanza={name}")
         archive = repository.archive(name)
-    OPENED.touch()
     queue_missing(archive, timeline)
+    OPENED.write_text(timeline)
     dropped_at = modified(GAP)
     if kind := rules.due_backup(archive["backup"], timeline, dropped_at is not None, time.time()):
         # After a failure, PostgreSQL's archiver sleeps for a minute unless it gets a signal.
@@ -73,6 +99,8 @@ def maintain() -> None:
         say(f"The archive {name} has a new base backup ({kind}).")
         if modified(GAP) == dropped_at:
             GAP.unlink(missing_ok=True)
+        archive = repository.archive(name)
+    record_gaps(archive)
 
 
 class Archiver:
@@ -115,4 +143,5 @@ class Archiver:
         return self.error or (None if OPENED.exists() else "The primary has not reached the bucket yet.")
 
     def report(self) -> dict[str, Any]:
-        return {"name": own_name(), "hasGap": GAP.exists(), "fault": self.fault() if repository.URL else "The primary runs without POSTGRES_ARCHIVE_URL."}
+        return {"name": own_name(), "hasGap": GAP.exists(), "pastGaps": json.loads(PAST_GAPS.read_text()) if PAST_GAPS.exists() else [],
+                "fault": self.fault() if repository.URL else "The primary runs without POSTGRES_ARCHIVE_URL."}

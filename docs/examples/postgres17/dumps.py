@@ -144,6 +144,25 @@ def initialize() -> None:
 
 # ---- replacing the databases ----
 
+def copy_roles(server: Server) -> None:
+    set_logins(server)
+    with scratch_folder() as folder:
+        subprocess.run(["pg_dumpall", "--globals-only", f"--file={folder}/roles.sql"], env=variables(server), check=True)
+        replay(folder / "roles.sql", primary())
+
+
+def create_missing_owners(server: Server) -> None:
+    """A database loads only if the roles in its owners, grants and settings exist. Nobody can use the roles that this creates."""
+    needed = query(server, """
+        with copied as (select oid from pg_database where datallowconn)
+        select rolname from pg_roles
+        where oid in (select refobjid from pg_shdepend where dbid in (table copied) or (classid = 'pg_database'::regclass and objid in (table copied)))
+           or oid in (select setrole from pg_db_role_setting where setdatabase in (table copied))""")
+    for role in sorted(set(needed) - set(query(primary(), "select rolname from pg_roles"))):
+        query(primary(), named("create role {} nologin", role))
+        say(f"The restored data refers to the dropped role {role}. It was created with NOLOGIN, and without a password or memberships.")
+
+
 def copy_database(source: Server, name: str) -> None:
     # libpq does not try the next host if a standby lacks the new database.
     target = {**primary(), "host": query(primary(), "select host(inet_server_addr())")[0]}
@@ -174,10 +193,6 @@ def replace_databases(server: Server) -> None:
     """Copy the databases of a private server to the primary. They are renamed there first, so that they arrive under other names, with all their settings."""
     now = time.strftime("%Y%m%d_%H%M%S", time.gmtime())
     staged = {name: f"loading_{now}_{number}" for number, name in enumerate(databases(server)) if name != "template1" and not STAGED.fullmatch(name)}
-    set_logins(server)
-    with scratch_folder() as folder:
-        subprocess.run(["pg_dumpall", "--globals-only", f"--file={folder}/roles.sql"], env=variables(server), check=True)
-        replay(folder / "roles.sql", primary())
     for name in filter(STAGED.fullmatch, databases(primary())):  # from an interrupted load
         query(primary(), named("drop database {} with (force)", name))
     for name in staged:
@@ -194,6 +209,7 @@ def load(source: BinaryIO) -> None:
         with open(folder / "all.sql", "wb") as file:
             shutil.copyfileobj(source, file)
         with scratch_server(folder / "all.sql") as server:
+            copy_roles(server)
             replace_databases(server)
 
 

@@ -18,6 +18,7 @@ NAMES = [f"{number}.{SERVICE}" for number in range(3)]
 NAME = f"{os.environ.get('MUSTER_INSTANCE_NUMBER')}.{OWN_SERVICE}"
 PEERS = [name for name in NAMES if name != NAME]
 PATRONI_PORT, SUPERVISOR_PORT = 8008, 8009
+ARCHIVE_SLOT = "unarchived_wal"  # see backlog.py
 
 USER, DATABASE = os.environ["POSTGRES_USER"], os.environ["POSTGRES_DB"]
 DATA, RUN = pathlib.Path("/data"), pathlib.Path("/run/postgresql")

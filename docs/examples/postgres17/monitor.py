@@ -11,7 +11,9 @@ import recovery
 import repository
 from instance import DATA, primary, query, say
 
-TEST_ERROR = DATA / "test-error"
+TEST_ERROR, STARTED = DATA / "test-error", DATA / "started"
+# Nothing can repair a past gap. So it must neither hide new problems for long, nor fail the release that fixes the bucket's settings.
+GAP_ALERT_SECONDS, RELEASE_SECONDS = 3600, 600
 # A new database needs time to get its first base backup, and the data for POSTGRES_BACKUP_CHECK.
 FIRST_TEST_SECONDS = RETRY_SECONDS = 3600
 
@@ -24,7 +26,10 @@ def check() -> None:
         sys.exit(report["fault"])
     with contextlib.suppress(FileNotFoundError):
         sys.exit(f"The last test restore has failed: {TEST_ERROR.read_text()}")
-    say("Archiving works.")
+    gaps = report.get("pastGaps", [])
+    if gaps and STARTED.stat().st_mtime + RELEASE_SECONDS < time.time() < gaps[-1][1] + GAP_ALERT_SECONDS:
+        sys.exit(recovery.describe_gap(*gaps[-1]))
+    say("\n".join(["Archiving works.", *(recovery.describe_gap(*gap) for gap in gaps)]))
 
 
 def restore_present() -> None:
@@ -52,6 +57,7 @@ def test_restore() -> None:
 
 def run() -> None:
     os.umask(0o077)
+    STARTED.touch()
     repository.configure()
     interval = 60 * repository.whole_number("POSTGRES_ARCHIVE_TEST_MINUTES", 1440)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))

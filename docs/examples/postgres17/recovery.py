@@ -61,12 +61,17 @@ def parse_time(text: str) -> datetime.datetime | None:
     return target
 
 
+def describe_gap(start: int, end: int) -> str:
+    return f"The archive has a gap: some times between {format_time(start)} and {format_time(end)} cannot be restored."
+
+
 def describe(archives: dict[str, Any], current: str | None) -> str:
     lines = []
     for name, archive in archives.items():
         times = [format_time(rules.usable_from(backup)) for backup in archive["backup"]]
         span = f"restores from {times[0]}, last base backup at {times[-1]}" if times else "no base backup yet"
         lines.append(f"{name}{' (running)' if name == current else ''}: {repository.read_error(archive) or span}")
+        lines += [f"  {describe_gap(*gap)}" for gap in rules.gaps(archive["backup"])]
     return "\n".join(lines) or "The repository is empty."
 
 
@@ -195,8 +200,13 @@ def recover() -> None:
     if name == current and not flush_wal() and not target:
         sys.exit("The archive lacks the primary's latest commits. Give a time instead of 'latest'.")
     if options.replace:
-        query(primary(), "select 1")  # fail before the download
+        system_id, = query(primary(), "select system_identifier from pg_control_system()")
         with locked(REPLACEMENT), private_server(REPLACEMENT, name, target) as server:
+            # Production's own past must not undo a dropped role or a changed password. A new database needs the roles of its predecessor.
+            if name.endswith(f"-{system_id % (1 << 64)}"):
+                dumps.create_missing_owners(server)
+            else:
+                dumps.copy_roles(server)
             dumps.replace_databases(server)
         return
     with locked(COPY):

@@ -47,6 +47,8 @@ def configure() -> None:
         settings["repo1-storage-ca-file"] = RUN / "ca.pem"
     with open(os.environ["PGBACKREST_CONFIG"], "w") as file:
         file.writelines(["[global]\n", *(f"{key}={value}\n" for key, value in settings.items())])
+        # One slow response must not abort a long transfer. Other commands fail early, because a switchover or a user waits for them.
+        file.writelines(f"[global:{command}]\nio-timeout=180\n" for command in ("backup", "restore", "archive-get"))
     # In the file, these would need the archive's name, which a new database does not have yet.
     os.environ.update(PGBACKREST_PG1_PATH=str(PGDATA), PGBACKREST_PG1_USER=USER, PGBACKREST_PG1_SOCKET_PATH=str(RUN))
 

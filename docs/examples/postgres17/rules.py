@@ -1,12 +1,15 @@
 """The decisions that stop a primary, delete a copy of the data, or choose what to archive and restore. These functions do no I/O.
 
 `peers` maps the other instances to their /state. An unresponsive instance is missing, and an older image lacks some fields."""
+import itertools
 from typing import Any, NamedTuple
 
 SLOW_SECONDS, HUNG_SECONDS, PATIENT_SECONDS = 5, 20, 300
 # A full disk must gain much space to count as good again, so that three disks that fill together cause no failover.
 FULL_BYTES, SPARE_BYTES = 16 << 20, 128 << 20
 DAY_SECONDS = 86400
+WAL_FILE_BYTES = 1 << 20
+MISSING_WAL = "missing-wal"  # an annotation of each base backup: the number of files missing since the previous one
 
 
 class Disk(NamedTuple):
@@ -31,19 +34,35 @@ def must_fence(disk: Disk, peers: dict[str, Any]) -> bool:
     return min(disk.unwritable_seconds, disk.idle_seconds) > (PATIENT_SECONDS if fenced >= 2 else HUNG_SECONDS)
 
 
-def wal_end(replayed_file: str, xlog: dict[str, Any]) -> int:
-    """Patroni may report no position. The name of the 1 MB file then gives one, so that the standby does not pass for empty."""
-    start = (int(replayed_file[8:16], 16) << 32) + (int(replayed_file[16:], 16) << 20)
-    return max(start, xlog.get("received_location") or 0, xlog.get("replayed_location") or 0)
+def wal_end(status: dict[str, Any]) -> list[int] | None:
+    """A standby's timeline and WAL position, from Patroni's status. An estimate could make the standby with more WAL delete its data."""
+    xlog = status.get("xlog", {})
+    if not status.get("timeline") or not xlog.get("replayed_location") or xlog.get("paused"):
+        return None
+    return [status["timeline"], max(xlog.get("received_location") or 0, xlog["replayed_location"])]
 
 
-def may_rebuild(name: str, stuck_at: int, streaming: list[str], peers: dict[str, Any]) -> bool:
-    """Whether a stuck standby may delete its data. The other standby must have every commit that this one has confirmed."""
-    if name in streaming:
+class Source(NamedTuple):
+    """The primary, as a stuck standby sees it."""
+    name: str
+    timeline: int
+    position: int  # of its WAL, at a time when the standby was already stuck
+
+
+def may_rebuild(name: str, stuck_at: list[int] | None, source: Source, flushed: dict[str, int], peers: dict[str, Any]) -> bool:
+    """Whether a stuck standby may delete its data. Both other instances must have every commit that it has confirmed, on working disks.
+
+    `flushed` has the position that each streaming standby has confirmed to the primary."""
+    if name in flushed or not others_can_serve(peers):
         return False
-    if any(peer in streaming for peer in peers):
-        return True
-    return any((stuck_at, name) < (state["stuckAt"], peer) for peer, state in peers.items() if state.get("stuckAt") is not None)
+    other, = peers.keys() - {source.name}
+    if other in flushed:
+        return flushed[other] >= source.position
+    other_at = peers[other].get("stuckPosition")
+    if not stuck_at or not other_at:
+        return False
+    # Any other timeline may be an abandoned branch, which lacks commits however long it is.
+    return other_at[0] in (stuck_at[0], source.timeline) and (stuck_at, name) < (other_at, other)
 
 
 # ---- the archive. `backups` is the list of `pgbackrest info`, oldest first ----
@@ -74,3 +93,23 @@ def inherited_wal(done: list[str], local: list[str], start: str) -> list[str]:
     first = {name[:8]: name[8:] for name in sorted(local, reverse=True) if len(name) == 24}
     return [name for name in done if len(name) == 24 and name >= start
             and not any(timeline > name[:8] and position <= name[8:] for timeline, position in first.items())]
+
+
+def wal_position(name: str) -> int:
+    return (int(name[8:16], 16) << 32) + int(name[16:], 16) * WAL_FILE_BYTES
+
+
+def keep_wal_from(archived: int, end: int, free_bytes: int) -> int:
+    """As in pgbackrest-push.sh, a gap in the archive is better than a full disk."""
+    return min(end, max(archived, end - free_bytes // 2))
+
+
+def count_missing_wal(stored: list[str], first: str, last: str) -> int:
+    positions = set(map(wal_position, inherited_wal(stored, stored, first)))
+    return sum(position not in positions for position in range(wal_position(first), wal_position(last), WAL_FILE_BYTES))
+
+
+def gaps(backups: list[Any]) -> list[tuple[int, int]]:
+    """The times of each two consecutive base backups between which WAL is missing."""
+    return [(usable_from(earlier), usable_from(later)) for earlier, later in itertools.pairwise(backups)
+            if later.get("annotation", {}).get(MISSING_WAL, "0") != "0"]

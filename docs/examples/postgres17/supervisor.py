@@ -19,6 +19,7 @@ import psutil
 import psycopg2
 
 import archiver
+import backlog
 import dumps
 import gate
 import repository
@@ -69,7 +70,7 @@ def patroni_command(may_initialize: bool) -> list[str]:
         settings["bootstrap"] = {"dcs": FIRST_SETTINGS, "initdb": ["data-checksums", {"wal-segsize": "1"}], "post_bootstrap": "sh -c 'database initialize'"}
     path = pathlib.Path(os.environ["PATRONICTL_CONFIG_FILE"])
     path.write_text(json.dumps(settings, ensure_ascii=False))
-    return ["patroni", str(path)]
+    return [sys.executable, "/opt/database/run_patroni.py", str(path)]
 
 
 def add_settings() -> bool:
@@ -93,6 +94,14 @@ def replayed_file() -> str | None:
     return next((found[1] for title in titles if (found := re.search(r"startup .*\b([0-9A-F]{24})\b", title))), None)
 
 
+def find_source() -> rules.Source | None:
+    for peer in PEERS:
+        status = ask(peer, PATRONI_PORT, "/primary") or {}
+        if status.get("timeline") and (position := status.get("xlog", {}).get("location")):
+            return rules.Source(peer, status["timeline"], position)
+    return None
+
+
 class Supervisor:
     def __init__(self) -> None:
         self.children: dict[str, int] = {}  # name -> process id
@@ -101,11 +110,13 @@ class Supervisor:
         self.has_set_password = False
         self.position: str | None = None
         self.position_since = 0.0
-        self.source: str | None = None  # the primary since then
-        self.stuck_at: int | None = None  # the end of the WAL of a standby that cannot catch up
+        self.term: tuple[str, int] | None = None  # the primary since then, and its timeline
+        self.source: rules.Source | None = None  # set while this standby cannot catch up
+        self.stuck_at: list[int] | None = None
         self.store_seen_at = time.monotonic()
         self.watchdog = watchdog.Watchdog()
         self.archiver = archiver.Archiver()
+        self.backlog = backlog.Backlog()
         self.synchronous_term: tuple[Any, Any] | None = None
 
     def tell(self, fault: str | None) -> None:
@@ -114,8 +125,8 @@ class Supervisor:
         self.fault = fault
         self.end_if_due()
 
-    def start(self, command: list[str]) -> None:
-        self.children[command[0]] = os.posix_spawnp(command[0], command, os.environ)
+    def start(self, name: str, command: list[str]) -> None:
+        self.children[name] = os.posix_spawnp(command[0], command, os.environ)
 
     def end_if_due(self) -> None:
         if self.watchdog.is_fenced:
@@ -166,20 +177,26 @@ class Supervisor:
 
     def note_progress(self, status: dict[str, Any]) -> None:
         """Only the time under one primary counts, because no standby advances during an outage."""
-        position, source = replayed_file(), next((peer for peer in PEERS if ask(peer, PATRONI_PORT, "/primary")), None)
-        if position is None or source is None or (position, source) != (self.position, self.source):
-            self.position, self.source, self.position_since, self.stuck_at = position, source, time.monotonic(), None
+        position, source = replayed_file(), find_source()
+        term = (source.name, source.timeline) if source else None
+        if position is None or term is None or (position, term) != (self.position, self.term):
+            self.reset_progress()
+            self.position, self.term, self.position_since = position, term, time.monotonic()
         elif time.monotonic() - self.position_since > STUCK_SECONDS:
-            self.stuck_at = max(self.stuck_at or 0, rules.wal_end(position, status.get("xlog", {})))
+            self.source, self.stuck_at = self.source or source, rules.wal_end(status)
 
-    def rebuild(self, stuck_at: int) -> str:
+    def reset_progress(self) -> None:
+        self.position = self.source = self.stuck_at = None
+
+    def rebuild(self, source: rules.Source) -> str:
         """The primary has deleted the WAL that this standby needs, and Patroni would wait for ever. Returns the fault."""
-        streaming = query(primary(), "select application_name from pg_stat_replication where state = 'streaming'")
-        if not rules.may_rebuild(NAME, stuck_at, streaming, states([peer for peer in PEERS if peer != self.source])):
-            return f"cannot catch up, and keeps its data until the other standby works. If that one is lost, run 'patronictl reinit --force {SERVICE} {NAME}'"
+        server = {**primary(), "host": source.name}
+        flushed, = query(server, "select json_object_agg(application_name, coalesce(flush_lsn - '0/0', 0)) from pg_stat_replication where state = 'streaming'")
+        if not rules.may_rebuild(NAME, self.stuck_at, source, flushed or {}, states(PEERS)):
+            return f"cannot catch up, and keeps its data until both other instances have its commits. To rebuild it now, run 'patronictl reinit --force {SERVICE} {NAME}'"
         # Such a slot would never keep the log again. Patroni makes a new one.
-        query(primary(), "select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_type = 'physical' and wal_status = 'lost'")
-        self.position = self.stuck_at = None
+        query(server, "select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_type = 'physical' and wal_status = 'lost'")
+        self.reset_progress()
         request("127.0.0.1", PATRONI_PORT, "/reinitialize", {}, headers=login()).close()
         return "cannot catch up, and copies the primary's data"
 
@@ -200,7 +217,7 @@ class Supervisor:
         status = ask("127.0.0.1", PATRONI_PORT, "/patroni") or {}
         self.watchdog.observe(status)
         if status.get("role") == "primary" and status["state"] == "running":
-            self.position = self.stuck_at = None
+            self.reset_progress()
             if not self.has_set_password:
                 dumps.set_password(LOCAL, USER, "postgres")
                 self.has_set_password = True
@@ -211,11 +228,11 @@ class Supervisor:
             # A stuck standby streams for a moment at each try, so only its place in the quorum proves progress.
             if not status.get("quorum_standby"):
                 return "catches up with the primary"
-            self.position = self.stuck_at = None
+            self.reset_progress()
             return None
         self.note_progress(status)
-        if self.stuck_at is not None:
-            return self.rebuild(self.stuck_at)
+        if self.source:
+            return self.rebuild(self.source)
         return f"follows no primary (PostgreSQL: {status.get('state', 'not started')})"
 
     def store_fault(self) -> str | None:
@@ -225,8 +242,8 @@ class Supervisor:
         return "gets no response from etcd" if time.monotonic() - self.store_seen_at > ETCD_STALL_SECONDS else None
 
     def state(self) -> dict[str, Any]:
-        return {"hasStore": store.FORMED.exists(), "hasData": has_data(), "restored": dumps.restored_times(), "stuckAt": self.stuck_at,
-                "hasGoodDisk": self.watchdog.has_good_disk(), "wasFenced": self.watchdog.disk().was_fenced}
+        return {"hasStore": store.FORMED.exists(), "hasData": has_data(), "restored": dumps.restored_times(), "stuckPosition": self.stuck_at,
+                "hasGoodDisk": self.watchdog.has_good_disk(), "wasFenced": self.watchdog.disk().was_fenced, "archivedTo": self.backlog.archived}
 
     def restart_after_fence(self) -> None:
         self.tell(f"has stopped PostgreSQL so that a standby takes over, because it {self.watchdog.fault() or 'could not write to its disk'}")
@@ -246,12 +263,14 @@ class Supervisor:
             time.sleep(1)
         gate.open_port(store.PORT)
         gate.open_port(store.PEER_PORT)
-        self.start(store.command(self.tell))
+        self.start("etcd", store.command(self.tell))
         while not store.has_majority("127.0.0.1"):
             self.tell("waits for a majority of the store")
             time.sleep(0.2)
         store.FORMED.touch()
-        self.start(patroni_command(self.is_first_database()))
+        self.start("patroni", patroni_command(self.is_first_database()))
+        if repository.URL:
+            threading.Thread(target=self.backlog.run, daemon=True).start()
         has_settings = False
         while not self.watchdog.is_fenced:
             has_settings = has_settings or add_settings()
