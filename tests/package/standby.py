@@ -24,10 +24,14 @@ SFTP, S3 = pathlib.Path("/run/sftp"), pathlib.Path("/run/s3")
 SERVERS = contextlib.ExitStack()
 
 
-def follow(site, text, before=""):
-    """Type the how-to's example that contains the text."""
+def commands(text):
+    """The how-to's example that contains the text, without its output."""
     block = HOW_TO.block(text)
-    output = site.desk.run("\n".join(["cd shop", before, *(re.findall(r"^\$ (.*)", block, re.M) or [block])]), 900)
+    return "\n".join(re.findall(r"^\$ (.*)", block, re.M)) or block
+
+
+def follow(site, text, before=""):
+    output = site.desk.run(f"cd shop\n{before}\n{commands(text)}", 900)
     print(output, flush=True)
     return output
 
@@ -119,8 +123,9 @@ def target(host):
 
 
 def the_backup_proves_itself(site):
+    follow(site, "patronictl list")
     site.desk.run(f"muster backup target add offsite {target(site.desk)}")
-    print(site.deploy(HOW_TO.block("volume verify")))
+    print(site.deploy(commands("volume verify")))
     row = series(site)
     check(row["host"] == site.primary().name and len(row["backups"]) == 1 and row["trial"]["checked"], "the primary's backup is proven", row)
 
@@ -201,7 +206,7 @@ def a_restore_brings_deleted_orders_back(site):
     status, output = site.desk.attempt("muster task exec shop/db sh -c 'database dump && database verify'")
     check(status == 1 and "is not true" in output, "a dump without orders would fail its trial", output)
     site.desk.run("muster task exec shop/db psql -c 'insert into orders values (-1)'")
-    print(site.desk.run(HOW_TO.block("database restore")))
+    follow(site, "database restore")
     check(site.book.stored() == saved, "the database has just the orders of the backup")
     site.wait_until_whole()
 
@@ -216,7 +221,7 @@ def the_primarys_disk_is_lost(site):
     check(len(series(site)["backups"]) == count + 1, "the next primary continues the series", series(site))
     join("master", site.desk, new_host(dead.name), f"--replace={dead}")
     lost, = volumes(site, "waiting")
-    site.desk.run(f"LOST={lost}\n" + HOW_TO.block("$LOST"))
+    follow(site, "$LOST", f"LOST={lost}")
     site.wait_until_whole()
     # Without the new member of the store and the new copy, this would stop all writes.
     cut(site, "primary", False)
