@@ -97,6 +97,7 @@ enum mu_command_type {
     MU_CMD_SECRET_SELECT,
     /* Move instances to emptier hosts. With dry_run, only return the `moves`. */
     MU_CMD_REBALANCE = 60,
+    MU_CMD_QUOTA_SET, /* since 0.12. ids: a group, and its three `quota_milli` */
 };
 
 /* Since 0.10. How the new and the old instances of a release have answered requests. */
@@ -527,6 +528,8 @@ struct mu_group_row {
     const char *id;
     int64_t version_ms;
     bool enforces_role; /* since 0.9: enforceRole of a top-level group */
+    /* Since 0.12. CPUs, MB of memory and MB of disk. A quota of 0 is no limit. */
+    int64_t quota_milli[3], reserved_milli[3];
 };
 struct mu_callback_row {
     const char *url;

@@ -419,6 +419,7 @@ static int check_objects(const struct plug_viewer *v,
     case MU_CMD_SECRET_STAGE:
     case MU_CMD_SECRET_SELECT:
     case MU_CMD_REBALANCE:
+    case MU_CMD_QUOTA_SET:
         break;
     }
     (void)mu_buf_puts(out_text, "You may not do this.");

@@ -302,7 +302,9 @@ int marks_query(const struct scheduler *s, uint32_t type, mu_row_cb cb, void *ar
     const struct mu_omap *table = type == MU_Q_GROUPS ? &s->groups : &s->callbacks;
     mu_omap_foreach (e, table) {
         const struct sched_mark *mark = e->value;
-        const struct mu_group_row group = {e->key, mark->version_ms, mark->enforces_role};
+        const struct mu_group_row group = {.id = e->key,
+                                           .version_ms = mark->version_ms,
+                                           .enforces_role = mark->enforces_role};
         const struct mu_callback_row callback = {.url = e->key};
         cb(arg, type == MU_Q_GROUPS ? (const void *)&group : (const void *)&callback);
     }

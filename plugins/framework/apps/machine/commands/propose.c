@@ -537,6 +537,7 @@ static bool changes_definitions(const struct queued_command *c)
     case MU_CMD_APP_VERSIONS_ADD:
     case MU_CMD_VOLUME_RESTORE:
     case MU_CMD_SECRET_DELETE:
+    case MU_CMD_QUOTA_SET:
     case MU_CMD_SECRET_SELECT:
         return false;
     default:
@@ -585,7 +586,8 @@ void propose(struct scheduler *s, struct proposal *p, struct outcome *o)
         break;
     case MU_CMD_CALLBACK_ADD:
     case MU_CMD_CALLBACK_REMOVE:
-        break; /* marks_propose() handles callbacks */
+    case MU_CMD_QUOTA_SET:
+        break; /* marks_propose() handles these */
     case MU_CMD_APP_VERSIONS_ADD:
         add_versions(s, p, o);
         break;
