@@ -286,7 +286,7 @@ static void add_group(struct cli_collection *c,
     json_t *one;
     json_t *dependencies = json_array();
     (void)json_array_extend(dependencies, inherited);
-    /* Muster has no dependencies of groups (docs/reference/marathon-api.md). The masters
+    /* Muster has no dependencies of groups (docs/mesos/marathon-api.md). The masters
      * add a group's dependencies to each app of the group, and so does this function.
      * Otherwise an app in a file would differ from the same app in the cluster. */
     add_dependencies(c, id, dependencies, id, json_object_get(group, "dependencies"));
@@ -561,7 +561,7 @@ static bool has_virtual_address(const json_t *app)
     return has_label(app, "VIP_");
 }
 
-/* docs/reference/marathon-api.md lists all differences. This table has the differences
+/* docs/mesos/marathon-api.md lists all differences. This table has the differences
  * that people notice after they move apps from Marathon. Members that do not take effect
  * need no row, because the masters refuse them or warn of them. */
 static const struct {

@@ -1,5 +1,5 @@
 /* See app_changes.h. All changes go through Marathon's API
- * (docs/reference/marathon-api.md). A command sends its change, and cli_follow_change()
+ * (docs/mesos/marathon-api.md). A command sends its change, and cli_follow_change()
  * waits for the deployment that the answer names. */
 #include "cli/commands/app_changes.h"
 

@@ -623,7 +623,7 @@ static int report(struct follow *f, int status)
     } else if (status == CLI_UNREACHABLE) {
         cli_error(s, "No master has answered for a minute.");
         /* The master has accepted the change with a 2xx status, so the registry holds it
-         * (docs/reference/marathon-api.md). */
+         * (docs/mesos/marathon-api.md). */
         cli_hint(
             s, "The change is stored, and the next leader will continue the deployment.");
     } else {

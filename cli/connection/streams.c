@@ -150,7 +150,7 @@ void cli_streams_open(struct cli_streams *ss,
     CLI_SET_OPTION(st->easy, CURLOPT_TCP_KEEPIDLE, 5L);
     CLI_SET_OPTION(st->easy, CURLOPT_TCP_KEEPINTVL, 1L);
     CLI_SET_OPTION(st->easy, CURLOPT_HTTPHEADER, st->headers);
-    /* A standby redirects /v2/events to the leader (docs/reference/marathon-api.md). */
+    /* A standby redirects /v2/events to the leader (docs/mesos/marathon-api.md). */
     CLI_SET_OPTION(st->easy, CURLOPT_FOLLOWLOCATION, 1L);
     CLI_SET_OPTION(st->easy, CURLOPT_MAXREDIRS, (long)REDIRECTS_MAX);
     CLI_SET_OPTION(st->easy, CURLOPT_HEADERFUNCTION, on_header);

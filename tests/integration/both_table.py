@@ -1,7 +1,7 @@
 """Small tasks that print what they find, and the answers that they must give under both containerizers.
 
 A row is (name, shell command, answer). White space in an answer counts as one blank. A row without a command is printed by the task's own program.
-The answer is a text, a compiled pattern, or Differs. Each Differs names a row of the table in docs/reference/docker-and-native.md."""
+The answer is a text, a compiled pattern, or Differs. Each Differs names a row of the table in docs/mesos/docker-and-native.md."""
 import collections
 import os
 import pwd

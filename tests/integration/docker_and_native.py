@@ -17,7 +17,7 @@ from both_table import IMAGES, TASKS, Differs, layers
 from cluster import DOCKER_SOCKET, MUSTER, Failed, check, if_long, main
 from registry import entry, tar_of
 
-PAGE = pathlib.Path(__file__).parents[2] / "docs/reference/docker-and-native.md"
+PAGE = pathlib.Path(__file__).parents[2] / "docs/mesos/docker-and-native.md"
 
 
 def prepare_host(c):

@@ -295,8 +295,8 @@ def groups_and_health(address):
 
 
 def first_scheduler(port):
-    """The program of docs/design/writing-a-scheduler.md runs as it is written there."""
-    page = (pathlib.Path(__file__).parents[2] / "docs/design/writing-a-scheduler.md").read_text()
+    """The program of docs/mesos/writing-a-scheduler.md runs as it is written there."""
+    page = (pathlib.Path(__file__).parents[2] / "docs/mesos/writing-a-scheduler.md").read_text()
     program = page.split("```python\n")[1].split("```")[0].replace("5050", str(port))
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=60)
     check(done.returncode == 0 and "TASK_RUNNING" in done.stdout and "TASK_FINISHED" in done.stdout, "the task of the documented scheduler has run", done.stdout, done.stderr)

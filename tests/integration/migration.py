@@ -1,4 +1,4 @@
-"""Run all steps of docs/how-to/migration.md, and the rollback of each step, on three simulated hosts.
+"""Run all steps of docs/mesos/migration.md, and the rollback of each step, on three simulated hosts.
 
 The files and commands come from the page itself, and the package's start script starts the services. The old cluster is a second Muster with the ports and paths
 of Mesos and Marathon. So this test does not run the code of Mesos or Marathon. The rules by which an agent of Mesos removes containers are in mesos_would_remove()."""

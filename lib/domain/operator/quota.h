@@ -1,4 +1,4 @@
-/* Weights and quotas of roles, as operators set them. docs/reference/fair-sharing.md
+/* Weights and quotas of roles, as operators set them. docs/mesos/fair-sharing.md
  * explains what they mean. These functions keep all lists sorted by name, and do no I/O.
  */
 #ifndef MU_DOMAIN_OPERATOR_QUOTA_H

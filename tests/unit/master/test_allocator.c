@@ -159,7 +159,7 @@ static void weights_multiply_the_share_at_their_level(void **state)
     world_destroy(&w);
 }
 
-/* docs/reference/fair-sharing.md shows this example. */
+/* docs/mesos/fair-sharing.md shows this example. */
 static void example_in_the_fair_sharing_docs_is_correct(void **state)
 {
     (void)state;

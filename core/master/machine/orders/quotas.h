@@ -1,4 +1,4 @@
-/* The quotas of roles, as operators set them. docs/reference/fair-sharing.md says what
+/* The quotas of roles, as operators set them. docs/mesos/fair-sharing.md says what
  * they mean.
  */
 #ifndef MU_MASTER_MACHINE_ORDERS_QUOTAS_H
