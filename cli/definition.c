@@ -153,7 +153,7 @@ static json_t *parse_value(const char *text)
 
 /* Convert "512", "512MB" or "2GB" to megabytes, the unit of the API. As in Marathon, a
  * megabyte has 1024 * 1024 bytes. */
-static json_t *parse_megabytes(const char *text)
+json_t *cli_parse_megabytes(const char *text)
 {
     uint64_t bytes;
     double number;
@@ -297,7 +297,7 @@ int cli_definition_set(json_t *change,
     bool is_size = strcmp(key, "mem") == 0 || strcmp(key, "disk") == 0;
     /* `cmd=true` is a command, and not a boolean. */
     bool is_text = strcmp(key, "cmd") == 0 || strcmp(key, "container.docker.image") == 0;
-    json_t *value = is_size   ? parse_megabytes(text)
+    json_t *value = is_size   ? cli_parse_megabytes(text)
                     : is_text ? json_string(text)
                               : parse_value(text);
     if (value == NULL) {
@@ -625,7 +625,7 @@ add_options(json_t *app, const struct cli_arguments *args, struct mu_error *err)
 {
     const char *mem = cli_value(args, CLI_MEM);
     const char *cpus = cli_value(args, CLI_CPUS);
-    json_t *megabytes = parse_megabytes(mem == NULL ? "128" : mem);
+    json_t *megabytes = cli_parse_megabytes(mem == NULL ? "128" : mem);
     double cores = 0.1;
     if (megabytes == NULL) {
         return mu_fail(err, MU_E_INVALID,

@@ -45,4 +45,7 @@ MU_NODISCARD int cli_definition_of_job(const struct cli_arguments *args,
                                        json_t **out,
                                        struct mu_error *err);
 
+/* Return a size such as "512" or "2GB" in MB, or NULL if the text is not a size. */
+json_t *cli_parse_megabytes(const char *text);
+
 #endif

@@ -184,6 +184,7 @@ cli_sources = files(
     'output/yaml_text.c',
     'people/accounts.c',
     'people/approvals.c',
+    'people/quotas.c',
     'people/clusters.c',
     'people/credentials.c',
     'people/defaults.c',

@@ -64,6 +64,12 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_INSTANCES] = {"instances", 'n', "N", CLI_COUNT,
                        "How many instances to run. Default: 1."},
     [CLI_CPUS] = {"cpus", 0, "N", CLI_NUMBER, "CPU cores of each task. Default: 0.1."},
+    [CLI_QUOTA_CPUS] = {"cpus", 0, "N", CLI_NUMBER,
+                        "CPU cores that the group can reserve."},
+    [CLI_QUOTA_MEM] = {"mem", 0, "SIZE", CLI_TEXT,
+                       "Memory that the group can reserve, such as 8GB."},
+    [CLI_QUOTA_DISK] = {"disk", 0, "SIZE", CLI_TEXT,
+                        "Disk space that the group can reserve, such as 100GB."},
     /* Sizes may have units, and definition.c checks them. */
     [CLI_MEM] = {"mem", 'm', "SIZE", CLI_TEXT,
                  "Memory of each task, in MB, or with a unit such as 2GB. Default: "

@@ -7,6 +7,7 @@
 #include "cli/people/credentials.h"
 #include "cli/people/login.h"
 #include "cli/people/password.h"
+#include "cli/people/quotas.h"
 
 const struct cli_command cli_area_people[] = {
     {.heading = "Users, tokens and credentials",
@@ -113,6 +114,29 @@ const struct cli_command cli_area_people[] = {
      .first = CLI_APP,
      .rest = CLI_TEXT,
      .run = cli_approval_remove},
+    {.name = "quota set",
+     .arguments = "GROUP",
+     .summary = "limit the resources that a team can reserve",
+     .text = "The quota covers all projects, apps and jobs in a top-level group. Changes "
+             "that exceed it are refused, and nothing is restarted. Limits that you omit "
+             "stay as they are.\n"
+             "\n"
+             "  muster quota set shop --cpus 4 --mem 8GB",
+     .options = CLI_OPTIONS(CLI_QUOTA_CPUS, CLI_QUOTA_MEM, CLI_QUOTA_DISK),
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_quota_set},
+    {.name = "quota list",
+     .summary = "list the quotas, and how much of each is reserved",
+     .run = cli_quota_list},
+    {.name = "quota remove",
+     .arguments = "GROUP",
+     .summary = "remove the quota of a group",
+     .least = 1,
+     .most = 1,
+     .first = CLI_APP,
+     .run = cli_quota_remove},
     {.name = "token create",
      .arguments = "NAME",
      .summary = "make a token for a pipeline",

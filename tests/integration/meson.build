@@ -59,6 +59,7 @@ scripts = [
     ['definitions', 600, 'root docker'],
     ['deletions', 300, ''],
     ['deletions_older', 1200, 'root long', {'script': 'deletions', 'release': 'ddc266ff'}],
+    ['teams', 200, 'root'],
     ['data_guards', 900, 'root docker', {'release': 'afe6d770'}],
     ['manual_settings', 900, 'root docker', {'release': 'afe6d770'}],
     ['deployers', 600, 'root docker'],

@@ -123,6 +123,7 @@ GET /muster/session
 POST /muster/session =400
 GET /muster/people/me
 GET /muster/approvals
+GET /muster/quotas
 POST /muster/people/login =400
 POST /muster/people/welcome =400,403
 """, "viewer of all": """
@@ -230,6 +231,7 @@ GET,POST /roles
 GET /muster/roles
 POST,DELETE /v2/eventSubscriptions
 GET,POST /muster/rebalance
+POST /muster/quotas/{group} /muster/quotas/shop?mem=1
 POST /muster/approvals
 POST /muster/approvals/withdraw
 GET,POST /muster/backup

@@ -28,6 +28,7 @@ muster_api_sources = muster_api_pure + files(
     'master/nodes.c',
     'master/operator.c',
     'master/orphans.c',
+    'master/quotas.c',
     'master/rebalance.c',
     'master/scheduler_id.c',
     'master/status.c',

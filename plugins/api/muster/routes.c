@@ -23,6 +23,7 @@
 #include "master/nodes.h"
 #include "master/operator.h"
 #include "master/orphans.h"
+#include "master/quotas.h"
 #include "master/rebalance.h"
 #include "master/status.h"
 #include "master/task.h"
@@ -76,6 +77,8 @@ static const struct endpoint of_master[] = {
     {"GET", "/muster/backup/ready", mst_on_backup_ready, MU_ACTION_OPEN},
     {"GET", "/muster/orphans", mst_on_orphans, MU_ACTION_VIEW_APPS},
     {"DELETE", "/muster/orphans/{id}", mst_on_orphan_delete, MU_ACTION_CHANGE_APPS},
+    {"GET", "/muster/quotas", mst_on_quotas, MU_ACTION_VIEW_APPS},
+    {"POST", "/muster/quotas/{group}", mst_on_quota_set, MU_ACTION_CHANGE_QUOTAS},
     {"GET", "/muster/rebalance", mst_on_moves, MU_ACTION_VIEW_APPS},
     {"POST", "/muster/rebalance", mst_on_rebalance, MU_ACTION_CHANGE_APPS},
     {"POST", "/muster/image-facts", mst_on_image_facts, MU_ACTION_CHANGE_APPS},

@@ -17,6 +17,7 @@ scheduler_sources = files(
     'machine/commands/digest_command.c',
     'machine/commands/probation_commands.c',
     'machine/commands/forecast.c',
+    'machine/commands/group_limits.c',
     'machine/commands/marks.c',
     'machine/commands/pod_check.c',
     'machine/commands/proposal.c',

@@ -59,7 +59,7 @@ static const struct mu_flag flags[] = {
     {"max_instances_per_offer", MU_FLAG_INT, GLOBAL, "100", NULL,
      "Maximum number of tasks to start from one offer."},
     {"max_running_deployments", MU_FLAG_INT, GLOBAL, "100", NULL,
-     "Maximum number of deployments at a time; more are refused."},
+     "Maximum number of concurrent deployments in each top-level group."},
     {"zk_max_versions", MU_FLAG_INT, GLOBAL | MU_FLAG_YIELDS, "50", NULL,
      "Versions of each app to keep, with any registry."},
     {"local_port_min", MU_FLAG_INT, GLOBAL, "10000", "PORT",

@@ -345,22 +345,33 @@ void resolve_cache_release(struct resolve_cache *cache)
     mu_map_release(&cache->secrets);
 }
 
-/* ---- the role ---- */
+/* ---- the role and the quota of the top-level group ---- */
 
 static void on_group(void *arg, const void *row)
 {
     struct resolution *r = arg;
     const struct mu_group_row *g = row;
     const char *path = r->job->task->id;
-    size_t len = g->enforces_role ? strlen(g->id) : 0;
-    if (len > 1 && strncmp(path, g->id, len) == 0 && path[len] == '/') {
+    size_t len = 1 + strcspn(path + 1, "/");
+    if (strncmp(path, g->id, len) != 0 || g->id[len] != '\0') {
+        return;
+    }
+    memcpy(r->out->quota.milli, g->quota_milli, sizeof(g->quota_milli));
+    memcpy(r->out->reserved.milli, g->reserved_milli, sizeof(g->reserved_milli));
+    if (g->enforces_role && path[len] == '/') {
         mu_text_set(&change_task(r)->role, g->id + 1);
     }
 }
 
-static bool find_role(struct resolution *r)
+static bool find_group(struct resolution *r)
 {
-    return strchr(r->job->id, '.') == NULL || look_up(r, MU_Q_GROUPS, NULL, on_group);
+    if (strchr(r->job->id, '.') != NULL) {
+        return look_up(r, MU_Q_GROUPS, NULL, on_group);
+    }
+    /* A team may name a job after its group. Other jobs outside of groups need nothing
+     * from the app scheduler, so its errors do not delay them. */
+    (void)r->core->query(r->core, MU_Q_GROUPS, NULL, on_group, r);
+    return true;
 }
 
 /* ---- the whole ---- */
@@ -410,7 +421,7 @@ void resolve_launch(const struct mu_core *core,
     pin_own_image(&r, release);
     if (find_model(&r, release) && apply_like(&r) && stays_behind_walls(&r) &&
         find_borrowed(&r) && may_use_volumes(&r) && pin_secrets(&r, release) &&
-        find_role(&r) && fits_record(&r)) {
+        find_group(&r) && fits_record(&r)) {
         out->app = mu_app_ref(r.changed != NULL ? r.changed : job->task);
     }
     mu_app_unref(r.changed);

@@ -370,6 +370,16 @@ static void too_many_deployments_are_refused(void **state)
     c = world_put_forced(&w, make_app("/a", 2)); /* this replaces a running deployment */
     world_run(&w);
     assert_ok(&w, c);
+    /* Each top-level group has its own count. */
+    world_put(&w, make_app("/shop/a", 1));
+    c = world_put(&w, make_app("/shop/sub/b", 1));
+    world_run(&w);
+    assert_ok(&w, c);
+    c = world_put(&w, make_app("/shop/c", 1));
+    assert_int_equal(world_reply(&w, c)->status, MU_E_LIMIT);
+    c = world_put(&w, make_app("/shop-eu/a", 1));
+    world_run(&w);
+    assert_ok(&w, c);
     world_close(&w);
 }
 

@@ -57,6 +57,7 @@ struct unsent_kills {
 struct sched_mark {
     int64_t version_ms;
     bool enforces_role; /* enforceRole of a top-level group */
+    struct group_amounts quota;
 };
 
 struct scheduler {

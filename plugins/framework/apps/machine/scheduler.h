@@ -20,6 +20,7 @@
 #include "base/alloc.h"
 #include "domain/message.h"
 #include "domain/now.h"
+#include "launch/group_quota.h"
 #include "machine/guards/hazards.h"
 
 struct job_calls;
@@ -230,6 +231,7 @@ struct scheduler_mark_record {
     char *name;         /* the id of a group, or a URL */
     int64_t version_ms; /* version of the change that created the group */
     bool enforces_role; /* enforceRole of a top-level group */
+    struct group_amounts quota;
 };
 /* A home: the reserved resources and persistent volumes of one instance on one agent. See
  * homes/homes.h. */

@@ -394,8 +394,8 @@ static struct scheduler_delay_record *delay_decode(struct mu_jr *r, const struct
 }
 
 /* Write the record of a group or callback. Only a group that must exist even without
- * apps, or has enforceRole, has a record. Other groups are derived from the ids of their
- * apps. */
+ * apps, or has enforceRole or a quota, has a record. Other groups are derived from the
+ * ids of their apps. */
 static void mark_encode(struct mu_jw *w, const struct scheduler_mark_record *m)
 {
     mu_jw_object_begin(w);
@@ -404,6 +404,9 @@ static void mark_encode(struct mu_jw *w, const struct scheduler_mark_record *m)
     mu_jw_kv_string(w, "name", m->name);
     mu_jw_kv_int(w, "version", m->version_ms);
     mu_jw_opt_true(w, "enforce_role", m->enforces_role);
+    mu_jw_opt_int(w, "quota_cpus", m->quota.milli[GROUP_QUOTA_CPUS]);
+    mu_jw_opt_int(w, "quota_mem", m->quota.milli[GROUP_QUOTA_MEM]);
+    mu_jw_opt_int(w, "quota_disk", m->quota.milli[GROUP_QUOTA_DISK]);
     mu_jw_object_end(w);
 }
 
@@ -414,6 +417,9 @@ static struct scheduler_mark_record *mark_decode(struct mu_jr *r, const struct m
     m->name = mu_jr_strdup(r, o, "name");
     m->version_ms = mu_jr_int(r, o, "version");
     m->enforces_role = mu_jr_bool(r, o, "enforce_role");
+    m->quota.milli[GROUP_QUOTA_CPUS] = mu_jr_int(r, o, "quota_cpus");
+    m->quota.milli[GROUP_QUOTA_MEM] = mu_jr_int(r, o, "quota_mem");
+    m->quota.milli[GROUP_QUOTA_DISK] = mu_jr_int(r, o, "quota_disk");
     if (m->kind == 0 || m->name == NULL) {
         mu_jr_fail(r, "name", "a mark needs a kind and a name");
     }

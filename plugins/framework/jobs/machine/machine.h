@@ -17,6 +17,7 @@
 #include "domain/message.h"
 #include "domain/now.h"
 #include "jobs/calls.h"
+#include "launch/group_quota.h"
 
 struct jobs_machine;
 
@@ -37,6 +38,8 @@ struct jobs_launch {
     char *like;             /* the app that the run is like; NULL: none */
     bool is_member_of_like; /* it has that app's id in the private network */
     char *waits_for;        /* a sentence */
+    /* The quota of the job's top-level group, and the reservations of its apps. */
+    struct group_amounts quota, reserved;
 };
 
 /* The machine calls these during steps and views. They must not call the machine. */

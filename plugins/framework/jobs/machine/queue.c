@@ -90,9 +90,45 @@ static void resolve_launch(struct jobs_machine *m, struct jobs_live *l)
     lookups->resolve(lookups->arg, &def, l->release, &l->launch);
 }
 
+/* Add the reservations of the launched runs in the top-level group `name`. */
+static void count_group_runs(const struct jobs_machine *m,
+                             const char *name,
+                             struct group_amounts *sum)
+{
+    size_t len = strlen(name);
+    mu_map_foreach (e, &m->tasks) {
+        const struct jobs_run *r = e->value;
+        const struct jobs_live *l = r->live;
+        if (strcspn(r->entry->id, ".") == len && strncmp(r->entry->id, name, len) == 0) {
+            group_quota_add(sum, l->launch.app != NULL ? l->launch.app : l->def->task, 1);
+        }
+    }
+}
+
+static void wait_for_group_quota(const struct jobs_machine *m, struct jobs_live *l)
+{
+    if (l->launch.app == NULL || !group_quota_is_set(&l->launch.quota)) {
+        return;
+    }
+    const char *id = l->run->entry->id;
+    mu_auto_free char *group = mu_xasprintf("/%.*s", (int)strcspn(id, "."), id);
+    struct group_amounts before = l->launch.reserved;
+    count_group_runs(m, group + 1, &before);
+    struct group_amounts after = before;
+    group_quota_add(&after, l->launch.app, 1);
+    mu_auto_free char *excess =
+        group_quota_excess(group, &l->launch.quota, &before, &after);
+    if (excess != NULL) {
+        jobs_launch_release(&l->launch);
+        l->launch.waits_for =
+            mu_xasprintf("The run waits, because the group %s.", excess);
+    }
+}
+
 void jobs_queue_look_up(struct jobs_machine *m, struct jobs_live *l)
 {
     resolve_launch(m, l);
+    wait_for_group_quota(m, l);
     struct jobs_need *n = l->launch.app != NULL ? need_for(m, l) : NULL;
     l->phase = n != NULL ? JOBS_WAITS_OFFER : JOBS_WAITS_LOOKUP;
     if (n == l->need) {

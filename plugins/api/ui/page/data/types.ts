@@ -696,6 +696,20 @@ export interface MoveEnd {
   load_after: number;
 }
 
+export interface QuotaAmounts {
+  cpus: number; // CPU cores
+  mem: number; // Memory in MB
+  disk: number; // Disk space in MB
+}
+
+export interface GroupQuotas {
+  quotas: {
+    group: string; // The group's ID
+    limits: QuotaAmounts; // The quota. 0 means no limit
+    reserved: QuotaAmounts; // The reservations of the group's apps
+  }[]; // The quotas of the groups that you may view
+}
+
 export interface Moves {
   moves: {
     app: string;

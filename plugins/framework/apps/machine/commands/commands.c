@@ -627,6 +627,7 @@ void commands_run(struct scheduler *s)
         case MU_CMD_SECRET_DELETE:
         case MU_CMD_SECRET_STAGE:
         case MU_CMD_SECRET_SELECT:
+        case MU_CMD_QUOTA_SET:
             run_change(s, c);
             break;
         default:

@@ -6,9 +6,11 @@
 
 #include "base/alloc.h"
 #include "base/vec.h"
+#include "machine/commands/group_limits.h"
 #include "machine/commands/proposal.h"
 #include "machine/commands/role_check.h"
 #include "machine/commands/tree_check.h"
+#include "machine/commands/version_check.h"
 #include "machine/deployments/changes.h"
 #include "machine/deployments/deployments.h"
 #include "machine/machine.h"
@@ -31,7 +33,8 @@ put(struct scheduler *s, uint32_t kind, const char *name, struct sched_mark valu
 
 void marks_load(struct scheduler *s, const struct scheduler_mark_record *r)
 {
-    put(s, r->kind, r->name, (struct sched_mark){r->version_ms, r->enforces_role});
+    put(s, r->kind, r->name,
+        (struct sched_mark){r->version_ms, r->enforces_role, r->quota});
 }
 
 static void clear(struct mu_omap *table)
@@ -53,6 +56,8 @@ void marks_clear(struct scheduler *s)
 static void change(struct proposal *p, uint32_t kind, const char *name, bool remove)
 {
     struct mark_change m = {.kind = kind, .remove = remove, .name = mu_xstrdup(name)};
+    /* A callback is not part of a deployment, so it has no version. */
+    m.version_ms = p->deployment != NULL ? p->deployment->version_ms : 0;
     MU_VEC_PUSH(&p->marks, m);
 }
 
@@ -65,11 +70,21 @@ struct groups {
     struct mu_map gone;    /* the groups that the command deletes */
 };
 
+static struct group_amounts quota_of(const struct scheduler *s, const char *group)
+{
+    const struct sched_mark *mark = mu_omap_get(&s->groups, group);
+    return mark != NULL ? mark->quota : (struct group_amounts){0};
+}
+
 static void change_group(struct groups *g, const char *id, bool remove)
 {
-    if (mu_map_put(&g->changed, id, g) == NULL) {
-        change(g->p, MARK_GROUP, id, remove);
+    if (mu_map_put(&g->changed, id, g) != NULL) {
+        return;
     }
+    /* A quota outlives the group's apps. Otherwise deleting them would lift it. */
+    struct group_amounts quota = quota_of(g->s, id);
+    change(g->p, MARK_GROUP, id, remove && !group_quota_is_set(&quota));
+    g->p->marks.v[g->p->marks.count - 1].quota = quota;
 }
 
 /* Remove the marks of the group and of all groups below it. */
@@ -197,6 +212,19 @@ static void propose_enforcement(struct groups *g, struct outcome *o)
     }
 }
 
+static void replace_empty_group(struct groups *g, const char *app_id, struct outcome *o)
+{
+    struct group_amounts quota = quota_of(g->s, app_id);
+    if (group_quota_is_set(&quota)) {
+        o->path = "/id";
+        o->status = mu_fail(
+            &o->err, MU_E_INVALID,
+            "%.100s is a group with a quota. Create the app inside that group.", app_id);
+    } else {
+        remove_within(g, app_id);
+    }
+}
+
 static void
 propose_groups(const struct scheduler *s, struct proposal *p, struct outcome *o)
 {
@@ -224,7 +252,7 @@ propose_groups(const struct scheduler *s, struct proposal *p, struct outcome *o)
         if (ch->to == NULL && keeps) {
             keep_parent(&g, ch->app_id, o);
         } else if (ch->from == NULL) {
-            remove_within(&g, ch->app_id); /* a new app replaces an empty group */
+            replace_empty_group(&g, ch->app_id, o);
         }
     }
     mu_map_release(&g.changed);
@@ -247,11 +275,47 @@ propose_callback(const struct scheduler *s, struct proposal *p, struct outcome *
     }
 }
 
+/* An empty amount in the command keeps that limit as it is. */
+static int propose_quota(const struct scheduler *s, struct proposal *p, struct outcome *o)
+{
+    const struct mu_strings *ids = &p->command->ids;
+    const char *group = ids->count == 1 + GROUP_QUOTA_KINDS ? ids->v[0] : "";
+    if (group[0] != '/' || group[1] == '\0' || strchr(group + 1, '/') != NULL) {
+        return mu_fail(&o->err, MU_E_INVALID, "Only a top-level group can have a quota.");
+    }
+    if (mu_omap_get(&s->tree, group) != NULL) {
+        return mu_fail(&o->err, MU_E_CONFLICT,
+                       "%.100s is an app. Only a group can have a quota.", group);
+    }
+    struct mark_change m = {.kind = MARK_GROUP,
+                            .enforces_role = role_will_be_enforced(s, p, group),
+                            .quota = quota_of(s, group)};
+    bool had_quota = group_quota_is_set(&m.quota);
+    for (size_t i = 0; i < GROUP_QUOTA_KINDS; i++) {
+        if (ids->v[1 + i][0] != '\0') {
+            m.quota.milli[i] = strtoll(ids->v[1 + i], NULL, 10);
+        }
+    }
+    if (!had_quota && !group_quota_is_set(&m.quota)) {
+        return mu_fail(&o->err, MU_E_NOT_FOUND, "%.100s has no quota.", group);
+    }
+    if (!had_quota && version_check(s, "0.5.0", "quotas of groups", "/", o) < 0) {
+        return MU_E_CONFLICT;
+    }
+    m.name = mu_xstrdup(group);
+    const struct sched_mark *old = mu_omap_get(&s->groups, group);
+    m.version_ms = old != NULL ? old->version_ms : s->now.wall_ms;
+    MU_VEC_PUSH(&p->marks, m);
+    return 0;
+}
+
 void marks_propose(const struct scheduler *s, struct proposal *p, struct outcome *o)
 {
     uint32_t type = p->command->type;
     if (type == MU_CMD_CALLBACK_ADD || type == MU_CMD_CALLBACK_REMOVE) {
         propose_callback(s, p, o);
+    } else if (type == MU_CMD_QUOTA_SET) {
+        o->status = propose_quota(s, p, o);
     } else if (p->changes_tree) {
         propose_groups(s, p, o);
     }
@@ -267,8 +331,8 @@ void marks_record(const struct proposal *p, struct record_list *out)
         r.mark->kind = m->kind;
         r.mark->name = mu_xstrdup(m->name);
         r.mark->enforces_role = m->enforces_role;
-        /* A callback is not part of a deployment, so it has no version. */
-        r.mark->version_ms = p->deployment != NULL ? p->deployment->version_ms : 0;
+        r.mark->quota = m->quota;
+        r.mark->version_ms = m->version_ms;
         MU_VEC_PUSH(out, r);
     }
 }
@@ -281,8 +345,8 @@ void marks_apply(struct scheduler *s, const struct proposal *p)
         if (m->remove) {
             free(mu_omap_remove(table_of(s, m->kind), m->name));
         } else {
-            int64_t version_ms = p->deployment != NULL ? p->deployment->version_ms : 0;
-            put(s, m->kind, m->name, (struct sched_mark){version_ms, m->enforces_role});
+            put(s, m->kind, m->name,
+                (struct sched_mark){m->version_ms, m->enforces_role, m->quota});
         }
     }
 }
@@ -302,9 +366,14 @@ int marks_query(const struct scheduler *s, uint32_t type, mu_row_cb cb, void *ar
     const struct mu_omap *table = type == MU_Q_GROUPS ? &s->groups : &s->callbacks;
     mu_omap_foreach (e, table) {
         const struct sched_mark *mark = e->value;
-        const struct mu_group_row group = {.id = e->key,
-                                           .version_ms = mark->version_ms,
-                                           .enforces_role = mark->enforces_role};
+        struct mu_group_row group = {.id = e->key,
+                                     .version_ms = mark->version_ms,
+                                     .enforces_role = mark->enforces_role};
+        if (group_quota_is_set(&mark->quota)) {
+            struct group_amounts reserved = group_limits_reserved(s, e->key);
+            memcpy(group.quota_milli, mark->quota.milli, sizeof(group.quota_milli));
+            memcpy(group.reserved_milli, reserved.milli, sizeof(group.reserved_milli));
+        }
         const struct mu_callback_row callback = {.url = e->key};
         cb(arg, type == MU_Q_GROUPS ? (const void *)&group : (const void *)&callback);
     }

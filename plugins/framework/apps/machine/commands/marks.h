@@ -1,8 +1,8 @@
 /* Marks: names that the registry keeps beside the apps. There are two kinds.
  *
  * A group mark keeps a group that has no apps. A group with apps needs no mark, because
- * the ids of its apps imply the group. A callback mark is a URL that events are sent
- * to. */
+ * the ids of its apps imply the group, unless it has enforceRole or a quota. A callback
+ * mark is a URL that events are sent to. */
 #ifndef MU_APPS_MACHINE_COMMANDS_MARKS_H
 #define MU_APPS_MACHINE_COMMANDS_MARKS_H
 

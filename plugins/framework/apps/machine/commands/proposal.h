@@ -50,6 +50,8 @@ struct outcome {
 struct mark_change {
     uint32_t kind; /* enum mark_kind */
     bool remove, enforces_role;
+    int64_t version_ms;
+    struct group_amounts quota;
     char *name;
 };
 

@@ -20,6 +20,7 @@
 #include "machine/apps/pruning.h"
 #include "machine/commands/again.h"
 #include "machine/commands/borrow_check.h"
+#include "machine/commands/group_limits.h"
 #include "machine/commands/marks.h"
 #include "machine/commands/proposal.h"
 #include "machine/commands/put_apps.h"
@@ -452,20 +453,6 @@ static void take_over(struct scheduler *s, struct proposal *p)
     changes_sort(p->deployment->changes, p->deployment->change_count);
 }
 
-static void check_limit(struct scheduler *s, struct proposal *p, struct outcome *o)
-{
-    uint32_t after = s->running_deployments - (uint32_t)p->cancelled.count;
-    if (p->deployment->plan.step_count > 0 && after >= s->cfg.max_running_deployments) {
-        o->limit = MU_LIMIT_DEPLOYMENTS;
-        o->status =
-            mu_fail(&o->err, MU_E_LIMIT,
-                    "Max number (%u) of running deployments is achieved. Wait for "
-                    "existing deployments to complete or cancel one using "
-                    "force=true parameter.",
-                    s->cfg.max_running_deployments);
-    }
-}
-
 static void collect_pruned(struct scheduler *s, struct proposal *p)
 {
     for (size_t i = 0; i < p->deployment->change_count; i++) {
@@ -489,6 +476,7 @@ static void finish_tree_change(struct scheduler *s, struct proposal *p, struct o
     int rc = tree_check(s, d->changes, d->change_count, &o->app_id, &o->path, &o->other,
                         &o->err);
     rc = rc == 0 ? borrow_check_changes(s, p, o) : rc;
+    rc = rc == 0 ? group_limits_check_quotas(s, p, o) : rc;
     rc = rc == 0 ? guards_check(s, p, o) : rc;
     if (rc != 0) {
         o->status = rc;
@@ -501,7 +489,7 @@ static void finish_tree_change(struct scheduler *s, struct proposal *p, struct o
     take_over(s, p);
     release_prepare(s, p);
     deployment_plan(s, d);
-    check_limit(s, p, o);
+    o->status = group_limits_check_deployments(s, p, o);
     collect_pruned(s, p);
 }
 

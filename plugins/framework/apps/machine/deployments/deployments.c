@@ -22,7 +22,7 @@ struct deployment *deployment_create(void)
 
 struct deployment *deployment_get(const struct scheduler *s, const char *id)
 {
-    /* max_running_deployments keeps this list short. */
+    /* max_running_deployments limits each top-level group's part of this list. */
     mu_list_each (struct deployment, d, &s->deployments, link) {
         if (strcmp(d->id.s, id) == 0) {
             return d;

@@ -232,7 +232,8 @@ void record_mark(struct record_list *l,
                  bool remove)
 {
     struct scheduler_mark_record *r = MU_NEW(struct scheduler_mark_record);
-    *r = (struct scheduler_mark_record){kind, mu_xstrdup(name), version_ms, false};
+    *r = (struct scheduler_mark_record){
+        .kind = kind, .name = mu_xstrdup(name), .version_ms = version_ms};
     add(l, SCHED_REC_MARK, remove)->mark = r;
 }
 
