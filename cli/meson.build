@@ -71,6 +71,8 @@ cli_sources = files(
     'compose/engine/settings.c',
     'compose/engine/sharing.c',
     'compose/engine/traefik.c',
+    'compose/extension/domains.c',
+    'compose/extension/schedule.c',
     'compose/digests.c',
     'compose/facts.c',
     'compose/reading/forms.c',

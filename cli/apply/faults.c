@@ -156,6 +156,13 @@ void cli_faults_print(struct cli_session *s,
                    *other_path = cli_text(one, "otherPath");
         mu_auto_free char *place = place_of_path(all, &path);
         mu_auto_free char *other = place_of_path(all, &other_path);
+        char *written =
+            cmp_places_find_field(all->stack.places, cli_fault_service(all, one), path);
+        if (written != NULL) {
+            free(place);
+            place = written;
+            path = "";
+        }
         mu_auto_free char *member = mu_xstrdup(path + strspn(path, "/"));
         for (char *p = member; (p = strpbrk(p, "/()")) != NULL; p++) {
             *p = (char)(*p == '/' ? '.' : *p == '(' ? '[' : ']');

@@ -115,6 +115,14 @@ static json_t *typed_scalar(const struct cmp_node *n)
     return json_string(n->text);
 }
 
+bool cmp_json_replaces(const json_t *base, const struct cmp_node *n)
+{
+    bool is_same_kind =
+        n->kind == CLI_NODE_MAP ? json_is_object(base) : json_is_array(base);
+    return n->overrides || !is_same_kind ||
+           (n->key != NULL && strcmp(n->key, "args") == 0);
+}
+
 json_t *cmp_json_merge(json_t *base, const struct cmp_node *n)
 {
     bool is_map = n->kind == CLI_NODE_MAP;
@@ -122,8 +130,7 @@ json_t *cmp_json_merge(json_t *base, const struct cmp_node *n)
         json_decref(base);
         return n->kind == CLI_NODE_NULL ? json_null() : typed_scalar(n);
     }
-    if (n->overrides || !(is_map ? json_is_object(base) : json_is_array(base)) ||
-        (n->key != NULL && strcmp(n->key, "args") == 0)) {
+    if (cmp_json_replaces(base, n)) {
         json_decref(base);
         base = is_map ? json_object() : json_array();
     }

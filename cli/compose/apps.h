@@ -91,6 +91,8 @@ void cmp_json_add(json_t *object, const char *key, json_t *value);
 void cmp_json_set(json_t *object, const char *key, json_t *value);
 /* An integer if the number is whole. */
 json_t *cmp_json_number(double number);
+/* Whether a map or list of `x-muster` replaces `base`, instead of adding to it. */
+bool cmp_json_replaces(const json_t *base, const struct cmp_node *n);
 /* Merge a part of `x-muster` into `base`, which may be NULL. Takes `base`. */
 json_t *cmp_json_merge(json_t *base, const struct cmp_node *n);
 

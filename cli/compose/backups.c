@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "cli/compose/holders.h"
 #include "cli/compose/names/volume_keys.h"
+#include "cli/compose/places.h"
 #include "cli/compose/stores.h"
 #include "cli/fields.h"
 
@@ -73,6 +74,16 @@ static void translate_dump_path(struct cmp_run *r,
     }
 }
 
+/* `app` gets a backup that is written in a volume or in another service. */
+static void note_backup_place(struct cmp_apps *all, const json_t *app, const struct cmp_node *backup)
+{
+    if (backup != NULL) {
+        struct cmp_node *own = cmp_new(all->r, CLI_NODE_MAP, backup);
+        cmp_put(own, "backup", cmp_copy(all->r, backup));
+        cmp_places_note_merge(all, cli_text(app, "id"), app, own);
+    }
+}
+
 /* The `x-muster` of the volume has become a part of its `persistent`. */
 static void lift_backup(struct cmp_apps *all, const struct cmp_node *volume, json_t *apps)
 {
@@ -96,6 +107,7 @@ static void lift_backup(struct cmp_apps *all, const struct cmp_node *volume, jso
                       "once, or the same each time.",
                       cli_text(app, "id"));
         }
+        note_backup_place(all, app, at);
         cmp_json_set(app, "backup", json_incref(backup));
         (void)json_object_del(persistent_of(app, name), "backup");
         is_used = true;
@@ -156,6 +168,7 @@ static bool cover_loan(struct cmp_apps *all,
     bool is_holder =
         json_object_get(json_object_get(owner, "labels"), CMP_LABEL_HOLDER) != NULL;
     if (is_holder && json_object_get(owner, "backup") == NULL) {
+        note_backup_place(all, owner, at);
         cmp_json_set(owner, "backup", json_incref(wanted));
         if (json_object_get(cli_find(all->cluster->apps, "id", store->owner), "backup") ==
             NULL) {

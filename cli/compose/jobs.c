@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "apps/local_volume.h"
+#include "cli/compose/extension/schedule.h"
 #include "cli/compose/starts/restarts.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
@@ -11,6 +12,7 @@
 void cmp_job_begin(struct cmp_apps *all, struct cmp_app *a)
 {
     a->is_job = all->one_off != NULL && strcmp(a->service->key, all->one_off) == 0;
+    a->is_job |= cmp_is_scheduled(a);
     CMP_EACH(other, cmp_get(all->root, "services"))
     {
         a->is_job |= cmp_is(cmp_member(cmp_get(other, "depends_on"), a->service->key),

@@ -1,5 +1,5 @@
-/* A service whose end another one awaits becomes a job. It is built as an app first, and
- * then put into the form of a job. */
+/* A service becomes a job if it has a schedule, or if another one waits for its exit. It
+ * is built as an app first, and then put into the form of a job. */
 #ifndef MU_CLI_COMPOSE_JOBS_H
 #define MU_CLI_COMPOSE_JOBS_H
 

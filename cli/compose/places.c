@@ -1,5 +1,6 @@
-/* See places.h. The keys of `places` are "ID KEY" for a place, and "ID SETTING" for a
- * whole quote. */
+/* See places.h. The keys of `places` are "ID KEY" for a place, "ID SETTING" for a
+ * whole quote, and "ID /PATH" for a field from `x-muster`. "ID /PATH/" stands for the
+ * fields that are missing in a map of the user's. */
 #include "cli/compose/places.h"
 
 #include <string.h>
@@ -121,4 +122,77 @@ char *cmp_places_quote(const json_t *places, const char *id, const char *setting
         place != NULL ? place : find_place(places, id, "x-muster", strlen("x-muster"));
     return mu_xasprintf("%s: %.*s%s%s", place != NULL ? place : cli_text(places, id),
                         (int)key_len, setting, value[0] != '\0' ? ": " : "", value);
+}
+
+/* ---- the fields from x-muster ---- */
+
+/* Each child repeats its parent's path, so long keys would multiply. */
+enum { FIELD_PATH_MAX = 256 };
+
+void cmp_places_note_field(const struct cmp_apps *all,
+                           const char *id,
+                           const char *path,
+                           const struct cmp_node *at,
+                           const char *written)
+{
+    mu_auto_free char *key = mu_xasprintf("%s %s", id, path);
+    mu_auto_free char *text =
+        mu_xasprintf(CLI_PLACE ": %s", CLI_PLACE_OF(at->place), written);
+    (void)json_object_set_new_nocheck(all->out->places, key, json_string_nocheck(text));
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): FIELD_PATH_MAX limits the depth */
+static void place_fields(const struct placing *p,
+                         const json_t *base,
+                         const struct cmp_node *n,
+                         const char *path,
+                         const char *written)
+{
+    if (strlen(path) > FIELD_PATH_MAX) {
+        return;
+    }
+    if (cmp_json_replaces(base, n)) {
+        base = NULL;
+    }
+    if (path[0] != '\0') {
+        cmp_places_note_field(p->all, p->id, path, n, written);
+    }
+    if (base == NULL && n->kind == CLI_NODE_MAP) {
+        mu_auto_free char *below = mu_xasprintf("%s/", path);
+        cmp_places_note_field(p->all, p->id, below, n, written);
+    }
+    size_t index = 0;
+    CMP_EACH(child, n)
+    {
+        if (n->kind == CLI_NODE_MAP) {
+            mu_auto_free char *field = mu_xasprintf("%s/%s", path, child->key);
+            mu_auto_free char *key = mu_xasprintf("%s.%s", written, child->key);
+            place_fields(p, json_object_get(base, child->key), child, field, key);
+        } else {
+            /* The user's entries follow the generated ones. */
+            mu_auto_free char *field =
+                mu_xasprintf("%s(%zu)", path, json_array_size(base) + index);
+            mu_auto_free char *key = mu_xasprintf("%s[%zu]", written, index++);
+            place_fields(p, NULL, child, field, key);
+        }
+    }
+}
+
+void cmp_places_note_merge(const struct cmp_apps *all,
+                           const char *id,
+                           const json_t *base,
+                           const struct cmp_node *own)
+{
+    place_fields(&(struct placing){all, id, all->out->places}, base, own, "", "x-muster");
+}
+
+char *cmp_places_find_field(const json_t *places, const char *id, const char *path)
+{
+    const char *exact = find_place(places, id, path, strlen(path));
+    const char *slash = strrchr(path, '/');
+    if (exact != NULL || slash == NULL) {
+        return mu_xstrdup(exact);
+    }
+    const char *parent = find_place(places, id, path, (size_t)(slash + 1 - path));
+    return parent != NULL ? mu_xasprintf("%s.%s", parent, slash + 1) : NULL;
 }

@@ -559,6 +559,12 @@ void cmp_ports_label(struct cmp_app *a)
 
 /* ---- writing ---- */
 
+const char *cmp_port_name(struct cmp_run *r, const struct cmp_port *port)
+{
+    return mu_arena_printf(&r->arena, "%s-%u", port->is_udp ? "udp" : "tcp",
+                           port->number);
+}
+
 static int compare_app_ports(const void *left, const void *right)
 {
     const struct cmp_port *a = left, *b = right;
@@ -607,8 +613,7 @@ static void write_mapped_ports(struct cmp_apps *all, struct cmp_app *a)
         const struct cmp_port *port = &a->ports.v[i];
         bool is_first =
             i == 0 || port[-1].number != port->number || port[-1].is_udp != port->is_udp;
-        mu_auto_free char *name =
-            mu_xasprintf("%s-%u", port->is_udp ? "udp" : "tcp", port->number);
+        const char *name = cmp_port_name(all->r, port);
         if (is_first) {
             cmp_json_add(a->container, "portMappings", port_mapping(all, a, port, name));
         } else if (port->is_udp) {

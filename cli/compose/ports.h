@@ -17,6 +17,8 @@ void cmp_ports_find(struct cmp_apps *all);
 void cmp_ports_move(struct cmp_apps *all, const char *const *given, size_t count);
 /* Let the finished app remember its moved ports. */
 void cmp_ports_label(struct cmp_app *a);
+/* The name of the port mapping, such as "tcp-80". */
+const char *cmp_port_name(struct cmp_run *r, const struct cmp_port *port);
 /* Write the port mappings, `expose` and the further names. */
 void cmp_ports_write(struct cmp_apps *all, struct cmp_app *a);
 /* The index of the mapping that is open once a well-known database is ready, or -1 if

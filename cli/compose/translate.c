@@ -13,6 +13,8 @@
 #include "cli/compose/engine/hooks.h"
 #include "cli/compose/engine/settings.h"
 #include "cli/compose/engine/sharing.h"
+#include "cli/compose/extension/domains.h"
+#include "cli/compose/extension/schedule.h"
 #include "cli/compose/health.h"
 #include "cli/compose/holders.h"
 #include "cli/compose/jobs.h"
@@ -212,6 +214,7 @@ static void begin_app(struct cmp_apps *all, struct cmp_node *service)
 static void finish_app(struct cmp_apps *all, size_t index)
 {
     struct cmp_app *a = &all->v[index];
+    cmp_domains_resolve(all, a);
     cmp_networks_write(all, a);
     cmp_ports_write(all, a);
     cmp_connections_write(all, a);
@@ -238,7 +241,9 @@ static void finish_app(struct cmp_apps *all, size_t index)
                   "'x-muster' must be a map with members of %s, without 'id'.",
                   a->is_job ? "a job" : "an app");
     } else if (own != NULL) {
+        cmp_places_note_merge(all, a->id, a->json, own);
         a->json = cmp_json_merge(a->json, own);
+        cmp_schedule_write(all, a);
     }
     cmp_rerun_write(all, a);
     cmp_networks_label(all, a);

@@ -315,10 +315,31 @@ static void add_app_rows(const struct verb *v, const json_t *app, json_t *rows)
     }
 }
 
+/* A cron job between two runs. */
+static void add_schedule_row(const struct verb *v, const json_t *job, json_t *rows)
+{
+    const json_t *schedule = json_object_get(job, "schedule");
+    const json_t *last = json_object_get(job, "lastRun");
+    bool is_enabled = json_is_true(json_object_get(schedule, "enabled"));
+    const char *outcome = "";
+    if (cli_is(last, "status", "FAILED")) {
+        outcome = ", last run failed";
+    } else if (cli_is(last, "status", "MISSED")) {
+        outcome = ", last run missed";
+    }
+    mu_auto_free char *status = mu_xasprintf("%s (%s)%s", is_enabled ? "Scheduled" : "Paused", cli_text(schedule, "cron"), outcome);
+    const struct listed l = {.id = cli_text(job, "path"), .state = is_enabled ? "scheduled" : "exited", .status = status};
+    add_listed(v, &l, rows);
+}
+
 static void add_job_row(const struct verb *v, const json_t *job, json_t *rows)
 {
     const json_t *last = json_object_get(job, "lastRun");
     bool runs = json_is_object(json_object_get(job, "activeRun"));
+    if (!runs && json_object_get(job, "schedule") != NULL) {
+        add_schedule_row(v, job, rows);
+        return;
+    }
     const struct listed l = {.id = cli_text(job, "path"),
                              .state = runs ? "running" : "exited",
                              .status = runs ? "Up"

@@ -8,6 +8,7 @@
 #include "base/parse.h"
 #include "cli/compose/defaults/defaults.h"
 #include "cli/compose/engine/hooks.h"
+#include "cli/compose/extension/schedule.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
 
@@ -118,7 +119,12 @@ void cmp_restarts_write(struct cmp_apps *all, struct cmp_app *a)
 void cmp_retries_write(struct cmp_apps *all, const struct cmp_app *a, json_t *run)
 {
     struct restart_rule rule = rule_of(all, a);
-    if (rule.kind == RESTART_ALWAYS) {
+    if (rule.kind == RESTART_ALWAYS && cmp_is_scheduled(a)) {
+        cmp_error(all->r, rule.at,
+                  "The cron job '%s' cannot have '%s: %s'. Write restart: \"no\", or "
+                  "on-failure:3 to retry a failed run.",
+                  a->service->key, rule.at->key, rule.at->text);
+    } else if (rule.kind == RESTART_ALWAYS) {
         cmp_error(all->r, rule.at,
                   "Another service waits for the end of '%s', so it cannot have '%s: "
                   "%s'. Write restart: \"no\".",
