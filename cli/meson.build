@@ -6,6 +6,7 @@ cli_sources = files(
     'apply/commit.c',
     'apply/corrected.c',
     'apply/counted_ports.c',
+    'apply/cron_changes.c',
     'apply/diff.c',
     'apply/diff_text.c',
     'apply/faults.c',

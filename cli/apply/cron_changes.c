@@ -16,7 +16,8 @@ static bool is_active_compose_cron(struct cli_session *s, const char *job_id)
     const json_t *definition = json_object_get(job, "definition");
     const json_t *schedule = json_array_get(json_object_get(definition, "schedules"), 0);
     return json_is_true(json_object_get(schedule, "enabled")) &&
-           cli_is(json_object_get(definition, "labels"), "MUSTER_PORT_VARIABLES", "false");
+           cli_is(json_object_get(definition, "labels"), "MUSTER_PORT_VARIABLES",
+                  "false");
 }
 
 static bool would_run_twice(const struct cli_applying *a, const json_t *app)
@@ -28,7 +29,8 @@ static bool would_run_twice(const struct cli_applying *a, const json_t *app)
         return is_active_compose_cron(a->s, job_id);
     }
     if (!cli_is(app, "action", "unlisted") || !cli_is(job, "action", "create") ||
-        cli_integer(cli_find(a->sources.stack.cluster.apps, "id", id), "instances") == 0) {
+        cli_integer(cli_find(a->sources.stack.cluster.apps, "id", id), "instances") ==
+            0) {
         return false;
     }
     size_t i;
@@ -54,11 +56,15 @@ int cli_cron_changes_check(const struct cli_applying *a)
             continue;
         }
         const char *id = cli_text(app, "id");
-        cli_error(a->s, "Nothing is changed, because %s would run both as a service and as a cron job.", id);
+        cli_error(a->s,
+                  "Nothing is changed, because %s would run both as a service and as a "
+                  "cron job.",
+                  id);
         if (json_is_true(json_object_get(app, "hasVolumes"))) {
             cli_hint(a->s, "Stop the service first: muster app scale %s 0", id + 1);
         } else {
-            cli_hint(a->s, "To remove its old form, add %s.", a->s->wishes != NULL ? "--remove-orphans" : "--prune");
+            cli_hint(a->s, "To remove its old form, add %s.",
+                     a->s->wishes != NULL ? "--remove-orphans" : "--prune");
         }
         return CLI_FAILED;
     }

@@ -3,6 +3,7 @@
 
 #include "cli/apply/corrected.h"
 #include "cli/apply/counted_ports.h"
+#include "cli/apply/cron_changes.h"
 #include "cli/apply/diff_text.h"
 #include "cli/apply/gateways.h"
 #include "cli/apply/losses.h"
@@ -64,6 +65,10 @@ int cli_review_plan(struct cli_applying *a)
     }
     if (!cli_has(&s->args, CLI_FORCE) && check_secrets_exist(a) != CLI_DONE) {
         return CLI_FAILED;
+    }
+    status = cli_cron_changes_check(a);
+    if (status != CLI_DONE) {
+        return status;
     }
     status = cli_counted_ports_check(s, a->sources.stack.group);
     if (status != CLI_DONE) {

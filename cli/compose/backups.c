@@ -75,7 +75,8 @@ static void translate_dump_path(struct cmp_run *r,
 }
 
 /* `app` gets a backup that is written in a volume or in another service. */
-static void note_backup_place(struct cmp_apps *all, const json_t *app, const struct cmp_node *backup)
+static void
+note_backup_place(struct cmp_apps *all, const json_t *app, const struct cmp_node *backup)
 {
     if (backup != NULL) {
         struct cmp_node *own = cmp_new(all->r, CLI_NODE_MAP, backup);

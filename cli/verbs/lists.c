@@ -327,8 +327,12 @@ static void add_schedule_row(const struct verb *v, const json_t *job, json_t *ro
     } else if (cli_is(last, "status", "MISSED")) {
         outcome = ", last run missed";
     }
-    mu_auto_free char *status = mu_xasprintf("%s (%s)%s", is_enabled ? "Scheduled" : "Paused", cli_text(schedule, "cron"), outcome);
-    const struct listed l = {.id = cli_text(job, "path"), .state = is_enabled ? "scheduled" : "exited", .status = status};
+    mu_auto_free char *status =
+        mu_xasprintf("%s (%s)%s", is_enabled ? "Scheduled" : "Paused",
+                     cli_text(schedule, "cron"), outcome);
+    const struct listed l = {.id = cli_text(job, "path"),
+                             .state = is_enabled ? "scheduled" : "exited",
+                             .status = status};
     add_listed(v, &l, rows);
 }
 

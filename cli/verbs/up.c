@@ -153,6 +153,15 @@ static int try_up(struct verb *v)
     return status == CLI_DIFFERENT ? CLI_DONE : status;
 }
 
+static bool is_cron_service(const struct verb *v, const char *name)
+{
+    const json_t *services =
+        json_object_get(json_object_get(v->outline, "config"), "services");
+    const json_t *own = json_object_get(json_object_get(services, name), "x-muster");
+    const json_t *schedule = json_object_get(own, "schedule");
+    return schedule != NULL && !json_is_null(schedule);
+}
+
 /* No release runs a job without a service that waits for it. */
 static int run_named_jobs(struct verb *v, const struct cli_applied *applied)
 {
@@ -161,7 +170,8 @@ static int run_named_jobs(struct verb *v, const struct cli_applied *applied)
         mu_auto_free char *job = cli_job_id(
             cli_text(json_object_get(v->outline, "ids"), v->wishes.services[i]));
         if (cli_find(json_object_get(applied->job_diff, "jobs"), "id", job) != NULL &&
-            cli_diff_app_with_job(applied->diff, job) == NULL) {
+            cli_diff_app_with_job(applied->diff, job) == NULL &&
+            !is_cron_service(v, v->wishes.services[i])) {
             v->s->wants_json = false;
             v->s->out = v->s->err;
             status = cli_run_and_follow(v->s, job, NULL, NULL);

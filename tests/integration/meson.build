@@ -30,6 +30,7 @@ scripts = [
     ['command_line', 300, 'root'],
     ['compose', 300, 'root'],
     ['compose_bad_versions', 1200, 'root docker'],
+    ['compose_cron', 600, 'root docker'],
     ['compose_data', 900, 'root docker'],
     ['compose_data_upgrade', 600, 'root docker long', {'release': 'afe6d770'}],
     ['compose_engine', 600, 'root docker zookeeper'],
