@@ -3,6 +3,7 @@
 
 #include "base/alloc.h"
 #include "cli/connection/api.h"
+#include "cli/definition.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/jobs/requests.h"

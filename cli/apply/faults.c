@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/nearest.h"
 #include "base/parse.h"
 #include "cli/compose/places.h"
 #include "cli/documents/document.h"
@@ -142,6 +143,28 @@ print_settings(struct cli_session *s, const struct cli_sources *all, const json_
     return json_array_size(settings) > 0;
 }
 
+/* Returns false unless `x-muster` has set the field at `path`. */
+static bool print_extension_fault(struct cli_session *s,
+                                  const struct cli_sources *all,
+                                  const json_t *detail,
+                                  const char *path)
+{
+    /* The masters never see these keys, so they cannot suggest them. */
+    static const char *const translated[] = {"schedule", "mounts"};
+    const char *id = cli_fault_service(all, detail);
+    mu_auto_free char *written = cmp_places_find_field(all->stack.places, id, path);
+    if (written == NULL) {
+        return false;
+    }
+    const char *meant = nearest_name(path + 1, translated, MU_COUNT_OF(translated));
+    if (meant != NULL && json_object_get(detail, "unknownIn") != NULL) {
+        cli_hint(s, "%s: Unknown key. Did you mean '%s'?", written, meant);
+    } else {
+        cli_hint(s, "%s: %s", written, cli_plain_fault("", detail));
+    }
+    return true;
+}
+
 void cli_faults_print(struct cli_session *s,
                       const struct cli_sources *all,
                       const json_t *details)
@@ -156,12 +179,8 @@ void cli_faults_print(struct cli_session *s,
                    *other_path = cli_text(one, "otherPath");
         mu_auto_free char *place = place_of_path(all, &path);
         mu_auto_free char *other = place_of_path(all, &other_path);
-        char *written =
-            cmp_places_find_field(all->stack.places, cli_fault_service(all, one), path);
-        if (written != NULL) {
-            free(place);
-            place = written;
-            path = "";
+        if (other[0] == '\0' && print_extension_fault(s, all, one, path)) {
+            continue;
         }
         mu_auto_free char *member = mu_xstrdup(path + strspn(path, "/"));
         for (char *p = member; (p = strpbrk(p, "/()")) != NULL; p++) {

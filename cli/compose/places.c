@@ -188,9 +188,12 @@ void cmp_places_note_merge(const struct cmp_apps *all,
 
 char *cmp_places_find_field(const json_t *places, const char *id, const char *path)
 {
+    if (path[0] != '/') {
+        return NULL;
+    }
     const char *exact = find_place(places, id, path, strlen(path));
     const char *slash = strrchr(path, '/');
-    if (exact != NULL || slash == NULL) {
+    if (exact != NULL) {
         return mu_xstrdup(exact);
     }
     const char *parent = find_place(places, id, path, (size_t)(slash + 1 - path));
