@@ -128,6 +128,7 @@ const struct cli_command cli_area_people[] = {
      .first = CLI_APP,
      .run = cli_quota_set},
     {.name = "quota list",
+     .arguments = "",
      .summary = "list the quotas, and how much of each is reserved",
      .run = cli_quota_list},
     {.name = "quota remove",

@@ -231,7 +231,7 @@ GET,POST /roles
 GET /muster/roles
 POST,DELETE /v2/eventSubscriptions
 GET,POST /muster/rebalance
-POST /muster/quotas/{group} /muster/quotas/shop?mem=1
+POST /muster/quotas/{group} /muster/quotas/shop?disk=100000000
 POST /muster/approvals
 POST /muster/approvals/withdraw
 GET,POST /muster/backup

@@ -181,6 +181,7 @@ static const struct wording {
     {"PUT", "/muster/addresses/*", "The floating address ", " was added", OF_CLUSTER},
     {"DELETE", "/muster/addresses/*", "The floating address ", " was removed",
      OF_CLUSTER},
+    {"POST", "/muster/quotas/*", "The quota of ", " was changed", OF_CLUSTER},
     {"POST", "/muster/rebalance", "Rebalancing", " was begun", HAS_DRY_RUN},
     {"POST", "/muster/nodes/*/vacate", "The host ", " was told to vacate", OF_AGENT},
     {"POST", "/muster/nodes/*/reboot", "The host ", " was told to reboot", OF_AGENT},

@@ -34,15 +34,17 @@ count_app(const struct scheduler *s, const struct mu_app *app, struct group_amou
     group_quota_add(sum, app, homes > app->instances ? homes : app->instances);
 }
 
-/* The reservations of the group's apps, except those that `p` changes. p may be NULL. */
-static struct group_amounts
-count_unchanged(const struct scheduler *s, const struct proposal *p, const char *group)
+/* The reservations of the group's apps, except those in `changes`. */
+static struct group_amounts count_unchanged(const struct scheduler *s,
+                                            const struct scheduler_change *changes,
+                                            size_t count,
+                                            const char *group)
 {
     struct group_amounts sum = {0};
     mu_auto_free char *prefix = mu_xasprintf("%s/", group);
     for (const struct mu_omap_entry *e = mu_omap_lower_bound(&s->tree, prefix);
          e != NULL && share_top_group(e->key, prefix); e = e->next) {
-        if (p == NULL || !proposal_has_app(p, e->key)) {
+        if (changes_find(changes, count, e->key) == count) {
             count_app(s, e->value, &sum);
         }
     }
@@ -51,12 +53,11 @@ count_unchanged(const struct scheduler *s, const struct proposal *p, const char 
 
 struct group_amounts group_limits_reserved(const struct scheduler *s, const char *group)
 {
-    return count_unchanged(s, NULL, group);
+    return count_unchanged(s, NULL, 0, group);
 }
 
 /* Check the quota of the group to which these changes belong. */
 static int check_group_quota(const struct scheduler *s,
-                             const struct proposal *p,
                              const struct scheduler_change *changes,
                              size_t count,
                              struct outcome *o)
@@ -68,7 +69,7 @@ static int check_group_quota(const struct scheduler *s,
         return 0;
     }
     struct group_amounts before = group_limits_reserved(s, group);
-    struct group_amounts after = count_unchanged(s, p, group);
+    struct group_amounts after = count_unchanged(s, changes, count, group);
     for (size_t i = 0; i < count; i++) {
         if (changes[i].to != NULL) {
             count_app(s, changes[i].to, &after);
@@ -100,7 +101,7 @@ int group_limits_check_quotas(const struct scheduler *s,
                share_top_group(d->changes[first].app_id, d->changes[end].app_id)) {
             end++;
         }
-        rc = check_group_quota(s, p, &d->changes[first], end - first, o);
+        rc = check_group_quota(s, &d->changes[first], end - first, o);
     }
     return rc;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/parse.h"
 #include "base/vec.h"
 #include "machine/commands/group_limits.h"
 #include "machine/commands/proposal.h"
@@ -292,8 +293,9 @@ static int propose_quota(const struct scheduler *s, struct proposal *p, struct o
                             .quota = quota_of(s, group)};
     bool had_quota = group_quota_is_set(&m.quota);
     for (size_t i = 0; i < GROUP_QUOTA_KINDS; i++) {
-        if (ids->v[1 + i][0] != '\0') {
-            m.quota.milli[i] = strtoll(ids->v[1 + i], NULL, 10);
+        if (ids->v[1 + i][0] != '\0' &&
+            mu_parse_i64(ids->v[1 + i], &m.quota.milli[i], &o->err) < 0) {
+            return MU_E_INVALID;
         }
     }
     if (!had_quota && !group_quota_is_set(&m.quota)) {
