@@ -16,12 +16,23 @@ if not sanitizing and not get_option('fuzz')
 endif
 test('rules_selftest', lint_python, suite: 'lint', timeout: 60, args: files('test_lint.py', 'lint.py'))
 test('generated', lint_python, suite: 'lint', timeout: 60, args: [test_source_root / 'scripts' / 'generate-from-api', '--check'])
+reference_needs = [muster, muster_daemon]
+foreach _, target : plugin_targets
+    reference_needs += target
+endforeach
+test('reference', lint_python, suite: ['lint', 'tools'], timeout: 120, depends: reference_needs,
+    args: [test_source_root / 'scripts' / 'generate-reference', meson.project_build_root(), '--check'])
+mkdocs = find_program('mkdocs', required: false)
+if mkdocs.found()
+    test('website', mkdocs, suite: ['lint', 'tools'], timeout: 120, workdir: test_source_root, env: ['PYTHONDONTWRITEBYTECODE=1'],
+        args: ['build', '--strict', '--site-dir', meson.project_build_root() / 'site'])
+endif
 # The usual linters of the other languages. Their results depend on their versions, so the first tier leaves them out.
 # shellcheck's warnings fail the test, and its notes do not.
 flake8 = find_program('flake8', required: false)
 if flake8.found()
     test('python', flake8, suite: ['lint', 'tools'], timeout: 120, workdir: test_source_root,
-        args: ['--max-line-length=190', 'docs/examples', 'scripts/batch-sources', 'scripts/embed-openapi', 'scripts/embed-templates', 'scripts/generate-from-api', 'tests', 'tests/integration/with-zookeeper', 'tests/package/boot',
+        args: ['--max-line-length=190', 'docs/examples', 'scripts/batch-sources', 'scripts/embed-openapi', 'scripts/embed-templates', 'scripts/generate-from-api', 'scripts/generate-reference', 'scripts/mkdocs_hooks.py', 'tests', 'tests/integration/with-zookeeper', 'tests/package/boot',
             'tests/platforms/with-debian-13', 'tests/platforms/with-docker-28'])
 endif
 mypy = find_program('mypy', required: false)
@@ -29,7 +40,8 @@ if mypy.found()
     test('python_types', mypy, suite: ['lint', 'tools'], timeout: 120, args: ['--strict', '--cache-dir=/dev/null', test_source_root / 'scripts' / 'batch-sources',
         files('../runner/passes.py', '../runner/phase.py', '../runner/summary.py', '../swaps/swaps.py')])
     test('python_types_api', mypy, suite: ['lint', 'tools'], timeout: 120, args: ['--strict', '--cache-dir=/dev/null', '--scripts-are-modules',
-        test_source_root / 'scripts' / 'embed-openapi', test_source_root / 'scripts' / 'embed-templates', test_source_root / 'scripts' / 'generate-from-api'])
+        test_source_root / 'scripts' / 'embed-openapi', test_source_root / 'scripts' / 'embed-templates', test_source_root / 'scripts' / 'generate-from-api',
+        test_source_root / 'scripts' / 'generate-reference', test_source_root / 'scripts' / 'mkdocs_hooks.py'])
     # Only the image has psycopg2 and psutil.
     test('python_types_postgres', mypy, suite: ['lint', 'tools'], timeout: 120,
         args: ['--strict', '--cache-dir=/dev/null', '--disable-error-code=import', test_source_root / 'docs/examples/postgres17'])
