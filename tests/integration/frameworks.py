@@ -300,6 +300,7 @@ def first_scheduler(port):
     program = page.split("```python\n")[1].split("```")[0].replace("5050", str(port))
     done = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, timeout=60)
     check(done.returncode == 0 and "TASK_RUNNING" in done.stdout and "TASK_FINISHED" in done.stdout, "the task of the documented scheduler has run", done.stdout, done.stderr)
+    check(done.stdout.splitlines()[-1] + "\n```" in page, "the page shows the last update", done.stdout)
 
 
 def sign_in():

@@ -12,7 +12,7 @@ def the_requests_print_what_the_pages_show():
             examples = [(command, shown) for command, shown in tutorial.steps(page) if shown]
             check(examples, f"{page} has examples")
             for command, shown in examples:
-                output = subprocess.getoutput(command.replace(":8080/", f":{c.api}/").replace(":5050/", f":{c.master}/"))
+                output = subprocess.getoutput(command.replace(":8080/", f":{c.api}/").replace(":5050/", f":{c.port}/"))
                 check(tutorial.matches(shown, output), f"`{command}` prints what {page} shows", output)
 
 
