@@ -1,5 +1,5 @@
 /* Decides whether the new instances of a release answer requests clearly worse than the
- * old ones. plugins/extension/history/README.md explains the rule.
+ * old ones. plugins/extension/judge/README.md explains the rule.
  *
  * The functions are pure, and the time comes from the caller. Nothing is allocated. */
 #ifndef JDG_RULE_H

@@ -1,7 +1,7 @@
 /* Decides whether this gateway is cut off from the cluster. A host that reaches nobody
  * may also be the last survivor, which must serve. So a gateway yields only on evidence:
  * a notice from a gateway that it cannot reach, that serves, and that reaches more hosts.
- * The best connected gateway therefore never yields. core/master/machine/agents/README.md
+ * The best connected gateway therefore never yields. plugins/extension/floating/README.md
  * has more.
  *
  * Time is counted in rounds, because the agent itself may have been paused. A zeroed
