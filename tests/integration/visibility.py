@@ -447,7 +447,7 @@ def a_name_belongs_to_its_group():
 
 
 def example():
-    return json.loads(Page("security.md").block('"change_apps"'))
+    return json.loads(Page("acls.md").block('"change_apps"'))
 
 
 def the_example_of_the_manual_is_strict():
