@@ -1,4 +1,4 @@
-/* See addresses.h. docs/reference/floating-addresses.md describes the answers. */
+/* See addresses.h. docs/reference/muster-api.md describes the responses. */
 #include "cli/floating/addresses.h"
 
 #include <arpa/inet.h>

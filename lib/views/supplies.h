@@ -1,6 +1,6 @@
 /* Things that run out: one rule and one sentence for all fixed limits, and the interfaces
  * of the extension `supplies`. They are no part of the stable ABI. Loop thread only.
- * docs/reference/running-out.md lists everything that fills up or expires. */
+ * docs/how-to/alerts.md lists everything that fills up or expires. */
 #ifndef PLUG_SUPPLIES_H
 #define PLUG_SUPPLIES_H
 

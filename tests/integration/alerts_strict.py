@@ -12,7 +12,7 @@ from alert_kit import QUICK, Mail, Webhook
 from alerts import is_loaded, says
 from cluster import Cluster, check, free_ports, wait
 
-MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/failures.md"
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/how-to/alerts.md"
 PAGER_EXAMPLE = re.search(r"```yaml\n(route:.*?)```", MANUAL.read_text(), re.S)[1]
 
 

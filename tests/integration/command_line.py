@@ -193,8 +193,8 @@ def a_stuck_release_is_rolled_back_and_stays_in_the_history():
         check("30d" in user.error("app", "stats", "big", "--since=90d", code=2), "nor is a time that the graphs do not have")
         check("no valid value: user" in user.error("history", "--user=", code=1), "nor an empty user")
         check("no app /nothing" in user.error("app", "stats", "nothing", code=4), "an unknown app has no graphs")
-        Page("history.md", "how-to").run("muster history", before='muster() { set -- "${@/web/shop/api}"; command muster "${@/host1/127.0.0.1}"; }',
-                                         MUSTER_URL=user.env["MUSTER_URL"])
+        Page("monitoring.md", "how-to").run("muster history", before='muster() { set -- "${@/web/shop/api}"; command muster "${@/host1/127.0.0.1}"; }',
+                                            MUSTER_URL=user.env["MUSTER_URL"])
 
 
 def mistakes_get_a_hint_and_an_exit_status():

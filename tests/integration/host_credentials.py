@@ -1,4 +1,4 @@
-"""Each host has a credential of its own (docs/how-to/host-credentials.md). The hosts are folders.
+"""Each host has a credential of its own (docs/how-to/passwords.md). The hosts are folders.
 
 Run under with-zookeeper. With MUSTER_TEST_OLD_BINARY, the cluster that changes over begins with that version."""
 import base64
@@ -20,7 +20,8 @@ from ha_images import Image, digest
 from howto import Page
 
 OLD = os.environ.get("MUSTER_TEST_OLD_BINARY")
-PAGE = Page("host-credentials.md")
+PAGE = Page("passwords.md")
+UPGRADE_NOTES = Page("versions.md")
 
 
 def as_older():
@@ -291,7 +292,7 @@ def hosts_change_over_by_themselves():
         check("would lock out a2." in s.run("credential", "end-shared", code=5), "the command names the host that needs the shared credential")
         s.agent("a2")
         wait(lambda: "credential end-shared" in str(s.get("/muster/status", "advice")), "the status advises the command", every=0.3)
-        PAGE.run("end-shared", **s.shell())
+        UPGRADE_NOTES.run("end-shared", **s.shell())
         wait(lambda: [s.status_for(shared, m) for m in ("m1", "m2")] == [401, 401], "all masters refuse the shared credential")
 
         a_hand_made_credential_still_works(s)
@@ -300,7 +301,7 @@ def hosts_change_over_by_themselves():
         s.join("agent", "a1")
         s.wait_for(a1="own", a2="own")
 
-        PAGE.run("credential share", **s.shell())
+        UPGRADE_NOTES.run("credential share", **s.shell())
         s.wait_for(a1="shared", a2="shared")
         s.processes["m2"].stop()
         s.master("m1", is_old=True)

@@ -1,4 +1,4 @@
-"""Targets of backups: restic's steps with their failures, and the commands of docs/how-to/lost-cluster.md."""
+"""Targets of backups: restic's steps with their failures, and the commands of docs/how-to/disaster-recovery.md."""
 import contextlib
 import http.server
 import json
@@ -190,7 +190,7 @@ def fill(old, url):
 
 
 def everything_comes_back_from_the_target():
-    page = Page("lost-cluster.md")
+    page = Page("disaster-recovery.md")
     with fake_systemd.site() as site, contextlib.chdir(site.dir):
         url = site.dir / "target"
         url.mkdir()

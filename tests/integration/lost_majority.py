@@ -1,4 +1,4 @@
-"""One master goes on after the other two are lost, and no task restarts (docs/how-to/lost-masters.md). Run under with-zookeeper 1."""
+"""One master goes on after the other two are lost, and no task restarts (docs/how-to/disaster-recovery.md). Run under with-zookeeper 1."""
 import json
 import os
 import pathlib
@@ -13,7 +13,7 @@ from ha_log_kit import REGISTRY, begin, wait_votes
 from howto import Page
 from log_tool import muster_log
 
-PAGE = Page("lost-masters.md")
+PAGE = Page("disaster-recovery.md")
 NOBODY = 65534
 
 

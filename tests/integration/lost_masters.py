@@ -1,4 +1,4 @@
-"""The commands of docs/how-to/lost-masters.md: the apps take their tasks and volumes back when the masters' state is lost, or is replaced by an older copy."""
+"""The commands of docs/how-to/disaster-recovery.md: the apps take their tasks and volumes back when the masters' state is lost, or is replaced by an older copy."""
 import json
 import pathlib
 import shutil
@@ -7,7 +7,7 @@ import subprocess
 from cluster import MUSTER, Cluster, check, if_docker, main, paths, processes_with, request, wait
 from howto import Page
 
-PAGE = Page("lost-masters.md")
+PAGE = Page("disaster-recovery.md")
 VOLUME = {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 10}}]}
 CHECK = {"protocol": "COMMAND", "command": {"value": "true"}, "delaySeconds": 0, "intervalSeconds": 1, "timeoutSeconds": 30}
 

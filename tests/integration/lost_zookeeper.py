@@ -1,4 +1,4 @@
-"""ZooKeeper is emptied, replaced or moved, and the masters lead again (docs/how-to/lost-zookeeper.md).
+"""ZooKeeper is emptied, replaced or moved, and the masters lead again (docs/how-to/own-zookeeper.md).
 
 Run under with-zookeeper 1. That server is the new one. A second server plays the old one, which has high transaction ids."""
 import contextlib
@@ -14,7 +14,7 @@ from howto import Page
 from zk_access import ALL, Client, rights
 from zookeepers import OP_CREATE, OP_GET_DATA, PORT, ZooKeepers, frame
 
-PAGE = Page("lost-zookeeper.md")
+PAGE = Page("own-zookeeper.md")
 OLD = f"127.0.0.1:{PORT + 2}"
 RAISED = "the epochs were raised"
 
@@ -41,7 +41,7 @@ def move(c, node):
     """Run the page's commands for one host. The stand-in for systemctl only notes the services, and this function restarts the node."""
     before = f'tee() {{ command tee "{c.dir}/${{1##*/}}"; }}\nsystemctl() {{ echo "$@"; }}'
     service, flag = ("muster-master", "--zk=") if node in c.masters else ("muster-agent", "--master=")
-    asked = PAGE.run("systemctl restart", before, ZK=c.zk.url(c.path)).splitlines()[-1].split()
+    asked = PAGE.run("restart muster-master muster-agent", before, ZK=c.zk.url(c.path)).splitlines()[-1].split()
     check(asked[0] == "restart" and service in asked, "the commands restart the service", asked)
     node.stop()
     node.args = [flag + (c.dir / "zk").read_text().strip() if word.startswith(flag) else word for word in node.args]

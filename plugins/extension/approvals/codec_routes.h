@@ -1,4 +1,4 @@
-/* The routes below /muster/approvals, which docs/reference/security.md describes. The
+/* The routes below /muster/approvals, which docs/reference/muster-api.md describes. The
  * leader answers them. Loop thread. */
 #ifndef APPROVALS_CODEC_ROUTES_H
 #define APPROVALS_CODEC_ROUTES_H

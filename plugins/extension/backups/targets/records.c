@@ -106,7 +106,8 @@ json_t *bk_record_open(struct bk_env *env, const char *name, struct mu_error *er
     return json_incref(record);
 }
 
-/* docs/how-to/lost-cluster.md derives the password with sha256sum, so it cannot change.
+/* docs/how-to/disaster-recovery.md derives the password with sha256sum, so it cannot
+ * change.
  */
 json_t *bk_record_repository(const json_t *open, const char *name, struct mu_error *err)
 {

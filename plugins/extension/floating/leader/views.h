@@ -1,5 +1,5 @@
 /* What the leader knows of the floating addresses, as members of answers and as problems.
- * docs/reference/floating-addresses.md describes both. Loop thread only. */
+ * docs/reference/muster-api.md describes both. Loop thread only. */
 #ifndef FLO_VIEWS_H
 #define FLO_VIEWS_H
 
