@@ -248,7 +248,7 @@ class Validation(unittest.TestCase):
 
     def test_the_files_of_the_manual_are_valid_and_get_no_warning(self):
         pages = PAGE + "".join(path.read_text() for pattern in ("tutorials/*.md", "mesos/first-*.md") for path in (ROOT / "docs").glob(pattern))
-        for definition in [*FILES.values(), *map(json.loads, re.findall(r"^\{$.*?^\}$", pages, re.S | re.M))]:
+        for definition in [*FILES.values(), *map(json.loads, re.findall(r'^\{\n +".*?^\}$', pages, re.S | re.M))]:
             VALIDATOR.validate(definition)
             self.assertEqual(read(kind_of(definition), definition)["told"], [], definition["id"])
 
