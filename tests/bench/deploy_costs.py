@@ -1,0 +1,90 @@
+"""The cost of a deploy with many mounted files, many projects or a large image. Runs inside `tests/integration/with-dockerd`."""
+import contextlib
+import json
+import os
+import statistics
+
+import cluster
+import meter
+from compose_builds import MB, MUSTER, PEER, command, release
+
+SERVICE = {"image": "busybox", "init": True, "command": "sleep 1000", "x-muster": {"release": {"watchSeconds": 0}}}
+UP = (MUSTER, "compose", "up", "-d")
+
+
+@contextlib.contextmanager
+def one_host():
+    with cluster.Cluster(two_processes=True, agent_flags=["--services", "--gateway"], resources="cpus:64;mem:65536;disk:1000000;ports:[31000-31999]") as c:
+        os.environ["MUSTER_URL"] = f"http://127.0.0.1:{c.api}"
+        yield c
+
+
+def write_project(directory, service):
+    directory.mkdir(exist_ok=True)
+    (directory / "compose.yaml").write_text(json.dumps({"services": {"web": service}}))
+
+
+def cpu_of_up(c, directory):
+    """The CPU seconds of the client, the master and the agent, each with its child processes."""
+    def so_far():
+        daemons = [process.popen.pid for process in c.processes]
+        return [meter.processor_seconds_of_ended(os.getpid()), *(meter.processor_ns(pid) / 1e9 + meter.processor_seconds_of_ended(pid) for pid in daemons)]
+    before = so_far()
+    command(directory, *UP)
+    return [end - start for start, end in zip(before, so_far())]
+
+
+def mounted_files(table, quick):
+    with one_host() as c:
+        for kind, mode in ("writable", "rw"), ("read-only", "ro"):
+            directory = c.dir / kind
+            write_project(directory, {**SERVICE, "volumes": [f"./site:/site:{mode}"]})
+            for n in range(10_000):
+                path = directory / f"site/{n // 1000}/{n // 100}/{n}"
+                path.parent.mkdir(parents=True, exist_ok=True)
+                path.write_bytes(os.urandom(2000))
+            command(directory, *UP)
+            c.wait_quiet()
+            runs = sorted((cpu_of_up(c, directory) for _ in range(3 if quick else 7)), key=sum)
+            client, master, agent = runs[len(runs) // 2]
+            table.row(f"CPU of an unchanged up, 10,000 {kind} files", f"{client + master + agent:.2f} s", "", f"client {client:.2f} s, master {master:.2f} s, agent {agent:.2f} s")
+
+
+def many_projects(table, quick):
+    """Each other project has a volume and a service without instances."""
+    service = {**SERVICE, "volumes": ["./data:/data"]}
+    medians = []
+    with one_host() as c:
+        for first, count in (0, 20), (20, 200):
+            for n in range(first, count):
+                write_project(c.dir / f"site{n}", {**service, "deploy": {"replicas": 0}})
+                (c.dir / f"site{n}/data").mkdir()
+                (c.dir / f"site{n}/data/page").write_text("text")
+                command(c.dir / f"site{n}", *UP)
+            runs = []
+            for n in range(5 if quick else 21):
+                c.wait_quiet()
+                write_project(c.dir / "site0", {**service, "environment": {"VERSION": f"{count}.{n}"}})
+                runs.append(cpu_of_up(c, c.dir / "site0")[1])
+            medians.append(statistics.median(runs))
+            table.row(f"the master's CPU for one deploy, {count} projects", f"{medians[-1] * 1000:.1f} ms", "", "")
+    table.row("200 projects against 20", f"{medians[1] / medians[0]:.2f}", "< 1.2", "")
+
+
+def large_image(table, quick):
+    size = 50 if quick else 500
+    ways = {8001: [*UP, "--build"], **({8002: [PEER, "up", "-d", "--build"]} if PEER else {})}
+    runs = {port: [] for port in ways}
+    with one_host() as c:
+        for port in ways:
+            write_project(c.dir / f"image{port}", {"build": ".", "init": True, "ports": [f"{port}:80"]})
+            (c.dir / f"image{port}/Dockerfile").write_text(f'FROM busybox\nRUN head -c {size * MB} /dev/urandom > /large\nCMD ["httpd", "-f", "-h", "/www"]\nCOPY index.html code /www/\n')
+        for n in range(4):
+            for port, words in ways.items():
+                (c.dir / f"image{port}/code").write_bytes(os.urandom(MB))
+                runs[port].append(release(c.dir / f"image{port}", port, f"version {n}", words)[0])
+                c.wait_quiet()
+        if PEER:
+            command(c.dir / "image8002", PEER, "down")
+    took = {port: statistics.median(seconds[1:]) for port, seconds in runs.items()}
+    table.row(f"deploy 1 MB in an image of {size} MB", f"{took[8001]:.2f} s", *((f"< {1.5 * took[8002]:.2f} s", f"Compose: {took[8002]:.2f} s") if PEER else ("", "")))
