@@ -109,6 +109,7 @@ cli_sources = files(
     'connection/interrupt.c',
     'connection/join_request.c',
     'connection/profile.c',
+    'connection/proxy.c',
     'connection/streams.c',
     'connection/task_ids.c',
     'connection/upgrade.c',

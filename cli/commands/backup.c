@@ -14,6 +14,7 @@
 #include "cli/commands/backup_changes.h"
 #include "cli/connection/api.h"
 #include "cli/connection/client.h"
+#include "cli/connection/proxy.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
@@ -22,7 +23,7 @@
 #include "system/clock.h"
 
 enum {
-    PIECE_BYTES = 4 * 1024 * 1024,
+    PIECE_BYTES = CLI_PROXY_BODY_MAX,
     /* How long to repeat a restore that has changed nothing, and the pause between. */
     REPEAT_MS = 30000,
     PAUSE_MS = 500,

@@ -121,6 +121,12 @@ static void read_input(struct exec *e)
     }
 }
 
+static void send_window_size(struct exec *e)
+{
+    struct winsize size = window();
+    cli_frame_write_size(&e->u.out, size.ws_row, size.ws_col);
+}
+
 /* Return false if the command must end at once. */
 static bool take_signal(struct exec *e)
 {
@@ -128,8 +134,7 @@ static bool take_signal(struct exec *e)
     if (number == SIGWINCH) {
         /* Programs such as editors draw for the size of their terminal, so that size must
          * match the user's window. */
-        struct winsize size = window();
-        cli_frame_write_size(&e->u.out, size.ws_row, size.ws_col);
+        send_window_size(e);
     } else if (number != 0 && e->is_attached) {
         return false;
     } else if (number != 0) {
@@ -149,10 +154,14 @@ static bool take_signal(struct exec *e)
 static int run(struct exec *e)
 {
     while (!e->has_ended) {
+        bool is_broken = cli_upgrade_move(&e->u) < 0;
+        /* Agents refuse unknown frames, so the unchanged size serves as the keepalive. */
+        if (cli_upgrade_needs_keepalive(&e->u)) {
+            send_window_size(e);
+        }
         /* Take the frames before checking is_over, because the last frames can arrive
          * together with the end of the connection. */
-        if (cli_upgrade_move(&e->u) < 0 || take_frames(e) < 0 ||
-            (e->u.is_over && !e->has_ended)) {
+        if (take_frames(e) < 0 || ((is_broken || e->u.is_over) && !e->has_ended)) {
             restore(e);
             cli_error(e->s, "The connection to the program is lost.");
             return CLI_NOT_RUN;

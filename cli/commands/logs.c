@@ -324,7 +324,8 @@ static void on_end(void *arg, const struct cli_stream_end *end)
         cli_error(l->s, "%s: %s", so->task, end->message);
         l->status = CLI_UNREACHABLE;
     } else {
-        if (!so->is_lost) {
+        /* Proxies close idle streams, so report only a failure to reconnect. */
+        if (!so->is_lost && end->status != 200) {
             /* A message from a server already ends with a full stop. The message for a
              * failed connection does not. */
             cli_hint(l->s, "%s: %s%s Trying again.", so->task, end->message,

@@ -15,7 +15,10 @@
 
 int cli_refuse_unreachable(struct cli_session *s, const struct mu_error *err)
 {
-    if (s->url_source == NULL) {
+    if (s->client != NULL && cli_client_has_proxy_failure(s->client)) {
+        cli_error(s, "Cannot connect to %s.", err->text);
+        cli_hint(s, "To connect without the proxy, add the master's host to no_proxy.");
+    } else if (s->url_source == NULL) {
         cli_error(s, "No master answers at %s.", err->text);
         cli_hint(s, "Start one with 'muster local --work_dir=DIR', or name one in --url "
                     "or MUSTER_URL.");
@@ -198,10 +201,11 @@ int cli_reply_explain(struct cli_session *s, const struct cli_reply *r)
         cli_error(s, "%s answers with status %ld, and does not seem to be a master.",
                   cli_client_shown_url(s->client), r->status);
     }
-    if (r->status == 401 && s->token != NULL) {
+    bool needs_login = r->status == 401 && json_object_get(r->json, "proxy") == NULL;
+    if (needs_login && s->token != NULL) {
         cli_hint(s, "MUSTER_TOKEN is wrong, expired, revoked or suspended. 'muster token "
                     "list' tells its maker which.");
-    } else if (r->status == 401) {
+    } else if (needs_login) {
         cli_hint(s, "Sign in with 'muster login MASTER', or run the command as root on a "
                     "master. A script can use MUSTER_TOKEN, or "
                     "MUSTER_URL=https://USER:PASSWORD@HOST:8080.");

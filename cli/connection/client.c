@@ -16,6 +16,7 @@
 #include "cli/connection/addresses.h"
 #include "cli/connection/interrupt.h"
 #include "cli/connection/profile.h"
+#include "cli/connection/proxy.h"
 #include "peers/defaults_header.h"
 #include "peers/older/words.h"
 #include "peers/refusal.h"
@@ -42,6 +43,8 @@ enum {
 struct cli_client {
     struct cli_refusal refusal; /* of the answer that is being read */
     long last_status;
+    char curl_error[CURL_ERROR_SIZE];
+    char *proxy_failure; /* of the last request, or NULL */
     struct cli_addresses addresses;
     size_t current; /* the address that answered last */
     bool is_hasty;  /* SILENCE_MS counts */
@@ -142,6 +145,7 @@ void cli_client_destroy(struct cli_client *c)
         return;
     }
     cli_addresses_release(&c->addresses);
+    free(c->proxy_failure);
     free(c->ca);
     free(c->session);
     for (size_t i = 0; i < c->warnings.count; i++) {
@@ -195,6 +199,11 @@ const char *cli_client_ca(const struct cli_client *c)
 const char *cli_client_session(const struct cli_client *c)
 {
     return c->session != NULL ? c->session : "";
+}
+
+bool cli_client_has_proxy_failure(const struct cli_client *c)
+{
+    return c->proxy_failure != NULL;
 }
 
 bool cli_client_has_moved(const struct cli_client *c)
@@ -410,12 +419,18 @@ static CURLcode send_request(struct cli_client *c,
     /* The options for the body have made this a POST, so name the method last. */
     CLI_SET_OPTION(c->easy, CURLOPT_CUSTOMREQUEST, method);
     c->refusal = (struct cli_refusal){0};
+    CLI_SET_OPTION(c->easy, CURLOPT_ERRORBUFFER, c->curl_error);
     CURLcode code = curl_easy_perform(c->easy);
+    free(mu_steal(&c->proxy_failure));
+    if (code != CURLE_OK && !c->addresses.items.v[c->current].is_loopback) {
+        c->proxy_failure = cli_proxy_failure(c->easy, code, c->curl_error);
+    }
     out->refusal = c->refusal;
     (void)curl_easy_getinfo(c->easy, CURLINFO_RESPONSE_CODE, &out->status);
     c->last_status = out->status;
     const char *type = NULL;
     (void)curl_easy_getinfo(c->easy, CURLINFO_CONTENT_TYPE, &type);
+    cli_proxy_error_to_json(c->easy, out->status, &out->body);
     cli_refusal_to_json(out->status, type, &out->body);
     return code;
 }
@@ -423,9 +438,10 @@ static CURLcode send_request(struct cli_client *c,
 /* True if the server cannot have seen the request. */
 static bool is_unsent(struct cli_client *c, CURLcode code)
 {
-    if (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST ||
-        code == CURLE_COULDNT_RESOLVE_PROXY || code == CURLE_SSL_CONNECT_ERROR ||
-        code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE) {
+    if (c->proxy_failure != NULL || code == CURLE_COULDNT_CONNECT ||
+        code == CURLE_COULDNT_RESOLVE_HOST || code == CURLE_COULDNT_RESOLVE_PROXY ||
+        code == CURLE_SSL_CONNECT_ERROR || code == CURLE_PEER_FAILED_VERIFICATION ||
+        code == CURLE_SSL_CACERT_BADFILE) {
         return true;
     }
     long sent_bytes = 0;
@@ -444,6 +460,9 @@ static bool is_silence(struct cli_client *c, CURLcode code)
 /* A reason for people: errno's text says more than libcurl's "Couldn't connect". */
 static const char *reason(struct cli_client *c, CURLcode code)
 {
+    if (c->proxy_failure != NULL) {
+        return c->proxy_failure;
+    }
     if (code == CURLE_PEER_FAILED_VERIFICATION) {
         return c->ca == NULL
                    ? "its certificate is not trusted: name the CA with --ca, or use "

@@ -17,6 +17,7 @@
 #include "base/vec.h"
 #include "cli/connection/client.h"
 #include "cli/connection/interrupt.h"
+#include "cli/connection/proxy.h"
 #include "cli/fields.h"
 
 enum { REFUSAL_MAX = 64 * 1024, REDIRECTS_MAX = 5 };
@@ -183,12 +184,15 @@ static void end(struct cli_streams *ss, struct cli_stream *st, CURLcode code)
     (void)curl_easy_getinfo(st->easy, CURLINFO_RESPONSE_CODE, &e.status);
     const char *type = NULL;
     (void)curl_easy_getinfo(st->easy, CURLINFO_CONTENT_TYPE, &type);
+    cli_proxy_error_to_json(st->easy, e.status, &st->refusal);
     cli_refusal_to_json(e.status, type, &st->refusal);
     json_t *json = json_loadb(mu_buf_str(&st->refusal), st->refusal.len, 0, NULL);
     e.message = code == CURLE_OK ? cli_text(json, "message") : curl_easy_strerror(code);
     cli_refusal_complete(&e.refusal, e.status, e.message);
-    if (code == CURLE_OK && e.status == 200) {
-        begin(st); /* an empty answer */
+    /* The response may be empty, or a proxy may have closed it before the first byte. The
+     * caller still needs the offset, to continue from there. */
+    if (e.status == 200 && (code == CURLE_OK || st->offset >= 0)) {
+        begin(st);
     }
     forget(ss, st);
     ss->is_lost |= code != CURLE_OK;

@@ -19,6 +19,7 @@
 #include "base/check.h"
 #include "base/parse.h"
 #include "cli/connection/client.h"
+#include "cli/connection/proxy.h"
 #include "cli/fields.h"
 #include "os/beyond_posix.h"
 #include "system/clock.h"
@@ -29,6 +30,8 @@ enum {
     HEAD_MAX = 64 * 1024,
     OUT_MAX = 1024 * 1024,
     ANSWER_TIMEOUT_MS = 60000,
+    /* Less than a turn, so that each idle turn sends a keepalive. */
+    IDLE_MS = CLI_UPGRADE_TURN_MS / 2,
     /* Without this limit, TCP would retry the user's keystrokes for a quarter of an hour
      * before it reported that the master's host is gone. */
     DEAD_AFTER_MS = 30000
@@ -36,9 +39,12 @@ enum {
 
 #define IN_MAX ((size_t)4 * 1024 * 1024)
 
-static int fail_curl(struct mu_error *err, CURLcode code)
+static int fail_curl(CURL *easy, CURLcode code, struct mu_error *err)
 {
-    return mu_fail(err, MU_E_UNAVAILABLE, "%s", curl_easy_strerror(code));
+    /* An earlier request has reached the proxy, but it may forbid tunnels. */
+    mu_auto_free char *of_proxy = cli_proxy_failure(easy, code, "");
+    return mu_fail(err, MU_E_UNAVAILABLE, "%s",
+                   of_proxy != NULL ? of_proxy : curl_easy_strerror(code));
 }
 
 static int connect_to(const struct cli_client *client,
@@ -62,7 +68,7 @@ static int connect_to(const struct cli_client *client,
         code = curl_easy_getinfo(easy, CURLINFO_ACTIVESOCKET, &fd);
     }
     if (code != CURLE_OK || fd == CURL_SOCKET_BAD) {
-        return fail_curl(err, code);
+        return fail_curl(easy, code, err);
     }
     u->fd = fd;
     /* A keystroke is a single byte. By default, TCP holds back each byte until the
@@ -151,6 +157,7 @@ int cli_upgrade_move(struct cli_upgraded *u)
             return MU_E_UNAVAILABLE;
         }
         mu_buf_consume(&u->out, sent);
+        u->active_ms = now_ms;
     }
     /* Read until nothing is left, because TLS may hold bytes that poll() does not see. If
      * the caller does not take the bytes, stop at IN_MAX. TCP then slows down the master.
@@ -170,9 +177,15 @@ int cli_upgrade_move(struct cli_upgraded *u)
             return MU_E_UNAVAILABLE;
         }
         u->in.len += got;
+        u->active_ms = now_ms;
         u->is_over = got == 0;
     }
     return 0;
+}
+
+bool cli_upgrade_needs_keepalive(const struct cli_upgraded *u)
+{
+    return u->out.len == 0 && rt_clock_now_ms() - u->active_ms >= IDLE_MS;
 }
 
 /* Turn an answer other than 101 into an error. `in` has its body, or a part of it. */
@@ -180,9 +193,14 @@ static int refuse(struct cli_upgraded *u, struct mu_error *err)
 {
     int status = u->status;
     u->lacks_route = status == 404 && mu_buf_str(&u->in)[0] != '{';
-    /* The headers are not kept. A proxy's error page is no reason to show. */
-    bool is_page = mu_buf_str(&u->in)[0] == '<';
-    cli_refusal_to_json(status, is_page ? "text/html" : "text/plain", &u->in);
+    /* The server misses the headers that put_request() has sent. */
+    if (status == 426) {
+        return mu_fail(err, MU_E_INVALID,
+                       "A proxy has removed the headers Upgrade and Connection. "
+                       "Configure it to pass them on, as for WebSockets.");
+    }
+    cli_proxy_error_to_json(u->easy, status, &u->in);
+    cli_refusal_to_json(status, "text/plain", &u->in); /* the headers are not kept */
     json_t *json =
         json_loadb(mu_buf_str(&u->in), u->in.len, JSON_DISABLE_EOF_CHECK, NULL);
     const char *message = cli_text(json, "message");

@@ -22,6 +22,7 @@ struct cli_upgraded {
     struct mu_buf out;    /* bytes that wait for space in the socket */
     bool is_over;         /* the master has closed the connection */
     uint64_t answered_ms; /* when the master's host was last seen alive */
+    uint64_t active_ms;   /* when bytes were last sent or received */
 };
 
 /* Ask the master that answered last to switch to `protocol`. If the master refuses, the
@@ -36,6 +37,10 @@ MU_NODISCARD int cli_upgrade_open(const struct cli_client *client,
  * connection is broken. Call it at least every CLI_UPGRADE_TURN_MS, because poll() does
  * not tell that a host has vanished. */
 MU_NODISCARD int cli_upgrade_move(struct cli_upgraded *u);
+/* Proxies close idle connections. If this returns true, send a frame without effect. Ask
+ * directly after cli_upgrade_move(): a master that has sent its last bytes would respond
+ * to the frame with a reset, which discards those that are still on their way. */
+bool cli_upgrade_needs_keepalive(const struct cli_upgraded *u);
 void cli_upgrade_close(struct cli_upgraded *u);
 
 #endif

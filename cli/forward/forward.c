@@ -143,6 +143,9 @@ static int move_bytes(struct way *w)
         mu_buf_consume(&w->tunnel.out, len);
     }
     int rc = cli_upgrade_move(u);
+    if (cli_upgrade_needs_keepalive(u)) {
+        plug_tunnel_keep_alive(&w->tunnel);
+    }
     size_t arrived = u->in.len;
     if (plug_tunnel_take(&w->tunnel, mu_buf_str(&u->in), arrived) < 0 || rc < 0 ||
         u->is_over) {

@@ -9,6 +9,7 @@
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
 #include "cli/connection/addresses.h"
+#include "cli/connection/proxy.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
@@ -16,7 +17,7 @@
 #include "cli/session.h"
 
 enum {
-    UPLOAD_PIECE = 4 * 1024 * 1024,
+    UPLOAD_PIECE = CLI_PROXY_BODY_MAX,
     /* The leader hashes a blob at its last piece, and then copies it to other masters. */
     UPLOAD_PATIENCE_MS = 3600 * 1000,
     UPLOAD_CONFLICTS_MAX = 3,

@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
+#include "cli/connection/proxy.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/session.h"
@@ -18,6 +19,8 @@
 enum { ORDERS_MAX = 256, BUSY_TRIES = 300, BUSY_PAUSE_MS = 200 };
 /* A master knows a new volume a moment before the agent has made it. */
 enum { MISSING_TRIES = 25 };
+/* The rest of a request is for the head and the paths of its last order. */
+enum { BATCH_BYTES = CLI_PROXY_BODY_MAX - 16 * 1024 };
 
 void cli_end_release(struct cli_end *e)
 {
@@ -133,9 +136,8 @@ void cli_end_queue(struct cli_end *e, const struct vf_entry *order)
 int cli_end_order(struct cli_end *e, const struct vf_entry *order)
 {
     cli_end_queue(e, order);
-    return e->orders.len >= VF_PIECE_BYTES || e->order_count >= ORDERS_MAX
-               ? cli_end_flush(e)
-               : e->status;
+    return e->orders.len >= BATCH_BYTES || e->order_count >= ORDERS_MAX ? cli_end_flush(e)
+                                                                        : e->status;
 }
 
 int cli_end_ask(struct cli_end *e, const struct vf_entry *order, struct cli_entries *out)
@@ -196,16 +198,26 @@ const char *cli_end_part(struct cli_end *e)
                            e->part_count++, (long long)rt_clock_wall_ms());
 }
 
+/* Append to the part file that `piece` names, and advance piece->offset. The data is
+ * split where a request is full. */
+static void
+append_to_part(struct cli_end *e, struct vf_entry *piece, const char *data, size_t len)
+{
+    size_t done = 0;
+    do {
+        size_t space = e->orders.len < BATCH_BYTES ? BATCH_BYTES - e->orders.len : 1;
+        piece->data = data + done;
+        piece->len = len - done < space ? len - done : space;
+        (void)cli_end_order(e, piece); /* e->status keeps a failure */
+        piece->offset += (int64_t)piece->len;
+        done += piece->len;
+    } while (done < len && e->status == CLI_DONE);
+}
+
 int cli_end_write(struct cli_end *e, struct vf_entry file, const struct mu_buf *bytes)
 {
     struct vf_entry piece = {.kind = VF_PIECE, .path = cli_end_part(e)};
-    do {
-        size_t rest = bytes->len - (size_t)piece.offset;
-        piece.data = mu_buf_str(bytes) + piece.offset;
-        piece.len = rest < VF_PIECE_BYTES ? rest : VF_PIECE_BYTES;
-        (void)cli_end_order(e, &piece);
-        piece.offset += (int64_t)piece.len;
-    } while ((size_t)piece.offset < bytes->len);
+    append_to_part(e, &piece, mu_buf_str(bytes), bytes->len);
     file.target = piece.path;
     file.size = piece.offset;
     return cli_end_order(e, &file);
@@ -237,10 +249,7 @@ int cli_end_copy(struct cli_end *from,
             from->status = CLI_CONFLICT;
             break;
         }
-        piece.data = got.v->data;
-        piece.len = got.v->len;
-        (void)cli_end_order(to, &piece);
-        piece.offset += (int64_t)piece.len;
+        append_to_part(to, &piece, got.v->data, got.v->len);
     } while (piece.offset < entry.size && to->status == CLI_DONE);
     MU_VEC_RELEASE(&got);
     entry.target = piece.path;

@@ -374,3 +374,8 @@ void plug_tunnel_serve(struct plug_tunnel *t)
         settle_lane(t, l);
     }
 }
+
+void plug_tunnel_keep_alive(struct plug_tunnel *t)
+{
+    put_frame(t, (struct frame){.type = FRAME_CREDIT, .lane = 0, .size = 0});
+}

@@ -48,5 +48,7 @@ void plug_tunnel_add(struct plug_tunnel *t, int fd);
 /* MU_E_PROTOCOL: the other end breaks the rules, or does not read. Close the tunnel. */
 MU_NODISCARD int plug_tunnel_take(struct plug_tunnel *t, const char *data, size_t len);
 void plug_tunnel_serve(struct plug_tunnel *t);
+/* Add a frame to `out` that the other end ignores, whatever its version. */
+void plug_tunnel_keep_alive(struct plug_tunnel *t);
 
 #endif

@@ -19,6 +19,7 @@ scripts = [
     ['backup_contents', 900, 'root docker'],
     ['backups_over_s3', 600, 'root debian_13'],
     ['bare_runners', 1800, 'root docker long', {'script': '../platforms/bare_runners', 'downloads': true}],
+    ['behind_proxy', 600, 'root docker'],
     ['building', 600, 'root docker zookeeper docker_28'],
     ['callbacks_tls', 300, 'root'],
     ['certificate_orders', 300, 'root debian_13 lego_435'],

@@ -21,7 +21,7 @@ test('generated', lint_python, suite: 'lint', timeout: 60, args: [test_source_ro
 flake8 = find_program('flake8', required: false)
 if flake8.found()
     test('python', flake8, suite: ['lint', 'tools'], timeout: 120, workdir: test_source_root,
-        args: ['--max-line-length=190', 'docs/examples', 'scripts/batch-sources', 'scripts/embed-openapi', 'scripts/embed-templates', 'scripts/generate-from-api', 'tests', 'tests/integration/with-zookeeper', 'tests/package/boot',
+        args: ['--max-line-length=190', 'docs/examples', 'scripts/batch-sources', 'scripts/compose_schema.py', 'scripts/embed-openapi', 'scripts/embed-templates', 'scripts/generate-from-api', 'tests', 'tests/integration/with-zookeeper', 'tests/package/boot',
             'tests/platforms/with-debian-13', 'tests/platforms/with-docker-28'])
 endif
 mypy = find_program('mypy', required: false)
