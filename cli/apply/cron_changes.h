@@ -5,7 +5,8 @@
 
 #include "cli/apply/applying.h"
 
-/* Refuse a plan that leaves such an orphan active. Returns the exit status. */
+/* Refuse a plan that leaves such an orphan active, and warn of a cron job that has left
+ * the files. Returns the exit status. */
 int cli_cron_changes_check(const struct cli_applying *a);
 
 #endif

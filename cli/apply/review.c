@@ -59,16 +59,16 @@ int cli_review_plan(struct cli_applying *a)
     if (status != CLI_DONE) {
         return status;
     }
+    status = cli_cron_changes_check(a);
+    if (status != CLI_DONE) {
+        return status;
+    }
     status = cli_gateways_check(s, a->sources.stack.group);
     if (status != CLI_DONE || !cli_applying_changes(a)) {
         return status;
     }
     if (!cli_has(&s->args, CLI_FORCE) && check_secrets_exist(a) != CLI_DONE) {
         return CLI_FAILED;
-    }
-    status = cli_cron_changes_check(a);
-    if (status != CLI_DONE) {
-        return status;
     }
     status = cli_counted_ports_check(s, a->sources.stack.group);
     if (status != CLI_DONE) {

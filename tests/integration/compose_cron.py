@@ -1,5 +1,9 @@
 """Cron jobs, port numbers and errors in `x-muster`. Run under with-dockerd."""
 import json
+import pathlib
+import re
+
+import jsonschema
 
 import cluster
 from cluster import check, wait
@@ -12,6 +16,7 @@ WEB = {"build": "app", "command": "sh -c 'echo hello > /data/index.html; exec ht
        "x-muster": {**QUICK, "expose": [{"host": SITE, "port": 3000}]}}
 REPORT = "echo $$(cat /version /run/secrets/word) $$(wget -qO- http://web:3000 | head -1) | tee -a /data/index.html"
 HOST = one_host()
+DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs"
 
 
 def compose(p, *words, status=0):
@@ -40,7 +45,7 @@ def a_cron_job_is_a_part_of_its_project():
     with Project("shop", HOST) as p:
         p.started.add(p.name)
         write(p, NEVER)
-        compose(p, "up", "-d", "--wait", "report")
+        check("protocol" not in compose(p, "up", "-d", "--wait", "report"), "a plain domain gets no warning", p.said)
         wait(lambda: page(80) == "hello", "the domain leads to a port that only x-muster names")
         check(job(p)["lastRun"] is None and not job(p)["activeRuns"], "up starts no run", job(p))
         check(job(p)["definition"]["schedules"][0]["concurrencyPolicy"] == "FORBID", "runs do not overlap", job(p))
@@ -75,6 +80,8 @@ def a_service_never_runs_in_both_forms():
         volumes = []
         define({"schedule": NEVER}, "true")
         compose(p, "up", "-d")
+        p.write("compose.yaml", "services: {other: {image: probe, scale: 0}}")
+        check("keeps its schedule" in compose(p, "up", "-d"), "a cron job that has left the file is named", p.said)
         for own in QUICK, {"schedule": NEVER}:
             define(own, "exec sleep 600")
             check("--remove-orphans" in compose(p, "up", "-d", status=1), "the refusal names the flag", p.said)
@@ -115,10 +122,31 @@ def errors_name_the_line_and_the_key():
             check(json.loads(p.said)["apps"][0]["expose"][-1]["port"] == stored, f"port: {written} means {stored}", p.said)
 
 
+def the_schema_marks_only_mistakes():
+    schema = json.loads((DOCS / "compose.schema.json").read_text())
+    jsonschema.Draft7Validator.check_schema(schema)
+    good = [WEB["x-muster"], {"schedule": NEVER, "run": {"timeLimitSeconds": 5}}, {"schedule": {"cron": NEVER, "enabled": "${CRON}"}}, {"release": None},
+            {"mounts": {"/a": "data", "/b": {"sendIgnored": ["vendor"]}}}, {"autoscale": {"max": 3}}, {"expose": [{"port": "tcp-80"}]}]
+    bad = [{"shedule": NEVER}, {"schedule": {"concurrency": "never"}}, {"expose": [{"domain": SITE}]}, {"mounts": {"/a": "date"}}, {"id": "a"}]
+    for own in good + bad:
+        check(jsonschema.Draft7Validator(schema).is_valid({"services": {"a": {"image": "a", "x-muster": own}}}) == (own in good), f"the schema judges {own}")
+
+
+def the_guide_works():
+    with Project("guide", HOST) as p:
+        p.write("compose.yaml", re.search(r"```yaml\n(.*?)```", (DOCS / "how-to/cron-jobs.md").read_text(), re.S)[1].replace("name: shop", ""))
+        p.write("Dockerfile", 'FROM probe\nCOPY manage /\nSTOPSIGNAL KILL\nCMD ["sleep", "600"]\n')
+        p.write("manage", '#!/bin/sh\ncase $1 in migrate) echo 12 > /data/sessions;; cleanup) echo "Deleted $(cat /data/sessions) expired sessions.";; esac\n', 0o755)
+        compose(p, "up", "-d")
+        check("Scheduled (30 2 * * *)" in compose(p, "ps", "cleanup"), "the job waits", p.said)
+        check("Deleted 12" in compose(p, "run", "--rm", "cleanup"), "the job sees the migrated data", p.said)
+
+
 if __name__ == "__main__":
     with HOST:
         try:
-            cluster.main(errors_name_the_line_and_the_key, a_cron_job_is_a_part_of_its_project, *cluster.if_long(a_service_never_runs_in_both_forms))
+            cluster.main(errors_name_the_line_and_the_key, the_schema_marks_only_mistakes, a_cron_job_is_a_part_of_its_project,
+                         *cluster.if_long(a_service_never_runs_in_both_forms, the_guide_works))
         except SystemExit as end:
             STATUS = end.code
     raise SystemExit(STATUS)

@@ -59,6 +59,17 @@ static void resolve_port_number(struct domain_ports *d, struct cmp_node *n, bool
     n->text = name;
 }
 
+static bool has_other_protocol(const struct cmp_node *entries)
+{
+    CMP_EACH(entry, entries)
+    {
+        if (strcmp(cmp_text(entry, "protocol", "http"), "http") != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The masters would refuse the same entries, but in the terms of an app. */
 static void check_domain_port(const struct domain_ports *d, const struct cmp_node *entry)
 {
@@ -102,9 +113,17 @@ void cmp_domains_resolve(struct cmp_apps *all, struct cmp_app *a)
         note_domain_port(&d, &a->ports.v[i]);
     }
     d.index_count = d.names->count;
+    bool is_all_http = !has_other_protocol(entries);
     CMP_EACH(entry, entries)
     {
+        const char *written = cmp_text(entry, "port", "");
         resolve_port_number(&d, cmp_get(entry, "port"), cmp_is(entry, "protocol", "udp"));
+        /* A domain implies HTTP, but the masters warn unless the entry says so. Entries
+         * in the released spellings must keep their definition. */
+        bool is_number = strcmp(written, cmp_text(entry, "port", "")) != 0;
+        if (is_number && is_all_http && cmp_get(entry, "host") != NULL) {
+            cmp_put_text(all->r, entry, "protocol", "http");
+        }
         resolve_port_number(&d, cmp_get(entry, "roleCheck.port"), false);
     }
     /* An unknown image may declare more ports. */
