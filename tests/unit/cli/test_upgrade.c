@@ -1,5 +1,6 @@
 /* The upgraded HTTP connection between the command line and a program in a task. A child
  * process acts as the master. */
+#include <fnmatch.h>
 #include <poll.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -172,9 +173,11 @@ static void each_answer_gives_its_status_and_reason(void **state)
          "why"},
         {"HTTP/1.0 403 No\r\nContent-Length: 3\r\n\r\nwhy, and more", 403, "why"},
         {"HTTP/1.1 502 No\r\nContent-Length: 6\r\n\r\n<html>", 502,
-         "the master answers with status 502"},
+         "The proxy or web server at 127.0.0.1:* returned status 502. It cannot reach a "
+         "master."},
         {"HTTP/1.1 503 No\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nx\r\n", 503,
-         "the master answers with status 503"},
+         "The proxy or web server at 127.0.0.1:* returned status 503. It cannot reach a "
+         "master."},
         {"HTTP/1.1 500 No\r\nContent-Length: 9999999999\r\n\r\ncut$", 500, "cut"},
         {"HTTP/1.1 101 Go\r\n$", 0, "the master has closed the connection"},
         {"SSH-2.0-OpenSSH\r\n\r\n$", 0, "the master has closed the connection"},
@@ -185,7 +188,9 @@ static void each_answer_gives_its_status_and_reason(void **state)
         int rc = start_with(&m, "", cases[i].answer, &err);
         assert_int_equal(rc == 0, cases[i].status == 101);
         assert_int_equal(m.connection.status, cases[i].status);
-        assert_string_equal(err.text, cases[i].reason);
+        if (fnmatch(cases[i].reason, err.text, 0) != 0) {
+            fail_msg("got '%s', expected '%s'", err.text, cases[i].reason);
+        }
         stop(&m);
     }
 }
