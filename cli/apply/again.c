@@ -46,6 +46,14 @@ static bool gets_new_secret(const json_t *job, const json_t *secrets)
             return true;
         }
     }
+    const char *key;
+    const json_t *entry;
+    json_object_foreach (json_object_get(json_object_get(job, "run"), "secrets"), key,
+                         entry) {
+        if (lists_value(secrets, json_object_get(entry, "source"))) {
+            return true;
+        }
+    }
     return false;
 }
 

@@ -18,7 +18,10 @@ static json_t *create_release_request(const struct cli_applying *a)
     const char *name;
     json_t *value, *secrets = json_object(), *request = json_copy(a->request);
     json_object_foreach (a->sources.stack.secrets, name, value) {
-        (void)json_object_set_new(secrets, name, json_pack("{s:O}", "base64", value));
+        (void)json_object_set_new(secrets, name,
+                                  json_is_object(value)
+                                      ? json_incref(value)
+                                      : json_pack("{s:O}", "base64", value));
     }
     (void)json_object_del(request, "newestSecrets"); /* `secrets` implies it */
     (void)json_object_set_new(request, "secrets", secrets);

@@ -21,7 +21,6 @@
 #include "system/clock.h"
 
 enum {
-    VALUE_MAX_KIB = 256,
     TYPED_MAX = 4096, /* a terminal of Linux drops the rest of a longer line */
     PASTE_MS = 100,   /* how long to wait for further lines of a pasted text */
 };
@@ -109,9 +108,11 @@ int cli_secret_ask(struct cli_session *s,
     return CLI_DONE;
 }
 
-static int read_value(struct cli_session *s, const char *name, struct mu_buf *out)
+int cli_secret_read(struct cli_session *s,
+                    const char *name,
+                    const char *path,
+                    struct mu_buf *out)
 {
-    const char *path = s->args.words.count > 1 ? s->args.words.v[1] : "-";
     struct termios terminal;
     if (strcmp(path, "-") == 0 && tcgetattr(STDIN_FILENO, &terminal) == 0) {
         mu_auto_free char *prompt = mu_xasprintf("The value of %s (not shown): ", name);
@@ -119,7 +120,7 @@ static int read_value(struct cli_session *s, const char *name, struct mu_buf *ou
     }
     int status = cli_read_input(path, out);
     if (status == -EFBIG) {
-        cli_error(s, "The value is larger than the limit of %d KiB.", VALUE_MAX_KIB);
+        cli_error(s, "The value is larger than the limit of %d KiB.", CLI_SECRET_MAX_KIB);
     } else if (status < 0) {
         /* The word may be the value itself, so the message does not repeat it. */
         cli_error(s, "The file with the value cannot be read: %s.", mu_strerror(status));
@@ -129,6 +130,23 @@ static int read_value(struct cli_session *s, const char *name, struct mu_buf *ou
         cli_secret_trim(out);
     }
     return status < 0 ? CLI_FAILED : CLI_DONE;
+}
+
+int cli_secret_store(struct cli_session *s,
+                     const char *name,
+                     const char *value,
+                     bool *out_has_changed)
+{
+    struct cli_reply r;
+    mu_auto_free char *path = mu_xasprintf("/muster/secrets/%s?roll=false", name);
+    int status = cli_put_bytes(s, path, value, strlen(value), &r);
+    if (status == CLI_DONE && !cli_reply_is_good(&r)) {
+        status = cli_reply_explain(s, &r);
+    } else if (status == CLI_DONE) {
+        *out_has_changed = json_is_true(json_object_get(r.json, "changed"));
+    }
+    cli_reply_release(&r);
+    return status;
 }
 
 /* ---- the commands ---- */
@@ -159,8 +177,9 @@ int cli_secret_set(struct cli_session *s)
     if (!take_secret_name(s, &name)) {
         return CLI_USAGE;
     }
-    MU_AUTO_BUF(value, (size_t)VALUE_MAX_KIB * 1024);
-    int status = read_value(s, name.s, &value);
+    MU_AUTO_BUF(value, (size_t)CLI_SECRET_MAX_KIB * 1024);
+    int status = cli_secret_read(
+        s, name.s, s->args.words.count > 1 ? s->args.words.v[1] : "-", &value);
     if (status != CLI_DONE) {
         return status;
     }

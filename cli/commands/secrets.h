@@ -3,6 +3,8 @@
 #ifndef MU_CLI_SECRETS_H
 #define MU_CLI_SECRETS_H
 
+#include <stdbool.h>
+
 struct cli_session;
 struct mu_buf;
 struct termios;
@@ -21,5 +23,18 @@ int cli_secret_ask(struct cli_session *s,
 /* If the value is a single line of text, remove what `echo` and editors add to it: the
  * line end, a byte-order mark, and UTF-16. All other values stay as they are. */
 void cli_secret_trim(struct mu_buf *value);
+
+enum { CLI_SECRET_MAX_KIB = 256 };
+/* Read a value from a file. "-" is standard input, with a prompt at a terminal. Returns
+ * the exit status. */
+int cli_secret_read(struct cli_session *s,
+                    const char *name,
+                    const char *path,
+                    struct mu_buf *out);
+/* Store a value without restarting any app. Returns the exit status. */
+int cli_secret_store(struct cli_session *s,
+                     const char *name,
+                     const char *value,
+                     bool *out_has_changed);
 
 #endif

@@ -29,10 +29,11 @@ struct cmp_app {
     const char *id;
     /* The definition, which owns the others. Empty lists are removed at the end. */
     json_t *json, *container, *docker, *parameters, *volumes, *files;
-    MU_VEC(struct cmp_port) ports;   /* a number occurs once for each published port */
-    struct cmp_node *aliases;        /* a map; the keys are further names */
-    struct cmp_node *kept_defaults;  /* a map; see defaults/defaults.h */
-    const struct cmp_node *named_at; /* where another service refers to this one */
+    MU_VEC(struct cmp_port) ports;     /* a number occurs once for each published port */
+    struct cmp_node *aliases;          /* a map; the keys are further names */
+    struct cmp_node *stored_variables; /* a map; the keys are their names */
+    struct cmp_node *kept_defaults;    /* a map; see defaults/defaults.h */
+    const struct cmp_node *named_at;   /* where another service refers to this one */
     /* By the index of the other app: its name is in a value, and it must start first. */
     bool calls[CMP_SERVICES_MAX], needs[CMP_SERVICES_MAX];
     bool is_implied[CMP_SERVICES_MAX]; /* the file does not state that need */

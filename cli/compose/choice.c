@@ -9,6 +9,7 @@
 #include "cli/compose/holders.h"
 #include "cli/compose/names/project_name.h"
 #include "cli/compose/networks.h"
+#include "cli/compose/reading/project.h"
 #include "cli/compose/stores.h"
 #include "cli/connection/addresses.h"
 #include "cli/exit_status.h"
@@ -315,6 +316,40 @@ static void read_name_limits(struct cmp_choice *c,
     cli_reply_release(&r);
 }
 
+/* A deploy must not take a failed request for "nothing is stored". A command that deploys
+ * nothing can do without the list. */
+static json_t *ask_for_secrets(struct cmp_choice *c)
+{
+    struct cli_session *s = c->s;
+    if (s->command->is_local || (s->wishes != NULL && s->wishes->has_gaps != NULL)) {
+        return cli_peek_json(s, "/muster/secrets");
+    }
+    struct cli_reply r;
+    ask_about_form(c, "/muster/secrets", &r);
+    if (c->status == CLI_DONE && !cli_reply_is_good(&r) && r.status != 404 &&
+        r.status != 501) {
+        c->status = cli_reply_explain(s, &r);
+    }
+    json_t *listing = json_incref(r.json);
+    cli_reply_release(&r);
+    return listing;
+}
+
+const json_t *cmp_list_secrets(void *arg)
+{
+    struct cmp_choice *c = arg;
+    if (c->secret_names == NULL) {
+        size_t i;
+        const json_t *row;
+        json_auto_t *listing = ask_for_secrets(c);
+        c->secret_names = json_object();
+        json_array_foreach (json_object_get(listing, "secrets"), i, row) {
+            cmp_json_set(c->secret_names, cli_text(row, "name"), json_true());
+        }
+    }
+    return c->secret_names;
+}
+
 void cmp_read_cluster(void *arg, const struct cmp_apps *all, struct cmp_cluster *out)
 {
     mu_auto_free char *group = cli_encode_app(all->group);
@@ -347,6 +382,7 @@ void cmp_read_cluster(void *arg, const struct cmp_apps *all, struct cmp_cluster 
     read_agent_versions(c, out);
     read_mount_limits(c, all, out);
     read_name_limits(c, all, out);
+    out->secret_names = json_deep_copy(cmp_list_secrets(c));
 }
 
 /* Return why not all agents can run tasks of the network, or NULL. The caller frees it.

@@ -15,12 +15,15 @@ struct cmp_choice {
     /* Why the project has the bridge form, as the end of a sentence. NULL if it has the
      * other one, or if the user has asked for it. The caller frees it. */
     char *reason;
+    json_t *secret_names; /* the cache of cmp_list_secrets(). The caller releases it */
 };
 
 /* Return true for the private form. `arg` is a struct cmp_choice. */
 bool cmp_choose_form(void *arg, const struct cmp_apps *all);
 /* See `read_cluster` of struct cmp_request. */
 void cmp_read_cluster(void *arg, const struct cmp_apps *all, struct cmp_cluster *out);
+/* See `list_secrets` of struct cmp_request. */
+const json_t *cmp_list_secrets(void *arg);
 /* Warn of the bridge form, and name the ports of `group` that it opens. */
 void cmp_choice_explain(const struct cmp_choice *c, const json_t *group);
 

@@ -10,6 +10,7 @@
 #include "base/alloc.h"
 #include "cli/compose/choice.h"
 #include "cli/compose/facts.h"
+#include "cli/compose/stored/registry_auth.h"
 #include "cli/compose/translate.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -165,6 +166,10 @@ static void print_notes(struct cli_session *s, const struct cmp_result *result)
 static void add_options_to_request(const struct cli_session *s,
                                    struct cmp_request *request)
 {
+    request->list_secrets = s->client != NULL ? cmp_list_secrets : NULL;
+    if (cli_has(&s->args, VERB_REGISTRY_AUTH) && request->restarting == NULL) {
+        request->store_credentials = cmp_registry_auth_store;
+    }
     for (size_t i = 0; i < s->args.values.count; i++) {
         const struct cli_option_value *given = &s->args.values.v[i];
         if (given->option == CLI_ENV_FILE) {
@@ -248,6 +253,7 @@ static int read_stack(struct cli_session *s,
     }
     cmp_result_release(&result);
     free(choice.reason);
+    json_decref(choice.secret_names);
     MU_VEC_RELEASE(&request.paths);
     MU_VEC_RELEASE(&request.env_files);
     MU_VEC_RELEASE(&request.profiles);

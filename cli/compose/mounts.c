@@ -14,6 +14,7 @@
 #include "cli/compose/blobs.h"
 #include "cli/compose/copies.h"
 #include "cli/compose/defaults/defaults.h"
+#include "cli/compose/stored/uses.h"
 #include "cli/compose/stores.h"
 #include "cli/compose/values.h"
 #include "cli/fields.h"
@@ -564,7 +565,12 @@ static void mount_secret(struct mounting *m, const struct cmp_node *entry)
     if (!cmp_is(secret, "external", "true")) {
         MU_AUTO_BUF(value, SECRET_BYTES_MAX);
         name = mu_arena_printf(&m->r->arena, "%s/%s", m->all->group + 1, name);
-        if (!m->all->reads_secrets) {
+        const struct cmp_node *variable = cmp_get(secret, "environment");
+        json_t *parts =
+            variable != NULL ? cmp_stored_parts(m->all, variable->value) : NULL;
+        if (parts != NULL) {
+            cmp_json_set(m->all->out->secrets, name, parts);
+        } else if (!m->all->reads_secrets) {
             cmp_json_set(m->all->out->secrets, name, json_null());
         } else if (json_object_get(m->all->out->secrets, name) == NULL &&
                    read_content(m, secret, &value)) {

@@ -29,6 +29,7 @@ static void release_cluster_state(struct cmp_cluster *c)
     json_decref(c->volumes);
     json_decref(c->networks);
     json_decref(c->approvals);
+    json_decref(c->secret_names);
     json_decref(c->oldest_master);
     json_decref(c->oldest_agent);
 }

@@ -26,6 +26,7 @@ struct cmp_cluster {
     /* The rows of GET /muster/approvals. NULL if the caller may take any name of a
      * container or a volume. */
     json_t *approvals;
+    json_t *secret_names; /* the keys are the stored secrets that the user may see */
     /* Each has a "hostname" and a "version". NULL if no version is known. */
     json_t *oldest_master, *oldest_agent;
     size_t host_count;
@@ -36,7 +37,7 @@ struct cmp_cluster {
 struct cli_stack {
     json_t *group; /* the definition of a group, with absolute ids */
     /* A name -> the value in Base64, which must be stored and never shown. The values are
-     * null if the command reads no secrets. */
+     * null if the command reads no secrets, and {"parts"} if the leader makes them. */
     json_t *secrets;
     json_t *places;   /* an app's id -> "FILE:LINE:COLUMN" of its service */
     json_t *inactive; /* the ids of the services that are not selected */

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "cli/compose/anonymous.h"
 #include "cli/compose/backups.h"
@@ -25,6 +26,7 @@
 #include "cli/compose/reading/forms.h"
 #include "cli/compose/starts/order.h"
 #include "cli/compose/starts/restarts.h"
+#include "cli/compose/stored/uses.h"
 #include "cli/compose/values.h"
 #include "cli/compose/volumes.h"
 #include "cli/compose/wishes/outline.h"
@@ -205,6 +207,7 @@ static void begin_app(struct cmp_apps *all, struct cmp_node *service)
     a->volumes = json_object_get(a->container, "volumes");
     write_image(all->r, a);
     cmp_json_set(a->docker, "parameters", a->parameters = json_array());
+    cmp_stored_begin(all, a);
     write_command(all->r, a);
     cmp_sizes_write(all->r, a);
     cmp_json_set(a->json, "files", a->files = json_array());
@@ -245,6 +248,7 @@ static void finish_app(struct cmp_apps *all, size_t index)
         a->json = cmp_json_merge(a->json, own);
         cmp_schedule_write(all, a);
     }
+    cmp_stored_write(all, a);
     cmp_rerun_write(all, a);
     cmp_networks_label(all, a);
     cmp_ports_label(a);
@@ -295,6 +299,9 @@ static void translate_services(struct cmp_apps *all,
                       "The bridge form has only the old defaults. For "
                       "--drop-kept-defaults, also give --network=private.");
         }
+        if (request->store_credentials != NULL) {
+            request->store_credentials(request->arg, all);
+        }
         cmp_builds_write(all, request);
         out->is_private = all->is_private;
         if (request->read_cluster != NULL) {
@@ -303,6 +310,7 @@ static void translate_services(struct cmp_apps *all,
         if (request->read_facts != NULL) {
             request->read_facts(request->arg, all);
         }
+        cmp_stored_warn(all);
         cmp_volumes_plan(all);
         for (size_t i = 0; i < all->count; i++) {
             cmp_mounts_write(all, &all->v[i]);
@@ -351,6 +359,44 @@ static void translate_project(struct cmp_apps *all,
     translate_services(all, request, out);
 }
 
+struct stored_lookup {
+    const struct cmp_world *world;
+    const struct cmp_request *request;
+    char *group; /* NULL: not known yet. "": the project has no valid name */
+};
+
+/* A line of .env can need a stored variable before the project's name is known. So a
+ * separate reading finds the name, and leaves its errors to the real one. */
+static char *find_group_early(const struct stored_lookup *lookup)
+{
+    json_auto_t *errors = json_object(), *warnings = json_object();
+    struct cmp_run r = {.world = lookup->world, .errors = errors, .warnings = warnings};
+    struct cmp_apps all = {.r = &r};
+    struct cmp_project project;
+    struct cmp_request request = *lookup->request;
+    request.only_names = true;
+    bool is_named =
+        cmp_project_read(&r, &request, &project) && name_group(&all, project.name);
+    char *group = mu_xstrdup(is_named ? all.group : "");
+    mu_arena_release(&r.arena);
+    return group;
+}
+
+static bool has_stored_variable(void *arg, const char *name)
+{
+    struct stored_lookup *lookup = arg;
+    if (lookup->group == NULL) {
+        lookup->group = find_group_early(lookup);
+    }
+    if (lookup->group[0] == '\0') {
+        return false;
+    }
+    mu_auto_free char *secret =
+        mu_xasprintf("%s" PLUG_STORED_VARIABLES "%s", lookup->group + 1, name);
+    return json_object_get(lookup->request->list_secrets(lookup->request->arg), secret) !=
+           NULL;
+}
+
 void cmp_translate(const struct cmp_world *world,
                    const struct cmp_request *request,
                    bool reads_secrets,
@@ -363,7 +409,10 @@ void cmp_translate(const struct cmp_world *world,
     struct cli_stack *stack = &out->stack;
     cli_stack_init(stack);
     json_auto_t *scans = json_object(), *packs = json_object(), *facts = json_array();
+    struct stored_lookup lookup = {.world = world, .request = request};
+    const struct cmp_stored_names stored = {has_stored_variable, &lookup};
     struct cmp_run r = {.world = world,
+                        .stored = request->list_secrets != NULL ? &stored : NULL,
                         .errors = out->errors,
                         .warnings = out->warnings,
                         .needless = out->needless};
@@ -404,6 +453,7 @@ void cmp_translate(const struct cmp_world *world,
     } else if (stack->group == NULL && request->wishes.may_lack_file) {
         stack->group = json_object();
     }
+    free(lookup.group);
     mu_arena_release(&r.arena);
 }
 

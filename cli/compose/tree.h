@@ -49,6 +49,12 @@ struct cmp_world {
     const struct cmp_packer *packer; /* NULL: the command uploads nothing */
 };
 
+/* Tells which variables the cluster stores for the project. */
+struct cmp_stored_names {
+    bool (*has)(void *arg, const char *name);
+    void *arg;
+};
+
 struct cmp_run {
     const struct cmp_world *world;
     struct mu_arena arena;
@@ -61,6 +67,9 @@ struct cmp_run {
     /* The paths of all environment files, also of inactive services. May be NULL. */
     struct cmp_node *env_files;
     struct cmp_node *read_files; /* a map of cmp_read_file()'s absolute paths, or NULL */
+    const struct cmp_stored_names *stored; /* NULL: there are none */
+    /* The keys are the variables that got a value from this machine. May be NULL. */
+    struct cmp_node *local_variables;
     /* A gap is an unset variable without a default, or a missing environment file. */
     size_t gap_count;
     bool tolerates_gaps; /* they are no errors */

@@ -91,7 +91,7 @@ const struct cli_command cli_area_apps[] = {
          "\n"
          "  muster apply -f shop.yaml\n"
          "  muster apply -f deploy/ --prune --timeout=10m",
-     .options = CLI_OPTIONS(APPLIES, CLI_DEPLOYS, CLI_EXPECT),
+     .options = CLI_OPTIONS(APPLIES, CLI_DEPLOYS, CLI_EXPECT, VERB_REGISTRY_AUTH),
      .run = cli_apply},
     {.heading = "Apps",
      .name = "app list",

@@ -35,6 +35,7 @@ const struct cli_command cli_area_compose[] = {
                             VERB_ORPHANS,
                             VERB_RECREATE,
                             VERB_NO_RECREATE,
+                            VERB_REGISTRY_AUTH,
                             VERB_SCALE,
                             VERB_FORCE,
                             CLI_DRY_RUN,
@@ -164,6 +165,30 @@ const struct cli_command cli_area_compose[] = {
      .summary = "build the images on this machine",
      .options = CLI_OPTIONS(
          VERB_QUIET, VERB_BUILD_DEPS, VERB_BUILD_ARG, VERB_NO_CACHE, VERB_PULL_BASE),
+     VERB},
+    {.name = "compose variables",
+     .arguments = "[ls|set|import|rm] [ARGUMENT...]",
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_TEXT,
+     .rest = CLI_FILE,
+     .summary = "store the project's variables in the cluster",
+     .text = "A stored variable fills ${NAME} in environment, command, health checks and "
+             "secrets, unless the shell or .env sets it. No command shows its value. The "
+             "next 'up' deploys a change. 'set' reads the value from a prompt, a pipe or "
+             "a file.\n"
+             "\n"
+             "  muster compose variables set NAME [FILE]\n"
+             "  muster compose variables import ENV_FILE [NAME...]\n"
+             "  muster compose variables rm NAME...",
+     VERB},
+    {.name = "compose logout",
+     .arguments = "REGISTRY",
+     .least = 1,
+     .most = 1,
+     .first = CLI_TEXT,
+     .summary = "stop using the stored credentials for a registry",
+     .text = "Undoes 'up --with-registry-auth' for one image registry, such as ghcr.io "
+             "or docker.io. No service restarts.",
      VERB},
     {.name = "compose cp",
      .arguments = "SOURCE TARGET",

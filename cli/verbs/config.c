@@ -7,6 +7,8 @@
 
 #include "base/alloc.h"
 #include "cli/compose/compose.h"
+#include "cli/connection/connect.h"
+#include "cli/connection/profile.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/yaml_text.h"
@@ -108,4 +110,17 @@ int verb_config(struct verb *v)
     print_config(v, services);
     plug_close(fd);
     return CLI_DONE;
+}
+
+int verb_config_connect(struct cli_session *s)
+{
+    struct cli_profile profile;
+    struct mu_error err;
+    const char *url = cli_value(&s->args, CLI_URL);
+    const char *variable = getenv("MUSTER_URL"); /* NOLINT(concurrency-mt-unsafe) */
+    bool has_cluster =
+        cli_profile_read(&profile, &err) == 0 &&
+        (url != NULL || profile.url != NULL || (variable != NULL && variable[0] != '\0'));
+    cli_profile_release(&profile);
+    return has_cluster ? cli_connect(s, url, cli_value(&s->args, CLI_CA)) : CLI_DONE;
 }

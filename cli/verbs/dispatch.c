@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "cli/compose/names/project_name.h"
+#include "cli/connection/client.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/verbs/config.h"
@@ -18,6 +19,7 @@
 #include "cli/verbs/project.h"
 #include "cli/verbs/run.h"
 #include "cli/verbs/states.h"
+#include "cli/verbs/stored.h"
 #include "cli/verbs/up.h"
 #include "os/beyond_posix.h"
 
@@ -49,6 +51,8 @@ static const struct verb_row {
     {"start", verb_start, CHANGES},
     {"pull", verb_pull, NEEDS_FILE | TAKES_SERVICES | REPORTS},
     {"build", verb_build, NEEDS_FILE | TAKES_SERVICES | REPORTS},
+    {"variables", verb_variables, NEEDS_PROJECT | HAS_JSON},
+    {"logout", verb_logout, NEEDS_PROJECT},
     {"cp", verb_copy, NEEDS_PROJECT},
     {"config", verb_config, NEEDS_FILE | TAKES_SERVICES | HAS_JSON},
 };
@@ -178,8 +182,14 @@ int verb_dispatch(struct cli_session *s)
     bool is_quiet =
         (row->traits & REPORTS) != 0 &&
         (verb_has(&v, VERB_QUIET) || has_verb_value(&v, VERB_PROGRESS, "quiet"));
+    if (status == CLI_DONE && row->run == verb_config) {
+        status = verb_config_connect(s);
+    }
     if (status == CLI_DONE) {
         status = is_quiet ? run_quietly(&v, row) : prepare_and_run(&v, row);
+    }
+    if (row->run == verb_config && s->client != NULL) {
+        cli_client_destroy(mu_steal(&s->client));
     }
     s->wishes = NULL;
     s->out = v.out;

@@ -15,6 +15,9 @@ VERB_FLAG(VERB_WAIT, "wait", 0, NULL, CLI_NOTHING,
           "Return when the change is done, with its watch.")
 VERB_FLAG(VERB_WAIT_TIMEOUT, "wait-timeout", 0, "SECONDS", CLI_COUNT,
           "Stop waiting after this time. The change goes on.")
+VERB_FLAG(VERB_REGISTRY_AUTH, "with-registry-auth", 0, NULL, CLI_NOTHING,
+          "Store your 'docker login' credentials for the registries of the Compose "
+          "project. All its pulls then use them.")
 VERB_FLAG(VERB_NO_DEPS, "no-deps", 0, NULL, CLI_NOTHING,
           "Leave out the services that the named ones depend on.")
 VERB_FLAG(VERB_WITH_DEPS, "include-deps", 0, NULL, CLI_NOTHING,

@@ -36,7 +36,7 @@
 #define PLUG_OPTIONS_OWN                                                                 \
     " open-stdin hook hook-arg hook-env hook-user hook-workdir hook-privileged"          \
     " hook-kill-after join-network join-pid join-ipc share-network share-pid share-ipc"  \
-    " unset-env "
+    " unset-env stored-variables "
 
 static inline bool plug_option_is_in(const char *names, const char *key)
 {

@@ -12,6 +12,7 @@
 
 #include "kit/alloc.h"
 #include "kit/hops.h"
+#include "kit/relay_body.h"
 #include "kit/relay_veto.h"
 
 #define ANSWER_MS 60000u
@@ -20,6 +21,7 @@
 #define REQUEST_MAX (64u * 1024 * 1024)
 
 struct plug_relay {
+    const char *body; /* see relay_body.h */
     struct plug_relays *all;
     struct plug_relay *next, *before;
     const struct plug_relay_end *events;
@@ -341,12 +343,18 @@ static int write_head(const struct plug_relay *r,
     } else {
         (void)mu_buf_puts(out, "Connection: close\r\n");
     }
-    if (req->body_len > 0 || strcmp(req->method, "GET") != 0) {
-        (void)mu_buf_printf(out, "Content-Length: %zu\r\n", req->body_len);
+    size_t body_len = r->body != NULL ? strlen(r->body) : req->body_len;
+    if (body_len > 0 || strcmp(req->method, "GET") != 0) {
+        (void)mu_buf_printf(out, "Content-Length: %zu\r\n", body_len);
     }
     (void)mu_buf_puts(out, "\r\n");
     plug_hops_release(&h);
     return rc;
+}
+
+void plug_relay_set_body(struct plug_relay *r, const char *text)
+{
+    r->body = text;
 }
 
 void plug_relay_send(struct plug_relay *r,
@@ -363,7 +371,11 @@ void plug_relay_send(struct plug_relay *r,
     mu_buf_init(&text, REQUEST_MAX);
     int rc = write_head(r, req, path != NULL ? path : req->path,
                         query != NULL ? query : req->query, &text);
-    (void)mu_buf_append(&text, req->body, req->body_len);
+    if (r->body != NULL) {
+        (void)mu_buf_puts(&text, r->body);
+    } else {
+        (void)mu_buf_append(&text, req->body, req->body_len);
+    }
     if (rc < 0 || !mu_buf_ok(&text)) {
         plug_relay_refuse(r, 431, "the request has too many headers to be passed on");
     } else {

@@ -188,7 +188,7 @@ static bool is_plain_parameter(const char *key, const char *value)
         " dns-opt dns-option cap-drop pids-limit memory-swap memory-swappiness health-cmd"
         " health-interval health-timeout health-start-period health-retries"
         " open-stdin hook hook-arg hook-env hook-user hook-workdir hook-kill-after"
-        " join-network share-network unset-env"
+        " join-network share-network unset-env stored-variables"
         /* A definition chooses its resources and their limits anyway. */
         " cpu-shares c cpus cpu-period cpu-quota cpuset-cpus cpuset-mems memory m"
         " memory-reservation blkio-weight blkio-weight-device device-read-bps"

@@ -36,6 +36,7 @@ scripts = [
     ['compose_engine', 600, 'root docker zookeeper'],
     ['cloned_hosts', 300, 'root'],
     ['compose_ownership', 1500, 'root docker long', {'release': 'afe6d770'}],
+    ['compose_stored', 600, 'root docker'],
     ['compose_names', 120, 'root'],
     ['compose_blobs', 600, 'root docker'],
     ['compose_blobs_upgrade', 600, 'root docker long', {'release': 'afe6d770'}],

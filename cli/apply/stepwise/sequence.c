@@ -153,6 +153,12 @@ static int put_secrets(struct cli_applying *a, bool is_dry)
     json_t *value;
     int status = CLI_DONE;
     json_object_foreach (a->sources.stack.secrets, name, value) {
+        if (json_is_object(value)) {
+            cli_error(a->s,
+                      "Stored variables need a leader that takes the release in one "
+                      "request. All masters need version 0.5.0, without --no-projects.");
+            return CLI_FAILED;
+        }
         status = is_dry ? CLI_DONE : cli_turn_confirm(&a->turn);
         if (status != CLI_DONE) {
             break;

@@ -11,6 +11,7 @@
 #include "base/utf8.h"
 #include "cli/compose/reading/forms.h"
 #include "cli/compose/reading/provenance.h"
+#include "cli/compose/reading/references.h"
 #include "kit/texts.h"
 
 /* Stands for a value that a translation needs, in a reading that tolerates gaps. */
@@ -135,8 +136,9 @@ static void interpolate_strictly(struct file_set *f, struct cmp_node *n)
 static bool interpolates_whole(struct file_set *f, struct cmp_node *n)
 {
     size_t before = f->r->gap_count;
+    struct plug_reference ref;
     interpolate_tree(f, n);
-    return f->r->gap_count == before;
+    return f->r->gap_count == before && cmp_reference_below(f->r, n, &ref) == NULL;
 }
 
 static bool has_key(const struct cmp_node *n, const char *key)
@@ -200,6 +202,7 @@ static bool settle_document(struct file_set *f, struct cmp_node *document)
         }
     } else {
         interpolate_tree(f, document);
+        cmp_references_check(f->r, document);
     }
     if (!cmp_has_failed(f->r)) {
         cmp_forms_settle(f->r, document);
@@ -686,7 +689,13 @@ bool cmp_project_read(struct cmp_run *r,
         read_documents(r, NULL, path->text, f.folder, documents);
     }
     out->folder = f.folder;
+    /* The name selects the stored variables, so it cannot depend on them. */
+    const struct cmp_stored_names *stored = mu_steal(&r->stored);
     out->name = choose_name(&f, request->name, documents);
+    r->stored = stored;
+    if (request->only_names) {
+        return true;
+    }
     cmp_put_text(r, process.map, "COMPOSE_PROJECT_NAME", out->name);
     /* Not earlier, because a gap in the name or in --env-file may select another project.
      */
@@ -694,6 +703,8 @@ bool cmp_project_read(struct cmp_run *r,
     out->root = merge_documents(&f, documents);
     if (!cmp_has_failed(r)) {
         choose_services(&f, request, out);
+        /* Again, for the values that a bare name or another file has brought. */
+        cmp_references_check(r, out->root);
     }
     if (request->wishes.has_gaps != NULL) {
         *request->wishes.has_gaps = r->gap_count > 0;

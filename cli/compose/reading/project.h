@@ -57,6 +57,11 @@ struct cmp_request {
     /* Can the hosts get the wish's image "otherwise" only from a build? It is set
      * together with get_image. */
     bool (*needs_build)(void *arg, const json_t *wish);
+    /* Lend `secret_names` of struct cmp_cluster. The function may be NULL. */
+    const json_t *(*list_secrets)(void *arg);
+    /* See stored/registry_auth.h. The function may be NULL. */
+    void (*store_credentials)(void *arg, const struct cmp_apps *all);
+    bool only_names; /* the reading stops when it has the project's name */
     /* Set `image_facts` of the apps that lack them. The function may be NULL. */
     void (*read_facts)(void *arg, struct cmp_apps *all);
     void *arg;

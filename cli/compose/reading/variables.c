@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/utf8.h"
 #include "cli/compose/reading/provenance.h"
+#include "cli/compose/reading/references.h"
 #include "cli/documents/clean_text.h"
 
 #define VARIABLE_START "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz_"
@@ -42,6 +43,34 @@ const char *cmp_variable(const struct cmp_scope *scope, const char *name)
     return n != NULL ? n->text : NULL;
 }
 
+static void note_local_variable(struct cmp_run *r,
+                                const struct cmp_scope *scope,
+                                const struct cmp_node *variable,
+                                const struct cmp_node *user)
+{
+    struct plug_reference ref;
+    if (cmp_reference_find(r, variable->text, &ref)) {
+        while (scope->outer != NULL) {
+            scope = scope->outer;
+        }
+        /* A pipeline's environment has text of strangers, such as a commit message. */
+        if (cmp_member(scope->map, variable->key) == variable) {
+            cmp_error(
+                r, user,
+                "The value of the variable %s must not contain '" PLUG_REFERENCE_START
+                "'.",
+                variable->key);
+        }
+        return;
+    }
+    if (r->local_variables == NULL) {
+        r->local_variables = cmp_new(r, CLI_NODE_MAP, NULL);
+    }
+    if (cmp_member(r->local_variables, variable->key) == NULL) {
+        cmp_put_text(r, r->local_variables, variable->key, "");
+    }
+}
+
 const char *cmp_use_variable(struct cmp_run *r,
                              const struct cmp_scope *scope,
                              const char *name,
@@ -49,12 +78,16 @@ const char *cmp_use_variable(struct cmp_run *r,
 {
     const struct cmp_node *n = find_variable(scope, name);
     const struct cmp_use *before = user->uses;
-    cmp_note_use(r, user, n != NULL ? CMP_USES_VARIABLE : CMP_USES_UNSET, name);
+    const char *value = n != NULL ? n->text : cmp_reference_to(r, name);
+    cmp_note_use(r, user, value != NULL ? CMP_USES_VARIABLE : CMP_USES_UNSET, name);
     /* A value in .env may be made of other variables. */
     if (user->uses != before) {
         cmp_inherit_uses(r, user, n);
     }
-    return n != NULL ? n->text : NULL;
+    if (n != NULL && r->stored != NULL) {
+        note_local_variable(r, scope, n, user);
+    }
+    return value;
 }
 
 /* ---- interpolation ---- */
@@ -127,8 +160,9 @@ static bool expand_braces(struct expansion *x, const char *s, const char *end, i
         x->r->gap_count++;
     } else if (*sign == '?' && !is_set) {
         cmp_error(x->r, x->at,
-                  "The variable %s needs a value%s%.*s. Set it, or add it to .env.", name,
-                  sign + 1 < end ? ": " : "", (int)(end - sign - 1), sign + 1);
+                  "The variable %s needs a value%s%.*s. Set it, or add it to .env. To "
+                  "store it in the cluster, use 'muster compose variables set'.",
+                  name, sign + 1 < end ? ": " : "", (int)(end - sign - 1), sign + 1);
     } else if (*sign != '+') {
         put_variable(x, name, true);
     }

@@ -7,6 +7,7 @@
 #include "base/parse.h"
 #include "cli/compose/apps.h"
 #include "cli/compose/keys.h"
+#include "cli/compose/reading/references.h"
 #include "kit/texts.h"
 
 struct outlining {
@@ -14,14 +15,24 @@ struct outlining {
     const char *folder; /* the project's, absolute and with a slash at its end */
 };
 
-/* The variables are filled in, and must not be so a second time. */
-static json_t *text_without_variables(const char *text)
+static void put_doubling_dollars(struct mu_buf *out, const char *text, const char *end)
+{
+    for (; text < end; text++) {
+        (void)mu_buf_append(out, "$", *text == '$');
+        (void)mu_buf_putc(out, *text);
+    }
+}
+
+/* The variables are filled in, and must not be so a second time. Stored ones remain. */
+static json_t *text_without_variables(struct cmp_run *r, const char *text)
 {
     MU_AUTO_BUF(out, CMP_MEMORY_MAX);
-    for (; *text != '\0'; text++) {
-        (void)mu_buf_append(&out, "$", *text == '$');
-        (void)mu_buf_putc(&out, *text);
+    struct plug_reference ref;
+    for (; cmp_reference_find(r, text, &ref); text = ref.end) {
+        put_doubling_dollars(&out, text, ref.start);
+        (void)mu_buf_printf(&out, "${%s}", ref.name);
     }
+    put_doubling_dollars(&out, text, text + strlen(text));
     return json_string(mu_buf_str(&out));
 }
 
@@ -55,8 +66,10 @@ static json_t *outline_scalar(const struct outlining *o,
     double number = 0;
     bool is_number = mu_parse_double(n->text, &number, NULL) == 0;
     if (row == NULL || row->form == CMP_ANY) {
-        return strchr(n->text, '$') != NULL ? text_without_variables(n->text)
-                                            : cmp_json_merge(NULL, n);
+        struct plug_reference ref;
+        return strchr(n->text, '$') != NULL || cmp_reference_find(o->r, n->text, &ref)
+                   ? text_without_variables(o->r, n->text)
+                   : cmp_json_merge(NULL, n);
     }
     if (row->form == CMP_FLAG) {
         return json_boolean(n->text[0] == 't');
@@ -70,7 +83,7 @@ static json_t *outline_scalar(const struct outlining *o,
     bool is_path = plug_is_among(row->path, paths, MU_COUNT_OF(paths)) ||
                    (strcmp(row->path, CMP_SERVICE "volumes.source") == 0 &&
                     cmp_is(parent, "type", "bind"));
-    return text_without_variables(is_path ? seen_from_project(o, n) : n->text);
+    return text_without_variables(o->r, is_path ? seen_from_project(o, n) : n->text);
 }
 
 /* The pairs of these files are in `environment` and `labels`. */

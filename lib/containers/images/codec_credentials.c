@@ -9,6 +9,7 @@
 
 #include <muster/text.h>
 
+#include "apps/project_secrets.h"
 #include "base/base64.h"
 #include "kit/alloc.h"
 
@@ -306,6 +307,14 @@ int plug_check_docker_config(const char *text, size_t len, struct mu_error *err)
     return root == NULL ? MU_E_INVALID : 0;
 }
 
+/* Returns "" if no credential helper is configured. */
+static const char *helper_of(json_t *root, const char *registry)
+{
+    const char *helper =
+        json_string_value(find_registry(member(root, "credHelpers"), registry));
+    return helper != NULL ? helper : text_of(root, "credsStore");
+}
+
 static int
 decode(json_t *root, const char *registry, struct plug_login *out, struct mu_error *err)
 {
@@ -318,11 +327,7 @@ decode(json_t *root, const char *registry, struct plug_login *out, struct mu_err
     }
     static const char plain[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
-    const char *helper =
-        json_string_value(find_registry(member(root, "credHelpers"), registry));
-    if (helper == NULL) {
-        helper = text_of(root, "credsStore");
-    }
+    const char *helper = helper_of(root, registry);
     if (*helper != '\0') {
         return mu_fail(err, MU_E_UNSUPPORTED,
                        "it leaves registry '%s' to the program 'docker-credential-%.*s', "
@@ -347,4 +352,50 @@ int plug_decode_credentials(const char *text,
     int rc = decode(root, registry, out, err);
     free(registry);
     return rc;
+}
+
+/* ---- the credentials of a project ---- */
+
+int plug_registry_entry_decode(const char *text,
+                               size_t len,
+                               const char *image,
+                               struct plug_registry_entry *out,
+                               struct mu_error *err)
+{
+    *out = (struct plug_registry_entry){.registry = registry_of(image)};
+    json_auto_t *root = load(text, len, err);
+    if (root == NULL) {
+        return MU_E_INVALID;
+    }
+    out->address = plug_strdup(strcmp(out->registry, DEFAULT_NAME) == 0 ? DEFAULT_KEY
+                                                                        : out->registry);
+    const char *helper = helper_of(root, out->registry);
+    out->helper = *helper != '\0' ? plug_strdup(helper) : NULL;
+    struct plug_login login = {0};
+    json_t *entry = find_registry(member(root, "auths"), out->registry);
+    int rc = decode_entry(entry, out->registry, &login, err);
+    plug_login_release(&login);
+    if (rc == 0) {
+        out->json = json_dumps(entry, JSON_COMPACT);
+    }
+    return rc == MU_E_NOT_FOUND ? 0 : rc;
+}
+
+void plug_registry_entry_release(struct plug_registry_entry *entry)
+{
+    free(entry->registry);
+    free(entry->address);
+    free(entry->helper);
+    free(entry->json);
+    *entry = (struct plug_registry_entry){0};
+}
+
+char *plug_registry_secret(const char *group, const char *image)
+{
+    mu_auto_free char *registry = registry_of(image);
+    for (char *c = registry; *c != '\0'; c++) {
+        bool is_allowed = isalnum((unsigned char)*c) || *c == '.' || *c == '-';
+        *c = (char)(is_allowed ? tolower((unsigned char)*c) : '_');
+    }
+    return plug_format("%s" PLUG_REGISTRY_CREDENTIALS "%s", group + 1, registry);
 }

@@ -34,4 +34,23 @@ MU_NODISCARD int plug_decode_credentials(const char *text,
                                          struct plug_login *out,
                                          struct mu_error *err);
 
+/* What a configuration file says about the registry of one image. */
+struct plug_registry_entry { /* zeroed: nothing */
+    char *registry;
+    char *address; /* the registry's name for credential helpers */
+    char *helper;  /* NAME of docker-credential-NAME; NULL: none */
+    char *json;    /* the entry of "auths"; NULL: it has no credentials */
+};
+/* Errors: MU_E_INVALID. Release `out` in any case. */
+MU_NODISCARD int plug_registry_entry_decode(const char *text,
+                                            size_t len,
+                                            const char *image,
+                                            struct plug_registry_entry *out,
+                                            struct mu_error *err);
+void plug_registry_entry_release(struct plug_registry_entry *entry);
+
+/* The name of the secret with the credentials of the project `group`, such as "/shop",
+ * for the image's registry. The caller frees it. */
+char *plug_registry_secret(const char *group, const char *image);
+
 #endif

@@ -14,7 +14,7 @@
 enum { FILE_SIZE_MAX = 1024 * 1024, ORIGIN_MAX = 1024 };
 
 struct plug_credentials_search {
-    char *sandbox, *image, *flag, *pull_config;
+    char *sandbox, *image, *flag, *pull_config, *project_config;
     struct plug_credentials found;
     struct mu_buf origin;
     plug_credentials_cb cb; /* NULL: cancelled */
@@ -146,12 +146,20 @@ static bool try_flag(struct plug_credentials_search *s)
     return try_path(s, "--docker_config", s->flag);
 }
 
+static bool try_project(struct plug_credentials_search *s)
+{
+    return s->project_config != NULL &&
+           try_text(s, "the last --with-registry-auth", s->project_config,
+                    strlen(s->project_config));
+}
+
 static void on_work(void *arg)
 {
     struct plug_credentials_search *s = arg;
     /* The first source with credentials for the image wins. A task's own files come
      * before the agent's flag. */
     (void)((s->pull_config != NULL && try_path(s, "pullConfig", s->pull_config)) ||
+           try_project(s) ||
            try_sandbox(s, ".docker/config.json", ".docker", "config.json") ||
            try_sandbox(s, ".dockercfg", NULL, ".dockercfg") || try_flag(s));
 }
@@ -171,6 +179,7 @@ static void on_work_done(void *arg)
     free(s->image);
     free(s->flag);
     free(s->pull_config);
+    free(s->project_config);
     free(s);
 }
 
@@ -185,6 +194,8 @@ plug_credentials_find(struct plug_jobs *jobs,
                                           .image = plug_strdup(ask->image),
                                           .flag = plug_strdup(ask->flag),
                                           .pull_config = plug_strdup(ask->pull_config),
+                                          .project_config =
+                                              plug_strdup(ask->project_config),
                                           .cb = cb,
                                           .arg = arg};
     mu_buf_init(&s->origin, ORIGIN_MAX);

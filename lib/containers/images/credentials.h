@@ -34,6 +34,8 @@ struct plug_credentials_ask {
     const char *image;
     const char *flag;        /* the value of --docker_config; NULL: not given */
     const char *pull_config; /* from plug_pull_config(); NULL: none */
+    /* For a pull without a task: the text of its project's credentials. NULL: none. */
+    const char *project_config;
 };
 
 /* The path of the file that the task's pullConfig names, or NULL. */

@@ -19,6 +19,13 @@ struct plug_facts_calls {
     int (*ask)(void *instance, const char *image, bool may_pull, struct mu_buf *out);
     /* The same, after a pull even if the engine has the image. */
     int (*refresh)(void *instance, const char *image, struct mu_buf *out);
+    /* Like ask() with `may_pull`, or like refresh(). `docker_config` is the text of a
+     * config.json with the project's credentials. */
+    int (*pull)(void *instance,
+                const char *image,
+                bool is_fresh,
+                const char *docker_config,
+                struct mu_buf *out);
 };
 
 #endif

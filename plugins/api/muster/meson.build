@@ -57,4 +57,4 @@ muster_api_sources = muster_api_pure + files(
 )
 dep_definition_schema = declare_dependency(include_directories: '.', sources: custom_target('definition_schema.inc', output: 'definition_schema.inc',
     command: [find_program('fields/embed-schema.sh'), files('../../../docs/definition.schema.json')], capture: true))
-plugin_list += {'api_muster': {'sources': muster_api_sources, 'deps': [dep_common, dep_http_wire, dep_program_run, declare_dependency(link_with: [plug_protection, plug_volume_files]), dep_map, dep_marathon_definitions, dep_definition_schema, declare_dependency(include_directories: '.')]}}
+plugin_list += {'api_muster': {'sources': muster_api_sources, 'deps': [dep_common, dep_http_wire, dep_program_run, declare_dependency(link_with: [plug_images, plug_protection, plug_volume_files]), dep_map, dep_marathon_definitions, dep_definition_schema, declare_dependency(include_directories: '.')]}}

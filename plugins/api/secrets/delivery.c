@@ -3,6 +3,8 @@
 
 #include "answers.h"
 #include "apps/app_of_task.h"
+#include "apps/prepared_view.h"
+#include "apps/project_secrets.h"
 #include "apps/secret_names.h"
 #include "base/base64.h"
 #include "codec.h"
@@ -190,6 +192,15 @@ static void judge_next_pull(void *arg, const void *data)
         (c->has_instance || resolves) && pins_all(row->app, &c->ask->versions, true);
 }
 
+/* The next instance may be prepared on an agent that runs none yet. */
+static void judge_prepared(void *arg, const void *data)
+{
+    struct claim *c = arg;
+    const struct plug_prepared_row *row = data;
+    c->is_granted = strcmp(row->agent_id, c->ask->agent) == 0 &&
+                    pins_all(row->app, &c->ask->versions, true);
+}
+
 static int judge_run(const struct mu_host *host, const struct sec_message *ask)
 {
     const struct mu_app *task;
@@ -220,6 +231,10 @@ static int judge_ask(const struct sec_delivery *d, const struct sec_message *ask
         rc =
             core->query(core, is_pod ? MU_Q_PODS : MU_Q_APPS, app.s, judge_next_pull, &c);
     }
+    if (rc >= 0 && !c.is_granted) {
+        mu_auto_free char *key = plug_format(PLUG_VERSION_PREPARED "%s", instance);
+        rc = core->query(core, MU_Q_APP_VERSIONS, key, judge_prepared, &c);
+    }
     return rc < 0 ? rc : c.is_granted;
 }
 
@@ -241,6 +256,14 @@ static void choose_for_run(void *arg, const void *data)
     const struct mu_secret_row *row = data;
     if (o->version == NULL || strcmp(row->version, o->wanted->value) == 0) {
         mu_text_set(&o->version, row->version);
+    }
+}
+
+static void choose_newest(void *arg, const void *data)
+{
+    struct opening *o = arg;
+    if (o->version == NULL) {
+        o->version = plug_strdup(((const struct mu_secret_row *)data)->version);
     }
 }
 
@@ -277,8 +300,10 @@ static void send_values(const struct sec_delivery *d,
         if (!plug_secret_name(o.wanted->key, &name)) {
             break;
         }
-        /* The app scheduler keeps an old value only for the pins of apps. */
-        if (plug_is_task_of_run(ask->task)) {
+        if (plug_is_registry_secret(name.s)) {
+            (void)d->core->query(d->core, MU_Q_SECRETS, name.s, choose_newest, &o);
+        } else if (plug_is_task_of_run(ask->task)) {
+            /* The app scheduler keeps an old value only for the pins of apps. */
             (void)d->core->query(d->core, MU_Q_SECRETS, name.s, choose_for_run, &o);
         } else {
             o.version = plug_strdup(o.wanted->value);

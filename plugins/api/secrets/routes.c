@@ -6,6 +6,7 @@
 #include <muster/time.h>
 
 #include "answers.h"
+#include "apps/project_secrets.h"
 #include "apps/secret_names.h"
 #include "jobs.h"
 #include "kit/alloc.h"
@@ -93,7 +94,7 @@ static void list_row(void *arg, const void *data)
         const char *id = row->users->v[i];
         if (is_allowed(l->host, l->principal, MU_ACTION_VIEW_APPS, id)) {
             mu_strings_add(&l->apps, id);
-            if (l->version_count > 0) {
+            if (l->version_count > 0 && !plug_is_registry_secret(row->name)) {
                 mu_strings_add(&l->outdated, id);
             }
         }

@@ -17,6 +17,7 @@ dkr_pure_sources = files(
     'settings/params_special.c',
     'settings/spec.c',
     'settings/values.c',
+    'settings/variables.c',
 )
 dkr_codec_sources = files(
     'engine/codec_answers.c',
@@ -30,6 +31,7 @@ dkr_codec_sources = files(
 dkr_log_files = files('output/log_files.c')
 dkr_driver_sources = dkr_log_files + files(
     'container/client.c',
+    'container/codec_fallback.c',
     'container/codec_slice.c',
     'container/codec_submounts.c',
     'container/container.c',

@@ -298,7 +298,7 @@ static void dkr_destroy(void *instance)
 }
 
 static const struct plug_facts_calls facts_calls = {sizeof(facts_calls), dkr_facts_ask,
-                                                    dkr_facts_refresh};
+                                                    dkr_facts_refresh, dkr_facts_pull};
 static const struct plug_engine_dirs_calls dirs_calls = {sizeof(dirs_calls),
                                                          dkr_dirs_each};
 static const struct mu_interface dkr_offers[] = {

@@ -8,6 +8,7 @@
 #include "apps/applying/projects.h"
 #include "apps/backups/pins.h"
 #include "apps/mounts/mounts.h"
+#include "apps/project_secrets.h"
 #include "apps/retention.h"
 #include "apps/secret_names.h"
 #include "definitions/app_id.h"
@@ -251,7 +252,8 @@ static void plan_secret_removal(struct removal *r)
         const char *name = names.v[i];
         mu_auto_free char *as_app = mu_xasprintf("/%s", name);
         const char *why =
-            mu_pairs_get(&r->j->book.secrets, name) == NULL
+            mu_pairs_get(&r->j->book.secrets, name) == NULL &&
+                    !plug_is_registry_secret(name)
                 ? "it was set by hand, or before the project's records began"
             : plug_is_listed(&r->secrets, name) ? "an app or job that stays names it"
             : !plug_may(r->v, MU_ACTION_SET_SECRETS, name) ? "you may not delete it"

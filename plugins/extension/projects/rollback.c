@@ -4,6 +4,7 @@
 #include "apps/app_borrows.h"
 #include "apps/app_fields.h"
 #include "apps/backups/pins.h"
+#include "apps/project_secrets.h"
 #include "apps/rollback/protection.h"
 #include "apps/secret_names.h"
 #include "codec_records.h"
@@ -303,7 +304,7 @@ static void take_secrets_back(struct way_back *w)
         /* The book lists a secret until somebody sets it by hand. */
         bool is_manual = mu_pairs_get(&w->j->book.secrets, name) == NULL;
         if (current == NULL || strcmp(current, version) == 0 ||
-            (w->is_automatic && is_manual)) {
+            (w->is_automatic && is_manual) || plug_is_registry_secret(name)) {
             continue;
         }
         const char *obstacle = find_secret_obstacle(w, name, version);

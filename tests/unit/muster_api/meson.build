@@ -1,6 +1,6 @@
 # The pure parts of the plugin. The plugin's folder is first in the include path, because core/ also has headers such as master/metrics.h.
 muster_api_inc = [include_directories('../../../plugins/api/muster'), inc_plugins, test_inc]
-muster_api_lib = static_library('api_muster_for_tests', muster_api_sources, include_directories: muster_api_inc, link_with: plug_protection,
+muster_api_lib = static_library('api_muster_for_tests', muster_api_sources, include_directories: muster_api_inc, link_with: [plug_images, plug_protection],
     dependencies: [dep_common, dep_http_wire, dep_program_run, dep_marathon_definitions, dep_definition_schema], c_args: '-DMU_PLUGIN_VERSION="@0@"'.format(meson.project_version()))
 test('muster_api_cluster',
     executable('unit_muster_api_cluster', 'test_cluster.c', include_directories: muster_api_inc,

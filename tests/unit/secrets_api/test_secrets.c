@@ -13,6 +13,7 @@
 #include "api/secrets/codec.h"
 #include "api/secrets/delivery.h"
 #include "api/secrets/peers.h"
+#include "apps/prepared_view.h"
 #include "kit/alloc.h"
 #include "rights/identities.h"
 #include "services/traffic/gateway_keys.h"
@@ -124,7 +125,7 @@ static void a_former_key_still_opens(void **state)
 
 static struct {
     struct mu_app *old, *present, *run;
-    const char *resolver_id;
+    const char *resolver_id, *prepared_id;
     int64_t registered_ms;
     int load_status, status;
     bool lacks_jobs;
@@ -152,6 +153,9 @@ static int fake_query(
     } else if (type == MU_Q_APPS) {
         cb(arg, &(struct mu_app_row){.app = leader.present,
                                      .resolver_id = leader.resolver_id});
+    } else if (type == MU_Q_APP_VERSIONS &&
+               strcmp(key, PLUG_VERSION_PREPARED "web." UUID "7") == 0) {
+        cb(arg, &(struct plug_prepared_row){leader.present, leader.prepared_id});
     } else if (type == MU_Q_SECRETS) {
         cb(arg, &(struct mu_secret_row){.name = key, .version = "1", .sealed = SEALED});
         cb(arg, &(struct mu_secret_row){.name = key, .version = "2", .sealed = SEALED});
@@ -353,6 +357,12 @@ static void an_agent_gets_only_the_values_of_its_own_tasks(void **state)
     signed_in = "host:a1";
     assert_int_equal(ask(&d, "a1", leader.ticket[0], "web." UUID "1", db), 200);
     signed_in = PLUG_SHARED_NAME;
+    leader.prepared_id = "a3";
+    assert_int_equal(ask(&d, "a2", leader.ticket[1], "web." UUID "7", pull), 409);
+    leader.prepared_id = "a2";
+    assert_int_equal(ask(&d, "a2", leader.ticket[1], "web." UUID "7", pull), 200);
+    assert_int_equal(
+        ask(&d, "a2", leader.ticket[1], "web." UUID "7", "\"shop/db\":\"2\""), 409);
     leader.resolver_id = "a3";
     assert_int_equal(ask(&d, "a2", leader.ticket[1], "web." UUID "3", pull), 409);
     leader.resolver_id = "a2";

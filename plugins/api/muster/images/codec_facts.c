@@ -7,6 +7,8 @@
 
 #include <jansson.h>
 
+#include "apps/secret_values.h"
+#include "containers/images/codec_credentials.h"
 #include "containers/images/facts.h"
 #include "containers/images/pushed.h"
 #include "definitions/app_id.h"
@@ -84,6 +86,38 @@ static int compare_agent_ids(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
+/* Give the agent the credentials of the app's project for this one pull. Returns false
+ * after a refusal. */
+static bool add_project_credentials(struct mst *m,
+                                    struct mu_http_exchange *x,
+                                    const struct facts_wish *wish,
+                                    json_t *body)
+{
+    size_t group_len = (size_t)(strrchr(wish->app, '/') - wish->app);
+    (void)json_object_del(body, "docker_config");
+    if (group_len == 0 || (!wish->may_pull && !wish->is_fresh)) {
+        return true;
+    }
+    mu_auto_free char *group = plug_copy(wish->app, group_len);
+    mu_auto_free char *name = plug_registry_secret(group, wish->image);
+    struct plug_viewer viewer;
+    mst_viewer_init(m, m->host->http_request_of(x), &viewer);
+    if (!plug_may(&viewer, MU_ACTION_USE_SECRETS, name)) {
+        return true;
+    }
+    struct mu_error err;
+    MU_AUTO_BUF(config, FACTS_ANSWER_MAX);
+    int rc = plug_secret_open(m->host, m->core, name, &config, &err);
+    if (rc == 0) {
+        (void)json_object_set_new(body, "docker_config",
+                                  json_string(mu_buf_str(&config)));
+    } else if (rc != MU_E_NOT_FOUND) {
+        mst_refuse(m, x, rc == MU_E_UNAVAILABLE ? 503 : 422, "%s", err.text);
+        return false;
+    }
+    return true;
+}
+
 void mst_on_image_facts(void *arg,
                         struct mu_http_exchange *x,
                         const struct mu_http_request *req)
@@ -93,7 +127,7 @@ void mst_on_image_facts(void *arg,
     (void)req;
     json_auto_t *body =
         mst_lead(m, x, mst_on_image_facts) ? read_facts_wish(m, x, &wish) : NULL;
-    if (body == NULL) {
+    if (body == NULL || !add_project_credentials(m, x, &wish, body)) {
         return;
     }
     struct mu_strings agents = {0};
@@ -109,7 +143,8 @@ void mst_on_image_facts(void *arg,
         if (ids.calls != NULL) {
             ids.calls->grant_image(ids.instance, agents.v[wish.host], wish.image);
         }
-        mst_pass_to_agent(m, x, agents.v[wish.host], NULL);
+        mu_auto_free char *text = json_dumps(body, JSON_COMPACT);
+        mst_pass_with_body(m, x, agents.v[wish.host], text);
     }
     mu_strings_release(&agents);
 }
@@ -135,9 +170,15 @@ void mst_on_local_image_facts(void *arg,
     }
     struct mu_buf text;
     mu_buf_init(&text, FACTS_ANSWER_MAX);
-    int rc = wish.is_fresh && MU_HAS(struct plug_facts_calls, docker, refresh)
-                 ? docker->refresh(instance, wish.image, &text)
-                 : docker->ask(instance, wish.image, wish.may_pull != 0, &text);
+    const char *config = json_string_value(json_object_get(body, "docker_config"));
+    int rc;
+    if (config != NULL && MU_HAS(struct plug_facts_calls, docker, pull)) {
+        rc = docker->pull(instance, wish.image, wish.is_fresh != 0, config, &text);
+    } else if (wish.is_fresh && MU_HAS(struct plug_facts_calls, docker, refresh)) {
+        rc = docker->refresh(instance, wish.image, &text);
+    } else {
+        rc = docker->ask(instance, wish.image, wish.may_pull != 0, &text);
+    }
     if (rc == 0 && mu_buf_ok(&text)) {
         m->host->http_reply(x, 200, &type, 1, text.data, text.len);
     } else {

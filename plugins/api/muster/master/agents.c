@@ -7,6 +7,7 @@
 
 #include "apps/app_of_task.h"
 #include "containers/entrance.h"
+#include "kit/relay_body.h"
 #include "master/leader.h"
 #include "peers/refusal.h"
 #include "requests/answers.h"
@@ -37,6 +38,32 @@ void mst_agents_init(struct mst *m)
     m->relays.answer_head = answer_head;
 }
 
+static void relay_to_agent(struct mst *m,
+                           struct mu_http_exchange *x,
+                           const char *agent_id,
+                           const char *path,
+                           plug_relay_veto_cb veto,
+                           const char *body)
+{
+    struct mu_stream *target;
+    struct mu_error err = {.text = "no reason given"};
+    /* This address may change until all plugins have started, so mst_agents_init() cannot
+     * set it. */
+    m->relays.self = m->host->master_address(m->host);
+    struct plug_relay *r = plug_relay_begin(&m->relays, x, &relay_end, m);
+    plug_relay_set_veto(r, veto);
+    plug_relay_set_body(r, body);
+    int rc =
+        m->core->agent_connect(m->core, agent_id, &plug_relay_target, r, &target, &err);
+    if (rc < 0) {
+        /* An agent of an older version cannot connect in this way, and never will. Any
+         * other failure may be temporary, so the client can try again. */
+        plug_relay_refuse(r, rc == MU_E_UNSUPPORTED ? 501 : 503, err.text);
+    } else {
+        plug_relay_send(r, target, path, NULL);
+    }
+}
+
 void mst_pass_to_agent(struct mst *m,
                        struct mu_http_exchange *x,
                        const char *agent_id,
@@ -51,22 +78,15 @@ void mst_pass_with_veto(struct mst *m,
                         const char *path,
                         plug_relay_veto_cb veto)
 {
-    struct mu_stream *target;
-    struct mu_error err = {.text = "no reason given"};
-    /* This address may change until all plugins have started, so mst_agents_init() cannot
-     * set it. */
-    m->relays.self = m->host->master_address(m->host);
-    struct plug_relay *r = plug_relay_begin(&m->relays, x, &relay_end, m);
-    plug_relay_set_veto(r, veto);
-    int rc =
-        m->core->agent_connect(m->core, agent_id, &plug_relay_target, r, &target, &err);
-    if (rc < 0) {
-        /* An agent of an older version cannot connect in this way, and never will. Any
-         * other failure may be temporary, so the client can try again. */
-        plug_relay_refuse(r, rc == MU_E_UNSUPPORTED ? 501 : 503, err.text);
-    } else {
-        plug_relay_send(r, target, path, NULL);
-    }
+    relay_to_agent(m, x, agent_id, path, veto, NULL);
+}
+
+void mst_pass_with_body(struct mst *m,
+                        struct mu_http_exchange *x,
+                        const char *agent_id,
+                        const char *body)
+{
+    relay_to_agent(m, x, agent_id, NULL, NULL, body);
 }
 
 /* A buffer that is long enough for all known paths. A longer path is treated as unknown,

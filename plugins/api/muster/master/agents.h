@@ -21,6 +21,11 @@ void mst_pass_with_veto(struct mst *m,
                         const char *agent_id,
                         const char *path,
                         plug_relay_veto_cb veto);
+/* The same with the request's own path, and another body. */
+void mst_pass_with_body(struct mst *m,
+                        struct mu_http_exchange *x,
+                        const char *agent_id,
+                        const char *body);
 void mst_on_task_rest(void *arg,
                       struct mu_http_exchange *x,
                       const struct mu_http_request *req);

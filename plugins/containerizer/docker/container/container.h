@@ -38,7 +38,8 @@ struct dkr_container {
     bool has_kept_host_name;
     char *agent_label;
     char *image, *sandbox;
-    char *create_body; /* JSON; freed after the start */
+    bool has_fallback_image; /* see codec_fallback.h */
+    char *create_body;       /* JSON; freed after the start */
     /* Like create_body, but with a size limit for the engine's log. NULL if the task has
      * its own log settings. */
     char *bounded_body;

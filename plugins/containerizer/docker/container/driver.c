@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "client.h"
+#include "codec_fallback.h"
 #include "codec_slice.h"
 #include "codec_submounts.h"
 #include "container.h"
@@ -34,6 +35,7 @@
 #include "private.h"
 #include "settings/hooks.h"
 #include "settings/spec.h"
+#include "settings/variables.h"
 #include "signals/pid_signal.h"
 #include "text.h"
 
@@ -132,10 +134,16 @@ static void post(struct dkr_container *c, enum posted what)
 
 /* ---- effects ---- */
 
+static void have_image(struct dkr_container *c, bool force);
+
 static void on_image(void *arg, enum dkr_outcome outcome, const char *text)
 {
     struct dkr_container *c = arg;
     c->image_wait = NULL;
+    if (outcome == DKR_REFUSED && dkr_fallback_choose(c)) {
+        have_image(c, false);
+        return;
+    }
     run(c, &(struct dkr_event){.type = DKR_EV_ANSWER, .outcome = outcome, .text = text});
 }
 
@@ -223,6 +231,7 @@ static void have_image(struct dkr_container *c, bool force)
 
 static void cover_submounts(struct dkr_container *c)
 {
+    dkr_fallback_encode(c);
     dkr_submounts_cover(c, dkr_owner_create);
 }
 
@@ -287,8 +296,9 @@ static void end_launch(struct dkr_container *c, const struct dkr_effect *fx)
         dkr_terminal_begin(c->in, c->machine.id, c->task);
         dkr_naming_claim(c);
     }
-    dkr_client_on_launched(c, fx->status == 0 ? NULL : fx->text);
-    dkr_report_launched(c, fx->status, fx->text);
+    const char *text = dkr_variables_hide(c->task, fx->text);
+    dkr_client_on_launched(c, fx->status == 0 ? NULL : text);
+    dkr_report_launched(c, fx->status, text);
 }
 
 /* Carry out one effect. The callbacks of calls and timers run later, never inside this

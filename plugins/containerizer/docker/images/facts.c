@@ -10,6 +10,7 @@
 #include "image_gc.h"
 #include "kit/alloc.h"
 #include "kit/list.h"
+#include "kit/texts.h"
 #include "text.h"
 
 enum { QUESTION_PATIENCE_MS = 30000, QUESTIONS_MAX = 512, QUESTION_PATH_MAX = 4096 };
@@ -18,6 +19,7 @@ struct dkr_question {
     struct dkr_question *next;
     struct dkr_instance *in;
     char *image;
+    char *docker_config; /* the project's credentials; NULL: none */
     bool may_pull, must_pull;
     /* At most one of these three is set. */
     struct plug_credentials_search *search;
@@ -46,6 +48,7 @@ static void question_destroy(struct dkr_question *q)
     dkr_engine_cancel(q->call);
     hold_pushed(q, false);
     free(q->image);
+    free(q->docker_config);
     free(q->answer);
     free(q);
 }
@@ -111,20 +114,24 @@ static void on_question_credentials(void *arg, const struct plug_credentials *fo
     q->wait = dkr_images_ensure(q->in->images, &ask, on_question_image, q);
 }
 
-static struct dkr_question *
-question_create(struct dkr_instance *in, const char *image, bool may_pull, bool must_pull)
+static struct dkr_question *question_create(struct dkr_instance *in,
+                                            const char *image,
+                                            bool may_pull,
+                                            bool must_pull,
+                                            const char *docker_config)
 {
     struct dkr_question *q = PLUG_NEW(struct dkr_question);
     *q = (struct dkr_question){.next = in->questions,
                                .in = in,
                                .image = plug_strdup(image),
+                               .docker_config = plug_strdup(docker_config),
                                .may_pull = may_pull,
                                .must_pull = must_pull};
     in->questions = q;
     hold_pushed(q, true);
     if (may_pull) {
-        const struct plug_credentials_ask ask = {.image = image,
-                                                 .flag = in->docker_config};
+        const struct plug_credentials_ask ask = {
+            .image = image, .flag = in->docker_config, .project_config = docker_config};
         q->search = plug_credentials_find(&in->jobs, &ask, on_question_credentials, q);
     } else {
         question_inspect(q);
@@ -136,13 +143,15 @@ static int pose_question(struct dkr_instance *in,
                          const char *image,
                          bool may_pull,
                          bool must_pull,
+                         const char *docker_config,
                          struct mu_buf *out)
 {
     mu_auto_free char *ref = dkr_image_with_tag(image);
     struct dkr_question *q = in->questions;
     size_t count = 0;
     for (; q != NULL && (q->may_pull != may_pull || q->must_pull != must_pull ||
-                         !dkr_equal(q->image, ref));
+                         !dkr_equal(q->image, ref) ||
+                         !plug_same_text(q->docker_config, docker_config));
          count++) {
         q = q->next;
     }
@@ -153,7 +162,7 @@ static int pose_question(struct dkr_instance *in,
         (void)mu_buf_puts(out, trouble);
         return MU_E_UNAVAILABLE;
     }
-    q = q != NULL ? q : question_create(in, ref, may_pull, must_pull);
+    q = q != NULL ? q : question_create(in, ref, may_pull, must_pull, docker_config);
     if (q->answer != NULL) {
         /* The answer is not kept, because the tag may move. */
         int status = q->status;
@@ -173,12 +182,21 @@ static int pose_question(struct dkr_instance *in,
 
 int dkr_facts_ask(void *instance, const char *image, bool may_pull, struct mu_buf *out)
 {
-    return pose_question(instance, image, may_pull, false, out);
+    return pose_question(instance, image, may_pull, false, NULL, out);
 }
 
 int dkr_facts_refresh(void *instance, const char *image, struct mu_buf *out)
 {
-    return pose_question(instance, image, true, true, out);
+    return pose_question(instance, image, true, true, NULL, out);
+}
+
+int dkr_facts_pull(void *instance,
+                   const char *image,
+                   bool is_fresh,
+                   const char *docker_config,
+                   struct mu_buf *out)
+{
+    return pose_question(instance, image, true, is_fresh, docker_config, out);
 }
 
 void dkr_facts_stop(struct dkr_instance *in)

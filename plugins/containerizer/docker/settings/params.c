@@ -235,6 +235,7 @@ static const struct param params[] = {
     {"no-healthcheck", dkr_param_no_healthcheck, "Healthcheck.Test"},
     /* Muster's own: see hooks.h and containers/partners.h */
     {"unset-env", as_string, "Env.+"},
+    {"stored-variables", handled, NULL}, /* an agent without variables.h refuses it */
     {"open-stdin", as_bool, "OpenStdin"},
     {"hook hook-arg hook-env hook-user hook-workdir hook-privileged hook-kill-after", handled, NULL},
     {"join-network join-pid join-ipc share-network share-pid share-ipc", handled, NULL},

@@ -19,6 +19,7 @@
 #include "params.h"
 #include "params_special.h"
 #include "text.h"
+#include "variables.h"
 
 enum {
     /* The size limit for a variable or a path. The kernel refuses variables above this
@@ -619,6 +620,7 @@ static int build_all(struct build *b, struct dkr_spec *out, struct mu_error *err
      * error, too. */
     out->ignored = target.ignored;
     if (rc < 0 || (rc = build_joins(b, err)) < 0 ||
+        (rc = dkr_variables_fill(b->in, b->fields, err)) < 0 ||
         (rc = dkr_hooks_check(&b->container->parameters, err)) < 0) {
         return rc;
     }

@@ -82,8 +82,14 @@ read_release_query(const char *query, struct rel_request *out, struct mu_error *
 
 /* ---- the body ---- */
 
-static int read_secret_value(const json_t *value, struct mu_buf *out)
+static int read_secret_value(const json_t *value, struct rel_secret_value *secret)
 {
+    struct mu_buf *out = &secret->bytes;
+    json_t *parts = json_object_get(value, "parts");
+    if (json_is_array(parts) && json_object_size(value) == 1) {
+        secret->parts = json_incref(parts);
+        return 0;
+    }
     const json_t *encoded = json_object_get(value, "base64");
     if (json_is_string(value)) {
         return mu_buf_append(out, json_string_value(value), json_string_length(value));
@@ -115,12 +121,13 @@ read_release_secrets(json_t *secrets, struct rel_request *out, struct mu_error *
         }
         struct rel_secret_value secret = {.name = mu_xstrdup(key)};
         mu_buf_init(&secret.bytes, MU_HTTP_BODY_MAX);
-        int rc = read_secret_value(value, &secret.bytes);
+        int rc = read_secret_value(value, &secret);
         MU_VEC_PUSH(&out->secrets, secret);
         if (rc < 0) {
-            return mu_fail(
-                err, MU_E_INVALID,
-                "The secret '%.100s' must be a string, or {\"base64\": STRING}.", key);
+            return mu_fail(err, MU_E_INVALID,
+                           "The secret '%.100s' must be a string, or {\"base64\": "
+                           "STRING}, or {\"parts\": LIST}.",
+                           key);
         }
         json_array_append_new(names, json_string(key));
     }
@@ -266,6 +273,7 @@ void rel_request_release(struct rel_request *r)
             explicit_bzero(secret->bytes.data, secret->bytes.len);
         }
         mu_buf_release(&secret->bytes);
+        json_decref(secret->parts);
         free(secret->name);
     }
     MU_VEC_RELEASE(&r->secrets);

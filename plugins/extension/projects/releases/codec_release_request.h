@@ -11,6 +11,7 @@
 struct rel_secret_value {
     char *name;
     struct mu_buf bytes;
+    json_t *parts; /* see codec_secret_parts.h; NULL: the request has the bytes */
 };
 
 struct rel_request { /* zeroed: empty */

@@ -12,6 +12,7 @@
 #include "releases/booking.h"
 #include "releases/codec_release_request.h"
 #include "releases/codec_responses.h"
+#include "releases/codec_secret_parts.h"
 #include "releases/runner.h"
 
 enum submission_stage { PLANNING_SECRETS, PLANNING_APPS, PLANNING_JOBS, STAGING_SECRETS };
@@ -650,8 +651,9 @@ void rel_submission_begin(struct prj *p, struct mu_http_exchange *x)
         .p = p, .x = x, .planned_at = p->version, .http = p->host->http_request_of(x)};
     int rc = rel_request_decode(s->http, &s->request, &err);
     s->secrets = mu_xcalloc(s->request.secrets.count + 1, sizeof(*s->secrets));
-    if (rc < 0) {
-        refuse_release(s, 400, "%s", err.text);
+    int status = rc < 0 ? 400 : rel_secret_parts_join(p, s->http, &s->request, &err);
+    if (status != 0) {
+        refuse_release(s, status, "%s", err.text);
         end_submission(s);
         return;
     }

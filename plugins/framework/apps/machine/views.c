@@ -13,6 +13,7 @@
 #include "apps/job_view.h"
 #include "apps/moves.h"
 #include "apps/port_check.h"
+#include "apps/prepared_view.h"
 #include "apps/task_key.h"
 #include "base/alloc.h"
 #include "domain/app/verdict.h"
@@ -22,6 +23,7 @@
 #include "machine/apps/releases.h"
 #include "machine/commands/marks.h"
 #include "machine/commands/release_commands.h"
+#include "machine/deployments/ahead.h"
 #include "machine/deployments/deployments.h"
 #include "machine/deployments/goals.h"
 #include "machine/deployments/handover.h"
@@ -438,6 +440,17 @@ query_last_good(const struct scheduler *s, const char *id, mu_row_cb cb, void *a
     return 1;
 }
 
+static int
+query_prepared(const struct scheduler *s, const char *id, mu_row_cb cb, void *arg)
+{
+    struct plug_prepared_row row;
+    if (!ahead_find(s, id, &row)) {
+        return 0;
+    }
+    cb(arg, &row);
+    return 1;
+}
+
 static int query_versions(
     const struct scheduler *s, const char *key, bool pods, mu_row_cb cb, void *arg)
 {
@@ -447,6 +460,10 @@ static int query_versions(
     size_t lead = strlen(PLUG_VERSION_GOOD);
     if (key != NULL && !pods && strncmp(key, PLUG_VERSION_GOOD, lead) == 0) {
         return query_last_good(s, key + lead, cb, arg);
+    }
+    lead = strlen(PLUG_VERSION_PREPARED);
+    if (key != NULL && !pods && strncmp(key, PLUG_VERSION_PREPARED, lead) == 0) {
+        return query_prepared(s, key + lead, cb, arg);
     }
     const struct sched_app *a = key != NULL ? app_get(s, key) : NULL;
     if (!is_shown(a, pods)) {

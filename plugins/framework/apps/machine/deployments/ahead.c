@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "apps/app_failover.h"
+#include "apps/prepared_view.h"
 #include "base/alloc.h"
 #include "containers/images/pins.h"
 #include "containers/partners.h"
@@ -160,8 +161,7 @@ static const struct known_host *find_emptier_host(const struct scheduler *s,
 {
     /* A wrong guess would cost a download while the instance is down. */
     if (is_bound(def) || plug_has_mount(def, plug_mount_needs_its_host) ||
-        room_depends_on_others(def) || ahead_info_needs_stored_secret(def) ||
-        s->ahead.preparations.count > MANY) {
+        room_depends_on_others(def) || s->ahead.preparations.count > MANY) {
         return NULL;
     }
     const struct known_host *best = NULL;
@@ -194,8 +194,7 @@ static const struct known_host *choose_fetcher(struct scheduler *s,
     }
     const struct mu_agent_id *chosen =
         other != NULL ? &other->all.agent_id : &old->agent->id;
-    if (is_bound(def) || ahead_info_needs_stored_secret(def) ||
-        !bad_host_is_avoided(s, old->app, chosen)) {
+    if (is_bound(def) || !bad_host_is_avoided(s, old->app, chosen)) {
         return other;
     }
     const struct known_host *better = find_emptier_host(s, old, def, true);
@@ -408,10 +407,6 @@ bool ahead_may_stop(struct scheduler *s, const struct sched_task *t, uint32_t he
         !ahead_info_is_needed(t->def, g.def)) {
         return true;
     }
-    /* An agent gets a stored pullConfig only while it has an instance of the app. */
-    if (ahead_info_needs_stored_secret(g.def) && must_move(s, t, g.def)) {
-        return true;
-    }
     struct mu_task_id id;
     ahead_info_id(g.def, t->id, &id);
     struct preparation *p = mu_omap_get(&s->ahead.preparations, id.s);
@@ -442,8 +437,7 @@ int ahead_fetch_for_move(struct scheduler *s,
     goal_of(t->app, &g);
     /* A restart has its own preparation for t, with the same id. */
     if (g.def == NULL || g.mode == GOAL_RESTART || t->kill != KILL_NONE ||
-        plug_images_are_pending(g.def) || !ahead_info_is_needed(NULL, g.def) ||
-        ahead_info_needs_stored_secret(g.def)) {
+        plug_images_are_pending(g.def) || !ahead_info_is_needed(NULL, g.def)) {
         return 0;
     }
     struct mu_task_id id;
@@ -524,8 +518,7 @@ static bool moves_fetch(struct scheduler *s,
     }
     bool may_stay =
         strcmp(old->agent->id.s, p->agent_id.s) != 0 && !must_move(s, old, def);
-    return may_stay || (!ahead_info_needs_stored_secret(def) &&
-                        bad_host_find_other(s, old->app, &p->agent_id) != NULL);
+    return may_stay || bad_host_find_other(s, old->app, &p->agent_id) != NULL;
 }
 
 void ahead_on_message(struct scheduler *s, const struct mu_msg *m)
@@ -650,4 +643,17 @@ void ahead_put_waiting(const struct scheduler *s,
     if (p->failure != NULL) {
         (void)mu_buf_printf(out, " (the last attempt failed: %s)", p->failure);
     }
+}
+
+bool ahead_find(const struct scheduler *s, const char *id, struct plug_prepared_row *out)
+{
+    const struct preparation *p = mu_omap_get(&s->ahead.preparations, id);
+    const struct sched_task *old = p != NULL ? waiting_task(s, p) : NULL;
+    if (old == NULL) {
+        return false;
+    }
+    struct goal g;
+    goal_of(old->app, &g);
+    *out = (struct plug_prepared_row){g.def, p->agent_id.s};
+    return true;
 }

@@ -17,6 +17,7 @@
 #include "domain/message.h"
 
 struct known_host;
+struct plug_prepared_row;
 struct sched_app;
 struct sched_task;
 struct sched_timer;
@@ -52,6 +53,8 @@ MU_NODISCARD int ahead_fetch_for_move(struct scheduler *s,
 bool ahead_can_use(const struct scheduler *s,
                    const struct known_host *h,
                    const struct mu_app *def);
+/* Returns false unless an agent is being prepared for the instance with this id. */
+bool ahead_find(const struct scheduler *s, const char *id, struct plug_prepared_row *out);
 /* m is PREPARED. */
 void ahead_on_message(struct scheduler *s, const struct mu_msg *m);
 /* For TIMER_AHEAD and TIMER_PLACES. */

@@ -1,0 +1,199 @@
+"""A project's stored variables and registry credentials, as a deployer uses them from several checkouts. Run under with-dockerd."""
+import json
+import os
+import subprocess
+
+import cluster
+import people_kit
+from access import files, signed_in
+from cluster import check, wait
+from differential_kit import call, one_host
+from people_kit import bearer
+from registry import HTPASSWD, PASSWORD, Registry, busybox, entry, login, save_image
+
+MARK = "s3cr3t"
+ODD = f"{MARK} 'a' \"b\" $(touch /ran) `touch /ran`; $HOME \\ * ü {{{{stored:OTHER}}}}\nline"
+TOKENS = {}
+
+
+def service(image="busybox", **more):
+    return {"image": image, "command": "sleep 900", "stop_grace_period": "0s", "x-muster": {"release": {"watchSeconds": 0}}, **more}
+
+
+class Checkout:
+    """A machine with nothing but the Compose file and a token."""
+
+    def __init__(self, name, project, services, **top):
+        self.dir, self.file = C.dir / name, {"name": project, "services": services, **top}
+        (self.dir / ".docker").mkdir(parents=True)
+
+    def muster(self, *words, status=0, given="", who="deployer", **more):
+        (self.dir / "compose.yaml").write_text(json.dumps(self.file, indent=1))
+        env = {**os.environ, "MUSTER_URL": f"http://ci:{TOKENS[who]}@127.0.0.1:{C.api}", "HOME": str(self.dir), "DOCKER_CONFIG": "", **more}
+        done = subprocess.run([os.path.abspath(cluster.MUSTER), *words], env=env, cwd=self.dir, input=given, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                              text=True, timeout=300)
+        print("$ muster", *words, f"\n{done.stdout}", flush=True)
+        check(done.returncode == status, f"{words} exits with {status}", done.returncode, done.stdout)
+        check(not any(secret in done.stdout for secret in (MARK, PASSWORD, login(PASSWORD)["auth"])), f"{words} prints no value")
+        return done.stdout
+
+    def __call__(self, *words, **more):
+        return self.muster("compose", *words, **more)
+
+    def log_in(self, **config):
+        (self.dir / ".docker/config.json").write_text(json.dumps(config))
+
+
+def container(app):
+    return call("docker", "ps", "-qf", f"label=MESOS_TASK_ID={C.wait_running(app, 1)[0]['id']}").strip()
+
+
+def inside(app, script):
+    return call("docker", "exec", container(app), "sh", "-ec", script)
+
+
+def check_nothing_shows(*values):
+    places = {log.name: log.read_text(errors="replace") for log in C.dir.glob("*.log")}
+    for path in "/v2/apps?embed=apps.lastTaskFailure&embed=apps.muster", "/muster/secrets", "/muster/jobs", "/muster/projects/shop":
+        places[path] = json.dumps(C.get(path))
+    check(not [place for place, text in places.items() for value in values if value in text], "no log or response has a value")
+
+
+def a_pipeline_deploys_variables_that_it_never_sees():
+    script = """# it's a comment\nprintf '%s|' ${PW} "${PW}" '${PW}' "$$(printf %s ${PW})" "$$0" >/seen; exec sleep 900"""
+    probe = {"test": ["CMD", "sh", "-c", 'printf %s ${PW} "$$0" >/probe; mv /probe /checked', "it's ${PW}"], "interval": "1s"}
+    environment = {"URL": "db://u:${PW:?}@db", "PW": None, "SHELL_WINS": "${A}", "FILE_WINS": "${B}", "STORED_WINS": "${OTHER:-x}", "DEFAULT": "${NONE:-x}"}
+    services = {"web": service(environment=environment, command=["sh", "-c", script, "--pw=${PW}"], healthcheck=probe, secrets=["url"])}
+    laptop, ci = (Checkout(name, "shop/site", services, secrets={"url": {"environment": "DERIVED"}}) for name in ("laptop", "ci"))
+    check("variables set" in ci("up", "-d", status=1), "the error names the command")
+    laptop("variables", "set", "PW", given=ODD)
+    laptop("variables", "import", "-", given=f"\ufeffA={MARK}\r\nB={MARK}\r\nexport OTHER='stored $1' # comment\r\nEMPTY=\r\nCOMPOSE_PROFILES=a\r\n")
+    check([row["name"] for row in json.loads(ci("variables", "--json"))["variables"]] == ["A", "B", "OTHER", "PW"], "the names are listed")
+    (ci.dir / ".env").write_text("A=file\nB=file\nDERIVED=<${PW}>\n")
+
+    def check_has(value):
+        seen = inside("shop/site/web", 'test ! -e /ran; printf "%s|" "$URL" "$PW"; cat /seen /checked /run/secrets/url')
+        check(seen == f"db://u:{value}@db|" + f"{value}|" * 5 + f"--pw={value}|{value}it's {value}<{value}>", "each place has the value as text", seen)
+    check("overrides the stored value of A, B" in ci("up", "--wait", A="shell"), "an override is named")
+    check_has(ODD)
+    check(inside("shop/site/web", "echo $SHELL_WINS $FILE_WINS $STORED_WINS $DEFAULT") == "shell file stored $1 x\n", "the precedence holds")
+    check("db://u:${PW}@db" in ci("config"), "config keeps the variable")
+    ci.muster("diff", "-f", "compose.yaml", A="shell")
+
+    first = container("shop/site/web")
+    laptop("variables", "set", "PW", given=f"{MARK}-2\n")
+    check(not C.get("/v2/deployments") and container("shop/site/web") == first, "a new value waits for a deploy")
+    check("PW" in ci("up", "--dry-run", A="shell"), "the plan names it")
+    ci("up", "--wait", A="shell")
+    check_has(f"{MARK}-2")
+    ci.muster("app", "rollback", "shop/site")
+    check_has(ODD)
+    check("T-2@DB" in ci("run", "--rm", "web", "sh", "-c", "echo $URL | tr a-z A-Z"), "the stored value outlives the rollback")
+    for project in "shop/site/pr-1", "shop":
+        check("PW needs a value" in ci("-p", project, "up", "-d", status=1), f"{project} inherits nothing")
+    check("must not contain" in ci("up", "-d", A="{{stored:PW}}", status=1), "a value from the shell cannot name a stored one")
+    laptop("variables", "rm", "OTHER")
+    check("OTHER" in ci("up", "-d", status=1), "a removed variable does not silently become its default")
+    check_nothing_shows(MARK)
+
+
+def mistakes_are_refused():
+    ci = Checkout("mistakes", "shop/mistakes", {"web": service()})
+    ci("variables", "set", "V", given=MARK)
+    for words, given in ((["set", f"W={MARK}"], ""), (["set", "W", MARK], ""), (["set", "W"], "\n"), (["set", "../W"], "a"), (["set", "W"], "a" * 70000), (["set", "W"], "a\0b"),
+                         (["import", "-"], "W=a\nX=a$bc\n"), (["import", "-", "X"], "W=a\n"), (["rm", "V", "W"], ""), (["get", "V"], "")):
+        ci("variables", *words, given=given, status=1)
+    ci("variables", "set", "W", given="a", who="stranger", status=1)
+    check([line.split()[0] for line in ci("variables").splitlines()] == ["NAME", "V"], "a refusal changes nothing")
+    check("no stored variables" in ci("variables", who="stranger"), "another team sees no names")
+    ci.file.update(secrets={"s": {"environment": "V"}})
+    for wrong in ({"image": "busybox:${V}"}, {"ports": ["${V}:80"]}, {"labels": {"a": "${V:-b}"}}, {"build": {"args": ["V"]}}, {"build": {"secrets": ["s"]}},
+                  {"environment": ["${V}=a"]}, {"command": "${V}"}, {"command": ["sh", "-c", "cat <<E\n${V}\nE"]}, {"x-muster": {"env": {"A": "$V"}}}):
+        ci.file["services"] = {"web": service(**wrong)}
+        said = ci("up", "-d", status=1)
+        check("compose.yaml:" in said and "stored variable V cannot" in said, f"{wrong} is refused", said)
+    for parts, status in ([{"secret": "shop/mistakes/_variables/V"}], 403), ([{"secret": "blog/none"}], 422), ([1], 400), ([""] * 2001, 422), (["a"], 200):
+        body = {"definitions": [{"id": "/blog", "apps": []}], "secrets": {"blog/copy": {"parts": parts}}}
+        response = cluster.request(C.api, "POST", "/muster/releases?dryRun=true", body, headers=bearer(TOKENS["stranger"]))
+        check(response[0] == status, f"the parts {parts[:1]} get {status}", response)
+
+
+def jobs_follow_the_release_and_errors_quote_no_value():
+    job = service(command=["sh", "-c", "echo job-${V} | tr a-z A-Z"], **{"x-muster": {"schedule": "0 0 1 1 *"}})
+    web = service(environment={"A": "<${V}>"}, healthcheck={"test": "test $$A = '<${V}>'", "interval": "1s"})
+    ci = Checkout("jobs", "shop/jobs", {"nightly": job, "web": web})
+
+    def check_job_has(number):
+        check(f"JOB-{MARK.upper()}{number}" in ci.muster("job", "run", "shop.jobs.nightly"), f"the job has value {number}")
+    ci("variables", "set", "V", given=f"{MARK}1")
+    ci("up", "--wait")
+    ci("variables", "set", "V", given=f"{MARK}2")
+    ci("run", "--rm", "nightly")
+    ci("restart", "web")
+    check(inside("shop/jobs/web", "echo $A") == f"<{MARK}1>\n", "a restart keeps the deployed value")
+    check_job_has(1)
+    ci("up", "--wait")
+    check_job_has(2)
+    ci.muster("app", "rollback", "shop/jobs")
+    check_job_has(1)
+    web["command"] = ["--password=${V}"]
+    check("no entrypoint" in ci("up", "--wait", status=1), "the engine's error is replaced")
+    check_nothing_shows(MARK)
+    ci("down", "--remove-project")
+    wait(lambda: [row["name"] for row in C.get("/muster/secrets")["secrets"] if "/jobs/" in row["name"]] == ["shop/jobs/_variables/V"], "only the variable stays")
+
+
+def push(registry, name, content):
+    return registry.push(save_image(registry.dir / "image.tar", [busybox(entry("version", content.encode()))], Volumes={"/data": {}}), name)
+
+
+def all_pulls_of_a_project_use_its_credentials():
+    with Registry() as r:
+        one, two, tool = (push(r, f"app:{tag}", tag) for tag in ("one", "two", "tool"))
+        services = {"web": service(one), "tool": service(tool, profiles=["tools"], pull_policy="always")}
+        laptop, ci = (Checkout(name, "shop/private", services) for name in ("logged-in", "runner"))
+        laptop.log_in(auths={r.host: login(PASSWORD), "unused.invalid": login("other")})
+        check("--with-registry-auth" in laptop("up", "-d", status=1), "nothing is sent unasked")
+        laptop("up", "--wait", "--with-registry-auth")
+        names = [row["name"] for row in C.get("/muster/secrets")["secrets"] if "_registries" in row["name"]]
+        check(names == ["shop/private/_registries/" + r.host.replace(":", "_")], "only the project's registry is stored", names)
+        for _ in cluster.if_long(1):
+            push(r, "app:one", "moved")
+            ci("pull")
+            ci("up", "--wait")
+            check(inside("shop/private/web", "cat /version") == "moved", "pull finds the newer image")
+        check("tool" in ci("run", "--rm", "tool", "cat", "/version").split(), "a run pulls")
+
+        services["web"]["image"] = two
+        for project in "shop/private/pr-1", "shop/other":
+            check("no basic auth credentials" in ci("-p", project, "up", "-d", status=1), f"{project} has no credentials")
+        (r.dir / "htpasswd").write_text(HTPASSWD.replace("reader", "renewed"))
+        check("--with-registry-auth" in ci("up", "-d", status=1), "expired credentials pull no new image")
+        services["web"].update(image=one, environment={"A": "b"})
+        ci("up", "--wait")
+        ci("run", "--rm", "tool", "true")
+
+        helper = laptop.dir / "docker-credential-test"
+        helper.write_text(f"#!/bin/sh\ntest \"$1 $(cat)\" = 'get {r.host}' && echo '{json.dumps({'Username': 'renewed', 'Secret': PASSWORD})}'\n")
+        helper.chmod(0o755)
+        laptop.log_in(auths={r.host: {}}, credsStore="missing", credHelpers={r.host: "test"})
+        check("Cannot run docker-credential-test" in laptop("up", "-d", "--with-registry-auth", status=1), "a missing helper is named")
+        before = container("shop/private/web")
+        laptop("up", "--wait", "--with-registry-auth", PATH=f"{laptop.dir}:{os.environ['PATH']}")
+        check(container("shop/private/web") == before, "new credentials restart nothing")
+        # Without the CLI's own pull, the digest resolution and the pre-pull need the new credentials.
+        ci.muster("app", "set", "shop/private/web", f"container.docker.image={two}")
+        check(inside("shop/private/web", "cat /version") == "two", "the service pulls with the new credentials")
+
+        ci("logout", r.host)
+        ci("pull", status=1)
+        check_nothing_shows(PASSWORD, login(PASSWORD)["auth"])
+        for _ in cluster.if_long(1):
+            check(not call("docker", "images", "-q", two).strip(), "the host has this image only by its digest")
+            services["web"]["image"] = two
+            check("two" in ci("run", "--rm", "web", "cat", "/version").split(), "a run takes the image of its service")
+            ci.muster("app", "rollback", "shop/private")
+            ci("down", "--remove-project")
+            wait(lambda: "_registries" not in json.dumps(C.get("/muster/secrets")), "the credentials go with the project")
+
+
