@@ -12,8 +12,10 @@
 #include "cli/fields.h"
 #include "cli/images/images.h"
 #include "cli/images/platforms.h"
+#include "cli/images/pulls.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
+#include "containers/images/codec_credentials.h"
 #include "containers/images/pins.h"
 #include "peers/refusal.h"
 #include "system/clock.h"
@@ -187,6 +189,38 @@ static void report_unknown_image(struct cli_session *s,
         has_login ? " This search does not use 'pullConfig'. Name the image's volumes in "
                     "'volumes', or first pull it on one host."
                   : "");
+    if (stops && q->is_refused) {
+        cmp_error(all->r, NULL,
+                  "If the image is private, run 'docker login', and deploy with "
+                  "--with-registry-auth.");
+    }
+}
+
+/* If a project's credentials have expired, the agent runs a job from the image of a
+ * service with the same name. The hosts may have that image only under its digest. */
+static void search_image_of_service(struct cmp_choice *c,
+                                    struct cmp_apps *all,
+                                    struct image_search *q)
+{
+    mu_auto_free char *secret = plug_registry_secret(all->group, q->image);
+    if (!q->is_refused || json_object_get(all->cluster->secret_names, secret) == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < all->count && q->facts == NULL && c->status == CLI_DONE; i++) {
+        if (!is_stored_image(all, &all->v[i], q->image)) {
+            continue;
+        }
+        json_auto_t *images = cli_pulls_current_images(c->s, all->v[i].id), *facts = NULL;
+        const struct plug_image pin = {.name = q->image,
+                                       .digest = json_string_value(json_object_get(
+                                           json_array_get(images, 0), "digest"))};
+        mu_auto_free char *image = plug_image_task_name(&pin);
+        c->status = cmp_ask_facts(c->s, q->app, image, &facts);
+        if (json_object_get(facts, "unknown") == NULL) {
+            (void)json_array_append(all->facts, facts);
+            q->facts = facts;
+        }
+    }
 }
 
 void cmp_read_facts(void *arg, struct cmp_apps *all)
@@ -232,6 +266,9 @@ void cmp_read_facts(void *arg, struct cmp_apps *all)
     cli_status_line_clear(&w.line);
     cli_status_line_release(&w.line);
     for (size_t i = 0; i < all->count && c->status == CLI_DONE; i++) {
+        if (of_app[i] != NULL && all->v[i].is_job) {
+            search_image_of_service(c, all, of_app[i]);
+        }
         if (of_app[i] != NULL && !all->is_private) {
             all->v[i].volume_facts = of_app[i]->facts;
         } else if (of_app[i] != NULL && of_app[i]->facts != NULL) {

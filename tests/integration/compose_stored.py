@@ -6,8 +6,8 @@ import subprocess
 import cluster
 import people_kit
 from access import files, signed_in
-from cluster import check, wait
-from differential_kit import call, one_host
+from cluster import Cluster, check, wait
+from differential_kit import HOST, call
 from people_kit import bearer
 from registry import HTPASSWD, PASSWORD, Registry, busybox, entry, login, save_image
 
@@ -108,7 +108,8 @@ def mistakes_are_refused():
     check("no stored variables" in ci("variables", who="stranger"), "another team sees no names")
     ci.file.update(secrets={"s": {"environment": "V"}})
     for wrong in ({"image": "busybox:${V}"}, {"ports": ["${V}:80"]}, {"labels": {"a": "${V:-b}"}}, {"build": {"args": ["V"]}}, {"build": {"secrets": ["s"]}},
-                  {"environment": ["${V}=a"]}, {"command": "${V}"}, {"command": ["sh", "-c", "cat <<E\n${V}\nE"]}, {"x-muster": {"env": {"A": "$V"}}}):
+                  {"environment": ["${V}=a"]}, {"command": "${V}"}, {"command": ["sh", "-c", "cat <<E\n${V}\nE"]}, {"x-muster": {"env": {"A": "$V"}}},
+                  {"command": "sh -c 'echo $$((1 + ${V}))'"}):
         ci.file["services"] = {"web": service(**wrong)}
         said = ci("up", "-d", status=1)
         check("compose.yaml:" in said and "stored variable V cannot" in said, f"{wrong} is refused", said)
@@ -197,3 +198,20 @@ def all_pulls_of_a_project_use_its_credentials():
             wait(lambda: "_registries" not in json.dumps(C.get("/muster/secrets")), "the credentials go with the project")
 
 
+if __name__ == "__main__":
+    check(cluster.DOCKER_SOCKET, "the test runs under with-dockerd")
+    cluster.use_cheaper_programs()
+    call("sh", "-ec", f"ip link add lan0 type bridge; ip addr add {HOST}/24 dev lan0; ip link set lan0 up")
+    with files(users="agent agent-secret\nops ops-secret\n", agent="agent agent-secret", key="5a" * 32) as f, signed_in("ops", "ops-secret"):
+        with Cluster(two_processes=True, agent_flags=["--services", "--gateway", f"--credential=file://{f['agent']}"],
+                     flags=[f"--credentials={f['users']}", f"--secrets_key={f['key']}", *people_kit.CLOSED]) as C:
+            people_kit.wait_loaded(C.api)
+            wait(lambda: C.get("/muster/network")["is_ready"], "the private network is ready")
+            for name, apps in {"deployer": "/shop", "stranger": "/blog"}.items():
+                TOKENS[name] = people_kit.token(C.api, name, "deployer", apps=apps)
+            try:
+                cluster.main(a_pipeline_deploys_variables_that_it_never_sees, mistakes_are_refused, all_pulls_of_a_project_use_its_credentials,
+                             *cluster.if_long(jobs_follow_the_release_and_errors_quote_no_value))
+            except SystemExit as end:
+                if end.code:  # the cluster then prints its log
+                    raise

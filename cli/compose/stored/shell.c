@@ -15,6 +15,7 @@ struct shell_scan {
      */
     char closers[SHELL_DEPTH_MAX + 1];
     size_t depth;
+    size_t arithmetic_depth; /* of the open $(( )); 0: none */
     char previous;
     bool is_escaped;
     bool is_unknown; /* behind a here-document, or too deep */
@@ -39,6 +40,9 @@ static void scan_shell_character(struct shell_scan *scan, char c)
         scan->previous = '_';
     } else if (c == closer) {
         scan->depth--;
+        if (scan->depth < scan->arithmetic_depth) {
+            scan->arithmetic_depth = 0;
+        }
     } else if (closer == '\'' || closer == '\n') {
         return;
     } else if (c == '\\') {
@@ -47,6 +51,9 @@ static void scan_shell_character(struct shell_scan *scan, char c)
         open_shell_context(scan, c);
     } else if (c == '(' && (!is_quoted || previous == '$')) {
         open_shell_context(scan, ')');
+        if (previous == '(' && scan->arithmetic_depth == 0) {
+            scan->arithmetic_depth = scan->depth;
+        }
     } else if (c == '#' && !is_quoted && strchr(" \t\n;&|(", previous) != NULL) {
         open_shell_context(scan, '\n');
     } else if (c == '<' && previous == '<' && !is_quoted) {
@@ -78,12 +85,13 @@ static void protect_script(struct cmp_run *r, struct cmp_node *script)
             scan_shell_character(&scan, *at);
             (void)mu_buf_putc(&out, *at);
         }
-        if (scan.is_unknown || scan.is_escaped || scan.previous == '$') {
-            cmp_error(r, script,
-                      "The stored variable %s cannot be quoted at this place of the "
-                      "script, such as after '<<' or a backslash. Add it to "
-                      "'environment', and write $$%s here.",
-                      ref.name, ref.name);
+        if (scan.is_unknown || scan.arithmetic_depth > 0 || scan.is_escaped ||
+            scan.previous == '$') {
+            cmp_error(
+                r, script,
+                "The stored variable %s cannot be quoted here, such as in arithmetic or "
+                "after '<<'. Add it to 'environment', and write $$%s here.",
+                ref.name, ref.name);
         }
         put_shell_variable(&out, &scan, ref.name);
         scan.previous = '_';

@@ -2,6 +2,7 @@
  * successor are on a host. */
 #include "world.h"
 
+#include "apps/prepared_view.h"
 #include "machine/deployments/ahead.h"
 
 #define HOUR_MS 3600000u
@@ -279,6 +280,23 @@ static void a_successor_that_does_not_fit_there_soon_takes_another_agent(void **
     world_close(&w);
 }
 
+static void assert_last_prepared(void *arg, const void *data)
+{
+    const struct world *w = arg;
+    const struct plug_prepared_row *row = data;
+    assert_string_equal(row->agent_id, w->last_prepare.agent_id.s);
+    assert_string_equal(row->app->image, "i:2");
+}
+
+/* The leader gives registry credentials to the agent in this view. */
+static int count_prepared(struct world *w)
+{
+    mu_auto_free char *key =
+        mu_xasprintf(PLUG_VERSION_PREPARED "%s", w->last_prepare.task_id.s);
+    return scheduler_query(w->s, &w->now, MU_Q_APP_VERSIONS, key, assert_last_prepared,
+                           w);
+}
+
 static void a_successor_that_cannot_run_there_is_prepared_elsewhere(void **state)
 {
     struct world w;
@@ -294,7 +312,9 @@ static void a_successor_that_cannot_run_there_is_prepared_elsewhere(void **state
     world_advance(&w, 2000);
     assert_waits_for(&w, "the agent on h2 is");
     assert_int_equal(w.kills, 0);
+    assert_int_equal(count_prepared(&w), 1);
     assert_finishes(&w, 1);
+    assert_int_equal(count_prepared(&w), 0);
     assert_int_equal(fake_task(&w, fake_nth(&w, "/a", 0))->agent, 2);
     world_close(&w);
 }
