@@ -125,7 +125,7 @@ def jobs_follow_the_release_and_errors_quote_no_value():
     ci = Checkout("jobs", "shop/jobs", {"nightly": job, "web": web})
 
     def check_job_has(number):
-        check(f"JOB-{MARK.upper()}{number}" in ci.muster("job", "run", "shop.jobs.nightly"), f"the job has value {number}")
+        check(f"JOB-{MARK.upper()}{number}" in ci.muster("job", "start", "shop.jobs.nightly"), f"the job has value {number}")
     ci("variables", "set", "V", given=f"{MARK}1")
     ci("up", "--wait")
     ci("variables", "set", "V", given=f"{MARK}2")

@@ -300,6 +300,16 @@ static void define_versions(void)
     mu_pairs_add(&leader.present->pull_secrets, "", "registry");
 }
 
+static void assert_only_prepared_agent_pulls(struct sec_delivery *d, const char *pull)
+{
+    leader.prepared_id = "a3";
+    assert_int_equal(ask(d, "a2", leader.ticket[1], "web." UUID "7", pull), 409);
+    leader.prepared_id = "a2";
+    assert_int_equal(ask(d, "a2", leader.ticket[1], "web." UUID "7", pull), 200);
+    assert_int_equal(ask(d, "a2", leader.ticket[1], "web." UUID "7", "\"shop/db\":\"2\""),
+                     409);
+}
+
 static void an_agent_gets_only_the_values_of_its_own_tasks(void **state)
 {
     static const char db[] = "\"shop/db\":\"1\"", pull[] = "\"shop/./db\":\"2\"";
@@ -357,12 +367,7 @@ static void an_agent_gets_only_the_values_of_its_own_tasks(void **state)
     signed_in = "host:a1";
     assert_int_equal(ask(&d, "a1", leader.ticket[0], "web." UUID "1", db), 200);
     signed_in = PLUG_SHARED_NAME;
-    leader.prepared_id = "a3";
-    assert_int_equal(ask(&d, "a2", leader.ticket[1], "web." UUID "7", pull), 409);
-    leader.prepared_id = "a2";
-    assert_int_equal(ask(&d, "a2", leader.ticket[1], "web." UUID "7", pull), 200);
-    assert_int_equal(
-        ask(&d, "a2", leader.ticket[1], "web." UUID "7", "\"shop/db\":\"2\""), 409);
+    assert_only_prepared_agent_pulls(&d, pull);
     leader.resolver_id = "a3";
     assert_int_equal(ask(&d, "a2", leader.ticket[1], "web." UUID "3", pull), 409);
     leader.resolver_id = "a2";
