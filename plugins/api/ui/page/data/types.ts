@@ -1498,6 +1498,10 @@ export interface ReleaseRequest {
   jobs?: Record<string, unknown>[]; // as for `/muster/jobs`
   secrets?: Record<string, string | {
     base64: string;
+  } | {
+    parts: (string | {
+      secret: string; // the name of a secret that the sender may use
+    })[]; // texts and stored secrets, which the leader joins
   }>; // up to 1,000 values by name
   jobGroups?: string[]; // further groups whose other jobs `prune` deletes
   keep?: string[]; // the paths of apps and jobs that are neither pruned nor listed
