@@ -194,6 +194,7 @@ MAY_MATCH_WORDS = {
     "lib/peers/older/words.c": "Muster 0.2.0 and older",
     # The others match the texts of other programs.
     "cli/compose/mounts.c": "the PEM header of a private key",
+    "cli/compose/stored/docker_config.c": "Docker's credential helpers",
     "cli/documents/yaml_reader.c": "libyaml's errors",
     "plugins/extension/backups/program/repository.c": "the errors of restic and ssh",
     "plugins/extension/backups/program/restic.c": "restic's warnings",

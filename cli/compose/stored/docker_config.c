@@ -60,7 +60,7 @@ static int ask_credential_helper(const struct plug_registry_entry *entry,
                        "Cannot run %s, which Docker's config.json names for %s: %s.",
                        name, entry->registry, mu_strerror(status));
     }
-    /* NOLINTNEXTLINE(words): Docker's protocol has no other sign of a missing entry */
+    /* The helpers' protocol has no other sign of a missing entry. */
     if (status != 0 && strstr(mu_buf_str(&output), "credentials not found") != NULL) {
         return 0;
     }
