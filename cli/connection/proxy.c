@@ -85,6 +85,7 @@ static const char *proxy_variable(CURL *easy)
     bool has_tls = url != NULL && strncmp(url, "https:", strlen("https:")) == 0;
     for (const char *const *name = has_tls ? with_tls : without_tls; *name != NULL;
          name++) {
+        /* NOLINTNEXTLINE(concurrency-mt-unsafe): only the main thread runs this */
         const char *value = getenv(*name);
         if (value != NULL && value[0] != '\0') {
             return *name;
@@ -119,6 +120,7 @@ static bool names_proxy_host(const char *detail, const char *address)
 char *cli_proxy_failure(CURL *easy, CURLcode code, const char *detail)
 {
     const char *variable = proxy_variable(easy);
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): only the main thread runs this */
     const char *url = variable != NULL ? getenv(variable) : NULL;
     if (url == NULL) {
         return NULL;
