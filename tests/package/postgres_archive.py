@@ -179,10 +179,9 @@ def a_long_outage_of_the_bucket_does_not_fill_the_disk(db):
         primary.sql("select pg_logical_emit_message(true, '', repeat('x', 80000000))")
         wait_for_health(db, "WAL was dropped")
         check(len(db.passing("/health")) == 3, "a release could fix the settings")
-    wait_for_health(db, "Archiving works")
-    wait(lambda: "has a gap" in command(db, "archives"), "the gap is listed", every=3)
     service(db).run("touch", "--date=-11 minutes", "/data/started")
     wait_for_health(db, "has a gap")
+    check("has a gap" in command(db, "archives"), "the gap is listed")
     start_service(db)
     wait_for_health(db, "Archiving works")  # a release passes
     refused(db, "before configured recovery target", "recover", lost_at, "--replace")
@@ -205,6 +204,7 @@ def a_scheduled_test_restore_finds_a_missing_file(db):
         db.deploy(instances=[primary])
         writer.wait_for_commits()
     report("gap of a switchover without the bucket", writer.gap())
+    service(db).run("touch", "/data/started")  # on a slow machine, the gap's alert would begin
     wait_for_health(db, "Archiving works")
     start_service(db)
 
