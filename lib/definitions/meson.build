@@ -38,6 +38,7 @@ definitions_sources = files(
     'json/words.c',
     'own/codec_anonymous.c',
     'own/codec_backup.c',
+    'own/codec_basic_auth.c',
     'own/codec_ends.c',
     'own/codec_every_host.c',
     'own/codec_expose.c',
@@ -57,5 +58,5 @@ foreach list : is_batched ? ['definitions_sources'] : []
 endforeach
 # The command line links only this part.
 json_texts = static_library('json_texts', 'json/fault.c', 'json/number_texts.c', kwargs: lib_kwargs)
-marathon_definitions = static_library('marathon_definitions', definitions_sources, kwargs: lib_kwargs, link_with: [json_texts, mu_cron, plug_common], dependencies: [dep_jansson, dep_m])
+marathon_definitions = static_library('marathon_definitions', definitions_sources, kwargs: lib_kwargs, link_with: [json_texts, mu_credentials, mu_cron, plug_common], dependencies: [dep_jansson, dep_m])
 dep_marathon_definitions = declare_dependency(link_with: marathon_definitions, dependencies: [dep_jansson, dep_m])

@@ -221,6 +221,48 @@ static char *loopback_name(const struct mu_exposed *e)
                         texts_equal(e->protocol, "udp") ? "udp" : "tcp");
 }
 
+/* The stored options of an entry with a password begin with this. An older master reads
+ * the first `allowFrom`, and so lets nobody in (services/traffic/basic_auth.h). */
+#define CLOSED_OPTIONS "{\"allowFrom\":[\"100::\"],"
+
+static bool has_password(const char *options)
+{
+    return strstr(options, "\"basicAuth\":") != NULL;
+}
+
+static void exposed_options_encode(struct mu_jw *w, const struct mu_app *a)
+{
+    struct mu_pairs stored = {0};
+    for (size_t i = 0; i < a->exposed_options.count; i++) {
+        const struct mu_pair *entry = &a->exposed_options.v[i];
+        mu_auto_free char *closed =
+            has_password(entry->value)
+                ? mu_xasprintf(CLOSED_OPTIONS "%s", entry->value + 1)
+                : NULL;
+        mu_pairs_add(&stored, entry->key, closed != NULL ? closed : entry->value);
+    }
+    if (stored.count > 0) {
+        mu_jw_key(w, "exposed_options");
+        mu_pairs_encode(w, &stored);
+    }
+    mu_pairs_release(&stored);
+}
+
+static void
+exposed_options_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *a)
+{
+    struct mu_pairs stored = {0};
+    size_t len = strlen(CLOSED_OPTIONS);
+    mu_pairs_decode(r, o, "exposed_options", &stored);
+    for (size_t i = 0; i < stored.count; i++) {
+        const char *json = stored.v[i].value;
+        bool is_closed = has_password(json) && strncmp(json, CLOSED_OPTIONS, len) == 0;
+        mu_auto_free char *opened = is_closed ? mu_xasprintf("{%s", json + len) : NULL;
+        mu_pairs_add(&a->exposed_options, stored.v[i].key, is_closed ? opened : json);
+    }
+    mu_pairs_release(&stored);
+}
+
 /* An older master would serve such an app to all clients, or let them forge their
  * addresses. So it finds only the inner ports in `exposed`, and `guarded` has it all. */
 static bool is_guarded(const struct mu_app *a)
@@ -228,7 +270,7 @@ static bool is_guarded(const struct mu_app *a)
     bool is = false;
     for (size_t i = 0; !is && i < a->exposed_options.count; i++) {
         const char *json = a->exposed_options.v[i].value;
-        is = strstr(json, "\"allowFrom\":") != NULL ||
+        is = strstr(json, "\"allowFrom\":") != NULL || has_password(json) ||
              strstr(json, "\"proxyProtocol\":") != NULL;
     }
     return is;
@@ -271,7 +313,7 @@ exposed_encode(struct mu_jw *w, const char *list, const struct mu_app *a, bool i
 static void exposed_decode(struct mu_jr *r, const struct mu_jv *o, struct mu_app *a)
 {
     const char *list = mu_jv_get(o, "guarded") != NULL ? "guarded" : "exposed";
-    mu_pairs_decode(r, o, "exposed_options", &a->exposed_options);
+    exposed_options_decode(r, o, a);
     mu_jv_foreach(item, mu_jr_array(r, o, list))
     {
         struct mu_exposed *e = mu_app_add_exposed(a);
@@ -544,7 +586,7 @@ void app_encode_members(struct mu_jw *w, const struct mu_app *a)
     if (is_guarded(a)) {
         exposed_encode(w, "guarded", a, false);
     }
-    list_encode(w, "exposed_options", &a->exposed_options);
+    exposed_options_encode(w, a);
     reach_encode(w, a);
     files_encode(w, "files", &a->files);
     release_policy_encode(w, a);

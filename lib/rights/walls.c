@@ -18,6 +18,7 @@
 #include "rights/job_rights.h"
 #include "rights/settings.h"
 #include "rights/verdict.h"
+#include "services/traffic/basic_auth.h"
 #include "services/traffic/isolation.h"
 
 #define HIDDEN_VALUE "(hidden)"
@@ -521,6 +522,7 @@ struct mu_app *plug_app_shown(const struct plug_viewer *v, const struct mu_app *
     for (size_t i = 0; shown->pod != NULL && i < shown->pod->container_count; i++) {
         hide_pair_values(&shown->pod->containers[i].command.env, NULL);
     }
+    plug_auth_hide(shown, HIDDEN_VALUE);
     mu_files_release(&shown->files);
     for (size_t i = 0; i < app->files.count; i++) {
         const struct mu_task_file *f = &app->files.v[i];

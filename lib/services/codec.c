@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "kit/json_members.h"
 #include "services/reach.h"
+#include "services/traffic/basic_auth.h"
 #include "services/traffic/networks.h"
 #include "services/traffic/role_check.h"
 
@@ -302,8 +303,14 @@ static uint32_t get_word(const json_t *o,
 static bool must_hide(const struct svc_port *p, const struct svc_door *d)
 {
     return p->sends_proxy || (p->is_http2 && d->kind != SVC_INNER) || d->strips_path ||
-           d->redirect_to != NULL || d->allowed.count > 0 ||
+           d->redirect_to != NULL || svc_door_is_guarded(d) ||
            (d->kind == SVC_ROUTE && svc_has_guarded_route(p));
+}
+
+/* With a password, "allowed" closes the door on an older host. */
+static const char *allowed_key(const struct svc_door *d)
+{
+    return d->credentials != NULL ? "allowed_with_credentials" : "allowed";
 }
 
 /* An older host skips the kind "site". */
@@ -321,7 +328,13 @@ static void encode_door(struct mu_jw *w, const struct svc_door *d, bool is_hidde
     put_flag(w, "strip", d->strips_path);
     plug_kv_optional(w, "redirect_to", d->redirect_to);
     put_number(w, "timeout", d->timeout_s);
-    put_texts(w, "allowed", &d->allowed);
+    put_texts(w, allowed_key(d), &d->allowed);
+    if (d->credentials != NULL) {
+        mu_jw_kv_string(w, "credentials", d->credentials);
+        plug_kv_array(w, "allowed");
+        mu_jw_string(w, PLUG_AUTH_NO_CLIENT);
+        mu_jw_array_end(w);
+    }
     mu_jw_object_end(w);
 }
 
@@ -374,7 +387,8 @@ static void decode_door(const json_t *o, struct svc_port *p, const char **bad)
     d->redirect_to = copy_text(o, "redirect_to", svc_is_name, bad);
     d->timeout_s =
         (uint32_t)as_number(get_member(o, "timeout"), "timeout", INT32_MAX / 1000, bad);
-    copy_texts(o, "allowed", plug_is_network, &d->allowed, bad);
+    d->credentials = copy_text(o, "credentials", plug_is_auth_credentials, bad);
+    copy_texts(o, allowed_key(d), plug_is_network, &d->allowed, bad);
     require(bad, "allowed", d->allowed.count <= PLUG_NETWORKS_MAX);
 }
 
@@ -774,6 +788,7 @@ void svc_encode_line(struct mu_buf *out, const struct svc_line *line)
     put_number(&w, "https_port", line->https_port);
     put_flag(&w, "spares_ipv6", line->spares_ipv6);
     put_flag(&w, "roles", line->checks_roles);
+    put_flag(&w, "passwords", line->checks_passwords);
     put_flag(&w, "passes", line->passes);
     plug_kv_optional(&w, "port_id", line->port_id);
     put_number(&w, "open", line->open);
@@ -808,6 +823,7 @@ static void decode_plain(const json_t *o, struct svc_line *line, const char **ba
     line->https_port = get_port(o, "https_port", bad);
     line->spares_ipv6 = get_flag(o, "spares_ipv6", bad);
     line->checks_roles = get_flag(o, "roles", bad);
+    line->checks_passwords = get_flag(o, "passwords", bad);
     line->passes = get_flag(o, "passes", bad);
     line->port_id = get_text(o, "port_id", svc_is_id, bad);
     line->open = get_number(o, "open", bad);

@@ -117,8 +117,9 @@ struct svc_line {
     /* SVC_LINE_HELLO of a gateway. NULL or 0: all addresses, no such port. */
     const char *gateway_ip;
     uint16_t http_port, https_port;
-    bool spares_ipv6;  /* SVC_LINE_HELLO: an upgraded gateway that could serve IPv6 */
-    bool checks_roles; /* SVC_LINE_HELLO: the host knows role_path */
+    bool spares_ipv6;      /* SVC_LINE_HELLO: an upgraded gateway that could serve IPv6 */
+    bool checks_roles;     /* SVC_LINE_HELLO: the host knows role_path */
+    bool checks_passwords; /* SVC_LINE_HELLO: the host knows credentials */
     bool passes;
     const char *port_id;
     uint64_t open;

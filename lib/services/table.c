@@ -13,6 +13,7 @@ struct svc_door svc_door_copy(const struct svc_door *d)
     c.host = mu_xstrdup(d->host);
     c.path = mu_xstrdup(d->path);
     c.redirect_to = mu_xstrdup(d->redirect_to);
+    c.credentials = mu_xstrdup(d->credentials);
     c.groups = c.allowed = (struct mu_strings){0};
     mu_strings_copy(&c.groups, &d->groups);
     mu_strings_copy(&c.allowed, &d->allowed);
@@ -24,6 +25,7 @@ void svc_door_release(struct svc_door *d)
     free(d->host);
     free(d->path);
     free(d->redirect_to);
+    free(d->credentials);
     mu_strings_release(&d->groups);
     mu_strings_release(&d->allowed);
 }
@@ -32,7 +34,7 @@ bool svc_has_guarded_route(const struct svc_port *p)
 {
     bool has = false;
     for (size_t k = 0; !has && k < p->door_count; k++) {
-        has = p->doors[k].kind == SVC_ROUTE && p->doors[k].allowed.count > 0;
+        has = p->doors[k].kind == SVC_ROUTE && svc_door_is_guarded(&p->doors[k]);
     }
     return has;
 }
@@ -63,6 +65,7 @@ static bool same_port(const struct svc_port *a, const struct svc_port *b)
                   x->strips_path == y->strips_path && x->timeout_s == y->timeout_s &&
                   plug_same_text(x->redirect_to, y->redirect_to) &&
                   mu_strings_equal(&x->allowed, &y->allowed) &&
+                  plug_same_text(x->credentials, y->credentials) &&
                   mu_strings_equal(&x->groups, &y->groups);
     }
     return is_same;

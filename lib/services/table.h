@@ -48,7 +48,12 @@ struct svc_door {
     char *redirect_to;         /* the host name to which all requests are sent on */
     uint32_t timeout_s;        /* 0: the usual one */
     struct mu_strings allowed; /* networks of clients; none: all */
+    char *credentials;         /* see traffic/basic_auth.h; NULL: no password */
 };
+static inline bool svc_door_is_guarded(const struct svc_door *d)
+{
+    return d->allowed.count > 0 || d->credentials != NULL;
+}
 struct svc_door svc_door_copy(const struct svc_door *d);
 void svc_door_release(struct svc_door *d);
 

@@ -1,5 +1,7 @@
 """What the gateway does for sites, with a real HAProxy under the driver of proxy.py. A client chooses its address on the loopback."""
+import base64
 import contextlib
+import hashlib
 import http.client
 import json
 import os
@@ -104,6 +106,30 @@ def names_and_paths_are_changed(p, web):
     wait(lambda: visit(STRANGER, "rpc.test", "/safe?x").getheader("Location") == "https://rpc.test:7443/safe?x", "a name with a certificate redirects")
 
 
+def a_password_guards_a_route(p, web):
+    def locked(password, *where, **more):
+        salt = "0123456789abcdef"
+        return route(*where, credentials=f"team/{salt}/{hashlib.sha256((password + salt).encode()).hexdigest()}", allowed=["100::"], **more)
+
+    def login(text):
+        return "Authorization: Basic " + base64.b64encode(text.encode()).decode()
+    for password, former in ("first", "First"), (":a b:%[src]'ä:", "first"):
+        p.apply(service("/locked", route("c.test"), locked(password, "c.test", "/admin"), locked(password, "d.test", allowed_with_credentials=NETWORKS),
+                        locked(password, "rpc.test", "/locked", prefers_https=True)), instance("/locked", web))
+        right = login(f"team:{password}")
+        r = visit(STRANGER, "c.test", "/admin", right)
+        check(r.status == 200 and "authorization" not in r.seen, "the password opens the route, and the app does not get it", r.status, r.seen)
+        for wrong in "Accept: */*", "Authorization: Basic", "Authorization: Basic !", *map(login, (f"team:{former}", f"other:{password}", "team:", "team", "team:" + "x" * 9000)):
+            r = visit(STRANGER, "c.test", "/admin", wrong)
+            check(r.status == 401 and r.getheader("WWW-Authenticate").startswith("Basic realm="), "others are asked for it", wrong[:80], r.status)
+    check("authorization" in visit(STRANGER, "c.test", "/", right).seen, "an open route keeps the header")
+    for path in "//admin", "/%61dmin", "/Admin", "/.well-known/acme-challenge/../../admin":
+        check(visit(STRANGER, "c.test", path).status in (400, 401), "each spelling needs the password", path)
+    seen = [visit(source, "d.test", "/", *headers).status for source, *headers in ((STRANGER, right), (OFFICE,), (OFFICE, right))]
+    check(seen == [403, 401, 200], "with allowFrom, a visitor needs both", seen)
+    check(visit(STRANGER, "rpc.test", "/locked").status == 301, "the redirect to HTTPS comes before the prompt")
+
+
 def large_headers_pass():
     cookies = [f"Cookie: c{k}={'x' * 4082}" for k in range(16)]
     for version, url in ("--http1.1", "http://127.0.0.1:7080/mirror"), ("--http2", "https://127.0.0.1:7443/mirror"):
@@ -163,6 +189,7 @@ def a_site_gets_what_expose_asks_for():
         own_answers_are_counted(p)
         only_allowed_networks_get_in(p)
         names_and_paths_are_changed(p, web)
+        a_password_guards_a_route(p, web)
         large_headers_pass()
         no_proxy_loads_the_hosts_authorities(p)
         grpc_reaches_an_instance(p)

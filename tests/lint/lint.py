@@ -81,7 +81,7 @@ ARROWS = {
     "lib/rights": "kit apps containers services/traffic views",
     "lib/views": "kit peers rights",
     "lib/definitions": "common",
-    "lib/definitions/own": "common definitions cron",
+    "lib/definitions/own": "common credentials definitions cron",
     "lib/definitions/jobs": f"{PURE} common definitions cron jobs",
     "lib/services": "base kit apps jansson.h",
     "lib/zk": "kit uv.h zookeeper/",

@@ -67,7 +67,7 @@ static void set_option(struct mu_app *app,
 {
     static const char *const members[] = {
         "https",     "redirectFrom",  "stripPath", "timeoutSeconds",
-        "allowFrom", "proxyProtocol", "roleCheck"};
+        "allowFrom", "proxyProtocol", "roleCheck", "basicAuth"};
     MU_AUTO_BUF(json, OPTIONS_BYTES_MAX); /* twice as much as an entry can have */
     for (size_t i = 0; i < MU_COUNT_OF(members); i++) {
         const char *v =
@@ -115,6 +115,19 @@ static bool allowed_widens(const char *present, const char *next)
         }
     }
     return false;
+}
+
+/* Both are values of `basicAuth`, or NULL. Would `next` drop or replace the password? */
+static bool password_changes(const char *present, const char *next)
+{
+    return present != NULL &&
+           (next == NULL || strncmp(present, next, strcspn(present, "}")) != 0);
+}
+
+static bool restricts_clients(const struct mu_app *app, const struct mu_exposed *e)
+{
+    return option_of(app, e, "allowFrom") != NULL ||
+           option_of(app, e, "basicAuth") != NULL;
 }
 
 /* ---- which entries of two versions belong together ---- */
@@ -183,6 +196,15 @@ static const struct mu_exposed *entry_renamed(const struct mu_app *present,
 
 /* ---- expose ---- */
 
+/* The present password also replaces an old one, which may have leaked. */
+static void
+keep_password(struct mu_app *next, const struct mu_exposed *e, const char *auth)
+{
+    if (auth != NULL && e->host != NULL) {
+        set_option(next, e, "basicAuth", auth);
+    }
+}
+
 /* Give the entry e of `next` the guards of the entry p of `present`. p may be NULL. */
 static void keep_guards(struct mu_app *next,
                         const struct mu_exposed *e,
@@ -196,6 +218,7 @@ static void keep_guards(struct mu_app *next,
     if (!has_capitals && allowed_widens(allowed, option_of(next, e, "allowFrom"))) {
         set_option(next, e, "allowFrom", allowed);
     }
+    keep_password(next, e, option_of(present, p, "basicAuth"));
     if (p != NULL && e->host != NULL &&
         plug_site_https(present, (size_t)(p - present->exposed)) == PLUG_HTTPS_REDIRECT) {
         set_option(next, e, "https", option_of(present, p, "https"));
@@ -223,6 +246,27 @@ keep_entries(struct mu_app *next, const struct mu_app *old, const struct mu_app 
     }
 }
 
+/* An entry with a password cannot have a public port, so that port gets its own entry. */
+static void separate_public_ports(struct mu_app *next)
+{
+    for (size_t i = 0; i < next->exposed_count; i++) {
+        const struct mu_exposed both = next->exposed[i];
+        if (both.public_port == 0 || plug_site_get(next, i, "basicAuth") == NULL) {
+            continue;
+        }
+        next->exposed[i].public_port = 0;
+        struct mu_exposed *e = mu_app_add_exposed(next);
+        *e = (struct mu_exposed){.port_name = mu_xstrdup(both.port_name),
+                                 .port_index = both.port_index,
+                                 .public_port = both.public_port,
+                                 .protocol = mu_xstrdup(both.protocol)};
+        const char *allowed = plug_site_get(next, i, "allowFrom");
+        if (allowed != NULL) {
+            set_option(next, e, "allowFrom", allowed);
+        }
+    }
+}
+
 /* The entry p guards a path such as /admin. Without it, the old version's entry for the
  * whole site would serve that path to everybody. */
 static void keep_guarded_route(struct mu_app *next,
@@ -230,10 +274,12 @@ static void keep_guarded_route(struct mu_app *next,
                                const struct mu_exposed *p)
 {
     static const char *const copied[] = {"https", "stripPath", "timeoutSeconds",
-                                         "allowFrom"};
+                                         "allowFrom", "basicAuth"};
     const struct mu_exposed *wider = entry_for_route(next, p);
-    if (wider == NULL || !allowed_widens(option_of(present, p, "allowFrom"),
-                                         option_of(next, wider, "allowFrom"))) {
+    if (wider == NULL || !(allowed_widens(option_of(present, p, "allowFrom"),
+                                          option_of(next, wider, "allowFrom")) ||
+                           password_changes(option_of(present, p, "basicAuth"),
+                                            option_of(next, wider, "basicAuth")))) {
         return;
     }
     const struct mu_exposed route = {.port_name = mu_xstrdup(wider->port_name),
@@ -325,10 +371,10 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
     }
     keep_failover(next, present);
     keep_entries(next, old, present);
+    separate_public_ports(next);
     for (size_t i = 0; i < present->exposed_count; i++) {
         const struct mu_exposed *p = &present->exposed[i];
-        if (option_of(present, p, "allowFrom") != NULL &&
-            (is_taken == NULL || !is_taken(arg, p))) {
+        if (restricts_clients(present, p) && (is_taken == NULL || !is_taken(arg, p))) {
             keep_guarded_route(next, present, p);
         }
     }
@@ -342,8 +388,7 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
 
 static bool is_guarded(const struct mu_app *app, const struct mu_exposed *e)
 {
-    return option_of(app, e, "allowFrom") != NULL ||
-           (e->host == NULL && plug_is_on_loopback(app, e));
+    return restricts_clients(app, e) || (e->host == NULL && plug_is_on_loopback(app, e));
 }
 
 static void name_opened(const struct mu_app *present,

@@ -1,8 +1,8 @@
 /* The settings that a rollback keeps, because they protect an app: `backup`,
  * `neverTwice` with its strategies, `quickFailover`, `keepSpread`,
- * `reachableFrom`, and `allowFrom`, `loopback` and the redirect to HTTPS in `expose`.
- * It also keeps the manual settings of apps/applying/manual.h.
- * None of them is a part of a task, so the instances of the old version can stay.
+ * `reachableFrom`, and `allowFrom`, `basicAuth`, `loopback` and the redirect to HTTPS in
+ * `expose`. It also keeps the manual settings of apps/applying/manual.h. None of them is
+ * a part of a task, so the instances of the old version can stay.
  *
  * A rollback does not weaken these settings. If the old version was stricter, its setting
  * comes back. The app scheduler and Muster's API share this rule. Pure functions. */

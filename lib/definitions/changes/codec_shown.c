@@ -41,6 +41,9 @@ static bool is_map_name(const char *name, size_t len)
 static bool is_secret_member(const char *member)
 {
     const char *end = strrchr(member, '.');
+    if (end != NULL && strcmp(end, ".passwordHash") == 0) {
+        return true;
+    }
     if (strncmp(member, "files.", 6) == 0) {
         return strcmp(end, ".text") == 0 &&
                mrt_name_is_secret(member, (size_t)(end - member));

@@ -8,6 +8,7 @@
 #include "base/alloc.h"
 #include "definitions/json/codec_value.h"
 #include "definitions/json/problems.h"
+#include "definitions/own/codec_basic_auth.h"
 #include "kit/json_members.h"
 #include "kit/texts.h"
 #include "services/traffic/networks.h"
@@ -210,6 +211,7 @@ static void read_site(const struct mrt_at *in, const json_t *o, struct mu_app *a
     copy_allowed(in, o, e, &w);
     (void)copy_switch(in, o, "proxyProtocol", &w); /* see check_site() */
     copy_role_check(in, o, app, &w);
+    mrt_basic_auth_copy(in, o, e, &w);
     mu_jw_object_end(&w);
     if (text.len > strlen("{}")) {
         char key[24];

@@ -6,6 +6,7 @@
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "services/codec.h"
+#include "services/traffic/basic_auth.h"
 #include "services/traffic/labels.h"
 #include "services/traffic/protocol.h"
 #include "services/traffic/public_ports.h"
@@ -169,10 +170,15 @@ static void add_outer_doors(struct draft *d, struct svc_port *p, size_t entry)
         wish.port = 0;
         wish.host = e->host;
         wish.path = e->path;
-        wish.prefers_https = plug_site_https(d->app, entry) == PLUG_HTTPS_REDIRECT;
+        wish.credentials = plug_auth_credentials(d->app, entry);
+        /* A browser must not send the password in clear text if HTTPS works. */
+        enum plug_https https = plug_site_https(d->app, entry);
+        wish.prefers_https = https == PLUG_HTTPS_REDIRECT ||
+                             (https == PLUG_HTTPS_AUTO && wish.credentials != NULL);
         wish.strips_path = plug_site_get(d->app, entry, "stripPath") != NULL;
         add_door(d, p, &wish);
     }
+    free(wish.credentials);
     mu_strings_release(&wish.allowed);
 }
 
@@ -305,10 +311,10 @@ static void add_labelled(struct draft *d, size_t index, const struct plug_lb_por
 {
     struct svc_port *p = d->ports[index];
     for (size_t k = 0; k < p->door_count; k++) {
-        if (p->doors[k].allowed.count > 0) {
+        if (svc_door_is_guarded(&p->doors[k])) {
             svl_problem(d->problems,
                         "The HAPROXY labels give port %s no address, because that would "
-                        "be a way around allowFrom. Remove them.",
+                        "be a way around allowFrom or basicAuth. Remove them.",
                         p->id);
             return;
         }

@@ -34,7 +34,7 @@ struct gateway {
     char *name, *address; /* address: what a client types */
     char *groups;
     uint16_t http_port, https_port;
-    bool carries_udp, knows_sites;
+    bool carries_udp, knows_sites, checks_passwords;
 };
 
 /* The instances of the service that is being written. */
@@ -150,7 +150,7 @@ static void note_gateway(struct report *r, const struct svl_peer *p)
         plug_strdup(name),      plug_strdup(has_ip ? p->gateway_ip : name),
         plug_strdup(p->groups), p->http_port,
         p->https_port,          carries_udp,
-        p->takes_sites};
+        p->takes_sites,         p->checks_passwords};
 }
 
 /* Return whether the host has a problem of its own. */
@@ -414,6 +414,26 @@ static const char *outdated_host(const struct report *r, const char *id)
         }
     }
     return sends_proxy && r->has_older_names ? "a host with --services" : NULL;
+}
+
+/* Return a sentence, or NULL. The caller frees it. */
+static char *password_problem(const struct report *r, const char *id)
+{
+    const struct svc_service *s = mu_map_get(&r->leader->catalog.table.services, id);
+    bool has_password = false;
+    for (size_t i = 0; s != NULL && i < s->port_count; i++) {
+        for (size_t k = 0; k < s->ports[i].door_count; k++) {
+            has_password |= s->ports[i].doors[k].credentials != NULL;
+        }
+    }
+    for (size_t i = 0; has_password && i < r->gateway_count; i++) {
+        if (!r->gateways[i].checks_passwords) {
+            return plug_format("The gateway %s cannot check passwords, so it keeps "
+                               "domains with basicAuth closed. Upgrade it.",
+                               r->gateways[i].name);
+        }
+    }
+    return NULL;
 }
 
 /* Return a sentence, or NULL. The caller frees it. */
@@ -806,6 +826,10 @@ static void write_problems(struct report *r,
                         "closed, and ignores https and timeoutSeconds. Upgrade it.",
                         outdated);
         write_problem(r, text, NULL);
+    }
+    mu_auto_free char *of_password = password_problem(r, id);
+    if (of_password != NULL) {
+        write_problem(r, of_password, NULL);
     }
     mu_auto_free char *of_role = role_problem(r, id);
     if (of_role != NULL) {

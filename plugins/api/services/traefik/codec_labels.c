@@ -216,6 +216,7 @@ static bool needs_gateway(const struct mu_app *app)
     for (size_t k = 0; !needs && k < app->exposed_count; k++) {
         const char *protocol = app->exposed[k].protocol;
         needs = plug_site_get(app, k, "allowFrom") != NULL ||
+                plug_site_get(app, k, "basicAuth") != NULL ||
                 plug_site_get(app, k, "stripPath") != NULL ||
                 (protocol != NULL && strcmp(protocol, "http2") == 0);
     }

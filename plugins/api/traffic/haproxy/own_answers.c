@@ -35,6 +35,8 @@ static const struct {
                            "The headers or cookies are too large." SEE_FLAG},
     [HAP_REDIRECT] = {.name = "redirect"},
     [HAP_CHALLENGE] = {.name = "challenge"},
+    [HAP_UNAUTHORIZED] = {"unauthorized", "401",
+                          "This site needs a user name and a password."},
 };
 
 /* For a request whose head it cannot read, HAProxy has only its built-in page. */
@@ -82,11 +84,14 @@ void hap_write_failure_counts(struct mu_buf *out)
 
 void hap_write_refusal(struct mu_buf *out, enum hap_reason reason, const char *when)
 {
+    static const char prompt[] =
+        " hdr www-authenticate 'Basic realm=\"Restricted\", charset=\"UTF-8\"'";
     hap_write_count(out, "http-request", reason, when);
     (void)mu_buf_printf(out,
                         "    http-request return status %s content-type text/plain "
-                        "string \"%s\\n\" if %s\n",
-                        own_answers[reason].status, own_answers[reason].text, when);
+                        "string \"%s\\n\"%s if %s\n",
+                        own_answers[reason].status, own_answers[reason].text,
+                        reason == HAP_UNAUTHORIZED ? prompt : "", when);
 }
 
 static void

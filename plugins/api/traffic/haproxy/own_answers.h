@@ -23,6 +23,7 @@ enum hap_reason {
     HAP_LARGE_HEADERS,
     HAP_REDIRECT,
     HAP_CHALLENGE,
+    HAP_UNAUTHORIZED,
     HAP_REASONS
 };
 

@@ -14,6 +14,7 @@
 #define IS_PUBLIC "{ fe_id 2 }"
 #define IS_SITE "{ var(txn.site) -m found }"
 #define IS_GUARDED "{ var(txn.site) -m beg " HAP_SITE "_ }"
+#define HAS_PASSWORD "{ var(txn.auth) -m found }"
 #define STRIPS "{ var(txn.site),field(4,:) -m beg / }"
 /* The client's address gets the form of the door's networks, and must begin with one of
  * them. An address that cannot be read matches none. */
@@ -145,6 +146,29 @@ void hap_write_https_port(const struct hap_edge *e, uint16_t port, struct mu_buf
     }
 }
 
+/* Build the visitor's credentials (basic_auth.h), and compare them with those in the map.
+ * HAProxy's own user lists would need a reload for each change. Only a match reveals the
+ * backend, so a rule that fails leaves the door closed. */
+static void write_password_check(struct mu_buf *out)
+{
+    static const char *const steps[] = {
+        "set-var(txn.salt) var(txn.auth),field(2,/)",
+        "set-var(txn.login) 'req.fhdr(authorization),regsub(\"^basic +\",,i),b64dec'",
+        "set-var(txn.digest) var(txn.login),field(2,:,0),concat(,txn.salt),sha2(256),hex",
+        "set-var(txn.login) var(txn.login),field(1,:),concat(/,txn.salt,/)",
+        "set-var-fmt(txn.login) %[var(txn.login)]%[var(txn.digest),lower]"};
+    static const char is_locked[] = "{ var(txn.to) -m beg " HAP_AUTH " }";
+    (void)mu_buf_printf(
+        out, "    http-request set-var(txn.auth) var(txn.to),field(2,:) if %s\n",
+        is_locked);
+    for (size_t i = 0; i < PLUG_COUNT_OF(steps); i++) {
+        (void)mu_buf_printf(out, "    http-request %s if " HAS_PASSWORD "\n", steps[i]);
+    }
+    (void)mu_buf_puts(out, "    http-request set-var(txn.to) var(txn.to),field(3,:,0)"
+                           " if { var(txn.login),secure_memcmp(txn.auth) -m bool }\n");
+    hap_write_refusal(out, HAP_UNAUTHORIZED, is_locked);
+}
+
 void hap_write_web_site(const struct hap_edge *e, uint16_t https_port, struct mu_buf *out)
 {
     write_unpacking("http-request", out);
@@ -164,6 +188,7 @@ void hap_write_web_site(const struct hap_edge *e, uint16_t https_port, struct mu
                       " || { var(txn.to) -m end :secure } " HAP_IS_HTTPS_READY "\n");
     write_redirect(out, "https://%[" HAP_HOST "]%[var(txn.port)]",
                    "{ var(txn.insecure) -m found } { var(txn.scheme) -m str http }");
+    write_password_check(out);
 }
 
 /* HAProxy itself refuses only a head that overflows its buffer, which has some kB to
@@ -212,6 +237,8 @@ void hap_write_departure(const struct hap_edge *e, struct mu_buf *out)
                         trusts ? " if { req.hdr_cnt(x-forwarded-port) eq 0 }" : "",
                         trusts ? " if { req.hdr_cnt(x-forwarded-proto) eq 0 }" : "");
     hap_write_refusal(out, HAP_NOT_ALLOWED, IS_PUBLIC " " IS_GUARDED " !" IS_LISTED);
+    (void)mu_buf_puts(out,
+                      "    http-request del-header authorization if " HAS_PASSWORD "\n");
     (void)mu_buf_puts(out, hap_pins_request_rules);
     /* The route has matched, so the path begins with the prefix to the letter. One slash
      * stays, because a server may take "//name" for a host. */

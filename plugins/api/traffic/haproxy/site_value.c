@@ -29,7 +29,7 @@ char *hap_site_value(const struct svc_port *port, const struct svc_door *d)
 {
     bool is_strict = d->kind == SVC_ROUTE && svc_has_guarded_route(port);
     const char *path = d->path != NULL ? d->path : "-";
-    if (!is_strict && d->allowed.count == 0 && d->redirect_to == NULL &&
+    if (!is_strict && !svc_door_is_guarded(d) && d->redirect_to == NULL &&
         !d->strips_path && d->timeout_s == 0) {
         return NULL;
     }
@@ -50,10 +50,14 @@ char *hap_site_value(const struct svc_port *port, const struct svc_door *d)
     (void)(is_strict ? mu_buf_printf(&text, "%s%zu:", has_capitals ? "mixed" : "lower",
                                      strlen(path))
                      : mu_buf_puts(&text, "-:"));
+    if (d->credentials != NULL) {
+        (void)mu_buf_printf(&text, HAP_AUTH "%s:", d->credentials);
+    }
     return mu_buf_take(&text);
 }
 
 bool hap_site_is_guarded(const char *value)
 {
-    return value != NULL && strncmp(value, HAP_SITE "_", strlen(HAP_SITE "_")) == 0;
+    return value != NULL && (strncmp(value, HAP_SITE "_", strlen(HAP_SITE "_")) == 0 ||
+                             strstr(value, ":" HAP_AUTH) != NULL);
 }

@@ -36,7 +36,7 @@ export function entryFor(app: Definition, { index, name }: Port, host: string): 
   return { host, port: name ?? index, protocol };
 }
 
-const OF_A_DOMAIN = ["host", "path", "https", "redirectFrom", "stripPath", "timeoutSeconds"];
+const OF_A_DOMAIN = ["host", "path", "https", "redirectFrom", "stripPath", "timeoutSeconds", "basicAuth"];
 
 /* The new value of `expose`. An entry that also has a public port or an inner one keeps those. */
 export function withoutDomain(app: Definition, address: string): Entry[] | null {

@@ -11,6 +11,7 @@
 #include "containers/partners.h"
 #include "domain/texts.h"
 #include "machine/machine.h"
+#include "services/traffic/basic_auth.h"
 #include "services/traffic/evidence.h"
 #include "services/traffic/role_check.h"
 
@@ -219,6 +220,7 @@ static const struct {
      "https, redirectFrom, stripPath, timeoutSeconds, allowFrom, proxyProtocol or http2",
      "/expose"},
     {plug_has_role_check, "0.4.0", "ports with a 'roleCheck'", "/expose"},
+    {plug_has_basic_auth, "0.5.0", "domains with 'basicAuth'", "/expose"},
     {uses_files, "0.2.0", "definitions with 'files'", "/files"},
     {uses_blob, "0.5.0", "'files' with 'blob'", "/files"},
     {uses_file_layout, "0.4.0", "'files' with 'folder', 'link' or 'owner'", "/files"},

@@ -1,0 +1,18 @@
+/* Reads `basicAuth` of an entry of `expose`, and replaces its password with a hash.
+ * services/traffic/basic_auth.h describes the result. */
+#ifndef MRT_CODEC_BASIC_AUTH_H
+#define MRT_CODEC_BASIC_AUTH_H
+
+#include <muster/app.h>
+#include <muster/json_writer.h>
+
+#include "definitions/json/codec_value.h"
+
+/* Check the field in the entry `o`, and write its stored form. `e` has the entry's
+ * addresses. */
+void mrt_basic_auth_copy(const struct mrt_at *in,
+                         const json_t *o,
+                         const struct mu_exposed *e,
+                         struct mu_jw *w);
+
+#endif

@@ -1,0 +1,84 @@
+/* The password of a domain: `basicAuth` in an entry of `expose`.
+ *
+ * A definition stores a user and a hash, "SALT/DIGEST" in hexadecimal digits. The digest
+ * is the SHA-256 of the password followed by the salt. A gateway computes it for each
+ * request, so a slow hash would let any visitor use up its CPU. The gateways get both
+ * values as the credentials "USER/SALT/DIGEST". No I/O. */
+#ifndef PLUG_TRAFFIC_BASIC_AUTH_H
+#define PLUG_TRAFFIC_BASIC_AUTH_H
+
+#include <string.h>
+
+#include "kit/alloc.h"
+#include "services/traffic/site.h"
+
+enum { PLUG_AUTH_USER_MAX = 64, PLUG_AUTH_SALT_LEN = 16, PLUG_AUTH_DIGEST_LEN = 64 };
+
+/* Older masters and gateways ignore a password. So they get this address as the only
+ * allowed client, and keep the domain closed. It is in the discard prefix of RFC 6666. */
+#define PLUG_AUTH_NO_CLIENT "100::"
+
+/* The length of the valid user name that `text` begins with, or 0. */
+static inline size_t plug_auth_user_len(const char *text)
+{
+    size_t len = strspn(
+        text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._@-");
+    return len <= PLUG_AUTH_USER_MAX ? len : 0;
+}
+
+static inline bool plug_is_auth_hash(const char *text)
+{
+    static const char hex[] = "0123456789abcdef";
+    if (strspn(text, hex) != PLUG_AUTH_SALT_LEN || text[PLUG_AUTH_SALT_LEN] != '/') {
+        return false;
+    }
+    const char *digest = text + PLUG_AUTH_SALT_LEN + 1;
+    return strspn(digest, hex) == PLUG_AUTH_DIGEST_LEN &&
+           digest[PLUG_AUTH_DIGEST_LEN] == '\0';
+}
+
+static inline bool plug_is_auth_credentials(const char *text)
+{
+    size_t len = plug_auth_user_len(text);
+    return len > 0 && text[len] == '/' && plug_is_auth_hash(text + len + 1);
+}
+
+/* The caller frees the result. NULL: the entry has no password. */
+static inline char *plug_auth_credentials(const struct mu_app *app, size_t entry)
+{
+    const char *user = plug_site_get(app, entry, "user");
+    const char *hash = plug_site_get(app, entry, "passwordHash");
+    if (user == NULL || hash == NULL) {
+        return NULL;
+    }
+    return plug_format("%.*s/%.*s", (int)strcspn(user + 1, "\""), user + 1,
+                       (int)strcspn(hash + 1, "\""), hash + 1);
+}
+
+static inline bool plug_has_basic_auth(const struct mu_app *app)
+{
+    bool has = false;
+    for (size_t i = 0; !has && i < app->exposed_count; i++) {
+        has = plug_site_get(app, i, "basicAuth") != NULL;
+    }
+    return has;
+}
+
+/* Replace each hash in a copy of a definition. */
+static inline void plug_auth_hide(struct mu_app *app, const char *placeholder)
+{
+    for (size_t i = 0; i < app->exposed_count; i++) {
+        const char *json = plug_site_json(app, i);
+        const char *hash = plug_site_get(app, i, "passwordHash");
+        if (hash != NULL) {
+            char *key = plug_format("%zu", i);
+            char *hidden = plug_format("%.*s\"%s%s", (int)(hash - json), json,
+                                       placeholder, hash + 1 + strcspn(hash + 1, "\""));
+            mu_pairs_set(&app->exposed_options, key, hidden);
+            free(hidden);
+            free(key);
+        }
+    }
+}
+
+#endif
