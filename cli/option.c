@@ -61,6 +61,14 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
         {"drop-kept-defaults", 0, NULL, CLI_NOTHING,
          "For a Compose file: give its services the defaults of a new project, in place "
          "of the old ones that 'muster diff' lists. This may restart them."},
+    [CLI_PREVIEW_EXPIRES] = {"expires", 0, "TIME", CLI_DURATION,
+                             "Deploy an isolated preview, and remove it with its data "
+                             "after this time, such as 3d. Each deploy renews it. "
+                             "Refused for a project that was created without it."},
+    [CLI_PREVIEW_KEEP] =
+        {"preview-keep", 0, "LIST", CLI_TEXT,
+         "With --expires: use these parts of the Compose file as written: schedules, "
+         "backups, ports, volumes, networks, labels."},
     [CLI_INSTANCES] = {"instances", 'n', "N", CLI_COUNT,
                        "How many instances to run. Default: 1."},
     [CLI_CPUS] = {"cpus", 0, "N", CLI_NUMBER, "CPU cores of each task. Default: 0.1."},

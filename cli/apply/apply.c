@@ -14,6 +14,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/https/certificates.h"
+#include "cli/projects/previews.h"
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
 #include "cli/volumes/folders.h"
@@ -74,6 +75,13 @@ static int upload_folders(struct cli_applying *a)
     return status;
 }
 
+static int renew_preview(struct cli_applying *a)
+{
+    bool is_removing;
+    int status = cli_preview_renew(a->s, &a->sources.stack, &is_removing);
+    return is_removing ? CLI_START_OVER : status;
+}
+
 /* The turn is taken also without a change, because these files may take back a commit
  * that is still building. */
 static int upload_files_in_turn(struct cli_applying *a, bool files_differ)
@@ -83,6 +91,9 @@ static int upload_files_in_turn(struct cli_applying *a, bool files_differ)
         return status;
     }
     status = cli_turn_confirm(&a->turn);
+    if (status == CLI_DONE) {
+        status = renew_preview(a);
+    }
     if (status == CLI_DONE && cli_applying_changes(a)) {
         status = cli_holders_create(a);
     }

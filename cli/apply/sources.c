@@ -369,6 +369,12 @@ static int add_stack(struct gathering *g, const char *const *paths, size_t count
 {
     const struct cli_arguments *args = &g->s->args;
     if (count == 0 && g->s->wishes == NULL) {
+        if (cli_has(args, CLI_PREVIEW_EXPIRES) || cli_has(args, CLI_PREVIEW_KEEP)) {
+            cli_error(
+                g->s,
+                "--expires and --preview-keep are for Compose files, and -f names none.");
+            return CLI_USAGE;
+        }
         if (cli_has(args, CLI_NAME) || cli_has(args, CLI_ENV_FILE) ||
             cli_has(args, CLI_PROFILE) || cli_has(args, CLI_NETWORK) ||
             cli_has(args, CLI_MOVED_PORT) || cli_has(args, CLI_DROP_DEFAULTS)) {

@@ -15,6 +15,7 @@
 #include "cli/fields.h"
 #include "cli/images/images.h"
 #include "cli/output/yaml_text.h"
+#include "cli/projects/previews.h"
 #include "cli/session.h"
 #include "cli/user_files.h"
 #include "cli/volumes/scan.h"
@@ -103,6 +104,14 @@ static json_t *get_built_image(void *arg, const json_t *wish)
         c->status = cli_images_get(c->s, c->images, wish, &image);
     }
     return image;
+}
+
+static void choose_preview(void *arg, const char *group, struct cmp_preview *out)
+{
+    struct cmp_choice *c = arg;
+    if (c->status == CLI_DONE) {
+        c->status = cli_preview_choose(c->s, group, out);
+    }
 }
 
 static json_t *pack_local_path(void *arg, const json_t *order)
@@ -207,6 +216,7 @@ static int read_stack(struct cli_session *s,
         .is_forced = cli_has(&s->args, CLI_FORCE),
         .drops_defaults = cli_has(&s->args, CLI_DROP_DEFAULTS),
         .choose_form = cmp_choose_form,
+        .choose_preview = s->command->is_local ? NULL : choose_preview,
         .read_cluster = s->command->is_local ? NULL : cmp_read_cluster,
         .get_image = images != NULL ? get_built_image : NULL,
         .needs_build = images != NULL ? cmp_needs_build : NULL,

@@ -33,6 +33,24 @@ struct cmp_cluster {
     bool lacks_secrets;           /* the masters cannot store secrets */
 };
 
+/* What a preview has only with --preview-keep. */
+enum cmp_preview_feature {
+    CMP_PREVIEW_SCHEDULES,
+    CMP_PREVIEW_BACKUPS,
+    CMP_PREVIEW_PORTS,
+    CMP_PREVIEW_VOLUMES,
+    CMP_PREVIEW_NETWORKS,
+    CMP_PREVIEW_LABELS,
+    CMP_PREVIEW_FEATURES
+};
+
+struct cmp_preview {
+    bool is_on;
+    bool is_unknown;     /* the leader has not described the project */
+    unsigned lifetime_s; /* 0: this command leaves the expiry alone */
+    bool keeps[CMP_PREVIEW_FEATURES];
+};
+
 struct cli_stack {
     json_t *group; /* the definition of a group, with absolute ids */
     /* A name -> the value in Base64, which must be stored and never shown. The values are
@@ -42,6 +60,7 @@ struct cli_stack {
     json_t *inactive; /* the ids of the services that are not selected */
     bool is_private;  /* the project's form (networks.h) */
     struct cmp_cluster cluster;
+    struct cmp_preview preview;
     struct cmp_provenance provenance;
     json_t *digests; /* that field of POST /muster/apply, or NULL */
 

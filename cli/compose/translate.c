@@ -22,6 +22,7 @@
 #include "cli/compose/networks.h"
 #include "cli/compose/places.h"
 #include "cli/compose/ports.h"
+#include "cli/compose/preview.h"
 #include "cli/compose/reading/forms.h"
 #include "cli/compose/starts/order.h"
 #include "cli/compose/starts/restarts.h"
@@ -328,6 +329,7 @@ static void translate_services(struct cmp_apps *all,
     cmp_holders_write(all, out->group);
     if (!cmp_has_failed(all->r)) {
         cmp_backups_write(all, out->group);
+        cmp_preview_write(all, out->group);
         cmp_provenance_collect(all, &out->provenance);
         cmp_part_cut(all, &request->wishes, out->group, out->inactive);
     }
@@ -339,6 +341,10 @@ static void translate_project(struct cmp_apps *all,
 {
     const struct cmp_node *services = cmp_get(all->root, "services");
     cmp_forms_judge(all->r, all->root);
+    if (request->choose_preview != NULL && !cmp_has_failed(all->r)) {
+        request->choose_preview(request->arg, all->group, &out->preview);
+    }
+    cmp_preview_isolate(all);
     cmp_hooks_expand(all);
     if (services->count > CMP_SERVICES_MAX) {
         cmp_error(all->r, services, "There are more than %d services. Split the project.",

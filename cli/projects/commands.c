@@ -15,6 +15,7 @@
 #include "cli/fields.h"
 #include "cli/images/pulls.h"
 #include "cli/output/amounts.h"
+#include "cli/projects/previews.h"
 #include "cli/projects/requests.h"
 #include "cli/session.h"
 #include "system/clock.h"
@@ -218,6 +219,10 @@ static void say_project_notes(struct cli_session *s, const json_t *project)
             cli_say(s, "%s", cli_text(project, sentences[i]));
         }
     }
+    const char *obstacle = cli_text(json_object_get(project, "preview"), "problem");
+    if (obstacle[0] != '\0') {
+        cli_say(s, "The preview has expired, but cannot be removed. %s", obstacle);
+    }
     say_release_reason(s, json_object_get(project, "release"));
 }
 
@@ -263,6 +268,10 @@ static int show_project(struct cli_session *s, const char *id, json_t *project)
     /* The table below says whether the services really run. */
     cli_say(s, "%-10s %s", "State",
             cli_is(project, "state", "running") ? "started" : cli_text(project, "state"));
+    mu_auto_free char *expiry = cli_preview_expiry(json_object_get(project, "preview"));
+    if (expiry[0] != '\0') {
+        cli_say(s, "%-10s %s", "Expires", expiry);
+    }
     if (release != NULL) {
         char age[CLI_AMOUNT_TEXT];
         const char *author = cli_text(release, "author");

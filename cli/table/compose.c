@@ -41,6 +41,8 @@ const struct cli_command cli_area_compose[] = {
                             CLI_NETWORK,
                             CLI_MOVED_PORT,
                             CLI_DROP_DEFAULTS,
+                            CLI_PREVIEW_EXPIRES,
+                            CLI_PREVIEW_KEEP,
                             VERB_TIMESTAMPS,
                             VERB_NO_COLOR,
                             VERB_NO_PREFIX),

@@ -11,6 +11,7 @@
 #include "cli/logs/writers.h"
 #include "cli/output/amounts.h"
 #include "cli/output/plain_text.h"
+#include "cli/projects/previews.h"
 #include "cli/projects/requests.h"
 #include "cli/verbs/instances.h"
 #include "system/clock.h"
@@ -154,16 +155,20 @@ static json_t *row_of_project(const json_t *project)
         (void)mu_buf_printf(&status, "%srunning(%d)", status.len > 0 ? ", " : "", active);
     }
     const char *id = cli_text(project, "id");
-    return json_pack("{ssssso}", "Name", id + (id[0] == '/'), "Status",
+    mu_auto_free char *expiry = cli_preview_expiry(json_object_get(project, "preview"));
+    return json_pack("{sssssoss}", "Name", id + (id[0] == '/'), "Status",
                      mu_buf_str(&status), "Release",
-                     number > 0 ? json_sprintf("%d", number) : json_string(""));
+                     number > 0 ? json_sprintf("%d", number) : json_string(""), "Expires",
+                     expiry);
 }
 
 int verb_ls(struct verb *v)
 {
-    static const struct cli_column columns[] = {
-        {.title = "NAME"}, {.title = "STATUS"}, {.title = "RELEASE"}};
-    static const char *const members[] = {"Name", "Status", "Release"};
+    static const struct cli_column columns[] = {{.title = "NAME"},
+                                                {.title = "STATUS"},
+                                                {.title = "RELEASE"},
+                                                {.title = "EXPIRES"}};
+    static const char *const members[] = {"Name", "Status", "Release", "Expires"};
     static const struct list_form form = {columns, members, MU_COUNT_OF(members),
                                           "{{.Name}}", false};
     size_t i;

@@ -164,6 +164,7 @@ scripts = [
     ['owned_fields', 600, 'root'],
     ['people', 600, 'root zookeeper'],
     ['pipelines', 600, 'root docker docker_28'],
+    ['previews', 600, 'root docker'],
     ['projects', 600, 'root docker'],
     ['placement', 300, 'root'],
     ['plugin_store', 300, ''],

@@ -57,6 +57,10 @@ def certificates_come_and_go():
         check(answer == "to-K_1.print", "the gateway answers the challenge", answer)
         for host, token in ("own.test", "token"), ("a.test", "<b>"), ("a.test", "a/b"):
             check(ask(PLAIN, host, CHALLENGE + token).status == 200, "the app gets other challenges")
+        p.apply(service("/locked", route("a.test", "/.well-known", credentials=f"team/{'0' * 16}/{'0' * 64}")))
+        seen = [cluster.request(PLAIN[1], "GET", CHALLENGE + token, headers={"Host": "a.test"})[0] for token in ("token", "a/b")]
+        check(seen == [200, 401], "only the gateway's challenges need no password", seen)
+        p.apply({"type": "service_gone", "id": "/locked"})
         for name, asked, version in ("a.test", "a.test", "1"), ("*.w.test", "x.w.test", "2"), ("a.test", "a.test", "3"):
             der = offer(p, name, version)
             p.apply(site(name, version))

@@ -139,6 +139,7 @@ POST /muster/folders =400
 POST /muster/projects =400
 POST /muster/releases /muster/releases?dryRun=true <apply
 POST /muster/projects/{id...} =400
+PUT /muster/projects/{id...} /muster/projects/$g =400
 PATCH /muster/projects/{id...} =400
 GET /muster/tasks/{task}/file /muster/tasks/$task/file?path=copy
 POST /v2/apps <app

@@ -14,6 +14,7 @@ DUMPED = {"backup": {"to": "offsite", "method": "command", "cmd": 'echo ,"path":
 OFFICE = {"allowFrom": ["192.0.2.0/24", "2001:db8::/32"]}
 SITE = {"host": "a.example.org"}
 ADMIN = {**SITE, "path": "/admin", **OFFICE}
+LEAKED, LOCKED = ({"basicAuth": {"user": "team", "password": word}} for word in ("old", "new"))
 OLD, NEW = "as the old version", "as the new version"
 
 
@@ -55,6 +56,10 @@ ROWS = [
      expose({"public": 81, "loopback": True}, {"public": 82, **OFFICE}), "loopback"),
     (expose({"public": 81}), expose({"public": 82, **OFFICE}), expose({"public": 81, **OFFICE}), "allowFrom"),
     (expose({"public": 81}), {}, OLD, "Warning: Everybody can reach it at the port 81"),
+    (expose(SITE), expose({**SITE, **LOCKED}), NEW, "protects the app: expose[0].basicAuth"),
+    (expose({**SITE, **LEAKED}), expose({**SITE, **LOCKED}), NEW, "protects the app: expose[0].basicAuth"),
+    (expose(SITE), expose(SITE, {**SITE, "path": "/admin", **LOCKED}), NEW, "protects the app: expose"),
+    (expose({**SITE, "public": 81}), expose({**SITE, **LOCKED}), expose({**SITE, **LOCKED}, {"public": 81}), "Everybody can reach it at the port 81"),
     ({}, expose(ADMIN), OLD, "env.V, expose"),
 ]
 

@@ -78,6 +78,12 @@ def an_older_gateway_keeps_a_site_closed(c, host):
     check([p["id"] for p in ports for d in p["doors"] if d["kind"] in ("route", "public")] == ["closed/"] * 3, "an older gateway finds no way to an instance", ports)
     problems = str(c.get("/muster/services?app=/site"))
     check("gate is too old" in problems and "around allowFrom" in problems, "the user is told", problems)
+    c.accepted("POST", "/v2/apps", {"id": "/locked", "cmd": "true", "instances": 0, "expose": [{"host": "b.test", "basicAuth": {"user": "a", "password": "b"}}]})
+    door, = (d for d in wait(lambda: host.table.get("/locked"), "a site with a password is in the table")["ports"][0]["doors"] if "host" in d)
+    check(door["kind"] == "site" and door["allowed"] == ["100::"] and door["prefers_https"], "a gateway that ignores the password lets nobody in", door)
+    check("gate cannot check passwords" in str(c.get("/muster/services?app=/locked")), "the user is told of that gateway")
+    c.wait_quiet()
+    c.accepted("DELETE", "/v2/apps/locked")
     c.accepted("DELETE", "/v2/apps/site")
 
 

@@ -7,6 +7,7 @@
 #include "cli/compose/reading/variables.h"
 
 struct cmp_apps;
+struct cmp_preview;
 struct cmp_cluster;
 struct cmp_project;
 
@@ -48,6 +49,8 @@ struct cmp_request {
     bool (*choose_form)(void *arg, const struct cmp_apps *all);
     bool is_forced;      /* --force */
     bool drops_defaults; /* --drop-kept-defaults */
+    /* Decide whether the group is a preview. The function may be NULL. */
+    void (*choose_preview)(void *arg, const char *group, struct cmp_preview *out);
     /* Fill the zeroed `out`. The function may be NULL. */
     void (*read_cluster)(void *arg, const struct cmp_apps *all, struct cmp_cluster *out);
     /* Return a new answer of cli_images_get(), or NULL after a failure. Its facts outlive

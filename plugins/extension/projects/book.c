@@ -523,6 +523,13 @@ bool prj_book_is_sound(const struct prj_book *b)
     return is && b->intent.restores <= b->last_number;
 }
 
+void prj_preview_release(struct prj_preview *preview)
+{
+    free(preview->author);
+    mu_strings_release(&preview->keep);
+    *preview = (struct prj_preview){0};
+}
+
 void prj_book_release(struct prj_book *b)
 {
     while (b->releases.count > 0) {
@@ -540,6 +547,7 @@ void prj_book_release(struct prj_book *b)
     free(b->intent.commit);
     mu_pairs_release(&b->dropped);
     free(b->chore_author);
+    prj_preview_release(&b->preview);
     free(b->problem);
     *b = (struct prj_book){0};
 }

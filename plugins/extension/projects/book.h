@@ -109,10 +109,20 @@ struct prj_intent {
     bool has_only_jobs; /* the announcement has named no app; this is not stored */
 };
 
+/* See previews/README.md. */
+struct prj_preview {
+    int64_t expires_ms; /* 0: the project has no expiry */
+    int64_t lifetime_ms;
+    bool is_pending;        /* nothing is deployed yet */
+    char *author;           /* of the last renewal */
+    struct mu_strings keep; /* --preview-keep, which only clients read */
+};
+
 struct prj_book {                        /* zeroed: empty */
     MU_VEC(struct prj_release) releases; /* oldest first */
     MU_VEC(struct prj_member) members;   /* by id */
     struct prj_intent intent;
+    struct prj_preview preview;
     struct mu_pairs secrets; /* name -> the version that a Compose file has stored */
     struct mu_pairs pulled;  /* see pulls.h */
     int64_t since_ms;        /* when the book was begun */
@@ -141,6 +151,11 @@ struct prj_fact {
     const char *failure;
     bool is_in_subgroup;
 };
+
+static inline bool prj_is_preview(const struct prj_book *b)
+{
+    return b->preview.expires_ms != 0 && !b->preview.is_pending;
+}
 
 static inline bool prj_is_job(const char *id)
 {
@@ -184,6 +199,7 @@ bool prj_is_commit(const char *text);
 void prj_book_set_chore(struct prj_book *b, enum prj_chore chore, const char *author);
 void prj_book_drop_oldest(struct prj_book *b);
 bool prj_book_is_sound(const struct prj_book *b);
+void prj_preview_release(struct prj_preview *preview);
 void prj_book_release(struct prj_book *b);
 
 void prj_secret_changes_add(struct prj_secret_changes *all,

@@ -14,6 +14,7 @@
 #include "definitions/changes/codec_shown.h"
 #include "kit/codec_routes.h"
 #include "kit/texts.h"
+#include "previews/codec_preview.h"
 #include "pulls.h"
 #include "releases/record.h"
 #include "removal.h"
@@ -225,10 +226,12 @@ json_t *prj_row_answer(const struct prj_project *j,
 {
     struct answering a = {.j = j, .v = v};
     const struct prj_release *last = prj_book_numbered(&j->book, j->book.last_number);
-    return json_pack("{s:o, s:s, s:b, s:i, s:i, s:i, s:o*}", "id", plug_string(j->id),
-                     "state", state_of(&j->book, t), "compose", t->is_compose, "services",
-                     (int)t->services, "active", (int)t->active, "jobs", (int)t->jobs,
-                     "release", last != NULL ? release_value(&a, last, false) : NULL);
+    return json_pack("{s:o, s:s, s:b, s:i, s:i, s:i, s:o*, s:o*}", "id",
+                     plug_string(j->id), "state", state_of(&j->book, t), "compose",
+                     t->is_compose, "services", (int)t->services, "active",
+                     (int)t->active, "jobs", (int)t->jobs, "release",
+                     last != NULL ? release_value(&a, last, false) : NULL, "preview",
+                     prj_preview_encode(j));
 }
 
 static void name_edit(void *arg, const char *member, json_t *before, json_t *after)

@@ -53,10 +53,14 @@ PLUG_SHAPE(MEMBER, MEMBER_FIELDS);
     F(NUMBER_ID, at)                                                                     \
     F(NUMBER, number) F(NUMBER, restores) F(FLAG, announced) F(FLAG, closed)
 PLUG_SHAPE(INTENT, INTENT_FIELDS);
+#define PREVIEW_FIELDS(F)                                                                \
+    F(NUMBER, expires) F(NUMBER, lifetime) F(FLAG, pending) F(TEXT, author) F(LIST, keep)
+PLUG_SHAPE(PREVIEW, PREVIEW_FIELDS);
 #define BOOK_FIELDS(F)                                                                   \
     F(RECORD_LIST, releases, RELEASE)                                                    \
     F(RECORD_LIST, members, MEMBER)                                                      \
     F(RECORD, intent, INTENT)                                                            \
+    F(RECORD, preview, PREVIEW)                                                          \
     F(MAP, secrets)                                                                      \
     F(MAP, dropped)                                                                      \
     F(MAP, pulled)                                                                       \
@@ -214,6 +218,30 @@ static struct prj_intent decode_intent(const json_t *o)
                                .is_closed = plug_get_flag(o, INTENT.closed)};
 }
 
+static json_t *encode_preview(const struct prj_preview *preview)
+{
+    if (preview->expires_ms == 0) {
+        return NULL;
+    }
+    json_t *o = json_object();
+    prj_put_number(o, PREVIEW.expires, preview->expires_ms);
+    prj_put_number(o, PREVIEW.lifetime, preview->lifetime_ms);
+    prj_put_flag(o, PREVIEW.pending, preview->is_pending);
+    prj_put_text(o, PREVIEW.author, preview->author);
+    plug_set(o, PREVIEW.keep, prj_list_encode(&preview->keep));
+    return o;
+}
+
+static struct prj_preview decode_preview(const json_t *o)
+{
+    struct prj_preview preview = {.expires_ms = plug_get_number(o, PREVIEW.expires),
+                                  .lifetime_ms = plug_get_number(o, PREVIEW.lifetime),
+                                  .is_pending = plug_get_flag(o, PREVIEW.pending),
+                                  .author = prj_take_text(o, PREVIEW.author)};
+    prj_list_decode(plug_get(o, PREVIEW.keep), &preview.keep);
+    return preview;
+}
+
 static char *encode_book(const struct prj_book *b)
 {
     json_auto_t *o = json_object();
@@ -234,6 +262,7 @@ static char *encode_book(const struct prj_book *b)
     plug_set(o, BOOK.members, members);
     plug_set(o, BOOK.secrets, secrets);
     plug_set(o, BOOK.intent, encode_intent(&b->intent));
+    plug_set(o, BOOK.preview, encode_preview(&b->preview));
     prj_put_number(o, BOOK.since, b->since_ms);
     prj_put_number(o, BOOK.seen, b->seen_ms);
     prj_put_number(o, BOOK.last, b->last_number);
@@ -248,6 +277,7 @@ static bool decode_book(struct mu_slice text, struct prj_book *b)
 {
     json_auto_t *o = json_loadb(text.data, text.len, 0, NULL);
     *b = (struct prj_book){.intent = decode_intent(plug_get(o, BOOK.intent)),
+                           .preview = decode_preview(plug_get(o, BOOK.preview)),
                            .since_ms = plug_get_number(o, BOOK.since),
                            .seen_ms = plug_get_number(o, BOOK.seen),
                            .last_number = (uint32_t)plug_get_number(o, BOOK.last),

@@ -12,6 +12,7 @@
 #include "kit/texts.h"
 #include "notes.h"
 #include "operation.h"
+#include "previews/codec_preview.h"
 #include "pulls.h"
 #include "recorder.h"
 #include "releases/runner.h"
@@ -291,6 +292,18 @@ static void on_project_action(void *arg,
     mu_strings_release(&order.volumes);
 }
 
+static void
+on_put_preview(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
+{
+    struct prj *p = arg;
+    struct plug_viewer v;
+    plug_viewer_init(&v, p->host, p->from.core, req);
+    struct prj_project *j = open_project(p, x, &v, req->params[0], true);
+    if (j != NULL) {
+        prj_preview_put(p, j, x, &v);
+    }
+}
+
 /* ---- pulled images ---- */
 
 static bool read_pulled(const struct mu_http_request *req, struct mu_pairs *out)
@@ -478,6 +491,8 @@ int prj_routes_add(struct prj *p, struct mu_error *err)
          on_show_project},
         {"POST", "/muster/projects/{id...}", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER,
          on_project_action},
+        {"PUT", "/muster/projects/{id...}", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER,
+         on_put_preview},
         {"PATCH", "/muster/projects/{id...}", MU_ACTION_CHANGE_APPS, PLUG_AT_LEADER,
          on_pulled},
     };

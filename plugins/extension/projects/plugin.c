@@ -9,6 +9,7 @@
 #include "kit/openapi.h"
 #include "notes.h"
 #include "operation.h"
+#include "previews/reaper.h"
 #include "recorder.h"
 #include "releases/codec_release_routes.h"
 #include "releases/runner.h"
@@ -47,6 +48,7 @@ static void look_at(struct prj *p, struct prj_project *j)
         prj_look_within(p, j, UNREADY_MS);
     } else if (rc == 0) {
         prj_chore_step(p, j);
+        prj_reaper_step(p, j);
     }
     if (j->book.since_ms == 0 && j->due_ms == 0 && j->operation == NULL &&
         !j->is_at_chore) {
@@ -87,7 +89,7 @@ static void on_projects_timer(void *arg)
 static void on_projects_loaded(void *arg, bool is_restored)
 {
     struct prj *p = arg;
-    (void)is_restored; /* the books come from the same backup as the apps */
+    p->restored_ms = is_restored ? p->host->wall_ms(p->host) : 0;
     p->watching_since_ms = p->host->wall_ms(p->host);
     prj_records_list(p);
     rel_runner_resume(p);
@@ -129,6 +131,12 @@ static void each_project_copy(void *instance, plug_definition_cb cb, void *arg)
             }
         }
     }
+}
+
+static void each_project_problem(void *instance, const struct mu_problem_reader *reader)
+{
+    rel_each_problem(instance, reader);
+    prj_reaper_each_problem(instance, reader);
 }
 
 /* ---- the life cycle ---- */
@@ -195,7 +203,7 @@ static const struct plug_project_calls project_calls = {
     sizeof(project_calls), prj_on_applied,      prj_on_job_changed,
     each_project_copy,     prj_complete_owners, rel_is_changing_apps};
 static const struct mu_problem_calls release_problem_calls = {
-    sizeof(release_problem_calls), NULL, rel_each_problem};
+    sizeof(release_problem_calls), NULL, each_project_problem};
 static const struct mu_interface projects_offers[] = {
     {PLUG_PROJECTS_INTERFACE, &project_calls},
     {MU_PROBLEMS_INTERFACE, &release_problem_calls},

@@ -34,6 +34,13 @@ struct prj_copy {
     bool is_needed;
 };
 
+/* What one leader knows about the removal of a preview. */
+struct prj_reaping {
+    uint64_t not_before_ms; /* on the monotonic clock; 0: not set yet */
+    bool is_requested;      /* the removal has no response yet */
+    const char *obstacle;   /* a constant sentence; NULL: none */
+};
+
 struct prj_operation;
 struct rel_record;
 
@@ -50,6 +57,7 @@ struct prj_project {
     uint64_t due_ms;      /* the next look at it; 0: none */
     struct prj_operation *operation;
     bool is_at_chore; /* a command of its chore has no answer yet */
+    struct prj_reaping reaping;
 };
 
 struct prj {
@@ -63,6 +71,7 @@ struct prj {
     MU_VEC(struct rel_record *) releases; /* oldest first: see releases/runner.h */
     bool has_census;
     int64_t watching_since_ms;
+    int64_t restored_ms; /* when this leader restored the state; 0: it did not */
     struct mu_timer *timer;
     uint64_t timer_ms;
     mu_cb on_timer;

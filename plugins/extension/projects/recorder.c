@@ -3,6 +3,7 @@
 
 #include "codec_records.h"
 #include "kit/texts.h"
+#include "previews/expiry.h"
 #include "releases/record.h"
 
 enum { PARTIAL_LOOK_MS = 2000 };
@@ -476,7 +477,7 @@ static void settle_existence(const struct recording *w)
     } else if (is_awaited || w->j->operation != NULL ||
                rel_record_in(w->p, w->j->id, REL_WRITING_PHASES) != NULL) {
         prj_look_within(w->p, w->j, PARTIAL_LOOK_MS);
-    } else {
+    } else if (!b->preview.is_pending) {
         prj_book_release(b);
     }
 }
@@ -515,6 +516,7 @@ int prj_catch_up(struct prj *p, struct prj_project *j)
         settle_stops(j);
     }
     settle_secrets(&w);
+    prj_expiry_settle(j, p->restored_ms, prj_clocks_of(p->host));
     settle_existence(&w);
     prj_records_write(p, j, &older);
     prj_notes_clear(j);

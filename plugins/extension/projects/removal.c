@@ -125,6 +125,15 @@ static int find_needs(struct removal *r)
     return rc;
 }
 
+bool prj_lends_volumes(const struct prj *p, const struct prj_project *j)
+{
+    struct removal r = {.p = p, .j = j};
+    bool lends = find_needs(&r) >= 0 && r.lenders.count > 0;
+    mu_strings_release(&r.lenders);
+    mu_strings_release(&r.secrets);
+    return lends;
+}
+
 /* ---- data ---- */
 
 /* The relative bind mount whose data is in this volume, or NULL. */

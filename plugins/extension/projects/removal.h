@@ -13,6 +13,8 @@ int prj_plan_removal(const struct prj *p,
                      bool forces,
                      struct prj_plan *plan,
                      struct mu_error *err);
+/* Does another project use one of its volumes? */
+bool prj_lends_volumes(const struct prj *p, const struct prj_project *j);
 /* Parts of that plan, for selection.h. */
 int prj_check_inner_projects(const struct prj_project *j, struct mu_error *err);
 void prj_plan_app_deletion(const struct prj *p,

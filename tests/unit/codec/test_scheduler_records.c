@@ -361,6 +361,28 @@ static void an_older_master_finds_no_address_of_a_guarded_app(void **state)
     mu_app_unref(a);
 }
 
+static void an_older_master_lets_nobody_into_a_domain_with_a_password(void **state)
+{
+    (void)state;
+    static const char options[] = "{\"allowFrom\":[\"::1\"],\"basicAuth\":{}}";
+    struct mu_app *a = mu_app_create();
+    mu_text_set(&a->id, "/a");
+    mu_app_add_exposed(a)->host = mu_xstrdup("h");
+    mu_pairs_add(&a->exposed_options, "0", options);
+    MU_AUTO_BUF(out, MU_REGISTRY_VALUE_MAX);
+    struct mu_jw w;
+    mu_jw_init(&w, &out);
+    app_encode(&w, a);
+    assert_non_null(strstr(mu_buf_str(&out), "{\\\"allowFrom\\\":[\\\"100::\\\"],"));
+
+    struct mu_error err;
+    mu_auto_jv struct mu_jv *stored = mu_jv_parse(out.data, out.len);
+    struct mu_app *read = app_decode(&(struct mu_jr){.err = &err}, stored);
+    assert_string_equal(mu_pairs_get(&read->exposed_options, "0"), options);
+    mu_app_unref(read);
+    mu_app_unref(a);
+}
+
 static void an_unknown_registry_key_or_an_empty_app_record_is_refused(void **state)
 {
     (void)state;
@@ -382,6 +404,7 @@ int main(void)
         cmocka_unit_test(
             the_extra_member_has_the_form_of_marathons_api_for_older_masters),
         cmocka_unit_test(an_older_master_finds_no_address_of_a_guarded_app),
+        cmocka_unit_test(an_older_master_lets_nobody_into_a_domain_with_a_password),
         cmocka_unit_test(an_unknown_registry_key_or_an_empty_app_record_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

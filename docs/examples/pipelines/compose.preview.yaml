@@ -1,0 +1,9 @@
+services:
+  web:
+    x-muster:
+      expose: !override
+        - port: 3000
+          host: ${PREVIEW_DOMAIN:?}
+          basicAuth:
+            user: team
+            password: "${PREVIEW_PASSWORD:?}"
