@@ -16,6 +16,7 @@ services:
   web:
     image: busybox
     init: true
+    container_name: storefront
     stop_grace_period: 0s
     command: [sh, -c, "echo ${WORD:-shop} >>/data/index.html; exec httpd -f -p 3000 -h /data"]
     ports: ["8000:3000"]
@@ -50,7 +51,7 @@ class Team:
     def muster(self, line, status=0, says="", **variables):
         env = {**self.env, "PREVIEW_DOMAIN": DOMAIN, "PREVIEW_PASSWORD": "second", "WORD": "two", **variables}
         done = run([MUSTER, *line.split()], status, says, cwd=self.site.project, env=env)
-        print(f"$ muster {line}\n{done.stderr}{done.stdout[:1500]}")
+        print(f"$ muster {line}\n{done.stderr}{'' if '--json' in line else done.stdout}")
         return done.stdout
 
     def compose(self, line, *expected, **variables):
@@ -89,7 +90,7 @@ def a_pull_request_gets_a_preview():
         team = Team(site)
         (site.project / "compose.yaml").write_text(SHOP)
         shutil.copy(EXAMPLES / "compose.preview.yaml", site.project)
-        cluster.docker("POST", "/volumes/create", json.dumps({"Name": "previews-test"}), {"Content-Type": "application/json"})
+        cluster.docker("POST", "/volumes/create", {"Name": "previews-test"})
         site.admin("compose", "up", "--wait", cwd=site.project)
         team.pipeline("opened", "first", "one")
         the_preview_is_isolated(team)
@@ -137,19 +138,20 @@ class Idle:
 def only_a_preview_expires():
     with Cluster(docker="") as c:
         p = Idle(c)
-        p.up("shop", own={"expose": [{"host": "shop.test"}, {"host": "*.shop.test"}]})
+        p.up("shop", ports=["8000:80"], own={"expose": [{"host": "shop.test", "basicAuth": {"user": "a", "password": "b"}}, {"host": "*.shop.test"}]})
         p.up("shop", "--expires=1s", status=None, says="can never expire")
         check([p.renew("shop", 1), p.renew("new", 0), p.renew("new", 2 ** 62)] == [409, 400, 400], "the leader refuses that too")
         for entry in {"host": "shop.test", "path": "/new"}, {"host": "a.shop.test"}:
             p.up("pr/1", "--expires=1d", own={"expose": [entry]}, status=None, says="Another project serves")
         p.up("pr/1", "--expires=1d", volumes=["/srv/shop:/data"], status=None, says="--preview-keep=volumes")
-        p.up("pr/1", "--expires=1d", "--preview-keep=all", status=2)
+        p.up("pr/1", "--expires=1d", "--preview-keep=all", status=None, says="takes schedules")
         p.up("pr/1", "--expires=1d", own={"expose": [{"host": "a.test", "basicAuth": {"user": "a", "password": ""}}]}, status=None, says="1 to 256 bytes")
 
         check(p.renew("abandoned", 1) == 200, "a client dies before its release")
         p.up("abandoned")
-        p.up("reused", "--expires=1d", volumes=["data:/data"], own={"backup": {"to": "offsite"}})
-        check("backup" not in c.get("/v2/apps/reused/web?embed=app.muster")["app"], "a preview has no backups")
+        p.up("reused", "--expires=1d", ports=["8000:80"], volumes=["data:/data"], own={"backup": {"to": "offsite"}})
+        app = c.get("/v2/apps/reused/web?embed=app.muster")["app"]
+        check("backup" not in app and app["expose"] == [{"port": "tcp-80", "as": 80}], "a preview has no backups and no published ports", app)
         p.muster("compose", "-p", "reused", "down", "--remove-project")
         p.up("reused")
 

@@ -59,7 +59,7 @@ ROWS = [
     (expose(SITE), expose({**SITE, **LOCKED}), NEW, "protects the app: expose[0].basicAuth"),
     (expose({**SITE, **LEAKED}), expose({**SITE, **LOCKED}), NEW, "protects the app: expose[0].basicAuth"),
     (expose(SITE), expose(SITE, {**SITE, "path": "/admin", **LOCKED}), NEW, "protects the app: expose"),
-    (expose({**SITE, "public": 81}), expose({**SITE, **LOCKED}), expose({**SITE, **LOCKED}, {"public": 81}), "Everybody can reach it at the port 81"),
+    (expose({**SITE, "public": 81}), expose({**SITE, **LOCKED}), expose({**SITE, **LOCKED}, {"public": 81}), "Warning: Everybody can reach it at the port 81"),
     ({}, expose(ADMIN), OLD, "env.V, expose"),
 ]
 
