@@ -7,7 +7,6 @@
 #include "apps/applying/previews.h"
 #include "apps/backups/pins.h"
 #include "cli/fields.h"
-#include "containers/compose_labels.h"
 
 /* `map` may be NULL. */
 static void drop_preview_key(struct cmp_node *map, const char *key)
@@ -170,8 +169,6 @@ static void label_as_preview(const struct cmp_apps *all, json_t *definition)
     /* The leader refuses labels that are no object. */
     json_t *labels = json_object_get(definition, "labels");
     (void)json_object_set_new(labels, PLUG_LABEL_PREVIEW, json_string(all->group));
-    /* All projects of a host share the names of containers. */
-    (void)json_object_del(labels, PLUG_LABEL_CONTAINER_NAME);
 }
 
 static bool has_stored_preview_label(const struct cmp_apps *all)

@@ -72,7 +72,7 @@ def the_preview_is_isolated(team):
     wait(lambda: visit(DOMAIN, "first") == ["one"], "the preview has its own volume")
     check(visit(DOMAIN) == visit(DOMAIN, "wrong") == 401, "the preview asks for its password")
     shown = team.muster("app show pr/12/web --json")
-    check(not [word for word in ('"public":', "sharedNetworks", "traefik", '"first"') if word in shown], "it shares no port, network or route, and stores no password", shown)
+    check(not [word for word in ('"public":', "sharedNetworks", "CONTAINER_NAME", "traefik", '"first"') if word in shown], "it shares no port, network or route, and stores no password", shown)
     check('"enabled": false' in team.muster("job show pr.12.report --json"), "its schedule is off")
     check(" UTC" in team.muster("compose ls") and "Expires" in team.muster("app show pr/12"), "the CLI shows the expiry")
 
@@ -89,6 +89,7 @@ def a_pull_request_gets_a_preview():
     with Site().running() as site:
         team = Team(site)
         (site.project / "compose.yaml").write_text(SHOP)
+        check((EXAMPLES / "compose.preview.yaml").read_text() in (EXAMPLES / "../../how-to/previews.md").read_text(), "the guide shows the tested file")
         shutil.copy(EXAMPLES / "compose.preview.yaml", site.project)
         cluster.docker("POST", "/volumes/create", {"Name": "previews-test"})
         site.admin("compose", "up", "--wait", cwd=site.project)
@@ -98,7 +99,7 @@ def a_pull_request_gets_a_preview():
         team.compose("up --wait --expires 3d")
         viewers_see_no_hash(team)
         for _ in cluster.if_long("the second day"):
-            team.compose("diff")
+            team.muster("diff -f compose.yaml -f compose.preview.yaml --name pr/12")
             check(team.compose("run --rm -T web cat /data/index.html").split() == ["one", "two"], "a one-off container has the preview's volume")
             team.muster("app rollback pr/12")
             wait(lambda: visit(DOMAIN, "second") == ["one", "two", "one"], "a rollback keeps the new password")
@@ -110,6 +111,13 @@ def a_pull_request_gets_a_preview():
         run([*renew, f"{URL}/muster/projects/pr/12"])
         wait(lambda: "pr/12" not in site.admin("compose", "ls", "-a").stdout and visit(DOMAIN) == 404, "the preview expires", every=0.5)
         team.pipeline("closed")
+        for _ in cluster.if_long("a revoked token"):
+            team.compose("up --wait --expires 3d")
+            team.muster("job create pr.12.extra --image=busybox true")  # it delays the removal
+            run([*renew, f"{URL}/muster/projects/pr/12"])
+            site.admin("token", "revoke", "previews")
+            site.admin("job", "delete", "pr.12.extra")
+            wait(lambda: "no longer allowed" in site.admin("app", "show", "pr/12").stdout, "a revoked token deletes nothing", every=0.5)
         check(visit("shop.example.org") == ["shop"] and cluster.request(8000, "GET", "/")[2] == "shop\n", "production has its domain, port and data")
 
 
@@ -138,7 +146,7 @@ class Idle:
 def only_a_preview_expires():
     with Cluster(docker="") as c:
         p = Idle(c)
-        p.up("shop", ports=["8000:80"], own={"expose": [{"host": "shop.test", "basicAuth": {"user": "a", "password": "b"}}, {"host": "*.shop.test"}]})
+        p.up("shop", own={"expose": [{"host": "shop.test", "basicAuth": {"user": "a", "password": "b"}}, {"host": "*.shop.test"}]})
         p.up("shop", "--expires=1s", status=None, says="can never expire")
         check([p.renew("shop", 1), p.renew("new", 0), p.renew("new", 2 ** 62)] == [409, 400, 400], "the leader refuses that too")
         for entry in {"host": "shop.test", "path": "/new"}, {"host": "a.shop.test"}:

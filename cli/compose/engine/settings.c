@@ -196,7 +196,8 @@ void cmp_settings_write(struct cmp_apps *all, struct cmp_app *a)
         return;
     }
     write_for_watchers(all, a);
-    if (name[0] != '\0' && may_take_name(all, a, name) &&
+    /* A preview would take the name from its production project. */
+    if (name[0] != '\0' && !all->out->preview.is_on && may_take_name(all, a, name) &&
         !CMP_KEEPS(all, a, CMP_OLD_NO_CONTAINER_NAME)) {
         cmp_json_set(json_object_get(a->json, "labels"), PLUG_LABEL_CONTAINER_NAME,
                      json_string(name));

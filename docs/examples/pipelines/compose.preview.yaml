@@ -3,6 +3,7 @@ services:
     x-muster:
       expose: !override
         - port: 3000
+          protocol: http
           host: ${PREVIEW_DOMAIN:?}
           basicAuth:
             user: team

@@ -1566,8 +1566,15 @@ export interface ProjectRow {
   compose: boolean;
   services: number;
   active: number;
+  preview?: ProjectPreview; // only for a project that expires
   jobs: number;
   release?: ProjectRelease; // the newest
+}
+
+export interface ProjectPreview {
+  expiresAt: string; // when the leader removes the project and its data
+  keep?: string[]; // the `--preview-keep` of the last deploy
+  problem?: string; // why it is not removed although it has expired
 }
 
 /* `running` only says that it is started. */
@@ -1597,6 +1604,7 @@ export interface ProjectPage {
   services: number;
   active: number;
   release?: ProjectRelease; // the newest
+  preview?: ProjectPreview; // only for a project that expires
   mayChange: boolean;
   why?: string; // what it waits for
   problem?: string; // its last action is incomplete
