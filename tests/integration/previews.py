@@ -72,7 +72,7 @@ def the_preview_is_isolated(team):
     wait(lambda: visit(DOMAIN, "first") == ["one"], "the preview has its own volume")
     check(visit(DOMAIN) == visit(DOMAIN, "wrong") == 401, "the preview asks for its password")
     shown = team.muster("app show pr/12/web --json")
-    check(not [word for word in ('"public":', "sharedNetworks", "CONTAINER_NAME", "traefik", '"first"') if word in shown], "it shares no port, network or route, and stores no password", shown)
+    check(not [word for word in ('"public":', "sharedNetworks", "CONTAINER_NAME", "traefik", '"first"') if word in shown], "it shares nothing, and stores no password", shown)
     check('"enabled": false' in team.muster("job show pr.12.report --json"), "its schedule is off")
     check(" UTC" in team.muster("compose ls") and "Expires" in team.muster("app show pr/12"), "the CLI shows the expiry")
 
@@ -113,7 +113,7 @@ def a_pull_request_gets_a_preview():
         team.pipeline("closed")
         for _ in cluster.if_long("a revoked token"):
             team.compose("up --wait --expires 3d")
-            team.muster("job create pr.12.extra --image=busybox true")  # it delays the removal
+            team.muster("job create --name=pr.12.extra --image=busybox true")  # it delays the removal
             run([*renew, f"{URL}/muster/projects/pr/12"])
             site.admin("token", "revoke", "previews")
             site.admin("job", "delete", "pr.12.extra")
