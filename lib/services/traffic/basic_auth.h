@@ -55,15 +55,6 @@ static inline char *plug_auth_credentials(const struct mu_app *app, size_t entry
                        (int)strcspn(hash + 1, "\""), hash + 1);
 }
 
-static inline bool plug_has_basic_auth(const struct mu_app *app)
-{
-    bool has = false;
-    for (size_t i = 0; !has && i < app->exposed_count; i++) {
-        has = plug_site_get(app, i, "basicAuth") != NULL;
-    }
-    return has;
-}
-
 /* Replace each hash in a copy of a definition. */
 static inline void plug_auth_hide(struct mu_app *app, const char *placeholder)
 {

@@ -10,7 +10,6 @@
 #include "kit/texts.h"
 #include "peers/older/masters.h"
 #include "previews/expiry.h"
-#include "releases/codec_responses.h"
 #include "services/traffic/site.h"
 
 enum { PREVIEW_DOMAINS_MAX = 256, PREVIEW_KEEP_MAX = 8 };
@@ -32,15 +31,6 @@ static json_t *encode_expiry(const struct prj_project *j)
 json_t *prj_preview_encode(const struct prj_project *j)
 {
     return prj_is_preview(&j->book) ? encode_expiry(j) : NULL;
-}
-
-bool prj_refusal_is_temporary(const struct rel_response *response)
-{
-    json_auto_t *body = rel_response_json(response);
-    /* Another project's deployment can be in the way for days, so that is reported. */
-    return response->status >= 502 ||
-           (json_is_true(json_object_get(body, "busy")) &&
-            json_array_size(json_object_get(body, "deployments")) == 0);
 }
 
 /* `list` may be NULL. */

@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "releases/subrequest.h"
+#include "project.h"
 
 /* Create or renew the expiry, and respond to x. The project has just caught up. */
 void prj_preview_put(struct prj *p,
@@ -14,7 +14,5 @@ void prj_preview_put(struct prj *p,
                      const struct plug_viewer *v);
 /* NULL: the project is no preview. */
 json_t *prj_preview_encode(const struct prj_project *j);
-/* Could the same action on the project succeed in a moment? */
-bool prj_refusal_is_temporary(const struct rel_response *response);
 
 #endif

@@ -3,7 +3,6 @@
 
 #include <muster/notices.h>
 
-#include "previews/codec_preview.h"
 #include "previews/expiry.h"
 #include "releases/codec_responses.h"
 #include "removal.h"
@@ -36,7 +35,7 @@ static void take_reaping_result(struct prj *p,
                                          .principal = NULL};
         mu_notice_tell(p->host, &notice);
         j->reaping.obstacle = NULL;
-    } else if (!prj_refusal_is_temporary(response)) {
+    } else if (!rel_response_is_temporary(response)) {
         mu_auto_free char *why = rel_response_message(response);
         p->host->log(p->host, MU_WARN, "an expired preview cannot be removed",
                      "project=%s reason=%s", j->id, why);

@@ -80,3 +80,12 @@ void rel_respond(const struct mu_host *host,
     host->http_reply(x, status, headers.v, headers.count, text, strlen(text));
     MU_VEC_RELEASE(&headers);
 }
+
+bool rel_response_is_temporary(const struct rel_response *response)
+{
+    json_auto_t *body = rel_response_json(response);
+    /* Another project's deployment can be in the way for days, so that is reported. */
+    return response->status >= 502 ||
+           (json_is_true(json_object_get(body, "busy")) &&
+            json_array_size(json_object_get(body, "deployments")) == 0);
+}

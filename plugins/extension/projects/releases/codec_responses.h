@@ -26,5 +26,7 @@ void rel_respond(const struct mu_host *host,
                  int status,
                  json_t *body,
                  const struct mu_strings *warnings);
+/* Could the same action on the project succeed in a moment? */
+bool rel_response_is_temporary(const struct rel_response *response);
 
 #endif

@@ -11,7 +11,6 @@
 #include "containers/partners.h"
 #include "domain/texts.h"
 #include "machine/machine.h"
-#include "services/traffic/basic_auth.h"
 #include "services/traffic/evidence.h"
 #include "services/traffic/role_check.h"
 
@@ -119,6 +118,15 @@ static bool uses_rollback_over_data(const struct mu_app *a)
     return a->rolls_back_over_data;
 }
 
+static bool uses_basic_auth(const struct mu_app *app)
+{
+    bool has = false;
+    for (size_t i = 0; !has && i < app->exposed_count; i++) {
+        has = plug_site_get(app, i, "basicAuth") != NULL;
+    }
+    return has;
+}
+
 static bool uses_jobs_before(const struct mu_app *a)
 {
     return a->jobs_before.count > 0;
@@ -220,7 +228,7 @@ static const struct {
      "https, redirectFrom, stripPath, timeoutSeconds, allowFrom, proxyProtocol or http2",
      "/expose"},
     {plug_has_role_check, "0.4.0", "ports with a 'roleCheck'", "/expose"},
-    {plug_has_basic_auth, "0.5.0", "domains with 'basicAuth'", "/expose"},
+    {uses_basic_auth, "0.5.0", "domains with 'basicAuth'", "/expose"},
     {uses_files, "0.2.0", "definitions with 'files'", "/files"},
     {uses_blob, "0.5.0", "'files' with 'blob'", "/files"},
     {uses_file_layout, "0.4.0", "'files' with 'folder', 'link' or 'owner'", "/files"},
