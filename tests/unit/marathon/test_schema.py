@@ -28,7 +28,7 @@ ABSENT = object()
 IN_SENTENCES = {
     "app": "$schema build executorResources files.from container.portMappings.name container.portMappings.protocol container.portMappings.labels healthChecks.command.shell "
            "healthChecks.command.argv check.intervalSeconds check.timeoutSeconds check.delaySeconds check.exec.command check.http.port check.http.portIndex "
-           "check.tcp.endpoint check.tcp.port check.tcp.portIndex",
+           "check.tcp.endpoint check.tcp.port check.tcp.portIndex expose.basicAuth.passwordHash",
     "pod": "$schema containers.build", "group": "$schema"}
 
 
