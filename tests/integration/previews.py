@@ -18,7 +18,7 @@ services:
     init: true
     container_name: storefront
     stop_grace_period: 0s
-    command: [sh, -c, "echo ${WORD:-shop} >>/data/index.html; exec httpd -f -p 3000 -h /data"]
+    command: [sh, -c, "echo ${WORD:-shop} ${STORED:-} >>/data/index.html; exec httpd -f -p 3000 -h /data"]
     ports: ["8000:3000"]
     labels: {traefik.enable: "true"}
     volumes: ["data:/data"]
@@ -69,7 +69,7 @@ class Team:
 
 
 def the_preview_is_isolated(team):
-    wait(lambda: visit(DOMAIN, "first") == ["one"], "the preview has its own volume")
+    wait(lambda: visit(DOMAIN, "first") == ["one"], "the preview has its own volume, and inherits no stored variable")
     check(visit(DOMAIN) == visit(DOMAIN, "wrong") == 401, "the preview asks for its password")
     shown = team.muster("app show pr/12/web --json")
     check(not [word for word in ('"public":', "sharedNetworks", "CONTAINER_NAME", "traefik", '"first"') if word in shown], "it shares nothing, and stores no password", shown)
@@ -93,6 +93,9 @@ def a_pull_request_gets_a_preview():
         shutil.copy(EXAMPLES / "compose.preview.yaml", site.project)
         cluster.docker("POST", "/volumes/create", {"Name": "previews-test"})
         site.admin("compose", "up", "--wait", cwd=site.project)
+        (site.project / "stored.env").write_text("STORED=inherited\n")
+        for project in "shop", "pr":
+            site.admin("compose", "-p", project, "variables", "import", "stored.env", cwd=site.project)
         team.pipeline("opened", "first", "one")
         the_preview_is_isolated(team)
         team.compose("up -d", None, "Add --expires")
