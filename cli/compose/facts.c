@@ -223,6 +223,23 @@ static void search_image_of_service(struct cmp_choice *c,
     }
 }
 
+static void take_search_result(struct cmp_choice *c,
+                               struct cmp_apps *all,
+                               struct cmp_app *a,
+                               struct image_search *q)
+{
+    if (a->is_job) {
+        search_image_of_service(c, all, q);
+    }
+    if (!all->is_private) {
+        a->volume_facts = q->facts;
+    } else if (q->facts != NULL) {
+        a->image_facts = q->facts;
+    } else {
+        report_unknown_image(c->s, all, a, q);
+    }
+}
+
 void cmp_read_facts(void *arg, struct cmp_apps *all)
 {
     struct cmp_choice *c = arg;
@@ -266,15 +283,8 @@ void cmp_read_facts(void *arg, struct cmp_apps *all)
     cli_status_line_clear(&w.line);
     cli_status_line_release(&w.line);
     for (size_t i = 0; i < all->count && c->status == CLI_DONE; i++) {
-        if (of_app[i] != NULL && all->v[i].is_job) {
-            search_image_of_service(c, all, of_app[i]);
-        }
-        if (of_app[i] != NULL && !all->is_private) {
-            all->v[i].volume_facts = of_app[i]->facts;
-        } else if (of_app[i] != NULL && of_app[i]->facts != NULL) {
-            all->v[i].image_facts = of_app[i]->facts;
-        } else if (of_app[i] != NULL) {
-            report_unknown_image(c->s, all, &all->v[i], of_app[i]);
+        if (of_app[i] != NULL) {
+            take_search_result(c, all, &all->v[i], of_app[i]);
         }
     }
     if (c->status == CLI_DONE && all->is_private) {

@@ -163,7 +163,7 @@ def all_pulls_of_a_project_use_its_credentials():
             ci("pull")
             ci("up", "--wait")
             check(inside("shop/private/web", "cat /version") == "moved", "pull finds the newer image")
-        check("tool" in ci("run", "--rm", "tool", "cat", "/version").split(), "a run pulls")
+        check("tool" in ci("run", "--rm", "tool", "grep", ".", "/version").splitlines(), "a run pulls")
 
         services["web"]["image"] = two
         for project in "shop/private/pr-1", "shop/other":
@@ -192,7 +192,7 @@ def all_pulls_of_a_project_use_its_credentials():
         for _ in cluster.if_long(1):
             check(not call("docker", "images", "-q", two).strip(), "the host has this image only by its digest")
             services["web"]["image"] = two
-            check("two" in ci("run", "--rm", "web", "cat", "/version").split(), "a run takes the image of its service")
+            check("two" in ci("run", "--rm", "web", "grep", ".", "/version").splitlines(), "a run takes the image of its service")
             ci.muster("app", "rollback", "shop/private")
             ci("down", "--remove-project")
             wait(lambda: "_registries" not in json.dumps(C.get("/muster/secrets")), "the credentials go with the project")
