@@ -184,6 +184,7 @@ cli_sources = files(
     'output/rollback_text.c',
     'output/status_line.c',
     'output/table.c',
+    'output/usage_text.c',
     'output/yaml_text.c',
     'people/accounts.c',
     'people/approvals.c',

@@ -21,7 +21,10 @@
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
 #include "cli/output/definition_text.h"
+#include "cli/output/usage_text.h"
 #include "cli/session.h"
+#include "definitions/changes/codec_hiding.h"
+#include "definitions/changes/hiding.h"
 #include "kit/texts.h"
 #include "system/clock.h"
 
@@ -62,18 +65,18 @@ static void print_volumes(struct cli_session *s, const json_t *volumes)
 {
     static const struct cli_column columns[] = {
         {.title = "VOLUME"},
-        {.title = "SIZE", .is_right = true},
+        {.title = "USED", .is_right = true},
         {.title = "HOST"},
         {.title = "DETAILS", .can_shrink = true},
     };
-    char size[CLI_AMOUNT_TEXT];
     struct cli_table t;
     cli_table_init(&t, columns, MU_COUNT_OF(columns));
     size_t i;
     json_t *row;
     json_array_foreach (volumes, i, row) {
         cli_table_add(&t, CLI_PLAIN, cli_text(row, "path"));
-        cli_table_add(&t, CLI_PLAIN, cli_format_bytes(cli_number(row, "size"), size));
+        cli_table_add(&t, CLI_PLAIN,
+                      cli_bytes_usage(json_object_get(row, "used"), NULL).text);
         cli_table_add(&t, CLI_PLAIN, cli_text(row, "host"));
         add_state(&t, row);
     }
@@ -126,7 +129,7 @@ static char *describe_program(const json_t *row)
         return mu_xasprintf("a pod of %s", containers);
     }
     const char *image = cli_text(row, "image");
-    const char *cmd = cli_text(row, "cmd");
+    mu_auto_free char *cmd = mrt_text_hidden(cli_text(row, "cmd"));
     return mu_xasprintf("%s%s%s", image, image[0] != '\0' && cmd[0] != '\0' ? ": " : "",
                         cmd);
 }
@@ -147,9 +150,26 @@ static const char *status_word(const json_t *row)
     return cli_text(row, cli_text(row, "symptom")[0] != '\0' ? "symptom" : "status");
 }
 
+static bool has_instances(const json_t *row)
+{
+    return cli_integer(row, "running") + cli_integer(row, "unknown") > 0;
+}
+
+static struct cli_usage cpu_of_app(const json_t *row)
+{
+    return cli_cpu_usage(json_object_get(row, "cpus_used"),
+                         json_object_get(row, "cpus_limit"));
+}
+
+static struct cli_usage memory_of_app(const json_t *row)
+{
+    return cli_bytes_usage(json_object_get(row, "mem_used"),
+                           json_object_get(row, "mem_limit"));
+}
+
 static void add_app(struct cli_table *t, const json_t *row)
 {
-    char amount[CLI_AMOUNT_TEXT];
+    const struct cli_usage cpu = cpu_of_app(row), memory = memory_of_app(row);
     const char *status = cli_text(row, "status");
     const char *why = cli_text(row, "why");
     int unhealthy = (int)cli_integer(row, "unhealthy");
@@ -162,8 +182,8 @@ static void add_app(struct cli_table *t, const json_t *row)
         cli_table_addf(t, CLI_PLAIN, "%d/%d", (int)cli_integer(row, "running"),
                        (int)cli_integer(row, "instances"));
     }
-    cli_table_add(t, CLI_PLAIN, cli_format_cpus(cli_number(row, "cpus"), amount));
-    cli_table_add(t, CLI_PLAIN, cli_format_bytes(cli_number(row, "mem"), amount));
+    cli_table_add(t, CLI_PLAIN, has_instances(row) ? cpu.text : "-");
+    cli_table_add(t, CLI_PLAIN, has_instances(row) ? memory.text : "-");
     if (why[0] != '\0') {
         cli_table_add(t, CLI_PLAIN, why);
     } else if (unhealthy > 0) {
@@ -219,12 +239,16 @@ int cli_app_list(struct cli_session *s)
 
 /* ---- one app ---- */
 
-static void say_labels(struct cli_session *s, json_t *labels)
+static void say_labels(struct cli_session *s, json_t *labels, bool is_compose)
 {
+    json_auto_t *shown = mrt_json_hidden("labels", labels);
     const char *key;
     json_t *value;
     const char *title = "Labels";
-    json_object_foreach (labels, key, value) {
+    json_object_foreach (shown, key, value) {
+        if (is_compose && strncmp(key, "MUSTER_", strlen("MUSTER_")) == 0) {
+            continue;
+        }
         cli_say(s, "%-10s %s=%s", title, key,
                 json_is_string(value) ? json_string_value(value) : "");
         title = "";
@@ -281,7 +305,7 @@ say_failures(struct cli_session *s, const json_t *failures, size_t most)
 
 /* Print the resources that each instance reserves. Masters without Muster's own API
  * report only the sum for all instances. */
-static void say_resources(struct cli_session *s, const json_t *row)
+static void say_reservation(struct cli_session *s, const json_t *row)
 {
     char cpus[CLI_AMOUNT_TEXT];
     char mem[CLI_AMOUNT_TEXT];
@@ -297,11 +321,6 @@ static void say_resources(struct cli_session *s, const json_t *row)
         cli_say(s, "%-10s %s and %s", "Reserved",
                 cli_format_cores(cli_number(row, "cpus"), cpus),
                 cli_format_bytes(cli_number(row, "mem"), mem));
-    }
-    if (json_object_get(row, "cpus_used") != NULL) {
-        cli_say(s, "%-10s %s and %s by all instances", "In use",
-                cli_format_cores(cli_number(row, "cpus_used"), cpus),
-                cli_format_bytes(cli_number(row, "mem_used"), mem));
     }
 }
 
@@ -349,12 +368,25 @@ static void say_digests(struct cli_session *s, const json_t *images)
     }
 }
 
+/* `cmd` of the row joins the arguments, and so loses the end of a password with blanks.
+ */
+static void say_command(struct cli_session *s, const json_t *row)
+{
+    MU_AUTO_BUF(args, TEXT_MAX);
+    cli_member_text("args", json_object_get(json_object_get(row, "definition"), "args"),
+                    &args);
+    mu_auto_free char *cmd = args.len > 0 ? mu_xstrndup(mu_buf_str(&args), args.len - 1)
+                                          : mrt_text_hidden(cli_text(row, "cmd"));
+    if (cmd[0] != '\0') {
+        cli_say(s, "%-10s %s", "Command", cmd);
+    }
+}
+
 static void say_app(struct cli_session *s, const json_t *row)
 {
     char age[CLI_AMOUNT_TEXT];
     const char *version = cli_text(row, "version");
     const char *image = cli_text(row, "image");
-    const char *cmd = cli_text(row, "cmd");
     cli_say(s, "%-10s %s", "App", cli_text(row, "id"));
     cli_say(s, "%-10s %s", "Status", status_word(row));
     say_why(s, row);
@@ -378,12 +410,17 @@ static void say_app(struct cli_session *s, const json_t *row)
         cli_say(s, "%-10s %s", "Image", image);
     }
     say_digests(s, json_object_get(row, "images"));
-    if (cmd[0] != '\0') {
-        cli_say(s, "%-10s %s", "Command", cmd);
-    }
+    say_command(s, row);
     cli_say_services(s, json_object_get(row, "services"));
-    say_resources(s, row);
-    say_labels(s, json_object_get(row, "labels"));
+    if (has_instances(row)) {
+        cli_say(s, "%-10s %s", "CPU", cpu_of_app(row).text);
+        cli_say(s, "%-10s %s", "Memory", memory_of_app(row).text);
+    }
+    bool is_compose = json_object_get(row, "compose_summary") != NULL;
+    if (!is_compose) {
+        say_reservation(s, row);
+    }
+    say_labels(s, json_object_get(row, "labels"), is_compose);
     (void)cli_format_age(version, rt_clock_wall_ms(), age);
     if (cli_integer(row, "version_number") > 0) {
         cli_say(s, "%-10s %d, of %s (%s ago)", "Version",
@@ -399,7 +436,7 @@ static void say_app(struct cli_session *s, const json_t *row)
 static void say_member(struct cli_session *s, const json_t *definition, const char *name)
 {
     MU_AUTO_BUF(text, TEXT_MAX);
-    cli_member_text(json_object_get(definition, name), &text);
+    cli_member_text(name, json_object_get(definition, name), &text);
     for (const char *line = mu_buf_str(&text), *end; (end = strchr(line, '\n')) != NULL;
          line = end + 1) {
         cli_say(s, "%-21s %.*s", name, (int)(end - line), line);
@@ -421,7 +458,8 @@ static void drop_idle_delays(json_t *checks)
     }
 }
 
-/* A configuration file would fill the screen. `muster app export` prints it. */
+/* A configuration file would fill the screen, and a short file may be a password. `muster
+ * app export` prints it. */
 static void shorten_files(json_t *files)
 {
     size_t i;
@@ -429,7 +467,9 @@ static void shorten_files(json_t *files)
     json_array_foreach (files, i, one) {
         json_t *text = json_object_get(one, "text");
         text = text != NULL ? text : json_object_get(one, "base64");
-        if (json_string_length(text) > 40) {
+        const char *path = cli_text(one, "path");
+        if (json_string_length(text) > 40 || json_object_get(one, "base64") != NULL ||
+            mrt_name_is_secret(path, strlen(path))) {
             mu_auto_free char *size =
                 mu_xasprintf("(%zu bytes)", json_string_length(text));
             (void)json_string_set(text, size);
@@ -482,6 +522,18 @@ static void say_definition(struct cli_session *s, json_t *definition)
     }
 }
 
+void cli_say_compose_summary(struct cli_session *s,
+                             json_t *summary,
+                             const json_t *definition)
+{
+    MU_AUTO_BUF(text, TEXT_MAX);
+    cli_compose_text(summary, definition, &text);
+    for (const char *line = mu_buf_str(&text), *end; (end = strchr(line, '\n')) != NULL;
+         line = end + 1) {
+        cli_say(s, "%.*s", (int)(end - line), line);
+    }
+}
+
 int cli_app_show(struct cli_session *s)
 {
     mu_auto_free char *id = cli_app_id(s->args.words.v[0]);
@@ -496,7 +548,11 @@ int cli_app_show(struct cli_session *s)
         return CLI_DONE;
     }
     say_app(s, row);
-    if (json_object_get(row, "definition") != NULL) {
+    json_t *summary = json_object_get(row, "compose_summary");
+    if (summary != NULL) {
+        cli_say(s, "%s", "");
+        cli_say_compose_summary(s, summary, json_object_get(row, "definition"));
+    } else if (json_object_get(row, "definition") != NULL) {
         cli_say(s, "%s", "");
         say_definition(s, json_object_get(row, "definition"));
     }
@@ -756,7 +812,7 @@ static void say_task(struct cli_session *s, const json_t *row)
     say_fact(s, "Address", cli_text(row, "ip"));
     say_fact(s, "Ports", mu_buf_str(&ports));
     say_fact(s, "Image", cli_text(row, "image"));
-    say_fact(s, "Command", cli_text(row, "cmd"));
+    say_command(s, row);
     say_sentences(s, "Warning", json_object_get(row, "warnings"));
     size_t i;
     json_t *status;

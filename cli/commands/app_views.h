@@ -17,5 +17,9 @@ int cli_task_show(struct cli_session *s);
 
 /* Print a table of tasks. `tasks` is an array in the form of /muster/tasks. */
 void cli_print_tasks(struct cli_session *s, const json_t *tasks, bool has_apps);
+/* See cli_compose_text(). */
+void cli_say_compose_summary(struct cli_session *s,
+                             struct json_t *summary,
+                             const struct json_t *definition);
 
 #endif

@@ -22,6 +22,7 @@
 #include "cli/floating/addresses.h"
 #include "cli/jobs/views.h"
 #include "cli/output/amounts.h"
+#include "cli/output/usage_text.h"
 #include "cli/session.h"
 #include "system/clock.h"
 
@@ -286,34 +287,18 @@ int cli_status(struct cli_session *s)
 
 /* ---- nodes ---- */
 
-/* Add a cell such as "1.5 of 8": the amount that tasks have reserved, and the node's
- * total. */
-static void
-add_share(struct cli_table *t, const json_t *node, const char *name, bool is_size)
+/* Add the measured CPU and memory of the node's tasks, and the node's capacity. */
+static void add_use(struct cli_table *t, const json_t *node)
 {
-    char reserved[CLI_AMOUNT_TEXT];
-    char total[CLI_AMOUNT_TEXT];
-    double of_reserved = cli_number(json_object_get(node, "reserved"), name);
-    double of_total = cli_number(json_object_get(node, "total"), name);
-    cli_table_addf(t, CLI_PLAIN, "%s of %s",
-                   is_size ? cli_format_bytes(of_reserved, reserved)
-                           : cli_format_cpus(of_reserved, reserved),
-                   is_size ? cli_format_bytes(of_total, total)
-                           : cli_format_cpus(of_total, total));
-}
-
-/* Add the measured use, which can differ much from what is reserved. */
-static void add_use(struct cli_table *t, const json_t *used)
-{
-    char cpus[CLI_AMOUNT_TEXT];
-    char mem[CLI_AMOUNT_TEXT];
-    if (used == NULL) { /* the agent has not reported yet */
-        cli_table_add(t, CLI_PLAIN, "");
-    } else {
-        cli_table_addf(t, CLI_PLAIN, "%s, %s",
-                       cli_format_cores(cli_number(used, "cpus"), cpus),
-                       cli_format_bytes(cli_number(used, "mem"), mem));
-    }
+    const json_t *used = json_object_get(node, "used"),
+                 *total = json_object_get(node, "total");
+    const struct cli_usage cpu =
+        cli_cpu_usage(json_object_get(used, "cpus"), json_object_get(total, "cpus"));
+    const struct cli_usage memory =
+        cli_bytes_usage(json_object_get(used, "mem"), json_object_get(total, "mem"));
+    bool is_idle = used == NULL && cli_integer(node, "tasks") == 0;
+    cli_table_add(t, CLI_PLAIN, is_idle ? "-" : cpu.text);
+    cli_table_add(t, CLI_PLAIN, is_idle ? "-" : memory.text);
 }
 
 /* Rounded up, as df does. */
@@ -408,7 +393,6 @@ int cli_node_list(struct cli_session *s)
         {.title = "TASKS", .is_right = true},
         {.title = "CPUS", .is_right = true},
         {.title = "MEMORY", .is_right = true},
-        {.title = "IN USE", .is_right = true},
         {.title = "MEM FREE", .is_right = true},
         {.title = "DISK", .is_right = true},
         {.title = "VERSION"},
@@ -440,9 +424,7 @@ int cli_node_list(struct cli_session *s)
         cli_table_add(&t, CLI_BOLD, cli_text(node, "hostname"));
         cli_table_add(&t, is_good ? CLI_GREEN : CLI_RED, state);
         cli_table_addf(&t, CLI_PLAIN, "%d", (int)cli_integer(node, "tasks"));
-        add_share(&t, node, "cpus", false);
-        add_share(&t, node, "mem", true);
-        add_use(&t, json_object_get(node, "used"));
+        add_use(&t, node);
         char available[CLI_AMOUNT_TEXT];
         cli_table_add(&t, CLI_PLAIN, format_available(node, available));
         add_disk_use(&t, node);

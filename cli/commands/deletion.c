@@ -44,7 +44,7 @@ static const char *format_time(int64_t seconds, char out[CLI_AMOUNT_TEXT])
 static bool
 tell_volume(struct cli_session *s, const char *id, const json_t *row, bool can_keep)
 {
-    char size[CLI_AMOUNT_TEXT], time[CLI_AMOUNT_TEXT];
+    char time[CLI_AMOUNT_TEXT];
     int64_t seconds = cli_integer(row, "keptSeconds");
     mu_auto_free char *fate =
         seconds > 0 ? mu_xasprintf("Its data is kept for %s, unless the disk runs short.",
@@ -56,9 +56,8 @@ tell_volume(struct cli_session *s, const char *id, const json_t *row, bool can_k
             ? mu_xasprintf("Its data is destroyed at once. %s", cli_text(row, "notKept"))
             : mu_xstrdup(
                   "Its host is away, so nobody knows whether its data will be kept.");
-    cli_hint(s, "%s has the volume '%s' of %s on %s. %s", id, cli_text(row, "path"),
-             cli_format_bytes(cli_number(row, "size"), size), cli_text(row, "host"),
-             fate);
+    cli_hint(s, "%s has the volume '%s' on %s. %s", id, cli_text(row, "path"),
+             cli_text(row, "host"), fate);
     return seconds > 0;
 }
 

@@ -13,6 +13,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/output/amounts.h"
+#include "cli/output/usage_text.h"
 #include "cli/session.h"
 #include "cli/volumes/backups.h"
 #include "cli/volumes/operations.h"
@@ -65,13 +66,12 @@ static void print_table(struct cli_session *s, const json_t *volumes)
         {.title = "APP"},
         {.title = "PATH"},
         {.title = "NAME"},
-        {.title = "SIZE", .is_right = true},
+        {.title = "USED", .is_right = true},
         {.title = "HOST"},
         {.title = "STATE"},
         {.title = "DETAILS", .can_shrink = true},
         {.title = "BACKUP"},
     };
-    char size[CLI_AMOUNT_TEXT];
     struct cli_table t;
     cli_table_init(&t, columns, MU_COUNT_OF(columns));
     size_t i;
@@ -81,7 +81,8 @@ static void print_table(struct cli_session *s, const json_t *volumes)
         cli_table_add(&t, CLI_PLAIN, cli_text(row, "app"));
         cli_table_add(&t, CLI_PLAIN, cli_text(row, "path"));
         cli_table_add(&t, CLI_PLAIN, cli_text(row, "name"));
-        cli_table_add(&t, CLI_PLAIN, cli_format_bytes(cli_number(row, "size"), size));
+        cli_table_add(&t, CLI_PLAIN,
+                      cli_bytes_usage(json_object_get(row, "used"), NULL).text);
         cli_table_add(&t, CLI_PLAIN, cli_text(row, "host"));
         add_state(&t, row);
         cli_backups_add_cell(&t, json_object_get(row, "backup"));

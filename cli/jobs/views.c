@@ -9,6 +9,7 @@
 #include <muster/time.h>
 
 #include "base/alloc.h"
+#include "cli/commands/app_views.h"
 #include "cli/connection/api.h"
 #include "cli/definition.h"
 #include "cli/exit_status.h"
@@ -277,10 +278,10 @@ static void say_job_line(struct cli_session *s, const char *title, const char *t
     }
 }
 
-static void say_job_member(struct cli_session *s, const char *name, const json_t *value)
+static void say_job_member(struct cli_session *s, const char *name, json_t *value)
 {
     MU_AUTO_BUF(text, MEMBER_TEXT_MAX);
-    cli_member_text(value, &text);
+    cli_member_text(name, value, &text);
     for (const char *line = mu_buf_str(&text), *end; (end = strchr(line, '\n')) != NULL;
          line = end + 1) {
         cli_say(s, "%-17s %.*s", name, (int)(end - line), line);
@@ -340,6 +341,14 @@ static void say_job_definition(struct cli_session *s, json_t *definition)
     }
 }
 
+static void say_compose_job(struct cli_session *s, json_t *summary, const json_t *run)
+{
+    say_job_line(s, "Image", cli_text(json_object_get(run, "docker"), "image"));
+    say_job_member(s, "Command", json_object_get(run, "args"));
+    cli_write(s, "\n", 1);
+    cli_say_compose_summary(s, summary, run);
+}
+
 int cli_job_show(struct cli_session *s)
 {
     mu_auto_free char *id = cli_job_id(s->args.words.v[0]);
@@ -364,8 +373,13 @@ int cli_job_show(struct cli_session *s)
     say_job_count(s, "Missed times", cli_integer(job, "missedCount"), "");
     /* In a narrow terminal, the table below cuts this text. */
     say_job_line(s, "Last run", cli_text(json_object_get(job, "lastRun"), "reason"));
-    cli_write(s, "\n", 1);
-    say_job_definition(s, definition);
+    json_t *summary = json_object_get(job, "compose_summary");
+    if (summary != NULL) {
+        say_compose_job(s, summary, json_object_get(definition, "run"));
+    } else {
+        cli_write(s, "\n", 1);
+        say_job_definition(s, definition);
+    }
     json_auto_t *runs = json_array();
     json_t *last = json_object_get(job, "lastRun");
     (void)json_array_extend(runs, json_object_get(job, "activeRuns"));

@@ -5,9 +5,12 @@
 
 #include "base/alloc.h"
 #include "cli/fields.h"
+#include "definitions/changes/codec_hiding.h"
+#include "definitions/changes/hiding.h"
 
 /* A longer value of a change would push the other changes out of the line. */
 enum { BEFORE_MAX = 24 };
+enum { FIELD_TEXT_MAX = 16 * 1024 * 1024 };
 
 static bool is_empty(const json_t *v)
 {
@@ -83,19 +86,51 @@ static void put_lines(const char *path, const json_t *v, struct mu_buf *out)
     }
 }
 
-void cli_member_text(const json_t *value, struct mu_buf *out)
+void cli_member_text(const char *name, json_t *value, struct mu_buf *out)
 {
     if (!is_empty(value) && !(json_is_number(value) && json_number_value(value) <= 0)) {
-        put_lines("", value, out);
+        json_auto_t *shown = mrt_json_hidden(name, value);
+        put_lines("", shown, out);
+    }
+}
+
+static void put_titled(const char *title, const char *lines, struct mu_buf *out)
+{
+    while (*lines != '\0') {
+        size_t len = strcspn(lines, "\n");
+        (void)mu_buf_printf(out, "%-14s %.*s\n", title, (int)len, lines);
+        lines += len + (lines[len] == '\n');
+        title = "";
+    }
+}
+
+void cli_compose_text(json_t *summary, const json_t *definition, struct mu_buf *out)
+{
+    static const char *const fields[][2] = {
+        {"Environment", "env"}, {"Constraints", "constraints"}, {"Backup", "backup"}};
+    const char *title;
+    json_t *lines, *line;
+    size_t i;
+    json_object_foreach (summary, title, lines) {
+        json_array_foreach (lines, i, line) {
+            mu_auto_free char *shown =
+                mrt_text_hidden(json_is_string(line) ? json_string_value(line) : "");
+            put_titled(i == 0 ? title : "", shown, out);
+        }
+    }
+    for (i = 0; i < MU_COUNT_OF(fields); i++) {
+        MU_AUTO_BUF(text, FIELD_TEXT_MAX);
+        cli_member_text(fields[i][1], json_object_get(definition, fields[i][1]), &text);
+        put_titled(fields[i][0], mu_buf_str(&text), out);
     }
 }
 
 static void put_change(const json_t *change, struct mu_buf *out)
 {
-    const json_t *before = json_object_get(change, "before");
-    const json_t *after = json_object_get(change, "after");
     static const char pin[] = "secretVersions.";
     const char *member = cli_text(change, "member");
+    json_auto_t *before = mrt_json_hidden(member, json_object_get(change, "before"));
+    json_auto_t *after = mrt_json_hidden(member, json_object_get(change, "after"));
     bool is_pin = strncmp(member, pin, strlen(pin)) == 0;
     bool is_image = strcmp(member, "container.docker.image") == 0;
     (void)mu_buf_printf(out, "%s%s ", is_pin ? "secret " : "",
@@ -105,8 +140,10 @@ static void put_change(const json_t *change, struct mu_buf *out)
         return;
     }
     /* Versions of secrets and digests say little to people, and files fill whole screens.
+     * Two values are equal if their difference is hidden.
      */
-    if (is_pin || strncmp(member, "digest", strlen("digest")) == 0 ||
+    if (is_pin || json_equal(before, after) ||
+        strncmp(member, "digest", strlen("digest")) == 0 ||
         strncmp(member, "files", strlen("files")) == 0) {
         (void)mu_buf_puts(out, before != NULL ? "changed" : "added");
         return;

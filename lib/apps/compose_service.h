@@ -9,10 +9,15 @@
 #include <muster/app.h>
 
 /* Every released CLI gives each service this label, in both network forms. */
+static inline bool plug_has_compose_label(const struct mu_pairs *labels)
+{
+    const char *value = mu_pairs_get(labels, "MUSTER_PORT_VARIABLES");
+    return value != NULL && strcmp(value, "false") == 0;
+}
+
 static inline bool plug_is_compose_service(const struct mu_app *app)
 {
-    const char *value = mu_pairs_get(&app->labels, "MUSTER_PORT_VARIABLES");
-    return value != NULL && strcmp(value, "false") == 0;
+    return plug_has_compose_label(&app->labels);
 }
 
 #endif

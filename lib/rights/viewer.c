@@ -11,6 +11,7 @@
 #include "apps/app_of_task.h"
 #include "containers/docker_options.h"
 #include "kit/alloc.h"
+#include "rights/commands.h"
 #include "rights/walls.h"
 #include "views/metric_name.h"
 
@@ -781,9 +782,17 @@ void plug_view_event(const struct plug_viewer *v,
 {
     struct filter f = {.v = v};
     PLUG_AUTO_APP *app = NULL;
-    struct mu_event shown;
+    PLUG_AUTO_APP *app_of_task = NULL;
+    struct mu_event shown = *ev;
+    struct mu_app_task_row task;
+    if (ev->task != NULL && ev->task->app != NULL &&
+        !plug_sees_app_commands(v, ev->task->app)) {
+        task = *ev->task;
+        task.app = app_of_task = plug_app_shown(v, task.app);
+        shown.task = &task;
+        ev = &shown;
+    }
     if (ev->app != NULL && !plug_sees_variables(v, ev->app->id)) {
-        shown = *ev;
         shown.app = app = plug_app_shown(v, ev->app);
         ev = &shown;
     }

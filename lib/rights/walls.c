@@ -15,12 +15,12 @@
 #include "kit/alloc.h"
 #include "kit/no_work.h"
 #include "kit/texts.h"
+#include "rights/commands.h"
 #include "rights/job_rights.h"
 #include "rights/settings.h"
 #include "rights/verdict.h"
 #include "services/traffic/isolation.h"
 
-#define HIDDEN_VALUE "(hidden)"
 #define REACHES_TOO_FAR "Your role may not reach hosts or other groups."
 #define IS_NOT_YOURS                                                                     \
     "Only an administrator may change a service that is stored with this."
@@ -503,7 +503,7 @@ static void hide_pair_values(struct mu_pairs *pairs, const char *keys)
     for (size_t i = 0; i < pairs->count; i++) {
         const struct mu_pair *p = &pairs->v[i];
         mu_pairs_add(&shown, p->key,
-                     keys == NULL || plug_option_is_in(keys, p->key) ? HIDDEN_VALUE
+                     keys == NULL || plug_option_is_in(keys, p->key) ? PLUG_HIDDEN
                                                                      : p->value);
     }
     mu_pairs_release(pairs);
@@ -516,6 +516,9 @@ struct mu_app *plug_app_shown(const struct plug_viewer *v, const struct mu_app *
         return mu_app_ref(app);
     }
     struct mu_app *shown = mu_app_clone(app);
+    if (!plug_sees_app_commands(v, app)) {
+        plug_hide_commands(shown);
+    }
     hide_pair_values(&shown->env, NULL);
     hide_pair_values(&shown->parameters, " env e hook-env ");
     for (size_t i = 0; shown->pod != NULL && i < shown->pod->container_count; i++) {
@@ -526,7 +529,7 @@ struct mu_app *plug_app_shown(const struct plug_viewer *v, const struct mu_app *
         const struct mu_task_file *f = &app->files.v[i];
         bool is_name = f->kind == MU_FILE_SECRET || f->kind >= MU_FILE_FOLDER;
         mu_files_add(&shown->files, is_name ? f->kind : MU_FILE_TEXT, f->path,
-                     is_name ? f->source : HIDDEN_VALUE)
+                     is_name ? f->source : PLUG_HIDDEN)
             ->mode = f->mode;
     }
     return shown;

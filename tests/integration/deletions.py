@@ -11,7 +11,7 @@ from command_line import User
 
 SMALL = {"cmd": "exec sleep 1000", "cpus": 0.1, "mem": 32, "taskKillGracePeriodSeconds": 0}
 DB = {**SMALL, "id": "/shop/db", "container": {"type": "MESOS", "volumes": [{"containerPath": "data", "mode": "RW", "persistent": {"size": 100}}]}}
-VOLUME = "/shop/db has the volume 'data' of 100 MB on 127.0.0.1. Its data is "
+VOLUME = "/shop/db has the volume 'data' on 127.0.0.1. Its data is "
 
 
 def create_database(c):

@@ -136,11 +136,37 @@ def change_everything(s):
     wait(lambda: len(json.loads(s.ask("/muster/nodes") or '{"nodes": []}')["nodes"]) == 2, "a new host joins with the new password and the new CA")
 
 
+def change_admin_while_a_master_is_down(s):
+    def status(port, user, *change):
+        try:
+            return secure.ask(port, "/muster/people/password" if change else "/metrics/snapshot", s.ca, user, *change)[0]
+        except ConnectionError:
+            return None
+
+    def change(present, password):
+        return status(s.ports[0], old, "POST", json.dumps({"old": present, "password": password}))
+    old, new = s.credential("m1", "client.json"), ("admin", "a new: long password")
+    wait(lambda: change("wrong", new[1]) == 403, "a wrong old password is refused")
+    check(change(old[1], "mu_" + "x" * 70) == 400, "a password that looks like a token is refused")
+    s.processes["m3"].stop()
+    # On a slow machine, the new password can end the request before its response.
+    wait(lambda: change(old[1], new[1]) == 200 or s.credential("m1", "client.json") == new, "the password is changed", every=0.5)
+    for name in "m1", "m2":
+        s.processes[name].stop()
+    for name in MASTERS:
+        s.start(name)
+    for name, port in zip(MASTERS, s.ports):
+        wait(lambda: s.credential(name, "client.json") == new, f"root's CLI on {name} has the new password")
+        wait(lambda: status(port, new) == 200, f"{name} accepts the new password", every=0.2)
+        check(status(port, old) == 401, f"{name} refuses the old password")
+
+
 def main():
     root = pathlib.Path(tempfile.mkdtemp(prefix="muster-ha-passwords-"))
     site = Site(root)
     try:
         change_everything(site)
+        change_admin_while_a_master_is_down(site)
     except BaseException:
         secure.print_logs(root)
         raise

@@ -71,7 +71,9 @@ def fill_group(g):
         found = wait(lambda: [v for v in C.get("/muster/volumes")["volumes"] if f"/{g}/{name}" in str(v) and v["state"] == state], f"the volume of {name} is {state}")
         return urllib.parse.quote(found[0]["id"], safe="")
     C.accepted("PUT", f"/muster/secrets/{g}/key", b"x")
-    web = C.accepted("POST", "/v2/apps", app(f"/{g}/web", [members.DATA], parameters("env=OTHER=sesame"), instances=1, expose=[{"host": f"www.{g}.example"}], **VALUES))
+    probe = {"protocol": "COMMAND", "command": {"value": "true sesame"}, "delaySeconds": 0}
+    service = {**VALUES, "labels": {"MUSTER_PORT_VARIABLES": "false"}, "cmd": ": sesame; " + app("")["cmd"], "healthChecks": [probe]}  # as from Compose
+    web = C.accepted("POST", "/v2/apps", app(f"/{g}/web", [members.DATA], parameters("env=OTHER=sesame"), instances=1, expose=[{"host": f"www.{g}.example"}], **service))
     C.accepted("POST", "/v2/apps", {"id": f"/{g}/gone", "holdsOnly": True, "container": {"type": "MESOS", "volumes": [members.DATA]}})
     C.accepted("PUT", f"/muster/jobs/{g}.job", {**job(f"{g}.job", **VALUES), "schedules": [NEVER]})
     run = C.accepted("POST", f"/muster/jobs/{g}.job/runs")["id"]

@@ -111,7 +111,7 @@ ARROWS = {
     "cli/modes/log": "base system flags journal uv.h",
     "cli/modes/leader": "base system zk flags host loader uv.h",
 
-    "cli": "base common system credentials join backup definitions/json curl/ jansson.h yaml.h",
+    "cli": "base common system credentials join backup definitions/changes definitions/json curl/ jansson.h yaml.h",
 
     # Plugins on the stable ABI use only libraries that hold none of the core's types. A plugin that is not named here may include `common`.
     "plugins/election/zk": "kit peers zk",
@@ -149,7 +149,7 @@ ARROWS = {
     "plugins/extension/judge": "muster-kit apps services/traffic",
     "plugins/extension/logs": "muster-kit apps containers rights jansson.h",
     "plugins/extension/masters": "muster-kit containers peers views join zk",
-    "plugins/extension/people": "muster-kit apps services/traffic views credentials",
+    "plugins/extension/people": "muster-kit apps services/traffic views credentials join system",
     "plugins/extension/turns": "muster-kit apps rights",
     "plugins/extension/store": "locked base backup common",
     "plugins/extension/supplies": "muster-kit containers views peers tls jansson.h",

@@ -9,8 +9,8 @@ const WAIT_MS = 60_000;
 export const MUSTER = process.env.MUSTER_TEST_BINARY ?? "build/muster";
 /* `muster local` would change the machine's routes and rules, and take its port 80. */
 const NO_TRAFFIC = { MUSTER_SERVICES: "false", MUSTER_GATEWAY: "false" };
-/* A nearly full disk of this machine is no problem of a test's cluster. */
-const ANY_DISK = { MUSTER_SUPPLIES_DISK_PERCENT: "100", MUSTER_SUPPLIES_MEMORY_PERCENT: "100" };
+/* A nearly full disk of this machine is no problem of a test's cluster. Volumes are measured often. */
+const ANY_DISK = { MUSTER_SUPPLIES_DISK_PERCENT: "100", MUSTER_SUPPLIES_MEMORY_PERCENT: "100", MUSTER_SUPPLIES_INTERVAL: "1secs" };
 
 /* Find free ports between 10000 and 20000. The kernel gives outgoing connections ports
  * from 32768 upwards, so no connection can take a chosen port before Muster listens on
@@ -40,7 +40,7 @@ export async function until<T>(text: string, condition: () => Promise<T | false 
 }
 
 export class Cluster {
-  protected readonly dir = mkdtempSync(join(tmpdir(), "muster-ui-"));
+  readonly dir = mkdtempSync(join(tmpdir(), "muster-ui-"));
   private process: ChildProcess | null = null;
   private ports: number[] = [];
   protected readonly scheme: string = "http";

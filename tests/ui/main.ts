@@ -7,6 +7,7 @@ import { chromium, type Page, type Request } from "playwright-core";
 import { withMember } from "../../plugins/api/ui/page/screens/edit/members";
 import { changeTests, definitionOf, openEditor, saveEditor } from "./changes";
 import { Cluster, until } from "./cluster";
+import { figureTests } from "./figures";
 import { historyTests } from "./history";
 import { jobTests } from "./jobs";
 import { Masters, PASSWORD } from "./masters";
@@ -518,7 +519,7 @@ async function testAll(): Promise<number> {
   return testTexts() + (await testPage(new Cluster(), [...tests, ...changeTests, ...historyTests, ...releaseTests, ...volumeTests, ...jobTests])) + (await testPage(new ClosedCluster(), [...signInTests, ...peopleTests]));
 }
 
-(process.argv[2] === "failover" ? testFailover() : process.argv[2] === "project" ? testPage(new Shop(), projectTests) : testAll()).then(
+(process.argv[2] === "failover" ? testFailover() : process.argv[2] === "project" ? testPage(new Shop(), [...projectTests, ...figureTests]) : testAll()).then(
   (failed) => process.exit(failed > 0 ? 1 : 0),
   (error: Error) => {
     console.log(error.stack);

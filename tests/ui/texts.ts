@@ -17,6 +17,7 @@ import { duration, number, sentence, shortTask, size, sizeOf, webAddress, whole 
 import { jobOfTask, verdictOf, zoneTime } from "../../plugins/api/ui/page/text/jobs";
 import { addressOn, servingMaster } from "../../plugins/api/ui/page/text/masters";
 import { splitAtRuns } from "../../plugins/api/ui/page/text/older";
+import { bytesUsage, cpuUsage } from "../../plugins/api/ui/page/text/usage";
 import { sortedBy } from "../../plugins/api/ui/page/text/order";
 import { MAX_ROWS, type Source, withGap, withoutTimes, withText } from "../../plugins/api/ui/page/text/output";
 import { conditionOf } from "../../plugins/api/ui/page/text/projects";
@@ -207,6 +208,11 @@ export const texts: [string, () => void][] = [
     assert.deepEqual(ids("", ["/shop"]), ["/z", "[/shop]", "[/shop/eu]", "/shop/eu/c"]);
     assert.deepEqual(ids("status", []), ["/shop/a", "/shop/b", "/shop/eu/c", "/z"]);
   }],
+  ["usage without a measurement is unknown, and not zero", () => {
+    assert.deepEqual([bytesUsage(undefined, MB), bytesUsage(MB), bytesUsage(MB, 2 * MB)], ["unknown", "1 MB", "1 of 2 MB"]);
+    assert.deepEqual([cpuUsage(), cpuUsage(0), cpuUsage(0.5, 2)], ["unknown", "0", "0.5 of 2"]);
+  }],
+
   ["names are sorted in natural order, and counts have thousands separators", () => {
     const names = ["a", "a-b", "a.b", "a1", "a2-x", "a02-y", "a9", "a10", "a10b", "a123456789012345678901", "aa", "b"];
     assert.deepEqual(sortedBy([...names].reverse(), (name) => name), names);

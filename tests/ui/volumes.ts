@@ -26,7 +26,7 @@ export const volumeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
   ["a volume is shown with its app and its host", async ({ cluster, page }) => {
     await cluster.ask("POST", "/v2/apps", DB);
     await page.goto(`${cluster.url}/ui/apps/store/db`);
-    await row(page, "In use").getByRole("cell", { name: "100 MB" }).waitFor();
+    await row(page, "In use").getByRole("cell", { name: /^\d+ (KB|kB|B)$/ }).waitFor();
     const [{ host }] = await volumes(cluster);
     await row(page, "In use").getByRole("link", { name: host, exact: true }).click();
     await row(page, "In use").getByRole("link", { name: "/store/db" }).waitFor();
@@ -104,7 +104,7 @@ export const volumeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await until("no deployment runs", () => isQuiet(cluster));
     const [{ host }] = await volumes(cluster);
     const names = async (dependents: RegExp) => {
-      await page.getByRole("list", { name: "Data" }).getByText(`/store/db has the volume data of 100 MB on ${host}.`).getByText("kept for 3 days").waitFor();
+      await page.getByRole("list", { name: "Data" }).getByText(`/store/db has the volume data on ${host}.`).getByText("kept for 3 days").waitFor();
       assert.match(await page.getByRole("list", { name: "Dependent apps" }).innerText(), dependents);
     };
     await page.goto(`${cluster.url}/ui/apps?group=/store`);

@@ -6,6 +6,7 @@
 #include <muster/json_writer.h>
 
 #include "definitions/changes/codec_differences.h"
+#include "definitions/changes/codec_hiding.h"
 #include "definitions/changes/hiding.h"
 #include "definitions/changes/lines.h"
 #include "definitions/json/members.h"
@@ -15,9 +16,9 @@
 /* The steps that all line diffs of a request may take. They need some milliseconds. */
 #define LINES_BUDGET ((size_t)4 * 1000 * 1000)
 
-/* Of longer texts, only the size is shown. The second limit is for all line diffs of a
+/* This limit is for all line diffs of a
  * request together, because the search for passwords blocks the leader. */
-enum { SHOWN_VALUE_BYTES = 16 * 1024, COMPARED_BYTES = 2 * 1024 * 1024 };
+enum { COMPARED_BYTES = 2 * 1024 * 1024 };
 
 struct showing {
     struct mu_jw *w;
@@ -25,77 +26,9 @@ struct showing {
     bool is_new;
 };
 
-/* Do the keys below this member belong to the user, and so say what their values are? */
-static bool is_map_name(const char *name, size_t len)
-{
-    static const char *const maps[] = {"env", "environment", "labels", "options"};
-    bool is = false;
-    for (size_t i = 0; i < PLUG_COUNT_OF(maps); i++) {
-        is = is || (strlen(maps[i]) == len && strncmp(name, maps[i], len) == 0);
-    }
-    return is;
-}
-
-/* Does the path lead to an entry of such a map with a secret name, or into a file with
- * such a name? "env.PASSWORD.secret" leads to the name of a secret, and not its value. */
-static bool is_secret_member(const char *member)
-{
-    const char *end = strrchr(member, '.');
-    if (strncmp(member, "files.", 6) == 0) {
-        return strcmp(end, ".text") == 0 &&
-               mrt_name_is_secret(member, (size_t)(end - member));
-    }
-    for (const char *s = member; end != NULL && s < end; s += strcspn(s, ".") + 1) {
-        size_t len = strcspn(s, ".");
-        if (is_map_name(s, len)) {
-            bool is_reference =
-                strcmp(end, ".secret") == 0 && end != s + len && s[0] == 'e';
-            return !is_reference && mrt_name_is_secret(s + len, strlen(s + len));
-        }
-    }
-    return false;
-}
-
-/* NOLINTNEXTLINE(misc-no-recursion): the reader of definitions limits their depth */
-static json_t *hidden_copy(const char *member, json_t *v)
-{
-    const char *key;
-    size_t i;
-    json_t *inner, *copy;
-    if (json_is_string(v)) {
-        size_t len = json_string_length(v);
-        char *text = len > SHOWN_VALUE_BYTES ? plug_format("(%zu bytes)", len)
-                                             : mrt_text_hidden(json_string_value(v));
-        copy = json_string_nocheck(
-            is_secret_member(member) && text[0] != '\0' ? MRT_HIDDEN : text);
-        free(text);
-    } else if (json_is_array(v)) {
-        copy = json_array();
-        json_array_foreach (v, i, inner) {
-            /* ["--password", "..."] */
-            const char *last = i > 0 ? json_string_value(json_array_get(v, i - 1)) : NULL;
-            bool is_value = last != NULL && last[0] == '-' &&
-                            strpbrk(last, "= ") == NULL &&
-                            mrt_name_is_secret(last, strlen(last));
-            (void)json_array_append_new(copy, is_value ? json_string(MRT_HIDDEN)
-                                                       : hidden_copy(member, inner));
-        }
-    } else if (json_is_object(v)) {
-        copy = json_object();
-        json_object_foreach (v, key, inner) {
-            char *below = plug_format("%s.%s", member, key);
-            (void)json_object_set_new(copy, key, hidden_copy(below, inner));
-            free(below);
-        }
-    } else {
-        copy = json_incref(v);
-    }
-    return copy;
-}
-
 static void write_hidden(struct mu_jw *w, const char *key, const char *member, json_t *v)
 {
-    json_t *copy = v != NULL ? hidden_copy(member, v) : NULL;
+    json_t *copy = v != NULL ? mrt_json_hidden(member, v) : NULL;
     char *text =
         copy != NULL
             ? json_dumps(copy, JSON_COMPACT | JSON_ENCODE_ANY | JSON_REAL_PRECISION(15))
@@ -136,7 +69,7 @@ write_shown_change(void *arg, const char *member, json_t *before, json_t *after)
     if (strcmp(end, ".base64") == 0) {
         write_decoded_size(r->w, "before", old);
         write_decoded_size(r->w, "after", new);
-    } else if (has_lines && !is_secret_member(inner)) {
+    } else if (has_lines && !mrt_member_is_secret(inner)) {
         struct mu_strings lines = {0};
         r->all->compared_bytes = compared_bytes;
         size_t budget = LINES_BUDGET - r->all->steps;

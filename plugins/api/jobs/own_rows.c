@@ -9,9 +9,11 @@
 
 #include "base/alloc.h"
 #include "cron/cron.h"
+#include "definitions/compose_summary.h"
 #include "definitions/jobs/codec_job.h"
 #include "kit/json_members.h"
 #include "rights.h"
+#include "rights/walls.h"
 #include "views/absence.h"
 
 enum { NEXT_TIMES_MAX = 5 };
@@ -268,6 +270,8 @@ void jap_write_job(struct mu_jw *w,
     plug_kv_object(w, "definition");
     jap_write_definition(w, &rq->viewer, job, true);
     mu_jw_object_end(w);
+    PLUG_AUTO_APP *shown = plug_app_shown(&rq->viewer, job->task);
+    mrt_compose_summary_write(w, shown);
     write_moment(w, "version", job->version_ms);
     mu_jw_kv_bool(w, "once", job->is_once);
     jap_write_times(w, rq->api, job, row->next_ms, next_count);

@@ -10,6 +10,7 @@
 #include "definitions/jobs/codec_job.h"
 #include "kit/texts.h"
 #include "peers/older/words.h"
+#include "rights/commands.h"
 #include "rights/job_rights.h"
 #include "rights/walls.h"
 
@@ -179,6 +180,10 @@ void jap_write_definition(struct mu_jw *w,
                           bool has_schedules)
 {
     PLUG_AUTO_APP *task = plug_app_shown(v, job->task);
+    /* The job of a backup has a command from the service's file. */
+    if (job->like != NULL && !plug_sees_variables(v, task->id)) {
+        plug_hide_commands(task);
+    }
     struct job shown = *job; /* borrows all members */
     shown.task = task;
     mrt_job_write(w, &shown, has_schedules);

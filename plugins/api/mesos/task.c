@@ -4,9 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "apps/compose_service.h"
 #include "kit/json_members.h"
 #include "objects.h"
 #include "resources.h"
+#include "rights/commands.h"
 
 void mso_write_network_infos(struct mu_jw *w, const struct mu_task_status *s)
 {
@@ -100,13 +102,13 @@ static void write_seconds(struct mu_jw *w, const char *key, uint64_t ms)
     mu_jw_milli_double(w, (int64_t)ms);
 }
 
-static void write_probe(struct mu_jw *w, const struct mu_check *c)
+static void write_probe(struct mu_jw *w, const struct mu_check *c, const char *command)
 {
     if (c->protocol == MU_CHECK_COMMAND) {
         mu_jw_kv_string(w, "type", "COMMAND");
         plug_kv_object(w, "command");
         mu_jw_kv_bool(w, "shell", true);
-        mu_jw_kv_string(w, "value", c->command);
+        mu_jw_kv_string(w, "value", command);
         mu_jw_object_end(w);
         return;
     }
@@ -123,8 +125,9 @@ static void write_probe(struct mu_jw *w, const struct mu_check *c)
 
 /* In Mesos, a task has at most one health check. An app can have several, and the first
  * one is shown. */
-static void write_health_check(struct mu_jw *w, const struct mu_checks *checks)
+static void write_health_check(struct mu_jw *w, const struct mu_task_info *info)
 {
+    const struct mu_checks *checks = &info->checks;
     for (size_t i = 0; i < checks->count; i++) {
         const struct mu_check *c = &checks->v[i];
         if (c->purpose == MU_CHECK_HEALTH) {
@@ -134,7 +137,10 @@ static void write_health_check(struct mu_jw *w, const struct mu_checks *checks)
             write_seconds(w, "timeout_seconds", c->timeout_ms);
             mu_jw_kv_int(w, "consecutive_failures", c->max_failures);
             write_seconds(w, "grace_period_seconds", c->grace_ms);
-            write_probe(w, c);
+            /* This API shows no environment variables, which Compose interpolates here.
+             */
+            write_probe(w, c,
+                        plug_has_compose_label(&info->labels) ? PLUG_HIDDEN : c->command);
             mu_jw_object_end(w);
             return;
         }
@@ -172,7 +178,7 @@ void mso_write_task(struct mu_jw *w, const struct mso_task *t)
     if (info->container.type != MU_CONTAINER_NONE) {
         write_container(w, &info->container);
     }
-    write_health_check(w, &info->checks);
+    write_health_check(w, info);
     mu_jw_object_end(w);
 }
 

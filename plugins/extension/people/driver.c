@@ -290,6 +290,16 @@ static void end_call(struct ppl_call *c)
     free(c);
 }
 
+void ppl_announce(const struct ppl_call *c, const char *news)
+{
+    const struct mu_notice n = {sizeof(n), "change", news,
+                                .principal = c->req->principal};
+    mu_notice_tell(c->p->host, &n);
+    c->p->host->log(c->p->host, MU_INFO, "users or tokens changed",
+                    "principal=%s from=%s what=%s",
+                    n.principal != NULL ? n.principal : "-", c->req->peer, news);
+}
+
 void ppl_answer(struct ppl_call *c, int status, json_t *body)
 {
     plug_reply(c->p->host, c->x, status, body);
@@ -314,12 +324,7 @@ static void on_stored(void *arg, int status, const char *text)
         ppl_answer_no(c, 503, "The registry has not confirmed the change: %s.", text);
         return;
     }
-    const struct mu_notice n = {sizeof(n), "change", c->news,
-                                .principal = c->req->principal};
-    mu_notice_tell(c->p->host, &n);
-    c->p->host->log(c->p->host, MU_INFO, "users or tokens changed",
-                    "principal=%s from=%s what=%s",
-                    n.principal != NULL ? n.principal : "-", c->req->peer, c->news);
+    ppl_announce(c, c->news);
     ppl_answer(c, c->status, mu_steal(&c->answer));
 }
 

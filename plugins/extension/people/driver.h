@@ -27,6 +27,15 @@ struct ppl_grant {
     const json_t *maker; /* NULL: no further limit */
 };
 
+/* The state of admin_password.c. */
+struct ppl_admin {
+    char *dir;      /* NULL: --credentials is not the file of `muster init` */
+    int64_t serial; /* the highest that this master has seen */
+    char *informed; /* the ids of the masters that were sent the password */
+    uint64_t resend_ms;
+    bool is_changing, is_resending;
+};
+
 struct people {
     const struct mu_host *host;
     const struct mu_core *core;
@@ -56,6 +65,7 @@ struct people {
     char last_asker[128];
     struct ppl_rights last_rights[2];
 
+    struct ppl_admin admin;
     json_t *approvals;     /* sign_in.c */
     struct mu_map guesses; /* passwords.c */
     struct ppl_hex code_key;
@@ -107,6 +117,8 @@ int ppl_identify(struct people *p,
 bool ppl_is_valid(struct people *p, uint64_t ticket);
 struct ppl_grant ppl_grant_of(struct people *p, const char *principal);
 
+/* Record a change in the history and the log. */
+void ppl_announce(const struct ppl_call *c, const char *news);
 /* These take their JSON values, and `news`, which is a sentence for the history. */
 void ppl_answer(struct ppl_call *c, int status, json_t *body);
 void ppl_answer_no(struct ppl_call *c, int status, const char *fmt, ...) MU_PRINTF(3, 4);

@@ -1,6 +1,7 @@
 /* See manage.h. */
 #include "manage.h"
 
+#include "admin_password.h"
 #include "kit/texts.h"
 #include "services/traffic/isolation.h"
 #include "sign_in.h"
@@ -29,6 +30,9 @@ void ppl_show_me(struct ppl_call *c)
         me, json_pack("{s:o,s:b,s:b}", "principal", plug_string(who), "may_manage_users",
                       ppl_may_manage_users(c->p, who), "may_make_tokens",
                       ppl_may_make_tokens(c->p, who)));
+    if (c->user != NULL || ppl_is_file_admin(c->p, who)) {
+        (void)json_object_set_new(me, "may_change_password", json_true());
+    }
     ppl_answer(c, 200, me);
 }
 

@@ -1,6 +1,8 @@
 /* See passwords.h. */
 #include "passwords.h"
 
+#include "admin_password.h"
+
 enum { GUESSES_MAX = 5, GUESS_WINDOW_MS = 5 * 60 * 1000 };
 
 struct guesses {
@@ -71,7 +73,7 @@ static void on_old_hashed(void *arg, const char *hash)
                       "The old password is wrong. An admin can reset it with 'muster "
                       "user set NAME --reset'.");
     } else {
-        free(mu_map_remove(&c->p->guesses, plug_get_text(c->user, USER.name)));
+        free(mu_map_remove(&c->p->guesses, c->req->principal));
         ppl_hash_password(&c->p->hasher, plug_text(c->body, "password"), "",
                           on_new_hashed, c);
     }
@@ -81,16 +83,20 @@ void ppl_change_password(struct ppl_call *c)
 {
     const char *old = plug_text(c->body, "old");
     size_t len = strlen(plug_text(c->body, "password"));
-    if (c->user == NULL) {
+    bool is_admin = ppl_is_file_admin(c->p, c->req->principal);
+    if (c->user == NULL && !is_admin) {
         ppl_answer_no(c, 403,
-                      "Only a user of 'muster user add' can do this. A token has no "
-                      "password, and a name of --credentials has it in that file.");
+                      "Only a user of 'muster user add' or the admin of 'muster init' "
+                      "can do this. A token has no password, and other names of "
+                      "--credentials have theirs in that file.");
     } else if (len < PPL_PASSWORD_MIN || len > PPL_PASSWORD_MAX ||
                strlen(old) > PPL_PASSWORD_MAX) {
         ppl_answer_no(c, 400, "A password must have from %d to %d bytes.",
                       PPL_PASSWORD_MIN, PPL_PASSWORD_MAX);
-    } else if (!may_guess(c->p, plug_get_text(c->user, USER.name))) {
+    } else if (!may_guess(c->p, c->req->principal)) {
         ppl_answer_no(c, 403, "Too many passwords were wrong. Wait five minutes.");
+    } else if (is_admin) {
+        ppl_admin_change(c);
     } else {
         ppl_hash_password(&c->p->hasher, old, plug_get_text(c->user, USER.hash),
                           on_old_hashed, c);

@@ -4,6 +4,7 @@
 #include <muster/kind/extension.h>
 #include <muster/problems.h>
 
+#include "admin_password.h"
 #include "credentials/digest.h"
 #include "kit/openapi.h"
 #include "manage.h"
@@ -122,6 +123,7 @@ static void on_tick(void *arg)
     struct people *p = arg;
     p->timer = p->host->timer_start(p->host, TICK_MS, on_tick, p);
     ppl_tick(p);
+    ppl_admin_tick(p);
     if (p->has_open) {
         p->has_open = false;
         p->gate->recheck(p->gate_instance);
@@ -207,6 +209,7 @@ static int people_start(void *instance, struct mu_error *err)
     if (rc < 0 || !p->has_store || p->gate == NULL) {
         return rc;
     }
+    ppl_admin_start(p);
     rc = digest_start(err);
     rc = rc < 0 ? rc : plug_records_open(&p->records, h, &user, p, err);
     p->is_running = rc == 0;
@@ -238,6 +241,8 @@ static void people_destroy(void *instance)
     json_decref(p->approvals);
     ppl_guesses_release(p);
     json_decref(p->able_masters);
+    free(p->admin.dir);
+    free(p->admin.informed);
     free(p->turns.v);
     free(p->hasher.queue.v);
     free(p->route_args);

@@ -1,6 +1,7 @@
 /* See routes.h. */
 #include "routes.h"
 
+#include "admin_password.h"
 #include "manage.h"
 #include "passwords.h"
 #include "peers.h"
@@ -30,7 +31,9 @@ static void answer_peer(struct ppl_call *c)
 {
     const char *secret = plug_text(c->body, "secret");
     struct mu_error err = {0};
-    if (ppl_has(c->body, "ask", "hello") || ppl_check_lead(c->p, &err) < 0) {
+    if (ppl_has(c->body, "ask", PPL_ASK_ADMIN_PASSWORD)) {
+        ppl_admin_receive(c);
+    } else if (ppl_has(c->body, "ask", "hello") || ppl_check_lead(c->p, &err) < 0) {
         tell_peer(c, err.code, err.text);
     } else if (ppl_has(c->body, "ask", "sign-in")) {
         ppl_sign_in(c->p, plug_text(c->body, "name"), secret, tell_peer, c);
@@ -55,7 +58,7 @@ static const struct ppl_route routes[] = {
     {"POST", "/muster/people/approve", SIGNED_IN, ppl_approve, .members = " code "},
     {"POST", "/muster/people/password", SIGNED_IN, ppl_change_password,
      .members = " old password "},
-    {"POST", PPL_PEER_PATH, MASTER, answer_peer, .members = " ask name secret "},
+    {"POST", PPL_PEER_PATH, MASTER, answer_peer, .members = " ask name secret serial "},
     {"GET", "/muster/users", ADMIN, ppl_list_users, .members = ""},
     {"POST", "/muster/users", ADMIN, ppl_add_user, .members = " name" RIGHTS},
     {"PATCH", "/muster/users/{name}", ADMIN, ppl_change_user, .members = " reset" RIGHTS},
@@ -111,7 +114,8 @@ static const char *wrong_member(const struct ppl_call *c)
     const json_t *value;
     json_object_foreach (c->body, key, value) {
         mu_auto_free char *word = mu_xasprintf(" %s ", key);
-        bool has_type = strcmp(key, "seconds") == 0 ? json_is_integer(value)
+        bool is_number = strcmp(key, "seconds") == 0 || strcmp(key, "serial") == 0;
+        bool has_type = is_number                   ? json_is_integer(value)
                         : strcmp(key, "reset") == 0 ? json_is_boolean(value)
                                                     : json_is_string(value);
         if (!has_type || strchr(key, ' ') != NULL ||

@@ -91,6 +91,27 @@ static void decode_memory(const json_t *json, struct sup_memory *out)
     }
 }
 
+static json_t *encode_volumes(const struct sup_volumes *all)
+{
+    json_t *json = json_object();
+    for (size_t i = 0; i < all->list.count; i++) {
+        const struct sup_volume *v = &all->list.v[i];
+        (void)json_object_set_new(json, v->id, json_integer((json_int_t)v->bytes));
+    }
+    return json;
+}
+
+static void decode_volumes(json_t *json, struct sup_volumes *out)
+{
+    const char *id;
+    const json_t *bytes;
+    json_object_foreach (json, id, bytes) {
+        if (json_is_integer(bytes)) {
+            sup_volumes_add(out, id, decode_bytes(json, id));
+        }
+    }
+}
+
 char *sup_report_encode(const struct sup_report *r)
 {
     json_t *disks = json_array();
@@ -108,6 +129,7 @@ char *sup_report_encode(const struct sup_report *r)
         encode_amount(r->files), "connections", encode_amount(r->connections), "failure",
         r->failure != NULL ? plug_string(r->failure) : NULL);
     (void)json_object_set_new(json, "memory", encode_memory(&r->memory));
+    (void)json_object_set_new(json, "volumes", encode_volumes(&r->volumes));
     (void)json_object_set_new(json, "pids", encode_amount(r->pids));
     (void)json_object_set_new(json, "hung_ms", json_integer((json_int_t)r->hung_ms));
     if (r->engine_problem != NULL) {
@@ -135,6 +157,7 @@ bool sup_report_decode(const json_t *json, struct sup_report *out)
         decode_certificate(json_array_get(certificates, i), out);
     }
     decode_memory(json_object_get(json, "memory"), &out->memory);
+    decode_volumes(json_object_get(json, "volumes"), &out->volumes);
     out->pids = decode_amount(json, "pids");
     out->files = decode_amount(json, "files");
     out->connections = decode_amount(json, "connections");

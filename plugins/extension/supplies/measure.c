@@ -169,6 +169,7 @@ static void on_measurement_done(void *arg)
     sup_report_release(&m->latest);
     m->latest = m->next;
     m->latest.platform = plug_own_platform();
+    sup_volume_gauge_poll(&m->volumes, m->core, m->jobs, &m->latest.volumes);
     m->next = (struct sup_report){0};
     m->measured_cb(m->arg);
 }
@@ -218,6 +219,7 @@ void sup_meter_release(struct sup_meter *m)
 {
     assert(!m->is_busy);
     mu_strings_release(&m->dirs);
+    sup_volumes_release(&m->volumes.latest);
     sup_memory_release(&m->memory);
     sup_report_release(&m->latest);
 }

@@ -10,6 +10,7 @@
 #include "memory_gauge.h"
 #include "report.h"
 #include "tls/tls_ends.h"
+#include "volume_gauge.h"
 
 struct sup_meter {
     /* The owner sets these members of a zeroed struct. */
@@ -23,6 +24,7 @@ struct sup_meter {
 
     struct sup_report latest;
     struct tls_span zookeeper;
+    struct sup_volume_gauge volumes;
     bool is_busy;
     uint64_t began_ms;
     /* These belong to the worker while is_busy. */

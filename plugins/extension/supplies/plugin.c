@@ -10,6 +10,7 @@
 #include "members.h"
 #include "peers/fitness.h"
 #include "views/supplies.h"
+#include "views/volume_usage.h"
 
 #include "extension_supplies_openapi.h" /* NOLINT(include): the build makes it */
 
@@ -120,6 +121,18 @@ static struct plug_host_memory memory_of_agent(void *instance, const char *agent
     const struct sup_report *r = sup_members_get(&s->members, agent_id);
     return r != NULL ? sup_rate_memory(&s->rules, &r->memory)
                      : (struct plug_host_memory){0};
+}
+
+static int64_t bytes_of_volume(void *instance, const char *agent_id, const char *id)
+{
+    const struct supplies *s = instance;
+    const struct sup_report *r = sup_members_get(&s->members, agent_id);
+    for (size_t i = 0; r != NULL && i < r->volumes.list.count; i++) {
+        if (strcmp(r->volumes.list.v[i].id, id) == 0) {
+            return (int64_t)r->volumes.list.v[i].bytes;
+        }
+    }
+    return -1;
 }
 
 static const char *platform_of_agent(void *instance, const char *agent_id)
@@ -245,6 +258,7 @@ static void supplies_stop(void *instance, mu_cb stopped_cb, void *arg)
 {
     struct supplies *s = instance;
     s->is_stopping = true;
+    s->meter.volumes.is_stopping = true;
     sup_members_stop(&s->members);
     sup_probe_stop(&s->probe);
     plug_jobs_wait(&s->jobs, stopped_cb, arg);
@@ -267,7 +281,10 @@ static const struct plug_platforms_calls platforms_calls = {sizeof(platforms_cal
 static const struct plug_host_memory_calls memory_calls = {sizeof(memory_calls),
                                                            memory_of_agent};
 static const struct plug_fitness_calls fitness_calls = {sizeof(fitness_calls), why_yield};
+static const struct plug_volume_usage_calls volume_calls = {sizeof(volume_calls),
+                                                            bytes_of_volume};
 static const struct mu_interface supplies_offers[] = {
+    {PLUG_VOLUME_USAGE_INTERFACE, &volume_calls},
     {PLUG_FITNESS_INTERFACE, &fitness_calls},
     {MU_PROBLEMS_INTERFACE, &problem_calls},
     {PLUG_DISKS_INTERFACE, &disks_calls},

@@ -24,8 +24,28 @@ char *sup_problem_copy(const char *text)
     return printable_copy(text, SUP_PROBLEM_MAX);
 }
 
+void sup_volumes_add(struct sup_volumes *all, const char *id, uint64_t bytes)
+{
+    enum { ENCODED_MAX = 40 * 1024, BYTES_BESIDE_ID = 20 };
+    all->encoded_bytes += strlen(id) + BYTES_BESIDE_ID;
+    if (all->encoded_bytes <= ENCODED_MAX) {
+        const struct sup_volume volume = {printable_copy(id, ENCODED_MAX), bytes};
+        MU_VEC_PUSH(&all->list, volume);
+    }
+}
+
+void sup_volumes_release(struct sup_volumes *all)
+{
+    for (size_t i = 0; i < all->list.count; i++) {
+        free(all->list.v[i].id);
+    }
+    free(all->list.v);
+    *all = (struct sup_volumes){0};
+}
+
 void sup_report_release(struct sup_report *r)
 {
+    sup_volumes_release(&r->volumes);
     for (size_t i = 0; i < r->disks.count; i++) {
         free(r->disks.v[i].mount);
         free(r->disks.v[i].purpose);

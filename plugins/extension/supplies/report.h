@@ -47,7 +47,18 @@ struct sup_memory {
     struct sup_consumer largest[SUP_CONSUMERS_MAX];
 };
 
+struct sup_volume {
+    char *id;
+    uint64_t bytes;
+};
+
+struct sup_volumes {
+    MU_VEC(struct sup_volume) list;
+    size_t encoded_bytes; /* an estimate */
+};
+
 struct sup_report {
+    struct sup_volumes volumes;
     struct sup_memory memory;
     struct sup_amount pids; /* of the task slice */
     MU_VEC(struct sup_disk) disks;
@@ -64,6 +75,9 @@ struct sup_report {
 char *sup_text_copy(const char *text);
 /* The same, with SUP_PROBLEM_MAX. */
 char *sup_problem_copy(const char *text);
+/* Leaves the volume out if the report would get too long. Its usage is then unknown. */
+void sup_volumes_add(struct sup_volumes *all, const char *id, uint64_t bytes);
+void sup_volumes_release(struct sup_volumes *all);
 void sup_report_release(struct sup_report *r);
 
 #endif

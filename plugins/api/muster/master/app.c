@@ -11,6 +11,7 @@
 #include "apps/app_of_task.h"
 #include "definitions/changes/codec_differences.h"
 #include "definitions/codec_warnings.h"
+#include "definitions/compose_summary.h"
 #include "fields/codec_fields.h"
 #include "kit/alloc.h"
 #include "kit/json_members.h"
@@ -356,6 +357,7 @@ static void on_app(void *arg, const void *row)
     PLUG_AUTO_APP *shown = plug_app_shown(&wr->survey.cluster.viewer, r->app);
     mrt_whole_write(w, shown);
     mu_jw_object_end(w);
+    mrt_compose_summary_write(w, shown);
     mst_write_images(w, r->app);
     mst_write_fields(w, wr->survey.m->host, r->app);
     plug_kv_array(w, "warnings");

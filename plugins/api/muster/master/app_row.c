@@ -4,6 +4,7 @@
 #include "definitions/json/members.h"
 #include "kit/json_members.h"
 #include "requests/answers.h"
+#include "rights/commands.h"
 
 #define WHY_MAX 16384
 
@@ -35,6 +36,12 @@ static void write_resources(struct mu_jw *w, const struct mst_crowd *c)
 {
     mu_jw_kv_milli(w, "cpus", c != NULL ? c->cpus_milli : 0);
     mst_write_bytes(w, "mem", c != NULL ? c->mem_milli : 0);
+    if (c != NULL && c->limits.cpus_milli > 0) {
+        mu_jw_kv_milli(w, "cpus_limit", c->limits.cpus_milli);
+    }
+    if (c != NULL && c->limits.mem_milli > 0) {
+        mst_write_bytes(w, "mem_limit", c->limits.mem_milli);
+    }
     /* Without a measurement, leave the members out. A zero would look like an idle
      * app. */
     if (c != NULL && c->is_measured) {
@@ -105,7 +112,11 @@ enum mst_status mst_write_app_members(struct mu_jw *w, const struct mst_app_fact
     write_resources(w, f->crowd);
     mrt_pairs_write(w, "labels", &app->labels);
     plug_kv_optional(w, "image", app->image);
-    write_command(w, app);
+    if (f->hides_command && (app->cmd != NULL || app->has_args)) {
+        mu_jw_kv_string(w, "cmd", PLUG_HIDDEN);
+    } else {
+        write_command(w, app);
+    }
     if (app->pod != NULL) {
         write_containers(w, app->pod);
     }

@@ -17,6 +17,7 @@
 #include "master/survey.h"
 #include "requests/answers.h"
 #include "requests/arguments.h"
+#include "rights/walls.h"
 
 struct list {
     struct mst_survey survey;
@@ -204,8 +205,9 @@ void mst_on_apps(void *arg, struct mu_http_exchange *x, const struct mu_http_req
     }
     mst_viewer_init(m, req, &viewer);
     /* All web pages share one list of changes, which covers all apps. A user who may not
-     * see all apps always gets the complete list of the visible apps instead. */
-    if (viewer.sees_apps &&
+     * see all apps with their commands always gets the complete list of the visible apps
+     * instead. */
+    if (viewer.sees_apps && plug_sees_variables(&viewer, NULL) &&
         mu_http_query_get(req->query, "since", 0, NULL, 0) != MU_E_NOT_FOUND) {
         mst_on_changed_apps(m, x, mst_on_apps);
         return;

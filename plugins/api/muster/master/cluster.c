@@ -11,6 +11,7 @@
 #include "kit/list.h"
 #include "master/tallies.h"
 #include "master/task_row.h"
+#include "rights/commands.h"
 #include "views/absence.h"
 
 /* The number of tasks in one step. */
@@ -150,6 +151,21 @@ static struct mst_crowd *crowd_of(const struct mst_cluster *c, const char *task_
         (void)core->query(core, MU_Q_POD_INSTANCES, key.s, find_crowd, &s);
     }
     return s.found;
+}
+
+static void add_limit(int64_t *sum, int64_t limit)
+{
+    *sum = *sum == MU_UNLIMITED || limit <= 0 ? MU_UNLIMITED : *sum + limit;
+}
+
+/* Without `resourceLimits`, `mem` is a limit, but `cpus` is only a weight. */
+static void add_limits(struct mu_limits *sum, const struct mu_app *app)
+{
+    int64_t mem_milli =
+        app->limits.mem_milli != 0 ? app->limits.mem_milli : app->mem_milli;
+    add_limit(&sum->cpus_milli, app->limits.cpus_milli);
+    /* The containers of a pod have separate limits. */
+    add_limit(&sum->mem_milli, app->pod != NULL ? MU_UNLIMITED : mem_milli);
 }
 
 static void on_usage(void *arg, const void *row)
@@ -321,6 +337,7 @@ static void on_app_task(void *arg, const void *row)
          * the resources from each task's own definition. */
         crowd->cpus_milli += t->app->cpus_milli;
         crowd->mem_milli += t->app->mem_milli;
+        add_limits(&crowd->limits, t->app);
         if (t->state == MU_TASK_RUNNING && !t->is_unknown &&
             (crowd->oldest_config_ms == 0 ||
              t->app->last_config_ms < crowd->oldest_config_ms)) {
@@ -653,6 +670,7 @@ void mst_cluster_facts(struct mst_cluster *c,
                        struct mst_app_facts *out)
 {
     *out = (struct mst_app_facts){
+        .hides_command = !plug_sees_app_commands(&c->viewer, row->app),
         .row = &out->own_row,
         .own_row = *row,
         .queued = mst_index_find(&c->queued, row->app->id),

@@ -18,6 +18,7 @@
 #include "master/task_row.h"
 #include "requests/answers.h"
 #include "requests/task_names.h"
+#include "rights/commands.h"
 #include "views/absence.h"
 
 struct writer {
@@ -28,15 +29,23 @@ struct writer {
     struct mst_scheduler_id scheduler;
     const char *id;
     bool found;
+    bool hides_commands;
     bool is_unknown; /* so the results of its checks are out of date */
     /* The task from the master's view, to which add_known() adds the app scheduler's
      * members. NULL after add_known() has written the task. */
     struct mst_task_view *view;
 };
 
-static void
-write_check(struct mu_jw *w, const struct mu_check *c, const struct mu_check_result *r)
+static const char *shown_command(const struct writer *wr, const char *command)
 {
+    return command != NULL && wr->hides_commands ? PLUG_HIDDEN : command;
+}
+
+static void write_check(const struct writer *wr,
+                        const struct mu_check *c,
+                        const struct mu_check_result *r)
+{
+    struct mu_jw *w = wr->w;
     static const char *const purposes[] = {"", "health", "readiness", "general"};
     static const char *const protocols[] = {"", "http", "https", "tcp", "command"};
     mu_jw_object_begin(w);
@@ -46,7 +55,7 @@ write_check(struct mu_jw *w, const struct mu_check *c, const struct mu_check_res
     mu_jw_kv_string(w, "protocol",
                     protocols[c->protocol <= MU_CHECK_COMMAND ? c->protocol : 0]);
     plug_kv_optional(w, "path", c->path);
-    plug_kv_optional(w, "command", c->command);
+    plug_kv_optional(w, "command", shown_command(wr, c->command));
     if (c->port != 0) {
         mu_jw_kv_int(w, "port", c->port);
     }
@@ -67,14 +76,15 @@ write_check(struct mu_jw *w, const struct mu_check *c, const struct mu_check_res
     mu_jw_object_end(w);
 }
 
-static void write_checks(struct mu_jw *w,
+static void write_checks(const struct writer *wr,
                          const struct mu_checks *checks,
                          const struct mu_check_result *results,
                          size_t result_count)
 {
+    struct mu_jw *w = wr->w;
     plug_kv_array(w, "checks");
     for (size_t i = 0; i < checks->count; i++) {
-        write_check(w, &checks->v[i], i < result_count ? &results[i] : NULL);
+        write_check(wr, &checks->v[i], i < result_count ? &results[i] : NULL);
     }
     mu_jw_array_end(w);
 }
@@ -96,7 +106,7 @@ static void on_app_task(void *arg, const void *row)
     struct mst_task_view known;
     mst_view_app_task(t, &known);
     add_known(wr, &known);
-    write_checks(wr->w, t->app != NULL ? &t->app->checks : &none, t->checks,
+    write_checks(wr, t->app != NULL ? &t->app->checks : &none, t->checks,
                  wr->is_unknown ? 0 : t->check_count);
 }
 
@@ -113,7 +123,7 @@ static void on_instance(void *arg, const void *row)
         }
         mst_view_container(t, i, &known);
         add_known(wr, &known);
-        write_checks(wr->w, &c->definition->checks, c->checks,
+        write_checks(wr, &c->definition->checks, c->checks,
                      wr->is_unknown ? 0 : c->check_count);
     }
 }
@@ -167,6 +177,7 @@ static void on_task(void *arg, const void *row)
         return;
     }
     wr->found = true;
+    wr->hides_commands = !plug_sees_task_commands(&wr->viewer, t->info);
     mst_view_task(t, &v);
     /* A task has only the id of its agent. People look for the name of the host. */
     (void)plug_view(&wr->viewer, MU_Q_AGENTS, v.node, take_host, &wr->host);
@@ -186,7 +197,7 @@ static void on_task(void *arg, const void *row)
         mst_write_task_members(wr->w, &v);
     }
     plug_kv_optional(wr->w, "image", t->info->container.image);
-    plug_kv_optional(wr->w, "cmd", t->info->command.value);
+    plug_kv_optional(wr->w, "cmd", shown_command(wr, t->info->command.value));
     write_statuses(wr->w, t);
     write_warnings(wr->w, t->info->warnings);
     mst_write_limits(wr->w, t->info);

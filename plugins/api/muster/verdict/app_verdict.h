@@ -61,6 +61,7 @@ struct mst_stranded {
 struct mst_crowd {
     const char *app_id;
     int64_t cpus_milli, mem_milli; /* reserved */
+    struct mu_limits limits;       /* sums; MU_UNLIMITED if a task has none */
     struct mst_example starting;   /* text: such as "pulling image 'x'" */
     struct mst_example away;       /* their agent cannot be reached */
     struct mst_example sick;       /* text: why the last check failed */
@@ -107,6 +108,7 @@ struct mst_app_facts {
     const struct mst_deployment *deployment;
     struct mst_room *room;
     struct mst_symptoms symptoms;
+    bool hides_command;
     bool lacks_hosts; /* the app has `everyHost` and is not suspended, but has no host */
     int64_t now_ms;   /* wall-clock time */
 };

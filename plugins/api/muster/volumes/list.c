@@ -16,6 +16,7 @@
 #include "requests/answers.h"
 #include "requests/arguments.h"
 #include "views/absence.h"
+#include "views/volume_usage.h"
 #include "volumes/inventory.h"
 
 /* Write what a deletion of the app would do with the data on this agent. */
@@ -66,6 +67,19 @@ write_volume_state(const struct writer *wr, const char *state, const char *agent
     }
 }
 
+static void
+write_volume_usage(const struct writer *wr, const char *agent_id, const char *id)
+{
+    const struct mu_host *host = wr->viewer->host;
+    void *instance;
+    const struct plug_volume_usage_calls *usage =
+        host->find_interface(host, PLUG_VOLUME_USAGE_INTERFACE, &instance);
+    int64_t bytes = usage != NULL ? usage->bytes_of(instance, agent_id, id) : -1;
+    if (bytes >= 0 && !plug_agent_is_away(wr->viewer->core, agent_id)) {
+        mu_jw_kv_int(wr->w, "used", bytes);
+    }
+}
+
 static void on_home(void *arg, const void *row)
 {
     const struct writer *wr = arg;
@@ -75,6 +89,7 @@ static void on_home(void *arg, const void *row)
         mu_jw_object_begin(w);
         mu_jw_kv_string(w, "path", h->volumes[i].container_path);
         mst_write_bytes(w, "size", h->volumes[i].size_milli);
+        write_volume_usage(wr, h->agent_id, h->volumes[i].persistence_id);
         write_volume_state(wr, state_of(h, wr->app, h->volumes[i].container_path),
                            h->agent_id);
         plug_kv_optional(w, "task", h->task_id);
@@ -172,6 +187,7 @@ static void write_volume(const struct writer *wr, const struct mst_volume *v)
                         &(struct volume_naming){w, v->path});
     }
     mst_write_bytes(w, "size", v->size_milli);
+    write_volume_usage(wr, v->agent_id, v->id);
     mu_jw_kv_string(w, "node", v->agent_id);
     mu_jw_kv_string(w, "host", v->host);
     plug_kv_optional(w, "task", v->task_id);

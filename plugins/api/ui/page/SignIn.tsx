@@ -135,7 +135,7 @@ export function Person() {
   );
   const items = [
     ...(me?.may_manage_users || me?.may_make_tokens ? [{ text: me.may_manage_users ? "Users and tokens" : "Tokens", act: () => go("/people") }] : []),
-    ...(isUser(name) ? [{ text: "Change password", act: () => setChanging(true) }] : []),
+    ...(isUser(name) || me?.may_change_password ? [{ text: "Change password", act: () => setChanging(true) }] : []),
     { text: "Sign out", act: () => void signOut() },
   ];
   return name === null ? null : (

@@ -31,6 +31,7 @@ interface Entry {
  * So the browser's "back" button shows the previous screen at once. */
 const KEEP_MS = 60_000;
 export const SERVICES = "/muster/services";
+export const NETWORK = "/muster/network";
 export const BACKUPS = "/muster/backups";
 export const CERTIFICATES = "/muster/certificates";
 export const APPROVALS = "/muster/approvals";
@@ -99,7 +100,7 @@ async function read(path: string, e: Entry): Promise<Outcome> {
   } catch (error) {
     const failed = error instanceof Failed ? error : new Failed(0, `The answer is not valid: ${String(error)}`);
     /* A new leader answers everything else before it has its table of services, its backups, its certificates and its users. */
-    if (failed.status === 503 && [SERVICES, BACKUPS, CERTIFICATES, ME, APPROVALS].some((start) => path.startsWith(start))) return "moving";
+    if (failed.status === 503 && [SERVICES, NETWORK, BACKUPS, CERTIFICATES, ME, APPROVALS].some((start) => path.startsWith(start))) return "moving";
     /* It also answers before it has loaded the jobs, and while its history is damaged. Their screens say so. */
     if (failed.status === 503 && [JOBS, STATS, TIMELINE, PROJECTS, ALERTS].some((start) => path.startsWith(start))) {
       publish(e, { data: e.answer.data, error: failed });

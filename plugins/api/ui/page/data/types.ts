@@ -302,6 +302,8 @@ export interface AppRow extends Wait {
   mem: number;
   cpus_used?: number; // measured
   mem_used?: number;
+  cpus_limit?: number; // the sum of the instances' CPU limits; missing if one has none
+  mem_limit?: number; // the sum of their memory limits; missing if one has none, and for a pod
   labels: Record<string, string>;
   image?: string;
   cmd?: string; // or the `args`
@@ -325,6 +327,7 @@ export interface AppPage extends AppRow {
   version_number: number;
   may_change?: boolean; // missing without a sign-in
   definition: AppOrPod;
+  compose_summary?: Record<string, string[]>; // only from a Compose file: its settings as lines for people, by title
   images?: VersionImage[];
   fields?: {
     name: string;
@@ -663,6 +666,7 @@ export interface Volume {
   from?: string;
   keptSeconds?: number; // how long the data would outlive its app; missing while the agent is away
   notKept?: string; // why that is 0
+  used?: number; // the measured bytes on disk; missing if unknown
   keptAt?: string;
   keptUntil?: string;
   role?: string;
@@ -844,6 +848,7 @@ export interface Run {
 export interface Job {
   id: string;
   definition: JobDefinition;
+  compose_summary?: Record<string, string[]>; // only from a Compose file: its settings as lines for people, by title
   version: string | null;
   once: boolean;
   next: string[]; // times with the zone's offset: one in the list, otherwise five
@@ -1431,6 +1436,7 @@ export interface Me {
   principal: string;
   may_manage_users: boolean;
   may_make_tokens: boolean;
+  may_change_password?: boolean; // true for a user, and for the `admin` of `muster init`
   role?: UserRole;
   apps?: string;
   hosts?: string;

@@ -6,7 +6,7 @@ import { Breakable } from "./basics";
 import { Dialog } from "./dialog";
 import { ShowValues } from "./values";
 
-const IN_WORDS = ["Instances", "Ports", "Exposed", "Health checks", "Volumes", "Backup", "During an update", "Releases", "Resources", "Time limit", "After a failure"];
+const IN_WORDS = ["Instances", "Limits", "Ports", "Exposed", "Health checks", "Volumes", "Backup", "During an update", "Releases", "Resources", "Time limit", "After a failure"];
 
 /* A line must not break between a number and its unit. */
 const withUnits = (line: string) => line.replace(/(\d) (s\b|%|MB|CPU)/g, "$1\u00a0$2");

@@ -4,7 +4,7 @@ import { type ReactNode, useEffect, useState } from "react";
 import { type Consequences, readConsequences } from "../data/volumes";
 import { go } from "../router";
 import { fateOf } from "../text/deletion";
-import { count, sentence, size } from "../text/format";
+import { count, sentence } from "../text/format";
 import { ChangeDialog, TypeToConfirm } from "./dialog";
 
 function Affected({ volumes, externals, dependents }: Consequences) {
@@ -14,7 +14,7 @@ function Affected({ volumes, externals, dependents }: Consequences) {
         <ul className="affected" aria-label="Data" tabIndex={0}>
           {volumes.map((v) => (
             <li key={`${v.node} ${v.id}`}>
-              <b>{v.app}</b> has the volume <b>{v.path}</b> of {size(v.size)} on <b>{v.host}</b>.
+              <b>{v.app}</b> has the volume <b>{v.path}</b> on <b>{v.host}</b>.
               <div className={v.keptSeconds ? "why" : "problem"}>{fateOf(v)}</div>
             </li>
           ))}

@@ -5,7 +5,8 @@ import { destroyVolume, restoreVolume } from "../data/changes";
 import { BACKUPS, useAnswer } from "../data/store";
 import type { BackupList, Volume } from "../data/types";
 import { Link, toApp, toNode, toTask } from "../router";
-import { count, exactMoment, sentence, shortTask, size } from "../text/format";
+import { count, exactMoment, sentence, shortTask } from "../text/format";
+import { bytesUsage } from "../text/usage";
 import { Age, Status, type Tone } from "./basics";
 import { ChangeDialog, TypeToConfirm } from "./dialog";
 import { For } from "./role";
@@ -44,7 +45,7 @@ function Destroy({ volume, onClose }: AskProps) {
   const [typed, setTyped] = useState("");
   return (
     <ChangeDialog title={`Destroy ${volume.path}${volume.app === undefined ? "" : ` of ${volume.app}`}?`} verb="Destroy" isGrave isReady={typed === volume.path} run={() => destroyVolume(volume)} done={`${volume.path} is being destroyed.`} onClose={onClose}>
-      <p>This destroys the data of this volume of {size(volume.size)} on {volume.host} at once. It cannot be undone.</p>
+      <p>This destroys the data of this volume on {volume.host} at once. It cannot be undone.</p>
       <TypeToConfirm name={volume.path} typed={typed} onChange={setTyped} />
     </ChangeDialog>
   );
@@ -107,7 +108,7 @@ export function VolumeTable({ volumes, without, group }: { volumes: Volume[]; wi
             <th scope="col">Status</th>
             {without !== "app" && <th scope="col" className="wide">App</th>}
             {without !== "host" && <th scope="col" className="wide">Host</th>}
-            <th scope="col" className="num">Size</th>
+            <th scope="col" className="num">Used</th>
           </tr>
         </thead>
         <tbody>
@@ -130,7 +131,7 @@ export function VolumeTable({ volumes, without, group }: { volumes: Volume[]; wi
               </td>
               {without !== "app" && <td className="wide">{app(v)}</td>}
               {without !== "host" && <td className="wide">{host(v)}</td>}
-              <td className="num">{size(v.size)}</td>
+              <td className="num">{bytesUsage(v.used)}</td>
             </tr>
           ))}
         </tbody>

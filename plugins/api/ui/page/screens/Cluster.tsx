@@ -4,6 +4,7 @@ import { useState } from "react";
 import { removeNode } from "../data/changes";
 import { SERVICES, useAnswer, useIsSilent, useLostSince } from "../data/store";
 import type { Amounts, Master, Node, NodeList, ServiceList, Status as ClusterStatus } from "../data/types";
+import { Advice } from "../parts/advice";
 import { Age, Empty, Loading, Meter, Notice, Status, type Tone } from "../parts/basics";
 import { Certificates } from "../parts/certificates";
 import { ChangeDialog, TypeToConfirm, useDialog } from "../parts/dialog";
@@ -14,6 +15,7 @@ import { Link, toApp, toNode } from "../router";
 import { count, cpusText, number, sentence, size, sizeOf } from "../text/format";
 import { servingMaster } from "../text/masters";
 import { amountsText, splitAtApps, trafficProblems } from "../text/sentences";
+import { bytesUsage, cpuUsage } from "../text/usage";
 
 export const NODE_WORDS: Record<Node["status"], [Tone, string]> = {
   active: ["good", "Active"],
@@ -75,18 +77,23 @@ function MasterCard({ master, status }: { master: Master; status: ClusterStatus 
   );
 }
 
-/* Reserved resources are drawn light, and measured usage is drawn dark, as in the list of
- * apps. */
+/* Reserved resources are drawn light, and measured usage is drawn dark. The disk is the fullest one. */
 export function NodeMeters({ node }: { node: Node }) {
   const { total, reserved, used } = node;
+  const isAway = node.status === "away" || node.status === "unreachable";
+  const isIdle = used === undefined && node.tasks === 0 && !isAway;
+  const disk = isAway ? undefined : [...(node.disks ?? [])].sort((a, b) => b.used / b.size - a.used / a.size).shift();
   return (
     <dl className="meters">
       <dt>CPU</dt>
       <dd><Meter part={used?.cpus ?? 0} second={reserved.cpus ?? 0} whole={total.cpus ?? 0} /></dd>
-      <dd>{number(reserved.cpus ?? 0)} of {number(total.cpus ?? 0)}</dd>
+      <dd>{isIdle ? "no tasks" : cpuUsage(used?.cpus, total.cpus)}</dd>
       <dt>Mem</dt>
       <dd><Meter part={used?.mem ?? 0} second={reserved.mem ?? 0} whole={total.mem ?? 0} /></dd>
-      <dd>{sizeOf(reserved.mem ?? 0, total.mem ?? 0)}</dd>
+      <dd>{isIdle ? "no tasks" : bytesUsage(used?.mem, total.mem)}</dd>
+      <dt>Disk</dt>
+      <dd><Meter part={disk?.used ?? 0} whole={disk?.size ?? 0} /></dd>
+      <dd>{bytesUsage(disk?.used, disk?.size)}</dd>
     </dl>
   );
 }
@@ -230,6 +237,7 @@ export function Cluster() {
           </ul>
         </Notice>
       )}
+      <Advice status={status} />
       {status?.notes?.map((text) => <p key={text} className="hint">{sentence(text)}</p>)}
       {status !== undefined && leader && (
         <section>

@@ -86,7 +86,9 @@ export function Node({ id }: { id: string }) {
     ["Offered to frameworks", amountsText(node.offered ?? {}) || "nothing at the moment"],
     ["Address", `${node.ip ?? ""}:${node.port ?? ""}`],
     ["Version", node.version ?? ""],
-    ["Disk", node.total.disk ? size(node.total.disk) : ""],
+    ["Capacity", amountsText(node.total)],
+    ["Reserved", amountsText(node.reserved)],
+    ["Free memory", node.mem_available === undefined ? "" : size(node.mem_available)],
     ["GPUs", node.total.gpus ? number(node.total.gpus) : ""],
     ...Object.entries(node.attributes ?? {}),
   ];
@@ -112,7 +114,7 @@ export function Node({ id }: { id: string }) {
           <HistoryCard of={{ host: node.hostname }} limit={8} />
         </div>
         <section className="card pad">
-          <h2>Room</h2>
+          <h2>Usage</h2>
           <NodeMeters node={node} />
           <dl className="facts">
             {facts.filter(([, text]) => text !== "").map(([name, text]) => <div key={name}><dt>{name}</dt><dd>{text}</dd></div>)}

@@ -11,7 +11,7 @@ import { Inside } from "../parts/inside";
 import { hasEnded, HostAndPorts, stateTone, stateWord, TaskStatus, versionOf } from "../parts/tasks";
 import { UsageCard } from "../parts/usage";
 import { go, Link, toApp, toJob, toRunOfTask } from "../router";
-import { count, moment, number, sentence, shortTask, size } from "../text/format";
+import { count, moment, sentence, shortTask, size } from "../text/format";
 import { jobOfTask } from "../text/jobs";
 import { olderIsWait } from "../text/older";
 import { historyOf } from "../text/sentences";
@@ -73,7 +73,7 @@ export function Task({ id }: { id: string }) {
   const facts: [string, string][] = [
     ["Id", task.id],
     ["Address", task.ip ?? ""],
-    ["Reserved", [task.cpus ? `${number(task.cpus)} CPU` : "", task.mem ? size(task.mem) : ""].filter((t) => t !== "").join(", ")],
+    ["Memory limit", task.limits?.mem ? size(task.limits.mem) : ""],
     ["Version", versionOf(task, versions)],
   ];
   const checks = task.checks ?? [];

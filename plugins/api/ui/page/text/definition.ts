@@ -153,3 +153,19 @@ export function runFactsOf(run: Definition): Fact[] {
     ["Other settings", others(rest)],
   ]);
 }
+
+type ComposeSummary = Record<string, string[]>;
+
+/* Replace the facts that the translation of a Compose file has generated with the leader's summary. Other apps have no summary. */
+export function withSummary(facts: Fact[], summary?: ComposeSummary): Fact[] {
+  if (summary === undefined) return facts;
+  const pick = (...titles: string[]) => facts.filter(([title]) => titles.includes(title));
+  /* Docker's parameters follow the image's name. */
+  const image = pick("Image").map(([title, [name]]): Fact => [title, [name]]);
+  return [...image, ...pick("Command"), ...Object.entries(summary), ...pick("Environment", "Constraints", "Backup", "Time limit")];
+}
+
+export function labelTexts(labels: Record<string, string> = {}, summary?: ComposeSummary): string[] {
+  const written = Object.entries(labels).filter(([key]) => summary === undefined || !key.startsWith("MUSTER_"));
+  return written.map(([key, value]) => (value === "" ? key : `${key}: ${value}`));
+}

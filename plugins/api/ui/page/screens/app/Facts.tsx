@@ -2,14 +2,14 @@
 import type { AppPage } from "../../data/types";
 import { DefinitionCard } from "../../parts/definition";
 import { Link } from "../../router";
-import { factsOf } from "../../text/definition";
+import { factsOf, labelTexts, withSummary } from "../../text/definition";
 import { nameOf } from "../../text/format";
 import { editable } from "../edit/members";
 
 export function Facts({ app }: { app: AppPage }) {
-  const labels = Object.entries(app.labels ?? {}).map(([key, value]) => (value === "" ? key : `${key}: ${value}`));
+  const labels = labelTexts(app.labels, app.compose_summary);
   return (
-    <DefinitionCard key={app.id} name={nameOf(app.id)} factsOf={factsOf} json={editable(app.definition)}>
+    <DefinitionCard key={app.id} name={nameOf(app.id)} factsOf={(json) => withSummary(factsOf(json), app.compose_summary)} json={editable(app.definition)}>
       {labels.length > 0 && (
         <div>
           <dt>Labels</dt>

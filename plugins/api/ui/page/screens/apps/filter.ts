@@ -53,8 +53,8 @@ const URGENCY = ["failing", "unhealthy", "waiting", "deploying", "running", "fin
 const ORDERS: Record<string, (a: AppRow, b: AppRow) => number> = {
   status: (a, b) => URGENCY.indexOf(a.status) - URGENCY.indexOf(b.status),
   instances: (a, b) => b.instances - a.instances,
-  cpu: (a, b) => b.cpus - a.cpus,
-  memory: (a, b) => b.mem - a.mem,
+  cpu: (a, b) => (b.cpus_used ?? -1) - (a.cpus_used ?? -1),
+  memory: (a, b) => (b.mem_used ?? -1) - (a.mem_used ?? -1),
   changed: (a, b) => (b.changed ?? b.version).localeCompare(a.changed ?? a.version),
 };
 

@@ -5,8 +5,9 @@ import type { AppRow } from "../../data/types";
 import { Age, Meter } from "../../parts/basics";
 import { AppStatusMark, Instances, wordOf } from "../../parts/instances";
 import { Link, toApp, toProject } from "../../router";
-import { count, nameOf, number, sentence, size, sizeOf } from "../../text/format";
+import { count, nameOf, sentence } from "../../text/format";
 import { whyText } from "../../text/sentences";
+import { bytesUsage, cpuUsage } from "../../text/usage";
 import { labelText, type Line } from "./filter";
 
 type AppEntry = Extract<Line, { app: AppRow }>;
@@ -50,12 +51,12 @@ export function Heads({ sort, onSort }: { sort: string; onSort: (order: string) 
   );
 }
 
-function Used({ part, whole, text }: { part?: number; whole: number; text: string }) {
+function Used({ part, whole, text }: { part?: number; whole?: number; text: string }) {
   return part === undefined ? (
     <span className="muted">{text}</span>
   ) : (
     <>
-      <Meter part={part} whole={whole} /> {text}
+      {whole !== undefined && <Meter part={part} whole={whole} />} {text}
     </>
   );
 }
@@ -72,7 +73,7 @@ export const AppLine = memo(function AppLine({ line, index, height, onLabel }: A
   const { app, isInGroup } = line;
   /* A row shows only the values, and those of Muster's own labels say nothing alone. */
   const labels = Object.entries(app.labels ?? {}).filter(([key]) => !key.startsWith("MUSTER_")).slice(0, 2);
-  const isOn = app.running > 0;
+  const isOn = app.running + (app.unknown ?? 0) > 0;
   return (
     <tr aria-rowindex={index} style={{ height }}>
       <td className={isInGroup ? "indent" : ""}>
@@ -94,10 +95,10 @@ export const AppLine = memo(function AppLine({ line, index, height, onLabel }: A
       </td>
       <td><Instances app={app} /></td>
       <td className="wide">
-        {isOn && <Used part={app.cpus_used} whole={app.cpus} text={app.cpus_used === undefined ? number(app.cpus) : `${number(app.cpus_used)} of ${number(app.cpus)}`} />}
+        {isOn && <Used part={app.cpus_used} whole={app.cpus_limit} text={cpuUsage(app.cpus_used, app.cpus_limit)} />}
       </td>
       <td className="wide">
-        {isOn && <Used part={app.mem_used} whole={app.mem} text={app.mem_used === undefined ? size(app.mem) : sizeOf(app.mem_used, app.mem)} />}
+        {isOn && <Used part={app.mem_used} whole={app.mem_limit} text={bytesUsage(app.mem_used, app.mem_limit)} />}
       </td>
       <td className="wide num"><Age at={app.changed ?? app.version} /></td>
     </tr>

@@ -6,7 +6,7 @@ import { Age, Empty, Loading, Notice, Warnings } from "../../parts/basics";
 import { DefinitionCard } from "../../parts/definition";
 import { NoAnswer, StateMark } from "../../parts/jobs";
 import { Link, toApp, toJob } from "../../router";
-import { runFactsOf } from "../../text/definition";
+import { labelTexts, runFactsOf, withSummary } from "../../text/definition";
 import { whole } from "../../text/format";
 import { verdictOf, viewerTime, zoneTime } from "../../text/jobs";
 import { Actions } from "./actions";
@@ -45,11 +45,11 @@ function Dependencies({ ids, waitsFor }: { ids: string[]; waitsFor: string | nul
   );
 }
 
-function Facts({ job: { id, definition } }: { job: JobPage }) {
+function Facts({ job: { id, definition, compose_summary } }: { job: JobPage }) {
   const { like } = definition.run;
-  const labels = Object.entries(definition.labels ?? {}).map(([key, value]) => (value === "" ? key : `${key}: ${value}`));
+  const labels = labelTexts(definition.labels, compose_summary);
   return (
-    <DefinitionCard key={id} name={id} factsOf={({ run }) => runFactsOf(run)} json={definition}>
+    <DefinitionCard key={id} name={id} factsOf={({ run }) => withSummary(runFactsOf(run), compose_summary)} json={definition}>
       {like !== undefined && <div><dt>Like the app</dt><dd><Link to={toApp(like)}>{like}</Link></dd></div>}
       {labels.length > 0 && <div><dt>Labels</dt><dd>{labels.map((text) => <span key={text} className="label" title={text}>{text}</span>)}</dd></div>}
     </DefinitionCard>

@@ -4,6 +4,19 @@ import { postOnce } from "../../data/http";
 import { endWaiting, SESSION } from "../../data/session";
 import { ChangeDialog, Input } from "../../parts/dialog";
 
+/* The change ends this session too. A master needs a few seconds to reload the password of `admin`.
+ * If all attempts fail, the page asks for the password. */
+async function signInAgain(principal: string, secret: string): Promise<void> {
+  for (let attempt = 0; attempt < 20; attempt++) {
+    try {
+      await postOnce(SESSION, { principal, secret });
+      return endWaiting(true);
+    } catch {
+      await new Promise((done) => setTimeout(done, 1000));
+    }
+  }
+}
+
 export function ChangePassword({ name, onClose }: { name: string; onClose: () => void }) {
   const [old, setOld] = useState("");
   const [password, setPassword] = useState("");
@@ -11,8 +24,7 @@ export function ChangePassword({ name, onClose }: { name: string; onClose: () =>
   const run = async () => {
     if (password !== again) throw new Error("The two passwords differ.");
     await postOnce("/muster/people/password", { old, password });
-    /* The change has ended this session too. If the new one fails, the page asks for the password. */
-    await postOnce(SESSION, { principal: name, secret: password }).then(() => endWaiting(true), () => undefined);
+    await signInAgain(name, password);
   };
   return (
     <ChangeDialog title="Change your password" verb="Change" run={run} done="Your password is changed." onClose={onClose}>

@@ -13,6 +13,7 @@ import { sentence } from "../../text/format";
 import { verdictOf } from "../../text/jobs";
 import { nameIn, pathOfJob } from "../../text/projects";
 import { withoutStep } from "../../text/sentences";
+import { bytesUsage, cpuUsage } from "../../text/usage";
 import { Scale } from "../app/actions";
 import { Start } from "../jobs/actions";
 import { When } from "../jobs/Jobs";
@@ -45,6 +46,7 @@ export function Services({ id, project, mayChange, apps, onOrder }: Props & { ap
             <div><Link className="name" to={toApp(app.id)}>{nameIn(id, app.id)}</Link><div className="why cut" title={app.image ?? undefined}>{app.image?.replace(/@.*/, "")}</div></div>
             <div>
               {app.status === "suspended" && isStopped(app) ? <Status tone="off">Stopped</Status> : <AppStatusMark app={app} />}
+              {app.running > 0 && <div className="why">Memory {bytesUsage(app.mem_used, app.mem_limit)} · CPU {cpuUsage(app.cpus_used, app.cpus_limit)}</div>}
               {app.why && <div className="why"><WithRuns text={sentence(withoutStep(app))} /></div>}
             </div>
             <div><Instances app={app} /></div>
