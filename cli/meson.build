@@ -90,6 +90,11 @@ cli_sources = files(
     'compose/ports.c',
     'compose/reading/project.c',
     'compose/stack.c',
+    'compose/reading/references.c',
+    'compose/stored/docker_config.c',
+    'compose/stored/registry_auth.c',
+    'compose/stored/shell.c',
+    'compose/stored/uses.c',
     'compose/stores.c',
     'compose/starts/order.c',
     'compose/starts/restarts.c',
@@ -109,6 +114,7 @@ cli_sources = files(
     'connection/interrupt.c',
     'connection/join_request.c',
     'connection/profile.c',
+    'connection/proxy.c',
     'connection/streams.c',
     'connection/task_ids.c',
     'connection/upgrade.c',
@@ -226,6 +232,7 @@ cli_sources = files(
     'verbs/run.c',
     'verbs/selection.c',
     'verbs/states.c',
+    'verbs/stored.c',
     'verbs/unsent.c',
     'verbs/up.c',
     'volumes/awaited.c',
@@ -246,8 +253,8 @@ foreach list : is_batched ? ['cli_sources'] : []
     set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
 endforeach
 template_files = []
-foreach name : ['Dockerfile', 'archive.yaml', 'archiver.py', 'compose.yaml', 'database.py', 'dumps.py', 'gate.py', 'instance.py', 'monitor.py', 'pgbackrest-push.sh',
-        'recovery.py', 'repository.py', 'rules.py', 'store.py', 'supervisor.py', 'watchdog.py']
+foreach name : ['Dockerfile', 'README.md', 'archive.yaml', 'archiver.py', 'backlog.py', 'compose.yaml', 'database.py', 'dumps.py', 'gate.py', 'instance.py', 'monitor.py',
+        'pgbackrest-push.sh', 'recovery.py', 'repository.py', 'rules.py', 'run_patroni.py', 'store.py', 'supervisor.py', 'watchdog.py']
     template_files += files('../docs/examples/postgres17' / name)
 endforeach
 templates = custom_target(output: 'template_files.inc', input: template_files, command: [find_program('../scripts/embed-templates'), '@INPUT@'], capture: true)
