@@ -345,7 +345,6 @@ static void say_compose_job(struct cli_session *s, json_t *summary, const json_t
 {
     say_job_line(s, "Image", cli_text(json_object_get(run, "docker"), "image"));
     say_job_member(s, "Command", json_object_get(run, "args"));
-    cli_write(s, "\n", 1);
     cli_say_compose_summary(s, summary, run);
 }
 

@@ -98,7 +98,7 @@ static void put_titled(const char *title, const char *lines, struct mu_buf *out)
 {
     while (*lines != '\0') {
         size_t len = strcspn(lines, "\n");
-        (void)mu_buf_printf(out, "%-14s %.*s\n", title, (int)len, lines);
+        (void)mu_buf_printf(out, "%-17s %.*s\n", title, (int)len, lines);
         lines += len + (lines[len] == '\n');
         title = "";
     }

@@ -30,10 +30,12 @@ services:
     <<: *small
     command: [httpd, -f]
     mem_limit: 64m
+    volumes: ["unsaved:/uploads"]
     depends_on: {migrate: {condition: service_completed_successfully}}
     x-muster: {release: {watchSeconds: 0}}
 volumes:
   data:
+  unsaved:
 `;
 
 export const figureTests: [string, (w: { cluster: Shop; page: Page }) => Promise<void>][] = [
@@ -63,7 +65,6 @@ export const figureTests: [string, (w: { cluster: Shop; page: Page }) => Promise
         assert.equal(text.split("data:/data").length - 1, mounts, text);
       }
       assert.doesNotMatch(printed, /hunter2/);
-      console.log(printed); //DEBUG
       await checkAccess(page, `compose-${kind}`);
       await page.getByRole("button", { name: "Show JSON" }).click();
       assert.match(await page.getByRole("dialog").innerText(), GENERATED);
@@ -84,12 +85,9 @@ export const figureTests: [string, (w: { cluster: Shop; page: Page }) => Promise
 
   ["the cluster's screen has the status' advice, and the usage of disks", async ({ cluster, page }) => {
     await page.goto(`${cluster.url}/ui/cluster`);
-    const { advice } = JSON.parse(await cluster.run("status", "--json")) as { advice: string[] };
-    await page.getByRole("region", { name: "Advice" }).getByText(advice[0]).waitFor();
+    await page.getByRole("region", { name: "Advice" }).getByText(/wiki\/web/).waitFor();
     await page.locator(".meters", { hasText: /Disk[\d.]+ .*of \d/ }).waitFor();
     await checkAccess(page, "advice");
-    console.log(await cluster.run("app", "list"), await cluster.run("node", "list"), await cluster.run("volume", "list")); //DEBUG
-    await cluster.run("compose", "-p", "wiki", "down");
   }],
 
   ["admin changes the password, and stays signed in", async ({ cluster, page }) => {

@@ -9,8 +9,8 @@
 #include "kit/alloc.h"
 
 enum {
-    VOLUME_LEVEL = 2,   /* ROOT/volumes/roles/ROLE/ID */
-    PAUSE_FACTOR = 100, /* scans take at most 1 % of the time */
+    VOLUME_LEVEL = 2,      /* ROOT/volumes/roles/ROLE/ID */
+    PAUSE_PER_FILE_MS = 2, /* so that large volumes are scanned rarely */
     BLOCK_BYTES = 512,
 };
 
@@ -52,6 +52,7 @@ static void scan_root(struct sup_volume_gauge *g, const char *root)
                    e->fts_statp->st_dev != device) {
             (void)fts_set(tree, e, FTS_SKIP); /* fails only for an unknown instruction */
         }
+        g->file_count++;
         is_complete &= count_entry(e, &bytes);
         if (is_volume && e->fts_info == FTS_DP && is_complete) {
             sup_volumes_add(&g->next, e->fts_name, bytes);
@@ -73,10 +74,7 @@ static void scan_volumes(void *arg)
 static void on_volumes_scanned(void *arg)
 {
     struct sup_volume_gauge *g = arg;
-    uint64_t now_ms = g->host->now_ms(g->host);
-    /* Without volumes, the time was spent waiting for a worker. */
-    g->due_ms =
-        g->next.list.count > 0 ? now_ms + (now_ms - g->began_ms) * PAUSE_FACTOR : 0;
+    g->due_ms = g->host->now_ms(g->host) + g->file_count * PAUSE_PER_FILE_MS;
     g->is_busy = false;
     mu_strings_release(&g->roots);
     sup_volumes_release(&g->latest);
@@ -113,7 +111,7 @@ void sup_volume_gauge_poll(struct sup_volume_gauge *g,
     (void)core->query(core, MU_Q_LOCAL_AGENT, NULL, add_volume_roots, &g->roots);
     if (g->roots.count > 0) {
         g->is_busy = true;
-        g->began_ms = now_ms;
+        g->file_count = 0;
         plug_jobs_work(jobs, scan_volumes, on_volumes_scanned, g);
     }
 }

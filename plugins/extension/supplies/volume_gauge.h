@@ -16,10 +16,11 @@
 struct sup_volume_gauge {
     const struct mu_host *host;
     struct sup_volumes latest;
-    uint64_t began_ms, due_ms;
+    uint64_t due_ms;
     bool is_busy;
     atomic_bool is_stopping;
     /* These belong to the worker while is_busy. */
+    uint64_t file_count;
     struct mu_strings roots;
     struct sup_volumes next;
 };

@@ -1436,6 +1436,7 @@ export interface Me {
   principal: string;
   may_manage_users: boolean;
   may_make_tokens: boolean;
+  used?: string; // when a pipeline's token was last used
   may_change_password?: boolean; // true for a user, and for the `admin` of `muster init`
   role?: UserRole;
   apps?: string;
