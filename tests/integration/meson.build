@@ -62,6 +62,7 @@ scripts = [
     ['definitions', 600, 'root docker'],
     ['deletions', 300, ''],
     ['deletions_older', 1200, 'root long', {'script': 'deletions', 'release': 'ddc266ff'}],
+    ['workflow_story', 600, 'root docker'],
     ['teams', 200, 'root'],
     ['data_guards', 900, 'root docker', {'release': 'afe6d770'}],
     ['manual_settings', 900, 'root docker', {'release': 'afe6d770'}],
