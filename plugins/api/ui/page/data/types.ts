@@ -1509,7 +1509,7 @@ export interface ReleaseRequest {
     parts: (string | {
       secret: string; // the name of a secret that the sender may use
     })[]; // texts and stored secrets, which the leader joins
-  }>; // up to 1,000 values by name
+  }>; // up to 1,000 values by name. Each is a string, `{"base64": STRING}`, or `{"parts": ["text", {"secret": NAME}]}`, which the leader joins from stored secrets that you may use
   jobGroups?: string[]; // further groups whose other jobs `prune` deletes
   keep?: string[]; // the paths of apps and jobs that are neither pruned nor listed
   again?: string[]; // apps and jobs that run again
