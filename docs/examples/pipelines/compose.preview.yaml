@@ -1,0 +1,10 @@
+services:
+  web:
+    x-muster:
+      expose: !override
+        - port: 3000
+          protocol: http
+          host: ${PREVIEW_DOMAIN:?}
+          basicAuth:
+            user: team
+            password: "${PREVIEW_PASSWORD:?}"
