@@ -99,7 +99,8 @@ class Site:
         self.write_file()
 
     def write_file(self, scale=3, include="include: ["):
-        self.desk.write("shop/compose.yaml", Page("postgres.md", "how-to").block(include) + f"services: {json.dumps({'web': {**WEB, 'scale': scale}})}\n")
+        head = Page("postgres.md", "how-to").block(include).partition("services:")[0]
+        self.desk.write("shop/compose.yaml", head + f"services: {json.dumps({'web': {**WEB, 'scale': scale}})}\n")
 
     def deploy(self, commands=APPLY):
         """With a deployer's token."""
