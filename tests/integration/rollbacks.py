@@ -59,7 +59,8 @@ ROWS = [
     (expose(SITE), expose({**SITE, **LOCKED}), NEW, "protects the app: expose[0].basicAuth"),
     (expose({**SITE, **LEAKED}), expose({**SITE, **LOCKED}), NEW, "protects the app: expose[0].basicAuth"),
     (expose(SITE), expose(SITE, {**SITE, "path": "/admin", **LOCKED}), NEW, "protects the app: expose"),
-    (expose({**SITE, "public": 81}), expose({**SITE, **LOCKED}), expose({**SITE, **LOCKED}, {"public": 81}), "Warning: Everybody can reach it at the port 81"),
+    (expose({**SITE, "public": 81}), expose({**SITE, **LOCKED}), NEW, "protects the app: expose"),
+    (expose({**SITE, "public": 81}), expose({**SITE, **LOCKED}, {"public": 81}), NEW, "protects the app: expose"),
     ({}, expose(ADMIN), OLD, "env.V, expose"),
 ]
 
@@ -86,6 +87,15 @@ def the_command_keeps_what_protects_an_app(c, user):
         check(got["version"] == wanted["version"], f"{name} has the expected definition already", got, wanted)
         check("rollback" not in c.get(f"/muster/versions/{name}"), f"no second rollback returns {name} to the version that it has left")
         c.accepted("DELETE", f"/v2/apps/{name}")
+
+
+def a_domain_that_returns_gets_the_password(c, user):
+    put(c, "locked", "1", expose(SITE, {"host": "www.a.example.org"}))
+    password = put(c, "locked", "2", expose({**SITE, **LOCKED}))["expose"][0]["basicAuth"]
+    user.error("app", "rollback", "locked", "--detach")
+    entries = definition(c, "locked")["expose"]
+    check([entry.get("basicAuth") for entry in entries] == [password] * 2, "both domains have the password", entries)
+    c.accepted("DELETE", "/v2/apps/locked?force=true")
 
 
 def a_change_of_protection_is_skipped_and_marathon_undoes_it(c, user):
@@ -170,4 +180,4 @@ def in_a_cluster(test):
 
 if __name__ == "__main__":
     cluster.main(*map(in_a_cluster, (the_command_keeps_what_protects_an_app, a_change_of_protection_is_skipped_and_marathon_undoes_it, an_undone_release_says_what_went_back,
-                                     the_way_back_outlasts_scalings, only_the_jobs_of_a_release_get_its_version)))
+                                     a_domain_that_returns_gets_the_password, the_way_back_outlasts_scalings, only_the_jobs_of_a_release_get_its_version)))

@@ -205,6 +205,23 @@ keep_password(struct mu_app *next, const struct mu_exposed *e, const char *auth)
     }
 }
 
+/* The password that `present` has for a whole domain at the container port of the entry e
+ * of `old`, or NULL. */
+static const char *password_of_port(const struct mu_app *present,
+                                    const struct mu_app *old,
+                                    const struct mu_exposed *e)
+{
+    for (size_t i = 0; i < present->exposed_count; i++) {
+        const struct mu_exposed *p = &present->exposed[i];
+        const char *auth = option_of(present, p, "basicAuth");
+        if (auth != NULL && (p->path == NULL || strcmp(p->path, "/") == 0) &&
+            plug_exposed_port(old, p) == plug_exposed_port(old, e)) {
+            return auth;
+        }
+    }
+    return NULL;
+}
+
 /* Give the entry e of `next` the guards of the entry p of `present`. p may be NULL. */
 static void keep_guards(struct mu_app *next,
                         const struct mu_exposed *e,
@@ -237,6 +254,10 @@ keep_entries(struct mu_app *next, const struct mu_app *old, const struct mu_app 
         if (of_port == NULL) {
             of_port = of_route != NULL ? of_route : entry_renamed(present, old, e);
         }
+        /* A domain that returns must not be a way around the password. */
+        if (of_route == NULL) {
+            keep_password(next, e, password_of_port(present, old, e));
+        }
         keep_guards(next, e, present, of_port);
         keep_guards(next, e, present, of_route);
         bool is_local = of_port != NULL && plug_is_on_loopback(present, of_port);
@@ -246,8 +267,9 @@ keep_entries(struct mu_app *next, const struct mu_app *old, const struct mu_app 
     }
 }
 
-/* An entry with a password cannot have a public port, so that port gets its own entry. */
-static void separate_public_ports(struct mu_app *next)
+/* An entry with a password cannot have a public port, so that port gets its own entry. If
+ * the user has closed the port, it stays closed. */
+static void separate_public_ports(struct mu_app *next, const struct mu_app *present)
 {
     for (size_t i = 0; i < next->exposed_count; i++) {
         const struct mu_exposed both = next->exposed[i];
@@ -255,6 +277,10 @@ static void separate_public_ports(struct mu_app *next)
             continue;
         }
         next->exposed[i].public_port = 0;
+        if (entry_for_public(present, &both) == NULL &&
+            !plug_is_on_loopback(next, &both)) {
+            continue;
+        }
         struct mu_exposed *e = mu_app_add_exposed(next);
         *e = (struct mu_exposed){.port_name = mu_xstrdup(both.port_name),
                                  .port_index = both.port_index,
@@ -371,7 +397,7 @@ const struct mu_app *plug_protected_version(const struct mu_app *old,
     }
     keep_failover(next, present);
     keep_entries(next, old, present);
-    separate_public_ports(next);
+    separate_public_ports(next, present);
     for (size_t i = 0; i < present->exposed_count; i++) {
         const struct mu_exposed *p = &present->exposed[i];
         if (restricts_clients(present, p) && (is_taken == NULL || !is_taken(arg, p))) {
