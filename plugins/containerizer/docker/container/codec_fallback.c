@@ -40,13 +40,13 @@ bool dkr_fallback_choose(struct dkr_container *c)
     if (secret == NULL) {
         return false;
     }
-    if (!c->must_pull) {
-        const char *image = find_image_of_service(c, secret);
-        if (image == NULL) {
-            return false;
-        }
+    /* The host's tag may be older than the image that the service runs. */
+    const char *image = c->has_fallback_image ? NULL : find_image_of_service(c, secret);
+    if (image != NULL) {
         mu_text_set(&c->image, image);
         c->has_fallback_image = true;
+    } else if (!c->must_pull) {
+        return false;
     }
     c->in->host->log(c->in->host, MU_WARN,
                      "a pull has failed, so the task tries the host's copy of the image",
