@@ -36,6 +36,13 @@ void group_quota_add(struct group_amounts *sum, const struct mu_app *app, uint64
     }
 }
 
+void group_quota_add_amounts(struct group_amounts *sum, const struct group_amounts *more)
+{
+    for (size_t i = 0; i < GROUP_QUOTA_KINDS; i++) {
+        add_times(&sum->milli[i], more->milli[i], 1);
+    }
+}
+
 char *group_quota_excess(const char *group,
                          const struct group_amounts *quota,
                          const struct group_amounts *before,

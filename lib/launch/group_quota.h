@@ -19,6 +19,7 @@ struct group_amounts {
 bool group_quota_is_set(const struct group_amounts *quota);
 /* Add the reservations of `count` instances. The sum saturates at INT64_MAX. */
 void group_quota_add(struct group_amounts *sum, const struct mu_app *app, uint64_t count);
+void group_quota_add_amounts(struct group_amounts *sum, const struct group_amounts *more);
 /* Return NULL if the reservations may go from `before` to `after`. Otherwise return a
  * phrase with the figures, which the caller frees. An amount that does not grow is always
  * allowed, so that a group above its quota can still deploy and scale down. */

@@ -62,6 +62,18 @@ def a_team_cannot_lift_its_quota():
     check(send("shop", "POST", "/v2/apps", app("/shop/web", 400))[0] == 201, "the app is accepted without the quota")
 
 
+def old_tasks_count_until_they_stop():
+    muster("admin", "quota set lab --mem 100")
+    C.accepted("POST", "/v2/apps", {"id": "/lab/old", "cmd": "sleep 900", "cpus": 0.1, "mem": 100})
+    C.wait_running("lab/old", 1)
+    stuck = C.accepted("PUT", "/v2/apps/lab/old?force=true", {"mem": 32, "constraints": [["hostname", "IS", "nowhere"]]})
+    check(reserved("/lab") == 100, "an update that cannot finish frees nothing")
+    C.accepted("DELETE", f"/v2/deployments/{stuck['deploymentId']}?force=true", want=(202,))
+    check(reserved("/lab") == 100, "cancelling it frees nothing either")
+    C.accepted("DELETE", "/v2/apps/lab/old/tasks")
+    wait(lambda: reserved("/lab") == 32, "the end of the old task frees its reservation")
+
+
 def job_runs_share_the_quota():
     muster("admin", "quota set batch --mem 100")
     gate = C.dir / "gate"
@@ -97,7 +109,7 @@ if __name__ == "__main__":
             TOKENS["admin"] = people_kit.token(C.api, "admin", "admin")
             TOKENS.update({team: people_kit.token(C.api, team, "deployer", apps=f"/{team}") for team in ("shop", "blog")})
             try:
-                cluster.main(a_team_cannot_lift_its_quota, job_runs_share_the_quota, stuck_deployments_block_only_their_team, bad_quotas_are_refused)
+                cluster.main(a_team_cannot_lift_its_quota, old_tasks_count_until_they_stop, job_runs_share_the_quota, stuck_deployments_block_only_their_team, bad_quotas_are_refused)
             except SystemExit as end:
                 if end.code:  # the cluster then prints its log
                     raise

@@ -112,7 +112,9 @@ static void wait_for_group_quota(const struct jobs_machine *m, struct jobs_live 
     }
     const char *id = l->run->entry->id;
     mu_auto_free char *group = mu_xasprintf("/%.*s", (int)strcspn(id, "."), id);
-    struct group_amounts before = l->launch.reserved;
+    /* A release that the quota has admitted must not wait for its own services. */
+    struct group_amounts before =
+        l->release != NULL ? (struct group_amounts){0} : l->launch.reserved;
     count_group_runs(m, group + 1, &before);
     struct group_amounts after = before;
     group_quota_add(&after, l->launch.app, 1);

@@ -4,10 +4,14 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/vec.h"
+#include "machine/apps/apps.h"
 #include "machine/deployments/changes.h"
 #include "machine/deployments/deployments.h"
 #include "machine/homes/homes.h"
+#include "machine/hosts/slots.h"
 #include "machine/machine.h"
+#include "machine/tasks/tasks.h"
 
 /* The length of the id of the app's top-level group, or 0 for an app in the root. */
 static size_t top_group_length(const char *app_id)
@@ -22,16 +26,69 @@ static bool share_top_group(const char *a, const char *b)
     return len == top_group_length(b) && strncmp(a, b, len) == 0;
 }
 
-static void
-count_app(const struct scheduler *s, const struct mu_app *app, struct group_amounts *sum)
+static void raise_to(struct group_amounts *most, const struct mu_app *def, uint64_t count)
 {
+    struct group_amounts these = {0};
+    group_quota_add(&these, def, count);
+    for (size_t i = 0; i < GROUP_QUOTA_KINDS; i++) {
+        if (these.milli[i] > most->milli[i]) {
+            most->milli[i] = these.milli[i];
+        }
+    }
+}
+
+/* A smaller version frees nothing while the old tasks run, or a rollback may restore
+ * them. Each configuration counts alone, so that the overlap of an update is free. */
+static void raise_to_running(const struct scheduler *s,
+                             const struct sched_app *a,
+                             struct group_amounts *most)
+{
+    struct tally {
+        int64_t config_ms;
+        uint64_t tasks;
+    };
+    MU_VEC(struct tally) tallies = {0};
+    mu_omap_foreach (e, &a->tasks) {
+        const struct mu_app *def = ((const struct sched_task *)e->value)->def;
+        if (def == NULL) {
+            continue;
+        }
+        size_t i = 0;
+        while (i < tallies.count && tallies.v[i].config_ms != def->last_config_ms) {
+            i++;
+        }
+        if (i == tallies.count) {
+            MU_VEC_PUSH(&tallies, (struct tally){.config_ms = def->last_config_ms});
+        }
+        raise_to(most, def, ++tallies.v[i].tasks);
+    }
+    MU_VEC_RELEASE(&tallies);
+    const struct deployment *d = a->deployment;
+    if (d != NULL) {
+        size_t i = changes_find(d->changes, d->change_count, a->id);
+        if (i < d->change_count && d->changes[i].from != NULL) {
+            raise_to(most, d->changes[i].from, slots_count(s, d->changes[i].from));
+        }
+    }
+}
+
+static void
+count_app(const struct scheduler *s, const struct mu_app *def, struct group_amounts *sum)
+{
+    struct group_amounts most = {0};
+    raise_to(&most, def, slots_count(s, def));
     /* An instance with volumes keeps its reservation while it is stopped. */
     uint64_t homes = 0;
-    for (const struct sched_home *h = homes_first(s, app->id); h != NULL;
+    for (const struct sched_home *h = homes_first(s, def->id); h != NULL;
          h = homes_next(s, h)) {
         homes += h->state != HOME_GIVEN_UP;
     }
-    group_quota_add(sum, app, homes > app->instances ? homes : app->instances);
+    raise_to(&most, def, homes);
+    const struct sched_app *a = app_get(s, def->id);
+    if (a != NULL) {
+        raise_to_running(s, a, &most);
+    }
+    group_quota_add_amounts(sum, &most);
 }
 
 /* The reservations of the group's apps, except those in `changes`. */

@@ -1,8 +1,9 @@
 /* The limits that keep one top-level group from blocking the others: its quota
  * (launch/group_quota.h), and the number of its running deployments.
  *
- * The quota counts definitions, not tasks. So it applies to apps that exist already, and
- * a rolling update never waits for it. The group's mark stores the quota (marks.h). */
+ * The quota is checked at a change, not at a launch. So it applies to apps that exist
+ * already, and a rolling update never waits for it. The group's mark stores the quota
+ * (marks.h). */
 #ifndef MU_APPS_MACHINE_COMMANDS_GROUP_LIMITS_H
 #define MU_APPS_MACHINE_COMMANDS_GROUP_LIMITS_H
 
