@@ -8,6 +8,7 @@
 
 #include "base/alloc.h"
 #include "cli/command_table.h"
+#include "cli/option_help.h"
 
 enum { WIDTH = 80, OPTION_INDENT = 26, COMMAND_WIDTH = 21 };
 
@@ -141,6 +142,23 @@ static void put_option(const struct cli_option_row *row, struct mu_buf *out)
     wrap(out, row->help, OPTION_INDENT);
 }
 
+/* Append either the guards of the set, with their heading, or its other options. */
+static void put_options(const struct cli_command *command,
+                        const enum cli_option *set,
+                        bool wants_guards,
+                        struct mu_buf *out)
+{
+    const char *heading = wants_guards ? "\nOptions that skip one guard:\n" : "";
+    for (enum cli_option o = 0; o < CLI_OPTION_COUNT; o++) {
+        if (cli_option_is_in(o, set) && cli_option_is_guard(o) == wants_guards) {
+            const struct cli_option_row row = cli_option_row_for(command, o);
+            (void)mu_buf_puts(out, heading);
+            heading = "";
+            put_option(&row, out);
+        }
+    }
+}
+
 void cli_help_leading(const struct cli_command *command, struct mu_buf *out)
 {
     if (command->leading == NULL) {
@@ -164,16 +182,9 @@ void cli_help_command(const struct cli_command *command, struct mu_buf *out)
         wrap(out, command->text, 0);
     }
     (void)mu_buf_puts(out, "\nOptions:\n");
-    /* The command's own options come first. */
-    for (unsigned common = 0; common < 2; common++) {
-        for (enum cli_option o = 0; o < CLI_OPTION_COUNT; o++) {
-            const enum cli_option *set =
-                common == 0 ? command->options : CLI_OPTIONS(CLI_COMMON);
-            if (cli_option_is_in(o, set)) {
-                put_option(cli_option_row(o), out);
-            }
-        }
-    }
+    put_options(command, command->options, false, out);
+    put_options(command, CLI_OPTIONS(CLI_COMMON), false, out);
+    put_options(command, command->options, true, out);
     cli_help_leading(command, out);
 }
 
@@ -275,6 +286,14 @@ static void put_troff_command(struct mu_buf *out, const struct cli_command *c)
     /* All commands have the common options, so only the section OPTIONS lists them. */
     put_troff_names(out, ".br\nOptions: ", c->options);
     put_troff_names(out, ".br\nBefore the verb: ", c->leading);
+    for (enum cli_option o = 0; o < CLI_OPTION_COUNT; o++) {
+        const struct cli_option_row row = cli_option_row_for(c, o);
+        if (cli_option_is_in(o, c->options) && row.help != cli_option_row(o)->help) {
+            (void)mu_buf_puts(out, ".RS\n");
+            put_troff_option(out, &row);
+            (void)mu_buf_puts(out, ".RE\n");
+        }
+    }
 }
 
 static const char manual_head[] =

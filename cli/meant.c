@@ -83,7 +83,7 @@ static char *find_elsewhere(const char *group, const char *verb)
         {" compose ", " stats ", "app stats PROJECT"},
         {" compose ", " events ", "history"},
         {" compose ", " port images ", "compose ps"},
-        {" compose ", " scale ", "app scale PROJECT/SERVICE N"},
+        {" compose ", " versions history ", "compose releases"},
         {" compose ", " kill pause ", "compose stop"},
         {" compose ", " push ", "image push"},
         {" compose ", " volumes ", "volume list"},

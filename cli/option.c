@@ -22,14 +22,11 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                     "Return as soon as the change is stored. Do not wait until it is "
                     "done."},
     [CLI_TIMEOUT] = {"timeout", 0, "TIME", CLI_DURATION,
-                     "Stop waiting after this time, such as 30s or 5m. A deployment or "
-                     "drain continues, and the exit status is 6."},
+                     "Stop waiting after this time, such as 30s or 5m. The operation "
+                     "continues, and the exit status is 6."},
     [CLI_FORCE] = {"force", 0, NULL, CLI_NOTHING,
-                   "Cancel running deployments that are in the way of the change. For a "
-                   "drain: stop all tasks of the host now, as with --deadline=0s. For a "
-                   "reboot: do not wait for healthy apps and gateways. For a "
-                   "removal: do not wait until a silent host is unreachable. For "
-                   "credentials: accept that hosts may be locked out."},
+                   "Cancel running deployments that block the change, and skip the "
+                   "guards against data loss and against two writers of the same data."},
     [CLI_FORCE_RUNS] = {"force", 0, NULL, CLI_NOTHING,
                         "End the job's active runs, even if their hosts do not answer."},
     [CLI_YES] = {"yes", 'y', NULL, CLI_NOTHING, "Do not ask."},
@@ -53,7 +50,7 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                      "For a Compose file: 'private' puts the project into the private "
                      "network, and 'bridge' onto Docker's default bridge. Default: a "
                      "project keeps its form, and a new one is private if all agents "
-                     "have that network. 'muster convert' takes 'bridge'."},
+                     "have that network."},
     [CLI_MOVED_PORT] = {"port", 0, "OLD=NEW", CLI_TEXT,
                         "For a Compose file: publish its port OLD at NEW. The project "
                         "remembers this, until OLD=OLD undoes it. Can be repeated."},
@@ -213,6 +210,9 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
 #define VERB_FLAG(id, ...) [id] = {__VA_ARGS__},
 #include "cli/verbs/flags.inc"
 #undef VERB_FLAG
+#define GUARD_FLAG(id, flag, text) [id] = {.name = (flag), .help = (text)},
+#include "cli/guards.inc"
+#undef GUARD_FLAG
     [CLI_DIR] = {"dir", 0, "DIR", CLI_FILE,
                  "The folder with the configuration of this host. Default: /etc/muster."},
     [CLI_START] = {"start", 0, NULL, CLI_NOTHING,
@@ -350,4 +350,14 @@ bool cli_option_is_in(enum cli_option option, const enum cli_option *list)
         }
     }
     return false;
+}
+
+bool cli_option_is_guard(enum cli_option option)
+{
+    static const enum cli_option guards[] = {
+#define GUARD_FLAG(id, ...) id,
+#include "cli/guards.inc"
+#undef GUARD_FLAG
+        CLI_NEW_ORIGIN, VERB_KEEP_FILES, CLI_OPTION_COUNT};
+    return cli_option_is_in(option, guards);
 }

@@ -109,6 +109,9 @@ enum cli_option {
 #define VERB_FLAG(id, ...) id,
 #include "cli/verbs/flags.inc"
 #undef VERB_FLAG
+#define GUARD_FLAG(id, ...) id,
+#include "cli/guards.inc"
+#undef GUARD_FLAG
     CLI_DIR,
     CLI_START,
     CLI_ADDRESS,
@@ -170,8 +173,18 @@ enum cli_option {
 #define CLI_COMMON CLI_URL, CLI_CA, CLI_JSON, CLI_HELP
 /* Commands that start a deployment also have these options. */
 #define CLI_DEPLOYS CLI_DETACH, CLI_TIMEOUT, CLI_FORCE
+/* The guards of a change to an app, of a rollback, and of a release from files. */
+#define CLI_CHANGE_GUARDS GUARD_DEPLOYMENTS, GUARD_DATA_LOSS, GUARD_SHARED_DATA
+#define CLI_ROLLBACK_GUARDS CLI_CHANGE_GUARDS, GUARD_EMPTY_VOLUMES, GUARD_SUBPROJECTS
+#define CLI_PLAN_GUARDS GUARD_MANUAL_SETTINGS, GUARD_PROJECT_NAME, GUARD_VOLUME_NAMES
+#define CLI_RELEASE_GUARDS                                                               \
+    CLI_CHANGE_GUARDS, CLI_PLAN_GUARDS, GUARD_SECRETS, GUARD_PLATFORM,                   \
+        GUARD_UNKNOWN_IMAGE, GUARD_PULL, GUARD_PORTS, GUARD_AUTOSCALE, GUARD_NETWORK,    \
+        GUARD_FILE_ROLLBACK
 
 bool cli_option_is_in(enum cli_option option, const enum cli_option *list);
+/* True if the option skips one guard: see guards.h. */
+bool cli_option_is_guard(enum cli_option option);
 
 struct cli_option_row {
     const char *name; /* without the hyphens */

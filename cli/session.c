@@ -71,6 +71,24 @@ void cli_say(struct cli_session *s, const char *fmt, ...)
     va_end(args);
 }
 
+void cli_detail(struct cli_session *s, const char *fmt, ...)
+{
+    if (s->is_brief) {
+        return;
+    }
+    va_list args;
+    va_start(args, fmt);
+    put_line(s, &s->err, "", CLI_PLAIN, fmt, args);
+    va_end(args);
+}
+
+void cli_say_done(struct cli_session *s, bool has_changed)
+{
+    if (!s->has_more_steps) {
+        cli_say(s, has_changed ? "The change is done." : "Nothing to change.");
+    }
+}
+
 void cli_write(struct cli_session *s, const char *data, size_t len)
 {
     if (!cli_screen_write(&s->out, data, len)) {

@@ -46,7 +46,10 @@ struct cli_session {
     struct cli_interrupt interrupt;
     struct cli_screen out, err;
     const struct cmp_wishes *wishes; /* only for `muster compose` */
-    bool skips_watch; /* the wait for a deployment ends when its new version serves */
+    bool skips_watch;    /* the wait for a deployment ends when its new version serves */
+    bool left_watch;     /* such a wait has ended before the deployment */
+    bool is_brief;       /* `compose up` without --verbose */
+    bool has_more_steps; /* the caller says "done" itself, after its last wait */
     bool wants_json;
     bool has_compose;    /* the command has read Compose files */
     bool lacks_route;    /* the master does not serve the path of the last request */
@@ -63,6 +66,12 @@ void cli_hint(struct cli_session *s, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 void cli_say(struct cli_session *s, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
+
+/* As cli_hint(), but silent with `is_brief`. */
+void cli_detail(struct cli_session *s, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Print the last line of a successful change, unless `has_more_steps` is set. */
+void cli_say_done(struct cli_session *s, bool has_changed);
 
 /* These functions write to standard output. cli_print_json() and cli_print_table() also
  * release the JSON value or the table. */

@@ -151,6 +151,7 @@ int cli_apply_and_tell(struct cli_session *s, struct cli_applied *out)
         .awaited_jobs = json_incref(a.sources.stack.awaited_jobs),
         .can_attach = cmp_host_before(&a.sources.stack.cluster, CMP_MASTERS_AND_AGENTS,
                                       "0.4.0") == NULL,
+        .has_changed = cli_applying_changes(&a) || a.has_sent_files,
         .diff = json_incref(a.diff),
         .job_diff = json_incref(a.job_diff),
         .deployment = json_incref(json_object_get(a.result, "deploymentId"))};

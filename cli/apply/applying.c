@@ -13,6 +13,7 @@
 #include "cli/connection/client.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
 
@@ -97,9 +98,12 @@ int cli_applying_explain(struct cli_applying *a)
         return CLI_START_OVER;
     }
     bool is_too_large = a->reply.status == 413;
+    json_auto_t *allowed = a->reply.status == 400 ? cli_guards_encode(&s->args) : NULL;
     int status = cli_follow_change(s, &a->reply, CLI_OTHER_GOAL, NULL);
     if (is_stale) {
         cli_hint(s, CLI_STALE_HINT);
+    } else if (allowed != NULL) {
+        cli_hint(s, CLI_OLD_GUARDS_HINT);
     } else if (is_too_large) {
         cli_hint(s, "The definitions and their files are too large for one change. Apply "
                     "them in parts.");
@@ -153,6 +157,8 @@ char *cli_applying_target(const struct cli_applying *a,
                         a->is_diff ? "&allWarnings=true" : "",
                         cli_has(&s->args, CLI_PRUNE) ? "&prune=true" : "",
                         cli_has(&s->args, CLI_FORCE) ? "&force=true" : "");
+    mu_auto_free char *allowed = cli_guards_query(&s->args);
+    (void)mu_buf_puts(&path, allowed);
     for (size_t i = 0; i < s->args.values.count; i++) {
         if (s->args.values.v[i].option == CLI_OWN_GROUP) {
             mu_auto_free char *group = cli_encode_app(s->args.values.v[i].text);

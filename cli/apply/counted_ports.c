@@ -6,6 +6,7 @@
 #include "cli/command.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/session.h"
 
 /* plug_port_protocol() decides on the leader. The CLI has no decoded definition, so this
@@ -39,7 +40,8 @@ int cli_counted_ports_check(struct cli_session *s, const json_t *group)
 {
     size_t i;
     const json_t *app;
-    bool warns = cli_has(&s->args, CLI_FORCE) || strcmp(s->command->name, "diff") == 0;
+    bool warns = cli_skips_guard(&s->args, GUARD_AUTOSCALE) ||
+                 strcmp(s->command->name, "diff") == 0;
     bool is_refused = false;
     json_array_foreach (json_object_get(group, "apps"), i, app) {
         const json_t *target =
@@ -56,8 +58,8 @@ int cli_counted_ports_check(struct cli_session *s, const json_t *group)
         is_refused = !warns;
     }
     if (is_refused) {
-        cli_hint(
-            s, "Nothing is changed. To deploy without that target working, add --force.");
+        cli_hint(s, "Nothing is changed. To deploy without that target working, add "
+                    "--allow-idle-autoscale.");
         return CLI_FAILED;
     }
     return CLI_DONE;

@@ -107,6 +107,13 @@ static void print_obstacles(struct cli_session *s, const json_t *app)
     }
 }
 
+/* `compose up` ends with a table of the services that exist. */
+static bool is_in_summary(const struct cli_session *s, const json_t *change)
+{
+    return s->is_brief && !cli_is(change, "action", "delete") &&
+           json_array_size(json_object_get(change, "notes")) == 0;
+}
+
 static void print_app_diff(struct cli_session *s, const json_t *app, bool is_brief)
 {
     MU_AUTO_BUF(names, DIFF_LINE_MAX);
@@ -117,6 +124,9 @@ static void print_app_diff(struct cli_session *s, const json_t *app, bool is_bri
            restarts = json_array_size(tasks);
     bool is_new = cli_is(app, "action", "create"),
          stays = !is_new && !cli_is(app, "action", "delete");
+    if (is_in_summary(s, app)) {
+        return;
+    }
     /* One line at the end names what only runs again. */
     if (cli_is(app, "action", "redeploy") && restarts == 0 &&
         (json_object_get(app, "repeats") != NULL ||
@@ -163,8 +173,8 @@ static void print_app_diff(struct cli_session *s, const json_t *app, bool is_bri
     }
     if (json_object_get(app, "deployment") != NULL) {
         cli_say(s,
-                "    The deployment %s is not over. If it is in the way, 'muster apply "
-                "--force' cancels it.",
+                "    The deployment %s is not over. If it is in the way, "
+                "--cancel-deployments cancels it.",
                 cli_text(app, "deployment"));
     }
 }
@@ -224,6 +234,9 @@ void cli_diff_print(struct cli_session *s, const json_t *diff, bool is_brief)
     size_t i;
     json_t *one;
     json_array_foreach (json_object_get(diff, "groups"), i, one) {
+        if (is_in_summary(s, one)) {
+            continue;
+        }
         if (cli_is(one, "action", "create")) {
             cli_say(s, "create the group %s", cli_text(one, "id"));
         } else {
@@ -238,7 +251,7 @@ void cli_diff_print(struct cli_session *s, const json_t *diff, bool is_brief)
         }
         print_manual_settings(s, one);
     }
-    if (json_object_get(diff, "again") != NULL) {
+    if (json_object_get(diff, "again") != NULL && !s->is_brief) {
         mu_auto_free char *names = cli_joined(json_object_get(diff, "again"));
         cli_say(s, "%s %s", is_brief ? "run" : "The next apply runs", names);
     }
@@ -283,7 +296,7 @@ static void print_job_diff(struct cli_session *s, const json_t *job, bool is_bri
     }
     if (active > 0) {
         cli_say(s, "    It has %zu active run%s, which %s.", active, plural_s(active),
-                cli_is(job, "action", "delete") ? "'muster apply --force' stops"
+                cli_is(job, "action", "delete") ? "--stop-job-runs stops"
                                                 : "this change does not affect");
     }
 }
@@ -312,10 +325,14 @@ void cli_diff_print_jobs(struct cli_session *s,
         if (cli_is(job, "action", "none") || cli_is(job, "action", "unlisted")) {
             continue;
         }
-        print_job_diff(s, job, is_brief);
         const json_t *app = cli_diff_app_with_job(apps, id);
-        if (app != NULL && !json_is_true(json_object_get(app, "runsJobs")) &&
-            !runs_again(apps, job)) {
+        bool is_postponed = app != NULL &&
+                            !json_is_true(json_object_get(app, "runsJobs")) &&
+                            !runs_again(apps, job);
+        if (is_postponed || !is_in_summary(s, job)) {
+            print_job_diff(s, job, is_brief);
+        }
+        if (is_postponed) {
             cli_say(s,
                     "    It does not run before the next release of %s. To run it now: "
                     "muster job start %s",
@@ -326,13 +343,13 @@ void cli_diff_print_jobs(struct cli_session *s,
 
 void cli_diff_print_unlisted(struct cli_session *s, const json_t *diff)
 {
+    const char *prune = s->wishes != NULL ? "--remove-orphans" : "--prune";
     size_t i;
     json_t *one;
     json_array_foreach (json_object_get(diff, "jobs"), i, one) {
         if (cli_is(one, "action", "unlisted")) {
-            cli_hint(s,
-                     "The job %s is not in the files. It stays, unless you add --prune.",
-                     cli_text(one, "id"));
+            cli_hint(s, "The job %s is not in the files. It stays, unless you add %s.",
+                     cli_text(one, "id"), prune);
         }
     }
     json_array_foreach (json_object_get(diff, "apps"), i, one) {
@@ -346,7 +363,8 @@ void cli_diff_print_unlisted(struct cli_session *s, const json_t *diff)
                      "app delete %s' deletes it.",
                      id, id + (id[0] == '/'));
         } else {
-            cli_hint(s, "%s is not in the files. It stays, unless you add --prune.", id);
+            cli_hint(s, "%s is not in the files. It stays, unless you add %s.", id,
+                     prune);
         }
     }
 }

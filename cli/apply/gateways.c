@@ -11,6 +11,7 @@
 #include "cli/connection/client.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
 #include "system/clock.h"
@@ -207,7 +208,8 @@ int cli_gateways_check(struct cli_session *s, const json_t *group)
 {
     size_t i;
     const json_t *app;
-    bool warns = cli_has(&s->args, CLI_FORCE) || strcmp(s->command->name, "diff") == 0;
+    bool warns =
+        cli_skips_guard(&s->args, GUARD_PORTS) || strcmp(s->command->name, "diff") == 0;
     struct gateway_look l = {.only_warns = warns};
     bool can = true;
     int status = CLI_DONE;
@@ -222,7 +224,7 @@ int cli_gateways_check(struct cli_session *s, const json_t *group)
     }
     cli_reply_release(&l.reply);
     if (!can && !warns) {
-        cli_hint(s, "Nothing is changed.");
+        cli_hint(s, "Nothing is changed. To deploy anyway, add --allow-closed-ports.");
         return CLI_FAILED;
     }
     return status;
@@ -278,8 +280,10 @@ static bool has_role_check(const json_t *app, const json_t *port)
 }
 
 /* Return how the app can see the clients of this entry, or NULL if it does. */
-static const char *
-way_to_clients(const json_t *answer, const json_t *app, const json_t *entry)
+static const char *way_to_clients(const struct cli_session *s,
+                                  const json_t *answer,
+                                  const json_t *app,
+                                  const json_t *entry)
 {
     bool is_tcp = protocol_suffix(entry)[0] == '\0';
     const json_t *direct = json_object_get(app, "directClients");
@@ -300,8 +304,9 @@ way_to_clients(const json_t *answer, const json_t *app, const json_t *entry)
         json_object_get(entry, "timeoutSeconds") != NULL) {
         return "'allowFrom' and 'timeoutSeconds' need the gateway's proxy.";
     }
-    if (!crosses_hosts(answer,
-                       is_tcp && json_is_true(json_object_get(app, "everyHost")))) {
+    /* This is true of nearly every published port in a cluster of several hosts. */
+    if (s->is_brief || !crosses_hosts(answer, is_tcp && json_is_true(json_object_get(
+                                                            app, "everyHost")))) {
         return NULL;
     }
     return is_tcp ? "It does only if the instance is on the host that the client has "
@@ -317,7 +322,7 @@ warn_of_hidden_clients(struct cli_session *s, const json_t *answer, const json_t
     size_t i;
     const json_t *entry;
     json_array_foreach (json_object_get(app, "expose"), i, entry) {
-        const char *way = way_to_clients(answer, app, entry);
+        const char *way = way_to_clients(s, answer, app, entry);
         if (way == NULL) {
             continue;
         }

@@ -8,6 +8,7 @@
 #include "cli/commands/progress.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/session.h"
 
 /* Return the holder as it is before the release: it drops no volume yet. */
@@ -83,9 +84,11 @@ int cli_holders_create(struct cli_applying *a)
         return CLI_DONE;
     }
     json_auto_t *request = json_pack("{s:O}", "definitions", holders);
-    int status = cli_applying_post(
-        a, cli_has(&s->args, CLI_FORCE) ? "/muster/apply?force=true" : "/muster/apply",
-        request, false);
+    mu_auto_free char *allowed = cli_guards_query(&s->args);
+    mu_auto_free char *path =
+        mu_xasprintf("/muster/apply?force=%s%s",
+                     cli_has(&s->args, CLI_FORCE) ? "true" : "false", allowed);
+    int status = cli_applying_post(a, path, request, false);
     if (status == CLI_DONE && a->reply.status == 409) {
         return cli_applying_explain(a);
     }
@@ -99,6 +102,7 @@ int cli_holders_create(struct cli_applying *a)
     json_auto_t *deployments = cli_outcome_deployments(a->reply.json);
     s->out = s->err;
     s->wants_json = false;
+    s->has_more_steps = true;
     s->args.values = (__typeof__(s->args.values)){0};
     for (i = 0; i < before.args.values.count; i++) {
         if (before.args.values.v[i].option != CLI_DETACH) {
@@ -108,6 +112,8 @@ int cli_holders_create(struct cli_applying *a)
     status = cli_outcome_follow(s, deployments, false);
     s->out = before.out;
     s->wants_json = before.wants_json;
+    s->has_more_steps = before.has_more_steps;
+    s->left_watch = before.left_watch;
     MU_VEC_RELEASE(&s->args.values);
     s->args = before.args;
     if (status != CLI_DONE) {

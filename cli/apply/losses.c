@@ -3,12 +3,14 @@
 
 #include <string.h>
 
+#include "apps/applying/guards.h"
 #include "base/alloc.h"
 #include "cli/apply/unguarded.h"
 #include "cli/command.h"
 #include "cli/compose/stores.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/host/systemctl.h"
 #include "cli/session.h"
 #include "cli/volumes/scaling.h"
@@ -105,11 +107,11 @@ refuse_release(struct cli_session *s, const struct cli_stack *stack, const json_
     if (cli_is(hazard, "kind", "secondService")) {
         cli_error(s, "Nothing is changed, because two databases on the same files would "
                      "destroy them.");
-        cli_hint(s, "If the services can share their files, add --force.");
+        cli_hint(s, "If the services can share their files, add --allow-shared-data.");
         return CLI_FAILED;
     }
     cli_error(s, "Nothing is changed, because services would lose their data.");
-    cli_hint(s, "Save it as shown above, and then add --force.%s",
+    cli_hint(s, "Save it as shown above, and then add --allow-data-loss.%s",
              stack->group != NULL && !stack->is_private
                  ? " With --network=private, later releases keep such data."
                  : "");
@@ -138,13 +140,14 @@ int cli_losses_check(struct cli_session *s,
         } else {
             cli_hint(s, "Warning: %s", cli_text(hazard, "message"));
         }
-        if (obstacle == NULL && json_is_true(json_object_get(hazard, "needsForce"))) {
+        bool shares = plug_hazard_shares_data(cli_text(hazard, "kind"));
+        if (obstacle == NULL && json_is_true(json_object_get(hazard, "needsForce")) &&
+            !cli_skips_guard(&s->args, shares ? GUARD_SHARED_DATA : GUARD_DATA_LOSS)) {
             obstacle = hazard;
         }
     }
     /* The leader would refuse too, but only after secrets, files and jobs have changed.
      */
-    bool may_stop =
-        !cli_has(&s->args, CLI_FORCE) && strcmp(s->command->name, "apply") == 0;
+    bool may_stop = strcmp(s->command->name, "apply") == 0;
     return obstacle != NULL && may_stop ? refuse_release(s, stack, obstacle) : CLI_DONE;
 }

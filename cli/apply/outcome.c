@@ -9,6 +9,7 @@
 #include "cli/connection/addresses.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/output/advice.h"
 #include "cli/session.h"
 #include "os/beyond_posix.h"
 
@@ -87,8 +88,8 @@ bool cli_outcome_report_failed(const struct cli_applying *a, const json_t *answe
             cli_hint(s, "Correct the definition, or go back: muster deployment cancel %s",
                      cli_text(app, "deployment"));
         } else {
-            cli_hint(s, "Correct the definition, or try it again: muster app restart %s",
-                     id + (id[0] == '/'));
+            mu_auto_free char *restart = cli_advice_for_app(s, "restart", id);
+            cli_hint(s, "Correct the definition, or try it again: %s", restart);
         }
         has_failed = true;
     }
@@ -206,10 +207,11 @@ static json_t *warn_of_lost_hosts(struct cli_session *s, const json_t *answer)
             cli_integer(row, "unknown") > 0 || json_object_get(row, "outage") != NULL;
         if (is_away && running < wanted &&
             cli_find(json_object_get(answer, "apps"), "id", id) != NULL) {
+            mu_auto_free char *why = cli_advice_for_app(s, "why", id);
             cli_hint(s,
                      "Warning: %d of %d instances of %s are known to run, because a host "
-                     "is away. 'muster app why %s' says more.",
-                     running, wanted, id, id + 1);
+                     "is away. '%s' says more.",
+                     running, wanted, id, why);
             ids = ids != NULL ? ids : json_array();
             (void)json_array_append_new(ids, json_string(id));
         }
@@ -239,8 +241,10 @@ int cli_outcome_await(struct cli_applying *a)
     }
     if (a->has_sent_files && !cli_applying_changes(a) &&
         !cli_applying_only_prepares_run(a)) {
-        cli_hint(s, "Warning: Files have changed, but no definition has, so no service "
-                    "restarts. If one has read the old files: muster app restart APP");
+        cli_hint(s,
+                 "Warning: Files have changed, but no definition has, so no service "
+                 "restarts. If one has read the old files: muster %s",
+                 s->wishes != NULL ? "compose restart SERVICE" : "app restart APP");
     }
     json_auto_t *doubted = warn_of_lost_hosts(s, answer);
     if (json_object_size(deployments) > 0) {
@@ -254,8 +258,7 @@ int cli_outcome_await(struct cli_applying *a)
                                     : cli_applying_changes(a) ? "done"
                                                               : "unchanged"));
     } else if (!has_failed && !cli_applying_only_prepares_run(a)) {
-        cli_say(s,
-                cli_applying_changes(a) ? "The change is done." : "Nothing to change.");
+        cli_say_done(s, cli_applying_changes(a));
     }
     return status == CLI_DONE && has_failed ? CLI_FAILED : status;
 }

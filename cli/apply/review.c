@@ -11,11 +11,12 @@
 #include "cli/apply/stepwise/sequence.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/session.h"
 
 void cli_review_print(const struct cli_applying *a, bool is_brief)
 {
-    for (size_t i = 0; i < json_array_size(a->secrets); i++) {
+    for (size_t i = 0; !a->s->is_brief && i < json_array_size(a->secrets); i++) {
         cli_say(a->s, "set the secret %s (restarts the apps that use it)",
                 json_string_value(json_array_get(a->secrets, i)));
     }
@@ -40,8 +41,8 @@ static int check_secrets_exist(const struct cli_applying *a)
         if (name != NULL) {
             cli_error(a->s, "Nothing is changed, because %s needs the secret %s.",
                       cli_text(app, "id"), name);
-            cli_hint(a->s,
-                     "Store it first, or add --force to wait for an agent that has it.");
+            cli_hint(a->s, "Store it first, or add --allow-missing-secrets to wait for "
+                           "an agent that has it.");
             return CLI_FAILED;
         }
     }
@@ -63,7 +64,7 @@ int cli_review_plan(struct cli_applying *a)
     if (status != CLI_DONE || !cli_applying_changes(a)) {
         return status;
     }
-    if (!cli_has(&s->args, CLI_FORCE) && check_secrets_exist(a) != CLI_DONE) {
+    if (!cli_skips_guard(&s->args, GUARD_SECRETS) && check_secrets_exist(a) != CLI_DONE) {
         return CLI_FAILED;
     }
     status = cli_cron_changes_check(a);
@@ -102,7 +103,7 @@ int cli_review_obstacles(struct cli_applying *a)
         bool changes =
             !cli_is(app, "action", "none") && !cli_is(app, "action", "unlisted");
         if (changes && json_object_get(app, "deployment") != NULL &&
-            !cli_has(&a->s->args, CLI_FORCE) &&
+            !cli_skips_guard(&a->s->args, GUARD_DEPLOYMENTS) &&
             !may_try_fix(a, cli_text(app, "deployment")) &&
             !cli_turn_may_replace(&a->turn, a->diff, cli_text(app, "deployment"))) {
             return cli_turn_await(&a->turn, cli_text(app, "deployment"));
@@ -111,10 +112,11 @@ int cli_review_obstacles(struct cli_applying *a)
     json_t *job;
     json_array_foreach (json_object_get(a->job_diff, "jobs"), i, job) {
         if (cli_is(job, "action", "delete") && cli_integer(job, "activeRuns") > 0 &&
-            !cli_has(&a->s->args, CLI_FORCE)) {
+            !cli_skips_guard(&a->s->args, GUARD_JOB_RUNS)) {
             cli_error(a->s, "Nothing is changed, because the job %s is running.",
                       cli_text(job, "id"));
-            cli_hint(a->s, "Wait for its end, or add --force to stop and delete it.");
+            cli_hint(a->s,
+                     "Wait for its end, or add --stop-job-runs to stop and delete it.");
             return CLI_CONFLICT;
         }
     }

@@ -21,6 +21,7 @@
 #include "cli/documents/document.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/images/pulls.h"
 #include "cli/people/defaults.h"
 #include "cli/session.h"
@@ -91,12 +92,11 @@ static int refuse_usage(struct cli_session *s, const struct mu_error *err)
     return CLI_USAGE;
 }
 
-static const char *query_of(struct cli_session *s)
+/* The caller frees the result. */
+static char *query_of(struct cli_session *s)
 {
-    if (cli_is_strict(s)) {
-        return cli_has(&s->args, CLI_FORCE) ? "force=true&strict=true" : "strict=true";
-    }
-    return cli_has(&s->args, CLI_FORCE) ? "force=true" : "force=false";
+    mu_auto_free char *guards = cli_guards_marathon_query(&s->args);
+    return mu_xasprintf("%s%s", guards, cli_is_strict(s) ? "&strict=true" : "");
 }
 
 /* Take a change that was written for an app, and send it to the pod with the same id.
@@ -108,13 +108,14 @@ static int change_pod(struct cli_session *s,
                       const json_t *body,
                       struct cli_reply *out)
 {
+    mu_auto_free char *query = query_of(s);
     if (strcmp(method, "PATCH") != 0) {
-        return send_pod(s, method, id, rest[0] != '\0' ? "::restart" : "", query_of(s),
-                        NULL, out);
+        return send_pod(s, method, id, rest[0] != '\0' ? "::restart" : "", query, NULL,
+                        out);
     }
     json_t *scaling = json_pack("{s:{s:O}}", "scaling", "instances",
                                 json_object_get(body, "instances"));
-    int status = send_pod(s, method, id, "", query_of(s), scaling, out);
+    int status = send_pod(s, method, id, "", query, scaling, out);
     json_decref(scaling);
     return status;
 }
@@ -130,11 +131,11 @@ static int change_app(struct cli_session *s,
                       enum cli_goal goal)
 {
     mu_auto_free char *encoded = cli_encode_app(id);
-    bool forces = cli_has(&s->args, CLI_FORCE);
+    mu_auto_free char *query = cli_guards_marathon_query(&s->args);
+    bool skips = strcmp(query, "force=false") != 0;
     const char *separator = strchr(rest, '?') == NULL ? "?" : "&";
-    mu_auto_free char *path =
-        mu_xasprintf("/v2/apps%s%s%s%s", encoded, rest, forces ? separator : "",
-                     forces ? "force=true" : "");
+    mu_auto_free char *path = mu_xasprintf("/v2/apps%s%s%s%s", encoded, rest,
+                                           skips ? separator : "", skips ? query : "");
     struct cli_reply r;
     int status = cli_ask(s, method, path, body, &r);
     /* People use the same commands for pods. */
@@ -183,8 +184,8 @@ int cli_run_app(struct cli_session *s)
         return status;
     }
     mu_auto_free char *name = mu_xstrdup(cli_text(app, "id"));
-    mu_auto_free char *path =
-        mu_xasprintf("/v2/apps?musterDefaults=true&%s", query_of(s));
+    mu_auto_free char *query = query_of(s);
+    mu_auto_free char *path = mu_xasprintf("/v2/apps?musterDefaults=true&%s", query);
     mu_auto_free char *id = cli_app_id(name);
     /* An id that the user has chosen must not change. */
     bool is_chosen = cli_has(&s->args, CLI_NAME);
@@ -242,8 +243,9 @@ static int create_pod(struct cli_session *s, const json_t *json)
     bool replaces = cli_has(&s->args, CLI_REPLACE) && cli_text(json, "id")[0] != '\0';
     struct cli_reply r;
     cli_scaling_warn(s, id, json);
-    int status = send_pod(s, replaces ? "PUT" : "POST", replaces ? id : NULL, "",
-                          query_of(s), json, &r);
+    mu_auto_free char *query = query_of(s);
+    int status =
+        send_pod(s, replaces ? "PUT" : "POST", replaces ? id : NULL, "", query, json, &r);
     if (status != CLI_DONE) {
         cli_reply_release(&r);
         return status;
@@ -270,12 +272,13 @@ static int create_one(struct cli_session *s, const json_t *json)
     /* Without an id, there is no app to replace. The master then explains the mistake in
      * its answer to POST. */
     bool replaces = cli_has(&s->args, CLI_REPLACE) && name[0] != '\0';
+    mu_auto_free char *query = query_of(s);
     /* By default, a PUT keeps the members that the body leaves out. With
      * partialUpdate=false, the file replaces the whole definition. */
     mu_auto_free char *path =
-        replaces ? mu_xasprintf("/v2/apps%s?partialUpdate=false&%s&" CLI_WHOLE, encoded,
-                                query_of(s))
-                 : mu_xasprintf("/v2/apps?%s", query_of(s));
+        replaces
+            ? mu_xasprintf("/v2/apps%s?partialUpdate=false&%s&" CLI_WHOLE, encoded, query)
+            : mu_xasprintf("/v2/apps?%s", query);
     struct cli_reply r;
     cli_scaling_warn(s, id, wrapped[0] != '\0' ? json_object_get(json, "app") : json);
     int status = cli_ask(s, replaces ? "PUT" : "POST", path, json, &r);
@@ -388,9 +391,9 @@ int cli_app_set(struct cli_session *s)
 {
     mu_auto_free char *id = cli_app_id(s->args.words.v[0]);
     mu_auto_free char *encoded = cli_encode_app(id);
+    mu_auto_free char *query = query_of(s);
     /* With strict=true, the master refuses a misspelled member and changes nothing. */
-    mu_auto_free char *path =
-        mu_xasprintf("/v2/apps%s?strict=true&%s", encoded, query_of(s));
+    mu_auto_free char *path = mu_xasprintf("/v2/apps%s?strict=true&%s", encoded, query);
     mu_auto_free char *last_version = NULL;
     struct cli_reply r = {0};
     for (unsigned tries = 0;; tries++) {
@@ -635,10 +638,10 @@ static int check_deployment(struct cli_session *s, const char *id, bool *out_for
     size_t count = json_array_size(json_object_get(running, "affectedApps")) +
                    json_array_size(json_object_get(running, "affectedPods"));
     *out_forces = running != NULL || cli_has(&s->args, CLI_FORCE);
-    if (count > 1 && !cli_has(&s->args, CLI_FORCE)) {
+    if (count > 1 && !cli_skips_guard(&s->args, GUARD_DEPLOYMENTS)) {
         cli_error(s, "A running deployment changes %s and %zu more.", id, count - 1);
         cli_hint(s, "To take all of them back: muster deployment cancel %s", id + 1);
-        cli_hint(s, "To stop the others where they are, add --force.");
+        cli_hint(s, "To stop the others where they are, add --cancel-deployments.");
         status = CLI_CONFLICT;
     }
     json_decref(all);
@@ -658,9 +661,11 @@ static int deploy_old(struct cli_session *s,
     int status;
     /* A definition does not say which values of stored secrets it had. */
     mu_auto_free char *version = cli_encode(cli_text(old, "version"));
-    mu_auto_free char *query = mu_xasprintf(
-        "%s%ssecretsOf=%s", forces ? "force=true&" : "",
-        forces && !cli_has(&s->args, CLI_FORCE) ? "keepGuards=true&" : "", version);
+    mu_auto_free char *allowed = cli_guards_query(&s->args);
+    mu_auto_free char *query =
+        mu_xasprintf("%s%ssecretsOf=%s%s", forces ? "force=true&" : "",
+                     forces && !cli_has(&s->args, CLI_FORCE) ? "keepGuards=true&" : "",
+                     version, allowed);
     strip(old);
     if (is_pod(old)) {
         (void)json_object_set(json_object_get(old, "scaling"), "instances", instances);

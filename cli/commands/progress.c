@@ -17,6 +17,7 @@
 #include "cli/connection/views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/output/advice.h"
 #include "cli/output/rollback_text.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
@@ -387,7 +388,8 @@ static int report_end(struct follow *f, const json_t *app)
     if (!is_whole) {
         cli_error(f->s, "The deployment is over, but only %d of %d instances of %s run.",
                   running, wanted, f->app);
-        cli_hint(f->s, "'muster app why %s' says why.", f->app + 1);
+        mu_auto_free char *why = cli_advice_for_app(f->s, "why", f->app);
+        cli_hint(f->s, "'%s' says why.", why);
     }
     return is_whole ? CLI_DONE : CLI_FAILED;
 }
@@ -562,7 +564,7 @@ static void report_traffic(const struct follow *f)
         if (cli_is(one, "verdict", "worse")) {
             cli_say(f->s, "Warning: %s: %s To go back: muster app rollback %s", app, text,
                     app);
-        } else {
+        } else if (!f->s->is_brief) {
             cli_say(f->s, "%s: %s", app, text);
         }
     }
@@ -573,10 +575,10 @@ static void report_images(struct cli_session *s, const json_t *warnings)
     /* Docker Compose also runs what the host has under a tag, so this is no difference.
      */
     if (s->has_compose && json_is_string(json_array_get(warnings, 0))) {
-        cli_hint(s, "Note: %s%s", json_string_value(json_array_get(warnings, 0)),
-                 json_array_size(warnings) > 1
-                     ? " 'muster app show' has such a note for further services."
-                     : "");
+        cli_detail(s, "Note: %s%s", json_string_value(json_array_get(warnings, 0)),
+                   json_array_size(warnings) > 1
+                       ? " 'muster app show' has such a note for further services."
+                       : "");
         return;
     }
     for (size_t i = 0; json_is_string(json_array_get(warnings, i)); i++) {
@@ -588,6 +590,10 @@ static int report_watched(struct follow *f)
 {
     if (f->s->wants_json) {
         print_result(f, "serving");
+    }
+    f->s->left_watch = true;
+    if (f->s->has_more_steps) {
+        return CLI_DONE;
     }
     cli_hint(f->s, "The new version has started. The watch goes on in the cluster, and "
                    "'muster compose up --wait' waits for its end.");
@@ -613,7 +619,7 @@ static int report(struct follow *f, int status)
         print_result(f, status == CLI_DONE ? "done" : "running");
     }
     if (status == CLI_DONE) {
-        if (!s->wants_json) {
+        if (!s->wants_json && !s->has_more_steps) {
             cli_say(s, f->goal == CLI_UNDONE ? "The deployment is undone."
                                              : "The change is done.");
         }
@@ -630,7 +636,8 @@ static int report(struct follow *f, int status)
         cli_hint(s, "%s The deployment continues.",
                  status == CLI_TIMED_OUT ? "Timed out." : "Stopped waiting.");
         if (f->app != NULL && f->goal != CLI_APP_GONE) {
-            cli_hint(s, "See what it waits for: muster app why %s", f->app + 1);
+            mu_auto_free char *why = cli_advice_for_app(s, "why", f->app);
+            cli_hint(s, "See what it waits for: %s", why);
         }
         cli_hint(s, "To cancel it: muster deployment cancel %s", f->deployment);
     }
@@ -652,7 +659,9 @@ int cli_refuse_locked(struct cli_session *s)
 {
     cli_error(s,
               "A running deployment is in the way. 'muster deployment list' shows it.");
-    cli_hint(s, "To cancel it and make this change, add --force.");
+    bool has_flag = s->wishes != NULL || cli_takes(s->command, GUARD_DEPLOYMENTS);
+    cli_hint(s, "To cancel it and make this change, add %s.",
+             has_flag ? "--cancel-deployments" : "--force");
     return CLI_CONFLICT;
 }
 

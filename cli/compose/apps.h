@@ -60,7 +60,7 @@ struct cmp_apps {
     size_t count;
     bool is_private; /* the project's form */
     bool reads_secrets;
-    bool is_forced;
+    bool renames_volumes, is_brief;
     const char *folder;                /* the project's */
     const struct cmp_node *inactive;   /* see struct cmp_project */
     const struct cmp_cluster *cluster; /* that of `out` */

@@ -13,6 +13,7 @@
 #include "cli/connection/addresses.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/output/status_line.h"
 #include "cli/people/defaults.h"
 #include "cli/session.h"
@@ -388,14 +389,17 @@ static void check_move(struct cmp_choice *c, const char *group, enum stored_form
     }
     /* An instance with a volume stops first, and might not come back. */
     bool is_risky = stored == STORED_BRIDGE && strcmp(s->command->name, "apply") == 0 &&
-                    !cli_has(&s->args, CLI_FORCE);
+                    !cli_skips_guard(&s->args, GUARD_NETWORK);
     if (!is_absent && !is_risky) {
         cli_hint(s, "Warning: The tasks of %s may have to wait, because %s", group, why);
         return;
     }
     cli_error(s, "%s cannot move into the private network, because %s", group, why);
-    cli_hint(s, "Nothing is changed.%s",
-             is_absent ? "" : " If the other hosts can run all services, add --force.");
+    cli_hint(
+        s, "Nothing is changed.%s",
+        is_absent
+            ? ""
+            : " If the other hosts can run all services, add --allow-partial-network.");
     c->status = CLI_FAILED;
 }
 

@@ -13,6 +13,7 @@
 #include "cli/compose/translate.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/images/images.h"
 #include "cli/output/yaml_text.h"
 #include "cli/session.h"
@@ -150,7 +151,8 @@ static void print_notes(struct cli_session *s, const struct cmp_result *result)
     const char *what;
     const json_t *note;
     MU_AUTO_BUF(line, CMP_MEMORY_MAX);
-    json_object_foreach (result->needless, what, note) {
+    json_t *needless = s->is_brief ? NULL : result->needless;
+    json_object_foreach (needless, what, note) {
         (void)mu_buf_printf(&line, "%s '%s'", line.len > 0 ? "," : " Muster skips", what);
     }
     (void)mu_buf_puts(&line, line.len > 0 ? "." : "");
@@ -204,7 +206,8 @@ static int read_stack(struct cli_session *s,
     struct cmp_request request = {
         .name = cli_value(&s->args, CLI_NAME),
         .restarting = restarting,
-        .is_forced = cli_has(&s->args, CLI_FORCE),
+        .is_brief = s->is_brief,
+        .renames_volumes = cli_skips_guard(&s->args, GUARD_VOLUME_NAMES),
         .drops_defaults = cli_has(&s->args, CLI_DROP_DEFAULTS),
         .choose_form = cmp_choose_form,
         .read_cluster = s->command->is_local ? NULL : cmp_read_cluster,

@@ -6,6 +6,7 @@
 #include "cli/compose/carried.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/images/images.h"
 #include "cli/images/pulls.h"
 #include "cli/projects/requests.h"
@@ -76,11 +77,14 @@ static int pull_by_policy(const struct digest_choice *d)
                                    .image = image,
                                    .current = current_digest(d, a),
                                    .must_pull = true,
-                                   .may_fail =
-                                       is_diff || cli_has(&d->s->args, CLI_FORCE)};
+                                   .may_fail = is_diff ||
+                                               cli_skips_guard(&d->s->args, GUARD_PULL)};
         MU_VEC_PUSH(&p.all, q);
     }
     int status = cli_pulls_run(d->s, &p);
+    if (status == CLI_FAILED) {
+        cli_hint(d->s, "To keep the current image, add --ignore-pull-failures.");
+    }
     for (size_t i = 0; i < p.all.count; i++) {
         if (p.all.v[i].digest != NULL) {
             cmp_json_set(d->fresh, p.all.v[i].image, json_string(p.all.v[i].digest));

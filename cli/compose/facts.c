@@ -10,6 +10,7 @@
 #include "cli/compose/digests.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/images/images.h"
 #include "cli/images/platforms.h"
 #include "cli/output/status_line.h"
@@ -131,9 +132,9 @@ is_stored_image(const struct cmp_apps *all, const struct cmp_app *a, const char 
                   image);
 }
 
-static bool may_stop(const struct cli_session *s)
+static bool may_stop(const struct cli_session *s, enum cli_option guard)
 {
-    return strcmp(s->command->name, "apply") == 0 && !cli_has(&s->args, CLI_FORCE);
+    return strcmp(s->command->name, "apply") == 0 && !cli_skips_guard(&s->args, guard);
 }
 
 /* An engine pulls an image that has only one platform, even if it cannot run it. One that
@@ -159,11 +160,13 @@ static void report_misfits(struct cli_session *s,
         }
         const char *image = cmp_image_name(&all->v[i]);
         mu_auto_free char *text = cli_platform_explain(listing, image, platform);
-        bool stops = may_stop(s) && !is_stored_image(all, &all->v[i], image);
-        (stops ? cmp_error : cmp_warn)(all->r, all->v[i].service, "%s%s", text,
-                                       stops ? " Name another image, or add --force if "
-                                               "the hosts emulate that processor."
-                                             : "");
+        bool stops =
+            may_stop(s, GUARD_PLATFORM) && !is_stored_image(all, &all->v[i], image);
+        (stops ? cmp_error : cmp_warn)(
+            all->r, all->v[i].service, "%s%s", text,
+            stops ? " Name another image, or add --allow-other-platform if "
+                    "the hosts emulate that processor."
+                  : "");
     }
 }
 
@@ -176,12 +179,13 @@ static void report_unknown_image(struct cli_session *s,
     /* A database could begin to write outside a persistent volume. The search cannot use
      * a pullConfig, so such a service would never pass. */
     bool has_login = cmp_get(a->service, "x-muster.container.docker.pullConfig") != NULL;
-    bool stops = may_stop(s) && !is_stored_image(all, a, cmp_image_name(a)) && !has_login;
+    bool stops = may_stop(s, GUARD_UNKNOWN_IMAGE) &&
+                 !is_stored_image(all, a, cmp_image_name(a)) && !has_login;
     (stops ? cmp_error : cmp_warn)(
         all->r, a->service,
         "No host can tell the volumes, ports and check of '%s'. %s %s%s", q->image,
         q->why,
-        stops         ? "Mend that, or add --force to go on without them."
+        stops         ? "Fix that, or add --allow-unknown-image to go on without them."
         : app != NULL ? "The service keeps those that it has."
                       : "Only those in the file count.",
         has_login ? " This search does not use 'pullConfig'. Name the image's volumes in "

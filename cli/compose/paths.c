@@ -680,9 +680,9 @@ static bool leaves_volume(struct path_plan *p, struct local_path *path)
                  path->key, obstacle);
         return false;
     }
-    cmp_note(p->all, json_sprintf("%s is read-only, so it leaves its volume, and no "
-                                  "longer ties its services to one host.",
-                                  path->key));
+    cmp_detail(p->all, json_sprintf("%s is read-only, so it leaves its volume, and no "
+                                    "longer ties its services to one host.",
+                                    path->key));
     return true;
 }
 
@@ -970,12 +970,12 @@ static void explain_path(struct path_plan *p, const struct local_path *path)
     if (!is_new || ((path->is_exact || path->pack != NULL) && path->root == NULL)) {
         return;
     }
-    cmp_note(p->all,
-             path->is_text
-                 ? json_sprintf("%s is writable, so it becomes a volume that ties its "
-                                "services to one host. If they only read it, add ':ro'.",
-                                path->key)
-                 : json_sprintf("%s is %s.", path->key, meanings[path->kind]));
+    cmp_detail(p->all, path->is_text
+                           ? json_sprintf(
+                                 "%s is writable, so it becomes a volume that ties its "
+                                 "services to one host. If they only read it, add ':ro'.",
+                                 path->key)
+                           : json_sprintf("%s is %s.", path->key, meanings[path->kind]));
     p->has_new_data |= path->kind >= PATH_BOTH;
     if (path->kind == PATH_DATA && path->root != NULL && !path->root->has_volume &&
         (file_count(path) > 0 || has_withheld(path) ||
@@ -1286,13 +1286,13 @@ void cmp_paths_plan(struct cmp_apps *all)
         fit_suspects(&p, &p.paths.v[i]);
     }
     if (p.has_new_data) {
-        cmp_note(all,
-                 json_sprintf(
-                     "What the services write to a relative path lives in a volume on "
-                     "their host, and never appears in the local directory. "
-                     "'muster volume list %s' shows the host, and 'muster compose cp' "
-                     "fetches files. For a real bind mount, write an absolute path.",
-                     all->group + 1));
+        cmp_detail(all,
+                   json_sprintf(
+                       "What the services write to a relative path lives in a volume on "
+                       "their host, and never appears in the local directory. "
+                       "'muster volume list %s' shows the host, and 'muster compose cp' "
+                       "fetches files. For a real bind mount, write an absolute path.",
+                       all->group + 1));
     }
     for (size_t i = 0; i < all->count; i++) {
         mount_paths(&p, &all->v[i]);

@@ -211,3 +211,12 @@ void cmp_note(struct cmp_apps *all, json_t *text)
 {
     (void)json_array_append_new(all->notes, text);
 }
+
+void cmp_detail(struct cmp_apps *all, json_t *text)
+{
+    if (all->is_brief) {
+        json_decref(text);
+    } else {
+        cmp_note(all, text);
+    }
+}

@@ -65,6 +65,8 @@ double cmp_replicas(const struct cmp_app *a);
 bool cmp_lies_in(const char *path, const char *folder);
 /* Tell the user of a choice. Takes `text`. */
 void cmp_note(struct cmp_apps *all, json_t *text);
+/* A note that `compose up` prints only with --verbose. */
+void cmp_detail(struct cmp_apps *all, json_t *text);
 /* The size if the file states none. `stored_mb` is 0 unless its owner has the volume. */
 double cmp_store_usual_mb(const struct cmp_apps *all,
                           const struct cmp_store *store,

@@ -319,17 +319,18 @@ unnamed_store(struct cmp_apps *all, struct cmp_app *a, const struct cmp_node *en
     const char *name =
         cmp_anonymous_volume_name(all->r, cmp_text(entry, "of", ""), target);
     if (cmp_store_keeper(all, name, NULL) == NULL && cmp_is(entry, "of", a->name)) {
-        cmp_note(all, json_sprintf(
-                          "%s of '%s' becomes the persistent volume %s%s. %sIf it holds "
-                          "nothing to keep, write 'x-muster: {mounts: {%s: temporary}}'.",
-                          target, a->service->key, name,
-                          cmp_is(entry, "of_image", "true")
-                              ? ", because the image declares a VOLUME"
-                              : "",
-                          cmp_replicas(a) > 1 ? "Each instance then stays on its host, "
-                                                "and stops before its successor starts. "
-                                              : "",
-                          target));
+        cmp_detail(
+            all,
+            json_sprintf("%s of '%s' becomes the persistent volume %s%s. %sIf it holds "
+                         "nothing to keep, write 'x-muster: {mounts: {%s: temporary}}'.",
+                         target, a->service->key, name,
+                         cmp_is(entry, "of_image", "true")
+                             ? ", because the image declares a VOLUME"
+                             : "",
+                         cmp_replicas(a) > 1 ? "Each instance then stays on its host, "
+                                               "and stops before its successor starts. "
+                                             : "",
+                         target));
     }
     return cmp_store_get(all, name, target, entry);
 }
@@ -417,11 +418,11 @@ static void plan_pin(struct cmp_apps *all, struct cmp_app *a, struct cmp_node *e
         }
     }
     if (cmp_store_keeper(all, store->name, NULL) == NULL) {
-        cmp_note(all,
-                 json_sprintf("'%s' writes to %s, so it stays on one host. If all "
-                              "hosts share that path, write 'x-muster: {mounts: {%s: "
-                              "anywhere}}'.",
-                              a->service->key, path, cmp_text(entry, "target", "")));
+        cmp_detail(all,
+                   json_sprintf("'%s' writes to %s, so it stays on one host. If all "
+                                "hosts share that path, write 'x-muster: {mounts: {%s: "
+                                "anywhere}}'.",
+                                a->service->key, path, cmp_text(entry, "target", "")));
     }
 }
 

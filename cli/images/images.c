@@ -10,6 +10,7 @@
 #include "cli/definition.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/images/archive.h"
 #include "cli/images/builder.h"
 #include "cli/images/builds.h"
@@ -116,13 +117,14 @@ static int check_platform(struct cli_session *s,
                  text);
         return CLI_DONE;
     }
-    if (is_chosen || cli_has(&s->args, CLI_FORCE) ||
+    if (is_chosen || cli_skips_guard(&s->args, GUARD_PLATFORM) ||
         strcmp(s->command->name, "diff") == 0) {
         cli_hint(s, "Warning: %s", text);
         return CLI_DONE;
     }
     cli_error(s, "%s", text);
-    cli_hint(s, "Build it for that. If some agents can run it as it is, add --force.");
+    cli_hint(s, "Build it for that. If some agents can run it as it is, add "
+                "--allow-other-platform.");
     return CLI_FAILED;
 }
 
@@ -383,10 +385,10 @@ int cli_images_push(struct cli_session *s, struct cli_images *all)
         if (json_object_get(image, "blobs") == NULL) {
             continue;
         }
-        cli_hint(s, "Pushed the %s of %s (%s sent).",
-                 cli_is(image, "id", CLI_PACK_ID) ? "read-only files" : "image",
-                 cli_text(image, "repository"),
-                 cli_format_bytes((double)(all->sent_bytes - before), sent));
+        cli_detail(s, "Pushed the %s of %s (%s sent).",
+                   cli_is(image, "id", CLI_PACK_ID) ? "read-only files" : "image",
+                   cli_text(image, "repository"),
+                   cli_format_bytes((double)(all->sent_bytes - before), sent));
     }
     return CLI_DONE;
 }

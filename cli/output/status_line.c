@@ -12,6 +12,7 @@
 enum {
     /* Without a terminal, print what has changed once in a while, and not every step. */
     LINE_EVERY_MS = 5000,
+    BRIEF_LINE_EVERY_MS = 20000,
     STATUS_MAX = 16 * 1024
 };
 
@@ -72,7 +73,8 @@ void cli_status_line_show(struct cli_status_line *l, const char *text)
     uint64_t seconds = (now_ms - l->began_ms) / 1000;
     if (!l->s->err.is_terminal) {
         bool is_new = l->printed == NULL || !is_same(l->printed, text);
-        if (is_new && now_ms - l->printed_ms >= LINE_EVERY_MS) {
+        uint64_t every_ms = l->s->is_brief ? BRIEF_LINE_EVERY_MS : LINE_EVERY_MS;
+        if (is_new && now_ms - l->printed_ms >= every_ms) {
             each_line(text, print, l->s);
             free(l->printed);
             l->printed = mu_xstrdup(text);

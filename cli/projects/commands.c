@@ -14,6 +14,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/images/pulls.h"
+#include "cli/output/advice.h"
 #include "cli/output/amounts.h"
 #include "cli/projects/requests.h"
 #include "cli/session.h"
@@ -125,7 +126,7 @@ static void say_release_reason(struct cli_session *s, const json_t *release)
     }
 }
 
-static int list_releases(struct cli_session *s, const char *id, json_t *project)
+int cli_project_releases(struct cli_session *s, const char *id, json_t *project)
 {
     static const struct cli_column columns[] = {
         {.title = "RELEASE"},
@@ -156,13 +157,14 @@ static int list_releases(struct cli_session *s, const char *id, json_t *project)
         say_release_reason(s, release);
     }
     if (cli_integer(project, "rollback") > 0) {
-        cli_hint(s, "'muster app rollback %s' goes back to release %d.", id + 1,
+        mu_auto_free char *rollback = cli_advice_for_project(s, "rollback", id);
+        cli_hint(s, "'%s' goes back to release %d.", rollback,
                  (int)cli_integer(project, "rollback"));
     }
     return CLI_DONE;
 }
 
-static int roll_project_back(struct cli_session *s, const char *id, json_t *project)
+int cli_project_rollback(struct cli_session *s, const char *id, json_t *project)
 {
     uint64_t number = (uint64_t)cli_integer(project, "rollback");
     json_auto_t *order = json_pack("{s:s}", "action", "rollback");
@@ -173,10 +175,9 @@ static int roll_project_back(struct cli_session *s, const char *id, json_t *proj
             json_object_get(json_object_get(project, "release"), "number"));
     } else if (mu_parse_u64(s->args.words.v[1], &number, NULL) < 0 || number == 0 ||
                number > UINT32_MAX) {
-        cli_error(
-            s,
-            "'%s' is not the number of a release. 'muster app versions %s' lists them.",
-            s->args.words.v[1], id + 1);
+        mu_auto_free char *list = cli_advice_for_project(s, "versions", id);
+        cli_error(s, "'%s' is not the number of a release. '%s' lists them.",
+                  s->args.words.v[1], list);
         return CLI_USAGE;
     }
     if (number > 0) {
@@ -288,7 +289,7 @@ static int show_project(struct cli_session *s, const char *id, json_t *project)
     return cli_app_list(s);
 }
 
-static int explain_project(struct cli_session *s, const char *id, json_t *project)
+int cli_project_why(struct cli_session *s, const char *id, json_t *project)
 {
     json_auto_t *rows = NULL;
     int status = cli_view_apps(s, id, &rows);
@@ -310,7 +311,13 @@ static int explain_project(struct cli_session *s, const char *id, json_t *projec
     say_project_notes(s, project);
     const char *word = s->args.words.v[0];
     for (size_t i = 0; i < json_array_size(rows) && status == CLI_DONE; i++) {
-        s->args.words.v[0] = cli_text(json_array_get(rows, i), "id");
+        const json_t *row = json_array_get(rows, i);
+        /* A holder of volumes is not in the Compose file, so only its problems matter. */
+        if (s->wishes != NULL && has_project_flag(row, "holdsOnly") &&
+            cli_text(row, "why")[0] == '\0') {
+            continue;
+        }
+        s->args.words.v[0] = cli_text(row, "id");
         status = cli_app_why(s);
         cli_client_reset_patience(s->client); /* see cli_say_last_output() */
     }
@@ -325,12 +332,12 @@ int cli_show_app_or_project(struct cli_session *s)
 
 int cli_why_app_or_project(struct cli_session *s)
 {
-    return run_for_app_or_project(s, cli_app_why, explain_project);
+    return run_for_app_or_project(s, cli_app_why, cli_project_why);
 }
 
 int cli_versions_app_or_project(struct cli_session *s)
 {
-    return run_for_app_or_project(s, cli_app_versions, list_releases);
+    return run_for_app_or_project(s, cli_app_versions, cli_project_releases);
 }
 
 int cli_restart_app_or_project(struct cli_session *s)
@@ -340,5 +347,5 @@ int cli_restart_app_or_project(struct cli_session *s)
 
 int cli_rollback_app_or_project(struct cli_session *s)
 {
-    return run_for_app_or_project(s, cli_app_rollback, roll_project_back);
+    return run_for_app_or_project(s, cli_app_rollback, cli_project_rollback);
 }

@@ -3,6 +3,8 @@
 #ifndef MU_CLI_PROJECTS_COMMANDS_H
 #define MU_CLI_PROJECTS_COMMANDS_H
 
+#include <jansson.h>
+
 struct cli_session;
 
 int cli_show_app_or_project(struct cli_session *s);
@@ -10,5 +12,11 @@ int cli_why_app_or_project(struct cli_session *s);
 int cli_versions_app_or_project(struct cli_session *s);
 int cli_restart_app_or_project(struct cli_session *s);
 int cli_rollback_app_or_project(struct cli_session *s);
+
+/* The same for a known project: `project` is from cli_project_get(), with its releases.
+ * The first word of the arguments stands for the project. */
+int cli_project_releases(struct cli_session *s, const char *id, json_t *project);
+int cli_project_rollback(struct cli_session *s, const char *id, json_t *project);
+int cli_project_why(struct cli_session *s, const char *id, json_t *project);
 
 #endif

@@ -11,6 +11,7 @@
 #include "cli/connection/addresses.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/output/status_line.h"
 #include "cli/session.h"
 #include "cli/volumes/replaced.h"
@@ -177,7 +178,10 @@ static int follow_project_order(struct project_order *o)
     print_project_plan(s, plan);
     if (deploys) {
         struct cli_reply copy = {.status = 200, .json = json_incref(plan)};
+        bool had_more_steps = s->has_more_steps;
+        s->has_more_steps = true;
         status = cli_follow_change(s, &copy, CLI_OTHER_GOAL, NULL);
+        s->has_more_steps = had_more_steps;
     }
     if (status != CLI_DONE || cli_has(&s->args, CLI_DETACH)) {
         return status;
@@ -186,11 +190,15 @@ static int follow_project_order(struct project_order *o)
     cli_status_line_clear(&o->line);
     if (status != CLI_DONE && status != CLI_FAILED) {
         cli_hint(s, "Stopped waiting. The leader goes on with the change.");
-    } else if (status == CLI_DONE && !deploys) {
-        cli_say(s, json_is_true(json_object_get(plan, "changed")) ? "The change is done."
-                                                                  : "Nothing to change.");
     }
-    return status == CLI_DONE && !confirm_project_folders(s, plan) ? CLI_FAILED : status;
+    if (status != CLI_DONE) {
+        return status;
+    }
+    if (!confirm_project_folders(s, plan)) {
+        return CLI_FAILED;
+    }
+    cli_say_done(s, deploys || json_is_true(json_object_get(plan, "changed")));
+    return CLI_DONE;
 }
 
 /* With --json, standard output gets one value, when the result is known. */
@@ -220,10 +228,12 @@ int cli_project_order(struct cli_session *s, const char *id, json_t *order)
     mu_auto_free char *path = project_path(id, "");
     struct project_order o = {.path = path, .body = order};
     (void)json_object_set_new(order, "force", json_boolean(cli_has(&s->args, CLI_FORCE)));
+    json_auto_t *allowed = cli_guards_encode(&s->args);
+    (void)json_object_set(order, "allow", allowed); /* NULL adds nothing */
     cli_status_line_begin(&o.line, s, NULL);
     int status = cli_wait(&o.line, send_project_order, &o);
     cli_status_line_clear(&o.line);
-    if (status == CLI_DONE && o.reply.status == 400 &&
+    if (status == CLI_DONE && o.reply.status == 400 && allowed == NULL &&
         json_object_del(order, "keepImages") == 0) {
         cli_hint(s,
                  "Warning: The leader is older than 0.5.0, so this restart deploys the "
@@ -235,6 +245,9 @@ int cli_project_order(struct cli_session *s, const char *id, json_t *order)
         status = report_project_order(&o);
     } else if (status == CLI_DONE || status == CLI_TIMED_OUT) {
         status = explain_project_reply(s, &o.reply);
+        if (o.reply.status == 400 && allowed != NULL) {
+            cli_hint(s, CLI_OLD_GUARDS_HINT);
+        }
     }
     cli_status_line_release(&o.line);
     cli_reply_release(&o.reply);

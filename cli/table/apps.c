@@ -76,7 +76,7 @@ const struct cli_command cli_area_apps[] = {
          "change, and 7 otherwise.\n"
          "\n"
          "  muster diff -f deploy/",
-     .options = CLI_OPTIONS(APPLIES, CLI_TIMEOUT),
+     .options = CLI_OPTIONS(APPLIES, CLI_TIMEOUT, CLI_PLAN_GUARDS),
      .run = cli_diff},
     {.name = "apply",
      .arguments = "",
@@ -91,7 +91,8 @@ const struct cli_command cli_area_apps[] = {
          "\n"
          "  muster apply -f shop.yaml\n"
          "  muster apply -f deploy/ --prune --timeout=10m",
-     .options = CLI_OPTIONS(APPLIES, CLI_DEPLOYS, CLI_EXPECT),
+     .options = CLI_OPTIONS(
+         APPLIES, CLI_DEPLOYS, CLI_EXPECT, CLI_RELEASE_GUARDS, GUARD_JOB_RUNS),
      .run = cli_apply},
     {.heading = "Apps",
      .name = "app list",
@@ -123,7 +124,7 @@ const struct cli_command cli_area_apps[] = {
              "\n"
              "  muster app create web.json\n"
              "  echo '{\"id\": \"web\", \"cmd\": \"sleep 100\"}' | muster app create -",
-     .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_REPLACE),
+     .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_REPLACE, CLI_CHANGE_GUARDS),
      .least = 1,
      .most = 1,
      .first = CLI_FILE,
@@ -140,7 +141,7 @@ const struct cli_command cli_area_apps[] = {
              "  muster app set web --env LEVEL=debug --env OLD-\n"
              "  muster app set web 'healthChecks[0].path=/health'\n"
              "  muster app set web upgradeStrategy.minimumHealthCapacity=0.5",
-     .options = CLI_OPTIONS(CLI_DEPLOYS, DEFINES),
+     .options = CLI_OPTIONS(CLI_DEPLOYS, DEFINES, CLI_CHANGE_GUARDS),
      .least = 1,
      .most = CLI_ANY_NUMBER,
      .first = CLI_APP,
@@ -151,7 +152,7 @@ const struct cli_command cli_area_apps[] = {
     {.name = "app scale",
      .arguments = "APP N",
      .summary = "run N instances of an app; 0 suspends it",
-     .options = CLI_OPTIONS(CLI_DEPLOYS),
+     .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_CHANGE_GUARDS),
      .least = 2,
      .most = 2,
      .first = CLI_APP,
@@ -160,7 +161,7 @@ const struct cli_command cli_area_apps[] = {
     {.name = "app restart",
      .arguments = "APP|PROJECT",
      .summary = "replace all instances, while enough of them serve users",
-     .options = CLI_OPTIONS(CLI_DEPLOYS),
+     .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_CHANGE_GUARDS, GUARD_SUBPROJECTS),
      .least = 1,
      .most = 1,
      .first = CLI_APP,
@@ -191,7 +192,7 @@ const struct cli_command cli_area_apps[] = {
              "and the limits on who may reach the app stay too. Secrets get their old "
              "values. A project goes back to a whole release, with its jobs and its "
              "replicas. A service that was added since stops, and keeps its volumes.",
-     .options = CLI_OPTIONS(CLI_DEPLOYS),
+     .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_ROLLBACK_GUARDS),
      .least = 1,
      .most = 2,
      .first = CLI_APP,

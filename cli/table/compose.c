@@ -6,6 +6,7 @@
 #define BUILDS                                                                           \
     CLI_BUILD, CLI_NO_BUILD, CLI_NEW_ORIGIN, VERB_BUILD_ARG, VERB_PULL, VERB_QUIET_PULL, \
         VERB_NO_DEPS
+#define STATE_GUARDS CLI_CHANGE_GUARDS, GUARD_SUBPROJECTS, GUARD_PROJECT_NAME
 #define LISTS VERB_ALL, VERB_NAMES, VERB_FORMAT, VERB_FILTER
 #define RUNS                                                                             \
     CLI_ENV, VERB_USER, VERB_WORKDIR, CLI_INTERACTIVE, CLI_TTY, CLI_NO_TTY, VERB_NO_TTY
@@ -22,12 +23,11 @@ const struct cli_command cli_area_compose[] = {
      .rest = CLI_TEXT,
      .heading = "Compose projects",
      .summary = "release the project, or some of its services",
-     .text =
-         "It builds the images, and releases what has changed as 'muster apply' does. "
-         "Without -d or --wait, it then follows the output. Ctrl-C only detaches.\n"
-         "\n"
-         "  muster compose up -d\n"
-         "  muster compose -f compose.yaml -f cluster.yaml -p shop up --wait",
+     .text = "It builds the images, and deploys what has changed. "
+             "Without -d or --wait, it then follows the output. Ctrl-C only detaches.\n"
+             "\n"
+             "  muster compose up -d\n"
+             "  muster compose -f compose.yaml -f cluster.yaml -p shop up --wait",
      .options = CLI_OPTIONS(VERB_DETACH,
                             VERB_WAIT,
                             VERB_WAIT_TIMEOUT,
@@ -43,7 +43,10 @@ const struct cli_command cli_area_compose[] = {
                             CLI_DROP_DEFAULTS,
                             VERB_TIMESTAMPS,
                             VERB_NO_COLOR,
-                            VERB_NO_PREFIX),
+                            VERB_NO_PREFIX,
+                            VERB_VERBOSE,
+                            CLI_RELEASE_GUARDS,
+                            GUARD_JOB_RUNS),
      VERB},
     {.name = "compose down",
      .arguments = "[SERVICE...]",
@@ -54,8 +57,13 @@ const struct cli_command cli_area_compose[] = {
      .text = "Stops the services that the files, profiles and arguments select. The next "
              "'up' has the data again. --volumes deletes their volumes, but keeps bind "
              "mounts such as ./data.",
-     .options = CLI_OPTIONS(
-         VERB_VOLUMES, VERB_REMOVE_PROJECT, VERB_DOWN_ORPHANS, VERB_GRACE, VERB_FORCE),
+     .options = CLI_OPTIONS(VERB_VOLUMES,
+                            VERB_REMOVE_PROJECT,
+                            VERB_DOWN_ORPHANS,
+                            VERB_GRACE,
+                            VERB_FORCE,
+                            STATE_GUARDS,
+                            GUARD_VOLUME_NAMES),
      VERB},
     {.name = "compose ls",
      .arguments = "",
@@ -119,7 +127,8 @@ const struct cli_command cli_area_compose[] = {
                             VERB_CAP_ADD,
                             VERB_CAP_DROP,
                             VERB_FORCE,
-                            CLI_LABEL),
+                            CLI_LABEL,
+                            CLI_RELEASE_GUARDS),
      VERB},
     {.name = "compose restart",
      .arguments = "[SERVICE...]",
@@ -129,7 +138,7 @@ const struct cli_command cli_area_compose[] = {
      .summary = "replace the instances of the services",
      .text = "It sends no files, and refuses if mounted files differ from the deployed "
              "ones. 'up' sends them.",
-     .options = CLI_OPTIONS(VERB_KEEP_FILES, VERB_GRACE, VERB_FORCE),
+     .options = CLI_OPTIONS(VERB_KEEP_FILES, VERB_GRACE, VERB_FORCE, STATE_GUARDS),
      VERB},
     {.name = "compose stop",
      .arguments = "[SERVICE...]",
@@ -137,7 +146,7 @@ const struct cli_command cli_area_compose[] = {
      .first = CLI_TEXT,
      .rest = CLI_TEXT,
      .summary = "stop the services",
-     .options = CLI_OPTIONS(VERB_GRACE, VERB_FORCE),
+     .options = CLI_OPTIONS(VERB_GRACE, VERB_FORCE, STATE_GUARDS),
      VERB},
     {.name = "compose start",
      .arguments = "[SERVICE...]",
@@ -145,7 +154,85 @@ const struct cli_command cli_area_compose[] = {
      .first = CLI_TEXT,
      .rest = CLI_TEXT,
      .summary = "start the stopped services",
-     .options = CLI_OPTIONS(VERB_WAIT, VERB_WAIT_TIMEOUT, VERB_FORCE),
+     .options = CLI_OPTIONS(VERB_WAIT, VERB_WAIT_TIMEOUT, VERB_FORCE, STATE_GUARDS),
+     VERB},
+    {.name = "compose diff",
+     .arguments = "[SERVICE...]",
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_TEXT,
+     .rest = CLI_TEXT,
+     .summary = "show what 'up' would change",
+     .text = "The exit status is 0 if nothing would change, and 7 otherwise.",
+     .options = CLI_OPTIONS(BUILDS,
+                            VERB_ORPHANS,
+                            VERB_SCALE,
+                            CLI_NETWORK,
+                            CLI_MOVED_PORT,
+                            CLI_DROP_DEFAULTS,
+                            CLI_PLAN_GUARDS),
+     VERB},
+    {.name = "compose releases",
+     .arguments = "",
+     .summary = "list the releases of the project",
+     VERB},
+    {.name = "compose rollback",
+     .arguments = "[RELEASE]",
+     .most = 1,
+     .first = CLI_TEXT,
+     .summary = "roll the project back to an earlier release",
+     .text = "RELEASE is a number from 'muster compose releases'. The default is the "
+             "last earlier release that succeeded. Data in volumes is not rolled back.",
+     .options = CLI_OPTIONS(CLI_DETACH,
+                            VERB_WAIT_TIMEOUT,
+                            VERB_FORCE,
+                            CLI_ROLLBACK_GUARDS,
+                            GUARD_PROJECT_NAME),
+     VERB},
+    {.name = "compose why",
+     .arguments = "[SERVICE]",
+     .most = 1,
+     .first = CLI_TEXT,
+     .summary = "explain why services are not running as they should",
+     VERB},
+    {.name = "compose scale",
+     .arguments = "SERVICE=N...",
+     .least = 1,
+     .most = CLI_ANY_NUMBER,
+     .first = CLI_TEXT,
+     .rest = CLI_TEXT,
+     .summary = "set the number of replicas, until the next 'up'",
+     .text = "  muster compose scale web=3 worker=2",
+     .options = CLI_OPTIONS(CLI_DETACH,
+                            VERB_WAIT_TIMEOUT,
+                            VERB_FORCE,
+                            CLI_CHANGE_GUARDS,
+                            GUARD_PROJECT_NAME),
+     VERB},
+    {.name = "compose backup",
+     .arguments = "[SERVICE]",
+     .most = 1,
+     .first = CLI_TEXT,
+     .summary = "back up the volumes now, or list their backups",
+     .text = "'x-muster.backup' in the Compose file sets the target.",
+     .options =
+         CLI_OPTIONS(VERB_LIST_BACKUPS, CLI_DETACH, VERB_WAIT_TIMEOUT, CLI_ACCEPT_SIZE),
+     VERB},
+    {.name = "compose restore",
+     .arguments = "[SERVICE]",
+     .most = 1,
+     .first = CLI_TEXT,
+     .summary = "replace the data in the volumes with a backup",
+     .text = "It needs --backup, and the role operator. The host keeps the replaced data "
+             "for its --volume_retention.\n"
+             "\n"
+             "  muster compose restore db --backup=latest",
+     .options = CLI_OPTIONS(CLI_FROM_BACKUP,
+                            CLI_AT_NODE,
+                            CLI_INSTEAD_OF,
+                            CLI_EMPTY_REST,
+                            CLI_FORCE_MOVE,
+                            CLI_DETACH,
+                            VERB_WAIT_TIMEOUT),
      VERB},
     {.name = "compose pull",
      .arguments = "[SERVICE...]",

@@ -183,7 +183,7 @@ const struct cli_command cli_area_data[] = {
              "image may be for another platform than the leading master's.\n"
              "\n"
              "  muster image push web:dev shop/web",
-     .options = CLI_OPTIONS(CLI_TIMEOUT, CLI_FORCE),
+     .options = CLI_OPTIONS(CLI_TIMEOUT, CLI_FORCE, GUARD_PLATFORM),
      .least = 1,
      .most = 2,
      .first = CLI_TEXT,

@@ -9,6 +9,7 @@
 #include "cli/compose/names/project_name.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/verbs/aliases.h"
 #include "cli/verbs/config.h"
 #include "cli/verbs/copy.h"
 #include "cli/verbs/exec.h"
@@ -47,6 +48,13 @@ static const struct verb_row {
     {"restart", verb_restart, CHANGES},
     {"stop", verb_stop, CHANGES},
     {"start", verb_start, CHANGES},
+    {"diff", verb_diff, NEEDS_FILE | TAKES_SERVICES | HAS_JSON},
+    {"releases", verb_releases, NEEDS_PROJECT | HAS_JSON},
+    {"rollback", verb_rollback, NEEDS_PROJECT | REPORTS | HAS_JSON},
+    {"why", verb_why, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON},
+    {"scale", verb_scale, NEEDS_PROJECT | REPORTS},
+    {"backup", verb_backup, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON},
+    {"restore", verb_restore, NEEDS_PROJECT | TAKES_SERVICES | HAS_JSON},
     {"pull", verb_pull, NEEDS_FILE | TAKES_SERVICES | REPORTS},
     {"build", verb_build, NEEDS_FILE | TAKES_SERVICES | REPORTS},
     {"cp", verb_copy, NEEDS_PROJECT},
@@ -110,7 +118,8 @@ static int prepare_and_run(struct verb *v, const struct verb_row *row)
         (!verb_has(v, VERB_PROJECT) || has_verb_value(v, VERB_PROJECT, "") ||
          verb_variable(v, "COMPOSE_FILE") != NULL);
     /* A missing .env may name another project, or mark a volume as external. */
-    bool deletes_data = verb_has(v, VERB_VOLUMES) || verb_has(v, VERB_REMOVE_PROJECT);
+    bool deletes_data = verb_has(v, VERB_VOLUMES) || verb_has(v, VERB_REMOVE_PROJECT) ||
+                        row->run == verb_restore;
     if ((row->traits & NEEDS_FILE) != NEEDS_FILE && !deletes_data) {
         v->wishes.has_gaps = &v->has_gaps;
     }
@@ -124,7 +133,7 @@ static int prepare_and_run(struct verb *v, const struct verb_row *row)
         status = cmp_project_name_ask(
             s, cli_text(json_object_get(v->outline, "config"), "name"), v->group);
     }
-    if (status == CLI_DONE && v->has_gaps && row->traits == CHANGES) {
+    if (status == CLI_DONE && v->has_gaps && (row->traits & REPORTS) != 0) {
         cli_hint(s,
                  "Note: Some variables are missing. This command acts on the project %s.",
                  v->group);
@@ -186,7 +195,7 @@ int verb_dispatch(struct cli_session *s)
     json_decref(v.outline);
     json_decref(v.wishes.inputs);
     mu_arena_release(&v.texts.arena);
-    bool is_kept =
-        v.has_program_status || status == CLI_DONE || status == CLI_INTERRUPTED;
+    bool is_kept = v.has_program_status || status == CLI_DONE ||
+                   status == CLI_INTERRUPTED || status == CLI_DIFFERENT;
     return is_kept ? status : CLI_FAILED;
 }

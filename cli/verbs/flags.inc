@@ -38,8 +38,11 @@ VERB_FLAG(VERB_POLICY, "policy", 0, "POLICY", CLI_TEXT,
 VERB_FLAG(VERB_QUIET_PULL, "quiet-pull", 0, NULL, CLI_NOTHING,
           "As always, print no progress of layers.")
 VERB_FLAG(VERB_FORCE, "force", 0, NULL, CLI_NOTHING,
-          "As for 'muster apply': cancel deployments that are in the way, and skip the "
-          "guards.")
+          "Skip all guards of the command, including those against data loss.")
+VERB_FLAG(VERB_VERBOSE, "verbose", 0, NULL, CLI_NOTHING,
+          "Also print the plan, the uploaded files and notes on the Compose file.")
+VERB_FLAG(VERB_LIST_BACKUPS, "list", 0, NULL, CLI_NOTHING,
+          "List the backups instead of creating one.")
 VERB_FLAG(VERB_VOLUMES, "volumes", 'v', NULL, CLI_NOTHING,
           "Remove the services with their named and anonymous volumes. Bind mounts stay.")
 VERB_FLAG(VERB_REMOVE_PROJECT, "remove-project", 0, NULL, CLI_NOTHING,
@@ -64,7 +67,7 @@ VERB_FLAG(VERB_STATUS, "status", 0, "STATE", CLI_TEXT,
           "Only running, created, restarting, removing, exited or unknown. Can be "
           "repeated.")
 VERB_FLAG(VERB_NO_TRUNC, "no-trunc", 0, NULL, CLI_NOTHING,
-          "Do not fit the table to the terminal.")
+          "Show image digests, and do not fit the table to the terminal.")
 VERB_FLAG(VERB_SERVICES, "services", 0, NULL, CLI_NOTHING,
           "Print only the names of the services.")
 VERB_FLAG(VERB_LIST_VOLUMES, "volumes", 0, NULL, CLI_NOTHING,

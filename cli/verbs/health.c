@@ -92,8 +92,9 @@ int verb_await_health(struct verb *v)
     cli_status_line_clear(&w.line);
     cli_status_line_release(&w.line);
     if (status == CLI_TIMED_OUT) {
-        cli_error(v->s,
-                  "Not all services are healthy yet. 'muster compose ps' shows them.");
+        cli_error(
+            v->s,
+            "Not all services are healthy yet. 'muster compose why' explains them.");
     }
     return status;
 }

@@ -115,9 +115,12 @@ static int print_rows(struct verb *v, json_t *rows, const struct list_form *form
         struct cli_table t;
         cli_table_init(&t, form->columns, form->count);
         for (size_t i = 0; i < json_array_size(rows) * form->count; i++) {
-            cli_table_add(&t, CLI_PLAIN,
-                          cli_text(json_array_get(rows, i / form->count),
-                                   form->members[i % form->count]));
+            const char *field = form->members[i % form->count];
+            const char *text = cli_text(json_array_get(rows, i / form->count), field);
+            bool hides_digest =
+                strcmp(field, "Image") == 0 && !verb_has(v, VERB_NO_TRUNC);
+            cli_table_addf(&t, CLI_PLAIN, "%.*s",
+                           (int)strcspn(text, hides_digest ? "@" : ""), text);
         }
         s->out.width = verb_has(v, VERB_NO_TRUNC) ? 0 : s->out.width;
         cli_print_table(s, &t);

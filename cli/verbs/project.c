@@ -238,3 +238,16 @@ int verb_running_apps(struct verb *v, json_t **out)
     }
     return status;
 }
+
+json_t *verb_glance(struct cli_session *s, const char *route, const char *id)
+{
+    struct cli_answer a = {0};
+    struct mu_error err;
+    mu_auto_free char *encoded = cli_encode(id);
+    mu_auto_free char *path = mu_xasprintf("%s%s", route, encoded);
+    bool is_good = cli_client_call(s->client, "GET", path, NULL, &a, &err) == 0 &&
+                   (a.status == 200 || a.status == 404);
+    json_t *json = is_good ? json_loadb(mu_buf_str(&a.body), a.body.len, 0, NULL) : NULL;
+    mu_buf_release(&a.body);
+    return json;
+}

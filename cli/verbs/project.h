@@ -44,6 +44,10 @@ int verb_read_definitions(struct verb *v, json_t **out);
  */
 int verb_running_apps(struct verb *v, json_t **out);
 
+/* GET the route with the encoded id at its end, and print no error. Returns NULL without
+ * a response, as during a failover. The caller owns the result. */
+json_t *verb_glance(struct cli_session *s, const char *route, const char *id);
+
 bool verb_has(const struct verb *v, enum cli_option option);
 /* The value of the option's nth use, from 0, or NULL. */
 const char *verb_value_at(const struct verb *v, enum cli_option option, size_t n);

@@ -10,6 +10,7 @@
 #include "cli/compose/volumes.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/projects/requests.h"
 #include "kit/texts.h"
 
@@ -60,11 +61,12 @@ static int add_named_volume(struct verb *v,
                    *path = cli_text(row, "path");
         bool has_key =
             recorded == NULL && strcmp(path, cmp_volume_name(&v->texts, key)) == 0;
-        if (has_key && strcmp(name, usual) != 0 && !verb_has(v, VERB_FORCE)) {
+        if (has_key && strcmp(name, usual) != 0 &&
+            !cli_skips_guard(&v->s->args, GUARD_VOLUME_NAMES)) {
             cli_error(v->s,
                       "Nothing is changed, because the deployed volume '%s' is not known "
                       "to have the name '%s', and may be another file's. To delete it, "
-                      "add --force.",
+                      "add --rename-volumes.",
                       key, name);
             return CLI_CONFLICT;
         }

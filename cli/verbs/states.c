@@ -23,7 +23,7 @@ static bool has_stopped_app(const json_t *project)
 }
 
 /* A folder's name may be that of a group which has nothing to do with its file. */
-static int check_project_is_meant(struct verb *v, const json_t *project)
+int verb_check_project_is_meant(struct verb *v, const json_t *project)
 {
     const char *given = cli_value(&v->s->args, VERB_PROJECT);
     if ((given != NULL && given[0] != '\0') || cli_integer(project, "services") == 0 ||
@@ -109,6 +109,7 @@ restart_selection(struct verb *v, const json_t *project, const struct mu_strings
     bool keeps_files = verb_has(v, VERB_KEEP_FILES) || verb_has(v, VERB_FORCE);
     int status = keeps_files ? CLI_DONE : verb_check_unsent(v);
     if (status == CLI_DONE) {
+        s->has_more_steps = has_stopped_app(project);
         status = cli_project_act(s, v->group, "restart", apps);
     }
     if (status != CLI_DONE || !has_stopped_app(project)) {
@@ -116,7 +117,12 @@ restart_selection(struct verb *v, const json_t *project, const struct mu_strings
     }
     s->wants_json = false;
     s->out = s->err;
-    return cli_project_act(s, v->group, "start", apps);
+    status = cli_project_act(s, v->group, "start", apps);
+    s->has_more_steps = false;
+    if (status == CLI_DONE) {
+        cli_say_done(s, true);
+    }
+    return status;
 }
 
 static int act_on_selection(struct verb *v,
@@ -149,7 +155,7 @@ static int change_state(struct verb *v, const char *action)
     if (status != CLI_DONE || v->s->lacks_route) {
         return status != CLI_DONE ? status : cli_project_refuse_off(v->s);
     }
-    status = check_project_is_meant(v, project);
+    status = verb_check_project_is_meant(v, project);
     if (status != CLI_DONE) {
         return status;
     }
@@ -171,7 +177,7 @@ int verb_act(struct verb *v, const char *action, const struct mu_strings *apps)
         return status != CLI_DONE ? status : cli_project_refuse_off(v->s);
     }
     if (apps == NULL) {
-        status = check_project_is_meant(v, project);
+        status = verb_check_project_is_meant(v, project);
         status = status != CLI_DONE ? status
                                     : check_grace(v, project, &(struct mu_strings){0});
     }

@@ -11,4 +11,7 @@ int verb_stop(struct verb *v);
 int verb_start(struct verb *v);
 int verb_restart(struct verb *v);
 
+/* Refuse a group without Compose services, unless -p names it. */
+int verb_check_project_is_meant(struct verb *v, const json_t *project);
+
 #endif

@@ -21,6 +21,7 @@
 #include "cli/verbs/images.h"
 #include "cli/verbs/logs.h"
 #include "cli/verbs/states.h"
+#include "cli/verbs/summary.h"
 
 static void edit_for_up(void *arg, struct cmp_run *r, const struct cmp_project *project)
 {
@@ -92,29 +93,13 @@ static void note_known_task(void *arg, const struct cli_writer *w)
     (void)json_object_set_new(arg, w->task, json_true());
 }
 
-/* Returns NULL without an answer, as during a failover. */
-static json_t *
-glance_while_attached(struct cli_session *s, const char *route, const char *id)
-{
-    struct cli_answer a = {0};
-    struct mu_error err;
-    mu_auto_free char *encoded = cli_encode(id);
-    mu_auto_free char *path = mu_xasprintf("%s%s", route, encoded);
-    bool is_good = cli_client_call(s->client, "GET", path, NULL, &a, &err) == 0 &&
-                   (a.status == 200 || a.status == 404);
-    json_t *json = is_good ? json_loadb(mu_buf_str(&a.body), a.body.len, 0, NULL) : NULL;
-    mu_buf_release(&a.body);
-    return json;
-}
-
 /* The command ends if its release fails, or when no service runs any more. */
 static int look_while_attached(void *arg)
 {
     struct attachment *a = arg;
     struct cli_session *s = a->v->s;
     if (a->deployment != NULL) {
-        json_auto_t *outcome =
-            glance_while_attached(s, "/muster/deployments/", a->deployment);
+        json_auto_t *outcome = verb_glance(s, "/muster/deployments/", a->deployment);
         const json_t *failure = json_object_get(outcome, "failure");
         if (failure != NULL) {
             cli_error(s, "The release of %s has failed. %s", cli_text(failure, "app"),
@@ -128,7 +113,7 @@ static int look_while_attached(void *arg)
     }
     size_t i;
     const json_t *row;
-    json_auto_t *answer = glance_while_attached(s, "/muster/apps?group=", a->v->group);
+    json_auto_t *answer = verb_glance(s, "/muster/apps?group=", a->v->group);
     bool goes_on = answer == NULL;
     json_array_foreach (json_object_get(answer, "apps"), i, row) {
         for (size_t k = 0; k < a->wish.paths.count; k++) {
@@ -142,15 +127,17 @@ static int look_while_attached(void *arg)
 
 /* ---- the verb ---- */
 
-static int try_up(struct verb *v)
+int verb_diff(struct verb *v)
 {
     static const struct cli_command diff = {.name = "diff"};
     const struct cli_command *own = v->s->command;
+    v->wishes.edit = edit_for_up;
+    v->wishes.arg = v;
     v->s->command = &diff;
     v->s->out = v->out;
     int status = cli_diff(v->s);
     v->s->command = own;
-    return status == CLI_DIFFERENT ? CLI_DONE : status;
+    return status;
 }
 
 static bool is_cron_service(const struct verb *v, const char *name)
@@ -194,9 +181,17 @@ static int release_and_follow(struct verb *v, const json_t *running, bool attach
         status = cli_writers_each(s, &a.wish.paths, false, note_known_task, known);
     }
     s->skips_watch = !verb_has(v, VERB_WAIT);
+    s->is_brief = !verb_has(v, VERB_VERBOSE);
+    s->has_more_steps = true;
     status = status != CLI_DONE ? status : verb_apply(v, &applied);
     status = status != CLI_DONE ? status : run_named_jobs(v, &applied);
     status = status != CLI_DONE ? status : restart_unchanged(v, applied.diff, running);
+    if (status == CLI_DONE && verb_has(v, VERB_WAIT)) {
+        status = verb_await_health(v);
+    }
+    if (status == CLI_DONE && !verb_has(v, CLI_JSON)) {
+        verb_print_summary(v, &applied);
+    }
     if (status == CLI_DONE && attaches) {
         a.deployment = json_string_value(applied.deployment);
         s->out = v->out;
@@ -233,15 +228,15 @@ int verb_up(struct verb *v)
     v->wishes.arg = v;
     if (v->wishes.untouched != NULL && verb_has(v, VERB_SCALE)) {
         cli_error(v->s, "--no-recreate would keep --scale from the running services. Use "
-                        "'muster app scale'.");
+                        "'muster compose scale'.");
         return CLI_USAGE;
     }
     if (status != CLI_DONE) {
         return status;
     }
     if (is_dry) {
-        return try_up(v);
+        status = verb_diff(v);
+        return status == CLI_DIFFERENT ? CLI_DONE : status;
     }
-    status = release_and_follow(v, running, attaches);
-    return status == CLI_DONE && verb_has(v, VERB_WAIT) ? verb_await_health(v) : status;
+    return release_and_follow(v, running, attaches);
 }

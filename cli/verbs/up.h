@@ -5,5 +5,6 @@
 #include "cli/verbs/project.h"
 
 int verb_up(struct verb *v);
+int verb_diff(struct verb *v);
 
 #endif

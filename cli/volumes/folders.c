@@ -335,6 +335,9 @@ static void say_moves(const struct folder_sync *y)
     size_t count = 0;
     for (size_t i = 0; i < y->moves.count; i++) {
         const struct vf_entry *e = &y->moves.v[i];
+        if (y->s->is_brief && !is_hash(e->hash, VF_ABSENT)) {
+            continue;
+        }
         /* A directory goes without saying if the next line is about a path in it. */
         bool is_named = e->kind != VF_DIRECTORY || i + 1 == y->moves.count ||
                         strncmp(e[1].path, e->path, strlen(e->path)) != 0;

@@ -6,6 +6,7 @@
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/session.h"
 #include "cli/volumes/ends.h"
 
@@ -41,7 +42,7 @@ int cli_replaced_keep(struct cli_session *s,
     int status = send_folder_step(s, "keep", folder, volume, &r);
     if (status != CLI_DONE || cli_reply_is_good(&r) || !has_changes) {
         /* Nothing is at stake, or cli_ask() has printed the error. */
-    } else if (keeps_no_files(&r) || cli_has(&s->args, CLI_FORCE)) {
+    } else if (keeps_no_files(&r) || cli_skips_guard(&s->args, GUARD_FILE_ROLLBACK)) {
         cli_hint(s, "Warning: A rollback will not restore the files of %s. %s",
                  cli_text(folder, "folder"),
                  r.status == 404 ? "The master is older than 0.4.0, or has --no-folders."
@@ -49,9 +50,8 @@ int cli_replaced_keep(struct cli_session *s,
     } else {
         cli_error(s, "%s on %s: %s", cli_text(folder, "folder"), cli_text(volume, "host"),
                   cli_text(r.json, "message"));
-        cli_hint(
-            s,
-            "Mend that, or add --force to release without a way back for these files.");
+        cli_hint(s, "Fix that, or add --no-file-rollback to release without a way back "
+                    "for these files.");
         status = CLI_FAILED;
     }
     cli_reply_release(&r);

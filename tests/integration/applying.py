@@ -153,7 +153,7 @@ def a_running_deployment_is_followed_or_in_the_way(c):
     r.run("apply -f a.yaml -f c.yaml --timeout=100ms --json", 6, '"running"')
     check(c.app("r/c") is not None, "the other app is changed meanwhile")
     r.run("diff -f b.yaml", 7, "is in the way")
-    r.run("apply -f b.yaml", 5, "--force")
+    r.run("apply -f b.yaml", 5, "--cancel-deployments")
     first = r.start("apply", "-f", "a.yaml")
     check("already" in first.stdout.readline(), "the command follows the deployment")
     second = r.start("apply", "-f", "b.yaml", "--force")
@@ -236,7 +236,7 @@ def a_compose_project_loses_no_service_and_no_secret(c):
     r.run("apply -f compose.yaml --profile x --detach", 0)  # no host has Docker, so the deployment stays
     check(r.run("diff -f compose.yaml -f secret.yaml --prune", 0).endswith("\nNothing to change.\n"), "a service whose profile is off is not pruned")
     r.write("p", "two")
-    r.run("apply -f compose.yaml", 5, "--force")
+    r.run("apply -f compose.yaml", 5, "--cancel-deployments")
     r.run("apply -f compose.yaml --force --expect=1-1", 5, "since the diff")
     r.run("diff -f compose.yaml", 7, "set the secret stack/p")  # neither has stored it
     c.accepted("DELETE", "/v2/groups/stack?force=true")
@@ -382,7 +382,7 @@ def a_job_is_pruned_after_its_app_has_changed(c):
     write("env: {A: b}", "")
     r.run("apply -f k.yaml --prune", 5, "the job k.slow is running")
     check(not c.app("k/web")["env"], "the app is not changed either")
-    r.run("apply -f k.yaml --prune --force", 0, "delete the job k.migrate")
+    r.run("apply -f k.yaml --prune --stop-job-runs", 0, "delete the job k.migrate")
     wait(lambda: job_ids(c, "k") == ["k.once", "kk"], "only the stored jobs of the group are gone")
 
     c.accepted("PUT", "/muster/jobs/k.shared", {"run": {"cmd": "true"}})

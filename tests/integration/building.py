@@ -113,7 +113,7 @@ def definitions(s):
     check(json.loads(s.run("image push worker:dev own/worker --json"))["sent_bytes"] == 0, "a second push sends nothing")
     put(s.dir / "alien/Dockerfile", "FROM scratch\nCOPY Dockerfile /\n")
     s.compose("diff", {"alien": {"build": "alien", "platform": "linux/s390x"}}, 7, "is for linux/s390x")
-    s.run("image push shop-alien", 1, "add --force")
+    s.run("image push shop-alien", 1, "add --allow-other-platform")
     put(s.dir / "out.json", {"id": "/own/out", "build": "link"})
     s.run("apply -f out.json", 1, "by a link")
     s.run("image push absent:1", 1, "No such image")

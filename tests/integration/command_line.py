@@ -282,7 +282,7 @@ def a_deployment_shows_what_it_waits_for():
         deployment = c.get("/v2/deployments")[0]["id"]
         check("big" in user.out("deployment", "list"), "the deployment continues after Ctrl-C")
         check("mem" in user.out("app", "why", "big"), "app why names the missing resource", user.out("app", "why", "big"))
-        check("--force" in user.error("app", "scale", "big", "2", code=5), "a change during the deployment is refused with a hint to --force")
+        check("--cancel-deployments" in user.error("app", "scale", "big", "2", code=5), "a change during the deployment is refused with a hint to its flag")
         user.run("app", "scale", "big", "2", "--force", "--timeout=100ms", code=6)
         user.run("deployment", "cancel", deployment, code=4)
         deployment = c.get("/v2/deployments")[0]["id"]

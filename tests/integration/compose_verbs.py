@@ -32,6 +32,7 @@ os.umask(0o022)
 
 def muster(*words, who="deployer", status=0, cwd=None, given="", **env):
     done = subprocess.run([MUSTER, *map(str, words)], cwd=cwd, env={**os.environ, **USERS[who], **env}, input=given, capture_output=True, text=True, timeout=200, check=False)
+    print("DBG $", *words, "\n" + done.stdout + done.stderr, flush=True)
     check(status in (None, done.returncode), f"{words} exits with {status}", done.returncode, done.stdout, done.stderr)
     return done
 
@@ -121,13 +122,60 @@ def the_project_is_found_as_by_compose():
     check("compose.override.yaml is not read" in muster("diff", "-f", "compose.yaml", cwd=p.dir, status=7).stderr, "a skipped override is named")
 
 
+def one_command_family_covers_a_life():
+    def web(word):
+        return service("httpd -p 80", environment={"WORD": word}, ports=["8400:80"], container_name="site")
+
+    def shell(name, line):
+        return p("exec", name, "sh", "-c", line, who="operator").stdout.strip()
+
+    muster("backup", "target", "add", "safe", HOST.dir / "safe", who="admin")
+    db = service(volumes=["./dbdata:/data"], healthcheck={"test": "true", "interval": "1s"})
+    db["x-muster"]["backup"] = {"to": "safe"}
+    with Project("life", {"version": "3"}, db=db, web=web("one"), php=service(volumes=["./uploads.ini:/uploads.ini"])) as p:
+        (p.dir / "uploads.ini").write_text("size=1\n")
+        check("not deployed" in p("releases", status=1).stderr, "a new project has no releases")
+        said = p("up", "--wait").stderr
+        # Only a slow machine prints progress.
+        lines = [line for line in said.splitlines() if "wait" not in line.lower()]
+        check(len(lines) == 6 and max(map(len, lines)) <= 100, "up prints a table, a note and its end", said)
+        check(lines[-1] == "Done." and said.lower().count("done") == 1, "it says done once", said)
+        rows = {line.split()[0]: line.split()[1:] for line in lines}
+        host = p("ps", "--format={{.Host}}", "db").stdout.strip()
+        check(rows["db"] == ["healthy", host, "./dbdata"] and ":8400" in rows["web"][2], "it shows states, hosts, data and URLs", said)
+        check("Nothing to change" in p("diff").stdout, "the cluster matches the file")
+        p.change(web=web("two"))
+        check("WORD" in p("diff", status=7).stdout, "diff shows the change")
+        said = p("up", "--wait", "--verbose").stderr
+        check("update /life/web" in said and "skips 'version'" in said and said.count("(recreated)") == 1, "--verbose adds the details", said)
+        advice = p("releases").stderr.split("'")[1].split()
+        check(advice[:2] == ["muster", "compose"], "the advice stays in the family", advice)
+        check(muster(*advice[1:]).stderr.endswith("done.\n") and shell("web", "echo $WORD") == "one", "and rolls back from any directory")
+        for wrong in "php", "php=x", "nothing=1":
+            p("scale", "web=3", wrong, status=1)
+        check("1 of 1" in p("why", "web").stdout and "/life/volumes" not in p("why").stdout, "a mistake scales nothing")
+        check("--allow-shared-data" in p("scale", "php=2", "--cancel-deployments", status=1).stderr, "a flag skips only its own guard")
+        p("scale", "php=2", "web=0", "--allow-shared-data")
+        check(len(p.ids("php")) == 2 and not p.ids("web"), "both services are scaled")
+        check("--backup=latest" in p("restore", who="operator", status=1).stderr, "a restore must name its backup")
+        for _ in cluster.if_long("restore"):
+            shell("db", "echo saved > /data/row")
+            p("backup")
+            check("/life/db" in p("backup", "--list").stdout, "the backup is listed")
+            shell("db", "echo lost > /data/row")
+            check("operator" in p("restore", "--backup=latest", status=1).stderr, "a deployer may not restore")
+            p("restore", "db", "--backup=latest", who="operator")
+            wait(lambda: p.ids("db"), "the service runs again")
+            check(shell("db", "cat /data/row") == "saved", "the data is back")
+
+
 def up_leaves_the_watch_and_the_services_to_the_cluster():
     with Project("watch", web=service("echo first"), other=service()) as p:
         with p.begin("up") as up:
             read_until(up.stdout.fileno(), "| first")
             other = p.ids("other")
             p.change(web=service("echo second", **{"x-muster": {"release": {"watchSeconds": 600}}}), other=service("echo changed"))
-            check("watch goes on" in p("up", "-d", "--remove-orphans", "web").stderr, "the command says that the watch goes on")
+            check("still monitors" in p("up", "-d", "--remove-orphans", "web").stderr, "the command says that the watch goes on")
             check("/watch/web" in muster("deployment", "list", "--json").stdout and len(p.ids("web")) == 1, "it does")
             read_until(up.stdout.fileno(), "| second")
             up.send_signal(signal.SIGINT)
@@ -332,11 +380,11 @@ def main():
     with HOST:
         for role in "viewer", "deployer", "operator":
             ports = ["--ports=81,8400"] * (role != "viewer")
-            token = muster("token", "create", role, f"--role={role}", "--apps=/shop,/findme,/watch,/crash,/runs,/copy,/tags,/times", *ports, who="admin").stdout.strip()
+            token = muster("token", "create", role, f"--role={role}", "--apps=/shop,/findme,/watch,/crash,/runs,/copy,/tags,/times,/life", *ports, who="admin").stdout.strip()
             USERS[role] = {"MUSTER_TOKEN": token, "MUSTER_URL": "https://127.0.0.1:8080", "MUSTER_CA": str(CONFIG / "secure/ca.pem"), "XDG_CONFIG_HOME": str(HOST.dir / role)}
         try:
             cluster.main(a_day_gives_the_results_of_compose, the_project_is_found_as_by_compose, up_leaves_the_watch_and_the_services_to_the_cluster,
-                         a_copy_stays_in_its_container, a_folder_removes_no_foreign_group, only_its_starter_gives_a_run_input,
+                         a_copy_stays_in_its_container, a_folder_removes_no_foreign_group, only_its_starter_gives_a_run_input, one_command_family_covers_a_life,
                          *cluster.if_long(a_first_release_that_crashes_shows_why_and_takes_a_fix, a_run_has_a_terminal_and_takes_no_cut_input,
                                           only_a_pull_or_the_policy_deploys_a_tag_that_has_moved, lines_have_the_times_at_which_they_were_written,
                                           a_deployer_deletes_volumes_and_keeps_bind_mounts))

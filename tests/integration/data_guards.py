@@ -3,6 +3,7 @@
 The short form uses only the deployer's token."""
 import json
 import os
+import re
 import subprocess
 
 import cluster
@@ -55,11 +56,11 @@ class Project:
         apps = C.get(f"/v2/groups/{self.name}?embed=group.apps&embed=group.apps.tasks")["apps"]
         return {app["id"]: (app["version"], [task["id"] for task in app["tasks"]]) for app in apps}
 
-    def refuses(self, words, ways):
+    def refuses(self, words, ways, flag=r"allow[-=](data-loss|shared-data)"):
         before = self.state()
         for way, body in ways:
             works, said = self.attempt(way, body)
-            check(not works and words in said and "force" in said, f"the {self.who}'s `{way}` is refused, and names the way forward", body, said)
+            check(not works and words in said and re.search(flag, said), f"the {self.who}'s `{way}` is refused, and names the way forward", body, said)
             check(self.state() == before, f"`{way}` changes nothing", before, self.state())
 
     def definition(self, service, **changes):
@@ -91,7 +92,10 @@ def anonymous_volumes_are_not_destroyed():
                 write("first")
                 p.up("--network=bridge")
                 write("second")
-                p.up("--force")
+                p.refuses("destroys the data", [("apply -f compose.yaml --name=@ --cancel-deployments --allow-shared-data", None),
+                                                ("compose -p @ restart --cancel-deployments", None),
+                                                ("POST /muster/apply?allow=cancel-deployments", {"definitions": [p.definition("db", env={})]})])
+                p.up("--force" if number else "--allow-data-loss")
                 p.shell("db", "touch /data/order")
                 first = C.get(f"/v2/apps/{p.name}/db/versions")["versions"][-1]
                 p.refuses("destroys the data", [("compose -p @ up -d --force-recreate", None)])
@@ -103,6 +107,7 @@ def anonymous_volumes_are_not_destroyed():
                     ("PUT /v2/groups/@", {"apps": [p.definition("db", env={})]}), ("POST /muster/apply", {"definitions": [p.definition("db", env={})]}),
                     *changes_of_instances(p, "db", 0)])
                 p.shell("db", "test -e /data/order")
+                p.do("compose -p @ rollback --allow-data-loss")
                 p.do("compose -p @ down")
                 write("third", **{"x-muster": {**SERVICE["x-muster"], "mounts": {"/data": "temporary"}}})
                 p.up()

@@ -85,8 +85,8 @@ def each_setting_has_one_owner():
         check(p.tasks() == tasks, "without a restart")
 
         p.define(port=81)
-        p.refuses("domain hand.test", [(APPLY, None)])
-        check("loses settings" in p.do(APPLY + " --force"), "a forced deploy warns")
+        p.refuses("domain hand.test", [(APPLY, None)], "--drop-manual-settings")
+        check("loses settings" in p.do(APPLY + " --drop-manual-settings"), "such a deploy warns")
         p.has("", "and removes the domain whose port is gone")
 
 

@@ -28,6 +28,8 @@ def the_help_fits_on_a_screen():
         for verb in verbs.split("|"):
             says(f"{group} {verb} --help", 0, "Usage:")
     says("help compose", 0, "--project-name")
+    says("help compose up", 0, "--allow-data-loss")
+    says("help node drain", 0, "Stop all tasks of the host now")
     says("help all", 0, "\nJobs:\n  job run ")
 
 

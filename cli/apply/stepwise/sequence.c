@@ -11,6 +11,7 @@
 #include "cli/connection/client.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/images/pulls.h"
 #include "cli/session.h"
 
@@ -50,7 +51,7 @@ static json_t *job_request(const struct cli_applying *a)
     }
     return json_pack("{s:O, s:o, s:O*, s:b, s:b}", "jobs", list->jobs, "groups", groups,
                      "keep", a->sources.stack.inactive, "prune", cli_has(args, CLI_PRUNE),
-                     "force", cli_has(args, CLI_FORCE));
+                     "force", cli_skips_guard(args, GUARD_JOB_RUNS));
 }
 
 static int check_needed_jobs(const struct cli_applying *a)

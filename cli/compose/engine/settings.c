@@ -171,7 +171,7 @@ static bool may_take_name(struct cmp_apps *all, const struct cmp_app *a, const c
     json_array_foreach (approvals, i, row) {
         may |= cli_is(row, "app", a->id) && cli_is(row, "setting", setting);
     }
-    if (!may) {
+    if (!may && !all->is_brief) {
         mu_auto_free char *command = plug_setting_command(a->id, setting);
         cmp_warn(all->r, cmp_get(a->service, "container_name"),
                  "Services reach '%s', but 'docker exec' on the host does not, because "

@@ -11,6 +11,7 @@
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/session.h"
 
 #define ENGINE_LABEL_PROJECT "com.docker.compose.project="
@@ -76,16 +77,16 @@ int cmp_project_name_check(struct cli_session *s, const char *name, const json_t
             other = stored;
         }
     }
-    if (other == NULL || cli_has(&s->args, CLI_FORCE)) {
+    if (other == NULL || cli_skips_guard(&s->args, GUARD_PROJECT_NAME)) {
         return CLI_DONE;
     }
     cli_error(s,
               "The project '%s' would share its services and volumes with the project "
               "'%s', because an id has '-' for each '_'.",
               name, other);
-    cli_hint(s,
-             "For a separate project, write another 'name' in the file. If it is the "
-             "same project, write its stored name there, or deploy once with --force.");
+    cli_hint(s, "For a separate project, write another 'name' in the file. If it is the "
+                "same project, write its stored name there, or deploy once with "
+                "--rename-project.");
     return CLI_FAILED;
 }
 

@@ -179,7 +179,7 @@ static void check_single_store(struct cmp_apps *all, const struct cmp_node *volu
         "that data, choose a new key. Otherwise remove 'name'.",
         volume->key, name, named.store);
     /* Without a record, the project may have run like this since before the upgrade. */
-    if (named.name == NULL || all->is_forced) {
+    if (named.name == NULL || all->renames_volumes) {
         cmp_warn(all->r, volume, "%s", text);
     } else {
         cmp_error(all->r, volume, "%s", text);
@@ -194,12 +194,12 @@ void cmp_volume_check_name(struct cmp_apps *all,
     check_single_store(all, volume);
     const char *name = cmp_volume_engine_name(all, volume);
     struct volume_identity v = find_by_key(all, volume->key);
-    bool is_forced = all->is_forced;
+    bool renames_volumes = all->renames_volumes;
     bool has_new_name = v.name != NULL && strcmp(v.name, name) != 0;
-    if (has_new_name && !is_forced) {
+    if (has_new_name && !renames_volumes) {
         cmp_error(all->r, volume,
                   "'%s' would get the data of the volume '%s'. For an empty volume, "
-                  "change its key too. To rename the volume, add --force.",
+                  "change its key too. To rename the volume, add --rename-volumes.",
                   volume->key, v.name);
     } else if (has_new_name) {
         cmp_warn(all->r, volume,
@@ -211,21 +211,21 @@ void cmp_volume_check_name(struct cmp_apps *all,
         return;
     }
     v = find_by_name(all, name);
-    if (v.store != NULL && is_key_in_file(all, v.key) && !is_forced) {
+    if (v.store != NULL && is_key_in_file(all, v.key) && !renames_volumes) {
         cmp_error(all->r, volume,
                   "'%s' would start empty, because the data of '%s' belongs to the key "
-                  "'%s'. Remove that key from the file, or add --force.",
+                  "'%s'. Remove that key from the file, or add --rename-volumes.",
                   volume->key, name, v.key);
     }
     if (v.store != NULL || cmp_get(volume, "name") == NULL) {
         return;
     }
     const char *replaced = find_replaced_key(all, a, target);
-    if (replaced != NULL && !is_forced) {
+    if (replaced != NULL && !renames_volumes) {
         cmp_error(all->r, volume,
                   "'%s' would start empty in the place of '%s', whose 'name' is not "
                   "recorded. To keep the data, write 'name: %s_%s'. For an empty volume, "
-                  "add --force.",
+                  "add --rename-volumes.",
                   volume->key, replaced, all->project, replaced);
         return;
     }
@@ -239,7 +239,7 @@ void cmp_volume_check_name(struct cmp_apps *all,
 static bool may_record_name(const struct cmp_apps *all, const char *key)
 {
     const struct volume_identity v = identity_of(all, key);
-    return v.store == NULL || v.name != NULL || all->is_forced;
+    return v.store == NULL || v.name != NULL || all->renames_volumes;
 }
 
 void cmp_volume_keys_write(struct cmp_apps *all,

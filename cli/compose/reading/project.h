@@ -46,8 +46,9 @@ struct cmp_request {
     const json_t *restarting;
     /* Return true for the private form (networks.h). The apps have their ids. */
     bool (*choose_form)(void *arg, const struct cmp_apps *all);
-    bool is_forced;      /* --force */
-    bool drops_defaults; /* --drop-kept-defaults */
+    bool renames_volumes; /* --rename-volumes */
+    bool is_brief;        /* see cmp_detail() */
+    bool drops_defaults;  /* --drop-kept-defaults */
     /* Fill the zeroed `out`. The function may be NULL. */
     void (*read_cluster)(void *arg, const struct cmp_apps *all, struct cmp_cluster *out);
     /* Return a new answer of cli_images_get(), or NULL after a failure. Its facts outlive

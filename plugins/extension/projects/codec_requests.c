@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "apps/app_secrets.h"
+#include "apps/applying/guards.h"
 #include "codec_answers.h"
 #include "codec_records.h"
 #include "containers/images/pins.h"
@@ -178,6 +179,21 @@ static bool read_ids(const json_t *list, struct mu_strings *out)
     return list == NULL || json_is_array(list);
 }
 
+static bool read_allowed_guards(const json_t *list, uint32_t *allowed)
+{
+    size_t i;
+    const json_t *name;
+    json_array_foreach (list, i, name) {
+        uint32_t guard =
+            json_is_string(name) ? plug_guard_parse(json_string_value(name)) : 0;
+        if (guard == 0) {
+            return false;
+        }
+        *allowed |= guard;
+    }
+    return json_is_array(list);
+}
+
 static bool read_volume_names(const json_t *list, struct mu_strings *out)
 {
     size_t i;
@@ -202,7 +218,7 @@ static int read_order(const struct mu_http_request *req,
     json_error_t fault;
     json_auto_t *body =
         json_loadb(req->body, req->body_len, JSON_REJECT_DUPLICATES, &fault);
-    json_t *services = NULL, *volumes = NULL;
+    json_t *services = NULL, *volumes = NULL, *allow = NULL;
     const char *action = "";
     json_int_t release = 0;
     int is_dry = 0, forces = 0, keeps_images = 0;
@@ -212,14 +228,15 @@ static int read_order(const struct mu_http_request *req,
     }
     if (body == NULL ||
         json_unpack_ex(body, &fault, JSON_STRICT,
-                       "{s:s, s?o, s?I, s?I, s?b, s?b, s?b, s?o}", "action", &action,
+                       "{s:s, s?o, s?I, s?I, s?b, s?b, s?b, s?o, s?o}", "action", &action,
                        "services", &services, "release", &release, "expect", out_expected,
                        "dryRun", &is_dry, "force", &forces, "keepImages", &keeps_images,
-                       "volumes", &volumes) < 0) {
-        return mu_fail(err, MU_E_INVALID,
-                       "The body needs 'action', and may have 'services', 'release', "
-                       "'volumes', 'expect', 'keepImages', 'dryRun' and 'force': %.100s",
-                       fault.text);
+                       "volumes", &volumes, "allow", &allow) < 0) {
+        return mu_fail(
+            err, MU_E_INVALID,
+            "The body needs 'action', and may have 'services', 'release', "
+            "'volumes', 'expect', 'keepImages', 'dryRun', 'allow' and 'force': %.100s",
+            fault.text);
     }
     while (out->action < PRJ_ACTION_COUNT && strcmp(action, actions[out->action]) != 0) {
         out->action++;
@@ -256,6 +273,10 @@ static int read_order(const struct mu_http_request *req,
     out->release = (uint32_t)release;
     out->is_dry = is_dry;
     out->forces = forces;
+    out->allowed = forces ? PLUG_GUARDS_ALL : 0;
+    if (allow != NULL && !read_allowed_guards(allow, &out->allowed)) {
+        return mu_fail(err, MU_E_INVALID, "'allow' must list guards such as data-loss.");
+    }
     return 0;
 }
 

@@ -7,6 +7,7 @@
 #include <muster/notices.h>
 
 #include "app_command.h"
+#include "apps/applying/guards.h"
 #include "apps/applying/image_wishes.h"
 #include "apps/applying/project_keys.h"
 #include "base/sm.h"
@@ -172,12 +173,13 @@ static void submit_apps(struct prj_operation *o)
     cmd.gone_group_count = o->plan.removes_group;
     cmd.force = o->replaces;
     cmd.keeps_guards = !o->order.forces;
+    cmd.accepted_hazards = plug_guards_hazards(o->order.allowed);
     cmd.client_ip = ip;
     cmd.uri = req->path;
     cmd.principal = req->principal;
     /* After Docker Compose's `down`, a service also gets new anonymous volumes. */
     if (o->order.action == PRJ_DO_DOWN || prj_action_deletes(o->order.action)) {
-        cmd.accepted_hazards = MU_HAZARD_ANONYMOUS_VOLUME | MU_HAZARD_UNMOUNTED_VOLUME;
+        cmd.accepted_hazards |= MU_HAZARD_ANONYMOUS_VOLUME | MU_HAZARD_UNMOUNTED_VOLUME;
     }
     if (o->order.keeps_images) {
         plug_restart_keep_images(&cmd);
@@ -417,6 +419,7 @@ static void submit_rollback(struct prj_operation *o)
     struct rel_record *r =
         rel_record_create(o->p, PRJ_ROLLBACK, req->principal, req->peer);
     r->forces = o->order.forces;
+    r->allowed = o->order.allowed;
     rel_restoration_fill(r, o->j, &o->plan, o->replaces);
     /* The project may have other deployments than at the dry run. */
     struct mu_command_request cmd = prj_app_command_request(&r->apps.command);
@@ -589,7 +592,7 @@ static bool replaces_deployments(const struct prj_operation *o)
                                        d->phase == MU_PHASE_ROLLING);
         }
     }
-    return o->order.forces || (has_any && does);
+    return (o->order.allowed & PLUG_GUARD_DEPLOYMENTS) != 0 || (has_any && does);
 }
 
 static int plan_action(struct prj_operation *o, struct mu_error *err)
@@ -598,7 +601,9 @@ static int plan_action(struct prj_operation *o, struct mu_error *err)
         return prj_plan_rollback(o->p, o->j, &o->viewer, &o->order, &o->plan, err);
     }
     if (o->order.action == PRJ_DO_DELETE) {
-        return prj_plan_removal(o->p, o->j, &o->viewer, o->order.forces, &o->plan, err);
+        return prj_plan_removal(o->p, o->j, &o->viewer,
+                                (o->order.allowed & PLUG_GUARD_DATA_LOSS) != 0, &o->plan,
+                                err);
     }
     if (o->order.action == PRJ_DO_REMOVE) {
         return prj_plan_selection(o->p, o->j, &o->viewer, &o->order, &o->plan, err);

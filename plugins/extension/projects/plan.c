@@ -1,6 +1,7 @@
 /* See plan.h. */
 #include "plan.h"
 
+#include "apps/applying/guards.h"
 #include "kit/texts.h"
 
 struct prj_app_step *prj_plan_app(struct prj_plan *plan,
@@ -136,7 +137,7 @@ static int check_direct_member(const char *project, const char *id, struct mu_er
     }
     return mu_fail(err, MU_E_CONFLICT,
                    "Nothing is changed, because this would also change the project %.*s. "
-                   "If you mean that, add --force.",
+                   "If you mean that, add --allow-subprojects.",
                    (int)len, id);
 }
 
@@ -147,7 +148,7 @@ int prj_plan_check_subgroups(const struct prj_project *j,
                              const struct prj_plan *plan,
                              struct mu_error *err)
 {
-    if (order->forces || order->services.count > 0) {
+    if ((order->allowed & PLUG_GUARD_SUBPROJECTS) != 0 || order->services.count > 0) {
         return 0;
     }
     bool removes = prj_action_deletes(order->action);

@@ -317,7 +317,7 @@ int prj_plan_removal(const struct prj *p,
     if (rc == 0 && r.unkept_path != NULL && !forces) {
         rc = mu_fail(err, MU_E_CONFLICT,
                      "Nothing is changed, because the data in %.60s could be lost for "
-                     "good. If you mean that, repeat the command with --force.",
+                     "good. If you mean that, repeat the command with --allow-data-loss.",
                      r.unkept_path);
     }
     if (rc == 0) {

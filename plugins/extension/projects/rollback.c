@@ -3,6 +3,7 @@
 
 #include "apps/app_borrows.h"
 #include "apps/app_fields.h"
+#include "apps/applying/guards.h"
 #include "apps/backups/pins.h"
 #include "apps/rollback/protection.h"
 #include "apps/secret_names.h"
@@ -451,17 +452,19 @@ check_data(const struct prj *p, const struct prj_plan *plan, struct mu_error *er
     for (size_t i = 0; i < plan->apps.count; i++) {
         const struct prj_app_step *s = &plan->apps.v[i];
         if (s->before == NULL && s->after->disk_count > 0) {
-            return mu_fail(err, MU_E_CONFLICT,
-                           "%.80s was deleted, and would come back with empty volumes. "
-                           "Add --force, and then use 'muster volume restore'.",
-                           s->after->id);
+            return mu_fail(
+                err, MU_E_CONFLICT,
+                "%.80s was deleted, and would come back with empty volumes. "
+                "Add --allow-empty-volumes, and then use 'muster volume restore'.",
+                s->after->id);
         }
         const char *deleted = find_deleted_volume(p, s);
         if (deleted != NULL) {
-            return mu_fail(err, MU_E_CONFLICT,
-                           "The volume %.80s was deleted, and would come back empty. "
-                           "Add --force, and then use 'muster volume restore'.",
-                           deleted);
+            return mu_fail(
+                err, MU_E_CONFLICT,
+                "The volume %.80s was deleted, and would come back empty. "
+                "Add --allow-empty-volumes, and then use 'muster volume restore'.",
+                deleted);
         }
     }
     return 0;
@@ -497,7 +500,7 @@ static int check_handover(const struct prj_plan *plan,
         if (leaving != NULL && coming != NULL) {
             return mu_fail(err, MU_E_CONFLICT,
                            "%.50s and %.50s could write to the volume %.40s at the same "
-                           "time. Scale the first one to 0, or add --force.",
+                           "time. Scale the first one to 0, or add --allow-shared-data.",
                            leaving, coming, b.volume);
         }
     }
@@ -561,14 +564,14 @@ int prj_plan_rollback(const struct prj *p,
     const struct prj_release *r = prj_book_numbered(&j->book, target);
     if (target == 0) {
         return mu_fail(err, MU_E_NOT_FOUND,
-                       "%.60s has no earlier release that ran well. 'muster app versions "
-                       "%.60s' lists its releases.",
+                       "%.60s has no earlier release that ran well. 'muster compose -p "
+                       "%.60s releases' lists them.",
                        j->id, j->id + 1);
     }
     if (r == NULL) {
         return mu_fail(
             err, MU_E_NOT_FOUND,
-            "%.60s has no release %u. 'muster app versions %.60s' lists its releases.",
+            "%.60s has no release %u. 'muster compose -p %.60s releases' lists them.",
             j->id, target, j->id + 1);
     }
     if (r->is_undone) {
@@ -587,8 +590,10 @@ int prj_plan_rollback(const struct prj *p,
     }
     int rc = plan_way_back((struct way_back){.p = p, .v = v, .j = j, .plan = plan},
                            target, err);
-    if (rc == 0 && !order->forces) {
+    if (rc == 0 && (order->allowed & PLUG_GUARD_SHARED_DATA) == 0) {
         rc = check_handovers(plan, err);
     }
-    return rc != 0 || order->forces ? rc : check_data(p, plan, err);
+    return rc != 0 || (order->allowed & PLUG_GUARD_EMPTY_VOLUMES) != 0
+               ? rc
+               : check_data(p, plan, err);
 }

@@ -3,6 +3,7 @@
 
 #include "apps/app_borrows.h"
 #include "apps/applying/bind_volumes.h"
+#include "apps/applying/guards.h"
 #include "apps/applying/owners.h"
 #include "apps/mounts/mounts.h"
 #include "definitions/app_id.h"
@@ -398,5 +399,6 @@ int prj_plan_selection(const struct prj *p,
         return 0;
     }
     prj_plan_release(plan);
-    return prj_plan_removal(p, j, v, order->forces, plan, err);
+    return prj_plan_removal(p, j, v, (order->allowed & PLUG_GUARD_DATA_LOSS) != 0, plan,
+                            err);
 }

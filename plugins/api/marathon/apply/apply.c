@@ -6,6 +6,7 @@
 
 #include "apply/codec_report.h"
 #include "apply/plan.h"
+#include "apps/applying/guards.h"
 #include "apps/applying/projects.h"
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_shown.h"
@@ -112,6 +113,7 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
     for (size_t i = 0; i < p->batch.app_count; i++) {
         mu_strings_add(&declared, p->batch.apps[i].app->id);
     }
+    bool cancels = (p->allowed & PLUG_GUARD_DEPLOYMENTS) != 0;
     struct mu_command_request cmd = {
         .type = MU_CMD_APPS_PUT,
         .apps = apps,
@@ -128,7 +130,8 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
         .dry_run = is_trial || p->is_dry,
         .deployment_id = MU_ID_EMPTY(p->release) ? NULL : p->release.s,
         /* A diff names the deployments that are in the way, and does not fail. */
-        .force = p->forces || is_trial,
+        .force = cancels || is_trial,
+        .keeps_guards = cancels && !p->forces && !is_trial,
         .declared = (const char *const *)declared.v,
         .declared_count = declared.count,
         .accepted_hazards = MU_HAZARD_SECOND_INSTANCE |
@@ -147,7 +150,7 @@ static void submit_plan(struct mrt_call *c, bool is_trial)
             ids[cmd.id_count++] = item->id;
         } else if (is_trial || item->fate != MRT_STAYS) {
             apps[cmd.app_count++] = p->batch.apps[i].app;
-        } else if (p->forces) {
+        } else if (cancels) {
             /* If a deployment of this app is cancelled, the new one finishes the work. */
             apps[cmd.app_count++] = item->stored;
         }
@@ -317,8 +320,10 @@ static bool read_query(struct mrt_call *c, struct mrt_plan *p)
             text[0] = '\0';
         }
         char *flag = plug_format(" %s ", text);
+        uint32_t guard = plug_guard_parse_parameter(text);
+        p->allowed |= guard;
         bool is_known =
-            strncmp(text, "expect=", 7) == 0 || len == 0 ||
+            strncmp(text, "expect=", 7) == 0 || guard != 0 || len == 0 ||
             strcmp(text, "rehearse=true") == 0 || read_release(c, text, &p->release) ||
             (strchr(text, ' ') == NULL && strstr(" dryRun=true dryRun=false prune=true "
                                                  "prune=false force=true force=false "
@@ -335,7 +340,7 @@ static bool read_query(struct mrt_call *c, struct mrt_plan *p)
             mrt_call_refuse(
                 c, 400,
                 "The parameter '%.*s' is not valid. There are dryRun=true, prune=true, "
-                "force=true, allWarnings=true, expect=TOKEN and group=ID.",
+                "force=true, allow=GUARD, allWarnings=true, expect=TOKEN and group=ID.",
                 len < 100 ? (int)len : 100, s);
             return false;
         }
@@ -345,6 +350,7 @@ static bool read_query(struct mrt_call *c, struct mrt_plan *p)
     p->is_dry = p->rehearses || mrt_query_flag(req, "dryRun", false);
     p->prunes = mrt_query_flag(req, "prune", false);
     p->forces = mrt_query_flag(req, "force", false);
+    p->allowed |= p->forces ? PLUG_GUARDS_ALL : 0;
     p->warns_of_all = mrt_query_flag(req, "allWarnings", false);
     const char *wish =
         mu_http_header_get(req->headers, req->header_count, PLUG_DEFAULTS_HEADER);

@@ -27,7 +27,7 @@ static void refuse_loss(struct mrt_batch *b,
     mu_auto_free char *text = plug_format(
         "The %s of %s was added outside the file, and this deploy would remove it, "
         "because %s. Set it in the file, or remove it first in the web UI or with "
-        "'muster app set'. A deploy with --force also removes it.",
+        "'muster app set'. A deploy with --drop-manual-settings also removes it.",
         lost->key, given->app->id, lost->value);
     mrt_batch_add_fault(b, given->path, "", text);
 }

@@ -9,6 +9,7 @@
 #include "apply/older_owners.h"
 #include "apps/app_fields.h"
 #include "apps/app_secrets.h"
+#include "apps/applying/guards.h"
 #include "apps/compose_service.h"
 #include "definitions/app_id.h"
 #include "definitions/changes/codec_differences.h"
@@ -214,7 +215,8 @@ const char *mrt_plan_newer_than(const struct mrt_plan *p, const char *token)
 
 int mrt_plan_complete(struct mrt_plan *p, const struct plug_viewer *v)
 {
-    int rc = mrt_manual_keep(&p->batch, v, p->forces, p->prunes, &p->dropped);
+    int rc = mrt_manual_keep(&p->batch, v, (p->allowed & PLUG_GUARD_MANUAL_SETTINGS) != 0,
+                             p->prunes, &p->dropped);
     if (rc < 0) {
         return rc;
     }

@@ -44,6 +44,7 @@ struct mrt_plan {
     struct mrt_batch_reader *reader;
     struct mrt_batch batch;
     bool is_dry, prunes, forces, warns_of_all, wants_defaults;
+    uint32_t allowed; /* enum plug_guard; all of them with `forces` */
     /* A CLI of 0.3.0 or 0.4.0 checks anonymous volumes itself, and does not say which of
      * them are temporary. */
     bool is_from_older_cli;

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/applying/guards.h"
 #include "apps/retention.h"
 #include "definitions/json/problems.h"
 #include "fields/instances.h"
@@ -498,6 +499,14 @@ void mrt_call_submit(struct mrt_call *c,
     cmd->uri = mu_buf_str(&uri);
     cmd->principal = c->rq.http->principal;
     cmd->keeps_guards |= mrt_query_flag(c->rq.http, "keepGuards", false);
+    enum { ALLOW_PARAMETERS_MAX = 32 };
+    char guard[32];
+    for (unsigned i = 0;
+         i < ALLOW_PARAMETERS_MAX &&
+         mu_http_query_get(c->rq.http->query, "allow", i, guard, sizeof(guard)) > 0;
+         i++) {
+        cmd->accepted_hazards |= plug_guards_hazards(plug_guard_parse(guard));
+    }
     data_loss(&c->rq.viewer, cmd, &c->losses);
     c->done = done;
     c->submitted = true;

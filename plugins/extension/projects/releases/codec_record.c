@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "apps/applying/guards.h"
 #include "codec_fields.h"
 #include "codec_records.h"
 #include "releases/record_shape.h"
@@ -30,6 +31,7 @@ static json_t *encode_head(const struct rel_record *r)
     prj_put_number(o, REL_HEAD.at, r->at_ms);
     prj_put_number(o, REL_HEAD.ended, r->ended_ms);
     prj_put_flag(o, REL_HEAD.force, r->forces);
+    prj_put_number(o, REL_HEAD.allowed, r->forces ? 0 : r->allowed);
     prj_put_flag(o, REL_HEAD.adopted, r->is_adopted);
     plug_set(o, REL_HEAD.pruned, prj_map_encode(&r->pruned));
     plug_set(o, REL_HEAD.watched, prj_map_encode(&r->watched));
@@ -58,6 +60,8 @@ static bool decode_head(const json_t *o, struct rel_record *r)
     r->at_ms = plug_get_number(o, REL_HEAD.at);
     r->ended_ms = plug_get_number(o, REL_HEAD.ended);
     r->forces = plug_get_flag(o, REL_HEAD.force);
+    r->allowed =
+        r->forces ? PLUG_GUARDS_ALL : (uint32_t)plug_get_number(o, REL_HEAD.allowed);
     r->is_adopted = plug_get_flag(o, REL_HEAD.adopted);
     prj_map_decode(plug_get(o, REL_HEAD.pruned), &r->pruned);
     prj_map_decode(plug_get(o, REL_HEAD.watched), &r->watched);

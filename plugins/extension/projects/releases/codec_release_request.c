@@ -1,6 +1,7 @@
 /* See codec_release_request.h. */
 #include "releases/codec_release_request.h"
 
+#include "apps/applying/guards.h"
 #include "apps/secret_names.h"
 #include "base/base64.h"
 #include "definitions/app_id.h"
@@ -60,6 +61,9 @@ read_release_query(const char *query, struct rel_request *out, struct mu_error *
         } else if (strncmp(text, "group=", 6) == 0) {
             json_array_append_new(groups, plug_string(text + 6));
             (void)mu_buf_printf(&options, "&%.*s", (int)len, at);
+        } else if (plug_guard_parse_parameter(text) != 0) {
+            out->allowed |= plug_guard_parse_parameter(text);
+            (void)mu_buf_printf(&options, "&%s", text);
         } else if (!read_switch(text, "dryRun", &out->is_dry) &&
                    !read_switch(text, "prune", &out->prunes) &&
                    !read_switch(text, "force", &out->forces) &&
@@ -67,16 +71,18 @@ read_release_query(const char *query, struct rel_request *out, struct mu_error *
             return mu_fail(
                 err, MU_E_INVALID,
                 "The parameter '%.*s' is not valid. There are dryRun=true, prune=true, "
-                "force=true, allWarnings=true, expect=TOKEN and group=ID.",
+                "force=true, allow=GUARD, allWarnings=true, expect=TOKEN and group=ID.",
                 len < 60 ? (int)len : 60, at);
         }
         at += len;
     }
+    out->allowed |= out->forces ? PLUG_GUARDS_ALL : 0;
     out->options = mu_xasprintf(
         "%s%s%s%s", mu_buf_str(&options), out->prunes ? "&prune=true" : "",
         out->forces ? "&force=true" : "", warns_of_all ? "&allWarnings=true" : "");
     out->jobs = json_pack("{s:[], s:O, s:b, s:b, s:b}", "jobs", "groups", groups, "prune",
-                          out->prunes, "force", out->forces, "allWarnings", warns_of_all);
+                          out->prunes, "force", (out->allowed & PLUG_GUARD_JOB_RUNS) != 0,
+                          "allWarnings", warns_of_all);
     return 0;
 }
 

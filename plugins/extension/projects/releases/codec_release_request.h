@@ -15,6 +15,7 @@ struct rel_secret_value {
 
 struct rel_request { /* zeroed: empty */
     bool is_dry, prunes, forces;
+    uint32_t allowed;            /* enum plug_guard; all of them with `forces` */
     char *options;               /* for /muster/apply; each parameter begins with '&' */
     char *app_token, *job_token; /* the two parts of `expect`; NULL without it */
     json_t *apps, *jobs;         /* the bodies for the two routes */

@@ -5,6 +5,7 @@
 #include <stdarg.h>
 
 #include "apps/app_secrets.h"
+#include "apps/applying/guards.h"
 #include "chores.h"
 #include "codec_answers.h"
 #include "kit/codec_routes.h"
@@ -367,8 +368,8 @@ static bool check_absent_jobs(struct submission *s)
                                   is_pruned ? "--prune would delete it"
                                             : "there is no such job");
         }
-        if (is_pruned && plug_number(job, "activeRuns") > 0 && !s->request.forces &&
-            !s->request.is_dry) {
+        if (is_pruned && plug_number(job, "activeRuns") > 0 &&
+            (s->request.allowed & PLUG_GUARD_JOB_RUNS) == 0 && !s->request.is_dry) {
             return refuse_release(s, 409,
                                   "Nothing is changed, because the job %s is running.",
                                   plug_text(job, "id"));
@@ -404,10 +405,14 @@ static bool check_hazards(struct submission *s)
     size_t i;
     const json_t *hazard;
     json_array_foreach (json_object_get(s->app_plan, "hazards"), i, hazard) {
-        if (json_is_true(json_object_get(hazard, "needsForce")) && !s->request.forces &&
+        const char *guard = plug_hazard_shares_data(plug_text(hazard, "kind"))
+                                ? "shared-data"
+                                : "data-loss";
+        if (json_is_true(json_object_get(hazard, "needsForce")) &&
+            (s->request.allowed & plug_guard_parse(guard)) == 0 &&
             plan_changes(s->app_plan)) {
-            return refuse_release(s, 422, "%s Add force=true to go on.",
-                                  plug_text(hazard, "message"));
+            return refuse_release(s, 422, "%s Add allow=%s or force=true to go on.",
+                                  plug_text(hazard, "message"), guard);
         }
     }
     return true;
@@ -514,6 +519,7 @@ static struct rel_record *create_record_of_apps(const struct submission *s)
         rel_record_create(s->p, PRJ_APPLY, s->http->principal, s->http->peer);
     r->label.commit = mu_xstrdup(s->request.commit);
     r->forces = s->request.forces;
+    r->allowed = s->request.allowed;
     /* With the token, the apps change only as planned, also under the next leader. */
     r->apps.query =
         mu_xasprintf("%s&expect=%s", s->request.options, plug_text(s->app_plan, "token"));
@@ -551,7 +557,7 @@ static const struct rel_record *find_repeated(const struct submission *s,
     }
     for (size_t i = 0; i < s->p->releases.count; i++) {
         const struct rel_record *first = s->p->releases.v[i];
-        if (mu_pairs_equal(&first->pruned, &r->pruned) && first->forces == r->forces &&
+        if (mu_pairs_equal(&first->pruned, &r->pruned) && first->allowed == r->allowed &&
             plug_same_text(first->label.author, r->label.author)) {
             return first;
         }

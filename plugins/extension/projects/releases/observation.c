@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "apps/applying/guards.h"
 #include "codec_records.h"
 #include "kit/texts.h"
 #include "rights/walls.h"
@@ -205,7 +206,8 @@ static int observe_pruned(const struct rel_record *r, struct rel_observation *o)
         }
         if (found.now != NULL && is_still_prunable(r, found.now, r->pruned.v[i].value)) {
             plan_job(o, found.now->id, found.now, NULL);
-            bool stops_runs = r->forces && r->label.kind == PRJ_APPLY;
+            bool stops_runs =
+                (r->allowed & PLUG_GUARD_JOB_RUNS) != 0 && r->label.kind == PRJ_APPLY;
             if (found.active_count > 0 && !stops_runs && o->obstacle == NULL) {
                 o->facts.has_running_job = true;
                 o->obstacle = mu_xasprintf(

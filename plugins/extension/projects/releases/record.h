@@ -56,6 +56,7 @@ struct rel_record {
     char *peer;
     int64_t at_ms, ended_ms;
     bool forces;
+    uint32_t allowed; /* enum plug_guard; all of them with `forces` */
     struct rel_state state;
     struct rel_changes changes; /* until the release is done */
     struct rel_apps apps;       /* until they have changed */

@@ -17,6 +17,7 @@
     F(NUMBER, at)                                                                        \
     F(NUMBER, ended)                                                                     \
     F(FLAG, force)                                                                       \
+    F(NUMBER, allowed)                                                                   \
     F(FLAG, adopted) F(MAP, pruned) F(MAP, watched) F(TEXT, reason) F(TEXT, problem)
 PLUG_SHAPE(REL_HEAD, REL_HEAD_FIELDS);
 

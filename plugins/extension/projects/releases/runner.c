@@ -1,6 +1,7 @@
 /* See runner.h. The callbacks only note results. The next steps follow from the timer. */
 #include "releases/runner.h"
 
+#include "apps/applying/guards.h"
 #include "apps/applying/projects.h"
 #include "kit/hops.h"
 #include "kit/texts.h"
@@ -203,6 +204,7 @@ static void change_release_apps(struct rel_record *r)
         struct mu_command_request cmd = prj_app_command_request(&r->apps.command);
         cmd.deployment_id = r->label.id.s;
         cmd.keeps_guards = !r->forces;
+        cmd.accepted_hazards = plug_guards_hazards(r->allowed);
         cmd.is_rollback = true;
         submit_to_apps(r, cmd);
     } else {

@@ -1628,6 +1628,7 @@ export interface ProjectOrder {
   expect?: number; // the number that the newest release must have
   keepImages?: boolean; // a restart does not resolve the tags again
   dryRun?: boolean;
+  allow?: ("cancel-deployments" | "data-loss" | "shared-data" | "empty-volumes" | "subprojects")[]; // skip only these guards, where force skips all
   force?: boolean;
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "apps/app_fields.h"
+#include "apps/applying/guards.h"
 #include "base/alloc.h"
 #include "machine/guards/losses.h"
 #include "machine/guards/writers.h"
@@ -12,8 +13,11 @@ static int refuse_hazard(struct proposal *p, const struct mu_hazard *h, struct o
 {
     /* A forced cancellation does not undo anything, so force is no way forward there. */
     bool may_force = p->command->type != MU_CMD_DEPLOYMENT_STOP;
-    p->refusal = mu_xasprintf(
-        "%s%s", h->text, may_force ? " To go on anyway, use --force (force=true)." : "");
+    bool shares = (plug_guards_hazards(PLUG_GUARD_SHARED_DATA) & h->kind) != 0;
+    mu_auto_free char *advice = mu_xasprintf(
+        " To go on anyway, use --allow-%s. --force (force=true) skips all guards.",
+        shares ? "shared-data" : "data-loss");
+    p->refusal = mu_xasprintf("%s%s", h->text, may_force ? advice : "");
     o->long_text = p->refusal;
     o->app_id = h->app_id;
     o->path = h->kind == MU_HAZARD_SECOND_INSTANCE ? "/instances" : "/container";

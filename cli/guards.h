@@ -1,0 +1,23 @@
+/* A guard refuses a risky change. Each guard has a flag that skips only that guard
+ * (guards.inc), and --force skips all of them. The CLI checks some guards itself, and
+ * passes the flags of the others to the leader (apps/applying/guards.h). */
+#ifndef MU_CLI_GUARDS_H
+#define MU_CLI_GUARDS_H
+
+#include <jansson.h>
+
+#include "cli/arguments.h"
+
+#define CLI_OLD_GUARDS_HINT                                                              \
+    "An older leader cannot skip a single guard, and needs --force."
+
+/* True if the user has given the guard's flag, or --force. */
+bool cli_skips_guard(const struct cli_arguments *args, enum cli_option guard);
+/* The list for the field `allow`, or NULL if it is empty. The caller owns it. */
+json_t *cli_guards_encode(const struct cli_arguments *args);
+/* The same as parameters, such as "&allow=data-loss", or "". The caller frees them. */
+char *cli_guards_query(const struct cli_arguments *args);
+/* The whole query for a route below /v2, with `force`. The caller frees it. */
+char *cli_guards_marathon_query(const struct cli_arguments *args);
+
+#endif

@@ -1,0 +1,70 @@
+/* See option_help.h. */
+#include "cli/option_help.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/check.h"
+
+#define PROJECT_NAME_HELP                                                                \
+    "For a Compose file: the project. Default: the name that Compose would choose."
+#define FORCED_RESTORE_HELP                                                              \
+    "Restore although this also replaces shared volumes, skips volumes of the backup, "  \
+    "leaves a bind mount on the old host, or separates a service from its shared "       \
+    "volumes."
+
+static const struct {
+    const char *command;
+    enum cli_option option;
+    const char *help;
+} own_helps[] = {
+    {"node drain", CLI_FORCE, "Stop all tasks of the host now, as with --deadline=0s."},
+    {"node reboot", CLI_FORCE,
+     "Do not wait for healthy apps, for the gateways, or for an instance's turn to "
+     "stop."},
+    {"node remove", CLI_FORCE,
+     "Do not wait until an unresponsive host is marked unreachable."},
+    {"credential separate", CLI_FORCE,
+     "Continue although older masters could lock hosts out."},
+    {"credential end-shared", CLI_FORCE, "Continue although hosts may be locked out."},
+    {"deployment cancel", CLI_FORCE,
+     "Leave the apps as they are, instead of rolling them back."},
+    {"image push", CLI_FORCE, "The same as --allow-other-platform."},
+    {"app delete", CLI_FORCE, "Cancel running deployments that block the deletion."},
+    {"task kill", CLI_FORCE, "With --scale: cancel running deployments that block it."},
+    {"node drain", CLI_DEADLINE,
+     "Stop the remaining tasks after this time. Default: the master's --drain_deadline."},
+    {"node reboot", CLI_DEADLINE,
+     "Stop the remaining tasks after this time. Default: 1h."},
+    {"run", CLI_NAME,
+     "The id of the app. Default: derived from the image or the command."},
+    {"apply", CLI_NAME, PROJECT_NAME_HELP},
+    {"diff", CLI_NAME, PROJECT_NAME_HELP},
+    {"convert", CLI_NAME, PROJECT_NAME_HELP},
+    {"convert", CLI_NETWORK, "'private' or 'bridge'. Default: bridge."},
+    {"compose ps", VERB_FILTER, "status=STATE: only the instances in this state."},
+    {"compose ls", VERB_FILTER,
+     "name=TEXT: only the projects with this text in their name."},
+    {"compose restore", CLI_FROM_BACKUP,
+     "The backup to restore. 'muster compose backup --list' shows the ids."},
+    {"compose restore", CLI_FORCE_MOVE, FORCED_RESTORE_HELP},
+    {"volume restore", CLI_FORCE_MOVE, FORCED_RESTORE_HELP},
+};
+
+struct cli_option_row cli_option_row_for(const struct cli_command *command,
+                                         enum cli_option option)
+{
+    struct cli_option_row row = *cli_option_row(option);
+    if ((option == CLI_FORCE || option == VERB_FORCE) &&
+        cli_option_is_in(GUARD_DATA_LOSS, command->options)) {
+        row.help = "Skip all guards below at once. This cancels running deployments, and "
+                   "can lose data. Prefer the flag that the error names.";
+    }
+    for (size_t i = 0; i < MU_COUNT_OF(own_helps); i++) {
+        if (own_helps[i].option == option &&
+            strcmp(own_helps[i].command, command->name) == 0) {
+            row.help = own_helps[i].help;
+        }
+    }
+    return row;
+}
