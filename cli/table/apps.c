@@ -91,8 +91,12 @@ const struct cli_command cli_area_apps[] = {
          "\n"
          "  muster apply -f shop.yaml\n"
          "  muster apply -f deploy/ --prune --timeout=10m",
-     .options = CLI_OPTIONS(
-         APPLIES, CLI_DEPLOYS, CLI_EXPECT, CLI_RELEASE_GUARDS, GUARD_JOB_RUNS),
+     .options = CLI_OPTIONS(APPLIES,
+                            CLI_DEPLOYS,
+                            CLI_EXPECT,
+                            VERB_REGISTRY_AUTH,
+                            CLI_RELEASE_GUARDS,
+                            GUARD_JOB_RUNS),
      .run = cli_apply},
     {.heading = "Apps",
      .name = "app list",
