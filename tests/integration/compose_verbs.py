@@ -32,7 +32,6 @@ os.umask(0o022)
 
 def muster(*words, who="deployer", status=0, cwd=None, given="", **env):
     done = subprocess.run([MUSTER, *map(str, words)], cwd=cwd, env={**os.environ, **USERS[who], **env}, input=given, capture_output=True, text=True, timeout=200, check=False)
-    print("DBG $", *words, "\n" + done.stdout + done.stderr, flush=True)
     check(status in (None, done.returncode), f"{words} exits with {status}", done.returncode, done.stdout, done.stderr)
     return done
 
@@ -129,6 +128,7 @@ def one_command_family_covers_a_life():
     def shell(name, line):
         return p("exec", name, "sh", "-c", line, who="operator").stdout.strip()
 
+    (HOST.dir / "safe").mkdir()
     muster("backup", "target", "add", "safe", HOST.dir / "safe", who="admin")
     db = service(volumes=["./dbdata:/data"], healthcheck={"test": "true", "interval": "1s"})
     db["x-muster"]["backup"] = {"to": "safe"}
