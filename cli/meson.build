@@ -88,6 +88,7 @@ cli_sources = files(
     'compose/paths.c',
     'compose/places.c',
     'compose/ports.c',
+    'compose/preview.c',
     'compose/reading/project.c',
     'compose/stack.c',
     'compose/reading/references.c',
@@ -193,6 +194,7 @@ cli_sources = files(
     'output/rollback_text.c',
     'output/status_line.c',
     'output/table.c',
+    'output/usage_text.c',
     'output/yaml_text.c',
     'people/accounts.c',
     'people/approvals.c',
@@ -203,6 +205,7 @@ cli_sources = files(
     'people/login.c',
     'people/password.c',
     'projects/commands.c',
+    'projects/previews.c',
     'projects/requests.c',
     'session.c',
     'ssh/known.c',
@@ -257,8 +260,8 @@ foreach list : is_batched ? ['cli_sources'] : []
     set_variable(list, run_command(batch, list, get_variable(list), check: true).stdout().strip().split('\n'))
 endforeach
 template_files = []
-foreach name : ['Dockerfile', 'archive.yaml', 'archiver.py', 'compose.yaml', 'database.py', 'dumps.py', 'gate.py', 'instance.py', 'monitor.py', 'pgbackrest-push.sh',
-        'recovery.py', 'repository.py', 'rules.py', 'store.py', 'supervisor.py', 'watchdog.py']
+foreach name : ['Dockerfile', 'README.md', 'archive.yaml', 'archiver.py', 'backlog.py', 'compose.yaml', 'database.py', 'dumps.py', 'gate.py', 'instance.py', 'monitor.py',
+        'pgbackrest-push.sh', 'recovery.py', 'repository.py', 'rules.py', 'run_patroni.py', 'store.py', 'supervisor.py', 'watchdog.py']
     template_files += files('../docs/examples/postgres17' / name)
 endforeach
 templates = custom_target(output: 'template_files.inc', input: template_files, command: [find_program('../scripts/embed-templates'), '@INPUT@'], capture: true)

@@ -7,6 +7,7 @@
 #include "cli/compose/reading/variables.h"
 
 struct cmp_apps;
+struct cmp_preview;
 struct cmp_cluster;
 struct cmp_project;
 
@@ -49,6 +50,8 @@ struct cmp_request {
     bool renames_volumes; /* --rename-volumes */
     bool is_brief;        /* see cmp_detail() */
     bool drops_defaults;  /* --drop-kept-defaults */
+    /* Decide whether the group is a preview. The function may be NULL. */
+    void (*choose_preview)(void *arg, const char *group, struct cmp_preview *out);
     /* Fill the zeroed `out`. The function may be NULL. */
     void (*read_cluster)(void *arg, const struct cmp_apps *all, struct cmp_cluster *out);
     /* Return a new answer of cli_images_get(), or NULL after a failure. Its facts outlive

@@ -302,6 +302,8 @@ export interface AppRow extends Wait {
   mem: number;
   cpus_used?: number; // measured
   mem_used?: number;
+  cpus_limit?: number; // the sum of the instances' CPU limits; missing if one has none
+  mem_limit?: number; // the sum of their memory limits; missing if one has none, and for a pod
   labels: Record<string, string>;
   image?: string;
   cmd?: string; // or the `args`
@@ -325,6 +327,7 @@ export interface AppPage extends AppRow {
   version_number: number;
   may_change?: boolean; // missing without a sign-in
   definition: AppOrPod;
+  compose_summary?: Record<string, string[]>; // only from a Compose file: its settings as lines for people, by title
   images?: VersionImage[];
   fields?: {
     name: string;
@@ -663,6 +666,7 @@ export interface Volume {
   from?: string;
   keptSeconds?: number; // how long the data would outlive its app; missing while the agent is away
   notKept?: string; // why that is 0
+  used?: number; // the measured bytes on disk; missing if unknown
   keptAt?: string;
   keptUntil?: string;
   role?: string;
@@ -844,6 +848,7 @@ export interface Run {
 export interface Job {
   id: string;
   definition: JobDefinition;
+  compose_summary?: Record<string, string[]>; // only from a Compose file: its settings as lines for people, by title
   version: string | null;
   once: boolean;
   next: string[]; // times with the zone's offset: one in the list, otherwise five
@@ -1431,6 +1436,8 @@ export interface Me {
   principal: string;
   may_manage_users: boolean;
   may_make_tokens: boolean;
+  used?: string; // when a pipeline's token was last used
+  may_change_password?: boolean; // true for a user, and for the `admin` of `muster init`
   role?: UserRole;
   apps?: string;
   hosts?: string;
@@ -1502,7 +1509,7 @@ export interface ReleaseRequest {
     parts: (string | {
       secret: string; // the name of a secret that the sender may use
     })[]; // texts and stored secrets, which the leader joins
-  }>; // up to 1,000 values by name
+  }>; // up to 1,000 values by name. Each is a string, `{"base64": STRING}`, or `{"parts": ["text", {"secret": NAME}]}`, which the leader joins from stored secrets that you may use
   jobGroups?: string[]; // further groups whose other jobs `prune` deletes
   keep?: string[]; // the paths of apps and jobs that are neither pruned nor listed
   again?: string[]; // apps and jobs that run again
@@ -1570,8 +1577,15 @@ export interface ProjectRow {
   compose: boolean;
   services: number;
   active: number;
+  preview?: ProjectPreview; // only for a project that expires
   jobs: number;
   release?: ProjectRelease; // the newest
+}
+
+export interface ProjectPreview {
+  expiresAt: string; // when the leader removes the project and its data
+  keep?: string[]; // the `--preview-keep` of the last deploy
+  problem?: string; // why it is not removed although it has expired
 }
 
 /* `running` only says that it is started. */
@@ -1601,6 +1615,7 @@ export interface ProjectPage {
   services: number;
   active: number;
   release?: ProjectRelease; // the newest
+  preview?: ProjectPreview; // only for a project that expires
   mayChange: boolean;
   why?: string; // what it waits for
   problem?: string; // its last action is incomplete
