@@ -323,7 +323,7 @@ int cli_project_why(struct cli_session *s, const char *id, json_t *project)
         const json_t *row = json_array_get(rows, i);
         /* A holder of volumes is not in the Compose file, so only its problems matter. */
         if (s->wishes != NULL && has_project_flag(row, "holdsOnly") &&
-            cli_text(row, "why")[0] == '\0') {
+            cli_is(row, "status", "running")) {
             continue;
         }
         s->args.words.v[0] = cli_text(row, "id");
