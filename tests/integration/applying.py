@@ -1,4 +1,4 @@
-"""`muster diff` and `muster apply`, and the how-to docs/how-to/release-from-git.md."""
+"""`muster diff` and `muster apply`, and the guide docs/mesos/apply.md."""
 import json
 import os
 import subprocess
@@ -246,7 +246,7 @@ def a_compose_project_loses_no_service_and_no_secret(c):
 
 
 def the_how_to_works(c):
-    page, r = Page("release-from-git.md"), Repository(c, "how-to")
+    page, r = Page("apply.md"), Repository(c, "how-to")
     r.write("deploy/shop.yaml", page.block("id: /shop"))
 
     def served():

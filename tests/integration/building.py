@@ -104,7 +104,7 @@ def definitions(s):
     put(s.dir / "web/Dockerfile", f"FROM busybox\nCOPY data /data\nCOPY data /data\nCOPY data /data\n{SLEEPS}")
     docker("build", "-t", "worker:dev", s.dir / "web")
     page.run("image push", MUSTER_URL=s.url)
-    put(s.dir / "apps.yaml", page.block("local:worker").replace("/shop", "/own"))
+    put(s.dir / "apps.yaml", howto.Page("apply.md").block("local:worker").replace("/shop", "/own"))
     put(s.dir / "more.json", [{"id": "own.once", "run": {"build": "web", "args": ["cat", "/data"], "cpus": 0.1, "mem": 32}},
                               {"id": "/own/pod", "scaling": {"kind": "fixed", "instances": 0}, "containers": [{"name": "a", "build": "web", "resources": {"cpus": 0.1, "mem": 32}}]}])
     s.run("apply -f apps.yaml -f more.json")

@@ -413,7 +413,8 @@ def a_master_takes_each_project_and_its_conversion_alike():
         folder = pathlib.Path(scratch)
         (folder / "key").write_text(os.urandom(32).hex())
         (folder / "key").chmod(0o600)
-        for name, text in (("compose.yaml", page.block("postgres:16")), ("own.yaml", page.block("canary")), ("password.txt", "hidden")):
+        canary = Page("update-an-app.md").block("canary:").replace("build: .", "image: nginx")
+        for name, text in (("compose.yaml", page.block("image: postgres:16")), ("own.yaml", canary), ("password.txt", "hidden")):
             (folder / name).write_text(text)
         with Cluster(docker="", flags=[f"--secrets_key={folder}/key"]) as c:
             url = f"--url=127.0.0.1:{c.api}"
@@ -429,7 +430,7 @@ def a_master_takes_each_project_and_its_conversion_alike():
                     c.accepted("DELETE", f"/v2/groups/{json.loads((project / 'answer.json').read_text())['name']}?force=true")
             (folder / "first.yaml").write_text(Page("three-hosts.md").block("x-muster").replace("build: .", "image: nginx"))
             muster(folder, "diff", url, "-f", "first.yaml", "--name", "first", code=7)
-            page.run("muster convert", cwd=folder)
+            Page("apply.md").run("muster convert", cwd=folder)
             muster(folder, "diff", url, "-f", "own.yaml", "--name", "own", code=7)
             said = muster(folder, "apply", url, "--detach", "--force", "--network=private", "-f", "compose.yaml", "--name", "shop")
             (folder / "shop.yaml").write_text(with_new_sizes((folder / "shop.yaml").read_text()))

@@ -20,8 +20,8 @@ def is_open(port):
 
 
 def the_how_to_works(c, muster):
-    """The commands of docs/how-to/services.md, and the problems that it tells its readers to look for."""
-    how = Page("services.md", "how-to")
+    """The commands of docs/mesos/service-discovery.md, and the problems that it tells its readers to look for."""
+    how = Page("service-discovery.md")
 
     def run(text):
         return how.run(text, cwd=ROOT, MUSTER_URL=f"http://127.0.0.1:{c.api}")

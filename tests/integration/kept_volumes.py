@@ -95,7 +95,7 @@ def the_manual_brings_a_deleted_database_back():
 
         has_written = [{"protocol": "COMMAND", "command": {"value": "test -e seen"}, "intervalSeconds": 1, "delaySeconds": 0}]
         (c.dir / "db.json").write_text(json.dumps(app("/db", "new", both, healthChecks=has_written)))
-        shown = Page("volumes.md").run("muster volume restore db", cwd=c.dir, MUSTER_URL=f"127.0.0.1:{c.api}")
+        shown = Page("app-volumes.md").run("muster volume restore db", cwd=c.dir, MUSTER_URL=f"127.0.0.1:{c.api}")
         check(all(v["id"] in shown and v["keptUntil"] in shown for v in kept), "the list has the kept volumes", shown)
         sees(c, "db", ["old", "new", "old", "new"])
         wait(lambda: not {v["id"] for v in kept} & {v["id"] for v in volumes(c, "kept")}, "the restored volumes have left the list")

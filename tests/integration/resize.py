@@ -1,10 +1,10 @@
-"""An app with a persistent volume changes its size, as docs/how-to/volumes.md shows: in a master, and under `muster scheduler`, which speaks Mesos' API."""
+"""An app with a persistent volume changes its size, as docs/mesos/app-volumes.md shows: in a master, and under `muster scheduler`, which speaks Mesos' API."""
 import cluster
 from cluster import Cluster, check, request, wait
 from howto import Page
 from scheduler import Scheduler
 
-PAGE = Page("volumes.md")
+PAGE = Page("app-volumes.md")
 
 
 def database(size=100, **more):

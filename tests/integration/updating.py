@@ -1,9 +1,9 @@
-"""The how-to of docs/how-to/update-an-app.md: an app is changed, a bad release is taken back, and the pace is set."""
+"""The how-to of docs/mesos/updates.md: an app is changed, a bad release is taken back, and the pace is set."""
 import cluster
 from cluster import Cluster, check
 from howto import Page
 
-PAGE = Page("update-an-app.md")
+PAGE = Page("updates.md")
 
 
 def an_app_is_updated_and_a_stuck_release_is_taken_back():

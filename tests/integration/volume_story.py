@@ -16,13 +16,13 @@ from howto import Page
 from registry import busybox, save_image
 from volume_kit import ADDRESSES, Postgres, Redis, postgres_app, site, volume
 
-PAGE = Page("back-up-volumes.md")
+PAGE, APP_PAGE = Page("back-up-volumes.md"), Page("app-volumes.md")
 DB, CACHE = "/shop/db", "/shop/cache"
 FAILED, NOT_FOUND, TIMED_OUT = 1, 4, 6
 
 
-def follow(s, text, **variables):
-    return PAGE.run(text, cwd=s.root / "sftp", XDG_CONFIG_HOME=s.first.env["XDG_CONFIG_HOME"], **variables)
+def follow(s, text, page=PAGE, **variables):
+    return page.run(text, cwd=s.root / "sftp", XDG_CONFIG_HOME=s.first.env["XDG_CONFIG_HOME"], **variables)
 
 
 @contextlib.contextmanager
@@ -80,7 +80,7 @@ def definitions(s, in_docker):
     # No schedule may interfere with the test.
     rarely = "0 0 29 2 *"
     cache["backup"]["schedule"] = cache["backup"]["verify"]["schedule"] = rarely
-    return "".join(f"{key}: {json.dumps(value)}\n" for key, value in db.items()) + re.sub(r'(?<=schedule: ")[^"]+', rarely, PAGE.block("postmaster.pid")), cache
+    return "".join(f"{key}: {json.dumps(value)}\n" for key, value in db.items()) + re.sub(r'(?<=schedule: ")[^"]+', rarely, APP_PAGE.block("postmaster.pid")), cache
 
 
 def nothing_is_lost(s, writers, expected=None):
@@ -105,7 +105,7 @@ def back_up_and_prove(s, sshd):
     wait(lambda: stuck["id"] not in s.run("volume", "backups"), "the backup is cancelled", every=0.3)
     s.run("volume", "cancel", stuck["id"], code=NOT_FOUND)
 
-    said = follow(s, "volume verify")
+    said = follow(s, "volume verify", APP_PAGE)
     check(re.search(r"checked \w+ ago on host", said), "the list has the proof", said)
     s.run("volume", "backup", CACHE)
     s.wait_for_proof(CACHE)
@@ -165,7 +165,7 @@ def lose_a_host(s, writers, saved):
     follow(s, "node remove", DEAD=host)
     wait(lambda: s.run("volume", "backups").count("has lost its data") == 2, "both instances are lost", every=0.3)
     # Redis has the whole restore of PostgreSQL to start by mistake.
-    follow(s, "--backup=latest")
+    follow(s, "--backup=latest", APP_PAGE)
     wait(lambda: "--backup=latest" in s.run("app", "why", CACHE), "the instance says what it waits for", 20, every=0.3)
     check(not s.json("task", "list", CACHE)["tasks"], "an instance with backups does not start empty")
     said = s.run("volume", "restore", CACHE, "--backup=00000000", code=FAILED)

@@ -109,7 +109,7 @@ def the_tutorial_runs(vm):
     vm.write("shop/compose.yaml", page.block("x-muster"))
     vm.write("shop/Dockerfile", DOCKERFILE)
     vm.write("shop/index.html", PAGE)
-    vm.run("cp /bin/busybox shop; cd shop\n" + page.block("compose up"))
+    vm.run("cp /bin/busybox shop; cd shop\n" + page.block("compose up -d"))
     until(lambda: fetch(vm) == PAGE, "the site responds")
     profiles = vm.run("for pid in $(pgrep -f '^/busybox httpd'); do cat /proc/$pid/attr/current; done").splitlines()
     check(profiles == ["docker-default (enforce)"] * 2, "AppArmor confines both instances", profiles)

@@ -45,7 +45,7 @@ def the_package_runs_the_tutorial():
     host1.write("shop/Dockerfile", DOCKERFILE)
     host1.write("shop/index.html", "Tea costs 3 euros\n")
     host1.run("cp /bin/busybox shop")
-    print(host1.run("cd shop\n" + page.block("compose up")))
+    print(host1.run("cd shop\n" + page.block("compose up -d")))
     shop_answers(host1)
     before = containers(host1)
     check(len(before[0]) == 2, "two containers run", before)
