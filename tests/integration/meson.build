@@ -68,6 +68,7 @@ scripts = [
     ['manual_settings', 900, 'root docker', {'release': 'afe6d770'}],
     ['deployers', 600, 'root docker'],
     ['deploying_machines', 900, 'root docker', {'release': 'afe6d770'}],
+    ['deploy_guides', 600, 'root docker'],
     ['differential', 900, 'root docker compose_peer'],
     ['docker_and_native', 600, 'root docker docker_28'],
     ['drain_under_load', 600, 'root zookeeper'],
