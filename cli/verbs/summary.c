@@ -138,8 +138,10 @@ static const char *state_of_job_service(const json_t *job)
     if (json_is_object(last) && !cli_is(last, "status", "SUCCESS")) {
         return "last run failed";
     }
-    if (json_array_size(json_object_get(job, "next")) > 0) {
-        return "scheduled";
+    const json_t *schedule = json_object_get(job, "schedule");
+    if (schedule != NULL) {
+        return json_is_true(json_object_get(schedule, "enabled")) ? "scheduled"
+                                                                  : "paused";
     }
     return json_is_object(last) ? "finished" : "not run";
 }

@@ -66,14 +66,15 @@ def a_project_needs_only_muster_compose():
             (site.project / name).write_text(text)
         compose = User(site, "deployer").compose
         compose("variables set GREETING", stdin="stored")
-        check("http://shop.example.org" in compose("up -d"), "up prints the URL")
+        summary = compose("up -d")
+        check("http://shop.example.org" in summary and "scheduled" in summary, "up prints the URL and the cron job")
         wait(lambda: visit("shop.example.org") == ["one", "stored"], "the site has the stored variable")
-        compose("exec -T web tee /data/orders", stdin="order\n")
+        compose("run --rm -T web cp /word /data/orders")
 
         check("Scheduled" in compose("ps -a"), "ps lists the cron job")
         if cluster.IS_SHORT:
             compose("run --rm -T report")
-        wait(lambda: served("report") == "order\n", "the cron job writes to the volume", 180)
+        wait(lambda: served("report") == "one", "the cron job writes to the volume", 180)
         compose("backup")
 
         (site.project / "word").write_text("two")
@@ -90,11 +91,12 @@ def a_project_needs_only_muster_compose():
         wait(lambda: visit("shop.example.org") == ["one", "stored"], "the rollback restores the first image")
         compose("releases")
 
-        compose("exec -T web rm /data/orders")
+        compose("run --rm -T web rm /data/orders")
+        check(served("orders") != "one", "the order is lost")
         compose("backup --list")
         check("operator" in compose("restore --backup=latest", 1), "a pipeline's token cannot replace data, and the error names the role that can")
         User(site, "operator").compose("restore --backup=latest")
-        wait(lambda: served("orders") == "order\n", "the restore brings the order back")
+        wait(lambda: served("orders") == "one", "the restore brings the order back")
         compose("why")
 
         compose("down --remove-project")
