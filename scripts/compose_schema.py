@@ -1,7 +1,7 @@
 """Build the JSON schema of `x-muster` for editors. generate-from-api writes it to docs/compose.schema.json.
 
 `x-muster` takes the fields of an app or job, and the keys of cli/compose/extension/schema.json. The `descriptions` of that file
-add or replace a field's description, by "PARENT.KEY". The result refers to no other file, so that users can copy it."""
+replace those that differ in Compose, by "PARENT.KEY". The result refers to no other file, so that users can copy it."""
 import json
 import pathlib
 from typing import Any

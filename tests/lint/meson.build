@@ -33,7 +33,7 @@ flake8 = find_program('flake8', required: false)
 if flake8.found()
     test('python', flake8, suite: ['lint', 'tools'], timeout: 120, workdir: test_source_root,
         args: ['--max-line-length=190', 'docs/examples', 'scripts/batch-sources', 'scripts/embed-openapi', 'scripts/embed-templates', 'scripts/generate-from-api', 'scripts/generate-reference', 'scripts/mkdocs_hooks.py', 'tests', 'tests/integration/with-zookeeper', 'tests/package/boot',
-            'scripts/compose_schema.py', 'tests/platforms/with-debian-13', 'tests/platforms/with-docker-28'])
+            'scripts/compose_schema.py', 'scripts/reference_tables.py', 'tests/platforms/with-debian-13', 'tests/platforms/with-docker-28'])
 endif
 mypy = find_program('mypy', required: false)
 if mypy.found()

@@ -24,13 +24,6 @@ PAGE = (ROOT / "docs/reference/definitions.md").read_text()
 FILES = {path.name: json.loads(path.read_text()) for path in sorted((ROOT / "docs/examples").glob("*.json"))}
 ABSENT = object()
 
-# The reference explains these members in sentences, not in tables.
-IN_SENTENCES = {
-    "app": "$schema build executorResources files.from container.portMappings.name container.portMappings.protocol container.portMappings.labels healthChecks.command.shell "
-           "healthChecks.command.argv check.intervalSeconds check.timeoutSeconds check.delaySeconds check.exec.command check.http.port check.http.portIndex "
-           "check.tcp.endpoint check.tcp.port check.tcp.portIndex expose.basicAuth.passwordHash",
-    "pod": "$schema containers.build", "group": "$schema"}
-
 
 # ---- the schema ----
 
@@ -63,20 +56,19 @@ def along(kind, path):
     return nodes[1:]
 
 
-def members_in(node, path, with_old_parts=True):
+def members_in(node, path):
     """Yield (path, entry) for each member that is written out below the node. Entries with $ref are not followed."""
     for inner in (node.get("items"), node.get("additionalProperties")):
         if isinstance(inner, dict):
-            yield from members_in(inner, path, with_old_parts)
+            yield from members_in(inner, path)
     for key, entry in node.get("properties", {}).items():
         yield f"{path}.{key}", entry
-        if with_old_parts or not entry.get("deprecated"):
-            yield from members_in(entry, f"{path}.{key}", with_old_parts)
+        yield from members_in(entry, f"{path}.{key}")
 
 
-def members(**options):
+def members():
     # The command line takes the jobs out of a group, so these decoders never see them.
-    return [member for kind, node in KINDS.items() for member in members_in(node, kind, **options) if member[0] != "group.jobs"]
+    return [member for kind, node in KINDS.items() for member in members_in(node, kind) if member[0] != "group.jobs"]
 
 
 def objects_in(node, value, at=()):
@@ -101,14 +93,8 @@ def value_at(value, steps):
 
 # ---- the reference ----
 
-def tables(first_heading):
-    """Yield (kind, first cell of the head, cells) for the rows of the tables whose head matches."""
-    for section in PAGE.split("\n## "):
-        kind = {"Pods": "pod", "Groups": "group"}.get(section.split("\n")[0], "app")
-        for table in re.findall(r"(?:^\|.*\n)+", section, re.M):
-            head, _, *rows = [[cell.strip() for cell in line.split("|")[1:-1]] for line in table.splitlines()]
-            if re.fullmatch(first_heading, head[0]):
-                yield from ((kind, head[0], row) for row in rows)
+def rows_of(table):
+    return [[cell.strip() for cell in line.split("|")[1:-1]] for line in table.splitlines()[2:]]
 
 
 def codes(text):
@@ -116,16 +102,9 @@ def codes(text):
 
 
 def rows_of_members():
-    """Yield (kind, path, default, example), the last two as they stand in the page."""
-    for kind, head, (member, default, example, _) in tables("Member of .*"):
-        yield kind, ".".join(codes(head) + codes(member)), default, example
-
-
-def listed_members():
-    """Yield (kind, path) for the tables that only name members."""
-    for kind, _, (place, names, _) in tables("In"):
-        prefixes = [f"{path}." for path in codes(place)] or ["", *(["containers."] if "containers" in place else [])]
-        yield from (("pod" if "pod" in place else kind, prefix + name) for prefix in prefixes for name in codes(names))
+    """Yield (kind, path, default, description) from the tables that scripts/generate-from-api has written."""
+    for kind, table in re.findall(r"^<!-- api: definition (app|pod|group) .*\n\n((?:\|.*\n)+)", PAGE, re.M):
+        yield from ((kind, codes(field)[0], default, text) for field, _, default, text in rows_of(table))
 
 
 # ---- the decoders ----
@@ -208,30 +187,21 @@ class SchemaAndDecoders(unittest.TestCase):
 
 class SchemaAndReference(unittest.TestCase):
     def test_they_have_the_same_members(self):
-        named = [*listed_members(), *((kind, path) for kind, paths in IN_SENTENCES.items() for path in paths.split())]
-        shown = {id(entry) for kind, path in named for entry in along(kind, path)}
-        for kind, path, _, _ in rows_of_members():
-            entries = along(kind, path)
-            shown |= {id(entry) for entry in entries}
-            # The row's example or its text shows the parts of a member such as `secrets`.
-            shown |= {id(entry) for inner, entry in members_in(entries[-1], "") if f'"{inner[1:]}":' in PAGE}
-        self.assertEqual([path for path, entry in members(with_old_parts=False) if id(entry) not in shown], [], "the reference lacks these members")
-        words = set(re.findall(r"[$\w]+", " ".join(codes(re.sub(r"```.*?```", "", PAGE, flags=re.S)))))
-        self.assertEqual([path for _, path in named if path.split(".")[-1] not in words], [])
+        shown = [kind + "." + path.replace("[]", "").replace(".*", "") for kind, path, _, _ in rows_of_members()]
+        self.assertCountEqual(shown, ["group.jobs", *(path for path, _ in members())])
 
     def test_they_have_the_same_defaults_and_examples(self):
-        in_rows = set()
-        for kind, path, default, example in rows_of_members():
-            *_, owner, entry = KINDS[kind], *along(kind, path)
+        for kind, path, default, text in rows_of_members():
+            *_, owner, entry = map(follow, [KINDS[kind], *along(kind, path)])
             is_required = path.split(".")[-1] in object_of(owner).get("required", [])
             self.assertEqual(default, "required" if is_required else f"`{json.dumps(entry['default'])}`" if "default" in entry else "", path)
-            self.assertEqual([json.loads(example.strip("`"))], entry["examples"], path)
-            in_rows.add(id(entry))
-        self.assertEqual([path for path, entry in members() if ("default" in entry or "examples" in entry) and id(entry) not in in_rows], [])
+            examples = [value for value in entry.get("examples", []) if "enum" not in entry and not isinstance(value, bool)]
+            self.assertEqual([json.loads(code) for code in codes(text.partition(" Example: ")[2])], examples, path)
 
     def test_all_have_the_same_operators(self):
         known = re.findall(r'case MU_OP_\w+:\s+return "(\w+)"', (ROOT / "core/include/muster/app.h").read_text())
-        rows = [(codes(name)[0], json.loads(codes(example)[0])) for _, _, (name, example, _) in tables("Operator")]
+        table, = re.findall(r"^\| Operator .*\n(?:\|.*\n)+", PAGE, re.M)
+        rows = [(codes(name)[0], json.loads(codes(example)[0])) for name, example, _ in rows_of(table)]
         self.assertCountEqual(SCHEMA["$defs"]["operator"]["enum"], known)
         self.assertCountEqual([name for name, _ in rows], known)
         for name, rule in rows:

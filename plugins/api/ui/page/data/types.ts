@@ -139,649 +139,650 @@ export type JobDefinition = {
   };
 };
 
-/* A refusal. */
+/* An error response. */
 export interface Refusal {
-  message: string; // says what is wrong
-  candidates?: string[]; // up to five tasks that have the given short name
+  message: string; // What went wrong.
+  candidates?: string[]; // Up to five tasks that have the given short name.
   deployments?: {
-    id: string;
-  }[]; // the deployments that are in the way
+    id: string; // Deployment ID.
+  }[]; // Deployments that block the request.
   details?: {
-    path?: string; // such as `/definitions(0)/apps(1)/cpus`
-    otherPath?: string;
-    unknownIn?: string;
-    errors: string[];
+    path?: string; // Location of the error, such as `/definitions(0)/apps(1)/cpus`.
+    otherPath?: string; // A second location involved in the error.
+    unknownIn?: string; // For an unknown field: the kind of object that contains it, such as `apps`.
+    errors: string[]; // Error messages.
     settings?: {
-      setting: string;
-      reason: string;
-    }[];
-  }[]; // the faults of definitions
-  busy?: boolean; // the project is busy, so try again
-  missing?: boolean; // the project does not exist
-  state?: string; // of a turn: `loading` or `off`
+      setting: string; // The rejected setting.
+      reason: string; // Why the setting was rejected.
+    }[]; // Settings that you lack permission to use.
+  }[]; // Validation errors.
+  busy?: boolean; // The project is busy, so try again.
+  missing?: boolean; // The project does not exist.
+  state?: string; // For `/muster/turns`: `loading` or `off`.
 }
 
 export interface Message {
-  message: string;
+  message: string; // Human-readable result.
 }
 
+/* An empty object. */
 export type Nothing = Record<string, unknown>;
 
 /* A difference between two definitions. */
 export interface Change {
-  member: string;
-  before?: unknown;
-  after?: unknown;
-  lines?: string[]; // a unified diff, in place of `before` and `after`
+  member: string; // Path of the field that differs.
+  before?: unknown; // Old value.
+  after?: unknown; // New value.
+  lines?: string[]; // A unified diff, in place of `before` and `after`.
 }
 
-/* Cores and bytes. */
+/* Amounts of resources. */
 export interface Amounts {
-  cpus?: number;
-  mem?: number;
-  disk?: number;
-  gpus?: number;
+  cpus?: number; // CPU cores.
+  mem?: number; // Memory in bytes.
+  disk?: number; // Disk space in bytes.
+  gpus?: number; // Number of GPUs.
 }
 
 export interface Cause {
-  key: string; // as in alerts, such as `host/host1`; not always unique
-  severity: "critical" | "warning"; // `critical` if the cause or a consequence is an outage
-  text: string; // what visitors get, why, and what to do
-  command?: string; // shows more
+  key: string; // Alert key, such as `host/host1`. Not always unique.
+  severity: "critical" | "warning"; // `critical` if the cause or a consequence is an outage.
+  text: string; // The impact, its cause and the remedy.
+  command?: string; // A command that shows details.
   details: {
-    key: string;
-    text: string;
-  }[]; // the consequences
-  details_omitted?: number; // the consequences beyond the first 100
+    key: string; // Alert key of the problem.
+    text: string; // Description of the problem.
+  }[]; // Problems that result from this cause.
+  details_omitted?: number; // Number of `details` omitted after the first 100.
 }
 
 export interface Status {
-  version: string;
-  build?: string;
-  leader?: Master;
+  version: string; // Muster version.
+  build?: string; // Build identifier of the binary.
+  leader?: Master; // The leading master.
   this: {
-    id?: string;
-    hostname?: string;
-    ip?: string;
-    port: number;
-    leads: boolean;
-    started?: string;
-  }; // the master that has answered
-  masters: Master[]; // the leader comes first
-  registries: Registry[];
+    id?: string; // Master ID.
+    hostname?: string; // Host name.
+    ip?: string; // IP address.
+    port: number; // Port of the master.
+    leads: boolean; // Whether this master is the leader.
+    started?: string; // When this master started.
+  }; // The master that served the request.
+  masters: Master[]; // All masters, leader first.
+  registries: Registry[]; // State stores.
   agents: {
-    active: number;
-    inactive: number;
-    away?: number;
-    unreachable: number;
-  };
-  addresses?: FloatingAddress[];
-  apps: number;
+    active: number; // Number of active agents.
+    inactive: number; // Number of inactive or unresponsive agents.
+    away?: number; // Number of disconnected or unresponsive agents.
+    unreachable: number; // Number of agents marked unreachable.
+  }; // Number of agents in each state.
+  addresses?: FloatingAddress[]; // Floating IPs.
+  apps: number; // Number of apps and pods.
   instances: {
-    running: number;
-    wanted: number;
-    surplus?: number; // the part of `running` that exceeds what each app wants
-    unknown?: number;
-  };
-  tasks: number;
-  deployments: number;
-  problems: string[]; // a sentence for each thing that needs attention
-  outages: number; // so many of the first `problems` are about apps that are down
-  problem_apps: string[]; // the apps that `problems` names
-  problems_complete: boolean; // `problems` includes those of jobs and services
-  causes?: Cause[]; // the problems grouped by cause, worst first; since 0.5.0
-  causes_omitted?: number; // the causes beyond the first 100
-  notes?: string[]; // recent events, such as a primary that has moved
-  advice?: string[];
+    running: number; // Number of running instances.
+    wanted: number; // Desired number of instances.
+    surplus?: number; // The part of `running` that exceeds what each app wants.
+    unknown?: number; // Number of instances on disconnected hosts.
+  }; // Instance counts across all apps.
+  tasks: number; // Number of active tasks.
+  deployments: number; // Number of deployments in progress.
+  problems: string[]; // Problems that need attention, one message each.
+  outages: number; // Number of entries at the start of `problems` that are about apps that are down.
+  problem_apps: string[]; // The apps that `problems` names.
+  problems_complete: boolean; // `problems` includes those of jobs and services.
+  causes?: Cause[]; // Problems grouped by cause, most severe first.
+  causes_omitted?: number; // Number of causes omitted after the first 100.
+  notes?: string[]; // Recent events, such as a primary that has moved.
+  advice?: string[]; // Recommendations, one message each.
   exemptFromRunTasks?: {
-    apps: string[];
-    jobs: string[];
-  }; // the definitions that the rule `run_tasks` would refuse now
+    apps: string[]; // App IDs.
+    jobs: string[]; // Job IDs.
+  }; // Stored definitions that the `run_tasks` ACL would now reject.
 }
 
 export interface Master {
-  id?: string;
-  hostname?: string;
-  ip?: string;
-  port: number;
-  marathon_port: number; // 0 if it has none
-  version?: string;
-  build?: string;
-  status?: "leading" | "standby" | "away";
-  since?: string; // when the leader was elected, or when a master that is away left
+  id?: string; // Master ID.
+  hostname?: string; // Host name.
+  ip?: string; // IP address.
+  port: number; // Port of the master.
+  marathon_port: number; // Port of the Marathon API, or 0 if there is none.
+  version?: string; // Muster version.
+  build?: string; // Build identifier of the binary.
+  status?: "leading" | "standby" | "away"; // State of the master. `away` means disconnected.
+  since?: string; // When the leader was elected, or when an `away` master disconnected.
 }
 
 export interface Registry {
-  store: string;
-  plugin: string;
-  why?: string; // what it waits for
-  details?: Record<string, unknown>; // depends on the plugin
+  store: string; // Name of the state store.
+  plugin: string; // Plugin that implements the store.
+  why?: string; // What the store is waiting for.
+  details?: Record<string, unknown>; // Plugin-specific status.
 }
 
 export interface FloatingAddress {
-  address: string;
-  state: "held" | "none" | "several" | "unknown" | "removed";
-  provider?: boolean;
-  router_id?: number; // of VRRP
-  holders: string[];
+  address: string; // The floating IP.
+  state: "held" | "none" | "several" | "unknown" | "removed"; // Whether one gateway (`held`), `none` or `several` have the IP.
+  provider?: boolean; // Whether the hosting provider moves the IP.
+  router_id?: number; // VRRP router ID.
+  holders: string[]; // Active gateways, which currently have the IP.
   gateways: {
-    host: string;
-    state: "unknown" | "elsewhere" | "unfit" | "starting" | "standby" | "holding" | "leaving";
-    answers: boolean;
-    source?: string;
-    why?: string;
-    awaits_provider?: boolean;
-  }[];
+    host: string; // Host name.
+    state: "unknown" | "elsewhere" | "unfit" | "starting" | "standby" | "holding" | "leaving"; // The gateway's state for this IP. The active gateway is `holding`.
+    answers: boolean; // Whether the gateway has reported recently.
+    source?: string; // The gateway's own IP address for VRRP.
+    why?: string; // Explanation of the state.
+    awaits_provider?: boolean; // The gateway is waiting for the provider to move the IP.
+  }[]; // Status of each gateway.
 }
 
 export type AppStatus = "running" | "deploying" | "waiting" | "failing" | "unhealthy" | "finished" | "suspended";
 
 /* What a deployment waits for. */
 export interface Wait {
-  why?: string; // for people; its words may change
-  wait_kind?: "instances" | "launch" | "job" | "other";
-  wait_app?: string; // the app that it waits for
+  why?: string; // Human-readable explanation. Do not parse it.
+  wait_kind?: "instances" | "launch" | "job" | "other"; // What the deployment is waiting for.
+  wait_app?: string; // ID of the app that the deployment is waiting for.
 }
 
 /* An app or a pod. */
 export interface AppRow extends Wait {
-  id: string;
-  status: AppStatus;
-  symptom?: "out of memory" | "crashing" | "failing requests";
-  status_now?: AppStatus; // the status without the symptom
-  why_lead?: string; // the part of `why` about the deployment's step and other apps
-  instances: number; // wanted
-  holdsOnly?: boolean;
-  running: number;
-  healthy: number;
-  unhealthy: number;
-  staged: number;
-  unknown?: number; // on hosts that are away
-  outage?: "down" | "unknown"; // no instance is known to run
-  cpus: number; // reserved by all instances
-  mem: number;
-  cpus_used?: number; // measured
-  mem_used?: number;
-  cpus_limit?: number; // the sum of the instances' CPU limits; missing if one has none
-  mem_limit?: number; // the sum of their memory limits; missing if one has none, and for a pod
-  labels: Record<string, string>;
-  image?: string;
-  cmd?: string; // or the `args`
-  containers?: string[]; // only for a pod
-  version: string;
-  changed?: string;
-  has_checks: boolean;
-  deployments: string[];
+  id: string; // App or pod ID.
+  status: AppStatus; // Overall status.
+  symptom?: "out of memory" | "crashing" | "failing requests"; // A recurring problem that makes the app `failing`.
+  status_now?: AppStatus; // The status without the symptom.
+  why_lead?: string; // The part of `why` about the deployment's step and other apps.
+  instances: number; // Desired number of instances.
+  holdsOnly?: boolean; // The app only owns shared volumes, and runs no tasks.
+  running: number; // Number of running instances.
+  healthy: number; // Number of instances that pass their health checks.
+  unhealthy: number; // Number of instances that fail their health checks.
+  staged: number; // Number of instances that are starting.
+  unknown?: number; // Number of instances on disconnected hosts. The other counts exclude them.
+  outage?: "down" | "unknown"; // Set if no instance is known to be running. `unknown` means that the agent may only be restarting.
+  cpus: number; // CPU cores reserved by all instances.
+  mem: number; // Memory reserved by all instances, in bytes.
+  cpus_used?: number; // Measured CPU usage, in cores.
+  mem_used?: number; // Measured memory usage, in bytes.
+  cpus_limit?: number; // Total CPU limit in cores. Absent if an instance has no limit.
+  mem_limit?: number; // Total memory limit in bytes. Absent for pods, and if an instance has no limit.
+  labels: Record<string, string>; // The app's labels.
+  image?: string; // Image name.
+  cmd?: string; // The app's `cmd` or `args`.
+  containers?: string[]; // Container names of a pod.
+  version: string; // Version of the definition.
+  changed?: string; // When the definition last changed.
+  has_checks: boolean; // Whether the app has health checks.
+  deployments: string[]; // IDs of deployments in progress.
 }
 
 export interface AppList {
-  apps: AppRow[];
-  groups?: string[]; // without `since`
-  version?: string; // with `since`: the value for the next request
-  complete?: boolean; // `apps` is the whole list
-  gone?: string[]; // the ids of deleted apps
+  apps: AppRow[]; // Apps and pods.
+  groups?: string[]; // Group IDs. Absent with `since`.
+  version?: string; // With `since`: the value for the next request.
+  complete?: boolean; // `apps` is the whole list.
+  gone?: string[]; // The IDs of deleted apps.
 }
 
 export interface AppPage extends AppRow {
-  outage_why?: string;
-  version_number: number;
-  may_change?: boolean; // missing without a sign-in
-  definition: AppOrPod;
-  compose_summary?: Record<string, string[]>; // only from a Compose file: its settings as lines for people, by title
-  images?: VersionImage[];
+  outage_why?: string; // Explanation of `outage`.
+  version_number: number; // Number of the current version.
+  may_change?: boolean; // Whether you may change the app. Absent without authentication.
+  definition: AppOrPod; // The current definition.
+  compose_summary?: Record<string, string[]>; // For a Compose service: its settings as lines of text, keyed by heading.
+  images?: VersionImage[]; // Images and their pinned digests.
   fields?: {
-    name: string;
-    has_plugin: boolean;
-    owns_instances: boolean;
-    text?: string;
-  }[]; // the members that plugins own
-  warnings: string[]; // about members that do not take effect
-  tasks: TaskRow[]; // one page of them
-  task_count: number;
-  waiting: string[]; // sentences about all that the app waits for
-  volumes?: Volume[]; // here the state `kept` means that the app was scaled down
-  failures: Failure[]; // the last 10, newest first
-  release_failure?: ReleaseFailure; // until the app's next change
-  deployment?: Deployment;
+    name: string; // Field name.
+    has_plugin: boolean; // Whether the leader has the plugin.
+    owns_instances: boolean; // Whether the plugin controls the number of instances.
+    text?: string; // Status message from the plugin.
+  }[]; // Definition fields that plugins provide.
+  warnings: string[]; // Warnings about fields that have no effect.
+  tasks: TaskRow[]; // One page of the app's tasks.
+  task_count: number; // Total number of tasks.
+  waiting: string[]; // What the app is waiting for, one message each.
+  volumes?: Volume[]; // The app's volumes. Here, `kept` means that the app was scaled down.
+  failures: Failure[]; // The last 10 task failures, newest first.
+  release_failure?: ReleaseFailure; // Why the last release failed. Present until the app's next change.
+  deployment?: Deployment; // The deployment in progress.
 }
 
 export type AppOrPod = Definition;
 
 export interface Failure {
-  task: string;
-  host?: string;
-  agent?: string;
-  state: string;
-  message?: string;
-  at?: string;
-  outdated?: boolean; // the task had an earlier configuration
+  task: string; // Task ID.
+  host?: string; // Host name.
+  agent?: string; // Agent ID.
+  state: string; // Final state of the task.
+  message?: string; // Failure message.
+  at?: string; // When the task failed.
+  outdated?: boolean; // The task had an earlier configuration.
 }
 
 export interface Action {
-  action: "start" | "stop" | "scale" | "restart" | "change";
-  app: string;
+  action: "start" | "stop" | "scale" | "restart" | "change"; // What the deployment does to the app.
+  app: string; // App ID.
 }
 
 /* A paused deployment has failed. */
 export type Phase = "rolling" | "canaries" | "watching" | "awaiting_promotion" | "paused";
 
 export interface Deployment extends Wait {
-  id: string;
-  version?: string;
-  step: number; // from 1; 0 before the first
+  id: string; // Deployment ID.
+  version?: string; // When the deployment started.
+  step: number; // Current step, counted from 1. 0 before the first step.
   steps: {
-    actions: Action[];
-  }[];
-  phase: Phase;
-  undoes?: string; // the deployment that it rolls back
-  author?: string;
-  canaries: boolean;
+    actions: Action[]; // Actions of this step.
+  }[]; // The steps, in order.
+  phase: Phase; // Current phase of an unfinished deployment. A `paused` deployment has failed.
+  undoes?: string; // ID of the deployment that this one rolls back.
+  author?: string; // User or token that made the change.
+  canaries: boolean; // Whether the app in `wait_app` has canaries.
 }
 
 export interface Outcome extends Wait {
-  id: string;
-  result: "running" | "succeeded" | "failed" | "cancelled";
-  phase?: Phase; // until its end. A paused deployment has failed
-  author?: string;
-  undoes?: string; // the deployment that it rolls back, automatically or after a cancel
-  canaries?: boolean; // `wait_app` has some
-  serves?: boolean; // only watches and the ends of old instances are left
-  crashing?: boolean; // a fix may replace it
-  warnings: string[]; // at its end: about images without a current digest
-  versions?: Record<string, number>; // at its end: the number of each current version that it has made, by app
-  traffic: Traffic[]; // of its versions that are current and have not failed
-  failure?: ReleaseFailure;
+  id: string; // Deployment ID.
+  result: "running" | "succeeded" | "failed" | "cancelled"; // Result of the deployment.
+  phase?: Phase; // Current phase of an unfinished deployment. A `paused` deployment has failed.
+  author?: string; // User or token that made the change.
+  undoes?: string; // ID of the deployment that this one rolls back.
+  canaries?: boolean; // Whether the app in `wait_app` has canaries.
+  serves?: boolean; // The new version is serving. Only the watch period and stopping old instances remain.
+  crashing?: boolean; // New instances are crashing, so a fix may replace this deployment.
+  warnings: string[]; // Once finished: warnings about images without a current digest.
+  versions?: Record<string, number>; // Once finished: the number of each version that it created and that is still current, by app ID.
+  traffic: Traffic[]; // Request statistics of its versions that are current and have not failed.
+  failure?: ReleaseFailure; // Why the deployment failed.
 }
 
 export interface ReleaseFailure {
-  app: string;
-  version: string;
-  number: number; // of the version that has failed
-  reason: string;
-  at?: string;
-  task?: string;
-  host?: string;
-  output?: string; // the last 20 lines, or 2,000 bytes, of stdout and then of stderr, for those who may read the sandbox
-  awaits_output?: boolean; // the agent has not sent it yet
-  rolled_back: boolean;
-  rollback?: string; // the id of the rollback
-  automatic?: boolean; // no user has asked for the rollback
+  app: string; // App ID.
+  version: string; // Timestamp of the failed version.
+  number: number; // Number of the failed version.
+  reason: string; // Why the release failed.
+  at?: string; // When the release failed.
+  task?: string; // Task ID.
+  host?: string; // Host name.
+  output?: string; // The last 20 lines or 2,000 bytes of stdout, then of stderr. Requires permission to read the sandbox.
+  awaits_output?: boolean; // The agent has not sent the logs yet.
+  rolled_back: boolean; // Whether the release was rolled back.
+  rollback?: string; // Deployment ID of the rollback.
+  automatic?: boolean; // Whether Muster started the rollback automatically.
 }
 
 export interface RequestCounts {
-  requests: number;
-  bad: number;
-  slow: number;
+  requests: number; // Number of HTTP requests.
+  bad: number; // Number of failed requests.
+  slow: number; // Number of requests slower than `release.traffic.slowMs`.
 }
 
-/* How a release has answered requests. */
+/* A comparison of the HTTP requests to new and old instances. */
 export interface Traffic {
-  app: string;
-  verdict: "too_little" | "no_worse" | "worse";
-  text: string;
-  new: RequestCounts;
-  old: RequestCounts;
+  app: string; // App ID.
+  verdict: "too_little" | "no_worse" | "worse"; // How the new instances compare. `too_little` means too few requests to tell.
+  text: string; // Human-readable summary.
+  new: RequestCounts; // Requests to the new instances.
+  old: RequestCounts; // Requests to the old instances.
 }
 
 export interface VersionImage {
-  image: string;
-  container?: string; // of a pod
-  digest?: string;
-  pending: boolean; // the digest is not known yet
-  warning?: string;
+  image: string; // Image name.
+  container?: string; // Container name, in a pod.
+  digest?: string; // Digest, as `sha256:HEX`.
+  pending: boolean; // The digest is not known yet.
+  warning?: string; // Why the image has no current digest.
 }
 
 export interface Version {
-  number: number; // only an import of older versions changes it
-  version: string; // its time
-  author?: string; // the user or token. Missing without a sign-in, and for an automatic rollback
-  release?: "running" | "succeeded" | "failed" | "cancelled";
-  known_good?: boolean; // it has run well, so a rollback may choose it
-  failure?: ReleaseFailure;
-  traffic?: Traffic; // how its release has answered requests
-  changes?: Change[]; // against the version before. A tag that has moved is the member `digest`, or `digest.CONTAINER`. Otherwise empty for a restart
-  images?: VersionImage[]; // if the version remembers digests
-  restores?: number; // the earlier good version that has the same configuration, apart from the members in `kept`
-  kept?: string[]; // what the rollback has kept
-  warnings?: string[]; // a sentence for each protection that the rollback has lost
-  definition?: AppOrPod; // only with `?version=`
-  way_back?: WayBack; // only with `?version=`: what a rollback to it would deploy
+  number: number; // Version number. It changes only if older versions are imported.
+  version: string; // Timestamp that identifies the version.
+  author?: string; // User or token that made the change. Absent without authentication, and for automatic rollbacks.
+  release?: "running" | "succeeded" | "failed" | "cancelled"; // Result of the version's release.
+  known_good?: boolean; // The version ran successfully, so a rollback may choose it.
+  failure?: ReleaseFailure; // Why the release failed.
+  traffic?: Traffic; // Request statistics of the release.
+  changes?: Change[]; // Differences from the previous version. Empty for a restart. A moved image tag appears as the field `digest` or `digest.CONTAINER`.
+  images?: VersionImage[]; // Images and their digests, if the version pins digests.
+  restores?: number; // The earlier good version that has the same configuration, apart from the fields in `kept`.
+  kept?: string[]; // Fields whose values the rollback did not revert.
+  warnings?: string[]; // Protections that the rollback removed, one message each.
+  definition?: AppOrPod; // The definition. Only with `?version=`.
+  way_back?: WayBack; // Only with `?version=`: what a rollback to it would deploy.
 }
 
 export interface WayBack {
-  definition: AppOrPod;
-  changes: Change[]; // against the current version
-  kept: string[];
-  warnings: string[];
+  definition: AppOrPod; // The definition that a rollback would deploy.
+  changes: Change[]; // Differences from the current version.
+  kept: string[]; // Fields that would keep their current values.
+  warnings: string[]; // Protections that the rollback would remove.
 }
 
 export interface VersionList {
-  versions: Version[]; // newest first
-  rollback?: number; // the number of the last version that ran well
+  versions: Version[]; // Versions, newest first.
+  rollback?: number; // Number of the last known good version.
 }
 
 export interface EndedDeployment {
-  id: string;
-  version: string; // when it began
-  ended: string;
-  result: "succeeded" | "failed" | "cancelled";
-  why?: string;
-  undoes?: string; // the deployment that it has rolled back
-  automatic?: boolean; // no user has asked for that
-  actions: Action[]; // on at most 20 apps
-  app_count: number;
+  id: string; // Deployment ID.
+  version: string; // When the deployment started.
+  ended: string; // When the deployment finished.
+  result: "succeeded" | "failed" | "cancelled"; // Result of the deployment.
+  why?: string; // Explanation of the result.
+  undoes?: string; // ID of the deployment that this one rolls back.
+  automatic?: boolean; // Whether Muster started the rollback automatically.
+  actions: Action[]; // Actions on up to 20 apps.
+  app_count: number; // Total number of affected apps.
 }
 
 export interface Happening {
-  at: string;
-  kind: string;
-  text: string;
-  bad?: boolean; // something went wrong
-  app?: string;
-  task?: string;
+  at: string; // When the event occurred.
+  kind: string; // Type of the event.
+  text: string; // Description of the event.
+  bad?: boolean; // Whether the event is a failure.
+  app?: string; // App ID.
+  task?: string; // Task ID.
 }
 
 export interface History {
-  since: string; // the leader knows nothing of the time before
-  deployments: EndedDeployment[];
-  events: Happening[];
+  since: string; // Start of the period that the lists cover.
+  deployments: EndedDeployment[]; // Up to 100 finished deployments, newest first.
+  events: Happening[]; // Up to 1,000 events, newest first.
 }
 
 export interface TaskRow {
-  id: string;
-  name: string; // the short name
-  app?: string;
-  job?: string;
-  container?: string; // of a pod
-  canary?: boolean;
-  node?: string;
-  host?: string;
-  ip?: string;
-  framework?: string;
-  state: string; // a state of Mesos in lower case, such as `running`, or `unknown` while its host is away
-  last_state?: string;
-  healthy?: boolean;
-  role?: "unknown" | "standby" | "holder";
-  awaits_turn?: boolean;
-  staged?: string;
-  started?: string;
-  ended?: string;
-  version?: string;
-  cpus: number;
-  mem: number;
-  ports: number[];
-  named_ports?: Record<string, number>;
-  why?: string;
-  why_kind?: "wait" | "activity" | "check" | "end";
+  id: string; // Task ID.
+  name: string; // The short name.
+  app?: string; // App ID.
+  job?: string; // Job ID.
+  container?: string; // Container name, in a pod.
+  canary?: boolean; // Whether the task is a canary.
+  node?: string; // Agent ID.
+  host?: string; // Host name.
+  ip?: string; // IP address.
+  framework?: string; // Framework ID.
+  state: string; // Mesos task state in lower case, such as `running`. `unknown` while the host is disconnected.
+  last_state?: string; // Last reported state, if `state` is `unknown`.
+  healthy?: boolean; // Health check result. Absent if there is none.
+  role?: "unknown" | "standby" | "holder"; // Role check result. `holder` is the primary.
+  awaits_turn?: boolean; // The task must leave its host, but stopping it now would put the primary role at risk.
+  staged?: string; // When the task was launched.
+  started?: string; // When the task started running.
+  ended?: string; // When the task exited.
+  version?: string; // App version that the task runs.
+  cpus: number; // Reserved CPU cores.
+  mem: number; // Reserved memory in bytes.
+  ports: number[]; // Host ports.
+  named_ports?: Record<string, number>; // Port numbers by name.
+  why?: string; // What the task is waiting for, why it is unhealthy, or why it exited.
+  why_kind?: "wait" | "activity" | "check" | "end"; // Category of `why`.
 }
 
 export interface TaskList {
-  tasks: TaskRow[];
-  count: number; // of all pages
+  tasks: TaskRow[]; // One page of tasks.
+  count: number; // Total number of tasks.
 }
 
 export interface TaskPage extends TaskRow {
-  may_change?: boolean;
-  checks?: CheckResult[];
-  image?: string;
-  cmd?: string;
+  may_change?: boolean; // `false` if you lack permission to change the app.
+  checks?: CheckResult[]; // Latest result of each check.
+  image?: string; // Image name.
+  cmd?: string; // The task's command.
   statuses?: {
-    state: string;
-    at?: string;
-    message?: string;
-    reason?: string;
-    healthy?: boolean;
-  }[];
-  warnings?: string[];
-  limits?: Amounts;
+    state: string; // Task state.
+    at?: string; // Time of the update.
+    message?: string; // Status message.
+    reason?: string; // Mesos reason code.
+    healthy?: boolean; // Health reported in the update.
+  }[]; // Status updates.
+  warnings?: string[]; // Warnings about the task's settings.
+  limits?: Amounts; // The task's resource limits.
 }
 
 export interface CheckResult {
-  purpose: string; // `health`, `readiness` or `general`
-  protocol: string; // `http`, `https`, `tcp` or `command`
-  path?: string;
-  command?: string;
-  port?: number;
-  good?: boolean; // missing until there is a result
-  failures?: number;
-  first_success?: string;
-  last_success?: string;
-  last_failure?: string;
-  left_out?: boolean; // nobody runs the check
-  why?: string;
+  purpose: string; // `health`, `readiness` or `general`.
+  protocol: string; // `http`, `https`, `tcp` or `command`.
+  path?: string; // Path of an HTTP check.
+  command?: string; // Command of a command check.
+  port?: number; // Port that is checked.
+  good?: boolean; // Whether the check passes. Absent until the first result.
+  failures?: number; // Number of consecutive failures.
+  first_success?: string; // When the check first passed.
+  last_success?: string; // When the check last passed.
+  last_failure?: string; // When the check last failed.
+  left_out?: boolean; // The check is not being run.
+  why?: string; // Why the check failed or is not being run.
 }
 
 export interface Node {
-  id: string;
-  hostname: string;
-  ip?: string;
-  port: number;
-  status: "active" | "away" | "unwell" | "draining" | "drained" | "deactivated" | "unreachable";
-  why?: string;
-  connected?: boolean; // it is away, but its link is open
-  deactivated?: boolean;
-  drained_since?: string;
-  drain_deadline?: string;
-  planned_stop?: boolean; // its host has begun to shut down
-  unreachable_since?: string;
-  silent_since?: string;
-  address_wait?: string; // its floating addresses have not moved yet
-  attributes: Record<string, string>;
-  total: Amounts;
-  reserved: Amounts;
-  offered: Amounts;
-  used?: Amounts; // measured
-  ports: number[][]; // the first and the last port of each range
-  mem_available?: number; // measured: the bytes that tasks can still allocate on the host
+  id: string; // Agent ID.
+  hostname: string; // Host name.
+  ip?: string; // IP address.
+  port: number; // Port of the agent.
+  status: "active" | "away" | "unwell" | "draining" | "drained" | "deactivated" | "unreachable"; // Status of the agent.
+  why?: string; // Explanation of the status.
+  connected?: boolean; // The agent is `away`, but its connection is still open.
+  deactivated?: boolean; // Whether an operator has deactivated the agent.
+  drained_since?: string; // When draining started.
+  drain_deadline?: string; // When the drain kills the remaining tasks.
+  planned_stop?: boolean; // The host is shutting down.
+  unreachable_since?: string; // When the agent was marked unreachable.
+  silent_since?: string; // When the agent stopped responding.
+  address_wait?: string; // Set while a drain waits for floating IPs to move.
+  attributes: Record<string, string>; // Agent attributes, for constraints.
+  total: Amounts; // Total resources for tasks.
+  reserved: Amounts; // Resources allocated to tasks.
+  offered: Amounts; // Resources in outstanding offers.
+  used?: Amounts; // Measured resource usage.
+  ports: number[][]; // The first and the last port of each range.
+  mem_available?: number; // Measured: the bytes that tasks can still allocate on the host.
   disks?: {
-    mount: string;
-    purpose: string;
-    used: number;
-    size: number;
-    used_inodes: number;
-    inodes: number;
-  }[]; // measured
-  tasks: number;
-  version?: string;
-  build?: string;
-  registered?: string;
+    mount: string; // Mount point.
+    purpose: string; // What Muster stores there.
+    used: number; // Used space in bytes.
+    size: number; // Total space in bytes.
+    used_inodes: number; // Number of used inodes.
+    inodes: number; // Total number of inodes.
+  }[]; // Measured usage of the file systems that Muster uses.
+  tasks: number; // Number of active tasks.
+  version?: string; // Muster version.
+  build?: string; // Build identifier of the binary.
+  registered?: string; // When the agent registered.
 }
 
 export interface NodeList {
-  nodes: Node[];
-  unreachable: Node[]; // up to 1,000
-  unreachable_count: number;
+  nodes: Node[]; // Registered agents.
+  unreachable: Node[]; // Up to 1,000 unreachable agents.
+  unreachable_count: number; // Total number of unreachable agents.
   clones?: {
-    id: string;
-    hostname: string;
-    ip: string;
-    original: string;
-  }[]; // hosts that are refused, because they have the agent id of the host `original`
+    id: string; // The duplicate agent ID.
+    hostname: string; // Host name.
+    ip: string; // IP address.
+    original: string; // The host that owns the ID.
+  }[]; // Hosts that were rejected because they use another host's agent ID.
 }
 
 export interface NodePage extends Node {
-  task_list: TaskRow[];
+  task_list: TaskRow[]; // One page of tasks.
 }
 
 export interface Boot {
-  boot_id: string;
-  allowed: boolean; // the agent has `--allow_reboot`
+  boot_id: string; // Kernel boot ID, which changes with each reboot.
+  allowed: boolean; // The agent has `--allow_reboot`.
 }
 
 export interface Framework {
-  id: string;
-  name?: string;
-  status: "active" | "away" | "ended";
-  former?: boolean; // the app scheduler had it before its registry was lost
-  user?: string;
-  role?: string;
-  roles: string[];
-  hostname?: string;
-  principal?: string;
-  webui_url?: string;
-  reserved: Amounts;
-  offered: Amounts;
-  tasks: number; // that have not ended
-  registered?: string;
-  reregistered?: string;
-  ended?: string;
+  id: string; // Framework ID.
+  name?: string; // Framework name.
+  status: "active" | "away" | "ended"; // Connection status. `away` means disconnected.
+  former?: boolean; // The app scheduler used this framework before its state store was lost.
+  user?: string; // Default Unix user of its tasks.
+  role?: string; // Role of the framework.
+  roles: string[]; // All roles of the framework.
+  hostname?: string; // Host name.
+  principal?: string; // Principal of the framework.
+  webui_url?: string; // URL of the framework's own web UI.
+  reserved: Amounts; // Resources allocated to the framework.
+  offered: Amounts; // Resources in outstanding offers.
+  tasks: number; // Number of active tasks.
+  registered?: string; // When the framework first registered.
+  reregistered?: string; // When the framework last reregistered.
+  ended?: string; // When the framework was removed.
 }
 
 export interface FrameworkList {
-  frameworks: Framework[];
+  frameworks: Framework[]; // The frameworks.
 }
 
 export interface FrameworkPage extends Framework {
-  task_list: TaskRow[];
-  task_count: number; // with the ended tasks
+  task_list: TaskRow[]; // One page of tasks.
+  task_count: number; // Total number of tasks, including finished ones.
 }
 
 export interface Role {
-  name: string;
-  weight: number;
-  frameworks: string[];
-  reserved: Amounts; // held by its tasks and executors
-  offered: Amounts;
-  kept: Amounts; // reserved for it on agents
-  guarantee?: Amounts;
-  limit?: Record<string, number>; // a resource that is missing has no limit
+  name: string; // Role name.
+  weight: number; // Weight for fair sharing.
+  frameworks: string[]; // Frameworks in this role.
+  reserved: Amounts; // Resources allocated to the role's tasks and executors.
+  offered: Amounts; // Resources in outstanding offers.
+  kept: Amounts; // Resources reserved for the role on agents.
+  guarantee?: Amounts; // Quota guarantee.
+  limit?: Record<string, number>; // Quota limit. Resources that are not listed are unlimited.
 }
 
 export interface RoleList {
-  roles: Role[];
+  roles: Role[]; // The roles.
 }
 
 export interface Volume {
-  id: string;
-  state: "used" | "waiting" | "creating" | "idle" | "restoring" | "releasing" | "held" | "dropped" | "kept" | "unknown" | "other";
-  hostAway?: boolean;
-  app?: string;
-  instance?: string;
-  path: string;
-  name?: string; // its key or relative path in the Compose file, if that differs from `path`
-  size: number;
-  node: string;
-  host: string;
-  task?: string;
-  from?: string;
-  keptSeconds?: number; // how long the data would outlive its app; missing while the agent is away
-  notKept?: string; // why that is 0
-  used?: number; // the measured bytes on disk; missing if unknown
-  keptAt?: string;
-  keptUntil?: string;
-  role?: string;
-  inUse?: boolean;
+  id: string; // Volume ID.
+  state: "used" | "waiting" | "creating" | "idle" | "restoring" | "releasing" | "held" | "dropped" | "kept" | "unknown" | "other"; // State of the volume.
+  hostAway?: boolean; // Whether the volume's host is disconnected.
+  app?: string; // App ID.
+  instance?: string; // Instance ID.
+  path: string; // The volume's `containerPath`.
+  name?: string; // Its key or relative path in the Compose file, if that differs from `path`.
+  size: number; // Reserved size in bytes.
+  node: string; // Agent ID.
+  host: string; // Host name.
+  task?: string; // ID of the task that uses the volume.
+  from?: string; // ID of the kept volume that is being restored.
+  keptSeconds?: number; // How long the data would be kept after the app is deleted, in seconds. Absent while the agent is disconnected.
+  notKept?: string; // Why `keptSeconds` is 0.
+  used?: number; // The measured bytes on disk. Absent if unknown.
+  keptAt?: string; // When the retention period started.
+  keptUntil?: string; // When the kept data will be deleted.
+  role?: string; // Mesos role, for a volume that belongs to no app.
+  inUse?: boolean; // Whether a task uses the volume, for a volume that belongs to no app.
 }
 
 export interface VolumeList {
-  volumes: Volume[];
-  awayHosts: string[]; // their kept volumes are not known
+  volumes: Volume[]; // The volumes.
+  awayHosts: string[]; // Disconnected hosts, whose kept volumes cannot be listed.
 }
 
 export interface Orphan {
-  id: string;
-  kind: "task" | "volumes";
-  app?: string;
-  node: string;
-  host: string;
-  state?: string;
-  staged?: string;
+  id: string; // Orphan ID.
+  kind: "task" | "volumes"; // Whether the orphan is a task or a set of volumes.
+  app?: string; // App ID.
+  node: string; // Agent ID.
+  host: string; // Host name.
+  state?: string; // Task state.
+  staged?: string; // When the task was launched.
   volumes: {
-    id: string;
-    path: string;
-    size: number;
-  }[];
-  why: string;
+    id: string; // Volume ID.
+    path: string; // The volume's `containerPath`.
+    size: number; // Reserved size in bytes.
+  }[]; // Orphaned volumes.
+  why: string; // Human-readable explanation.
 }
 
 export interface MoveEnd {
-  host: string;
-  load_before: number;
-  load_after: number;
+  host: string; // Host name.
+  load_before: number; // Load of the host before rebalancing, in percent.
+  load_after: number; // Load of the host after all moves, in percent.
 }
 
 export interface QuotaAmounts {
-  cpus: number; // CPU cores
-  mem: number; // Memory in MB
-  disk: number; // Disk space in MB
+  cpus: number; // CPU cores.
+  mem: number; // Memory in MB.
+  disk: number; // Disk space in MB.
 }
 
 export interface GroupQuotas {
   quotas: {
-    group: string; // The group's ID
-    limits: QuotaAmounts; // The quota. 0 means no limit
-    reserved: QuotaAmounts; // The reservations of the group's apps
-  }[]; // The quotas of the groups that you may view
+    group: string; // The group's ID.
+    limits: QuotaAmounts; // The quota. 0 means no limit.
+    reserved: QuotaAmounts; // The reservations of the group's apps.
+  }[]; // The quotas of the groups that you may view.
 }
 
 export interface Moves {
   moves: {
-    app: string;
-    task: string;
-    from: MoveEnd;
-    to: MoveEnd;
-    state: "planned" | "moving" | "done" | "given_up";
-    why?: string;
-  }[];
-  note?: string;
+    app: string; // App ID.
+    task: string; // Task ID.
+    from: MoveEnd; // Source host.
+    to: MoveEnd; // Destination host.
+    state: "planned" | "moving" | "done" | "given_up"; // Progress of the move.
+    why?: string; // Explanation of the state.
+  }[]; // Instances to move.
+  note?: string; // Remark about the plan as a whole.
 }
 
 export interface Sample {
-  at: string;
-  cpus: number;
-  mem: number;
-  processes?: number;
+  at: string; // Time of the sample.
+  cpus: number; // CPU usage in cores.
+  mem: number; // Memory usage in bytes.
+  processes?: number; // Number of processes.
 }
 
 export interface Usage {
-  samples: Sample[];
-  limits?: Amounts;
+  samples: Sample[]; // Usage over time.
+  limits?: Amounts; // The task's resource limits.
 }
 
 export interface HostUsage {
-  samples?: Sample[];
+  samples?: Sample[]; // Usage over time.
   tasks: {
-    id: string;
-    at: string;
-    cpus: number;
-    mem: number;
-    processes?: number;
-  }[]; // the last sample of each
-  total?: Amounts;
+    id: string; // Task ID.
+    at: string; // Time of the sample.
+    cpus: number; // CPU usage in cores.
+    mem: number; // Memory usage in bytes.
+    processes?: number; // Number of processes.
+  }[]; // Latest sample of each task.
+  total?: Amounts; // Total resources of the agent.
 }
 
 export interface FileEntry {
-  name: string;
-  type: "file" | "dir" | "link" | "other";
-  size: number;
-  modified?: string;
-  mode: string; // octal
+  name: string; // File name.
+  type: "file" | "dir" | "link" | "other"; // File type.
+  size: number; // Size in bytes.
+  modified?: string; // Modification time.
+  mode: string; // Permissions in octal.
 }
 
 export interface FileList {
-  path: string;
-  entries: FileEntry[];
-  count: number;
+  path: string; // Path of the directory.
+  entries: FileEntry[]; // Up to 10,000 directory entries.
+  count: number; // Total number of entries.
 }
 
 export interface ImageFacts {
-  volumes: string[];
-  exposed_ports: string[]; // such as `80/tcp`
-  user: string;
-  healthcheck: Record<string, unknown> | null; // Docker's object
-  built: boolean; // the name is from a build of `muster apply` on that host
-  platform?: string; // such as `linux/amd64`
-  digests?: string[];
+  volumes: string[]; // Paths that the image declares with `VOLUME`.
+  exposed_ports: string[]; // Exposed ports, such as `80/tcp`.
+  user: string; // Default user of the image.
+  healthcheck: Record<string, unknown> | null; // The image's `HEALTHCHECK`, in Docker's format.
+  built: boolean; // Whether `muster apply` built the image on that host.
+  platform?: string; // Platform of the image, such as `linux/amd64`.
+  digests?: string[]; // Repository digests of the image.
 }
 
 export interface Session {
-  principal: string | null;
+  principal: string | null; // The authenticated principal.
 }
 
 export interface Schedule {
-  cron: string;
-  timezone: string;
-  enabled: boolean;
+  cron: string; // Cron expression.
+  timezone: string; // Time zone of the cron expression.
+  enabled: boolean; // Whether the schedule starts runs.
 }
 
 export type RunStatus = "STARTING" | "ACTIVE" | "SUCCESS" | "FAILED" | "MISSED";
@@ -789,878 +790,878 @@ export type RunStatus = "STARTING" | "ACTIVE" | "SUCCESS" | "FAILED" | "MISSED";
 export type WaitKind = "start" | "stop" | "schedule" | "other";
 
 export interface BriefRun {
-  status: RunStatus;
-  createdAt?: string | null;
-  finishedAt?: string | null;
-  reason?: string | null;
-  stoppedByUser?: boolean;
-  unknown?: boolean; // its host is away
-  waitsFor?: string | null;
-  waitKind?: WaitKind;
+  status: RunStatus; // Status of the run.
+  createdAt?: string | null; // When the run was created.
+  finishedAt?: string | null; // When the run finished.
+  reason?: string | null; // Why the run did not succeed.
+  stoppedByUser?: boolean; // Whether a user stopped the run.
+  unknown?: boolean; // The run's host is disconnected, so its real status is unknown.
+  waitsFor?: string | null; // What the run is waiting for.
+  waitKind?: WaitKind; // Category of `waitsFor`.
 }
 
 export interface BriefJob {
-  id: string;
-  once?: boolean;
-  schedule?: Schedule;
-  dependencyCount?: number;
-  nextAt?: string;
-  waitsFor?: string;
-  waitKind?: WaitKind;
-  activeRun?: BriefRun;
-  lastRun?: BriefRun;
+  id: string; // Job ID.
+  once?: boolean; // Whether this is a one-off job.
+  schedule?: Schedule; // The job's schedule.
+  dependencyCount?: number; // Number of jobs that this job depends on.
+  nextAt?: string; // Next scheduled start time.
+  waitsFor?: string; // What the job is waiting for.
+  waitKind?: WaitKind; // Category of `waitsFor`.
+  activeRun?: BriefRun; // A run that is in progress.
+  lastRun?: BriefRun; // The most recent finished run.
 }
 
 export interface Attempt {
-  id: string;
-  agentId: string | null;
-  host: string | null;
-  state: string; // such as `TASK_RUNNING`
-  launchedAt: string | null;
-  startedAt: string | null;
-  finishedAt: string | null;
-  exitStatus: number | null;
-  message: string | null;
+  id: string; // Task ID.
+  agentId: string | null; // Agent ID.
+  host: string | null; // Host name.
+  state: string; // Mesos task state, such as `TASK_RUNNING`.
+  launchedAt: string | null; // When the task was launched.
+  startedAt: string | null; // When the task started running.
+  finishedAt: string | null; // When the task finished.
+  exitStatus: number | null; // Exit code.
+  message: string | null; // Status message of the task.
 }
 
 export interface Run {
-  id: string;
-  jobId: string;
-  frameworkId: string | null;
-  status: RunStatus;
-  cause: "hand" | "schedule" | "dependencies" | "release";
-  dueAt: string | null;
-  createdAt: string | null;
-  finishedAt: string | null;
-  missedCount: number;
-  exitStatus: number | null;
-  reason: string | null;
-  detail?: string | null; // how its only task failed
-  stoppedByUser: boolean;
-  unknown?: boolean; // its host is away
-  waitsFor: string | null;
-  waitKind?: WaitKind;
-  attempts: number;
-  tasks: Attempt[];
-  warnings?: string[]; // in the answer to its start
+  id: string; // Run ID.
+  jobId: string; // Job ID.
+  frameworkId: string | null; // Framework ID.
+  status: RunStatus; // Status of the run.
+  cause: "hand" | "schedule" | "dependencies" | "release"; // What started the run. `hand` is a manual start.
+  dueAt: string | null; // Scheduled start time.
+  createdAt: string | null; // When the run was created.
+  finishedAt: string | null; // When the run finished.
+  missedCount: number; // Number of missed start times that this entry represents.
+  exitStatus: number | null; // Exit code of the last attempt.
+  reason: string | null; // Why the run did not succeed.
+  detail?: string | null; // Failure message, if the run had a single task.
+  stoppedByUser: boolean; // Whether a user stopped the run.
+  unknown?: boolean; // The run's host is disconnected, so its real status is unknown.
+  waitsFor: string | null; // What the run is waiting for.
+  waitKind?: WaitKind; // Category of `waitsFor`.
+  attempts: number; // Number of attempts so far.
+  tasks: Attempt[]; // The task of each attempt.
+  warnings?: string[]; // Warnings. Only in the response to starting the run.
 }
 
 export interface Job {
-  id: string;
-  definition: JobDefinition;
-  compose_summary?: Record<string, string[]>; // only from a Compose file: its settings as lines for people, by title
-  version: string | null;
-  once: boolean;
-  next: string[]; // times with the zone's offset: one in the list, otherwise five
-  notes: string[];
-  waitsFor: string | null;
-  waitKind?: WaitKind;
-  activeRuns: Run[];
-  lastRun: Run | null;
-  successCount: number;
-  failureCount: number;
-  missedCount: number;
-  lastSuccessAt: string | null;
-  lastFailureAt: string | null;
+  id: string; // Job ID.
+  definition: JobDefinition; // The job definition.
+  compose_summary?: Record<string, string[]>; // For a Compose service: its settings as lines of text, keyed by heading.
+  version: string | null; // When the definition was stored.
+  once: boolean; // Whether this is a one-off job.
+  next: string[]; // Upcoming start times with their UTC offset: one in a list of jobs, otherwise five.
+  notes: string[]; // Remarks about the schedule.
+  waitsFor: string | null; // What the job is waiting for.
+  waitKind?: WaitKind; // Category of `waitsFor`.
+  activeRuns: Run[]; // Runs in progress.
+  lastRun: Run | null; // The most recent finished run.
+  successCount: number; // Number of successful runs.
+  failureCount: number; // Number of failed runs.
+  missedCount: number; // Number of missed runs.
+  lastSuccessAt: string | null; // When a run last succeeded.
+  lastFailureAt: string | null; // When a run last failed.
 }
 
 export interface JobPage extends Job {
-  warnings: string[]; // about members that have no effect
-  mayChange: boolean;
+  warnings: string[]; // Warnings about fields that have no effect.
+  mayChange: boolean; // Whether you have permission to make changes.
 }
 
 export interface JobList {
-  jobs: Job[];
+  jobs: Job[]; // The jobs, sorted by ID.
 }
 
 export interface BriefJobList {
-  jobs: BriefJob[];
+  jobs: BriefJob[]; // The jobs, sorted by ID.
 }
 
 export interface RunList {
-  runs: Run[];
+  runs: Run[]; // Active runs, followed by the most recent finished runs.
 }
 
 export interface AppliedJobs {
-  changed: boolean;
-  token: string;
+  changed: boolean; // Whether the request changes anything.
+  token: string; // Identifies the state that the request was compared with. Used for `expect`.
   warnings: {
-    id: string;
-    message: string;
-  }[];
+    id: string; // Job ID.
+    message: string; // Text of the warning.
+  }[]; // Warnings about the definitions.
   jobs: {
-    id: string;
-    action: "none" | "create" | "update" | "delete" | "unlisted" | "missing";
-    version: string; // before the change
-    activeRuns: number;
-    index?: number; // in the body
-    changes?: Change[];
-    next?: string[];
-    notes?: string[];
-  }[];
+    id: string; // Job ID.
+    action: "none" | "create" | "update" | "delete" | "unlisted" | "missing"; // What happens to the job. An `unlisted` job is stored but not in the request.
+    version: string; // The job's version before the change.
+    activeRuns: number; // Number of runs in progress.
+    index?: number; // Position of the job in the request.
+    changes?: Change[]; // Differences from the stored job. Only in a dry run.
+    next?: string[]; // Upcoming start times, in a dry run that changes the schedule.
+    notes?: string[]; // Remarks about the new schedule.
+  }[]; // The result for each job.
 }
 
 export interface GroupedJob {
-  group: string;
-  job: JobDefinition;
+  group: string; // ID of the group that the job's ID is relative to.
+  job: JobDefinition; // The job definition.
 }
 
 export interface AppliedApp {
-  id: string;
-  kind: "app" | "pod";
-  action: "none" | "create" | "update" | "redeploy" | "delete" | "unlisted"; // `redeploy`: only instances of another version are replaced, or failed jobs run again
-  instances: number;
-  onlyDefaults?: boolean; // the update only adds `quickFailover` or `keepSpread`, or records who owns a backup or domain
-  manualSettings?: string[]; // the settings that were added outside the Compose file, and stay: `backup`, or `domain` with a host and path
-  droppedSettings?: string[]; // such settings that `force` or `prune` removes
-  hasVolumes?: boolean;
-  version?: string; // the stored one
-  runsAgain?: boolean; // it has `rerun` and has ended
-  deployment?: string; // the one that runs
-  release?: "failed" | "paused" | "cancelled";
-  before?: string[]; // the jobs of `release.before`
-  runsJobs?: boolean;
-  changes?: Change[];
+  id: string; // App or pod ID.
+  kind: "app" | "pod"; // Type of the definition.
+  action: "none" | "create" | "update" | "redeploy" | "delete" | "unlisted"; // What happens to the app. `redeploy` only replaces outdated instances or reruns failed jobs. An `unlisted` app is stored but not in the request.
+  instances: number; // Desired number of instances.
+  onlyDefaults?: boolean; // The update only adds `quickFailover` or `keepSpread`, or records who owns a backup or domain.
+  manualSettings?: string[]; // The settings that were added outside the Compose file, and stay: `backup`, or `domain` with a host and path.
+  droppedSettings?: string[]; // Manual settings that `force` or `prune` removes.
+  hasVolumes?: boolean; // Whether the app has persistent volumes.
+  version?: string; // The stored version.
+  runsAgain?: boolean; // The app has `rerun` and has exited.
+  deployment?: string; // ID of the deployment in progress.
+  release?: "failed" | "paused" | "cancelled"; // State of the last release, if it did not succeed.
+  before?: string[]; // The jobs of `release.before`.
+  runsJobs?: boolean; // Whether the change runs the jobs in `before`.
+  changes?: Change[]; // Differences from the stored definition.
   replaces?: {
-    id: string;
-    host: string | null;
-  }[]; // the instances that restart
-  misfit?: string; // why its instances would find no room
-  misfitKind?: "secrets_dir" | "other";
-  unstoredSecrets?: string[];
+    id: string; // ID of the instance.
+    host: string | null; // Host name.
+  }[]; // The instances that restart.
+  misfit?: string; // Why no host could run the new instances.
+  misfitKind?: "secrets_dir" | "other"; // Category of `misfit`.
+  unstoredSecrets?: string[]; // Secrets that the app uses but that are not in the secret store.
 }
 
 export interface Applied {
-  changed: boolean;
-  token: string; // the state that it was compared with
-  knowsJobs: boolean;
+  changed: boolean; // Whether the request changes anything.
+  token: string; // Identifies the state that the request was compared with. Used for `expect`.
+  knowsJobs: boolean; // Whether the leader supports `POST /muster/jobs`.
   hazards?: {
-    kind: "anonymousVolume" | "unmountedVolume" | "secondInstance" | "secondService";
-    app: string;
-    path: string; // in the container
-    message: string;
-    needsForce: boolean; // the leader refuses the change without force=true
-  }[]; // the ways in which the change can lose or damage data
-  version?: string;
-  deploymentId?: string;
-  apps: AppliedApp[];
+    kind: "anonymousVolume" | "unmountedVolume" | "secondInstance" | "secondService"; // Type of the risk.
+    app: string; // App ID.
+    path: string; // Affected path in the container.
+    message: string; // Explanation of the risk.
+    needsForce: boolean; // The leader refuses the change without force=true.
+  }[]; // The ways in which the change can lose or damage data.
+  version?: string; // Version that the change created.
+  deploymentId?: string; // ID of the deployment, if one was started.
+  apps: AppliedApp[]; // The result for each app and pod.
   groups: {
-    id: string;
-    action: "create" | "enforceRole" | "freeRole";
-  }[];
+    id: string; // Group ID.
+    action: "create" | "enforceRole" | "freeRole"; // Whether the group is created, or its `enforceRole` is turned on or off.
+  }[]; // Groups that change.
 }
 
 export interface Secret {
-  name: string;
-  version: string;
-  set: string;
-  key: string; // the id of the key that has sealed it
-  versions: number; // how many values are kept
-  apps: string[];
-  jobs: string[];
-  outdated: string[]; // those of `apps` with an older value
+  name: string; // Secret name.
+  version: string; // Version of the current value.
+  set: string; // When the value was set.
+  key: string; // ID of the key that encrypts the value.
+  versions: number; // Number of stored values.
+  apps: string[]; // Apps that use the secret.
+  jobs: string[]; // Jobs that use the secret.
+  outdated: string[]; // Apps that still use an older value.
 }
 
 export interface SecretList {
-  key?: string; // the id of the leader's key
-  secrets: Secret[];
-  problems: string[];
+  key?: string; // The ID of the leader's key.
+  secrets: Secret[]; // The secrets, without their values.
+  problems: string[]; // Problems that need attention, one message each.
 }
 
 export interface SecretChange {
-  name: string;
-  version?: string;
-  changed: boolean; // the value is new
-  staged?: string; // the version of a staged value
-  apps: string[]; // their instances are replaced
-  deploymentId?: string;
+  name: string; // Secret name.
+  version?: string; // Version of the current value.
+  changed: boolean; // The value is new.
+  staged?: string; // The version of a staged value.
+  apps: string[]; // Apps whose instances are replaced.
+  deploymentId?: string; // ID of the deployment, if one was started.
 }
 
 export interface ServiceAddress {
-  kind: "inner" | "public" | "route";
-  port: string;
-  protocol: "http" | "tcp" | "udp";
-  served: boolean; // a connected host serves it
-  gateway?: string;
-  url?: string;
-  text: string;
+  kind: "inner" | "public" | "route"; // `inner` is a service name inside the cluster, `public` a gateway port, and `route` a domain.
+  port: string; // The app's port that the address leads to.
+  protocol: "http" | "tcp" | "udp"; // Protocol of the address.
+  served: boolean; // Whether a connected host serves the address.
+  gateway?: string; // Gateway host of a public port.
+  url?: string; // The address as a URL.
+  text: string; // The address for display.
 }
 
 export interface ServiceInstance {
-  task: string;
-  agent: string;
-  host: string;
+  task: string; // Task ID.
+  agent: string; // Agent ID.
+  host: string; // Host name.
   endpoints: {
-    port: string;
-    address: string;
-  }[];
-  state: "up" | "down" | "leaving" | "unknown";
-  why?: string; // why it gets no traffic
+    port: string; // The app's port.
+    address: string; // Address that traffic is sent to.
+  }[]; // Where the instance listens.
+  state: "up" | "down" | "leaving" | "unknown"; // Load balancing state.
+  why?: string; // Why the instance gets no traffic.
 }
 
 /* With `view=problems`, a service has only `id` and `problems`. */
 export interface Service {
-  id: string;
+  id: string; // App or pod ID. The ID of a VIP starts with `vip:`.
   problems: {
-    text: string;
-    host?: string;
-  }[];
-  kind?: "app" | "pod" | "vip" | "orphans";
-  name?: string; // in DNS
-  addresses?: ServiceAddress[];
-  aliases?: string[];
-  private?: boolean;
-  closed?: boolean;
-  reachable_from?: string[];
-  instances?: ServiceInstance[];
-  up?: number; // how many instances get traffic
-  instance_count?: number;
+    text: string; // Description of the problem.
+    host?: string; // Host that reported the problem.
+  }[]; // Routing problems.
+  kind?: "app" | "pod" | "vip" | "orphans"; // Type of the service. `orphans` is an app that is missing from the state store.
+  name?: string; // DNS name.
+  addresses?: ServiceAddress[]; // Addresses of the service.
+  aliases?: string[]; // Additional DNS names.
+  private?: boolean; // Whether the service is on the private network.
+  closed?: boolean; // Whether `reachableFrom` or `--isolate_groups` restricts access from other groups.
+  reachable_from?: string[]; // Groups and apps that may connect to all ports.
+  instances?: ServiceInstance[]; // Instances of the service.
+  up?: number; // How many instances get traffic.
+  instance_count?: number; // Total number of instances.
 }
 
 export interface ServiceHost {
-  agent: string;
-  host: string;
-  names: boolean;
-  gateway: boolean;
-  connected: boolean;
-  up_to_date: boolean;
+  agent: string; // Agent ID.
+  host: string; // Host name.
+  names: boolean; // Whether the host serves service names.
+  gateway: boolean; // Whether the host is a gateway.
+  connected: boolean; // Whether the host is connected to the leader.
+  up_to_date: boolean; // Whether the host has the latest routing table.
   kept_ports?: {
-    port: number;
-    for?: string;
-    flag?: string; // moves the port
-  }[];
-  problems: string[];
+    port: number; // Port number.
+    for?: string; // What uses the port.
+    flag?: string; // The flag that changes the port.
+  }[]; // Ports that Muster itself uses on this gateway.
+  problems: string[]; // Problems that need attention, one message each.
 }
 
 export interface ServiceList {
-  services: Service[];
-  hosts: ServiceHost[]; // that route traffic
-  host_count: number;
-  gateway_count: number;
+  services: Service[]; // The services.
+  hosts: ServiceHost[]; // Hosts that route traffic.
+  host_count: number; // Total number of hosts that route traffic.
+  gateway_count: number; // Number of gateways.
 }
 
 export interface HostsBehind {
-  behind: string[];
+  behind: string[]; // Up to 20 routing hosts that are unreachable or have not confirmed the removal of an instance.
 }
 
 export interface NetworkHost {
-  id: string;
-  hostname: string;
-  endpoint: string | null; // of its tunnel
-  address: string | null;
-  blocks: string[]; // of addresses
-  mtu: number;
-  tunnel: "kernel" | "wireguard-go" | null;
-  tasks: number;
-  obstacle: string | null; // why no task can join the network there
-  engine_obstacle: string | null; // why none of Docker's can
+  id: string; // Agent ID.
+  hostname: string; // Host name.
+  endpoint: string | null; // WireGuard endpoint.
+  address: string | null; // The host's IP address on the private network.
+  blocks: string[]; // Address blocks assigned to the host.
+  mtu: number; // MTU in bytes.
+  tunnel: "kernel" | "wireguard-go" | null; // WireGuard implementation.
+  tasks: number; // Number of the host's tasks on the network.
+  obstacle: string | null; // Why tasks on this host cannot join the network.
+  engine_obstacle: string | null; // Why Docker containers on this host cannot join the network.
 }
 
 export interface Network {
-  enabled: boolean;
-  range: string;
-  isolate_groups: boolean;
-  is_in_use: boolean;
-  hosts: NetworkHost[];
-  is_ready: boolean; // every connected agent can run tasks of the network
-  is_pending: boolean; // only the reports of new agents are missing
-  problems: string[];
-  advice: string[];
+  enabled: boolean; // Whether the private network is enabled.
+  range: string; // Address range, in CIDR notation.
+  isolate_groups: boolean; // Whether the masters run with `--isolate_groups`.
+  is_in_use: boolean; // Whether a host or an app has requested the private network.
+  hosts: NetworkHost[]; // Network status of each host.
+  is_ready: boolean; // Every connected agent can run tasks of the network.
+  is_pending: boolean; // Only the reports of new agents are missing.
+  problems: string[]; // Problems that need attention, one message each.
+  advice: string[]; // Recommendations, one message each.
 }
 
 export interface NetworkAdvice {
-  advice: string[];
+  advice: string[]; // Recommendations, one message each.
 }
 
 export interface NetworkPair {
-  from: string;
-  to: string;
-  state: "good" | "no_handshake" | "no_answer" | "too_narrow" | "lossy" | "silent_task" | "unknown";
-  round_trip_ms: number;
-  loss_percent?: number; // of the last 62 pings, which take about 30 seconds
-  mtu: number;
-  text: string | null; // the remedy
+  from: string; // Source host.
+  to: string; // Destination host.
+  state: "good" | "no_handshake" | "no_answer" | "too_narrow" | "lossy" | "silent_task" | "unknown"; // Result of the test. `too_narrow` means that the path's MTU is too small.
+  round_trip_ms: number; // Round-trip time in milliseconds.
+  loss_percent?: number; // Packet loss in percent over the last 62 pings, or about 30 seconds.
+  mtu: number; // MTU of the path in bytes.
+  text: string | null; // How to fix the problem.
 }
 
 export interface NetworkVerdict {
-  allowed: boolean; // from `outside`: a gateway or a host port leads there
-  access: "all_ports" | "known_ports" | "none"; // `none` from `outside`
-  rule: "own_group" | "other_segment" | "no_way_out" | "listed" | "not_listed" | "open" | "shared_network" | "host" | "outside" | "no_network";
-  known_ports: string[]; // such as `5432/tcp`
-  text: string;
+  allowed: boolean; // Whether the connection is allowed. From `outside`: whether a gateway or host port leads to the destination.
+  access: "all_ports" | "known_ports" | "none"; // Which ports the source may connect to. Always `none` from `outside`.
+  rule: "own_group" | "other_segment" | "no_way_out" | "listed" | "not_listed" | "open" | "shared_network" | "host" | "outside" | "no_network"; // The policy rule that applies.
+  known_ports: string[]; // The destination's declared ports, such as `5432/tcp`.
+  text: string; // Human-readable explanation.
 }
 
-/* Traefik's own members, by name. */
+/* Part of Traefik's dynamic configuration. */
 export interface TraefikSections {
-  routers?: Record<string, Record<string, unknown>>;
-  services?: Record<string, Record<string, unknown>>;
-  middlewares?: Record<string, Record<string, unknown>>;
+  routers?: Record<string, Record<string, unknown>>; // Traefik routers by name.
+  services?: Record<string, Record<string, unknown>>; // Traefik services by name.
+  middlewares?: Record<string, Record<string, unknown>>; // Traefik middlewares by name.
 }
 
 export interface Receiver {
-  name: string;
-  kind: string;
-  apps: string;
-  waiting: number; // the number of alerts
-  sent?: string; // by this leader
-  problem?: string;
-  answer?: string; // of the server
+  name: string; // Receiver name.
+  kind: string; // Receiver type, such as `slack`.
+  apps: string; // Comma-separated apps and groups whose alerts it receives.
+  waiting: number; // Number of alerts waiting to be sent.
+  sent?: string; // When the current leader last delivered to this receiver.
+  problem?: string; // Why the last delivery failed.
+  answer?: string; // Details from the receiving server. Only for administrators.
 }
 
 export interface Alert {
-  state: "pending" | "firing" | "resolved" | "event";
-  key: string;
-  text: string;
-  command: string; // shows more
-  app?: string;
-  since?: string;
-  until?: string;
-  affected_apps?: number;
+  state: "pending" | "firing" | "resolved" | "event"; // State of the alert. An `event` is never resolved.
+  key: string; // Identifies the problem. It is the same when the alert fires and resolves.
+  text: string; // Description of the problem.
+  command: string; // A command that shows details.
+  app?: string; // App ID.
+  since?: string; // When the problem started.
+  until?: string; // When the problem was resolved.
+  affected_apps?: number; // Number of apps whose problems this alert explains.
 }
 
 export interface Mute {
-  app: string;
-  until?: string;
+  app: string; // App ID.
+  until?: string; // When the mute expires.
 }
 
 export interface AlertList {
-  receivers: Receiver[];
-  alerts: Alert[]; // those that are `pending` or `firing`
+  receivers: Receiver[]; // Alert receivers.
+  alerts: Alert[]; // Pending and firing alerts.
   mutes: {
-    app: string;
-    until: string;
-  }[];
+    app: string; // App ID.
+    until: string; // When the mute expires.
+  }[]; // Muted apps.
 }
 
 export interface Approval {
-  app: string;
-  setting: string;
-  gives?: string; // what the setting allows
-  by: string;
-  time: string;
-  exists: boolean; // the service exists
-  needed: boolean; // it has the setting
+  app: string; // App ID.
+  setting: string; // The privileged setting, such as `cap_add=NET_ADMIN`.
+  gives?: string; // What the setting allows.
+  by: string; // Who approved the setting.
+  time: string; // When the setting was approved.
+  exists: boolean; // The service exists.
+  needed: boolean; // The service currently uses the setting.
 }
 
 export interface ApprovalList {
-  approvals: Approval[];
+  approvals: Approval[]; // Approvals of the services that you may view.
 }
 
 export interface ApprovalWish {
-  app: string;
-  setting: string; // such as `cap_add=NET_ADMIN`
-  dryRun?: boolean;
+  app: string; // App ID.
+  setting: string; // The privileged setting, such as `cap_add=NET_ADMIN`.
+  dryRun?: boolean; // Check the request and report the result without changing anything.
 }
 
 export interface SavedBackup {
-  id: string;
-  time: string;
-  bytes?: number;
+  id: string; // Backup ID.
+  time: string; // When the backup was made.
+  bytes?: number; // Size in bytes.
 }
 
 export interface BackupResult {
-  ok: boolean;
-  time: string;
-  reason?: string;
-  pauseMs?: number;
-  pruning?: string; // why nothing was pruned
-  backup?: string;
-  host?: string;
-  checked?: boolean; // `verify.cmd` ran
+  ok: boolean; // Whether the attempt succeeded.
+  time: string; // Time of the attempt.
+  reason?: string; // Why the attempt failed.
+  pauseMs?: number; // How long the app was paused, in milliseconds.
+  pruning?: string; // Why nothing was pruned.
+  backup?: string; // Backup ID.
+  host?: string; // Host name.
+  checked?: boolean; // `verify.cmd` ran.
 }
 
 /* An instance of an app with `backup`. */
 export interface SavedInstance {
-  app: string;
-  instance: string;
-  number?: number;
-  host?: string;
-  lost?: boolean;
-  idle?: boolean; // the app was scaled down, so no instance writes to these volumes
-  standby?: boolean; // the row repeats the backups of another instance, because they follow a role
-  to: string; // the target
-  targetExists: boolean;
-  repository?: string;
-  path?: string; // what the method `command` saves
-  backups: SavedBackup[]; // newest first
+  app: string; // App ID.
+  instance: string; // Instance ID.
+  number?: number; // Instance number.
+  host?: string; // Host name.
+  lost?: boolean; // Whether the instance's volumes are lost.
+  idle?: boolean; // The app was scaled down, so no instance writes to these volumes.
+  standby?: boolean; // With `followsRole`: the entry repeats the backups of another instance.
+  to: string; // Backup target name.
+  targetExists: boolean; // Whether the target is configured.
+  repository?: string; // Repository in the target.
+  path?: string; // What the method `command` saves.
+  backups: SavedBackup[]; // Backups, newest first.
   lacks?: {
-    path: string;
-    message: string;
-  }[]; // the mounts that no backup holds
-  shrunk?: string; // a sentence, while the last backup is nearly empty
-  next?: string;
-  overdue: boolean;
-  last?: BackupResult; // the last attempt
-  trial?: BackupResult; // the last trial
+    path: string; // Path of the mount.
+    message: string; // Why the mount is not backed up.
+  }[]; // Mounts that are not backed up.
+  shrunk?: string; // A warning if the last backup is nearly empty.
+  next?: string; // Time of the next scheduled backup.
+  overdue: boolean; // Whether a scheduled backup is overdue.
+  last?: BackupResult; // The last backup attempt.
+  trial?: BackupResult; // The last test restore.
 }
 
 export interface BackupOperation {
-  id: string;
-  kind: "backup" | "verify" | "restore" | "move";
-  app: string;
-  instance?: string;
-  from?: string; // a host
-  to?: string; // a host
-  of?: string;
-  state: string; // the last one is `done` or `failed`
-  note?: string; // what it does
-  began: string;
-  ended?: string;
-  reason?: string;
-  backup?: string;
-  bytes?: number;
-  pauseMs?: number;
-  down?: boolean; // the instance has its new data and has not started with it, or a borrower of moved volumes has not
-  cluster?: string; // after a backup, whether the target has the cluster's state too: `saving`, `saved` or `failed`
+  id: string; // Operation ID.
+  kind: "backup" | "verify" | "restore" | "move"; // Type of the operation. `verify` is a test restore.
+  app: string; // App ID.
+  instance?: string; // Instance ID.
+  from?: string; // Source host.
+  to?: string; // Destination host.
+  of?: string; // The other app whose backup is restored.
+  state: string; // Current step. The final state is `done` or `failed`.
+  note?: string; // Progress message.
+  began: string; // When the operation started.
+  ended?: string; // When the operation finished.
+  reason?: string; // Why the operation failed.
+  backup?: string; // Backup ID.
+  bytes?: number; // Size of the data in bytes.
+  pauseMs?: number; // How long the app was paused, in milliseconds.
+  down?: boolean; // The data is in place, but the instance, or an app that shares the moved volumes, has not started.
+  cluster?: string; // After a backup, whether the target has the cluster's state too: `saving`, `saved` or `failed`.
 }
 
 export interface BackupList {
-  instances: SavedInstance[];
+  instances: SavedInstance[]; // Backup status of each instance.
   former: {
-    app: string;
-    to: string;
-    repository?: string;
-    backups: SavedBackup[];
-  }[]; // the backups of instances that are gone
-  operations: BackupOperation[];
+    app: string; // App ID.
+    to: string; // Backup target name.
+    repository?: string; // Repository in the target.
+    backups: SavedBackup[]; // The instance's backups.
+  }[]; // Backups of instances that no longer exist.
+  operations: BackupOperation[]; // Current and recent operations.
 }
 
 export interface BackupOrder {
-  kind: "backup" | "verify" | "restore" | "move";
-  app: string;
-  instance?: string; // its id, or that of a volume. Default: the only one, or else all for a backup or a trial, and the lost ones for a restore
-  backup?: string; // an id, or `latest` (default)
-  node?: string; // the host that gets the data. By default, the leader chooses
-  force?: boolean; // go on although a borrower's other volumes are on another host, or a restore leaves a path of the host behind
-  acceptSize?: boolean; // take the size of this backup as right
-  of?: string; // restore the backup of this other app
-  emptyRest?: boolean; // restore without the present data that the backup does not cover
+  kind: "backup" | "verify" | "restore" | "move"; // Type of the operation. `verify` is a test restore.
+  app: string; // App ID.
+  instance?: string; // Instance or volume ID. If the app has several instances, the default is all of them for `backup` and `verify`, and the lost ones for `restore`.
+  backup?: string; // Backup ID. The default is `latest`.
+  node?: string; // The host that gets the data. By default, the leader chooses.
+  force?: boolean; // Continue even if an app that shares the volumes has others on another host, or if a restore leaves a bind mount behind.
+  acceptSize?: boolean; // Accept the size of this backup as correct.
+  of?: string; // Restore the backup of this other app.
+  emptyRest?: boolean; // Restore without the present data that the backup does not cover.
 }
 
 /* A deployer gets only `name` and `apps`. */
 export interface BackupTarget {
-  name: string;
-  apps: string[]; // the apps that name it
-  url?: string;
-  hostKey?: string;
-  saved?: string; // when it last got the cluster's state
-  saving?: boolean; // now or soon
-  problem?: string;
+  name: string; // Target name.
+  apps: string[]; // Apps that back up to this target.
+  url?: string; // Location of the target.
+  hostKey?: string; // SSH host key of an SFTP target.
+  saved?: string; // When the cluster's state was last saved to the target.
+  saving?: boolean; // Whether saving the cluster's state is in progress or pending.
+  problem?: string; // Why the last save failed.
 }
 
 export interface BackupTargetList {
-  targets: BackupTarget[];
+  targets: BackupTarget[]; // The backup targets.
 }
 
 export interface Certificate {
-  name: string;
-  state: "checking" | "ordering" | "valid" | "renewing" | "failing" | "expired" | "impossible" | "unused";
-  alarming: boolean;
-  apps: string[];
+  name: string; // Domain.
+  state: "checking" | "ordering" | "valid" | "renewing" | "failing" | "expired" | "impossible" | "unused"; // State of the certificate.
+  alarming: boolean; // Whether the problem in `reason` needs attention.
+  apps: string[]; // Apps that use the domain.
   gateways: {
-    host: string;
-    port: number;
-    answers: boolean;
-    serves: boolean;
-    problem?: string;
-  }[];
-  source?: string;
-  version?: string;
-  expires?: string;
-  next_try?: string;
-  reason?: string;
-  detail?: string; // only for administrators
+    host: string; // Host name.
+    port: number; // HTTPS port.
+    answers: boolean; // Whether the gateway responds to ACME challenges.
+    serves: boolean; // Whether the gateway serves this certificate.
+    problem?: string; // Error reported by the gateway.
+  }[]; // Status on each gateway.
+  source?: string; // Where the certificate came from.
+  version?: string; // Identifies the current certificate.
+  expires?: string; // When the certificate expires.
+  next_try?: string; // When Muster next tries to order a certificate.
+  reason?: string; // Why no certificate could be obtained.
+  detail?: string; // Detailed error message. Only for administrators.
 }
 
 export interface CertificateList {
-  enabled: boolean;
-  email?: string;
-  directory?: string;
-  zones?: Record<string, string>; // the provider of each
-  console?: string;
-  certificates: Certificate[];
+  enabled: boolean; // Whether Muster orders certificates automatically.
+  email?: string; // Contact address of the ACME account.
+  directory?: string; // ACME directory URL.
+  zones?: Record<string, string>; // DNS provider of each zone.
+  console?: string; // Domain of the web UI and API.
+  certificates: Certificate[]; // The certificate of each domain.
 }
 
 export interface TimelineEntry {
-  at: string;
-  kind: string;
-  text: string;
-  bad: boolean;
-  app?: string;
-  user?: string;
-  host?: string;
-  task?: string;
-  state?: string;
-  version?: string;
-  number?: number;
+  at: string; // When the event occurred.
+  kind: string; // Type of the event.
+  text: string; // Description of the event.
+  bad: boolean; // Whether the event is a failure.
+  app?: string; // App ID.
+  user?: string; // User or token that caused the event.
+  host?: string; // Host name.
+  task?: string; // Task ID.
+  state?: string; // Resulting state of the release, task or host.
+  version?: string; // Timestamp of the app version.
+  number?: number; // Number of the app version.
 }
 
 export interface Timeline {
-  entries: TimelineEntry[]; // newest first
-  next?: string; // pass it as `before` to get more
+  entries: TimelineEntry[]; // Events, newest first.
+  next?: string; // Cursor for the next page. Pass it as `before`.
 }
 
 export interface Release {
-  at_ms: number;
-  app: string;
-  number?: number;
-  user?: string;
-  failed: boolean;
+  at_ms: number; // Time of the release, as Unix time in milliseconds.
+  app: string; // App ID.
+  number?: number; // Version number.
+  user?: string; // User or token that made the release.
+  failed: boolean; // Whether the release failed.
 }
 
 /* `null` means that nothing was measured. */
 export type Series = (number | null)[];
 
 export interface Stats {
-  from_ms: number; // the beginning of the first point
-  step_ms: number; // the length of each point. There are at most 720
+  from_ms: number; // Start of the first data point, as Unix time in milliseconds.
+  step_ms: number; // Interval between data points, in milliseconds.
   series: {
-    requests: Series;
-    errors: Series;
-    slow: Series;
-    cpus: Series;
-    mem: Series;
-  }; // requests per second, cores and MiB. A host has the sum of its tasks. `null` means that nothing was measured
+    requests: Series; // Requests per second.
+    errors: Series; // Failed requests per second.
+    slow: Series; // Slow requests per second.
+    cpus: Series; // CPU usage in cores.
+    mem: Series; // Memory usage in MiB.
+  }; // Time series of up to 720 points. A host has the sum of its tasks. `null` means no measurement.
   totals: {
-    requests: number;
-    errors: number;
-    slow: number;
-  };
-  releases: Release[]; // the last 200 that have ended. A host has those of all apps
+    requests: number; // Number of requests.
+    errors: number; // Number of failed requests.
+    slow: number; // Number of slow requests.
+  }; // Totals for the period.
+  releases: Release[]; // The last 200 finished releases. For a host, those of all apps.
 }
 
 export interface HostCredential {
-  hostname: string;
-  credential: string; // such as `own`, `shared`, `master` or `revoked`
-  master: boolean;
-  node?: string;
-  id?: string;
-  why?: string;
+  hostname: string; // Host name.
+  credential: string; // Kind of credential, such as `own`, `shared`, `master` or `revoked`.
+  master: boolean; // Whether the credential belongs to a master.
+  node?: string; // Agent ID.
+  id?: string; // Credential ID.
+  why?: string; // Explanation of the host's credential status.
 }
 
 /* What the CLI needs to reuse an image, in at most 8 KiB. Only callers who may change the app see it. */
 export interface ImageBuild {
-  inputs: Record<string, number>; // the time of the build in milliseconds, by the digest of its inputs
-  tag?: string; // the name that the builder gave the image
-  platform: string;
-  facts: Record<string, unknown>; // the image's volumes, ports, health check and user
-  bases?: Record<string, string>; // the content hashes of base images that come from no registry, by image id
+  inputs: Record<string, number>; // The time of the build in milliseconds, by the digest of its inputs.
+  tag?: string; // The name that the builder gave the image.
+  platform: string; // Platform of the image, such as `linux/amd64`.
+  facts: Record<string, unknown>; // The image's volumes, ports, health check and user.
+  bases?: Record<string, string>; // The content hashes of base images that come from no registry, by image ID.
 }
 
 export interface Image {
-  name: string; // for definitions
-  repository: string;
-  digest: string;
-  image_id: string;
-  build?: ImageBuild;
-  size: number;
-  pushed: string;
-  copies: number; // how many masters answer and have all its blobs
-  masters: number; // how many masters there are
-  state: "uploading" | "stored" | "complete" | "missing"; // an `uploading` push waits for a majority, some masters lack a `stored` image, and no master that answers has one of the blobs of a `missing` one
-  used_by: string[]; // the apps, pods and jobs that name it, also in stored versions
-  runs: boolean; // false if only stored versions do, and no deployment can go back to them
+  name: string; // Image name to use in definitions.
+  repository: string; // Image repository: the app ID without its leading slash.
+  digest: string; // Digest, as `sha256:HEX`.
+  image_id: string; // Docker image ID.
+  build?: ImageBuild; // Build metadata that lets the CLI reuse the image.
+  size: number; // Size in bytes.
+  pushed: string; // When the image was pushed.
+  copies: number; // Number of reachable masters that have all its blobs.
+  masters: number; // Total number of masters.
+  state: "uploading" | "stored" | "complete" | "missing"; // Replication state. `uploading`: not yet on a majority of masters. `stored`: not yet on all. `missing`: a blob is on no reachable master.
+  used_by: string[]; // Apps, pods and jobs that use the image, including in stored versions.
+  runs: boolean; // `false` if only stored versions use the image, and no deployment can roll back to them.
 }
 
 export interface LogLine {
-  task: string;
-  host: string;
-  stream: "stdout" | "stderr";
-  offset: number;
-  text: string; // NUL and bytes that are not UTF-8 become `?`
-  match: boolean; // false for context
-  new_group: boolean; // grep's `--`
-  cut: boolean;
-  before_ms: number; // the latest time at which it can have been written
+  task: string; // Task ID.
+  host: string; // Host name.
+  stream: "stdout" | "stderr"; // Log stream.
+  offset: number; // Byte offset of the line in the stream.
+  text: string; // The line. NUL and invalid UTF-8 are replaced with `?`.
+  match: boolean; // `false` for a context line.
+  new_group: boolean; // The line starts a new group, where grep would print `--`.
+  cut: boolean; // Whether the line was truncated.
+  before_ms: number; // Latest time at which the line can have been written, as Unix time in milliseconds.
 }
 
 export interface LogSearch {
-  lines: LogLine[]; // oldest first
-  searched: number; // the number of tasks
-  cut: boolean; // older lines match too
+  lines: LogLine[]; // Matching lines and context, oldest first.
+  searched: number; // Number of tasks searched.
+  cut: boolean; // The result was truncated, and older lines match too.
   gaps: {
-    kind: "failed" | "gone" | "halved";
-    host: string;
-    reason: string;
-    task?: string;
-    stream?: string;
-  }[]; // up to 100
-  gap_count: number;
-  complete: boolean; // no gap is `failed`
-  restricted: boolean; // the reader may not search forgotten tasks
+    kind: "failed" | "gone" | "halved"; // `failed`: the search failed. `gone`: the logs were deleted. `halved`: older lines were discarded.
+    host: string; // Host name.
+    reason: string; // Explanation of the gap.
+    task?: string; // Task ID.
+    stream?: string; // Log stream.
+  }[]; // Up to 100 logs that could not be searched completely.
+  gap_count: number; // Total number of gaps.
+  complete: boolean; // No gap is `failed`.
+  restricted: boolean; // You lack permission to search tasks that the leader no longer lists.
 }
 
 export interface LogPlaces {
   tasks: {
-    id: string;
-    host: string;
-    agent_id: string;
-    framework_id: string;
-  }[];
+    id: string; // Task ID.
+    host: string; // Host name.
+    agent_id: string; // Agent ID.
+    framework_id: string; // Framework ID.
+  }[]; // Matching sandboxes.
 }
 
 export interface Seat {
-  id: number;
-  host: string;
-  address: string;
-  port: number;
-  is_leader: boolean;
-  answers: boolean;
-  version?: string;
-  build?: string;
-  state: "voting" | "spare" | "joining" | "leaving" | "away"; // `voting` in ZooKeeper and in all logs; `away` if the master or its ZooKeeper does not work
-  may_stop: boolean; // ZooKeeper and the logs keep their quorums without it
+  id: number; // Number of the master.
+  host: string; // Host name.
+  address: string; // Address of the master.
+  port: number; // Port of the master.
+  is_leader: boolean; // Whether this master is the leader.
+  answers: boolean; // Whether the master responds.
+  version?: string; // Muster version.
+  build?: string; // Build identifier of the binary.
+  state: "voting" | "spare" | "joining" | "leaving" | "away"; // Membership state. A `voting` master votes in ZooKeeper and all replicated logs. `away` means that the master or its ZooKeeper is down.
+  may_stop: boolean; // Whether ZooKeeper and the replicated logs keep their quorums without this master.
 }
 
 export interface MasterView {
-  managed: boolean; // `muster init --start` has made the cluster
-  voters: number; // the voting seats
-  quorum: number; // how many of them a change needs
-  may_fail: number; // how many more masters may fail now
-  settled: boolean; // no master is away, joining or leaving
-  waiting_for: string | null; // a sentence, unless it is settled
-  masters: Seat[];
+  managed: boolean; // Whether the cluster was created by `muster init --start`.
+  voters: number; // Number of voting masters.
+  quorum: number; // Number of votes that a write needs.
+  may_fail: number; // How many more masters may fail now.
+  settled: boolean; // No master is away, joining or leaving.
+  waiting_for: string | null; // What the cluster is waiting for, unless it is `settled`.
+  masters: Seat[]; // The masters.
 }
 
 export type UserRole = "viewer" | "deployer" | "operator" | "admin";
 
-/* Lists have commas. */
+/* Permissions of a user or token. */
 export interface Rights {
-  role: UserRole;
-  apps?: string;
-  hosts?: string;
-  ports?: string;
+  role: UserRole; // Access role.
+  apps?: string; // Comma-separated apps and groups that the role applies to.
+  hosts?: string; // Comma-separated domains that these apps may use, such as `*.example.org`.
+  ports?: string; // Comma-separated public ports that these apps may use, such as `8000-8099`.
 }
 
 export interface Me {
-  principal: string;
-  may_manage_users: boolean;
-  may_make_tokens: boolean;
-  used?: string; // when a pipeline's token was last used
-  may_change_password?: boolean; // true for a user, and for the `admin` of `muster init`
-  role?: UserRole;
-  apps?: string;
-  hosts?: string;
-  ports?: string;
-  id?: string;
-  name?: string;
-  maker?: string;
-  created?: string;
-  expires?: string;
+  principal: string; // The authenticated principal.
+  may_manage_users: boolean; // Whether you may manage users.
+  may_make_tokens: boolean; // Whether you may create tokens.
+  used?: string; // When a CI token was last used.
+  may_change_password?: boolean; // True for a user, and for the `admin` of `muster init`.
+  role?: UserRole; // Access role.
+  apps?: string; // Comma-separated apps and groups that the role applies to.
+  hosts?: string; // Comma-separated domains that these apps may use, such as `*.example.org`.
+  ports?: string; // Comma-separated public ports that these apps may use, such as `8000-8099`.
+  id?: string; // ID of the user or token.
+  name?: string; // Name of the user or token.
+  maker?: string; // Who created the token.
+  created?: string; // Creation time.
+  expires?: string; // Expiry time.
 }
 
 /* A user or a token. */
 export interface Account extends Rights {
-  id: string;
-  name: string;
-  created?: string;
-  state: "invited" | "active" | "expiring" | "expired" | "revoked" | "suspended";
-  maker?: string; // of a token
-  expires?: string;
-  used?: string;
+  id: string; // ID of the user or token.
+  name: string; // Name of the user or token.
+  created?: string; // Creation time.
+  state: "invited" | "active" | "expiring" | "expired" | "revoked" | "suspended"; // State of the user or token.
+  maker?: string; // Who created the token.
+  expires?: string; // Expiry time.
+  used?: string; // Time of last use.
 }
 
 export interface UserList {
-  users: Account[];
+  users: Account[]; // The users.
 }
 
 export interface TokenList {
-  suspended: boolean;
-  tokens: Account[];
+  suspended: boolean; // Whether users and tokens are suspended.
+  tokens: Account[]; // The tokens.
 }
 
 export interface UserChange {
-  user: Account;
-  link?: string; // an invitation; it follows the page's address
-  notes: string[]; // sentences to show
+  user: Account; // The user.
+  link?: string; // Invitation link, relative to the URL of the web UI.
+  notes: string[]; // Messages to show to the user.
 }
 
 export interface NewToken {
-  token: Account;
-  secret: string; // no other answer has it
-  notes: string[]; // sentences to show
+  token: Account; // The token's metadata.
+  secret: string; // The bearer token. It is returned only once.
+  notes: string[]; // Messages to show to the user.
 }
 
 export interface UserName {
-  name: string;
+  name: string; // User name.
 }
 
 export interface UserWish extends Rights {
-  name: string;
+  name: string; // User name.
 }
 
 export interface TokenWish extends Rights {
-  name: string;
-  seconds?: number; // 90 days by default
+  name: string; // Token name.
+  seconds?: number; // Lifetime in seconds. The default is 90 days.
 }
 
 export interface ReleaseOrigin {
-  repository?: string; // HOST/PATH
-  files?: string[]; // the Compose files and environment files
-  variables?: string[]; // the names of the variables that were set
+  repository?: string; // Git repository, as `HOST/PATH`.
+  files?: string[]; // The Compose files and environment files.
+  variables?: string[]; // Names of the environment variables that were set.
 }
 
 export interface ReleaseRequest {
-  definitions?: Record<string, unknown>[]; // apps, pods and groups, as for `/muster/apply`
-  jobs?: Record<string, unknown>[]; // as for `/muster/jobs`
+  definitions?: Record<string, unknown>[]; // Apps, pods and groups, as for `/muster/apply`.
+  jobs?: Record<string, unknown>[]; // Job definitions, as for `/muster/jobs`.
   secrets?: Record<string, string | {
-    base64: string;
+    base64: string; // The value, encoded in Base64.
   } | {
     parts: (string | {
-      secret: string; // the name of a secret that the sender may use
-    })[]; // texts and stored secrets, which the leader joins
-  }>; // up to 1,000 values by name. Each is a string, `{"base64": STRING}`, or `{"parts": ["text", {"secret": NAME}]}`, which the leader joins from stored secrets that you may use
-  jobGroups?: string[]; // further groups whose other jobs `prune` deletes
-  keep?: string[]; // the paths of apps and jobs that are neither pruned nor listed
-  again?: string[]; // apps and jobs that run again
-  digests?: Record<string, string>; // as for `/muster/apply`
-  commit?: string; // the git commit
-  origins?: Record<string, ReleaseOrigin>; // by the ids of apps and jobs
+      secret: string; // The name of a secret that the sender may use.
+    })[]; // Texts and stored secrets, which the leader joins.
+  }>; // Up to 1,000 values by name. Each is a string, `{"base64": STRING}`, or `{"parts": ["text", {"secret": NAME}]}`, which the leader joins from stored secrets that you may use.
+  jobGroups?: string[]; // Further groups whose other jobs `prune` deletes.
+  keep?: string[]; // The paths of apps and jobs that are neither pruned nor listed.
+  again?: string[]; // Apps and jobs that run again.
+  digests?: Record<string, string>; // Image digests by service ID, as for `/muster/apply`.
+  commit?: string; // The git commit.
+  origins?: Record<string, ReleaseOrigin>; // Where each definition came from, by app or job ID.
 }
 
 export interface ReleasePlan {
-  changed: boolean;
-  release?: string; // the id for `/muster/releases/{id}`; missing in a dry run, and if nothing has changed
-  deploymentId?: string;
-  token: string; // for `expect`
-  changedSecrets: string[];
-  appPlan: Record<string, unknown>; // the response of `/muster/apply`
-  jobPlan?: Record<string, unknown>; // the response to a dry run of `/muster/jobs`
-  origins?: Record<string, ReleaseOrigin>; // in a dry run: those that are recorded, also for `keep`
+  changed: boolean; // Whether the request changes anything.
+  release?: string; // The ID for `/muster/releases/{id}`. Absent in a dry run, and if nothing has changed.
+  deploymentId?: string; // ID of the deployment, if one was started.
+  token: string; // Identifies the state that the request was compared with. Used for `expect`.
+  changedSecrets: string[]; // Secrets whose values change.
+  appPlan: Record<string, unknown>; // The response of `/muster/apply`.
+  jobPlan?: Record<string, unknown>; // The response to a dry run of `/muster/jobs`.
+  origins?: Record<string, ReleaseOrigin>; // In a dry run: the recorded origin of each definition, including those in `keep`.
 }
 
 export interface ReleaseRecord {
-  id: string;
-  phase: "changing" | "deploying" | "pruning" | "reverting" | "done";
-  result: "running" | "succeeded" | "failed" | "rolledBack" | "refused" | "replaced";
-  why?: string; // what it waits for, apart from its deployment
-  reason?: string; // why it was refused
-  problem?: string; // why it could not prune or revert everything
+  id: string; // Release ID.
+  phase: "changing" | "deploying" | "pruning" | "reverting" | "done"; // Current phase.
+  result: "running" | "succeeded" | "failed" | "rolledBack" | "refused" | "replaced"; // Result of the release.
+  why?: string; // What the release is waiting for, other than its deployment.
+  reason?: string; // Why the release was rejected.
+  problem?: string; // Why it could not prune or revert everything.
 }
 
-/* What a release has done to one thing, or what an action would do. */
+/* One change made by a release, or planned by an action. */
 export interface Step {
-  kind: string;
-  id: string;
-  action: string;
-  changes?: Change[];
+  kind: string; // Type of the changed object.
+  id: string; // ID of the changed object.
+  action: string; // What happens to the object.
+  changes?: Change[]; // Differences in its definition.
   folders?: {
-    id: string;
-    labels: Record<string, string>;
+    id: string; // ID of the app or job.
+    labels: Record<string, string>; // Labels that identify the version of the files.
     borrows: {
-      app: string;
-      volume: string;
-    }[];
-  };
+      app: string; // App ID.
+      volume: string; // The volume's `containerPath` in that app.
+    }[]; // Shared volumes that it mounts.
+  }; // The bind-mounted files that the definition needs.
 }
 
 export interface ProjectRelease {
-  number: number;
-  at: string;
-  kind: "apply" | "edit" | "restart" | "rollback" | "change"; // `change` if it is not known
-  author?: string;
-  commit?: string;
-  restores?: number;
-  deploymentId?: string;
-  outcome: "unknown" | "running" | "paused" | "succeeded" | "failed" | "cancelled" | "interrupted";
-  reason?: string;
-  rolledBack: boolean;
-  ahead?: string[]; // the services that have kept this failed release, because their new image may have changed their data
-  secrets?: string[]; // the secrets whose values it has replaced
-  origin?: ReleaseOrigin;
-  changes?: Step[]; // the newest 60 whose definitions are kept have `changes` as in a diff
+  number: number; // Release number.
+  at: string; // When the release started.
+  kind: "apply" | "edit" | "restart" | "rollback" | "change"; // What caused the release. `change` if unknown.
+  author?: string; // User or token that made the change.
+  commit?: string; // Git commit of the release.
+  restores?: number; // Number of the release that a rollback restores.
+  deploymentId?: string; // ID of the deployment, if one was started.
+  outcome: "unknown" | "running" | "paused" | "succeeded" | "failed" | "cancelled" | "interrupted"; // Result of the release.
+  reason?: string; // Why the release failed.
+  rolledBack: boolean; // Whether the release was rolled back.
+  ahead?: string[]; // The services that have kept this failed release, because their new image may have changed their data.
+  secrets?: string[]; // The secrets whose values it has replaced.
+  origin?: ReleaseOrigin; // Repository and files that the release came from.
+  changes?: Step[]; // What the release changed. The newest 60 entries whose definitions are still stored include differences.
 }
 
 export interface ProjectRow {
-  id: string;
-  state: ProjectState;
-  compose: boolean;
-  services: number;
-  active: number;
-  preview?: ProjectPreview; // only for a project that expires
-  jobs: number;
-  release?: ProjectRelease; // the newest
+  id: string; // Project ID.
+  state: ProjectState; // State of the project. `running` means started, not necessarily healthy.
+  compose: boolean; // Whether the project comes from a Compose file.
+  services: number; // Number of services.
+  active: number; // Number of services with a running instance.
+  preview?: ProjectPreview; // Expiry settings of a preview environment.
+  jobs: number; // Number of jobs.
+  release?: ProjectRelease; // The latest release.
 }
 
 export interface ProjectPreview {
-  expiresAt: string; // when the leader removes the project and its data
-  keep?: string[]; // the `--preview-keep` of the last deploy
-  problem?: string; // why it is not removed although it has expired
+  expiresAt: string; // When the leader removes the project and its data.
+  keep?: string[]; // The `--preview-keep` of the last deploy.
+  problem?: string; // Why it is not removed although it has expired.
 }
 
 /* `running` only says that it is started. */
 export type ProjectState = "running" | "stopped" | "down" | "removing";
 
 export interface ProjectList {
-  projects: ProjectRow[];
+  projects: ProjectRow[]; // The projects.
 }
 
 export interface ProjectApp {
-  id: string;
-  instances: number;
-  running: number;
-  holder: boolean;
-  stopped: boolean;
-  applied: boolean; // it comes from a file
-  digest?: string; // of its image
-  pulled?: string; // the digest that the next `up` deploys
-  edited?: string[]; // the edited fields that the next `apply` resets
-  manual?: string[]; // the settings that were added outside the Compose file, and that `apply` keeps: `backup`, or `domain` with a host and path
+  id: string; // App ID.
+  instances: number; // Desired number of instances.
+  running: number; // Number of running instances.
+  holder: boolean; // The app only owns shared volumes (`holdsOnly`).
+  stopped: boolean; // Whether the service was stopped.
+  applied: boolean; // Whether the app was deployed from a file.
+  digest?: string; // Digest of the app's image.
+  pulled?: string; // The digest that the next `up` deploys.
+  edited?: string[]; // The edited fields that the next `apply` resets.
+  manual?: string[]; // The settings that were added outside the Compose file, and that `apply` keeps: `backup`, or `domain` with a host and path.
 }
 
 export interface ProjectPage {
-  id: string;
-  state: ProjectState; // `running` only says that it is started
-  compose: boolean;
-  services: number;
-  active: number;
-  release?: ProjectRelease; // the newest
-  preview?: ProjectPreview; // only for a project that expires
-  mayChange: boolean;
-  why?: string; // what it waits for
-  problem?: string; // its last action is incomplete
-  apps: ProjectApp[];
+  id: string; // Project ID.
+  state: ProjectState; // State of the project. `running` means started, not necessarily healthy.
+  compose: boolean; // Whether the project comes from a Compose file.
+  services: number; // Number of services.
+  active: number; // Number of services with a running instance.
+  release?: ProjectRelease; // The latest release.
+  preview?: ProjectPreview; // Expiry settings of a preview environment.
+  mayChange: boolean; // Whether you have permission to make changes.
+  why?: string; // What the project is waiting for.
+  problem?: string; // Why the last action is incomplete.
+  apps: ProjectApp[]; // The project's apps.
   jobs: {
-    id: string;
-    paused: boolean;
-  }[];
+    id: string; // Job ID.
+    paused: boolean; // Whether a stop action has paused the job.
+  }[]; // The project's jobs.
   volumes: {
-    id: string;
-    app: string;
-    path: string;
-    host?: string;
-  }[];
+    id: string; // Volume ID.
+    app: string; // App ID.
+    path: string; // The volume's `containerPath`.
+    host?: string; // Host name.
+  }[]; // The project's volumes.
   secrets: {
-    name: string;
-    applied: boolean;
-  }[];
-  images: string[];
-  releases?: ProjectRelease[]; // newest first
-  rollback?: number; // the default target
+    name: string; // Secret name.
+    applied: boolean; // Whether a deploy from a file set the secret.
+  }[]; // The project's secrets.
+  images: string[]; // The project's stored images.
+  releases?: ProjectRelease[]; // Releases, newest first.
+  rollback?: number; // Number of the release that a rollback restores by default.
 }
 
 export interface ProjectOrder {
-  action: "stop" | "start" | "restart" | "down" | "remove" | "delete" | "rollback";
-  services?: string[]; // such as `/shop/web`; not for `delete` and `rollback`
-  volumes?: string[]; // the `path` of each volume that `remove` may delete; by default none
-  release?: number; // the number to go back to
-  expect?: number; // the number that the newest release must have
-  keepImages?: boolean; // a restart does not resolve the tags again
-  dryRun?: boolean;
-  force?: boolean;
+  action: "stop" | "start" | "restart" | "down" | "remove" | "delete" | "rollback"; // The action to perform.
+  services?: string[]; // Limit the action to these services, such as `/shop/web`. Not for `delete` and `rollback`.
+  volumes?: string[]; // The `path` of each volume that `remove` may delete; by default none.
+  release?: number; // Number of the release to roll back to.
+  expect?: number; // The number that the newest release must have.
+  keepImages?: boolean; // A restart does not resolve the tags again.
+  dryRun?: boolean; // Check the request and report the result without changing anything.
+  force?: boolean; // Same as `--force` in the CLI: cancels a deployment in progress, and overrides safety checks such as the data guards.
 }
 
 export interface ProjectPlan {
-  changed: boolean;
-  deploymentId?: string;
-  version?: string;
-  restores?: number;
-  newest?: number;
-  steps: Step[];
+  changed: boolean; // Whether the request changes anything.
+  deploymentId?: string; // ID of the deployment, if one was started.
+  version?: string; // Version timestamp of the deployment.
+  restores?: number; // Number of the release that a rollback restores.
+  newest?: number; // Number of the latest release.
+  steps: Step[]; // The changes that the action makes.
   kept: {
-    kind: string;
-    name: string;
-    text: string;
-  }[];
-  warnings: string[];
+    kind: string; // Type of the object.
+    name: string; // Name of the object.
+    text: string; // Human-readable explanation.
+  }[]; // What the action leaves in place.
+  warnings: string[]; // Warnings about the action.
 }
