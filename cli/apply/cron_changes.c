@@ -9,6 +9,7 @@
 #include "cli/exit_status.h"
 #include "cli/fields.h"
 #include "cli/jobs/requests.h"
+#include "cli/output/advice.h"
 #include "cli/session.h"
 
 /* A job that somebody has created by hand may share the name of a service. */
@@ -37,7 +38,9 @@ static int refuse_both_forms(struct cli_session *s, const json_t *app)
         id);
     if (cli_is(app, "action", "unlisted") &&
         json_is_true(json_object_get(app, "hasVolumes"))) {
-        cli_hint(s, "Stop the service first: muster app scale %s 0", id + 1);
+        mu_auto_free char *scale = cli_advice_for_app(s, "scale", id);
+        cli_hint(s, "Stop the service first: %s%s0", scale,
+                 s->wishes != NULL ? "=" : " ");
     } else {
         cli_hint(s, "To remove its old form, add %s.", orphan_flag(s));
     }

@@ -1648,7 +1648,8 @@ export interface ProjectOrder {
   expect?: number; // The number that the newest release must have.
   keepImages?: boolean; // A restart does not resolve the tags again.
   dryRun?: boolean; // Check the request and report the result without changing anything.
-  force?: boolean; // Same as `--force` in the CLI: cancels a deployment in progress, and overrides safety checks such as the data guards.
+  allow?: ("cancel-deployments" | "data-loss" | "shared-data" | "empty-volumes" | "subprojects")[]; // Skip only these guards. `force` skips all guards.
+  force?: boolean; // Skip all guards, and cancel any deployment in progress.
 }
 
 export interface ProjectPlan {
