@@ -70,12 +70,12 @@ def type_of(schema: Node) -> str:
         kind = name.removeprefix("Definition_")
         return f"[{kind} definition](definitions.md#{kind}s)" if kind in KINDS else f"[{name}](api-objects.md#{name.lower()})"
     if "anyOf" in schema:
-        return " or ".join(dict.fromkeys(map(type_of, schema["anyOf"])))
+        return " or ".join(dict.fromkeys(type_of(choice) for choice in schema["anyOf"]))
     if "enum" in schema:
         return ", ".join(f"`{'null' if word is None else word}`" for word in schema["enum"])
     kind = schema.get("type", "any")
     if isinstance(kind, list):
-        return " or ".join(type_of({**schema, "type": one}) for one in kind if one != "null")
+        return " or ".join([type_of({**schema, "type": one}) for one in schema["type"] if one != "null"])
     if kind == "array" and isinstance(schema.get("items"), dict):
         return f"array of {type_of(schema['items'])}"
     if kind == "object" and isinstance(schema.get("additionalProperties"), dict):
@@ -155,7 +155,7 @@ def operation_blocks(operation: Node) -> Iterator[str]:
 def routes_page() -> str:
     blocks = ["# API routes\n", NOTICE, "The parameters, request body and response of every public route, sorted by path. "
               "[HTTP API](muster-api.md) groups the routes by topic, and explains authentication and errors.\n"]
-    for operation in sorted(OPERATIONS, key=lambda operation: operation["request"].split()[1]):
+    for operation in sorted(OPERATIONS, key=lambda operation: str(operation["request"]).split()[1]):
         if "internal" not in operation["tags"]:
             blocks += operation_blocks(operation)
     return "\n".join(blocks)

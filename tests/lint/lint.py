@@ -505,7 +505,7 @@ def check_guard(lint, path, lines):
         lint.say(path, 1, "guard", "no include guard")
 
 
-NAMED = re.compile(r"`([\w.{},+/-]+/[\w.{},+*/-]*|[\w-]+\.(?:md|c|h|py|build))`")
+NAMED = re.compile(r"`([\w.{},+/-]+/[\w.{},+*/-]*|[\w-]+\.(?:md|c|h|py)|meson\.build)`")
 
 
 def check_named_files(lint, path, lines):
