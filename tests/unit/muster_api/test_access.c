@@ -300,7 +300,7 @@ static int show_one(const struct world *w, uint32_t type, mu_row_cb cb, void *ar
                                                  .awaited_app = "/team-b/web",
                                                  .waiting_for =
                                                      "/team-b/web: 0 of 1 running"};
-    const struct mu_group_row group = {.id = "/team-b/empty"};
+    const struct mu_group_row group = {.id = "/team-b/empty", .quota_milli = {1000}};
     const struct mu_process_row process = {.version = "1"};
     const struct mu_agent_row agent = {.id = "S0",
                                        .hostname = "h1",
@@ -560,6 +560,7 @@ static const struct {
     {"/muster/roles", {"/muster/roles"}},
     {"/muster/orphans", {"/muster/orphans"}},
     {"/muster/rebalance", {NULL}}, /* tests/integration/placement.py */
+    {"/muster/quotas", {"/muster/quotas"}},
     {"/muster/volumes", {"/muster/volumes"}},
     {"/muster/backup/ready", {"/muster/backup/ready"}},
     {"/muster/backup", {NULL}}, /* for administrators: tests/integration/backup.py */
