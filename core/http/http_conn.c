@@ -851,7 +851,7 @@ static void resume(struct http_conn *c)
     mu_buf_consume(&c->pending, used);
     if (c->pending.len == 0) {
         mu_buf_release(&c->pending);
-        mu_buf_init(&c->pending, HTTP_PENDING_MAX + HTTP_READ_MAX);
+        mu_buf_init(&c->pending, HTTP_PENDING_CAP);
         if (c->eof && expects_request(c)) {
             http_conn_finish(c);
         }
@@ -1011,7 +1011,7 @@ struct http_conn *http_conn_create(struct http_server *s,
     mu_list_init(&c->deferred_link);
     mu_list_init(&c->writes);
     mu_list_append(&s->conns, &c->link);
-    mu_buf_init(&c->pending, HTTP_PENDING_MAX + HTTP_READ_MAX);
+    mu_buf_init(&c->pending, HTTP_PENDING_CAP);
     /* This buffer holds the head of a stream as well as the collected pieces. */
     mu_buf_init(&c->out, HTTP_COALESCE_MAX + 1024 * 1024);
     c->stall_at = MU_NEVER_MS;

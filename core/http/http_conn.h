@@ -33,6 +33,7 @@
 enum {
     HTTP_READ_MAX = 64 * 1024,     /* buffer for one read, shared by all connections */
     HTTP_PENDING_MAX = 64 * 1024,  /* reading stops when so many bytes are read ahead */
+    HTTP_PENDING_CAP = 144 * 1024, /* plus one read, and a TLS record that it ends */
     HTTP_UNSENT_HIGH = 256 * 1024, /* no new request while more than this is unsent */
     HTTP_COALESCE_MAX = 16 * 1024, /* small stream pieces are collected up to this size */
     HTTP_LINGER_MS = 5000,         /* time for the client to read an early answer */

@@ -242,6 +242,39 @@ static void reading_stops_when_too_much_is_pipelined(void **state)
     mu_buf_release(&all);
 }
 
+/* The second read completes a TLS record of the first, so it yields more bytes than it
+ * has read. By then, the read-ahead buffer is almost full. */
+static void a_split_tls_record_fits_into_the_read_ahead(void **state)
+{
+    (void)state;
+    enum { FIRST = 16000, SECOND = 7 * 16384 + 2048 };
+    static const char body[SECOND];
+    char head[128];
+    struct fx *f = fx_open(NULL);
+    int fd = fx_connect(f);
+    fx_send(fd, "GET /hold HTTP/1.1\r\n" HOST "\r\n");
+    fx_until(f, &f->calls, 1);
+    (void)snprintf(head, sizeof(head),
+                   "POST /echo HTTP/1.1\r\n" HOST "Content-Length: %d\r\n\r\n",
+                   FIRST + SECOND);
+    fx_send(fd, head);
+    const size_t sizes[] = {FIRST, SECOND};
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(fx_send_some(fd, body, sizes[i]), sizes[i]);
+        for (int turn = 0; turn < 10; turn++) {
+            fx_turn(f, -1, 1);
+        }
+    }
+    fx_release(f);
+    struct fx_answer a;
+    fx_expect(f, fd, &a);
+    fx_answer_release(&a);
+    fx_expect(f, fd, &a);
+    assert_int_equal(a.body_len, FIRST + SECOND);
+    fx_answer_release(&a);
+    fx_close(f);
+}
+
 static void the_server_stops_serving_a_client_that_reads_no_answers(void **state)
 {
     (void)state;
@@ -683,6 +716,7 @@ int main(void)
         cmocka_unit_test(connections_are_kept_alive),
         cmocka_unit_test(pipelined_requests_are_answered_in_order),
         cmocka_unit_test(reading_stops_when_too_much_is_pipelined),
+        cmocka_unit_test(a_split_tls_record_fits_into_the_read_ahead),
         cmocka_unit_test(the_server_stops_serving_a_client_that_reads_no_answers),
         cmocka_unit_test(chunked_requests_are_put_together),
         cmocka_unit_test(a_client_that_expects_100_continue_gets_it),
