@@ -247,7 +247,7 @@ def a_compose_project_loses_no_service_and_no_secret(c):
 
 def the_how_to_works(c):
     page, r = Page("apply.md"), Repository(c, "how-to")
-    r.write("deploy/shop.yaml", page.block("id: /shop"))
+    r.write("deploy/shop.yaml", page.block("http.server"))
 
     def served():
         try:
@@ -262,7 +262,7 @@ def the_how_to_works(c):
     page.run("--expect=\"$token", cwd=r.dir, MUSTER_URL=r.env["MUSTER_URL"])
     wait(lambda: served() == {"Closed"}, "the change is released")
 
-    r.write("deploy/shop.yaml", page.block("id: /shop").replace("exec python3", "exit 3; python3"))
+    r.write("deploy/shop.yaml", page.block("http.server").replace("exec python3", "exit 3; python3"))
     r.run("apply -f deploy", 1, "status 3")
     r.write("new.yaml", f"{{id: /broken, cmd: exit 3, {SMALL}, release: {{}}, healthChecks: [{{command: {{value: exit 1}}}}]}}")
     r.run("apply -f new.yaml", 1)
