@@ -934,8 +934,9 @@ static void the_oldest_tombstone_goes_when_there_are_too_many(void **state)
         struct scheduler_record *r = MU_NEW(struct scheduler_record);
         r->kind = SCHED_REC_MARK;
         r->mark = MU_NEW(struct scheduler_mark_record);
-        *r->mark = (struct scheduler_mark_record){
-            MARK_ENDED, mu_xasprintf("a.%05d", (int)i), i == 77 ? 1 : 2, false};
+        *r->mark = (struct scheduler_mark_record){.kind = MARK_ENDED,
+                                                  .name = mu_xasprintf("a.%05d", (int)i),
+                                                  .version_ms = i == 77 ? 1 : 2};
         mu_auto_free char *key = mu_xasprintf("ended/%s", r->mark->name);
         mu_omap_put(&w.records, key, r);
     }
