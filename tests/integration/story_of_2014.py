@@ -132,6 +132,8 @@ def story(programs):
 
     shell(f"echo {ZK} > /etc/mesos/zk")
     master = started(Service("mesos-master"))
+    # The first command must reach the master. `status` comes second, because it waits only 4 s for the election.
+    shell("muster node list")
     shell("muster status")
     agent = started(Service("mesos-slave"))
     started(Service("marathon"))
