@@ -1,14 +1,30 @@
 #!/usr/bin/env python3
 """The included PostgreSQL replaces a primary that cannot commit, and keeps one that can. Run it with --download, and then under with-dockerd."""
 import contextlib
+import lzma
 import os
+import re
+import shutil
 import signal
 import subprocess
 import time
+import urllib.request
 
-from machines import call
+from machines import ROOT, cached, call, mirror
 from cluster import check, wait
 from postgres_kit import main, report
+from standby_site import DOCKERFILE, TEMPLATE
+
+PGVECTOR = "postgresql-17-pgvector"
+
+
+def pgvector_package():
+    def download(path):
+        architecture = call("dpkg", "--print-architecture").strip()
+        with urllib.request.urlopen(f"{mirror()}dists/trixie/main/binary-{architecture}/Packages.xz") as index:
+            file = re.search(rf"^Filename: (.*/{PGVECTOR}_.*)", lzma.decompress(index.read()).decode(), re.M)[1]
+        urllib.request.urlretrieve(mirror() + file, path)
+    return cached(f"{PGVECTOR}.deb", download)
 
 
 def open_etcd_ports(db):
@@ -40,6 +56,19 @@ def only_instances_reach_etcd(db):
 
 def legacy_time_zones_work(db):
     db.primary().sql(*(f"set timezone = '{zone}'" for zone in ("Asia/Calcutta", "Europe/Kiev", "US/Eastern")))
+
+
+def a_build_argument_adds_pgvector(db):
+    """The engine reaches no mirror, so the base image gets a repository with that one package."""
+    base, repository = DOCKERFILE.split()[1], db.folder / "repository"
+    repository.mkdir()
+    shutil.copy(pgvector_package(), repository)
+    (repository / "Packages").write_text(call("dpkg-scanpackages", ".", cwd=repository))
+    (repository / "Dockerfile").write_text(f"FROM {base}\nCOPY . /repository\nRUN echo 'deb [trusted=yes] file:/repository ./' >/etc/apt/sources.list\n")
+    call("docker", "build", "--network=none", "-t", base, repository)
+    call("docker", "build", "--network=none", "-t", "vector", f"--build-arg=PACKAGES={PGVECTOR}", ROOT / TEMPLATE)
+    db.deploy("vector")
+    check(db.primary().sql("create extension vector", "select '[0,0]'::vector <-> '[3,4]'") == "5", "pgvector computes a distance")
 
 
 def etcd_pid(instance):
@@ -172,6 +201,7 @@ def the_primarys_disk_is_lost(db):
 
 
 if __name__ == "__main__":
+    pgvector_package()  # with --download, this fills the cache
     main(a_released_database_is_upgraded_and_rolled_back, only_instances_reach_etcd, legacy_time_zones_work, a_stalled_etcd_member_demotes_nobody,
          a_stalled_etcd_leader_demotes_nobody, a_hung_disk_causes_a_failover, slow_disks_cause_no_failover, a_full_disk_causes_a_failover, the_power_fails_under_bulk_writes,
-         the_power_fails_everywhere, both_standbys_lose_their_slots, the_primarys_disk_is_lost, first_image="released")
+         the_power_fails_everywhere, both_standbys_lose_their_slots, the_primarys_disk_is_lost, a_build_argument_adds_pgvector, first_image="released")
