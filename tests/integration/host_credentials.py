@@ -21,7 +21,7 @@ from howto import Page
 
 OLD = os.environ.get("MUSTER_TEST_OLD_BINARY")
 PAGE = Page("passwords.md")
-UPGRADE_NOTES = Page("versions.md")
+UPGRADE_NOTES = Page("upgrade-from-0-3.md")
 
 
 def as_older():
