@@ -214,14 +214,19 @@ def old_backups_and_their_wal_expire(db):
     name = command(db, "archives").split()[0]
     primary = db.primary()
 
+    def backups():
+        return json.loads(service(db).run("pgbackrest", "info", "--output=json"))[0]["backup"]
+
     def pass_days(days):
         service(db).run("python3", "-", name, str(days), text=AGE_BACKUPS)
         primary.run("env", "PGBACKREST_PG1_PATH=/data/postgres", "PGBACKREST_PG1_SOCKET_PATH=/run/postgresql", "database", "maintain-archive")
-        return [backup["label"] for backup in json.loads(service(db).run("pgbackrest", "info", "--output=json"))[0]["backup"] if backup["type"] == "full"]
+        return [backup["label"] for backup in backups() if backup["type"] == "full"]
     wait(lambda: "maintain-archive" not in call("docker", "top", primary.name), "no backup runs", every=2)
-    oldest_wal = min(file for file in stored_files(db) if file.endswith(".zst"))
+    # No restore needs the WAL from before the first base backup, so that may expire sooner.
+    start = backups()[0]["archive"]["start"]
+    oldest_wal, = (file for file in stored_files(db) if f"/{start}-" in file)
     first, second = pass_days(8)
-    check(pass_days(8)[:2] == [first, second] and oldest_wal in stored_files(db), "a backup stays while the last 14 days need it")
+    check(pass_days(8)[:2] == [first, second] and oldest_wal in stored_files(db), "a backup stays while the last 14 days need it", backups())
     check(pass_days(8)[0] == second and oldest_wal not in stored_files(db), "then it expires, with its WAL")
     check("gap" not in command(db, "archives"), "its gaps are no longer listed")
     check_recovery(db, *mark(db))
