@@ -10,6 +10,11 @@ from cluster import check
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
+def commands_of(block):
+    """In an example that also shows output, the commands are the lines that begin with "$ "."""
+    return "".join(re.findall(r"^\$ (.*\n)", block, re.M)) or block
+
+
 class Page:
     def __init__(self, name, folder=""):
         self.name = name
@@ -21,10 +26,13 @@ class Page:
         check(len(found) == 1, f"{self.name} has one example with {text!r}", found)
         return found[0]
 
+    def commands(self, text):
+        """The example without its output."""
+        return commands_of(self.block(text))
+
     def run(self, text, before="", code=0, cwd=None, **variables):
-        """Run the example with bash, and return its output. `before` may define functions that stand in for commands such as systemctl.
-        In an example that also shows output, the commands are the lines that begin with "$ "."""
-        commands = "\n".join(re.findall(r"^\$ (.*)", self.block(text), re.M)) or self.block(text)
+        """Run the example with bash, and return its output. `before` may define functions that stand in for commands such as systemctl."""
+        commands = self.commands(text)
         path = f"{pathlib.Path(cluster.MUSTER).parent}:{os.environ['PATH']}"
         done = subprocess.run(["bash", "-c", f"set -e\n{before}\n{commands}"], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, timeout=180, check=False, cwd=cwd, env={**os.environ, "PATH": path, **variables})

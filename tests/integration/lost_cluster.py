@@ -163,7 +163,7 @@ def fill(old, url):
     for words, text in (("sftp://me:the-secret@127.0.0.1//x", "the URL must"), ("sftp:-oX@127.0.0.1:x", "the URL must"), ("rclone:x:y", "the URL must"),
                         ("s3:http://127.0.0.1:1/bucket", "S3 needs"), (f"{url}/none", "must be mounted")):
         says(old, f"! muster backup target add offsite {words}", text)
-    password = says(old, Page("backup.md").block("target add"), " ago ").split()[1]
+    password = says(old, Page("backup.md").commands("target add"), " ago ").split()[1]
     pathlib.Path("password").write_text(password + "\r\n", "utf-8-sig")
     for method, path in ("GET", "targets"), ("PUT", "targets/x"), ("DELETE", "targets/offsite"), ("POST", "recovery"):
         check(call(old, method, "/muster/backups/" + path, login="agent.json")[0] == 403, f"an agent's credential cannot {method} {path}")

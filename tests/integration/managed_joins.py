@@ -10,7 +10,7 @@ import sys
 
 import fake_systemd
 from cluster import check, wait
-from howto import Page
+from howto import Page, commands_of
 
 BOTH = ["muster-agent", "muster-master"]
 
@@ -47,7 +47,7 @@ def invite(master, role, name):
 
 def from_manual(page, beginning, join="URL TOKEN"):
     """The page's command, with the URL and the token of a printed join."""
-    line = next(line for block in Page(page).blocks for line in block.splitlines() if line.startswith(beginning))
+    line = next(line for block in Page(page).blocks for line in commands_of(block).splitlines() if line.startswith(beginning))
     return line.partition("#")[0].strip().replace("URL TOKEN", " ".join(join.split()[-2:]))
 
 

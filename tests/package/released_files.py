@@ -34,7 +34,7 @@ def the_package_runs_the_tutorial():
     for host in hosts:
         host.run(f"grep -qx 'VERSION_ID=.{machines.RELEASE}.' /etc/os-release")
         host.run("systemctl enable --now docker")  # as after its installation
-    first_commands = page.block("muster init --start").replace("apt install", "apt install -y")
+    first_commands = page.commands("muster init --start").replace("apt install", "apt install -y")
     host1.run(first_commands)
     check(host1.run("dpkg --verify muster") == "", "the installed files have the package's checksums")
     check("<script" in host1.run("curl -ksSL -H 'Accept: text/html' https://host1:5050/"), "the master serves the web page")
@@ -45,7 +45,7 @@ def the_package_runs_the_tutorial():
     host1.write("shop/Dockerfile", DOCKERFILE)
     host1.write("shop/index.html", "Tea costs 3 euros\n")
     host1.run("cp /bin/busybox shop")
-    print(host1.run("cd shop\n" + page.block("compose up -d")))
+    print(host1.run("cd shop\n" + page.commands("compose up -d")))
     shop_answers(host1)
     before = containers(host1)
     check(len(before[0]) == 2, "two containers run", before)
@@ -56,7 +56,7 @@ def the_package_runs_the_tutorial():
         host.run(printed_join(host1.run(token)))
     check_cluster(host1, hosts)
     check(containers(host1) == before, "no container has restarted")
-    print(host1.run(page.block("rebalance")))
+    print(host1.run(page.commands("rebalance")))
     wait(lambda: sorted(map(len, containers(*hosts))) == [0, 1, 1], "the instances are on two hosts", 120, every=1)
     for host in hosts:
         shop_answers(host)
