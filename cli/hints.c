@@ -97,7 +97,7 @@ static void hint_own_group(struct cli_session *s, const char *word)
     mu_auto_free char *name =
         mu_xasprintf("%.*s/%s", (int)strcspn(groups + 1, ","), groups + 1, word);
     if (s->command->first != CLI_APP || names_app(s, name)) {
-        cli_hint(s, "Your role holds in %s. Did you mean 'muster %s %s%s'?", groups,
+        cli_hint(s, "Your role applies to %s. Did you mean 'muster %s %s%s'?", groups,
                  s->command->name, has_option ? "--name=" : "", name);
     }
 }
@@ -122,13 +122,13 @@ static void hint_versions(struct cli_session *s)
     const char *version = cli_text(status, "version");
     int order = version[0] != '\0' ? os_compare_numbered(MUSTER_VERSION, version) : 0;
     if (order != 0) {
-        cli_hint(s,
-                 "This command has version %s, and the master has %s. If that is the "
-                 "cause, %s",
-                 MUSTER_VERSION, version,
-                 order < 0
-                     ? "upgrade the command. Masters serve theirs at /muster/client."
-                     : "upgrade the masters, or use a command of their version.");
+        cli_hint(
+            s,
+            "This client has version %s, and the master has %s. If that is the cause, %s",
+            MUSTER_VERSION, version,
+            order < 0 ? "upgrade the client. You can download it from a master at "
+                        "/muster/client."
+                      : "upgrade the masters, or use a client of their version.");
     }
 }
 
@@ -136,7 +136,7 @@ void cli_hints_before(struct cli_session *s)
 {
     bool searches = cli_has(&s->args, CLI_GREP) || cli_has(&s->args, CLI_LOGS_SINCE);
     if (s->wants_json && cli_takes(s->command, CLI_ONE_STREAM) && !searches) {
-        cli_hint(s, "Warning: --json does not change the output of tasks. A search "
+        cli_hint(s, "Warning: --json does not change the format of task logs. A search "
                     "prints JSON: muster app logs APP --since=1h --json");
     }
 }

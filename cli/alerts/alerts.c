@@ -144,7 +144,7 @@ int cli_alert_list(struct cli_session *s)
         }
         cli_print_table(s, &t);
     } else if (answer != NULL) {
-        cli_hint(s, "Nobody gets alerts. 'muster alert add' names a receiver.");
+        cli_hint(s, "No alert receiver is configured. Add one with 'muster alert add'.");
     }
     json_array_foreach (receivers, i, row) {
         if (!cli_is(row, "answer", "")) {

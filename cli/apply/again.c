@@ -131,7 +131,7 @@ static void report_optional_jobs(struct cli_session *s, const json_t *app)
         (void)cli_ask(s, "GET", path, NULL, &r); /* it only adds a warning */
         if (cli_is(json_object_get(r.json, "lastRun"), "status", "FAILED")) {
             cli_hint(s,
-                     "Warning: The job %s has failed, and %s does without it. See "
+                     "Warning: The job %s has failed, and %s continues without it. See "
                      "'muster job logs %s'.",
                      id, cli_text(app, "id"), id);
         }

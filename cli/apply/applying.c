@@ -136,7 +136,7 @@ int cli_applying_post(struct cli_applying *a,
         cli_hint(s, "%s", text);
     }
     if (status != CLI_DONE && a->has_contact) {
-        cli_error(s, "No leader has answered in time. %s",
+        cli_error(s, "No leader has responded in time. %s",
                   cli_text(a->reply.json, "message"));
         cli_hint(
             s, "%s",

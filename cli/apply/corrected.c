@@ -77,8 +77,8 @@ bool cli_corrected_withhold(struct cli_session *s,
         json_array_foreach (all->stack.corrections, k, correction) {
             if (cli_is(correction, "id", id)) {
                 cli_hint(s,
-                         "Warning: Your rights do not cover the change of %s, so it is "
-                         "tried without this correction: %s",
+                         "Warning: Your permissions do not cover the change of %s, so it "
+                         "is tried without this correction: %s",
                          id, cli_text(correction, "text"));
                 cmp_json_set(ids, id, json_null());
                 has_new = true;

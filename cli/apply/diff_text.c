@@ -224,8 +224,8 @@ static void explain_quick_failover(struct cli_session *s, const json_t *diff)
     append_names(&names, ids);
     cli_say(s,
             "With quickFailover, instances of %s are replaced within seconds when their "
-            "host is silent. If an app must never run twice, give it 'neverTwice: true' "
-            "(in a Compose file, below 'x-muster').",
+            "host is unresponsive. If an app must never run twice, give it 'neverTwice: "
+            "true' (in a Compose file, below 'x-muster').",
             mu_buf_str(&names));
 }
 

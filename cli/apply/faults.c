@@ -67,14 +67,14 @@ static char *place_of_path(const struct cli_sources *all, const char **path)
     return mu_xasprintf(CLI_PLACE, CLI_PLACE_OF(node->key_place));
 }
 
-const char *cli_plain_fault(const char *member, const json_t *detail)
+static const char *sentence_of_fault(const char *member, const json_t *detail)
 {
     /* Marathon's codes, and two sentences that it has in place of codes. */
     static const struct {
         const char *code, *words;
     } codes[] = {
-        {"error.path.missing", "This member is missing."},
-        {"error.expected.jsstring", "This must be a text."},
+        {"error.path.missing", "This field is missing."},
+        {"error.expected.jsstring", "This must be a string."},
         {"error.expected.jsnumber", "This must be a number."},
         {"error.expected.jsboolean", "This must be true or false."},
         {"error.expected.jsarray", "This must be a list."},
@@ -107,6 +107,17 @@ const char *cli_plain_fault(const char *member, const json_t *detail)
     }
     const char *colon = strstr(text, ": ");
     return strncmp(text, "error.", 6) == 0 && colon != NULL ? colon + 2 : text;
+}
+
+char *cli_plain_fault(const char *member, const json_t *detail)
+{
+    const char *text = sentence_of_fault(member, detail);
+    const char *kind = plug_older_unknown_in(text), *rest = strchr(text, '.');
+    if (kind[0] == '\0' || rest == NULL) {
+        return mu_xstrdup(text);
+    }
+    /* The API says "member" in this sentence, because released clients match it. */
+    return mu_xasprintf("Muster's %s have no such field%s", kind, rest);
 }
 
 const char *cli_fault_service(const struct cli_sources *all, const json_t *detail)
@@ -160,7 +171,8 @@ static bool print_extension_fault(struct cli_session *s,
     if (meant != NULL && json_object_get(detail, "unknownIn") != NULL) {
         cli_hint(s, "%s: Unknown key. Did you mean '%s'?", written, meant);
     } else {
-        cli_hint(s, "%s: %s", written, cli_plain_fault("", detail));
+        mu_auto_free char *text = cli_plain_fault("", detail);
+        cli_hint(s, "%s: %s", written, text);
     }
     return true;
 }
@@ -186,8 +198,9 @@ void cli_faults_print(struct cli_session *s,
         for (char *p = member; (p = strpbrk(p, "/()")) != NULL; p++) {
             *p = (char)(*p == '/' ? '.' : *p == '(' ? '[' : ']');
         }
+        mu_auto_free char *text = cli_plain_fault(member, one);
         cli_hint(s, "%s%s%s%s%s%s%s", place, place[0] != '\0' ? ": " : "", member,
-                 member[0] != '\0' ? ": " : "", cli_plain_fault(member, one),
+                 member[0] != '\0' ? ": " : "", text,
                  other[0] != '\0' ? " The other is at " : "", other);
     }
 }

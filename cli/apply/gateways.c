@@ -297,7 +297,7 @@ static const char *way_to_clients(const struct cli_session *s,
     }
     if (is_tcp && direct == NULL) {
         return "In the private network of version 0.4.0, 'x-muster: {directClients: "
-               "true}' shows it. The port then passes by the host's firewall, as under "
+               "true}' shows it. The port then bypasses the host's firewall, as under "
                "Docker.";
     }
     if (json_object_get(entry, "allowFrom") != NULL ||
@@ -309,11 +309,11 @@ static const char *way_to_clients(const struct cli_session *s,
                                                             app, "everyHost")))) {
         return NULL;
     }
-    return is_tcp ? "It does only if the instance is on the host that the client has "
-                    "dialled. Keep it there with 'deploy.placement', or use "
+    return is_tcp ? "It does only if the instance is on the host that the client "
+                    "connects to. Keep it there with 'deploy.placement', or use "
                     "'deploy.mode: global'."
-                  : "It does only if the instance is on the host that the client has "
-                    "dialled. Keep it there with 'deploy.placement'.";
+                  : "It does only if the instance is on the host that the client "
+                    "connects to. Keep it there with 'deploy.placement'.";
 }
 
 static void
@@ -328,7 +328,7 @@ warn_of_hidden_clients(struct cli_session *s, const json_t *answer, const json_t
         }
         cli_hint(s, "Warning: %s does not see each client's address at port %d%s. %s",
                  cli_text(app, "id"), public_number(entry), protocol_suffix(entry), way);
-        cli_hint(s, "  %s'x-muster: {directClients: false}' ends this warning.",
+        cli_hint(s, "  %s'x-muster: {directClients: false}' turns off this warning.",
                  protocol_suffix(entry)[0] != '\0'
                      ? ""
                      : "With 'app_protocol: http' the port gets X-Forwarded-For, and "

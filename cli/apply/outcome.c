@@ -85,7 +85,8 @@ bool cli_outcome_report_failed(const struct cli_applying *a, const json_t *answe
                 ? "its release has failed"
                 : "its deployment was stopped, and not all instances run");
         if (is_paused) {
-            cli_hint(s, "Correct the definition, or go back: muster deployment cancel %s",
+            cli_hint(s,
+                     "Correct the definition, or roll back: muster deployment cancel %s",
                      cli_text(app, "deployment"));
         } else {
             mu_auto_free char *restart = cli_advice_for_app(s, "restart", id);
@@ -111,8 +112,7 @@ static int check_pruned(struct cli_session *s, const json_t *answer)
     int status = cli_ask(s, "GET", path, NULL, &r);
     if (cli_reply_is_good(&r)) {
         cli_error(
-            s, "%s is back: somebody has cancelled the deployment, or created it again.",
-            id);
+            s, "%s exists again: the deployment was cancelled, or it was recreated.", id);
         status = CLI_FAILED;
     }
     cli_reply_release(&r);
@@ -210,7 +210,7 @@ static json_t *warn_of_lost_hosts(struct cli_session *s, const json_t *answer)
             mu_auto_free char *why = cli_advice_for_app(s, "why", id);
             cli_hint(s,
                      "Warning: %d of %d instances of %s are known to run, because a host "
-                     "is away. '%s' says more.",
+                     "is unreachable. '%s' says more.",
                      running, wanted, id, why);
             ids = ids != NULL ? ids : json_array();
             (void)json_array_append_new(ids, json_string(id));
@@ -229,7 +229,7 @@ int cli_outcome_await(struct cli_applying *a)
     /* Without its files the deployment fails too, so the command still follows it. */
     int placed = cli_staging_confirm(s, &a->staging);
     if (placed == CLI_INTERRUPTED || placed == CLI_UNREACHABLE) {
-        cli_hint(s, "Stopped waiting. The leader goes on with the release.");
+        cli_hint(s, "Stopped waiting. The leader continues the release.");
         return placed;
     }
     has_failed |= placed != CLI_DONE;

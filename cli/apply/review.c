@@ -115,8 +115,9 @@ int cli_review_obstacles(struct cli_applying *a)
             !cli_skips_guard(&a->s->args, GUARD_JOB_RUNS)) {
             cli_error(a->s, "Nothing is changed, because the job %s is running.",
                       cli_text(job, "id"));
-            cli_hint(a->s,
-                     "Wait for its end, or add --stop-job-runs to stop and delete it.");
+            cli_hint(
+                a->s,
+                "Wait for it to finish, or add --stop-job-runs to stop and delete it.");
             return CLI_CONFLICT;
         }
     }

@@ -137,10 +137,9 @@ static size_t add_folder(struct gathering *g, const char *folder, unsigned depth
     struct dirent **entries = NULL;
     size_t found = 0;
     if (depth > SOURCE_DEPTH_MAX) {
-        GATHERING_FAIL(g,
-                       "%s: Folders are nested more than %d deep. Look for a link that "
-                       "leads in a circle.",
-                       folder, (int)SOURCE_DEPTH_MAX);
+        GATHERING_FAIL(
+            g, "%s: Directories are nested more than %d deep. Look for a symlink loop.",
+            folder, (int)SOURCE_DEPTH_MAX);
         return 0;
     }
     int count = scandir(folder, &entries, is_not_hidden, alphasort);
@@ -166,9 +165,9 @@ static size_t add_folder(struct gathering *g, const char *folder, unsigned depth
         } else if (is_wanted && !S_ISREG(st.st_mode)) {
             GATHERING_FAIL(g, "%s: This is not a regular file.", path);
         } else if (is_wanted && g->out->files.count == SOURCE_FILES_MAX) {
-            GATHERING_FAIL(g,
-                           "%s: There are more than 10,000 files. Name a smaller folder.",
-                           folder);
+            GATHERING_FAIL(
+                g, "%s: There are more than 10,000 files. Name a smaller directory.",
+                folder);
         } else if (is_wanted) {
             add_source(g, path, &st, true);
             found++;
@@ -186,8 +185,8 @@ static void add_argument(struct gathering *g, const char *path)
     } else if (!S_ISDIR(st.st_mode)) {
         add_source(g, path, &st, false);
     } else if (add_folder(g, path, 0) == 0 && !g->has_failed) {
-        GATHERING_FAIL(g, "%s: The folder has no file that ends in .yaml, .yml or .json.",
-                       path);
+        GATHERING_FAIL(
+            g, "%s: The directory has no file that ends in .yaml, .yml or .json.", path);
     }
 }
 
@@ -344,9 +343,10 @@ static void add_definition(struct gathering *g, const struct cli_node *node)
     if (cli_node_get(node, "id") == NULL && cli_node_get(node, "apps") == NULL &&
         cli_node_get(node, "pods") == NULL && cli_node_get(node, "groups") == NULL &&
         cli_node_get(node, "jobs") == NULL) {
-        GATHERING_FAIL(
-            g, CLI_PLACE ": This is no app, pod, job or group, because it has no 'id'.",
-            CLI_PLACE_OF(node->place));
+        GATHERING_FAIL(g,
+                       CLI_PLACE
+                       ": This is not an app, pod, job or group, because it has no 'id'.",
+                       CLI_PLACE_OF(node->place));
         return;
     }
     if (cli_has(&g->s->args, CLI_PRUNE)) {
@@ -438,7 +438,7 @@ static int refuse_no_source(struct cli_session *s)
     static const char *const names[] = {"compose.yaml", "compose.yml",
                                         "docker-compose.yml", "docker-compose.yaml"};
     const char *verb = s->command->name;
-    cli_error(s, "muster %s needs -f FILE or -f FOLDER.", verb);
+    cli_error(s, "muster %s needs -f FILE or -f DIRECTORY.", verb);
     for (size_t i = 0; i < MU_COUNT_OF(names); i++) {
         if (access(names[i], F_OK) == 0) {
             cli_hint(s, "Did you mean 'muster compose up %s', or 'muster %s -f %s'?",

@@ -149,8 +149,7 @@ static int conclude_release(struct cli_applying *a, int status, bool has_deploym
     cli_status_line_release(&w.line);
     json_auto_t *record = w.record;
     if (waited != CLI_DONE) {
-        cli_hint(a->s,
-                 "Stopped waiting. The leader goes on with the jobs of the release.");
+        cli_hint(a->s, "Stopped waiting. The leader continues the jobs of the release.");
         return status == CLI_DONE ? waited : status;
     }
     return report_record(a, record, status);

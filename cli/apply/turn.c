@@ -151,7 +151,7 @@ static int step_turn(struct cli_turn *t, const char *step, enum cli_turn_state g
         cli_error(t->s, "Another 'muster apply' is still sending its change. Try again.");
         status = CLI_CONFLICT;
     } else {
-        cli_error(t->s, "No leader has answered in time. %s",
+        cli_error(t->s, "No leader has responded in time. %s",
                   cli_text(c.reply.json, "message"));
     }
     cli_status_line_release(&c.line);
@@ -209,8 +209,9 @@ int cli_turn_confirm(void *turn)
     } else {
         cli_error(t->s, "A 'muster apply' that began later has overtaken this one.");
     }
-    cli_hint(t->s,
-             "These files are not released. If they are the newest, repeat the command.");
+    cli_hint(
+        t->s,
+        "These files were not deployed. If they are the newest, repeat the command.");
     return CLI_CONFLICT;
 }
 
@@ -284,11 +285,11 @@ int cli_turn_await(struct cli_turn *t, const char *deployment)
     }
     if (!cli_has(&s->args, CLI_TIMEOUT) && s->wishes == NULL) {
         int status = cli_refuse_locked(s);
-        cli_hint(s, "To wait for its end, add --timeout.");
+        cli_hint(s, "To wait for it to finish, add --timeout.");
         return status;
     }
     cli_turn_end(t);
-    cli_hint(s, "Waiting for the end of the deployment %s.", deployment);
+    cli_hint(s, "Waiting for the deployment %s to finish.", deployment);
     cli_status_line_begin(&c.line, s, NULL);
     /* --timeout holds for all deployments in the way together. */
     t->waiting_since_ms =
@@ -300,7 +301,7 @@ int cli_turn_await(struct cli_turn *t, const char *deployment)
     cli_reply_release(&c.reply);
     if (status == CLI_UNREACHABLE) {
         cli_error(s,
-                  "No master has answered for a minute. These files are not released.");
+                  "No master has responded for a minute. These files were not deployed.");
     }
     return status == CLI_TIMED_OUT ? cli_refuse_locked(s) : status;
 }

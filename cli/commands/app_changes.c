@@ -215,8 +215,9 @@ int cli_run_app(struct cli_session *s)
     status = cli_follow_change(s, &r, CLI_APP_STAYS, id);
     if (status == CLI_DONE && !s->wants_json) {
         cli_run_say_addresses(s, id, app);
-        cli_say(s, "Its output: muster app logs %s   To delete it: muster app delete %s",
-                id + 1, id + 1);
+        cli_say(
+            s, "To see its logs: muster app logs %s   To delete it: muster app delete %s",
+            id + 1, id + 1);
     } else if (is_taken) {
         cli_hint(s, "To change the app: muster app set %s KEY=VALUE", id + 1);
     }
@@ -580,7 +581,8 @@ static int choose_by_time(struct cli_session *s, const char *id, json_t **out)
     int status = s->args.words.count > 1 ? read_version(s, id, s->args.words.v[1], out)
                                          : find_previous(s, id, out);
     if (status == CLI_DONE) {
-        cli_hint(s, "Going back to the configuration of %s.", cli_text(*out, "version"));
+        cli_hint(s, "Rolling back to the configuration of %s.",
+                 cli_text(*out, "version"));
     }
     return status;
 }
@@ -613,7 +615,8 @@ static int choose_version(struct cli_session *s, const char *id, json_t **out)
         return status == CLI_DONE ? CLI_FAILED : status;
     }
     const json_t *version = json_array_get(json_object_get(answer, "versions"), 0);
-    cli_hint(s, "%s goes back to version %d%s.", id, (int)cli_integer(version, "number"),
+    cli_hint(s, "%s is rolling back to version %d%s.", id,
+             (int)cli_integer(version, "number"),
              is_named ? "" : ", the last one that ran well");
     const json_t *way_back = json_object_get(version, "way_back");
     cli_explain_rollback(s, way_back);
@@ -640,7 +643,7 @@ static int check_deployment(struct cli_session *s, const char *id, bool *out_for
     *out_forces = running != NULL || cli_has(&s->args, CLI_FORCE);
     if (count > 1 && !cli_skips_guard(&s->args, GUARD_DEPLOYMENTS)) {
         cli_error(s, "A running deployment changes %s and %zu more.", id, count - 1);
-        cli_hint(s, "To take all of them back: muster deployment cancel %s", id + 1);
+        cli_hint(s, "To roll all of them back: muster deployment cancel %s", id + 1);
         cli_hint(s, "To stop the others where they are, add --cancel-deployments.");
         status = CLI_CONFLICT;
     }

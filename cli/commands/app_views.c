@@ -611,7 +611,7 @@ int cli_app_why(struct cli_session *s)
             const char *task = cli_text(newest, "task");
             /* No other request may follow this one, see logs.h. */
             cli_say_last_output(s, task);
-            cli_say(s, "All output of the last task that failed: muster task logs %s",
+            cli_say(s, "Full logs of the last task that failed: muster task logs %s",
                     plug_task_name(task, &(struct plug_task_name){0}));
         }
     }
@@ -742,7 +742,7 @@ int cli_app_versions(struct cli_session *s)
             }
         }
         if (cli_integer(answer, "rollback") > 0) {
-            cli_hint(s, "'muster app rollback %s' goes back to version %d.", id + 1,
+            cli_hint(s, "'muster app rollback %s' rolls back to version %d.", id + 1,
                      (int)cli_integer(answer, "rollback"));
         }
     }
@@ -862,7 +862,7 @@ static void add_task(struct cli_table *t, const json_t *row, bool has_app)
     bool is_running = strcmp(state, "running") == 0;
     mu_auto_free char *shown =
         mu_xasprintf("%s%s%s", plug_task_name(cli_text(row, "id"), &name),
-                     cli_is(row, "role", "holder") ? " (holder)" : "",
+                     cli_is(row, "role", "holder") ? " (primary)" : "",
                      json_is_true(json_object_get(row, "canary")) ? " (canary)" : "");
     cli_table_add(t, CLI_PLAIN, shown);
     const char *job = cli_text(row, "job");

@@ -117,7 +117,7 @@ int cli_backup_save_to(struct cli_session *s, const char *path)
     int status = cli_get_bytes(s, "/muster/backup", &body);
     if (status == CLI_DONE &&
         backup_file_decode(mu_buf_str(&body), body.len, &file, &err) < 0) {
-        cli_error(s, "The master's answer was not saved: %s.", err.text);
+        cli_error(s, "The master's response was not saved: %s.", err.text);
         status = CLI_FAILED;
     }
     if (status == CLI_DONE) {
@@ -204,8 +204,8 @@ find_changes(struct cli_session *s, const struct backup_file *file, struct mu_er
     const char *body = mu_buf_str(&answer.body);
     if (rc == 0 && answer.status != 200) {
         json_auto_t *json = json_loadb(body, answer.body.len, 0, NULL);
-        rc = mu_fail(why, MU_E_UNAVAILABLE, "the master answers %ld. %s", answer.status,
-                     cli_text(json, "message"));
+        rc = mu_fail(why, MU_E_UNAVAILABLE, "the master returned status %ld. %s",
+                     answer.status, cli_text(json, "message"));
     }
     if (rc == 0 && backup_file_decode(body, answer.body.len, &now, why) == 0) {
         changes = cli_backup_changes(&now, file);

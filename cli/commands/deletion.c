@@ -47,15 +47,16 @@ tell_volume(struct cli_session *s, const char *id, const json_t *row, bool can_k
     char time[CLI_AMOUNT_TEXT];
     int64_t seconds = cli_integer(row, "keptSeconds");
     mu_auto_free char *fate =
-        seconds > 0 ? mu_xasprintf("Its data is kept for %s, unless the disk runs short.",
-                                   format_time(seconds, time))
+        seconds > 0
+            ? mu_xasprintf("Its data is kept for %s, unless the disk runs low on space.",
+                           format_time(seconds, time))
         : !can_keep
             ? mu_xstrdup(
                   "Its data is destroyed at once, because this master keeps nothing.")
         : json_object_get(row, "keptSeconds") != NULL
             ? mu_xasprintf("Its data is destroyed at once. %s", cli_text(row, "notKept"))
-            : mu_xstrdup(
-                  "Its host is away, so nobody knows whether its data will be kept.");
+            : mu_xstrdup("Its host is unreachable, so it is unknown whether its data "
+                         "will be kept.");
     cli_hint(s, "%s has the volume '%s' on %s. %s", id, cli_text(row, "path"),
              cli_text(row, "host"), fate);
     return seconds > 0;

@@ -155,7 +155,7 @@ static void put_reasons(const json_t *tasks, struct mu_buf *out)
         const char *job = cli_text(task, "job");
         bool may_finish = job[0] != '\0' && !cli_is(task, "state", "killing");
         mu_auto_free char *line =
-            may_finish ? mu_xasprintf("The drain waits for a run of the job %s. To end "
+            may_finish ? mu_xasprintf("The drain waits for a run of the job %s. To stop "
                                       "it now: muster job stop %s",
                                       job, job)
             : strcmp(cli_why_kind(task), "wait") == 0
@@ -292,7 +292,7 @@ static int report(struct drain *d, int status)
         cli_hint(s, "Somebody has reactivated it, or another master leads now and the "
                     "masters do not store drains, because of --registry=in_memory.");
     } else if (status == CLI_UNREACHABLE) {
-        cli_error(s, "No master has answered for a minute.");
+        cli_error(s, "No master has responded for a minute.");
         cli_hint(s, "The drain is stored, and the next leader will continue it.");
     } else if (goes_on) {
         cli_hint(s, "%s The drain continues, with %d task%s left.",
@@ -409,7 +409,7 @@ static int look_for_life(void *arg)
         return status;
     }
     if (is_connected(node)) {
-        cli_error(d->s, "%s answers again.", d->host);
+        cli_error(d->s, "%s is responding again.", d->host);
         return CLI_FAILED;
     }
     return may_be_stalled(node) && !cli_has(&d->s->args, CLI_FORCE) ? CLI_LOOK_AGAIN
@@ -425,10 +425,11 @@ static int await_death(struct cli_session *s, const json_t *node)
         .s = s, .id = cli_text(node, "id"), .host = cli_text(node, "hostname")};
     int status = look_for_life(&d);
     if (status == CLI_LOOK_AGAIN) {
-        cli_hint(s,
-                 "%s may only be stalled. Waiting until it is unreachable, by default "
-                 "after 75 seconds of silence. If you know that it is off, use --force.",
-                 d.host);
+        cli_hint(
+            s,
+            "%s may only be stalled. Waiting until it is unreachable, by default after "
+            "75 seconds without a response. If you know that it is off, use --force.",
+            d.host);
         cli_status_line_begin(&d.line, s, "The removal");
         cli_interrupt_open(&s->interrupt, signals);
         status = cli_wait(&d.line, look_for_life, &d);
@@ -546,8 +547,8 @@ int cli_node_remove(struct cli_session *s)
         cli_error(s, "%s does not count as dead: its agent is connected.",
                   cli_text(node, "hostname"));
         cli_hint(s,
-                 "If it has just lost its power or network, the leader still waits for "
-                 "its answer to pings, for some seconds. Repeat the command then.");
+                 "If it has just lost its power or network, the leader still waits for a "
+                 "response to its pings for a few seconds. Repeat the command then.");
         cli_hint(
             s,
             "If it runs, move its tasks away and remove it: muster node drain %s --gone",

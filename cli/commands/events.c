@@ -151,7 +151,7 @@ static void on_end(void *arg, const struct cli_stream_end *end)
         cli_error(e->s, "No events: %s (status %ld)", end->message, end->status);
         e->status = CLI_FAILED;
     } else if (rt_clock_now_ms() - e->answered_ms > PATIENCE_MS) {
-        cli_error(e->s, "No master has answered for a minute (%s).", end->message);
+        cli_error(e->s, "No master has responded for a minute (%s).", end->message);
         e->status = CLI_UNREACHABLE;
     }
 }

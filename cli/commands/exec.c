@@ -163,7 +163,7 @@ static int run(struct exec *e)
          * together with the end of the connection. */
         if (take_frames(e) < 0 || ((is_broken || e->u.is_over) && !e->has_ended)) {
             restore(e);
-            cli_error(e->s, "The connection to the program is lost.");
+            cli_error(e->s, "The connection to the process was lost.");
             return CLI_NOT_RUN;
         }
         if (e->has_ended || e->s->is_output_lost) {

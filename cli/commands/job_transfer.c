@@ -27,12 +27,13 @@ static void take_refused_jobs(struct cli_job_plan *p, json_t *jobs, const json_t
             const char *text =
                 json_string_value(json_array_get(json_object_get(one, "errors"), 0));
             if (text != NULL && strncmp(path, prefix, len) == 0) {
+                mu_auto_free char *words = cli_plain_fault("", one);
                 (void)json_array_append_new(
                     p->rows,
                     json_pack("{s:s, s:s, s:s++}", "id",
                               id_of_listed(json_array_get(jobs, i)), "action", "refuse",
                               "reason", path + len + (path[len] != '\0'),
-                              path[len] != '\0' ? ": " : "", cli_plain_fault("", one)));
+                              path[len] != '\0' ? ": " : "", words));
                 (void)json_array_remove(jobs, i);
                 break;
             }

@@ -255,10 +255,10 @@ static void end_of_run_source(struct source *so, const struct cli_stream_end *en
     }
     struct plug_task_name name;
     if (is_gone && strcmp(end->refusal.s, PLUG_NO_OUTPUT) == 0) {
-        cli_error(l->s, "The output of %s is gone: %s has removed its sandbox.",
+        cli_error(l->s, "The logs of %s are gone: %s has removed its sandbox.",
                   plug_task_name(t->id, &name), t->host);
     } else {
-        cli_error(l->s, "The output of %s on %s cannot be read. %s%s",
+        cli_error(l->s, "The logs of %s on %s cannot be read. %s%s",
                   plug_task_name(t->id, &name), t->host, end->message,
                   end->is_complete ? "" : ".");
     }
@@ -280,8 +280,9 @@ static void refuse_source(struct source *so, const struct cli_stream_end *end)
     if (l->status != CLI_DONE) {
         /* Another source has already printed an error. */
     } else if (strcmp(end->refusal.s, PLUG_NO_ROUTE) == 0 || end->message[0] == '\0') {
-        cli_error(l->s, "Reading the output needs a newer master, or one that has "
-                        "'muster' in --api.");
+        cli_error(
+            l->s,
+            "Reading logs needs a newer master, or one that has 'muster' in --api.");
     } else {
         cli_error(l->s, "%s: %s", so->task, end->message);
     }
@@ -612,7 +613,7 @@ int cli_app_logs(struct cli_session *s)
         struct plug_task_name name;
         if (may_skip && is_on_lost_host(task)) {
             cli_hint(s,
-                     "Warning: The output of %s is missing, because %s does not answer.",
+                     "Warning: The logs of %s are missing, because %s does not respond.",
                      plug_task_name(cli_text(task, "id"), &name), cli_text(task, "host"));
         } else {
             add_task(&l, cli_text(task, "id"), has_prefix);
@@ -621,7 +622,7 @@ int cli_app_logs(struct cli_session *s)
     l.app = id;
     if (count == 0 && !l.follows && json_array_size(failures) > 0) {
         const char *last = cli_text(json_array_get(failures, 0), "task");
-        cli_hint(s, "%s has no tasks now. This is the output of %s, which has failed.",
+        cli_hint(s, "%s has no tasks now. These are the logs of %s, which has failed.",
                  id, last);
         add_task(&l, last, false);
     } else if (count == 0) {

@@ -209,10 +209,11 @@ int cli_network_check(struct cli_session *s)
         cli_print_table(s, &t);
     } else {
         cli_table_release(&t);
-        cli_say(s, "%s",
-                json_is_false(json_object_get(answer, "is_in_use"))
-                    ? "No app uses the private network, so the hosts have no tunnels yet."
-                    : "No pair of hosts has a fault. One host alone needs no tunnel.");
+        cli_say(
+            s, "%s",
+            json_is_false(json_object_get(answer, "is_in_use"))
+                ? "No app uses the private network, so the hosts have no tunnels yet."
+                : "No connection problems between hosts. A single host needs no tunnel.");
     }
     say_section(s, "Problems", problems);
     return status;

@@ -57,11 +57,11 @@ int cli_orphan_list(struct cli_session *s)
     if (json_array_size(orphans) == 0 && group[0] != '\0') {
         cli_hint(s, "There are no orphans of '%s'.", group);
     } else if (json_array_size(orphans) == 0) {
-        cli_hint(s, "There are no orphans: the registry knows all tasks and volumes.");
+        cli_hint(s, "There are no orphans: the state store knows all tasks and volumes.");
     } else {
         print_orphans(s, orphans);
         cli_hint(s, "To keep an orphan, define its app or give the app more instances. "
-                    "'muster orphan delete ID' ends it.");
+                    "'muster orphan delete ID' removes it.");
     }
     json_decref(answer);
     return CLI_DONE;

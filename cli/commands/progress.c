@@ -328,7 +328,7 @@ static int report_failure(struct follow *f, const json_t *failure)
         if (!s->wants_json) {
             cli_say_last_output(s, cli_text(failure, "taskId"));
         }
-        cli_hint(s, "Muster tries again, after longer and longer pauses.");
+        cli_hint(s, "Muster retries with increasing delays.");
     }
     cli_hint(s, "To delete it: muster app delete %s", f->app + 1);
     return CLI_FAILED;
@@ -444,7 +444,7 @@ void cli_say_release_output(struct cli_session *s, const json_t *failure)
 {
     const char *line = cli_text(failure, "output");
     if (line[0] != '\0') {
-        cli_say(s, "The last output of that %s:",
+        cli_say(s, "The last log lines of that %s:",
                 plug_is_task_of_run(cli_text(failure, "task")) ? "run" : "instance");
     }
     /* cli_say() would show a line break as "\n". */
@@ -477,8 +477,8 @@ static void explain_undone(const struct follow *f)
     }
     json_object_foreach (versions, id, number) {
         if (shown++ == APPS_SHOWN) {
-            cli_hint(f->s,
-                     "'muster app versions APP' shows what the other apps got back.");
+            cli_hint(f->s, "'muster app versions APP' shows what the other apps were "
+                           "rolled back to.");
             return;
         }
         mu_auto_free char *text = mu_xasprintf("%d", (int)json_integer_value(number));
@@ -529,7 +529,7 @@ static int report_failed_release(struct follow *f, const json_t *failure)
     if (rollback[0] != '\0') {
         follow_rollback(f, rollback);
     } else if (cli_is(f->outcome, "phase", "paused")) {
-        cli_hint(s, "It is paused. To go back: muster deployment cancel %s",
+        cli_hint(s, "It is paused. To roll back: muster deployment cancel %s",
                  f->deployment);
         cli_hint(s, "To %s: muster deployment promote %s",
                  plug_is_task_of_run(cli_text(failure, "task")) ? "run the job again"
@@ -538,8 +538,8 @@ static int report_failed_release(struct follow *f, const json_t *failure)
     } else {
         cli_hint(s, "It is not rolled back, so %s keeps its new definition.", app);
         if (f->app == NULL) {
-            cli_hint(
-                s, "If the deployment has changed or deleted other apps, they go back.");
+            cli_hint(s, "If the deployment has changed or deleted other apps, they are "
+                        "rolled back.");
         }
     }
     return CLI_FAILED;
@@ -562,8 +562,8 @@ static void report_traffic(const struct follow *f)
     json_array_foreach (json_object_get(f->outcome, "traffic"), i, one) {
         const char *app = cli_text(one, "app"), *text = cli_text(one, "text");
         if (cli_is(one, "verdict", "worse")) {
-            cli_say(f->s, "Warning: %s: %s To go back: muster app rollback %s", app, text,
-                    app);
+            cli_say(f->s, "Warning: %s: %s To roll back: muster app rollback %s", app,
+                    text, app);
         } else if (!f->s->is_brief) {
             cli_say(f->s, "%s: %s", app, text);
         }
@@ -595,8 +595,8 @@ static int report_watched(struct follow *f)
     if (f->s->has_more_steps) {
         return CLI_DONE;
     }
-    cli_hint(f->s, "The new version has started. The watch goes on in the cluster, and "
-                   "'muster compose up --wait' waits for its end.");
+    cli_hint(f->s, "The new version has started. The cluster still monitors the release, "
+                   "and 'muster compose up --wait' waits for the result.");
     return CLI_DONE;
 }
 
@@ -627,7 +627,7 @@ static int report(struct follow *f, int status)
             explain_undone(f);
         }
     } else if (status == CLI_UNREACHABLE) {
-        cli_error(s, "No master has answered for a minute.");
+        cli_error(s, "No master has responded for a minute.");
         /* The master has accepted the change with a 2xx status, so the registry holds it
          * (docs/mesos/marathon-api.md). */
         cli_hint(
@@ -801,7 +801,7 @@ int cli_wait(struct cli_status_line *line, int (*look)(void *arg), void *arg)
         } else if (now_ms - answered_ms > PATIENCE_MS) {
             return CLI_UNREACHABLE;
         } else {
-            cli_status_line_show(line, "No master answers. Trying again.");
+            cli_status_line_show(line, "No master responds. Trying again.");
         }
         uint64_t spent_ms = now_ms - line->began_ms;
         if (spent_ms >= timeout_ms) {

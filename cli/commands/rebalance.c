@@ -150,7 +150,8 @@ static void report_moves(const struct rebalancing *r, int status)
     }
     if (r->is_dropped || status == CLI_UNREACHABLE) {
         cli_error(s, "%s after at least %zu of %zu moves.",
-                  r->is_dropped ? "The leader has changed" : "The masters fell silent",
+                  r->is_dropped ? "The leader has changed"
+                                : "The masters stopped responding",
                   done, all);
         cli_hint(s, "A new leader drops the other moves, and stops surplus instances. "
                     "Repeat the command to go on.");

@@ -110,8 +110,9 @@ static int read_own_keys(const char *dir,
     (void)mu_buf_printf(out, "%s\n", out_present->digits);
     struct dirent **files = NULL;
     int count = scandir(dir, &files, is_former_key, alphasort);
-    status =
-        count < 0 ? mu_fail(err, -errno, "folder '%s': %s", dir, mu_strerror(-errno)) : 0;
+    status = count < 0
+                 ? mu_fail(err, -errno, "directory '%s': %s", dir, mu_strerror(-errno))
+                 : 0;
     for (int i = 0; i < count; i++) {
         struct secrets_key key;
         mu_auto_free char *path = mu_xasprintf("%s/%s", dir, files[i]->d_name);
@@ -230,7 +231,7 @@ static int report_rotation(struct cli_session *s, json_t *answer)
         cli_print_json(s, json_incref(answer));
     } else {
         cli_say(s,
-                "All masters have the new key %s. Values that were sealed again: %lld.",
+                "All masters have the new key %s. Values that were re-encrypted: %lld.",
                 cli_text(answer, "key"),
                 json_integer_value(json_object_get(answer, "values")));
     }

@@ -185,7 +185,7 @@ int cli_secret_set(struct cli_session *s)
     }
     /* An unset variable or a failed command in a script must not replace a password. */
     if (value.len == 0 && !cli_has(&s->args, CLI_EXACT)) {
-        cli_error(s, "The value is empty. To store it all the same, add --exact.");
+        cli_error(s, "The value is empty. To store it anyway, add --exact.");
         return CLI_FAILED;
     }
     mu_auto_free char *path = mu_xasprintf(

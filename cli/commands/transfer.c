@@ -218,8 +218,8 @@ static void take_warnings(struct plan *p, const struct cli_reply *r)
         (void)json_array_append_new(
             p->warnings,
             json_pack("{s:s, s:s}", "id", "/", "message",
-                      "There are more warnings than one answer holds. Import fewer apps "
-                      "at once, with --group, to see them all."));
+                      "There are more warnings than one response can hold. Import fewer "
+                      "apps at once, with --group, to see them all."));
     }
 }
 

@@ -66,7 +66,7 @@ static void translate_dump_path(struct cmp_run *r,
     }
     if (path == NULL) {
         cmp_error(r, at,
-                  "The 'path' %s lies in no volume of %s. Let the command write into a "
+                  "The 'path' %s is not in a volume of %s. Let the command write into a "
                   "named volume of that service.",
                   given, cli_text(app, "id"));
     } else {

@@ -61,7 +61,7 @@ static void ask_about_form(struct cmp_choice *c, const char *path, struct cli_re
     cli_status_line_clear(&q.line);
     cli_status_line_release(&q.line);
     if (c->status != CLI_DONE && out->status != 0) {
-        cli_error(c->s, "No leader has answered in time. %s",
+        cli_error(c->s, "No leader has responded in time. %s",
                   cli_text(out->json, "message"));
         cli_hint(c->s, "Nothing is changed.");
     }
@@ -408,7 +408,7 @@ static char *find_network_obstacle(struct cmp_choice *c, bool *out_is_absent)
                 : r.status == 404 ? mu_xstrdup("these masters have no private network.")
                 : *out_is_absent  ? mu_xstrdup("the masters have --no-private_network.")
                 : !cli_reply_is_good(&r)
-                    ? mu_xasprintf("GET /muster/network is answered with %ld.", r.status)
+                    ? mu_xasprintf("GET /muster/network returned status %ld.", r.status)
                     : mu_xasprintf("not every agent has that network. %s",
                                    text != NULL ? text : "See 'muster network'.");
     cli_reply_release(&r);

@@ -137,8 +137,8 @@ static const char *choose_network(struct cmp_apps *all,
     bool was_alone = cmp_default_state(all, a, alone) == CMP_KEEPS_OLD;
     if (is_barred && (was_alone || !cmp_is(network, "external", "true"))) {
         cmp_warn(all->r, network,
-                 "This network joins no other project, because you lack that right. An "
-                 "administrator can add %s to your --apps, or apply this file once.",
+                 "This network joins no other project, because you lack that permission. "
+                 "An administrator can add %s to your --apps, or apply this file once.",
                  cli_text(answer, "right"));
         cmp_default_keep(all, a, alone);
         return NULL;

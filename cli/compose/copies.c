@@ -98,14 +98,14 @@ bool cmp_copies_are_exact(const struct cmp_copy_place *at, const json_t *scan)
     }
     plain.is_minor = !is_folder && is_ordinary(at, top);
     if (!plain.is_minor) {
-        plain.instead = is_folder ? "This folder does not hide the image's files, and "
+        plain.instead = is_folder ? "This directory does not hide the image's files, and "
                                     "lacks its owners and modes."
                                   : "This file lacks its owner and mode.";
         plain.correction = mu_arena_printf(
             &at->all->r->arena,
             "%s %s. 'x-muster: {mounts: {%s: copies}}' keeps it as it is.", at->target,
-            is_folder ? "becomes a read-only folder that hides the image's files, with "
-                        "the project's owners, modes and ignored files"
+            is_folder ? "becomes a read-only directory that hides the image's files, "
+                        "with the project's owners, modes and ignored files"
                       : "gets the owner and the mode that it has in the project",
             at->target);
     }

@@ -164,11 +164,11 @@ static void report_misfits(struct cli_session *s,
         mu_auto_free char *text = cli_platform_explain(listing, image, platform);
         bool stops =
             may_stop(s, GUARD_PLATFORM) && !is_stored_image(all, &all->v[i], image);
-        (stops ? cmp_error : cmp_warn)(
-            all->r, all->v[i].service, "%s%s", text,
-            stops ? " Name another image, or add --allow-other-platform if "
-                    "the hosts emulate that processor."
-                  : "");
+        (stops ? cmp_error
+               : cmp_warn)(all->r, all->v[i].service, "%s%s", text,
+                           stops ? " Name another image, or add --allow-other-platform "
+                                   "if the hosts emulate that architecture."
+                                 : "");
     }
 }
 

@@ -102,13 +102,13 @@ static bool limit_check(struct cmp_apps *all, struct cmp_app *a)
         cmp_member(own, "healthChecks") != NULL) {
         return all->is_private && cmp_get(own, "whenUnhealthy") != NULL;
     }
-    if (CMP_KEEPS(
-            all, a, CMP_OLD_MARATHON_CHECKS,
-            .instead = "A health check replaces an instance that fails it.",
-            .correction =
-                "Its check ends no instance that has not been healthy yet, and traffic "
-                "goes on while none is healthy. An instance that has become unhealthy is "
-                "still replaced, unless you add 'x-muster: {whenUnhealthy: keep}'.")) {
+    if (CMP_KEEPS(all, a, CMP_OLD_MARATHON_CHECKS,
+                  .instead = "A health check replaces an instance that fails it.",
+                  .correction =
+                      "Its health check does not stop an instance that is still "
+                      "starting, and traffic continues even if no instance is healthy. "
+                      "An instance that has become unhealthy is still replaced, unless "
+                      "you add 'x-muster: {whenUnhealthy: keep}'.")) {
         return false;
     }
     bool replaces = CMP_KEEPS(all, a, CMP_OLD_REPLACE_UNHEALTHY);

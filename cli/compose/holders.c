@@ -595,9 +595,10 @@ static json_t *begin_lender(struct cmp_apps *all, const char *id)
         cmp_json_set(app, "networks", json_pack("[{ss}]", "mode", "none"));
     }
     if (retires_now) {
-        cmp_note(all, json_sprintf("%s has left the file. It stops, and stays with 0 "
-                                   "instances, because other services use its volumes.",
-                                   id));
+        cmp_note(all,
+                 json_sprintf("%s is no longer in the file. It stops, and stays with 0 "
+                              "instances, because other services use its volumes.",
+                              id));
     }
     return app;
 }

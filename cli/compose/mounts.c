@@ -270,8 +270,8 @@ static bool check_sent_path(struct mounting *m,
     /* A container would see only the link, and not the user's file behind it. */
     if (!cmp_lies_in(real, m->sent_root)) {
         cmp_error(m->r, entry,
-                  "'%s' is a link that leads out of the mounted folder. Remove it, or "
-                  "mount its target.",
+                  "'%s' is a symlink that points outside the mounted directory. Remove "
+                  "it, or mount its target.",
                   path);
         return false;
     }
@@ -314,12 +314,11 @@ static bool send_path(struct mounting *m,
     }
     if (depth == 0 && is_folder &&
         (bytes.len == 0 || (!is_read_only && !is_for_settings(target)))) {
-        cmp_error(
-            m->r, entry,
-            "The folder '%s' is on this machine, and the service runs on another. For "
-            "data, use a named volume, such as data:%s. To send its files along, add "
-            "':ro'.%s",
-            path, target, way_out(m));
+        cmp_error(m->r, entry,
+                  "The directory '%s' is on this machine, and the service runs on "
+                  "another. For data, use a named volume, such as data:%s. To send its "
+                  "files along, add ':ro'.%s",
+                  path, target, way_out(m));
         return false;
     }
     if (depth == 0 && !is_read_only) {
@@ -862,11 +861,10 @@ mount_volume(struct mounting *m, const struct cmp_node *entry, const char *targe
 {
     if (cmp_text(entry, "source", "")[0] == '\0') {
         if (cmp_wish(entry) == NULL && !m->a->is_job) {
-            cmp_warn(
-                m->r, entry,
-                "This volume has no name, so its data ends with each task. To keep it, "
-                "write data:%s.%s",
-                target, way_out(m));
+            cmp_warn(m->r, entry,
+                     "This volume has no name, so its data is lost when the container is "
+                     "replaced. To keep it, write data:%s.%s",
+                     target, way_out(m));
         }
         mount_engine_volume(m, entry, target, NULL);
         return;

@@ -71,7 +71,7 @@ static void write_segments(struct cmp_apps *all, struct cmp_app *a)
     if (open == NULL && cmp_get(a->service, "ports") != NULL && !a->is_job) {
         cmp_warn(all->r, cmp_get(a->service, "ports"),
                  "Muster publishes these ports, although all networks of '%s' are "
-                 "internal. Remove them if nobody outside shall connect.",
+                 "internal. Remove them if they must not be reachable from outside.",
                  a->service->key);
     }
     /* Without the member, a job would get the segments of the app that it runs like. */
@@ -86,12 +86,11 @@ void cmp_networks_write(struct cmp_apps *all, struct cmp_app *a)
     const char *mode = cmp_text(a->service, "network_mode", "default");
     if (cmp_has_address(a) && strcmp(mode, "bridge") != 0 &&
         strcmp(mode, "default") != 0) {
-        cmp_error(
-            all->r, cmp_get(a->service, "network_mode"),
-            "Muster cannot do 'network_mode: %s'. Remove it, and let the services "
-            "use each other's names instead of localhost, each with its own 'ports'. "
-            "Programs that must share one address need a pod.",
-            mode);
+        cmp_error(all->r, cmp_get(a->service, "network_mode"),
+                  "Muster cannot do 'network_mode: %s'. Remove it, and let the services "
+                  "use each other's names instead of localhost, each with its own "
+                  "'ports'. Processes that must share one address need a pod.",
+                  mode);
     }
     CMP_EACH(network, cmp_get(a->service, "networks"))
     {

@@ -171,7 +171,7 @@ read_wished_sends(struct path_plan *p, const char *key, const struct cmp_node *w
         if (n->text[0] == '/' || below[1] == '\0' || strstr(framed, "/../") != NULL ||
             strchr(below, '*') != NULL) {
             cmp_error(p->r, n,
-                      "'sendIgnored' lists paths in the mounted folder, as in [.env, "
+                      "'sendIgnored' lists paths in the mounted directory, as in [.env, "
                       "vendor], and no patterns.");
         }
         cmp_json_set(p->wished_sends, mu_arena_printf(&p->r->arena, "%s%s", key, below),
@@ -929,7 +929,7 @@ static void choose_root(struct path_plan *p, struct local_path *path)
     if (path->root != NULL && path->root->kind == PATH_DATA) {
         if (path->wished == PATH_FILES || path->wished == PATH_BOTH) {
             cmp_error(p->r, path->at,
-                      "'%s' lies in '%s', which is data. Make that 'both'.", path->key,
+                      "'%s' is inside '%s', which is data. Make that 'both'.", path->key,
                       path->root->key);
         }
         path->kind = PATH_DATA;
@@ -962,7 +962,7 @@ static void explain_path(struct path_plan *p, const struct local_path *path)
     }
     if (path->wants_copies && path->root != NULL) {
         cmp_error(p->r, path->at,
-                  "'%s' is too large or empty, or it lies in a volume, so it cannot be "
+                  "'%s' is too large or empty, or it is inside a volume, so it cannot be "
                   "'copies'. Write 'files'.",
                   path->key);
     }
@@ -1057,7 +1057,7 @@ label_files(struct path_plan *p, struct cmp_app *a, const struct local_path *pat
         CMP_KEEPS(p->all, a, CMP_OLD_NO_IGNORED_FILES, .subject = path->key,
                   .correction = mu_arena_printf(
                       &p->r->arena,
-                      "The read-only folder '%s' gets the files that git ignores. "
+                      "The read-only directory '%s' gets the files that git ignores. "
                       "'sendIgnored: false' in 'x-muster.mounts' leaves them out.",
                       path->key));
     /* A folder that gets no files lacks both objects, and a new service has no label. */

@@ -122,7 +122,7 @@ static bool may_bind(struct cmp_run *r,
                  number, ip, number, number);
     } else {
         if (strcmp(ip, "127.0.0.1") != 0) {
-            cmp_warn(r, entry, "Port %u answers on the gateways' 127.0.0.1, not on %s.",
+            cmp_warn(r, entry, "Port %u listens on the gateways' 127.0.0.1, not on %s.",
                      published, ip);
         }
         return true;
@@ -203,7 +203,7 @@ static void read_declared_ports(struct cmp_apps *all, struct cmp_app *a)
         if (!cmp_parse_range(numbers, &range) ||
             (entry->text[len] != '\0' && !is_udp &&
              strcmp(entry->text + len, "/tcp") != 0)) {
-            cmp_error(all->r, entry, "'%s' is no port. Write 5432 or 8000-8009.",
+            cmp_error(all->r, entry, "'%s' is not a valid port. Write 5432 or 8000-8009.",
                       entry->text);
         } else if (is_udp && !a->is_private) {
             cmp_warn(all->r, entry, "'%s' has no effect outside the private network.",
@@ -669,13 +669,12 @@ void cmp_ports_write(struct cmp_apps *all, struct cmp_app *a)
         }
     } else if (a->named_at != NULL && json_object_get(a->json, "expose") == NULL &&
                (!all->is_private || cmp_has_address(a))) {
-        cmp_warn(
-            all->r, a->named_at,
-            "The name '%s' leads nowhere, because no port of that service is known. If "
-            "others connect to it, %s.",
-            a->service->key,
-            cmp_has_address(a) ? "give it 'expose: [PORT]'"
-                               : "remove its 'network_mode'");
+        cmp_warn(all->r, a->named_at,
+                 "The name '%s' does not resolve, because no port of that service is "
+                 "known. If others connect to it, %s.",
+                 a->service->key,
+                 cmp_has_address(a) ? "give it 'expose: [PORT]'"
+                                    : "remove its 'network_mode'");
     }
 }
 

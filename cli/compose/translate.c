@@ -242,7 +242,7 @@ static void finish_app(struct cmp_apps *all, size_t index)
     if (own != NULL &&
         (own->kind != CLI_NODE_MAP || own->overrides || cmp_member(own, "id") != NULL)) {
         cmp_error(all->r, own,
-                  "'x-muster' must be a map with members of %s, without 'id'.",
+                  "'x-muster' must be a map with fields of %s, without 'id'.",
                   a->is_job ? "a job" : "an app");
     } else if (own != NULL) {
         cmp_places_note_merge(all, a->id, a->json, own);
@@ -297,7 +297,7 @@ static void translate_services(struct cmp_apps *all,
         cmp_networks_begin(all, request->choose_form(request->arg, all));
         if (all->drops_defaults && !all->is_private) {
             cmp_error(all->r, NULL,
-                      "The bridge form has only the old defaults. For "
+                      "The bridge network mode has only the old defaults. For "
                       "--drop-kept-defaults, also give --network=private.");
         }
         if (request->store_credentials != NULL) {

@@ -96,7 +96,7 @@ bool cmp_read_file(struct cmp_run *r,
     }
     cmp_put_text(r, r->read_files, cmp_absolute(r, path), "");
     if (is_folder) {
-        cmp_error(r, at, "'%s' is a folder. Name a file.", path);
+        cmp_error(r, at, "'%s' is a directory. Name a file.", path);
     } else if (status == -EFBIG) {
         cmp_error(r, at, "'%s' is larger than %zu KiB.", path, out->max / 1024);
     } else if (status < 0 && status != MU_E_LIMIT) {

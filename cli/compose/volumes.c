@@ -202,7 +202,7 @@ static void apply_wish(struct cmp_apps *all, struct cmp_app *a, struct cmp_node 
             all->r, given, "%s",
             all->is_private
                 ? "A global service takes only 'temporary', 'files' and 'copies' here."
-                : "This needs the private form. Add --network=private.");
+                : "This needs the private network. Add --network=private.");
     } else if (entry == NULL) {
         /* Without the image's facts, it may be a VOLUME. */
         (a->image_facts != NULL ? cmp_error : cmp_warn)(
@@ -328,7 +328,7 @@ unnamed_store(struct cmp_apps *all, struct cmp_app *a, const struct cmp_node *en
                              ? ", because the image declares a VOLUME"
                              : "",
                          cmp_replicas(a) > 1 ? "Each instance then stays on its host, "
-                                               "and stops before its successor starts. "
+                                               "and stops before its replacement starts. "
                                              : "",
                          target));
     }
@@ -478,7 +478,7 @@ void cmp_volumes_plan(struct cmp_apps *all)
     if (all->cluster->apps == NULL) {
         cmp_note(all,
                  json_string("This is the translation of a first 'muster apply', without "
-                             "the volumes that images declare, and it brings no folder's "
+                             "the volumes that images declare, and it copies no local "
                              "files into a volume. A project that runs may have its data "
                              "in other volumes: take its apps from 'muster export'."));
     }

@@ -19,11 +19,11 @@ int cli_refuse_unreachable(struct cli_session *s, const struct mu_error *err)
         cli_error(s, "Cannot connect to %s.", err->text);
         cli_hint(s, "To connect without the proxy, add the master's host to no_proxy.");
     } else if (s->url_source == NULL) {
-        cli_error(s, "No master answers at %s.", err->text);
+        cli_error(s, "No master responds at %s.", err->text);
         cli_hint(s, "Start one with 'muster local --work_dir=DIR', or name one in --url "
                     "or MUSTER_URL.");
     } else {
-        cli_error(s, "No master answers at %s.", err->text);
+        cli_error(s, "No master responds at %s.", err->text);
         cli_hint(s,
                  "The address comes from %s. A master's port is 8080 unless it has "
                  "another --marathon_port. With one port, it is 5050.",
@@ -65,7 +65,7 @@ static int ask(struct cli_session *s,
     } else if (status == -ECANCELED) {
         result = CLI_INTERRUPTED;
     } else if (status == MU_E_UNKNOWN_OUTCOME) {
-        cli_error(s, "The master did not answer the change (%s).", err.text);
+        cli_error(s, "The master did not respond to the change (%s).", err.text);
         cli_hint(s, "The change may have been made anyway. Check before you repeat it.");
         result = CLI_UNREACHABLE;
     } else {
@@ -180,7 +180,7 @@ int cli_reply_explain(struct cli_session *s, const struct cli_reply *r)
     if (cli_reply_has_no_route(r)) {
         cli_error(s, "%s has no such page.", cli_client_shown_url(s->client));
         cli_hint(s, "It is an older master, a master without the needed plugin in --api "
-                    "or --frameworks, or another program.");
+                    "or --frameworks, or not a Muster server.");
         return CLI_FAILED;
     }
     if (strcmp(r->refusal.s, PLUG_NOT_VALID) == 0) {
@@ -188,7 +188,7 @@ int cli_reply_explain(struct cli_session *s, const struct cli_reply *r)
     } else if (strcmp(r->refusal.s, PLUG_NOT_READABLE) == 0) {
         cli_error(s, "The master cannot read the definition.");
     } else if (strcmp(r->refusal.s, PLUG_UNKNOWN_MEMBER) == 0) {
-        cli_error(s, "Nothing is changed, because Muster does not know every member:");
+        cli_error(s, "Nothing is changed, because some fields are unknown:");
         const char *colon = strstr(message, ": ");
         for (const char *line = colon != NULL ? colon + 2 : message; *line != '\0';) {
             size_t len = strcspn(line, "\n");
@@ -198,7 +198,7 @@ int cli_reply_explain(struct cli_session *s, const struct cli_reply *r)
     } else if (message[0] != '\0') {
         cli_error(s, "%s", message);
     } else {
-        cli_error(s, "%s answers with status %ld, and does not seem to be a master.",
+        cli_error(s, "%s responds with status %ld, and does not seem to be a master.",
                   cli_client_shown_url(s->client), r->status);
     }
     bool needs_login = r->status == 401 && json_object_get(r->json, "proxy") == NULL;

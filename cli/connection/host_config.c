@@ -196,7 +196,7 @@ static int read_leader(int fd, struct programs_leader *out, struct mu_error *err
     }
     if (recv(fd, out, sizeof(*out), 0) != (ssize_t)sizeof(*out)) {
         return mu_fail(err, -EPIPE,
-                       "the daemon, which asks ZooKeeper, ended without an answer");
+                       "the daemon, which asks ZooKeeper, exited without a result");
     }
     (void)wait_for_daemon(fd); /* let it close its session */
     return out->error.code < 0 ? mu_fail(err, out->error.code, "%s", out->error.text) : 0;

@@ -210,7 +210,7 @@ static int refuse(struct cli_upgraded *u, struct mu_error *err)
     if (message[0] != '\0') {
         (void)mu_fail(err, code, "%s", message);
     } else {
-        (void)mu_fail(err, code, "the master answers with status %d", status);
+        (void)mu_fail(err, code, "the master responds with status %d", status);
     }
     json_decref(json);
     return code;
@@ -274,7 +274,7 @@ static int read_answer(struct cli_upgraded *u, struct mu_error *err)
         struct pollfd p = {.fd = u->fd,
                            .events = (short)(POLLIN | (u->out.len > 0 ? POLLOUT : 0))};
         if (poll(&p, 1, ANSWER_TIMEOUT_MS) == 0) {
-            return mu_fail(err, MU_E_UNAVAILABLE, "the master does not answer");
+            return mu_fail(err, MU_E_UNAVAILABLE, "the master does not respond");
         }
     }
 }

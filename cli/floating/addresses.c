@@ -17,8 +17,8 @@
 /* A fault that lasts this long ends the wait, unless --timeout is given. */
 enum { FAULT_MS = 20000 };
 
-static const char no_addresses[] = "This master has no floating addresses. It is older "
-                                   "than 0.4.0, or has --no-floating.";
+static const char no_addresses[] =
+    "This master has no floating IPs. It is older than 0.4.0, or has --no-floating.";
 
 /* The caller frees the phrase. */
 static char *describe_address(const json_t *a)
@@ -29,7 +29,7 @@ static char *describe_address(const json_t *a)
                             ? "is held by more than one host: "
                         : cli_is(a, "state", "none")    ? "is held by no host"
                         : cli_is(a, "state", "removed") ? "is being removed"
-                                                        : "has no known holder";
+                                                        : "has no known active gateway";
     return mu_xasprintf("%s %s%s", cli_text(a, "address"), state,
                         cli_is(a, "state", "removed") ? "" : holders);
 }
@@ -52,7 +52,7 @@ static bool awaits_provider(const json_t *gateway)
 static const char *gateway_why(const json_t *gateway)
 {
     const char *why = cli_text(gateway, "why");
-    return why[0] == '\0' && awaits_provider(gateway) ? "the provider's program runs"
+    return why[0] == '\0' && awaits_provider(gateway) ? "the provider's script runs"
                                                       : why;
 }
 
@@ -80,8 +80,8 @@ static void say_address(struct cli_session *s, const json_t *a)
         cli_hint(s, "Let the gateways' firewalls accept VRRP, which is IP protocol 112.");
     } else if (cli_is(a, "state", "held") &&
                cli_find(json_object_get(a, "gateways"), "state", "standby") == NULL) {
-        cli_hint(s, "No other gateway is known to stand by, so the address may fail with "
-                    "its holder.");
+        cli_hint(s, "No standby gateway is known, so the IP may become unreachable if "
+                    "the active gateway fails.");
     }
 }
 
@@ -96,7 +96,7 @@ int cli_address_list(struct cli_session *s)
         say_address(s, json_array_get(all, i));
     }
     if (answer != NULL && json_array_size(all) == 0) {
-        cli_say(s, "There is no floating address. Add one with 'muster address add IP'.");
+        cli_say(s, "There is no floating IP. Add one with 'muster address add IP'.");
     }
     return status;
 }
@@ -186,7 +186,7 @@ static void report_change(const struct address_change *c, int status)
         cli_error(s, "The change was stored, but is not in effect. The gateways keep "
                      "trying. See 'muster status'.");
     } else if (c->is_removal && c->seen != NULL) {
-        cli_hint(s, "A host whose agent does not answer may hold the address until that "
+        cli_hint(s, "A host whose agent does not respond may hold the address until that "
                     "agent is back.");
     }
 }

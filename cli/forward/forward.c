@@ -170,7 +170,8 @@ static bool serve_ways(struct forwarding *f)
         size_t count = w->tunnel.lane_count;
         has_more = has_more || arrived > 0;
         if (arrived < 0 && count > 0) {
-            cli_hint(f->s, "The way to the task has ended, with %zu open connection%s.",
+            cli_hint(f->s,
+                     "The tunnel to the task was closed, with %zu open connection%s.",
                      count, count == 1 ? "" : "s");
         }
         if (arrived < 0 || (w != f->current && count == 0 && !has_unsent(w))) {
@@ -206,22 +207,21 @@ static int choose_task(struct forwarding *f, struct obstacle *o)
     json_auto_t *json = json_loads(mu_buf_str(&answer.body), JSON_ALLOW_NUL, NULL);
     mu_buf_release(&answer.body);
     if (rc < 0) {
-        return mu_wrap(&o->err, rc, "No master answers");
+        return mu_wrap(&o->err, rc, "No master responds");
     }
     o->status = answer.status;
     if (answer.status != 200) {
         return mu_fail(&o->err, MU_E_UNAVAILABLE,
-                       "The master answers with status %ld: %s", answer.status,
+                       "The master responds with status %ld: %s", answer.status,
                        cli_text(json, "message"));
     }
     if (f->app == NULL) {
         o->is_task_over = !cli_is(json, "ended", "");
         o->status = o->is_task_over ? 404 : o->status;
-        return o->is_task_over
-                   ? mu_fail(
-                         &o->err, MU_E_NOT_FOUND,
-                         "The task has ended. To follow its successors, name the app.")
-                   : 0;
+        return o->is_task_over ? mu_fail(&o->err, MU_E_NOT_FOUND,
+                                         "The task has stopped. To follow its "
+                                         "replacements, name the app.")
+                               : 0;
     }
     const json_t *task, *best = NULL;
     size_t i;
@@ -263,8 +263,8 @@ static int give_up(struct forwarding *f, const struct obstacle *o)
 {
     cli_error(f->s, "%s", o->err.text);
     if (o->status == 403) {
-        cli_hint(f->s, "Forwarding needs the same right as 'muster task exec', which the "
-                       "role operator has.");
+        cli_hint(f->s, "Forwarding needs the same permission as 'muster task exec', "
+                       "which the role operator has.");
     }
     return o->status == 404                     ? CLI_NOT_FOUND
            : o->status == 0 || o->status >= 502 ? CLI_UNREACHABLE
@@ -431,7 +431,7 @@ static int listen_and_forward(struct forwarding *f, uint16_t local)
             cli_print_json(s, json_pack("{s:s, s:i, s:s}", "address", "127.0.0.1", "port",
                                         f->listeners.port, "task", f->task));
         } else {
-            cli_say(s, "Forwarding 127.0.0.1:%u to port %u of %s. Ctrl-C ends it.",
+            cli_say(s, "Forwarding 127.0.0.1:%u to port %u of %s. Ctrl-C stops it.",
                     f->listeners.port, f->port, word);
         }
         status = keep_forwarding(f);

@@ -25,7 +25,7 @@ static const struct graph_kind {
 } graph_kinds[] = {
     {"requests", "Requests", "a second"},
     {"errors", "Errors", "a second"},
-    {"slow", "Slow answers", "a second"},
+    {"slow", "Slow responses", "a second"},
     {"cpus", "CPU", "cores"},
     {"mem", "Memory", NULL},
 };

@@ -210,8 +210,8 @@ void cli_address_check(struct cli_local *h, const char *address)
     }
     if (!is_asked && !cli_address_is_own(h, address)) {
         cli_local_lack(h,
-                       "%s is no address of this host. If 1:1 NAT leads it here, add "
-                       "--address=%s. Otherwise name the right one with --address.",
+                       "%s is not an address of this host. If 1:1 NAT forwards it here, "
+                       "add --address=%s. Otherwise name the right one with --address.",
                        address, address);
         return;
     }

@@ -124,7 +124,8 @@ static char *choose_address(struct cli_local *h, const char *host)
         address = ip != NULL ? mu_xstrdup(ip) : NULL;
     }
     if (address == NULL) {
-        cli_local_lack(h, "The master does not answer. 'muster init --start' starts it.");
+        cli_local_lack(h,
+                       "The master does not respond. 'muster init --start' starts it.");
     }
     return address;
 }
@@ -382,7 +383,7 @@ static void say_next_steps(struct cli_session *s)
     cli_say(s, "  muster agent token HOST     (or: muster master token HOST)");
     cli_say(s, "A backup's secrets need this cluster's key, so keep a copy of it:");
     cli_say(s, "  muster secret key export FILE");
-    cli_say(s, "Once HTTPS is on, give the web page a name that browsers trust:");
+    cli_say(s, "Once HTTPS is on, give the web UI a domain that browsers trust:");
     cli_say(s, "  muster https console NAME");
 }
 

@@ -235,7 +235,7 @@ static int use_token(struct join *j, struct mu_error *err)
     const char *cert = text_of(answer, "certificate");
     const json_t *files = json_object_get(answer, "files");
     if (cert[0] == '\0') {
-        return mu_fail(err, MU_E_INVALID, "the master's answer has no certificate");
+        return mu_fail(err, MU_E_INVALID, "the master's response has no certificate");
     }
     j->is_master = json_is_true(json_object_get(answer, "is_master"));
     mu_auto_free char *masters = choose_masters(j, answer);
@@ -683,7 +683,8 @@ static int look_at_masters(void *arg, struct mu_error *why)
         return CLI_DONE;
     }
     (void)mu_fail(why, MU_E_UNAVAILABLE, "Waiting for this master's seat: %s",
-                  answer != NULL ? text_of(answer, "waiting_for") : "it does not answer");
+                  answer != NULL ? text_of(answer, "waiting_for")
+                                 : "it does not respond");
     return CLI_LOOK_AGAIN;
 }
 

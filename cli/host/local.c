@@ -266,8 +266,8 @@ static void check_port(struct cli_local *h,
 {
     if (try_port(address, port) == EADDRINUSE && !cli_local_runs(unit)) {
         cli_local_lack(h,
-                       "Port %u is in use, and %s needs it. 'ss -ltnp sport = %u' names "
-                       "the program. Stop it%s.",
+                       "Port %u is in use, and %s needs it. 'ss -ltnp sport = %u' shows "
+                       "the process. Stop it%s.",
                        port, unit, port, other_way);
     }
 }
@@ -306,7 +306,7 @@ void cli_local_check_services(struct cli_local *h, enum cli_role role)
         cli_local_lack(h, "The services read %s, so leave out --dir.", config);
     }
     if (cli_unit_property("muster-agent", "LoadState", &state, &err) < 0) {
-        cli_local_lack(h, "systemd does not answer: %s", err.text);
+        cli_local_lack(h, "systemd does not respond: %s", err.text);
     }
     for (enum cli_role r = role; r <= CLI_AGENT; r++) {
         check_unit(h, cli_local_unit(r));
@@ -462,13 +462,12 @@ void cli_local_describe_gateway(struct cli_local *h)
     for (size_t i = 0; i < MU_COUNT_OF(ports); i++) {
         uint32_t port = port_of(h, CLI_AGENT, ports[i].flag, ports[i].port);
         if (try_port(ip, port) == EADDRINUSE && !is_agents_port(h, port)) {
-            cli_hint(
-                h->s,
-                "Warning: Port %u is in use, so this host's gateway cannot serve %s. "
-                "'ss -ltnp sport = %u' names the program. Stop it, and the gateway "
-                "takes the port by itself. Or write another %s into %s/agent.conf, "
-                "and restart muster-agent.",
-                port, ports[i].use, port, ports[i].flag, h->config);
+            cli_hint(h->s,
+                     "Warning: Port %u is in use, so this host's gateway cannot serve "
+                     "%s. 'ss -ltnp sport = %u' shows the process. Stop it, and the "
+                     "gateway takes the port by itself. Or write another %s into "
+                     "%s/agent.conf, and restart muster-agent.",
+                     port, ports[i].use, port, ports[i].flag, h->config);
         }
     }
 }
@@ -532,13 +531,12 @@ int cli_local_report(struct cli_session *s, int status, const struct mu_error *e
 {
     cli_error(s, "%s", err->text);
     if (status == -EACCES || status == -EPERM) {
-        cli_hint(s, "Run this as root, or choose another folder with --dir.");
+        cli_hint(s, "Run this as root, or choose another directory with --dir.");
     }
     if (status == -EEXIST) {
         cli_hint(s, "'muster agent token HOST' invites another host to that cluster. To "
-                    "leave the cluster, "
-                    "stop the services and delete this folder. On a master, it holds the "
-                    "key of the secrets.");
+                    "leave the cluster, stop the services and delete this directory. On "
+                    "a master, it holds the key of the secrets.");
     }
     return status == -EEXIST || status == MU_E_EXISTS ? CLI_CONFLICT : CLI_FAILED;
 }

@@ -93,7 +93,7 @@ static int call(struct reboot *r,
     if (rc < 0 || reply.status >= 502 || strcmp(reply.refusal.s, PLUG_NO_AGENT) == 0) {
         return r->host->is_ordered && !r->host->is_done
                    ? wait_for(r, "the host to boot, and for its agent to register")
-                   : wait_for(r, "an answer. %s",
+                   : wait_for(r, "a response. %s",
                               rc < 0 ? err.text : cli_text(reply.json, "message"));
     }
     cli_status_line_clear(&r->line);
@@ -321,7 +321,7 @@ static int look_at_roles(struct reboot *r)
         const json_t *tasks = json_object_get(node, "task_list");
         const json_t *unknown = cli_find(tasks, "role", "unknown");
         if (unknown != NULL && rt_clock_now_ms() - r->began_ms < ROLES_MS) {
-            return wait_for(r, "the hosts to find the holder of the role of %s",
+            return wait_for(r, "the hosts to find the primary of %s",
                             cli_text(unknown, "app"));
         }
         if (cli_find(tasks, "role", "holder") == NULL) {
@@ -361,7 +361,8 @@ static int look_at_moves(struct reboot *r)
         if (has_time && is_leaving(r, task, json_object_get(apps, "apps"))) {
             r->moved_ms = now_ms;
             return wait_for(
-                r, "the task %s to move or end, at most until --deadline. Tasks left: %d",
+                r,
+                "the task %s to move or stop, at most until --deadline. Tasks left: %d",
                 cli_text(task, "name"), (int)cli_integer(node, "tasks"));
         }
     }
@@ -380,7 +381,7 @@ static int look_at_moves(struct reboot *r)
         cli_hint(r->s, "%s %s", r->host->name, r->warning);
     }
     cli_hint(r->s,
-             r->host->is_own ? "Rebooting %s. This command runs there, so it ends now. "
+             r->host->is_own ? "Rebooting %s. This command runs there, so it exits now. "
                                "Afterwards, see 'muster status'."
                              : "Rebooting %s.",
              r->host->name);

@@ -165,7 +165,7 @@ int cli_archive_read(int fd, json_t **out, struct mu_error *err)
                   "layers", layers);
     mu_auto_free char *text = json_dumps(manifest, JSON_COMPACT | JSON_SORT_KEYS);
     if (cli_archive_append(fd, text, strlen(text), blobs) == NULL) {
-        return mu_fail(err, -ENOSPC, "the temporary folder is full");
+        return mu_fail(err, -ENOSPC, "the temporary directory is full");
     }
     *out = mu_steal(&blobs);
     return 0;

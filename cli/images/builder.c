@@ -227,7 +227,7 @@ inspect_image(struct cli_session *s, const char *image, bool is_quiet, json_t **
         return status;
     }
     if (id[0] == '\0') {
-        cli_error(s, "The answer of 'image inspect %s' has no id.", image);
+        cli_error(s, "The output of 'image inspect %s' has no id.", image);
         return CLI_FAILED;
     }
     /* Podman has the check beside the configuration, and an id without its algorithm. */
@@ -379,9 +379,9 @@ int cli_builder_build(struct cli_session *s, const struct cli_build *build, json
                                            rt_clock_wall_ms(), (int)getpid());
     status = run_build(s, build, "--tag", once);
     if (status == CLI_DONE && inspect_image(s, once, true, out) != CLI_DONE) {
-        cli_error(s,
-                  "The build of %s has ended, but its image has not reached the engine.",
-                  build->tag);
+        cli_error(
+            s, "The build of %s has finished, but its image has not reached the engine.",
+            build->tag);
         cli_hint(s, "Choose a builder that can load images, for example with "
                     "BUILDX_BUILDER=default.");
         return CLI_FAILED;
@@ -406,7 +406,7 @@ int cli_builder_open_file(struct cli_session *s)
     mu_auto_free char *path = mu_xasprintf("%s/muster-image-XXXXXX", folder);
     int fd = mkostemp(path, O_CLOEXEC);
     if (fd < 0) {
-        cli_error(s, "Cannot save the image in %s: %s. Set TMPDIR to another folder.",
+        cli_error(s, "Cannot save the image in %s: %s. Set TMPDIR to another directory.",
                   folder, mu_strerror(-errno));
         return -1;
     }

@@ -161,7 +161,7 @@ int cli_upload_image(struct cli_session *s, const json_t *image, int64_t *sent_b
     cli_status_line_clear(&u.line);
     cli_status_line_release(&u.line);
     if (status == CLI_UNREACHABLE || status == CLI_TIMED_OUT) {
-        cli_error(s, "The push of %s has not ended in time. %s", u.repository,
+        cli_error(s, "The push of %s did not finish in time. %s", u.repository,
                   u.err.text);
         cli_hint(s, "Repeat the command to send the rest.");
     }

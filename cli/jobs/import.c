@@ -94,7 +94,7 @@ static int demand_of_other(const struct job_import *m,
     struct cli_reply r;
     int status = ask_other(m, method, path, body, &r);
     if (status == CLI_DONE && (r.status < 200 || r.status >= 300)) {
-        cli_error(m->s, "%s answers %s %s with status %ld. %s", m->name, method, path,
+        cli_error(m->s, "%s responds to %s %s with status %ld. %s", m->name, method, path,
                   r.status,
                   r.status / 100 == 3 ? "Name its leader." : cli_text(r.json, "message"));
         status = CLI_FAILED;
@@ -474,7 +474,7 @@ bool cli_import_foreign_jobs(struct cli_session *s,
             m.all = cli_foreign_jobs(m.from, r.json, rt_clock_wall_ms());
         } else if (status == CLI_DONE && r.status > 400 && r.status != 404 &&
                    r.status != 405) {
-            cli_error(s, "The other scheduler answers GET %s with status %ld.%s",
+            cli_error(s, "The other scheduler responds to GET %s with status %ld.%s",
                       schedulers[i].list, r.status,
                       r.status == 401 ? " Write USER:PASSWORD@ into its address." : "");
             status = CLI_FAILED;

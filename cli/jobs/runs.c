@@ -110,7 +110,7 @@ static int insist(struct follower *f,
                               : cli_reply_explain(s, out);
         }
         if (is_first) {
-            cli_hint(s, "No leader answers. Trying again.");
+            cli_hint(s, "No leader responds. Trying again.");
         }
         if (status == MU_E_UNKNOWN_OUTCOME) {
             /* Only a request that reads moves on from an address that hangs. */
@@ -476,7 +476,7 @@ static int attach_to_run(struct follower *f)
             return CLI_INTERRUPTED;
         case CLI_ATTACH_BROKEN:
             f->output_status = CLI_FAILED;
-            cli_hint(f->s, "Waiting for the end of the run. Ctrl-C stops it.");
+            cli_hint(f->s, "Waiting for the run to finish. Ctrl-C stops it.");
             return CLI_DONE;
         case CLI_ATTACH_EARLY:
             break;
@@ -671,7 +671,7 @@ int cli_job_stop(struct cli_session *s)
     if (status == CLI_INTERRUPTED) {
         cli_hint(s,
                  "'muster job runs %s' shows what still runs. If its host does not "
-                 "answer, use --force.",
+                 "respond, use --force.",
                  job);
     }
     if (status != CLI_DONE) {
@@ -683,7 +683,7 @@ int cli_job_stop(struct cli_session *s)
     }
     if (count == 0) {
         cli_say(s,
-                s->args.words.count > 1 ? "This run of %s has ended already."
+                s->args.words.count > 1 ? "This run of %s has already finished."
                                         : "%s has no active run.",
                 job);
     }

@@ -42,8 +42,8 @@ static int search_each_app(struct cli_session *s, const json_t *apps, const json
         }
     }
     if (json_array_size(jobs) > 0) {
-        cli_hint(s, "Warning: The output of jobs is not searched. Leave out --grep, and "
-                    "pipe it into grep.");
+        cli_hint(s, "Warning: Job logs are not searched. Leave out --grep, and pipe it "
+                    "into grep.");
     }
     return status;
 }

@@ -152,7 +152,7 @@ static void on_writer(void *arg, const struct cli_writer *w)
     struct plug_task_name name;
     if (w->is_away && !m->is_live) {
         cli_hint(m->s,
-                 "Warning: The output of %s is missing, because %s does not answer.",
+                 "Warning: The logs of %s are missing, because %s does not respond.",
                  plug_task_name(w->task, &name), w->host);
     }
     if (w->is_away || json_object_get(m->seen, w->task) != NULL) {

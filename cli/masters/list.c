@@ -155,7 +155,7 @@ int cli_master_list(struct cli_session *s)
         cli_table_add(&t, CLI_PLAIN,
                       cli_is(row, "state", "away") &&
                               json_is_true(json_object_get(row, "answers"))
-                          ? "answers, but cannot vote"
+                          ? "responds, but cannot vote"
                           : "");
     }
     cli_print_table(s, &t);

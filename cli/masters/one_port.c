@@ -51,7 +51,7 @@ static int ask_for_port(const struct port_change *c,
     if (!c->is_on && json_is_true(json_object_get(body, "port_is_taken"))) {
         (void)mu_fail(why, MU_E_EXISTS,
                       "The master %s cannot take Marathon's port, because an app or "
-                      "another program has it. Move that to another port first.",
+                      "another process uses it. Move that to another port first.",
                       host);
         return CLI_CONFLICT;
     }
@@ -152,7 +152,7 @@ int cli_master_one_port(struct cli_session *s)
         cli_print_json(s, json_pack("{s:b}", "one_port", is_on));
     } else if (is_on) {
         cli_say(s,
-                "The masters leave Marathon's port free. The page and all APIs are at "
+                "The masters leave Marathon's port free. The web UI and all APIs are at "
                 "port %u.",
                 cli_local_port(&h, CLI_MASTER));
         cli_say(s,

@@ -107,7 +107,7 @@ static int check_survivor(struct recovery *r, const json_t *row)
         list != NULL ? cli_master_peek(r->host, row, "/registry") : NULL;
     json_auto_t *ours = cli_units_ask(r->host, "/registry");
     if (theirs == NULL) {
-        cli_error(r->s, "%s does not answer either. Start it, or add it to --lose.",
+        cli_error(r->s, "%s does not respond either. Start it, or add it to --lose.",
                   host);
         return CLI_FAILED;
     }
@@ -118,7 +118,7 @@ static int check_survivor(struct recovery *r, const json_t *row)
     }
     if (ours == NULL) {
         cli_hint(r->s,
-                 "This host's master does not answer, so %s may have later changes.",
+                 "This host's master does not respond, so %s may have later changes.",
                  host);
     } else if (is_ahead(theirs, ours) && !is_ahead(ours, theirs)) {
         cli_error(r->s, "%s has later changes than this master. Run the command there.",
@@ -192,7 +192,7 @@ static int check_masters(struct recovery *r)
     json_t *row;
     json_array_foreach (r->rows, i, row) {
         if (is_lost(row) && listens(row)) {
-            cli_error(r->s, "%s is not lost: it answers at %s, port %d.",
+            cli_error(r->s, "%s is not lost: it responds at %s, port %d.",
                       cli_text(row, "host"), cli_text(row, "address"),
                       (int)cli_integer(row, "port"));
             return CLI_FAILED;
@@ -278,8 +278,7 @@ static int change_host(struct recovery *r)
     int started = cli_systemctl("start", "muster-master", rc < 0 ? &later : &err);
     if (rc < 0 || started < 0) {
         cli_error(r->s, "%s", err.text);
-        cli_hint(r->s,
-                 "The recovery is not complete. Mend this, and repeat the command.");
+        cli_hint(r->s, "The recovery is not complete. Fix this, and repeat the command.");
         return CLI_FAILED;
     }
     return CLI_DONE;

@@ -67,8 +67,8 @@ static int make_password(struct cli_session *s, json_t *body)
         cli_print_json(s, json_pack("{s:s}", "password", password));
     } else {
         cli_say(s, "Password: %s", password);
-        cli_say(s, "Keep it outside the cluster, with the URL and the login. It is not "
-                   "shown again, and no backup opens without it.");
+        cli_say(s, "Keep it outside the cluster, with the URL and the credentials. It is "
+                   "not shown again, and no backup opens without it.");
     }
     return s->is_output_lost ? CLI_FAILED : CLI_DONE;
 }

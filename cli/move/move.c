@@ -225,7 +225,7 @@ static void add_waiting(struct move *m,
         (void)mu_buf_printf(b, "waits for a deployment %s, which --force cancels",
                             source->is_locked ? m->source.place : m->target.place);
     } else if (action == CLI_MOVE_WAIT_END) {
-        (void)mu_buf_printf(b, "waits for the end of instances %s",
+        (void)mu_buf_printf(b, "waits for instances %s to stop",
                             source->active > source->instances ? m->source.place
                                                                : m->target.place);
     } else {
@@ -376,7 +376,7 @@ static int report(struct move *m, int status)
     json_decref(moved);
     json_decref(unfinished);
     if (status == CLI_UNREACHABLE) {
-        cli_error(s, "One of the two clusters has not answered for a minute.");
+        cli_error(s, "One of the two clusters has not responded for a minute.");
     } else if (status == CLI_TIMED_OUT) {
         cli_hint(s, "Timed out.");
         /* Print one line at a time, because cli_hint() would escape the newlines. */

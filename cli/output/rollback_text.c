@@ -27,10 +27,10 @@ void cli_rollback_lines(const json_t *rollback, struct mu_strings *out)
 {
     static const char pin[] = "secretVersions.";
     if (rollback == NULL) {
-        mu_strings_add(out,
-                       "Warning: The leader is older than version 0.4.0, so everything "
-                       "goes back: also 'backup', 'reachableFrom', 'allowFrom' and the "
-                       "values of secrets. 'muster app versions APP' shows the changes.");
+        mu_strings_add(
+            out, "Warning: The leader is older than version 0.4.0, so everything is "
+                 "rolled back: also 'backup', 'reachableFrom', 'allowFrom' and the "
+                 "values of secrets. 'muster app versions APP' shows the changes.");
         return;
     }
     MU_AUTO_BUF(members, NAMES_BYTES_MAX);
@@ -49,7 +49,7 @@ void cli_rollback_lines(const json_t *rollback, struct mu_strings *out)
     json_array_foreach (json_object_get(rollback, "kept"), i, one) {
         add_name(&kept, json_is_string(one) ? json_string_value(one) : "");
     }
-    add_sentence("What goes back", &members, out);
+    add_sentence("What is rolled back", &members, out);
     add_sentence("These secrets get the values of that version again", &secrets, out);
     add_sentence("What stays, because it was added by hand or protects the app", &kept,
                  out);

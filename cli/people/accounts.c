@@ -192,7 +192,7 @@ int cli_user_remove(struct cli_session *s)
     const char *name = s->args.words.v[0];
     json_auto_t *answer = ask_people(s, "DELETE", "users", name, NULL, &status);
     if (answer != NULL) {
-        cli_say(s, "The user %s is removed, and the user's tokens have ended.", name);
+        cli_say(s, "The user %s is removed, and the user's tokens are revoked.", name);
     }
     return status;
 }
@@ -230,7 +230,7 @@ int cli_token_create(struct cli_session *s)
     cli_say(s, "%s", cli_text(answer, "secret"));
     const char *ca;
     mu_auto_free char *urls = find_outer_addresses(s, &ca);
-    cli_hint(s, "The token is not shown again, and ends on %.10s. A pipeline sets:",
+    cli_hint(s, "The token is not shown again, and expires on %.10s. A pipeline sets:",
              cli_text(json_object_get(answer, "token"), "expires"));
     cli_hint(s, "  MUSTER_TOKEN  the token, as a secret");
     cli_hint(s, "  MUSTER_URL    %s", urls);

@@ -39,7 +39,7 @@ int cli_approval_add(struct cli_session *s)
         return status;
     }
     const char *app = cli_text(row, "app"), *setting = cli_text(row, "setting");
-    cli_say(s, "All deployers of %s can run any program with %s. They get %s.", app,
+    cli_say(s, "All deployers of %s can run any command with %s. They get %s.", app,
             setting, cli_text(row, "gives"));
     if (!json_is_true(json_object_get(row, "exists"))) {
         cli_hint(s, "Note: %s does not exist yet.", app);

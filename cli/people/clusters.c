@@ -132,7 +132,7 @@ static int switch_login(struct cli_session *s, const char *name, struct mu_error
         if (rc < 0) {
             return rc;
         }
-        cli_hint(s, "'muster use %s' goes back to the former cluster.",
+        cli_hint(s, "'muster use %s' switches back to the previous cluster.",
                  cli_text(first, "name"));
     }
     return move_login(s, name, NULL, err);
@@ -142,8 +142,8 @@ static void warn_of_variables(struct cli_session *s)
 {
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): the commands for users have one thread */
     if (getenv("MUSTER_URL") != NULL || getenv("MUSTER_CA") != NULL || s->token != NULL) {
-        cli_hint(s, "Unset MUSTER_URL, MUSTER_CA and MUSTER_TOKEN, because they win over "
-                    "a login.");
+        cli_hint(s, "Unset MUSTER_URL, MUSTER_CA and MUSTER_TOKEN, because they override "
+                    "the stored credentials.");
     }
 }
 
@@ -183,7 +183,8 @@ static bool refuses_address(struct cli_session *s)
 {
     bool has = cli_has(&s->args, CLI_URL) || cli_has(&s->args, CLI_CA);
     if (has) {
-        cli_error(s, "'muster %s' works on stored logins, and takes no --url or --ca.",
+        cli_error(s,
+                  "'muster %s' works on stored credentials, and takes no --url or --ca.",
                   s->command->name);
     }
     return has;
@@ -201,7 +202,10 @@ int cli_use(struct cli_session *s)
         const char *name = s->args.words.v[0];
         json_auto_t *known = list_logins();
         if (cli_find(known, "name", name) == NULL) {
-            cli_error(s, "There is no login for '%s'. 'muster use' lists them.", name);
+            cli_error(s,
+                      "There are no stored credentials for '%s'. 'muster use' lists the "
+                      "clusters.",
+                      name);
             return CLI_NOT_FOUND;
         }
         if (switch_login(s, name, &err) < 0) {
@@ -213,7 +217,7 @@ int cli_use(struct cli_session *s)
     if (s->wants_json) {
         cli_print_json(s, json_pack("{s:O}", "clusters", all));
     } else if (json_array_size(all) == 0) {
-        cli_hint(s, "There is no login. 'muster login URL' makes one.");
+        cli_hint(s, "You are not signed in to any cluster. Run 'muster login URL'.");
     } else {
         struct cli_table t;
         size_t i;
@@ -289,7 +293,7 @@ int cli_logout(struct cli_session *s)
     if (cli_profile_read_own(&p, &err) < 0) {
         cli_error(s, "%s", err.text);
     } else if (!p.is_of_user) {
-        cli_error(s, "There is no current login in %s.", p.dir);
+        cli_error(s, "No cluster is selected in %s.", p.dir);
     } else {
         status = forget_login(s, &p);
     }

@@ -73,14 +73,14 @@ static bool is_trusted(struct cli_session *s, const char *digits)
     }
     cli_hint(s, "The SHA-256 fingerprint of the server's CA is");
     cli_hint(s, "  %s", mu_buf_str(&shown));
-    cli_hint(s, "An administrator reads the right one on a master:");
+    cli_hint(s, "An administrator can read the correct fingerprint on a master:");
     cli_hint(s,
              "  openssl x509 -in /etc/muster/secure/ca.pem -noout -fingerprint -sha256");
     if (given != NULL) {
         cli_error(s, "That is not the fingerprint in --ca-sha256, so nothing was sent.");
     } else if (isatty(STDIN_FILENO) != 1) {
-        cli_error(s,
-                  "There is no terminal to ask on. Give the right one in --ca-sha256.");
+        cli_error(s, "There is no terminal to ask on. Give the correct fingerprint in "
+                     "--ca-sha256.");
     } else {
         return cli_confirm(s, "Are they the same?");
     }

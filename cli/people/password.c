@@ -72,8 +72,8 @@ int cli_user_password(struct cli_session *s)
                        "run 'muster user set NAME --reset'.",
                        &status);
     if (answer != NULL) {
-        cli_say(s, "The password is changed, and all your sessions have ended. Sign in "
-                   "again with 'muster login'.");
+        cli_say(s, "The password is changed, and all your sessions are signed out. Sign "
+                   "in again with 'muster login'.");
     }
     return status;
 }

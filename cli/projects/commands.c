@@ -159,7 +159,7 @@ int cli_project_releases(struct cli_session *s, const char *id, json_t *project)
     }
     if (cli_integer(project, "rollback") > 0) {
         mu_auto_free char *rollback = cli_advice_for_project(s, "rollback", id);
-        cli_hint(s, "'%s' goes back to release %d.", rollback,
+        cli_hint(s, "'%s' rolls back to release %d.", rollback,
                  (int)cli_integer(project, "rollback"));
     }
     return CLI_DONE;

@@ -172,7 +172,7 @@ static int follow_project_order(struct project_order *o)
     bool deploys = json_object_get(plan, "deploymentId") != NULL;
     int status = CLI_DONE;
     if (cli_integer(plan, "restores") > 0) {
-        cli_hint(s, "The project goes back to release %d.",
+        cli_hint(s, "The project is rolling back to release %d.",
                  (int)cli_integer(plan, "restores"));
     }
     print_project_plan(s, plan);
@@ -189,7 +189,7 @@ static int follow_project_order(struct project_order *o)
     status = cli_wait(&o->line, look_at_project, o);
     cli_status_line_clear(&o->line);
     if (status != CLI_DONE && status != CLI_FAILED) {
-        cli_hint(s, "Stopped waiting. The leader goes on with the change.");
+        cli_hint(s, "Stopped waiting. The leader continues the change.");
     }
     if (status != CLI_DONE) {
         return status;

@@ -106,7 +106,7 @@ resolve_spot(struct cli_end *e, const char *path, bool follows, struct spot *at)
         const char *name = mu_arena_memdup(&e->arena, rest, strcspn(rest, "/"));
         rest += strlen(name);
         if (at->entry.kind != VF_DIRECTORY || links > LINKS_MAX) {
-            cli_error(e->s, "'%s' leads through a folder that does not exist.", path);
+            cli_error(e->s, "'%s' is inside a directory that does not exist.", path);
             return CLI_NOT_FOUND;
         }
         if (strcmp(name, "..") == 0) {
@@ -144,7 +144,8 @@ static int copy_content(struct copying *c, const char *from, const char *to, int
         const char *name = all.v[i].path;
         struct spot target = {.folder = to, .name = name};
         if (name[0] == '\0' || strchr(name, '/') != NULL || depth == COPY_DEPTH_MAX) {
-            cli_error(c->s, "'%s' in %s is no name, or lies too deep.", name, from);
+            cli_error(c->s, "'%s' in %s is not a valid name, or is nested too deeply.",
+                      name, from);
             status = CLI_FAILED;
         } else if (all.v[i].kind == VF_DIRECTORY) {
             status = look_at_spot(&c->to, &target);
@@ -204,7 +205,7 @@ copy_path(struct copying *c, const char *source, const char *target, bool follow
         return status;
     }
     if (is_absent(&from)) {
-        cli_error(c->s, "There is no file or folder '%s'.", source);
+        cli_error(c->s, "There is no file or directory '%s'.", source);
         return CLI_NOT_FOUND;
     }
     /* "FOLDER/." means its content. */
@@ -217,12 +218,12 @@ copy_path(struct copying *c, const char *source, const char *target, bool follow
         status = look_at_spot(&c->to, &to);
     } else if (to.entry.kind != VF_DIRECTORY &&
                (is_folder ? !is_absent(&to) : target[strlen(target) - 1] == '/')) {
-        cli_error(c->s, "There is no folder '%s'.", target);
+        cli_error(c->s, "There is no directory '%s'.", target);
         return CLI_FAILED;
     }
     /* Root would put a plain file in the place of /dev/null. */
     if (status == CLI_DONE && to.entry.kind == VF_OTHER && !is_absent(&to)) {
-        cli_error(c->s, "'%s' is a socket, pipe or device. Name a file or a folder.",
+        cli_error(c->s, "'%s' is a socket, pipe or device. Name a file or a directory.",
                   to.name);
         return CLI_FAILED;
     }
@@ -272,8 +273,8 @@ run_tar(struct cli_session *s, const char *folder, const char *action, const cha
     int rc = program_call(&call);
     (void)close(call.input_fd); /* it was only read */
     if (rc != 0) {
-        cli_error(s, "'-' needs the program tar, which has failed%s%s.",
-                  rc < 0 ? ": " : "", rc < 0 ? mu_strerror(rc) : "");
+        cli_error(s, "'-' needs tar, which has failed%s%s.", rc < 0 ? ": " : "",
+                  rc < 0 ? mu_strerror(rc) : "");
     }
     return rc == 0 ? CLI_DONE : CLI_FAILED;
 }
@@ -286,7 +287,7 @@ static int copy_with_archive(struct verb *v, struct copy_wish w)
     char *top = mu_arena_printf(arena, "%s/muster-cp-XXXXXX",
                                 above != NULL && above[0] != '\0' ? above : "/var/tmp");
     if (mkdtemp(top) == NULL) {
-        cli_error(v->s, "Cannot make %s: %s. Set TMPDIR to another folder.", top,
+        cli_error(v->s, "Cannot make %s: %s. Set TMPDIR to another directory.", top,
                   mu_strerror(-errno));
         return CLI_FAILED;
     }

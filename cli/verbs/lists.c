@@ -70,8 +70,8 @@ print_by_template(struct cli_session *s, const json_t *rows, const char *format)
     }
     if (!is_good) {
         cli_error(s,
-                  "--format cannot be '%s'. Give table, json, or texts of the JSON such "
-                  "as {{.Name}}.",
+                  "--format cannot be '%s'. Give table, json, or a template of JSON "
+                  "fields such as {{.Name}}.",
                   format);
         return CLI_USAGE;
     }

@@ -52,7 +52,7 @@ static int choose_paths(struct selecting *w, const json_t *project)
         if (json_is_true(is_named) &&
             cli_find(json_object_get(project, "apps"), "id", id) == NULL &&
             cli_find(json_object_get(project, "jobs"), "id", job) == NULL) {
-            cli_hint(v->s, "Warning: '%s' is left out, because it was never released.",
+            cli_hint(v->s, "Warning: '%s' is left out, because it was never deployed.",
                      name);
         }
     }

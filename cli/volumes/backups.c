@@ -49,7 +49,7 @@ char *cli_operation_text(const json_t *operation)
     const char *note = runs ? cli_text(o, "note") : "";
     return mu_xasprintf(
         "The %s of %s%s%s%s%s%s%s",
-        cli_is(o, "kind", "verify") ? "trial restore" : cli_text(o, "kind"),
+        cli_is(o, "kind", "verify") ? "test restore" : cli_text(o, "kind"),
         cli_text(o, "app"), host[0] != '\0' ? place : "", host, runs ? ": " : "",
         runs ? cli_text(o, "state") : "", note[0] != '\0' ? ", " : "", note);
 }
@@ -112,7 +112,7 @@ void cli_backups_add_cell(struct cli_table *t, const json_t *backup)
                             ? ", waits for a restore"
                         : json_object_get(backup, "shrunk") != NULL ? ", nearly empty"
                         : has_gone_wrong(backup, "last")  ? ", last attempt failed"
-                        : has_gone_wrong(backup, "trial") ? ", trial failed"
+                        : has_gone_wrong(backup, "trial") ? ", test restore failed"
                         : json_is_true(json_object_get(backup, "overdue")) ? ", overdue"
                                                                            : "";
     cli_table_addf(t, fault[0] != '\0' ? CLI_RED : CLI_PLAIN, "%s%s%s",
@@ -224,7 +224,7 @@ static void print_backup_reasons(struct cli_session *s, const json_t *one)
         const char *attempt, *member, *text;
     } reasons[] = {
         {"last", "reason", "the backup failed"},
-        {"trial", "reason", "the trial restore failed"},
+        {"trial", "reason", "the test restore failed"},
         {"last", "pruning", "nothing was pruned"},
     };
     char age[CLI_AMOUNT_TEXT];
@@ -280,7 +280,7 @@ int cli_volume_backups(struct cli_session *s)
     drop_standbys(json_object_get(answer, "instances"));
     const json_t *one, *instances = json_object_get(answer, "instances");
     if (json_array_size(instances) == 0) {
-        cli_hint(s, "No instance%s%s has the member 'backup' in its definition.",
+        cli_hint(s, "No instance%s%s has the field 'backup' in its definition.",
                  is_named ? " of " : "", is_named ? id : "");
     } else {
         print_saved_instances(s, instances);

@@ -123,11 +123,11 @@ static int find_files(struct volume_copy *c)
         }
     }
     if (status == CLI_DONE && c->all.v->kind == VF_OTHER) {
-        cli_error(c->s, "There is no file or folder '%s'.", c->s->args.words.v[0]);
+        cli_error(c->s, "There is no file or directory '%s'.", c->s->args.words.v[0]);
         return CLI_NOT_FOUND;
     }
     if (status == CLI_DONE && c->replaces && (c->all.count == 1 || *c->target != '\0')) {
-        cli_error(c->s, "--replace needs a folder with files, and a whole volume.");
+        cli_error(c->s, "--replace needs a directory with files, and a whole volume.");
         return CLI_USAGE;
     }
     if (status == CLI_DONE && c->all.v->kind != VF_DIRECTORY && *c->target == '\0') {
@@ -212,7 +212,8 @@ static int open_local(struct volume_copy *c, const char *word, const char *inner
     bool is_source = c->from == &c->local;
     if (!is_source && mkdir(word, 0700) < 0 &&
         (errno != EEXIST || !plug_is_empty_directory(word))) {
-        cli_error(c->s, "'%s' must be a new or empty folder, in a folder that exists.",
+        cli_error(c->s,
+                  "'%s' must be a new or empty directory, in a directory that exists.",
                   word);
         return CLI_FAILED;
     }

@@ -146,7 +146,7 @@ int cli_end_ask(struct cli_end *e, const struct vf_entry *order, struct cli_entr
     cli_end_queue(e, order);
     if (send_orders(e, out) == CLI_DONE && order->kind != VF_LIST &&
         out->count == count) {
-        cli_error(e->s, "The agent's answer is incomplete.");
+        cli_error(e->s, "The agent's response is incomplete.");
         e->status = CLI_FAILED;
     }
     return e->status;

@@ -75,7 +75,7 @@ static int refresh_operation(struct followed_operations *f, size_t index)
     }
     if (a.status != 200 || !json_is_object(o)) {
         cli_status_line_clear(f->line);
-        cli_error(s, "The leader does not tell how the operation %s has ended. %s", id,
+        cli_error(s, "The leader does not report the result of the operation %s. %s", id,
                   cli_text(o, "message"));
         return CLI_FAILED;
     }
@@ -124,7 +124,7 @@ static int follow_operations(struct cli_status_line *line, json_t *all, bool wai
         cli_status_line_clear(line);
     }
     if (status == CLI_UNREACHABLE) {
-        cli_error(s, "No master has answered for a minute.");
+        cli_error(s, "No master has responded for a minute.");
     }
     size_t i;
     const json_t *o;
@@ -201,7 +201,7 @@ static int back_up_project(struct cli_session *s,
             cli_find(instances, "app", app) == NULL) {
             cli_hint(s,
                      "Warning: The volume %s of %s is not saved, because that app has no "
-                     "member 'backup'.",
+                     "field 'backup'.",
                      cli_text(row, "path"), app);
         }
     }

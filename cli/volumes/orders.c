@@ -119,7 +119,7 @@ static void explain_tied_move(const struct order_plan *p)
     mu_auto_free char *project = mu_xstrdup(selection->id);
     *strrchr(project, '/') = '\0';
     cli_error(p->s, "These volumes move in several steps, and their services are down "
-                    "until the last one ends.");
+                    "until the last one finishes.");
     cli_hint(
         p->s,
         "Make sure that the new host can run all of these services, and that the old one "

@@ -267,7 +267,7 @@ static void check_entry(struct cli_scan *scan, const struct vf_entry *e)
         mu_auto_free char *real = realpath(path, NULL);
         mu_auto_free char *top = realpath(scan->end.folder, NULL);
         if (real != NULL && top != NULL && !is_path_in(real, top)) {
-            fault = "is a link that leads out of the mounted folder";
+            fault = "is a symlink that points outside the mounted directory";
         }
     }
     if (fault != NULL) {

@@ -30,7 +30,7 @@ static inline const char *plug_quick_obstacle(const struct mu_app *app)
         return "has no effect with 'everyHost', because no host stands in for another.";
     }
     if (app->never_twice) {
-        return "has no effect, because 'neverTwice' forbids a stand-in.";
+        return "has no effect, because 'neverTwice' forbids a replacement.";
     }
     if (app->unreachable.disabled || app->unreachable.inactive_after_ms > 0) {
         return "has no effect, because 'unreachableStrategy' delays or forbids a "

@@ -162,7 +162,7 @@ decode_docker(struct mrt_net *n, const struct mrt_at *in, const json_t *containe
     (void)mrt_read_bool(&here, docker, "privileged", &n->app->privileged);
     mrt_parameters_decode(n, &here, docker);
     mrt_drop(&here, docker, "credential",
-             "has no effect. Put the login into the agents' --docker_config.");
+             "has no effect. Put the credentials into the agents' --docker_config.");
     bool is_native = n->app->container_type == MU_CONTAINER_MESOS;
     if (is_native && n->app->parameters.count > 0) {
         mrt_refuse(n->at, "container/docker/parameters",

@@ -331,14 +331,13 @@ static int explain_lack(const struct mu_resources *r,
     int64_t has = mu_resources_scalar(r, e->name);
     int status =
         d.volume_id != NULL
-            ? mu_fail(
-                  err, MU_E_INVALID,
-                  "no room for the persistent volume '%s' of role '%s': it needs %s:%lld "
-                  "and %lld is left",
-                  d.volume_id, d.v[d.count - 1].role, e->name,
-                  (long long)(e->scalar_milli / 1000), (long long)(has / 1000))
+            ? mu_fail(err, MU_E_INVALID,
+                      "no space for the persistent volume '%s' of role '%s': it needs "
+                      "%s:%lld and %lld is left",
+                      d.volume_id, d.v[d.count - 1].role, e->name,
+                      (long long)(e->scalar_milli / 1000), (long long)(has / 1000))
             : mu_fail(err, MU_E_INVALID,
-                      "no room for the '%s' that is reserved for role '%s'", e->name,
+                      "no capacity for the '%s' that is reserved for role '%s'", e->name,
                       d.v[d.count - 1].role);
     resource_details_release(&d);
     return status;

@@ -104,8 +104,8 @@ static int refuse_token(int status, struct mu_error *err)
                          "the token is not valid: a token works once, within a "
                          "day, and only with the master that issued it")
                : mu_fail(err, status,
-                         "the master cannot use the token's file: %s; check its "
-                         "disk, and the folder 'tokens' in its --secure_dir",
+                         "the master cannot use the token's file: %s; check its disk, "
+                         "and the directory 'tokens' in its --secure_dir",
                          mu_strerror(status));
 }
 

@@ -68,7 +68,7 @@ static int lock(const char *dir, struct mu_error *err)
         (void)close(folder_fd); /* it was only read */
     }
     if (status < 0) {
-        (void)mu_fail(err, status, "folder '%s': %s", folder, mu_strerror(status));
+        (void)mu_fail(err, status, "directory '%s': %s", folder, mu_strerror(status));
     }
     status = status == 0 && is_new ? file_sync_parent(folder, err) : status;
     if (status < 0 && fd >= 0) {

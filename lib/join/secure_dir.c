@@ -100,7 +100,7 @@ static int make_dir(const char *dir, struct mu_error *err)
 {
     int status = file_prepare_dir(dir, err);
     if (status == 0 && chmod(dir, 0755) < 0) {
-        return mu_fail(err, -errno, "folder '%s': %s", dir, mu_strerror(-errno));
+        return mu_fail(err, -errno, "directory '%s': %s", dir, mu_strerror(-errno));
     }
     return status;
 }
@@ -110,7 +110,7 @@ static int make_tokens_dir(const char *dir, struct mu_error *err)
     mu_auto_free char *tokens = mu_xasprintf("%s/tokens", dir);
     AS_OWNER_OF(dir);
     return mkdir(tokens, 0700) < 0 && errno != EEXIST
-               ? mu_fail(err, -errno, "folder '%s': %s", tokens, mu_strerror(-errno))
+               ? mu_fail(err, -errno, "directory '%s': %s", tokens, mu_strerror(-errno))
                : 0;
 }
 

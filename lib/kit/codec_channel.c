@@ -36,7 +36,7 @@ static void break_off(struct plug_channel *c, const char *what, const char *deta
 static void on_channel_silent(void *arg)
 {
     ((struct plug_channel *)arg)->timer = NULL;
-    break_off(arg, "the agent has not answered in time", "");
+    break_off(arg, "the agent has not responded in time", "");
 }
 
 static void on_channel_rested(void *arg)

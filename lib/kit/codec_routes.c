@@ -69,7 +69,7 @@ void plug_refuse_with_reason(void *host,
 static void
 refuse_passage(void *arg, struct mu_http_exchange *x, int status, const char *text)
 {
-    plug_refuse(arg, x, status, "No leading master has answered: %s.", text);
+    plug_refuse(arg, x, status, "No leading master has responded: %s.", text);
 }
 
 struct plug_to_leader plug_to_leader_json(const struct mu_host *host,

@@ -117,7 +117,7 @@ static void on_late(void *arg)
 {
     struct plug_relay *r = arg;
     r->timer = NULL;
-    plug_relay_refuse(r, 504, "the other side has not answered in time");
+    plug_relay_refuse(r, 504, "the other side has not responded in time");
 }
 
 /* ---- copying ---- */

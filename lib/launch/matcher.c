@@ -354,7 +354,7 @@ bool match_kind(const struct mu_app *app,
         out->text, sizeof(out->text),
         (lacks & MU_LACKS_DOCKER) != 0
             ? "Docker: the agent on %.60s has no containerizer 'docker', or its Docker "
-              "engine does not answer"
+              "engine does not respond"
         : (lacks & MU_LACKS_IMAGES) != 0
             ? "native images: the agent on %.60s needs the containerizer 'mesos', root, "
               "skopeo and umoci"
@@ -396,7 +396,7 @@ bool match_file_layout(const struct match_request *in, struct match_result *out)
         out->reason = MATCH_CONSTRAINT;
         (void)snprintf(out->text, sizeof(out->text),
                        "%s in 'files': the agent on %.60s needs an upgrade",
-                       has_blob ? "blobs" : "folders and owners", in->place.host);
+                       has_blob ? "blobs" : "directories and owners", in->place.host);
     }
     return can;
 }
@@ -425,7 +425,7 @@ bool match_borrowing(const struct match_request *in, struct match_result *out)
         out->reason = MATCH_CONSTRAINT;
         (void)snprintf(out->text, sizeof(out->text),
                        "%s: the agent on %.60s needs an upgrade",
-                       in->app->borrows.count > 0 ? "borrowed volumes" : "fillVolumes",
+                       in->app->borrows.count > 0 ? "shared volumes" : "fillVolumes",
                        in->place.host);
     }
     return can;

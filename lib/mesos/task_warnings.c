@@ -275,7 +275,7 @@ static void judge_image(const struct part *p, const Mesos__V1__Image *m)
     warn_if(p, m->appc != NULL, "appc", "has no effect beside 'docker'.");
     if (m->docker != NULL) {
         static const char why[] =
-            "has no effect. Put the login into the agents' --docker_config.";
+            "has no effect. Put the credentials into the agents' --docker_config.";
         warn_if(p, m->docker->credential != NULL, "docker.credential", why);
         warn_if(p, m->docker->config != NULL, "docker.config", why);
     }

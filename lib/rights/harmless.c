@@ -371,7 +371,7 @@ void plug_harms_find(const struct mu_app *app, const struct plug_harm_reader *ou
     }
     for (size_t i = 0; i < app->field_count; i++) {
         if ((app->fields[i].traits & MU_FIELD_HARMLESS) == 0) {
-            tell_harm(out, PLUG_HARM_FIXED, NULL, "the member", app->fields[i].name,
+            tell_harm(out, PLUG_HARM_FIXED, NULL, "the field", app->fields[i].name,
                       "Leave it out.");
         }
     }

@@ -45,7 +45,8 @@ static void on_like_version(void *arg, const void *row)
     }
     c->status = 403;
     if (plug_may(c->rule.v, MU_ACTION_VIEW_APPS, version->id)) {
-        (void)mu_buf_printf(c->out, "The app '%s' can go back to an earlier version. ",
+        (void)mu_buf_printf(c->out,
+                            "The app '%s' can be rolled back to an earlier version. ",
                             version->id);
         (void)plug_user_refusal(&c->rule, &p, false, c->out);
     } else {

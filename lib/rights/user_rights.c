@@ -68,7 +68,7 @@ static int check_named_user(const struct plug_user_rule *r,
     }
     int status = refuse_user(p, user, out);
     if (out != NULL) {
-        (void)mu_buf_printf(out, "would run as that user (its member '%s').",
+        (void)mu_buf_printf(out, "would run as that user (its field '%s').",
                             user_member(p));
     }
     return status;
@@ -165,10 +165,11 @@ static int check_docker_user(const struct plug_user_rule *r,
     if (option != NULL) {
         status = refuse_user(p, "root", out);
         if (out != NULL) {
-            (void)mu_buf_printf(out,
-                                "has Docker's '%.40s', which gives more than the rights "
-                                "of its user, and so counts as root. Leave it out.",
-                                option);
+            (void)mu_buf_printf(
+                out,
+                "has Docker's '%.40s', which gives more than the permissions of its "
+                "user, and so counts as root. Leave it out.",
+                option);
         }
     }
     return status;

@@ -47,7 +47,7 @@ bool plug_has_only_own(const struct plug_viewer *v,
     for (size_t i = 0; why->len == 0 && i < app->borrows.count; i++) {
         const struct plug_borrow b = plug_borrow_at(app, i);
         if (!plug_may(v, MU_ACTION_CHANGE_APPS, b.lender)) {
-            (void)mu_buf_printf(why, "borrows from '%s', which you may not change.",
+            (void)mu_buf_printf(why, "uses a volume of '%s', which you may not change.",
                                 b.lender);
         }
     }

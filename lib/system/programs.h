@@ -34,7 +34,7 @@ extern const char programs_general_help[];
  * sends the URL of ZooKeeper there, because the URL may hold a password and everybody can
  * read arguments. The daemon answers with one struct programs_leader, and ends. */
 #define PROGRAMS_FIND_LEADER "muster-find-leader"
-#define PROGRAMS_NO_LEADER "no master leads, or ZooKeeper does not answer"
+#define PROGRAMS_NO_LEADER "no master leads, or ZooKeeper does not respond"
 /* Long enough to pass over a ZooKeeper server that is silent, and for most failovers. */
 #define PROGRAMS_PATIENCE_MS 5000u
 

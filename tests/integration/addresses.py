@@ -123,7 +123,7 @@ def two_cards(site):
     network = TwoCards(site)
     h1, h2 = add(network, 1), add(network, 2)
     for wrong in "10.78.0.99", "127.0.0.1", "host1", "'10.78.0.1\nport=1'":
-        refused(h1, f"muster init --start --address={wrong}", "no address of this host")
+        refused(h1, f"muster init --start --address={wrong}", "not an address of this host")
     a_taken_port_is_named(h1, f"muster init --start --address={h1.ip}")
     join = invite(h1, "agent", "host2")
     h2.run(join)  # without --address, it takes the card that leads to the master

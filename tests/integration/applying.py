@@ -92,8 +92,8 @@ def all_errors_have_a_place(c):
     r.write("one.yaml", "id: /e\ncolour: red\napps:\n  - id: a\n    cmd: x\n    memory: 5\n    instances: many\n  - id: b\n    cmd: x\n    cpus: -1\n"
                         "  - id: c\n    cmd: x\n")
     r.write("two.json", '[{"cmd": "x",\n  "id": "/e/c"}]')
-    r.run("apply -f one.yaml -f two.json", 1, "one.yaml:2:1: colour: Muster's groups have no such member.",
-          "one.yaml:6:5: memory: Muster's apps have no such member. Did you mean 'mem'?", "one.yaml:7:5: instances: ", "one.yaml:10:5: cpus: ",
+    r.run("apply -f one.yaml -f two.json", 1, "one.yaml:2:1: colour: Muster's groups have no such field.",
+          "one.yaml:6:5: memory: Muster's apps have no such field. Did you mean 'mem'?", "one.yaml:7:5: instances: ", "one.yaml:10:5: cpus: ",
           "/e/c is defined twice.", "one.yaml:11:5", "two.json:2:3")
     r.run("diff -f -", 1, "standard input:4:1: constraints: ", stdin="id: /e/a\ncmd: x\n\nconstraints: [[hostname, LIKE, '(']]\n")
     r.run("diff -f -", 1, "standard input:2:21: dependencies: ", stdin="---\n{id: /e/a, cmd: xx, dependencies: [/e/a]}")
@@ -101,7 +101,7 @@ def all_errors_have_a_place(c):
     r.write("empty/a.yaml", "# nothing\n")
     r.run("apply -f empty", 1, "empty/a.yaml: The file has no definition.")
     r.write("none/notes.txt", "")
-    r.run("apply -f none", 1, "none: The folder has no file")
+    r.run("apply -f none", 1, "none: The directory has no file")
     r.run("apply", 2, "-f")
     body = {"definitions": [{"id": "/e/a", "cmd": "x"}]}
     for query in ("dryrun=true", "dryRun=yes", "prune=true&group=", "prune=true&group=.", "prune=true&group=//"):
@@ -189,10 +189,10 @@ def the_diff_says_what_would_not_fit(c):
                            ({**stop_first, "release": {"canary": 1}}, "which canaries need"),
                            ({**stop_first, "requirePorts": True, "instances": 2, "mem": 32}, " of 2 new instances", "31999"),
                            ({**small, "requirePorts": True, "portDefinitions": [{"port": 80}]}, "; no agent offers this port, and this one offers ", '[{"public": 80}]).'),
-                           ({"instances": 2}, "0 of 1 new instance would find room (memory: "),
+                           ({"instances": 2}, "0 of 1 new instance would fit (memory: "),
                            ({**small, "instances": 2, "constraints": [["hostname", "UNIQUE"]]}, "1 of 2", "UNIQUE"),
                            ({**small, "container": {"type": "DOCKER", "docker": {"image": "x"}}}, "Docker: "),
-                           ({**small, "container": disk}, "disk: "), ({"id": "/n/b", "everyHost": True}, "1 host would have no room"),
+                           ({**small, "container": disk}, "disk: "), ({"id": "/n/b", "everyHost": True}, "1 host would have no capacity"),
                            ({**small, "everyHost": True},)):
         r.write("a.json", json.dumps({**base, **change}))
         check(("Does not fit" in r.run("diff -f a.json", 7, *words)) == bool(words), "the forecast is right", change)
@@ -232,7 +232,7 @@ def a_compose_project_loses_no_service_and_no_secret(c):
     r.write("native.yaml", f"{{id: /native, cmd: x, {SMALL}, files: [{{path: p, secret: stack/p}}]}}")
     check("--secrets_dir" not in r.run("diff -f compose.yaml -f native.yaml", 7), "a secret that the command will store is not missed")
     r.write("large.yaml", "{id: /large, cmd: x, mem: 1000000, files: [{path: p, secret: stack/p}]}")
-    r.run("diff -f compose.yaml -f large.yaml", 7, "would find room (memory: ")
+    r.run("diff -f compose.yaml -f large.yaml", 7, "would fit (memory: ")
     r.run("apply -f compose.yaml --profile x --detach", 0)  # no host has Docker, so the deployment stays
     check(r.run("diff -f compose.yaml -f secret.yaml --prune", 0).endswith("\nNothing to change.\n"), "a service whose profile is off is not pruned")
     r.write("p", "two")

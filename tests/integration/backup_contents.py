@@ -93,7 +93,7 @@ def each_mount_with_each_method():
                 fate = dumped if method == "command" else whole
                 check(restored.get(path) == {SAVED: saved[path], LEFT: later[path], GONE: None}[fate], f"with {method}, {path} is {fate}", saved, later, restored)
                 check((f"[{word}" in warnings) == (f"'{word}" in notes) == (fate == LEFT), f"with {method}, {path} is named only if it is left", warnings, notes)
-            check("quiet" not in warnings + notes and "borrowed" not in warnings, "mounts without data, and those of the holder, are no gaps", warnings, notes)
+            check("quiet" not in warnings + notes and "belongs to another app" not in warnings, "mounts without data, and those of the holder, are no gaps", warnings, notes)
         muster(c, "app", "delete", "shop/app")
         muster(c, "app", "delete", "shop/other")
 

@@ -116,7 +116,7 @@ def errors_name_the_proxy(p):
         said = muster(p, *words.split(), fails=True, **more)
         check(wanted in said and not any(text in said for text in ("No master", "marathon_port", "muster login", "hidden", "anyway")), f"{more} gives {wanted!r}", said)
     said = muster(p, "app", "list", fails=True, **remote, https_proxy=f"127.0.0.1:{CLOSED}", no_proxy=HOST)
-    check("No master answers" in said and "proxy" not in said, "an unused proxy is not blamed", said)
+    check("No master responds" in said and "proxy" not in said, "an unused proxy is not blamed", said)
 
 
 def the_client_works_behind_nginx():

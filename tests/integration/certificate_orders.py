@@ -134,7 +134,7 @@ def names_get_a_certificate_or_a_reason():
         threading.Thread(target=other.serve_forever, daemon=True).start()
         wait(lambda: all(c.ask("GET", f"/muster/{part}")[0] == 200 for part in ("alerts", "certificates")), "the store is loaded")
         each_wrong_name_has_its_reason(c, ca, hook)
-        says(c, "https console admin.example.org", "sign in", fails=True)
+        says(c, "https console admin.example.org", "require authentication", fails=True)
         says(c, "https console good.example.org", "an app has it", fails=True)
         a_zone_gives_a_wildcard(c, port)
         an_own_certificate_wins(c, ca, hook)

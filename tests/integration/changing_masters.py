@@ -222,7 +222,7 @@ def grow_and_heal(h1, h2, h3, h4):
         garbled_logs_heal([h1, h2, h3], count)
 
     h2.run("systemctl stop muster-zookeeper; kill -KILL $(systemctl show --value -p MainPID muster-master); systemctl stop muster-master")
-    has_problems(h1, "host2 (10.78.0.2) does not answer", "no master may fail")
+    has_problems(h1, "host2 (10.78.0.2) does not respond", "no master may fail")
     check([m["may_stop"] for m in view(h1)["masters"]] == [False, True, False], "the other two may not stop", view(h1))
     check(call(h1, "DELETE", "/muster/masters/host3")[0] == 409, "and cannot be removed")
     join(h1, h4, " --replace=host2")

@@ -196,7 +196,7 @@ def a_failure_names_the_side_to_upgrade():
     own = re.search(r"[\d.]+", run([MUSTER, "--version"]).stdout)[0]
     with http.server.HTTPServer(("127.0.0.1", 0), Master) as server:
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-        for server.version, advice in ("0.0.9", ["upgrade the masters"]), ("10.0.0", ["upgrade the command"]), (own, []):
+        for server.version, advice in ("0.0.9", ["upgrade the masters"]), ("10.0.0", ["upgrade the client"]), (own, []):
             said = run([MUSTER, "image", "list", f"--url=127.0.0.1:{server.server_port}"], 1).stderr
             check(re.findall(r"upgrade the \w+", said) == advice, f"the advice about a master of {server.version}", said)
         server.shutdown()

@@ -143,7 +143,7 @@ def a_stuck_release_is_rolled_back_and_stays_in_the_history():
         user.run("app", "set", "shop/api", "--env", "GOOD=no", "--detach")
         broken = wait(lambda: [t for t in user.json("task", "list", "shop")["tasks"] if "a health check fails" in t.get("why", "")], "the new task fails its check")[0]
         check(re.search(broken["name"] + " +check fails ", user.out("task", "list", "shop/api")), "task list shows a check that fails in the grace period")
-        check("goes back to version 1" in user.error("app", "rollback", "shop/api"), "the rollback needs no --force")
+        check("is rolling back to version 1" in user.error("app", "rollback", "shop/api"), "the rollback needs no --force")
         text = user.out("app", "versions", "shop/api")
         for line in r"^3 \(current\) +succeeded .* back to version 1", "^2 +failed .* env.GOOD yes -> no$", "^1 +succeeded .* created$":
             check(re.search(line, text, re.M), f"app versions has {line}", text)
@@ -184,7 +184,7 @@ def a_stuck_release_is_rolled_back_and_stays_in_the_history():
 
         user.run("app", "set", "shop/api", "cmd=echo oops >&2; exit 3", "--detach", "--force")
         wait(lambda: len(user.json("app", "why", "shop/api")["failures"]) >= 2, "the release fails twice")
-        check("All output of the last task" in user.out("app", "why", "shop/api"), "app why shows the failures of the present version")
+        check("Full logs of the last task" in user.out("app", "why", "shop/api"), "app why shows the failures of the present version")
         user.run("app", "set", "shop/api", "cmd=" + SLEEP, "healthChecks[0].command.value=exit 1", "--detach", "--force")
         check(c.app("shop/api")["healthChecks"][0]["command"] == {"value": "exit 1"}, "app set changes an element of a list")
         text = user.out("app", "why", "shop/api")
@@ -260,7 +260,7 @@ def mistakes_get_a_hint_and_an_exit_status():
         c.accepted("DELETE", "/v2/apps/older")
         nobody = free_ports(1)[0]
         text = user.error("app", "list", code=3, MUSTER_URL=f"127.0.0.1:{nobody}")
-        check(f"No master answers at http://127.0.0.1:{nobody} (" in text and "MUSTER_URL" in text, "the error names the address that did not answer", text)
+        check(f"No master responds at http://127.0.0.1:{nobody} (" in text and "MUSTER_URL" in text, "the error names the address that did not answer", text)
         check("/shop/web" in user.out("app", "list", f"--url=127.0.0.1:{nobody},127.0.0.1:{c.api}"), "the next address is tried")
         check("/shop/web" in user.out("--url", f"127.0.0.1:{c.api}", "app", "list", MUSTER_URL="nowhere"), "options may come first")
 
@@ -468,7 +468,7 @@ def commands_read_members_and_only_without_them_the_words_of_0_2():
     rows = [("app create -", "has no such page", refusal(404, "no-route", "URI not found: /v2/apps")),
             ("app create -", "has refused the definition", refusal(422, "not-valid", "Object is not valid")),
             ("app create -", "cannot read the definition", refusal(400, "not-readable", "Invalid JSON")),
-            ("app create -", "every member:\n  x\n", refusal(400, "unknown-member", "Unknown member: x")),
+            ("app create -", "fields are unknown:\n  x\n", refusal(400, "unknown-member", "Unknown member: x")),
             (f"task logs {task}", "needs a newer master", refusal(404, "no-route", "URI not found: /muster")),
             ("network", "has no private network", refusal(404, "no-route", "URI not found: /muster/network")),
             ("history", "keeps no history", refusal(404, "no-route", "URI not found: /muster/timeline")),

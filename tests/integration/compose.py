@@ -113,7 +113,7 @@ RESULTS = {
                "result.upgradeStrategy": {"minimumHealthCapacity": 1, "maximumOverCapacity": 0.3334}, "result.release": None, "worker.dependencies": ["/voting/redis"]},
 }
 WARNINGS = {
-    "shop": [], "blog": [], "names": ["7:7: The name 'mailer' leads nowhere"], "proxy": [],
+    "shop": [], "blog": [], "names": ["7:7: The name 'mailer' does not resolve"], "proxy": [],
     "migration": ["on the host of 'db'", "'ports' has no effect, because 'load_data' runs as a job"],
     "catalog": ["30:1: 'networks'"],
     "monitoring": ["4:5: Muster does not fill in", "21:23: 'node.role'"], "secrets": ["6:52: 'secrets.uid'"],
@@ -164,7 +164,7 @@ def services_join_the_private_network():
             apps, said = convert(scratch if name == "networks" else ROOT / "tests/compose" / name, "--network=private", f"--name={name}")
             for path, wanted in results.items():
                 check(at(apps, path) == wanted, f"{name}: {path}", at(apps, path), wanted)
-            check("leads nowhere" not in said and "outside the private" not in said and "external" not in said, "the warnings", said)
+            check("does not resolve" not in said and "outside the private" not in said and "external" not in said, "the warnings", said)
         opened = {m["name"]: m["hostPort"] for m in at(apps, "many.container.portMappings") if "hostPort" in m}
         check(opened == {"tcp-3000": 0, "tcp-3001": 0, "tcp-3002": 0}, "only ports without a number are on the host", opened)
         special = {e["public"]: (e.get("protocol"), e.get("loopback")) for e in at(apps, "many.expose") if "protocol" in e or "loopback" in e}
@@ -282,7 +282,7 @@ REFUSED = [  # compose.yaml, the message
     (service("deploy: {x-muster: {}}"), "'x-muster' belongs directly in"),
     (service("deploy: {replicas: two}"), "'replicas' must be a whole number"),
     (service("environment: [A: b]"), "must be a map, or a list of KEY=VALUE"),
-    (service("ports: [80:http]"), "'80:http' is no port"),
+    (service("ports: [80:http]"), "'80:http' is not a valid port"),
     (service("ports: [1000-1300]"), "more than 256 ports"),
     (service("command: make && run"), "No shell runs 'command'"),
     (service("user: ${WHO:?name a user}"), "4:5: The variable WHO needs a value: name a user"),
@@ -293,21 +293,21 @@ REFUSED = [  # compose.yaml, the message
     (service("volumes: ['.:/d']"), "use a named volume, such as data:/d"),
     (service("volumes: ['.:/d:ro']\nsecrets: {key: {file: sub/../open.env}}"), "holds the secret 'key'"),
     (service("volumes: ['./link/out:/d:ro']\nsecrets: {key: {file: open.env}}"), "holds the secret 'key'"),
-    (service("volumes: ['./link:/d:ro']"), "'link/out' is a link that leads out of the mounted folder"),
+    (service("volumes: ['./link:/d:ro']"), "'link/out' is a symlink that points outside the mounted directory"),
     (service("volumes: ['./pipe:/d:ro']"), "'pipe/p' is a pipe"),
     (service("volumes: [{type: tmpfs, target: '/a:exec'}]"), "must not have a colon"),
     (service("volumes: [{type: volume, source: d, target: /d, volume: {subpath: a/../..}}]\nvolumes: {d: }"), "must stay inside its volume"),
     (service("volumes: ['./none:/d:ro']"), "'none' cannot be read"),
     (service("volumes: ['d:/d']\n  b: {image: b, volumes: ['d:/d']}\nvolumes: {d: }"), "'a' and 'b' both use the volume 'd'"),
-    (awaited("restart: always"), "waits for the end of 'b', so it cannot have 'restart: always'"),
+    (awaited("restart: always"), "waits for 'b' to complete, so it cannot have 'restart: always'"),
     (awaited("scale: 2"), "'b' runs as a job, which has one task"),
-    (awaited("depends_on: [a]"), "Break that circle"),
+    (awaited("depends_on: [a]"), "Break that cycle"),
     (awaited("volumes: ['d:/d']") + "\nvolumes: {d: }", "can use the volume 'd' only if"),
     (service("deploy: {mode: replicated-job}"), "unless another service waits for this one"),
-    (service("depends_on: [b]\n  b: {image: b, links: [a]}"), "Break that circle"),
+    (service("depends_on: [b]\n  b: {image: b, links: [a]}"), "Break that cycle"),
     (service("network_mode: service:b\n  b: {image: b}"), "cannot do 'network_mode: service:b' outside the private"),
     (service("network_mode: service:b"), "no service 'b'"),
-    (service("pid: service:b\n  b: {image: b, pid: 'service:a'}"), "leads round in a circle"),
+    (service("pid: service:b\n  b: {image: b, pid: 'service:a'}"), "forms a cycle"),
     (service("pid: service:b\n    ipc: service:c\n  b: {image: b}\n  c: {image: c}"), "only one other"),
     (service("network_mode: service:b\n    ports: [80]\n  b: {image: b}"), "'ports' is not possible with"),
     (service("pid: service:b\n    deploy: {mode: global}\n  b: {image: b}"), "Make both global"),
@@ -316,8 +316,8 @@ REFUSED = [  # compose.yaml, the message
     (service("pre_start: [{per_replica: true}]"), "Neither can Compose"),
     (service("pre_start: [{}]\n  a-pre-start-1: {image: b}"), "Rename the service"),
     (service("networks: [lost]"), "not among the top-level 'networks'"),
-    (service("extends: a"), "forms a circle"),
-    ("include: [compose.yaml]", "must not form a circle"),
+    (service("extends: a"), "forms a cycle"),
+    ("include: [compose.yaml]", "must not form a cycle"),
     ("services: {a_b: {image: a}, A-b: {image: a}}", "would both be the app 'a-b'"),
     (service("env_file: doubling.env"), "larger than 1 MiB"),
     (service("env_file: open.env"), "open.env:2:1: The value of B has no closing"),

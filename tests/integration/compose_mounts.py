@@ -53,7 +53,7 @@ def a_stored_service_keeps_what_it_may_rely_on():
         check(before["b"]["files"] == [{"path": "/c/a", "text": "1"}], "plain copies are those of version 0.3.0", before)
         p.run("diff", **file)
         check(p.sent["a"] == before["a"] and "/closed stays a plain copy" in p.said, "nothing locks the service out, or ties it", p.said, p.sent)
-        check("/c becomes a read-only folder" in p.printed and files(p.sent["b"])["/c"]["folder"], "diff names the correction", p.printed)
+        check("/c becomes a read-only directory" in p.printed and files(p.sent["b"])["/c"]["folder"], "diff names the correction", p.printed)
         p.release(a=wish(file["a"], {"/closed": "files"}))
         check([f.get("mode") for f in p.apps["a"]["files"]] == ["0600", "0644", None], "the rest comes on request, or with a restart", p.apps)
     with project() as p:
@@ -64,7 +64,7 @@ def a_stored_service_keeps_what_it_may_rely_on():
         p.answers.clear()
         p.put(".env", "hidden")
         p.run("diff", a={"volumes": ["./text:/text:rwz", "./.env:/.env"], "deploy": {"replicas": 2, "placement": {"max_replicas_per_node": 1}}})
-        check(not p.homes() and "secret" in files(p.sent["a"])["/.env"] and "no option" not in p.said, "so do replicas on several hosts", p.sent, p.said)
+        check(not p.homes() and "secret" in files(p.sent["a"])["/.env"] and "not a volume option" not in p.said, "so do replicas on several hosts", p.sent, p.said)
         p.release(a=["./text:/text"])
         check(p.place("a", "/text") and "upgradeStrategy" not in p.apps["a"], "a writable text leaves releases without a gap", p.apps)
         check("stays in the volume" in p.release(a=["./text:/text:ro"]) and "borrows" not in p.apps["a"], ":ro frees the service", p.apps)

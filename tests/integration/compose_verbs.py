@@ -175,7 +175,7 @@ def up_leaves_the_watch_and_the_services_to_the_cluster():
             read_until(up.stdout.fileno(), "| first")
             other = p.ids("other")
             p.change(web=service("echo second", **{"x-muster": {"release": {"watchSeconds": 600}}}), other=service("echo changed"))
-            check("still monitors" in p("up", "-d", "--remove-orphans", "web").stderr, "the command says that the watch goes on")
+            check("still monitors" in p("up", "-d", "--remove-orphans", "web").stderr, "the command says that the cluster still monitors")
             check("/watch/web" in muster("deployment", "list", "--json").stdout and len(p.ids("web")) == 1, "it does")
             read_until(up.stdout.fileno(), "| second")
             up.send_signal(signal.SIGINT)

@@ -151,7 +151,7 @@ def shared_volumes_stay_where_they_are():
         check("a" not in p.sent, "a service whose profile is off stays as it is")
         p.refuses("'v' moves from /shop/b", "apply", a=[], new=["v:/v"])
         p.release(a=[], c=["v:/v"])
-        check("/shop/a has left the file" in p.release(renamed=["v:/v"]) and p.place("renamed", "/v") == ("a", "v"), "a renamed service keeps its data")
+        check("/shop/a is no longer in the file" in p.release(renamed=["v:/v"]) and p.place("renamed", "/v") == ("a", "v"), "a renamed service keeps its data")
         check(p.apps["a"]["instances"] == 0 and p.apps["renamed"]["dependencies"] == ["/shop/a"], "the old one stops first")
     with project() as p:
         p.hosts["b"] = "two"
@@ -263,7 +263,7 @@ def a_backup_goes_to_the_app_that_has_the_volume():
                 check("backup" not in json.dumps(p.sent["a"]["container"]), "the member has left the volume")
         p.refuses("different 'backup'", a={"volumes": ["v:/db"], **plain})
         p.refuses("This volume is shared", a=["v:/db"], b=["v:/db"])
-        p.refuses("lies in no volume", a={"volumes": ["w:/db"], **dump("/dbx")})
+        p.refuses("is not in a volume", a={"volumes": ["w:/db"], **dump("/dbx")})
         p.volumes["v"] = plain
         p.refuses("no volume of its own", a=plain)
         for line in "diff", "diff --network=bridge":

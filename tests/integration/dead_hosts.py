@@ -86,7 +86,7 @@ def a_dead_host_is_listed_and_removed_and_joins_again():
         host, task = add_host_with_database(c)
         wait(lambda: starts(c) == 1, "the database has written")
         text = user.error("node", "remove", "host-03", code=1)
-        check("its agent is connected" in text and "waits for its answer to pings" in text, "a host that runs is not removed", text)
+        check("its agent is connected" in text and "waits for a response to its pings" in text, "a host that runs is not removed", text)
         host.kill()
         wait(lambda: node(c, "unreachable"), "the host is unreachable")
         c.processes[0].kill()

@@ -243,7 +243,7 @@ static void a_program_is_killed_even_if_the_engine_hangs(void **state)
     assert_int_equal(kill(engine, SIGCONT), 0);
     assert_string_equal(p.text, "killed");
     assert_string_equal(late.text, "timed out after 500 ms: did not start: the docker "
-                                   "engine has not answered yet");
+                                   "engine has not responded yet");
     wait_gone("sleep 205[01]");
     drop(&p);
     drop(&late);

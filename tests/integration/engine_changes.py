@@ -156,7 +156,7 @@ def a_host_that_cannot_pass_says_so_and_takes_no_tasks(c):
 
 def a_silent_engine_is_a_problem_of_the_status(c, relay):
     def is_named():
-        return "Docker engine does not answer" in muster(c, "status")[1]
+        return "Docker engine does not respond" in muster(c, "status")[1]
     start(c, "web")
     relay.is_off = True
     wait(is_named, "the status names the engine", every=0.5)

@@ -183,7 +183,7 @@ def a_host_that_is_cut_off_keeps_its_volume():
 
 def a_volume_that_cannot_be_attached_is_reported_with_the_reason():
     with Hosts() as c:
-        nonsense = {"exit 3": "ended with status 3", "echo hello; exit 0": "not answered with a JSON object",
+        nonsense = {"exit 3": "ended with status 3", "echo hello; exit 0": "not responded with a JSON object",
                     "echo '{}'; exit 0": "has mounted nothing at", 'echo \'{"error": "no such storage"}\'; exit 1': "no such storage"}
         for text, want in nonsense.items():
             c.storage.before("attach", text + "\n")

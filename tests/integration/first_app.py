@@ -104,7 +104,7 @@ def a_reader_follows_the_tutorial():
         check(answers() == good, "the old tasks keep serving")
         wait(lambda: re.search(r" no: .*404", muster("app show web")), "a task without traffic says why", every=0.2)
         said = run("app rollback")
-        check("env.GREETING Hello -> Welcome" in said and "goes back to version 2" in said, "the versions are those that the tutorial shows", said)
+        check("env.GREETING Hello -> Welcome" in said and "is rolling back to version 2" in said, "the versions are those that the tutorial shows", said)
         check(answers() == good and len(c.tasks("web")) == 2, "only the good tasks are left", c.tasks("web"))
 
         save('"persistent"')

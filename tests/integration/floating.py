@@ -161,7 +161,7 @@ def refusals_change_nothing(s):
         s.muster("address", "add", V4, "--force", status=1, says="apt install keepalived")
     finally:
         hosts.run("umount", program)
-    s.muster("address", "list", says="There is no floating address")
+    s.muster("address", "list", says="There is no floating IP")
     check(not any((g.dir / "floating").exists() for g in s.gateways), "no host has changed")
 
 
@@ -204,7 +204,7 @@ def planned_work_moves_the_address(address=V6):
         s.wait_standbys(0)
         s.muster("node", "drain", last.name)
         check(last.holds(address), "the last gateway keeps the address")
-        s.muster("address", "list", says="No other gateway")
+        s.muster("address", "list", says="No standby gateway")
         s.muster("address", "remove", address)
         check(not last.holds(address) and not last.pids("muster-address", "keepalived"), "nothing is left")
         second.start()

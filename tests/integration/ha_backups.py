@@ -90,12 +90,12 @@ def trials_guard_the_older_backups(c):
     task, bad = c.running("db")[0]["id"], volume_of(c, "/db")[1] / "bad"
     bad.touch()
     seen = backup_and_trial()
-    check(not seen["trial"]["ok"] and has_problem(c, "the trial restore of /db has failed"), "the app's check refuses the backup", seen)
+    check(not seen["trial"]["ok"] and has_problem(c, "the test restore of /db has failed"), "the app's check refuses the backup", seen)
     check(c.running("db")[0]["id"] == task, "a freeze restarts nothing")
     bad.unlink()
     set_backup(c, method="stop")
     seen = backup_and_trial()
-    check(len(seen["backups"]) == 2 and "trial" in seen["last"]["pruning"], "nothing was pruned", seen)
+    check(len(seen["backups"]) == 2 and "test restore" in seen["last"]["pruning"], "nothing was pruned", seen)
     check(seen["trial"]["ok"] and seen["trial"]["checked"] and not has_problem(c, "trial"), "the second backup is proven", seen)
     wait_rows(c, "db")
     check(c.running("db")[0]["id"] != task, "the method stop has restarted the task")
@@ -106,9 +106,9 @@ def trials_guard_the_older_backups(c):
     set_backup(c, method="command", cmd="cp data/rows data/dump; echo no such table; exit 3", path="data/dump")
     end(c, begin(c, "backup"), "no such table")
     check(has_problem(c, "the last backup of /db has failed ('muster volume backup /db' tries again)"), "the status names the failure, and the way on")
-    wait(lambda: {"The trial restore of /db has failed.", "The backup of /db has failed."} <= {e["text"] for e in c.get("/muster/timeline?kind=backup")["entries"] if e["bad"]},
+    wait(lambda: {"The test restore of /db has failed.", "The backup of /db has failed."} <= {e["text"] for e in c.get("/muster/timeline?kind=backup")["entries"] if e["bad"]},
          "both failures are urgent notices")
-    wait(lambda: any(e["text"].startswith("The trial restore's check db.") for e in c.get("/muster/timeline?kind=task")["entries"]), "a check does not look like the app")
+    wait(lambda: any(e["text"].startswith("The test restore's check db.") for e in c.get("/muster/timeline?kind=task")["entries"]), "a check does not look like the app")
     set_backup(c, method="command", cmd="cp data/rows data/dump", path="data/dump", schedule="* * * * *")
     return proven
 

@@ -298,7 +298,7 @@ def old_images_give_way():
         expect(of_size("blog/web", 0.6).ask_missing(c.ask), 413, "the last good versions")
         check({i["name"] for i in c.get("/muster/images")["images"]} == staying, "the oldest images have gone, and none for a refused push", c.get("/muster/images"))
         check(sum(f.stat().st_size for f in c.dir.glob("work/pushed_images/*") if not f.suffix) <= 1 << 20, "their files have gone too")
-        expect(c.ask("PUT", "/v2/apps/shop/web", {"version": versions[2]}), 422, "give way when the masters need room")
+        expect(c.ask("PUT", "/v2/apps/shop/web", {"version": versions[2]}), 422, "are evicted when the masters need disk space")
         check(c.app("shop/web")["version"] == versions[-1] and not room_problems(), "nothing has changed, and nothing is wrong")
 
         first, second = of_size("blog/web", 0.25), of_size("mail/web", 0.25)

@@ -94,8 +94,8 @@ def apps_and_jobs_borrow_the_volumes_of_a_holder():
         c.wait_quiet()
         check("only holds volumes" in muster(c, "app", "list") and "0/1" not in muster(c, "app", "list"), "the list says what a holder is")
         check("/shop/volumes" not in [s["id"] for s in c.get("/muster/services")["services"]], "a holder is no service")
-        refused(c, "DELETE", "/v2/apps/shop/volumes", None, "borrows a volume")
-        check("borrows a volume" in muster(c, "volume", "delete", volumes(c, "held")[0]["id"], code=None), "a borrowed volume is not deleted")
+        refused(c, "DELETE", "/v2/apps/shop/volumes", None, "uses a volume")
+        check("uses a volume" in muster(c, "volume", "delete", volumes(c, "held")[0]["id"], code=None), "a borrowed volume is not deleted")
 
         tasks = [t["id"] for t in c.running("shop/web")]
         c.accepted("PUT", "/v2/apps/shop/volumes", {"container": disks("a", "b", size=20)})

@@ -121,7 +121,7 @@ def only_whole_snapshots_count_and_failures_have_reasons():
 
         with socket.create_server(("127.0.0.1", 0)) as silent, http.server.HTTPServer(("127.0.0.1", 0), Refuser) as refuser:
             threading.Thread(target=refuser.serve_forever, daemon=True).start()
-            s.run("upload", "is silent", b"7", repository={"url": f"s3:http://127.0.0.1:{silent.getsockname()[1]}/bucket", "login": KEYS}, silenceMs=1000)
+            s.run("upload", "is unresponsive", b"7", repository={"url": f"s3:http://127.0.0.1:{silent.getsockname()[1]}/bucket", "login": KEYS}, silenceMs=1000)
             s.run("upload", "refuses the login", b"7", repository={"url": f"s3:http://127.0.0.1:{refuser.server_port}/bucket", "login": KEYS}, silenceMs=20000)
             s.run("upload", "refuses the login", b"7", repository={"url": f"s3:http://127.0.0.1:{refuser.server_port}/bucket/", "login": KEYS + "\nAWS_DEFAULT_REGION=r"})
             # restic 0.14 lists the folder, and 0.18 asks for one file.

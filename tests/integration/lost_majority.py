@@ -142,9 +142,9 @@ def a_managed_cluster_recovers_and_grows_again():
         refused(h1, "--yes --lose=host3", "stop the masters that do not vote")
         h1.run("""echo '{"id": "last", "cmd": "true", "instances": 0}' | muster app create -""")
         votes_count_and_not_seats(h1, h2)
-        wait(lambda: (lambda said: "No master leads" in said and said.count("answers, but") == 1)(h1.run("muster master list")), "the list names the survivor")
+        wait(lambda: (lambda said: "No master leads" in said and said.count("responds, but") == 1)(h1.run("muster master list")), "the list names the survivor")
         check("muster master recover" in h1.run("muster status", code=3), "the status names the way to recover")
-        refused(h1, "--yes --lose=host2", "host3 does not answer either")
+        refused(h1, "--yes --lose=host2", "host3 does not respond either")
         refused(h1, "--lose=host2,host3", "Use --yes")
 
         command = PAGE.block("muster master recover").strip() + " --yes"

@@ -113,7 +113,7 @@ def zookeeper_is_small(host):
 
 def the_first_token_starts_zookeeper(h1):
     (h1.root / "usr/share/java").unlink()
-    refused(h1, "muster master token host2 --address=10.78.0.99", "apt install zookeeper", "no address of this host")
+    refused(h1, "muster master token host2 --address=10.78.0.99", "apt install zookeeper", "not an address of this host")
     (h1.root / "usr/share/java").symlink_to("/usr/share/java")
     interrupt(h1, "muster master token host2", ["secure/masters/trust.pem"], ["restart muster-master"])
     join = invite(h1, "master", "host2")
@@ -183,7 +183,7 @@ def a_new_cluster_leaves_port_8080_free(host):
         for path, expected in ("/v2/apps", "200"), ("/master/state", "404"), ("/muster/join", "404"):
             check(status(path, "-H 'X-Muster-Visitor: 1'") == expected, f"a visitor of the console gets {expected} for {path}")
         text = host.run("muster master one-port off", code=5)
-        check("another program has it" in text and (host.secure / "one-port").exists(), "a port that is in use is not taken back", text)
+        check("another process uses it" in text and (host.secure / "one-port").exists(), "a port that is in use is not taken back", text)
     host.run("muster master one-port off")
     check(has_port_8080(host), "the master has taken its port back")
     host.stop()

@@ -58,7 +58,7 @@ def features_of_0_4_wait_for_all_masters(c, binary, turn):
     check("neverTwice" in c.release(binary, "once", code=1, release={}, neverTwice=True), "a member that the old master would drop is refused")
     check("autoscale" in c.release(binary, "scaled", code=1, release={}, autoscale={"max": 2, "cpuPercent": 50}), "so is the field of a plugin")
     said = c.muster(binary, "app", "rollback", "shop/web")
-    check(binary == versions.OLD or "everything goes back" in said, "the new command says that an old leader keeps nothing", said)
+    check(binary == versions.OLD or "everything is rolled back" in said, "the new command says that an old leader keeps nothing", said)
 
 
 def features_of_0_4_work(c, binary, turn):

@@ -53,7 +53,7 @@ def wait_said(c, name, text, meanwhile=lambda: None):
 
 def mistakes_are_refused_at_their_place(c, r):
     named = {"container": {"docker": {"image": "a", "parameters": [{"key": "mount", "value": "type=volume,source=a,target=/a"}]}}}
-    for more, text in [({"autoscal": CALM}, "Did you mean 'autoscale'"), ({"autoscale": {**CALM, "mx": 1}}, "autoscale.mx: is not a known member"),
+    for more, text in [({"autoscal": CALM}, "Did you mean 'autoscale'"), ({"autoscale": {**CALM, "mx": 1}}, "autoscale.mx: is not a known field"),
                        ({"autoscale": 3}, "must be a map"), ({"autoscale": {"cpuPercent": 5}}, "autoscale.max: is missing"),
                        ({"autoscale": {**CALM, "min": 0}}, "at least 1"), ({"autoscale": {**CALM, "cpuPercent": 100}}, "at most 90"),
                        ({"autoscale": {**CALM, "max": 2.5}}, "whole number"), ({"autoscale": {**CALM, "min": 6}}, "above its 'max'"),
@@ -143,14 +143,14 @@ def a_field_outlives_its_plugin(c, r):
     tasks = task_ids(c, "web")
     r.run("backup save all.backup", 0)
     restart_master(c, "--no-paint", "--no-autoscale")
-    check(all(f"member '{name}'" in str(c.get("/muster/status")["problems"]) for name in ("paint", "autoscale")), "the status reports both")
+    check(all(f"field '{name}'" in str(c.get("/muster/status")["problems"]) for name in ("paint", "autoscale")), "the status reports both")
     r.run("app show web", 0, "lacks its plugin")
     r.run("app scale web 1", 0, "lacks its plugin")
     r.run("diff -f d.json", 0)
     r.run("apply -f d.json", 0)
     r.run("app set web autoscale.max=9", 1, "cannot be changed")
     check(stored(c, "web")["autoscale"] == CALM and set(task_ids(c, "web")) < set(tasks), "the field is kept")
-    apply(r, {"id": "other", **APP, "paint": RED}, "no such member", code=1)
+    apply(r, {"id": "other", **APP, "paint": RED}, "no such field", code=1)
     apply(r, {"id": "wall", **APP, "paint": RED}, "restarts 1 instance")
     r.run("app set wall paint=null", 0)
     check("member 'paint'" not in str(c.get("/muster/status")["problems"]), "null removes it")
@@ -215,12 +215,12 @@ def requests_scale_an_app():
         r.run("apply -f d.json --detach", 0)
         check(scaling["id"] not in str(c.get("/v2/deployments")), "the scaling has given way")
         (r.dir / "slow").unlink()
-        wait_said(c, "web", "waits for room", visit)
-        check(len(c.running("web")) == 3 and "'autoscale' of /web waits for room" in str(c.get("/muster/status")), "the app has what fits")
+        wait_said(c, "web", "waits for capacity", visit)
+        check(len(c.running("web")) == 3 and "'autoscale' of /web waits for capacity" in str(c.get("/muster/status")), "the app has what fits")
         r.run("app why web", 0, "Requests per instance")
 
         release = c.accepted("PUT", "/v2/apps/web", {"env": {"NEEDS": "room"}, "autoscale": {**web["autoscale"], "requestsPerSecond": 1000}})
-        wait_said(c, "web", "end of the deployment")
+        wait_said(c, "web", "the deployment to finish")
         c.accepted("DELETE", f"/v2/deployments/{release['deploymentId']}?force=true", want=(202,))
         wait_said(c, "web", "same version")
         check(stored(c, "web")["instances"] == 3, "a release holds the number, also a stopped one")

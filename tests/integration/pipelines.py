@@ -115,7 +115,7 @@ def a_command_waits_for_a_release(c):
         r.finish(start(commit, "--detach"), 0)
         r.finish(start(commit + 1, "--timeout=100ms"), 5, "is in the way")
         newer = start(commit + 1, "--timeout=2m")
-        read_until(newer, "Waiting for the end")
+        read_until(newer, "Waiting for the deployment")
         if end == "bad":
             r.run("app scale side 1", 0)
         put(r.dir, {f"{end}{commit}": "", f"good{commit + 1}": ""})

@@ -45,7 +45,7 @@ def apps_wait_for_a_host_that_can_run_them():
     with c:
         c.accepted("POST", "/v2/apps", {"id": "plain", **SLEEP})
         plain = c.wait_running("plain", 1)
-        for name, kind, words in ("docker", "DOCKER", "Docker engine does not answer"), ("native", "MESOS", "skopeo and umoci"):
+        for name, kind, words in ("docker", "DOCKER", "Docker engine does not respond"), ("native", "MESOS", "skopeo and umoci"):
             c.accepted("POST", "/v2/apps", {"id": name, **SLEEP, "backoffSeconds": 300, "container": {"type": kind, "docker": {"image": "some"}}})
             wait_reason(c, f"/{name}", words)
             check("lastTaskFailure" not in c.app(name), "no launch was tried", c.app(name))
@@ -58,7 +58,7 @@ def apps_wait_for_a_host_that_can_run_them():
             engine.shutdown()
         log = c.dir / "local.log"
         wait(lambda: log.read_text().count("docker engine is not available") == 2, "the idle agent misses its engine")
-        wait(lambda: c.ask("DELETE", "/v2/queue/docker/delay") and "Docker engine does not answer" in reason(c, "/docker"), "the app waits for the engine again")
+        wait(lambda: c.ask("DELETE", "/v2/queue/docker/delay") and "Docker engine does not respond" in reason(c, "/docker"), "the app waits for the engine again")
         check(c.running("plain") == plain and "re-registered" not in log.read_text(), "the running task and the agent's link are not disturbed")
 
 

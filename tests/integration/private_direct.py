@@ -88,7 +88,7 @@ def ports_behave_as_under_docker(c):
 def apply_says_where_the_address_is_lost(c):
     (c.dir / "compose.yaml").write_text("services: {web: {image: busybox, command: sleep 600, ports: ['8010:80'], deploy: {placement: {constraints: [node.labels.number == n0]}}}}")
     done = subprocess.run([cluster.MUSTER, "apply", "-f", c.dir / "compose.yaml", "--name=site", f"--url={c.urls()}"], capture_output=True, text=True, timeout=180, check=False)
-    check(done.returncode == 0 and "on the host that the client has dialled" in done.stderr, "apply warns of the other gateways", done.stderr)
+    check(done.returncode == 0 and "on the host that the client connects to" in done.stderr, "apply warns of the other gateways", done.stderr)
 
 
 def only_shared_networks_join_groups(c):

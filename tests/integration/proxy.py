@@ -553,7 +553,7 @@ def a_valid_certificate_wins_and_an_end_is_announced():
         seen = {name: file for name in wanted for der in [certificate_of(name)] for file in files if files[file] == der}
         check(seen == wanted, "each name has its certificate", seen)
         text = wait(lambda: p.problem(""), "there is a problem")
-        check([file for file in files if file in text] == ["f-wild", "h-ending"] and "f-wild.pem has expired on 20" in text and "h-ending.pem ends on 20" in text,
+        check([file for file in files if file in text] == ["f-wild", "h-ending"] and "f-wild.pem has expired on 20" in text and "h-ending.pem expires on 20" in text,
               "it names those that need work", text)
         check(p.metric("certificates/ending") == 2 and abs(p.metric("certificates/first_end_timestamp_seconds") - time.time() + 86400) < 3600, "the metrics say so too", p.said)
         for file in "f-wild", "h-ending":
@@ -646,7 +646,7 @@ def a_stalled_old_worker_keeps_its_connections_and_holds_up_no_change():
         freeze(old)
         try:
             p.send(leaving)
-            wait(lambda: "does not answer" in p.problem(""), "the silence is reported")
+            wait(lambda: "does not respond" in p.problem(""), "the silence is reported")
             p.send(instance("/db", b))
             check(ask(INNER).port == b.server_port, "a new instance gets traffic")
             check(not p.is_applied() and p.open_connections(leaving) is None, "the gateway's word alone confirms nothing", p.said)
@@ -734,7 +734,7 @@ def haproxy_outlives_the_agent_and_is_watched():
 
         freeze(worker)
         p.send(instance("/new", a, "leaving"), instance("/new", b))
-        wait(lambda: "does not answer" in p.problem(""), "a stopped HAProxy is noticed")
+        wait(lambda: "does not respond" in p.problem(""), "a stopped HAProxy is noticed")
         check(not p.is_applied(), "nothing is confirmed meanwhile")
         os.kill(worker, signal.SIGKILL)
         wait(lambda: p.is_applied() and p.worker() not in (None, worker) and not p.problem(""), "a killed HAProxy is back")

@@ -34,7 +34,7 @@ def apply_fails_only_if_no_gateway_opens_a_port(c):
         for agent in c.agents:
             take(stack, agent, TCP, 8100).listen()
         said = apply(c, ["8100:80"], status=1)
-        check("taken by another program" in said and "--port 8100=8101" in said, "apply names the reason and the way out", said)
+        check("taken by another process" in said and "--port 8100=8101" in said, "apply names the reason and the way out", said)
         apply(c, ["8100:80"], "--port", "8100=8101")
         check("Nothing to change" in apply(c, ["8100:80"]) and is_open(c.agents[1], 8101), "the project remembers --port")
     for given, words in ("8101=8102", "no service publishes port 8101"), ("8100", "takes two ports"), ("8100=70000", "takes two ports"):

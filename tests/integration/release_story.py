@@ -128,7 +128,7 @@ def failing_requests_only_warn_if_the_definition_says_so(c):
     finally:
         client.over.set()
         client.join()
-    check("Warning: /shop/web: The new instances answer worse" in command.result(), "apply ends with the evidence", command.result())
+    check("Warning: /shop/web: The new instances perform worse" in command.result(), "apply ends with the evidence", command.result())
 
 
 def releases():

@@ -238,7 +238,7 @@ def a_job_does_not_become_root_through_its_app():
         store_app(OK, "DOCKER")
         store_job(COLON, "nobody")
         store_app(OK, "MESOS")
-        store_job("can go back to an earlier version", "nobody")
+        store_job("can be rolled back to an earlier version", "nobody")
     as_builder(C, OK, "POST", "/v2/apps", app("/team/colon", "MESOS"))
     as_builder(C, OK, "PUT", "/muster/jobs/team.colon", job("team.colon", user="nobody", like="/team/colon"))
     as_builder(C, OK, "PUT", "/v2/apps/team/colon?force=true", app("/team/colon", user="41000:"))
@@ -247,7 +247,7 @@ def a_job_does_not_become_root_through_its_app():
 
 
 def a_job_does_not_become_root_through_a_version_that_comes_back():
-    name, path, back = "/team/back", "/v2/apps/team/back", "can go back to an earlier version"
+    name, path, back = "/team/back", "/v2/apps/team/back", "can be rolled back to an earlier version"
     stubborn = {"user": "41000", "instances": 1, "taskKillGracePeriodSeconds": 60,
                 "cmd": f"trap '' TERM; echo {name}=$(id -u); until [ -e $MESOS_SANDBOX/end ]; do sleep 0.1; done"}
     release = {"before": "team.back", "watchSeconds": 0}

@@ -112,7 +112,7 @@ def a_new_check_leaves_only_the_holder(c):
     srv = dig(c.agents[1], "_sql._tcp.db.shop.muster", "SRV")
     check([line.split()[2:] for line in srv] == [["5432", "db.shop.muster."]] and not dig(c.agents[1], "db-shop.marathon.mesos"), "no record leads around the check", srv)
     shown = c.muster("app", "show", "shop/db")
-    check(shown.count("(holder)") == 1 and f"{tasks(c)[holder]['name']} (holder)" in shown, "app show names the holder", shown)
+    check(shown.count("(primary)") == 1 and f"{tasks(c)[holder]['name']} (primary)" in shown, "app show names the holder", shown)
     check(c.muster("task", "exec", "shop/db", "--", "printenv", "MESOS_TASK_ID").strip() == holder, "exec chooses the holder")
 
 

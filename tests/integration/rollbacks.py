@@ -37,7 +37,7 @@ ROWS = [
     ({**DATA, "backup": {"to": "retired"}}, {**DATA, **SAVED}, NEW, "protects the app: backup."),
     ({**DATA, **SAVED}, DATA, OLD, "backup.to"),
     (disks("dumps"), {**disks("dumps"), **DUMPED}, NEW, "protects the app: backup."),
-    (DATA, {**disks("data", "dumps"), **DUMPED}, OLD, "Warning: Its backups end"),
+    (DATA, {**disks("data", "dumps"), **DUMPED}, OLD, "Warning: Its backups stop"),
     (PRIVATE, reach(), NEW, "protects the app: reachableFrom."),
     (reach("/office"), reach("/office/bills"), NEW, "protects the app: reachableFrom."),
     (reach("/offices"), reach("/office"), NEW, "protects the app: reachableFrom."),
@@ -102,7 +102,7 @@ def a_change_of_protection_is_skipped_and_marathon_undoes_it(c, user):
     first = put(c, "db", "1", DATA)
     put(c, "db", "2", DATA)
     put(c, "db", "2", {**DATA, **SAVED})
-    check("goes back to version 1" in user.error("app", "rollback", "db") and "backup" in definition(c, "db"), "the program goes back")
+    check("is rolling back to version 1" in user.error("app", "rollback", "db") and "backup" in definition(c, "db"), "the program goes back")
     c.accepted("PUT", "/v2/apps/db", {"version": first["version"]})
     check("backup" not in definition(c, "db"), "Marathon's rollback is exact")
 
@@ -113,14 +113,14 @@ def an_undone_release_says_what_went_back(c, user):
                         "files": [{"path": "key", "secret": "key"}], **expose({"public": 81})})
     tasks = c.tasks("web")
     said = user.error("app", "set", "web", "cmd=exit 1", "release.watchSeconds=600", "expose[0].loopback=true", code=1)
-    check("What goes back: cmd" in said and "protects the app: expose[0].loopback" in said, "the automatic rollback is explained", said)
+    check("What is rolled back: cmd" in said and "protects the app: expose[0].loopback" in said, "the automatic rollback is explained", said)
     stuck = {"mem": 999999, **expose({"public": 81, "loopback": True, **OFFICE})}
     c.accepted("DELETE", "/v2/deployments/" + c.accepted("PUT", "/v2/apps/web", stuck)["deploymentId"])
     check(definition(c, "web")["expose"] == [{"port": 0, "public": 81, "loopback": True}], "Marathon's cancel is exact", definition(c, "web"))
     c.wait_quiet()
     c.accepted("PUT", "/v2/apps/web", stuck)
     said = user.error("deployment", "cancel", "web")
-    check("What goes back: mem." in said and "allowFrom" in definition(c, "web")["expose"][0], "the command keeps the guard", said)
+    check("What is rolled back: mem." in said and "allowFrom" in definition(c, "web")["expose"][0], "the command keeps the guard", said)
     check([t["id"] for t in c.tasks("web")] == [t["id"] for t in tasks], "the old instance has stayed")
     user.run("secret", "set", "key", stdin="new")
     said = user.error("app", "rollback", "web")

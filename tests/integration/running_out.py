@@ -188,7 +188,7 @@ def the_leader_makes_the_problems_of_jobs_and_services():
         set_clock(DAY + 60)
         c.accepted("POST", "/muster/jobs/fails/runs", {})
         shared = "job hangs was missed", "job fails has failed", "/door: No gateway serves"
-        for text in *shared, "job hangs has not ended", "job large has not started":
+        for text in *shared, "job hangs has not finished", "job large has not started":
             wait_for(c, text)
             wait(lambda: text in str(hook.texts()), f"an alert says '{text}'")
         check(json.loads(muster(c, "status", "--json"))["problems"] == problems(c, ""), "the command adds nothing")

@@ -135,7 +135,7 @@ def the_table_follows_definitions_kills_and_a_new_leader():
             """On a busy machine, the host may answer so late that the leader does not wait for it."""
             silent = withdrawals("silent_host")
             c.accepted("PUT", "/v2/apps/web", {"instances": 1})
-            wait(lambda: "3 connections on gate to end" in str(c.get("/muster/apps/web")) or withdrawals("silent_host") > silent, "the app says what it waits for")
+            wait(lambda: "3 connections on gate to close" in str(c.get("/muster/apps/web")) or withdrawals("silent_host") > silent, "the app says what it waits for")
             if withdrawals("silent_host") == silent:
                 return True
             c.accepted("PUT", "/v2/apps/web", {"instances": 2})

@@ -136,7 +136,7 @@ def a_stop_waits_for_open_connections(c):
     with contextlib.closing(Redis(c.agents[2].ip)) as redis:
         check(redis.ask("set which old") == "+OK", "the database answers")
         c.accepted("PUT", "/v2/apps/shop/db", {"constraints": [["number", "IS", "n0"]]})
-        wait(lambda: f"1 connection on {c.agents[2].ip} to end" in str(c.get("/v2/deployments?embed=waitingFor")), "the deployment says what it waits for")
+        wait(lambda: f"1 connection on {c.agents[2].ip} to close" in str(c.get("/v2/deployments?embed=waitingFor")), "the deployment says what it waits for")
         check(redis.ask("get which") == "old" and old in [t["id"] for t in c.running("shop/db")], "the old instance keeps its connection")
         with contextlib.closing(Redis(c.agents[2].ip)) as second:
             check(second.ask("get which") is None, "a new connection reaches the new instance")

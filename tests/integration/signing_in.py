@@ -88,7 +88,7 @@ def keep_clusters_apart(c, other, ann, ca, password):
     ann.says("use prod", "prod (current)")
     ann.says("whoami", f"user:ann at {url_of(c)}")
     check(str(other.api) not in ann.profile.with_name("known-masters").read_text(), "each cluster has its own masters")
-    ann.says("use nowhere", "no login", 4)
+    ann.says("use nowhere", "no stored credentials", 4)
 
 
 def use_a_token(c, admin, ann, ci):

@@ -176,7 +176,7 @@ def a_compressed_empty_dump_fails():
         w = Work(top)
         for program in filter(shutil.which, ("gzip", "bzip2", "xz", "zstd", "lz4")):
             shell(w.volume, f"false | {program} >dump")
-            w.copy("first program of the pipe", last=True, path="data/dump")
+            w.copy("first command of the pipe", last=True, path="data/dump")
             for line in "head -c $(wc -c <dump) /dev/zero", f"echo | {program}":
                 shell(w.volume, f"{line} >good")
                 w.copy(last=True, path="data/good")

@@ -156,7 +156,7 @@ def apply_brings_a_folder_and_keeps_the_changes_of_the_service():
         put(site.parent, {"compose.yaml": json.dumps({"services": {"web": service}})})
 
         (site / "out").symlink_to(c.dir)
-        check("leads out" in run(code=None), "a link that leads out is refused")
+        check("points outside" in run(code=None), "a link that leads out is refused")
         shutil.rmtree(site)
         run()
         check(texts(volume) == third, "a missing folder deletes nothing")

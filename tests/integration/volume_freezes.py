@@ -82,7 +82,7 @@ def nothing_stays_frozen():
         check(s.sizes() == sizes, "nobody writes", sizes, s.sizes())
         check(b"unhealthy" not in agent.log.read_bytes()[logged:], "the check has not counted")
         kill_program(worker)
-        s.goes_on("without an answer")
+        s.goes_on("without a result")
 
         s.freeze()
         c.accepted("PUT", "/v2/apps/native", {"instances": 2})

@@ -146,7 +146,7 @@ def an_instance_that_never_started_goes_back():
         c.accepted("POST", "/v2/apps", database(c, backoffFactor=1))
         c.join()
         rows = c.wait_rows("old")
-        check("password" in end(c, move_without_secret(c), "has gone back")["reason"], "the result has the launch's failure")
+        check("password" in end(c, move_without_secret(c), "has returned")["reason"], "the result has the launch's failure")
         check(c.wait_rows("old") == rows, "it has its former volume")
 
         path = stuck_move()
@@ -154,7 +154,7 @@ def an_instance_that_never_started_goes_back():
         c.processes[0].start()
         c.wait_hosts()
         operate("reactivate")
-        end(c, path, "has gone back")
+        end(c, path, "has returned")
         c.wait_rows("old")
 
         path = stuck_move()
@@ -180,7 +180,7 @@ def a_cancel_brings_a_pod_back():
         wait(lambda: "password" in json.dumps(c.get(path)), "the launch fails")
         said = c.run("volume", "cancel", "db", code=None)
         # On a slow machine, the move may have gone back by itself.
-        check("has gone back" in said or "password" in c.get(path)["reason"], "the command says where the instance is", said)
+        check("has returned" in said or "password" in c.get(path)["reason"], "the command says where the instance is", said)
         wait(lambda: [p.read_text().count("start") for p in c.dir.glob("old/volumes/roles/*/*/rows")] == [2], "the pod runs in its old volume")
 
 

@@ -72,7 +72,7 @@ class Statuses(unittest.TestCase):
         failing = orders(range(10, 35), 503)
         self.assertEqual(self.judge(failing, []), "the site fails, and the status does not say so")
         self.assertEqual(self.judge(failing, ["/shop/web is down"]), "the site fails, and the status does not name the cause")
-        self.assertEqual(self.judge(failing, ["/shop/db is down, because host2 does not answer"]), "")
+        self.assertEqual(self.judge(failing, ["/shop/db is down, because host2 does not respond"]), "")
         self.assertEqual(self.judge(orders(range(10, 24), 503), []), "")
 
     def test_one_gateway_counts_too(self):

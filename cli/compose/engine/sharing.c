@@ -46,8 +46,7 @@ static void follow_chain(struct cmp_run *r,
          steps++) {
         const char *next = cmp_text(other, n->key, "");
         if (other == service || steps == services->count) {
-            cmp_error(r, n,
-                      "This '%s' leads round in a circle. Remove it from one service.",
+            cmp_error(r, n, "This '%s' forms a cycle. Remove it from one service.",
                       n->key);
             cmp_remove(service, n);
             return;
@@ -210,7 +209,7 @@ write_join(struct cmp_apps *all, struct cmp_app *a, const struct shared_namespac
         }
     } else if (partner->is_job) {
         cmp_error(all->r, n,
-                  "'%s' runs once and ends, so it has nothing to share. Name a service "
+                  "'%s' runs once and exits, so it has nothing to share. Name a service "
                   "that keeps running.",
                   partner->service->key);
     } else {

@@ -71,8 +71,8 @@ add_short_ports(struct cmp_run *r, const struct cmp_node *n, struct cmp_node *li
           (inner.first != inner.last &&
            outer.last - outer.first != inner.last - inner.first)))) {
         cmp_error(r, n,
-                  "'%s' is no port. Write 80, 8000:80, 127.0.0.1:8000:80, 53:53/udp or "
-                  "8000-8009:9000-9009.",
+                  "'%s' is not a valid port. Write 80, 8000:80, 127.0.0.1:8000:80, "
+                  "53:53/udp or 8000-8009:9000-9009.",
                   n->text);
         return;
     }
@@ -120,7 +120,7 @@ static void fill_short_volume(struct cmp_run *r, const char *given, struct cmp_n
     char *source = mu_arena_strdup(&r->arena, given);
     char *target = cut_at(source, ':'), *options = cut_at(target, ':');
     if (strchr(source, '\\') != NULL || (target != NULL && target[0] == '\\')) {
-        cmp_error(r, to, "'%s' has a path of Windows. Write a relative path with '/'.",
+        cmp_error(r, to, "'%s' has a Windows path. Write a relative path with '/'.",
                   given);
         return;
     }
@@ -147,11 +147,11 @@ static void fill_short_volume(struct cmp_run *r, const char *given, struct cmp_n
             cmp_needless(r, option); /* Compose ignores both, so the mount is writable */
         } else if (strchr(option, '/') == NULL) {
             cmp_warn(r, to,
-                     "'%s' is no option of a volume, and has no effect, as under "
-                     "Compose. Separate options with commas, as in :ro,z.",
+                     "'%s' is not a volume option, and has no effect, as under Compose. "
+                     "Separate options with commas, as in :ro,z.",
                      option);
         } else {
-            cmp_error(r, to, "'%s' is no option of a volume. Write SOURCE:TARGET:ro.",
+            cmp_error(r, to, "'%s' is not a volume option. Write SOURCE:TARGET:ro.",
                       option);
         }
     }
@@ -245,7 +245,7 @@ settle_scalar(struct cmp_run *r, const struct cmp_key *row, struct cmp_node *n)
         return "a size such as 512m or 2g";
     }
     if (row->form == CMP_DURATION && !cmp_parse_duration(n->text, &whole)) {
-        return "a time with units, such as 30s or 1m30s";
+        return "a duration with units, such as 30s or 1m30s";
     }
     n->text = mu_arena_printf(&r->arena, "%" PRId64, whole);
     return NULL;
@@ -287,7 +287,7 @@ settle_texts(struct cmp_run *r, const struct cmp_key *row, struct cmp_node *n)
         }
     }
     if (n->kind != CLI_NODE_LIST || !has_only_scalars(n)) {
-        return "a text or a list of texts. Put a text with ': ' in quotes";
+        return "a string or a list of strings. Put a string with ': ' in quotes";
     }
     if (row->form == CMP_TEST && n->count > 0 && strcmp(n->first->text, "NONE") != 0 &&
         (n->count == 1 || !is_among(n->first->text, "CMD CMD-SHELL"))) {
@@ -323,7 +323,7 @@ static const char *settle_pairs(struct cmp_run *r, struct cmp_node *n)
     CMP_EACH(child, n)
     {
         if (child->kind > CLI_NODE_SCALAR && !child->resets) {
-            cmp_error(r, child, "The value of '%s' must be a text. Put it in quotes.",
+            cmp_error(r, child, "The value of '%s' must be a string. Put it in quotes.",
                       child->key);
         }
     }

@@ -222,7 +222,7 @@ static void merge_extended(struct file_set *f,
     const char *name = cmp_text(extends, "service", "");
     const char *file = cmp_text(extends, "file", NULL);
     if (extends != NULL && depth == CHAIN_MAX) {
-        cmp_error(r, extends, "'extends' forms a circle, or a chain of more than %d.",
+        cmp_error(r, extends, "'extends' forms a cycle, or a chain of more than %d.",
                   CHAIN_MAX);
         return;
     }
@@ -379,7 +379,7 @@ include_files(struct file_set *outer, const struct cmp_node *entry, struct cmp_n
     const struct cmp_node *paths = cmp_get(entry, "path");
     if (cmp_first(paths) == NULL || outer->depth == CHAIN_MAX) {
         cmp_error(r, entry,
-                  "'include' needs a 'path', and must not form a circle or a chain of "
+                  "'include' needs a 'path', and must not form a cycle or a chain of "
                   "more than %d.",
                   CHAIN_MAX);
         return;
@@ -488,8 +488,8 @@ static struct cmp_node *usual_files(struct cmp_run *r, const char *folder, bool 
     }
     if (found->count == 0 && !may_lack) {
         cmp_error(r, NULL,
-                  "This folder has no compose.yaml, nor has one above it. Name a file "
-                  "with -f.");
+                  "There is no compose.yaml in this directory or its parents. Name a "
+                  "file with -f.");
     }
     return found;
 }

@@ -53,7 +53,7 @@ static void add_implied_needs(struct cmp_apps *all, size_t index)
     if (leads_to(all, index, index, (bool[CMP_SERVICES_MAX]){0})) {
         cmp_error(
             all->r, a->service,
-            "'%s' waits for itself through 'depends_on' or 'links'. Break that circle.",
+            "'%s' waits for itself through 'depends_on' or 'links'. Break that cycle.",
             a->service->key);
     }
     /* An app from which an earlier search has not found this one need not be searched

@@ -68,7 +68,7 @@ static struct restart_rule rule_of(struct cmp_apps *all, const struct cmp_app *a
         cmp_warn(all->r, attempts,
                  "'deploy.restart_policy.max_attempts' has no effect. %s",
                  all->is_private ? "It needs 'condition: on-failure'."
-                                 : "Muster keeps starting a service that ends.");
+                                 : "Muster always restarts a service that exits.");
     }
     return rule;
 }
@@ -110,8 +110,8 @@ void cmp_restarts_write(struct cmp_apps *all, struct cmp_app *a)
         }
     } else if (rule.kind != RESTART_UNWRITTEN) {
         cmp_warn(all->r, rule.at,
-                 "'%s: %s' has no effect. Muster starts a service again however it ends, "
-                 "even with status 0, unless another one waits for its end.",
+                 "'%s: %s' has no effect. Muster restarts a service whenever it exits, "
+                 "even with status 0, unless another service waits for it to complete.",
                  rule.at->key, rule.at->text);
     }
 }
@@ -126,7 +126,7 @@ void cmp_retries_write(struct cmp_apps *all, const struct cmp_app *a, json_t *ru
                   a->service->key, rule.at->key, rule.at->text);
     } else if (rule.kind == RESTART_ALWAYS) {
         cmp_error(all->r, rule.at,
-                  "Another service waits for the end of '%s', so it cannot have '%s: "
+                  "Another service waits for '%s' to complete, so it cannot have '%s: "
                   "%s'. Write restart: \"no\".",
                   a->service->key, rule.at->key, rule.at->text);
     }

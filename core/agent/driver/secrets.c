@@ -232,7 +232,7 @@ static int provide_file(const struct provision *p, size_t i, struct mu_error *er
                              .gid = p->user.gid};
     if (path[0] != '/' && (owner != NULL || f.kind >= MU_FILE_FOLDER)) {
         return mu_fail(err, MU_E_INVALID,
-                       "a folder, link or owner needs an absolute path");
+                       "a directory, link or owner needs an absolute path");
     }
     if (geteuid() != 0) {
         c.mode |= is_folder ? S_IRWXU : 0; /* the agent must fill and remove it */
@@ -247,7 +247,7 @@ static int provide_file(const struct provision *p, size_t i, struct mu_error *er
     bool is_mounted = strchr(f.path, '/') == NULL;
     /* A mount would follow the link on the host. */
     if (c.is_link && is_mounted) {
-        return mu_fail(err, MU_E_INVALID, "a link must lie in a folder of 'files'");
+        return mu_fail(err, MU_E_INVALID, "a link must lie in a directory of 'files'");
     }
     int rc = write_content(p, &f, p->own, c, err);
     /* An agent that cannot mount makes a link. The routes for files do not follow it,

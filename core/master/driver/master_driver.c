@@ -903,10 +903,10 @@ static void check_silence(void *arg, const void *row)
     struct silence_check *c = arg;
     const struct mu_agent_row *a = row;
     if (a->silence == MU_SILENCE_NO_ANSWER) {
-        c->status = mu_fail(
-            c->err, MU_E_UNAVAILABLE,
-            "%.100s does not answer the leading master. Check its power and its network",
-            a->hostname);
+        c->status = mu_fail(c->err, MU_E_UNAVAILABLE,
+                            "%.100s does not respond to the leading master. Check its "
+                            "power and its network",
+                            a->hostname);
     }
 }
 

@@ -134,7 +134,7 @@ static void waiting_text(const struct master *m, struct mu_buf *out)
         mu_buf_puts(out, "the registry to be recovered");
         master_registry_explain(m, out);
     } else if (master_registry_is_slow(m)) {
-        mu_buf_puts(out, "the registry, which does not answer");
+        mu_buf_puts(out, "the state store, which does not respond");
         master_registry_explain(m, out);
     } else {
         master_failover_text(m, missing, sizeof(missing));
@@ -181,7 +181,7 @@ static const char *engine_trouble(const struct master_agent *a)
     mu_list_each (const struct master_task, t, &a->tasks, on_agent) {
         if (t->model->info->container.type == MU_CONTAINER_DOCKER &&
             !mu_task_state_is_terminal(t->state)) {
-            return "its Docker engine does not answer, so its tasks in Docker may be "
+            return "its Docker engine does not respond, so its tasks in Docker may be "
                    "down. Start that engine, or restart it";
         }
     }

@@ -15,8 +15,8 @@ static const char *const gap_reasons[] = {
     [PLUG_GAP_EXTERNAL] =
         "is not in the backup, because it is an external volume. Save it "
         "in its storage system.",
-    [PLUG_GAP_OF_TASK] = "is not in the backup, and its data ends with the task. To keep "
-                         "it, use a persistent volume.",
+    [PLUG_GAP_OF_TASK] = "is not in the backup, and its data is lost with the task. To "
+                         "keep it, use a persistent volume.",
     [PLUG_GAP_BESIDE_DUMP] =
         "is not in the backup, because the method 'command' saves only "
         "its 'path'. Let the command dump this data too, or use "
@@ -25,8 +25,8 @@ static const char *const gap_reasons[] = {
         "has only the dump at 'backup.path' in the backup. Its other "
         "files are not saved.",
     [PLUG_GAP_BORROWED] =
-        "is not in the backup, because it is borrowed. The app that lends "
-        "it needs a 'backup' with the method 'freeze' or 'stop'.",
+        "is not in the backup, because it belongs to another app. The app that owns it "
+        "needs a 'backup' with the method 'freeze' or 'stop'.",
 };
 
 /* Does the relative path lead into the volume with this name? */

@@ -442,8 +442,9 @@ void plug_protection_lost(const struct mu_app *present,
                           struct mu_strings *out)
 {
     if (present->backup_json != NULL && next->backup_json == NULL) {
-        mu_strings_add(out, "Its backups end. Set a 'backup' that fits the volumes of "
-                            "this version.");
+        mu_strings_add(
+            out,
+            "Its backups stop. Set a 'backup' that fits the volumes of this version.");
     }
     for (size_t i = 0; i < present->manual_settings.count; i++) {
         const char *name = present->manual_settings.v[i];

@@ -293,7 +293,7 @@ static void read_run_like(const struct mrt_at *at,
         !task->has_args && task->image == NULL) {
         mrt_refuse(at, "likeVolumes",
                    "needs 'cmd' or 'args'. Otherwise the run would start the app's "
-                   "program a second time, on the same data.");
+                   "command a second time, on the same data.");
     }
 }
 
@@ -521,7 +521,7 @@ static void on_task_warning(void *arg, const struct mrt_warning *w)
     if (strcmp(w->member, "container.docker.privileged") == 0) {
         warn_of_run(arg, true, "run.ucr.privileged",
                     "only uncovers /proc and /sys. Use 'docker' for a container with all "
-                    "rights.");
+                    "privileges.");
         return;
     }
     if (strncmp(w->member, "labels.", strlen("labels.")) == 0) {
@@ -549,7 +549,7 @@ void mrt_run_warnings(const struct job *job, mrt_warning_cb cb, void *arg)
                 "of the two.");
     warn_of_run(&s, r->active_deadline_ms != 0 && !r->is_on_failure,
                 "run.restart.activeDeadlineSeconds",
-                "has no effect, because it only ends retries, and the policy is NEVER. "
+                "has no effect, because it only limits retries, and the policy is NEVER. "
                 "'timeLimitSeconds' stops a task that runs too long.");
     warn_of_run(&s,
                 r->is_on_failure && r->delay_ms > job->task->max_launch_delay_ms &&

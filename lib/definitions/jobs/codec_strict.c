@@ -42,10 +42,10 @@ void mrt_refuse_unknown(const struct mrt_at *at, const json_t *body, size_t firs
         enum mrt_phase phase = mrt_problems_shape(p) ? MRT_SHAPE : MRT_MODEL;
         if (u->suggestion != NULL) {
             mrt_problem_add(p, phase, path,
-                            "is not a member that jobs have here. Did you mean '%s'?",
+                            "is not a field that jobs have here. Did you mean '%s'?",
                             u->suggestion);
         } else {
-            mrt_problem_add(p, phase, path, "is not a member that jobs have here.");
+            mrt_problem_add(p, phase, path, "is not a field that jobs have here.");
         }
         free(u->path);
     }

@@ -151,7 +151,7 @@ static void search_in(const struct search *s, json_t *value, char *path)
         (void)snprintf(path + len, PATH_BYTES - len, "%s%s", len > 0 ? "." : "", key);
         if (is_unknown) {
             mrt_notes_add(&s->problems->notes, MRT_UNKNOWN, s->subject->id, path,
-                          "is not a member that Muster or Marathon knows.");
+                          "is not a field that Muster or Marathon knows.");
         }
         struct mrt_unknown *u = is_unknown ? add(s, path) : NULL;
         if (u != NULL) {

@@ -219,7 +219,7 @@ void mrt_backup_settle(const struct mrt_at *at, const struct mu_app *app, bool i
     const char *key = "backup", *fault = NULL;
     if (app->disk_count == 0) {
         fault = app->borrows.count > 0 ? "saves only the app's own persistent volumes. "
-                                         "Give it to the app that lends the volume."
+                                         "Give it to the app that owns the volume."
                                        : "needs an app with a persistent volume.";
     } else if (dump != NULL && app->holds_only) {
         key = "backup/method";

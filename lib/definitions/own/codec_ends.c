@@ -16,7 +16,7 @@ static void refuse_end_rule(const struct mrt_at *at,
     if (obstacle != NULL) {
         mrt_problem_add(
             at->problems, MRT_MODEL, path, "is not possible for %s.%s", obstacle,
-            is_kept ? " The stored definition has this member. Send false to remove it."
+            is_kept ? " The stored definition has this field. Send false to remove it."
                     : "");
     }
 }

@@ -77,7 +77,7 @@ static void refuse_overlap(const struct mrt_at *at, const json_t *body, const ch
     mrt_problem_add(
         at->problems, MRT_MODEL, path, "%s%s", text,
         json_object_get(body, "neverTwice") == NULL
-            ? " The stored definition has this member. Send false to remove it."
+            ? " The stored definition has this field. Send false to remove it."
             : "");
 }
 

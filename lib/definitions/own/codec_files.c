@@ -80,7 +80,7 @@ static const char *file_path_fault(const char *given, const char *path)
         p += len;
     }
     return is_at_or_below(path, "stdout") || is_at_or_below(path, "stderr")
-               ? "is the task's output. Choose another name."
+               ? "is the task's log file. Choose another name."
                : NULL;
 }
 
@@ -231,11 +231,10 @@ void mrt_files_decode(const struct mrt_at *at, const json_t *body, struct mu_app
                       !json_is_string(json_object_get(o, "blob"));
     }
     if (file_count > FILES_MAX || json_array_size(list) > ENTRIES_MAX) {
-        mrt_refuse(
-            at, "files",
-            file_count > FILES_MAX
-                ? "got too many entries, expected 256 or less"
-                : "got too many entries, expected 512 or less with folders and links");
+        mrt_refuse(at, "files",
+                   file_count > FILES_MAX ? "got too many entries, expected 256 or less"
+                                          : "got too many entries, expected 512 or less "
+                                            "with directories and links");
         return;
     }
     json_array_foreach (list, i, o) {
@@ -308,12 +307,12 @@ static const char *file_place_fault(const struct mu_app *app,
         is_in_folder = is_below ? other->kind == MU_FILE_FOLDER : is_in_folder;
         if ((is_below && !may_hold_entries(other)) ||
             is_at_or_below(other->path, f->path)) {
-            return "is the path of an earlier entry, or one of the two lies below the "
+            return "is the path of an earlier entry, or one of the two is inside the "
                    "other.";
         }
     }
     if (f->kind == MU_FILE_LINK && !is_in_folder) {
-        return "must lie in an earlier entry with 'folder', because it is a link.";
+        return "must be inside an earlier entry with 'folder', because it is a link.";
     }
     for (size_t i = 0; i < points->count; i++) {
         /* A folder may hold mount points. */
@@ -322,7 +321,7 @@ static const char *file_place_fault(const struct mu_app *app,
             return "is the path of a volume, or of a directory above one.";
         }
         if (f->path[0] != '/' && is_at_or_below(f->path, points->v[i])) {
-            return "lies in a volume, which would hide the file.";
+            return "is inside a volume, which would hide the file.";
         }
     }
     return NULL;

@@ -248,12 +248,10 @@ void mrt_fill_settle(const struct mrt_at *at, const struct mu_app *app, bool is_
 {
     if (app->fills_volumes &&
         (app->image == NULL || app->container_type != MU_CONTAINER_DOCKER)) {
-        mrt_refuse(
-            at, "fillVolumes",
-            is_kept
-                ? "needs a container of the type DOCKER. The stored definition has this "
-                  "member. Send false to remove it."
-                : "needs a container of the type DOCKER");
+        mrt_refuse(at, "fillVolumes",
+                   is_kept ? "needs a container of the type DOCKER. The stored "
+                             "definition has this field. Send false to remove it."
+                           : "needs a container of the type DOCKER");
     }
 }
 

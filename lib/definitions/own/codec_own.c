@@ -75,7 +75,7 @@ void mrt_refuse_build(const struct mrt_at *at, const json_t *body)
     /* Marathon ignores unknown members, so a team may keep a build's number there. */
     if (json_is_object(mrt_get(at, body, "build"))) {
         mrt_refuse(at, "build",
-                   "names a folder on your computer, which only 'muster apply' can "
+                   "names a directory on your computer, which only 'muster apply' can "
                    "build. Use that command, or name an image of 'muster image push'.");
     } else if (mrt_get(at, body, "build") != NULL) {
         mrt_drop(at, body, "build", "has no effect. Only 'muster apply' builds images.");

@@ -54,12 +54,11 @@ static void refuse_outside(const struct mrt_at *at,
     }
     char path[MRT_PATH_MAX];
     mrt_path(at, key, path);
-    mrt_problem_add(at->problems, MRT_MODEL, path,
-                    "takes effect only in the private network. Set 'networks' to "
-                    "[{\"mode\": \"container\", \"name\": \"muster\"}].%s",
-                    is_kept ? " The stored definition has this member. Send null to "
-                              "remove it."
-                            : "");
+    mrt_problem_add(
+        at->problems, MRT_MODEL, path,
+        "takes effect only in the private network. Set 'networks' to "
+        "[{\"mode\": \"container\", \"name\": \"muster\"}].%s",
+        is_kept ? " The stored definition has this field. Send null to remove it." : "");
 }
 
 /* ---- reachableFrom ---- */
@@ -260,12 +259,11 @@ void mrt_aliases_settle(const struct mrt_at *at, const struct mu_app *app, bool 
     }
     char path[MRT_PATH_MAX];
     mrt_path(at, "aliases", path);
-    mrt_problem_add(at->problems, MRT_MODEL, path,
-                    "would lead nowhere, because no port can be reached. Add a port of "
-                    "the host, or join the network 'muster'.%s",
-                    is_kept ? " The stored definition has this member. Send null to "
-                              "remove it."
-                            : "");
+    mrt_problem_add(
+        at->problems, MRT_MODEL, path,
+        "would lead nowhere, because no port can be reached. Add a port of "
+        "the host, or join the network 'muster'.%s",
+        is_kept ? " The stored definition has this field. Send null to remove it." : "");
 }
 
 void mrt_aliases_write(struct mu_jw *w, const struct mu_app *app)

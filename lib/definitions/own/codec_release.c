@@ -54,8 +54,8 @@ add_job(const struct mrt_at *at, const char *path, const char *text, struct mu_a
     (void)snprintf(group, sizeof(group), "%s/..", app->id != NULL ? app->id : "");
     if (!mrt_job_id_resolve(text, group, id) || !is_job_id(id)) {
         mrt_problem_add(at->problems, MRT_MODEL, path,
-                        "is no id of a job. An id has at most %d characters: names of "
-                        "lower-case letters, digits and inner dashes, joined by dots.",
+                        "is not a valid job id. An id has at most %d characters: names "
+                        "of lower-case letters, digits and inner dashes, joined by dots.",
                         BEFORE_ID_MAX);
         return;
     }
@@ -206,12 +206,12 @@ void mrt_release_settle(const struct mrt_at *at, const struct mu_app *app, bool 
     const char *obstacle = app->release.canaries > 0 ? canary_obstacle(app) : NULL;
     if (obstacle != NULL) {
         mrt_path(at, "release/canary", path);
-        mrt_problem_add(at->problems, MRT_MODEL, path,
-                        "needs additional instances, but %s. %s", obstacle,
-                        is_kept ? "The stored definition has this member. Send a "
-                                  "'release' without it."
-                                : "Leave it out: the deadline, the watch and the "
-                                  "rollback work without canaries.");
+        mrt_problem_add(
+            at->problems, MRT_MODEL, path, "needs additional instances, but %s. %s",
+            obstacle,
+            is_kept ? "The stored definition has this field. Send a 'release' without it."
+                    : "Leave it out: the deadline, the watch and the "
+                      "rollback work without canaries.");
     }
     if (app->release.promotes_by_hand && app->release.canaries == 0) {
         mrt_refuse(at, "release/promote",

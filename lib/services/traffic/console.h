@@ -9,7 +9,7 @@ static inline const char *plug_console_obstacle(const struct mu_core *core)
 {
     if (!mu_core_flag(core, "authenticate_http_readonly").is_on ||
         !mu_core_flag(core, "authenticate_http_readwrite").is_on) {
-        return "the page and the API must ask everybody to sign in. Give the masters "
+        return "the web UI and the API must require authentication. Give the masters "
                "--authenticate_http_readonly and --authenticate_http_readwrite";
     }
     if (mu_core_flag(core, "ssl_cert_file").text == NULL ||
@@ -17,8 +17,8 @@ static inline const char *plug_console_obstacle(const struct mu_core *core)
         return "passwords would reach the masters unencrypted. Give them --ssl_cert_file";
     }
     return mu_core_flag(core, "ssl_require_client_cert").is_on
-               ? "the masters have --ssl_require_client_cert, and a "
-                 "gateway lends its certificate to no visitor"
+               ? "the masters have --ssl_require_client_cert, and a gateway does not use "
+                 "its own certificate for visitors"
                : NULL;
 }
 

@@ -23,10 +23,10 @@ char *plug_evidence_text(const struct mu_app *app, const struct mu_evidence *e)
 {
     char n[4][GROUPED_MAX];
     const char *verdict = e->verdict == MU_VERDICT_WORSE
-                              ? "The new instances answer worse than the old ones"
+                              ? "The new instances perform worse than the old ones"
                           : e->verdict == MU_VERDICT_NO_WORSE
-                              ? "The new instances answer no worse than the old ones"
-                              : "There was too little traffic for a verdict";
+                              ? "The new instances perform no worse than the old ones"
+                              : "There was too little traffic to compare the versions";
     if (e->new_requests == 0 && e->old_requests == 0) {
         return plug_format("%s (no proxy has counted an HTTP request).", verdict);
     }

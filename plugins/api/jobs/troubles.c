@@ -64,8 +64,8 @@ static void judge_last_run(struct trouble_search *s, const struct job_run_row *r
     }
     if (is_missed && s->row->active_count > 0) {
         (void)mu_buf_printf(&text,
-                            " If a run hangs, end it with 'muster job stop %s', and give "
-                            "the job a time limit.",
+                            " If a run hangs, stop it with 'muster job stop %s', and "
+                            "give the job a time limit.",
                             run->job_id);
     }
     tell_trouble(s, &s->ended, mu_buf_str(&text));
@@ -81,8 +81,8 @@ static void judge_active_run(struct trouble_search *s, const struct job_run_row 
                            "'muster job show %s' says what it waits for",
                            run->job_id, run->job_id);
     } else if (s->row->job->time_limit_ms == 0 && age_ms >= LONG_RUN_MS) {
-        text = plug_format("a run of the job %s has not ended within a day. End it with "
-                           "'muster job stop %s', or give the job a time limit",
+        text = plug_format("a run of the job %s has not finished within a day. Stop it "
+                           "with 'muster job stop %s', or give the job a time limit",
                            run->job_id, run->job_id);
     }
     if (text != NULL) {

@@ -127,11 +127,10 @@ static int store_key(const char *file, const struct sec_key *key, struct mu_erro
     int rc = plug_replace_file(AT_FDCWD, fresh, file, 0600, text.data, text.len);
     sec_wipe(&text);
     if (rc < 0) {
-        return mu_fail(
-            err, rc,
-            "It cannot write %.120s: %s. It needs room in that folder, and the "
-            "right to make files there.",
-            file, mu_strerror(rc));
+        return mu_fail(err, rc,
+                       "It cannot write %.120s: %s. It needs free space in that "
+                       "directory, and permission to create files there.",
+                       file, mu_strerror(rc));
     }
     return 0;
 }

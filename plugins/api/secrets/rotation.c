@@ -295,7 +295,8 @@ void sec_on_rotate(void *routes,
     } else if (rc < 0) {
         sec_refuse_code(s->host, x, rc);
     } else if (s->keys->rotation != NULL) {
-        plug_refuse(s->host, x, 409, "The key is being rotated. Wait for that to end.");
+        plug_refuse(s->host, x, 409,
+                    "The key is being rotated. Wait for the rotation to finish.");
     } else {
         struct sec_rotation *r = PLUG_NEW(struct sec_rotation);
         *r = (struct sec_rotation){.routes = s,

@@ -24,8 +24,8 @@ enum { BRIEF_GATEWAYS = 3, BRIEF_PROBLEMS = 20, BRIEF_INSTANCES = 200 };
 enum { STATUS_PROBLEMS_MAX = 10 };
 
 static const char silent_text[] =
-    "It does not confirm changes of services, so it may send traffic "
-    "to instances that have ended. Its agent's log says why.";
+    "It does not confirm changes of services, so it may send traffic to instances that "
+    "have stopped. Its agent's log says why.";
 
 static const struct mu_http_header json_header[] = {{"Content-Type", "application/json"}};
 
@@ -710,7 +710,7 @@ static void write_instance(struct listing *l, const struct svl_task *t)
         i == NULL || (i->state == SVC_UP && why != NULL) ? SVC_DOWN : i->state;
     if (state == SVC_UP && (t->agent->is_silent || !t->agent->is_connected)) {
         state = SVC_UNKNOWN;
-        why = "Its agent does not answer. Hosts use the instance while they reach it.";
+        why = "Its agent does not respond. Hosts use the instance while they reach it.";
     }
     /* Each kind has its own limit, so that many good instances hide no bad one. */
     size_t place = state == SVC_UP ? l->up++ : l->others++;

@@ -346,7 +346,7 @@ static const struct host *silent_host(const struct svcw *w, uint64_t change)
 static char *phrase_of(const struct leaver *l, const struct host *late)
 {
     if (l->report_count == 0 && l->idle.key == SPARED) {
-        return mu_xasprintf("%s, which does not answer, to learn of the new instances",
+        return mu_xasprintf("%s, which does not respond, to learn of the new instances",
                             late->name);
     }
     if (l->report_count == 0) {
@@ -355,10 +355,10 @@ static char *phrase_of(const struct leaver *l, const struct host *late)
     const char *name = mu_list_entry(l->reports.next, struct report, link)->host->name;
     size_t others = l->report_count - 1;
     if (others == 0) {
-        return mu_xasprintf("%" PRIu64 " connection%s on %s to end", l->connections,
+        return mu_xasprintf("%" PRIu64 " connection%s on %s to close", l->connections,
                             l->connections == 1 ? "" : "s", name);
     }
-    return mu_xasprintf("%" PRIu64 " connections on %s and %zu other host%s to end",
+    return mu_xasprintf("%" PRIu64 " connections on %s and %zu other host%s to close",
                         l->connections, name, others, others == 1 ? "" : "s");
 }
 

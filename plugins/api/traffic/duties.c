@@ -231,13 +231,12 @@ static void on_network_problem(void *arg, const char *text, bool is_walled)
     d->is_walled = is_walled;
     if (is_walled) {
         struct trf_ip server = trf_ip_format(trf_server_address(d->claim.range));
-        complain(
-            d, "firewall",
-            "This host's firewall drops the queries of containers to the name server, so "
-            "new containers in their own network get no names of services. "
-            "Let it accept packets to %s, as with 'ufw allow to %s'. Then start the "
-            "agent again.",
-            server.s, server.s);
+        complain(d, "firewall",
+                 "This host's firewall drops the queries of containers to the name "
+                 "server, so new containers in their own network cannot resolve service "
+                 "names. Let it accept packets to %s, as with 'ufw allow to %s'. Then "
+                 "start the agent again.",
+                 server.s, server.s);
     } else {
         trf_table_problem(&d->table, "firewall", NULL, NULL);
     }
@@ -299,16 +298,15 @@ open_names(struct trf_duties *d, const struct trf_claim *claim, struct mu_error 
         d->names_lock = -1;
         return mu_fail(err, MU_E_CONFLICT,
                        "the UDP port %d is taken, probably by the " NAMES_PROGRAM
-                       " of an agent with another --work_dir. "
-                       "End that program and its haproxy, if no task needs them",
+                       " of an agent with another --work_dir. Stop that process and its "
+                       "haproxy, if no task needs them",
                        TRF_DNS_PORT);
     }
     d->is_network_ours = true;
     mu_auto_free char *program = trf_program_find(NAMES_PROGRAM);
     if (program == NULL) {
         return mu_fail(err, MU_E_NOT_FOUND,
-                       "the program " NAMES_PROGRAM
-                       " is missing. Build Muster with ldns");
+                       "" NAMES_PROGRAM " is not installed. Build Muster with ldns");
     }
     int rc = store_claim(d, claim, err);
     if (rc < 0) {
@@ -340,7 +338,7 @@ static void start_names(struct trf_duties *d, const struct trf_claim *claim)
         d->names_error = err;
         if (d->settings.wants_names) {
             complain(d, "names",
-                     "Tasks on this host get no names of services, because %s. Then "
+                     "Tasks on this host cannot resolve service names, because %s. Then "
                      "start the agent again.",
                      err.text);
         }
@@ -530,8 +528,8 @@ static void start_hap(struct trf_duties *d)
     mu_auto_free char *program = is_needed ? trf_program_find("haproxy") : NULL;
     if (is_needed && program == NULL) {
         complain(d, "proxy",
-                 "This host forwards no traffic to services, because the program haproxy "
-                 "is missing. Install the package haproxy, and start the agent again.");
+                 "This host forwards no traffic to services, because haproxy is not "
+                 "installed. Install the package haproxy, and start the agent again.");
     }
     const char *ca_file = mu_core_flag(d->core, "ssl_ca_file").text;
     struct trf_ip inner = trf_ip_format(trf_server_address(d->claim.range));
@@ -624,8 +622,8 @@ static void start_private(struct trf_duties *d, struct prv_leases *leases)
                                   ? d->names_error.text
                                   : "its directory cannot be made. Check --work_dir");
     } else if (refusal == NULL && !trf_program_exists("haproxy")) {
-        refusal = plug_strdup("the program haproxy is missing. Install the package "
-                              "haproxy, and start the agent again");
+        refusal = plug_strdup("haproxy is not installed. Install the package haproxy, "
+                              "and start the agent again");
     }
     /* An agent without both flags still removes what it has had. */
     bool takes_part =

@@ -92,7 +92,7 @@ check_address(struct trf_table *t, const char *id, const struct svc_service *s)
             s->name != NULL
                 ? "The range %s has no address left. Give the agent a larger "
                   "--service_range."
-                : "The address lies in %s, the agent's --service_range. Choose another.",
+                : "The address is in %s, the agent's --service_range. Choose another.",
             trf_range_format(t->addresses.range).s);
     }
     trf_table_problem(t, key, id, text);

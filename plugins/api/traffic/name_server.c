@@ -248,9 +248,9 @@ static void on_names_ended(void *arg, const char *why)
     n->failures += !n->was_greeted;
     n->was_greeted = false;
     if (n->failures > 0) {
-        mu_auto_free char *text = plug_format(
-            "The name server does not start, so new tasks get no names of services: %s",
-            why);
+        mu_auto_free char *text = plug_format("The name server does not start, so new "
+                                              "tasks cannot resolve service names: %s",
+                                              why);
         n->events->problem(n->arg, text);
     }
 }

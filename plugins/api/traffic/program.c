@@ -190,8 +190,8 @@ int trf_program_run(const char *const *argv,
 {
     mu_auto_free char *path = trf_program_find(argv[0]);
     if (path == NULL) {
-        return mu_fail(err, MU_E_NOT_FOUND,
-                       "the program %s is missing. Install the package %s", argv[0],
+        return mu_fail(err, MU_E_NOT_FOUND, "%s is not installed. Install the package %s",
+                       argv[0],
                        strcmp(argv[0], "ip") == 0    ? "iproute2"
                        : strcmp(argv[0], "nft") == 0 ? "nftables"
                                                      : "that has it");

@@ -87,7 +87,7 @@ static void read_head(struct terminal *t, const char *data, size_t len)
         }
     } else if (step != PLUG_ANSWER_MORE ||
                strchr(mu_buf_str(&t->answer.body), '}') != NULL) {
-        refuse(t, "The program could not be started.");
+        refuse(t, "The command could not be started.");
     }
 }
 
@@ -136,7 +136,7 @@ static void on_page_message(void *arg, const void *data, size_t len)
     if (host->stream_write(t->program, data, len) == -EAGAIN) {
         /* This is only a safeguard. The code below pauses the page at
          * MU_STREAM_LOW_BYTES, which is far below the stream's limit. */
-        end_terminal(t, WEBSOCKET_FAILED, "The program does not read its input.");
+        end_terminal(t, WEBSOCKET_FAILED, "The command does not read its input.");
     } else if (host->stream_unsent(t->program) > MU_STREAM_LOW_BYTES) {
         websocket_pause(t->page, true);
     }
@@ -233,7 +233,7 @@ void terminals_on_request(void *arg,
     } else if (permission == PLUG_UNKNOWN || place.has_ended) {
         refuse_request(all, x, 404, "No such task is running.\n");
     } else if (permission == PLUG_FORBIDDEN) {
-        refuse_request(all, x, 403, "You may not run programs in this container.\n");
+        refuse_request(all, x, 403, "You may not run commands in this container.\n");
     } else {
         begin(all, x, req, place.agent_id);
     }

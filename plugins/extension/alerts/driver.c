@@ -120,7 +120,7 @@ static void on_program_end(void *arg, const struct program_result *result)
     if (json_unpack(answer, "{s?s,s?s,s?b,s?b,s?o}", "failure", &o.failure, "reason",
                     &o.reason, "taken", &o.is_taken, "refused", &o.is_refused, "memory",
                     &o.memory) < 0) {
-        o.failure = result->status == -ETIMEDOUT ? "no answer within --alerts_timeout"
+        o.failure = result->status == -ETIMEDOUT ? "no response within --alerts_timeout"
                                                  : result->err.text;
     }
     end_sending(arg, &o);

@@ -155,8 +155,8 @@ static const char *fault_of(json_t *body)
     size_t len = strspn(server, LETTERS ":[]");
     if (len == 0 || strchr("/?", server[len]) == NULL ||
         url[strspn(url, LETTERS "~:/?[]@!$&'()*+,;=%")] != '\0') {
-        return "The URL must be one line with a server, and without blanks or a login. "
-               "Give a login as 'user' and 'password'.";
+        return "The URL must be one line with a server, and without spaces or "
+               "credentials. Give credentials as 'user' and 'password'.";
     }
     if (is_mail ? from == NULL || to == NULL || !is_list(from, false) ||
                       strchr(from, ',') != NULL || !is_list(to, false)

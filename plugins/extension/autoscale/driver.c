@@ -115,8 +115,8 @@ static void take_dry_run(struct asc_app *a, const struct mu_command_result *r)
         a->wanted = present + (a->wanted - present) / 2;
         send_command(a, ASC_DRY_RUN);
     } else if (lacks_room) {
-        set_obstacle(a, "waits for room for one more instance. Add a host, or check the "
-                        "app's resources, ports and constraints");
+        set_obstacle(a, "waits for capacity for one more instance. Add a host, or check "
+                        "the app's resources, ports and constraints");
     } else {
         send_command(a, ASC_SCALING);
     }

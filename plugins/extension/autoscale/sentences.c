@@ -11,7 +11,7 @@ const char *asc_state_phrase(enum asc_state state)
     case ASC_STOPPED:
         return "waits until somebody starts the app again";
     case ASC_DEPLOYING:
-        return "waits for the end of the deployment";
+        return "waits for the deployment to finish";
     case ASC_OUT_OF_RANGE:
         return "brings the number back into that range";
     case ASC_LACKS_INSTANCES:
@@ -22,8 +22,8 @@ const char *asc_state_phrase(enum asc_state state)
         return "waits for the first request that passes a proxy to an HTTP port of the "
                "app";
     case ASC_LACKS_COUNTS:
-        return "waits for the counts of requests, which need HAProxy and an answer from "
-               "every host";
+        return "waits for request counts, which need HAProxy and a response from every "
+               "host";
     case ASC_STEADY:
         return "needs no change";
     case ASC_AT_MAX:

@@ -26,7 +26,7 @@ static json_t *explain_end(const struct bk_run *r, const struct program_result *
     if (end->start_status < 0) {
         return bk_string(end->err.text);
     }
-    return json_sprintf("muster-volume has ended without an answer (%s %d)",
+    return json_sprintf("muster-volume exited without a result (%s %d)",
                         end->signal_number != 0 ? "signal" : "status",
                         end->signal_number != 0 ? end->signal_number : end->exit_status);
 }

@@ -172,7 +172,7 @@ int fld_list_write(const char *top,
     }
     (void)mu_buf_append(&bytes, mu_buf_str(&extras), extras.len);
     if (!mu_buf_ok(&bytes) || !mu_buf_ok(&extras)) {
-        return mu_fail(err, -EFBIG, "the folder has too many files");
+        return mu_fail(err, -EFBIG, "the directory has too many files");
     }
     return fld_write(top, path, was, (struct mu_slice){mu_buf_str(&bytes), bytes.len},
                      err);

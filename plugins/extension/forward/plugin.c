@@ -275,7 +275,7 @@ on_forward(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
         plug_refuse(f->host, x, 503, "The agent stops.");
     } else if (f->jobs.count >= SESSIONS_MAX) {
         plug_refuse(f->host, x, 503,
-                    "The agent forwards %d ports already. End one 'muster forward'.",
+                    "The agent forwards %d ports already. Stop one 'muster forward'.",
                     SESSIONS_MAX);
     } else {
         forward_to_task(f, x, (uint16_t)port);

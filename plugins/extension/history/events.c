@@ -112,7 +112,7 @@ static void record_run(struct hst *h, const struct mu_task_status *s)
         e.model = plug_like_of_task(info);
     }
     bool is_trial = info != NULL && mu_pairs_get(&info->labels, PLUG_LABEL_TRIAL) != NULL;
-    record_end(h, &e, is_trial ? "The trial restore's check " : "", s->state, message);
+    record_end(h, &e, is_trial ? "The test restore's check " : "", s->state, message);
     mu_task_info_unref(info);
 }
 
@@ -178,9 +178,8 @@ static const struct wording {
      OF_CLUSTER},
     {"PUT", "/muster/secrets/*", "The secret ", " was set", HAS_DRY_RUN},
     {"DELETE", "/muster/secrets/*", "The secret ", " was deleted", OF_CLUSTER},
-    {"PUT", "/muster/addresses/*", "The floating address ", " was added", OF_CLUSTER},
-    {"DELETE", "/muster/addresses/*", "The floating address ", " was removed",
-     OF_CLUSTER},
+    {"PUT", "/muster/addresses/*", "The floating IP ", " was added", OF_CLUSTER},
+    {"DELETE", "/muster/addresses/*", "The floating IP ", " was removed", OF_CLUSTER},
     {"POST", "/muster/quotas/*", "The quota of ", " was changed", OF_CLUSTER},
     {"POST", "/muster/rebalance", "Rebalancing", " was begun", HAS_DRY_RUN},
     {"POST", "/muster/nodes/*/vacate", "The host ", " was told to vacate", OF_AGENT},
@@ -290,7 +289,7 @@ static void record_worded(struct hst *h,
 static bool record_operation(struct hst *h, const struct mu_http_request *r)
 {
     static const char *const kinds[][2] = {{"backup", "A backup of "},
-                                           {"verify", "A trial restore of "},
+                                           {"verify", "A test restore of "},
                                            {"restore", "A restore of "},
                                            {"move", "A move of "}};
     json_auto_t *body =

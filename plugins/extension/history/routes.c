@@ -220,7 +220,7 @@ on_stats(void *arg, struct mu_http_exchange *x, const struct mu_http_request *re
         refuse_question(q, 400, "Give either the parameter app or the parameter host",
                         "");
     } else if (host[0] != '\0' && !q->viewer.sees_all) {
-        refuse_question(q, 403, "The graphs of a host need the right to view all tasks",
+        refuse_question(q, 403, "The graphs of a host need permission to view all tasks",
                         "");
     } else if (app[0] != '\0' && !plug_may(&q->viewer, MU_ACTION_VIEW_APPS, app)) {
         refuse_question(q, 404, "There is no app ", app);

@@ -117,8 +117,8 @@ record_change(struct hst *h, const struct version *v, const struct version *old)
 /* ended_ms is 0 if the time is not known. */
 static void record_outcome(struct hst *h, const struct version *v, int64_t ended_ms)
 {
-    static const char *const verdicts[] = {"Too little traffic for a verdict", "No worse",
-                                           "Worse"};
+    static const char *const verdicts[] = {"Too little traffic to compare the versions",
+                                           "No worse", "Worse"};
     const struct mu_evidence *n = &v->evidence;
     const char *state = v->release == MU_RELEASE_SUCCEEDED ? "succeeded"
                         : v->release == MU_RELEASE_FAILED  ? "failed"

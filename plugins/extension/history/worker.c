@@ -67,7 +67,8 @@ static void on_hang(void *arg)
 {
     struct hst_worker *w = arg;
     w->hang_timer = NULL;
-    set_trouble(w, "waits for a disk that does not answer. Check the disk of --work_dir");
+    set_trouble(w,
+                "waits for a disk that does not respond. Check the disk of --work_dir");
     for (; w->waiting != NULL; w->waiting = w->waiting->next) {
         plug_jobs_later(&w->jobs, end_job, w->waiting);
     }

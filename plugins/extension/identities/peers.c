@@ -173,7 +173,7 @@ static void judge_masters(const struct roll *roll)
         (void)mu_fail(&s->obstacle, MU_E_UNAVAILABLE,
                       "a master that is older than 0.4.0 has just joined");
     } else if (roll->able < count) {
-        (void)mu_fail(&s->obstacle, MU_E_UNAVAILABLE, "only %d of %d masters answer",
+        (void)mu_fail(&s->obstacle, MU_E_UNAVAILABLE, "only %d of %d masters respond",
                       (int)roll->able, (int)count);
     } else if (idn_now(s) - s->leads_since_ms >= ROLL_CALL_MS) {
         idn_book_set(&s->book, masters, IDN_MASTERS_ABLE, s->host->wall_ms(s->host));

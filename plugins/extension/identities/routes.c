@@ -204,7 +204,7 @@ on_end_shared(void *arg, struct mu_http_exchange *x, const struct mu_http_reques
     } else {
         set_shared(s, IDN_SHARED_ENDED);
         answer_later(s, x,
-                     mu_xasprintf("The shared credential is ended.%s%s",
+                     mu_xasprintf("The shared credential is revoked.%s%s",
                                   c.dependent > 0 ? " These hosts must join again: " : "",
                                   mu_buf_str(&c.names)));
     }

@@ -74,7 +74,7 @@ const char *idn_revocation(const struct idn_book *b, const char *principal)
         return "this host was removed, and its credential is revoked. " JOIN_AGAIN;
     }
     if (idn_is_shared(principal) && b->policy.shared.value == IDN_SHARED_ENDED) {
-        return "the credential that agents used to share has been ended. " JOIN_AGAIN;
+        return "the credential that agents used to share has been revoked. " JOIN_AGAIN;
     }
     return NULL;
 }

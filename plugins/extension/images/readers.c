@@ -76,7 +76,7 @@ static void on_leader_verdict(void *arg, const char *from, const struct mu_http_
     if (a->status == 200) {
         answer_reader(w->r, w->x, strcmp(a->body, "yes") == 0);
     } else {
-        plug_refuse(w->r->env->host, w->x, 503, "The leader does not answer: %s",
+        plug_refuse(w->r->env->host, w->x, 503, "The leader does not respond: %s",
                     img_failure(a));
     }
 }

@@ -661,20 +661,19 @@ int img_records_refusal(struct img_records *r,
     if (record == NULL || record->is_leaving) {
         (void)mu_buf_printf(
             out,
-            "The masters do not have the image '%s' of '%s'. It was "
-            "removed, or never pushed. The images of old versions give way when the "
-            "masters need room. Push it again, or choose a version whose image 'muster "
-            "image list' shows. For a registry of "
-            "your own on that port, name a tag.",
+            "The masters do not have the image '%s' of '%s'. It was removed, or never "
+            "pushed. The images of old versions are evicted when the masters need disk "
+            "space. Push it again, or choose a version whose image 'muster image list' "
+            "shows. For a registry of your own on that port, name a tag.",
             image, path);
         return 422;
     }
     if (img_copies_are_known(r->copies) &&
         !img_copies_suffice(r->copies, &record->image)) {
-        (void)mu_buf_printf(out,
-                            "No master that answers has the files of the image '%s' of "
-                            "'%s'. Push it again.",
-                            image, path);
+        (void)mu_buf_printf(
+            out,
+            "No reachable master has the files of the image '%s' of '%s'. Push it again.",
+            image, path);
         return 422;
     }
     record->asked_ms = now_in(r);

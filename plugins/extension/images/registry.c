@@ -448,7 +448,7 @@ static void try_to_listen(void *arg)
     if (g->trouble.code == 0) {
         (void)mu_fail(&g->trouble, rc,
                       "the agent cannot serve pushed images on 127.0.0.1:%d: %s. Another "
-                      "agent or program on this host may have the port",
+                      "agent or process on this host may have the port",
                       PLUG_PUSHED_PORT, uv_strerror(rc));
         host->log(host, MU_WARN, "the port for pushed images is not free", "reason=%s",
                   g->trouble.text);

@@ -110,7 +110,7 @@ void img_room_problems(struct img_records *r, const struct mu_problem_reader *re
             "image delete'",
             r->outlook.firm.blob_bytes >> 20, limit_bytes >> 20, img_room_obstacle(r),
             limit_bytes < r->env->size_bytes
-                ? "give the masters' disks more room beyond --images_disk_reserve"
+                ? "give the masters' disks more free space beyond --images_disk_reserve"
                 : "raise --images_size of the masters");
         f.text = text;
         reader->tell(reader->arg, &f, NULL);

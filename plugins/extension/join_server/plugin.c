@@ -156,7 +156,7 @@ static const char *find_conflict(struct plug_identities ids,
     if (is_older_master(who, body) && ids.calls != NULL &&
         ids.calls->revocation(ids.instance, PLUG_SHARED_NAME) != NULL) {
         return "this host's Muster is too old to refuse the shared credential, which is "
-               "ended; upgrade it, or run 'muster credential share', and use the same "
+               "revoked; upgrade it, or run 'muster credential share', and use the same "
                "token again";
     }
     if (who->is_no_gateway &&

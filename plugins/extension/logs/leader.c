@@ -19,7 +19,7 @@ enum {
     SILENCE_MS = (LG_SEARCH_S + 5) * 1000
 };
 
-#define NO_APP "There is no app '%s', and no output of one."
+#define NO_APP "There is no app '%s', and no logs of one."
 
 struct host_call {
     struct lg_query *q;
@@ -88,7 +88,7 @@ static void answer_query(struct lg_query *q)
     } else if (app[0] == '\0') {
         plug_reply(q->v.host, q->x, 200, json_pack("{s:O}", "tasks", q->places));
     } else if (!q->may_all && json_object_size(q->tasks) == 0) {
-        plug_refuse(q->v.host, q->x, 403, "'%s' has no task whose output you may read.",
+        plug_refuse(q->v.host, q->x, 403, "'%s' has no task whose logs you may read.",
                     app);
     } else if (q->searched + q->gap_count == 0 &&
                plug_view(&q->v, MU_Q_APPS, app, plug_ignore_row, NULL) <= 0 &&
@@ -256,7 +256,7 @@ static void step_query(void *arg)
     }
     for (struct host_call *c = q->calls; c < q->calls + HOSTS_AT_ONCE; c++) {
         if (is_late && c->id != NULL) {
-            miss_host(q, c->host, "the agent has not answered in time");
+            miss_host(q, c->host, "the agent has not responded in time");
             c->id = NULL;
         }
         while (c->id == NULL && q->next_host != NULL) {

@@ -196,8 +196,9 @@ const char *driver_hindrance(const struct masters *m)
            : m->storing.count > 0 || !m->is_stored
                ? "the list of masters is not stored yet"
            : !m->is_installed ? "the list of masters is not on the leader's disk yet"
-           : m->is_reconfiguring || !m->config.is_known ? "ZooKeeper has not answered yet"
-                                                        : NULL;
+           : m->is_reconfiguring || !m->config.is_known
+               ? "ZooKeeper has not responded yet"
+               : NULL;
 }
 
 /* ---- steps ---- */

@@ -118,7 +118,7 @@ static void wait_until_ready(const struct membership_facts *f,
 {
     set &= ~(set - 1); /* the first one */
     wait_for(f, set,
-             (f->up & set) == 0        ? "does not answer"
+             (f->up & set) == 0        ? "does not respond"
              : (f->follows & set) == 0 ? "has no working ZooKeeper server"
                                        : "is not connected to the replicated log",
              out);
@@ -381,7 +381,7 @@ static int admit(const struct membership_facts *f,
             m->port != self->port) {
             return mu_fail(err, MU_E_CONFLICT,
                            "this host is in the list of masters as %.64s (%s, port %u): "
-                           "try again when 'muster master remove %u' has ended",
+                           "try again when 'muster master remove %u' has finished",
                            m->host, m->address, m->port, m->id);
         }
         roster_drop(next, *id);

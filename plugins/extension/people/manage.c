@@ -140,8 +140,8 @@ static void store_user(struct ppl_call *c, json_t *user, bool is_new)
     if (invites && c->p->book.is_suspended) {
         json_decref(mu_steal(&link));
         (void)json_array_append_new(
-            notes, json_string("The password has ended. For a link, reset it again after "
-                               "'muster token resume'."));
+            notes, json_string("The password is revoked. For a link, reset it again "
+                               "after 'muster token resume'."));
     }
     ppl_put(change, PPL_USERS, name, json_incref(user));
     ppl_answer_stored(c, change, is_new ? 201 : 200,
@@ -270,17 +270,17 @@ void ppl_create_token(struct ppl_call *c)
     json_auto_t *all = tokens_of(c, true);
     json_auto_t *own = tokens_of(c, false);
     if (excess != NULL) {
-        ppl_answer_no(
-            c, 403,
-            "'%s' would give the token more rights than you have. See 'muster whoami'.",
-            excess);
+        ppl_answer_no(c, 403,
+                      "'%s' would give the token more permissions than you have. See "
+                      "'muster whoami'.",
+                      excess);
     } else if (seconds < 1 || seconds > INT64_C(366) * DAY_S) {
         ppl_answer_no(c, 400, "A token lasts from one second to 366 days.");
     } else if (json_array_size(all) >= TOKENS_MAX ||
                (!is_admin && json_array_size(own) >= OWN_TOKENS_MAX)) {
         ppl_answer_no(c, 409,
                       "A cluster has at most %d tokens, and a user below admin %d. Each "
-                      "counts for a week after its end.",
+                      "counts for a week after it expires or is revoked.",
                       TOKENS_MAX, OWN_TOKENS_MAX);
     } else {
         json_t *change = json_object();
@@ -349,8 +349,8 @@ void ppl_resume(struct ppl_call *c)
                       mu_xstrdup("Users and tokens were resumed."));
 }
 
-static const char tokens_remedy[] =
-    "Revoke some with 'muster token revoke'. Each counts for a week after its end";
+static const char tokens_remedy[] = "Revoke some with 'muster token revoke'. Each counts "
+                                    "for a week after it expires or is revoked";
 
 static void tell_of_own_tokens(const struct mu_problem_reader *reader,
                                const char *name,

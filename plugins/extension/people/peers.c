@@ -271,7 +271,7 @@ static void on_vouched(void *arg, int status, const char *text)
     struct people *p = g->p;
     g->is_asking = false;
     (void)mu_fail(&g->refusal, status < 0 ? status : -EAGAIN, "%s",
-                  status < 0 ? text : "it has not answered");
+                  status < 0 ? text : "it has not responded");
     if (status == 0 || status == MU_E_INVALID) {
         (void)mu_map_remove(&p->known, g->key);
         json_decref(g->facts);
@@ -323,7 +323,7 @@ void ppl_guest_learn(void *instance, const char *token, mu_cb cb, void *arg)
     if (g == NULL) {
         g = MU_NEW(struct guest);
         *g = (struct guest){p, mu_map_add(&p->guests, key.s, g), mu_xstrndup(token, 100),
-                            .refusal = {-EAGAIN, "it has not answered"}};
+                            .refusal = {-EAGAIN, "it has not responded"}};
     }
     if (g->waiters.count == 0) {
         g->give_up_ms = now_of(p) + WAIT_MS;

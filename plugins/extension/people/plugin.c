@@ -156,7 +156,7 @@ static void each_problem(void *instance, const struct mu_problem_reader *reader)
             json_auto_t *row = ppl_row(t);
             mu_auto_free char *key = mu_xasprintf("token/%s", id);
             mu_auto_free char *text =
-                mu_xasprintf("the token '%s' of %s ends on %.10s. Make a new one, and "
+                mu_xasprintf("the token '%s' of %s expires on %.10s. Make a new one, and "
                              "then run 'muster token revoke %s'",
                              plug_get_text(t, TOKEN.name), plug_get_text(t, TOKEN.maker),
                              plug_text(row, "expires"), id);

@@ -161,7 +161,7 @@ on_request(void *arg, struct mu_http_exchange *x, const struct mu_http_request *
     if (!json_is_object(c->body)) {
         ppl_answer_no(c, 400, "The body must be a JSON object of at most 8 KB.");
     } else if (wrong != NULL) {
-        ppl_answer_no(c, 400, "The member '%.100s' is not known, or has the wrong type.",
+        ppl_answer_no(c, 400, "The field '%.100s' is not known, or has the wrong type.",
                       wrong);
     } else if (route->caller == MASTER) {
         route->handle(c);

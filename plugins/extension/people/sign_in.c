@@ -119,7 +119,7 @@ static void close_session(void *arg)
         finish(v, err.code, err.text);
     } else if (ppl_is_pipeline(t)) {
         finish(v, MU_E_INVALID,
-               "the token of a pipeline ends with 'muster token revoke'");
+               "the token of a pipeline is revoked with 'muster token revoke'");
     } else {
         json_t *change = json_object();
         ppl_put(change, PPL_TOKENS, plug_get_text(t, TOKEN.id), NULL);

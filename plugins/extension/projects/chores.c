@@ -289,8 +289,8 @@ step_with_rest(struct prj *p, struct prj_project *j, const struct plug_viewer *v
                   "The project has new apps or jobs, so its secrets and images stay.");
     } else if (!prj_may_change(v, j->id)) {
         end_chore(p, j,
-                  "The secrets and images stay, because the author of the removal has "
-                  "lost the right to it.");
+                  "The secrets and images stay, because the user who started the removal "
+                  "no longer has permission for it.");
     } else if (mu_pairs_get(&plan.removed, "secret") != NULL) {
         delete_chore_secret(p, j, v, mu_pairs_get(&plan.removed, "secret"));
     } else {
@@ -379,8 +379,8 @@ void prj_chore_step(struct prj *p, struct prj_project *j)
     plug_viewer_init_person(&v, p->host, p->from.core, author);
     if (has_lost_its_reason(j)) {
         end_chore(p, j,
-                  "The last removal or rollback has not reached its end. Repeat it, or "
-                  "start the project.");
+                  "The last removal or rollback did not finish. Repeat it, or start the "
+                  "project.");
     } else if (step_with_jobs(p, j, &v)) {
         return;
     } else if (j->book.chore == PRJ_REMOVE_REST) {

@@ -373,7 +373,7 @@ static json_t *wait_of(const struct prj *p, const struct answering *a)
                     (r != NULL && mu_pairs_get(&r->pruned, job->now->id) != NULL);
         if (job->active_count > 0 && (b->is_down || goes) &&
             prj_may_see(a->v, job->now->id)) {
-            return json_sprintf("The project waits for a run of the job %s to end.",
+            return json_sprintf("The project waits for a run of the job %s to finish.",
                                 job->now->id);
         }
     }
@@ -385,7 +385,7 @@ static json_t *wait_of(const struct prj *p, const struct answering *a)
         return wait_for_volume(a, &b->dropped.v[0]);
     }
     return json_string(a->j->survey.deployments.count > 0
-                           ? "The project waits for its deployment to end."
+                           ? "The project waits for its deployment to finish."
                            : "The leader finishes the project's last change.");
 }
 

@@ -24,6 +24,7 @@ json_t *prj_refusal_answer(const char *text, bool is_busy, const char *deploymen
 int prj_status_of_code(int code);
 
 #define PRJ_DEPLOYMENT_IN_THE_WAY                                                        \
-    "A running deployment is in the way. Wait for its end, or add --cancel-deployments."
+    "A running deployment is in the way. Wait for it to finish, or add "                 \
+    "--cancel-deployments."
 
 #endif

@@ -258,7 +258,7 @@ static int read_order(const struct mu_http_request *req,
     if (json_object_get(body, "release") != NULL &&
         (out->action != PRJ_DO_ROLLBACK || release < 1 || release > UINT32_MAX)) {
         return mu_fail(err, MU_E_INVALID,
-                       "'release' must be the number that a rollback goes back to.");
+                       "'release' must be the number of the release to roll back to.");
     }
     if (volumes != NULL &&
         (out->action != PRJ_DO_REMOVE || !read_volume_names(volumes, &out->volumes))) {

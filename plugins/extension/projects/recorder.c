@@ -400,8 +400,9 @@ static void judge_partial(const struct recording *w, struct prj_release *r)
     if (may_go_on) {
         prj_look_within(w->p, w->j, PARTIAL_LOOK_MS);
     } else {
-        mu_text_set(&r->reason, "Its command has ended before it had changed the "
-                                "services. Repeat the command.");
+        mu_text_set(
+            &r->reason,
+            "The client exited before it had changed the services. Repeat the command.");
     }
 }
 

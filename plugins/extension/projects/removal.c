@@ -241,7 +241,7 @@ static void plan_app_removal(struct removal *r, const struct mu_app *app)
     }
     prj_plan_keep(r->plan, "lent", app->id,
                   mu_xasprintf("%s stays with its volumes and without a task, because it "
-                               "lends one to another project.",
+                               "shares a volume with another project.",
                                app->id));
 }
 
@@ -298,7 +298,7 @@ int prj_check_inner_projects(const struct prj_project *j, struct mu_error *err)
         size_t len = (size_t)(strrchr(app->id, '/') - app->id);
         if (len > strlen(j->id) && prj_is_of_compose(app)) {
             return mu_fail(err, MU_E_CONFLICT,
-                           "The project %.*s lies inside this one. Remove it first.",
+                           "The project %.*s is inside this one. Remove it first.",
                            (int)len, app->id);
         }
     }

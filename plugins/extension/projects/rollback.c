@@ -577,7 +577,7 @@ int prj_plan_rollback(const struct prj *p,
     }
     if (r->is_undone) {
         return mu_fail(err, MU_E_CONFLICT,
-                       "Release %u was rolled back before its end. To try it again, "
+                       "Release %u was rolled back before it finished. To try it again, "
                        "apply its files.",
                        target);
     }

@@ -180,7 +180,7 @@ void sup_meter_measure(struct sup_meter *m)
     if (m->is_busy) {
         if (now_ms - m->began_ms >= HANGS_MS) {
             mu_text_set(&m->latest.failure,
-                        "a file system does not answer, so the host's other disks and "
+                        "a file system does not respond, so the host's other disks and "
                         "its certificates are not watched either. Check its mounts");
             m->measured_cb(m->arg);
         }

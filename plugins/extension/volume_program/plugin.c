@@ -68,7 +68,7 @@ read_answer(struct order *o, const struct program_result *r, struct mu_error *er
         o->may_be_attached = r->status != -EIO && r->status != -ENOEXEC;
     } else if (rc < 0) {
         rc = mu_fail(err, MU_E_PROTOCOL,
-                     "the program has not answered with a JSON object: %s", why.text);
+                     "the program has not responded with a JSON object: %s", why.text);
         o->may_be_attached = true;
     }
     free(answer.busy);

@@ -95,7 +95,7 @@ static void on_once_late(void *arg)
     o->timer = NULL;
     (void)o->s.calls->runs(o->s.instance, o->job->id, o->run_id, 1, note_once_run, o);
     mu_auto_free char *failure =
-        mu_xasprintf("The run has not ended within %" PRIu64 " seconds.%s%s",
+        mu_xasprintf("The run did not finish within %" PRIu64 " seconds.%s%s",
                      o->job->time_limit_ms / 1000, o->state != NULL ? " " : "",
                      o->state != NULL ? o->state : "");
     end_once(o, failure);

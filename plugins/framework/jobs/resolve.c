@@ -239,9 +239,9 @@ static bool may_borrow(struct resolution *r)
     r->was_judged = false;
     if (look_up(r, MU_Q_APP_VERSIONS, r->model->id, on_model_version) && !r->was_judged) {
         r->out->waits_for =
-            mu_xasprintf("The run waits for the right to the volume '%s' of %s, which %s "
-                         "may have borrowed after the job was stored. Stop the run, and "
-                         "name the volume in the job's own 'borrows'.",
+            mu_xasprintf("The run waits for permission to use the volume '%s' of %s, "
+                         "which %s may have mounted after the job was stored. Stop the "
+                         "run, and name the volume in the job's own 'borrows'.",
                          r->borrow.volume, lender, r->model->id);
     }
     return r->out->waits_for == NULL;

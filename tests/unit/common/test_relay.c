@@ -158,7 +158,7 @@ static void without_an_answer_the_client_gets_an_error(void **state)
         {false, -ETIMEDOUT, 503, "why"},
         {true, -ECONNRESET, 502, "why"},
         {true, 0, 502, "the other side has closed the connection without an answer"},
-        {true, 1, 504, "the other side has not answered in time"},
+        {true, 1, 504, "the other side has not responded in time"},
     };
     for (size_t i = 0; i < MU_COUNT_OF(rows); i++) {
         struct rig r;

@@ -255,7 +255,7 @@ static void a_program_that_the_engine_starts_after_the_timeout_is_killed(void **
     later(&l, 5000);
     assert_told(&l,
                 "timed out after 3 s, but it may still run: the docker engine does not "
-                "answer",
+                "respond",
                 false);
     killed(&l, 0, "");
     looked(&l, is_up);
@@ -269,7 +269,7 @@ static void a_timeout_or_a_kill_before_the_start_ends_the_exec_at_once(void **st
     begin(&l, 3000);
     later(&l, 3000);
     assert_told(
-        &l, "timed out after 3 s: did not start: the docker engine has not answered yet",
+        &l, "timed out after 3 s: did not start: the docker engine has not responded yet",
         true);
     assert_true(l.r.exit.timed_out);
     begin(&l, 0);
@@ -323,7 +323,7 @@ static void an_agent_that_stops_does_not_wait_long(void **state)
     later(&l, 2000);
     assert_told(&l,
                 "killed because the agent is stopping, but it may still run: the docker "
-                "engine does not answer",
+                "engine does not respond",
                 true);
 }
 
@@ -367,7 +367,7 @@ static void a_program_is_killed_if_the_engine_stays_unreachable(void **state)
         killed(&l, is_there, "");
         later(&l, 1000);
         assert_told(&l,
-                    is_there ? "killed because the docker engine does not answer"
+                    is_there ? "killed because the docker engine does not respond"
                              : "it may still run: the engine is away",
                     false);
         assert_int_equal(l.r.exit.has_status, is_there);

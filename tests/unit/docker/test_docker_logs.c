@@ -360,7 +360,7 @@ static void an_unreadable_log_driver_is_reported_in_the_tasks_stderr(void **stat
     assert_int_equal(fake_pending(&x->host), 0);
     assert_file(
         x, "stderr",
-        "The output of this container cannot be read: configured logging driver does "
+        "The logs of this container cannot be read: configured logging driver does "
         "not support reading\n");
     drain(x);
     assert_int_equal(x->drained, 1);

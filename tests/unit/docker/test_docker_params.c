@@ -347,8 +347,7 @@ static void unknown_and_harmful_options_are_refused_by_name(void **state)
         {"env", "NOVALUE", "error: docker parameter 'env': 'NOVALUE' is not NAME=value"},
         {"memory", "lots",
          "error: docker parameter 'memory': 'lots' does not start with a number"},
-        {"cpus", "0",
-         "error: docker parameter 'cpus': '0' is not a number of processors"},
+        {"cpus", "0", "error: docker parameter 'cpus': '0' is not a number of CPUs"},
     };
     (void)state;
     CHECK(cases, "bridge");

@@ -352,7 +352,7 @@ static void a_hanging_disk_refuses_readers_and_keeps_entries(void **state)
     hst_record(&w, &(struct hst_entry){.kind = "change"}, "kept");
     assert_false(settle(&w));
     assert_false(settle(&w));
-    assert_non_null(strstr(w.trouble, "does not answer"));
+    assert_non_null(strstr(w.trouble, "does not respond"));
     is_done = false;
     sem_post(&disk);
     assert_true(test_host_run_until(th, &is_done, TEST_LIMIT_MS));

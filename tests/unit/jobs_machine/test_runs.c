@@ -488,7 +488,7 @@ static void a_run_takes_only_offers_of_its_role_and_of_its_volumes_host(void **s
     for (size_t i = 0; i < MU_COUNT_OF(wrong); i++) {
         assert_int_equal(offer_as(w, 1, wrong[i]), 0);
     }
-    assert_has(run_at(w, "a", 0).waits_for, "cannot lend");
+    assert_has(run_at(w, "a", 0).waits_for, "cannot share");
     assert_int_equal(offer_as(w, 1, right), 1);
     assert_string_equal(mu_pairs_get(&last_task(w)->borrowed_volumes, "data"),
                         "volume-1");

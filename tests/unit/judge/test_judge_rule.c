@@ -255,8 +255,9 @@ static void the_next_leader_keeps_the_evidence(void **state)
     jdg_score_init(&score, &app, &e);
     e = jdg_score_judge(&score);
     mu_auto_free char *text = plug_evidence_text(&app, &e);
-    assert_string_equal(text, "The new instances answer no worse than the old ones (new: "
-                              "0 of 412 requests failed; old: 1 of 1,230).");
+    assert_string_equal(text,
+                        "The new instances perform no worse than the old ones (new: "
+                        "0 of 412 requests failed; old: 1 of 1,230).");
 }
 
 int main(void)

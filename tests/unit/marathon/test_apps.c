@@ -419,7 +419,7 @@ static void a_change_that_is_not_stored_within_10_seconds_gets_503(void **state)
     fake_expect_answer(
         y, 503,
         "{\"message\":\"The change was not made, because earlier changes are "
-        "not stored yet: the registry has not answered. Please try "
+        "not stored yet: the state store has not responded. Please try "
         "again.\"}");
     struct mu_http_exchange *z = fake_ask(f, "PUT", "/v2/apps/a", "{\"instances\":4}");
     /* The first change still takes effect. Its client was only told that the result is

@@ -207,7 +207,7 @@ static void registry_that_does_not_answer_is_reported_with_the_reason(void **sta
     kit_register(&k, "host2");
     kit_wait(&k, 1000);
     assert_string_equal(kit_waiting_for(&k),
-                        "the registry, which does not answer: 1 of 3 answer");
+                        "the state store, which does not respond: 1 of 3 answer");
     assert_true(kit_logged(&k, "for_ms=5000 commits=2 first_agent=" MASTER_ID "-S0"));
     assert_true(kit_logged(&k, "1 of 3 answer"));
     kit_wait(&k, 120000);

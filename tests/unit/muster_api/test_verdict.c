@@ -129,7 +129,7 @@ an_exit_with_status_0_means_failing_but_the_reason_names_no_failure(void **state
     w.queued.delay_left_ms = 2000;
     w.facts.queued = &w.queued;
     expect(&w, MST_FAILING,
-           "the last instance has ended by itself; the next one starts in 2 s");
+           "the last instance exited unexpectedly; the next one starts in 2 s");
 }
 
 static void an_app_stays_failing_while_the_next_instance_starts(void **state)
@@ -369,12 +369,12 @@ static void an_outage_names_the_host_the_backup_and_the_way_on(void **state)
         const char *start, *end;
     } cases[] = {
         {MST_SILENT, NOW - 200000,
-         "/a is down, because h3 does not answer. Its last backup is 3 min old",
+         "/a is down, because h3 does not respond. Its last backup is 3 min old",
          "'muster node remove h3' and 'muster volume restore /owner --backup=latest'"},
         {MST_UNHEARD, 0,
          "/a may be down, because the agent on h3 is away. It has no backup",
          "Bring h3 back, which has its volumes"},
-        {MST_SILENT, 0, "/a is down, because h3 does not answer. It has no backup",
+        {MST_SILENT, 0, "/a is down, because h3 does not respond. It has no backup",
          "'muster node remove h3', which gives up the data"},
         {MST_REMOVED, -1, "/a is down, because its volumes on h3 are lost",
          "not known. Run 'muster volume restore /owner --backup=latest'"},

@@ -165,12 +165,12 @@ static void each_answer_of_the_program_gives_the_right_status(void **state)
         {"exit 3", -EIO, -EIO, false, "attach' ended with status 3"},
         {"kill -9 $$", -ECANCELED, -ECANCELED, true, "attach' was ended by signal 9"},
         {"echo hello", MU_E_PROTOCOL, MU_E_PROTOCOL, true,
-         "the program has not answered with a JSON object"},
+         "the program has not responded with a JSON object"},
         {"echo '{\"error\":1}'", MU_E_PROTOCOL, MU_E_PROTOCOL, true,
          "member 'error': a string was expected"},
         {"echo '[]'", MU_E_PROTOCOL, MU_E_PROTOCOL, true, "a JSON object was expected"},
         {":", MU_E_PROTOCOL, MU_E_PROTOCOL, true,
-         "the program has not answered with a JSON object"},
+         "the program has not responded with a JSON object"},
         {"head -c 100000 /dev/zero", -E2BIG, -E2BIG, true, "printed too much output"},
     };
     (void)state;

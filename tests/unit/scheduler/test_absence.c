@@ -154,7 +154,7 @@ static void a_release_without_extra_capacity_waits_and_says_why(void **state)
     deploy(&w, next);
     world_advance(&w, 20000);
     assert_int_equal(count(&w, NULL), 2);
-    assert_has(view_deployment(&w).waiting_for, " is silent)");
+    assert_has(view_deployment(&w).waiting_for, " is unresponsive)");
     world_close(&w);
 }
 

@@ -108,7 +108,7 @@ static void the_wait_survives_a_failover_and_a_silent_agent(void **state)
     world_advance(&w, 60000);
     assert_in_range(w.prepares, 30, 61);
     assert_string_equal(w.last_prepare.task_id.s, id.s);
-    assert_waits_for(&w, "the agent on h0 has not answered yet");
+    assert_waits_for(&w, "the agent on h0 has not responded yet");
     assert_int_equal(w.kills, 0);
     assert_finishes(&w, 1);
     world_close(&w);

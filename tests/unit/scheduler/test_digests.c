@@ -291,8 +291,8 @@ static void a_silent_registry_does_not_hold_a_release_for_long(void **state)
         const char *image, *warning;
         size_t kills;
     } rows[] = {
-        {true, false, false, "i:1@" A, "has not answered", 2},
-        {false, false, false, "i:1", "has not answered", 2},
+        {true, false, false, "i:1@" A, "has not responded", 2},
+        {false, false, false, "i:1", "has not responded", 2},
         {true, true, false, "i:1@" A, NULL, 0},
         {true, false, true, "i:1@" A, NULL, 0},
     };

@@ -74,7 +74,8 @@ static void evidence_prolongs_the_watch_and_is_stored_with_the_promotion(void **
     assert_int_equal(judge(&w, d.id, MU_VERDICT_TOO_LITTLE, 7), 0);
     world_advance(&w, WATCH_MS + 29000);
     assert_true(count(&w, "new") == 1 && w.durable == commits);
-    assert_has(view_deployment(&w).waiting_for, "the requests allow no verdict yet");
+    assert_has(view_deployment(&w).waiting_for,
+               "the traffic comparison has no result yet");
     world_advance(&w, 9000);
     world_crash(&w);
     assert_story(&w, "/a", "new succeeded, old succeeded");

@@ -537,7 +537,7 @@ static void kill_is_sent_again_as_soon_as_the_agent_reports_the_task(void **stat
     world_advance(&w, 4999);
     assert_non_null(fake_task(&w, victim));
     assert_string_equal(task_waits_for(&w, "/a"),
-                        "its agent to confirm that it has ended");
+                        "its agent to confirm that it has stopped");
     fake_reachable(&w, 0);
     fake_reachable(&w, 1);
     world_run(&w); /* KILL is repeated at once, not after kill_retry_ms */
@@ -730,7 +730,7 @@ registry_that_does_not_answer_is_shown_in_waiting_for_and_metrics(void **state)
     world_advance(&w, 8000);
     assert_int_equal(w.acks, acks);
     assert_string_equal(view_self(&w).waiting_for,
-                        "the registry, which has not answered for 12 s");
+                        "the state store, which has not responded for 12 s");
     assert_int_equal((int)metric(&w, "marathon.registry.silent.seconds.gauge"), 10);
     world_put(&w, version("/b", 1, "v1"));
     world_run(&w);
@@ -764,7 +764,8 @@ static void deployment_reports_that_its_launch_waits_for_the_registry(void **sta
     world_run(&w);
     world_advance(&w, 7000);
     const char *text = view_deployment(&w).waiting_for;
-    if (strstr(text, "the registry has not answered for 7 s: 1 of 3 answer") == NULL) {
+    if (strstr(text, "the state store has not responded for 7 s: 1 of 3 answer") ==
+        NULL) {
         fail_msg("%s", text);
     }
     w.hold_commits = false;

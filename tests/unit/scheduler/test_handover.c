@@ -263,7 +263,7 @@ static void the_wait_for_a_holder_ends_by_itself(void **state)
         put_database(&d, database_app(RESIDENT, 3, "two"));
         world_advance(&d.w, (is_blind ? HANDOVER_UNKNOWN_MS : HANDOVER_VACANT_MS) - 1);
         assert_int_equal(d.w.kills, 0);
-        assert_non_null(strstr(view_deployment(&d.w).waiting_for, "find the holder"));
+        assert_non_null(strstr(view_deployment(&d.w).waiting_for, "find the primary"));
         world_advance(&d.w, 2);
         assert_int_equal(d.w.kills, 1);
         live_for(&d, MINUTE_MS);

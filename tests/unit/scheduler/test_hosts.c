@@ -369,7 +369,7 @@ static void it_leaves_a_drained_host_last(void **state)
     w.agents[0].has_others = false;
     tell_host(&w, 0);
     assert_string_equal(view_task(&w, fake_nth(&w, "/d", 0)).waiting_for,
-                        "the other tasks of its host to end");
+                        "the other tasks of its host to stop");
     w.agents[0].has_others = true;
     tell_host(&w, 0);
     join(&w, 1);
@@ -593,10 +593,12 @@ static void moves_reach_their_hosts_within_the_strategy(void **state)
 
 static void a_move_that_cannot_finish_leaves_the_old_instance(void **state)
 {
-    static const char *const reasons[] = {
-        "h1:g h1 has offered no room for 60 s",  "h1:g its successor on h1 has ended",
-        "h1:g its successor on h1 was not up",   "h1:g h1 takes no tasks any more",
-        "h1:g a deployment has changed the app", ""};
+    static const char *const reasons[] = {"h1:g h1 has offered no capacity for 60 s",
+                                          "h1:g its replacement on h1 has exited",
+                                          "h1:g its replacement on h1 was not up",
+                                          "h1:g h1 takes no tasks any more",
+                                          "h1:g a deployment has changed the app",
+                                          ""};
     (void)state;
     for (size_t i = 0; i < COUNT_OF(reasons); i++) {
         struct world w;

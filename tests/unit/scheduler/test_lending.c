@@ -385,7 +385,7 @@ static void changes_that_would_break_a_loan_are_refused(void **state)
         {borrow(make_app("/x", 1), "/two a"), "more than one instance"},
         {borrow(borrow(make_app("/x", 1), "/h a"), "/db a"), "on one host"},
         {borrow(db("ab"), "/h a"), "on one host"},
-        {borrow(db("ab"), "/db b"), "the borrower itself"},
+        {borrow(db("ab"), "/db b"), "the same app"},
         {db("b"), "cannot be dropped"},
         {with(make_app("/db", 2), "ab", 10), "more than one instance"},
         {holder("/db", "ab"), "cannot change"},
@@ -422,7 +422,7 @@ static void a_borrower_says_what_it_waits_for(void **state)
     fake_drain(&w, 0);
     world_advance(&w, 10 * MINUTE_MS);
     assert_non_null(
-        strstr(view_task(&w, task).waiting_for, "borrowed volumes on this host"));
+        strstr(view_task(&w, task).waiting_for, "shared volumes on this host"));
     fake_unreachable(&w, 0);
     world_advance(&w, 60 * MINUTE_MS);
     assert_waits(&w, "/web", "which has the volumes of /db: there is no offer");

@@ -45,14 +45,14 @@ static void a_silent_hosts_instance_is_shown_as_unknown_but_stays_up(void **stat
     (void)state;
     run_two_instances();
     world_agent(1, AGENT_DEAD);
-    assert_non_null(strstr(world_report(""), "Its agent does not answer"));
+    assert_non_null(strstr(world_report(""), "Its agent does not respond"));
     const struct svc_instance *i = w.leader.catalog.table.instances.first->value;
     assert_int_equal(i->state, SVC_UP);
     assert_true(i->seems_dead);
     world_agent(1, AGENT_ROUTING);
     i = w.leader.catalog.table.instances.first->value;
     assert_false(i->seems_dead);
-    assert_null(strstr(world_report(""), "Its agent does not answer"));
+    assert_null(strstr(world_report(""), "Its agent does not respond"));
 }
 
 static bool seems_dead_at(int host)

@@ -536,7 +536,7 @@ static void a_closed_port_blocks_only_its_own_host(void **state)
     assert_has(problems(),
                "host3 has no handshake with host1 and host2. Open UDP port 61820");
     assert_has(problems(), "network interfaces to 1380");
-    assert_null(strstr(problems(), "no answer"));
+    assert_null(strstr(problems(), "no response"));
     assert_null(strstr(body_of(prl_write_check), "host3 has no")); /* one for each pair */
     assert_has(obstacle(3), "no handshake with any other host");
     assert_string_equal(obstacle(1), "");

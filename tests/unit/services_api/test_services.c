@@ -461,7 +461,7 @@ static void a_kill_waits_for_hosts_and_connections(void **state)
     world_say(1, OPEN(1, 3));
     w.hosts[1].is_mute = false;
     world_run(29000);
-    assert_has(mu_buf_str(&w.said), "1: 3 connections on host1 to end; ");
+    assert_has(mu_buf_str(&w.said), "1: 3 connections on host1 to close; ");
     mu_buf_clear(&w.said);
     world_say(1, OPEN(1, 0));
     world_run(0);
@@ -482,7 +482,7 @@ static void a_deleted_app_drains_for_a_short_time(void **state)
     world_say(1, OPEN(1, 1));
     w.hosts[1].is_stalled = false;
     world_run(4900);
-    assert_said("2: go; 1: 1 connection on host1 to end; ");
+    assert_said("2: go; 1: 1 connection on host1 to close; ");
     world_run(200);
     assert_said("[stopping a task before its traffic has ended] 1: go; ");
     (void)world_task("F", WEB(2), 1, HTTP, MU_ENDED);
@@ -549,7 +549,7 @@ static void a_release_waits_for_a_host_that_knows_only_old_instances(void **stat
     mu_buf_clear(&w.said);
     assert_true(world_task("F", WEB(2), 1, HTTP, MU_DOOMED));
     world_run(29000);
-    assert_said("2: host1, which does not answer, to learn of the new instances; ");
+    assert_said("2: host1, which does not respond, to learn of the new instances; ");
     world_run(1100);
     assert_said("[stopping a task before its traffic has ended] 2: go; ");
     assert_has(world_report("view=problems"), "It does not confirm changes");

@@ -131,15 +131,15 @@ static const struct {
     {"phrases",
      "p +a +b +c <X1 =a1 =c1 @300 #bX3 =b1 @600 #aX1 #cX1 @800 #cX0 @1000 #bX0",
      "250 X waits for b to stop sending traffic;"
-     "500 X waits for 3 connections on b to end;"
-     "750 X waits for 5 connections on b and 2 other hosts to end;"
-     "1000 X waits for 4 connections on b and 1 other host to end;"
-     "1250 X waits for 1 connection on a to end;"
-     "30000 X limit 1 connection on a to end;"},
+     "500 X waits for 3 connections on b to close;"
+     "750 X waits for 5 connections on b and 2 other hosts to close;"
+     "1000 X waits for 4 connections on b and 1 other host to close;"
+     "1250 X waits for 1 connection on a to close;"
+     "30000 X limit 1 connection on a to close;"},
     {"a silent host keeps its last instance", "p +a =a3 >X5",
      "250 X waits for a to stop sending traffic;"
-     "2000 X waits for a, which does not answer, to learn of the new instances;"
-     "30000 X silent a, which does not answer, to learn of the new instances;"},
+     "2000 X waits for a, which does not respond, to learn of the new instances;"
+     "30000 X silent a, which does not respond, to learn of the new instances;"},
     {"but only once", "+a =a3 >X5 @20000 >Y6 @40000 >Z7",
      "30000 X silent;30000 Y silent;40000 Z free;"},
     {"also after its silence has begun", "+a =a2 <X3 @9000 >Y5",

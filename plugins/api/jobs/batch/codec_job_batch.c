@@ -70,11 +70,10 @@ static void read_batch_job(struct jap_batch *b,
     if (job->id != NULL) {
         job_path(job->id, own_path);
         if (!mrt_is_below(own_path, group)) {
-            mrt_problem_add(
-                &p, MRT_MODEL, "/id",
-                "The job %s would lie at %s, outside the group %s. An id with "
-                "a dot is whole, so write a/b for a job in a subgroup.",
-                job->id, own_path, group);
+            mrt_problem_add(&p, MRT_MODEL, "/id",
+                            "The job %s would be at %s, outside the group %s. An id with "
+                            "a dot is whole, so write a/b for a job in a subgroup.",
+                            job->id, own_path, group);
         }
     }
     if (mrt_problems_any(&p)) {

@@ -115,7 +115,7 @@ read_owned_field(const struct field_reader *r, const struct mu_field *f, void *o
     }
     mu_auto_free char *why = plug_format(
         "%s%s", err.text,
-        old != NULL ? " (The stored definition has this member. Send null to remove it.)"
+        old != NULL ? " (The stored definition has this field. Send null to remove it.)"
                     : "");
     if (check.path != NULL) {
         mrt_refuse(&in, check.path, why);
@@ -171,8 +171,8 @@ static void read_ownerless_fields(struct field_reader *r)
         if (mu_app_get_field(r->app, old->key) == NULL) {
             mrt_refuse(
                 r->at, old->key,
-                "cannot be changed, because the leading master lacks its plugin. "
-                "Load the plugin there, keep the stored value, or remove the member.");
+                "cannot be changed, because the leading master lacks its plugin. Load "
+                "the plugin there, keep the stored value, or remove the field.");
             /* Otherwise it would also be reported as an unknown member. */
             mu_app_add_field(
                 r->app, &(struct mu_app_field){.name = old->key, .json = old->value});
@@ -215,7 +215,7 @@ static void settle_owned_count(const struct field_reader *r)
      */
     if (r->kept != NULL) {
         mrt_drop(r->at, holder, "instances",
-                 "is outside the range of the member that scales the app. The nearest "
+                 "is outside the range of the field that scales the app. The nearest "
                  "allowed number counts.");
     }
 }

@@ -129,7 +129,7 @@ static void refuse_stranger(const struct mrt_at *at, json_t *properties)
     json_object_foreach (properties, name, unused) {
         (void)mu_buf_printf(&names, "%s'%s'", names.len > 0 ? ", " : " There are ", name);
     }
-    mrt_problem_add(at->problems, MRT_MODEL, at->path, "is not a known member.%s%s",
+    mrt_problem_add(at->problems, MRT_MODEL, at->path, "is not a known field.%s%s",
                     mu_buf_str(&names), names.len > 0 ? "." : "");
 }
 

@@ -18,11 +18,10 @@ static void judge_manual_scaling(void *arg, const void *row)
         return;
     }
     if (plug_within_range(owner, app->instances) != app->instances) {
-        mrt_problem_add(
-            s->problems, MRT_MODEL, "/instances",
-            "'%s' keeps %s between %u and %u instances. Change or remove that "
-            "member, or stop the app with 0.",
-            owner->name, app->id, owner->min_instances, owner->max_instances);
+        mrt_problem_add(s->problems, MRT_MODEL, "/instances",
+                        "'%s' keeps %s between %u and %u instances. Change or remove "
+                        "that field, or stop the app with 0.",
+                        owner->name, app->id, owner->min_instances, owner->max_instances);
     } else if (stored->instances > 0) {
         mrt_notes_add(
             s->notes, MRT_STORED, app->id, owner->name,

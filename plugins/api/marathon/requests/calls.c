@@ -121,7 +121,7 @@ static void on_late(void *arg)
     mu_buf_init(&why, 4096);
     mrt_registry_why(m, &why);
     if (why.len == 0) {
-        mu_buf_puts(&why, "the registry has not answered");
+        mu_buf_puts(&why, "the state store has not responded");
     }
     struct mrt_call *next;
     for (struct mrt_call *c = m->calls; c != NULL; c = next) {

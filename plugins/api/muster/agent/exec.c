@@ -398,7 +398,7 @@ static void refuse_exec(struct mst *m,
                  : code == MU_E_INVALID     ? 400
                  : code == MU_E_UNAVAILABLE ? 503
                                             : 500;
-    mst_refuse(m, x, status, "The program cannot run: %s.", err->text);
+    mst_refuse(m, x, status, "The command cannot run: %s.", err->text);
 }
 
 static int

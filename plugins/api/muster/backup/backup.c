@@ -108,7 +108,7 @@ static void note_answer(struct question *q, int status, const char *text)
     struct mst_upload *u = q->upload;
     if (status < 0 && u->obstacle_status == 0) {
         u->obstacle_status = 503;
-        (void)mu_fail(&u->obstacle, status, "the master %s does not answer (%s)",
+        (void)mu_fail(&u->obstacle, status, "the master %s does not respond (%s)",
                       q->address, text);
     } else if (status > 0 && status != 200) {
         u->obstacle_status = 409;

@@ -19,7 +19,7 @@ static void
 on_refused(void *arg, struct mu_http_exchange *x, int status, const char *text)
 {
     mst_refuse(arg, x, status, "%s%s.",
-               status == 409 ? "" : "The agent has not answered: ", text);
+               status == 409 ? "" : "The agent has not responded: ", text);
 }
 
 static const struct plug_relay_end relay_end = {.refused = on_refused};

@@ -90,7 +90,7 @@ static void on_lost_agent(void *arg, const void *row)
 
 const char *mst_node_waiting_for(const struct mu_agent_row *a)
 {
-    return a->connected && plug_is_away(a) ? "its host to answer" : a->waiting_for;
+    return a->connected && plug_is_away(a) ? "its host to respond" : a->waiting_for;
 }
 
 static void on_agent(void *arg, const void *row)

@@ -40,7 +40,7 @@ static void refuse(void *arg, struct mu_http_exchange *x, int status, const char
         plugins->each(instance, take_blocking, &problems);
     }
     mst_refuse_as(m, x, status, problems.len > 0 ? PLUG_NEEDS_OPERATOR : NULL,
-                  "The leading master cannot answer: %s%s.%s", text, mu_buf_str(&reason),
+                  "The leading master cannot respond: %s%s.%s", text, mu_buf_str(&reason),
                   mu_buf_str(&problems));
     mu_buf_release(&problems);
     mu_buf_release(&reason);

@@ -102,7 +102,7 @@ void mst_put_orphan_problem(struct mu_buf *text, const struct plug_viewer *viewe
     if (plug_view(viewer, MU_Q_ORPHANS, NULL, count_orphan, &c) <= 0) {
         return;
     }
-    (void)mu_buf_puts(text, "the registry does not know ");
+    (void)mu_buf_puts(text, "the state store does not know ");
     if (c.tasks > 0) {
         (void)mu_buf_printf(text, "%zu task%s%s", c.tasks, c.tasks == 1 ? "" : "s",
                             c.volumes > 0 ? " and " : "");

@@ -43,7 +43,7 @@ may_rebalance(struct mst *m, struct mu_http_exchange *x, const struct plug_viewe
     bool may = v->sees_reasons && plug_may(v, MU_ACTION_CHANGE_APPS, NULL);
     if (!may) {
         mst_refuse(m, x, 403,
-                   "Rebalancing needs the rights to see everything and to change all "
+                   "Rebalancing needs permission to see everything and to change all "
                    "apps: your role or --acls does not allow that.");
     }
     return may;

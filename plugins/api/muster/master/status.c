@@ -250,8 +250,8 @@ static void field_problems(struct summary *s)
         const struct mu_pair *field = &s->ownerless.v[i];
         mu_auto_free char *key = plug_format("field/%s", field->key);
         mu_auto_free char *text =
-            plug_format("apps such as %s have the member '%s', but the leader lacks its "
-                        "plugin: load the plugin on all masters, or remove the member",
+            plug_format("apps such as %s have the field '%s', but the leader lacks its "
+                        "plugin: load the plugin on all masters, or remove the field",
                         field->value, field->key);
         problem(s, ABOUT(key), text);
     }
@@ -735,7 +735,7 @@ static int read_summary(struct summary *s, const struct status_survey *metrics)
             (store == NULL || v->host->find_interface(v->host, PLUG_BACKUPS_INTERFACE,
                                                       &instance) == NULL)) {
             problem(s, ABOUT("backups"),
-                    "apps have the member 'backup', but the leader makes no backups: "
+                    "apps have the field 'backup', but the leader makes no backups: "
                     "start it without --no-backups and --no-store");
         }
         s->deployments = (uint32_t)s->cluster->deployments.count;

@@ -161,7 +161,7 @@ static void why_failing(const struct mst_app_facts *f, struct mu_buf *out)
     /* A program that ends with status 0 delays the next launch too, but is not recorded
      * as a failure. */
     (void)mu_buf_puts(out, last != NULL ? "the last instance failed"
-                                        : "the last instance has ended by itself");
+                                        : "the last instance exited unexpectedly");
     put_failure(last, out);
     if (f->queued != NULL && f->queued->delay_left_ms > 0) {
         (void)mu_buf_puts(out, "; the next one starts in ");
@@ -444,7 +444,7 @@ enum mst_status mst_verdict_now(const struct mst_app_facts *f, struct mu_buf *wh
     if (row->app->may_finish && row->last_failure != NULL && row->staged == 0 &&
         f->queued == NULL && row->running < row->app->instances) {
         (void)mu_buf_printf(
-            why, "%s ended with status 0. 'muster app restart %s' runs it again",
+            why, "%s exited with status 0. 'muster app restart %s' runs it again",
             row->running == 0 ? "it has" : "a part of it has", row->app->id + 1);
         return row->running == 0 ? MST_FINISHED : MST_RUNNING;
     }

@@ -32,9 +32,9 @@ void mst_exposure_advise(const struct plug_viewer *v, struct mu_strings *out)
         (v->principal == NULL || !mu_core_flag(v->core, "http_credentials").is_set);
     if (is_open && !checks_host_names(v->core) && !speaks_only_tls(v->core)) {
         mu_strings_add(
-            out, "This cluster answers without a password under every host name, so a "
-                 "stranger's web page can read its definitions through your browser. "
-                 "Secure it with 'muster init', or give masters and agents "
+            out, "This cluster accepts requests without a password under any host name, "
+                 "so a stranger's web page can read its definitions through your "
+                 "browser. Secure it with 'muster init', or give masters and agents "
                  "--http_host_names with the names that you use, such as localhost.");
     }
 }

@@ -122,7 +122,7 @@ void mst_put_absence(enum mst_absence absence, const char *host, struct mu_buf *
         (void)mu_buf_printf(out, "the agent on %s is away", host);
         break;
     case MST_SILENT:
-        (void)mu_buf_printf(out, "%s does not answer", host);
+        (void)mu_buf_printf(out, "%s does not respond", host);
         break;
     case MST_SHUT_DOWN:
         (void)mu_buf_printf(out, "%s has been shut down", host);
@@ -201,7 +201,7 @@ static void put_ways_to_instance(const struct mst_outage_facts *o, struct mu_buf
     } else if (f->queued != NULL && f->queued->count > 0) {
         (void)mu_buf_printf(out,
                             ". No replacement has started: 'muster app why %s' says why. "
-                            "Bring %s back, or make room on another host",
+                            "Bring %s back, or free up capacity on another host",
                             id, host);
     } else if (is_replaceable(f->row->app)) {
         (void)mu_buf_printf(out,
@@ -244,7 +244,7 @@ static void put_missing_primary(const struct mst_outage_facts *o, struct mu_buf 
     (void)mu_buf_puts(out, " is down: it has no primary");
     if (host != NULL) {
         (void)mu_buf_printf(
-            out, ", and %s does not answer. If no standby takes over, bring %s back",
+            out, ", and %s does not respond. If no standby takes over, bring %s back",
             host, host);
     }
     (void)mu_buf_printf(out, ". See 'muster app logs %s'", id);

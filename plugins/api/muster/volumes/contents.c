@@ -73,7 +73,7 @@ void mst_on_volume_files(void *arg,
     } else if (v != NULL && is_held(m, v->id)) {
         mst_refuse(m, x, 409,
                    "A move, a restore or a backup has stopped the instance. Try again "
-                   "when 'muster volume backups' shows its end.");
+                   "when 'muster volume backups' shows that it has finished.");
     } else if (v != NULL && mst_may_change(m, x, &viewer, v->app_id)) {
         mst_pass_with_veto(m, x, v->agent_id, NULL, veto_late_answer);
     }

@@ -168,9 +168,9 @@ static void write_pair(const struct prl_network *n,
     bool lacks_task = path->state == SVC_PATH_GOOD && path->silent_task != 0;
     if (lacks_task && !explain_end(n, to, &text)) {
         (void)mu_buf_printf(&text,
-                            "%s answers through the tunnel, but its task at %s does not. "
-                            "Look for a firewall rule on that host or in the task that "
-                            "drops packets for this address",
+                            "%s responds through the tunnel, but its task at %s does "
+                            "not. Look for a firewall rule on that host or in the task "
+                            "that drops packets for this address",
                             prl_network_name(n, to), prl_format_ip(path->silent_task).s);
     }
     mu_jw_object_begin(w);

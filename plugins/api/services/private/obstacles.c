@@ -238,7 +238,7 @@ bool prl_engine_obstacle_of(const struct prl_network *n,
 
 static const char *const path_faults[] = {
     [SVC_PATH_NO_HANDSHAKE] = "has no handshake with",
-    [SVC_PATH_NO_ANSWER] = "gets no answer through the tunnel from",
+    [SVC_PATH_NO_ANSWER] = "gets no response through the tunnel from",
     [SVC_PATH_TOO_NARROW] = "loses large packets on the way to",
     [SVC_PATH_LOSSY] = "loses packets on the way to and from"};
 
@@ -484,7 +484,7 @@ static void advise_on_ipv6(const struct prl_network *n, struct mu_strings *out)
         put_names(n, &spared, 0, &text);
         (void)mu_buf_puts(&text, ". Check the firewall's rules for IPv6, and start the "
                                  "agent with --gateway_ip=:: to serve them, or with "
-                                 "--gateway_ip=0.0.0.0 to end this advice");
+                                 "--gateway_ip=0.0.0.0 to turn off this advice");
         mu_strings_add(out, mu_buf_str(&text));
     }
 }

@@ -175,7 +175,7 @@ static void read_label(struct translation *t, const char *key, const char *value
     static const char *const losses[] = {" with its middleware", " with its router", ""};
     complain(t, "The label '%.200s' is left out%s, because %s%s.", key, losses[section],
              type != 0 ? "its value is not "
-                       : "Muster does not pass this member to Traefik",
+                       : "Muster does not pass this field to Traefik",
              type != 0 ? wanted : "");
     if (section != TRAEFIK_SERVICES) {
         json_object_set_new(object, BROKEN, json_true());
@@ -429,11 +429,10 @@ static bool check_router(struct translation *t, const char *name, json_t *o)
     }
     if (json_object_get(o, "service") == NULL) {
         if (json_object_size(services) != 1) {
-            return complain(
-                t,
-                "Traefik's router '%s' is left out, because the app has several "
-                "services. Name one in the router's member service.",
-                name);
+            return complain(t,
+                            "Traefik's router '%s' is left out, because the app has "
+                            "several services. Name one in the router's field service.",
+                            name);
         }
         json_object_set_new(
             o, "service", json_string(json_object_iter_key(json_object_iter(services))));

@@ -314,7 +314,7 @@ void hap_certificates_confirm(struct hap_certificates *c)
 /* The texts have dates and no remaining times, so that they stay the same. */
 static void write_alarms(const struct hap_certificates *c, struct mu_buf *out)
 {
-    static const char *const verbs[] = {[HAP_ENDING] = "ends on",
+    static const char *const verbs[] = {[HAP_ENDING] = "expires on",
                                         [HAP_ENDED] = "has expired on",
                                         [HAP_EARLY] = "is not valid before"};
     size_t count = 0;
@@ -333,9 +333,9 @@ static void write_alarms(const struct hap_certificates *c, struct mu_buf *out)
         }
     }
     if (count > ALARMS_NAMED) {
-        (void)mu_buf_printf(out,
-                            "Further certificates that end soon or are not valid: %zu. ",
-                            count - ALARMS_NAMED);
+        (void)mu_buf_printf(
+            out, "Further certificates that expire soon or are not valid: %zu. ",
+            count - ALARMS_NAMED);
     }
     if (c->lacks_openssl) {
         (void)mu_buf_puts(out, "The dates of certificates cannot be read. Install "

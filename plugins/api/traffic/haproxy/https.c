@@ -309,7 +309,7 @@ static const char *obstacle_of_site(const struct hap_site *s)
         return "its HAProxy does not run";
     }
     if (!h->model->are_ports_changed && !h->model->has_https && h->awaited_count == 0) {
-        return "its HTTPS port is not open. Take it from the app or program that has it, "
+        return "its HTTPS port is not open. Take it from the app or process that has it, "
                "or change --gateway_https_port";
     }
     if (!h->model->are_ports_changed && !h->model->has_http &&

@@ -174,13 +174,13 @@ static void report_host_problem(struct hap_process *h)
 {
     MU_AUTO_BUF(text, PROBLEM_BYTES_MAX);
     if (h->silent_ticks >= HAP_SILENT_TICKS && !h->is_loading) {
-        (void)mu_buf_printf(&text, "%s does not answer. It is restarted if that lasts. ",
+        (void)mu_buf_printf(&text, "%s does not respond. It is restarted if that lasts. ",
                             h->title);
     }
     if (h->old_silent_ticks >= HAP_SILENT_TICKS) {
         (void)mu_buf_printf(&text,
-                            "%s has an earlier process, %d, that does not answer. It is "
-                            "ended with its connections if that lasts. ",
+                            "%s has an earlier process, %d, that does not respond. It is "
+                            "killed with its connections if that lasts. ",
                             h->title, h->silent_old_worker);
     }
     if (h->is_full) {
@@ -303,7 +303,7 @@ static int make_room(struct hap_process *h, struct mu_error *err)
                ? 0
                : mu_fail(err, MU_E_LIMIT,
                          "%zu of its earlier processes still have connections. Wait, or "
-                         "end the oldest with its connections: kill %d",
+                         "stop the oldest with its connections: kill %d",
                          count, h->processes.old[count - 1]);
 }
 
@@ -808,7 +808,7 @@ static void watch_old_worker(struct hap_process *h, int pid)
     h->old_silent_ticks = pid == h->silent_old_worker ? h->old_silent_ticks + 1 : 1;
     h->silent_old_worker = pid;
     if (h->old_silent_ticks >= limit) {
-        end_old_worker(h, pid, "it does not answer");
+        end_old_worker(h, pid, "it does not respond");
         h->old_silent_ticks = 0;
         hap_call_cancel(h->late_call != NULL ? h->late_call : h->call);
     } else if (h->old_silent_ticks > 1 && h->late_call == NULL) {

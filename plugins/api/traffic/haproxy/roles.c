@@ -135,7 +135,7 @@ static void take_role(struct hap_roles *r, char *line)
     char *why = passes ? NULL
                 : strcmp(check, "L7STS") == 0
                     ? plug_format("status %" PRIu64, hap_number(f[CODE]))
-                    : plug_strdup(strncmp(check, "L7", 2) == 0 ? "no HTTP answer"
+                    : plug_strdup(strncmp(check, "L7", 2) == 0 ? "no HTTP response"
                                                                : "no connection");
     bool is_news = !x->is_told || passes != x->passes || !plug_same_text(why, x->why);
     x->failed_poll = x->why == NULL ? r->polls : x->failed_poll;

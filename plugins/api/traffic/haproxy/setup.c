@@ -235,10 +235,9 @@ static char *add_listener(struct hap_setup *s,
     }
     s->lacks_ports |= rc != -EACCES;
     if (rc == -EADDRINUSE) {
-        return plug_format(
-            "The %s %u is taken by another program. It is opened when that "
-            "program frees it.",
-            roles[l.role], l.port);
+        return plug_format("The %s %u is taken by another process. It is opened when "
+                           "that process frees it.",
+                           roles[l.role], l.port);
     }
     if (rc == -EACCES) {
         return plug_format("The %s %u needs root. Choose a port from 1024 on.",

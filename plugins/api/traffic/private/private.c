@@ -163,10 +163,10 @@ static char *find_obstacle(const struct prv_network *n)
                            n->rival_pid);
     }
     if (!trf_program_exists("ip")) {
-        return plug_strdup("the program ip is missing. Install the package iproute2");
+        return plug_strdup("ip is not installed. Install the package iproute2");
     }
     if (!trf_program_exists("nft")) {
-        return plug_strdup("the program nft is missing. Install the package nftables");
+        return plug_strdup("nft is not installed. Install the package nftables");
     }
     if (overlap.prefix_bits != 0) {
         return plug_format("the range %s overlaps its %s %s. Give the masters a "
@@ -186,7 +186,7 @@ static char *find_obstacle(const struct prv_network *n)
     }
     if (n->held.count > 0 && n->held.usable_count == 0) {
         return plug_format("its tasks have addresses of %s that the leader does not give "
-                           "to this host. End these tasks",
+                           "to this host. Stop these tasks",
                            range.s);
     }
     return n->filter_problem == NULL
@@ -402,7 +402,7 @@ static void on_udp_port_taken(void *arg, const char *service_id, uint16_t port)
                         "The public port %u/udp is taken by %s.", port,
                         port == n->options.port
                             ? "the tunnel of the private network. Choose another"
-                            : "another program. It is opened when that program frees it");
+                            : "another process. It is opened when that process frees it");
     trf_table_problem(n->table, id, service_id, text);
 }
 

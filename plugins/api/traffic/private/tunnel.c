@@ -93,7 +93,7 @@ static int check_port(const struct prv_tunnel *t, struct mu_error *err)
     return !trf_claim_is_port_taken(0, t->port)
                ? 0
                : mu_fail(err, -EADDRINUSE,
-                         "another program has the UDP port %u. Give the agent another "
+                         "another process uses the UDP port %u. Give the agent another "
                          "--private_port",
                          t->port);
 }
@@ -102,7 +102,7 @@ int prv_tunnel_prepare(struct prv_tunnel *t, struct mu_error *err)
 {
     if (!trf_program_exists("wg")) {
         return mu_fail(err, MU_E_NOT_FOUND,
-                       "the program wg is missing. Install the package wireguard-tools");
+                       "wg is not installed. Install the package wireguard-tools");
     }
     int rc = t->public_key[0] == '\0' ? load_key(t, err) : 0;
     if (rc < 0 || if_nametoindex(t->name) != 0) {
@@ -114,10 +114,11 @@ int prv_tunnel_prepare(struct prv_tunnel *t, struct mu_error *err)
         t->has_module = t->has_module || trf_has_family("wireguard");
         if (!t->has_module) {
             return mu_fail(err, MU_E_NOT_FOUND, "the kernel has no WireGuard, and %s",
-                           has_program ? PRV_USERSPACE " lacks /dev/net/tun. Load the "
-                                                       "module wireguard or tun"
-                                       : "the program " PRV_USERSPACE " is missing. "
-                                         "Install the package " PRV_USERSPACE);
+                           has_program
+                               ? PRV_USERSPACE " lacks /dev/net/tun. Load the "
+                                               "module wireguard or tun"
+                               : "" PRV_USERSPACE
+                                 " is not installed. Install the package " PRV_USERSPACE);
         }
     }
     return check_port(t, err);

@@ -202,8 +202,8 @@ void dkr_submounts_find_hidden(const char *create_body,
         if (rest[strspn(rest, "/")] != '\0') {
             mu_auto_free char *text = plug_format(
                 "The image declares '%.200s' as a VOLUME, so the data there is not "
-                "stored in the volume at '%.200s', and ends with the task. To keep it, "
-                "add a volume whose container path is exactly '%.200s'.",
+                "stored in the volume at '%.200s', and is lost with the task. To keep "
+                "it, add a volume whose container path is exactly '%.200s'.",
                 path, keeper, path);
             mu_strings_add(out, text);
         }

@@ -22,7 +22,8 @@ static void on_folders_ready(void *arg, const char *failure)
         wait->next(c);
         return;
     }
-    mu_auto_free char *text = plug_format("restore the files of a folder: %s", failure);
+    mu_auto_free char *text =
+        plug_format("restore the files of a directory: %s", failure);
     c->handle(c, &(struct dkr_event){
                      .type = DKR_EV_ANSWER, .outcome = DKR_REFUSED, .text = text});
 }

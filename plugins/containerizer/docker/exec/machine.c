@@ -78,7 +78,7 @@ static void why_it_ends(const struct dkr_run *r, char *out, size_t size)
                        r->is_stopping   ? "killed because the agent is stopping"
                        : r->is_unwanted ? "killed"
                        : r->is_lost && r->was_signalled
-                           ? "killed because the docker engine does not answer"
+                           ? "killed because the docker engine does not respond"
                            : "");
     }
 }
@@ -186,7 +186,7 @@ static void leave(struct dkr_run *r, uint64_t now_ms, struct dkr_run_effects *fx
     char why[64];
     char process[32] = "it";
     const char *trouble =
-        r->trouble[0] == '\0' ? "the docker engine does not answer" : r->trouble;
+        r->trouble[0] == '\0' ? "the docker engine does not respond" : r->trouble;
     why_it_ends(r, why, sizeof(why));
     if (r->pid > 0) {
         (void)snprintf(process, sizeof(process), "process %lld", /* fits */
@@ -250,7 +250,7 @@ static void end_it(struct dkr_run *r, uint64_t now_ms, struct dkr_run_effects *f
     if (r->state == DKR_RUN_CREATE) {
         /* The exec is not started yet, and it never will be. So nothing runs, and there
          * is nothing to kill. */
-        not_started(r, "the docker engine has not answered yet", true, fx);
+        not_started(r, "the docker engine has not responded yet", true, fx);
     } else if (r->state == DKR_RUN_UP && !r->has_code) {
         move(r, DKR_RUN_ENDING);
         r->give_up_at_ms = now_ms + wait_ms;

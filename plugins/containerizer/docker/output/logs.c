@@ -433,7 +433,7 @@ static void note_unreadable(struct dkr_logs *logs, const char *why)
                     "container output cannot be read from the engine",
                     "container=%s reason=%s", logs->engine_id, why);
     (void)mu_buf_printf(&logs->pending[DKR_STDERR],
-                        "The output of this container cannot be read: %s\n", why);
+                        "The logs of this container cannot be read: %s\n", why);
 }
 
 /* Return true if the engine may have thrown the end of the output away.

@@ -237,7 +237,7 @@ DKR_SPECIAL(cpus)
         return rc;
     }
     if (milli <= 0 || milli > INT64_MAX / 1000000) {
-        return mu_fail(err, MU_E_INVALID, "'%s' is not a number of processors", value);
+        return mu_fail(err, MU_E_INVALID, "'%s' is not a number of CPUs", value);
     }
     /* The engine refuses a quota and NanoCpus together. The user's parameter replaces the
      * quota that Muster has set. */

@@ -345,7 +345,8 @@ struct nat_image_wait *nat_images_get(struct nat_images *s,
     }
     const struct nat_stock_image *image = nat_stock_find(&s->store.stock, w->name.full);
     if (ask->only_resolves && s->registry.folder != NULL) {
-        resolve_later(w, NULL, "its images are files in the folder of --docker_registry");
+        resolve_later(w, NULL,
+                      "its images are files in the directory of --docker_registry");
     } else if (image != NULL && !ask->force && !ask->only_resolves) {
         begin_use(w, image->digest);
     } else {

@@ -70,7 +70,7 @@ int nat_registry_parse(const char *value, struct nat_registry *out, struct mu_er
         free(copy);
         return mu_fail(err, MU_E_INVALID,
                        "'%s' is neither the URL of a registry, such as "
-                       "https://reg.example:5000, nor the absolute path of a folder",
+                       "https://reg.example:5000, nor the absolute path of a directory",
                        value);
     }
     if (is_hub(copy)) {

@@ -66,7 +66,7 @@ static void send_one(struct round *r, const struct smtp_mail *m)
     if (m->limit_ms >= 0) {
         smtp_send(r->transfer, m, &o);
     } else {
-        o.failure = mu_xstrdup("no answer within --alerts_timeout");
+        o.failure = mu_xstrdup("no response within --alerts_timeout");
     }
     for (size_t i = 0; i < m->count; i++) {
         note_verdict(r, m->message, &m->to[i], &o);

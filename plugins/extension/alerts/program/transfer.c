@@ -88,7 +88,7 @@ char *transfer_perform(struct transfer *t)
         return mu_xstrdup(curl_easy_strerror(t->code));
     }
     return t->status / 100 != 2
-               ? mu_xasprintf("the server answers with the status %ld", t->status)
+               ? mu_xasprintf("the server responds with the status %ld", t->status)
                : NULL;
 }
 

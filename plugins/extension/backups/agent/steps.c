@@ -320,13 +320,13 @@ static void on_dump_ended(void *arg, const struct mu_exec_exit *how)
     }
     s->exec = NULL;
     if (how->timed_out) {
-        STEP_FAIL(s,
-                  "the command has not ended within %" PRId64 " s. Raise maxPauseSeconds",
-                  plug_get_number(s->order, ORDER.limitMs) / 1000);
+        STEP_FAIL(
+            s, "the command did not finish within %" PRId64 " s. Raise maxPauseSeconds",
+            plug_get_number(s->order, ORDER.limitMs) / 1000);
     } else if (!how->has_status) {
         STEP_FAIL(s, "the command has failed: %s", how->message);
     } else if (status != 0) {
-        STEP_FAIL(s, "the command has ended with %s %d%s%.*s",
+        STEP_FAIL(s, "the command exited with %s %d%s%.*s",
                   WIFEXITED(status) ? "status" : "signal",
                   WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status),
                   len > 0 ? ": " : "", len, tail);

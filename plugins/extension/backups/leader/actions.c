@@ -112,7 +112,7 @@ check_source(const struct bk_operation *o, const json_t *home, struct mu_error *
 static json_t *open_repository(const struct bk_operation *o, struct mu_error *err)
 {
     if (o->ledger == NULL) {
-        (void)mu_fail(err, MU_E_NOT_FOUND, "the app has no member 'backup' any more");
+        (void)mu_fail(err, MU_E_NOT_FOUND, "the app has no field 'backup' any more");
         return NULL;
     }
     return bk_target_repository(o->env, plug_get_text(FACT(o, policy), POLICY.to),

@@ -87,7 +87,7 @@ static void judge_borrower(void *arg, const void *data)
     l->state = row->staged > 0 ? BK_BORROWER_LAUNCHES
                : has_failed    ? BK_BORROWER_FAILS
                                : BK_BORROWER_WAITS;
-    l->text = mu_xasprintf("%s borrows the volumes, and has not started on %s%s%s",
+    l->text = mu_xasprintf("%s shares the volumes, and has not started on %s%s%s",
                            is_stranger ? "an app of another group" : row->app->id,
                            plug_get_text(l->record, OPERATION.to), has_cause ? ": " : "",
                            has_cause ? f->message : "");
@@ -104,7 +104,8 @@ enum bk_borrowers bk_borrowers_look(const struct bk_env *env, json_t *record, ch
                                   judge_borrower, &l);
         if (rc < 0 && rc != MU_E_NOT_FOUND) {
             l.state = BK_BORROWER_LAUNCHES;
-            l.text = mu_xstrdup("the leader does not know yet whether the borrowers run");
+            l.text = mu_xstrdup("the leader does not know yet whether the apps that "
+                                "share the volumes are running");
         }
         if (l.state == BK_BORROWERS_RUN) {
             json_array_remove(ids, i);

@@ -165,7 +165,7 @@ static void note_outside(void *arg, const struct plug_gap *gap)
     struct outside *o = arg;
     if (gap->kind == PLUG_GAP_BORROWED) {
         bk_remark(o->record,
-                  "the volumes that it borrows from %s are restored only with that app",
+                  "the volumes that belong to %s are restored only with that app",
                   gap->lender);
     } else {
         bk_remark(o->record, "the backup lacks '%s', which is not restored", gap->path);

@@ -55,18 +55,18 @@ static const char *fault_text(const struct bk_operation *o)
     case BK_PAUSE_TOO_LONG:
         return "the stop and the last copy took longer than backup.maxPauseSeconds";
     case BK_NEVER_QUIET:
-        return "a task or a job that uses the volumes did not end within 15 minutes";
+        return "a task or a job that uses the volumes did not stop within 15 minutes";
     case BK_HOST_AWAY:
         return "a host lost its connection to the master";
     case BK_TOO_OFTEN:
         return "changes of the leader interrupted it four times";
     case BK_WENT_BACK:
-        return "the instance has not started on the new host, and has gone back";
+        return "the instance has not started on the new host, and has returned";
     case BK_BORROWER_DOWN:
-        return "the volumes have moved, but an app that borrows them has not started";
+        return "the volumes have moved, but an app that shares them has not started";
     case BK_NOT_STARTED:
-        return "the instance has its new data, but has not started with it. It does not "
-               "go back by itself. See 'muster app why'";
+        return "the instance has its new data, but has not started with it. It is not "
+               "rolled back automatically. See 'muster app why'";
     }
     return NULL;
 }
@@ -82,7 +82,7 @@ static char *full_reason(const struct bk_operation *o)
         return bk_start_borrower_down(&o->start, o->record);
     }
     if (o->machine.fault == BK_WENT_BACK) {
-        return mu_xasprintf("%s. The instance has gone back to its volumes on %s",
+        return mu_xasprintf("%s. The instance has returned to its volumes on %s",
                             plug_get_text(o->record, OPERATION.cancelled),
                             plug_get_text(o->record, OPERATION.from));
     }
@@ -308,7 +308,7 @@ static void note_backup(struct bk_operation *o, json_t *result)
     plug_set(result, OUTCOME.pauseMs, plug_share(o->end, OPERATION.pauseMs));
     plug_set(result, OUTCOME.pruning,
              trial != NULL && !plug_get_flag(trial, OUTCOME.ok)
-                 ? json_string("the last trial has failed")
+                 ? json_string("the last test restore has failed")
              : bk_sizes_have_shrunk(o->ledger) ? json_string("the backup has shrunk")
                                                : plug_share(o->facts, FACTS.pruning));
     plug_set(result, OUTCOME.pruneFailed,
@@ -374,11 +374,11 @@ static void tell_end(const struct bk_operation *o)
     const char *app = plug_get_text(o->record, OPERATION.app);
     /* The reason of a step may quote a user's command. */
     bool has_reason = !is_ok && o->machine.fault != BK_STEP_FAILED;
-    mu_auto_free char *text = mu_xasprintf(
-        "The %s of %s %s%s%s.",
-        is_trial ? "trial restore" : plug_get_text(o->record, OPERATION.kind), app,
-        is_ok ? "is done" : "has failed", has_reason ? ": " : "",
-        has_reason ? fault_text(o) : "");
+    mu_auto_free char *text =
+        mu_xasprintf("The %s of %s %s%s%s.",
+                     is_trial ? "test restore" : plug_get_text(o->record, OPERATION.kind),
+                     app, is_ok ? "is done" : "has failed", has_reason ? ": " : "",
+                     has_reason ? fault_text(o) : "");
     mu_auto_free char *command = mu_xasprintf("muster volume backups %s", app);
     struct mu_notice n = {sizeof(n), "backup", text, app, .command = command};
     n.is_urgent = is_routine && !json_is_false(plug_get(before, OUTCOME.ok)) &&
@@ -458,13 +458,13 @@ static void show_state(struct bk_operation *o)
     const char *state =
         plug_get_flag(o->facts, FACTS.paused) ? "paused" : state_names[at];
     mu_auto_free char *start = bk_start_note(&o->start, o->record);
-    const char *wait = at == BK_AWAIT_HOSTS
-                           ? "it waits for its hosts to connect to the master"
-                       : at == BK_AWAIT_QUIET
-                           ? "it waits for the tasks and jobs that use the volumes to end"
-                       : at == BK_AWAIT_START     ? start
-                       : at == BK_AWAIT_BORROWERS ? o->start.borrower
-                                                  : NULL;
+    const char *wait =
+        at == BK_AWAIT_HOSTS ? "it waits for its hosts to connect to the master"
+        : at == BK_AWAIT_QUIET
+            ? "it waits for the tasks and jobs that use the volumes to stop"
+        : at == BK_AWAIT_START     ? start
+        : at == BK_AWAIT_BORROWERS ? o->start.borrower
+                                   : NULL;
     json_t *r = o->record;
     plug_set(r, OPERATION.note,
              wait != NULL ? bk_string(wait) : plug_share(o->facts, FACTS.note));

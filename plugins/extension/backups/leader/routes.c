@@ -50,7 +50,7 @@ static bool may_order(const struct call *c, const json_t *wish, const char *app)
         return false;
     }
     if (lacking != NULL) {
-        bk_refuse(c->env, c->x, 403, "You need the right %s for %s.", lacking, app);
+        bk_refuse(c->env, c->x, 403, "You need the permission %s for %s.", lacking, app);
         return false;
     }
     /* A backup may hold what the group wrote before the app got its way to the host. */
@@ -428,8 +428,8 @@ static int check_app(const struct call *c, const json_t *wish, struct mu_error *
     const char *lender = json_object_iter_key(json_object_iter(lenders));
     if (!has_backup && lender != NULL && !plug_has_text(wish, WISH.kind, "move")) {
         return mu_fail(err, MU_E_CONFLICT,
-                       "%s has no member 'backup'. The volumes that it borrows are saved "
-                       "with %s, so name that app",
+                       "%s has no field 'backup'. Its shared volumes are saved with %s, "
+                       "so name that app",
                        c->app, lender);
     }
     if (!has_backup && plug_get(wish, WISH.of) != NULL) {
@@ -441,7 +441,7 @@ static int check_app(const struct call *c, const json_t *wish, struct mu_error *
     return has_backup || plug_has_text(wish, WISH.kind, "move")
                ? 0
                : mu_fail(err, MU_E_CONFLICT,
-                         "%s has no member 'backup', which names the target of its "
+                         "%s has no field 'backup', which names the target of its "
                          "backups. 'muster volume backups' shows the apps that have some",
                          c->app);
 }
@@ -585,8 +585,8 @@ static bool may_take_origin(const struct call *c, json_t *wish)
     plug_set(wish, WISH.of, bk_string(origin.app));
     if (!is_allowed(c, MU_ACTION_VIEW_APPS, origin.app)) {
         bk_refuse(c->env, c->x, 403,
-                  "You may not see %s. A restore into another app needs the same rights "
-                  "for both.",
+                  "You may not see %s. A restore into another app needs the same "
+                  "permissions for both.",
                   origin.app);
         return false;
     }

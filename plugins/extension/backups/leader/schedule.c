@@ -287,7 +287,7 @@ static void complain(void *arg, const struct bk_instance *i)
             due, app);
     } else if (has_failed(i, LEDGER.trial)) {
         text = mu_xasprintf(
-            "the trial restore of %s has failed, so no old backup is pruned", app);
+            "the test restore of %s has failed, so no old backup is pruned", app);
         quote = plug_get_text(plug_get(i->ledger, LEDGER.trial), OUTCOME.reason);
     } else if (plug_get_flag(last, OUTCOME.pruneFailed)) {
         text = mu_xasprintf("old backups of %s were not pruned: %s", app,

@@ -59,7 +59,7 @@ char *bk_start_note(const struct bk_start *start, const json_t *record)
     }
     mu_auto_free char *cause = bk_start_cause(start, record);
     return start->obstacle != NULL && plug_has_text(record, OPERATION.kind, "move")
-               ? mu_xasprintf("%s. It cannot go back: %s", cause, start->obstacle)
+               ? mu_xasprintf("%s. It cannot be rolled back: %s", cause, start->obstacle)
                : mu_steal(&cause);
 }
 
@@ -94,9 +94,7 @@ bk_start_stranded(const struct bk_start *start, const json_t *record, const char
                            : start->obstacle != NULL ? start->obstacle
                                                      : "it did not stay stopped";
     mu_auto_free char *advice = advise_move_back(start, record);
-    return mu_xasprintf(
-        "%s. The instance is down until it starts there, and does not go back by itself: "
-        "%s. See "
-        "'muster app why %s'. %s",
-        cause, obstacle, app, advice);
+    return mu_xasprintf("%s. The instance is down until it starts there, and is not "
+                        "rolled back automatically: %s. See 'muster app why %s'. %s",
+                        cause, obstacle, app, advice);
 }

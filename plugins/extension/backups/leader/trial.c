@@ -159,7 +159,7 @@ static void on_trial_end(void *arg, const struct mu_once_end *end)
                             end->failure);
     }
     if (end->run_id != NULL) {
-        (void)mu_buf_printf(&phrase, " ('muster job logs %s %s' shows the output)",
+        (void)mu_buf_printf(&phrase, " ('muster job logs %s %s' shows the logs)",
                             end->job_id, end->run_id);
     }
     t.cb(t.arg, end->failure != NULL ? mu_buf_str(&phrase) : NULL);
@@ -198,8 +198,8 @@ struct bk_trial *bk_trial_begin(struct bk_env *env,
         .cb = on_trial_end,
         .arg = t};
     int rc = user == NULL ? mu_fail(err, MU_E_NOT_FOUND,
-                                    "verify.cmd runs like an app that borrows the "
-                                    "volume, and its %sgroup has none",
+                                    "verify.cmd runs like an app that shares the volume, "
+                                    "and its %sgroup has none",
                                     order->app->holds_only ? "top-level " : "")
              : run.task == NULL
                  ? mu_fail(err, MU_E_NOT_FOUND,

@@ -79,9 +79,9 @@ static int run_rsync(struct child c, bool is_last, struct mu_error *err)
     if (!is_last && (rc == RSYNC_PARTIAL || rc == RSYNC_VANISHED)) {
         return 0;
     }
-    return rc <= 0 ? rc
-                   : mu_fail(err, -EIO, "rsync has ended with status %d: %s", rc,
-                             c.first_error);
+    return rc <= 0
+               ? rc
+               : mu_fail(err, -EIO, "rsync exited with status %d: %s", rc, c.first_error);
 }
 
 /* Copy a whole volume. The copy gets the record of `apply` too, which lies aside. */
@@ -132,7 +132,7 @@ static int hear(int peer, void *out, size_t len, struct mu_error *err)
     return plug_read_fd(peer, out, len) == (ssize_t)len
                ? 0
                : mu_fail(err, -EPIPE,
-                         "the other agent is silent, or has closed the connection");
+                         "the other agent is unresponsive, or has closed the connection");
 }
 
 static void order_bytes(struct hashes *h)
@@ -287,11 +287,11 @@ static int copy_volume(const json_t *order, size_t index, struct mu_error *err)
     struct changes c = {0};
     int rc = changes_find(top, memory, is_last, &c, err);
     if (rc == 0 && path[0] != '\0' && !c.has_data) {
-        rc = mu_fail(err, -ENOENT,
-                     "the path '%s' is missing, empty or a link. The command must write "
-                     "its dump there. If it compresses the dump, check the first program "
-                     "of the pipe",
-                     path);
+        rc = mu_fail(
+            err, -ENOENT,
+            "the path '%s' is missing, empty or a link. The command must write its dump "
+            "there. If it compresses the dump, check the first command of the pipe",
+            path);
     }
     if (rc == 0 && !is_last) {
         child_note("copying",

@@ -81,7 +81,7 @@ int dump_graft(const json_t *graft, struct mu_error *err)
     const char *path = plug_get_text(graft, GRAFT.path);
     mu_auto_free char *names = mu_xasprintf("%s/", path);
     if (dump_depth(path) < 2 || strstr(names, "/../") != NULL) {
-        return mu_fail(err, MU_E_INVALID, "the dump '%s' lies in no volume", path);
+        return mu_fail(err, MU_E_INVALID, "the dump '%s' is not in a volume", path);
     }
     char *rest = strchr(names, '/') + 1;
     const char *name = strsep(&rest, "/");

@@ -38,13 +38,14 @@ static const struct {
     {"signature we calculated", NO_LOGIN},
     {"between the request time", "this host's clock differs too much from the target's"},
     {"authorization header is malformed",
-     "the bucket may be in another region: give the login AWS_DEFAULT_REGION"},
+     "the bucket may be in another region: add AWS_DEFAULT_REGION to the credentials"},
     /* restic's issue 4085. `init` runs only after the login has read its folder. */
     {"BucketExists: Access Denied",
-     "restic before 0.15 needs the right s3:ListBucket for the whole bucket: grant it, "
-     "or give all hosts a later restic"},
-    {"PutObject: Access Denied", "the login lacks the right s3:PutObject"},
-    {"RemoveObject: Access Denied", "the login lacks the right s3:DeleteObject"},
+     "restic before 0.15 needs the permission s3:ListBucket for the whole bucket: grant "
+     "it, or give all hosts a later restic"},
+    {"PutObject: Access Denied", "the credentials lack the permission s3:PutObject"},
+    {"RemoveObject: Access Denied",
+     "the credentials lack the permission s3:DeleteObject"},
     /* The answer to HEAD has no body that could tell the two apart. */
     {"Access Denied",
      "the target refuses the login, or it lacks s3:GetObject or s3:ListBucket: 'muster "
@@ -61,7 +62,8 @@ static const struct {
     {"invalid data returned", DAMAGED},
     {"not found in", DAMAGED},
     {"nonce is invalid", DAMAGED},
-    {"already locked", "the repository is locked, and a dead lock ends after 30 minutes"},
+    {"already locked",
+     "the repository is locked, and a stale lock expires after 30 minutes"},
     {"permission denied", "a file's owner or mode forbids the access"},
     {"Load(<data/", "the repository cannot be read, and may be damaged"},
 };
@@ -276,7 +278,7 @@ static int explain(struct repository *r, int status, struct mu_error *err)
         reason = causes[i].reason;
     }
     if (at == NULL && status < 0) {
-        return status == -ETIMEDOUT ? mu_wrap(err, status, "the target is silent")
+        return status == -ETIMEDOUT ? mu_wrap(err, status, "the target is unresponsive")
                                     : status;
     }
     if (at == NULL && strstr(all, "unable to open config file") != NULL &&

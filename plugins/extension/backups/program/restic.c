@@ -357,7 +357,7 @@ static int fill_stage(struct step *s,
     rc = plug_tree_remove(AT_FDCWD, stage, NULL, NULL);
     rc = rc < 0 ? fail_at(s, rc, stage) : scratch_make_dir(stage, s->err);
     rc = rc < 0 ? rc : scratch_claim_room(stage, 0, bytes, s->err);
-    child_note(NULL, "restores slowly, because the disk has no room for a cache");
+    child_note(NULL, "restores slowly, because the disk has no space for a cache");
     return rc < 0 ? rc : repository_run(&s->r, words, options, s->err);
 }
 

@@ -113,7 +113,7 @@ int scratch_check_room(const char *dir, uint64_t bytes, struct mu_error *err)
         return mu_fail(err, -ENOSPC,
                        "the disk is too full: the copy needs %" PRIu64
                        " MB more, %" PRIu64 " MB must stay free, and %" PRIu64
-                       " MB are free. Make room on the disk of '%s'",
+                       " MB are free. Free up space on the disk of '%s'",
                        bytes >> 20, reserve >> 20, left >> 20, dir);
     }
     return fs.f_favail < MIN(fs.f_files / 16, 12500)
@@ -180,11 +180,12 @@ static int check_claims(DIR *works, const char *dir, uint64_t bytes, struct mu_e
     others = claimed_bytes(works, st.st_dev, true);
     return scratch_check_room(dir, bytes + others, NULL) == 0
                ? 0
-               : mu_fail(err, -ENOSPC,
-                         "the disk is too full: the copy needs %" PRIu64
-                         " MB more, and other copies that are under way need %" PRIu64
-                         " MB. Try again after them, or make room on the disk of '%s'",
-                         bytes >> 20, others >> 20, dir);
+               : mu_fail(
+                     err, -ENOSPC,
+                     "the disk is too full: the copy needs %" PRIu64
+                     " MB more, and other copies that are under way need %" PRIu64
+                     " MB. Try again after them, or free up space on the disk of '%s'",
+                     bytes >> 20, others >> 20, dir);
 }
 
 int scratch_claim_room(const char *dir,

@@ -50,10 +50,10 @@ static int parse_variables(const char *at, struct bk_address *out, struct mu_err
             i++;
         }
         if (i == BK_S3_VARIABLES) {
-            return mu_fail(
-                err, MU_E_INVALID,
-                "each line of the login must be %s, %s or %s and a value without blanks",
-                names[0], names[1], names[2]);
+            return mu_fail(err, MU_E_INVALID,
+                           "each line of the credentials must be %s, %s or %s and a "
+                           "value without spaces",
+                           names[0], names[1], names[2]);
         }
         (void)snprintf(out->variables[i], sizeof(out->variables[i]), "%s%.*s", names[i],
                        groups[3].rm_eo - groups[3].rm_so, line + groups[3].rm_so);
@@ -74,8 +74,9 @@ int bk_address_parse(const char *url,
     *out = (struct bk_address){.port = "22"};
     if (matches(url, "^/[^[:cntrl:]]+$", groups)) {
         out->kind = BK_DIRECTORY;
-        return login[0] == '\0' ? 0
-                                : mu_fail(err, MU_E_INVALID, "a directory has no login");
+        return login[0] == '\0'
+                   ? 0
+                   : mu_fail(err, MU_E_INVALID, "a directory takes no credentials");
     }
     if (matches(url, "^s3:(https?://)?" HOST PORT "/[A-Za-z0-9]" PATH "$", groups)) {
         out->kind = BK_S3;

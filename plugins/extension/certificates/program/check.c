@@ -56,8 +56,8 @@ static json_t *ask_address(const json_t *input, const char *ip)
             CRT_FAILURE("port %d of %s is closed for the leader%s", port, ip, hint));
     }
     json_t *failure = CRT_FAILURE(
-        "the name points to %s, which does not answer as a gateway of this cluster%s", ip,
-        hint);
+        "the name points to %s, which does not respond as a gateway of this cluster%s",
+        ip, hint);
     /* A CDN may redirect to HTTPS, and the CA follows it. */
     return status / 100 == 3 ? unsure(failure) : failure;
 }

@@ -100,8 +100,8 @@ static const char *cause_of(const char *words)
     /* The first match counts. The types of errors are those of RFC 8555, section 6.7. */
     static const char *const causes[][2] = {
         {"error:rateLimited", "the CA refuses: one of its rate limits is reached"},
-        {"error:serverInternal", "the CA has a fault of its own"},
-        {"HTTP status 5", "the CA has a fault of its own"},
+        {"error:serverInternal", "the CA has an internal error"},
+        {"HTTP status 5", "the CA has an internal error"},
         {"error:rejectedIdentifier", "the CA refuses this name"},
         {"error:caa", "the CA refuses: a CAA record of the name forbids it"},
         {"error:connection", "the CA cannot connect to the name's address"},
@@ -157,7 +157,7 @@ json_t *crt_log_explain(struct crt_log *log, const json_t *input, int end)
         wait_ms = asked_wait_ms(input, words);
     }
     const char *cause = end == -EINTR       ? "the order was interrupted"
-                        : end == -ETIMEDOUT ? "the order has not ended in time"
+                        : end == -ETIMEDOUT ? "the order did not finish in time"
                         : wait_ms > 0 && strstr(words, "error:rateLimited") == NULL
                             ? "the CA is busy, and has named a time for the next order"
                             : cause_of(words);

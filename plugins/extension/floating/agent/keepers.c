@@ -114,7 +114,7 @@ void flo_handle_tell(struct flo_handle *h, const struct flo_order *order)
         h->fd = -1;
     }
     if (++h->unanswered == UNANSWERED_MAX) {
-        set_unfit(h, "it does not answer. Kill it, and the agent starts another");
+        set_unfit(h, "it does not respond. Kill it, and the agent starts another");
     }
 }
 

@@ -51,8 +51,8 @@ bool flo_check_tools(char out_why[FLO_PHRASE_BYTES])
         mu_auto_free char *path = flo_tool_find(tools[i].name);
         if (path == NULL) {
             flo_print(out_why, FLO_PHRASE_BYTES,
-                      "the program %s is missing. Run there: apt install %s",
-                      tools[i].name, tools[i].package);
+                      "%s is not installed. Run there: apt install %s", tools[i].name,
+                      tools[i].package);
             return false;
         }
     }
@@ -89,14 +89,14 @@ bool flo_check_program(const char *path, char out_why[FLO_PHRASE_BYTES])
     if (real == NULL || !is_program(real)) {
         flo_print(
             out_why, FLO_PHRASE_BYTES,
-            "the provider's program %s is missing, or not executable. Install it there",
+            "the provider's script %s is missing, or not executable. Install it there",
             path);
         return false;
     }
     const char *part = find_open_part(given) ? given : find_open_part(real) ? real : NULL;
     if (part != NULL) {
         flo_print(out_why, FLO_PHRASE_BYTES,
-                  "the provider's program runs as root, but others may change %s. Use "
+                  "the provider's script runs as root, but others may change %s. Use "
                   "'chown root' and 'chmod go-w'",
                   part);
     }

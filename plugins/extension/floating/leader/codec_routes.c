@@ -22,7 +22,7 @@ static bool has_records(const struct flo_leader *l, struct mu_http_exchange *x)
     int rc = plug_records_check(&l->records, &err);
     if (rc < 0) {
         plug_refuse(l->host, x, rc == MU_E_UNSUPPORTED ? 501 : 503,
-                    "The floating addresses cannot be read: %s.", err.text);
+                    "The floating IPs cannot be read: %s.", err.text);
     }
     return rc >= 0;
 }
@@ -34,15 +34,14 @@ static bool read_change(const struct flo_leader *l,
                         struct flo_ip *out)
 {
     if (!plug_administers(l->host, req->principal)) {
-        plug_refuse(l->host, x, 403,
-                    "Only an administrator may change floating addresses.");
+        plug_refuse(l->host, x, 403, "Only an administrator may change floating IPs.");
         return false;
     }
     if (!flo_ip_parse(req->params[0], out)) {
         plug_refuse(l->host, x, 400,
-                    "'%.60s' cannot be a floating address. Give one such as 192.0.2.10 "
-                    "or 2001:db8::10, without the length of its network. "
-                    "Loopback, link-local and multicast addresses do not work.",
+                    "'%.60s' cannot be a floating IP. Give one such as 192.0.2.10 or "
+                    "2001:db8::10, without the length of its network. Loopback, "
+                    "link-local and multicast addresses do not work.",
                     req->params[0]);
         return false;
     }
@@ -160,7 +159,7 @@ on_put(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
                     owner);
     } else if (at == FLO_ADDRESSES_MAX) {
         plug_refuse(l->host, x, 422,
-                    "A cluster has at most %d floating addresses. Remove one first.",
+                    "A cluster has at most %d floating IPs. Remove one first.",
                     FLO_ADDRESSES_MAX);
     } else if (l->trial.number != 0) {
         plug_refuse(l->host, x, 503, "Another address is being added. Try again.");
@@ -189,7 +188,7 @@ on_delete(void *arg, struct mu_http_exchange *x, const struct mu_http_request *r
         flo_leader_save(l, x);
     } else {
         plug_refuse(l->host, x, 404,
-                    "%s is no floating address. 'muster address list' shows them.", ip.s);
+                    "%s is not a floating IP. 'muster address list' shows them.", ip.s);
     }
 }
 

@@ -171,7 +171,7 @@ static const char *obstacle_of(const struct flo_host *h,
 {
     if (answer == NULL) {
         return h->lacks_plugin ? FLO_LACKS_PLUGIN
-                               : "its agent has not answered. Try again";
+                               : "its agent has not responded. Try again";
     }
     if (answer->obstacle[0] != '\0') {
         return answer->obstacle;
@@ -219,8 +219,8 @@ bool flo_rules_admit(const struct mu_map *hosts,
     is_answered = is_answered && count_others(hosts, NULL, &trial->ip, 0).holders == 0;
     if (is_answered) {
         (void)mu_buf_printf(why,
-                            "Another machine answers at %s. Choose a free address. If a "
-                            "router answers for all addresses, use --force. ",
+                            "Another machine responds at %s. Choose a free address. If a "
+                            "router responds for all addresses, use --force. ",
                             trial->ip.s);
     } else if (unable > 0) {
         (void)mu_buf_puts(why, "With --force, the other gateways share the address. ");

@@ -40,7 +40,7 @@ write_gateway(const struct flo_host *h, const struct flo_ip *ip, struct mu_jw *w
     plug_kv_nonempty(w, "why",
                      h->is_fresh       ? s->why
                      : h->lacks_plugin ? FLO_LACKS_PLUGIN
-                                       : "its agent does not answer");
+                                       : "its agent does not respond");
     if (s->awaits_provider) {
         mu_jw_kv_bool(w, "awaits_provider", true);
     }
@@ -123,13 +123,13 @@ static void tell_of_gateway(const struct flo_host *h,
     const char *kind = "";
     if (s->state == FLO_HOLDING && s->why[0] != '\0') {
         kind = s->awaits_provider ? MU_KEY_OUTAGE : "";
-        text = plug_format("the provider may not send the floating address %s to %s. Its "
-                           "program there is repeated, because %s",
+        text = plug_format("the provider may not send the floating IP %s to %s. The "
+                           "provider's script is retried there, because %s",
                            ip->s, h->name, s->why);
     } else if (s->state == FLO_UNFIT || s->state == FLO_ELSEWHERE) {
         kind = s->state == FLO_ELSEWHERE ? PLUG_KEY_ADVICE : "";
-        text = plug_format("%s cannot take the floating address %s: %s", h->name, ip->s,
-                           s->why);
+        text =
+            plug_format("%s cannot take the floating IP %s: %s", h->name, ip->s, s->why);
     } else {
         return;
     }
@@ -178,26 +178,25 @@ static void tell_of_holders(const struct flo_leader *l,
     MU_AUTO_BUF(text, FLO_MESSAGE_BYTES);
     const struct flo_address *a = &l->plan.v[flo_plan_find(&l->plan, &found->ip)];
     if (a->is_suspended) {
-        (void)mu_buf_printf(&text,
-                            "the floating address %s comes from a backup, and no gateway "
-                            "has it. Unless another cluster still uses it, run 'muster "
-                            "address add %s%s'",
-                            ip, ip, a->is_provided ? " --provider" : "");
+        (void)mu_buf_printf(
+            &text,
+            "the floating IP %s comes from a backup, and no gateway has it. Unless "
+            "another cluster still uses it, run 'muster address add %s%s'",
+            ip, ip, a->is_provided ? " --provider" : "");
     } else if (found->verdict == FLO_SEVERAL) {
-        (void)mu_buf_printf(&text,
-                            "more than one host holds the floating address %s: ", ip);
+        (void)mu_buf_printf(&text, "more than one host holds the floating IP %s: ", ip);
         put_holders(l, &found->ip, &text);
         (void)mu_buf_puts(&text, ". They do not hear each other. Let their firewalls "
                                  "accept VRRP, which is IP protocol 112");
     } else if (found->verdict == FLO_NONE) {
         (void)mu_buf_printf(&text,
-                            "no host holds the floating address %s, so its visitors get "
-                            "no answer. '%s' says why",
+                            "no host holds the floating IP %s, so its visitors get no "
+                            "response. '%s' says why",
                             ip, list_command);
     } else {
         (void)mu_buf_printf(&text,
-                            "no host whose agent answers holds the floating address %s. "
-                            "'%s' shows the gateways",
+                            "no host whose agent responds holds the floating IP %s. '%s' "
+                            "shows the gateways",
                             ip, list_command);
     }
     bool is_outage = found->verdict == FLO_NONE || has_only_unfit_gateways(l, &found->ip);
@@ -212,8 +211,8 @@ static void tell_of_stray(const struct flo_ip *ip, const struct mu_problem_reade
 {
     mu_auto_free char *key = plug_format("address/%s", ip->s);
     mu_auto_free char *text = plug_format(
-        "the gateways have the floating address %s, which the masters do not know. Keep "
-        "it with 'muster address add', or give it up with 'muster address remove'",
+        "the gateways have the floating IP %s, which the masters do not know. Keep it "
+        "with 'muster address add', or give it up with 'muster address remove'",
         ip->s);
     const struct mu_finding f = {.key = key, .text = text, .command = list_command};
     reader->tell(reader->arg, &f, NULL);

@@ -65,7 +65,7 @@ static enum flo_outcome look_at_call(struct flo_keeper *k, uint64_t now_ms)
                   WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
     } else if ((now_ms - k->called_ms) / 1000 >= CALL_LIMIT_S) {
         flo_child_kill(&k->call);
-        FLO_PRINT(k->failure, "%s has not ended within %d seconds", k->order.program,
+        FLO_PRINT(k->failure, "%s did not finish within %d seconds", k->order.program,
                   CALL_LIMIT_S);
     } else {
         return FLO_NO_NEWS;
@@ -211,13 +211,13 @@ static enum flo_state describe_other(const struct flo_keeper *k, struct flo_stat
     if (m->crashes > 0) {
         FLO_PRINT(
             s->why,
-            "keepalived has ended, and is started again. See the host's journal%s%s",
+            "keepalived has exited, and is started again. See the host's journal%s%s",
             k->crash[0] != '\0' ? ": " : "", k->crash);
         return FLO_UNFIT;
     }
     return m->phase == FLO_OFF
-               ? explain(s, waiting, "the holder has not learnt of it yet")
-               : explain(s, FLO_STARTING, "it listens for a holder");
+               ? explain(s, waiting, "the active gateway has not learnt of it yet")
+               : explain(s, FLO_STARTING, "it listens for an active gateway");
 }
 
 void flo_keeper_describe(const struct flo_keeper *k, struct flo_status *out)

@@ -210,8 +210,9 @@ static int observe_pruned(const struct rel_record *r, struct rel_observation *o)
                 (r->allowed & PLUG_GUARD_JOB_RUNS) != 0 && r->label.kind == PRJ_APPLY;
             if (found.active_count > 0 && !stops_runs && o->obstacle == NULL) {
                 o->facts.has_running_job = true;
-                o->obstacle = mu_xasprintf(
-                    "The release waits for a run of the job %s to end.", found.now->id);
+                o->obstacle =
+                    mu_xasprintf("The release waits for a run of the job %s to finish.",
+                                 found.now->id);
             }
         }
         job_unref(found.now);

@@ -71,10 +71,10 @@ static const char *task_waiting_for(const struct sched_task *t)
         return "the registry to store the decision to kill it";
     }
     if (t->kill != KILL_NONE) {
-        return "its agent to confirm that it has ended";
+        return "its agent to confirm that it has stopped";
     }
     if (absence_is_silent(t->absence) && t->state != MU_TASK_UNREACHABLE) {
-        return "its host, which is silent";
+        return "its host, which is unresponsive";
     }
     if (task_rare(t)->unknown_ms != 0 && t->app->is_never_twice) {
         return "its host, which the master does not know. If that host is down for good, "

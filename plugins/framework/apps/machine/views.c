@@ -75,7 +75,7 @@ explain_hold(const struct mu_app *def, const struct moves_plan *p, struct mu_buf
         ". Set a lower minimumHealthCapacity, or drain the host with %s--force",
         def->id,
         def->disk_count > 0      ? "persistent volumes on this host"
-        : def->borrows.count > 0 ? "borrowed volumes on this host"
+        : def->borrows.count > 0 ? "shared volumes on this host"
                                  : "an external volume and must stop before it moves",
         p->up, p->up == 1 ? "instance is" : "instances are", p->min_up,
         def->disk_count + def->borrows.count > 0 ? "--move-volumes or " : "");
@@ -120,7 +120,7 @@ static bool moves_explain(const struct scheduler *s,
     if (s->link != LINK_SUBSCRIBED) {
         (void)mu_buf_puts(out, "the connection to a master");
     } else if (slots_are_wanted(g.def)) {
-        (void)mu_buf_puts(out, "the other tasks of its host to end");
+        (void)mu_buf_puts(out, "the other tasks of its host to stop");
     } else if (p.is_held &&
                (g.def->disk_count + g.def->borrows.count > 0 || g.mode != GOAL_RESTART)) {
         /* A restart cannot replace an instance with persistent volumes, because the new
@@ -827,7 +827,8 @@ self_waiting_for(const struct scheduler *s, uint64_t now_ms, struct mu_buf *out)
         (void)mu_buf_puts(out, "the registry to load the apps");
         store_explain(s, out);
     } else if (slow_ms > 0) {
-        (void)mu_buf_printf(out, "the registry, which has not answered for %" PRIu64 " s",
+        (void)mu_buf_printf(out,
+                            "the state store, which has not responded for %" PRIu64 " s",
                             slow_ms / 1000);
         store_explain(s, out);
     } else if (s->link != LINK_SUBSCRIBED) {

@@ -228,7 +228,7 @@ static void put_watch(const struct sched_app *a, uint64_t now_ms, struct mu_buf 
         (void)mu_buf_printf(out, ", watched for another %" PRIu64 " s",
                             seconds_since(now_ms, end_ms + 999));
         if (now_ms < end_ms && now_ms >= later_ms(w->up_ms, a->def->release.watch_ms)) {
-            (void)mu_buf_puts(out, ", because the requests allow no verdict yet");
+            (void)mu_buf_puts(out, ", because the traffic comparison has no result yet");
         }
     }
 }
@@ -335,7 +335,7 @@ put_tie(const struct scheduler *s, const struct sched_app *a, struct mu_buf *out
                             refusal[0] != '\0'
                                 ? refusal
                                 : "there is no offer of this host ('muster node list' "
-                                  "shows whether it has room and takes tasks)");
+                                  "shows whether it has capacity and takes tasks)");
     }
     return h != NULL;
 }
@@ -350,8 +350,8 @@ static void put_awaited_home(const struct scheduler *s,
         missing_put_waiting(h, out);
     } else if (h->resize.why != NULL) {
         (void)mu_buf_printf(
-            out, "the instance waits for room on %s, which has its volumes: %s", h->host,
-            h->resize.why);
+            out, "the instance waits for capacity on %s, which has its volumes: %s",
+            h->host, h->resize.why);
     } else if (!match_kind(def, h->abilities, h->host, &unfit)) {
         (void)mu_buf_printf(out, "%s; this host has the volumes of the instance",
                             unfit.text);
@@ -509,7 +509,7 @@ void waiting_put_app(const struct scheduler *s,
     if (ending > 0) {
         put_ending(ending, &lates, out);
     }
-    put_absent(lates.silent, "is silent", out);
+    put_absent(lates.silent, "is unresponsive", out);
     put_absent(lates.returned, "has just returned", out);
     unsure -= lates.silent.count + lates.returned.count;
     if (unsure > 0) {

@@ -429,7 +429,7 @@ check_once(struct request *q, const struct job *job, const struct jobs_entry *e)
     return e != NULL || m->once_count < m->cfg.once_max || m->expiries.count > 0 ||
            refuse(q, MU_E_LIMIT,
                   "%zu jobs of 'muster job run' are active, which is the limit. Wait for "
-                  "one to end.",
+                  "one to finish.",
                   m->once_count);
 }
 
@@ -443,11 +443,10 @@ static bool check_start(struct request *q, const struct job *once, struct jobs_e
         return false;
     }
     if (e != NULL && e->active_count >= q->m->cfg.active_max) {
-        return refuse(
-            q, MU_E_LIMIT,
-            "The job '%s' has %zu active runs, which is the limit. Stop one, or "
-            "wait for one to end.",
-            e->id, e->active_count);
+        return refuse(q, MU_E_LIMIT,
+                      "The job '%s' has %zu active runs, which is the limit. Stop one, "
+                      "or wait for one to finish.",
+                      e->id, e->active_count);
     }
     return release == NULL ||
            jobs_store_app_size(q->m, release) <= JOBS_DEFINITION_MAX_BYTES ||

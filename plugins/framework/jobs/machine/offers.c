@@ -145,7 +145,7 @@ static const char *agent_obstacle(const struct jobs_machine *m,
         return "is in maintenance";
     }
     if (l->launch.volumes.count > 0 && (o->abilities & MU_CAN_LEND) == 0) {
-        return "needs an upgrade, because its agent cannot lend volumes";
+        return "needs an upgrade, because its agent cannot share volumes";
     }
     if (l->def->time_limit_ms > 0 &&
         (o->abilities & (MU_CAN_EXECUTE | MU_CAN_GROUP)) == 0) {

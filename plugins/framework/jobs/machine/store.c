@@ -207,7 +207,7 @@ static void note_silence(struct jobs_machine *m)
     if (m->cfg.lookups.explain_store != NULL) {
         m->cfg.lookups.explain_store(m->cfg.lookups.arg, &why);
     }
-    note_fault(m, why.len > 0 ? mu_buf_str(&why) : "it does not answer");
+    note_fault(m, why.len > 0 ? mu_buf_str(&why) : "it does not respond");
     m->store_at_ms = MU_NEVER_MS;
 }
 

@@ -15,7 +15,7 @@ static void note_host_state(void *arg, const void *row)
 {
     const struct mu_agent_row *a = row;
     *(const char **)arg = !a->connected                   ? "its agent is away"
-                          : a->silence != MU_SILENCE_NONE ? "it does not answer"
+                          : a->silence != MU_SILENCE_NONE ? "it does not respond"
                           : a->drain != MU_DRAIN_NONE     ? "it is drained"
                           : a->deactivated                ? "it is deactivated"
                                                           : NULL;
@@ -137,7 +137,7 @@ char *jobs_waiting_of_run(const struct jobs_machine *m,
     }
     switch ((enum jobs_phase)l->phase) {
     case JOBS_WAITS_TURN:
-        return mu_xasprintf("The run waits for the end of run %s, which it replaces.",
+        return mu_xasprintf("The run waits for run %s, which it replaces, to stop.",
                             jobs_first_active(r->entry)->id);
     case JOBS_WAITS_AGENTS:
         return wait_for_agents(m);
@@ -187,7 +187,7 @@ static char *wait_for_parents(const struct jobs_machine *m, const struct jobs_en
         }
     }
     if (count == 0) {
-        return mu_xstrdup("The job waits for the end of one of its active runs.");
+        return mu_xstrdup("The job waits for one of its active runs to finish.");
     }
     return mu_xasprintf("The job waits for the next success of %s%s.", mu_buf_str(&names),
                         count > PARENTS_NAMED ? " and others" : "");

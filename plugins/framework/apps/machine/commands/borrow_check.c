@@ -51,8 +51,8 @@ static int refuse_lender(int code,
 {
     o->other.id = borrower;
     (void)snprintf(o->other.without, sizeof(o->other.without),
-                   "Another app borrows a volume of %.100s, so %s", lender, consequence);
-    return mu_fail(&o->err, code, "%.100s borrows a volume of %.100s, so %s", borrower,
+                   "Another app uses a volume of %.100s, so %s", lender, consequence);
+    return mu_fail(&o->err, code, "%.100s uses a volume of %.100s, so %s", borrower,
                    lender, consequence);
 }
 
@@ -67,11 +67,11 @@ static int check_lender(const struct scheduler *s,
     const char *borrower = find_borrower(s, p, c->app_id, NULL);
     if (borrower != NULL && (c->to == NULL || c->to->instances > 1)) {
         o->path = c->to == NULL ? "/id" : "/instances";
-        return refuse_lender(
-            MU_E_INVALID, c->app_id, borrower,
-            c->to == NULL ? "it cannot be deleted. Change or delete the borrower first."
-                          : "it cannot have more than one instance.",
-            o);
+        return refuse_lender(MU_E_INVALID, c->app_id, borrower,
+                             c->to == NULL ? "it cannot be deleted. Change or delete the "
+                                             "app that uses the volume first."
+                                           : "it cannot have more than one instance.",
+                             o);
     }
     /* A cancellation may drop a volume, which borrowers can still use. */
     for (size_t i = 0; borrower != NULL && p->command->type != MU_CMD_DEPLOYMENT_STOP &&
@@ -85,7 +85,7 @@ static int check_lender(const struct scheduler *s,
             o->path = "/container/volumes";
             return refuse_lender(
                 MU_E_INVALID, c->app_id, user,
-                "that volume cannot be dropped. Change the borrower first.", o);
+                "that volume cannot be dropped. Change the app that uses it first.", o);
         }
     }
     return 0;
@@ -127,19 +127,18 @@ static int check_borrow(const struct scheduler *s,
         homes += h->state != HOME_GIVEN_UP;
     }
     const char *why =
-        strcmp(b->lender, c->app_id) == 0         ? "is the borrower itself"
+        strcmp(b->lender, c->app_id) == 0         ? "is the same app"
         : lender == NULL                          ? "does not exist"
         : plug_disk_at(lender, b->volume) == NULL ? "has no such persistent volume"
         : lender->instances > 1                   ? "has more than one instance"
         : homes > 1 ? "has the volumes of several instances. Delete the idle ones first"
         : plug_borrows_from(lender, c->app_id, NULL) && homes == 0
-            ? "borrows from this app, so neither could start"
+            ? "uses a volume of this app, so neither could start"
             : NULL;
-    return why == NULL
-               ? 0
-               : mu_fail(err, MU_E_INVALID,
-                         "The volume '%s' cannot be borrowed from %.100s, which %s.",
-                         b->volume, b->lender, why);
+    return why == NULL ? 0
+                       : mu_fail(err, MU_E_INVALID,
+                                 "The volume '%s' cannot be shared by %.100s, which %s.",
+                                 b->volume, b->lender, why);
 }
 
 static int check_borrower(const struct scheduler *s,
@@ -186,12 +185,11 @@ int borrow_check_unused(const struct scheduler *s,
                         struct outcome *o)
 {
     const char *borrower = find_borrower(s, NULL, lender, volume);
-    return borrower == NULL
-               ? 0
-               : refuse_lender(
-                     MU_E_CONFLICT, lender, borrower,
-                     "its data cannot be deleted. Change or delete the borrower first.",
-                     o);
+    return borrower == NULL ? 0
+                            : refuse_lender(MU_E_CONFLICT, lender, borrower,
+                                            "its data cannot be deleted. Change or "
+                                            "delete the app that uses the volume first.",
+                                            o);
 }
 
 int borrow_check_given_up(const struct scheduler *s,
@@ -215,9 +213,10 @@ int borrow_check_given_up(const struct scheduler *s,
         mu_omap_foreach (e, &s->borrowers) {
             const struct sched_app *a = app_get(s, e->key);
             if (plug_borrows_from(a->def, h->app_id, NULL) && a->tasks.count > 0) {
-                return refuse_lender(
-                    MU_E_CONFLICT, h->app_id, a->id,
-                    "its data cannot be replaced. Scale the borrower to 0 first.", o);
+                return refuse_lender(MU_E_CONFLICT, h->app_id, a->id,
+                                     "its data cannot be replaced. Scale the app that "
+                                     "uses the volume to 0 first.",
+                                     o);
             }
         }
     }

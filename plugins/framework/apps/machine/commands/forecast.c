@@ -295,7 +295,7 @@ static void play_roll(struct forecast *f, struct forecast_app *a)
                 ? " beside the old ones, which canaries need"
                 : " beside the old ones that 'minimumHealthCapacity' keeps";
         refuse_app(f, a,
-                   mu_xasprintf("%zu of %zu new instance%s would find room%s", a->done,
+                   mu_xasprintf("%zu of %zu new instance%s would fit%s", a->done,
                                 a->missing, a->missing == 1 ? "" : "s", beside));
     }
 }
@@ -309,7 +309,7 @@ static void play_every_host(struct forecast *f, struct forecast_app *a)
         a->full += h->taken_by != f->app_number && try_host(f, a, h) >= MATCH_CPUS;
     } else if (a->full > 0) {
         refuse_app(f, a,
-                   mu_xasprintf("%zu host%s would have no room", a->full,
+                   mu_xasprintf("%zu host%s would have no capacity", a->full,
                                 a->full == 1 ? "" : "s"));
     } else {
         a->phase = PHASE_END_OLD;

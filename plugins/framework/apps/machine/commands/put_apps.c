@@ -169,7 +169,7 @@ static int check_quick_failover(const struct scheduler *s,
     return mu_fail(
         &o->err, MU_E_INVALID,
         "'quickFailover' cannot work here, because this app scheduler runs apart from "
-        "the master and does not learn that a host is silent. Leave it out.");
+        "the master and does not learn that a host is unresponsive. Leave it out.");
 }
 
 /* Mesos' executor ends an unhealthy task by itself, and reports no wait status. */

@@ -202,7 +202,7 @@ int resident_check(const struct scheduler *s,
         o->path = "/holdsOnly";
         return mu_fail(&o->err, MU_E_INVALID,
                        "'holdsOnly' of an existing app cannot change. An ordinary app "
-                       "keeps and lends its volumes with 0 instances too.");
+                       "keeps and shares its volumes with 0 instances too.");
     }
     if (rc == 0 && (home_must_hide(app) || app->backup_json != NULL) &&
         s->cfg.has_remote_master) {

@@ -638,7 +638,7 @@ void ahead_put_waiting(const struct scheduler *s,
         return;
     }
     (void)mu_buf_printf(out, "until the new version is fetched: the agent on %s %s%s",
-                        p->host, p->doing != NULL ? "is " : "has not answered yet",
+                        p->host, p->doing != NULL ? "is " : "has not responded yet",
                         p->doing != NULL ? p->doing : "");
     if (p->failure != NULL) {
         (void)mu_buf_printf(out, " (the last attempt failed: %s)", p->failure);

@@ -254,7 +254,7 @@ static void put_obstacle(struct stop_obstacle o, struct mu_buf *out)
 {
     switch (o.kind) {
     case OBSTACLE_ENDING:
-        (void)mu_buf_printf(out, "the instance on %s to end", o.host);
+        (void)mu_buf_printf(out, "the instance on %s to stop", o.host);
         break;
     case OBSTACLE_UNREADY:
         (void)mu_buf_printf(out, "the instance on %s to be ready", o.host);
@@ -266,13 +266,13 @@ static void put_obstacle(struct stop_obstacle o, struct mu_buf *out)
         (void)mu_buf_printf(out, "the instance on %s to go first", o.host);
         break;
     case OBSTACLE_NO_HOLDER:
-        (void)mu_buf_puts(out, "the hosts to find the holder of the role");
+        (void)mu_buf_puts(out, "the hosts to find the primary");
         return;
     case OBSTACLE_NONE:
         return;
     }
     (void)mu_buf_puts(
-        out, " (instances with a roleCheck stop one at a time, the holder last)");
+        out, " (instances with a roleCheck stop one at a time, the primary last)");
 }
 
 bool handover_put_task(const struct scheduler *s,

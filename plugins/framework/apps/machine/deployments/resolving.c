@@ -288,8 +288,8 @@ static void on_waiting(struct scheduler *s,
         r->moved_ms = s->now.mono_ms;
     } else if (s->now.mono_ms - r->moved_ms >= RESOLVE_SILENCE_S * 1000ull) {
         mu_auto_free char *warning =
-            mu_xasprintf("The registry has not answered %s within %u seconds. It may be "
-                         "away, or limit the pulls of that host.",
+            mu_xasprintf("The registry has not responded to %s within %u seconds. It may "
+                         "be down, or limit the pulls of that host.",
                          r->host, RESOLVE_SILENCE_S);
         note_answer(s, r, index, last_digest(a, &image), warning);
         app_mark_dirty(s, a);

@@ -98,14 +98,14 @@ const struct sched_home *lending_find(const struct scheduler *s,
             return NULL;
         }
         if (h->pause.phrase != NULL) {
-            (void)mu_buf_printf(why, "the app borrows a volume of %s, and waits for %s",
+            (void)mu_buf_printf(why, "the app uses a volume of %s, and waits for %s",
                                 b.lender, h->pause.phrase);
             return NULL;
         }
         if (site != NULL && are_apart(site, h)) {
             (void)mu_buf_printf(why,
-                                "the app borrows volumes of %s on %s and of %s on %s, "
-                                "but they must be on one host",
+                                "the app uses volumes of %s on %s and of %s on %s, but "
+                                "they must be on one host",
                                 site->app_id, site->host, h->app_id, h->host);
             return NULL;
         }
@@ -120,7 +120,7 @@ const struct sched_home *lending_find(const struct scheduler *s,
         if (h->is_wanted && home_may_have_data(h) && are_apart(site, h) &&
             strcmp(site->host, h->host) != 0) {
             (void)mu_buf_printf(
-                why, "the app has its own volumes on %s, but borrows those of %s on %s",
+                why, "the app has its own volumes on %s, but uses those of %s on %s",
                 h->host, site->app_id, site->host);
             return NULL;
         }

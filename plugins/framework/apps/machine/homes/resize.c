@@ -226,7 +226,7 @@ void resize_put_waiting(const struct scheduler *s, const char *app_id, struct mu
                             found->resize.why != NULL
                                 ? found->resize.why
                                 : "the host has offered nothing yet ('muster node list' "
-                                  "shows whether it has room and takes tasks)");
+                                  "shows whether it has capacity and takes tasks)");
     }
 }
 

@@ -53,7 +53,7 @@ static bool may_replace(const struct site_search *x)
     const struct sched_home *h = x->old;
     if (is_changing(app_get(x->s, h->app_id))) {
         (void)mu_buf_printf(x->why,
-                            "A deployment is changing %s. Wait for its end, or run "
+                            "A deployment is changing %s. Wait for it to finish, or run "
                             "'muster deployment cancel %s'.",
                             h->app_id, h->app_id + 1);
         return false;
@@ -135,8 +135,8 @@ static const char *users_obstacle(struct site_search *x,
                                   struct mu_resources *room)
 {
     if (would_be_apart(x, x->def, agent->agent_id.s)) {
-        return "the app would wait for the volumes that it borrows on another host "
-               "(--force accepts that)";
+        return "the app would wait for its shared volumes on another host (--force "
+               "accepts that)";
     }
     mu_omap_foreach (e, &x->s->borrowers) {
         const struct mu_app *def = app_definition(x->s, e->key);
@@ -144,7 +144,7 @@ static const char *users_obstacle(struct site_search *x,
             continue;
         }
         if (would_be_apart(x, def, agent->agent_id.s)) {
-            return "an app that borrows the volumes would wait for its other volumes on "
+            return "an app that shares the volumes would wait for its other volumes on "
                    "another host (--force accepts that)";
         }
         /* A borrower with volumes of its own has its room in its home. */
@@ -156,7 +156,7 @@ static const char *users_obstacle(struct site_search *x,
             bool fits = m.matched && mu_resources_subtract(room, &m.resources, NULL) == 0;
             match_result_release(&m);
             if (!fits) {
-                return "an app that borrows the volumes would not fit there (--force "
+                return "an app that shares the volumes would not fit there (--force "
                        "accepts that)";
             }
         }

@@ -246,18 +246,18 @@ static char *explain_end(const struct sched_app *a, const struct planned_move *m
     bool is_known = a->failure != NULL &&
                     strcmp(a->failure->task_id, m->successor.s) == 0 &&
                     a->failure->message != NULL;
-    return mu_xasprintf("its successor on %s has ended%s%.300s", m->row.to_host,
+    return mu_xasprintf("its replacement on %s has exited%s%.300s", m->row.to_host,
                         is_known ? ": " : "", is_known ? a->failure->message : "");
 }
 
 static char *explain_delay(const struct sched_app *a, const struct planned_move *m)
 {
     if (!MU_ID_EMPTY(m->successor)) {
-        return mu_xasprintf("its successor on %s was not up after %u minutes",
+        return mu_xasprintf("its replacement on %s was not up after %u minutes",
                             m->row.to_host, START_WAIT_MS / 60000);
     }
     const char *refusal = needs_refusal(&a->launch);
-    return mu_xasprintf("%s has offered no room for %u s%s%s", m->row.to_host,
+    return mu_xasprintf("%s has offered no capacity for %u s%s%s", m->row.to_host,
                         ROOM_WAIT_MS / 1000, refusal[0] != '\0' ? ": " : "", refusal);
 }
 

@@ -39,7 +39,7 @@ static const char *refusal_of_home(const struct scheduler *s, const struct orpha
     const struct orphan *home = orphan_home_of(s, o);
     if (h != NULL ? h->state == HOME_GIVEN_UP || h->is_being_given_up
                   : home != NULL && home->is_being_deleted) {
-        return "Its volumes were deleted, and go when it ends.";
+        return "Its volumes were deleted, and are removed when it stops.";
     }
     if (h != NULL && h->task != NULL) {
         return "The registry has another task in its volumes.";

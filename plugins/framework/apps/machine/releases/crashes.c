@@ -136,7 +136,7 @@ void crashes_note_exit(struct scheduler *s,
     probation_note_crash(s, t);
     if (take_crash(s, t)) {
         release_on_fault(s, t, status->task_id.s,
-                         state == MU_TASK_FINISHED ? "has ended by itself" : "has failed",
+                         state == MU_TASK_FINISHED ? "exited unexpectedly" : "has failed",
                          status->message);
     }
 }

@@ -53,7 +53,7 @@ static int find_pin_model(const struct scheduler *s,
     return *model != NULL
                ? 0
                : mu_fail(err, MU_E_NOT_FOUND,
-                         "'%s' does not have the version to go back to.", app->id);
+                         "'%s' does not have the version to roll back to.", app->id);
 }
 
 int pins_choose(const struct scheduler *s,

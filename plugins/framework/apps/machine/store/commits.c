@@ -357,7 +357,7 @@ void store_explain(const struct scheduler *s, struct mu_buf *out)
 
 void store_put_slow(const struct scheduler *s, uint64_t now_ms, struct mu_buf *out)
 {
-    mu_buf_printf(out, "the registry has not answered for %" PRIu64 " s",
+    mu_buf_printf(out, "the state store has not responded for %" PRIu64 " s",
                   store_slow_ms(s, now_ms) / 1000);
     store_explain(s, out);
 }
