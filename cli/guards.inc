@@ -2,34 +2,37 @@
 GUARD_FLAG(GUARD_DEPLOYMENTS, "cancel-deployments",
            "Cancel running deployments that block the change.")
 GUARD_FLAG(GUARD_DATA_LOSS, "allow-data-loss",
-           "Continue although a service loses data.")
+           "Continue even if a service loses data.")
 GUARD_FLAG(GUARD_SHARED_DATA, "allow-shared-data",
-           "Add a replica or service beside one that writes the same data.")
+           "Allow a second replica or service to write the same data.")
 GUARD_FLAG(GUARD_MANUAL_SETTINGS, "drop-manual-settings",
-           "Remove backups and domains that were added outside the file and conflict with it.")
+           "Remove backups and domains that were added outside the file and conflict "
+           "with it.")
 GUARD_FLAG(GUARD_JOB_RUNS, "stop-job-runs",
            "Stop the active runs of the jobs to delete.")
 GUARD_FLAG(GUARD_EMPTY_VOLUMES, "allow-empty-volumes",
-           "Roll back although deleted volumes return empty.")
+           "Roll back even if deleted volumes are recreated empty.")
 GUARD_FLAG(GUARD_SUBPROJECTS, "allow-subprojects",
            "Also change the projects nested in this one.")
 GUARD_FLAG(GUARD_SECRETS, "allow-missing-secrets",
-           "Deploy although a secret is not stored.")
+           "Deploy even if a secret is not stored.")
 GUARD_FLAG(GUARD_PLATFORM, "allow-other-platform",
            "Accept an image for another CPU architecture.")
 GUARD_FLAG(GUARD_UNKNOWN_IMAGE, "allow-unknown-image",
-           "Deploy an image that no host can inspect. The volumes that it declares are not persistent.")
+           "Deploy an image that no host can inspect. The volumes that it declares are "
+           "not persistent.")
 GUARD_FLAG(GUARD_PULL, "ignore-pull-failures",
            "Keep the current image if a pull fails.")
 GUARD_FLAG(GUARD_PORTS, "allow-closed-ports",
-           "Deploy although no gateway can open a published port.")
+           "Deploy even if no gateway can open a published port.")
 GUARD_FLAG(GUARD_AUTOSCALE, "allow-idle-autoscale",
            "Accept an autoscaling target that cannot be measured.")
 GUARD_FLAG(GUARD_NETWORK, "allow-partial-network",
-           "Move to the private network although hosts lack it.")
+           "Move to the private network even if some hosts do not support it.")
 GUARD_FLAG(GUARD_PROJECT_NAME, "rename-project",
            "Accept another spelling of the project's name.")
 GUARD_FLAG(GUARD_VOLUME_NAMES, "rename-volumes",
-           "Accept a changed key or name of a volume, even if a service then gets other data.")
+           "Accept a changed key or name of a volume, even if a service then gets other "
+           "data.")
 GUARD_FLAG(GUARD_FILE_ROLLBACK, "no-file-rollback",
            "Replace mounted files even if the old ones cannot be saved for a rollback.")

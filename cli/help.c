@@ -73,8 +73,8 @@ void cli_help_list(const char *group, struct mu_buf *out)
 static const char usage_line[] = "Usage: muster COMMAND [OPTION...] [ARGUMENT...]\n";
 
 static const char other_words[] =
-    "'host' works for 'node', also as an option. 'delete' and 'remove' work for each "
-    "other, and so do 'create' and 'add'.";
+    "'host' is an alias of 'node', also as an option. 'delete' and 'remove' are "
+    "interchangeable, and so are 'create' and 'add'.";
 
 void cli_help_everyday(struct mu_buf *out)
 {
@@ -83,24 +83,23 @@ void cli_help_everyday(struct mu_buf *out)
         out,
         "\n"
         "Deploy:\n"
-        "  compose up|down|ps|logs     a project, as with docker compose\n"
-        "  diff, apply                 show, and make, the changes that files define\n"
+        "  compose up|down|ps|logs     manage a project, as with docker compose\n"
+        "  diff, apply                 preview or apply changes from definition files\n"
         "  run, job run                start an app, or run a command once\n"
-        "  app set|scale|rollback      change an app, or go back\n"
-        "Look and debug:\n"
-        "  status, history             what is wrong, and who changed what\n"
-        "  app list|show|why|logs      apps and projects, their faults and output\n"
-        "  task exec, forward          a shell in a task, or its port on this machine\n"
+        "  app set|scale|rollback      change an app, or roll it back\n"
+        "Inspect and debug:\n"
+        "  status, history             show problems, and who changed what\n"
+        "  app list|show|why|logs      inspect apps and projects, and read their logs\n"
+        "  task exec, forward          open a shell in a task, or forward a local port\n"
         "Data:\n"
-        "  secret set|list             passwords and keys for apps\n"
-        "  volume list|backup|restore  the data of apps\n"
+        "  secret set|list             manage passwords and keys for apps\n"
+        "  volume list|backup|restore  manage persistent data\n"
         "Cluster:\n"
-        "  local, init                 try Muster here, or begin a real cluster\n"
-        "  node list|drain|reboot      the hosts\n"
-        "  login, user add             sign in, or invite a person\n"
-        "\n"
-        "All commands: muster help all        One of them: muster help app logs\n"
-        "Flags of daemons: muster master --help, muster agent --help\n");
+        "  local, init                 try Muster locally, or create a real cluster\n"
+        "  node list|drain|reboot      manage hosts\n"
+        "  login, user add             sign in, or invite a user\n\n"
+        "All commands: muster help all        One command: muster help app logs\n"
+        "Daemon flags: muster master --help, muster agent --help\n");
 }
 
 void cli_help_all(struct mu_buf *out)
@@ -297,32 +296,37 @@ static void put_troff_command(struct mu_buf *out, const struct cli_command *c)
 }
 
 static const char manual_head[] =
-    ".SH NAME\nmuster \\- run apps on a cluster, and look at them\n"
+    ".SH NAME\nmuster \\- deploy and inspect apps on a cluster\n"
     ".SH SYNOPSIS\n.B muster\n.I COMMAND\n.RI [ OPTION... ] \" \" [ ARGUMENT... ]\n"
     ".SH DESCRIPTION\n"
-    "These commands talk to the masters of a cluster. muster(8) describes the commands "
-    "that\nrun masters and agents.\n"
+    "These commands talk to the masters of a cluster. "
+    "muster(8) describes the commands that\n"
+    "run masters and agents.\n"
     ".SH COMMANDS\n";
 
 static const char manual_tail[] =
     ".SH EXIT STATUS\n"
-    ".TP\n.B 0\nThe command has done its work, and a deployment has succeeded.\n"
+    ".TP\n.B 0\nThe command succeeded, including any deployment.\n"
     ".TP\n.B 1\nA master has refused the request, or the deployment did not succeed.\n"
-    ".TP\n.B 2\nThe command line is wrong.\n"
-    ".TP\n.B 3\nNo master answers, or none leads.\n"
+    ".TP\n.B 2\nThe command line is invalid.\n"
+    ".TP\n.B 3\nNo master responds, or there is no leader.\n"
     ".TP\n.B 4\nThe app, job, task, node or deployment does not exist.\n"
     ".TP\n.B 5\nThe app exists already, has changed since the diff, or a running "
-    "deployment is in the way.\n"
+    "deployment blocks "
+    "the change.\n"
     ".TP\n.B 6\nThe \\-\\-timeout has expired. The deployment continues.\n"
-    ".TP\n.B 7\nmuster diff has found changes, network check a faulty pair, or network "
-    "why a denial.\n"
-    ".TP\n.B 125\nmuster task exec, job run or job start could not run the program. "
-    "Otherwise their status is the program\\(aqs.\n"
+    ".TP\n.B 7\nmuster diff has found changes, network check has found a connection "
+    "problem, or "
+    "network why has found that access is denied.\n"
+    ".TP\n.B 125\nmuster task exec, job run or job start could not run the command. "
+    "Otherwise their "
+    "status is the command\\(aqs.\n"
     ".TP\n.B 130\nCtrl\\-C. A deployment continues.\n"
     ".SH ENVIRONMENT\n"
     ".TP\n.B MUSTER_URL\nThe address of a master, or several separated by commas. If one "
-    "does not\nanswer, the next one is asked. Example: http://m1:8080,http://m2:8080\n"
-    ".TP\n.B NO_COLOR\nSwitches colours off if it is not empty.\n"
+    "does not\n"
+    "respond, the next one is tried. Example: http://m1:8080,http://m2:8080\n"
+    ".TP\n.B NO_COLOR\nDisables colours if it is not empty.\n"
     ".SH SEE ALSO\nmuster(8)\n";
 
 void cli_help_manual(struct mu_buf *out)

@@ -9,7 +9,7 @@
 #define PROJECT_NAME_HELP                                                                \
     "For a Compose file: the project. Default: the name that Compose would choose."
 #define FORCED_RESTORE_HELP                                                              \
-    "Restore although this also replaces shared volumes, skips volumes of the backup, "  \
+    "Restore even if this also replaces shared volumes, skips volumes of the backup, "   \
     "leaves a bind mount on the old host, or separates a service from its shared "       \
     "volumes."
 
@@ -25,8 +25,8 @@ static const struct {
     {"node remove", CLI_FORCE,
      "Do not wait until an unresponsive host is marked unreachable."},
     {"credential separate", CLI_FORCE,
-     "Continue although older masters could lock hosts out."},
-    {"credential end-shared", CLI_FORCE, "Continue although hosts may be locked out."},
+     "Continue even if older masters could lock hosts out."},
+    {"credential end-shared", CLI_FORCE, "Continue even if hosts may be locked out."},
     {"deployment cancel", CLI_FORCE,
      "Leave the apps as they are, instead of rolling them back."},
     {"image push", CLI_FORCE, "The same as --allow-other-platform."},

@@ -30,17 +30,18 @@
         CLI_TIME_LIMIT, CLI_RETRIES
 #define RUN_TEXT                                                                         \
     "The exit status is that of the task, or 125 if the run has failed in another way. " \
-    "Ctrl-C stops the task, and a second Ctrl-C leaves at once. With --json, the run "   \
-    "is printed at its end, and all of the task's output goes to standard error."
+    "Ctrl-C stops the task, and a second Ctrl-C exits immediately. With --json, the "    \
+    "run is printed when it finishes, and all of the task's output goes to standard "    \
+    "error."
 #define TASK_TEXT                                                                        \
-    "TASK is a name such as web.3b7e11, an id, the beginning of an id, an app that has " \
-    "a single task, or POD:CONTAINER."
+    "TASK is a name such as web.3b7e11, an id, an id prefix, an app that has a single "  \
+    "task, or POD:CONTAINER."
 
 const struct cli_command cli_area_apps[] = {
     {.heading = "Deploy",
      .name = "status",
      .arguments = "",
-     .summary = "show the leader, the agents, and what is wrong",
+     .summary = "show the leader, the agents, and any problems",
      .options = CLI_OPTIONS(CLI_DETAILS),
      .run = cli_status},
     {.name = "run",
@@ -48,12 +49,10 @@ const struct cli_command cli_area_apps[] = {
      .summary = "start an app from an image or a command",
      .text = "The first argument is an image if it is the only argument, or if it has a "
              "tag or a path: redis, redis:7, acme/shop. Anything else is run as a "
-             "command on the host. An argument that has blanks or begins with /, . or ~ "
-             "is always a command. Use --image or --native to override these rules.\n"
-             "\n"
+             "command on the host. An argument that has spaces or begins with /, . or ~ "
+             "is always a command. Use --image or --native to override these rules.\n\n"
              "A command on the host gets a free port in $PORT0, and must listen there. "
-             "'muster app show' shows the port.\n"
-             "\n"
+             "'muster app show' shows the port.\n\n"
              "  muster run redis:7\n"
              "  muster run --name web -n 3 -p 80 nginx\n"
              "  muster run 'python3 -m http.server $PORT0'\n"
@@ -69,28 +68,23 @@ const struct cli_command cli_area_apps[] = {
     {.name = "diff",
      .arguments = "",
      .summary = "show what 'muster apply' would change",
-     .text =
-         "It shows each member that changes, which instances would restart, and "
-         "whether the new ones would fit. Values that look like passwords are hidden. "
-         "It builds images, but pushes none. The exit status is 0 if nothing would "
-         "change, and 7 otherwise.\n"
-         "\n"
-         "  muster diff -f deploy/",
+     .text = "Shows each field that changes, which instances would restart, and whether "
+             "the new ones would fit. Values that look like passwords are hidden. It "
+             "builds images, but does not push them. The exit status is 0 if nothing "
+             "would change, and 7 otherwise.\n\n"
+             "  muster diff -f deploy/",
      .options = CLI_OPTIONS(APPLIES, CLI_TIMEOUT, CLI_PLAN_GUARDS),
      .run = cli_diff},
     {.name = "apply",
      .arguments = "",
-     .summary = "make the cluster run what files of YAML or JSON define",
-     .text =
-         "-f names a file, a folder, or - for standard input. The files define apps, "
-         "pods, jobs and groups completely: a member that they lack gets its default. "
-         "One "
-         "deployment makes all changes, and the exit status is 0 only if it succeeds. "
-         "With --timeout, the command first waits for a deployment that is in the way. "
-         "It never undoes an apply that has begun later.\n"
-         "\n"
-         "  muster apply -f shop.yaml\n"
-         "  muster apply -f deploy/ --prune --timeout=10m",
+     .summary = "deploy the definitions in YAML or JSON files",
+     .text = "-f names a file, a directory, or - for standard input. The files define "
+             "apps, pods, jobs and groups completely: an omitted field is reset to its "
+             "default. One deployment makes all changes, and the exit status is 0 only "
+             "if it succeeds. With --timeout, the command first waits for a deployment "
+             "that blocks the change. It never undoes an apply that started later.\n\n"
+             "  muster apply -f shop.yaml\n"
+             "  muster apply -f deploy/ --prune --timeout=10m",
      .options = CLI_OPTIONS(APPLIES,
                             CLI_DEPLOYS,
                             CLI_EXPECT,
@@ -122,10 +116,9 @@ const struct cli_command cli_area_apps[] = {
     {.name = "app create",
      .arguments = "FILE|-",
      .summary = "create an app, a pod, a list of apps or a group from a file",
-     .text = "Definitions have the form of Marathon's API. If FILE is -, the command "
-             "reads standard input. An unknown member is refused in a terminal. Scripts "
-             "get a warning.\n"
-             "\n"
+     .text = "Definitions use the format of Marathon's API. If FILE is -, the command "
+             "reads standard input. An unknown field is an error in a terminal. Scripts "
+             "get a warning.\n\n"
              "  muster app create web.json\n"
              "  echo '{\"id\": \"web\", \"cmd\": \"sleep 100\"}' | muster app create -",
      .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_REPLACE, CLI_CHANGE_GUARDS),
@@ -135,11 +128,10 @@ const struct cli_command cli_area_apps[] = {
      .run = cli_app_create},
     {.name = "app set",
      .arguments = "APP [KEY=VALUE...]",
-     .summary = "change an app, instance by instance",
-     .text = "A key is a member of the app's definition. Dots select nested members, "
-             "and [0] the first element of a list. A value may be JSON. A "
-             "hyphen after the name of a variable or label removes it.\n"
-             "\n"
+     .summary = "change an app with a rolling update",
+     .text = "A key is a field of the app's definition. Dots select nested fields, and "
+             "[0] the first element of a list. A value may be JSON. A hyphen after the "
+             "name of an environment variable or label removes it.\n\n"
              "  muster app set web cpus=0.5 mem=1GB\n"
              "  muster app set web image=nginx:1.25\n"
              "  muster app set web --env LEVEL=debug --env OLD-\n"
@@ -164,7 +156,7 @@ const struct cli_command cli_area_apps[] = {
      .run = cli_app_scale},
     {.name = "app restart",
      .arguments = "APP|PROJECT",
-     .summary = "replace all instances, while enough of them serve users",
+     .summary = "restart all instances with a rolling update",
      .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_CHANGE_GUARDS, GUARD_SUBPROJECTS),
      .least = 1,
      .most = 1,
@@ -172,7 +164,7 @@ const struct cli_command cli_area_apps[] = {
      .run = cli_restart_app_or_project},
     {.name = "app stats",
      .arguments = "APP|PROJECT",
-     .summary = "draw the requests, errors, CPU and memory of an app",
+     .summary = "graph the requests, errors, CPU and memory of an app",
      .text = CLI_STATS_TEXT,
      .options = CLI_OPTIONS(CLI_STATS_SINCE),
      .least = 1,
@@ -181,21 +173,21 @@ const struct cli_command cli_area_apps[] = {
      .run = cli_app_stats},
     {.name = "app versions",
      .arguments = "APP|PROJECT",
-     .summary = "list the versions of an app, what changed, and which ran well",
+     .summary = "list an app's versions, with their changes and results",
      .least = 1,
      .most = 1,
      .first = CLI_APP,
      .run = cli_versions_app_or_project},
     {.name = "app rollback",
      .arguments = "APP|PROJECT [VERSION]",
-     .summary = "go back to the last version that ran well",
-     .text = "VERSION is a number of 'muster app versions', or the time of a version. "
-             "Without it, each rollback goes further back, and skips the releases that "
-             "failed or were cancelled. The rollback takes the place of a release that "
-             "is still running. The number of instances does not change. The backups "
-             "and the limits on who may reach the app stay too. Secrets get their old "
-             "values. A project goes back to a whole release, with its jobs and its "
-             "replicas. A service that was added since stops, and keeps its volumes.",
+     .summary = "roll back to the last working version",
+     .text = "VERSION is a number from 'muster app versions', or a version's timestamp. "
+             "Without it, each rollback selects the next older version, and skips "
+             "releases that failed or were cancelled. A rollback replaces a release that "
+             "is still in progress. It keeps the number of instances, the backup "
+             "settings and the access restrictions. Secrets return to their old values. "
+             "A project rolls back to a whole release, including its jobs and replica "
+             "counts. A service that was added later is stopped, and keeps its volumes.",
      .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_ROLLBACK_GUARDS),
      .least = 1,
      .most = 2,
@@ -205,14 +197,12 @@ const struct cli_command cli_area_apps[] = {
     {.name = "app delete",
      .arguments = "APP...",
      .summary = "stop apps and delete them",
-     .text =
-         "First the command names the apps' volumes, with their hosts and sizes, and "
-         "the apps that depend on the deleted ones. If there are any, it asks in a "
-         "terminal. Scripts are not asked.\n"
-         "\n"
-         "Agents keep the data of persistent volumes for their --volume_retention, and "
-         "'muster volume restore' brings it back. Older agents, and those of Mesos, "
-         "destroy it at once. The command says which is the case.",
+     .text = "First lists the apps' volumes, with their hosts and sizes, and the apps "
+             "that depend on the deleted ones. If there are any, it asks for "
+             "confirmation in a terminal. Scripts are not asked.\n\n"
+             "Agents keep the data of persistent volumes for their --volume_retention, "
+             "and 'muster volume restore' restores it. Older agents, and those of Mesos, "
+             "destroy it immediately. The command says which is the case.",
      .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_YES),
      .least = 1,
      .most = CLI_ANY_NUMBER,
@@ -221,13 +211,11 @@ const struct cli_command cli_area_apps[] = {
      .run = cli_app_delete},
     {.name = "app logs",
      .arguments = "APP",
-     .summary = "print the output of all tasks of an app or a project",
+     .summary = "show the logs of an app or a project",
      .text = "With --follow, tasks that start later are shown too. If there are several "
-             "tasks, each line begins with the name of its task.\n"
-             "\n"
-             "--grep and --since search running and ended tasks on all hosts. They print "
-             "the newest 1000 lines, or as many as --tail says.\n"
-             "\n"
+             "tasks, each line begins with the name of its task.\n\n"
+             "--grep and --since search running and stopped tasks on all hosts. They "
+             "print the newest 1000 lines, or as many as --tail says.\n\n"
              "  muster app logs -f --tail=20 web\n"
              "  muster app logs web --grep='error|panic' --since=2h",
      .options = CLI_OPTIONS(LOGS, CLI_GREP, CLI_LOGS_SINCE, CLI_CONTEXT),
@@ -239,13 +227,13 @@ const struct cli_command cli_area_apps[] = {
      .name = "job run",
      .arguments = "[--] COMMAND [ARGUMENT...]",
      .summary = "run a command once, and show its output",
-     .text = "Several words reach the program as they are. A single word may be a line "
-             "for the shell. With --image alone, the image's own command runs.\n"
-             "\n" RUN_TEXT "\n"
-             "\n"
-             "  muster job run -- uname -a\n"
-             "  muster job run --image debian 'ls /etc | wc -l'\n"
-             "  muster job run --name shop.migrate --like shop/web -- ./migrate --all",
+     .text =
+         "Multiple arguments are passed to the process unchanged. A single argument can "
+         "be a shell command line. With --image alone, the image's own command runs.\n\n"
+         "" RUN_TEXT "\n\n"
+         "  muster job run -- uname -a\n"
+         "  muster job run --image debian 'ls /etc | wc -l'\n"
+         "  muster job run --name shop.migrate --like shop/web -- ./migrate --all",
      .options = CLI_OPTIONS(DEFINES_JOB, CLI_DETACH, VERB_INPUT),
      .most = CLI_ANY_NUMBER,
      .first = CLI_PROGRAM,
@@ -253,10 +241,9 @@ const struct cli_command cli_area_apps[] = {
      .run = cli_job_run},
     {.name = "job create",
      .arguments = "[--] COMMAND [ARGUMENT...]",
-     .summary = "store a job that runs on a schedule, or by hand",
-     .text = "The command is read as by 'muster job run'. For all other members of a "
-             "job, write a file for 'muster apply'.\n"
-             "\n"
+     .summary = "create a job that runs on a schedule or on demand",
+     .text = "COMMAND works as in 'muster job run'. To set other fields of a job, write "
+             "a file for 'muster apply'.\n\n"
              "  muster job create --name tidy --schedule '30 2 * * *' -- /opt/tidy",
      .options = CLI_OPTIONS(DEFINES_JOB, CLI_SCHEDULE, CLI_TIMEZONE, CLI_REPLACE),
      .most = CLI_ANY_NUMBER,
@@ -271,7 +258,7 @@ const struct cli_command cli_area_apps[] = {
      .run = cli_job_list},
     {.name = "job show",
      .arguments = "JOB",
-     .summary = "show a job: its definition, its next five times and its last run",
+     .summary = "show a job's definition, next five run times and last run",
      .text = "JOB is an id such as shop.backup, or a path such as /shop/backup.",
      .least = 1,
      .most = 1,
@@ -289,9 +276,9 @@ const struct cli_command cli_area_apps[] = {
     {.name = "job stop",
      .arguments = "JOB [RUN]",
      .summary = "stop the active runs of a job, or one of them",
-     .text = "The command waits until they have ended. They count as failed, and the "
-             "schedule goes on. After --force, a task on an unreachable host may still "
-             "run until that host returns.",
+     .text = "Waits until the runs have stopped. They count as failed, and the schedule "
+             "stays active. After --force, a task on an unreachable host may still run "
+             "until that host returns.",
      .options = CLI_OPTIONS(CLI_FORCE_RUNS, CLI_DETACH),
      .least = 1,
      .most = 2,
@@ -300,7 +287,7 @@ const struct cli_command cli_area_apps[] = {
      .run = cli_job_stop},
     {.name = "job runs",
      .arguments = "JOB",
-     .summary = "list the runs of a job, and the times that it has missed",
+     .summary = "list the runs of a job, including missed runs",
      .options = CLI_OPTIONS(CLI_LAST),
      .least = 1,
      .most = 1,
@@ -308,8 +295,8 @@ const struct cli_command cli_area_apps[] = {
      .run = cli_job_runs},
     {.name = "job logs",
      .arguments = "JOB [RUN]",
-     .summary = "print the output of a job's last run, or of the named one",
-     .text = "The attempts of a run follow each other. Ctrl-C does not stop the run.",
+     .summary = "show the logs of a job's last run, or of a given run",
+     .text = "The attempts of a run are shown in order. Ctrl-C does not stop the run.",
      .options = CLI_OPTIONS(LOGS),
      .least = 1,
      .most = 2,
@@ -344,7 +331,7 @@ const struct cli_command cli_area_apps[] = {
      .run = cli_task_show},
     {.name = "task logs",
      .arguments = "TASK",
-     .summary = "print the output of a task, even if it has ended",
+     .summary = "show the logs of a running or stopped task",
      .text = TASK_TEXT,
      .options = CLI_OPTIONS(LOGS),
      .least = 1,
@@ -365,13 +352,10 @@ const struct cli_command cli_area_apps[] = {
      .run = cli_task_files},
     {.name = "task exec",
      .arguments = "TASK [COMMAND [ARGUMENT...]]",
-     .summary = "run a command in the container of a task; without COMMAND, a shell",
-     .text = "TASK is a name, an id, the beginning of an id, an app, or POD:CONTAINER. "
-             "If there are "
-             "several tasks, the first one is taken.\n"
-             "\n"
-             "The exit status is that of the command, or 125 if it could not run.\n"
-             "\n"
+     .summary = "run a command or a shell in a task's container",
+     .text = "TASK is a name, an id, an id prefix, an app, or POD:CONTAINER. If there "
+             "are several tasks, the first one is used.\n\n"
+             "The exit status is that of the command, or 125 if it could not run.\n\n"
              "  muster task exec web\n"
              "  muster task exec web tar c /data > data.tar",
      .options = CLI_OPTIONS(CLI_INTERACTIVE, CLI_TTY, CLI_NO_TTY),
@@ -383,10 +367,9 @@ const struct cli_command cli_area_apps[] = {
     {.name = "task kill",
      .arguments = "TASK...",
      .summary = "kill tasks; their apps start replacements",
-     .text =
-         "An instance with persistent volumes starts again on the same host, with its "
-         "data. If the host will never come back, give up the data with --wipe. Then "
-         "the instance starts on another host.",
+     .text = "An instance with persistent volumes starts again on the same host, with "
+             "its data. If the host will never come back, discard the data with --wipe. "
+             "Then the instance starts on another host.",
      /* The options of CLI_DEPLOYS matter only with --scale, because only --scale starts a
       * deployment. */
      .options = CLI_OPTIONS(CLI_SCALE, CLI_WIPE, CLI_DEPLOYS),
@@ -397,13 +380,12 @@ const struct cli_command cli_area_apps[] = {
      .run = cli_task_kill},
     {.name = "forward",
      .arguments = "APP|TASK [LOCAL:]PORT",
-     .summary = "bring a port of an app to this machine, through the master",
+     .summary = "forward a local port to an app, through the master",
      .text = "PORT is a TCP port inside the task, and need not be published. The command "
-             "listens on loopback only, at LOCAL or else at the same number. A LOCAL of "
-             "0 takes a free port. New connections follow a replaced task, and prefer "
-             "the instance that has the app's role. It needs the same right as 'muster "
-             "task exec'.\n"
-             "\n"
+             "listens on loopback only, on port LOCAL, which defaults to PORT. A LOCAL "
+             "of 0 selects a free port. New connections go to the replacement if a task "
+             "is replaced, and prefer the app's primary. You need the same permission as "
+             "'muster task exec'.\n\n"
              "  muster forward shop/db 5432\n"
              "  muster forward shop/web 8000:80",
      .least = 2,

@@ -22,10 +22,9 @@ const struct cli_command cli_area_compose[] = {
      .first = CLI_TEXT,
      .rest = CLI_TEXT,
      .heading = "Compose projects",
-     .summary = "release the project, or some of its services",
-     .text = "It builds the images, and deploys what has changed. "
-             "Without -d or --wait, it then follows the output. Ctrl-C only detaches.\n"
-             "\n"
+     .summary = "deploy the project, or some of its services",
+     .text = "Builds the images, and deploys what has changed. Without -d or --wait, it "
+             "then follows the logs. Ctrl-C only detaches.\n\n"
              "  muster compose up -d\n"
              "  muster compose -f compose.yaml -f cluster.yaml -p shop up --wait",
      .options = CLI_OPTIONS(VERB_DETACH,
@@ -58,7 +57,7 @@ const struct cli_command cli_area_compose[] = {
      .rest = CLI_TEXT,
      .summary = "stop the project, and keep its data",
      .text = "Stops the services that the files, profiles and arguments select. The next "
-             "'up' has the data again. --volumes deletes their volumes, but keeps bind "
+             "'up' reuses their data. --volumes deletes their volumes, but keeps bind "
              "mounts such as ./data.",
      .options = CLI_OPTIONS(VERB_VOLUMES,
                             VERB_REMOVE_PROJECT,
@@ -86,7 +85,7 @@ const struct cli_command cli_area_compose[] = {
      .most = CLI_ANY_NUMBER,
      .first = CLI_TEXT,
      .rest = CLI_TEXT,
-     .summary = "print the output of all services and jobs",
+     .summary = "show the logs of all services and jobs",
      .options = CLI_OPTIONS(VERB_FOLLOW,
                             VERB_TAIL,
                             VERB_SINCE,
@@ -115,11 +114,10 @@ const struct cli_command cli_area_compose[] = {
      .rest = CLI_TEXT,
      .has_program = true,
      .summary = "run a command in a new container of a service",
-     .text =
-         "The container has the image, variables, volumes and networks that the file "
-         "gives the service. The services that it depends on start if they do not run.\n"
-         "\n"
-         "  muster compose run --rm web ./manage.py migrate",
+     .text = "The container has the image, environment variables, volumes and networks "
+             "that the file gives the service. The services that it depends on are "
+             "started if they are not running.\n\n"
+             "  muster compose run --rm web ./manage.py migrate",
      .options = CLI_OPTIONS(RUNS,
                             BUILDS,
                             VERB_RM,
@@ -138,9 +136,9 @@ const struct cli_command cli_area_compose[] = {
      .most = CLI_ANY_NUMBER,
      .first = CLI_TEXT,
      .rest = CLI_TEXT,
-     .summary = "replace the instances of the services",
-     .text = "It sends no files, and refuses if mounted files differ from the deployed "
-             "ones. 'up' sends them.",
+     .summary = "restart the services in new containers",
+     .text = "A restart does not upload files, and fails if local bind-mounted files "
+             "differ from the deployed copies. Use 'up' to upload them.",
      .options = CLI_OPTIONS(VERB_KEEP_FILES, VERB_GRACE, VERB_FORCE, STATE_GUARDS),
      VERB},
     {.name = "compose stop",
@@ -227,9 +225,8 @@ const struct cli_command cli_area_compose[] = {
      .most = 1,
      .first = CLI_TEXT,
      .summary = "replace the data in the volumes with a backup",
-     .text = "It needs --backup, and the role operator. The host keeps the replaced data "
-             "for its --volume_retention.\n"
-             "\n"
+     .text = "Requires --backup and the operator role. The host keeps the replaced data "
+             "for its --volume_retention.\n\n"
              "  muster compose restore db --backup=latest",
      .options = CLI_OPTIONS(CLI_FROM_BACKUP,
                             CLI_AT_NODE,
@@ -287,9 +284,9 @@ const struct cli_command cli_area_compose[] = {
      .most = 2,
      .first = CLI_FILE,
      .rest = CLI_FILE,
-     .summary = "copy files into running instances, or out of one",
-     .text = "One side is SERVICE:PATH. The other is a path of this machine, or - for a "
-             "tar archive.",
+     .summary = "copy files to or from running instances",
+     .text =
+         "One side is SERVICE:PATH. The other is a local path, or - for a tar archive.",
      .options = CLI_OPTIONS(VERB_INDEX, VERB_ARCHIVE, VERB_FOLLOW_LINK),
      VERB},
     {.name = "compose config",
@@ -298,7 +295,7 @@ const struct cli_command cli_area_compose[] = {
      .first = CLI_TEXT,
      .rest = CLI_TEXT,
      .is_local = true,
-     .summary = "print the project as one file",
+     .summary = "print the merged and resolved Compose file",
      .options = CLI_OPTIONS(VERB_QUIET,
                             VERB_FILE_FORMAT,
                             VERB_OUTPUT,

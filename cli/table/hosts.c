@@ -13,7 +13,7 @@ const struct cli_command cli_area_hosts[] = {
     {.heading = "Hosts and the network",
      .name = "node list",
      .arguments = "",
-     .summary = "list the agents' hosts, with what is reserved on them",
+     .summary = "list the hosts and their reserved resources",
      .run = cli_node_list},
     {.name = "node show",
      .arguments = "HOST",
@@ -24,7 +24,7 @@ const struct cli_command cli_area_hosts[] = {
      .run = cli_node_show},
     {.name = "node stats",
      .arguments = "HOST",
-     .summary = "draw the requests, errors, CPU and memory of a host",
+     .summary = "graph the requests, errors, CPU and memory of a host",
      .text = CLI_STATS_TEXT,
      .options = CLI_OPTIONS(CLI_STATS_SINCE),
      .least = 1,
@@ -33,7 +33,7 @@ const struct cli_command cli_area_hosts[] = {
      .run = cli_node_stats},
     {.name = "node drain",
      .arguments = "HOST",
-     .summary = "move all tasks away from a host, and wait until it is free",
+     .summary = "move all tasks away from a host, and wait until it is empty",
      .text = "New instances start on other hosts first. An old instance is stopped when "
              "enough others are healthy. The command shows what the last tasks wait for. "
              "An instance with volumes cannot start elsewhere first, so it stays if its "
@@ -57,7 +57,7 @@ const struct cli_command cli_area_hosts[] = {
      .run = cli_node_drain},
     {.name = "node reboot",
      .arguments = "HOST...",
-     .summary = "reboot hosts one after the other, without a failed request",
+     .summary = "reboot hosts one at a time, draining each first",
      .text =
          "Before each host, the command waits until all apps are healthy and the masters "
          "keep a quorum without the host. "
@@ -76,7 +76,7 @@ const struct cli_command cli_area_hosts[] = {
      .run = cli_node_reboot},
     {.name = "node undrain",
      .arguments = "HOST",
-     .summary = "let tasks start on a host again",
+     .summary = "allow tasks on a drained host again",
      .least = 1,
      .most = 1,
      .first = CLI_NODE,
@@ -96,11 +96,10 @@ const struct cli_command cli_area_hosts[] = {
      .arguments = "HOST",
      .summary = "remove a dead host from the cluster",
      .text = "Make sure that the host is switched off. Its instances start on other "
-             "hosts, and those with persistent volumes begin with empty volumes. An "
+             "hosts, and those with persistent volumes start with empty volumes. An "
              "instance with backups waits for 'muster volume restore' instead. In a "
-             "terminal, the command asks first. The host's credential is revoked. To "
-             "remove a host that still runs, use "
-             "'muster node drain --gone'.",
+             "terminal, the command asks for confirmation. The host's credential is "
+             "revoked. To remove a host that still runs, use 'muster node drain --gone'.",
      .options = CLI_OPTIONS(CLI_YES, CLI_FORCE),
      .least = 1,
      .most = 1,
@@ -108,7 +107,7 @@ const struct cli_command cli_area_hosts[] = {
      .run = cli_node_remove},
     {.name = "rebalance",
      .arguments = "",
-     .summary = "move instances to emptier hosts",
+     .summary = "move instances to less loaded hosts",
      .text = "The load of a host is the share of its CPUs or memory that is reserved, "
              "whichever is larger. Each move follows its app's upgradeStrategy, as in a "
              "drain. Apps stay where they are if they have volumes or everyHost, are "
@@ -120,37 +119,34 @@ const struct cli_command cli_area_hosts[] = {
     {.name = "service list",
      .arguments = "[APP|GROUP]",
      .summary = "list the addresses of apps, and how many instances get traffic",
-     .text = "Names that end in .muster work inside the cluster. The other addresses are "
-             "those of gateways. Problems of apps and of hosts follow the table. Apps "
-             "without an address are left out, except with --json.\n"
-             "\n"
+     .text = "Names that end in .muster work inside the cluster. The other addresses "
+             "belong to gateways. Any app or host problems are listed below the table. "
+             "Apps without an address are left out, except with --json.\n\n"
              "'muster app show' says which instances get traffic, and why one does not.",
      .most = 1,
      .first = CLI_APP,
      .run = cli_service_list},
     {.name = "network show",
      .arguments = "",
-     .summary = "show the hosts of the private network, and what is wrong",
+     .summary = "show the hosts of the private network, and any problems",
      .text = "'muster network' does the same.",
      .run = cli_network_show},
     {.name = "network check",
      .arguments = "",
-     .summary = "try the way from each host to the others and their tasks",
-     .text = "Each host sends a small and a full packet to each other host, and a ping "
-             "to its tasks. This takes up to 10 seconds. The exit status is 7 if a pair "
-             "fails or cannot be tried, or if a host reports a fault.",
+     .summary = "test connectivity between hosts and to their tasks",
+     .text = "Each host sends a small and a full-size packet to each other host, and a "
+             "ping to its tasks. This takes up to 10 seconds. The exit status is 7 if a "
+             "pair of hosts fails or cannot be tested, or if a host reports a problem.",
      .run = cli_network_check},
     {.name = "network why",
      .arguments = "FROM TO[:PORT[/udp]]",
-     .summary = "say whether one app may reach another, and which rule decides",
-     .text =
-         "FROM is an app or a job, or 'host' for the programs of the cluster's hosts, or "
-         "'outside' for other machines. The command reads the rules, and sends no "
-         "packet. The exit status is 7 if the rules deny it.\n"
-         "\n"
-         "  muster network why /shop/api /shop/db\n"
-         "  muster network why /backoffice/report /shop/db:5432\n"
-         "  muster network why outside /shop/dns:53/udp",
+     .summary = "show whether one app may reach another, and which rule decides",
+     .text = "FROM is an app or a job, or 'host' for processes on the cluster's hosts, "
+             "or 'outside' for other machines. The command reads the rules, and sends no "
+             "packet. The exit status is 7 if the rules deny access.\n\n"
+             "  muster network why /shop/api /shop/db\n"
+             "  muster network why /backoffice/report /shop/db:5432\n"
+             "  muster network why outside /shop/dns:53/udp",
      .least = 2,
      .most = 2,
      .first = CLI_APP,

@@ -14,13 +14,13 @@ const struct cli_command cli_area_people[] = {
      .name = "login",
      .arguments = "URL [USER]",
      .summary = "sign in to a secure cluster, for all later commands",
-     .text =
-         "URL names any master, or the console as https://NAME. The command shows the "
-         "fingerprint of an unknown CA, and asks. With --ca=FILE, it trusts that file. "
-         "Then it prints a code to type on Muster's page. With USER, without a "
-         "terminal, or in a cluster without users, it reads the password of USER "
-         "(default: admin) instead. It stores a token for 30 days in ~/.config/muster, "
-         "or the password for a name of --credentials.",
+     .text = "URL is any master, or the web UI's domain as https://NAME. If the CA is "
+             "unknown, the command shows its fingerprint and asks for confirmation. With "
+             "--ca=FILE, it trusts that file. It then prints a code to enter in the web "
+             "UI. With USER, without a terminal, or in a cluster without users, it reads "
+             "the password of USER (default: admin) instead. It stores a 30-day token in "
+             "~/.config/muster. For a user from the masters' --credentials file, it "
+             "stores the password.",
      .options = CLI_OPTIONS(CLI_CA_SHA256, CLI_AS_CLUSTER),
      .least = 1,
      .most = 2,
@@ -30,28 +30,27 @@ const struct cli_command cli_area_people[] = {
      .run = cli_login},
     {.name = "logout",
      .arguments = "",
-     .summary = "end the login at the current cluster, and forget it",
+     .summary = "sign out of the current cluster, and delete the credentials",
      .is_local = true,
      .run = cli_logout},
     {.name = "whoami",
      .arguments = "",
-     .summary = "show your name and your rights",
+     .summary = "show your user name and permissions",
      .run = cli_whoami},
     {.name = "use",
      .arguments = "[CLUSTER]",
-     .summary = "choose among the clusters of your logins, or list them",
+     .summary = "switch between clusters, or list them",
      .most = 1,
      .first = CLI_TEXT,
      .is_local = true,
      .run = cli_use},
     {.name = "user add",
      .arguments = "NAME",
-     .summary = "invite a person",
+     .summary = "invite a user",
      .text =
-         "Prints a link at which the person chooses a password. A viewer sees apps, "
-         "jobs, history and logs. A deployer also changes them, and sets secrets. An "
-         "operator also opens shells and restores backups. An admin may do everything.\n"
-         "\n"
+         "Prints a link where the user chooses a password. A viewer sees apps, jobs, "
+         "history and logs. A deployer also changes them, and sets secrets. An operator "
+         "also opens shells and restores backups. An admin may do everything.\n\n"
          "  muster user add ann --role=deployer --apps=/shop",
      .options = CLI_OPTIONS(CLI_RIGHTS),
      .least = 1,
@@ -60,12 +59,13 @@ const struct cli_command cli_area_people[] = {
      .run = cli_user_add},
     {.name = "user list",
      .arguments = "",
-     .summary = "list the users and their rights",
+     .summary = "list the users and their permissions",
      .run = cli_user_list},
     {.name = "user set",
      .arguments = "NAME",
-     .summary = "change a user's rights, or reset the password",
-     .text = "Each option replaces its list. An empty one, as in --hosts=, clears it.",
+     .summary = "change a user's permissions, or reset the password",
+     .text = "Each option replaces the whole list. An empty value, as in --hosts=, "
+             "clears it.",
      .options = CLI_OPTIONS(CLI_RIGHTS, CLI_RESET),
      .least = 1,
      .most = 1,
@@ -74,22 +74,22 @@ const struct cli_command cli_area_people[] = {
     {.name = "user password",
      .arguments = "",
      .summary = "change your own password",
-     .text = "Asks for the old and the new one, or reads them as two lines. Your "
-             "sessions end, and the tokens of your pipelines stay.",
+     .text = "Asks for the old and the new password, or reads them as two lines. Your "
+             "sessions are signed out. Your pipeline tokens stay valid.",
      .run = cli_user_password},
     {.name = "user remove",
      .arguments = "NAME",
-     .summary = "remove a user, and end the user's tokens",
+     .summary = "remove a user, and revoke the user's tokens",
      .least = 1,
      .most = 1,
      .first = CLI_TEXT,
      .run = cli_user_remove},
     {.name = "approval add",
      .arguments = "SERVICE SETTING",
-     .summary = "let the deployers of a service use a refused setting",
-     .text = "Says what the setting gives to them, and asks on a terminal. A deployer's "
-             "refusal prints the whole command.\n"
-             "\n"
+     .summary = "let the deployers of a service use a restricted setting",
+     .text = "Explains what access the setting grants, and asks for confirmation in a "
+             "terminal. When a deploy is refused, the error shows the exact command to "
+             "run.\n\n"
              "  muster approval add shop/vpn cap_add=NET_ADMIN\n"
              "  muster approval add shop/web volumes=/srv/media:ro",
      .options = CLI_OPTIONS(CLI_DRY_RUN, CLI_YES),
@@ -100,7 +100,7 @@ const struct cli_command cli_area_people[] = {
      .run = cli_approval_add},
     {.name = "approval list",
      .arguments = "[GROUP]",
-     .summary = "list the approved settings, and what they give",
+     .summary = "list the approved settings, and the access they grant",
      .most = 1,
      .first = CLI_APP,
      .run = cli_approval_list},
@@ -140,12 +140,11 @@ const struct cli_command cli_area_people[] = {
      .run = cli_quota_remove},
     {.name = "token create",
      .arguments = "NAME",
-     .summary = "make a token for a pipeline",
-     .text = "Prints the token, this one time. Commands take it from MUSTER_TOKEN, and "
-             "other clients as a password. It never has more rights than its maker. "
-             "'muster help user add' describes the roles. To invite a host, see 'muster "
-             "agent token'.\n"
-             "\n"
+     .summary = "create an access token for a CI pipeline",
+     .text = "Prints the token only once. The CLI reads it from MUSTER_TOKEN, and other "
+             "clients send it as a password. A token never has more permissions than its "
+             "creator. 'muster help user add' describes the roles. To invite a host, see "
+             "'muster agent token'.\n\n"
              "  muster token create ci --role=deployer --apps=/shop",
      .options = CLI_OPTIONS(CLI_RIGHTS, CLI_EXPIRES),
      .least = 1,
@@ -158,35 +157,34 @@ const struct cli_command cli_area_people[] = {
      .run = cli_token_list},
     {.name = "token revoke",
      .arguments = "NAME|ID",
-     .summary = "end a token, with its streams and shells",
+     .summary = "revoke a token, and close its streams and shells",
      .least = 1,
      .most = 1,
      .first = CLI_TEXT,
      .run = cli_token_revoke},
     {.name = "token resume",
      .arguments = "",
-     .summary = "let users and tokens work again after a restore",
-     .text = "A backup may have users and tokens that you have ended since. So read both "
-             "lists first, and end those again.",
+     .summary = "re-enable users and tokens after a restore",
+     .text = "A backup may contain users and tokens that you have since removed or "
+             "revoked. Check both lists first, and remove those again.",
      .run = cli_token_resume},
     {.name = "credential list",
      .arguments = "",
-     .summary = "show with which credential each host signs in",
+     .summary = "show which credential each host uses",
      .run = cli_credential_list},
     {.name = "credential revoke",
      .arguments = "HOST",
      .summary = "lock a host out until it joins again",
-     .text =
-         "'muster node remove' does this too. Use this command for a stolen credential, "
-         "or for a host that is no node. HOST may also be the id of a credential. The "
-         "host's tasks keep running, and the host counts as dead.",
+     .text = "'muster node remove' does this too. Use this command for a stolen "
+             "credential, or for a host that is not a node. HOST may also be the id of a "
+             "credential. The host's tasks keep running, and the host counts as dead.",
      .least = 1,
      .most = 1,
      .first = CLI_NODE,
      .run = cli_credential_revoke},
     {.name = "credential end-shared",
      .arguments = "",
-     .summary = "refuse the credential that all agents used to share",
+     .summary = "revoke the credential that all agents used to share",
      .text = "The command refuses while a host may still need that credential, and names "
              "the host. With --force, such hosts are locked out until they join again.",
      .options = CLI_OPTIONS(CLI_FORCE),
@@ -198,8 +196,8 @@ const struct cli_command cli_area_people[] = {
     {.name = "credential separate",
      .arguments = "",
      .summary = "give each host its own credential again",
-     .text = "This undoes 'muster credential share'. With --force, hosts change over "
-             "although some masters do not answer.",
+     .text = "This undoes 'muster credential share'. With --force, hosts switch even if "
+             "some masters do not respond.",
      .options = CLI_OPTIONS(CLI_FORCE),
      .run = cli_credential_choose},
     {.name = NULL},

@@ -31,7 +31,7 @@ const struct cli_command cli_area_setup[] = {
      .text =
          "Saves the cluster's state, and upgrades the standby masters, the leader and "
          "then the agents. It stops at the first new problem. Tasks keep running. List "
-         "the hosts unless this machine has set them up or upgraded them before.",
+         "the hosts unless this machine was already used to set them up or upgrade them.",
      .options = CLI_OPTIONS(CLI_YES, CLI_SETTLE_TIMEOUT),
      .least = 1,
      .most = CLI_ANY_NUMBER,
@@ -41,11 +41,10 @@ const struct cli_command cli_area_setup[] = {
     {.name = "init",
      .arguments = "[NAME...]",
      .summary = "make this host the first master of a secure cluster",
-     .text =
-         "Writes certificates, credentials and flags. From then on, every request "
-         "needs a password. Each NAME is an additional host name or address by which "
-         "clients and other hosts reach this host. With --start, the command can be run "
-         "again, and it also takes over a cluster with one master that runs already.",
+     .text = "Writes certificates, credentials and flags. From then on, every request "
+             "needs a password. Each NAME is an additional host name or address by which "
+             "clients and other hosts reach this host. With --start, the command can be "
+             "run again, and it also takes over a running single-master cluster.",
      .options = CLI_OPTIONS(CLI_DIR, CLI_START, CLI_ADDRESS, CLI_ONE_PORT, CLI_TIMEOUT),
      .most = CLI_ANY_NUMBER,
      .first = CLI_TEXT,
@@ -65,8 +64,9 @@ const struct cli_command cli_area_setup[] = {
     {.name = "agent join",
      .arguments = "URL TOKEN|-",
      .summary = "make this host an agent of a secure cluster",
-     .text = "In a cluster of 'muster init --start', this also starts the agent and "
-             "waits for it, unless --dir is given. Run it again if it was interrupted.",
+     .text =
+         "In a cluster created with 'muster init --start', this also starts the agent "
+         "and waits for it, unless --dir is given. Run it again if it was interrupted.",
      .options = CLI_OPTIONS(CLI_DIR, CLI_ADDRESS, CLI_TIMEOUT),
      .least = 2,
      .most = 2,
@@ -77,9 +77,9 @@ const struct cli_command cli_area_setup[] = {
     {.name = "master token",
      .arguments = "HOST",
      .summary = "invite a host to a secure cluster, as a master",
-     .text = "Prints the command to run on that host. In a cluster of 'muster init "
-             "--start', the first token starts ZooKeeper here, and restarts the master. "
-             "Tasks keep running.",
+     .text = "Prints the command to run on that host. In a cluster created with 'muster "
+             "init --start', the first token starts ZooKeeper here, and restarts the "
+             "master. Tasks keep running.",
      .options = CLI_OPTIONS(CLI_DIR, CLI_ADDRESS, CLI_TIMEOUT),
      .least = 1,
      .most = 1,
@@ -89,10 +89,10 @@ const struct cli_command cli_area_setup[] = {
     {.name = "master join",
      .arguments = "URL TOKEN|-",
      .summary = "make this host a master of a secure cluster",
-     .text =
-         "In a cluster of 'muster init --start', this also starts ZooKeeper, a master "
-         "and an agent, and waits for them. The host may be an agent of the cluster "
-         "already, or a master that was removed. Run it again if it was interrupted.",
+     .text = "In a cluster created with 'muster init --start', this also starts "
+             "ZooKeeper, a master and an agent, and waits for them. The host may be an "
+             "agent of the cluster already, or a master that was removed. Run it again "
+             "if it was interrupted.",
      .options = CLI_OPTIONS(CLI_DIR, CLI_ADDRESS, CLI_REPLACE_HOST, CLI_TIMEOUT),
      .least = 2,
      .most = 2,
@@ -102,18 +102,18 @@ const struct cli_command cli_area_setup[] = {
      .run = cli_master_join},
     {.name = "master list",
      .arguments = "",
-     .summary = "list the masters, and say how many may fail",
-     .text =
-         "In a cluster of 'muster init --start', a master is joining, spare (it has no "
-         "vote), voting, away or leaving, and the command needs no leader. In other "
-         "clusters, a master is running or away.",
+     .summary = "list the masters, and show how many can fail",
+     .text = "In a cluster created with 'muster init --start', a master is joining, "
+             "spare (it has no vote), voting, away or leaving, and the command needs no "
+             "leader. In other clusters, a master is running or away.",
      .run = cli_master_list},
     {.name = "master remove",
      .arguments = "HOST",
-     .summary = "take a master out of the cluster, and wait until that is done",
-     .text = "HOST is a name or an address of 'muster master list', and may be dead. The "
-             "command refuses unless a quorum is left. A spare master takes the free "
-             "vote. The host's agent and its tasks stay.",
+     .summary = "remove a master from the cluster",
+     .text =
+         "HOST is a name or an address from 'muster master list', and the host may be "
+         "down. The command fails if no quorum would remain. A spare master becomes a "
+         "voting master in its place. The host's agent and its tasks keep running.",
      .options = CLI_OPTIONS(CLI_TIMEOUT),
      .least = 1,
      .most = 1,
@@ -121,10 +121,11 @@ const struct cli_command cli_area_setup[] = {
      .run = cli_master_remove},
     {.name = "master one-port",
      .arguments = "on|off",
-     .summary = "leave port 8080 to your apps, or take it back",
-     .text = "Run it as root on a master of a cluster of 'muster init --start'. With "
-             "'on', the page and all APIs are at port 5050 alone. The masters restart in "
-             "turn, and tasks keep running. After an interruption, run it again.",
+     .summary = "free port 8080 for your apps, or use it for Muster again",
+     .text =
+         "Run it as root on a master of a cluster created with 'muster init --start'. "
+         "With 'on', the web UI and all APIs use only port 5050. The masters restart one "
+         "at a time, and tasks keep running. After an interruption, run it again.",
      .options = CLI_OPTIONS(CLI_TIMEOUT),
      .least = 1,
      .most = 1,
@@ -133,21 +134,19 @@ const struct cli_command cli_area_setup[] = {
      .run = cli_master_one_port},
     {.name = "master recover",
      .arguments = "",
-     .summary = "go on with this master alone, after a majority of the masters is lost",
-     .text =
-         "Run it as root on a master that is left. Tasks keep running, but changes that "
-         "only other masters had are gone. The command says what will happen, and "
-         "asks. It refuses if a lost master answers, or if a quorum is left. After an "
-         "interruption, run it again.\n"
-         "\n"
-         "  muster master recover --lose=host2,host3",
+     .summary = "recover from this master after losing most masters",
+     .text = "Run it as root on a surviving master. Tasks keep running, but changes that "
+             "only other masters had are lost. The command explains what will happen, "
+             "and asks for confirmation. It refuses if a lost master responds, or if a "
+             "quorum remains. After an interruption, run it again.\n\n"
+             "  muster master recover --lose=host2,host3",
      .options = CLI_OPTIONS(CLI_LOSE, CLI_YES, CLI_TIMEOUT),
      .is_local = true,
      .run = cli_master_recover},
-    {.heading = "This program",
+    {.heading = "Help and shell completion",
      .name = "completion",
      .arguments = "SHELL",
-     .summary = "print the script that completes commands in bash, zsh or fish",
+     .summary = "print the completion script for bash, zsh or fish",
      .text = "The package installs these scripts. To try one:\n"
              "\n"
              "  source <(muster completion bash)",
@@ -161,7 +160,7 @@ const struct cli_command cli_area_setup[] = {
      .run = NULL},
     {.name = "help",
      .arguments = "[all|COMMAND...]",
-     .summary = "show the help of a command, or list all commands",
+     .summary = "show help for a command, or list all commands",
      .most = CLI_ANY_NUMBER,
      .first = CLI_COMMAND,
      .rest = CLI_COMMAND},

@@ -8,7 +8,7 @@
 #include "cli/masters/targets.h"
 
 const struct cli_command cli_area_transfers[] = {
-    {.heading = "The cluster's state (for the data of apps, see 'volume')",
+    {.heading = "Cluster state (for app data, see 'volume')",
      .name = "backup save",
      .arguments = "FILE",
      .summary = "write the whole state of the cluster to a file",
@@ -21,10 +21,9 @@ const struct cli_command cli_area_transfers[] = {
      .run = cli_backup_save},
     {.name = "backup restore",
      .arguments = "FILE",
-     .summary = "give the cluster the state that a backup holds",
+     .summary = "restore the cluster's state from a backup file",
      .text = "Running tasks keep running. A cluster that has apps or settings is "
-             "restored only with --replace, and loses those that the file lacks.\n"
-             "\n"
+             "restored only with --replace, and loses those that are not in the file.\n\n"
              "  muster backup restore --dry-run cluster.backup\n"
              "  muster backup restore --replace cluster.backup",
      .options = CLI_OPTIONS(CLI_YES, CLI_DRY_RUN, CLI_REPLACE),
@@ -34,10 +33,9 @@ const struct cli_command cli_area_transfers[] = {
      .run = cli_backup_restore},
     {.name = "backup recover",
      .arguments = "URL",
-     .summary = "bring a lost cluster back from a target",
+     .summary = "recover a lost cluster from a backup target",
      .text = "Run it in a new cluster. It restores apps, jobs, secrets and pushed "
-             "images. 'muster volume restore' then brings the data of each app.\n"
-             "\n"
+             "images. Then restore each app's data with 'muster volume restore'.\n\n"
              "  muster backup recover /mnt/backups --password-file=password --gone",
      .options = CLI_OPTIONS(CLI_LOGIN_FILE,
                             CLI_PASSWORD_FILE,
@@ -51,13 +49,12 @@ const struct cli_command cli_area_transfers[] = {
      .run = cli_backup_recover},
     {.name = "backup target",
      .arguments = "add|list|remove [NAME [URL]]",
-     .summary = "add, list or remove the places for backups",
+     .summary = "add, list or remove backup targets",
      .text =
-         "'add' tests the target, and saves the cluster there. For a new target, it "
-         "prints a password once. Keep that outside the cluster. Repeat 'add' to replace "
-         "the login. A directory must be mounted on every host. 'remove' deletes no "
-         "backup.\n"
-         "\n"
+         "'add' tests the target, and saves the cluster's state there. For a new target, "
+         "it prints a password once. Keep the password outside the cluster. Repeat 'add' "
+         "to replace the credentials. A directory must be mounted on every host. "
+         "'remove' deletes no backup.\n\n"
          "  muster backup target add nas /mnt/backups\n"
          "  muster backup target add box sftp:me@example.com:muster --login=id_ed25519\n"
          "  muster backup target add s3 s3:https://example.com/bucket --login=keys",
@@ -69,11 +66,11 @@ const struct cli_command cli_area_transfers[] = {
      .run = cli_backup_target},
     {.name = "convert",
      .arguments = "",
-     .summary = "print a Compose file as the definition of a group",
+     .summary = "convert a Compose file to a group definition",
      .text =
-         "Without -f, it reads compose.yaml and compose.override.yaml of this folder. "
-         "It prints YAML, needs no cluster, and warns of each key that has no effect.\n"
-         "\n"
+         "Without -f, it reads compose.yaml and compose.override.yaml from the current "
+         "directory. It prints YAML, needs no cluster, and warns about each key that has "
+         "no effect.\n\n"
          "  muster convert -f compose.yaml -f production.yaml --name shop > shop.yaml",
      .options = CLI_OPTIONS(
          CLI_SOURCE, CLI_NAME, CLI_ENV_FILE, CLI_PROFILE, CLI_NETWORK, CLI_MOVED_PORT),
@@ -102,17 +99,13 @@ const struct cli_command cli_area_transfers[] = {
     {.name = "import",
      .arguments = "FILE|-|URL",
      .summary = "create apps and jobs from an export, Marathon, Metronome or Chronos",
-     .text = "It first shows what it will do, and what Muster does differently from "
-             "Marathon. Apps that exist stay as they are.\n"
-             "\n"
+     .text = "First shows what it will do, and what Muster does differently from "
+             "Marathon. Apps that exist stay as they are.\n\n"
              "A move (--move or --move-back) keeps each app at its number of healthy "
-             "instances. It continues "
-             "only while the command is running. After Ctrl-C or --timeout, repeat it or "
-             "move back.\n"
-             "\n"
-             "From Metronome or Chronos, schedules arrive disabled. --move disables each "
-             "one there, and then enables it here.\n"
-             "\n"
+             "instances. It continues only while the command is running. After Ctrl-C or "
+             "--timeout, repeat it or move back.\n\n"
+             "From Metronome or Chronos, schedules are imported disabled. --move "
+             "disables each one there, and then enables it here.\n\n"
              "  muster import backup.json\n"
              "  muster import --dry-run http://old-marathon:8080\n"
              "  muster import --move --group=/shop http://old-marathon:8080\n"

@@ -16,8 +16,8 @@ const struct cli_command cli_area_watching[] = {
      .run = cli_deployment_list},
     {.name = "deployment promote",
      .arguments = "DEPLOYMENT|APP",
-     .summary = "accept the canaries of a release, or go on with a paused one",
-     .text = "The old instances are then replaced. To go back instead, cancel the "
+     .summary = "accept the canaries of a release, or resume a paused release",
+     .text = "The old instances are then replaced. To roll back instead, cancel the "
              "deployment.",
      .options = CLI_OPTIONS(CLI_DETACH, CLI_TIMEOUT),
      .least = 1,
@@ -26,10 +26,10 @@ const struct cli_command cli_area_watching[] = {
      .run = cli_deployment_promote},
     {.name = "deployment cancel",
      .arguments = "DEPLOYMENT|APP",
-     .summary = "cancel a deployment, and go back to the state before it",
+     .summary = "cancel a deployment, and roll back its changes",
      .text = "Apps that the deployment has created are deleted. If they have volumes, or "
-             "other apps depend on them, the command asks in a terminal. With --force, "
-             "all apps stay as they are now.",
+             "other apps depend on them, the command asks for confirmation in a "
+             "terminal. With --force, all apps stay as they are now.",
      .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_YES),
      .least = 1,
      .most = 1,
@@ -37,9 +37,8 @@ const struct cli_command cli_area_watching[] = {
      .run = cli_deployment_cancel},
     {.name = "history",
      .arguments = "[APP|GROUP]",
-     .summary = "list who changed what, releases, ended tasks and lost hosts",
-     .text = "The history outlives restarts and failovers, and includes deleted apps.\n"
-             "\n"
+     .summary = "list who changed what, releases, stopped tasks and lost hosts",
+     .text = "The history survives restarts and failovers, and includes deleted apps.\n\n"
              "  muster history shop --since=7d --user=alice",
      .options = CLI_OPTIONS(CLI_READS_HISTORY, CLI_BY_USER),
      .most = 1,
@@ -47,17 +46,16 @@ const struct cli_command cli_area_watching[] = {
      .run = cli_history},
     {.name = "events",
      .arguments = "[APP]",
-     .summary = "print what happens in the cluster, live",
+     .summary = "stream cluster events in real time",
      .text = "With --json, each line is one event.",
      .most = 1,
      .first = CLI_APP,
      .run = cli_events},
     {.name = "alert add",
      .arguments = "NAME",
-     .summary = "name a receiver of alerts, or replace it",
-     .text = "The URL is a secret, so it comes from a file, and nobody can read it back. "
-             "For mail, it is smtp://HOST:587 or smtps://HOST.\n"
-             "\n"
+     .summary = "add or replace an alert receiver",
+     .text = "The URL is a secret, so it comes from a file, and is never shown again. "
+             "For mail, it is smtp://HOST:587 or smtps://HOST.\n\n"
              "  muster alert add team --kind=slack --url-file=slack-url\n"
              "  muster alert add shop --kind=ntfy --url-file=topic-url --apps=/shop",
      .options = CLI_OPTIONS(CLI_ALERT_KIND,
@@ -85,7 +83,7 @@ const struct cli_command cli_area_watching[] = {
      .run = cli_alert_test},
     {.name = "alert mute",
      .arguments = "APP",
-     .summary = "send no new alerts of an app for a while",
+     .summary = "mute an app's new alerts for a while",
      .options = CLI_OPTIONS(CLI_ALERT_FOR),
      .least = 1,
      .most = 1,
@@ -93,14 +91,14 @@ const struct cli_command cli_area_watching[] = {
      .run = cli_alert_mute},
     {.name = "alert unmute",
      .arguments = "APP",
-     .summary = "send the alerts of an app again",
+     .summary = "unmute an app's alerts",
      .least = 1,
      .most = 1,
      .first = CLI_APP,
      .run = cli_alert_mute},
     {.name = "alert remove",
      .arguments = "NAME",
-     .summary = "remove a receiver of alerts",
+     .summary = "remove an alert receiver",
      .least = 1,
      .most = 1,
      .first = CLI_TEXT,

@@ -1,45 +1,47 @@
 /* The flags of Docker Compose that no other command has with the same meaning. option.h
  * and option.c include this table. A row has the members of struct cli_option_row. */
 VERB_FLAG(VERB_PROJECT, "project-name", 'p', "NAME", CLI_TEXT,
-          "The project. Default: $COMPOSE_PROJECT_NAME, the file's 'name', or its "
-          "folder's.")
+          "The project name. Default: $COMPOSE_PROJECT_NAME, the file's 'name', or the "
+          "directory name.")
 VERB_FLAG(VERB_FOLDER, "project-directory", 0, "DIR", CLI_FILE,
-          "Where relative paths begin. Default: the folder of the first file.")
+          "The base directory for relative paths. Default: the folder of the first file.")
 VERB_FLAG(VERB_ANSI, "ansi", 0, "WHEN", CLI_TEXT,
           "Colours: auto, always or never.")
 VERB_FLAG(VERB_PROGRESS, "progress", 0, "HOW", CLI_TEXT,
           "auto, tty, plain or quiet.")
 VERB_FLAG(VERB_DETACH, "detach", 'd', NULL, CLI_NOTHING,
-          "Return when the new version serves. Its watch goes on in the cluster.")
+          "Return once the new version is serving. The cluster keeps monitoring the "
+          "release.")
 VERB_FLAG(VERB_WAIT, "wait", 0, NULL, CLI_NOTHING,
-          "Return when the change is done, with its watch.")
+          "Wait until the release is complete, including its monitoring period.")
 VERB_FLAG(VERB_WAIT_TIMEOUT, "wait-timeout", 0, "SECONDS", CLI_COUNT,
-          "Stop waiting after this time. The change goes on.")
+          "Stop waiting after this time. The change continues.")
 VERB_FLAG(VERB_REGISTRY_AUTH, "with-registry-auth", 0, NULL, CLI_NOTHING,
           "Store your 'docker login' credentials for the registries of the Compose "
           "project. All its pulls then use them.")
 VERB_FLAG(VERB_NO_DEPS, "no-deps", 0, NULL, CLI_NOTHING,
-          "Leave out the services that the named ones depend on.")
+          "Do not include the services' dependencies.")
 VERB_FLAG(VERB_WITH_DEPS, "include-deps", 0, NULL, CLI_NOTHING,
-          "Add the services that the named ones depend on.")
+          "Also include the services' dependencies.")
 VERB_FLAG(VERB_BUILD_DEPS, "with-dependencies", 0, NULL, CLI_NOTHING,
-          "Add the services that the named ones depend on.")
+          "Also include the services' dependencies.")
 VERB_FLAG(VERB_ORPHANS, "remove-orphans", 0, NULL, CLI_NOTHING,
-          "Delete the project's apps and jobs that the file lacks.")
+          "Delete the project's apps and jobs that are not in the Compose file.")
 VERB_FLAG(VERB_DOWN_ORPHANS, "remove-orphans", 0, NULL, CLI_NOTHING,
-          "Also take the apps and jobs that the files lack. Their volumes stay.")
+          "Include apps and jobs that are not in the Compose files. Their volumes are "
+          "kept.")
 VERB_FLAG(VERB_RECREATE, "force-recreate", 0, NULL, CLI_NOTHING,
           "Also restart the services that have not changed.")
 VERB_FLAG(VERB_NO_RECREATE, "no-recreate", 0, NULL, CLI_NOTHING,
-          "Change no service that runs.")
+          "Do not recreate running services.")
 VERB_FLAG(VERB_SCALE, "scale", 0, "SERVICE=N", CLI_TEXT,
-          "Run N instances, whatever the file says. Can be repeated.")
+          "Run N instances, overriding the Compose file. Can be repeated.")
 VERB_FLAG(VERB_PULL, "pull", 0, "POLICY", CLI_TEXT,
-          "always: ask the registry for newer images. Default: missing.")
+          "always: check the image registry for newer images. Default: missing.")
 VERB_FLAG(VERB_POLICY, "policy", 0, "POLICY", CLI_TEXT,
-          "missing: pull only what the host lacks. Default: always.")
+          "missing: pull only images that are not on the host. Default: always.")
 VERB_FLAG(VERB_QUIET_PULL, "quiet-pull", 0, NULL, CLI_NOTHING,
-          "As always, print no progress of layers.")
+          "Accepted for compatibility. Layer progress is never printed.")
 VERB_FLAG(VERB_FORCE, "force", 0, NULL, CLI_NOTHING,
           "Skip all guards of the command, including those against data loss.")
 VERB_FLAG(VERB_VERBOSE, "verbose", 0, NULL, CLI_NOTHING,
@@ -53,87 +55,88 @@ VERB_FLAG(VERB_REMOVE_PROJECT, "remove-project", 0, NULL, CLI_NOTHING,
 VERB_FLAG(VERB_KEEP_FILES, "keep-files", 0, NULL, CLI_NOTHING,
           "Restart with the deployed files, even if the local ones differ.")
 VERB_FLAG(VERB_GRACE, "timeout", 't', "SECONDS", CLI_COUNT,
-          "Refuse if a service has less time to end. Each keeps its stop_grace_period.")
+          "Fail if a service's stop_grace_period is shorter than this. Services always "
+          "use their own stop_grace_period.")
 VERB_FLAG(VERB_ALL, "all", 'a', NULL, CLI_NOTHING,
-          "Also list what has stopped.")
+          "Also list stopped items.")
 VERB_FLAG(VERB_NAMES, "quiet", 'q', NULL, CLI_NOTHING,
           "Print only the ids.")
 VERB_FLAG(VERB_QUIET, "quiet", 'q', NULL, CLI_NOTHING,
-          "Print nothing, unless it fails.")
+          "Print only errors.")
 VERB_FLAG(VERB_FORMAT, "format", 0, "FORMAT", CLI_TEXT,
-          "table, json, or a text with members such as {{.Name}}.")
+          "table, json, or a template such as {{.Name}}.")
 VERB_FLAG(VERB_FILE_FORMAT, "format", 0, "FORMAT", CLI_TEXT,
           "yaml or json.")
 VERB_FLAG(VERB_FILTER, "filter", 0, "KEY=VALUE", CLI_TEXT,
           "status=STATE for ps, and name=TEXT for ls.")
 VERB_FLAG(VERB_STATUS, "status", 0, "STATE", CLI_TEXT,
-          "Only running, created, restarting, removing, exited or unknown. Can be "
-          "repeated.")
+          "Filter by state: running, created, restarting, removing, exited or unknown. "
+          "Can be repeated.")
 VERB_FLAG(VERB_NO_TRUNC, "no-trunc", 0, NULL, CLI_NOTHING,
           "Show image digests, and do not fit the table to the terminal.")
 VERB_FLAG(VERB_SERVICES, "services", 0, NULL, CLI_NOTHING,
-          "Print only the names of the services.")
+          "Print only the service names.")
 VERB_FLAG(VERB_LIST_VOLUMES, "volumes", 0, NULL, CLI_NOTHING,
-          "Print only the names of the volumes.")
+          "Print only the volume names.")
 VERB_FLAG(VERB_NETWORKS, "networks", 0, NULL, CLI_NOTHING,
-          "Print only the names of the networks.")
+          "Print only the network names.")
 VERB_FLAG(VERB_PROFILES, "profiles", 0, NULL, CLI_NOTHING,
-          "Print only the names of the profiles.")
+          "Print only the profile names.")
 VERB_FLAG(VERB_IMAGES, "images", 0, NULL, CLI_NOTHING,
-          "Print only the names of the images.")
+          "Print only the image names.")
 VERB_FLAG(VERB_OUTPUT, "output", 'o', "FILE", CLI_FILE,
           "Write to this file.")
 VERB_FLAG(VERB_FOLLOW, "follow", 'f', NULL, CLI_NOTHING,
-          "Keep printing new output, also of later instances.")
+          "Follow the logs, including those of instances that start later.")
 VERB_FLAG(VERB_TAIL, "tail", 'n', "N", CLI_TEXT,
           "Begin with the last N lines of each instance. Default: all.")
 VERB_FLAG(VERB_SINCE, "since", 0, "TIME", CLI_TEXT,
-          "Only lines from this time on, such as 1h30m or 2026-01-05T03:00:00Z.")
+          "Show logs since this time, such as 1h30m or 2026-01-05T03:00:00Z.")
 VERB_FLAG(VERB_UNTIL, "until", 0, "TIME", CLI_TEXT,
-          "Only lines up to this time.")
+          "Show logs up to this time.")
 VERB_FLAG(VERB_TIMESTAMPS, "timestamps", 0, NULL, CLI_NOTHING,
-          "Begin each line of output with its time.")
+          "Show timestamps.")
 VERB_FLAG(VERB_NO_COLOR, "no-color", 0, NULL, CLI_NOTHING,
           "Print no colours.")
 VERB_FLAG(VERB_NO_PREFIX, "no-log-prefix", 0, NULL, CLI_NOTHING,
-          "Do not begin each line with its instance.")
+          "Do not prefix lines with the instance name.")
 VERB_FLAG(VERB_INDEX, "index", 0, "N", CLI_COUNT,
-          "The instance, from 1 for the oldest.")
+          "The instance number. 1 is the oldest.")
 VERB_FLAG(VERB_USER, "user", 'u', "USER", CLI_TEXT,
           "Run as this user.")
 VERB_FLAG(VERB_WORKDIR, "workdir", 'w', "DIR", CLI_TEXT,
-          "Run in this folder of the container.")
+          "The working directory inside the container.")
 VERB_FLAG(VERB_NO_TTY, "no-TTY", 0, NULL, CLI_NOTHING,
           "The same as --no-tty.")
 VERB_FLAG(VERB_RM, "rm", 0, NULL, CLI_NOTHING,
-          "Forget the run at its end. Default: after a week.")
+          "Remove the run when it exits. By default, it is removed after a week.")
 VERB_FLAG(VERB_RUN_DETACH, "detach", 'd', NULL, CLI_NOTHING,
-          "Print the id of the run, and return.")
+          "Run in the background, and print the run's id.")
 VERB_FLAG(VERB_EXEC_DETACH, "detach", 'd', NULL, CLI_NOTHING,
-          "Return when the command has started. Its output is dropped.")
+          "Run the command in the background, and discard its output.")
 VERB_FLAG(VERB_INPUT, "interactive", 'i', NULL, CLI_NOTHING,
-          "Pass this command's input on. It needs --image.")
+          "Attach standard input. Requires --image.")
 VERB_FLAG(VERB_RUN_NAME, "name", 0, "NAME", CLI_TEXT,
-          "The end of the job's name.")
+          "The last part of the job's name.")
 VERB_FLAG(VERB_ENTRYPOINT, "entrypoint", 0, "COMMAND", CLI_TEXT,
-          "Replace the entrypoint, and with it the service's command.")
+          "Override the entrypoint. This also clears the service's command.")
 VERB_FLAG(VERB_MOUNT, "volume", 'v', "SOURCE:PATH", CLI_TEXT,
-          "A further entry of 'volumes'. Can be repeated.")
+          "Mount an additional volume, written as in 'volumes'. Can be repeated.")
 VERB_FLAG(VERB_CAP_ADD, "cap-add", 0, "NAME", CLI_TEXT,
           "Add a capability. Can be repeated.")
 VERB_FLAG(VERB_CAP_DROP, "cap-drop", 0, "NAME", CLI_TEXT,
           "Drop a capability. Can be repeated.")
 VERB_FLAG(VERB_NO_BUILDABLE, "ignore-buildable", 0, NULL, CLI_NOTHING,
-          "Leave out the services with 'build'.")
+          "Skip services that have 'build'.")
 VERB_FLAG(VERB_MAY_FAIL, "ignore-pull-failures", 0, NULL, CLI_NOTHING,
-          "Succeed although a pull fails.")
+          "Succeed even if a pull fails.")
 VERB_FLAG(VERB_BUILD_ARG, "build-arg", 0, "KEY=VALUE", CLI_TEXT,
-          "An argument of the builds. Can be repeated.")
+          "Set a build argument. Can be repeated.")
 VERB_FLAG(VERB_NO_CACHE, "no-cache", 0, NULL, CLI_NOTHING,
           "Do not use the builder's cache.")
 VERB_FLAG(VERB_PULL_BASE, "pull", 0, NULL, CLI_NOTHING,
-          "Ask the registry for newer base images.")
+          "Pull newer versions of the base images.")
 VERB_FLAG(VERB_ARCHIVE, "archive", 'a', NULL, CLI_NOTHING,
-          "Keep the owners in a copy to this machine.")
+          "Preserve file ownership when copying to this machine.")
 VERB_FLAG(VERB_FOLLOW_LINK, "follow-link", 'L', NULL, CLI_NOTHING,
-          "If SOURCE is a link, copy what it leads to.")
+          "Follow SOURCE if it is a symlink.")

@@ -40,25 +40,23 @@ static const struct option option_table[] = {
     {MASTERS,
      .flag =
          {"registry", MU_FLAG_STRING, 0, NULL, "NAME",
-          "Registry plugin: where the master keeps its state. Default: zk when the "
-          "election "
-          "is zk, else replicated_log when --work_dir is given, in_memory otherwise."}},
-    {OPTIONS_SCHEDULER,
-     .flag = {"app_registry", MU_FLAG_STRING, 0, NULL, "NAME",
-              "Registry plugin for the apps. Default: zk when --zk is given, "
-              "replicated_log in --work_dir otherwise."}},
+          "State store plugin for the master's state. Default: zk when the election is "
+          "zk, else replicated_log when --work_dir is given, in_memory otherwise."}},
+    {OPTIONS_SCHEDULER, .flag = {"app_registry", MU_FLAG_STRING, 0, NULL, "NAME",
+                                 "State store plugin for the apps. Default: zk when --zk "
+                                 "is given, replicated_log in --work_dir otherwise."}},
     {MASTERS,
      .flag = {"app_registry", MU_FLAG_STRING, 0, NULL, "NAME",
-              "Registry plugin for the apps and the jobs. Default: the same as "
+              "State store plugin for the apps and the jobs. Default: the same as "
               "--registry, but zk when that is in_memory and the election is zk."}},
     {SCHEDULERS,
      .flag = {"empty_registry", MU_FLAG_STRING, 0, "check", "check|restore|start",
-              "What to do if the registry is empty. check: exit if another registry has "
+              "What to do if the state store is empty. check: exit if another store has "
               "the cluster's state. restore: wait for 'muster backup restore'. start: "
               "start an empty cluster."}},
     {AGENTS,
      .flag = {"containerizers", MU_FLAG_LIST, 0, MUSTER_CONTAINERIZERS, "NAME,...",
-              "Containerizer plugins, in the order in which they are asked to take a "
+              "Containerizer plugins, in the order in which they are tried for a "
               "container."}},
     {OPTIONS_SCHEDULER,
      .flag = {"frameworks", MU_FLAG_LIST, FLAGS_YIELDS, MUSTER_SCHEDULER_FRAMEWORKS,
@@ -82,7 +80,7 @@ static const struct option option_table[] = {
               "Load the API plugin mesos_v1, even if --api does not name it. It has "
               "Mesos' v1 APIs for schedulers, executors and operators."}},
     {ALL, .flag = {"plugin_dir", MU_FLAG_STRING, 0, NULL, "DIR",
-                   "Directory to look for plugins in before the usual places."}},
+                   "Directory to search for plugins before the default ones."}},
 
     /* ---- addresses ---- */
     {OPTIONS_MASTER | OPTIONS_AGENT | OPTIONS_SCHEDULER,
@@ -130,10 +128,9 @@ static const struct option option_table[] = {
      0,
      PORT_MAX},
     {MASTERS,
-     .flag =
-         {"one_port", MU_FLAG_BOOL, FLAGS_YIELDS, "false", NULL,
-          "Serve the page and all APIs at --port alone, and leave --marathon_port free. "
-          "The file one-port in --secure_dir has the same effect."}},
+     .flag = {"one_port", MU_FLAG_BOOL, FLAGS_YIELDS, "false", NULL,
+              "Serve the web UI and all APIs only on --port, and leave --marathon_port "
+              "free. The file one-port in --secure_dir has the same effect."}},
     {OPTIONS_LOCAL,
      {"agent_port", MU_FLAG_INT, 0, "5051", "PORT",
       "Port of the agent's APIs. With 0, the system chooses a port, which is logged."},
@@ -145,11 +142,10 @@ static const struct option option_table[] = {
               "leader, or file:///PATH of a file that holds either form. With a list, "
               "HOST:PORT,HOST:PORT,..., the agent finds the leading master."}},
     {MASTERS,
-     .flag = {"master", MU_FLAG_STRING, FLAGS_YIELDS, NULL, "URL",
-              "For command lines of Marathon: zk://HOST:PORT,.../PATH is the same as "
-              "--zk. The "
-              "app "
-              "scheduler belongs to this master, so any other value does nothing."}},
+     .flag =
+         {"master", MU_FLAG_STRING, FLAGS_YIELDS, NULL, "URL",
+          "For Marathon compatibility: zk://HOST:PORT,.../PATH is the same as --zk. The "
+          "app scheduler belongs to this master, so any other value does nothing."}},
 
     {OPTIONS_SCHEDULER,
      .flag = {"master", MU_FLAG_STRING, 0, "127.0.0.1:5050", "URL",
@@ -159,15 +155,14 @@ static const struct option option_table[] = {
 
     {ALL, .flag = {"access_control_allow_origin", MU_FLAG_LIST, MU_FLAG_GLOBAL_NAME, NULL,
                    "ORIGIN,...",
-                   "Origins whose pages may use the APIs from a browser, and send "
-                   "changes; * for all. "
-                   "Changes from pages of other sites are refused."}},
+                   "CORS origins that may use the APIs from a browser, and send changes; "
+                   "* for all. Changes from other origins are refused."}},
     {ALL,
      .flag =
          {"http_host_names", MU_FLAG_LIST, FLAGS_YIELDS, NULL, "NAME,...",
-          "Answer plain HTTP only under these host names, and those that no stranger can "
+          "Serve plain HTTP only for these host names, and those that no outsider can "
           "own, such as addresses and localhost; * for all. Default: all, but a new "
-          "'muster local' without passwords takes only the safe names on loopback."}},
+          "'muster local' without passwords allows only the safe names on loopback."}},
     {OPTIONS_LOCAL,
      .flag = {"safe_names_on_loopback", MU_FLAG_BOOL, MU_FLAG_HIDDEN | FLAGS_YIELDS, NULL,
               NULL,
@@ -176,23 +171,21 @@ static const struct option option_table[] = {
     /* ---- access ---- */
     {SCHEDULERS,
      .flag = {"credentials", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE",
-              "File with the names and secrets of people, agents and masters: "
-              "JSON as in Mesos, or a name and a secret on each line."}},
-    {ALL,
-     .flag =
-         {"http_credentials", MU_FLAG_STRING, MU_FLAG_SECRET | FLAGS_FILE | FLAGS_YIELDS,
-          NULL, "FILE|USER:PASSWORD",
-          "More names that can sign in: a file with names and secrets, or USER:PASSWORD "
-          "as in Marathon. With USER:PASSWORD, all clients must sign in."}},
+              "File with the names and secrets of users, agents and masters: JSON as in "
+              "Mesos, or a name and a secret on each line."}},
+    {ALL, .flag = {"http_credentials", MU_FLAG_STRING,
+                   MU_FLAG_SECRET | FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE|USER:PASSWORD",
+                   "Additional users: a file with names and secrets, or USER:PASSWORD as "
+                   "in Marathon. With USER:PASSWORD, all clients must sign in."}},
     {ALL,
      .flag = {"credential", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE",
               "File with the name and the secret with which this process signs in to "
               "masters. Default for a master: the first entry of --credentials."}},
     {ALL, .flag = {"authenticate_http_readonly", MU_FLAG_BOOL, FLAGS_YIELDS, "false",
-                   NULL, "People must sign in to see anything."}},
+                   NULL, "Require authentication for read access."}},
     {ALL,
      .flag = {"authenticate_http_readwrite", MU_FLAG_BOOL, FLAGS_YIELDS, "false", NULL,
-              "People must sign in to change anything, or to run commands in tasks."}},
+              "Require authentication for changes, and to run commands in tasks."}},
     {MASTERS, .flag = {"authenticate_agents", MU_FLAG_BOOL, FLAGS_YIELDS, "false", NULL,
                        "Agents and other masters must sign in."}},
     {MASTERS,
@@ -227,7 +220,7 @@ static const struct option option_table[] = {
               "scheduler's API."}},
     /* ---- TLS: named like Mesos' variables, without their prefix LIBPROCESS_ ---- */
     {ALL, .flag = {"ssl_enabled", MU_FLAG_BOOL, FLAGS_YIELDS, NULL, NULL,
-                   "Use TLS on every port, and with the other members of the cluster. "
+                   "Use TLS on every port, and with the other hosts of the cluster. "
                    "Default: true when --ssl_cert_file is given."}},
     {ALL,
      .flag = {"ssl_cert_file", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE",
@@ -241,14 +234,13 @@ static const struct option option_table[] = {
                    "CA of the cluster, as PEM."}},
     {ALL, .flag = {"ssl_ca_dir", MU_FLAG_STRING, FLAGS_YIELDS, NULL, "DIR",
                    "Directory with CAs, which `openssl rehash` has prepared."}},
-    {ALL,
-     .flag = {"ssl_verify_server_cert", MU_FLAG_BOOL, FLAGS_YIELDS, NULL, NULL,
-              "Talk only to members whose certificate is from the CA and names their "
-              "address. Default: true when a CA is given."}},
+    {ALL, .flag = {"ssl_verify_server_cert", MU_FLAG_BOOL, FLAGS_YIELDS, NULL, NULL,
+                   "Connect only to hosts whose certificate is from the CA and names "
+                   "their address. Default: true when a CA is given."}},
     {ALL, .flag = {"ssl_require_client_cert", MU_FLAG_BOOL, FLAGS_YIELDS, "false", NULL,
                    "Serve only clients that have a certificate from the CA."}},
     {ALL, .flag = {"ssl_support_downgrade", MU_FLAG_BOOL, FLAGS_YIELDS, "false", NULL,
-                   "Also accept plain requests on each port, and talk to members without "
+                   "Also accept plain requests on each port, and talk to hosts without "
                    "TLS. Use this while you switch a cluster to TLS."}},
     {ALL, .flag = {"ssl_ciphers", MU_FLAG_STRING, FLAGS_YIELDS, NULL, "CIPHERS",
                    "Ciphers for TLS 1.2, in OpenSSL's format."}},
@@ -296,18 +288,18 @@ static const struct option option_table[] = {
                    "standard error. The file is named after the command, for example "
                    "muster-master.log. SIGHUP reopens "
                    "the file, for logrotate."}},
-    {ALL, .flag = {"external_log_file", MU_FLAG_STRING, 0, NULL, "FILE",
-                   "The log, if another program writes it. The HTTP API shows it as "
-                   "/master/log or /slave/log. Without this flag, it shows the file in "
-                   "--log_dir."}},
+    {ALL,
+     .flag =
+         {"external_log_file", MU_FLAG_STRING, 0, NULL, "FILE",
+          "Log file, if another process writes it. The HTTP API shows it as /master/log "
+          "or /slave/log. Without this flag, it shows the file in --log_dir."}},
     {ALL, .flag = {"quiet", MU_FLAG_BOOL, FLAGS_YIELDS, "false", NULL,
                    "Log only errors on standard error."}},
-    {ALL,
-     .flag = {"logging_level", MU_FLAG_STRING, 0, "INFO", "LEVEL",
-              "Least important lines to log: ERROR, WARNING, INFO, DEBUG or TRACE."}},
+    {ALL, .flag = {"logging_level", MU_FLAG_STRING, 0, "INFO", "LEVEL",
+                   "Minimum log level: ERROR, WARNING, INFO, DEBUG or TRACE."}},
     {ALL,
      {"long_turn", MU_FLAG_DURATION, 0, "100ms", NULL,
-      "Log each turn of the event loop that needs more processor time, and what ran in "
+      "Log each event loop iteration that uses more CPU time than this, and what ran in "
       "it: 1ms to 15mins."},
      1,
      15 * MINUTE},
@@ -326,34 +318,33 @@ static const struct option option_table[] = {
           "file:///PATH of a file that holds this."}},
     {ALL,
      {"zk_session_timeout", MU_FLAG_DURATION, 0, "10secs", NULL,
-      "Time after which ZooKeeper considers a silent master dead: 1secs to 15mins; the "
-      "servers may allow less."},
+      "Time after which ZooKeeper considers an unresponsive master dead: 1secs to "
+      "15mins; the servers may allow less."},
      SECOND,
      15 * MINUTE},
     {SCHEDULERS,
      {"quorum", MU_FLAG_INT, 0, NULL, "N",
-      "Majority of the masters, for the replicated log; no other registry needs it."},
+      "Majority of the masters, for the replicated log; no other store needs it."},
      1,
      1000},
     {MASTERS, .flag = {"cluster", MU_FLAG_STRING, 0, NULL, "NAME",
                        "Display name of the cluster."}},
     {MASTERS,
      {"agent_ping_timeout", MU_FLAG_DURATION, 0, "15secs", NULL,
-      "Time for an agent to answer a ping: 1secs to 15mins. If you set this, "
-      "quickFailover has no effect."},
+      "Timeout for pings to an agent: 1secs to 15mins. If you set this, quickFailover "
+      "has no effect."},
      SECOND,
      15 * MINUTE},
     {MASTERS,
      {"max_agent_ping_timeouts", MU_FLAG_INT, 0, "5", NULL,
-      "Pings in a row that an agent may miss before it is unreachable. If you set this, "
-      "quickFailover has no effect."},
+      "Consecutive pings that an agent may miss before it is unreachable. If you set "
+      "this, quickFailover has no effect."},
      1,
      1000000},
     {MASTERS,
      {"agent_reregister_timeout", MU_FLAG_DURATION, 0, "10mins", NULL,
-      "Time for known agents to come back after a failover before they are "
-      "unreachable. Apps and jobs wait that long only if you set this, or most agents "
-      "are missing."},
+      "Time for known agents to reconnect after a failover before they are unreachable. "
+      "Apps and jobs wait that long only if you set this, or most agents are missing."},
      SECOND,
      YEAR},
     {MASTERS,
@@ -362,10 +353,10 @@ static const struct option option_table[] = {
       "register again within this time. Otherwise the scheduler gets an error."},
      1,
      YEAR},
-    {MASTERS, .flag = {"agent_removal_rate_limit", MU_FLAG_STRING, 0, NULL, "N/DURATION",
-                       "Agents become unreachable at this rate at most, for example "
-                       "1/10mins; one that "
-                       "comes back before its turn is left alone. Default: no limit."}},
+    {MASTERS,
+     .flag = {"agent_removal_rate_limit", MU_FLAG_STRING, 0, NULL, "N/DURATION",
+              "Maximum rate of marking agents unreachable, for example 1/10mins; agents "
+              "that reconnect in time are not marked. Default: no limit."}},
     {MASTERS,
      .flag = {"recovery_agent_removal_limit", MU_FLAG_STRING, 0, "100%", "PERCENT",
               "If more than this share of the known agents has not come back in time "
@@ -378,8 +369,8 @@ static const struct option option_table[] = {
      YEAR},
     {MASTERS,
      {"drain_deadline", MU_FLAG_DURATION, 0, "1hrs", NULL,
-      "After this time, a drain stops the tasks that are still on the host, whatever "
-      "their apps demand. A drain can name its own deadline."},
+      "After this time, a drain stops the tasks that are still on the host, regardless "
+      "of app settings. A drain can set its own deadline."},
      SECOND,
      10 * YEAR},
     {MASTERS,
@@ -414,17 +405,17 @@ static const struct option option_table[] = {
     {MASTERS,
      {"max_operator_event_stream_subscribers", MU_FLAG_INT, 0, "1000", NULL,
       "Maximum number of clients that follow the events of the cluster at the same time. "
-      "If there are more, the oldest stream ends."},
+      "If there are more, the oldest stream is closed."},
      1,
      1000000},
     {MASTERS,
      {"max_completed_frameworks", MU_FLAG_INT, 0, "50", NULL,
-      "Ended frameworks to remember."},
+      "Completed frameworks to keep."},
      0,
      1000000},
     {MASTERS,
      {"max_completed_tasks_per_framework", MU_FLAG_INT, 0, "1000", NULL,
-      "Ended tasks to remember per framework."},
+      "Completed tasks to keep per framework."},
      0,
      1000000},
 
@@ -439,17 +430,17 @@ static const struct option option_table[] = {
      .flag = {"mesos_authentication_secret", MU_FLAG_STRING, MU_FLAG_SECRET, NULL,
               "SECRET",
               "Secret of --mesos_authentication_principal. A file is safer, because "
-              "every user of this host can see the arguments of a program."}},
+              "every user of this host can see the arguments of a process."}},
     {OPTIONS_SCHEDULER,
      .flag = {"mesos_authentication_secret_file", MU_FLAG_STRING, FLAGS_FILE, NULL,
               "FILE", "File with the secret of --mesos_authentication_principal."}},
 
     /* ---- agent ---- */
     {AGENTS,
-     .flag =
-         {"resources", MU_FLAG_STRING, 0, NULL, "RESOURCES",
-          "What to offer: 'cpus:4;mem:4096;disk:10000;ports:[31000-32000]', or the same "
-          "as a JSON list in Mesos' format. Resources that are not named are detected."}},
+     .flag = {"resources", MU_FLAG_STRING, 0, NULL, "RESOURCES",
+              "Resources to offer: 'cpus:4;mem:4096;disk:10000;ports:[31000-32000]', or "
+              "the same as a JSON list in Mesos' format. Resources that are not named "
+              "are detected."}},
     {AGENTS, .flag = {"default_role", MU_FLAG_STRING, FLAGS_YIELDS, "*", "ROLE",
                       "Role of the resources that do not name a role."}},
     {AGENTS,
@@ -459,7 +450,7 @@ static const struct option option_table[] = {
                       "Attributes of this host: 'rack:r1;zone:a'."}},
     {AGENTS,
      {"docker_stop_timeout", MU_FLAG_DURATION, FLAGS_YIELDS, NULL, NULL,
-      "Time for Docker tasks to stop, if their app names none. Default: that of "
+      "Time for Docker tasks to stop, if their app sets none. Default: that of "
       "--executor_shutdown_grace_period."},
      0,
      DAY},
@@ -473,8 +464,8 @@ static const struct option option_table[] = {
      DAY},
     {AGENTS, .flag = {"executor_environment_variables", MU_FLAG_STRING,
                       FLAGS_YIELDS | MU_FLAG_SECRET, NULL, "JSON",
-                      "Variables for executors and native tasks that do not set them, as "
-                      "a JSON object of strings, or file:///PATH."}},
+                      "Environment variables for executors and native tasks that do not "
+                      "set them, as a JSON object of strings, or file:///PATH."}},
     {AGENTS,
      {"executor_registration_timeout", MU_FLAG_DURATION, FLAGS_YIELDS, "1mins", NULL,
       "Time for the executor of a framework to subscribe after its start."},
@@ -492,17 +483,17 @@ static const struct option option_table[] = {
       "a tenth of this time."},
      1,
      MINUTE},
-    {AGENTS, .flag = {"gc_delay", MU_FLAG_DURATION, 0, "1weeks", NULL,
-                      "Time for which the sandbox of an ended task is kept, while the "
-                      "disk has room."}},
+    {AGENTS,
+     .flag = {"gc_delay", MU_FLAG_DURATION, 0, "1weeks", NULL,
+              "How long to keep the sandbox of a stopped task, if disk space allows."}},
     {AGENTS, .flag = {"gc_disk_headroom", MU_FLAG_STRING, FLAGS_YIELDS, "0.1", "SHARE",
                       "The fuller the disk of --work_dir, the sooner the oldest "
-                      "sandboxes of ended tasks are removed. When only this share of the "
-                      "disk is free, no such sandbox is kept. 0 to 1."}},
+                      "sandboxes of stopped tasks are removed. When only this share of "
+                      "the disk is free, no such sandbox is kept. 0 to 1."}},
     {AGENTS,
      {"volume_retention", MU_FLAG_DURATION, 0, "3days", NULL,
-      "Time for which the data of a deleted app's persistent volumes is kept, while the "
-      "disk has room. 'muster volume restore' brings it back. 0secs keeps nothing."},
+      "How long to keep the persistent volumes of a deleted app, if disk space allows. "
+      "'muster volume restore' restores them. 0secs keeps nothing."},
      0,
      YEAR},
     {AGENTS,
@@ -512,8 +503,8 @@ static const struct option option_table[] = {
      DAY},
 
     {MASTERS, .flag = {"secure_dir", MU_FLAG_STRING, 0, NULL, "DIR",
-                       "The folder of 'muster init'. With it, other hosts can join this "
-                       "cluster with a token of 'muster agent token'."}},
+                       "The directory from 'muster init'. With it, other hosts can join "
+                       "this cluster with a token from 'muster agent token'."}},
     {AGENTS, .flag = {"secrets_dir", MU_FLAG_STRING, 0, NULL, "DIR",
                       "Directory with the secrets that tasks may get: the source of a "
                       "secret is the path "
@@ -524,7 +515,7 @@ static const struct option option_table[] = {
                            "The work_dir of a stopped master. Only recover changes it."}},
     {OPTIONS_LOG,
      .flag = {"log", MU_FLAG_STRING, 0, NULL, "NAME",
-              "Look at one log only: master (agents and roles) or apps. Default: all."}},
+              "Inspect one log only: master (agents and roles) or apps. Default: all."}},
     {OPTIONS_LOG,
      .flag = {"format", MU_FLAG_STRING, 0, "text", "text|json",
               "status and verify: json prints an object for each log, one per line."}},
@@ -534,9 +525,9 @@ static const struct option option_table[] = {
      .flag = {"map", MU_FLAG_BOOL, 0, "false", NULL,
               "dump: at the end, print the map that results from the records."}},
     {OPTIONS_LOG, .flag = {"registry", MU_FLAG_STRING, 0, "replicated_log", "NAME",
-                           "Registry plugin that wrote the log."}},
+                           "State store plugin that wrote the log."}},
     {OPTIONS_LOG, .flag = {"plugin_dir", MU_FLAG_STRING, 0, NULL, "DIR",
-                           "Directory to look for plugins in before the usual places."}},
+                           "Directory to search for plugins before the default ones."}},
 };
 
 static const struct flags_alias alias_table[] = {

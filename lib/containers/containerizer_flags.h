@@ -34,17 +34,17 @@
 #define PLUG_FLAG_OUTPUT_MAX \
     {.name = "max_sandbox_log_size", .type = MU_FLAG_BYTES, .bits = MU_FLAG_GLOBAL_NAME, \
      .default_text = "1GB", .value_name = "BYTES", \
-     .help = "Maximum size of each task's stdout on the disk. The same " \
-             "limit applies to its stderr. A file that exceeds the limit is cut to " \
-             "half of the limit. The oldest output is removed, and a line in the " \
-             "file says so. 0: no limit."}
+     .help = "Maximum size of each task's stdout on the disk. The same limit applies to " \
+             "its stderr. A file that exceeds the limit is truncated to half of the " \
+             "limit. The oldest logs are removed, and a line in the file says so. 0: no " \
+             "limit."}
 
 #define PLUG_FLAG_DOCKER_CONFIG \
     {.name = "docker_config", .type = MU_FLAG_STRING, \
      .bits = MU_FLAG_GLOBAL_NAME | MU_FLAG_SECRET, .value_name = "JSON|PATH", \
-     .help = "Credentials for registries, in the form of Docker's config.json or .dockercfg. " \
-             "They apply to tasks that have none in their sandbox. A PATH is read for each " \
-             "pull, and file://PATH once at the start."}
+     .help = "Credentials for image registries, in the form of Docker's config.json or " \
+             ".dockercfg. They apply to tasks that have none in their sandbox. A PATH " \
+             "is read for each pull, and file://PATH once at the start."}
 
 #define PLUG_FLAG_IMAGE_GC_CONFIG \
     {.name = "image_gc_config", .type = MU_FLAG_STRING, .bits = MU_FLAG_GLOBAL_NAME, \
@@ -56,13 +56,13 @@
 #define PLUG_FLAG_CONTAINER_DNS \
     {.name = "default_container_dns", .type = MU_FLAG_STRING, .bits = MU_FLAG_GLOBAL_NAME, \
      .value_name = "JSON", \
-     .help = "Name servers for containers that have a network of their own, in the form " \
-             "of Mesos. Default: those of the host that a container can reach."}
+     .help = "DNS servers for containers that have a network of their own, in Mesos' " \
+             "format. Default: those of the host that a container can reach."}
 
 #define PLUG_FLAG_SANDBOX_DIRECTORY \
     {.name = "sandbox_directory", .type = MU_FLAG_STRING, .bits = MU_FLAG_GLOBAL_NAME, \
      .default_text = "/mnt/mesos/sandbox", .value_name = "PATH", \
-     .help = "Where a container with an image sees its sandbox."}
+     .help = "Mount path of the sandbox in containers with an image."}
 /* clang-format on */
 
 /* The lowest value of --max_sandbox_log_size. In a smaller file, the markers for removed

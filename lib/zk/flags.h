@@ -34,7 +34,7 @@
          MU_FLAG_GLOBAL_NAME,                                                            \
          "10secs",                                                                       \
          NULL,                                                                           \
-         "Time after which ZooKeeper considers a silent master dead."},                  \
+         "Time after which ZooKeeper considers an unresponsive master dead."},           \
         ZKS_SECURITY_FLAGS
 
 /* Read and check the flags. needed_by names the caller, such as "the registry zk". The

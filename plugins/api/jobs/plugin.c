@@ -15,11 +15,11 @@
 
 static const struct mu_flag jobs_api_flags[] = {
     {"metronome_port", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, NULL, "PORT",
-     "Also serve Metronome's API on this port, such as 9000. It has the address, the TLS "
-     "and the sign-in of --marathon_port. With 0, the system chooses a port, which is "
-     "logged."},
+     "Also serve Metronome's API on this port, such as 9000. It uses the address, TLS "
+     "and authentication settings of --marathon_port. With 0, the system chooses a port, "
+     "which is logged."},
     {"access_control_allow_origin", MU_FLAG_LIST, MU_FLAG_GLOBAL_NAME, NULL, "ORIGIN,...",
-     "Origins whose pages may use the routes of jobs from a browser; * for all."},
+     "CORS origins that may use the jobs API from a browser; * for all."},
     {0},
 };
 

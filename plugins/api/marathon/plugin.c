@@ -26,25 +26,25 @@
 
 static const struct mu_flag flags[] = {
     {"access_control_allow_origin", MU_FLAG_LIST, MU_FLAG_GLOBAL_NAME, NULL, "ORIGIN,...",
-     "Origins whose pages may use the Marathon API from a browser; * for all."},
+     "CORS origins that may use the Marathon API from a browser; * for all."},
     {"http_max_concurrent_requests", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, NULL, "N",
-     "Number of requests to the Marathon API that may wait for an answer at the same "
-     "time. Further ones are answered with 503. Default: no limit."},
+     "Maximum number of concurrent requests to the Marathon API. Further requests get "
+     "status 503. Default: no limit."},
     {"event_stream_max_outstanding_messages", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, "1024",
      "N",
      "Number of events that a client of /v2/events may leave unread. If there are more, "
      "its connection is closed."},
     {"leader_wait", MU_FLAG_DURATION, 0, "5secs", NULL,
      "How long a request waits if there is no leader, or if the leader is still reading "
-     "its state. Then it is answered with 503. 0secs: do not wait."},
+     "its state. Then it gets status 503. 0secs: do not wait."},
     {"event_subscriber", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "http_callback",
      "http_callback: the leader posts each event to the URLs of --http_endpoints and of "
      "/v2/eventSubscriptions."},
     {"http_endpoints", MU_FLAG_LIST, MU_FLAG_GLOBAL_NAME, NULL, "URL,...",
      "URLs that get every event, with --event_subscriber=http_callback."},
     {"http_event_request_timeout", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, "10000", "MS",
-     "Milliseconds that a URL may take to answer an event. After that, the event is sent "
-     "again."},
+     "Timeout for delivering an event to a URL, in milliseconds. After that, the event "
+     "is sent again."},
     {"http_event_ca_file", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "PATH",
      "CA that has signed the certificates of --http_endpoints. Default: the CAs of the "
      "system."},

@@ -110,8 +110,7 @@ MU_PLUGIN_DEFINE(api_muster) = {
     .kind = MU_KIND_API,
     .name = "muster",
     .version = MU_PLUGIN_VERSION,
-    .summary = "Muster's own HTTP API: views, and the output, files and terminals of "
-               "tasks",
+    .summary = "Muster's own HTTP API: views, and the logs, files and terminals of tasks",
     .flags = muster_flags,
     .ops = &ops,
     .create = muster_create,

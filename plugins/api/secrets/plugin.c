@@ -35,9 +35,9 @@ struct secrets {
 static const struct mu_flag secrets_flags[] = {
     {"key", MU_FLAG_STRING, 0, NULL, "FILE",
      "For masters: the file with the key that encrypts stored secrets. All masters need "
-     "the same key, and 'muster secret key create' makes one. The file is read at each "
-     "use. By default it is secrets.key in --secure_dir, and 'muster local' makes one "
-     "below --work_dir."},
+     "the same key, and 'muster secret key create' creates one. The file is read at each "
+     "use. By default it is secrets.key in --secure_dir, and 'muster local' creates one "
+     "in --work_dir."},
     {0},
 };
 

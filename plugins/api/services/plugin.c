@@ -68,18 +68,19 @@ static const char stopping_text[] = "This master is stopping. Try again.";
 
 static const struct mu_flag services_flags[] = {
     {"drain_connections_timeout", MU_FLAG_DURATION, MU_FLAG_GLOBAL_NAME, "30secs", NULL,
-     "How long the kill of a task waits for its connections through names and gateways "
-     "to end, up to 10mins. The last instance of a service waits at most 5secs. With "
-     "0secs, no kill waits."},
+     "How long to wait for a task's connections through service names and gateways to "
+     "close before stopping it, up to 10mins. The last instance of a service waits at "
+     "most 5secs. 0secs disables connection draining."},
     {"private_network", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, "true", NULL,
-     "Take part in the private network, which is named muster in definitions."},
+     "Enable the private network, which is named muster in definitions."},
     {"private_range", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, "10.56.0.0/13", "RANGE",
-     "The addresses of the private network. Each host gets blocks of 256. No network "
-     "that "
-     "the hosts use may overlap it. It changes only while none of its tasks runs."},
+     "The address range of the private network. Each host gets blocks of 256 addresses. "
+     "No network that the hosts use may overlap it. It can change only while no task "
+     "uses the private network."},
     {"isolate_groups", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, "false", NULL,
-     "Close each app of the private network to other groups, unless its reachableFrom "
-     "names them. That lasts until a master with --no-isolate_groups leads."},
+     "Block access from other groups to each app in the private network, unless the "
+     "app's reachableFrom names them. That lasts until a master with --no-isolate_groups "
+     "becomes the leader."},
     {0},
 };
 

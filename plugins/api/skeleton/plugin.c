@@ -38,7 +38,7 @@ static const struct mu_flag skeleton_flags[] = {
      .type = MU_FLAG_STRING,
      .default_text = "hello",
      .value_name = "TEXT",
-     .help = "What to answer with."},
+     .help = "The text of the response."},
     {0},
 };
 

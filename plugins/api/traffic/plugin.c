@@ -39,19 +39,19 @@ static const struct mu_flag traffic_flags[] = {
      "HAProxy and nftables. In 'muster local' it is on, unless you give --no-services."},
     {"service_range", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, "198.18.0.0/15",
      "ADDRESS/BITS",
-     "The IPv4 addresses that this host gives to services. They never leave the host, "
+     "The IPv4 addresses that this host assigns to services. They never leave the host, "
      "and your network must not use them."},
     {"gateway", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, "false", NULL,
-     "Serve the public ports and the host names of apps on this host. Needs HAProxy. In "
+     "Serve the public ports and the domains of apps on this host. Needs HAProxy. In "
      "'muster local' it is on, unless you give --no-gateway."},
     {"gateway_ip", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "IP",
-     "The address at which the gateway listens. :: is all addresses, and 0.0.0.0 all of "
-     "IPv4. By default ::, but 0.0.0.0 on a host that was upgraded from a version with "
-     "that default, and 127.0.0.1 in 'muster local'."},
+     "The address at which the gateway listens. :: is all addresses, and 0.0.0.0 all "
+     "IPv4 addresses. By default ::, but 0.0.0.0 on a host that was upgraded from a "
+     "version with that default, and 127.0.0.1 in 'muster local'."},
     {"gateway_http_port", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, "80", "PORT",
      "The gateway's port for HTTP. 0: none."},
     {"gateway_https_port", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, "443", "PORT",
-     "The gateway's port for HTTPS. It opens only for certificates. 0: none."},
+     "The gateway's port for HTTPS. It opens only if there are certificates. 0: none."},
     {"gateway_certificates", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "DIR",
      "Directory with the gateway's certificates and keys. It is read again when it "
      "changes."},
@@ -59,22 +59,22 @@ static const struct mu_flag traffic_flags[] = {
      "Also serve the apps whose label HAPROXY_GROUP names one of these groups, as "
      "marathon-lb does. * stands for all groups."},
     {"gateway_trusted_proxies", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "NETWORK,...",
-     "The balancers and CDNs in front of the gateway, such as 10.0.0.0/24. Their "
-     "forwarding headers name the client and its scheme."},
+     "The load balancers and CDNs in front of the gateway, such as 10.0.0.0/24. Their "
+     "forwarding headers identify the client and its scheme."},
     {"gateway_proxy_protocol", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, "false", NULL,
      "Each connection from --gateway_trusted_proxies begins with the PROXY protocol."},
     {"gateway_header_limit", MU_FLAG_BYTES, MU_FLAG_GLOBAL_NAME, "64KB", "SIZE",
-     "The gateway passes requests and answers with this many bytes of headers, from 8KB "
-     "to 256KB. A busy connection takes up to five times as much memory. 'muster init' "
-     "gives a new cluster 16KB."},
+     "Maximum size of request and response headers at the gateway, from 8KB to 256KB. A "
+     "busy connection takes up to five times as much memory. 'muster init' gives a new "
+     "cluster 16KB."},
     {"gateway_access_log", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "FILE",
-     "Write a line of JSON for each request of the gateway to this file."},
+     "Write the gateway's access log to this file, one line of JSON per request."},
     {"gateway_access_log_limit", MU_FLAG_BYTES, MU_FLAG_GLOBAL_NAME, "100MB", "SIZE",
-     "The most that the access log and its older half, FILE.1, take together."},
+     "Maximum total size of the access log and its rotated file, FILE.1."},
     /* The masters' plugin has this flag too. */
     {"private_network", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, "true", NULL,
-     "Take part in the cluster's private network. It changes nothing on a host until an "
-     "app uses it."},
+     "Join the cluster's private network. It changes nothing on a host until an app uses "
+     "it."},
     {"private_port", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, "61820", "PORT",
      "The UDP port of this host's WireGuard tunnel. The other hosts must reach it."},
     {0},
@@ -421,7 +421,7 @@ MU_PLUGIN_DEFINE(api_traffic) = {
     .kind = MU_KIND_API,
     .name = "traffic",
     .version = MU_PLUGIN_VERSION,
-    .summary = "names of services and the gateway, with HAProxy and nftables",
+    .summary = "service names and the gateway, with HAProxy and nftables",
     .flags = traffic_flags,
     .ops = &traffic_ops,
     .create = traffic_create,

@@ -55,9 +55,9 @@ static const struct mu_flag flags[] = {
      .default_text = DKR_MESOS_PREFIX,
      .value_name = "mesos-|muster-",
      .help =
-         "How the names of new Docker containers begin. Use muster- if an agent of Mesos "
-         "runs on the same host: when that agent starts, it removes containers whose "
-         "names begin with mesos-. Running containers stay when you change this flag."},
+         "Name prefix for new Docker containers. Use muster- if a Mesos agent runs on "
+         "the same host: when that agent starts, it removes containers whose names begin "
+         "with mesos-. Running containers stay when you change this flag."},
     {.name = "docker_engine_images_dir",
      .type = MU_FLAG_STRING,
      .bits = MU_FLAG_GLOBAL_NAME,
@@ -69,14 +69,16 @@ static const struct mu_flag flags[] = {
      .type = MU_FLAG_BOOL,
      .bits = MU_FLAG_GLOBAL_NAME,
      .default_text = "false",
-     .help = "Let all groups run the images that 'muster apply' builds on this host, by "
-             "names such as shop-web. An open cluster always allows that."},
+     .help =
+         "Let all groups run the images that 'muster apply' builds on this host, by "
+         "names such as shop-web. A cluster without authentication always allows that."},
     {.name = "docker_trust_tasks",
      .type = MU_FLAG_BOOL,
      .bits = MU_FLAG_GLOBAL_NAME,
      .default_text = "false",
-     .help = "Give the engine the plain paths of subfolders of volumes. A deployer can "
-             "then take over this host. An open cluster always does that."},
+     .help =
+         "Pass volume subdirectories to the Docker engine as plain paths. A deployer can "
+         "then take over this host. A cluster without authentication always does that."},
     {.name = "docker_guard_traefik",
      .type = MU_FLAG_BOOL,
      .bits = MU_FLAG_GLOBAL_NAME,
@@ -87,7 +89,7 @@ static const struct mu_flag flags[] = {
      .bits = MU_FLAG_GLOBAL_NAME,
      .default_text = "true",
      .help = "Test the engine with a tiny container after the agent or the engine has "
-             "started. A failure is a problem in the status, and blocks no task."},
+             "started. A failure appears in 'muster status', but does not block tasks."},
     PLUG_FLAG_DOCKER_CONFIG,
     PLUG_FLAG_SANDBOX_DIRECTORY,
     PLUG_FLAG_ENABLE_CFS,

@@ -51,7 +51,7 @@ static const struct mu_flag flags[] = {
     PLUG_FLAG_TASK_SLICE,
     PLUG_FLAG_RLIMITS,
     {"cgroups_destroy_timeout", MU_FLAG_DURATION, MU_FLAG_GLOBAL_NAME, "60secs", NULL,
-     "How long to wait for the end of a killed native container. After that, its removal "
+     "How long to wait for a killed native container to exit. After that, its removal "
      "counts as failed."},
     PLUG_FLAG_OUTPUT_MAX,
     PLUG_FLAG_CONTAINER_DNS,

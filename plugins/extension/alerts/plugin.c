@@ -19,19 +19,20 @@ static const struct mu_flag alerts_flags[] = {
      "A problem becomes an alert when it has lasted this long."},
     {"outage", MU_FLAG_DURATION, 0, "12secs", NULL,
      "An app that is down, or fails all requests, becomes an alert after this time. If "
-     "only --alerts_pending is given, that holds."},
+     "only --alerts_pending is given, its value applies."},
     {"resolve", MU_FLAG_DURATION, 0, "5mins", NULL,
-     "An alert ends when its problem has been gone for this long."},
+     "An alert is resolved when its problem has been gone for this long."},
     {"batch", MU_FLAG_DURATION, 0, "30secs", NULL,
-     "An alert waits this long for others that can share its message."},
+     "How long to wait for more alerts to group into one message."},
     {"per_hour", MU_FLAG_INT, 0, "10", NULL,
-     "A receiver gets this many messages in a row, and then this many an hour."},
+     "Rate limit per receiver: a burst of this many messages, and then this many per "
+     "hour."},
     {"timeout", MU_FLAG_DURATION, 0, "20secs", NULL,
-     "A receiver of alerts must take a message within this time."},
+     "Timeout for delivering a message to an alert receiver."},
     {"retry", MU_FLAG_DURATION, 0, "10secs", NULL,
-     "The wait before a failed message is sent again. It doubles five times."},
+     "The delay before a failed message is retried. It doubles up to five times."},
     {"heartbeat", MU_FLAG_DURATION, 0, "1mins", NULL,
-     "The time between two calls of a receiver of the kind heartbeat or alertmanager."},
+     "The interval between messages to heartbeat and alertmanager receivers."},
     {0},
 };
 

@@ -9,24 +9,24 @@
 
 static const struct mu_flag certificates_flags[] = {
     {"lego", MU_FLAG_STRING, 0, "lego", "PROGRAM",
-     "The program that orders certificates: a name in PATH, or an absolute path."},
+     "The lego binary that orders certificates: a name in PATH, or an absolute path."},
     {"dns_program", MU_FLAG_STRING, 0, NULL, "PATH",
-     "The program of the DNS provider 'exec'. It gets 'present' or 'cleanup', and the "
+     "The script for the DNS provider 'exec'. It gets 'present' or 'cleanup', and the "
      "name and the value of a TXT record."},
     {"allow", MU_FLAG_STRING, 0, NULL, "NAME,...",
-     "Further providers and variables of lego that 'muster https dns' may name. Some "
-     "variables let lego run programs or read files."},
+     "Additional lego providers and environment variables that 'muster https dns' may "
+     "use. Some variables let lego run commands or read files."},
     {"resolver", MU_FLAG_STRING, 0, NULL, "IP:PORT",
-     "A name server that knows the names as the CA does. Without it, checks and orders "
+     "A DNS server that resolves domains as the CA does. Without it, checks and orders "
      "use /etc/resolv.conf."},
     {"http_port", MU_FLAG_INT, 0, "80", NULL,
-     "The port at which the CA asks for its challenge."},
+     "The port that the CA connects to for its challenge."},
     {"retry", MU_FLAG_DURATION, 0, "15mins", NULL,
-     "The wait after a failed order. The other waits and the hourly limits scale with "
-     "it, so shorten it only for a private CA."},
+     "The retry delay after a failed order. The other delays and the hourly limits scale "
+     "with it, so shorten it only for a private CA."},
     {"per_week", MU_FLAG_INT, 0, "4", NULL,
-     "After this many certificates of a name in a week, further ones are up to 6 hours "
-     "apart. Raise it only for a private CA."},
+     "After this many certificates for a domain in a week, further orders are up to 6 "
+     "hours apart. Raise it only for a private CA."},
     {0},
 };
 

@@ -18,7 +18,7 @@ static const struct mu_flag fetcher_flags[] = {
     {"fetcher_cache_size", MU_FLAG_BYTES, BITS, "2GB", NULL,
      "Size of the cache for URIs with 'cache'. 0B turns it off."},
     {"fetcher_cache_dir", MU_FLAG_STRING, BITS, NULL, "DIR",
-     "Where the agent makes the folder of that cache. Default: --work_dir."},
+     "Parent directory of the fetcher's cache. Default: --work_dir."},
     {0},
 };
 

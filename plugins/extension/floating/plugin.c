@@ -20,9 +20,9 @@ struct floating {
 
 static const struct mu_flag floating_flags[] = {
     {"program", MU_FLAG_STRING, 0, "/etc/muster/move-address", "FILE",
-     "For agents. The program that asks your provider to send an address of 'muster "
-     "address add --provider' to this host. It runs as root, and gets the address and "
-     "the host's name."},
+     "For agents. The script that asks your provider to route a floating IP from 'muster "
+     "address add --provider' to this host. It runs as root, and receives the IP and the "
+     "host's name."},
     {0},
 };
 
@@ -121,7 +121,7 @@ MU_PLUGIN_DEFINE(extension_floating) = {
     .kind = MU_KIND_EXTENSION,
     .name = "floating",
     .version = MU_PLUGIN_VERSION,
-    .summary = "floating addresses with keepalived, and the health address of gateways",
+    .summary = "floating IPs with keepalived, and the health endpoint of gateways",
     .flags = floating_flags,
     .ops = &floating_ops,
     .create = floating_create,

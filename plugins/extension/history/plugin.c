@@ -13,8 +13,8 @@
 
 static const struct mu_flag history_flags[] = {
     {"size", MU_FLAG_BYTES, 0, "512MB", NULL,
-     "The largest size of the history on this master's disk. The oldest rows of the "
-     "largest part go first."},
+     "The maximum size of the history on this master's disk. The oldest rows of the "
+     "largest part are deleted first."},
     {0},
 };
 
@@ -135,7 +135,7 @@ MU_PLUGIN_DEFINE(extension_history) = {
     .kind = MU_KIND_EXTENSION,
     .name = "history",
     .version = MU_PLUGIN_VERSION,
-    .summary = "keeps changes, releases, ended tasks and the data of graphs, with SQLite",
+    .summary = "keeps changes, releases, stopped tasks and metrics, with SQLite",
     .flags = history_flags,
     .ops = &history_ops,
     .create = history_create,

@@ -32,12 +32,13 @@ struct images {
 
 static const struct mu_flag images_flags[] = {
     {"size", MU_FLAG_BYTES, 0, "20GB", NULL,
-     "For masters: the limit for all pushed images together."},
+     "For masters: the maximum total size of pushed images."},
     {"disk_reserve", MU_FLAG_BYTES, 0, "2GB", NULL,
-     "For masters: pushed images leave this much of the disk of --work_dir free."},
+     "For masters: the disk space in --work_dir that pushed images must leave free."},
     {"keep", MU_FLAG_DURATION, 0, "1days", NULL,
-     "For masters: how long a pushed image stays without a user. Its files stay as long "
-     "again. Agents keep unused read-only mounts this long, but at most 15 minutes."},
+     "For masters: how long an unused pushed image is kept. Its files are then kept for "
+     "the same time again. Agents keep unused read-only mounts this long, but at most 15 "
+     "minutes."},
     {0},
 };
 

@@ -144,21 +144,20 @@ static const char *platform_of_agent(void *instance, const char *agent_id)
 
 static const struct mu_flag supplies_flags[] = {
     {"dirs", MU_FLAG_LIST, 0, NULL, "DIR,...",
-     "More directories on this host whose disks are watched, such as the dataDir of your "
-     "own ZooKeeper."},
+     "Additional directories on this host whose disks are monitored, such as the dataDir "
+     "of your own ZooKeeper."},
     {"disk_timeout", MU_FLAG_DURATION, 0, "20secs", NULL,
      "The disk of --work_dir counts as hung if a small write takes this long. A master "
      "then gives up leadership, if another can lead. With 0secs, nothing is written."},
     {"disk_percent", MU_FLAG_INT, 0, "90", NULL,
-     "For masters. A disk of any host is a problem if more than this percentage of its "
-     "bytes or inodes is used. With 100, none is."},
+     "For masters. Report a problem for a disk if more than this percentage of its bytes "
+     "or inodes is used. 100 disables the check."},
     {"memory_percent", MU_FLAG_INT, 0, "90", NULL,
-     "For masters. A host is a problem if more than this percentage of its memory is "
-     "used. With 100, only an OOM kill is."},
+     "For masters. Report a problem for a host if more than this percentage of its "
+     "memory is used. With 100, only OOM kills are reported."},
     {"certificate_notice", MU_FLAG_DURATION, 0, "0secs", NULL,
-     "For masters. The certificate of a host or of its CA is a problem for this long "
-     "before it expires. With 0secs, that is a twelfth of its lifetime, from 14 to 90 "
-     "days."},
+     "For masters. Report a problem this long before a host or CA certificate expires. "
+     "With 0secs, that is a twelfth of its lifetime, from 14 to 90 days."},
     {"interval", MU_FLAG_DURATION, 0, "10secs", NULL,
      "For masters. The time between two measurements of a host."},
     {0},
@@ -297,7 +296,7 @@ MU_PLUGIN_DEFINE(extension_supplies) = {
     .kind = MU_KIND_EXTENSION,
     .name = "supplies",
     .version = MU_PLUGIN_VERSION,
-    .summary = "announces disks that fill up, and certificates of hosts that expire",
+    .summary = "reports disks that are filling up, and expiring host certificates",
     .flags = supplies_flags,
     .ops = &supplies_ops,
     .create = supplies_create,

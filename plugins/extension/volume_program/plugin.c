@@ -17,10 +17,10 @@ enum { LIMIT_MIN_MS = 1000, LIMIT_MAX_MS = 24 * 3600 * 1000 };
 
 static const struct mu_flag program_flags[] = {
     {"volume_program", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "PATH",
-     "Program that attaches external volumes to this host and detaches them. "
-     "Without this flag, the agent gets no apps with external volumes."},
+     "Executable that attaches external volumes to this host and detaches them. Without "
+     "this flag, the agent gets no apps with external volumes."},
     {"volume_program_timeout", MU_FLAG_DURATION, MU_FLAG_GLOBAL_NAME, "2mins", NULL,
-     "A run of --volume_program that takes longer is killed."},
+     "Timeout after which --volume_program is killed."},
     {0},
 };
 
@@ -246,7 +246,7 @@ MU_PLUGIN_DEFINE(extension_volume_program) = {
     .kind = MU_KIND_EXTENSION,
     .name = "volume_program",
     .version = MU_PLUGIN_VERSION,
-    .summary = "attaches external volumes with the operator's program",
+    .summary = "attaches external volumes with the operator's executable",
     .flags = program_flags,
     .ops = &program_ops,
     .create = program_create,

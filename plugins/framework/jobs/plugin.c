@@ -11,7 +11,8 @@ static const struct mu_flag flags[] = {
     {"framework_name", MU_FLAG_STRING, 0, "jobs", "NAME",
      "Name of the job scheduler's framework."},
     {"history", MU_FLAG_INT, 0, "100", NULL,
-     "Ended runs of each job to keep. More than 1000 jobs share the room of 1000."},
+     "Finished runs to keep per job. With more than 1000 jobs, the total is limited to "
+     "that of 1000 jobs."},
     {"max_active_runs", MU_FLAG_INT, 0, "100", NULL,
      "Maximum number of runs of one job that wait or run at a time."},
     {0},

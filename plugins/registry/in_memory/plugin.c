@@ -90,8 +90,8 @@ static const struct mu_flag rim_flags[] = {
      .type = MU_FLAG_INT,
      .bits = MU_FLAG_GLOBAL_NAME,
      .default_text = "1",
-     .help = "How many replicas must store a change; this registry has no replicas and "
-             "only checks that the number is positive."},
+     .help = "How many replicas must store a change; this state store has no replicas "
+             "and only checks that the number is positive."},
     {0},
 };
 

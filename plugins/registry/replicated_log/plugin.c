@@ -87,7 +87,7 @@ static const struct mu_flag rlog_flags[] = {
      .type = MU_FLAG_DURATION,
      .bits = MU_FLAG_GLOBAL_NAME,
      .default_text = "10secs",
-     .help = "Time after which ZooKeeper considers a silent master dead."},
+     .help = "Time after which ZooKeeper considers an unresponsive master dead."},
     ZKS_SECURITY_FLAGS,
     {0},
 };

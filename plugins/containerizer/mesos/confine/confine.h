@@ -26,13 +26,14 @@ struct nat_confine {
 /* clang-format off */
 #define NAT_CONFINE_FLAGS \
     {"isolation", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "LIST", \
-     "As in Mesos. With 'linux/nnp' in the list, native tasks get no more rights through programs " \
-     "like sudo. Muster's other isolators are always on."}, \
+     "As in Mesos. With 'linux/nnp' in the list, native tasks cannot gain privileges " \
+     "through binaries such as sudo. Muster's other isolators are always on."}, \
     {"effective_capabilities", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "JSON", \
      "The capabilities of native tasks, whichever user they have: '{\"capabilities\": [\"NET_RAW\"]}'. " \
      "Default: root has all, and other users have none."}, \
     {"bounding_capabilities", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "JSON", \
-     "The capabilities that native tasks can have at most. Default: those of --effective_capabilities."}, \
+     "The capabilities that native tasks can have at most. Default: those of " \
+     "--effective_capabilities."}, \
     {"seccomp_config_dir", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "DIR", \
      "Directory with seccomp profiles in Docker's format."}, \
     {"seccomp_profile_name", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "FILE", \

@@ -25,7 +25,9 @@ struct nat_instance;
 /* clang-format off */
 #define NAT_IMAGES_FLAGS \
     {"docker_registry", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "URL|DIR", \
-     "The registry for images of native containers, if the image name includes no registry. By default, it is Docker Hub. DIR is a directory with files NAME:TAG.tar made by 'docker save'. Then all images come from there."}, \
+     "The registry for images of native containers, if the image name includes no " \
+     "registry. By default, it is Docker Hub. DIR is a directory with files " \
+     "NAME:TAG.tar made by 'docker save'. Then all images come from there."}, \
     {"docker_store_dir", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "DIR", \
      "Directory for the images of native containers. By default, it is 'images' in the " \
      "work_dir."}, \
