@@ -72,7 +72,7 @@ const char programs_general_help[] =
     "                          flags choose.\n"
     "  --help=all              The flags of every plugin that is installed.\n"
     "  --help=man              The manual page muster(8). --help=man1: muster(1).\n"
-    "  --list_plugins          Every plugin file, with what it is or why it is refused.\n"
+    "  --list_plugins          List all plugins, with a description or a load error.\n"
     "  --version               Version and plugin ABI.\n"
     "\nValues: --name=value or --name value; for booleans --name and --no-name. A value\n"
     "file:///PATH is read from that file. If a flag NAME is not on the command line,\n"
