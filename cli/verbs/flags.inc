@@ -4,7 +4,8 @@ VERB_FLAG(VERB_PROJECT, "project-name", 'p', "NAME", CLI_TEXT,
           "The project name. Default: $COMPOSE_PROJECT_NAME, the file's 'name', or the "
           "directory name.")
 VERB_FLAG(VERB_FOLDER, "project-directory", 0, "DIR", CLI_FILE,
-          "The base directory for relative paths. Default: the folder of the first file.")
+          "The base directory for relative paths. Default: the directory of the first "
+          "file.")
 VERB_FLAG(VERB_ANSI, "ansi", 0, "WHEN", CLI_TEXT,
           "Colours: auto, always or never.")
 VERB_FLAG(VERB_PROGRESS, "progress", 0, "HOW", CLI_TEXT,

@@ -153,7 +153,7 @@ def a_field_outlives_its_plugin(c, r):
     apply(r, {"id": "other", **APP, "paint": RED}, "no such field", code=1)
     apply(r, {"id": "wall", **APP, "paint": RED}, "restarts 1 instance")
     r.run("app set wall paint=null", 0)
-    check("member 'paint'" not in str(c.get("/muster/status")["problems"]), "null removes it")
+    check("field 'paint'" not in str(c.get("/muster/status")["problems"]), "null removes it")
     restart_master(c)
     wait(lambda: "'autoscale' allows 2 to 5" in str(c.get("/muster/timeline?app=/web")), "the next leader scales the app, and says why")
     r.run("backup restore --replace all.backup", 0)

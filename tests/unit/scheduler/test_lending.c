@@ -393,14 +393,14 @@ static void changes_that_would_break_a_loan_are_refused(void **state)
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
         assert_refused(&w, put(&w, cases[i].app), MU_E_INVALID, cases[i].why);
     }
-    assert_refused(&w, delete_volume(&w, "/db", NULL), MU_E_CONFLICT, "/web borrows");
+    assert_refused(&w, delete_volume(&w, "/db", NULL), MU_E_CONFLICT, "/web uses");
     uint64_t c = world_ids(&w, MU_CMD_APP_DELETE, "/db", true, false);
     world_run(&w);
-    assert_refused(&w, c, MU_E_INVALID, "/web borrows");
+    assert_refused(&w, c, MU_E_INVALID, "/web uses");
     /* A user can still return to the version that borrows. */
     w.offer_nothing = true;
     assert_ok(&w, put(&w, make_app("/web", 1)));
-    assert_refused(&w, delete_volume(&w, "/db", NULL), MU_E_CONFLICT, "/web borrows");
+    assert_refused(&w, delete_volume(&w, "/db", NULL), MU_E_CONFLICT, "/web uses");
     assert_int_equal(w.volumes_destroyed + w.volumes_kept, 0);
     world_close(&w);
 }
