@@ -43,7 +43,7 @@ export const changeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await page.getByRole("link", { name: "Cluster", exact: true }).click();
     await page.locator(".notice li", { hasText: "No gateway serves" }).getByRole("link", { name: "/door" }).waitFor();
     await openEditor(cluster, page, "/door");
-    await page.locator("details", { hasText: "Add a host name" }).getByRole("button", { name: "Remove number 1" }).click();
+    await page.locator("details", { hasText: "Add a domain" }).getByRole("button", { name: "Remove entry 1" }).click();
     await saveEditor(page);
     assert.equal(await exposed(), undefined);
     await cluster.ask("DELETE", "/v2/apps/door?force=true");
@@ -70,13 +70,13 @@ export const changeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await version(2).getByText("Deploying").waitFor();
     await version(2).getByText("the memory to 99999999 MB").waitFor();
     await version(1).getByText("Succeeded").waitFor();
-    await page.getByRole("button", { name: "Go back to version 1" }).click();
+    await page.getByRole("button", { name: "Roll back to version 1" }).click();
     await page.getByRole("dialog").getByText("This stops the deployment").waitFor();
-    await page.getByRole("dialog").getByRole("button", { name: "Go back" }).click();
-    await version(3).getByText("It goes back to version 1.").waitFor();
+    await page.getByRole("dialog").getByRole("button", { name: "Roll back" }).click();
+    await version(3).getByText("Rollback to version 1.").waitFor();
     await version(2).getByText(/^(Failed|Cancelled)$/).waitFor();
     await page.getByRole("link", { name: /^Deployments/ }).click();
-    await page.locator(".history", { hasText: "Ended deployments" }).locator("li", { hasText: "/talk" }).getByText("It was cancelled").waitFor();
+    await page.locator(".history", { hasText: "Finished deployments" }).locator("li", { hasText: "/talk" }).getByText("The deployment was cancelled").waitFor();
     await page.locator(".history", { has: page.getByRole("heading", { name: "History" }) }).getByRole("link", { name: "/talk" }).first().press("Enter");
     await page.getByRole("heading", { name: /^talk/ }).waitFor();
     await page.locator(".history li").first().waitFor();
@@ -92,14 +92,14 @@ export const changeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await cluster.ask("POST", "/v2/apps", { id: "/guarded", cmd: "true", instances: 0, expose: [{ public: 8123 }] });
     await cluster.ask("PUT", "/v2/apps/guarded?force=true", { cmd: "false", expose: [local] });
     await page.goto(`${cluster.url}/ui/apps/guarded`);
-    await page.getByRole("button", { name: "Go back to version 1" }).click();
-    await page.getByRole("dialog").getByText("protects the app: expose[0].loopback.").waitFor();
-    await page.getByRole("dialog").getByRole("button", { name: "Go back" }).click();
+    await page.getByRole("button", { name: "Roll back to version 1" }).click();
+    await page.getByRole("dialog").getByText("protect the app: expose[0].loopback.").waitFor();
+    await page.getByRole("dialog").getByRole("button", { name: "Roll back" }).click();
     await until("the old command is back, on the loopback", () => isBack(local));
     const guarded = { ...local, allowFrom: ["127.0.0.1"] };
     await cluster.ask("PUT", "/v2/apps/guarded?force=true", { ...TOO_BIG, cmd: "false", instances: 1, expose: [guarded] });
     await page.reload();
-    await page.getByRole("button", { name: "Roll back" }).click();
+    await page.getByRole("button", { name: "Roll back", exact: true }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Roll back" }).click();
     await until("the old command is back, with the guard", () => isBack(guarded));
     await cluster.ask("DELETE", "/v2/apps/guarded?force=true");
@@ -111,7 +111,7 @@ export const changeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await page.locator(".notice").getByRole("link", { name: "/big" }).click();
     await page.getByText("Start big").waitFor();
     assert.equal(await page.getByText("Scale big").count(), 0);
-    await page.getByRole("button", { name: "Roll back" }).click();
+    await page.getByRole("button", { name: "Roll back", exact: true }).click();
     await page.getByRole("dialog").getByText("creates /big, so the rollback deletes that app").waitFor();
     await page.keyboard.press("Escape");
   }],
@@ -123,7 +123,7 @@ export const changeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await page.getByRole("button", { name: "Stop it and scale" }).waitFor();
     const [{ id }] = (await definitionOf(cluster, "/big")).deployments as { id: string }[];
     await cluster.ask("DELETE", `/v2/deployments/${id}?force=true`).catch(() => undefined); /* the answer is empty */
-    await page.getByText("The other deployment has ended.").waitFor();
+    await page.getByText("The other deployment has finished.").waitFor();
     await page.getByRole("dialog").getByRole("button", { name: "Scale", exact: true }).click();
     await page.getByRole("heading", { name: "This app is suspended" }).waitFor();
   }],
@@ -136,10 +136,10 @@ export const changeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     for (const name of ["Add a persistent volume", "Add a download", "Add a constraint"]) await page.getByRole("button", { name }).click();
     await page.getByLabel("Size").clear();
     await page.getByLabel("Size").fill("20");
-    await page.getByLabel("Address").fill("/etc/hostname");
+    await page.getByLabel("URL").fill("/etc/hostname");
     await page.getByLabel("Operator").selectOption("MAX_PER");
     await page.getByLabel("Value", { exact: true }).fill("2");
-    await page.getByLabel("Share that stays healthy").fill("0.25");
+    await page.getByLabel("Minimum healthy fraction").fill("0.25");
     await page.getByRole("button", { name: "Create" }).click();
     for (const text of ["0.1 CPU, 128 MB", "data: persistent, 20 MB", "/etc/hostname", "hostname MAX_PER 2", "at least 25 % healthy, at most 0 % extra"]) {
       await page.locator(".definition").getByText(text).waitFor();
@@ -151,7 +151,7 @@ export const changeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     await cluster.ask("POST", "/v2/apps", { id: "/kept", cmd: "true", instances: 0, fetch, taskKillGracePeriodSeconds: 7 });
     const before = await definitionOf(cluster, "/kept");
     await openEditor(cluster, page, "/kept");
-    await page.getByLabel("Address").fill("/etc/hosts");
+    await page.getByLabel("URL").fill("/etc/hosts");
     await page.keyboard.press("Control+Enter");
     await page.getByRole("dialog").waitFor();
     assert.deepEqual(await page.locator(".changes div").allTextContents(), ["fetch[0].uri/etc/hostname /etc/hosts"]);

@@ -94,10 +94,10 @@ export const figureTests: [string, (w: { cluster: Shop; page: Page }) => Promise
     const [old, password] = [cluster.password, "the admin's new password"];
     await page.getByRole("button", { name: /^Signed in as admin/ }).click();
     await page.getByRole("menuitem", { name: "Change password" }).click();
-    await page.getByLabel("Present password").fill(old);
-    for (const label of ["New password", "Once more"]) await page.getByLabel(label).fill(password);
+    await page.getByLabel("Current password").fill(old);
+    for (const label of ["New password", "Confirm password"]) await page.getByLabel(label).fill(password);
     await page.getByRole("button", { name: "Change", exact: true }).click();
-    await page.getByText("Your password is changed.").waitFor();
+    await page.getByText("Your password was changed.").waitFor();
     await page.reload();
     await page.getByRole("heading", { name: "Hosts" }).waitFor();
     assert.equal(cluster.password, password);

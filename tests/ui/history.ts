@@ -30,7 +30,7 @@ export const historyTests: [string, (w: { cluster: Cluster; page: Page }) => Pro
       return route.fulfill({ json: STATS });
     });
     await page.goto(`${cluster.url}/ui/apps/noted`);
-    await page.getByRole("img", { name: "Errors: 96 in all, 2.5 %" }).waitFor();
+    await page.getByRole("img", { name: "Errors: 96 total, 2.5 %" }).waitFor();
     await until("the curve is drawn", () => hasCurve(page, 0.3));
     assert.equal(await hasCurve(page, 0.57), false);
     await page.getByRole("button", { name: "Dashed lines mark 1 release" }).click();
@@ -58,7 +58,7 @@ export const historyTests: [string, (w: { cluster: Cluster; page: Page }) => Pro
     await page.route(/muster\/(stats|timeline)/, (route) => route.fulfill({ status: 404, body: "" }));
     await page.reload();
     await page.getByText("There are no graphs").waitFor();
-    await page.locator(".history", { hasText: "The lasting history is off." }).locator("li").first().waitFor();
+    await page.locator(".history", { hasText: "Persistent history is disabled." }).locator("li").first().waitFor();
     await page.unrouteAll({ behavior: "wait" });
   }],
 
@@ -66,7 +66,7 @@ export const historyTests: [string, (w: { cluster: Cluster; page: Page }) => Pro
     await cluster.ask("DELETE", "/v2/apps/noted?force=true");
     await page.reload();
     await page.getByText("There is no app /noted").waitFor();
-    await page.getByLabel("Kind of entries").selectOption("change");
+    await page.getByLabel("Event type").selectOption("change");
     await page.locator(".history li", { hasText: /delet/i }).first().waitFor();
   }],
 ];

@@ -26,7 +26,7 @@ export const jobTests: [string, (w: { cluster: Cluster; page: Page }) => Promise
     await page.getByRole("log").getByText("<b>try 2</b>").waitFor();
     await page.getByRole("button", { name: "Stop" }).click();
     await press(page, "Stop");
-    await page.getByRole("row", { name: /Stopped.*By hand/ }).waitFor();
+    await page.getByRole("row", { name: /Stopped.*Manual/ }).waitFor();
     await page.getByRole("button", { name: "Delete" }).click();
     await page.getByLabel(/^Type/).fill("shop.dump");
     await press(page, "Delete");
@@ -90,7 +90,7 @@ export const jobTests: [string, (w: { cluster: Cluster; page: Page }) => Promise
       await page.getByPlaceholder("Find a job").fill("9999");
       await page.getByRole("link", { name: "job-9999" }).waitFor();
       await answer(501, { message: "This master runs no job scheduler." });
-      await page.getByText("This cluster runs no jobs.").waitFor();
+      await page.getByText("Jobs are not enabled in this cluster.").waitFor();
     } finally {
       await page.unrouteAll({ behavior: "ignoreErrors" });
     }

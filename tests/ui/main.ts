@@ -49,7 +49,7 @@ const tests: Tests<Cluster> = [
 
   ["a terminal runs a shell in the container", async ({ page }) => {
     await useTerminal(page);
-    await page.getByRole("tab", { name: "Output" }).click();
+    await page.getByRole("tab", { name: "Logs" }).click();
   }],
 
   ["an app is scaled", async ({ page }) => {
@@ -60,9 +60,9 @@ const tests: Tests<Cluster> = [
   }],
 
   ["an app is rolled back to an older version", async ({ page }) => {
-    await page.getByRole("button", { name: "Go back to version 1" }).click();
+    await page.getByRole("button", { name: "Roll back to version 1" }).click();
     await page.getByRole("dialog").getByText("instances").waitFor();
-    await page.getByRole("dialog").getByRole("button", { name: "Go back" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Roll back" }).click();
     await page.getByRole("cell", { name: "Running" }).nth(1).waitFor({ state: "detached" });
   }],
 
@@ -197,9 +197,9 @@ const tests: Tests<Cluster> = [
 
   ["the page reconnects when the master comes back", async ({ cluster, page }) => {
     await cluster.kill();
-    await page.getByText("No master has answered").waitFor();
+    await page.getByText("No master has responded").waitFor();
     await cluster.start();
-    await page.getByText("No master has answered").waitFor({ state: "detached" });
+    await page.getByText("No master has responded").waitFor({ state: "detached" });
     await page.getByRole("cell", { name: "Running" }).first().waitFor();
   }],
 
@@ -215,7 +215,7 @@ const tests: Tests<Cluster> = [
     await page.getByRole("button", { name: "Drain" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Drain" }).click();
     await page.getByText(/is being drained: \d+ tasks? left/).waitFor();
-    await page.getByText(/^Tasks that are left at .*\d.* are stopped/).waitFor();
+    await page.getByText(/^Tasks still running at .*\d.* are stopped/).waitFor();
     /* The tasks keep waiting, because the cluster has no other host for their
      * replacements. */
     await page.getByText("waits for its replacement on another host").first().waitFor();
@@ -335,7 +335,7 @@ const tests: Tests<Cluster> = [
     await page.reload();
     await log.getByText("half").waitFor();
     await log.evaluate((element) => element.scrollTo(0, 0));
-    await log.getByText("Earlier output is not shown").waitFor();
+    await log.getByText("Earlier logs are not shown").waitFor();
     /* Imitate an agent that has deleted old output. Such an agent answers from a later
      * offset than the page asked for. Answer all further requests too, because the real
      * agent would start again from the first line. */
@@ -346,8 +346,8 @@ const tests: Tests<Cluster> = [
     try {
       await page.getByRole("button", { name: "Follow", exact: true }).click();
       await log.getByText("later").waitFor();
-      await page.getByRole("button", { name: "Times" }).click();
-      assert.deepEqual((await rows.allTextContents()).slice(-3), ["half", "Output is missing here. The host deleted it before the page could read it.", "later"]);
+      await page.getByRole("button", { name: "Timestamps" }).click();
+      assert.deepEqual((await rows.allTextContents()).slice(-3), ["half", "Some lines are missing here. The host deleted them before they could be loaded.", "later"]);
     } finally {
       await page.unrouteAll({ behavior: "ignoreErrors" });
       await cluster.ask("DELETE", "/v2/apps/counter?force=true");
@@ -481,31 +481,31 @@ async function testFailover(): Promise<number> {
     await masters.start();
     await page.goto(`${masters.standbyUrl}/ui/`);
     await signIn(page, "admin", PASSWORD);
-    await page.getByText("master-1 leads").waitFor();
+    await page.getByText("Leader: master-1").waitFor();
     await page.getByRole("link", { name: "clock", exact: true }).click();
     await useTerminal(page);
     console.log("ok    a terminal works through a standby");
     await page.getByRole("link", { name: "Cluster" }).click();
     const card = (name: string, text: RegExp) => page.locator(".masters .card", { hasText: name }).getByText(text);
-    await card("master-1", /^leads for/).waitFor();
-    await card("master-2", /^stands by/).waitFor();
+    await card("master-1", /^leader for/).waitFor();
+    await card("master-2", /^standby/).waitFor();
     const orphan = await context.newPage();
     await orphan.goto(`${masters.leaderUrl}/ui/cluster`);
     await orphan.locator(".masters .card", { hasText: "master-2" }).waitFor();
     masters.killLeader();
-    await page.getByText("master-2 leads now").waitFor();
-    await card("master-2", /^leads for/).waitFor();
-    await card("master-1", /^away for/).waitFor();
+    await page.getByText("master-2 is now the leader").waitFor();
+    await card("master-2", /^leader for/).waitFor();
+    await card("master-1", /^unreachable for/).waitFor();
     await page.getByText(/[Mm]aster master-1:\d+ has been away for/).waitFor();
     await page.getByRole("link", { name: "Apps", exact: true }).click();
     await page.getByRole("link", { name: "clock", exact: true }).click();
     await page.getByRole("log").getByText("good morning").waitFor();
     console.log("ok    the page shows all masters, and uses the new leader without a new sign-in");
-    await orphan.locator(".masters .card", { hasText: "master-1" }).getByText("does not answer").waitFor();
-    assert.equal(await orphan.getByText(/\bleads\b/).count(), 0, "the dead master is not shown as leading");
+    await orphan.locator(".masters .card", { hasText: "master-1" }).getByText("not responding").waitFor();
+    assert.equal(await orphan.getByText(/^leader\b/i).count(), 0, "the dead master is not shown as leading");
     await orphan.getByPlaceholder("Find an app").fill("clock");
     await orphan.locator(".banner").getByRole("link").click();
-    await orphan.getByText("master-2 leads").waitFor();
+    await orphan.getByText("Leader: master-2").waitFor();
     assert.equal(orphan.url(), `${masters.standbyUrl}/ui/apps?q=clock`);
     console.log("ok    a page whose master has died leads to the same screen on the other master");
     return 0;

@@ -26,10 +26,10 @@ export const peopleTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
     await page.context().clearCookies();
     await page.goto(link);
     await page.getByLabel("New password").fill("a long password");
-    await page.getByLabel("Once more").fill("a wrong password");
+    await page.getByLabel("Confirm password").fill("a wrong password");
     await page.keyboard.press("Enter");
-    await page.getByText("The two passwords differ.").waitFor();
-    await page.getByLabel("Once more").fill("a long password");
+    await page.getByText("The passwords do not match.").waitFor();
+    await page.getByLabel("Confirm password").fill("a long password");
     await page.keyboard.press("Enter");
     await button(page, "Signed in as ann deployer").waitFor();
     await page.goto(link);
@@ -65,7 +65,7 @@ export const peopleTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
       await until(`the offers to a ${role}`, async () => (await Promise.all(offers.map((one) => one.count()))).join("") === counts);
     }
     await page.goto(`${cluster.url}/ui/create`);
-    await page.getByText("Your role needs an image.").waitFor();
+    await page.getByText("Your role can only run apps that have an image.").waitFor();
     await page.getByLabel("Image", { exact: true }).fill("web");
     assert.equal(await page.getByLabel("Network", { exact: true }).inputValue(), "muster");
   }],

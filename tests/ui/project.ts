@@ -14,7 +14,7 @@ const card = (page: Page, name: string) => page.getByRole("region", { name, exac
 const dialog = (page: Page) => page.getByRole("dialog");
 const tab = (page: Page, name: string) => page.getByRole("navigation", { name: "Project" }).getByRole("link", { name });
 const promisesToKeep = (page: Page) => dialog(page).getByText("Deploys keep this setting").waitFor();
-const warnsOfApply = (page: Page) => dialog(page).getByText("The next apply undoes this change").waitFor();
+const warnsOfApply = (page: Page) => dialog(page).getByText("The next deploy overwrites this change").waitFor();
 
 const textOf = async (shop: Shop, path: string) => JSON.stringify(await shop.ask("GET", path));
 const projectOf = async (shop: Shop) => (await shop.ask("GET", "/muster/projects/shop?releases=true")) as { state: string; release?: { number: number } };
@@ -101,7 +101,7 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     assert.ok((await cluster.run("volume", "backups", "shop/db")).includes(id));
 
     const opened = page.waitForEvent("websocket", (socket) => socket.url().includes("/ui/exec/")).then((socket) => socket.waitForEvent("framereceived"));
-    await choose(page, "Actions of db", "Terminal");
+    await choose(page, "Actions for db", "Terminal");
     await opened;
     await page.locator(".terminal textarea").pressSequentially("echo oops >/data/index.html\n");
     await serves(cluster, DB, "oops");
@@ -112,7 +112,7 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     await checkAccess(page, "restore");
     await confirm(page, "Restore");
     await serves(cluster, DB, "one order");
-    await card(page, "Backups").getByText("The restore was done").waitFor();
+    await card(page, "Backups").getByText("The restore completed").waitFor();
   }],
 
   ["an alert is added, and its test arrives", async ({ cluster, page }) => {
@@ -151,7 +151,7 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     await page.getByRole("list", { name: "Backups of db" }).waitFor();
     await card(page, "Jobs").waitFor();
     assert.deepEqual(await page.locator("main button:not(.fold)").allInnerTexts(), ["Actions", "Actions"]);
-    await button(page, "Actions of web").click();
+    await button(page, "Actions for web").click();
     assert.deepEqual(await page.getByRole("menuitem").allInnerTexts(), ["Logs"]);
     assert.equal(await tab(page, "Settings").count(), 0);
   }],
@@ -161,15 +161,15 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     const before = (await projectOf(cluster)).release?.number;
     await page.goto(`${cluster.url}/ui/projects/shop?tab=settings`);
     await button(page, "Change GREETING of web").click();
-    assert.doesNotMatch(await card(page, "Variables").innerText(), /hello/);
+    assert.doesNotMatch(await card(page, "Environment variables").innerText(), /hello/);
     await dialog(page).getByLabel("Value").fill("welcome");
     await warnsOfApply(page);
     await confirm(page, "Deploy");
     await serves(cluster, WEB, "welcome sesame");
-    await page.locator(".notice", { hasText: "The next apply undoes" }).getByText("env.GREETING").waitFor();
+    await page.locator(".notice", { hasText: "The next deploy overwrites" }).getByText("env.GREETING").waitFor();
     await checkAccess(page, "settings");
     await tab(page, "Overview").click();
-    await page.getByText("A restore needs the role operator.").waitFor();
+    await page.getByText("Restoring a backup requires the operator role.").waitFor();
     await button(page, `Roll back to release ${before}`).click();
     await dialog(page).getByText("env.GREETING").waitFor();
     assert.doesNotMatch(await page.locator("body").innerText(), /hello|welcome/);
@@ -189,11 +189,11 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     await checkAccess(page, "domain");
     await confirm(page, "Add");
     await serves(cluster, 80, "hello sesame", "shop.example.org");
-    await page.getByRole("heading", { name: "shop Certificate fails" }).waitFor();
+    await page.getByRole("heading", { name: "shop Certificate error" }).waitFor();
     await page.locator(".certificates").getByText("failing").waitFor();
     await checkAccess(page, "project-deployer");
     await page.getByRole("link", { name: "Apps", exact: true }).click();
-    await page.getByRole("row", { name: /web.*Certificate fails/ }).waitFor();
+    await page.getByRole("row", { name: /web.*Certificate error/ }).waitFor();
     await page.getByRole("alert").getByText("shop.example.org").first().waitFor();
     await checkAccess(page, "apps");
     await page.getByRole("link", { name: "Open project /shop" }).click();
@@ -226,12 +226,12 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
 
   ["a user changes their password, and stays signed in", async ({ cluster, page }) => {
     await choose(page, /^Signed in as ann/, "Change password");
-    await page.getByLabel("Present password").fill(PASSWORD);
-    for (const label of ["New password", "Once more"]) await page.getByLabel(label).fill("a longer password");
+    await page.getByLabel("Current password").fill(PASSWORD);
+    for (const label of ["New password", "Confirm password"]) await page.getByLabel(label).fill("a longer password");
     await button(dialog(page), "Change").click();
-    await page.getByText("Your password is changed.").waitFor();
+    await page.getByText("Your password was changed.").waitFor();
     await page.reload();
-    await card(page, "Variables").waitFor();
+    await card(page, "Environment variables").waitFor();
     await openAs(cluster, page, "ann", "a longer password");
   }],
 
@@ -245,7 +245,7 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     await openAs(cluster, page, "admin", cluster.password);
     await page.getByRole("link", { name: "Cluster", exact: true }).click();
     await button(page, "Add host").click();
-    await page.getByLabel("Name of the host").fill("host2");
+    await page.getByLabel("Hostname").fill("host2");
     assert.equal(await dialog(page).locator("pre").innerText(), "muster agent token host2");
   }],
 
@@ -299,8 +299,8 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
       assert.equal(await button(page, "Stop").count(), 0);
       await checkAccess(page, "no-plugin");
       await choose(page, "Change group /shop", "Delete the group");
-      await dialog(page).getByText("These jobs stay, with their schedules: shop.report.").waitFor();
-      await dialog(page).getByText("These secrets stay: shop/key.").waitFor();
+      await dialog(page).getByText("These jobs are kept, with their schedules: shop.report.").waitFor();
+      await dialog(page).getByText("These secrets are kept: shop/key.").waitFor();
     } finally {
       await restartWith([]);
     }
@@ -314,10 +314,10 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     await page.getByLabel(/^Type/).fill("lab");
     await dialog(page).getByText("this would also change the project /lab/inner").waitFor();
     assert.ok(await button(dialog(page), "Delete").isDisabled());
-    await button(dialog(page), "Show what force would delete").click();
+    await button(dialog(page), "Preview force delete").click();
     await dialog(page).getByRole("list", { name: "Changes" }).getByText("second").waitFor();
     assert.match(await textOf(cluster, "/v2/apps"), /\/lab\/inner\/second/);
-    await confirm(page, "Delete by force");
+    await confirm(page, "Force delete");
     await until("its apps are gone", async () => !(await textOf(cluster, "/v2/apps")).includes("/lab/"));
   }],
 
@@ -334,6 +334,6 @@ export const projectTests: [string, (w: { cluster: Shop; page: Page }) => Promis
     for (const path of ["/v2/apps", "/muster/jobs", "/muster/tasks"]) await until(`${path} has nothing of it`, async () => !(await textOf(cluster, path)).includes("shop"));
     await page.getByRole("heading", { name: "No projects yet" }).waitFor();
     await page.goBack();
-    await card(page, "Backups").getByText("A former instance has left").waitFor();
+    await card(page, "Backups").getByText("A removed instance has").waitFor();
   }],
 ];

@@ -46,17 +46,17 @@ export const releaseTests: [string, (w: { cluster: Cluster; page: Page }) => Pro
   ["the form turns releases on, and a canary is promoted by hand", async ({ cluster, page }) => {
     await openEditor(cluster, page, "/picky");
     await page.locator("summary", { hasText: "Releases" }).click();
-    await page.getByLabel("Let a bad release end by itself").check();
+    await page.getByLabel("Detect failed releases automatically").check();
     await page.getByLabel("Canaries", { exact: true }).fill("1");
-    await page.getByLabel("Watch for").fill("0");
+    await page.getByLabel("Watch period").fill("0");
     await page.getByLabel("Promote the canaries").selectOption("manual");
-    await page.getByLabel("If the answers get worse").selectOption("warn");
+    await page.getByLabel("If errors or latency increase").selectOption("warn");
     await saveEditor(page);
-    await page.locator(".definition").getByText("worse answers cause a warning").waitFor();
+    await page.locator(".definition").getByText("increased errors or latency cause a warning").waitFor();
     await page.locator(".definition").getByText("word: the secret shop/word").waitFor();
     await settled(cluster, "/picky");
     await release(cluster, page, "fine");
-    await page.getByText("The canaries wait for their promotion.").waitFor();
+    await page.getByText("The canaries are waiting to be promoted.").waitFor();
     assert.equal(await page.locator(".label.canary").count(), 1);
     await page.getByRole("button", { name: "Promote" }).click();
     await press(page, "Promote");
@@ -66,34 +66,34 @@ export const releaseTests: [string, (w: { cluster: Cluster; page: Page }) => Pro
   ["a failed release shows its reason and output, and its rollback is called automatic", async ({ cluster, page }) => {
     await release(cluster, page, "bad");
     await page.locator(".notice", { hasText: "has failed, and was rolled back automatically" }).getByText("<b>wrong word</b>").waitFor();
-    await page.getByText("It is the automatic rollback to version 3.").waitFor();
+    await page.getByText("Automatic rollback to version 3.").waitFor();
     await page.getByRole("link", { name: /^Deployments/ }).click();
     await page.getByText("The automatic rollback succeeded").waitFor();
     await page.getByRole("button", { name: "Why it failed" }).click();
-    await page.getByLabel("Last output").getByText("<b>wrong word</b>").waitFor();
+    await page.getByLabel("Last log lines").getByText("<b>wrong word</b>").waitFor();
     await page.getByRole("link", { name: "Secrets" }).click();
-    await page.getByRole("cell", { name: "With an older value: /picky" }).waitFor();
+    await page.getByRole("cell", { name: "Using an older value: /picky" }).waitFor();
   }],
 
   ["going back brings the old secret, and stops at a change that the user has not seen", async ({ cluster, page }) => {
     await page.goto(`${cluster.url}/ui/apps/picky`);
-    await page.getByRole("button", { name: "Go back to version 1" }).click();
+    await page.getByRole("button", { name: "Roll back to version 1" }).click();
     await page.getByText("its value in version 1").waitFor();
     await cluster.ask("PUT", "/v2/apps/picky", { cmd: "sleep 1001" });
-    await press(page, "Go back");
+    await press(page, "Roll back");
     await page.getByText("The app has changed since this dialog opened").waitFor();
     await page.locator(".changes").getByText("sleep 1001").waitFor();
     assert.equal(((await cluster.ask("GET", "/muster/apps/picky")) as AppPage).cmd, "sleep 1001");
-    await press(page, "Go back");
+    await press(page, "Roll back");
     /* Only a version with the same values of secrets counts as a return. */
-    await page.getByText("It goes back to version 1.").waitFor();
+    await page.getByText("Rollback to version 1.").waitFor();
   }],
 
   ["a paused release is rolled back by hand, and that is not called automatic", async ({ cluster, page }) => {
     await settled(cluster, "/picky");
     await cluster.ask("PUT", "/v2/apps/picky", { cmd: "exit 1", release: { onFailure: "pause" } });
     await page.getByRole("button", { name: "Continue anyway" }).waitFor();
-    await page.getByRole("button", { name: "Roll back" }).click();
+    await page.getByRole("button", { name: "Roll back", exact: true }).click();
     await press(page, "Roll back");
     await page.getByText("has failed, and was rolled back.").waitFor();
   }],
@@ -118,7 +118,7 @@ export const releaseTests: [string, (w: { cluster: Cluster; page: Page }) => Pro
     await page.goto(`${cluster.url}/ui/apps/elastic`);
     await page.locator(".owned").getByText("Keeps 1 to 3 instances.").waitFor();
     await page.getByRole("button", { name: "Scale" }).click();
-    await page.getByRole("dialog").getByText("may change yours again").waitFor();
+    await page.getByRole("dialog").getByText("may override your value").waitFor();
     await page.getByRole("dialog").getByLabel("Instances").fill("9");
     await press(page, "Scale");
     await page.getByRole("dialog").getByText("between 1 and 3 instances").waitFor();

@@ -133,7 +133,7 @@ export const signInTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
       await route.fulfill({ status: 401 });
     }, { times: 1 });
     await page.getByRole("button", { name: "Create" }).click();
-    await page.getByText("Your session has ended").waitFor();
+    await page.getByText("Your session has expired").waitFor();
     await page.getByLabel("Password").fill(cluster.password);
     await page.keyboard.press("Enter");
     await page.getByRole("heading", { name: "late" }).waitFor();
@@ -143,10 +143,10 @@ export const signInTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
     await cluster.kill();
     cluster.password = "another one";
     await cluster.start();
-    await page.getByText("Your session has ended").waitFor();
+    await page.getByText("Your session has expired").waitFor();
     await page.getByLabel("Password").fill("another one");
     await page.keyboard.press("Enter");
-    await page.getByText("Your session has ended").waitFor({ state: "detached" });
+    await page.getByText("Your session has expired").waitFor({ state: "detached" });
     await page.getByRole("heading", { name: "late" }).waitFor();
   }],
 
@@ -157,12 +157,12 @@ export const signInTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
     await page.getByRole("heading", { name: "Sign in" }).waitFor();
     assert.equal(await page.getByText("good morning").count(), 0);
     await signIn(page, READER, SECRET);
-    await page.getByText("You may not change this app.").waitFor();
+    await page.getByText("You do not have permission to change this app.").waitFor();
     for (const name of ["Scale", "Restart", "Edit"]) assert.ok(await page.getByRole("button", { name, exact: true }).isDisabled(), name);
     await page.getByRole("tab", { name: "Terminal" }).click();
     await page.getByRole("status").getByText("You may not do this").waitFor();
     await page.getByRole("link", { name: /^clock\./ }).first().click();
-    await page.getByText("You may not change its app.").waitFor();
+    await page.getByText("You do not have permission to change its app.").waitFor();
     assert.ok(await page.getByRole("button", { name: "Stop" }).isDisabled());
     await page.goBack();
     await page.getByRole("button", { name: "More actions" }).click();
@@ -176,7 +176,7 @@ export const signInTests: [string, (w: { cluster: ClosedCluster; page: Page }) =
     await page.getByRole("alert").getByText("You may not do this").waitFor();
     await cluster.ask("PUT", "/muster/jobs/report", { run: { cmd: "true" } });
     await page.goto(`${cluster.url}/ui/jobs/report`);
-    await page.getByText("You may not change this job.").waitFor();
+    await page.getByText("You do not have permission to change this job.").waitFor();
     for (const name of ["Start", "Delete"]) assert.ok(await page.getByRole("button", { name }).isDisabled(), name);
     await page.goto(`${cluster.url}/ui/secrets`);
     await page.getByRole("button", { name: "Add secret" }).click();

@@ -115,7 +115,7 @@ export const texts: [string, () => void][] = [
     assert.deepEqual(Object.fromEntries(facts), {
       Image: ["a:1", "forcePullImage true"],
       Instances: ["2, each with 1 CPU, 64 MB"],
-      Ports: ["http: 80 in the container, any port of the host"],
+      Ports: ["http: 80 in the container, any host port"],
       Environment: ["A=$&", "B is the secret s"],
       "Health checks": ["TCP, port 81"],
       "Other settings": ["backoffFactor 2", "novel.x 0"],
@@ -180,8 +180,8 @@ export const texts: [string, () => void][] = [
       const { words, at } = historyOf({ purpose: "health", protocol: "http", ...more });
       return `${words} ${at}`;
     };
-    assert.equal(past({ good: true, first_success: first, last_success: first }), `has passed for ${first}`);
-    assert.equal(past({ good: true, last_failure: first, first_success: later, last_success: later }), `has passed for ${later}`);
+    assert.equal(past({ good: true, first_success: first, last_success: first }), `passing for ${first}`);
+    assert.equal(past({ good: true, last_failure: first, first_success: later, last_success: later }), `passing for ${later}`);
     assert.equal(past({ good: true, first_success: first, last_failure: later, last_success: last }), `last failed ${later}`);
     assert.equal(past({ good: false, first_success: first, last_success: later, last_failure: last }), `last passed ${later}`);
   }],
@@ -197,7 +197,7 @@ export const texts: [string, () => void][] = [
     assert.deepEqual(openProblems(problems, sent, { ...sent, id: "a" }), [problems[1]]);
   }],
   ["validation errors are shown in plain words, not as regular expressions", () => {
-    assert.equal(readable("must fully match regular expression 'x'", "/id"), "Use lower-case letters, digits and hyphens. A slash makes a group.");
+    assert.equal(readable("must fully match regular expression 'x'", "/id"), "Use lower-case letters, digits and hyphens. Use a slash to put the app in a group.");
     assert.equal(readable("must fully match regular expression 'x'", "/role"), "must fully match regular expression 'x'");
     assert.equal(readable("error.min", "/cpus"), "is too small");
   }],
@@ -219,8 +219,8 @@ export const texts: [string, () => void][] = [
     assert.deepEqual([0, 12, 999, 1_000, 10_000, 1_234_567].map(whole), ["0", "12", "999", "1,000", "10,000", "1,234,567"]);
   }],
   ["a sentence sums up all apps", () => {
-    assert.equal(sumUpApps([app("/a"), app("/b", { status: "failing", running: 0 })]), "2 apps, 2 of 4 instances run. One app fails.");
-    assert.equal(sumUpApps([app("/a"), app("/b", { status: "finished", running: 0 })]), "2 apps, all 2 instances run.");
+    assert.equal(sumUpApps([app("/a"), app("/b", { status: "failing", running: 0 })]), "2 apps, 2 of 4 instances running. One app is failing.");
+    assert.equal(sumUpApps([app("/a"), app("/b", { status: "finished", running: 0 })]), "2 apps, all 2 instances running.");
     assert.deepEqual([{}, { cpus: 1.5 }, { cpus: 2, mem: 4096 * MB }].map(amountsText), ["", "1.5 CPU", "2 CPU, 4 GB"]);
     assert.equal(sumUpApps([app("/a", { instances: 0, running: 0, status: "suspended" })]), "1 app, none running.");
   }],
@@ -284,8 +284,8 @@ export const texts: [string, () => void][] = [
     assert.deepEqual(dependentsOf("/a/db", apps), ["/a/web", "/all", "/group"]);
     assert.deepEqual(dependentsOf("/a", apps), ["/all", "/group", "/similar"]);
     assert.match(fateOf({ keptSeconds: 5400 } as Volume), /kept for 90 minutes/);
-    assert.equal(fateOf({ keptSeconds: 0, notKept: "Its agent is old." } as Volume), "Its data is destroyed at once. Its agent is old.");
-    assert.match(fateOf({} as Volume), /nobody knows/);
+    assert.equal(fateOf({ keptSeconds: 0, notKept: "Its agent is old." } as Volume), "Its data is destroyed immediately. Its agent is old.");
+    assert.match(fateOf({} as Volume), /it is unknown whether/);
   }],
 
   ["the reasons of deployments link to jobs and runs", () => {
@@ -339,7 +339,7 @@ export const texts: [string, () => void][] = [
   ["a project is as well as its worst app", () => {
     const cases: [Parameters<typeof conditionOf>[0], Partial<MarkedApp>, string][] = [
       ["running", {}, "Running"], ["running", { status: "suspended", holdsOnly: true }, "Running"], ["running", { status: "suspended" }, "Partly running"], [undefined, { status: "unhealthy" }, "Failing"],
-      ["running", { status: "waiting", outage: "down" }, "Failing"], ["running", { failingCertificate: "a.example.org" }, "Certificate fails"], ["stopped", {}, "Stopping"],
+      ["running", { status: "waiting", outage: "down" }, "Failing"], ["running", { failingCertificate: "a.example.org" }, "Certificate error"], ["stopped", {}, "Stopping"],
     ];
     for (const [state, other, word] of cases) assert.equal(conditionOf(state, [app("/a/well"), app("/a/other", other)])[1], word);
   }],

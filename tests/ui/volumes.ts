@@ -30,13 +30,13 @@ export const volumeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
     const [{ host }] = await volumes(cluster);
     await row(page, "In use").getByRole("link", { name: host, exact: true }).click();
     await row(page, "In use").getByRole("link", { name: "/store/db" }).waitFor();
-    await page.getByRole("navigation", { name: "Above" }).getByRole("link", { name: "Cluster" }).click();
+    await page.getByRole("navigation", { name: "Breadcrumb" }).getByRole("link", { name: "Cluster" }).click();
     await page.getByRole("link", { name: "Volumes" }).click();
     await row(page, "/store/db").getByRole("link", { name: host, exact: true }).waitFor();
   }],
 
   ["each way to more instances first speaks of empty volumes", async ({ cluster, page }) => {
-    const warning = page.getByRole("dialog").getByText("More instances of /store/db mean new, empty volumes.");
+    const warning = page.getByRole("dialog").getByText("Scaling up /store/db creates new, empty volumes.");
     await page.goto(`${cluster.url}/ui/apps/store/db`);
     await page.getByRole("button", { name: "Scale", exact: true }).click();
     await page.getByRole("dialog").getByLabel("Instances").fill("2");

@@ -67,7 +67,7 @@ function Connection({ status }: { status?: ClusterStatus }) {
   const name = status?.leader?.hostname;
   const leader = status?.leader ? `${name}:${status.leader.port}` : null;
   useEffect(() => {
-    if (leader !== null && before.current !== null && before.current !== leader) say(`${name} leads now. Your apps keep running.`);
+    if (leader !== null && before.current !== null && before.current !== leader) say(`${name} is now the leader. Your apps keep running.`);
     before.current = leader ?? before.current;
   }, [leader, name]);
   useEffect(() => {
@@ -79,7 +79,7 @@ function Connection({ status }: { status?: ClusterStatus }) {
   if (lostSince > 0 && isLong) {
     return (
       <div className="banner" role="status">
-        No master has answered for <Age at={new Date(lostSince).toISOString()} />. Your apps keep running, and this page will reconnect automatically.
+        No master has responded for <Age at={new Date(lostSince).toISOString()} />. Your apps keep running, and this page will reconnect automatically.
         <OtherMasters masters={status?.masters ?? []} />
       </div>
     );
@@ -89,7 +89,7 @@ function Connection({ status }: { status?: ClusterStatus }) {
 
 function Help({ onClose, version }: { onClose: () => void; version?: string }) {
   return (
-    <Dialog title="Keyboard" onClose={onClose}>
+    <Dialog title="Keyboard shortcuts" onClose={onClose}>
       <dl className="shortcuts">
         {SHORTCUTS.map(([keys, text]) => (
           <div key={keys}><dt>{keys.split(" ").map((key) => <kbd key={key}>{key}</kbd>)}</dt><dd>{text}</dd></div>
@@ -114,7 +114,7 @@ export function Shell({ children }: { children: ReactNode }) {
   useShortcuts(showHelp);
   return (
     <>
-      <a className="skip" href="#main">Skip to the content</a>
+      <a className="skip" href="#main">Skip to content</a>
       <header>
         <Link className="brand" to="/apps" aria-label="Muster: all apps"><Logo /><span>Muster</span></Link>
         <nav aria-label="Main">
@@ -130,7 +130,7 @@ export function Shell({ children }: { children: ReactNode }) {
         {/* People who may not see the cluster get no status. */}
         {(status !== undefined || isLost) && (
           <Link className="leader" to="/cluster">
-            {status?.leader && !isLost ? <Status tone="good"><span>{status.leader.hostname} leads</span></Status> : <Status tone="busy"><span>{isLost ? "No answer" : "No leader"}</span></Status>}
+            {status?.leader && !isLost ? <Status tone="good"><span>Leader: {status.leader.hostname}</span></Status> : <Status tone="busy"><span>{isLost ? "Disconnected" : "No leader"}</span></Status>}
           </Link>
         )}
         <Person />

@@ -39,7 +39,7 @@ function goOnAs(name: string): void {
 async function signIn(principal: string, secret: string): Promise<void> {
   await postOnce(SESSION, { principal, secret });
   const name = await findPerson(principal);
-  if (name === null) throw new Failed(401, "Your browser does not keep the session. Allow cookies for this address.");
+  if (name === null) throw new Failed(401, "Your browser did not store the session cookie. Allow cookies for this address.");
   goOnAs(name);
 }
 
@@ -94,7 +94,7 @@ function Form({ canCancel }: { canCancel: boolean }) {
       <form className="dialog" onSubmit={(event) => void submit(event)}>
         <Logo />
         <h2 id="sign-in">Sign in to Muster</h2>
-        {known !== null && <p>Your session has ended. After you sign in, you return to where you were.</p>}
+        {known !== null && <p>Your session has expired. After you sign in, you return to where you were.</p>}
         <label className="field">
           User
           <input name="username" type="text" autoComplete="username" autoCapitalize="none" spellCheck={false} required defaultValue={typedName(known ?? "")} />

@@ -50,7 +50,7 @@ class Guard extends Component<{ children: ReactNode }, { error: Error | null }> 
   }
 }
 
-const ONLY_READS = <Notice tone="off" title="Your role does not change apps." />;
+const ONLY_READS = <Notice tone="off" title="Your role does not allow changing apps." />;
 
 function screenOf(path: string): [string, ReactNode] {
   const [, kind, ...rest] = path.split("/");
@@ -78,7 +78,7 @@ function screenOf(path: string): [string, ReactNode] {
     case "people":
       return ["Users and tokens", <People />];
     case "login":
-      return ["Sign in a terminal", <Approve />];
+      return ["Sign in to the CLI", <Approve />];
     case "cluster":
       return ["Cluster", <Cluster />];
     case "nodes":
@@ -88,7 +88,7 @@ function screenOf(path: string): [string, ReactNode] {
     case "frameworks":
       return tail === "" ? ["Frameworks", <Frameworks />] : ["Framework", <Framework key={tail} id={tail} />];
     default:
-      return ["Not found", <Notice tone="off" title="This page does not exist."><p>The navigation above leads to all pages.</p></Notice>];
+      return ["Not found", <Notice tone="off" title="This page does not exist."><p>Choose a page from the navigation bar.</p></Notice>];
   }
 }
 

@@ -59,7 +59,7 @@ function reader(each: (type: Frame, data: Uint8Array) => void): (bytes: Uint8Arr
 
 function sayEnd(text: string): string {
   const end = JSON.parse(text) as { status: number; message?: string };
-  return end.message || `The program has ended with status ${end.status}.`;
+  return end.message || `The process exited with status ${end.status}.`;
 }
 
 export function runProgram(task: string, args: string[], rows: number, columns: number, events: ProgramEvents): Program {
@@ -83,7 +83,7 @@ export function runProgram(task: string, args: string[], rows: number, columns: 
     },
     onClose: ({ reason, refusal, isWelcomeNow }) => {
       if (isWelcomeNow && !hasEnded) events.onWelcome();
-      else end(refusal ?? (reason || "The connection to the program has ended."));
+      else end(refusal ?? (reason || "The connection to the process was closed."));
     },
   });
   socket.binaryType = "arraybuffer";

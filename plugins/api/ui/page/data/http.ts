@@ -60,7 +60,7 @@ const CODES: Record<string, string> = {
 /* Return a clearer text for a code or for one of two common mistakes. The server cannot
  * change its messages for these mistakes, because scripts match Marathon's wording. */
 export function readable(text: string, path: string): string {
-  if (path === "/id" && isPatternFault(text)) return "Use lower-case letters, digits and hyphens. A slash makes a group.";
+  if (path === "/id" && isPatternFault(text)) return "Use lower-case letters, digits and hyphens. Use a slash to put the app in a group.";
   if (isCommandFault(text)) return "An app needs an image or a command.";
   return CODES[text] ?? text;
 }
@@ -70,10 +70,10 @@ async function failureOf(answer: Response): Promise<Failed> {
   try {
     const body = JSON.parse(text) as ErrorBody;
     const locks = (body.deployments ?? []).flatMap((d) => (d.id === undefined ? [] : [d.id]));
-    const message = typeof body.message === "string" ? body.message : `The server answered with status ${answer.status}.`;
+    const message = typeof body.message === "string" ? body.message : `The server responded with status ${answer.status}.`;
     return new Failed(answer.status, message, problemsOf(body.details), locks);
   } catch {
-    return new Failed(answer.status, text.trim().slice(0, 300) || `The server answered with status ${answer.status}.`);
+    return new Failed(answer.status, text.trim().slice(0, 300) || `The server responded with status ${answer.status}.`);
   }
 }
 
@@ -86,7 +86,7 @@ export async function askOnce(path: string, init: RequestInit = {}, timeoutMs = 
   try {
     answer = await (first?.answer ?? fetch(inRoot(path), { ...init, headers: { ...FROM_PAGE, ...init.headers }, signal: stop.signal }));
   } catch {
-    throw new Failed(0, "The master does not answer. Your apps keep running. The page retries automatically.");
+    throw new Failed(0, "The master is not responding. Your apps keep running. The web UI retries automatically.");
   } finally {
     clearTimeout(timer);
   }

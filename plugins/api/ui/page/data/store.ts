@@ -98,7 +98,7 @@ async function read(path: string, e: Entry): Promise<Outcome> {
     if (data !== e.answer.data || e.answer.error !== undefined) publish(e, { data });
     return isCalm(path, data) ? "calm" : "moving";
   } catch (error) {
-    const failed = error instanceof Failed ? error : new Failed(0, `The answer is not valid: ${String(error)}`);
+    const failed = error instanceof Failed ? error : new Failed(0, `Invalid response: ${String(error)}`);
     /* A new leader answers everything else before it has its table of services, its backups, its certificates and its users. */
     if (failed.status === 503 && [SERVICES, NETWORK, BACKUPS, CERTIFICATES, ME, APPROVALS].some((start) => path.startsWith(start))) return "moving";
     /* It also answers before it has loaded the jobs, and while its history is damaged. Their screens say so. */

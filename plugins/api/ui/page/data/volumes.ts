@@ -11,7 +11,7 @@ export const volumesUrl = (id: string): string => `${VOLUMES}?app=${encodeURICom
 /* The volumes of an app, for a leader without VOLUMES. In the app's own list, "kept" means
  * that the app was scaled down. */
 export const olderVolumes = (app: AppPage): Volume[] =>
-  (app.volumes ?? []).map((v) => ({ ...v, app: app.id, state: v.state === "kept" ? "idle" : v.state, keptSeconds: 0, notKept: "The leading master is too old to keep it." }));
+  (app.volumes ?? []).map((v) => ({ ...v, app: app.id, state: v.state === "kept" ? "idle" : v.state, keptSeconds: 0, notKept: "The leader's version of Muster cannot keep deleted volumes." }));
 
 export interface Consequences {
   volumes: Volume[];

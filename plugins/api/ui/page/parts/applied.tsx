@@ -17,13 +17,13 @@ function useProjectOf(id: string): { project?: ProjectPage; isUnknown: boolean }
 /* For each dialog that changes an app. `removes` names a setting as the app's `manual` list does. */
 export function ApplyNote({ id, removes, isEditor }: { id: string; removes?: string; isEditor?: boolean }) {
   const { project, isUnknown } = useProjectOf(id);
-  if (isUnknown) return <p className="hint">If this app comes from a file, the next apply restores what the file says.</p>;
+  if (isUnknown) return <p className="hint">If this app comes from a file, the next deploy of that file overwrites this change.</p>;
   const app = project?.apps.find((one) => one.id === id);
   if (!app?.applied || (removes !== undefined && app.manual?.some((name) => name.toLowerCase() === removes))) return null;
   return (
     <div className="undone" role="note">
-      <b>The next apply undoes this change,</b> because {nameOf(id)} comes from a file. To keep it, change the file too.
-      {isEditor && project?.compose && " Only backups and domains that the file does not set stay."}
+      <b>The next deploy overwrites this change,</b> because {nameOf(id)} comes from a file. To keep it, change the file too.
+      {isEditor && project?.compose && " Backup settings and domains are kept, unless the file sets them."}
     </div>
   );
 }
@@ -40,7 +40,7 @@ export function AdditionNote({ id, yaml }: { id: string; yaml: string }) {
     </div>
   ) : (
     <div className="undone" role="note">
-      <b>The next apply undoes this change,</b> because {nameOf(id)} comes from a file. To keep it, add this to {nameOf(id)} there:
+      <b>The next deploy overwrites this change,</b> because {nameOf(id)} comes from a file. To keep it, add this to {nameOf(id)} there:
       <Copyable text={yaml} />
     </div>
   );
@@ -49,24 +49,24 @@ export function AdditionNote({ id, yaml }: { id: string; yaml: string }) {
 /* For the deletion of an app. An apply brings back the app, but not its data. */
 export function ReturnNote({ id }: { id: string }) {
   const isApplied = useProjectOf(id).project?.apps.some((app) => app.id === id && app.applied);
-  return isApplied ? <div className="undone" role="note"><b>The next apply creates {nameOf(id)} anew,</b> unless you take it out of its file.</div> : null;
+  return isApplied ? <div className="undone" role="note"><b>The next deploy recreates {nameOf(id)},</b> unless you remove it from its file.</div> : null;
 }
 
 /* `deed` is what that apply does. */
-export function GroupApplyNote({ group, deed = "undoes this change" }: { group: string; deed?: string }) {
+export function GroupApplyNote({ group, deed = "overwrites this change" }: { group: string; deed?: string }) {
   const isApplied = useAnswer<ProjectPage>(projectUrl(group)).data?.apps.some((app) => app.applied);
-  return isApplied ? <div className="undone" role="note"><b>The next apply {deed},</b> because {nameOf(group)} comes from a file.</div> : null;
+  return isApplied ? <div className="undone" role="note"><b>The next deploy {deed},</b> because {nameOf(group)} comes from a file.</div> : null;
 }
 
 export function SecretApplyNote({ name }: { name: string }) {
   const isApplied = useProjectOf(`/${name}`).project?.secrets?.some((secret) => secret.name === name && secret.applied);
-  return isApplied ? <div className="undone" role="note"><b>The next apply undoes this change,</b> because it takes this secret from the project&apos;s files.</div> : null;
+  return isApplied ? <div className="undone" role="note"><b>The next deploy overwrites this change,</b> because it takes this secret from the project&apos;s files.</div> : null;
 }
 
 export function Edits({ apps }: { apps: ProjectApp[] }) {
   const edited = apps.filter((app) => app.applied && app.edited?.length);
   return edited.length === 0 ? null : (
-    <Notice title="The next apply undoes these changes, unless the file gets them too.">
+    <Notice title="The next deploy overwrites these changes, unless you add them to the file.">
       {edited.map((app) => <p key={app.id}>{nameOf(app.id)}: <code>{shortMembers(app.edited ?? []).join(", ")}</code></p>)}
     </Notice>
   );

@@ -9,7 +9,7 @@ import { count, sentence } from "../text/format";
 import { Age, Notice, Status, type Tone } from "./basics";
 
 const TONES: Record<string, Tone | undefined> = { valid: "good", failing: "bad", expired: "bad", impossible: "off", unused: "off" };
-const SOURCES: Record<string, string | undefined> = { own: "your own, ", staging: "from the test CA, " };
+const SOURCES: Record<string, string | undefined> = { own: "uploaded, ", staging: "from the staging CA, " };
 
 function Row({ c }: { c: Certificate }) {
   return (
@@ -17,9 +17,9 @@ function Row({ c }: { c: Certificate }) {
       <code>{c.name}</code>
       <Status tone={TONES[c.state] ?? "busy"}>{c.state}</Status>
       {c.expires !== undefined && (
-        <span className="why">{SOURCES[c.source ?? ""]}until {c.expires.slice(0, 10)}, on {c.gateways.filter((g) => g.serves).length} of {count(c.gateways.length, "gateway")}</span>
+        <span className="why">{SOURCES[c.source ?? ""]}expires {c.expires.slice(0, 10)}, on {c.gateways.filter((g) => g.serves).length} of {count(c.gateways.length, "gateway")}</span>
       )}
-      {c.reason !== undefined && <p className="why">{sentence(c.reason)} {c.next_try !== undefined && <>Next try in <Age at={c.next_try} isAhead />.</>}</p>}
+      {c.reason !== undefined && <p className="why">{sentence(c.reason)} {c.next_try !== undefined && <>Next attempt in <Age at={c.next_try} isAhead />.</>}</p>}
       {c.detail !== undefined && <p className="why">lego: {c.detail}</p>}
       {c.gateways.map((g, n) => g.problem !== undefined && <p className="why" key={n}>{g.host}: {g.problem}</p>)}
     </li>
@@ -68,7 +68,7 @@ const NAMED = 3;
 export function FailingCertificates() {
   const failing = useFailing();
   return failing.length === 0 ? null : (
-    <Notice tone="bad" title={failing.length === 1 ? "A certificate fails." : `${failing.length} certificates fail.`}>
+    <Notice tone="bad" title={failing.length === 1 ? "A certificate has an error." : `${failing.length} certificates have errors.`}>
       {failing.slice(0, NAMED).map((c) => <p key={c.name}><code>{c.name}</code>: {sentence(c.reason ?? faultOfGateway(c) ?? c.state)}</p>)}
     </Notice>
   );

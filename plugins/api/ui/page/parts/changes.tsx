@@ -32,7 +32,7 @@ export function RollBackDialog({ deployment, onClose }: { deployment: SomeDeploy
   return (
     <ChangeDialog title="Roll back the deployment?" verb={deletes ? "Roll back and delete" : "Roll back"} isGrave={deletes} run={() => stopDeployment(deployment.id, false)} done="The deployment is being rolled back." onClose={onClose}>
       <p>{text}</p>
-      <p className="hint">Secrets get their previous values too. Backups and the limits on who may reach an app stay.</p>
+      <p className="hint">Secrets are rolled back too. Backup settings and access restrictions are kept.</p>
     </ChangeDialog>
   );
 }

@@ -6,7 +6,7 @@ import { Breakable } from "./basics";
 import { Dialog } from "./dialog";
 import { ShowValues } from "./values";
 
-const IN_WORDS = ["Instances", "Limits", "Ports", "Exposed", "Health checks", "Volumes", "Backup", "During an update", "Releases", "Resources", "Time limit", "After a failure"];
+const IN_WORDS = ["Instances", "Limits", "Ports", "Exposed", "Health checks", "Volumes", "Backup", "Upgrade strategy", "Releases", "Resources", "Time limit", "On failure"];
 
 /* A line must not break between a number and its unit. */
 const withUnits = (line: string) => line.replace(/(\d) (s\b|%|MB|CPU)/g, "$1\u00a0$2");
@@ -34,7 +34,7 @@ export function DefinitionCard<T>({ name, factsOf, json, children }: { name: str
         {children}
       </dl>
       {isJson && (
-        <Dialog title={`The definition of ${name}`} onClose={() => setJson(false)}>
+        <Dialog title={`Definition of ${name}`} onClose={() => setJson(false)}>
           <pre tabIndex={0}>{JSON.stringify(visible, null, 2)}</pre>
           <div className="buttons">{button}<button type="button" className="first" onClick={() => setJson(false)}>Close</button></div>
         </Dialog>

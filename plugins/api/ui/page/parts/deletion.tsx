@@ -19,11 +19,11 @@ function Affected({ volumes, externals, dependents }: Consequences) {
             </li>
           ))}
           {externals.map(([app, name]) => (
-            <li key={`${app} ${name}`}><b>{app}</b> has the external volume <b>{name}</b>.<div className="why">Its data stays in its storage.</div></li>
+            <li key={`${app} ${name}`}><b>{app}</b> has the external volume <b>{name}</b>.<div className="why">Its data remains in the external storage.</div></li>
           ))}
         </ul>
       )}
-      {volumes.some((v) => v.keptSeconds) && <p>To get kept data back, create the app again, and restore the volume on its page.</p>}
+      {volumes.some((v) => v.keptSeconds) && <p>To recover a kept volume, create the app again, and restore the volume on its page.</p>}
       {dependents.length > 0 && (
         <ul className="affected" aria-label="Dependent apps">
           <li>{count(dependents.length, "app depends", "apps depend")} on it, and will keep running without it: <b>{dependents.join(", ")}</b></li>
@@ -52,7 +52,7 @@ export function DeleteDialog({ id, name, run, onClose, children }: Props) {
       {facts === undefined ? (
         <p role="status">Looking for volumes and dependent apps…</p>
       ) : facts instanceof Error ? (
-        <p className="problem" role="alert">Volumes and dependent apps cannot be named, and data may be destroyed at once. {sentence(facts.message)}</p>
+        <p className="problem" role="alert">Could not list the volumes and dependent apps. Data may be destroyed immediately. {sentence(facts.message)}</p>
       ) : (
         <Affected {...facts} />
       )}

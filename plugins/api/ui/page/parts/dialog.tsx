@@ -130,7 +130,7 @@ export function ChangeDialog(p: ChangeProps) {
             Another deployment is changing {p.locked ?? "this app"}. You can wait until it is done, or stop it and continue with this change.
           </p>
         )}
-        {error !== null && error.deployments.length > 0 && !isLocked && <p role="status">The other deployment has ended. You can make this change now.</p>}
+        {error !== null && error.deployments.length > 0 && !isLocked && <p role="status">The other deployment has finished. You can make this change now.</p>}
         {error?.deployments.length === 0 && (
           <p className="problem" role="alert">
             {error.problems.length === 0 ? sentence(error.message) : error.problems.map(problemText).join(" ")}

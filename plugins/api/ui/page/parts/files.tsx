@@ -26,7 +26,7 @@ export function Files({ task, tabs }: { task: string; tabs: ReactNode }) {
       </div>
       {error !== undefined && <p className="pad muted">{error.message}</p>}
       {data === undefined && error === undefined && <Loading />}
-      {data !== undefined && data.entries.length === 0 && <p className="pad muted">This folder is empty.</p>}
+      {data !== undefined && data.entries.length === 0 && <p className="pad muted">This directory is empty.</p>}
       <table>
         <tbody>
           {(data?.entries ?? []).map((entry) => (

@@ -23,7 +23,7 @@ interface Shown {
   more: () => void;
 }
 
-const More = ({ length, limit, more }: Shown & { length: number }) => (length > limit ? <button type="button" className="quiet" onClick={more}>Show older ones</button> : null);
+const More = ({ length, limit, more }: Shown & { length: number }) => (length > limit ? <button type="button" className="quiet" onClick={more}>Show older</button> : null);
 
 /* The name of the event's task, or else of its app, is a link. */
 function EventText({ event: { text, task, app } }: { event: Happening }) {
@@ -56,7 +56,7 @@ function LeaderEvents({ app, first }: { app?: string; first: number }) {
   return history === undefined ? null : <><Entries entries={history.events.slice(0, shown.limit)} /><More length={history.events.length} {...shown} /></>;
 }
 
-const KINDS = { "": "All kinds", change: "Changes", release: "Releases", task: "Ended tasks", backup: "Backups", alert: "Alerts" };
+const KINDS = { "": "All events", change: "Changes", release: "Releases", task: "Task exits", backup: "Backups", alert: "Alerts" };
 const CLUSTER_KINDS = { ...KINDS, job: "Jobs", host: "Hosts", leader: "Elections" };
 
 /* The leader's own events have more detail, and stand in where there is no lasting history. */
@@ -74,9 +74,9 @@ export function HistoryCard({ of, limit }: { of: Subject; limit: number }) {
         <h2>History</h2>
         {user !== "" && <button type="button" className="chip on" title="Show all users' entries" onClick={() => onUser("")}>{user} ×</button>}
         {!isOff && of.host === undefined && (
-          <select className="chip" aria-label="Kind of entries" value={kind} onChange={(e) => setView({ kind: e.target.value, user: "", cursors: [] })}>
+          <select className="chip" aria-label="Event type" value={kind} onChange={(e) => setView({ kind: e.target.value, user: "", cursors: [] })}>
             {Object.entries(of.app === undefined ? CLUSTER_KINDS : KINDS).map(([key, words]) => <option key={key} value={key}>{words}</option>)}
-            <option value="events">Events since the election</option>
+            <option value="events">Since the last election</option>
           </select>
         )}
       </div>
@@ -89,7 +89,7 @@ export function HistoryCard({ of, limit }: { of: Subject; limit: number }) {
           </div>
         </>
       )}
-      {isOff && <p className="hint">The lasting history is off. These events begin with the leader&apos;s election.</p>}
+      {isOff && <p className="hint">Persistent history is disabled. Only events since the last leader election are shown.</p>}
     </section>
   );
 }
@@ -101,16 +101,16 @@ const after = (ms: number) => (ms < 1_000 ? "within a second" : `after ${duratio
 export function EndedDeployments({ deployments, ...shown }: Shown & { deployments: EndedDeployment[] }) {
   return deployments.length === 0 ? null : (
     <section className="card pad history">
-      <h2>Ended deployments</h2>
+      <h2>Finished deployments</h2>
       <ol>
         {deployments.slice(0, shown.limit).map((d) => (
           <li key={d.id}>
             <div className="grow">
               {d.actions.slice(0, NAMED).map((a) => <div key={a.app}>{verbOf(a.action)} <Link to={toApp(a.app)}>{a.app}</Link></div>)}
               {d.app_count > NAMED && <div>and {count(d.app_count - NAMED, "more app")}</div>}
-              {d.actions.length === 0 && <div>No instance had to change</div>}
+              {d.actions.length === 0 && <div>No instances changed</div>}
               <div className="why">
-                <Status tone={d.result === "succeeded" ? "good" : "bad"}>{d.undoes === undefined ? "It" : d.automatic ? "The automatic rollback" : "The rollback"} {RESULTS[d.result]} {after(Date.parse(d.ended) - Date.parse(d.version))}.</Status>
+                <Status tone={d.result === "succeeded" ? "good" : "bad"}>{d.undoes === undefined ? "The deployment" : d.automatic ? "The automatic rollback" : "The rollback"} {RESULTS[d.result]} {after(Date.parse(d.ended) - Date.parse(d.version))}.</Status>
                 {d.why && <div><WithRuns text={sentence(d.why)} /></div>}
               </div>
               {d.result === "failed" && <Fold title="Why it failed"><FailureOf id={d.id} /></Fold>}

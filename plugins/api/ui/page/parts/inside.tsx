@@ -9,7 +9,7 @@ import { hasEnded } from "./tasks";
 import { Shell } from "./terminal";
 
 const TABS = [
-  ["output", "Output"],
+  ["output", "Logs"],
   ["files", "Files"],
   ["shell", "Terminal"],
 ] as const;
@@ -30,7 +30,7 @@ export function Inside({ task, together, origin, isTall = false, onTab }: Props)
   const tab = together === undefined ? chosen : "output";
   const has = { output: true, files: useRole("deployer"), shell: useRole("operator") && task.state === "running" };
   const bar = (
-    <span role="tablist" aria-label="Inside the task">
+    <span role="tablist" aria-label="Task details">
       {TABS.filter(([name]) => has[name]).map(([name, text]) => (
         <button key={name} type="button" role="tab" aria-selected={tab === name} onClick={() => { setTab(name); onTab?.(name); }}>{text}</button>
       ))}

@@ -24,14 +24,14 @@ export function wordOf(status: string): string {
 
 export function AppStatusMark({ app: { status, symptom, outage, failingCertificate } }: { app: MarkedApp }) {
   if (outage) return <Status tone={outage === "down" ? "bad" : "busy"}>{capital(outage)}</Status>;
-  if (status === "running" && failingCertificate !== undefined) return <Status tone="bad">Certificate fails</Status>;
+  if (status === "running" && failingCertificate !== undefined) return <Status tone="bad">Certificate error</Status>;
   const [tone, word] = WORDS[status] ?? ["off", status];
   return <Status tone={tone}>{symptom ? capital(symptom) : word}</Status>;
 }
 
 export function Instances({ app }: { app: AppRow }) {
   const total = Math.max(app.instances, app.running + app.staged);
-  const words = app.holdsOnly === true ? "only volumes" : app.running === app.instances ? String(app.instances) : `${app.running} of ${app.instances}`;
+  const words = app.holdsOnly === true ? "volumes only" : app.running === app.instances ? String(app.instances) : `${app.running} of ${app.instances}`;
   return (
     <span className="instances">
       {total > 0 && total <= MAX_CELLS && (

@@ -17,9 +17,9 @@ export function DeployCommands({ project }: { project?: string }) {
 export function HowToDeploy({ project, onClose }: { project?: string; onClose: () => void }) {
   return (
     <Dialog title="Deploy a Compose file" onClose={onClose}>
-      <p>Run this in the folder of your <code>compose.yaml</code>. The command builds the images, and sends the files that the services mount.</p>
+      <p>Run this in the directory that contains your <code>compose.yaml</code>. The command builds the images, and uploads the files that the services mount.</p>
       <DeployCommands project={project} />
-      <p className="hint">For a file with definitions of apps, run <code>muster apply -f FILE</code>.</p>
+      <p className="hint">For a file of app definitions, run <code>muster apply -f FILE</code>.</p>
       <div className="buttons"><button type="button" className="first" onClick={onClose}>Close</button></div>
     </Dialog>
   );
@@ -30,12 +30,12 @@ export function HowToAddHost({ onClose }: { onClose: () => void }) {
   const [role, setRole] = useState("agent");
   return (
     <Dialog title="Add a host" onClose={onClose}>
-      <Input label="Name of the host" placeholder="host2" value={name} onChange={(text) => setName(text.replace(/[^\w.-]/g, ""))} />
-      <Choice label="Its work" value={role} choices={[["agent", "It runs apps"], ["master", "It runs apps, and is a master"]]} onChange={setRole} />
-      <p>Install Muster&apos;s package on the new host. Then run this as root on a master:</p>
+      <Input label="Hostname" placeholder="host2" value={name} onChange={(text) => setName(text.replace(/[^\w.-]/g, ""))} />
+      <Choice label="Role" value={role} choices={[["agent", "Agent: runs apps"], ["master", "Master: manages the cluster and runs apps"]]} onChange={setRole} />
+      <p>Install the Muster package on the new host. Then run this as root on a master:</p>
       <Copyable text={`muster ${role} token ${name || "HOST"}`} />
-      <p>It prints <code>muster {role} join</code> with an address and a token. Run that as root on the new host.</p>
-      <p className="hint">This is for clusters of <code>muster init</code>. In others, start <code>muster {role}</code> with the flags of the present hosts.</p>
+      <p>It prints <code>muster {role} join</code> with an address and a token. Run the printed command as root on the new host.</p>
+      <p className="hint">These steps apply to clusters created with <code>muster init</code>. Otherwise, start <code>muster {role}</code> with the same flags as on the existing hosts.</p>
       <div className="buttons"><button type="button" className="first" onClick={onClose}>Close</button></div>
     </Dialog>
   );

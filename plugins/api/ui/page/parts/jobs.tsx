@@ -20,14 +20,14 @@ export function WithRuns({ text }: { text: string }) {
 export function NoAnswer({ error, isStale = false }: { error: Failed; isStale?: boolean }) {
   if (error.status === 404 || error.status === 501) {
     return (
-      <Notice tone="off" title="This cluster runs no jobs.">
-        <p>{error.status === 501 ? error.message : "Its masters are too old, or leave the plugin jobs out of --api."}</p>
+      <Notice tone="off" title="Jobs are not enabled in this cluster.">
+        <p>{error.status === 501 ? error.message : "The masters run an older version, or --api does not include the jobs plugin."}</p>
       </Notice>
     );
   }
   const isPassing = error.status === 0 || error.status > 501;
   return (
-    <Notice tone={isPassing ? "busy" : "bad"} title={isStale ? "This screen may be out of date." : "Jobs cannot be shown."}>
+    <Notice tone={isPassing ? "busy" : "bad"} title={isStale ? "This screen may be out of date." : "Could not load the jobs."}>
       <p>{withAutomaticRetry(error.message)}</p>
     </Notice>
   );

@@ -30,7 +30,7 @@ interface LineProps {
 
 export function Line({ line, find = "", isHit = false, from, colour = 0, at, kind = "stdout" }: LineProps) {
   return (
-    <div className={isHit ? `${kind} hit` : kind} title={kind === "stderr" ? "The program wrote this line to stderr." : undefined}>
+    <div className={isHit ? `${kind} hit` : kind} title={kind === "stderr" ? "The process wrote this line to stderr." : undefined}>
       {at !== undefined && <time dateTime={at} title={at}>{lineTime(at)} </time>}
       {from !== undefined && <span className={`from c${colour}`}>{from} </span>}
       {spansOf(line).map((span, n) => (
@@ -44,5 +44,5 @@ export function Line({ line, find = "", isHit = false, from, colour = 0, at, kin
 export function LastLines({ text }: { text: string }) {
   const box = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => void box.current?.scrollTo(0, box.current.scrollHeight), [text]);
-  return <div ref={box} className="log tail" tabIndex={0} role="group" aria-label="Last output"><div>{text.trimEnd().split("\n").map((line, n) => <Line key={n} line={line} />)}</div></div>;
+  return <div ref={box} className="log tail" tabIndex={0} role="group" aria-label="Last log lines"><div>{text.trimEnd().split("\n").map((line, n) => <Line key={n} line={line} />)}</div></div>;
 }

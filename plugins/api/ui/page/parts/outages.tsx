@@ -51,5 +51,5 @@ export function Outages() {
 export function Attention() {
   const { data: status } = useAnswer<ClusterStatus>("/muster/status");
   const n = (status?.causes ?? status?.problems ?? []).length + (status?.causes_omitted ?? 0);
-  return n === 0 ? null : <Link className="attention" to="/cluster"><Status tone="busy">{count(n, "thing needs", "things need")} attention</Status></Link>;
+  return n === 0 ? null : <Link className="attention" to="/cluster"><Status tone="busy">{count(n, "issue needs", "issues need")} attention</Status></Link>;
 }

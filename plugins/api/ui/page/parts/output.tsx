@@ -18,8 +18,8 @@ const STREAMS: Stream[] = ["stdout", "stderr"];
 const COLOURS = [4, 2, 5, 3, 6];
 
 const GAPS: Record<string, string> = {
-  earlier: "Earlier output is not shown. Use Download to get all output that the host still has.",
-  missing: "Output is missing here. The host deleted it before the page could read it.",
+  earlier: "Earlier logs are not shown. Use Download to get all logs that the host still has.",
+  missing: "Some lines are missing here. The host deleted them before they could be loaded.",
 };
 
 /* By the id of the task. */
@@ -119,22 +119,22 @@ export function Output({ tasks, origins, isTall, hasEnded, tabs }: OutputProps) 
           <option value="">Both streams</option>
           {STREAMS.map((stream) => <option key={stream}>{stream}</option>)}
         </select>
-        {rows.some((row) => row.at) && <button type="button" className={hasTimes ? "chip on" : "chip"} aria-pressed={hasTimes} onClick={() => setTimes(!hasTimes)}>Times</button>}
-        <input type="search" aria-label="Search in the output" placeholder="Search" value={search} onChange={(e) => { setSearch(e.target.value); setHit(0); }} onKeyDown={(e) => e.key === "Enter" && setHit(hit + (e.shiftKey ? -1 : 1))} />
-        {find !== "" && <span className="muted">{hits.length === 0 ? "none" : `${hits.indexOf(current) + 1} of ${hits.length}`}</span>}
+        {rows.some((row) => row.at) && <button type="button" className={hasTimes ? "chip on" : "chip"} aria-pressed={hasTimes} onClick={() => setTimes(!hasTimes)}>Timestamps</button>}
+        <input type="search" aria-label="Search logs" placeholder="Search" value={search} onChange={(e) => { setSearch(e.target.value); setHit(0); }} onKeyDown={(e) => e.key === "Enter" && setHit(hit + (e.shiftKey ? -1 : 1))} />
+        {find !== "" && <span className="muted">{hits.length === 0 ? "no matches" : `${hits.indexOf(current) + 1} of ${hits.length}`}</span>}
         <Menu label="Download" items={tasks.flatMap((task) => STREAMS.map((stream) => ({ text: `${stream} of ${shortTask(task)}`, act: () => download(task, stream, origins[task]) })))}>Download</Menu>
         {hasEnded ? (
-          <span className="muted">Ended</span>
+          <span className="muted">Exited</span>
         ) : (
           <button type="button" className={`status follow ${isFollowing ? "good" : "off"}`} aria-pressed={isFollowing} onClick={() => setFollowing(!isFollowing)}>
             {isFollowing ? "Following" : "Follow"}
           </button>
         )}
       </div>
-      <div className={`log ${isTall ? "tall" : ""}`} ref={box} onScroll={onScroll} tabIndex={0} role="log" aria-live="off" aria-label="Output">
+      <div className={`log ${isTall ? "tall" : ""}`} ref={box} onScroll={onScroll} tabIndex={0} role="log" aria-live="off" aria-label="Logs">
         {tasks.filter((task) => problems[task]).map((task) => <p key={task} className="hint">{isMixed && `${shortTask(task)}: `}{problems[task]}</p>)}
-        {all.length + tasks.length === 0 && <p className="hint">Nothing runs, and the leader knows no task that has ended.</p>}
-        {all.length === 0 && tasks.length > 0 && tasks.every((task) => problems[task] === "") && <p className="hint">The program has written nothing{only !== "" && ` to ${only}`}{!hasEnded && " yet"}.</p>}
+        {all.length + tasks.length === 0 && <p className="hint">There are no running or recently exited tasks.</p>}
+        {all.length === 0 && tasks.length > 0 && tasks.every((task) => problems[task] === "") && <p className="hint">No logs{only !== "" && ` on ${only}`}{!hasEnded && " yet"}.</p>}
         <div style={{ paddingTop: first * LINE_HEIGHT, height: all.length * LINE_HEIGHT + (all.length > 0 ? PADDING : 0) }}>
           {all.slice(first, end).map((row, n) => (
             <Line key={first + n} line={GAPS[row.kind] ?? row.text} find={find} isHit={first + n === current} at={hasTimes ? row.at : undefined}

@@ -29,8 +29,8 @@ export function FailedInstance({ failure: { task, host, at, output, awaits_outpu
       <p className="why">
         {task !== undefined && <>{job !== undefined && "The job's task "}<Link className="mono" to={job === undefined ? toTask(task) : toRunOfTask(job, task)}>{shortTask(task)}</Link> on {host ?? "an unknown host"}, </>}
         <Age at={at} suffix=" ago" />
-        {isAwaited && ". Its output has not arrived"}
-        {output?.trim() === "" && ". It left no output"}
+        {isAwaited && ". Its logs are not available yet"}
+        {output?.trim() === "" && ". It wrote no logs"}
       </p>
       {output?.trim() && <LastLines text={output} />}
     </>
@@ -41,7 +41,7 @@ export function FailedInstance({ failure: { task, host, at, output, awaits_outpu
 export function FailureOf({ id }: { id: string }) {
   const { data, error } = useOutcome(id);
   const failure = data?.failure;
-  if (failure === undefined) return (data ?? error) ? <p className="why">The reason is not known any more, or you may not see its app.</p> : null;
+  if (failure === undefined) return (data ?? error) ? <p className="why">The reason is no longer available, or you do not have permission to view the app.</p> : null;
   return (
     <>
       <p className="why"><Link to={toApp(failure.app)}>{failure.app}</Link>, version {failure.number}: <WithRuns text={sentence(failure.reason)} /></p>
@@ -54,11 +54,11 @@ function PromoteDialog({ deployment: { id, phase }, onClose }: { deployment: Som
   const run = () => promoteDeployment(id);
   return phase === "paused" ? (
     <ChangeDialog title="Continue the failed release?" verb="Continue" isGrave run={run} done="The release continues." onClose={onClose}>
-      <p>The version that has failed replaces the remaining old instances.</p>
+      <p>The failed version replaces the remaining old instances.</p>
     </ChangeDialog>
   ) : (
     <ChangeDialog title="Promote the canaries?" verb="Promote" run={run} done="The canaries are promoted." onClose={onClose}>
-      <p>{phase === "watching" && "This ends their watch early. "}The new version replaces all old instances.</p>
+      <p>{phase === "watching" && "This skips the rest of the watch period. "}The new version replaces all old instances.</p>
     </ChangeDialog>
   );
 }

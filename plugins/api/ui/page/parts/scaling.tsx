@@ -18,8 +18,8 @@ export const splitsData = (before: Definition, after: Definition): boolean => ke
 export function SplitWarning({ ids, isUnsure = false }: { ids: string[]; isUnsure?: boolean }) {
   if (ids.length === 0) return null;
   return (
-    <Notice tone="bad" title={`More instances of ${isUnsure ? "an app with volumes" : ids.join(", ")} mean new, empty volumes.`}>
-      <p>Instances share no data, and clients may reach any of them. An instance that was scaled down earlier gets its own old volumes again.</p>
+    <Notice tone="bad" title={`Scaling up ${isUnsure ? "an app with volumes" : ids.join(", ")} creates new, empty volumes.`}>
+      <p>Instances share no data, and clients may reach any of them. An instance that was scaled down earlier reuses its previous volumes.</p>
     </Notice>
   );
 }

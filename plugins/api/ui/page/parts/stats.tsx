@@ -15,25 +15,25 @@ function graphsOf({ from_ms, step_ms, series, totals, releases }: Stats) {
   const times = series.cpus.map((_, n) => from_ms + n * step_ms);
   const counted = (title: string, name: keyof Stats["totals"], tone?: Curve["tone"]) => ({
     title, unit: "/s", curve: { times, releases, tone, values: series[name], text: rate },
-    summary: `${whole(totals[name])} in all${name === "requests" || totals[name] === 0 ? "" : `, ${rate((100 * totals[name]) / totals.requests)} %`}`,
+    summary: `${whole(totals[name])} total${name === "requests" || totals[name] === 0 ? "" : `, ${rate((100 * totals[name]) / totals.requests)} %`}`,
   });
   const used = (title: string, values: Curve["values"], text: Curve["text"], unit: string) => ({
     title, unit, curve: { times, releases, values, text, isSize: text === size },
-    summary: `at most ${text(Math.max(...values.map((v) => v ?? 0)))}${unit}`,
+    summary: `peak ${text(Math.max(...values.map((v) => v ?? 0)))}${unit}`,
   });
   return [
-    totals.requests > 0 ? [counted("Requests", "requests"), counted("Errors", "errors", "bad"), counted("Slow answers", "slow", "busy")] : [],
+    totals.requests > 0 ? [counted("Requests", "requests"), counted("Errors", "errors", "bad"), counted("Slow responses", "slow", "busy")] : [],
     [used("CPU", series.cpus, rate, " cores"), used("Memory", series.mem.map((mib) => (mib === null ? null : mib * 2 ** 20)), size, "")],
   ].map((row: ComponentProps<typeof Graph>[]) => row.filter(({ curve }) => curve.values.some((v) => v !== null)));
 }
 
 function Measured({ stats }: { stats: Stats }) {
   const rows = useMemo(() => graphsOf(stats), [stats]);
-  if (rows.flat().length === 0) return <p className="muted">Nothing was measured in this time.</p>;
+  if (rows.flat().length === 0) return <p className="muted">No data for this time range.</p>;
   return (
     <>
       {rows.map((row, n) => <div key={n} className="graphs">{row.map((graph) => <Graph key={graph.title} {...graph} />)}</div>)}
-      <p className="hint">{rows[0].length > 0 ? "The curves of requests are per second." : "No requests have passed through Muster's proxies."} Shaded times were not measured.</p>
+      <p className="hint">{rows[0].length > 0 ? "Request graphs show requests per second." : "No requests have passed through Muster's proxies."} Shaded areas have no data.</p>
       {stats.releases.length > 0 && (
         <Fold title={`Dashed lines mark ${count(stats.releases.length, "release")}`}>
           <ul className="why">
@@ -49,7 +49,7 @@ export function StatsCard({ of }: { of: Subject }) {
   const { path, query } = usePlace();
   const [chosen, , hours] = RANGES.find(([key]) => key === query.get("range")) ?? RANGES[0];
   const { data, error } = useKeptAnswer<Stats>(statsUrl(of, hours * 3_600_000));
-  if (error?.status === 404) return <p className="hint">There are no graphs, because the leading master runs with <code>--no-history</code> or is too old.</p>;
+  if (error?.status === 404) return <p className="hint">There are no graphs, because the leading master runs with <code>--no-history</code> or needs an upgrade.</p>;
   return (
     <section className="card pad stats">
       <div className="over">

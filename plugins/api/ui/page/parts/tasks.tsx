@@ -14,12 +14,12 @@ const STATES: Record<string, [Tone, string]> = {
   finished: ["off", "Finished"],
   killed: ["off", "Stopped"],
   failed: ["bad", "Failed"],
-  error: ["bad", "Refused"],
+  error: ["bad", "Rejected"],
   lost: ["bad", "Lost"],
   dropped: ["bad", "Lost"],
   gone: ["bad", "Lost"],
   gone_by_operator: ["bad", "Lost"],
-  unreachable: ["bad", "Not reachable"],
+  unreachable: ["bad", "Unreachable"],
   unknown: ["off", "Unknown"],
 };
 
@@ -66,7 +66,7 @@ interface TableProps {
 /* The task's own reason, if it has one, also explains why it gets no traffic. */
 function Traffic({ task, instance }: { task: TaskRow; instance?: ServiceInstance }) {
   if (instance === undefined) return null;
-  if (instance.state === "up") return <span className="traffic">gets traffic</span>;
+  if (instance.state === "up") return <span className="traffic">receives traffic</span>;
   return (
     <>
       {instance.state !== "unknown" && <span className="traffic">no traffic</span>}
@@ -102,7 +102,7 @@ export function TaskTable({ tasks, shows, versions, traffic }: TableProps) {
           <tr key={task.id}>
             <td>
               <Link className="mono name" to={toTask(task.id)} title={task.id}>{shortTask(task.id)}</Link>
-              {task.canary && <span className="label canary" title="It runs the new version beside the old instances.">canary</span>}
+              {task.canary && <span className="label canary" title="Runs the new version alongside the old instances.">canary</span>}
               {task.job !== undefined && <div className={shows === "app" ? "narrow why" : "why"}><Owner task={task} /></div>}
               {shows !== "app" && <div className="narrow why"><HostAndPorts task={task} /></div>}
             </td>

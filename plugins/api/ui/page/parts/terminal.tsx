@@ -56,7 +56,7 @@ export function Shell({ task, isTall, tabs }: { task: string; isTall: boolean; t
         {ended !== null && (
           <>
             <span className="muted" role="status">{ended}</span>
-            <button type="button" className="quiet" onClick={() => setRound(round + 1)}>Open again</button>
+            <button type="button" className="quiet" onClick={() => setRound(round + 1)}>Reconnect</button>
           </>
         )}
       </div>

@@ -21,7 +21,7 @@ export function UsageCard({ task }: { task: string }) {
   if (data === undefined || data.samples.length < 2) return null;
   return (
     <section className="card pad">
-      <h2>Use</h2>
+      <h2>Usage</h2>
       <Use title="CPU" usage={data} name="cpus" />
       <Use title="Memory" usage={data} name="mem" />
     </section>

@@ -14,17 +14,17 @@ import { For } from "./role";
 const WORDS: Record<string, [Tone, string, string]> = {
   used: ["good", "In use", ""],
   waiting: ["busy", "Waiting", "Its instance is not running."],
-  creating: ["busy", "Being created", ""],
-  restoring: ["busy", "Being restored", ""],
-  releasing: ["busy", "Being given up", "It waits for its host, or for the end of its task and of the runs of jobs that borrow it."],
-  held: ["off", "Held", "Its app holds it for the apps that borrow it."],
-  dropped: ["off", "Dropped", "Its app does not name it any more. A rollback brings it back."],
+  creating: ["busy", "Creating", ""],
+  restoring: ["busy", "Restoring", ""],
+  releasing: ["busy", "Releasing", "Waiting for its host, or for the tasks and job runs that use the volume to exit."],
+  held: ["off", "Shared", "Its app owns the volume so that other apps can mount it."],
+  dropped: ["off", "Dropped", "The volume was removed from the app's definition. Roll back to use it again."],
   idle: ["off", "Idle", "Its app was scaled down."],
   kept: ["off", "Kept", ""],
-  other: ["off", "Not of an app", "A framework or an operator has created it."],
+  other: ["off", "Unmanaged", "Created by a framework or an operator."],
   unknown: ["busy", "Unknown", "The masters have no record of it."],
 };
-const OPERATIONS: Record<string, string> = { backup: "Backing up", verify: "Trial restore", restore: "Restoring", move: "Moving" };
+const OPERATIONS: Record<string, string> = { backup: "Backing up", verify: "Test restore", restore: "Restoring", move: "Moving" };
 const FIRST_ROWS = 20;
 
 interface AskProps {
@@ -34,9 +34,9 @@ interface AskProps {
 
 function Restore({ volume, onClose }: AskProps) {
   return (
-    <ChangeDialog title={`Restore ${volume.path} of ${volume.app}?`} verb="Restore" run={() => restoreVolume(volume)} done={`${volume.app} gets its data back.`} onClose={onClose}>
-      <p>An instance of {volume.app} starts on {volume.host} with this data. The app must exist again.</p>
-      <p>If that instance replaces a running one, the data of the replaced instance is kept in turn.</p>
+    <ChangeDialog title={`Restore ${volume.path} of ${volume.app}?`} verb="Restore" run={() => restoreVolume(volume)} done={`The volume of ${volume.app} is being restored.`} onClose={onClose}>
+      <p>An instance of {volume.app} starts on {volume.host} with this data. If you deleted the app, recreate it first.</p>
+      <p>If that instance replaces a running one, the replaced instance&apos;s data becomes a kept volume.</p>
     </ChangeDialog>
   );
 }
@@ -45,7 +45,7 @@ function Destroy({ volume, onClose }: AskProps) {
   const [typed, setTyped] = useState("");
   return (
     <ChangeDialog title={`Destroy ${volume.path}${volume.app === undefined ? "" : ` of ${volume.app}`}?`} verb="Destroy" isGrave isReady={typed === volume.path} run={() => destroyVolume(volume)} done={`${volume.path} is being destroyed.`} onClose={onClose}>
-      <p>This destroys the data of this volume on {volume.host} at once. It cannot be undone.</p>
+      <p>This destroys the data of this volume on {volume.host} immediately. This cannot be undone.</p>
       <TypeToConfirm name={volume.path} typed={typed} onChange={setTyped} />
     </ChangeDialog>
   );
@@ -76,14 +76,14 @@ function Backup({ volume: v, all }: { volume: Volume; all: BackupList }) {
     <>
       <div className="why">
         {newest === undefined ? "No backup" : <>Backup <Age at={newest.time} suffix=" ago" /></>}
-        {trial?.ok ? <>, {trial.checked ? "checked" : "restored on trial"} <Age at={trial.time} suffix=" ago" /> on {trial.host}</> : newest !== undefined && ", not proven"}
+        {trial?.ok ? <>, {trial.checked ? "checked" : "test restore passed"} <Age at={trial.time} suffix=" ago" /> on {trial.host}</> : newest !== undefined && ", not verified"}
       </div>
-      {saved?.lost && line("bad", "Data lost", "The instance waits for a restore")}
+      {saved?.lost && line("bad", "Data lost", "The instance is waiting for you to restore a backup")}
       {saved?.targetExists === false && line("bad", "No target", `The backup target ${saved.to} does not exist`)}
       {last?.ok === false && line("bad", "Backup failed", last.reason)}
       {saved?.shrunk && line("bad", "Backup nearly empty", saved.shrunk)}
       {saved?.overdue && line("bad", "Backup overdue")}
-      {trial?.ok === false && line("bad", "Trial restore failed", trial.reason)}
+      {trial?.ok === false && line("bad", "Test restore failed", trial.reason)}
       {running.map((o) => line("busy", OPERATIONS[o.kind] ?? o.kind, `${o.to && o.kind !== "backup" ? `To ${o.to}` : "State"}: ${o.state}${o.note ? `, ${o.note}` : ""}`, o.id))}
     </>
   );

@@ -19,12 +19,12 @@ import { bytesUsage, cpuUsage } from "../text/usage";
 
 export const NODE_WORDS: Record<Node["status"], [Tone, string]> = {
   active: ["good", "Active"],
-  unwell: ["busy", "Unwell"],
+  unwell: ["busy", "Unhealthy"],
   draining: ["busy", "Draining"],
   drained: ["off", "Drained"],
-  deactivated: ["off", "Takes no tasks"],
-  away: ["bad", "Not reachable"],
-  unreachable: ["bad", "Not reachable"],
+  deactivated: ["off", "Deactivated"],
+  away: ["bad", "Unreachable"],
+  unreachable: ["bad", "Unreachable"],
 };
 
 const FIRST_CARDS = 60;
@@ -47,7 +47,7 @@ function Room({ nodes }: { nodes: Node[] }) {
   const best = open.reduce((a, b) => (free(b, "mem") > free(a, "mem") ? b : a));
   return (
     <p>
-      The most memory is unreserved on <Link to={toNode(best.id)}>{best.hostname}</Link>: room for an instance with up to {cpusText(free(best, "cpus"))} and {size(free(best, "mem"))}.
+      <Link to={toNode(best.id)}>{best.hostname}</Link> has the most unreserved memory, and can fit an instance with up to {cpusText(free(best, "cpus"))} and {size(free(best, "mem"))}.
     </p>
   );
 }
@@ -65,10 +65,10 @@ function MasterCard({ master, status }: { master: Master; status: ClusterStatus 
     <div className="card pad">
       <Status tone={isAway || isSilent ? "bad" : isLost ? "off" : "good"}><b>{master.hostname}</b></Status>
       {isLost ? (
-        <div className="why">{isSilent ? "does not answer" : `${isLeader ? "led" : isAway ? "was away" : "stood by"} when last seen`}</div>
+        <div className="why">{isSilent ? "not responding" : `${isLeader ? "was leading" : isAway ? "unreachable" : "standby"} when last seen`}</div>
       ) : (
         <div className="why">
-          {isLeader ? "leads" : isAway ? "away" : "stands by"}{since && <> for <Age at={since} /></>}
+          {isLeader ? "leader" : isAway ? "unreachable" : "standby"}{since && <> for <Age at={since} /></>}
           {isLeader && registry && `, state in ${registry.plugin.replace("_", " ")}`}
         </div>
       )}
@@ -143,7 +143,7 @@ function Hosts({ nodes }: { nodes: Node[] }) {
       <div className="over">
         <h2>Hosts</h2>
         <span className="grow" />
-        <select className="chip" aria-label="Order" value={order} onChange={(e) => setOrder(e.target.value)}>
+        <select className="chip" aria-label="Sort order" value={order} onChange={(e) => setOrder(e.target.value)}>
           {Object.keys(ORDERS).map((name) => <option key={name} value={name}>by {name}</option>)}
         </select>
       </div>
@@ -160,7 +160,7 @@ function Remove({ id, hostname, onClose }: { id: string; hostname: string; onClo
   const [typed, setTyped] = useState("");
   return (
     <ChangeDialog title={`Remove ${hostname}?`} verb="Remove" isGrave isReady={typed === hostname} run={() => removeNode(id)} done={`${hostname} is removed.`} onClose={onClose}>
-      <p>Instances that wait for this host start elsewhere, with <b>empty persistent volumes</b> and with the same external volumes. Those with backups wait for a restore instead. It cannot be undone.</p>
+      <p>Instances that wait for this host start elsewhere, with <b>empty persistent volumes</b> and with the same external volumes. Instances that have backups wait for you to restore one instead. This cannot be undone.</p>
       <p>First make sure that the host is switched off and will not come back.</p>
       <TypeToConfirm name={hostname} typed={typed} onChange={setTyped} />
     </ChangeDialog>
@@ -198,7 +198,7 @@ export function Cluster() {
   const { data: services } = useAnswer<ServiceList>(status === undefined || status.problems_complete ? null : `${SERVICES}?view=problems`);
   const { dialog, open, close } = useDialog();
   if (data === undefined) {
-    return error === undefined ? <Loading /> : <Notice tone="bad" title="The cluster cannot be shown."><p>{error.message}</p></Notice>;
+    return error === undefined ? <Loading /> : <Notice tone="bad" title="Could not load the cluster."><p>{error.message}</p></Notice>;
   }
   const leader = status?.leader;
   const warnings = causesOf(status, "warning");
@@ -222,7 +222,7 @@ export function Cluster() {
       </div>
       <Outages />
       {problems.length > 0 && (
-        <Notice title={problems.length === 1 ? "One thing needs attention." : `${problems.length} things need attention.`}>
+        <Notice title={problems.length === 1 ? "One issue needs attention." : `${problems.length} issues need attention.`}>
           <ul>
             {problems.map((parts, row) => {
               const cause = warnings[row];

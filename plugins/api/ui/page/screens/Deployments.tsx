@@ -89,7 +89,7 @@ function Running({ row, apps, asksPhase, onStop }: { row: Row; apps: AppRow[]; a
     <section className="card pad deployment">
       <div className="over">
         <Affected ids={[...row.affectedApps, ...(row.affectedPods ?? [])]} />
-        <span className="muted">began <Age at={row.version} suffix=" ago" />{outcome?.author && `, by ${outcome.author}`}</span>
+        <span className="muted">started <Age at={row.version} suffix=" ago" />{outcome?.author && `, by ${outcome.author}`}</span>
         <span className="grow" />
         <div className="together">
           <For least="deployer"><DeploymentButtons deployment={deployment} /></For>
@@ -112,7 +112,7 @@ function Past() {
         <HistoryCard of={{}} limit={20} />
         <EndedDeployments deployments={history.deployments} {...shown} />
       </div>
-      <p className="hint">The leading master lists the deployments that have ended since {exactMoment(history.since)}.</p>
+      <p className="hint">Showing deployments that finished since {exactMoment(history.since)}.</p>
     </div>
   );
 }
@@ -122,14 +122,14 @@ export function Deployments() {
   const { data: list } = useAnswer<AppList>(APPS);
   const [stopping, setStopping] = useState<string | null>(null);
   if (data === undefined) {
-    return error === undefined ? <Loading /> : <Notice tone="bad" title="The deployments cannot be shown."><p>{error.message}</p></Notice>;
+    return error === undefined ? <Loading /> : <Notice tone="bad" title="Could not load the deployments."><p>{error.message}</p></Notice>;
   }
   return (
     <>
       <div className="top">
         <div>
           <h1>Deployments</h1>
-          <p>{data.length === 0 ? "Nothing is being deployed. Every change of an app is a deployment, and shows its steps here." : `${count(data.length, "deployment is", "deployments are")} running.`}</p>
+          <p>{data.length === 0 ? "Nothing is being deployed. When you change an app, the progress of its deployment appears here." : `${count(data.length, "deployment is", "deployments are")} running.`}</p>
         </div>
       </div>
       <div className="stack">
@@ -138,7 +138,7 @@ export function Deployments() {
       <Past />
       {stopping !== null && (
         <ChangeDialog title="Stop the deployment?" verb="Stop" run={() => stopDeployment(stopping, true)} done="The deployment has stopped." onClose={() => setStopping(null)}>
-          <p>All apps stay as they are at this moment, perhaps half changed.</p>
+          <p>Nothing is rolled back, so apps may be left partially updated.</p>
         </ChangeDialog>
       )}
     </>

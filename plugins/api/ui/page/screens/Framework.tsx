@@ -13,9 +13,9 @@ export function Framework({ id }: { id: string }) {
   if (f === undefined) {
     if (error === undefined) return <Loading />;
     return error.status === 404 ? (
-      <Empty title="This framework is not known"><p>The master forgets the oldest ones that have ended. <Link to="/frameworks">Show all frameworks</Link>.</p></Empty>
+      <Empty title="Framework not found"><p>The master keeps only the most recently completed frameworks. <Link to="/frameworks">Show all frameworks</Link>.</p></Empty>
     ) : (
-      <Notice tone="bad" title="The framework cannot be shown."><p>{error.message}</p></Notice>
+      <Notice tone="bad" title="Could not load the framework."><p>{error.message}</p></Notice>
     );
   }
   const [tone, word] = FRAMEWORK_WORDS[f.status] ?? ["off", f.status];
@@ -26,18 +26,18 @@ export function Framework({ id }: { id: string }) {
     ["Offered to it", amountsText(f.offered ?? {}) || "nothing at the moment"],
     ["User", f.user ?? ""],
     ["Host", f.hostname ?? ""],
-    ["Signed in as", f.principal ?? ""],
-    ["Id", f.id],
+    ["Principal", f.principal ?? ""],
+    ["ID", f.id],
   ];
   return (
     <>
       <div className="top">
         <div>
-          <nav className="crumbs" aria-label="Above"><Link to="/cluster">Cluster</Link> / <Link to="/frameworks">Frameworks</Link></nav>
+          <nav className="crumbs" aria-label="Breadcrumb"><Link to="/cluster">Cluster</Link> / <Link to="/frameworks">Frameworks</Link></nav>
           <h1>{f.name || f.id} <Status tone={tone}>{word}</Status></h1>
         </div>
         <span className="grow" />
-        {page !== null && <a className="button" href={page} target="_blank" rel="noreferrer">Open its web page</a>}
+        {page !== null && <a className="button" href={page} target="_blank" rel="noreferrer">Open its web UI</a>}
       </div>
       {f.status === "away" && <Notice title="The scheduler is not connected."><p>Its tasks keep running. The scheduler can reconnect until its failover timeout expires.</p></Notice>}
       <div className="two">
@@ -50,7 +50,7 @@ export function Framework({ id }: { id: string }) {
           <dl className="facts">
             {facts.filter(([, text]) => text !== "").map(([name, text]) => <div key={name}><dt>{name}</dt><dd>{text}</dd></div>)}
             {f.registered && <div><dt>Registered</dt><dd><Age at={f.registered} suffix=" ago" /></dd></div>}
-            {f.ended && <div><dt>Ended</dt><dd><Age at={f.ended} suffix=" ago" /></dd></div>}
+            {f.ended && <div><dt>Completed</dt><dd><Age at={f.ended} suffix=" ago" /></dd></div>}
           </dl>
         </section>
       </div>

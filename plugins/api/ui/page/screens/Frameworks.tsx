@@ -7,7 +7,7 @@ import { Link, toFramework } from "../router";
 import { number, size, webAddress } from "../text/format";
 import { amountsText } from "../text/sentences";
 
-export const FRAMEWORK_WORDS: Record<Framework["status"], [Tone, string]> = { active: ["good", "Active"], away: ["busy", "Away"], ended: ["off", "Ended"] };
+export const FRAMEWORK_WORDS: Record<Framework["status"], [Tone, string]> = { active: ["good", "Active"], away: ["busy", "Disconnected"], ended: ["off", "Completed"] };
 
 export const rolesOf = (f: Framework): string[] => f.roles ?? (f.role === undefined ? [] : [f.role]);
 
@@ -20,7 +20,7 @@ function FrameworkRow({ framework: f }: { framework: Framework }) {
         <Link className="name" to={toFramework(f.id)}><b>{f.name || f.id}</b></Link>
         <div className="why">
           {[f.user, f.hostname].filter(Boolean).join(", ")}
-          {page !== null && <>, <a className="out" href={page} target="_blank" rel="noreferrer">web page</a></>}
+          {page !== null && <>, <a className="out" href={page} target="_blank" rel="noreferrer">web UI</a></>}
         </div>
       </td>
       <td><Status tone={tone}>{word}</Status></td>
@@ -62,7 +62,7 @@ function Roles({ roles, nodes }: { roles: Role[]; nodes: Node[] }) {
       <h2>Roles</h2>
       <div className="card">
         <table>
-          <thead><tr><th scope="col">Role</th><th scope="col">Share</th><th scope="col" className="num">Weight</th><th scope="col" className="wide">Quota</th><th scope="col" className="wide">Set aside for the role</th><th scope="col" className="wide num">Frameworks</th></tr></thead>
+          <thead><tr><th scope="col">Role</th><th scope="col">Share</th><th scope="col" className="num">Weight</th><th scope="col" className="wide">Quota</th><th scope="col" className="wide">Reserved</th><th scope="col" className="wide num">Frameworks</th></tr></thead>
           <tbody>
             {roles.map((role) => {
               const share = shareOf(role, total);
@@ -89,15 +89,15 @@ export function Frameworks() {
   const { data: shares } = useAnswer<RoleList>("/muster/roles");
   const { data: hosts } = useAnswer<NodeList>("/muster/nodes");
   if (data === undefined) {
-    return error === undefined ? <Loading /> : <Notice tone="bad" title="The frameworks cannot be shown."><p>{error.message}</p></Notice>;
+    return error === undefined ? <Loading /> : <Notice tone="bad" title="Could not load the frameworks."><p>{error.message}</p></Notice>;
   }
   return (
     <>
       <div className="top">
         <div>
-          <nav className="crumbs" aria-label="Above"><Link to="/cluster">Cluster</Link></nav>
+          <nav className="crumbs" aria-label="Breadcrumb"><Link to="/cluster">Cluster</Link></nav>
           <h1>Frameworks</h1>
-          <p>Programs that run tasks on this cluster. The app scheduler is part of Muster.</p>
+          <p>A framework is a scheduler that runs tasks on this cluster. The app scheduler is built into Muster.</p>
         </div>
       </div>
       <div className="card">

@@ -20,16 +20,16 @@ import { NODE_WORDS, NodeMeters } from "./Cluster";
 function Drain({ node, onClose }: { node: NodeRow; onClose: () => void }) {
   return (
     <ChangeDialog title={`Drain ${node.hostname}?`} verb="Drain" run={() => drainNode(node.id)} done={`${node.hostname} is being drained.`} onClose={onClose}>
-      <p>{node.tasks === 0 ? "No task runs here, and none will start." : `${count(node.tasks, "task")} will leave this host, and none will start here.`}</p>
+      <p>{node.tasks === 0 ? "No tasks are running here, and none will start." : `${count(node.tasks, "task")} will leave this host, and none will start here.`}</p>
       <p className="muted">New instances of your apps start on other hosts first. The old instances are stopped when enough others are healthy.</p>
-      <p className="muted">An instance with a persistent volume moves only with <code>muster node drain --move-volumes</code>. If its app needs it, the drain waits. At the drain&apos;s deadline, by default in one hour, all tasks that are left are stopped.</p>
+      <p className="muted">An instance with a persistent volume moves only with <code>muster node drain --move-volumes</code>. Otherwise, the drain waits as long as the app needs that instance. At the drain&apos;s deadline, by default in one hour, all remaining tasks are stopped.</p>
     </ChangeDialog>
   );
 }
 
 function Reactivate({ node, onClose }: { node: NodeRow; onClose: () => void }) {
   return (
-    <ChangeDialog title={`Reactivate ${node.hostname}?`} verb="Reactivate" run={() => reactivateNode(node.id)} done={`${node.hostname} takes tasks again.`} onClose={onClose}>
+    <ChangeDialog title={`Reactivate ${node.hostname}?`} verb="Reactivate" run={() => reactivateNode(node.id)} done={`${node.hostname} accepts tasks again.`} onClose={onClose}>
       <p>{node.status === "draining" ? "The tasks that are still here stay, and new ones can start." : "New tasks can start on this host again."}</p>
     </ChangeDialog>
   );
@@ -53,15 +53,15 @@ function State({ node, tone }: { node: NodeRow; tone: Tone }) {
       return (
         <Notice title={`${node.hostname} is being drained: ${count(node.tasks, "task")} left.`}>
           <p>The list shows what each task waits for.</p>
-          {node.drain_deadline && <p>Tasks that are left at {exactMoment(node.drain_deadline)} are stopped. Volumes keep their data.</p>}
+          {node.drain_deadline && <p>Tasks still running at {exactMoment(node.drain_deadline)} are stopped. Volumes keep their data.</p>}
         </Notice>
       );
     case "drained":
-      return <Notice tone="good" title={`${node.hostname} is drained.`}><p>No task runs here, and none will start. You can switch the host off.</p></Notice>;
+      return <Notice tone="good" title={`${node.hostname} is drained.`}><p>No tasks are running here, and none will start. You can switch the host off.</p></Notice>;
     case "deactivated":
-      return <Notice title={`${node.hostname} takes no new tasks.`}><p>An operator has deactivated it.</p></Notice>;
+      return <Notice title={`${node.hostname} is not accepting new tasks.`}><p>An operator has deactivated it.</p></Notice>;
     default:
-      return node.why ? <Notice tone={tone} title={`${node.hostname} ${node.status === "away" ? "cannot be reached" : "takes no new tasks"}.`}><p>{sentence(node.why)}</p></Notice> : null;
+      return node.why ? <Notice tone={tone} title={`${node.hostname} ${node.status === "away" ? "cannot be reached" : "is not accepting new tasks"}.`}><p>{sentence(node.why)}</p></Notice> : null;
   }
 }
 
@@ -75,9 +75,9 @@ export function Node({ id }: { id: string }) {
   if (node === undefined) {
     if (error === undefined) return <Loading />;
     return error.status === 404 ? (
-      <Empty title="This host is not in the cluster"><p>Its agent may be unreachable, or may have registered again with another id. <Link to="/cluster">Show all hosts</Link>.</p></Empty>
+      <Empty title="This host is not in the cluster"><p>Its agent may be unreachable, or may have registered again with a different ID. <Link to="/cluster">Show all hosts</Link>.</p></Empty>
     ) : (
-      <Notice tone="bad" title="The host cannot be shown."><p>{error.message}</p></Notice>
+      <Notice tone="bad" title="Could not load the host."><p>{error.message}</p></Notice>
     );
   }
   const [tone, word] = NODE_WORDS[node.status] ?? ["off", node.status];
@@ -96,7 +96,7 @@ export function Node({ id }: { id: string }) {
     <>
       <div className="top">
         <div>
-          <nav className="crumbs" aria-label="Above"><Link to="/cluster">Cluster</Link></nav>
+          <nav className="crumbs" aria-label="Breadcrumb"><Link to="/cluster">Cluster</Link></nav>
           <h1>{node.hostname} <Status tone={tone}>{word}</Status></h1>
         </div>
         <span className="grow" />

@@ -17,9 +17,9 @@ import { olderIsWait } from "../text/older";
 import { historyOf } from "../text/sentences";
 
 function resultOf(check: CheckResult): [Tone, string, string] {
-  if (check.good === true) return ["good", "Passes", ""];
-  if (check.good === false) return ["bad", "Fails", `${check.why ?? ""} (${count(check.failures ?? 0, "time")} in a row)`];
-  if (check.left_out === true) return ["off", "Is left out", check.why ?? ""];
+  if (check.good === true) return ["good", "Passing", ""];
+  if (check.good === false) return ["bad", "Failing", `${check.why ?? ""} (${count(check.failures ?? 0, "time")} in a row)`];
+  if (check.left_out === true) return ["off", "Skipped", check.why ?? ""];
   /* A failure in the grace period has a cause, but does not count as a result. */
   return check.why ? ["busy", "Has not passed yet", `${check.why}. Failures do not count during the grace period.`] : ["off", "No result yet", ""];
 }
@@ -39,7 +39,7 @@ function Check({ check }: { check: CheckResult }) {
 }
 
 function titleOf(task: TaskPage): string {
-  if (hasEnded(task)) return "This task has ended.";
+  if (hasEnded(task)) return "This task is no longer running.";
   if (task.healthy === false) return "This task is unhealthy.";
   return task.state !== "running" || (task.why_kind ? task.why_kind === "wait" : olderIsWait(task.why ?? "")) ? "This task is waiting." : "This task is not healthy yet.";
 }
@@ -65,13 +65,13 @@ export function Task({ id }: { id: string }) {
   if (task === undefined) {
     if (error === undefined) return <Loading />;
     return error.status === 404 ? (
-      <Empty title="This task is not known any more"><p>The master remembers only the last tasks that ended. {job === undefined ? <Link to="/apps">Show all apps</Link> : <Link to={toRunOfTask(job, id)}>Show its run of the job {job}</Link>}.</p></Empty>
+      <Empty title="Task not found"><p>The master keeps only the most recently exited tasks. {job === undefined ? <Link to="/apps">Show all apps</Link> : <Link to={toRunOfTask(job, id)}>Show its run of the job {job}</Link>}.</p></Empty>
     ) : (
-      <Notice tone="bad" title="The task cannot be shown."><p>{error.message}</p></Notice>
+      <Notice tone="bad" title="Could not load the task."><p>{error.message}</p></Notice>
     );
   }
   const facts: [string, string][] = [
-    ["Id", task.id],
+    ["ID", task.id],
     ["Address", task.ip ?? ""],
     ["Memory limit", task.limits?.mem ? size(task.limits.mem) : ""],
     ["Version", versionOf(task, versions)],
@@ -81,7 +81,7 @@ export function Task({ id }: { id: string }) {
     <>
       <div className="top">
         <div>
-          <nav className="crumbs" aria-label="Above">
+          <nav className="crumbs" aria-label="Breadcrumb">
             {job !== undefined ? <><Link to="/jobs">Jobs</Link> / <Link to={toJob(job)}>{job}</Link></> : <><Link to="/apps">Apps</Link>{task.app && <> / <Link to={toApp(task.app)}>{task.app.slice(1)}</Link></>}</>}
           </nav>
           <h1 className="mono">{shortTask(task.id)} <TaskStatus task={task} /></h1>
@@ -89,7 +89,7 @@ export function Task({ id }: { id: string }) {
         </div>
         <span className="grow" />
         {job !== undefined && <Link className="button" to={toRunOfTask(job, id)}>Show its run</Link>}
-        {!hasEnded(task) && task.app && task.may_change === false && <span className="muted">You may not change its app.</span>}
+        {!hasEnded(task) && task.app && task.may_change === false && <span className="muted">You do not have permission to change its app.</span>}
         {!hasEnded(task) && task.app && <button type="button" className="grave" disabled={task.may_change === false} onClick={() => setAsking(true)}>Stop</button>}
         {isAsking && <Stop task={task} onClose={() => setAsking(false)} />}
       </div>
@@ -104,7 +104,7 @@ export function Task({ id }: { id: string }) {
           {checks.length > 0 && <section className="card pad"><h2>Checks</h2><ul className="plain">{checks.map((check, n) => <Check key={n} check={check} />)}</ul></section>}
           <section className="card pad">
             <h2>Task</h2>
-            <dl className="facts">{facts.filter(([, text]) => text !== "").map(([name, text]) => <div key={name}><dt>{name}</dt><dd className={name === "Id" ? "mono" : ""}>{text}</dd></div>)}</dl>
+            <dl className="facts">{facts.filter(([, text]) => text !== "").map(([name, text]) => <div key={name}><dt>{name}</dt><dd className={name === "ID" ? "mono" : ""}>{text}</dd></div>)}</dl>
           </section>
           <section className="card pad">
             <h2>History</h2>

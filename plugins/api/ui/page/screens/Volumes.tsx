@@ -13,8 +13,8 @@ export function Volumes() {
   if (data === undefined) {
     if (error === undefined) return <Loading />;
     return (
-      <Notice tone="bad" title="The volumes cannot be shown.">
-        <p>{error.status === 404 ? "The leading master is too old to list them. The page of each app has its volumes." : error.message}</p>
+      <Notice tone="bad" title="Could not load the volumes.">
+        <p>{error.status === 404 ? "The leader runs an older version that cannot list all volumes. Open an app to see its volumes." : error.message}</p>
       </Notice>
     );
   }
@@ -25,13 +25,13 @@ export function Volumes() {
     <>
       <div className="top">
         <div>
-          <nav className="crumbs" aria-label="Above"><Link to="/cluster">Cluster</Link></nav>
+          <nav className="crumbs" aria-label="Breadcrumb"><Link to="/cluster">Cluster</Link></nav>
           <h1>Volumes</h1>
         </div>
       </div>
-      {away.length > 0 && <Notice title="Kept volumes may be missing."><p>These hosts are away: {away.join(", ")}.</p></Notice>}
+      {away.length > 0 && <Notice title="The list of kept volumes may be incomplete."><p>These hosts are unreachable: {away.join(", ")}.</p></Notice>}
       <div className="stack">
-        {data.volumes.length === 0 && <Empty title="No volumes yet"><p>An app gets a volume for each instance if its definition has a volume with the member <code>persistent</code>.</p></Empty>}
+        {data.volumes.length === 0 && <Empty title="No volumes yet"><p>Named volumes from Compose files and <code>persistent</code> volumes from app definitions appear here. Each instance has its own.</p></Empty>}
         {others.length > 0 && <VolumeTable volumes={others} />}
         {kept.length > 0 && <section><h2>Kept after a deletion, restore or move</h2><VolumeTable volumes={kept} /></section>}
         <For least="admin"><TargetsCard /></For>

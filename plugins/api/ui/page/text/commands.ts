@@ -4,5 +4,5 @@
 export const withoutCommands = (why: string): string =>
   why
     .replace(/,[^,']*'muster deployment promote \S+'([^,.']*'muster deployment cancel \S+')?/, (_, cancel?: string) => (cancel ? "" : ", until somebody promotes them"))
-    .replace("'muster job stop --force'", "Stopping it by force")
+    .replace("'muster job stop --force'", "A force stop")
     .replace(/ \('muster node list'[^)]*\)/, "");

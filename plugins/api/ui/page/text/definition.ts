@@ -32,14 +32,14 @@ function others(members: Members, prefix = ""): string[] {
 }
 
 function port({ name, port, servicePort, containerPort, hostPort, protocol, ...rest }: Members, isRequired: boolean): string {
-  const onHost = hostPort === 0 ? "any port of the host" : given("% on the host", hostPort);
+  const onHost = hostPort === 0 ? "any host port" : given("% on the host", hostPort);
   const place = words(given("% in the container", containerPort), onHost, given(isRequired ? "% on the host" : "service port %", port), given("service port %", servicePort));
   return given("%: ", name) + words(place, Array.isArray(protocol) ? protocol.join(" and ") : plain(protocol), ...others(rest));
 }
 
 function exposed({ port, as, public: open, host, path, ...rest }: Members): string {
   const route = isEmpty(host) ? "" : plain(host) + plain(path);
-  return `${typeof port === "number" ? "port index " : ""}${plain(port)}: ${words(given("% in the cluster", as), given("public port %", open), route, ...others(rest)) || "as by default"}`;
+  return `${typeof port === "number" ? "port index " : ""}${plain(port)}: ${words(given("% in the cluster", as), given("public port %", open), route, ...others(rest)) || "default settings"}`;
 }
 
 function check({ protocol, path, command, portIndex, intervalSeconds, timeoutSeconds, gracePeriodSeconds, maxConsecutiveFailures, ...rest }: Members): string {
@@ -76,12 +76,12 @@ function file({ path, text, base64, secret, mode, ...rest }: Members): string {
 
 function releasing({ canary = 0, promote, watchSeconds, deadlineSeconds, onFailure, before, traffic, ...rest }: Members): string[] {
   const { action = canary === 0 ? "warn" : "fail", minRequests, slowMs, ...ofTraffic } = objectOf(traffic);
-  const judged = action === "off" ? "requests are not judged" : `worse answers ${action === "fail" ? "fail it" : "cause a warning"}`;
+  const judged = action === "off" ? "errors and latency are ignored" : `increased errors or latency ${action === "fail" ? "fail the release" : "cause a warning"}`;
   return [
     ...listOf(before).map((job) => `first runs the job ${plain(job).replace(/^\//, "")}`),
-    words(canary === 0 ? "no canaries" : `${plain(canary)} ${canary === 1 ? "canary" : "canaries"}`, given("watched for % s", watchSeconds), promote === "manual" && "promoted by hand"),
-    ...(isEmpty(traffic) ? [] : [words(judged, given("from % requests on", minRequests), given("slow means over % ms", slowMs), ...others(ofTraffic))]),
-    given("fails after % s without progress", deadlineSeconds), onFailure === "pause" ? "a failure pauses it" : "a failure rolls it back", ...others(rest),
+    words(canary === 0 ? "no canaries" : `${plain(canary)} ${canary === 1 ? "canary" : "canaries"}`, given("watched for % s", watchSeconds), promote === "manual" && "promoted manually"),
+    ...(isEmpty(traffic) ? [] : [words(judged, given("after at least % requests", minRequests), given("slow response threshold % ms", slowMs), ...others(ofTraffic))]),
+    given("fails after % s without progress", deadlineSeconds), onFailure === "pause" ? "pauses on failure" : "rolls back on failure", ...others(rest),
   ];
 }
 
@@ -91,7 +91,7 @@ function saving({ to, schedule, timezone, method, cmd, path, maxPauseSeconds, ke
     words(given("to %", to), given("at %", schedule), plain(timezone)),
     words(given("method %", method), given("runs %", cmd), given("saves %", path), given("for at most % s", maxPauseSeconds)),
     given("keeps %", words(...others(objectOf(keep)))),
-    words(given("trial restore at %", trials), given("checked by %", check), given("for at most % s", timeLimitSeconds)), ...others({ ...rest, verify: ofVerify }),
+    words(given("test restore at %", trials), given("checked by %", check), given("for at most % s", timeLimitSeconds)), ...others({ ...rest, verify: ofVerify }),
   ];
 }
 
@@ -123,7 +123,7 @@ export function factsOf(definition: Definition): Fact[] {
     ["Files", [...each(files, file), ...each(fetch, ({ uri, ...more }) => words(plain(uri), ...others(more)))]],
     ["Constraints", listOf(constraints).map((one) => listOf(one).map(plain).join(" "))],
     ["Depends on", listOf(dependencies).map(plain)],
-    ["During an update", upgrade(objectOf(upgradeStrategy ?? ofPod))],
+    ["Upgrade strategy", upgrade(objectOf(upgradeStrategy ?? ofPod))],
     ["Releases", isObject(release) ? releasing(release) : []],
     ["Other settings", others({ ...rest, container: ofContainer, scaling: ofScaling, scheduling: ofScheduling })],
   ];
@@ -143,7 +143,7 @@ export function runFactsOf(run: Definition): Fact[] {
     ["Command", [plain(cmd), isEmpty(args) ? "" : plain(args)]],
     ["Resources", [amounts({ cpus, mem, disk, gpus })]],
     ["Time limit", [given("% s", timeLimitSeconds)]],
-    ["After a failure", [policy === "ON_FAILURE" ? again : "no retry", ...others(ofRestart)]],
+    ["On failure", [policy === "ON_FAILURE" ? again : "no retry", ...others(ofRestart)]],
     ["Networks", each(networks, ({ mode, ...more }) => (mode === "host" ? "" : words(plain(mode), ...others(more))))],
     ["Environment", variables(env)],
     ["Secrets", secretLines(secrets)],

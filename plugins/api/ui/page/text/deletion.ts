@@ -24,8 +24,8 @@ export const definedVolumes = (app: Definition): Defined[] => ((app.container ??
 const UNITS: [number, string][] = [[86_400, "day"], [3_600, "hour"], [60, "minute"]];
 
 export function fateOf({ keptSeconds, notKept }: Volume): string {
-  if (keptSeconds === undefined) return "Its host is away, so nobody knows whether its data will be kept.";
-  if (keptSeconds === 0) return `Its data is destroyed at once. ${notKept ?? ""}`.trim();
+  if (keptSeconds === undefined) return "Its host is unreachable, so it is unknown whether the data will be kept.";
+  if (keptSeconds === 0) return `Its data is destroyed immediately. ${notKept ?? ""}`.trim();
   const [seconds, unit] = UNITS.find(([n]) => keptSeconds % n === 0) ?? [1, "second"];
-  return `Its data is kept for ${count(keptSeconds / seconds, unit)}, unless the disk runs short.`;
+  return `Its data is kept for ${count(keptSeconds / seconds, unit)}, unless disk space runs low.`;
 }

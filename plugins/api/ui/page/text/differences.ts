@@ -138,7 +138,7 @@ export function inBrief(changes: Difference[]): string {
 
 /* What a version has changed, or "" if that is not known. `previous` is the version before it. */
 export function versionText({ number, restores, changes }: SomeVersion, previous?: SomeVersion): string {
-  if (restores !== undefined) return previous?.failure?.automatic ? `It is the automatic rollback to version ${restores}.` : `It goes back to version ${restores}.`;
+  if (restores !== undefined) return previous?.failure?.automatic ? `Automatic rollback to version ${restores}.` : `Rollback to version ${restores}.`;
   if (changes === undefined) return number === 1 ? "The app was created." : "";
   const found = changes.flatMap(({ member, before, after }) => differences({ [member]: before }, { [member]: after }));
   /* If the app begins or ceases to use a secret, other members say so. */
@@ -157,7 +157,7 @@ export function secretsBack(versions: SomeVersion[], from: string, to: SomeVersi
   }
   return [...pins].filter(([, { present, old }]) => present !== old).map(([member, { present, old }]) => ({
     member: `the stored secret ${member.slice(PINS.length)}`,
-    before: present === undefined ? NOTHING : "its present value",
+    before: present === undefined ? NOTHING : "its current value",
     after: old === undefined ? NOTHING : `its value in version ${to.number}`,
   }));
 }

@@ -46,7 +46,7 @@ export function verdictOf({ waitsFor, waitKind, activeRun, lastRun }: BriefJob):
   const state = runState(run);
   if (state === "waiting") return { state, why: whyOf(run), needsAttention: true };
   if (!lastRun || STATES[runState(lastRun)][0] !== "bad") return { state, why: "", needsAttention: false };
-  return { state, why: (activeRun ? `The last one ${lastRun.status === "MISSED" ? "was missed" : "failed"}. ` : "") + whyOf(lastRun), needsAttention: true };
+  return { state, why: (activeRun ? `The last run ${lastRun.status === "MISSED" ? "was missed" : "failed"}. ` : "") + whyOf(lastRun), needsAttention: true };
 }
 
 export function sumUpJobs(verdicts: Verdict[]): string {
@@ -55,7 +55,7 @@ export function sumUpJobs(verdicts: Verdict[]): string {
   return `${count(verdicts.length, "job")}, ${running === 0 ? "none" : whole(running)} running.${urgent === 0 ? "" : ` ${count(urgent, "needs", "need")} attention.`}`;
 }
 
-const CAUSES: Record<string, string> = { hand: "By hand", schedule: "Schedule", dependencies: "Dependencies", release: "Release" };
+const CAUSES: Record<string, string> = { hand: "Manual", schedule: "Schedule", dependencies: "Dependencies", release: "Release" };
 export const causeOf = ({ cause }: Run): string => CAUSES[cause] ?? cause;
 
 /* From the creation of an ended run to its end, so with its waiting and all attempts. */

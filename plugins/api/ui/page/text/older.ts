@@ -27,7 +27,7 @@ export const isCommandFault = (text: string): boolean => text.startsWith("AppDef
 /* As in Marathon, a fault is often the end of a sentence that begins with the member: "must be a number". */
 export const lacksSubject = (text: string): boolean => /^(must|is|has|may|should|cannot|needs) /.test(text);
 
-export const withAutomaticRetry = (message: string): string => message.replace(/Try again\.$/, "The page retries automatically.");
+export const withAutomaticRetry = (message: string): string => message.replace(/Try again\.$/, "The web UI retries automatically.");
 
 export interface Piece {
   text: string;

@@ -12,12 +12,12 @@ export const pathOfJob = (id: string): string => `/${id.replace(/\./g, "/")}`;
 export function conditionOf(state: ProjectRow["state"] | undefined, apps: MarkedApp[]): ["good" | "busy" | "bad" | "off", string] {
   const services = apps.filter((app) => !app.holdsOnly);
   const has = (...statuses: string[]) => services.some((app) => statuses.includes(app.status));
-  if (state === "removing") return ["busy", "Being deleted"];
+  if (state === "removing") return ["busy", "Deleting"];
   if (state === "stopped" || state === "down") return has("deploying") || services.some((app) => app.running > 0) ? ["busy", "Stopping"] : ["off", state === "down" ? "Taken down" : "Stopped"];
   if (has("failing", "unhealthy") || services.some((app) => app.outage === "down")) return ["bad", "Failing"];
   if (has("waiting")) return ["busy", "Waiting"];
   if (has("deploying")) return ["busy", "Deploying"];
-  if (services.some((app) => app.failingCertificate !== undefined)) return ["bad", "Certificate fails"];
+  if (services.some((app) => app.failingCertificate !== undefined)) return ["bad", "Certificate error"];
   if (!has("running")) return ["off", has("suspended") ? "Stopped" : "Idle"];
   return ["good", has("suspended") ? "Partly running" : "Running"];
 }
@@ -47,7 +47,7 @@ export const shortMembers = (members: string[]): string[] => [...new Set(members
 
 /* "Adds db, web. Changes api (image)." */
 export function releaseText(project: string, { restores, changes = [] }: ProjectRelease): string {
-  if (restores !== undefined) return `Goes back to release ${restores}.`;
+  if (restores !== undefined) return `Rollback to release ${restores}.`;
   return [...new Set(changes.map((step) => step.action))].map((action) => {
     const things = changes.filter((step) => step.action === action).map((step) => {
       const members = action === "update" ? shortMembers(step.changes?.map(({ member }) => member) ?? []) : [];

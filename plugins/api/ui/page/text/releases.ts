@@ -16,9 +16,9 @@ export function phaseText(d: SomeDeployment, failure?: ReleaseFailure): string |
     case "canaries":
       return "The canaries are starting.";
     case "watching":
-      return hasCanaries(d) ? "The canaries are being watched." : "The new instances are being watched.";
+      return hasCanaries(d) ? "The canaries are being monitored." : "The new instances are being monitored.";
     case "awaiting_promotion":
-      return "The canaries wait for their promotion.";
+      return "The canaries are waiting to be promoted.";
     case "paused":
       return "The release has failed and is paused.";
     default:

@@ -1,7 +1,7 @@
 /* The names and values of stored secrets, by the rules of `muster secret set`. */
 
 export const VALUE_MAX_BYTES = 256 * 1024;
-export const NAME_RULE = 'A name has at most 200 letters, digits, ".", "_", "-" and "/", and no part "..".';
+export const NAME_RULE = 'Use up to 200 letters, digits, ".", "_", "-" and "/". The path segment ".." is not allowed.';
 
 /* The name under which the secret is stored, or null if `text` is no name. The server checks this
  * too, but a browser resolves ".." in an address, and would send the value to another route. */

@@ -10,16 +10,16 @@ const inWords = (n: number) => NUMBERS[n] ?? whole(n);
 export const capital = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
 
 const TROUBLES: [string, string, string][] = [
-  ["failing", "fails", "fail"],
+  ["failing", "is failing", "are failing"],
   ["unhealthy", "is unhealthy", "are unhealthy"],
-  ["waiting", "waits", "wait"],
+  ["waiting", "is waiting", "are waiting"],
 ];
 
-/* "6 apps, 17 of 20 instances run. One app waits, one fails." */
+/* "6 apps, 17 of 20 instances running. One app is waiting, one is failing." */
 export function sumUpApps(apps: AppRow[]): string {
   const wanted = apps.reduce((sum, app) => sum + (app.status === "finished" ? 0 : app.instances), 0);
   const running = apps.reduce((sum, app) => sum + Math.min(app.running, app.instances), 0);
-  const run = running === wanted ? (wanted === 1 ? "its instance runs" : `all ${count(wanted, "instance")} run`) : `${whole(running)} of ${count(wanted, "instance")} run`;
+  const run = running === wanted ? (wanted === 1 ? "1 instance running" : `all ${count(wanted, "instance")} running`) : `${whole(running)} of ${count(wanted, "instance")} running`;
   const troubles = TROUBLES.flatMap(([status, one, many]) => {
     const n = apps.filter((app) => app.status === status).length;
     return n === 0 ? [] : [{ n, verb: n === 1 ? one : many }];
@@ -102,7 +102,7 @@ export function detailsOf({ id, why, deployment, tasks, waiting = [] }: AppPage)
 /* What a rollback of the deployment does. New apps have no version to return to. */
 export function rollBackText(deployment: SomeDeployment): { text: string; deletes: boolean } {
   const fresh = [...appsWith(deployment, "Start")];
-  if (fresh.length === 0) return { text: "A new deployment returns every app that this deployment changes to its previous version.", deletes: false };
+  if (fresh.length === 0) return { text: "Every app that this deployment changes returns to its previous version.", deletes: false };
   const hasOthers = deployment.steps.some((s) => s.actions.some((a) => !fresh.includes(a.app)));
   const text = `This deployment creates ${someOf(fresh)}, so the rollback deletes ${fresh.length === 1 ? "that app" : "these apps"}.`;
   return { text: hasOthers ? `${text} The other apps return to their previous versions.` : text, deletes: true };
@@ -122,7 +122,7 @@ export function splitAtApps(text: string, ids?: string[]): string[] {
 
 /* The problems of services and of the hosts that route traffic, each split like the result of splitAtApps(). */
 export function trafficProblems({ services, hosts }: Pick<ServiceList, "services" | "hosts"> = { services: [], hosts: [] }): string[][] {
-  const unfed = "It gets no changes of services from the leader. Its agent's log says why.";
+  const unfed = "This host is not receiving service updates from the leader. Check its agent's log.";
   return [
     ...services.flatMap(({ id, problems }) => problems.map(({ host, text }) => {
       const rest = `${host === undefined ? "" : ` on ${host}`}: ${text}`;
@@ -144,7 +144,7 @@ export function ownReason(app: AppRow): string {
 export function historyOf(check: CheckResult): { words: string; at?: string; suffix: string } {
   if (check.good !== true) return { words: "last passed", at: check.last_success, suffix: " ago" };
   const { first_success: first, last_failure: failure } = check;
-  return failure !== undefined && (first === undefined || failure > first) ? { words: "last failed", at: failure, suffix: " ago" } : { words: "has passed for", at: first, suffix: "" };
+  return failure !== undefined && (first === undefined || failure > first) ? { words: "last failed", at: failure, suffix: " ago" } : { words: "passing for", at: first, suffix: "" };
 }
 
 /* Return a text such as "1.5 CPU, 4 GB", or "" if both amounts are 0. */

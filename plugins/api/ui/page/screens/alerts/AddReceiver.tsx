@@ -9,7 +9,7 @@ export const KINDS: Record<string, [title: string, example: string] | undefined>
   slack: ["Slack", "https://hooks.slack.com/services/…"],
   discord: ["Discord", "https://discord.com/api/webhooks/…"],
   ntfy: ["ntfy", "https://ntfy.example.org/ops"],
-  mail: ["Mail", "smtp://mail.example.org:587"],
+  mail: ["Email", "smtp://mail.example.org:587"],
   webhook: ["Webhook", "https://example.org/alerts"],
   alertmanager: ["Alertmanager", "https://alerts.example.org:9093"],
   heartbeat: ["Heartbeat", "https://example.org/ping"],
@@ -37,9 +37,9 @@ export function AddReceiver({ group, taken, onClose }: { group?: string; taken: 
     return setReceiver(name, Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== "")));
   };
   return (
-    <ChangeDialog title="Add an alert" verb={taken.includes(name) ? "Replace" : "Add"} run={run} done={`${name} is stored. Test it to see that messages arrive.`} onClose={onClose}>
-      <p>{kind === "heartbeat" ? "The leader calls this URL each minute. Its service warns you when the calls stop." : `The receiver hears when an app${group === undefined ? "" : ` of ${group}`} is down, and of failed releases, jobs and backups.`}</p>
-      <Input label="Name" placeholder="team" required pattern="[a-z0-9][a-z0-9\-]*" title="Small letters, digits and hyphens" {...bound("name")} />
+    <ChangeDialog title="Add an alert" verb={taken.includes(name) ? "Replace" : "Add"} run={run} done={`${name} was saved. Send a test to check that messages arrive.`} onClose={onClose}>
+      <p>{kind === "heartbeat" ? "The leader calls this URL every minute. Your monitoring service alerts you when the calls stop." : `The receiver is notified when an app${group === undefined ? "" : ` of ${group}`} is down, and when a release, job or backup fails.`}</p>
+      <Input label="Name" placeholder="team" required pattern="[a-z0-9][a-z0-9\-]*" title="Lower-case letters, digits and hyphens" {...bound("name")} />
       {taken.includes(name) && <p className="problem">This replaces the receiver that has this name.</p>}
       <Choice label="Send to" value={kind} choices={kinds.map((one) => [one, KINDS[one]?.[0] ?? one])} onChange={setKind} />
       <Input label="URL" placeholder={KINDS[kind]?.[1]} required {...bound("url")} />
@@ -47,11 +47,11 @@ export function AddReceiver({ group, taken, onClose }: { group?: string; taken: 
       {kind === "mail" && <Input label="Recipients" placeholder="ops@example.org" required {...bound("to")} />}
       {hasLogin && (
         <div className="row two-fields">
-          <Input label="User, if needed" {...bound("user")} />
+          <Input label="User (optional)" {...bound("user")} />
           <Input label="Password" className="mono masked" {...bound("password")} />
         </div>
       )}
-      {group === undefined && kind !== "heartbeat" && <Input label={isAdmin ? "Only these groups, or empty for the whole cluster" : "Groups"} placeholder="/shop, /blog" {...bound("apps")} />}
+      {group === undefined && kind !== "heartbeat" && <Input label={isAdmin ? "Groups (leave empty for the whole cluster)" : "Groups"} placeholder="/shop, /blog" {...bound("apps")} />}
       <p className="hint">The URL is stored encrypted, and is never shown again.</p>
     </ChangeDialog>
   );

@@ -23,14 +23,14 @@ function ReceiverItem({ receiver: { name, kind, apps, waiting, sent, problem } }
   const scope = apps === "" ? "the whole cluster" : apps.split(",").join(", ");
   const remove = () => open(
     <ChangeDialog title={`Remove ${name}?`} verb="Remove" isGrave run={() => removeReceiver(name)} done={`${name} is removed.`} onClose={close}>
-      <p>It gets no more alerts about {scope}.</p>
+      <p>It will no longer receive alerts about {scope}.</p>
     </ChangeDialog>,
   );
   return (
     <li>
       <div className="grow">
         <span className="name">{name}</span>
-        <div className="why">{KINDS[kind]?.[0] ?? kind}, for {scope}{sent && <>, last sent <Age at={sent} suffix=" ago" /></>}{waiting > 0 && `, ${count(waiting, "alert waits", "alerts wait")}`}</div>
+        <div className="why">{KINDS[kind]?.[0] ?? kind}, for {scope}{sent && <>, last sent <Age at={sent} suffix=" ago" /></>}{waiting > 0 && `, ${count(waiting, "alert queued", "alerts queued")}`}</div>
         {problem && !test.isBad && <div className="problem">{sentence(problem)}</div>}
         <div className={test.isBad ? "problem" : "why"} role="status">{test.text}</div>
       </div>
@@ -46,16 +46,16 @@ const tell = (request: Promise<unknown>, done: string) => void request.then(() =
 export function AlertsCard({ group }: { group?: string }) {
   const { data, error } = useAnswer<AlertList>(ALERTS);
   const { dialog, open, close } = useDialog();
-  const title = group === undefined ? "Receivers and open alerts" : "Alerts";
+  const title = group === undefined ? "Receivers and active alerts" : "Alerts";
   if (data === undefined) {
-    return error === undefined ? null : <Card title={title}><p className="muted">{error.status === 404 ? "This cluster sends no alerts. Its masters run with --no-alerts, or are too old." : error.message}</p></Card>;
+    return error === undefined ? null : <Card title={title}><p className="muted">{error.status === 404 ? "Alerts are not enabled. The masters run with --no-alerts, or need an upgrade." : error.message}</p></Card>;
   }
   const isOwn = ({ app = "" }: { app?: string }) => group === undefined || isWithin(app, group);
   const receivers = data.receivers.filter(({ kind, apps }) => group === undefined || (kind !== "heartbeat" && (apps || "/").split(",").some((id) => isWithin(id, group) || isWithin(group, id))));
   const add = () => open(<AddReceiver group={group} taken={data.receivers.map((one) => one.name)} onClose={close} />);
   return (
     <Card title={title} action={<button type="button" onClick={add}>Add alert</button>}>
-      {receivers.length === 0 && <p className="muted">No receiver yet. Add one to hear when something fails.</p>}
+      {receivers.length === 0 && <p className="muted">No receivers yet. Add one to be notified when something fails.</p>}
       <ul className="items">
         {receivers.map((one) => <ReceiverItem key={one.name} receiver={one} />)}
         {data.alerts.filter(isOwn).map(({ key, state, text, since, app }) => (
@@ -84,7 +84,7 @@ export function Alerts() {
     <>
       <div className="top">
         <div>
-          <nav className="crumbs" aria-label="Above"><Link to="/cluster">Cluster</Link></nav>
+          <nav className="crumbs" aria-label="Breadcrumb"><Link to="/cluster">Cluster</Link></nav>
           <h1>Alerts</h1>
         </div>
       </div>

@@ -25,7 +25,7 @@ export function ServiceProblems({ services }: { services: Service[] }) {
 }
 
 function reach({ kind, served }: ServiceAddress): string {
-  if (kind === "inner") return served ? "inside the cluster" : "no host has names";
+  if (kind === "inner") return served ? "inside the cluster" : "no host resolves service names";
   return served ? "from outside" : "no gateway serves it";
 }
 
@@ -58,7 +58,7 @@ export function Addresses({ services, gateways }: { services: Service[]; gateway
         {isServed(own) && <span className="why">Traffic goes to {own.up} of {count(own.instance_count ?? 0, "instance")}</span>}
       </div>
       <ul className="plain">{sorted.map((address, n) => <Address key={n} address={address} hasPort={hasPorts} />)}</ul>
-      {gateways > NAMED_GATEWAYS && all.some((address) => address.kind === "public" && address.served) && <p className="why">The cluster has {count(gateways, "gateway")}. These are the first.</p>}
+      {gateways > NAMED_GATEWAYS && all.some((address) => address.kind === "public" && address.served) && <p className="why">The cluster has {count(gateways, "gateway")}. Not all are listed.</p>}
     </section>
   );
 }

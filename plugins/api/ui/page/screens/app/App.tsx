@@ -81,7 +81,7 @@ function FailedRelease({ app: { release_failure: failure, deployment } }: { app:
 }
 
 const NEXT: Record<string, string> = {
-  finished: "It has ended with status 0. Restart it to run it again.",
+  finished: "It exited with status 0. Restart it to run it again.",
   suspended: "Scale it up to start it again.",
   failing: "The next instance starts automatically after a delay. The failures below say what went wrong.",
 };
@@ -91,14 +91,14 @@ function Instances({ app, service }: { app: AppPage; service?: Service }) {
   const { versions } = useVersions(app);
   const tasks = isLong ? app.tasks : app.tasks.slice(0, FIRST_TASKS);
   if (app.holdsOnly === true) {
-    return <div className="card"><Empty title="This app only holds volumes"><p>It has no task. Other apps borrow its volumes.</p></Empty></div>;
+    return <div className="card"><Empty title="This app only provides volumes"><p>It runs no tasks. Other apps mount its shared volumes.</p></Empty></div>;
   }
   if (app.tasks.length === 0) {
     const awaitsJob = waitOf(app).wait_kind === "job" && (waitOf(app).wait_app ?? app.id) === app.id;
     return (
       <div className="card">
         <Empty title={isSuspended(app) ? "This app is suspended" : "No instance is running"}>
-          <p>{app.status === "suspended" && app.definition.everyHost === true ? "Resume it to start it on every matching host." : NEXT[app.status_now ?? app.status] ?? `The first one appears here as soon as ${awaitsJob ? "the jobs of its release have succeeded" : "a host has room for it"}.`}</p>
+          <p>{app.status === "suspended" && app.definition.everyHost === true ? "Resume it to start it on every matching host." : NEXT[app.status_now ?? app.status] ?? `The first one appears here as soon as ${awaitsJob ? "the jobs of its release have succeeded" : "a host has enough capacity"}.`}</p>
         </Empty>
       </div>
     );
@@ -140,7 +140,7 @@ function Live({ tasks }: { tasks: TaskRow[] }) {
   return (
     <section>
       <div className="over">
-        <h2>Inside</h2>
+        <h2>Inspect</h2>
         <select className="chip" aria-label="Instance" value={one?.id ?? ""} onChange={(e) => setChosen(e.target.value)}>
           <option value="">{tasks.length > MOST_TOGETHER ? `The first ${MOST_TOGETHER} instances` : "All instances"}</option>
           {tasks.slice(0, 200).map((t) => <option key={t.id} value={t.id}>{shortTask(t.id)}</option>)}
@@ -195,7 +195,7 @@ export function App({ id }: { id: string }) {
         </div>
       </>
     ) : (
-      <Notice tone="bad" title="The app cannot be shown."><p>{error.message}</p></Notice>
+      <Notice tone="bad" title="Could not load the app."><p>{error.message}</p></Notice>
     );
   }
   return (

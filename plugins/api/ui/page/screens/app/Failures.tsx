@@ -18,7 +18,7 @@ function Tail({ task }: { task: string }) {
      * empty. */
     lastLines(task, "stderr", LINES)
       .then((errors) => (errors.trim() === "" ? lastLines(task, "stdout", LINES) : errors))
-      .then((last) => set(last.trim() === "" ? "The program wrote nothing." : last), (e: Error) => set(`The output cannot be read: ${e.message}`));
+      .then((last) => set(last.trim() === "" ? "The task wrote no logs." : last), (e: Error) => set(`Could not read the logs: ${e.message}`));
     return () => {
       isGone = true;
     };
@@ -32,7 +32,7 @@ function One({ failure, times, isFirst }: { failure: Failure; times: number; isF
     <li>
       <button type="button" className="fold" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
         <span className="arrow" aria-hidden="true" />
-        <span className="grow">{sentence(failure.message || "It ended, and no reason was reported.")}</span>
+        <span className="grow">{sentence(failure.message || "The task exited, and no reason was reported.")}</span>
         <span className="muted">{times > 1 && `${times} times, last `}<Age at={failure.at} suffix=" ago" /></span>
       </button>
       {isOpen && (
@@ -50,7 +50,7 @@ export function Failures({ failures, isOpen }: { failures: Failure[]; isOpen: bo
   const alike = (failure: Failure) => failures.filter((other) => other.message === failure.message);
   return failures.length === 0 ? null : (
     <section className="card failures">
-      <h2>Last failures</h2>
+      <h2>Recent failures</h2>
       <ul>
         {failures.filter((failure) => alike(failure)[0] === failure).slice(0, 5).map((failure, n) => (
           <One key={failure.task} failure={failure} times={alike(failure).length} isFirst={isOpen && n === 0} />

@@ -44,20 +44,20 @@ function GoBack({ app: atFirst, versions, to, onClose }: { app: AppPage; version
     if (now.version !== app.version || (now.deployment && now.deployment.id !== app.deployment?.id)) {
       setAnswer({});
       setApp(now);
-      throw new Failed(409, "The app has changed since this dialog opened, so nothing was done. Read the differences again, and confirm if you still want to go back.");
+      throw new Failed(409, "The app has changed since this dialog opened, so nothing was done. Review the changes, and confirm if you still want to roll back.");
     }
     /* A release that is stuck is the usual reason to go back, so the dialog does not ask twice. */
     await replaceApp(app.id, next ?? {}, force || Boolean(now.deployment), to.version);
   };
   return (
-    <ChangeDialog title={`Go back to ${titleOf(to)}?`} verb="Go back" isReady={next !== undefined} run={run} done={`${nameOf(app.id)} goes back to ${titleOf(to)}.`} onClose={onClose}>
+    <ChangeDialog title={`Roll back to ${titleOf(to)}?`} verb="Roll back" isReady={next !== undefined} run={run} done={`${nameOf(app.id)} is rolling back to ${titleOf(to)}.`} onClose={onClose}>
       {to.release === "failed" && <p className="problem">The release of this version failed.</p>}
       {app.deployment && <p>This stops the deployment that is running.</p>}
-      {others !== "" && <p className="problem">That deployment also changes {others}, which may stay half changed. Its button &quot;Roll back&quot; takes all its apps back.</p>}
+      {others !== "" && <p className="problem">That deployment also changes {others}, which may be left partially updated. To roll back all of its apps, roll back the deployment instead.</p>}
       {answer.error && <p className="problem" role="alert">{answer.error.message}</p>}
       {next && splitsData(app.definition, next) && <SplitWarning ids={[app.id]} />}
       {next && <Changes changes={[...differences(app.definition, next), ...secrets]} />}
-      {kept.length > 0 && <p>What stays, because it was added by hand or protects the app: {kept.join(", ")}.</p>}
+      {kept.length > 0 && <p>These settings are kept, because they were added manually or protect the app: {kept.join(", ")}.</p>}
       {answer.back?.warnings.map((text) => <p key={text} className="problem">{text}</p>)}
       <ApplyNote id={app.id} />
     </ChangeDialog>
@@ -83,7 +83,7 @@ export function Versions({ app }: { app: AppPage }) {
                 {release && <Status tone={release[0]}>{release[1]}</Status>}
                 <span className="grow" />
                 {n === 0 ? <span className="muted">current</span> : (
-                  <button type="button" className={v.release === "failed" ? "quiet faint" : "quiet"} disabled={app.may_change === false} aria-label={v.release === "failed" ? `Try again with ${titleOf(v)}` : `Go back to ${titleOf(v)}`} onClick={() => setBack(v)}>{v.release === "failed" ? "Try again" : "Go back"}</button>
+                  <button type="button" className={v.release === "failed" ? "quiet faint" : "quiet"} disabled={app.may_change === false} aria-label={v.release === "failed" ? `Try again with ${titleOf(v)}` : `Roll back to ${titleOf(v)}`} onClick={() => setBack(v)}>{v.release === "failed" ? "Try again" : "Roll back"}</button>
                 )}
               </div>
               <div className="why"><Breakable text={versionText(v, versions[versions.indexOf(v) + 1])} /></div>
@@ -94,7 +94,7 @@ export function Versions({ app }: { app: AppPage }) {
           );
         })}
       </ol>
-      {versions.length > shown.length && <button type="button" className="quiet" onClick={() => setLong(true)}>Show older ones</button>}
+      {versions.length > shown.length && <button type="button" className="quiet" onClick={() => setLong(true)}>Show older</button>}
       {back !== null && <GoBack app={app} versions={versions} to={back} onClose={() => setBack(null)} />}
     </section>
   );

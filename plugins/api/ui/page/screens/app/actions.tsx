@@ -32,13 +32,13 @@ export function Scale({ app, onClose }: AskProps) {
   const splits = grows && (definition ? keepsDataApart(definition) : error !== undefined);
   const isReady = wanted !== null && wanted !== app.instances && (!grows || splits || definition !== undefined);
   return (
-    <ChangeDialog title={`Scale ${nameOf(app.id)}`} verb="Scale" isReady={isReady} isGrave={splits} run={(force) => scaleApp(app, wanted ?? app.instances, force)} done={`${nameOf(app.id)} gets ${count(wanted ?? 0, "instance")}.`} onClose={onClose}>
+    <ChangeDialog title={`Scale ${nameOf(app.id)}`} verb="Scale" isReady={isReady} isGrave={splits} run={(force) => scaleApp(app, wanted ?? app.instances, force)} done={`${nameOf(app.id)} is scaling to ${count(wanted ?? 0, "instance")}.`} onClose={onClose}>
       <label className="field">
         Instances
         <input type="number" min={0} value={text} autoFocus onFocus={(e) => e.target.select()} onChange={(e) => setText(e.target.value)} />
       </label>
       <p className="muted">{count(app.instances, "instance")} currently requested, {app.running} running.</p>
-      {owner && <p>“{owner.name}” sets the number of instances, so it may change yours again. 0 stops the app.</p>}
+      {owner && <p>“{owner.name}” sets the number of instances, so it may override your value. Scale to 0 to stop the app.</p>}
       {splits && <SplitWarning ids={[app.id]} isUnsure={!definition} />}
       {!owner && <ApplyNote id={app.id} />}
     </ChangeDialog>
@@ -48,7 +48,7 @@ export function Scale({ app, onClose }: AskProps) {
 function Delete({ app, onClose }: AskProps) {
   return (
     <DeleteDialog id={app.id} name={nameOf(app.id)} run={(force) => deleteApp(app, force)} onClose={onClose}>
-      <p>This stops {app.running === 0 ? "nothing, because no instance runs," : count(app.running, "instance")} and removes the definition with its old versions. It cannot be undone.</p>
+      <p>This stops {app.running === 0 ? "nothing, because no instance runs," : count(app.running, "instance")} and removes the definition with its old versions. This cannot be undone.</p>
       <ReturnNote id={app.id} />
     </DeleteDialog>
   );
@@ -63,8 +63,8 @@ function dialogOf(question: Question, app: AppRow, onClose: () => void): ReactNo
       return <Delete app={app} onClose={onClose} />;
     case "restart":
       return (
-        <ChangeDialog title={`Restart ${name}?`} verb="Restart" run={(force) => restartApp(app, force)} done={`${name} restarts.`} onClose={onClose}>
-          <p>New instances replace the old ones step by step, as the upgrade strategy of the app allows.</p>
+        <ChangeDialog title={`Restart ${name}?`} verb="Restart" run={(force) => restartApp(app, force)} done={`${name} is restarting.`} onClose={onClose}>
+          <p>New instances replace the old ones gradually, following the app&apos;s upgrade strategy.</p>
         </ChangeDialog>
       );
     case "suspend":
@@ -105,7 +105,7 @@ export function Actions({ app }: { app: AppPage }) {
   ];
   return (
     <div className="actions">
-      {isRefused && <span className="muted">You may not change this app.</span>}
+      {isRefused && <span className="muted">You do not have permission to change this app.</span>}
       <button type="button" disabled={isRefused || (first === "suspend" && app.instances === 0)} onClick={() => setQuestion(first)}>{firstText}</button>
       <button type="button" disabled={isRefused} onClick={() => setQuestion("restart")}>Restart</button>
       {isRefused ? <button type="button" disabled>Edit</button> : <Link className="button" to={`/edit${toApp(app.id).slice("/apps".length)}`}>Edit</Link>}

@@ -122,14 +122,14 @@ const example = () => `curl -H 'Content-Type: application/json' ${location.origi
 function NoApps() {
   return (
     <Empty title="No apps yet">
-      <p>An app is a program or a container image that Muster keeps running on your hosts.</p>
+      <p>An app is a command or a container image that Muster keeps running on your hosts.</p>
       <For least="deployer">
         <p><Link className="button first" to="/create">Create app</Link></p>
-        <p>Or, in the folder of a Compose file:</p>
+        <p>Or deploy a Compose file from its directory:</p>
         <DeployCommands />
       </For>
       <For least="admin">
-        <p>Or from a terminal:</p>
+        <p>Or use the API:</p>
         <pre>{example()}</pre>
       </For>
     </Empty>
@@ -154,7 +154,7 @@ export function Apps() {
     });
 
   if (apps === undefined) {
-    return error === undefined ? <Loading /> : <Notice tone="bad" title="The apps cannot be shown."><p>{error.message}</p></Notice>;
+    return error === undefined ? <Loading /> : <Notice tone="bad" title="Could not load the apps."><p>{error.message}</p></Notice>;
   }
   return (
     <>

@@ -56,9 +56,9 @@ function Delete({ group, apps, onClose }: Props & { onClose: () => void }) {
   const isProject = useAnswer(projectUrl(group)).data !== undefined;
   return (
     <DeleteDialog id={group} name={group} run={(force) => deleteGroup(group, force)} onClose={onClose}>
-      <p>This stops and removes {count(apps.length, "app")} in this group and its subgroups. It cannot be undone.</p>
-      {jobs.length > 0 && <p className="problem">These jobs stay, with their schedules: {jobs.join(", ")}.</p>}
-      {secrets.length > 0 && <p className="problem">These secrets stay: {secrets.join(", ")}.</p>}
+      <p>This stops and removes {count(apps.length, "app")} in this group and its subgroups. This cannot be undone.</p>
+      {jobs.length > 0 && <p className="problem">These jobs are kept, with their schedules: {jobs.join(", ")}.</p>}
+      {secrets.length > 0 && <p className="problem">These secrets are kept: {secrets.join(", ")}.</p>}
       {isProject && jobs.length + secrets.length > 0 && <p>To remove more than the apps, delete <Link to={toProject(group)}>the project</Link>.</p>}
     </DeleteDialog>
   );

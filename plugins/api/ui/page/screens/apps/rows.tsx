@@ -120,7 +120,7 @@ export function GroupLine({ line, index, width, onFold }: { line: GroupEntry; in
           {line.group}
         </button>
         <Link className="open" to={toProject(line.group)} aria-label={`Open project ${line.group}`}>Open project</Link>
-        <Link className="only wide" to={`/apps?group=${encodeURIComponent(line.group)}`} aria-label={`Show only this group: ${line.group}`}>only this</Link>
+        <Link className="only wide" to={`/apps?group=${encodeURIComponent(line.group)}`} aria-label={`Filter by group ${line.group}`}>filter</Link>
         {line.isClosed && <span className="muted">{[count(line.apps.length, "app"), ...urgent].join(", ")}</span>}
       </td>
     </tr>

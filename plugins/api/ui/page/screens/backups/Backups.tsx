@@ -14,16 +14,16 @@ import { RestoreBackup, SetUpBackups } from "./dialogs";
 type Operation = BackupList["operations"][number];
 
 const FIRST_SHOWN = 3;
-const NOUNS: Record<string, string> = { backup: "backup", verify: "trial restore", restore: "restore", move: "move" };
+const NOUNS: Record<string, string> = { backup: "backup", verify: "test restore", restore: "restore", move: "move" };
 const isRunning = ({ state }: Operation) => state !== "done" && state !== "failed";
 
 function Progress({ operation: o }: { operation: Operation }) {
   const noun = NOUNS[o.kind] ?? o.kind;
-  const why = isRunning(o) ? o.note : o.reason ?? (o.down ? "The app has its data, but has not started with it" : undefined);
+  const why = isRunning(o) ? o.note : o.reason ?? (o.down ? "The data is in place, but the app has not started" : undefined);
   return (
     <div className="why" role="status">
       {isRunning(o) ? <Status tone="busy">A {noun} is running</Status> : (
-        <Status tone={o.state === "done" && !o.down ? "good" : "bad"}><span>The {noun} {o.state === "done" ? "was done" : "failed"} <Age at={o.ended} suffix=" ago" /></span></Status>
+        <Status tone={o.state === "done" && !o.down ? "good" : "bad"}><span>The {noun} {o.state === "done" ? "completed" : "failed"} <Age at={o.ended} suffix=" ago" /></span></Status>
       )}
       {why && <div>{sentence(why)}</div>}
     </div>
@@ -43,18 +43,18 @@ function Saved({ saved, all }: { saved: SavedInstance; all: BackupList }) {
   const name = saved.idle ? `${nameOf(app)} (idle volume)` : nameOf(app);
   const newest = operations.find(isRunning) ?? [...operations].sort((a, b) => (a.ended ?? "").localeCompare(b.ended ?? "")).pop();
   const ask = (kind: "backup" | "verify", verb: string, text: string, backup?: string) => open(
-    <ChangeDialog title={`Begin a ${NOUNS[kind]} of ${name}?`} verb={verb} run={() => orderOperation({ kind, app, instance, backup })} done={`The ${NOUNS[kind]} of ${name} has begun.`} onClose={close}><p>{text}</p></ChangeDialog>,
+    <ChangeDialog title={`Start a ${NOUNS[kind]} of ${name}?`} verb={verb} run={() => orderOperation({ kind, app, instance, backup })} done={`The ${NOUNS[kind]} of ${name} has started.`} onClose={close}><p>{text}</p></ChangeDialog>,
   );
   return (
     <li>
       <div className="grow">
         <span className="name">{name}</span>
-        <div className="why">{instance && host && `On ${host}. `}{backups.length === 0 ? "No backup yet" : count(backups.length, "backup")} in {to}{next && <>, the next in <Age at={next} isAhead /></>}.</div>
+        <div className="why">{instance && host && `On ${host}. `}{backups.length === 0 ? "No backup yet" : count(backups.length, "backup")} in {to}{next && <>, next in <Age at={next} isAhead /></>}.</div>
         {newest && <Progress operation={newest} />}
         {lacks.map(({ path, message }) => <div key={path} className="problem">{sentence(message)}</div>)}
       </div>
       <For least="deployer" group={app}>
-        <button type="button" aria-label={`Back up now: ${name}`} onClick={() => ask("backup", "Back up", `Its volumes are saved to ${to}. The app may pause for the last changes.`)}>Back up now</button>
+        <button type="button" aria-label={`Back up now: ${name}`} onClick={() => ask("backup", "Back up", `Its volumes are saved to ${to}. The app may be paused briefly while the latest changes are copied.`)}>Back up now</button>
       </For>
       {backups.length > 0 && (
         <ul className="saved" aria-label={`Backups of ${name}`}>
@@ -62,7 +62,7 @@ function Saved({ saved, all }: { saved: SavedInstance; all: BackupList }) {
             <li key={one.id}>
               <span className="grow"><time dateTime={one.time}>{moment(one.time)}</time> <span className="muted">{one.bytes !== undefined && `· ${size(one.bytes)}`} <span className="wide">· <code>{one.id.slice(0, 8)}</code></span></span></span>
               <For least="deployer" group={app}>
-                <button type="button" className="quiet" aria-label={`Verify ${one.id.slice(0, 8)}`} onClick={() => ask("verify", "Verify", "A host restores this backup into a copy. The app and its data stay as they are.", one.id)}>Verify</button>
+                <button type="button" className="quiet" aria-label={`Verify ${one.id.slice(0, 8)}`} onClick={() => ask("verify", "Verify", "A host restores this backup into a temporary copy. The app and its data are not affected.", one.id)}>Verify</button>
               </For>
               <For least="operator" group={app}>
                 <button type="button" className="quiet" aria-label={`Restore ${one.id.slice(0, 8)}`} onClick={() => open(<RestoreBackup saved={saved} instance={instance} backup={one} onClose={close} />)}>Restore</button>
@@ -85,7 +85,7 @@ export function BackupsCard({ id, volumes }: { id: string; volumes: Volume[] }) 
   useBrisk(data?.operations.some(isRunning) ?? false);
   const owners = new Set(volumes.flatMap((v) => (v.app !== undefined && ["used", "waiting", "held", "idle"].includes(v.state) && !PIN.test(v.path) ? [v.app] : [])));
   if (data === undefined) {
-    return error === undefined || owners.size === 0 ? null : <p className="hint">{error.status === 404 ? "This cluster makes no backups. Its masters run with --no-backups, or are too old." : error.message}</p>;
+    return error === undefined || owners.size === 0 ? null : <p className="hint">{error.status === 404 ? "Backups are not enabled. The masters run with --no-backups, or need an upgrade." : error.message}</p>;
   }
   const unsaved = [...owners].filter((app) => !data.instances.some((one) => one.app === app));
   const former = data.former?.filter((one) => one.backups.length > 0) ?? [];
@@ -96,7 +96,7 @@ export function BackupsCard({ id, volumes }: { id: string; volumes: Volume[] }) 
         {data.instances.map((one) => !one.standby && <Saved key={one.instance} saved={one} all={data} />)}
         {unsaved.map((app) => (
           <li key={app}>
-            <div className="grow"><span className="name">{nameOf(app)}</span><div className="why">Its data is only on its host.</div></div>
+            <div className="grow"><span className="name">{nameOf(app)}</span><div className="why">Not backed up. The only copy of the data is on its host.</div></div>
             <For least="deployer" group={app}><button type="button" aria-label={`Set up backups of ${nameOf(app)}`} onClick={() => open(<SetUpBackups app={app} onClose={close} />)}>Set up backups</button></For>
           </li>
         ))}
@@ -104,12 +104,12 @@ export function BackupsCard({ id, volumes }: { id: string; volumes: Volume[] }) 
           <li key={n}>
             <div className="grow">
               <span className="name">{nameOf(app)}</span>
-              <div className="why">A former instance has left {count(backups.length, "backup")} in {to}, the last one <Age at={backups[0].time} suffix=" ago" />. See <code>muster volume backups {app.slice(1)}</code>.</div>
+              <div className="why">A removed instance has {count(backups.length, "backup")} in {to}, the last one <Age at={backups[0].time} suffix=" ago" />. See <code>muster volume backups {app.slice(1)}</code>.</div>
             </div>
           </li>
         ))}
       </ul>
-      {data.instances.some((one) => one.backups.length > 0) && !mayRestore && <p className="hint">A restore needs the role operator.</p>}
+      {data.instances.some((one) => one.backups.length > 0) && !mayRestore && <p className="hint">Restoring a backup requires the operator role.</p>}
       {dialog}
     </Card>
   );

@@ -21,10 +21,10 @@ export function AddTarget({ taken, onClose }: { taken: string[]; onClose: () => 
   const run = () => addTarget(name, { url, password, ...(needsLogin && { login: `${login.trim()}\n` }) });
   return (
     <ChangeDialog title="Add a backup target" verb="Test and add" isReady={isKept && !taken.includes(name)} run={run} done={`The target ${name} works.`} onClose={onClose}>
-      <Input label="Name" placeholder="offsite" required pattern="[a-z0-9][a-z0-9\-]*" title="Small letters, digits and hyphens" value={name} onChange={setName} />
-      {taken.includes(name) && <p className="problem">A target has this name already.</p>}
+      <Input label="Name" placeholder="offsite" required pattern="[a-z0-9][a-z0-9\-]*" title="Lower-case letters, digits and hyphens" value={name} onChange={setName} />
+      {taken.includes(name) && <p className="problem">A target with this name already exists.</p>}
       <Input label="URL" placeholder="s3:https://s3.example.org/bucket" required value={url} onChange={(text) => setUrl(text.trim())} />
-      <p className="hint">Or sftp://user@host:22//srv/backups, or a folder that all hosts mount. For a target that has backups already, use <code>muster backup target add</code> with its password.</p>
+      <p className="hint">Or sftp://user@host:22//srv/backups, or a directory that is mounted on all hosts. For a target that already contains backups, use <code>muster backup target add</code> with its password.</p>
       {needsLogin && (
         <label className="field">
           {url.startsWith("s3") ? "The lines AWS_ACCESS_KEY_ID=… and AWS_SECRET_ACCESS_KEY=…" : "An SSH private key without a passphrase"}
@@ -44,14 +44,14 @@ export function TargetsCard() {
   if (targets === undefined) return null;
   return (
     <Card title="Backup targets" action={<button type="button" onClick={() => open(<AddTarget taken={targets.map((one) => one.name)} onClose={close} />)}>Add target</button>}>
-      {targets.length === 0 && <p className="muted">Without a target, neither volumes nor the cluster&apos;s own state are saved.</p>}
+      {targets.length === 0 && <p className="muted">Without a target, neither volumes nor the cluster&apos;s own state are backed up.</p>}
       <ul className="items">
         {targets.map(({ name, url, hostKey, saved, problem }) => (
           <li key={name}>
             <div className="grow">
               <span className="name">{name}</span> <code>{url}</code>
-              {hostKey && <div className="why">The server must have the key {hostKey}</div>}
-              {saved && <div className="why">The cluster&apos;s state was saved <Age at={saved} suffix=" ago" />.</div>}
+              {hostKey && <div className="why">Expected SSH host key: {hostKey}</div>}
+              {saved && <div className="why">The cluster&apos;s state was backed up <Age at={saved} suffix=" ago" />.</div>}
               {problem && <div className="problem">{sentence(problem)}</div>}
             </div>
           </li>

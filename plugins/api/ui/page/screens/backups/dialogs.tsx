@@ -11,7 +11,7 @@ import { exactMoment, nameOf } from "../../text/format";
 import { Choice } from "../edit/fields";
 import { AddTarget } from "./Targets";
 
-const SCHEDULES: [string, string][] = [["0 3 * * *", "Each day at 03:00 UTC"], ["0 * * * *", "Each hour"], ["0 3 * * 0", "Each Sunday at 03:00 UTC"]];
+const SCHEDULES: [string, string][] = [["0 3 * * *", "Daily at 03:00 UTC"], ["0 * * * *", "Hourly"], ["0 3 * * 0", "Sundays at 03:00 UTC"]];
 
 export function SetUpBackups({ app, onClose }: { app: string; onClose: () => void }) {
   const { data, error } = useAnswer<BackupTargetList>(TARGETS);
@@ -23,16 +23,16 @@ export function SetUpBackups({ app, onClose }: { app: string; onClose: () => voi
   const to = chosen ?? names[0];
   if (isAdding) return <AddTarget taken={names} onClose={() => setAdding(false)} />;
   return (
-    <ChangeDialog title={`Set up backups of ${nameOf(app)}`} verb="Save" isReady={names.length > 0} run={(force) => changeMembers(app, () => ({ backup: { to, schedule } }), force)} done={`${nameOf(app)} gets backups.`} onClose={onClose}>
+    <ChangeDialog title={`Set up backups of ${nameOf(app)}`} verb="Save" isReady={names.length > 0} run={(force) => changeMembers(app, () => ({ backup: { to, schedule } }), force)} done={`Backups of ${nameOf(app)} are scheduled.`} onClose={onClose}>
       {error && <p className="problem" role="alert">{error.message}</p>}
       {data && names.length === 0 && (
-        <p>The cluster has no place for backups yet. {isAdmin ? <button type="button" className="quiet" onClick={() => setAdding(true)}>Add target</button> : "Ask an admin to add a target."}</p>
+        <p>The cluster has no backup target yet. {isAdmin ? <button type="button" className="quiet" onClick={() => setAdding(true)}>Add target</button> : "Ask an admin to add a target."}</p>
       )}
       {names.length > 0 && (
         <>
           <Choice label="Target" value={to} choices={names.map((name) => [name, name])} onChange={setChosen} />
-          <Choice label="When" value={schedule} choices={SCHEDULES} onChange={setSchedule} />
-          <p>No instance restarts. Each backup pauses the app for at most 10 seconds.</p>
+          <Choice label="Schedule" value={schedule} choices={SCHEDULES} onChange={setSchedule} />
+          <p>No instances are restarted. Each backup pauses the app for at most 10 seconds.</p>
           <AdditionNote id={app} yaml={`backup:\n  to: "${to}"\n  schedule: "${schedule}"`} />
         </>
       )}
@@ -44,10 +44,10 @@ export function RestoreBackup({ saved: { app, path, lost }, instance, backup, on
   const [typed, setTyped] = useState("");
   const name = nameOf(app);
   return (
-    <ChangeDialog title={`Restore ${name} from a backup?`} verb="Restore" isGrave isReady={typed === name} run={() => orderOperation({ kind: "restore", app, instance, backup: backup.id })} done={`The restore of ${name} has begun.`} onClose={onClose}>
-      <p>{instance === undefined && "One standby, or each lost instance, of "}{app} gets the data of <b>{exactMoment(backup.time)}</b>, without anything that was written since.</p>
-      {!lost && <p>It stops when the download is complete, and starts again. Its present data becomes a kept volume, which can be restored in turn.</p>}
-      {path && <p className="problem">This backup has only the dump {path}. The app must still load it.</p>}
+    <ChangeDialog title={`Restore ${name} from a backup?`} verb="Restore" isGrave isReady={typed === name} run={() => orderOperation({ kind: "restore", app, instance, backup: backup.id })} done={`The restore of ${name} has started.`} onClose={onClose}>
+      <p>{instance === undefined && "One standby, or each lost instance, of "}{app} is restored to the backup from <b>{exactMoment(backup.time)}</b>. Data written since then is not included.</p>
+      {!lost && <p>The instance restarts when the download is complete. Its current data becomes a kept volume, which you can restore to undo this.</p>}
+      {path && <p className="problem">This backup contains only the dump file {path}, which must be imported after the restore.</p>}
       <TypeToConfirm name={name} typed={typed} onChange={setTyped} />
     </ChangeDialog>
   );

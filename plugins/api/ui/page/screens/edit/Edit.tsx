@@ -52,7 +52,7 @@ function Editor({ start, id }: EditorProps) {
     setText(next);
     try {
       const parsed = JSON.parse(next) as unknown;
-      if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed)) throw new Error("A definition is an object: { … }.");
+      if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed)) throw new Error("The definition must be a JSON object: { … }.");
       setDefinition(parsed as Definition);
       setJsonError("");
     } catch (e) {
@@ -97,7 +97,7 @@ function Editor({ start, id }: EditorProps) {
       <form className={isShown ? "editor" : "editor hides"} onKeyDown={onKey} onSubmit={(e) => { e.preventDefault(); save(); }}>
         <div className="top">
           <div>
-            <nav className="crumbs" aria-label="Above"><Link to="/apps">Apps</Link>{id !== null && <> / <Link to={toApp(id)}>{id.slice(1)}</Link></>}</nav>
+            <nav className="crumbs" aria-label="Breadcrumb"><Link to="/apps">Apps</Link>{id !== null && <> / <Link to={toApp(id)}>{id.slice(1)}</Link></>}</nav>
             <h1>{id === null ? "Create app" : `Edit ${nameOf(id)}`}</h1>
           </div>
           <span className="grow" />
@@ -106,9 +106,9 @@ function Editor({ start, id }: EditorProps) {
           <button type="submit" className="first" disabled={!canSave} title="Ctrl Enter">{verb}</button>
         </div>
         {error !== null && !isMended && (
-          <Notice tone="bad" title={problems.length > 0 ? "The app cannot be saved like this." : sentence(error.message)}>
+          <Notice tone="bad" title={problems.length > 0 ? "The definition is not valid." : sentence(error.message)}>
             {elsewhere.map((p) => <p key={p.path + p.text}><Breakable text={problemText(p)} /></p>)}
-            {problems.length > elsewhere.length && <p>The fields below say what is wrong.</p>}
+            {problems.length > elsewhere.length && <p>Fix the highlighted fields below.</p>}
           </Notice>
         )}
         {id === null && splitsData(FRESH, definition) && <SplitWarning ids={["this app"]} />}
@@ -122,7 +122,7 @@ function Editor({ start, id }: EditorProps) {
         </div>
       </form>
       {isAsking && id !== null && (
-        <ChangeDialog title={`Deploy these changes of ${nameOf(id)}?`} verb="Deploy" run={async (force) => rememberWarnings(id, (await saveApp(id, start, definition, force)).warnings)} done={`${nameOf(id)} is being updated.`} onDone={() => go(toApp(id))} onRefused={refuse} onClose={() => setAsking(false)}>
+        <ChangeDialog title={`Deploy these changes to ${nameOf(id)}?`} verb="Deploy" run={async (force) => rememberWarnings(id, (await saveApp(id, start, definition, force)).warnings)} done={`${nameOf(id)} is being updated.`} onDone={() => go(toApp(id))} onRefused={refuse} onClose={() => setAsking(false)}>
           {splitsData(start, definition) && <SplitWarning ids={[id]} />}
           <Changes changes={differences(start, definition)} />
           <ApplyNote id={id} isEditor />

@@ -13,7 +13,7 @@ interface Props extends FormProps {
 }
 
 const MODES: [string, string][] = [
-  ["host", "the host's own"],
+  ["host", "the host network"],
   ["container/bridge", "a bridge, with mapped ports"],
   ["muster", "the private network"],
 ];
@@ -33,7 +33,7 @@ function Image(p: FormProps) {
   const hasImage = typeof member(p.definition, "container.docker.image") === "string";
   /* Without an image, the server accepts only a MESOS container that has no `docker`. */
   const needsImage = !hasImage && isSet(p.definition.container) && (member(p.definition, "container.type") !== "MESOS" || isSet(member(p.definition, "container.docker")));
-  const hint = !mayUseHost ? "Your role needs an image." : needsImage ? 'The container has settings that need an image. To run the command directly on a host, remove "container" from the JSON.' : "Leave it empty to run the command directly on a host.";
+  const hint = !mayUseHost ? "Your role can only run apps that have an image." : needsImage ? 'The container has settings that need an image. To run the command directly on a host, remove "container" from the JSON.' : "Leave it empty to run the command directly on a host.";
   return (
     <>
       <TextField {...p} onChange={onImage} path="container.docker.image" label="Image" placeholder="nginx:1.25" hint={hint} />
@@ -58,8 +58,8 @@ function Upgrade(p: FormProps) {
   const onChange = (next: Definition) => p.onChange(p.definition.upgradeStrategy === undefined ? { ...next, upgradeStrategy: { ...standard, ...(next.upgradeStrategy as object) } } : next);
   return (
     <div className="row two-fields">
-      <NumberField {...p} onChange={onChange} path="upgradeStrategy.minimumHealthCapacity" label="Share that stays healthy" standard={standard.minimumHealthCapacity} hint="From 0 to 1. With 1, an old instance stops only when a new one is healthy." />
-      <NumberField {...p} onChange={onChange} path="upgradeStrategy.maximumOverCapacity" label="Share of extra instances" standard={standard.maximumOverCapacity} hint="From 0 to 1. With 0, an old instance stops before a new one starts." />
+      <NumberField {...p} onChange={onChange} path="upgradeStrategy.minimumHealthCapacity" label="Minimum healthy fraction" standard={standard.minimumHealthCapacity} hint="From 0 to 1. With 1, an old instance stops only when a new one is healthy." />
+      <NumberField {...p} onChange={onChange} path="upgradeStrategy.maximumOverCapacity" label="Maximum extra fraction" standard={standard.maximumOverCapacity} hint="From 0 to 1. With 0, an old instance stops before a new one starts." />
     </div>
   );
 }
@@ -81,24 +81,24 @@ function Release(given: FormProps) {
   );
   return (
     <>
-      <Presence {...given} path="release" label="Let a bad release end by itself" value={RELEASE_DEFAULTS} />
+      <Presence {...given} path="release" label="Detect failed releases automatically" value={RELEASE_DEFAULTS} />
       {isObject(p.definition.release) && (
         <>
           <div className="row">
             <NumberField {...p} path="release.canary" label="Canaries" standard={RELEASE_DEFAULTS.canary} />
-            <NumberField {...p} path="release.watchSeconds" label="Watch for" unit="s" standard={RELEASE_DEFAULTS.watchSeconds} />
+            <NumberField {...p} path="release.watchSeconds" label="Watch period" unit="s" standard={RELEASE_DEFAULTS.watchSeconds} />
             <NumberField {...p} path="release.deadlineSeconds" label="Deadline" unit="s" standard={RELEASE_DEFAULTS.deadlineSeconds} />
           </div>
           <div className="row two-fields">
-            {choice("promote", "Promote the canaries", [["auto", "after the watch"], ["manual", "by hand"]])}
-            {choice("onFailure", "After a failure", [["rollback", "roll back"], ["pause", "pause"]])}
+            {choice("promote", "Promote the canaries", [["auto", "after the watch period"], ["manual", "manually"]])}
+            {choice("onFailure", "On failure", [["rollback", "roll back"], ["pause", "pause"]])}
           </div>
-          <Choice label="If the answers get worse" value={member(p.definition, "release.traffic.action") ?? ""}
-            choices={[["", "fail with canaries, else warn"], ["fail", "fail"], ["warn", "warn"], ["off", "do not judge"]]}
+          <Choice label="If errors or latency increase" value={member(p.definition, "release.traffic.action") ?? ""}
+            choices={[["", "fail if there are canaries, otherwise warn"], ["fail", "fail"], ["warn", "warn"], ["off", "ignore"]]}
             onChange={(next) => p.onChange(withMember(p.definition, "release.traffic.action", next || undefined))} />
           <div className="row two-fields">
-            <NumberField {...p} path="release.traffic.minRequests" label="Judge from" unit="requests" standard={20} />
-            <NumberField {...p} path="release.traffic.slowMs" label="Slow means over" unit="ms" />
+            <NumberField {...p} path="release.traffic.minRequests" label="Minimum sample" unit="requests" standard={20} />
+            <NumberField {...p} path="release.traffic.slowMs" label="Slow response threshold" unit="ms" />
           </div>
         </>
       )}
@@ -127,18 +127,18 @@ export function Form(p: Props) {
   const isAt = (...paths: string[]) => p.problems.some((one) => paths.some((path) => one.path.startsWith(path)));
   return (
     <>
-      <TextField {...p} path="id" label="Name" placeholder="shop/cart" isFixed={!p.isNew} isFirst={p.isNew} hint={p.isNew ? "Lower-case letters, digits and hyphens. A slash makes a group." : undefined} />
+      <TextField {...p} path="id" label="Name" placeholder="shop/cart" isFixed={!p.isNew} isFirst={p.isNew} hint={p.isNew ? "Lower-case letters, digits and hyphens. Use a slash to put the app in a group." : undefined} />
       <Image {...p} />
-      <TextField {...p} path="cmd" label="Command" isLong placeholder={has("container.docker") ? "The image's own command" : "while sleep 1; do date; done"} />
+      <TextField {...p} path="cmd" label="Command" isLong placeholder={has("container.docker") ? "The image's default command" : "while sleep 1; do date; done"} />
       <div className="row">
         {p.definition.everyHost !== true && <NumberField {...p} path="instances" label="Instances" standard={1} />}
         <NumberField {...p} path="cpus" label="CPUs" standard={1} />
         <NumberField {...p} path="mem" label="Memory" unit="MB" standard={128} />
       </div>
-      <Presence {...p} path="everyHost" label="Run once on every matching host" value />
+      <Presence {...p} path="everyHost" label="Run one instance on every matching host" value />
       <Section title="Ports" isOpen={has("portDefinitions") || has("container.portMappings") || isAt("/portDefinitions", "/container/portMappings")}><Ports {...p} /></Section>
       <Section title="Addresses" isOpen={has("expose") || isAt("/expose")}><Addresses {...p} /></Section>
-      <Section title="Environment" isOpen={has("env") || isAt("/env")}><PairsField {...p} path="env" label="Variables" names="NAME" values="value" /></Section>
+      <Section title="Environment" isOpen={has("env") || isAt("/env")}><PairsField {...p} path="env" label="Environment variables" names="NAME" values="value" /></Section>
       <Section title="Health checks" isOpen={has("healthChecks") || isAt("/healthChecks")}><Checks {...p} /></Section>
       <Section title="Volumes" isOpen={has("container.volumes") || isAt("/container/volumes")}><Volumes {...p} /></Section>
       <Section title="Files" isOpen={has("files") || has("fetch") || isAt("/files", "/fetch")}><GivenFiles {...p} /><Fetched {...p} /></Section>

@@ -26,7 +26,7 @@ function List({ definition, problems, onChange, path, add, children }: ListProps
       {items.map((item, n) => (
         <div className="item" key={n}>
           {children({ definition: item, problems: inside(n), onChange: (next) => change(items.map((old, k) => (k === n ? next : old))) })}
-          <button type="button" className="quiet" aria-label={`Remove number ${n + 1}`} onClick={() => change(items.filter((_, k) => k !== n))}>Remove</button>
+          <button type="button" className="quiet" aria-label={`Remove entry ${n + 1}`} onClick={() => change(items.filter((_, k) => k !== n))}>Remove</button>
         </div>
       ))}
       <div className="adding">{Object.entries(add).map(([text, item]) => <button key={text} type="button" className="quiet" onClick={() => change([...items, item])}>{text}</button>)}</div>
@@ -41,8 +41,8 @@ export function Ports(p: FormProps) {
     <List {...p} path="container.portMappings" add={{ "Add a port": { containerPort: 80, hostPort: 0 } }}>
       {(item) => (
         <div className="row">
-          <NumberField {...item} path="containerPort" label="Port in the container" />
-          <NumberField {...item} path="hostPort" label="Port of the host" standard={0} hint="0 is any. A fixed one must be among the agents' ports." />
+          <NumberField {...item} path="containerPort" label="Container port" />
+          <NumberField {...item} path="hostPort" label="Host port" standard={0} hint="0 picks a free port. A fixed port must be in the agents' port range." />
           <TextField {...item} path="name" label="Name" />
         </div>
       )}
@@ -67,17 +67,17 @@ export function Addresses(p: FormProps) {
   /* The server leaves an empty list out, so it must not count as a change. */
   const onChange = (next: Item) => p.onChange(isSet(next.expose) ? next : withMember(next, "expose", undefined));
   return (
-    <List {...p} onChange={onChange} path="expose" add={{ "Add a public port": { port: ports[0], public: 8000 }, "Add a host name": { port: ports[0], host: "" } }}>
+    <List {...p} onChange={onChange} path="expose" add={{ "Add a public port": { port: ports[0], public: 8000 }, "Add a domain": { port: ports[0], host: "" } }}>
       {(item) => (
         <>
           <div className="row">
-            <Choice label="Leads to the port" value={item.definition.port ?? 0} choices={ports.map((port) => [String(port), String(port)])}
+            <Choice label="Target port" value={item.definition.port ?? 0} choices={ports.map((port) => [String(port), String(port)])}
               onChange={(next) => item.onChange({ ...item.definition, port: ports.find((port) => String(port) === next) })} />
             <NumberField {...item} path="public" label="Public port" hint="On every gateway." />
-            <NumberField {...item} path="as" label="Port in the cluster" />
+            <NumberField {...item} path="as" label="Internal port" />
           </div>
           <div className="row">
-            <TextField {...item} path="host" label="Host name" placeholder="shop.example.org" />
+            <TextField {...item} path="host" label="Domain" placeholder="shop.example.org" />
             <TextField {...item} path="path" label="Path prefix" placeholder="/" />
           </div>
         </>
@@ -100,12 +100,12 @@ export function Checks(p: FormProps) {
         return (
           <>
             <div className="row">
-              <Choice label="Kind" value={protocol} choices={PROTOCOLS.map((name) => [name, name])} onChange={choose} />
+              <Choice label="Type" value={protocol} choices={PROTOCOLS.map((name) => [name, name])} onChange={choose} />
               {protocol.endsWith("COMMAND") ? <TextField {...item} path="command.value" label="Command" /> : protocol.includes("HTTP") ? <TextField {...item} path="path" label="Path" /> : null}
               {protocol.endsWith("COMMAND") ? <NumberField {...item} path="delaySeconds" label="Initial delay" unit="s" standard={15} /> : <NumberField {...item} path="portIndex" label="Port index" standard={0} />}
             </div>
             <div className="row">
-              <NumberField {...item} path="intervalSeconds" label="Every" unit="s" standard={60} />
+              <NumberField {...item} path="intervalSeconds" label="Interval" unit="s" standard={60} />
               <NumberField {...item} path="gracePeriodSeconds" label="Grace period" unit="s" standard={300} />
               <NumberField {...item} path="maxConsecutiveFailures" label="Failures allowed" standard={3} />
             </div>
@@ -118,7 +118,7 @@ export function Checks(p: FormProps) {
 
 const NEW_VOLUMES = {
   "Add a persistent volume": { containerPath: "data", mode: "RW", persistent: { size: 100 } },
-  "Add a directory of the host": { containerPath: "", hostPath: "", mode: "RO" },
+  "Add a bind mount": { containerPath: "", hostPath: "", mode: "RO" },
 };
 
 export function Volumes(p: FormProps) {
@@ -145,7 +145,7 @@ export function Volumes(p: FormProps) {
 /* The form shows the path and the mode of a file with `base64`, and leaves its content alone. */
 export function GivenFiles(p: FormProps) {
   return (
-    <List {...p} path="files" add={{ "Add a text": { path: "", text: "" }, "Add a secret": { path: "", secret: "" } }}>
+    <List {...p} path="files" add={{ "Add a text file": { path: "", text: "" }, "Add a secret": { path: "", secret: "" } }}>
       {(item) => {
         /* An emptied field must keep its member, because that tells the kind of the file. */
         const keeping = (key: string) => (next: Item) => {
@@ -156,11 +156,11 @@ export function GivenFiles(p: FormProps) {
         return (
           <>
             <div className="row two-fields">
-              <TextField {...item} path="path" label="Path of the file" placeholder="conf/app.conf" />
+              <TextField {...item} path="path" label="File path" placeholder="conf/app.conf" />
               <TextField {...item} path="mode" label="Mode" placeholder="0444" />
             </div>
-            {"text" in item.definition && <TextField {...item} onChange={keeping("text")} path="text" label="Text" isLong hint="Everybody who may see the app can read it." />}
-            {"secret" in item.definition && <TextField {...item} onChange={keeping("secret")} path="secret" label="Name of the secret" placeholder="shop/db" />}
+            {"text" in item.definition && <TextField {...item} onChange={keeping("text")} path="text" label="Text" isLong hint="Anyone who can view the app can read this text." />}
+            {"secret" in item.definition && <TextField {...item} onChange={keeping("secret")} path="secret" label="Secret name" placeholder="shop/db" />}
           </>
         );
       }}
@@ -173,7 +173,7 @@ export function Fetched(p: FormProps) {
     <List {...p} path="fetch" add={{ "Add a download": { uri: "" } }}>
       {(item) => (
         <>
-          <TextField {...item} path="uri" label="Address" hint="The host downloads the file into the sandbox before the program starts." />
+          <TextField {...item} path="uri" label="URL" hint="The host downloads the file into the sandbox before the task starts." />
           <div className="adding">
             <Switch {...item} path="extract" label="Unpack an archive" standard />
             <Switch {...item} path="executable" label="Make it executable" standard={false} />

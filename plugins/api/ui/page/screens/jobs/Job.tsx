@@ -14,8 +14,8 @@ import { Runs } from "./Runs";
 
 const POLICIES: Record<string, string> = {
   ALLOW: "Runs may overlap.",
-  FORBID: "A time is missed while a run is active.",
-  REPLACE: "A new run stops the one before.",
+  FORBID: "A scheduled run is skipped if another run is still active.",
+  REPLACE: "A new run stops the previous run.",
 };
 
 function Times({ job: { next, notes }, schedule }: { job: JobPage; schedule: NonNullable<JobDefinition["schedules"]>[number] }) {
@@ -24,7 +24,7 @@ function Times({ job: { next, notes }, schedule }: { job: JobPage; schedule: Non
       <h2>Schedule</h2>
       <p><span className="mono name">{schedule.cron}</span> <span className="muted">{!schedule.enabled ? "is disabled" : next.length > 0 && <>next in <Age at={next[0]} isAhead /></>}</span></p>
       {next.length > 0 && (
-        <table className="times" aria-label="Next times">
+        <table className="times" aria-label="Next runs">
           <thead><tr><th scope="col">{schedule.timezone}</th><th scope="col">Your time</th></tr></thead>
           <tbody>{next.map((at) => <tr key={at}><td title={at}>{zoneTime(at)}</td><td>{viewerTime(at)}</td></tr>)}</tbody>
         </table>
@@ -50,7 +50,7 @@ function Facts({ job: { id, definition, compose_summary } }: { job: JobPage }) {
   const labels = labelTexts(definition.labels, compose_summary);
   return (
     <DefinitionCard key={id} name={id} factsOf={({ run }) => withSummary(runFactsOf(run), compose_summary)} json={definition}>
-      {like !== undefined && <div><dt>Like the app</dt><dd><Link to={toApp(like)}>{like}</Link></dd></div>}
+      {like !== undefined && <div><dt>Based on app</dt><dd><Link to={toApp(like)}>{like}</Link></dd></div>}
       {labels.length > 0 && <div><dt>Labels</dt><dd>{labels.map((text) => <span key={text} className="label" title={text}>{text}</span>)}</dd></div>}
     </DefinitionCard>
   );
@@ -63,7 +63,7 @@ function Totals({ job }: { job: JobPage }) {
     <p>
       {text !== "" && `Runs: ${text}. `}
       {job.lastSuccessAt !== null && <>The last success was <Age at={job.lastSuccessAt} suffix=" ago" />. </>}
-      {job.once && "This one-off job goes away a week after its last run."}
+      {job.once && "This one-off job is deleted a week after its last run."}
     </p>
   );
 }
@@ -80,7 +80,7 @@ export function Job({ id }: { id: string }) {
     <>
       <div className="top">
         <div className="about">
-          <nav className="crumbs" aria-label="Above"><Link to="/jobs">Jobs</Link></nav>
+          <nav className="crumbs" aria-label="Breadcrumb"><Link to="/jobs">Jobs</Link></nav>
           <h1>{id} <StateMark state={state} /></h1>
           {description && <p className="description">{description}</p>}
           <Totals job={job} />
@@ -88,7 +88,7 @@ export function Job({ id }: { id: string }) {
         <Actions job={job} />
       </div>
       {error !== undefined && <NoAnswer error={error} isStale />}
-      {why === job.waitsFor && <Notice title="Its schedule starts no runs."><p>{why}</p></Notice>}
+      {why === job.waitsFor && <Notice title="The schedule cannot start runs."><p>{why}</p></Notice>}
       <Warnings texts={job.warnings} />
       <div className="two">
         <div className="stack job-runs"><Runs job={job} /></div>

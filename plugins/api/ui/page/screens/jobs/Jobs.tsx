@@ -106,7 +106,7 @@ export function Jobs() {
       {error !== undefined && <NoAnswer error={error} isStale />}
       {rows.length === 0 ? (
         <Empty title="No jobs yet">
-          <p>A job is a program that runs until it ends: on a schedule, after other jobs, before a release, or by hand. Try one from a terminal:</p>
+          <p>A job is a command that runs to completion: on a schedule, after other jobs, before a release, or on demand. Try one from a terminal:</p>
           <pre>muster job run -- date</pre>
         </Empty>
       ) : (

@@ -69,7 +69,7 @@ function Table({ job, runs, chosen }: { job: string; runs: Run[]; chosen?: strin
         <tr>
           <th scope="col">Due or started</th>
           <th scope="col">Status</th>
-          <th scope="col" className="wide">Cause</th>
+          <th scope="col" className="wide">Trigger</th>
           <th scope="col" className="wide num">Duration</th>
           <th scope="col" className="wide num">Exit status</th>
         </tr>
@@ -112,14 +112,14 @@ export function Runs({ job }: { job: JobPage }) {
   const listed = runs?.find((run) => (isLatest ? run.status !== "MISSED" : run.id === id || run.tasks.some((one) => one.id === task)));
   const other = useAnswer<Run>(id !== null && runs !== undefined && listed === undefined ? runUrl(job.id, id) : null);
   const chosen = listed ?? other.data;
-  if (runs === undefined) return error === undefined ? <Loading /> : <Notice title="The runs cannot be shown."><p>{error.message}</p></Notice>;
+  if (runs === undefined) return error === undefined ? <Loading /> : <Notice title="Could not load the runs."><p>{error.message}</p></Notice>;
   const isGone = chosen === undefined && (id === null ? task !== null && data !== undefined : other.error?.status === 404);
   return (
     <>
-      {isGone && <Notice tone="off" title="This run is not known any more."><p>The history keeps only the last runs of a job, and the last attempts of each.</p></Notice>}
+      {isGone && <Notice tone="off" title="This run is no longer in the history."><p>The history keeps only the last runs of a job, and the last attempts of each.</p></Notice>}
       {chosen !== undefined && <ChosenRun key={chosen.id} job={job} run={chosen} title={isLatest ? "Latest run" : "Run"} task={task} />}
       <div className="card">
-        {runs.length === 0 ? <Empty title="No runs yet"><p>Each run appears here, with its output.</p></Empty> : <Table job={job.id} runs={runs.slice(0, limit)} chosen={chosen?.id} />}
+        {runs.length === 0 ? <Empty title="No runs yet"><p>Each run appears here, with its logs.</p></Empty> : <Table job={job.id} runs={runs.slice(0, limit)} chosen={chosen?.id} />}
         {runs.length > limit && limit < MOST_RUNS && <button type="button" className="quiet more" onClick={() => setLimit(Math.min(limit * 10, MOST_RUNS))}>Show more runs</button>}
       </div>
     </>

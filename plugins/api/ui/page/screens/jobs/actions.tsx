@@ -17,7 +17,7 @@ export function Start({ job: { id, activeRuns }, onClose }: { job: { id: string;
   const [run] = useState(newRunId);
   return (
     <ChangeDialog title={`Start ${id}?`} verb="Start" run={() => startJob(id, run)} done={`A run of ${id} is starting.`} onDone={() => go(toJob(id, run))} onClose={onClose}>
-      <p>{activeRuns.length === 0 ? "One run starts now." : `${count(activeRuns.length, "run is", "runs are")} active already. The new one starts all the same.`}</p>
+      <p>{activeRuns.length === 0 ? "One run starts now." : `${count(activeRuns.length, "run is", "runs are")} already active. The new run starts anyway.`}</p>
     </ChangeDialog>
   );
 }
@@ -27,7 +27,7 @@ function Delete({ job: { id, activeRuns }, onClose }: Props) {
   const stopsRuns = activeRuns.length > 0;
   return (
     <ChangeDialog title={`Delete the job ${id}?`} verb="Delete" isGrave isReady={typed === id} run={() => deleteJob(id, stopsRuns)} done={`The job ${id} is deleted.`} onDone={() => go("/jobs")} onClose={onClose}>
-      <p>This {stopsRuns && `stops ${count(activeRuns.length, "active run")}, and `}removes the job with its schedule and its history. It cannot be undone.</p>
+      <p>This {stopsRuns && `stops ${count(activeRuns.length, "active run")}, and `}removes the job with its schedule and its history. This cannot be undone.</p>
       <TypeToConfirm name={id} typed={typed} onChange={setTyped} />
     </ChangeDialog>
   );
@@ -37,9 +37,9 @@ export function Stop({ job, run, onClose }: Props & { run: string }) {
   const [isForced, setForced] = useState(false);
   return (
     <ChangeDialog title={`Stop this run of ${job.id}?`} verb="Stop" isGrave run={() => stopRun(job.id, run, isForced)} done="The run is being stopped." onClose={onClose}>
-      <p>The run <span className="mono">{run}</span> counts as failed, and is not tried again.{isForced && " Its task may go on until its host answers again."}</p>
+      <p>The run <span className="mono">{run}</span> counts as failed, and is not retried.{isForced && " Its task may keep running until its host is reachable again."}</p>
       <label className="check">
-        <input type="checkbox" checked={isForced} onChange={(e) => setForced(e.target.checked)} /> By force, even if its host does not answer
+        <input type="checkbox" checked={isForced} onChange={(e) => setForced(e.target.checked)} /> Force stop, even if the host is unreachable
       </label>
     </ChangeDialog>
   );
@@ -51,7 +51,7 @@ export function Actions({ job }: { job: JobPage }) {
   const isRefused = job.mayChange === false;
   return (
     <div className="actions">
-      {isRefused && <span className="muted">You may not change this job.</span>}
+      {isRefused && <span className="muted">You do not have permission to change this job.</span>}
       <button type="button" className="first" disabled={isRefused} onClick={() => setQuestion("start")}>Start</button>
       <button type="button" className="grave" disabled={isRefused} onClick={() => setQuestion("delete")}>Delete</button>
       {question !== null && <Question job={job} onClose={() => setQuestion(null)} />}

@@ -17,12 +17,12 @@ export function Approve() {
   };
   if (name === null) return <Loading />;
   if (!isUser(name)) return <Empty title={`${name} signs in with a password`}><p>Codes are for invited users. In your terminal, type:</p><pre>muster login {location.origin} {name}</pre></Empty>;
-  if (isDone) return <Empty title="The code is approved"><p>Go back to your terminal.</p></Empty>;
+  if (isDone) return <Empty title="The code is approved"><p>Return to your terminal.</p></Empty>;
   return (
     <form className="card dialog sign-in alone" onSubmit={submit}>
-      <h2>Sign in a terminal</h2>
+      <h2>Sign in to the CLI</h2>
       <Notice title="Type only a code from your own terminal.">
-        <p>If somebody has sent you a code, stop. That person could act as {typedName(name)}, and make tokens.</p>
+        <p>If somebody has sent you a code, stop. That person could act as {typedName(name)}, and create tokens.</p>
       </Notice>
       <label className="field">
         <span>The code that <code>muster login</code> shows</span>

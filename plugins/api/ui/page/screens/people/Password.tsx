@@ -22,16 +22,16 @@ export function ChangePassword({ name, onClose }: { name: string; onClose: () =>
   const [password, setPassword] = useState("");
   const [again, setAgain] = useState("");
   const run = async () => {
-    if (password !== again) throw new Error("The two passwords differ.");
+    if (password !== again) throw new Error("The passwords do not match.");
     await postOnce("/muster/people/password", { old, password });
     await signInAgain(name, password);
   };
   return (
-    <ChangeDialog title="Change your password" verb="Change" run={run} done="Your password is changed." onClose={onClose}>
-      <p>Choose at least 12 characters. Your other sessions end.</p>
-      <Input label="Present password" type="password" autoComplete="current-password" required onChange={setOld} />
+    <ChangeDialog title="Change your password" verb="Change" run={run} done="Your password was changed." onClose={onClose}>
+      <p>Choose at least 12 characters. Your other sessions will be signed out.</p>
+      <Input label="Current password" type="password" autoComplete="current-password" required onChange={setOld} />
       <Input label="New password" type="password" autoComplete="new-password" required minLength={12} onChange={setPassword} />
-      <Input label="Once more" type="password" autoComplete="new-password" required onChange={setAgain} />
+      <Input label="Confirm password" type="password" autoComplete="new-password" required onChange={setAgain} />
     </ChangeDialog>
   );
 }

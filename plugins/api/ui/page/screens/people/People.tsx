@@ -15,7 +15,7 @@ function RightsOf({ one }: { one: Account }) {
   return (
     <>
       {one.role}{one.apps && ` in ${one.apps === "/" ? "all groups" : spaced(one.apps)}`}
-      {one.hosts && <div className="why">host names {spaced(one.hosts)}</div>}
+      {one.hosts && <div className="why">domains {spaced(one.hosts)}</div>}
       {one.ports && <div className="why">ports {spaced(one.ports)}</div>}
     </>
   );
@@ -26,7 +26,7 @@ function Accounts({ kind, all, actions }: { kind: string; all: Account[]; action
     <div className="card">
       <table className="secrets people">
         <thead>
-          <tr><th scope="col">{kind}</th><th scope="col" className="wide">Rights</th><th scope="col">Status</th><th scope="col"><span className="sr-only">Actions</span></th></tr>
+          <tr><th scope="col">{kind}</th><th scope="col" className="wide">Permissions</th><th scope="col">Status</th><th scope="col"><span className="sr-only">Actions</span></th></tr>
         </thead>
         <tbody>
           {all.map((one) => (
@@ -59,18 +59,18 @@ export function People() {
   const [dialog, setDialog] = useState<ReactNode>(null);
   const [made, setMade] = useState<Made>({});
   if (data === undefined || me === undefined) {
-    return error === undefined ? <Loading /> : <Notice tone="off" title="Users and tokens cannot be shown."><p>{error.message}</p></Notice>;
+    return error === undefined ? <Loading /> : <Notice tone="off" title="Could not load users and tokens."><p>{error.message}</p></Notice>;
   }
   const ends = { onMade: setMade, onClose: () => setDialog(null) };
   const confirm = (verb: string, what: string, text: string, ...request: Parameters<typeof changePeople>) =>
     setDialog(<ChangeDialog title={`${verb} ${what}?`} verb={verb} isGrave run={() => changePeople(...request).then(setMade)} done="The change is in effect." onClose={ends.onClose}><p>{text}</p></ChangeDialog>);
   const urlOf = (user: Account) => `${USERS}/${encodeURIComponent(user.name)}`;
-  const resume = () => confirm("Resume", "all users and tokens", "All that these lists show as suspended will work again.", "POST", `${TOKENS}/resume`, {});
+  const resume = () => confirm("Resume", "all users and tokens", "All suspended users and tokens will work again.", "POST", `${TOKENS}/resume`, {});
   return (
     <>
       {data.suspended && (
         <Notice tone="bad" title="A restore has suspended users and tokens." action={me.may_manage_users && <button type="button" onClick={resume}>Resume</button>}>
-          <p>The backup may have some that you have ended since. End those again first.</p>
+          <p>The backup may contain users and tokens that you later removed or revoked. Remove or revoke them again before you resume.</p>
         </Notice>
       )}
       {me.may_manage_users && (
@@ -83,19 +83,19 @@ export function People() {
           {users === undefined ? <Loading /> : (
             <Accounts kind="User" all={users} actions={{
               Change: (user) => setDialog(<AskRights user={user} {...ends} />),
-              Reset: (user) => confirm("Reset", `the password of ${user.name}`, "The password and all sessions end, and you get a new link.", "PATCH", urlOf(user), { reset: true }),
-              Remove: (user) => confirm("Remove", user.name, "The user's sessions and tokens end, also those that pipelines use. Apps keep running.", "DELETE", urlOf(user)),
+              Reset: (user) => confirm("Reset", `the password of ${user.name}`, "The password and all sessions are revoked, and you get a new invitation link.", "PATCH", urlOf(user), { reset: true }),
+              Remove: (user) => confirm("Remove", user.name, "The user's sessions and tokens are revoked, including tokens that pipelines use. Apps keep running.", "DELETE", urlOf(user)),
             }} />
           )}
         </>
       )}
       <div className="top">
-        <div><h1>Tokens</h1><p>For pipelines. A token never has more rights than its maker.</p></div>
+        <div><h1>Tokens</h1><p>For CI pipelines and scripts. A token never has more permissions than its creator.</p></div>
         <span className="grow" />
         {me.may_make_tokens && <button type="button" className="first" onClick={() => setDialog(<AskRights maker={me} {...ends} />)}>Create token</button>}
       </div>
       <Accounts kind="Token" all={data.tokens} actions={{
-        Revoke: (token) => confirm("Revoke", token.name, "It stops working at once, also in open streams and shells. It cannot be undone.", "DELETE", `${TOKENS}/${token.id}`),
+        Revoke: (token) => confirm("Revoke", token.name, "The token stops working immediately, including in open streams and shells. This cannot be undone.", "DELETE", `${TOKENS}/${token.id}`),
       }} />
       {dialog ?? ((made.link ?? made.secret ?? made.notes?.[0]) !== undefined && <ShowMade made={made} onClose={() => setMade({})} />)}
     </>

@@ -11,7 +11,7 @@ const WELCOME = "/muster/people/welcome";
 
 async function choose(invitation: string, principal: string, fields: FormData): Promise<void> {
   const password = fields.get("password");
-  if (password !== fields.get("again")) throw new Error("The two passwords differ.");
+  if (password !== fields.get("again")) throw new Error("The passwords do not match.");
   await postOnce(WELCOME, { invitation, password });
   /* The link is used up. If this fails, the next screen asks for the password. */
   await postOnce(SESSION, { principal, secret: password }).catch(() => undefined);
@@ -43,7 +43,7 @@ export function Welcome({ invitation }: { invitation: string }) {
           <p>Choose a password of at least 12 characters.</p>
           <label className="field">User<input name="username" type="text" autoComplete="username" readOnly value={name} /></label>
           <label className="field">New password<input name="password" type="password" autoComplete="new-password" required minLength={12} autoFocus /></label>
-          <label className="field">Once more<input name="again" type="password" autoComplete="new-password" required /></label>
+          <label className="field">Confirm password<input name="again" type="password" autoComplete="new-password" required /></label>
         </>
       )}
       <p className="problem" role="alert">{problem && sentence(problem)}</p>

@@ -8,10 +8,10 @@ import { ChangeDialog, Dialog } from "../../parts/dialog";
 import { Choice } from "../edit/fields";
 
 const MEANINGS: Record<Role, string> = {
-  viewer: "sees apps, jobs, history and logs",
-  deployer: "also changes them, and sets secrets",
-  operator: "also opens shells, and restores backups",
-  admin: "may do everything",
+  viewer: "can view apps, jobs, history and logs",
+  deployer: "can also deploy and set secrets",
+  operator: "can also open shells and restore backups",
+  admin: "has full access",
 };
 
 interface Props {
@@ -47,8 +47,8 @@ export function AskRights({ maker, user, onMade, onClose }: Props) {
       {!user && field("name", "Name", maker ? "ci" : "ann", true)}
       <Choice label="Role" value={role} choices={roles.map((one) => [one, `${one}: ${MEANINGS[one]}`])} onChange={setRole} />
       {role !== "admin" && field("apps", "Groups, or / for all", "/shop, /blog", true)}
-      {deploys && field("hosts", "Host names that the apps may take", "*.shop.example.org")}
-      {deploys && field("ports", "Public ports that the apps may take", "8000-8099")}
+      {deploys && field("hosts", "Allowed domains", "*.shop.example.org")}
+      {deploys && field("ports", "Allowed public ports", "8000-8099")}
       {maker && <Choice label="Expires in" value={days} choices={["7", "30", "90", "365"].map((n) => [n, `${n} days`])} onChange={setDays} />}
     </ChangeDialog>
   );
@@ -61,7 +61,7 @@ function Download({ address, hasOwnCa }: { address: string; hasOwnCa: boolean })
   const trust = hasTls && hasOwnCa ? '--cacert "$MUSTER_CA" --capath /dev/null ' : "";
   return (
     <>
-      <p>This line fetches the client:</p>
+      <p>To download the CLI, run:</p>
       <pre className="line">{`curl -sS --fail-with-body ${trust}-o muster "${address}/muster/client?machine=$(uname -m)" && chmod +x muster || { grep -Is . muster; false; }`}</pre>
     </>
   );
@@ -73,10 +73,10 @@ export function ShowMade({ made: { link, secret, notes = [] }, onClose }: { made
   const text = secret ?? (link && address + link);
   const [copy, setCopy] = useState("Copy");
   return (
-    <Dialog title={secret ? "Copy the token now" : link ? "Give this link to the person" : "The rights are changed"} onClose={onClose}>
+    <Dialog title={secret ? "Copy the token now" : link ? "Send this link to the user" : "Permissions updated"} onClose={onClose}>
       {text && <pre className="once">{text}</pre>}
-      {link && <p>The person chooses a password there. The link works once, within a day.</p>}
-      {secret && <p>It is not shown again. A pipeline sets it as <code>MUSTER_TOKEN</code>, with <code>MUSTER_URL={address}</code>.{!host && <> <code>MUSTER_CA</code> names a copy of a master's <code>/etc/muster/secure/ca.pem</code>.</>}</p>}
+      {link && <p>The link lets the user choose a password. It works once, and expires after a day.</p>}
+      {secret && <p>The token is not shown again. In your pipeline, set it as <code>MUSTER_TOKEN</code>, with <code>MUSTER_URL={address}</code>.{!host && <> Set <code>MUSTER_CA</code> to the path of a copy of a master's <code>/etc/muster/secure/ca.pem</code>.</>}</p>}
       {secret && <Download address={address} hasOwnCa={!host} />}
       {notes.map((note) => <p key={note} className="hint">{note}</p>)}
       <div className="buttons">

@@ -16,7 +16,7 @@ function AskApproval({ id, onClose }: { id: string; onClose: () => void }) {
   if (answer !== undefined && !(answer instanceof Error)) {
     return (
       <ChangeDialog title={`Approve ${answer.setting} for ${nameIn(id, answer.app)}?`} verb="Approve" isGrave run={() => approve(answer)} done="The setting is approved." onClose={onClose}>
-        <p>All deployers of {answer.app} can then run any program with this setting.</p>
+        <p>All deployers of {answer.app} can then run any code with this setting.</p>
         <p className="problem">They get {answer.gives}.</p>
       </ChangeDialog>
     );
@@ -29,7 +29,7 @@ function AskApproval({ id, onClose }: { id: string; onClose: () => void }) {
     <Dialog title="Approve a setting" onClose={onClose}>
       <form onSubmit={submit}>
         <Input label="Service" placeholder="web" required value={service} onChange={setService} />
-        <Input label="Setting, as the refusal names it" placeholder="cap_add=NET_ADMIN" required value={setting} onChange={setSetting} />
+        <Input label="Setting, as shown in the error message" placeholder="cap_add=NET_ADMIN" required value={setting} onChange={setSetting} />
         {answer && <p className="problem" role="alert">{sentence(answer.message)}</p>}
         <div className="buttons"><button type="button" onClick={onClose}>Cancel</button><button type="submit" className="first">Continue</button></div>
       </form>
@@ -44,12 +44,12 @@ export function Approvals({ id }: { id: string }) {
   if (approvals === undefined || (approvals.length === 0 && !isAdmin)) return null;
   const withdraw = (one: Approval) => open(
     <ChangeDialog title={`Withdraw ${one.setting}?`} verb="Withdraw" isGrave run={() => withdrawApproval(one)} done="The approval is withdrawn." onClose={close}>
-      <p>{one.app} keeps running. Its deployers cannot release it with this setting any more.</p>
+      <p>{one.app} keeps running. Its deployers can no longer deploy it with this setting.</p>
     </ChangeDialog>,
   );
   return (
     <Card title="Approved settings" action={isAdmin && <button type="button" onClick={() => open(<AskApproval id={id} onClose={close} />)}>Approve a setting</button>}>
-      {approvals.length === 0 && <p className="muted">None. Deployers may use no setting that gives away a host.</p>}
+      {approvals.length === 0 && <p className="muted">None. Deployers need an admin&apos;s approval for settings that grant access to the host.</p>}
       <ul className="items">
         {approvals.map((one) => (
           <li key={`${one.app} ${one.setting}`}>

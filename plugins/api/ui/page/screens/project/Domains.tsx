@@ -28,10 +28,10 @@ function AddDomain({ id, apps, first, onClose }: { id: string; apps: AppRow[]; f
         {ports.length > 0 && <Choice label="Port" value={String(index)} choices={ports.map((port, n) => [String(n), port.text])} onChange={(n) => choose({ app, index: Number(n) })} />}
       </div>
       {error && <p className="problem" role="alert">{error.message}</p>}
-      {data && ports.length === 0 && <p className="problem">This service names no port. In a Compose file, give it one such as <code>expose: [80]</code>.</p>}
+      {data && ports.length === 0 && <p className="problem">This service declares no ports. Add one to the Compose file, such as <code>expose: [80]</code>.</p>}
       <p>
-        The port must speak HTTP. Point the domain&apos;s DNS records to the cluster&apos;s gateways. No instance restarts.{" "}
-        {hasHttps ? "Muster orders its certificate." : hasHttps === false && <>It gets a certificate once an admin has run <code>muster https enable</code>.</>}
+        The port must serve HTTP. Point the domain&apos;s DNS records to the cluster&apos;s gateways. No instances are restarted.{" "}
+        {hasHttps ? "Muster requests a TLS certificate automatically." : hasHttps === false && <>The domain gets a certificate once an admin has run <code>muster https enable</code>.</>}
       </p>
       {entry && <AdditionNote id={app} yaml={`expose:\n- ${Object.entries(entry).map(([key, value]) => `${key}: ${JSON.stringify(value)}`).join("\n  ")}`} />}
     </ChangeDialog>
@@ -72,7 +72,7 @@ export function Domains({ id, apps, mayChange }: { id: string; apps: AppRow[]; m
             </Address>
           ))}
         </ul>
-        {inner.length > 0 && <Fold title="Names inside the cluster"><ul className="plain">{inner.map(({ address }, n) => <li key={n}><code>{address.text}</code></li>)}</ul></Fold>}
+        {inner.length > 0 && <Fold title="Internal addresses"><ul className="plain">{inner.map(({ address }, n) => <li key={n}><code>{address.text}</code></li>)}</ul></Fold>}
         {dialog}
       </Card>
     </>

@@ -61,8 +61,8 @@ function Notices({ project: { state, why, problem, release, apps } }: { project:
   const follow = isOpen && <Link className="button" to="/deployments">Show the deployment</Link>;
   return (
     <>
-      {(state === "removing" || why) && <Notice title={state === "removing" ? "The project is being deleted." : "The project waits."}>{why && <p>{sentence(why)}</p>}</Notice>}
-      {problem && <Notice tone="bad" title="The last change of the project is incomplete."><p>{sentence(problem)}</p></Notice>}
+      {(state === "removing" || why) && <Notice title={state === "removing" ? "The project is being deleted." : "The project is waiting."}>{why && <p>{sentence(why)}</p>}</Notice>}
+      {problem && <Notice tone="bad" title="The last change to the project is incomplete."><p>{sentence(problem)}</p></Notice>}
       {release?.outcome === "running" && <Notice title={`Release ${release.number} is being deployed.`} action={follow} />}
       {release && ["failed", "paused", "interrupted"].includes(release.outcome) && (
         <Notice tone="bad" title={`Release ${release.number} ${release.outcome === "interrupted" ? "was interrupted" : "has failed"}${release.rolledBack ? ", and was rolled back" : ""}.`} action={follow}>
@@ -83,7 +83,7 @@ export function Project({ id }: { id: string }) {
   const mayChange = useRole("deployer", id) && project?.mayChange !== false;
   const { dialog, open, close } = useDialog();
   useBrisk(project?.state === "removing" || project?.release?.outcome === "running");
-  if (list.apps === undefined && list.error) return <Notice tone="bad" title="The project cannot be shown."><p>{list.error.message}</p></Notice>;
+  if (list.apps === undefined && list.error) return <Notice tone="bad" title="Could not load the project."><p>{list.error.message}</p></Notice>;
   if (list.apps === undefined || (project ?? error) === undefined) return <Loading />;
 
   const apps = sortedBy(list.apps.filter((app) => app.id.startsWith(`${id}/`)), (app) => app.id);
@@ -91,7 +91,7 @@ export function Project({ id }: { id: string }) {
   if (project === undefined && apps.length + jobs.length === 0) {
     return (
       <>
-        <Empty title={`There is no project ${id.slice(1)}`}><p>Somebody may have deleted it, or you may not see it. <Link to="/projects">Show all projects</Link>.</p></Empty>
+        <Empty title={`There is no project ${id.slice(1)}`}><p>Somebody may have deleted it, or you do not have permission to view it. <Link to="/projects">Show all projects</Link>.</p></Empty>
         <div className="stack"><Data id={id} /><HistoryCard of={{ app: id }} limit={8} /></div>
       </>
     );
@@ -113,7 +113,7 @@ export function Project({ id }: { id: string }) {
         </div>
         {project ? <Releases project={project} onOrder={onOrder} /> : (
           <Card title="Releases">
-            <p className="muted">{error?.status === 404 ? <>This cluster cannot roll back, stop or start a whole project, because its leader runs with <code>--no-projects</code> or is too old.</> : error?.message} Each service has its own versions.</p>
+            <p className="muted">{error?.status === 404 ? <>This cluster cannot roll back, stop or start a whole project, because its leader runs with <code>--no-projects</code> or needs an upgrade.</> : error?.message} Each service has its own versions.</p>
           </Card>
         )}
       </div>
@@ -129,12 +129,12 @@ export function Project({ id }: { id: string }) {
     <>
       <div className="top">
         <div>
-          <nav className="crumbs" aria-label="Above"><Link to="/projects">Projects</Link></nav>
+          <nav className="crumbs" aria-label="Breadcrumb"><Link to="/projects">Projects</Link></nav>
           <h1>{id.slice(1)} <Status tone={tone}>{word}</Status></h1>
         </div>
         <span className="grow" />
         <div className="actions">
-          {mayChange ? <button type="button" onClick={() => open(<HowToDeploy project={id} onClose={close} />)}>Deploy</button> : <span className="muted">You may not change this project.</span>}
+          {mayChange ? <button type="button" onClick={() => open(<HowToDeploy project={id} onClose={close} />)}>Deploy</button> : <span className="muted">You do not have permission to change this project.</span>}
           {project && onOrder && project.state !== "removing" && <Buttons project={project} onOrder={onOrder} />}
           {project === undefined && mayChange && <GroupActions group={id} apps={apps} />}
         </div>
@@ -143,7 +143,7 @@ export function Project({ id }: { id: string }) {
         {TABS.map(([name, text]) => screens.get(name) && <Link key={name} to={toProject(id, name)} aria-current={name === tab ? "page" : undefined}>{text}</Link>)}
       </nav>
       {project && (tab === "" || tab === "settings") && <Notices project={project} />}
-      {allServices.length > services.length && <Notice tone="off" title={`This screen has the first ${MOST_SERVICES} services.`} action={<Link className="button" to={toList(id)}>Show all {allServices.length}</Link>} />}
+      {allServices.length > services.length && <Notice tone="off" title={`Showing the first ${MOST_SERVICES} services.`} action={<Link className="button" to={toList(id)}>Show all {allServices.length}</Link>} />}
       {screens.get(tab)}
       {dialog}
     </>

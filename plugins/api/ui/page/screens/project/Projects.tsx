@@ -22,7 +22,7 @@ export function Projects() {
   const { apps, error: ofApps } = useAppsWithCertificates();
   const [isLong, setLong] = useState(false);
   const { dialog, open, close } = useDialog();
-  if (apps === undefined && ofApps) return <Notice tone="bad" title="The projects cannot be shown."><p>{ofApps.message}</p></Notice>;
+  if (apps === undefined && ofApps) return <Notice tone="bad" title="Could not load the projects."><p>{ofApps.message}</p></Notice>;
   if (apps === undefined || (data ?? error) === undefined) return <Loading />;
   const groups = () => [...new Set(apps.map((app) => groupOf(app.id)))].filter((id) => id !== "/").map((id): SomeProject => ({ id, state: "running" }));
   const projects = sortedBy(data?.projects ?? groups(), ({ id }) => id);

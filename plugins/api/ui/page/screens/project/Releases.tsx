@@ -52,14 +52,14 @@ export function Releases({ project: { id, releases = [], rollback }, onOrder }: 
             {r.secrets && r.secrets.length > 0 && <div className="why">Changed secrets: {r.secrets.join(", ")}</div>}
             <Ahead release={r} />
             {r.reason && <Fold title={r.outcome === "failed" ? "Why it failed" : "Why"}><Reason release={r} /></Fold>}
-            {r.changes?.some((step) => step.action === "update") && <Fold title="Differences"><StepList project={id} steps={r.changes} hasDetails /></Fold>}
+            {r.changes?.some((step) => step.action === "update") && <Fold title="Changes"><StepList project={id} steps={r.changes} hasDetails /></Fold>}
             <div className="hint" title={exactMoment(r.at)}>
               {moment(r.at)}{r.kind === "edit" && ", edited"}{r.author && `${r.kind === "edit" ? "" : ","} by ${typedName(r.author)}`}{r.commit && <>, commit <code>{shortCommit(r.commit)}</code></>}
             </div>
           </li>
         ))}
       </ol>
-      {releases.length > shown.length && <button type="button" className="quiet" onClick={() => setLong(true)}>Show older ones</button>}
+      {releases.length > shown.length && <button type="button" className="quiet" onClick={() => setLong(true)}>Show older</button>}
     </Card>
   );
 }

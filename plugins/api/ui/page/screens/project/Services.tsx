@@ -50,7 +50,7 @@ export function Services({ id, project, mayChange, apps, onOrder }: Props & { ap
               {app.why && <div className="why"><WithRuns text={sentence(withoutStep(app))} /></div>}
             </div>
             <div><Instances app={app} /></div>
-            <Menu label={`Actions of ${nameIn(id, app.id)}`} items={itemsOf(app)}>Actions</Menu>
+            <Menu label={`Actions for ${nameIn(id, app.id)}`} items={itemsOf(app)}>Actions</Menu>
           </li>
         ))}
       </ul>

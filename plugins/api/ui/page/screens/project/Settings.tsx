@@ -31,11 +31,11 @@ function SetVariable({ app, fixedName, old, isShown: wasShown, onClose }: Variab
   const [isShown, setShown] = useState(wasShown || old === "");
   const [removes, setRemoves] = useState(false);
   const membersOf = (now: Definition) => {
-    if (fixedName === "" && Object.keys(variablesOf(now)).includes(name)) throw new Error(`${nameOf(app)} has the variable ${name} already. Change it in the list.`);
+    if (fixedName === "" && Object.keys(variablesOf(now)).includes(name)) throw new Error(`${nameOf(app)} already has the environment variable ${name}. Change it in the list.`);
     return { env: { ...variablesOf(now), [name]: removes ? undefined : value } };
   };
   return (
-    <ChangeDialog title={fixedName === "" ? `Add a variable to ${nameOf(app)}` : `Change ${name} of ${nameOf(app)}`} verb="Deploy" isReady={name !== fixedName || value !== old || removes}
+    <ChangeDialog title={fixedName === "" ? `Add an environment variable to ${nameOf(app)}` : `Change ${name} of ${nameOf(app)}`} verb="Deploy" isReady={name !== fixedName || value !== old || removes}
       run={(force) => changeMembers(app, membersOf, force)} done={`${nameOf(app)} is being updated.`} onClose={onClose}>
       {fixedName === "" && <Input label="Name" placeholder="LOG_LEVEL" required value={name} onChange={(text) => setName(text.trim())} />}
       <label className="field">
@@ -57,7 +57,7 @@ export function Variables({ id, apps }: { id: string; apps: AppRow[] }) {
   const { dialog, open, close } = useDialog();
   const set = (app: string, name: string, old: string) => open(<SetVariable app={app} fixedName={name} old={old} isShown={isShown} onClose={close} />);
   return (
-    <Card title="Variables" action={<ShowValues isShown={isShown} onChange={setShown} />}>
+    <Card title="Environment variables" action={<ShowValues isShown={isShown} onChange={setShown} />}>
       <ul className="items">
         {pages.map((app) => (
           <li key={app.id}>
@@ -91,7 +91,7 @@ export function ProjectSecrets({ id }: { id: string }) {
       <ul className="items">
         {secrets.map((secret) => (
           <li key={secret.name}>
-            <div className="grow"><span className="mono name">{secret.name}</span><div className="why">Set <Age at={secret.set} suffix=" ago" /> · <Users secret={secret} /></div></div>
+            <div className="grow"><span className="mono name">{secret.name}</span><div className="why">Updated <Age at={secret.set} suffix=" ago" /> · <Users secret={secret} /></div></div>
             <button type="button" className="quiet" aria-label={`Set ${secret.name}`} onClick={() => set(secret.name)}>Set</button>
           </li>
         ))}

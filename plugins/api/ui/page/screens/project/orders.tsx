@@ -12,10 +12,10 @@ import { nameOf, sentence } from "../../text/format";
 import { differencesOf, stepLine } from "../../text/projects";
 
 const WORDS: Record<Order["action"], [verb: string, done: string, effect: string]> = {
-  stop: ["Stop", "stopped", "The data stays. Start brings back the same number of instances."],
-  start: ["Start", "started", "It gets its data, and the instances that it had."],
-  restart: ["Restart", "restarted", "New instances replace the running ones step by step."],
-  rollback: ["Roll back", "rolled back", "Services and jobs become as they were in that release. The data in volumes does not go back."],
+  stop: ["Stop", "stopped", "Data is kept. Starting again restores the same number of instances."],
+  start: ["Start", "started", "Services start with their existing data and their previous number of instances."],
+  restart: ["Restart", "restarted", "New instances replace the running ones gradually."],
+  rollback: ["Roll back", "rolled back", "Services and jobs return to their definitions from that release. Data in volumes is not rolled back."],
   delete: ["Delete", "deleted", "This removes the project with its own volumes. To keep everything, stop it instead."],
 };
 
@@ -44,23 +44,23 @@ export function OrderDialog({ id, order, onClose }: { id: string; order: Order; 
       const fresh = error instanceof Failed && error.status === 409 ? await planOrder(id, order, isForced) : plan;
       if (fresh?.newest === plan?.newest) throw error;
       setAnswer(fresh);
-      throw new Failed(409, "The project has changed since this dialog opened, so nothing was done. Read the changes again, and confirm if you still want them.");
+      throw new Failed(409, "The project has changed since this dialog opened, so nothing was done. Review the changes, and confirm if you still want them.");
     }
   };
   return (
-    <ChangeDialog title={`${verb} ${name}${order.release === undefined ? "" : ` to release ${order.release}`}?`} verb={isForced ? `${verb} by force` : verb} isGrave={deletes || order.action === "stop"} locked="this project"
+    <ChangeDialog title={`${verb} ${name}${order.release === undefined ? "" : ` to release ${order.release}`}?`} verb={isForced ? `Force ${verb.toLowerCase()}` : verb} isGrave={deletes || order.action === "stop"} locked="this project"
       isReady={plan?.changed === true && (!deletes || typed === name)} run={run} done={`${name} is being ${done}.`} onDone={() => deletes && go("/projects")} onClose={onClose}>
       <p>{effect}</p>
-      {answer === undefined && <p role="status">Asking what this would change…</p>}
-      {answer instanceof Error && <p className="problem" role="alert">{sentence(answer.message)} <button type="button" className="quiet" onClick={() => setAttempt(attempt + 1)}>Ask again</button></p>}
-      {deletes && !isForced && answer instanceof Failed && answer.status === 409 && <button type="button" onClick={() => setForced(true)}>Show what force would delete</button>}
-      {answer instanceof Error && order.action === "rollback" && <p className="hint">In a terminal, this is <code>muster app rollback {id.slice(1)} {order.release}</code>.</p>}
+      {answer === undefined && <p role="status">Checking what this would change…</p>}
+      {answer instanceof Error && <p className="problem" role="alert">{sentence(answer.message)} <button type="button" className="quiet" onClick={() => setAttempt(attempt + 1)}>Retry</button></p>}
+      {deletes && !isForced && answer instanceof Failed && answer.status === 409 && <button type="button" onClick={() => setForced(true)}>Preview force delete</button>}
+      {answer instanceof Error && order.action === "rollback" && <p className="hint">The equivalent CLI command is <code>muster app rollback {id.slice(1)} {order.release}</code>.</p>}
       {plan?.changed === false && <p role="status"><b>This would change nothing.</b></p>}
       <StepList project={id} steps={plan?.steps ?? []} hasDetails={order.action === "rollback"} />
       {plan?.kept !== undefined && plan.kept.length > 0 && <ul className="affected why" aria-label="What is kept" tabIndex={0}>{plan.kept.map(({ text }, n) => <li key={n}>{text}</li>)}</ul>}
       {plan?.warnings?.map((text) => <p key={text} className="problem">{text}</p>)}
       {order.action === "stop" && <GroupApplyNote group={id} deed="starts it again" />}
-      {order.action === "rollback" && <GroupApplyNote group={id} deed="sets the services anew" />}
+      {order.action === "rollback" && <GroupApplyNote group={id} deed="overwrites this rollback" />}
       {deletes && <TypeToConfirm name={name} typed={typed} onChange={setTyped} />}
     </ChangeDialog>
   );

@@ -29,7 +29,7 @@ export function Users({ secret }: { secret: Secret }) {
   return (
     <>
       {users.length === 0 ? <span className="muted">No app or job uses it</span> : <UserLinks ids={users} />}
-      {outdated.length > 0 && <div className="why"><Status tone="busy">With an older value:</Status> <UserLinks ids={outdated} /></div>}
+      {outdated.length > 0 && <div className="why"><Status tone="busy">Using an older value:</Status> <UserLinks ids={outdated} /></div>}
     </>
   );
 }
@@ -41,7 +41,7 @@ function Delete({ secret, onClose }: { secret: Secret; onClose: () => void }) {
     <ChangeDialog title={`Delete the secret ${name}?`} verb="Delete" isGrave isReady={users.length === 0 && typed === name} run={() => deleteSecret(name)} done={`The secret ${name} is deleted.`} onClose={onClose}>
       {users.length > 0 ? <p>It cannot be deleted, because it is used by <UserLinks ids={users} />. Remove it from {users.length === 1 ? "there" : "all of them"} first.</p> : (
         <>
-          <p>This removes its older values too, so an app that goes back to an old version will miss them. It cannot be undone.</p>
+          <p>This removes its older values too, so they will be missing if you roll an app back to a version that used them. This cannot be undone.</p>
           <TypeToConfirm name={name} typed={typed} onChange={setTyped} />
         </>
       )}
@@ -57,8 +57,8 @@ export function Secrets() {
   if (data === undefined) {
     if (error === undefined) return <Loading />;
     return (
-      <Notice tone={error.status === 404 ? "off" : "bad"} title="The secrets cannot be shown.">
-        <p>{error.status === 404 ? "This cluster stores no secrets. Its masters are too old, run no app scheduler, or leave the plugin secrets out of --api." : error.message}</p>
+      <Notice tone={error.status === 404 ? "off" : "bad"} title="Could not load the secrets.">
+        <p>{error.status === 404 ? "Secrets are not enabled. The masters run an older version or no app scheduler, or --api does not include the secrets plugin." : error.message}</p>
       </Notice>
     );
   }
@@ -68,31 +68,31 @@ export function Secrets() {
       <div className="top">
         <div>
           <h1>Secrets</h1>
-          {secrets.length > 0 && <p>{count(secrets.length, "secret")}. A value is never shown again.</p>}
+          {secrets.length > 0 && <p>{count(secrets.length, "secret")}. Stored values cannot be viewed.</p>}
         </div>
         <span className="grow" />
         <For least="deployer"><button type="button" className="first" onClick={() => setSetting("")}>Add secret</button></For>
       </div>
       {(problems.length > 0 || data.key === undefined) && (
-        <Notice tone="bad" title={data.key === undefined ? "No secret can be set, because the leading master has no key." : "The key for secrets needs attention."}>
+        <Notice tone="bad" title={data.key === undefined ? "Secrets cannot be set, because the leader has no encryption key." : "The encryption key for secrets needs attention."}>
           {problems.map((text) => <p key={text}>{text}</p>)}
           {problems.length === 0 && <p>Run <code>muster secret key create</code> on one master, and give the key to the others with <code>muster secret key import</code>.</p>}
         </Notice>
       )}
       {secrets.length === 0 ? (
-        <Empty title="No secrets yet"><p>A secret is a password or a key that the masters keep encrypted. An app names it in <code>secrets</code> or <code>files</code>, and gets it as a variable or a file.</p></Empty>
+        <Empty title="No secrets yet"><p>A secret is a password or a key that the masters keep encrypted. An app references it in <code>secrets</code> or <code>files</code>, and receives it as an environment variable or a file.</p></Empty>
       ) : (
         <div className="card">
           <table className="secrets">
             <thead>
-              <tr><th scope="col">Secret</th><th scope="col" className="wide">Used by</th><th scope="col" className="wide num">Set</th><th scope="col"><span className="sr-only">Actions</span></th></tr>
+              <tr><th scope="col">Secret</th><th scope="col" className="wide">Used by</th><th scope="col" className="wide num">Updated</th><th scope="col"><span className="sr-only">Actions</span></th></tr>
             </thead>
             <tbody>
               {secrets.map((secret) => (
                 <tr key={secret.name}>
                   <td className="flexible">
                     <span className="mono name"><Breakable text={secret.name} /></span>
-                    <div className="narrow why"><div>set <Age at={secret.set} suffix=" ago" /></div><Users secret={secret} /></div>
+                    <div className="narrow why"><div>updated <Age at={secret.set} suffix=" ago" /></div><Users secret={secret} /></div>
                   </td>
                   <td className="flexible wide"><Users secret={secret} /></td>
                   <td className="wide num"><Age at={secret.set} suffix=" ago" /></td>
@@ -106,7 +106,7 @@ export function Secrets() {
           </table>
         </div>
       )}
-      {secrets.some((secret) => secret.outdated.length > 0) && <p className="hint">An app has an older value after a rollback. Setting the newest value again releases it to that app.</p>}
+      {secrets.some((secret) => secret.outdated.length > 0) && <p className="hint">After a rollback, an app uses an older value. Set the latest value again to deploy it to that app.</p>}
       {setting !== null && <SetSecret fixedName={setting} secrets={secrets} onClose={() => setSetting(null)} />}
       {deleting !== null && <Delete secret={deleting} onClose={() => setDeleting(null)} />}
     </>

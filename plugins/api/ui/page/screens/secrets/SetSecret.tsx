@@ -28,7 +28,7 @@ async function planOf(typedName: string, source: Blob, isExact: boolean): Promis
   if (source.size > VALUE_MAX_BYTES) throw new Error("The value is larger than the limit of 256 KiB.");
   const given = new Uint8Array(await source.arrayBuffer());
   const value = isExact ? given : trimmedValue(given);
-  if (value.length === 0 && !isExact) throw new Error('The value is empty. To store it all the same, choose "Keep every byte".');
+  if (value.length === 0 && !isExact) throw new Error('The value is empty. To store it anyway, choose "Store exact bytes".');
   return { ...(await trySecret(name, value)), value, isTrimmed: value !== given };
 }
 
@@ -71,9 +71,9 @@ function AskValue({ fixedName, prefix = "", onPlan, onClose }: Omit<Props, "secr
           <input type="file" onChange={(e) => setFile(e.target.files?.[0])} />
         </label>
         <label className="check">
-          <input type="checkbox" checked={isExact} onChange={(e) => setExact(e.target.checked)} /> Keep every byte
+          <input type="checkbox" checked={isExact} onChange={(e) => setExact(e.target.checked)} /> Store exact bytes
         </label>
-        <p className="hint">Otherwise a single line is stored without its line end.</p>
+        <p className="hint">Otherwise, the trailing newline is removed from a single-line value.</p>
         {problem !== "" && <p className="problem" role="alert">{problem}</p>}
         <div className="buttons">
           <button type="button" onClick={onClose}>Cancel</button>
@@ -89,13 +89,13 @@ export function SetSecret({ fixedName, prefix, secrets, onClose }: Props) {
   if (plan === null) return <AskValue fixedName={fixedName} prefix={prefix} onPlan={setPlan} onClose={onClose} />;
   const { name, value, changed, apps } = plan;
   const rolls = apps.length > 0;
-  const what = `${size(value.length)}${plan.isTrimmed ? ", as one line without its end" : ""}`;
+  const what = `${size(value.length)}${plan.isTrimmed ? ", without the trailing newline" : ""}`;
   const stored = secrets.find((secret) => secret.name === name);
   const jobs = stored?.jobs ?? [];
   return (
-    <ChangeDialog title={`Store the secret ${name}?`} verb={changed || !rolls ? "Store" : "Release"} isReady={changed || rolls} locked="an app that uses this secret" run={(force) => setSecret(name, value, force)} done={`The secret ${name} is stored${rolls ? ", and is being released" : ""}.`} doneLink={rolls ? "/deployments" : undefined} onClose={onClose}>
-      <p>{!changed ? "The secret has this value already." : stored ? `The new value (${what}) replaces the stored one.` : `The value has ${what}.`}</p>
-      <p>{rolls ? `It is released to ${count(apps.length, "app")}, whose instances are replaced:` : "No app is restarted."}</p>
+    <ChangeDialog title={`Store the secret ${name}?`} verb={changed || !rolls ? "Store" : "Deploy"} isReady={changed || rolls} locked="an app that uses this secret" run={(force) => setSecret(name, value, force)} done={`The secret ${name} is stored${rolls ? ", and is being deployed" : ""}.`} doneLink={rolls ? "/deployments" : undefined} onClose={onClose}>
+      <p>{!changed ? "The secret already has this value." : stored ? `The new value (${what}) replaces the stored one.` : `The value is ${what}.`}</p>
+      <p>{rolls ? `The value is deployed to ${count(apps.length, "app")}, whose instances are replaced:` : "No app is restarted."}</p>
       {rolls && <ul className="affected" tabIndex={0}>{apps.map((id) => <li key={id}>{id}</li>)}</ul>}
       {changed && jobs.length > 0 && <p>The next runs of {jobs.length === 1 ? `the job ${jobs[0]}` : count(jobs.length, "job")} get the new value.</p>}
       {changed && <SecretApplyNote name={name} />}
