@@ -385,7 +385,7 @@ static void changes_that_would_break_a_loan_are_refused(void **state)
         {borrow(make_app("/x", 1), "/two a"), "more than one instance"},
         {borrow(borrow(make_app("/x", 1), "/h a"), "/db a"), "on one host"},
         {borrow(db("ab"), "/h a"), "on one host"},
-        {borrow(db("ab"), "/db b"), "the borrower itself"},
+        {borrow(db("ab"), "/db b"), "the same app"},
         {db("b"), "cannot be dropped"},
         {with(make_app("/db", 2), "ab", 10), "more than one instance"},
         {holder("/db", "ab"), "cannot change"},
@@ -393,14 +393,14 @@ static void changes_that_would_break_a_loan_are_refused(void **state)
     for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
         assert_refused(&w, put(&w, cases[i].app), MU_E_INVALID, cases[i].why);
     }
-    assert_refused(&w, delete_volume(&w, "/db", NULL), MU_E_CONFLICT, "/web borrows");
+    assert_refused(&w, delete_volume(&w, "/db", NULL), MU_E_CONFLICT, "/web uses");
     uint64_t c = world_ids(&w, MU_CMD_APP_DELETE, "/db", true, false);
     world_run(&w);
-    assert_refused(&w, c, MU_E_INVALID, "/web borrows");
+    assert_refused(&w, c, MU_E_INVALID, "/web uses");
     /* A user can still return to the version that borrows. */
     w.offer_nothing = true;
     assert_ok(&w, put(&w, make_app("/web", 1)));
-    assert_refused(&w, delete_volume(&w, "/db", NULL), MU_E_CONFLICT, "/web borrows");
+    assert_refused(&w, delete_volume(&w, "/db", NULL), MU_E_CONFLICT, "/web uses");
     assert_int_equal(w.volumes_destroyed + w.volumes_kept, 0);
     world_close(&w);
 }
@@ -422,7 +422,7 @@ static void a_borrower_says_what_it_waits_for(void **state)
     fake_drain(&w, 0);
     world_advance(&w, 10 * MINUTE_MS);
     assert_non_null(
-        strstr(view_task(&w, task).waiting_for, "borrowed volumes on this host"));
+        strstr(view_task(&w, task).waiting_for, "shared volumes on this host"));
     fake_unreachable(&w, 0);
     world_advance(&w, 60 * MINUTE_MS);
     assert_waits(&w, "/web", "which has the volumes of /db: there is no offer");
