@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """The included PostgreSQL replaces a primary that cannot commit, and keeps one that can. Run it with --download, and then under with-dockerd."""
+import concurrent.futures
 import contextlib
 import lzma
 import os
@@ -12,7 +13,7 @@ import urllib.request
 
 from machines import ROOT, cached, call, mirror
 from cluster import check, wait
-from postgres_kit import main, report
+from postgres_kit import Instance, main, report
 from standby_site import DOCKERFILE, TEMPLATE
 
 PGVECTOR = "postgresql-17-pgvector"
@@ -163,6 +164,22 @@ def the_power_fails_under_bulk_writes(db):
         primary.start()
 
 
+def twenty_power_cuts_lose_no_commit(db):
+    """The primary loses its power alone, with one standby, or with both. It returns last, so the standbys must have all its commits."""
+    for turn in range(20):
+        primary, standbys = db.primary(), db.standbys()[:turn % 3]
+        with db.writer() as writer:
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                list(pool.map(Instance.cut_power, [primary, *standbys]))
+            for standby in standbys:
+                standby.start()
+            writer.wait_for_commits()
+            primary.start()
+            db.wait_until_whole()
+        db.audit()
+        report(f"gap of power cut {turn + 1}, with {len(standbys)} standbys", writer.gap())
+
+
 def the_power_fails_everywhere(db):
     with db.writer() as writer:
         for instance in db.instances:
@@ -204,4 +221,5 @@ if __name__ == "__main__":
     pgvector_package()  # with --download, this fills the cache
     main(a_released_database_is_upgraded_and_rolled_back, only_instances_reach_etcd, legacy_time_zones_work, a_stalled_etcd_member_demotes_nobody,
          a_stalled_etcd_leader_demotes_nobody, a_hung_disk_causes_a_failover, slow_disks_cause_no_failover, a_full_disk_causes_a_failover, the_power_fails_under_bulk_writes,
-         the_power_fails_everywhere, both_standbys_lose_their_slots, the_primarys_disk_is_lost, a_build_argument_adds_pgvector, first_image="released")
+         the_power_fails_everywhere, both_standbys_lose_their_slots, the_primarys_disk_is_lost, twenty_power_cuts_lose_no_commit,
+         a_build_argument_adds_pgvector, first_image="released")
