@@ -17,6 +17,15 @@ from postgres_kit import Instance, main, report
 from standby_site import DOCKERFILE, TEMPLATE
 
 PGVECTOR = "postgresql-17-pgvector"
+RENEW_AFTER_ERROR = """
+from unittest import mock
+import run_patroni
+from patroni.dcs import etcd3, get_dcs
+dcs = get_dcs({"scope": "test", "name": "one", "ttl": 60, "loop_wait": 1, "retry_timeout": 30, "etcd3": {"hosts": ["127.0.0.1:2379"], "use_proxies": True}})
+run_patroni.lease_keepalive = mock.Mock(side_effect=[etcd3.Unknown(2, "etcdserver: request timed out", 500), 60])
+etcd3.Etcd3Client.lease_keepalive = run_patroni.renew_lease
+assert dcs._update_leader(mock.Mock(session=dcs._lease)), "Patroni would demote the primary"
+"""
 
 
 def pgvector_package():
@@ -110,6 +119,11 @@ def a_stalled_etcd_leader_demotes_nobody(db):
             writer.wait_for_commits()
         check(db.primary().timeline() == timeline, "the primary has stayed")
     print(f"NUMBER retried lease renewals: {sum(one.logs().count('Retrying the lease') for one in db.instances)}", flush=True)
+
+
+def a_failed_lease_renewal_is_retried(db):
+    """A real stall causes this error only sometimes. Which errors Patroni retries depends on its version."""
+    db.instances[0].run("env", "PYTHONPATH=/opt/database", "python3", "-", text=RENEW_AFTER_ERROR)
 
 
 def slow_disks_cause_no_failover(db):
@@ -220,6 +234,7 @@ def the_primarys_disk_is_lost(db):
 if __name__ == "__main__":
     pgvector_package()  # with --download, this fills the cache
     main(a_released_database_is_upgraded_and_rolled_back, only_instances_reach_etcd, legacy_time_zones_work, a_stalled_etcd_member_demotes_nobody,
-         a_stalled_etcd_leader_demotes_nobody, a_hung_disk_causes_a_failover, slow_disks_cause_no_failover, a_full_disk_causes_a_failover, the_power_fails_under_bulk_writes,
+         a_stalled_etcd_leader_demotes_nobody, a_failed_lease_renewal_is_retried, a_hung_disk_causes_a_failover, slow_disks_cause_no_failover,
+         a_full_disk_causes_a_failover, the_power_fails_under_bulk_writes,
          the_power_fails_everywhere, both_standbys_lose_their_slots, the_primarys_disk_is_lost, twenty_power_cuts_lose_no_commit,
          a_build_argument_adds_pgvector, first_image="released")

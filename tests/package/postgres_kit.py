@@ -261,5 +261,5 @@ def main(*steps, first_image="db"):
             print(f"ok   {step.__name__} ({time.monotonic() - began:.0f} s, {len(database.acknowledged)} orders)", flush=True)
     except Exception:
         for instance in database.instances:
-            print(f"==== {instance}\n{instance.logs(30)}", flush=True)
+            print(f"==== {instance}\n{instance.logs(1000)}", flush=True)
         raise

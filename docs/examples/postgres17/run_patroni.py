@@ -15,12 +15,12 @@ lease_keepalive, ignore_replication_slot = etcd3.Etcd3Client.lease_keepalive, Sl
 def renew_lease(*args: Any, **options: Any) -> Any:
     """While etcd's leader is stalled, a renewal fails with the code Unknown, and Patroni would demote the primary at once.
 
-    After Unavailable, it retries until retry_timeout, and then asks the standbys (failsafe_mode)."""
+    After DeadlineExceeded, it retries until retry_timeout, and then asks the standbys (failsafe_mode)."""
     try:
         return lease_keepalive(*args, **options)
     except etcd3.Unknown as error:
         logging.getLogger(__name__).warning("Retrying the lease renewal after %r", error)
-        raise etcd3.Unavailable(etcd3.Unavailable.code, error.error, error.status) from error
+        raise etcd3.DeadlineExceeded(etcd3.DeadlineExceeded.code, error.error, error.status) from error
 
 
 def ignore_slot(handler: Any, cluster: Any, name: str) -> bool:
