@@ -203,8 +203,8 @@ void cli_address_check(struct cli_local *h, const char *address)
                       ntohl(v4.s_addr) >> 28 < 0xe; /* no multicast and no broadcast */
     if (is_for_this_host_only(address) || (place != PLACE_LINK && !may_be_nat)) {
         cli_local_lack(h,
-                       "%s is no address of this host that other hosts can reach. Name "
-                       "one with --address.",
+                       "%s is not an address of this host that other hosts can reach. "
+                       "Name one with --address.",
                        address);
         return;
     }
