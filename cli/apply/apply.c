@@ -38,7 +38,8 @@ static int plan_and_review(struct cli_applying *a, bool *out_files_differ)
     if (status != CLI_DONE) {
         return status;
     }
-    return cli_folders_check(a->s, a->sources.stack.folders, out_files_differ);
+    return cli_folders_check(a->s, a->sources.stack.folders, a->sources.stack.scans,
+                             out_files_differ);
 }
 
 /* Also without a change, because the masters may have lost an image. */
@@ -68,8 +69,11 @@ static int upload_folders(struct cli_applying *a)
             (struct cli_folder_users){json_object_get(stack->group, "apps"), jobs,
                                       stack->cluster.apps, stack->cluster.jobs};
     }
+    /* An upload needs a new scan, because the user may have edited files during a build.
+     */
+    const struct cli_scans *scans = a->has_sent_files ? NULL : stack->scans;
     int status =
-        cli_folders_bring(a->s, stack->folders,
+        cli_folders_bring(a->s, stack->folders, scans,
                           (struct cli_permit){cli_turn_confirm, &a->turn}, &a->staging);
     a->staging.users = (struct cli_folder_users){0};
     return status;

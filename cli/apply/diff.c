@@ -63,7 +63,8 @@ static void print_diff_text(struct cli_applying *a, bool has_same_files)
 static int show_plan_as_diff(struct cli_applying *a)
 {
     bool files_differ = false;
-    int status = cli_folders_check(a->s, a->sources.stack.folders, &files_differ);
+    int status = cli_folders_check(a->s, a->sources.stack.folders, a->sources.stack.scans,
+                                   &files_differ);
     bool differs = differs_from_files(a) || files_differ;
     json_t *jobs = json_object_get(a->job_diff, "jobs");
     if (json_array_size(jobs) > 0) {

@@ -24,6 +24,13 @@
 
 #define CONVERTED_MAX ((size_t)512 * 1024 * 1024)
 
+/* The argument of the callbacks that read the checkout. */
+struct local_reading {
+    struct cmp_choice *choice;
+    json_t *inputs;
+    struct cli_scans *scans;
+};
+
 static int list_folder(const char *path, struct mu_buf *out)
 {
     struct dirent **entries;
@@ -47,7 +54,7 @@ static int
 read_local_path(void *arg, const char *path, struct mu_buf *out, bool *out_is_folder)
 {
     struct stat st;
-    json_t *inputs = arg;
+    json_t *inputs = ((struct local_reading *)arg)->inputs;
     const json_t *known = json_object_get(inputs, path);
     *out_is_folder =
         strcmp(path, "-") != 0 && stat(path, &st) == 0 && S_ISDIR(st.st_mode);
@@ -76,6 +83,12 @@ static unsigned find_local_path(void *arg, const char *path, struct mu_buf *out)
     return real != NULL && stat(real, &st) == 0 && mu_buf_puts(out, real) == 0
                ? st.st_mode
                : 0;
+}
+
+static json_t *scan_local_path(void *arg, const json_t *order)
+{
+    struct local_reading *local = arg;
+    return cli_folder_scan(&local->scans, order);
 }
 
 static bool has_any_key(const json_t *object, const char *const *keys, size_t count)
@@ -118,17 +131,19 @@ static void choose_preview(void *arg, const char *group, struct cmp_preview *out
 
 static json_t *pack_local_path(void *arg, const json_t *order)
 {
-    struct cmp_choice *c = arg;
+    const struct local_reading *local = arg;
+    struct cmp_choice *c = local->choice;
     json_t *pack = NULL;
     if (c->status == CLI_DONE) {
-        c->status = cli_images_pack(c->s, c->images, order, &pack);
+        c->status = cli_images_pack(c->s, c->images, local->scans, order, &pack);
     }
     return pack;
 }
 
 static char *name_local_pack(void *arg, const struct cli_pack_use *use)
 {
-    return cli_images_name_pack(((struct cmp_choice *)arg)->images, use);
+    const struct local_reading *local = arg;
+    return cli_images_name_pack(local->choice->images, use);
 }
 
 /* A warning that many places get is printed once. */
@@ -209,13 +224,14 @@ static int read_stack(struct cli_session *s,
     }
     mu_auto_free char *folder = getcwd(NULL, 0);
     struct cmp_choice choice = {.s = s, .images = images, .status = CLI_DONE};
-    const struct cmp_packer packer = {&choice, pack_local_path, name_local_pack};
-    const struct cmp_world world = {inputs,
+    struct local_reading local = {.choice = &choice, .inputs = inputs};
+    const struct cmp_packer packer = {&local, pack_local_path, name_local_pack};
+    const struct cmp_world world = {&local,
                                     read_local_path,
                                     find_local_path,
                                     (const char *const *)environ,
                                     folder != NULL ? folder : "/",
-                                    cli_folder_scan,
+                                    scan_local_path,
                                     images != NULL ? &packer : NULL};
     struct cmp_request request = {
         .name = cli_value(&s->args, CLI_NAME),
@@ -247,6 +263,7 @@ static int read_stack(struct cli_session *s,
     const char *message;
     const json_t *nothing;
     cmp_translate(&world, &request, images != NULL, &result);
+    result.stack.scans = local.scans;
     if (choice.status != CLI_DONE || restarting != NULL) {
         /* They may be of the wrong form, or the first call has printed them. */
         (void)json_object_clear(result.warnings);

@@ -2,6 +2,7 @@
 #include "cli/compose/stack.h"
 
 #include "cli/fields.h"
+#include "cli/volumes/scan.h"
 #include "os/beyond_posix.h"
 
 void cli_stack_init(struct cli_stack *stack)
@@ -44,6 +45,7 @@ void cli_stack_release(struct cli_stack *stack)
     cmp_provenance_release(&stack->provenance);
     json_decref(stack->digests);
     json_decref(stack->folders);
+    cli_scans_destroy(stack->scans);
     json_decref(stack->holder_hosts);
     json_decref(stack->temporary_paths);
     json_decref(stack->fresh_volumes);

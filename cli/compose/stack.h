@@ -52,6 +52,8 @@ struct cmp_preview {
     bool keeps[CMP_PREVIEW_FEATURES];
 };
 
+struct cli_scans;
+
 struct cli_stack {
     json_t *group; /* the definition of a group, with absolute ids */
     /* A name -> the value in Base64, which must be stored and never shown. The values are
@@ -77,6 +79,7 @@ struct cli_stack {
      *   writtenFiles   the keys are the files with writable mounts of their own
      *   readOnly, maxBytes */
     json_t *folders;
+    struct cli_scans *scans; /* owned; see cli/volumes/scan.h */
     json_t *holder_hosts;    /* a new holder's id -> the host that must get its volumes */
     json_t *temporary_paths; /* an app's id -> the paths whose data may end with a task */
     json_t *fresh_volumes;   /* Docker Compose's name of a new volume -> Muster's name */

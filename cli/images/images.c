@@ -330,6 +330,7 @@ int cli_images_prefers_build(struct cli_session *s,
 
 int cli_images_pack(struct cli_session *s,
                     struct cli_images *all,
+                    const struct cli_scans *scans,
                     const json_t *order,
                     json_t **out)
 {
@@ -345,7 +346,8 @@ int cli_images_pack(struct cli_session *s,
         if (fd < 0) {
             return CLI_FAILED;
         }
-        (void)json_object_set_new_nocheck(all->local, key, cli_pack_write(fd, order));
+        (void)json_object_set_new_nocheck(all->local, key,
+                                          cli_pack_write(fd, scans, order));
     }
     *out = json_object_get(all->local, key);
     return CLI_DONE;

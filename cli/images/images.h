@@ -12,6 +12,7 @@
 #include <jansson.h>
 
 struct cli_planned_build;
+struct cli_scans;
 struct cli_session;
 
 struct cli_images {  /* zeroed: none */
@@ -57,6 +58,7 @@ int cli_images_prefers_build(struct cli_session *s,
  * have no image store. */
 int cli_images_pack(struct cli_session *s,
                     struct cli_images *all,
+                    const struct cli_scans *scans,
                     const json_t *order,
                     json_t **out);
 

@@ -209,13 +209,13 @@ static json_t *list_packed_ignored(const struct packing *p)
     return list;
 }
 
-json_t *cli_pack_write(int fd, const json_t *order)
+json_t *cli_pack_write(int fd, const struct cli_scans *scans, const json_t *order)
 {
     struct mu_error err;
     struct packing p = {
         .order = order, .fd = fd, .layers = json_array(), .keys = json_array()};
     mu_buf_init(&p.layer, PLUG_PACKED_LAYER_MAX);
-    cli_scan_read(order, &p.scan);
+    cli_scan_read(scans, order, &p.scan);
     (void)stat(cli_text(order, "project"), &p.project); /* the Compose file lies there */
     (void)stat(p.scan.end.folder, &p.top); /* a missing directory has no entries */
     p.suspects = cli_suspected_keys(&p.scan, p.top.st_mode,

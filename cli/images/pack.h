@@ -9,6 +9,8 @@
 
 #include <jansson.h>
 
+struct cli_scans;
+
 /* The `image_id` of a pack in the masters' list. */
 #define CLI_PACK_ID "files"
 
@@ -22,7 +24,7 @@
  *   "ignored"       the first few of the outermost packed paths that git ignores
  *   "folder"        as in `order`
  *   "error"         a sentence, if the pack is unusable */
-json_t *cli_pack_write(int fd, const json_t *order);
+json_t *cli_pack_write(int fd, const struct cli_scans *scans, const json_t *order);
 /* Append a manifest for one mount of the pack. `points` has the paths below it that other
  * mounts cover, with true if the blob must bring that directory. Returns a new list as
  * cli_archive_read() does, or NULL if the file cannot be written. */

@@ -91,7 +91,7 @@ static int post_orders(struct cli_end *e)
     return status;
 }
 
-static int send_orders(struct cli_end *e, struct cli_entries *out)
+int cli_end_collect(struct cli_end *e, struct cli_entries *out)
 {
     mu_buf_release(&e->answer);
     e->answer = (struct mu_buf){.max = VF_ANSWER_MAX};
@@ -123,7 +123,7 @@ static int send_orders(struct cli_end *e, struct cli_entries *out)
 
 int cli_end_flush(struct cli_end *e)
 {
-    return send_orders(e, NULL);
+    return cli_end_collect(e, NULL);
 }
 
 void cli_end_queue(struct cli_end *e, const struct vf_entry *order)
@@ -144,7 +144,7 @@ int cli_end_ask(struct cli_end *e, const struct vf_entry *order, struct cli_entr
 {
     size_t count = out->count;
     cli_end_queue(e, order);
-    if (send_orders(e, out) == CLI_DONE && order->kind != VF_LIST &&
+    if (cli_end_collect(e, out) == CLI_DONE && order->kind != VF_LIST &&
         out->count == count) {
         cli_error(e->s, "The agent's answer is incomplete.");
         e->status = CLI_FAILED;

@@ -52,8 +52,10 @@ int cli_end_order(struct cli_end *e, const struct vf_entry *order);
 int cli_end_flush(struct cli_end *e);
 /* Queue an order whose answer the next cli_end_ask() appends too. */
 void cli_end_queue(struct cli_end *e, const struct vf_entry *order);
-/* Send the queued orders and this one. Append the answers. Their `data` is valid until
- * the end's next order. */
+/* Send the queued orders, and append the responses. Their `data` is valid until the end's
+ * next order. */
+int cli_end_collect(struct cli_end *e, struct cli_entries *out);
+/* The same, with one more order. */
 int cli_end_ask(struct cli_end *e, const struct vf_entry *order, struct cli_entries *out);
 /* Append the entries of a directory, with their whole paths. Muster's own files in the
  * top directory are left out. */

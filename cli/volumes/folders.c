@@ -19,13 +19,14 @@ enum { NAMED_MAX = 10, STATS_MAX = 256 };
 struct folder_sync {
     struct cli_session *s;
     const json_t *folder;
+    const struct cli_scans *earlier_scans;
     struct cli_scan *scan;
     struct cli_end remote;
     struct cli_stage stage;
     struct mu_buf record; /* as the volume has it */
     char record_hash[VF_HASH_SIZE];
     struct cli_entries sent;  /* of the record */
-    struct cli_entries there; /* the volume's version of all paths */
+    struct cli_entries there; /* the volume's version of the unsettled paths */
     struct cli_entries plan;  /* the next record. VF_ABSENT in `hash`: the path goes */
     struct cli_entries moves; /* the orders for the paths that change */
     /* Of the sent paths that the checkout lacks: */
@@ -93,8 +94,7 @@ static bool is_tracked_file(const struct folder_sync *y, const struct vf_entry *
     return sent != NULL && sent->is_tracked && is_hash(sent->hash, e->hash);
 }
 
-/* Fill `plan` with all paths, and `there` with their versions in the same order. */
-static int look_at_volume(struct folder_sync *y)
+static void list_planned_paths(struct folder_sync *y)
 {
     for (size_t i = 0; i < y->scan->entries.count; i++) {
         struct vf_entry e = y->scan->entries.v[i];
@@ -115,20 +115,39 @@ static int look_at_volume(struct folder_sync *y)
         }
     }
     cli_entries_sort(&y->plan);
+}
+
+/* Whether a finished deploy has sent exactly this version. plan_path() then leaves the
+ * path alone, whatever a service has done to it, so the agent need not read it. */
+static bool is_settled_path(const struct folder_sync *y, const struct vf_entry *e)
+{
+    const struct vf_entry *sent = cli_entries_find(&y->sent, e->path);
+    return sent != NULL && !is_hash(e->hash, VF_ABSENT) && is_hash(sent->hash, e->hash) &&
+           is_hash(sent->was, e->hash) && sent->mode == e->mode && sent->uid == e->uid &&
+           sent->gid == e->gid && sent->offset == (e->mode & S_IXUSR);
+}
+
+/* Fill `there`, in the order of `plan`. */
+static int look_at_volume(struct folder_sync *y)
+{
+    size_t count = 0;
     for (size_t i = 0; i < y->plan.count; i++) {
+        if (is_settled_path(y, &y->plan.v[i])) {
+            continue;
+        }
         const struct vf_entry order = {
             .kind = VF_STAT, .hash = VF_ABSENT, .path = y->plan.v[i].path};
+        count++;
         if (y->remote.volume == NULL) {
             MU_VEC_PUSH(&y->there, order);
-        } else if (i + 1 < y->plan.count && (i + 1) % STATS_MAX != 0) {
+        } else if (count % STATS_MAX != 0) {
             cli_end_queue(&y->remote, &order);
         } else {
             (void)cli_end_ask(&y->remote, &order, &y->there);
         }
     }
-    return y->remote.status != CLI_DONE      ? y->remote.status
-           : y->there.count != y->plan.count ? CLI_FAILED
-                                             : CLI_DONE;
+    int status = cli_end_collect(&y->remote, &y->there);
+    return status == CLI_DONE && y->there.count != count ? CLI_FAILED : status;
 }
 
 /* Whether a directory takes the place of what blocks the path. */
@@ -302,15 +321,19 @@ plan_leftover(struct folder_sync *y, struct vf_entry *e, const struct vf_entry *
 static int make_plan(struct folder_sync *y)
 {
     int status = y->remote.volume != NULL ? read_record(y) : CLI_DONE;
+    list_planned_paths(y);
     status = status != CLI_DONE ? status : look_at_volume(y);
     find_deletable(y);
+    const struct vf_entry *there = y->there.v;
     for (size_t i = 0; status == CLI_DONE && i < y->plan.count; i++) {
         struct vf_entry *e = &y->plan.v[i];
-        if (is_hash(e->hash, VF_ABSENT) &&
-            cli_entries_find(&y->deletable, e->path) == NULL) {
-            plan_leftover(y, e, &y->there.v[i]);
+        if (is_settled_path(y, e)) {
+            plan_path(y, e, e);
+        } else if (is_hash(e->hash, VF_ABSENT) &&
+                   cli_entries_find(&y->deletable, e->path) == NULL) {
+            plan_leftover(y, e, there++);
         } else {
-            plan_path(y, e, &y->there.v[i]);
+            plan_path(y, e, there++);
         }
     }
     if (y->conflict_count > 0) {
@@ -594,7 +617,7 @@ static int sync_folder(struct folder_sync y,
 {
     struct cli_session *s = y.s;
     struct cli_scan scan;
-    cli_scan_read(folder, &scan);
+    cli_scan_read(y.earlier_scans, folder, &scan);
     scan.end.s = s;
     y.folder = folder;
     y.scan = &scan;
@@ -625,12 +648,15 @@ static int sync_folder(struct folder_sync y,
 
 static int sync_folders(struct cli_session *s,
                         const json_t *folders,
+                        const struct cli_scans *scans,
                         struct cli_permit permit,
                         struct cli_staging *staging,
                         bool *out_differ)
 {
-    const struct folder_sync y = {
-        .s = s, .remote = {.s = s, .permit = permit}, .stage.staging = staging};
+    const struct folder_sync y = {.s = s,
+                                  .earlier_scans = scans,
+                                  .remote = {.s = s, .permit = permit},
+                                  .stage.staging = staging};
     json_auto_t *answer = NULL;
     int status =
         json_array_size(folders) > 0 ? cli_get(s, "/muster/volumes", &answer) : CLI_DONE;
@@ -641,19 +667,23 @@ static int sync_folders(struct cli_session *s,
     return status;
 }
 
-int cli_folders_check(struct cli_session *s, const json_t *folders, bool *out_differ)
+int cli_folders_check(struct cli_session *s,
+                      const json_t *folders,
+                      const struct cli_scans *scans,
+                      bool *out_differ)
 {
-    return sync_folders(s, folders, (struct cli_permit){0}, NULL, out_differ);
+    return sync_folders(s, folders, scans, (struct cli_permit){0}, NULL, out_differ);
 }
 
 int cli_folders_bring(struct cli_session *s,
                       const json_t *folders,
+                      const struct cli_scans *scans,
                       struct cli_permit permit,
                       struct cli_staging *staging)
 {
     json_decref(staging->sealed); /* of an attempt that has started over */
     staging->sealed = json_array();
-    int status = sync_folders(s, folders, permit, staging, NULL);
+    int status = sync_folders(s, folders, scans, permit, staging, NULL);
     if (status != CLI_DONE) {
         cli_hint(s, "No service is changed, but some files may have arrived. It is safe "
                     "to repeat the command.");

@@ -14,12 +14,18 @@
 
 #include "cli/volumes/staging.h"
 
+struct cli_scans;
+
 /* Say what would travel, and name the conflicts. Changes nothing. */
-int cli_folders_check(struct cli_session *s, const json_t *folders, bool *out_differ);
+int cli_folders_check(struct cli_session *s,
+                      const json_t *folders,
+                      const struct cli_scans *scans,
+                      bool *out_differ);
 /* The volumes must exist. Files that can wait for the release are only staged, so call
  * cli_staging_confirm() after its commit. With empty staging->users, none can. */
 int cli_folders_bring(struct cli_session *s,
                       const json_t *folders,
+                      const struct cli_scans *scans,
                       struct cli_permit permit,
                       struct cli_staging *staging);
 

@@ -212,7 +212,7 @@ static void check_size(struct cli_scan *scan, const json_t *folder)
             &scan->end.arena, "'%s' has more than %" PRId64 " MiB to send.",
             cli_end_join(&scan->end, scan->end.folder, cli_text(folder, "only")),
             most >> 20);
-    } else if (scan->entries.count >= SCANNED_MAX) {
+    } else if (scan->entries.count + scan->end.order_count >= SCANNED_MAX) {
         scan->error = mu_arena_printf(
             &scan->end.arena,
             "'%s' has more than 200,000 paths to send. Put them into the image.",
@@ -304,10 +304,9 @@ static void scan_directory(struct cli_scan *scan,
             ask_git(scan, e->path, counted); /* a submodule */
         }
         scan->file_count += e->kind != VF_DIRECTORY;
-        (void)cli_end_ask(&scan->end,
-                          &(struct vf_entry){.kind = VF_STAT, .path = e->path},
-                          &scan->entries);
+        cli_end_queue(&scan->end, &(struct vf_entry){.kind = VF_STAT, .path = e->path});
     }
+    (void)cli_end_collect(&scan->end, &scan->entries);
     MU_VEC_RELEASE(&all);
 }
 
@@ -385,9 +384,76 @@ void cli_scan_settle_mode(const struct cli_scan *scan,
                                   json_is_true(json_object_get(folder, "readOnly")));
 }
 
-void cli_scan_read(const json_t *folder, struct cli_scan *out)
+/* ---- reusing a scan ---- */
+
+struct cli_scans {
+    struct cli_scans *next;
+    json_t *rules;
+    struct cli_scan scan;
+};
+
+/* The fields of `folder` that a scan depends on. */
+static json_t *copy_scan_rules(const json_t *folder)
 {
-    scan_checkout(folder, out);
+    static const char *const keys[] = {"folder",       "only",       "skip",
+                                       "sendsIgnored", "sendsBelow", "maxBytes"};
+    json_t *rules = json_object();
+    for (size_t i = 0; i < MU_COUNT_OF(keys); i++) {
+        (void)json_object_set_new(rules, keys[i],
+                                  json_deep_copy(json_object_get(folder, keys[i])));
+    }
+    return rules;
+}
+
+static const struct cli_scan *add_scan(struct cli_scans **io_scans, const json_t *folder)
+{
+    struct cli_scans *first = mu_xcalloc(1, sizeof(*first));
+    first->next = *io_scans;
+    first->rules = copy_scan_rules(folder);
+    scan_checkout(first->rules, &first->scan);
+    *io_scans = first;
+    return &first->scan;
+}
+
+void cli_scans_destroy(struct cli_scans *scans)
+{
+    while (scans != NULL) {
+        struct cli_scans *next = scans->next;
+        cli_scan_release(&scans->scan);
+        json_decref(scans->rules);
+        free(scans);
+        scans = next;
+    }
+}
+
+/* The copy borrows the strings. */
+static void copy_scan(const struct cli_scan *scan, struct cli_scan *out)
+{
+    *out = *scan;
+    out->end = (struct cli_end){.folder = scan->end.folder};
+    out->entries = (struct cli_entries){0};
+    for (size_t i = 0; i < scan->entries.count; i++) {
+        MU_VEC_PUSH(&out->entries, scan->entries.v[i]);
+    }
+    json_incref(out->ignored);
+    json_incref(out->tracked);
+    json_incref(out->omitted);
+    json_incref(out->withheld);
+}
+
+void cli_scan_read(const struct cli_scans *earlier,
+                   const json_t *folder,
+                   struct cli_scan *out)
+{
+    json_auto_t *rules = copy_scan_rules(folder);
+    while (earlier != NULL && !json_equal(earlier->rules, rules)) {
+        earlier = earlier->next;
+    }
+    if (earlier != NULL) {
+        copy_scan(&earlier->scan, out);
+    } else {
+        scan_checkout(folder, out);
+    }
     for (size_t i = 0; i < out->entries.count; i++) {
         cli_scan_settle_mode(out, folder, &out->entries.v[i]);
     }
@@ -453,13 +519,12 @@ static json_t *encode_scan(const struct cli_scan *scan)
                      json_string_nocheck(scan->error));
 }
 
-json_t *cli_folder_scan(void *arg, const json_t *folder)
+json_t *cli_folder_scan(struct cli_scans **io_scans, const json_t *folder)
 {
     /* Docker makes a missing folder like this. */
     struct stat st = {.st_mode = S_IFDIR | 0755};
     bool exists = stat(cli_text(folder, "folder"), &st) == 0;
     json_auto_t *top = encode_rights(st.st_mode, st.st_uid, st.st_gid);
-    (void)arg;
     if (json_is_true(json_object_get(folder, "onlyTop"))) {
         /* git is asked only if its response matters. */
         if (cli_mode_to_deploy(st.st_mode, true, false) != st.st_mode) {
@@ -470,10 +535,7 @@ json_t *cli_folder_scan(void *arg, const json_t *folder)
         return exists ? json_pack("{sOsI}", "top", top, "bytes", (json_int_t)st.st_size)
                       : NULL;
     }
-    struct cli_scan scan;
-    scan_checkout(folder, &scan);
-    json_t *result = encode_scan(&scan);
+    json_t *result = encode_scan(add_scan(io_scans, folder));
     (void)json_object_set(result, "top", top);
-    cli_scan_release(&scan);
     return result;
 }

@@ -28,8 +28,17 @@ void cli_scan_settle_mode(const struct cli_scan *scan,
                           const json_t *folder,
                           struct vf_entry *e);
 
-/* A missing folder has no entries. The caller releases `out` in any case. */
-void cli_scan_read(const json_t *folder, struct cli_scan *out);
+/* The scans of one translation, as a list. NULL is the empty list. The later steps of the
+ * command reuse them. They are never stored, so each command reads the content of every
+ * file and need not trust timestamps. */
+struct cli_scans;
+void cli_scans_destroy(struct cli_scans *scans);
+
+/* Scan the folder, unless `earlier` has its scan. That list must outlive `out`. A missing
+ * folder has no entries. The caller releases `out` in any case. */
+void cli_scan_read(const struct cli_scans *earlier,
+                   const json_t *folder,
+                   struct cli_scan *out);
 void cli_scan_release(struct cli_scan *scan);
 /* Whether the path is none of the project's: it is data, or not the one file. */
 bool cli_scan_skips(const json_t *folder, const char *path);
@@ -38,7 +47,7 @@ bool cli_scan_omits(const struct cli_scan *scan, const char *path);
 /* Remove the paths that git ignores from the list, or all paths if git cannot tell. They
  * need not exist. */
 void cli_scan_drop_ignored(const struct cli_scan *scan, struct cli_entries *paths);
-/* For `scan` of struct cmp_world. The result has:
+/* For `scan` of struct cmp_world. Adds the scan to *io_scans. The result has:
  *   "top"      the folder's st_mode as "mode", and its "owner". With "onlyTop" in
  *              `folder`, that is all, and the path may be a file
  *   "entries"  the same for all paths of a small folder, with "path", "link", and
@@ -47,7 +56,7 @@ void cli_scan_drop_ignored(const struct cli_scan *scan, struct cli_entries *path
  *   "plainHash"  the hash without the extra ones
  *   "withheld", "isTooLarge", "error"  see struct cli_scan
  * The modes are still the checkout's, with "isTracked" for cli_mode_to_deploy(). */
-json_t *cli_folder_scan(void *arg, const json_t *folder);
+json_t *cli_folder_scan(struct cli_scans **io_scans, const json_t *folder);
 
 /* Whether git gives a file or folder this mode, with the umask 022 or 002. */
 static inline bool cli_mode_is_usual(int64_t mode)

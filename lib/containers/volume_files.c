@@ -1,6 +1,7 @@
 /* See volume_files.h. */
 #include "containers/volume_files.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -44,6 +45,22 @@ void vf_encode(const struct vf_entry *e, struct mu_buf *out)
     (void)mu_buf_append(out, e->len > 0 ? e->data : "", e->len);
 }
 
+/* Copy the next word, and move past it. A longer word continues in the next call. */
+static bool vf_next_word(const char **io_at, char *out, size_t size)
+{
+    const char *at = *io_at;
+    size_t len = 0;
+    while (isspace((unsigned char)*at)) {
+        at++;
+    }
+    while (len + 1 < size && *at != '\0' && !isspace((unsigned char)*at)) {
+        out[len++] = *at++;
+    }
+    out[len] = '\0';
+    *io_at = at;
+    return len > 0;
+}
+
 bool vf_decode(const char **io_at, const char *end, struct vf_entry *out)
 {
     const char *at = *io_at, *texts[3];
@@ -64,18 +81,17 @@ bool vf_decode(const char **io_at, const char *end, struct vf_entry *out)
     word += e.is_extra;
     for (size_t i = 0; i < PLUG_COUNT_OF(numbers); i++) {
         char number[24];
-        int used = 0;
-        if (sscanf(word, "%23s%n", number, &used) != 1 ||
+        if (!vf_next_word(&word, number, sizeof(number)) ||
             mu_parse_i64(number, numbers[i], NULL) < 0) {
             return false;
         }
-        word += used;
     }
-    char options[8] = "";
-    if (sscanf(word, "%16s %16s %7s", e.hash, e.was, options) < 2 || len < 0 ||
-        len > end - at) {
+    if (!vf_next_word(&word, e.hash, sizeof(e.hash)) ||
+        !vf_next_word(&word, e.was, sizeof(e.was)) || len < 0 || len > end - at) {
         return false;
     }
+    char options[8];
+    (void)vf_next_word(&word, options, sizeof(options)); /* most entries have none */
     e.len = (size_t)len;
     e.is_in_place = options[0] == 'i';
     e.is_tracked = strchr(options, 't') != NULL;
@@ -90,6 +106,10 @@ bool vf_decode(const char **io_at, const char *end, struct vf_entry *out)
 struct vf_place {
     const char *directory; /* the path of `top` */
     int top, dir;
+    /* The first walked_len bytes of `walked` are the path of `dir`, with a final slash.
+     * With a length of 0, the next walk starts at `top`. */
+    const char *walked;
+    size_t walked_len;
     char name[NAME_MAX + 1]; /* in `dir`. "." for the top directory */
     struct mu_buf *out;
     const atomic_bool *is_abandoned;
@@ -177,12 +197,24 @@ static bool vf_is_part(const char *name)
     return strncmp(name, VF_PART, strlen(VF_PART)) == 0 && strchr(name, '/') == NULL;
 }
 
+static void vf_leave_directory(struct vf_place *p)
+{
+    vf_close(&p->dir);
+    p->dir = -1;
+    p->walked_len = 0;
+}
+
 /* Open the directory above the path. The caller closes p->dir in any case. */
 static int vf_walk(struct vf_place *p, const char *path, bool makes)
 {
-    p->dir = vf_open_directory(p->top, ".");
+    if (p->walked_len == 0 || strncmp(path, p->walked, p->walked_len) != 0) {
+        vf_leave_directory(p);
+        p->dir = vf_open_directory(p->top, ".");
+    }
+    const char *at = path + p->walked_len;
+    p->walked_len = 0;
     memcpy(p->name, ".", sizeof("."));
-    for (const char *at = path; p->dir >= 0 && path[0] != '\0'; at++) {
+    for (; p->dir >= 0 && path[0] != '\0'; at++) {
         size_t len = strcspn(at, "/");
         if (len > NAME_MAX || (len <= 2 && strspn(at, ".") == len)) {
             return -EINVAL;
@@ -190,6 +222,8 @@ static int vf_walk(struct vf_place *p, const char *path, bool makes)
         (void)snprintf(p->name, sizeof(p->name), "%.*s", (int)len, at);
         at += len;
         if (*at == '\0') {
+            p->walked = path;
+            p->walked_len = (size_t)(at - path) - len;
             break;
         }
         /* If another copy has removed a part, it must not come back without its files. */
@@ -494,6 +528,7 @@ static int vf_swap(struct vf_place *p)
 static int vf_walk_to_record(struct vf_place *p)
 {
     struct plug_sent_places at;
+    vf_leave_directory(p);
     plug_sent_put_aside(p->directory);
     if (!plug_sent_is_aside(p->directory, &at)) {
         return vf_walk(p, PLUG_SENT, false);
@@ -572,6 +607,36 @@ static const char *vf_reason(int rc)
                               : mu_strerror(rc);
 }
 
+/* A series of reads in one directory opens it once. */
+static int vf_run_order(struct vf_place *p, const struct vf_entry *order)
+{
+    if (order->kind == VF_STAT || order->kind == VF_READ) {
+        return vf_carry_out(p, order);
+    }
+    vf_leave_directory(p);
+    int rc = vf_carry_out(p, order);
+    vf_leave_directory(p);
+    return rc;
+}
+
+static int
+vf_run_orders(struct vf_place *p, const char *orders, size_t len, struct mu_error *err)
+{
+    for (const char *at = orders; at < orders + len;) {
+        struct vf_entry order;
+        if (!vf_decode(&at, orders + len, &order)) {
+            return mu_fail(err, -EINVAL, "an order is malformed");
+        }
+        int rc = p->budget != NULL ? vf_admit(p, &order) : 0;
+        rc = rc < 0 ? rc : vf_run_order(p, &order);
+        rc = rc == 0 && !mu_buf_ok(p->out) ? -E2BIG : rc;
+        if (rc < 0) {
+            return mu_fail(err, rc, "'%.150s': %s", order.path, vf_reason(rc));
+        }
+    }
+    return 0;
+}
+
 static int
 vf_run_at(struct vf_place start, const char *orders, size_t len, struct mu_error *err)
 {
@@ -580,23 +645,11 @@ vf_run_at(struct vf_place start, const char *orders, size_t len, struct mu_error
         int rc = -errno;
         return mu_fail(err, rc, "%s", mu_strerror(rc));
     }
-    for (const char *at = orders; at < orders + len;) {
-        struct vf_entry order;
-        struct vf_place p = start;
-        p.top = top;
-        p.dir = -1;
-        if (!vf_decode(&at, orders + len, &order)) {
-            return mu_fail(err, -EINVAL, "an order is malformed");
-        }
-        int rc = p.budget != NULL ? vf_admit(&p, &order) : 0;
-        rc = rc < 0 ? rc : vf_carry_out(&p, &order);
-        vf_close(&p.dir);
-        rc = rc == 0 && !mu_buf_ok(p.out) ? -E2BIG : rc;
-        if (rc < 0) {
-            return mu_fail(err, rc, "'%.150s': %s", order.path, vf_reason(rc));
-        }
-    }
-    return 0;
+    start.top = top;
+    start.dir = -1;
+    int rc = vf_run_orders(&start, orders, len, err);
+    vf_leave_directory(&start);
+    return rc;
 }
 
 int vf_run(const char *directory,

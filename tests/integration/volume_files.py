@@ -1,7 +1,9 @@
 """Files travel into persistent volumes and out of them: copies, a project's folders, and an image's files. Run under with-dockerd."""
+import ctypes
 import json
 import os
 import shutil
+import struct
 import subprocess
 import urllib.parse
 
@@ -194,7 +196,41 @@ def an_empty_volume_gets_the_files_of_the_image():
         check("/root" not in str(c.get("/v1/jobs/shop.job")["labels"]), "but not with nocopy")
 
 
+def count_reads(paths, action):
+    """How often any process opens and reads each file during action()."""
+    in_access, in_close_nowrite = 0x1, 0x10  # the kernel merges reads, unless a close separates them
+    libc = ctypes.CDLL(None)
+    with open(libc.inotify_init1(os.O_NONBLOCK), "rb", buffering=0) as queue:
+        watches = [libc.inotify_add_watch(queue.fileno(), bytes(path), in_access | in_close_nowrite) for path in paths]
+        check(min(watches) > 0, "inotify watches the files", watches)
+        action()
+        events = [event[:2] for event in struct.iter_unpack("iIII", queue.read(65536) or b"")]
+    return [events.count((watch, in_access)) for watch in watches]
+
+
+def an_unchanged_file_is_read_once_and_no_timestamp_hides_a_change():
+    with Cluster() as c:
+        def apply():
+            muster(c, "apply", "-f", c.dir / "compose.yaml", "--name=shop", "--network=private")
+
+        web = {"image": "busybox", "scale": 0, "network_mode": "none", "volumes": ["./site:/site"]}
+        site, files = c.dir / "site", {name: name for name in ("a/b/page", "a/page", "ab/page", "page")}
+        put(c.dir, {"compose.yaml": json.dumps({"services": {"web": web}})})
+        put(site, files)
+        apply()
+        volume = directory(c, "dir-")
+        reads = count_reads([site / "a/page", volume / "a/page"], apply)
+        check(reads == [1, 0], "the CLI reads the file once, and the agent never", reads)
+        for name in files:
+            before = (site / name).stat()
+            put(site, {name: name.upper()})
+            os.utime(site / name, ns=(before.st_atime_ns, before.st_mtime_ns))
+        apply()
+        check(all((volume / name).read_text() == name.upper() for name in files), "a change with the same size and time arrives", texts(volume))
+
+
 if __name__ == "__main__":
     cluster.main(a_copy_keeps_everything_and_stays_in_the_volume, files_need_the_right_to_change_the_app,
                  *cluster.if_docker(apply_brings_a_folder_and_keeps_the_changes_of_the_service),
+                 *cluster.if_docker(an_unchanged_file_is_read_once_and_no_timestamp_hides_a_change),
                  *cluster.if_docker(an_empty_volume_gets_the_files_of_the_image))
