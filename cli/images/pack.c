@@ -33,6 +33,8 @@ struct packing {
     struct mu_buf layer;
     json_t *layers, *keys, *suspects;
     int guessed;
+    struct cli_entries pieces; /* read ahead, in the order of packing */
+    size_t next_piece;
 };
 
 static void end_pack_layer(struct packing *p)
@@ -117,29 +119,52 @@ static void leave_key_out(struct packing *p, const struct vf_entry *e)
                   "owner", json_sprintf("%" PRId64 ":%" PRId64, e->uid, e->gid)));
 }
 
+/* Read one piece of `first`. If that file is small, read the next small files too. */
+static void
+read_pack_pieces(struct packing *p, const struct vf_entry *first, int64_t offset)
+{
+    enum { FILES_MAX = 64 };
+    struct cli_end *end = &p->scan.end;
+    const struct cli_entries *all = &p->scan.entries;
+    int64_t bytes = 0;
+    for (const struct vf_entry *e = first; e < all->v + all->count; e++) {
+        bytes += e->size;
+        if (e != first && (bytes > VF_PIECE_BYTES || end->order_count == FILES_MAX)) {
+            break;
+        }
+        if (e->kind == VF_FILE) {
+            cli_end_queue(end, &(struct vf_entry){
+                                   .kind = VF_READ, .path = e->path, .offset = offset});
+        }
+    }
+    p->pieces.count = p->next_piece = 0;
+    (void)cli_end_collect(end, &p->pieces); /* end->status keeps a failure */
+}
+
 static bool read_pack_piece(struct packing *p,
                             const struct vf_entry *e,
                             int64_t offset,
                             struct vf_entry *out)
 {
     struct cli_end *end = &p->scan.end;
-    struct cli_entries got = {0};
-    const struct vf_entry order = {.kind = VF_READ, .path = e->path, .offset = offset};
-    bool is_read =
-        cli_end_ask(end, &order, &got) == CLI_DONE && got.v[0].size == e->size &&
-        (got.v[0].len == VF_PIECE_BYTES || offset + (int64_t)got.v[0].len == e->size);
+    if (p->next_piece == p->pieces.count) {
+        read_pack_pieces(p, e, offset);
+    }
+    const struct vf_entry *got =
+        end->status == CLI_DONE ? &p->pieces.v[p->next_piece++] : NULL;
+    bool is_read = got != NULL && got->size == e->size &&
+                   (got->len == VF_PIECE_BYTES || offset + (int64_t)got->len == e->size);
     if (is_read) {
         *out = (struct vf_entry){.kind = VF_PIECE,
                                  .path = pack_part(p, e),
                                  .offset = offset,
-                                 .data = got.v[0].data,
-                                 .len = got.v[0].len};
+                                 .data = got->data,
+                                 .len = got->len};
     } else {
         p->scan.error =
             mu_arena_printf(&end->arena, "'%s' has changed while it was read. Try again.",
                             cli_end_join(end, end->folder, e->path));
     }
-    MU_VEC_RELEASE(&got);
     return is_read;
 }
 
@@ -231,6 +256,7 @@ json_t *cli_pack_write(int fd, const struct cli_scans *scans, const json_t *orde
         p.suspects, "guessed", p.guessed, "ignored", list_packed_ignored(&p), "folder",
         p.scan.end.folder, "error", json_string_nocheck(p.scan.error));
     mu_buf_release(&p.layer);
+    MU_VEC_RELEASE(&p.pieces);
     cli_scan_release(&p.scan);
     return pack;
 }
