@@ -91,8 +91,11 @@ static int shelve(struct fld_shelf *s,
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < plan->count; i++) {
         const struct vf_entry *e = &plan->v[i];
-        struct vf_entry now = fld_look(s->state.directory, e->path, false);
         bool changes = !is_same_hash(e->was, e->hash);
+        if (!changes && labels == NULL) {
+            continue; /* neither the file nor the list is kept */
+        }
+        struct vf_entry now = fld_look(s->state.directory, e->path, false);
         bytes += changes && fld_is_content(e->was) ? now.size : 0;
         if (bytes > FLD_VERSION_BYTES_MAX) {
             rc = mu_fail(err, -EFBIG, "they have more than 1 GiB");
