@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "cli/compose/starts/restarts.h"
+#include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/fields.h"
 #include "cli/session.h"
@@ -139,12 +140,30 @@ static void report_optional_jobs(struct cli_session *s, const json_t *app)
     }
 }
 
+/* The route that lists these apps. It names their top-level group, if they share one. */
+static char *route_listing_apps(const json_t *apps)
+{
+    const char *first = cli_text(json_array_get(apps, 0), "id");
+    const char *end = first[0] != '\0' ? strchr(first + 1, '/') : NULL;
+    size_t i, len = end != NULL ? (size_t)(end - first) : 0;
+    const json_t *app;
+    json_array_foreach (apps, i, app) {
+        if (strncmp(cli_text(app, "id"), first, len + 1) != 0) {
+            len = 0;
+        }
+    }
+    mu_auto_free char *group = mu_xstrndup(first, len);
+    mu_auto_free char *encoded = cli_encode(group);
+    return mu_xasprintf("/muster/apps%s%s", len > 0 ? "?group=" : "", encoded);
+}
+
 void cli_again_report(struct cli_session *s, const struct cli_dry_runs *runs)
 {
     struct cli_reply r;
     size_t i;
     const json_t *row;
-    (void)cli_ask(s, "GET", "/muster/apps", NULL, &r); /* it only adds a warning */
+    mu_auto_free char *path = route_listing_apps(json_object_get(runs->diff, "apps"));
+    (void)cli_ask(s, "GET", path, NULL, &r); /* it only adds a warning */
     json_array_foreach (json_object_get(r.json, "apps"), i, row) {
         const char *id = cli_text(row, "id");
         /* A symptom may be that of the version which this command has replaced. */

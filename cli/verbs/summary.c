@@ -14,7 +14,8 @@
 struct up_summary {
     struct verb *v;
     const struct cli_applied *applied;
-    const json_t *volumes, *jobs;
+    json_t *volumes;
+    const json_t *jobs;
     struct cli_table table;
     bool has_new_relative_path;
 };
@@ -105,6 +106,21 @@ static bool uses_volume_row(const json_t *app, const json_t *volume)
     return cli_is(volume, "app", cli_text(app, "id"));
 }
 
+/* u->volumes begins with the project's volumes, but a service may use those of others. */
+static void add_external_volumes(struct up_summary *u, const json_t *app)
+{
+    size_t i;
+    const json_t *loan;
+    json_array_foreach (json_object_get(json_object_get(app, "definition"), "borrows"), i,
+                        loan) {
+        const char *owner = cli_text(loan, "app");
+        if (cli_find(u->volumes, "app", owner) == NULL) {
+            json_auto_t *response = verb_glance(u->v->s, "/muster/volumes?app=", owner);
+            (void)json_array_extend(u->volumes, json_object_get(response, "volumes"));
+        }
+    }
+}
+
 /* The volumes by their names in the file, and the writable paths of the host. */
 static void add_data_places(struct up_summary *u, const json_t *app, bool is_new)
 {
@@ -164,6 +180,7 @@ static void add_summary_row(struct up_summary *u, const char *service)
     json_auto_t *app = verb_glance(u->v->s, path, "");
     add_state_and_hosts(u, app, change);
     add_urls(u, id);
+    add_external_volumes(u, app);
     add_data_places(u, app, cli_is(change, "action", "create"));
 }
 
@@ -176,7 +193,7 @@ void verb_print_summary(struct verb *v, const struct cli_applied *applied)
                                                 {.title = "DATA", .can_shrink = true}};
     struct cli_session *s = v->s;
     json_auto_t *services = verb_chosen_services(v, !verb_has(v, VERB_NO_DEPS));
-    json_auto_t *volumes = verb_glance(s, "/muster/volumes", "");
+    json_auto_t *volumes = verb_glance(s, "/muster/volumes?app=", v->group);
     json_auto_t *jobs = cli_jobs_below(s, v->group);
     struct up_summary u = {.v = v,
                            .applied = applied,

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "base/alloc.h"
+#include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
@@ -646,6 +647,17 @@ static int sync_folder(struct folder_sync y,
     return status;
 }
 
+/* All folders belong to one project, so their owners share the top-level group. */
+static int get_project_volumes(struct cli_session *s, const json_t *folders, json_t **out)
+{
+    const char *owner = cli_text(json_array_get(folders, 0), "app");
+    owner += owner[0] == '/';
+    mu_auto_free char *group = mu_xstrndup(owner, strcspn(owner, "/"));
+    mu_auto_free char *encoded = cli_encode(group);
+    mu_auto_free char *path = mu_xasprintf("/muster/volumes?app=/%s", encoded);
+    return cli_get(s, path, out);
+}
+
 static int sync_folders(struct cli_session *s,
                         const json_t *folders,
                         const struct cli_scans *scans,
@@ -658,8 +670,8 @@ static int sync_folders(struct cli_session *s,
                                   .remote = {.s = s, .permit = permit},
                                   .stage.staging = staging};
     json_auto_t *answer = NULL;
-    int status =
-        json_array_size(folders) > 0 ? cli_get(s, "/muster/volumes", &answer) : CLI_DONE;
+    int status = json_array_size(folders) > 0 ? get_project_volumes(s, folders, &answer)
+                                              : CLI_DONE;
     for (size_t i = 0; status == CLI_DONE && i < json_array_size(folders); i++) {
         status = sync_folder(y, json_array_get(folders, i),
                              json_object_get(answer, "volumes"), out_differ);

@@ -41,13 +41,15 @@ class Shop(Repository):
         wait(lambda: len(starts()) >= len(expected.split()), f"{expected} have started", every=0.1)
         check(starts() == expected.split(), "each task has the files of its release", starts())
 
-    def apply_with(self, *stops):
+    def apply_with(self, *stops, command=APPLY):
         """Apply through a relay. For each (pattern, action) in turn, call action(process) before the matching request passes."""
-        stops = list(stops)
+        stops, self.requests = list(stops), []
 
         def copy(source, target, is_request):
             with contextlib.suppress(OSError):
                 while data := source.recv(65536):
+                    if is_request:
+                        self.requests += re.findall(rb"GET (\S+) HTTP", data)
                     if is_request and stops and re.search(stops[0][0], data):
                         stops.pop(0)[1](process)
                     if process.returncode is not None:
@@ -65,7 +67,7 @@ class Shop(Repository):
         with socket.create_server(("127.0.0.1", 0)) as server:
             relayed = Repository(self.c, "shop")
             relayed.env["MUSTER_URL"] = f"127.0.0.1:{server.getsockname()[1]}"
-            process = relayed.start(*APPLY.split())
+            process = relayed.start(*command.split())
             threading.Thread(target=relay, daemon=True).start()
             said = process.communicate(timeout=120)[0]
         check(not stops, "the CLI has sent the expected requests", stops, said)
@@ -172,8 +174,18 @@ def a_directory_that_only_a_job_mounts_goes_back():
         check(stored() == "second", "the files of a run stay", stored())
 
 
+def a_deploy_lists_only_the_apps_and_volumes_of_its_project():
+    with Cluster() as c:
+        shop = Shop(c)
+        shop.change(version="2")
+        code, said = shop.apply_with(command="compose up -d --network=private")
+        check(code == 0 and re.search(r"^web .* \./app$", said, re.M), "the summary names the volume", code, said)
+        lists = [path for path in shop.requests if re.match(rb"/muster/(apps|volumes)($|\?)", path)]
+        check(lists and all(b"shop" in path for path in lists), "each list has a filter", lists)
+
+
 if __name__ == "__main__":
-    cluster.main(files_change_only_after_the_commit_and_need_no_client,
+    cluster.main(files_change_only_after_the_commit_and_need_no_client, a_deploy_lists_only_the_apps_and_volumes_of_its_project,
                  *cluster.if_long(a_stage_survives_restarts_and_an_abandoned_one_is_never_placed, a_conflict_after_the_upload_fails_the_release,
                                   a_new_file_with_its_own_mount_is_uploaded_directly, a_directory_that_only_a_job_mounts_goes_back,
                                   an_older_leader_or_agent_gets_a_direct_upload))
