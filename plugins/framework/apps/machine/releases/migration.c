@@ -46,8 +46,9 @@ static bool may_be_running(const struct sched_task *t)
 
 bool migration_is_possible(const struct sched_app *a, const struct mu_app *old)
 {
-    return old != NULL && owns_writable_data(a->def) && !a->def->rolls_back_over_data &&
-           is_newer_image(a->def, old);
+    /* Each row of an app comes here, so the slow parsing of mounts is last. */
+    return old != NULL && a->def != NULL && !a->def->rolls_back_over_data &&
+           is_newer_image(a->def, old) && owns_writable_data(a->def);
 }
 
 struct migration migration_since(const struct sched_app *a, const struct mu_app *old)
@@ -75,7 +76,7 @@ struct migration migration_since(const struct sched_app *a, const struct mu_app 
 
 bool migration_blocks_rollback(const struct sched_app *a)
 {
-    return owns_writable_data(a->def) &&
+    return a->def != NULL && plug_is_compose_service(a->def) &&
            migration_since(a, known_good_newest(a)).state != MIGRATION_NONE;
 }
 
