@@ -11,6 +11,7 @@
 #include "election/driver/roster.h"
 #include "host/host.h"
 #include "master/driver/master_driver.h"
+#include "peers/host_probes.h"
 #include "process/agent_role.h"
 #include "process/backup_setup.h"
 #include "process/plugin_life.h"
@@ -89,14 +90,9 @@ static void make_self(struct roles *r, uint16_t port)
     rt_host_set_master_address(rt->services, address);
 }
 
-static void make_roster(struct roles *r)
+static bool is_host_down(void *arg, const char *hostname)
 {
-    const struct runtime_plugin *election = r->runtime->election;
-    const struct roster_config cfg = {.host = r->host,
-                                      .election = election->plugin->ops,
-                                      .election_instance = election->instance,
-                                      .self = &r->self};
-    r->drivers.roster = roster_create(&cfg);
+    return plug_host_is_down(((const struct roles *)arg)->host, hostname);
 }
 
 static bool has_master_on(void *arg, const char *hostname)
@@ -120,6 +116,7 @@ void master_role_create(struct roles *r)
         .explain_registry = registry_explain_master,
         .explain_arg = rt,
         .has_master_on = has_master_on,
+        .is_host_down = is_host_down,
         .masters_arg = r,
         .watchers = &r->calls.watchers,
         .clock_us = rt_clock_now_us,
@@ -143,7 +140,7 @@ void master_role_create(struct roles *r)
     };
     r->drivers.master = master_driver_create(&cfg);
     r->drivers.candidate = master_driver_candidate(r->drivers.master);
-    make_roster(r);
+    r->drivers.roster = roster_create(r->host, &r->self);
 }
 
 void master_role_add_transports(struct roles *r)
@@ -180,7 +177,7 @@ void master_role_create_remote(struct roles *r)
         .failed = roles_fail,
         .arg = r,
     };
-    make_roster(r); /* of the app schedulers */
+    r->drivers.roster = roster_create(r->host, &r->self); /* of the app schedulers */
     r->drivers.remote = remote_master_create(&cfg);
     r->drivers.candidate = remote_master_candidate(r->drivers.remote);
 }

@@ -131,7 +131,9 @@ static int start_roles(struct roles *r, struct mu_error *err)
         rc = r->drivers.remote != NULL ? remote_master_start(r->drivers.remote, err)
                                        : master_driver_start(r->drivers.master, err);
         r->master_started = true;
-        rc = rc < 0 ? rc : roster_start(r->drivers.roster, err);
+        const struct runtime_plugin *e = r->runtime->election;
+        rc = rc < 0 ? rc
+                    : roster_start(r->drivers.roster, e->plugin->ops, e->instance, err);
     }
     return rc;
 }

@@ -73,7 +73,7 @@ static void heard_lost(void *arg, const char *why)
 static void check_member(const struct mu_member *m)
 {
     assert_string_equal(m->hostname, "host.example");
-    assert_string_equal(m->ip, "10.1.2.3");
+    assert_string_equal(m->ip, "127.1.2.3");
     assert_int_equal(m->port, 5050);
     assert_int_equal(m->app_port, 8080);
     assert_string_equal(m->version, "0.1");
@@ -120,7 +120,7 @@ static int contend(struct subject *s, const char *id, struct mu_error *err)
         .struct_size = sizeof(self),
         .id = text,
         .hostname = hostname,
-        .ip = "10.1.2.3",
+        .ip = "127.1.2.3",
         .port = 5050,
         .app_port = 8080,
         .version = "0.1",

@@ -1,6 +1,7 @@
 """Masters and agents on hosts of their own, and a network that fails between them: at no moment do two masters both accept a write.
 
 Run under with-zookeeper 3. Containers are native here: one Docker engine cannot be in several hosts."""
+import re
 import threading
 import time
 
@@ -177,7 +178,19 @@ def a_lossy_network_causes_no_failover():
         ends_well(c, writers, want)
 
 
+def a_new_leader_waits_less_for_the_agent_on_the_lost_leaders_host():
+    with HaCluster(masters=2, agents=1, docker="", hosts_=True, registry=("zk", 1)) as c:
+        old, new = c.wait_leader(), c.standbys()[0]
+        c.agents.append(c._agent(1, cluster.free_ports(1)[0], old.host, ()).start())
+        c.wait_ready()
+        wait(lambda: "watching the leading master" in new.log.read_text(), "the standby watches the leader")
+        old.host.cut_off()
+        verdict = wait(lambda: re.search(r" host=(\S+) silent_s=(\d+)", new.log.read_text()), "the new leader gives up on a host")
+        print(f"     after {verdict[2]} rounds")
+        check(verdict[1] == old.ip and int(verdict[2]) < 10, "the probes shorten the usual 10 rounds", verdict[0])
+
+
 if __name__ == "__main__":
     cluster.main(the_leader_is_cut_off_from_zookeeper, the_leader_is_cut_off_from_everybody, a_standby_takes_over_when_the_leader_and_a_zookeeper_server_are_lost,
-                 an_agent_is_cut_off_and_comes_back,
+                 an_agent_is_cut_off_and_comes_back, *cluster.if_long(a_new_leader_waits_less_for_the_agent_on_the_lost_leaders_host),
                  a_partition_between_the_masters_causes_no_failover, refused_connections_depose_the_leader_only_if_it_is_dead, a_lossy_network_causes_no_failover)

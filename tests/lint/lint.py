@@ -105,7 +105,7 @@ ARROWS = {
     "core/flags": f"{PURE} codec system zk uv.h jansson.h",
     "core/loader": "locked base flags ltdl.h",
     "core/process": f"locked {PURE} store system tls credentials join access http journal host flags loader election/driver master/driver "
-                    "agent/driver remote log leader uv.h",
+                    "agent/driver remote log leader peers uv.h",
 
     "cli/modes/remote": f"locked {PURE} common election link flags",
     "cli/modes/log": "base system flags journal uv.h",

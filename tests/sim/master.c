@@ -417,6 +417,14 @@ ask_own_master(void *arg, uint32_t type, const char *key, mu_row_cb cb, void *cb
     return master_query(((const struct master_node *)arg)->master, type, key, cb, cb_arg);
 }
 
+/* In the drills, any agent may share its host with the former leader. */
+static bool is_host_down(void *arg, const char *hostname)
+{
+    const struct sim *s = arg;
+    size_t i = strtoul(hostname + strlen("agent"), NULL, 10);
+    return s->agents[i].silent_until > s->now.mono_ms;
+}
+
 void sim_master_start(struct sim *s, size_t k)
 {
     struct master_node *n = &s->masters[k];
@@ -432,6 +440,8 @@ void sim_master_start(struct sim *s, size_t k)
         /* With jobs, it must also pass while the faults go on. */
         .agent_reregister_timeout_ms = s->jobs != NULL ? 60000 : SIM_REREGISTER_MS,
         .notices_silence = sim_notices_silence(s),
+        .is_host_down = sim_has_drills(s) ? is_host_down : NULL,
+        .masters_arg = s,
         .allocation_interval_ms = 1000,
         .framework_heartbeat_ms = 15000,
         /* The frameworks of rivals.c keep offers for up to a minute. */

@@ -35,7 +35,7 @@ test('sim_slow_load_jobs', sim_exe, args: ['--seeds', '4007001..4007020', '--onc
 test('sim_links', sim_exe, args: ['--seeds', '8001..8008', '--once'], suite: 'sim', timeout: 900)
 test('sim_links_jobs', sim_exe, args: ['--seeds', '4008001..4008004'], suite: 'sim', timeout: 900)
 # In these seeds the leader notices silent hosts: in drills, among random faults, with releases, drains and volumes, and with jobs.
-foreach name, seeds : {'drills': '6500..6509', 'faults': '6001..6003', 'releases': '2546001..2546002', 'jobs': '4006001..4006006'}
+foreach name, seeds : {'drills': '6500..6511', 'faults': '6001..6003', 'releases': '2546001..2546002', 'jobs': '4006001..4006006'}
     test('sim_silence_' + name, sim_exe, args: ['--seeds', seeds, '--once'], suite: 'sim', timeout: 900)
 endforeach
 # Seeds from 4000000 on have jobs.

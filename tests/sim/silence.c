@@ -8,7 +8,7 @@
 
 /* From the cut to the start of the last replacement. */
 #define QUICK_MS 7000u
-#define QUICK_AFTER_FAILOVER_MS 18000u
+#define QUICK_AFTER_FAILOVER_MS 11000u
 #define PLAIN_FROM_MS 70000u
 #define PLAIN_MS 110000u /* the pings of Mesos are 15 s apart */
 #define DRILLS 6u
@@ -265,6 +265,23 @@ static void leader_is_cut_off(struct drill *d)
     require_no_start(d);
 }
 
+/* The host responds to probes, so its agent gets the whole time to find the leader. */
+static void agent_restarts_in_failover(struct drill *d)
+{
+    cut_leader(d->s);
+    sim_agent_crash(d->s, d->victim);
+    pass(d->s, sim_rand(d->s, 7000, 9000));
+    sim_agent_start(d->s, d->victim);
+    require_no_start(d);
+}
+
+static void leaders_host_is_briefly_cut_off(struct drill *d)
+{
+    cut_leader(d->s);
+    cut_host(d->s, d->victim, sim_rand(d->s, 1000, 4000));
+    require_no_start(d);
+}
+
 /* The hosts return one by one, so for a while only few are silent. */
 static void most_hosts_are_silent(struct drill *d)
 {
@@ -288,6 +305,8 @@ static const struct {
     {"agent restarts", agent_restarts, false},
     {"leader stalls", leader_stalls, false},
     {"leader is cut off", leader_is_cut_off, false},
+    {"agent restarts in a failover", agent_restarts_in_failover, false},
+    {"leader's host is briefly cut off", leaders_host_is_briefly_cut_off, false},
     {"most hosts are silent", most_hosts_are_silent, false},
 };
 

@@ -18,9 +18,7 @@ struct seat {
 
 struct roster {
     const struct mu_host *host;
-    const struct mu_election_ops *election;
-    void *election_instance;
-    struct mu_member self;
+    const struct seat *own;
     struct seat *seats; /* one for each master, always including this master */
 };
 
@@ -96,9 +94,8 @@ static void take_seat(struct roster *r, struct seat *s, const struct mu_member *
     }
     s->is_away = false;
     s->is_listed = true;
-    struct mu_member old = s->member;
+    plug_member_release(&s->member);
     plug_member_copy(&s->member, m);
-    plug_member_release(&old);
 }
 
 static void on_members(void *arg, const struct mu_member *const *members, size_t count)
@@ -119,7 +116,7 @@ static void on_members(void *arg, const struct mu_member *const *members, size_t
     for (struct seat *s = r->seats; s != NULL; s = s->next) {
         /* Never mark this master as away. It is running, even if it does not stand for
          * election at the moment. */
-        if (!s->is_listed && !s->is_away && compare_places(&s->member, &r->self) != 0) {
+        if (!s->is_listed && !s->is_away && s != r->own) {
             s->is_away = true;
             s->away_at_ms = r->host->now_ms(r->host);
             s->away_wall_ms = r->host->wall_ms(r->host);
@@ -213,24 +210,22 @@ void roster_metrics(struct roster *r, mu_metric_cb cb, void *arg)
 
 /* ---- life ---- */
 
-struct roster *roster_create(const struct roster_config *cfg)
+struct roster *roster_create(const struct mu_host *host, const struct mu_member *self)
 {
     struct roster *r = MU_NEW(struct roster);
-    r->host = cfg->host;
-    r->election = cfg->election;
-    r->election_instance = cfg->election_instance;
-    plug_member_copy(&r->self, cfg->self);
-    (void)add(r, cfg->self);
+    r->host = host;
+    r->own = add(r, self);
     return r;
 }
 
-int roster_start(struct roster *r, struct mu_error *err)
+int roster_start(struct roster *r,
+                 const struct mu_election_ops *ops,
+                 void *election,
+                 struct mu_error *err)
 {
-    bool can_watch = MU_HAS(struct mu_election_ops, r->election, watch_members) &&
-                     r->election->watch_members != NULL;
-    return can_watch
-               ? r->election->watch_members(r->election_instance, on_members, r, err)
-               : 0;
+    bool can_watch =
+        MU_HAS(struct mu_election_ops, ops, watch_members) && ops->watch_members != NULL;
+    return can_watch ? ops->watch_members(election, on_members, r, err) : 0;
 }
 
 void roster_destroy(struct roster *r)
@@ -241,6 +236,5 @@ void roster_destroy(struct roster *r)
     while (r->seats != NULL) {
         drop(r, r->seats);
     }
-    plug_member_release(&r->self);
     free(r);
 }

@@ -23,16 +23,12 @@
 
 struct roster;
 
-struct roster_config {
-    const struct mu_host *host;
-    const struct mu_election_ops *election;
-    void *election_instance;
-    const struct mu_member *self; /* copied */
-};
-
-struct roster *roster_create(const struct roster_config *cfg);
+struct roster *roster_create(const struct mu_host *host, const struct mu_member *self);
 /* Call this after the election plugin has started. */
-MU_NODISCARD int roster_start(struct roster *r, struct mu_error *err);
+MU_NODISCARD int roster_start(struct roster *r,
+                              const struct mu_election_ops *ops,
+                              void *election,
+                              struct mu_error *err);
 /* Call cb with a struct mu_member_row for each master: first the leader, then the others
  * by name. `leader` is NULL if no leader is known. Return the number of rows. */
 int roster_query(struct roster *r,

@@ -12,6 +12,7 @@
 #include "machine.h"
 #include "marathon_leader.h"
 #include "peers/member.h"
+#include "probes.h"
 
 #define INFO_MAX_BYTES (64u * 1024)
 #define PATH_SIZE 512 /* zks_url allows 255 bytes, and a name follows */
@@ -44,6 +45,7 @@ struct zke {
     struct zke_marathon *marathon; /* NULL: --zk_marathon_path is not given */
     struct zke_ensemble *ensemble; /* NULL: nothing is checked */
     struct mu_buf info;            /* the data of this master's znode */
+    struct zke_probes probes;
     struct call *calls, **calls_end;
     struct withdrawal *withdrawals;
     struct mu_timer *turn, *deadline;
@@ -277,6 +279,7 @@ static void apply(struct zke *e, const struct zke_action *a)
         e->events->leader(e->arg, a->member);
         break;
     case ZKE_TELL_MEMBERS:
+        zke_probes_update(&e->probes, a->members, a->member_count);
         e->members_cb(e->members_arg, a->members, a->member_count);
         break;
     case ZKE_TELL_WITHDRAWN:
@@ -338,6 +341,7 @@ static void on_closed(void *arg)
     e->host->timer_cancel(e->host, e->deadline);
     e->host->timer_cancel(e->host, e->turn);
     e->deadline = e->turn = NULL;
+    zke_probes_release(&e->probes);
     tell_withdrawn(e);
     e->stopped_cb(e->stopped_arg);
 }
@@ -785,6 +789,15 @@ static void each_problem(void *instance, mu_problem_cb cb, void *arg)
 
 const struct mu_problem_calls zke_problems = {sizeof(zke_problems), each_problem, NULL};
 
+static bool is_probed_host_down(void *instance, const char *hostname)
+{
+    const struct zke *e = instance;
+    return zke_probes_is_down(&e->probes, hostname);
+}
+
+const struct plug_host_probe_calls zke_host_probes = {sizeof(zke_host_probes),
+                                                      is_probed_host_down};
+
 /* ---- life ---- */
 
 struct zke *
@@ -792,6 +805,7 @@ zke_driver_create(const struct mu_host *host, struct zks_url url, uint64_t timeo
 {
     struct zke *e = plug_alloc(sizeof(*e));
     e->host = host;
+    e->probes.host = host;
     e->url = url;
     e->timeout_ms = timeout_ms;
     e->calls_end = &e->calls;

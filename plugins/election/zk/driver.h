@@ -12,6 +12,7 @@
 #include <muster/kind/election.h>
 #include <muster/problems.h>
 
+#include "peers/host_probes.h"
 #include "zk/session.h"
 
 struct zke;
@@ -19,6 +20,7 @@ struct zke;
 /* The functions that the core calls. Their argument `instance` is a struct zke. */
 extern const struct mu_election_ops zke_ops;
 extern const struct mu_problem_calls zke_problems;
+extern const struct plug_host_probe_calls zke_host_probes;
 
 /* Takes the ownership of url. */
 struct zke *

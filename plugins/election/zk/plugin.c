@@ -60,7 +60,9 @@ static const struct mu_flag zke_flags[] = {
     {0}};
 
 static const struct mu_interface zke_interfaces[] = {
-    {MU_PROBLEMS_INTERFACE, &zke_problems}, {0}};
+    {MU_PROBLEMS_INTERFACE, &zke_problems},
+    {PLUG_HOST_PROBES_INTERFACE, &zke_host_probes},
+    {0}};
 
 static void zke_check_flags(const struct mu_flags *values,
                             const struct mu_setup *setup,

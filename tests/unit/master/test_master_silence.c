@@ -23,6 +23,7 @@ static void configure(struct master_config *cfg)
     cfg->agent_removal_permits = flags.agent_removal_permits;
     cfg->agent_removal_per_ms = 1000;
     cfg->has_master_on = flags.has_master_on;
+    cfg->is_host_down = flags.is_host_down;
     cfg->registry_is_private = flags.registry_is_private;
 }
 
@@ -167,6 +168,19 @@ static void the_verdict_depends_on_the_kind_of_silence_and_on_flags(void **state
         assert_int_equal(look(&h).silent + look(&h).dead, 0);
         kit_destroy(&h.k);
     }
+}
+
+static void a_new_leader_waits_less_only_for_a_host_that_is_down(void **state)
+{
+    (void)state;
+    struct hosts h;
+    flags.is_host_down = is_host0;
+    lead(&h, 5, 2);
+    for (unsigned s = 1; s <= 12; s++) {
+        (void)pass_seconds(&h, 1);
+        assert_int_equal(look(&h).dead, (s >= 3) + (s >= 10));
+    }
+    kit_destroy(&h.k);
 }
 
 static uint64_t come_from_elsewhere(struct hosts *h, const char *host)
@@ -368,6 +382,7 @@ static void a_cut_off_leader_of_a_large_cluster_gives_no_verdict(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_new_leader_waits_less_only_for_a_host_that_is_down),
         cmocka_unit_test(the_verdict_depends_on_the_kind_of_silence_and_on_flags),
         cmocka_unit_test(only_a_silent_host_may_return_at_another_address),
         cmocka_unit_test(rounds_do_not_count_while_answers_wait_to_be_read),

@@ -116,10 +116,8 @@ static void open_world(struct world *x, const struct mu_election_ops *ops)
                                .now_ms = now_ms,
                                .wall_ms = wall_ms,
                                .log = no_log};
-    const struct roster_config cfg = {
-        .host = &x->host, .election = ops, .election_instance = x, .self = &self};
-    x->roster = roster_create(&cfg);
-    assert_int_equal(roster_start(x->roster, NULL), 0);
+    x->roster = roster_create(&x->host, &self);
+    assert_int_equal(roster_start(x->roster, ops, x, NULL), 0);
 }
 
 static const struct mu_election_ops election = {.struct_size = sizeof(election),

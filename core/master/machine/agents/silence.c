@@ -18,6 +18,7 @@
 #define SILENT_ROUNDS 5u
 /* An agent must first learn who leads, perhaps from another server of ZooKeeper. */
 #define AWAITED_ROUNDS 10u
+#define PROBED_ROUNDS 3u /* if its host ignores probes; the election took 3 s more */
 /* A host without power closes no link. So this agent probably restarts. */
 #define DISCONNECTED_ROUNDS 30u
 #define DOUBT_ROUNDS_MAX 30u
@@ -85,6 +86,13 @@ static void fall_silent(struct master *m, struct master_agent *a)
     announce_silence(m, a);
 }
 
+static bool ignores_probes(const struct master *m, const struct master_agent *a)
+{
+    return a->state == AGENT_RECOVERED && a->silence.rounds >= PROBED_ROUNDS &&
+           m->cfg.is_host_down != NULL &&
+           m->cfg.is_host_down(m->cfg.masters_arg, a->info.hostname);
+}
+
 static void count_round(struct master *m, struct master_agent *a, bool is_its_turn)
 {
     bool is_active = a->state == AGENT_ACTIVE;
@@ -97,7 +105,8 @@ static void count_round(struct master *m, struct master_agent *a, bool is_its_tu
     if (!is_active || is_its_turn || a->pong_missing || a->silence.rounds > 0) {
         a->silence.rounds++;
     }
-    if (a->silence.rounds == SILENT_ROUNDS) {
+    if (a->silence.kind == MU_SILENCE_NONE &&
+        (a->silence.rounds == SILENT_ROUNDS || ignores_probes(m, a))) {
         fall_silent(m, a);
     }
 }
@@ -189,7 +198,8 @@ static bool judge_silence(struct master *m, struct master_agent *a)
                                         [MU_SILENCE_AWAITED] = AWAITED_ROUNDS};
     struct master_silence *s = &a->silence;
     MU_PRE(s->kind != MU_SILENCE_NONE);
-    if (s->rounds < patience[s->kind] || !may_judge(m, a->state)) {
+    if ((s->rounds < patience[s->kind] && !ignores_probes(m, a)) ||
+        !may_judge(m, a->state)) {
         return false;
     }
     if (!s->seems_dead && !m->cfg.has_ping_flags && !may_restart(m, a)) {
@@ -197,6 +207,7 @@ static bool judge_silence(struct master *m, struct master_agent *a)
         master_log(m, MU_WARN, "a host seems dead: agent=%s host=%s silent_s=%" PRIu32,
                    a->info.id.s, a->info.hostname, s->rounds);
     } else if (!s->is_overdue && a->state == AGENT_RECOVERED &&
+               s->rounds >= AWAITED_ROUNDS &&
                (uint64_t)s->rounds * ROUND_MS >= master_agent_timeout_ms(m)) {
         s->is_overdue = true;
         master_log(m, MU_WARN,
