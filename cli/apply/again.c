@@ -140,8 +140,7 @@ static void report_optional_jobs(struct cli_session *s, const json_t *app)
     }
 }
 
-/* The route that lists these apps. It names their top-level group, if they share one. */
-static char *route_listing_apps(const json_t *apps)
+char *cli_route_listing_apps(const json_t *apps)
 {
     const char *first = cli_text(json_array_get(apps, 0), "id");
     const char *end = first[0] != '\0' ? strchr(first + 1, '/') : NULL;
@@ -162,7 +161,7 @@ void cli_again_report(struct cli_session *s, const struct cli_dry_runs *runs)
     struct cli_reply r;
     size_t i;
     const json_t *row;
-    mu_auto_free char *path = route_listing_apps(json_object_get(runs->diff, "apps"));
+    mu_auto_free char *path = cli_route_listing_apps(json_object_get(runs->diff, "apps"));
     (void)cli_ask(s, "GET", path, NULL, &r); /* it only adds a warning */
     json_array_foreach (json_object_get(r.json, "apps"), i, row) {
         const char *id = cli_text(row, "id");

@@ -27,5 +27,8 @@ void cli_again_mark(json_t *diff, const json_t *again);
 void cli_again_report(struct cli_session *s, const struct cli_dry_runs *runs);
 /* Whether the change in this row of the jobs' dry run makes the job run again. */
 bool cli_again_has_other_work(const json_t *row);
+/* The route that lists the status of a plan's apps. It names their top-level group, if
+ * they share one. The caller frees it. */
+char *cli_route_listing_apps(const json_t *apps);
 
 #endif

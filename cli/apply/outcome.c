@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "cli/apply/again.h"
 #include "cli/commands/progress.h"
 #include "cli/connection/addresses.h"
 #include "cli/exit_status.h"
@@ -198,7 +199,8 @@ static json_t *warn_of_lost_hosts(struct cli_session *s, const json_t *answer)
     json_t *ids = NULL, *row;
     struct cli_reply r;
     size_t i;
-    (void)cli_ask(s, "GET", "/muster/apps", NULL, &r); /* it only adds a warning */
+    mu_auto_free char *path = cli_route_listing_apps(json_object_get(answer, "apps"));
+    (void)cli_ask(s, "GET", path, NULL, &r); /* it only adds a warning */
     json_array_foreach (json_object_get(r.json, "apps"), i, row) {
         const char *id = cli_text(row, "id");
         int running = (int)cli_integer(row, "running");
