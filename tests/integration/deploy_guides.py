@@ -9,7 +9,8 @@ from howto import ROOT, Page
 HOST = one_host()
 # The files and environment variables that the examples expect their reader to have.
 FILES = {"Dockerfile": "FROM probe\n", ".dockerignore": "*.yaml\n", "password.txt": "sesame", "server.key": "key", "nginx.conf": "events {}\n",
-         "public/index.html": "Open\n", ".env": "DB_PASSWORD=a\nREDIS_PASSWORD=b\nPREVIEW_PASSWORD=c\nPREVIEW_DOMAIN=pr.example.org\n"}
+         "public/index.html": "Open\n", ".env": "DB_PASSWORD=a\nREDIS_PASSWORD=b\nPREVIEW_PASSWORD=c\nPREVIEW_DOMAIN=pr.example.org\n"
+                                                "PAYMENT_KEY=d\nDOMAIN=staging.example.org\n"}
 
 
 def muster(p, *words):
