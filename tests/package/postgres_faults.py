@@ -1,14 +1,40 @@
 #!/usr/bin/env python3
 """The included PostgreSQL replaces a primary that cannot commit, and keeps one that can. Run it with --download, and then under with-dockerd."""
+import concurrent.futures
 import contextlib
+import lzma
 import os
+import re
+import shutil
 import signal
 import subprocess
 import time
+import urllib.request
 
-from machines import call
+from machines import ROOT, cached, call, mirror
 from cluster import check, wait
-from postgres_kit import main, report
+from postgres_kit import Instance, main, report
+from standby_site import DOCKERFILE, TEMPLATE
+
+PGVECTOR = "postgresql-17-pgvector"
+RENEW_AFTER_ERROR = """
+from unittest import mock
+import run_patroni
+from patroni.dcs import etcd3, get_dcs
+dcs = get_dcs({"scope": "test", "name": "one", "ttl": 60, "loop_wait": 1, "retry_timeout": 30, "etcd3": {"hosts": ["127.0.0.1:2379"], "use_proxies": True}})
+run_patroni.lease_keepalive = mock.Mock(side_effect=[etcd3.Unknown(2, "etcdserver: request timed out", 500), 60])
+etcd3.Etcd3Client.lease_keepalive = run_patroni.renew_lease
+assert dcs._update_leader(mock.Mock(session=dcs._lease)), "Patroni would demote the primary"
+"""
+
+
+def pgvector_package():
+    def download(path):
+        architecture = call("dpkg", "--print-architecture").strip()
+        with urllib.request.urlopen(f"{mirror()}dists/trixie/main/binary-{architecture}/Packages.xz") as index:
+            file = re.search(rf"^Filename: (.*/{PGVECTOR}_.*)", lzma.decompress(index.read()).decode(), re.M)[1]
+        urllib.request.urlretrieve(mirror() + file, path)
+    return cached(f"{PGVECTOR}.deb", download)
 
 
 def open_etcd_ports(db):
@@ -40,6 +66,19 @@ def only_instances_reach_etcd(db):
 
 def legacy_time_zones_work(db):
     db.primary().sql(*(f"set timezone = '{zone}'" for zone in ("Asia/Calcutta", "Europe/Kiev", "US/Eastern")))
+
+
+def a_build_argument_adds_pgvector(db):
+    """The engine reaches no mirror, so the base image gets a repository with that one package."""
+    base, repository = DOCKERFILE.split()[1], db.folder / "repository"
+    repository.mkdir()
+    shutil.copy(pgvector_package(), repository)
+    (repository / "Packages").write_text(call("dpkg-scanpackages", ".", cwd=repository))
+    (repository / "Dockerfile").write_text(f"FROM {base}\nCOPY . /repository\nRUN echo 'deb [trusted=yes] file:/repository ./' >/etc/apt/sources.list\n")
+    call("docker", "build", "--network=none", "-t", base, repository)
+    call("docker", "build", "--network=none", "-t", "vector", f"--build-arg=PACKAGES={PGVECTOR}", ROOT / TEMPLATE)
+    db.deploy("vector")
+    check(db.primary().sql("create extension vector", "select '[0,0]'::vector <-> '[3,4]'") == "5", "pgvector computes a distance")
 
 
 def etcd_pid(instance):
@@ -80,6 +119,11 @@ def a_stalled_etcd_leader_demotes_nobody(db):
             writer.wait_for_commits()
         check(db.primary().timeline() == timeline, "the primary has stayed")
     print(f"NUMBER retried lease renewals: {sum(one.logs().count('Retrying the lease') for one in db.instances)}", flush=True)
+
+
+def a_failed_lease_renewal_is_retried(db):
+    """A real stall causes this error only sometimes. Which errors Patroni retries depends on its version."""
+    db.instances[0].run("env", "PYTHONPATH=/opt/database", "python3", "-", text=RENEW_AFTER_ERROR)
 
 
 def slow_disks_cause_no_failover(db):
@@ -134,6 +178,22 @@ def the_power_fails_under_bulk_writes(db):
         primary.start()
 
 
+def twenty_power_cuts_lose_no_commit(db):
+    """The primary loses its power alone, with one standby, or with both. It returns last, so the standbys must have all its commits."""
+    for turn in range(20):
+        primary, standbys = db.primary(), db.standbys()[:turn % 3]
+        with db.writer() as writer:
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                list(pool.map(Instance.cut_power, [primary, *standbys]))
+            for standby in standbys:
+                standby.start()
+            writer.wait_for_commits()
+            primary.start()
+            db.wait_until_whole()
+        db.audit()
+        report(f"gap of power cut {turn + 1}, with {len(standbys)} standbys", writer.gap())
+
+
 def the_power_fails_everywhere(db):
     with db.writer() as writer:
         for instance in db.instances:
@@ -172,6 +232,9 @@ def the_primarys_disk_is_lost(db):
 
 
 if __name__ == "__main__":
+    pgvector_package()  # with --download, this fills the cache
     main(a_released_database_is_upgraded_and_rolled_back, only_instances_reach_etcd, legacy_time_zones_work, a_stalled_etcd_member_demotes_nobody,
-         a_stalled_etcd_leader_demotes_nobody, a_hung_disk_causes_a_failover, slow_disks_cause_no_failover, a_full_disk_causes_a_failover, the_power_fails_under_bulk_writes,
-         the_power_fails_everywhere, both_standbys_lose_their_slots, the_primarys_disk_is_lost, first_image="released")
+         a_stalled_etcd_leader_demotes_nobody, a_failed_lease_renewal_is_retried, a_hung_disk_causes_a_failover, slow_disks_cause_no_failover,
+         a_full_disk_causes_a_failover, the_power_fails_under_bulk_writes,
+         the_power_fails_everywhere, both_standbys_lose_their_slots, the_primarys_disk_is_lost, twenty_power_cuts_lose_no_commit,
+         a_build_argument_adds_pgvector, first_image="released")
