@@ -86,6 +86,15 @@ static void write_job_fills(const struct cmp_app *a)
     }
 }
 
+/* The masters refuse a job with less memory, although a service may have less. */
+static void raise_job_memory(json_t *amounts)
+{
+    double mem = cli_number(amounts, "mem");
+    if (mem > 0 && mem < CMP_LEAST_MB) {
+        cmp_json_set(amounts, "mem", cmp_json_number(CMP_LEAST_MB));
+    }
+}
+
 void cmp_job_write(struct cmp_apps *all, struct cmp_app *a)
 {
     static const char *const same[] = {"args",
@@ -104,6 +113,8 @@ void cmp_job_write(struct cmp_apps *all, struct cmp_app *a)
     for (size_t i = 0; i < MU_COUNT_OF(same); i++) {
         copy_member(run, a->json, same[i]);
     }
+    raise_job_memory(run);
+    raise_job_memory(json_object_get(run, "resourceLimits"));
     copy_member(run, a->container, "volumes");
     write_job_fills(a);
     size_t index;

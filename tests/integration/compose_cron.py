@@ -29,6 +29,7 @@ def write(p, schedule, version="one"):
     p.write("app/version", version + "\n")
     p.write("word", "sesame")
     report = {"build": "app", "command": ["sh", "-c", REPORT], "volumes": ["data:/data"], "secrets": ["word"], "depends_on": ["web"], "x-muster": {"schedule": schedule}}
+    report["mem_limit"] = "16m"  # below the minimum for jobs
     p.write("compose.yaml", json.dumps({"services": {"web": WEB, "report": report}, "volumes": {"data": {}}, "secrets": {"word": {"file": "word"}}}))
 
 
