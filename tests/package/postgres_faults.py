@@ -74,7 +74,8 @@ def a_build_argument_adds_pgvector(db):
     repository.mkdir()
     shutil.copy(pgvector_package(), repository)
     (repository / "Packages").write_text(call("dpkg-scanpackages", ".", cwd=repository))
-    (repository / "Dockerfile").write_text(f"FROM {base}\nCOPY . /repository\nRUN echo 'deb [trusted=yes] file:/repository ./' >/etc/apt/sources.list\n")
+    (repository / "Dockerfile").write_text(f"FROM {base}\nCOPY . /repository\nRUN echo 'deb [trusted=yes] file:/repository ./' >/etc/apt/sources.list\n"
+                                           "RUN rm /var/lib/dpkg/info/postgresql-common.postinst\n")  # it needs Perl, which the tests' image lacks
     call("docker", "build", "--network=none", "-t", base, repository)
     call("docker", "build", "--network=none", "-t", "vector", f"--build-arg=PACKAGES={PGVECTOR}", ROOT / TEMPLATE)
     db.deploy("vector")
