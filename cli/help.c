@@ -321,7 +321,7 @@ static const char manual_tail[] =
     ".TP\n.B 125\nmuster task exec, job run or job start could not run the command. "
     "Otherwise their "
     "status is the command\\(aqs.\n"
-    ".TP\n.B 130\nCtrl\\-C. A deployment continues.\n"
+    ".TP\n.B 130\nYou pressed Ctrl\\-C. A running deployment continues.\n"
     ".SH ENVIRONMENT\n"
     ".TP\n.B MUSTER_URL\nThe address of a master, or several separated by commas. If one "
     "does not\n"

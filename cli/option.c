@@ -34,7 +34,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_YES] = {"yes", 'y', NULL, CLI_NOTHING, "Do not ask for confirmation."},
     [CLI_DRY_RUN] = {"dry-run", 0, NULL, CLI_NOTHING,
                      "Show what would change, and change nothing."},
-    [CLI_SOURCE] = {"file", 'f', "FILE", CLI_FILE, "A file to read. Can be repeated."},
+    [CLI_SOURCE] = {"file", 'f', "FILE", CLI_FILE,
+                    "A Compose file to read. Can be repeated."},
     [CLI_NAME] =
         {"name", 0, "ID", CLI_TEXT,
          "The id of the app, or of the group for a Compose file. Default: derived "
@@ -53,21 +54,24 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
          "For a Compose file: 'private' puts the project into the private network, and "
          "'bridge' onto Docker's default bridge. Default: a project keeps its network "
          "mode, and a new one is private if all agents have that network."},
-    [CLI_MOVED_PORT] = {"port", 0, "OLD=NEW", CLI_TEXT,
-                        "For a Compose file: publish port OLD as port NEW. The project "
-                        "remembers this, until OLD=OLD undoes it. Can be repeated."},
+    [CLI_MOVED_PORT] =
+        {"port", 0, "OLD=NEW", CLI_TEXT,
+         "For a Compose file: publish port OLD as port NEW. Later deploys keep this "
+         "mapping, until you undo it with --port=OLD=OLD. Can be repeated."},
     [CLI_DROP_DEFAULTS] =
         {"drop-kept-defaults", 0, NULL, CLI_NOTHING,
-         "For a Compose file: give its services the defaults of a new project, in place "
-         "of the old ones that 'muster diff' lists. This may restart them."},
-    [CLI_PREVIEW_EXPIRES] = {"expires", 0, "TIME", CLI_DURATION,
-                             "Deploy an isolated preview, and remove it with its data "
-                             "after this time, such as 3d. Each deploy renews it. "
-                             "Refused for a project that was created without it."},
-    [CLI_PREVIEW_KEEP] =
-        {"preview-keep", 0, "LIST", CLI_TEXT,
-         "With --expires: use these parts of the Compose file as written: schedules, "
-         "backups, ports, volumes, networks, labels."},
+         "For a Compose file: replace the defaults that its services have kept from "
+         "earlier Muster versions, which 'muster diff' lists, with the current defaults. "
+         "This may restart the services."},
+    [CLI_PREVIEW_EXPIRES] =
+        {"expires", 0, "TIME", CLI_DURATION,
+         "Deploy an isolated preview, and remove it with its data after this time, such "
+         "as 3d. Each deploy restarts the countdown. A project that was created without "
+         "--expires cannot become a preview."},
+    [CLI_PREVIEW_KEEP] = {"preview-keep", 0, "LIST", CLI_TEXT,
+                          "With --expires: use these parts of the Compose file as "
+                          "written, although a preview normally changes or omits them: "
+                          "schedules, backups, ports, volumes, networks, labels."},
     [CLI_INSTANCES] = {"instances", 'n', "N", CLI_COUNT,
                        "How many instances to run. Default: 1."},
     [CLI_CPUS] = {"cpus", 0, "N", CLI_NUMBER, "CPU cores of each task. Default: 0.1."},
@@ -87,10 +91,10 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_PORT] =
         {"port", 'p', "[OUTER:]PORT", CLI_TEXT,
          "Publish a port. For an image, PORT is where the container listens, and OUTER "
-         "is where clients connect; without it, a free port of the host is chosen. For a "
-         "command, clients connect to PORT, and the command listens on $PORT0. A port in "
-         "the agents' range (by default 31000 to 32000) is opened on the task's host. "
-         "Any other port is published on every gateway. Can be repeated."},
+         "is where clients connect; without OUTER, a free port of the host is chosen. "
+         "For a command, clients connect to PORT, and the command listens on $PORT0. A "
+         "port in the agents' range (by default 31000 to 32000) is opened on the task's "
+         "host. Any other port is published on every gateway. Can be repeated."},
     [CLI_VOLUME] =
         {"volume", 'v', "DIR:DIR[:ro]", CLI_TEXT,
          "For images: bind mount a host directory into the container. Can be repeated."},
@@ -120,8 +124,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                        "Create the apps without instances. 'muster app scale' starts "
                        "them."},
     [CLI_BUILD] = {"build", 0, NULL, CLI_NOTHING,
-                   "Build even if the inputs are unchanged, or if the hosts can pull the "
-                   "'image' of a Compose service."},
+                   "Build images even if their source files are unchanged, or if the "
+                   "hosts can pull the 'image' of a Compose service."},
     [CLI_NEW_ORIGIN] = {"new-origin", 0, NULL, CLI_NOTHING,
                         "Continue even if the services were deployed from another "
                         "repository, or with files or variables that are missing here."},
@@ -139,9 +143,9 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_EXPECT] =
         {"expect", 0, "TOKEN", CLI_TEXT,
          "Fail if the apps have changed since 'muster diff' printed this token."},
-    [CLI_GROUP] =
-        {"group", 0, "ID", CLI_APP,
-         "Only this group and everything in it, or only this app. Can be repeated."},
+    [CLI_GROUP] = {"group", 0, "ID", CLI_APP,
+                   "Import only this group and everything in it, or only this app. Can "
+                   "be repeated."},
     [CLI_MOVE] = {"move", 0, NULL, CLI_NOTHING,
                   "Also scale the apps down in the other cluster, as their instances "
                   "come up here."},
@@ -168,7 +172,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                   "Also destroy the persistent volumes of the instances. Their data is "
                   "lost, and new instances may start on other hosts."},
     [CLI_INSTEAD_OF] = {"instead-of", 0, "VOLUME", CLI_TEXT,
-                        "Replace the instance that has this volume. Its data is kept."},
+                        "Restore in place of the instance that has this volume. The "
+                        "replaced instance's data is kept."},
     [CLI_FROM_BACKUP] =
         {"backup", 0, "latest|ID", CLI_TEXT,
          "Restore this backup. 'muster volume backups APP' lists the ids."},
@@ -192,12 +197,13 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                          "Confirm that the data has shrunk on purpose, so that older, "
                          "larger backups can be pruned."},
     [CLI_EMPTY_REST] = {"empty-rest", 0, NULL, CLI_NOTHING,
-                        "Start without the volumes and files that the backup does not "
-                        "cover, such as files next to a dump. By default they are kept."},
+                        "Start the service with only the data in the backup. By default, "
+                        "a restore keeps the volumes and files that the backup does not "
+                        "cover, such as files next to a database dump."},
     [CLI_MOVE_VOLUMES] =
         {"move-volumes", 0, NULL, CLI_NOTHING,
          "First move the instances with persistent volumes to other hosts, with their "
-         "data. The command waits for that, also with --detach."},
+         "data. The command waits for these moves even with --detach."},
     [CLI_FOLLOW] = {"follow", 'f', NULL, CLI_NOTHING,
                     "Follow the logs until the task exits."},
     /* tail(1) uses the same letter. */
@@ -229,10 +235,10 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
 #undef GUARD_FLAG
     [CLI_DIR] = {"dir", 0, "DIR", CLI_FILE,
                  "This host's configuration directory. Default: /etc/muster."},
-    [CLI_START] =
-        {"start", 0, NULL, CLI_NOTHING,
-         "Also enable and start the systemd services, and wait until they are ready. "
-         "Hosts that join later do the same, and set up ZooKeeper for several masters."},
+    [CLI_START] = {"start", 0, NULL, CLI_NOTHING,
+                   "Also enable and start the systemd services, and wait until they are "
+                   "ready. Hosts that join later also start their systemd services, and "
+                   "ZooKeeper is set up when you add masters."},
     [CLI_ONE_PORT] =
         {"one-port", 0, NULL, CLI_NOTHING,
          "Keep port 8080 free for your apps. The web UI and all APIs use port 5050."},
@@ -250,14 +256,15 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
          "Do not let the host be a gateway or receive the TLS keys of your domains."},
     [CLI_ADDRESS] = {"address", 0, "IP", CLI_TEXT,
                      "The address at which other hosts reach this one, also behind 1:1 "
-                     "NAT. Default: the flag advertise_ip or ip, or else the local "
-                     "address of the route to the other host."},
-    [CLI_REPLACE_CONTENT] = {"replace", 0, NULL, CLI_NOTHING,
-                             "Delete all other files of the volume."},
+                     "NAT. Default: the daemon's --advertise_ip or --ip, or else the "
+                     "local address of the route to the other host."},
+    [CLI_REPLACE_CONTENT] =
+        {"replace", 0, NULL, CLI_NOTHING,
+         "Delete all files in the volume that are not part of the copy."},
     [CLI_REPLACE_HOST] = {"replace", 0, "HOST", CLI_TEXT, "Replace this lost master."},
-    [CLI_ALERT_KIND] =
-        {"kind", 0, "KIND", CLI_TEXT,
-         "webhook, slack, discord, ntfy, mail, alertmanager or heartbeat."},
+    [CLI_ALERT_KIND] = {"kind", 0, "KIND", CLI_TEXT,
+                        "The type of receiver: webhook, slack, discord, ntfy, mail, "
+                        "alertmanager or heartbeat."},
     [CLI_ALERT_URL] = {"url-file", 0, "FILE", CLI_FILE,
                        "The file with the receiver's URL, or - for standard input."},
     [CLI_ALERT_APPS] =
@@ -270,7 +277,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
                         "The user name for authenticating to the receiver."},
     [CLI_ALERT_PASSWORD] =
         {"password-file", 0, "FILE", CLI_FILE,
-         "The file with the password, or without --user a bearer token."},
+         "The file with the password for authenticating to the receiver. If you omit "
+         "--user, the file's content is sent as a bearer token instead."},
     [CLI_ALERT_TRUST] =
         {"trust", 0, "FILE", CLI_FILE,
          "The certificate of a private CA for verifying the receiver, as PEM."},
@@ -295,7 +303,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_HTTPS_UNCHECKED] = {"unchecked", 0, NULL, CLI_NOTHING,
                              "Order the certificate even if the domain does not seem to "
                              "point to the gateways."},
-    [CLI_HTTPS_REMOVE] = {"remove", 0, NULL, CLI_NOTHING, "Remove this setting."},
+    [CLI_HTTPS_REMOVE] = {"remove", 0, NULL, CLI_NOTHING,
+                          "Remove the setting that this command made earlier."},
     [CLI_LOGIN_FILE] = {"login", 0, "FILE", CLI_FILE,
                         "For S3, a file with the lines AWS_ACCESS_KEY_ID=... and "
                         "AWS_SECRET_ACCESS_KEY=... For SFTP, an SSH private key."},
@@ -304,7 +313,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
          "The file with the target's password, or - for standard input."},
     [CLI_REPLACE_URL] =
         {"replace", 0, NULL, CLI_NOTHING,
-         "Accept another URL, or an emptied target. No backup is copied."},
+         "Let 'add' change the URL of an existing target, or reuse a target whose "
+         "contents were deleted. Existing backups are not copied to the new URL."},
     [CLI_SAVE_ID] =
         {"backup", 0, "ID", CLI_TEXT,
          "Restore this snapshot of the cluster's state. Default: the latest."},
@@ -319,8 +329,8 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
     [CLI_WITHOUT_TLS] = {"without-tls", 0, NULL, CLI_NOTHING,
                          "Let 'rotate' send the new key to other hosts without TLS."},
     [CLI_NEW_KEY] = {"new-key", 0, NULL, CLI_NOTHING,
-                     "Use the leader's key even if other secrets were stored with a "
-                     "different key that is lost."},
+                     "Encrypt the secret with the leading master's current key, even if "
+                     "other secrets were encrypted with a different key that is lost."},
     [CLI_GRACE] =
         {"grace", 0, "TIME", CLI_DURATION,
          "The maximum time to wait after the stop signal before killing a task, such as "
@@ -334,14 +344,17 @@ static const struct cli_option_row rows[CLI_OPTION_COUNT] = {
          "Trust the cluster's CA if it has this fingerprint, and do not ask."},
     [CLI_AS_CLUSTER] = {"as", 0, "CLUSTER", CLI_TEXT,
                         "The cluster's name for 'muster use'. Default: the host in URL."},
-    [CLI_ROLE] = {"role", 0, "ROLE", CLI_TEXT, "viewer, deployer, operator or admin."},
-    [CLI_ROLE_APPS] =
-        {"apps", 0, "GROUP,...", CLI_TEXT,
-         "The groups that the role applies to, or / for all. Not for admin."},
+    [CLI_ROLE] = {"role", 0, "ROLE", CLI_TEXT,
+                  "The role to grant: viewer, deployer, operator or admin."},
+    [CLI_ROLE_APPS] = {"apps", 0, "GROUP,...", CLI_TEXT,
+                       "The groups that the role applies to, or / for all. The admin "
+                       "role cannot be limited to groups."},
     [CLI_ROLE_HOSTS] = {"hosts", 0, "NAME,...", CLI_TEXT,
-                        "The domains that those apps may use, such as *.example.org."},
+                        "The domains that the apps in the --apps groups may use, such as "
+                        "*.example.org."},
     [CLI_ROLE_PORTS] = {"ports", 0, "RANGE,...", CLI_TEXT,
-                        "The public ports that those apps may use, such as 8000-8099."},
+                        "The public ports that the apps in the --apps groups may use, "
+                        "such as 8000-8099."},
     [CLI_RESET] =
         {"reset", 0, NULL, CLI_NOTHING,
          "Reset the password, sign the user out, and print a new invitation link."},

@@ -7,7 +7,7 @@
 #include "base/check.h"
 
 #define PROJECT_NAME_HELP                                                                \
-    "For a Compose file: the project. Default: the name that Compose would choose."
+    "For a Compose file: the project name. Default: the name that Compose would choose."
 #define FORCED_RESTORE_HELP                                                              \
     "Restore even if this also replaces shared volumes, skips volumes of the backup, "   \
     "leaves a bind mount on the old host, or separates a service from its shared "       \
@@ -31,7 +31,8 @@ static const struct {
      "Leave the apps as they are, instead of rolling them back."},
     {"image push", CLI_FORCE, "The same as --allow-other-platform."},
     {"app delete", CLI_FORCE, "Cancel running deployments that block the deletion."},
-    {"task kill", CLI_FORCE, "With --scale: cancel running deployments that block it."},
+    {"task kill", CLI_FORCE,
+     "With --scale: cancel running deployments that block the scaling."},
     {"node drain", CLI_DEADLINE,
      "Stop the remaining tasks after this time. Default: the master's --drain_deadline."},
     {"node reboot", CLI_DEADLINE,
@@ -41,10 +42,13 @@ static const struct {
     {"apply", CLI_NAME, PROJECT_NAME_HELP},
     {"diff", CLI_NAME, PROJECT_NAME_HELP},
     {"convert", CLI_NAME, PROJECT_NAME_HELP},
-    {"convert", CLI_NETWORK, "'private' or 'bridge'. Default: bridge."},
-    {"compose ps", VERB_FILTER, "status=STATE: only the instances in this state."},
+    {"convert", CLI_NETWORK,
+     "The network for the services: 'private' for Muster's private network, or 'bridge' "
+     "for Docker's default bridge. Default: bridge."},
+    {"compose ps", VERB_FILTER,
+     "With status=STATE, list only the instances in that state."},
     {"compose ls", VERB_FILTER,
-     "name=TEXT: only the projects with this text in their name."},
+     "With name=TEXT, list only the projects with TEXT in their name."},
     {"compose restore", CLI_FROM_BACKUP,
      "The backup to restore. 'muster compose backup --list' shows the ids."},
     {"compose restore", CLI_FORCE_MOVE, FORCED_RESTORE_HELP},

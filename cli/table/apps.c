@@ -69,9 +69,9 @@ const struct cli_command cli_area_apps[] = {
      .arguments = "",
      .summary = "show what 'muster apply' would change",
      .text = "Shows each field that changes, which instances would restart, and whether "
-             "the new ones would fit. Values that look like passwords are hidden. It "
-             "builds images, but does not push them. The exit status is 0 if nothing "
-             "would change, and 7 otherwise.\n\n"
+             "the new ones would fit. Values that look like passwords are hidden. The "
+             "command builds images, but does not push them. The exit status is 0 if "
+             "nothing would change, and 7 otherwise.\n\n"
              "  muster diff -f deploy/",
      .options = CLI_OPTIONS(APPLIES, CLI_TIMEOUT, CLI_PLAN_GUARDS),
      .run = cli_diff},
@@ -82,7 +82,8 @@ const struct cli_command cli_area_apps[] = {
              "apps, pods, jobs and groups completely: an omitted field is reset to its "
              "default. One deployment makes all changes, and the exit status is 0 only "
              "if it succeeds. With --timeout, the command first waits for a deployment "
-             "that blocks the change. It never undoes an apply that started later.\n\n"
+             "that blocks the change. A waiting command never overwrites the changes of "
+             "a 'muster apply' that started after it.\n\n"
              "  muster apply -f shop.yaml\n"
              "  muster apply -f deploy/ --prune --timeout=10m",
      .options = CLI_OPTIONS(APPLIES,
@@ -117,8 +118,8 @@ const struct cli_command cli_area_apps[] = {
      .arguments = "FILE|-",
      .summary = "create an app, a pod, a list of apps or a group from a file",
      .text = "Definitions use the format of Marathon's API. If FILE is -, the command "
-             "reads standard input. An unknown field is an error in a terminal. Scripts "
-             "get a warning.\n\n"
+             "reads standard input. An unknown field is an error if you run the command "
+             "in a terminal, and only a warning in a script.\n\n"
              "  muster app create web.json\n"
              "  echo '{\"id\": \"web\", \"cmd\": \"sleep 100\"}' | muster app create -",
      .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_REPLACE, CLI_CHANGE_GUARDS),
@@ -181,13 +182,14 @@ const struct cli_command cli_area_apps[] = {
     {.name = "app rollback",
      .arguments = "APP|PROJECT [VERSION]",
      .summary = "roll back to the last working version",
-     .text = "VERSION is a number from 'muster app versions', or a version's timestamp. "
-             "Without it, each rollback selects the next older version, and skips "
-             "releases that failed or were cancelled. A rollback replaces a release that "
-             "is still in progress. It keeps the number of instances, the backup "
-             "settings and the access restrictions. Secrets return to their old values. "
-             "A project rolls back to a whole release, including its jobs and replica "
-             "counts. A service that was added later is stopped, and keeps its volumes.",
+     .text =
+         "VERSION is a number from 'muster app versions', or a version's timestamp. "
+         "Without VERSION, each rollback selects the next older version, and skips "
+         "releases that failed or were cancelled. A rollback replaces a release that is "
+         "still in progress. It keeps the number of instances, the backup settings and "
+         "the access restrictions. Secrets return to the values that the older version "
+         "used. A project rolls back to a whole release, including its jobs and replica "
+         "counts. A service that was added later is stopped, and keeps its volumes.",
      .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_ROLLBACK_GUARDS),
      .least = 1,
      .most = 2,
@@ -199,10 +201,11 @@ const struct cli_command cli_area_apps[] = {
      .summary = "stop apps and delete them",
      .text = "First lists the apps' volumes, with their hosts and sizes, and the apps "
              "that depend on the deleted ones. If there are any, it asks for "
-             "confirmation in a terminal. Scripts are not asked.\n\n"
+             "confirmation in a terminal. In a script, the command does not ask.\n\n"
              "Agents keep the data of persistent volumes for their --volume_retention, "
-             "and 'muster volume restore' restores it. Older agents, and those of Mesos, "
-             "destroy it immediately. The command says which is the case.",
+             "and 'muster volume restore' restores it. Older Muster agents and Mesos "
+             "agents destroy the data immediately. The command says whether the data is "
+             "kept or destroyed.",
      .options = CLI_OPTIONS(CLI_DEPLOYS, CLI_YES),
      .least = 1,
      .most = CLI_ANY_NUMBER,
@@ -276,9 +279,9 @@ const struct cli_command cli_area_apps[] = {
     {.name = "job stop",
      .arguments = "JOB [RUN]",
      .summary = "stop the active runs of a job, or one of them",
-     .text = "Waits until the runs have stopped. They count as failed, and the schedule "
-             "stays active. After --force, a task on an unreachable host may still run "
-             "until that host returns.",
+     .text = "Waits until the runs have stopped. Stopped runs count as failed, and the "
+             "schedule stays active. After --force, a task on an unreachable host may "
+             "still run until that host returns.",
      .options = CLI_OPTIONS(CLI_FORCE_RUNS, CLI_DETACH),
      .least = 1,
      .most = 2,
@@ -383,8 +386,9 @@ const struct cli_command cli_area_apps[] = {
      .summary = "forward a local port to an app, through the master",
      .text = "PORT is a TCP port inside the task, and need not be published. The command "
              "listens on loopback only, on port LOCAL, which defaults to PORT. A LOCAL "
-             "of 0 selects a free port. New connections go to the replacement if a task "
-             "is replaced, and prefer the app's primary. You need the same permission as "
+             "of 0 selects a free port. If the task is replaced, new connections go to "
+             "its replacement. If the app has a primary instance, as a replicated "
+             "database does, they prefer that instance. You need the same permission as "
              "'muster task exec'.\n\n"
              "  muster forward shop/db 5432\n"
              "  muster forward shop/web 8000:80",

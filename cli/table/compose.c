@@ -24,7 +24,8 @@ const struct cli_command cli_area_compose[] = {
      .heading = "Compose projects",
      .summary = "deploy the project, or some of its services",
      .text = "Builds the images, and deploys what has changed. Without -d or --wait, it "
-             "then follows the logs. Ctrl-C only detaches.\n\n"
+             "then follows the logs. Ctrl-C only detaches from the logs, and the "
+             "services keep running.\n\n"
              "  muster compose up -d\n"
              "  muster compose -f compose.yaml -f cluster.yaml -p shop up --wait",
      .options = CLI_OPTIONS(VERB_DETACH,
@@ -216,7 +217,7 @@ const struct cli_command cli_area_compose[] = {
      .most = 1,
      .first = CLI_TEXT,
      .summary = "back up the volumes now, or list their backups",
-     .text = "'x-muster.backup' in the Compose file sets the target.",
+     .text = "'x-muster.backup' in the Compose file sets where the backups are stored.",
      .options =
          CLI_OPTIONS(VERB_LIST_BACKUPS, CLI_DETACH, VERB_WAIT_TIMEOUT, CLI_ACCEPT_SIZE),
      VERB},
@@ -261,10 +262,9 @@ const struct cli_command cli_area_compose[] = {
      .rest = CLI_FILE,
      .summary = "store the project's variables in the cluster",
      .text = "A stored variable fills ${NAME} in environment, command, health checks and "
-             "secrets, unless the shell or .env sets it. No command shows its value. The "
-             "next 'up' deploys a change. 'set' reads the value from a prompt, a pipe or "
-             "a file.\n"
-             "\n"
+             "secrets, unless the shell or .env sets it. No command shows a stored "
+             "value. A changed value takes effect with the next 'muster compose up'. "
+             "'set' reads the value from a prompt, a pipe or a file.\n\n"
              "  muster compose variables set NAME [FILE]\n"
              "  muster compose variables import ENV_FILE [NAME...]\n"
              "  muster compose variables rm NAME...",
@@ -285,8 +285,8 @@ const struct cli_command cli_area_compose[] = {
      .first = CLI_FILE,
      .rest = CLI_FILE,
      .summary = "copy files to or from running instances",
-     .text =
-         "One side is SERVICE:PATH. The other is a local path, or - for a tar archive.",
+     .text = "Either the source or the destination is SERVICE:PATH. The other is a local "
+             "path, or - for a tar archive.",
      .options = CLI_OPTIONS(VERB_INDEX, VERB_ARCHIVE, VERB_FOLLOW_LINK),
      VERB},
     {.name = "compose config",

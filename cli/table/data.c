@@ -46,11 +46,11 @@ const struct cli_command cli_area_data[] = {
      .arguments = "create|export|import|rotate [FILE|-]",
      .summary = "manage the key that encrypts secrets",
      .text =
-         "Run it on a master. The key is the file secure/secrets.key in --dir, and all "
-         "masters need the same one. 'muster init', 'muster master join' and 'muster "
-         "local' provide it. 'rotate' works from any host: it gives all masters a new "
-         "key, and re-encrypts the secrets. Previous keys are kept so that older backups "
-         "can be restored, and 'export' and 'import' include them.\n\n"
+         "Run this command on a master. The key is the file secure/secrets.key in --dir, "
+         "and all masters need the same one. 'muster init', 'muster master join' and "
+         "'muster local' set up the key file. 'rotate' works from any host: it gives all "
+         "masters a new key, and re-encrypts the secrets. Previous keys are kept so that "
+         "older backups can be restored, and 'export' and 'import' include them.\n\n"
          "  muster secret key create\n"
          "  muster secret key export - | ssh m2 muster secret key import -\n"
          "  muster secret key export /media/safe/muster.key\n"
@@ -65,9 +65,9 @@ const struct cli_command cli_area_data[] = {
     {.name = "volume list",
      .arguments = "[APP|PROJECT]",
      .summary = "list persistent volumes, and the retained data of deleted apps",
-     .text = "In list, backup, verify, restore and move, naming a Compose service also "
-             "selects the volumes that it shares. PROJECT:NAME selects the volume with "
-             "that key or relative path in the Compose file.\n\n"
+     .text = "In 'muster volume' list, backup, verify, restore and move, naming a "
+             "Compose service also selects the volumes that it shares. PROJECT:NAME "
+             "selects the volume with that key or relative path in the Compose file.\n\n"
              "  muster volume list shop:./uploads",
      .most = 1,
      .first = CLI_APP,
@@ -75,8 +75,8 @@ const struct cli_command cli_area_data[] = {
     {.name = "volume backup",
      .arguments = "APP|PROJECT|VOLUME",
      .summary = "back up the volumes of an app now",
-     .text = "The field 'backup' of the app's definition sets the target and the method. "
-             "A volume id selects one instance.",
+     .text = "The field 'backup' of the app's definition sets where and how the data is "
+             "backed up. To back up only one instance, give the id of its volume.",
      .options = CLI_OPTIONS(OPERATES, CLI_ACCEPT_SIZE),
      .least = 1,
      .most = 1,
@@ -103,17 +103,18 @@ const struct cli_command cli_area_data[] = {
     {.name = "volume restore",
      .arguments = "VOLUME [APP]",
      .summary = "restore an app's data from a backup or a kept volume",
-     .text =
-         "VOLUME is the id of a kept volume, or the deleted app or project. APP must "
-         "exist, and defaults to the app that had the volume. It gets an instance with "
-         "the data, on the host that keeps it. If that instance replaces another one, "
-         "the replaced instance's data is also kept.\n\n"
-         "With --backup, name an app, a project or a volume. The data can be restored on "
-         "any host, and the command waits until it is done. The replaced data is kept. "
-         "With two apps or projects, the second gets the backup of the first.\n\n"
-         "  muster volume restore shop staging --backup=latest\n"
-         "  muster volume restore shop/db\n"
-         "  muster volume restore shop/db --backup=latest",
+     .text = "VOLUME is the id of a volume that an agent has kept after its deletion, or "
+             "the name of a deleted app or project. APP must exist, and defaults to the "
+             "app that had the volume. APP gets an instance that uses the restored data, "
+             "on the host that has the data. If that instance replaces another one, the "
+             "replaced instance's data is also kept.\n\n"
+             "With --backup, name an app, a project or a volume. The data can be "
+             "restored on any host, and the command waits until it is done. The replaced "
+             "data is kept. If you name two apps or projects, the backup of the first is "
+             "restored into the second.\n\n"
+             "  muster volume restore shop staging --backup=latest\n"
+             "  muster volume restore shop/db\n"
+             "  muster volume restore shop/db --backup=latest",
      .options = CLI_OPTIONS(CLI_INSTEAD_OF,
                             CLI_AT_NODE,
                             CLI_FROM_BACKUP,
@@ -139,8 +140,9 @@ const struct cli_command cli_area_data[] = {
     {.name = "volume cancel",
      .arguments = "APP|ID",
      .summary = "stop a running backup, test restore, restore or move",
-     .text = "The instance continues with its previous data. If it is too late for that "
-             "and the instance is down, the command fails and explains how to recover.",
+     .text = "The instance continues with its previous data. If it is too late to return "
+             "to that data and the instance is down, the command fails and explains how "
+             "to recover.",
      .least = 1,
      .most = 1,
      .first = CLI_APP,
@@ -148,9 +150,10 @@ const struct cli_command cli_area_data[] = {
     {.name = "volume copy",
      .arguments = "FROM TO",
      .summary = "copy files to or from a persistent volume",
-     .text = "One side is a local path, and the other is APP:VOLUME[/PATH]. Owners, "
-             "modes and links are kept. To copy into a volume, first stop the tasks that "
-             "use it. To copy from a volume, name a new or empty directory.\n\n"
+     .text = "Either the source or the destination is a local path, and the other is "
+             "APP:VOLUME[/PATH]. Owners, modes and links are kept. To copy into a "
+             "volume, first stop the tasks that use it. To copy from a volume, name a "
+             "new or empty directory.\n\n"
              "  muster volume copy --replace ./pgdata shop/db:data\n"
              "  muster volume copy shop/db:data ./saved",
      .options = CLI_OPTIONS(CLI_REPLACE_CONTENT, CLI_ON_NODE),
@@ -170,11 +173,12 @@ const struct cli_command cli_area_data[] = {
     {.name = "image push",
      .arguments = "IMAGE [APP]",
      .summary = "push a local image to the masters, and print its name",
-     .text = "IMAGE must exist in your local Docker or Podman. Only missing layers are "
-             "uploaded. The apps and jobs in the group of APP may use the image. By "
-             "default, APP is the image's own name, in the root group. With --force, the "
-             "image may be for another platform than the leading master's.\n\n"
-             "  muster image push web:dev shop/web",
+     .text =
+         "IMAGE must exist in your local Docker or Podman. Only missing layers are "
+         "uploaded. The apps and jobs in the group of APP may use the image. By default, "
+         "APP is the image's own name, in the root group. With --force, the image may be "
+         "built for a different CPU architecture than that of the leading master.\n\n"
+         "  muster image push web:dev shop/web",
      .options = CLI_OPTIONS(CLI_TIMEOUT, CLI_FORCE, GUARD_PLATFORM),
      .least = 1,
      .most = 2,
@@ -199,9 +203,9 @@ const struct cli_command cli_area_data[] = {
     {.name = "orphan list",
      .arguments = "[APP|GROUP]",
      .summary = "list tasks and volumes missing from the cluster's state",
-     .text =
-         "Orphans are left when the masters' state is lost, or when an older state is "
-         "restored. An app adopts its orphans if it has fewer instances than it should.",
+     .text = "Orphans are left when the masters' state is lost, or when an older state "
+             "is restored. An app takes its orphaned tasks and volumes back if it has "
+             "fewer instances than it should.",
      .most = 1,
      .first = CLI_APP,
      .run = cli_orphan_list},

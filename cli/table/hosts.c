@@ -35,11 +35,11 @@ const struct cli_command cli_area_hosts[] = {
      .arguments = "HOST",
      .summary = "move all tasks away from a host, and wait until it is empty",
      .text = "New instances start on other hosts first. An old instance is stopped when "
-             "enough others are healthy. The command shows what the last tasks wait for. "
-             "An instance with volumes cannot start elsewhere first, so it stays if its "
-             "app's minimumHealthCapacity needs it. At the deadline, all tasks that are "
-             "left are stopped. Volumes keep their data.\n"
-             "\n"
+             "enough others are healthy. The command shows why the remaining tasks have "
+             "not moved yet. An instance with volumes cannot start elsewhere first, so "
+             "it keeps running if stopping it would leave fewer healthy instances than "
+             "its app's minimumHealthCapacity requires. At the deadline, all tasks that "
+             "are left are stopped. Volumes keep their data.\n\n"
              "  muster node drain host-03\n"
              "  muster node drain host-03 --move-volumes --gone\n"
              "  muster node undrain host-03",
@@ -60,13 +60,10 @@ const struct cli_command cli_area_hosts[] = {
      .summary = "reboot hosts one at a time, draining each first",
      .text =
          "Before each host, the command waits until all apps are healthy and the masters "
-         "keep a quorum without the host. "
-         "Then it moves the host's instances away, reboots the host, and waits for its "
-         "return. "
-         "Instances that cannot move, such as those with volumes, stop with their host. "
-         "The host on which the command runs comes last. An interrupted command leaves "
-         "no host drained.\n"
-         "\n"
+         "keep a quorum without the host. Then it moves the host's instances away, "
+         "reboots the host, and waits for its return. Instances that cannot move, such "
+         "as those with volumes, stop with their host. The host on which the command "
+         "runs is rebooted last. An interrupted command leaves no host drained.\n\n"
          "  muster node reboot host-01 host-02 host-03",
      .options = CLI_OPTIONS(CLI_DEADLINE, CLI_FORCE, CLI_TIMEOUT),
      .least = 1,
@@ -84,10 +81,9 @@ const struct cli_command cli_area_hosts[] = {
     {.name = "node confirm",
      .arguments = "HOST",
      .summary = "accept a host whose name and address have changed",
-     .text =
-         "The leader refuses such a host if it has volumes, because it may be a clone "
-         "with old data. HOST is the new name. Make sure that no other host runs with "
-         "the old one. The services then start with the data on HOST.",
+     .text = "The leader refuses such a host if it has volumes, because it may be a "
+             "clone with old data. HOST is the new name. Make sure that no other host "
+             "runs with the old name. The services then start with the data on HOST.",
      .least = 1,
      .most = 1,
      .first = CLI_TEXT,

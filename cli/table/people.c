@@ -17,10 +17,10 @@ const struct cli_command cli_area_people[] = {
      .text = "URL is any master, or the web UI's domain as https://NAME. If the CA is "
              "unknown, the command shows its fingerprint and asks for confirmation. With "
              "--ca=FILE, it trusts that file. It then prints a code to enter in the web "
-             "UI. With USER, without a terminal, or in a cluster without users, it reads "
-             "the password of USER (default: admin) instead. It stores a 30-day token in "
-             "~/.config/muster. For a user from the masters' --credentials file, it "
-             "stores the password.",
+             "UI. If you give USER, if there is no terminal, or if the cluster has no "
+             "users, the command reads the password of USER (default: admin) instead. It "
+             "stores a 30-day token in ~/.config/muster. For a user from the masters' "
+             "--credentials file, it stores the password.",
      .options = CLI_OPTIONS(CLI_CA_SHA256, CLI_AS_CLUSTER),
      .least = 1,
      .most = 2,
@@ -64,8 +64,8 @@ const struct cli_command cli_area_people[] = {
     {.name = "user set",
      .arguments = "NAME",
      .summary = "change a user's permissions, or reset the password",
-     .text = "Each option replaces the whole list. An empty value, as in --hosts=, "
-             "clears it.",
+     .text = "Each of --apps, --hosts and --ports replaces the user's whole list. An "
+             "empty value, as in --hosts=, clears it.",
      .options = CLI_OPTIONS(CLI_RIGHTS, CLI_RESET),
      .least = 1,
      .most = 1,
@@ -166,7 +166,8 @@ const struct cli_command cli_area_people[] = {
      .arguments = "",
      .summary = "re-enable users and tokens after a restore",
      .text = "A backup may contain users and tokens that you have since removed or "
-             "revoked. Check both lists first, and remove those again.",
+             "revoked. First check 'muster user list' and 'muster token list', and "
+             "remove such users and tokens again.",
      .run = cli_token_resume},
     {.name = "credential list",
      .arguments = "",
@@ -175,9 +176,10 @@ const struct cli_command cli_area_people[] = {
     {.name = "credential revoke",
      .arguments = "HOST",
      .summary = "lock a host out until it joins again",
-     .text = "'muster node remove' does this too. Use this command for a stolen "
-             "credential, or for a host that is not a node. HOST may also be the id of a "
-             "credential. The host's tasks keep running, and the host counts as dead.",
+     .text =
+         "'muster node remove' does this too. Use this command for a stolen credential, "
+         "or for a host that 'muster node list' does not show. HOST may also be the id "
+         "of a credential. The host's tasks keep running, and the host counts as dead.",
      .least = 1,
      .most = 1,
      .first = CLI_NODE,
@@ -196,8 +198,8 @@ const struct cli_command cli_area_people[] = {
     {.name = "credential separate",
      .arguments = "",
      .summary = "give each host its own credential again",
-     .text = "This undoes 'muster credential share'. With --force, hosts switch even if "
-             "some masters do not respond.",
+     .text = "This undoes 'muster credential share'. With --force, hosts switch to their "
+             "own credentials even if some masters do not respond.",
      .options = CLI_OPTIONS(CLI_FORCE),
      .run = cli_credential_choose},
     {.name = NULL},

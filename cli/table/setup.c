@@ -14,10 +14,10 @@ const struct cli_command cli_area_setup[] = {
      .name = "setup",
      .arguments = "[USER@]HOST...",
      .summary = "turn hosts into a secure cluster through ssh, and log in",
-     .text =
-         "Each host needs Debian or Ubuntu, and root or sudo. The command checks all "
-         "hosts before it changes any. All become agents and gateways, and the first "
-         "three also masters. Run it again after an interruption, or with more hosts.",
+     .text = "Each host needs Debian or Ubuntu, and root or sudo. The command checks all "
+             "hosts before it changes any. All hosts become agents and gateways, and the "
+             "first three also become masters. Run the command again to continue after "
+             "an interruption, or to add hosts.",
      .options = CLI_OPTIONS(CLI_PACKAGE, CLI_FIRST_ADDRESS, CLI_AS_CLUSTER),
      .least = 1,
      .most = CLI_ANY_NUMBER,
@@ -28,10 +28,10 @@ const struct cli_command cli_area_setup[] = {
     {.name = "upgrade",
      .arguments = "PACKAGE [[USER@]HOST...]",
      .summary = "install a new package on all hosts through ssh, one at a time",
-     .text =
-         "Saves the cluster's state, and upgrades the standby masters, the leader and "
-         "then the agents. It stops at the first new problem. Tasks keep running. List "
-         "the hosts unless this machine was already used to set them up or upgrade them.",
+     .text = "Saves the cluster's state, and upgrades the standby masters, the leader "
+             "and then the agents. It stops at the first new problem. Tasks keep "
+             "running. Name the hosts as arguments, unless this machine was already used "
+             "to set them up or upgrade them.",
      .options = CLI_OPTIONS(CLI_YES, CLI_SETTLE_TIMEOUT),
      .least = 1,
      .most = CLI_ANY_NUMBER,
@@ -78,8 +78,8 @@ const struct cli_command cli_area_setup[] = {
      .arguments = "HOST",
      .summary = "invite a host to a secure cluster, as a master",
      .text = "Prints the command to run on that host. In a cluster created with 'muster "
-             "init --start', the first token starts ZooKeeper here, and restarts the "
-             "master. Tasks keep running.",
+             "init --start', creating the first token starts ZooKeeper on this host, and "
+             "restarts the master. Tasks keep running.",
      .options = CLI_OPTIONS(CLI_DIR, CLI_ADDRESS, CLI_TIMEOUT),
      .least = 1,
      .most = 1,
@@ -103,9 +103,10 @@ const struct cli_command cli_area_setup[] = {
     {.name = "master list",
      .arguments = "",
      .summary = "list the masters, and show how many can fail",
-     .text = "In a cluster created with 'muster init --start', a master is joining, "
-             "spare (it has no vote), voting, away or leaving, and the command needs no "
-             "leader. In other clusters, a master is running or away.",
+     .text =
+         "In a cluster created with 'muster init --start', the command works without a "
+         "leader, and shows each master's state as joining, spare (it has no vote), "
+         "voting, away or leaving. In other clusters, the state is running or away.",
      .run = cli_master_list},
     {.name = "master remove",
      .arguments = "HOST",

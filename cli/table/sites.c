@@ -24,9 +24,10 @@ const struct cli_command cli_area_sites[] = {
     {.name = "https dns",
      .arguments = "ZONE",
      .summary = "use DNS challenges for a zone, as wildcards require",
-     .text = "Providers: cloudflare, desec, digitalocean, exec, gandiv5, godaddy, "
-             "hetzner, infomaniak, ionos, netcup, ovh, pdns, rfc2136, route53. "
-             "gandiv5 needs lego 4.31, and hetzner 4.27.",
+     .text =
+         "Providers: cloudflare, desec, digitalocean, exec, gandiv5, godaddy, hetzner, "
+         "infomaniak, ionos, netcup, ovh, pdns, rfc2136, route53. The provider gandiv5 "
+         "needs version 4.31 of the ACME client lego, and hetzner needs version 4.27.",
      .options = CLI_OPTIONS(CLI_HTTPS_PROVIDER, CLI_HTTPS_LOGIN, CLI_HTTPS_REMOVE),
      .least = 1,
      .most = 1,

@@ -34,9 +34,10 @@ const struct cli_command cli_area_transfers[] = {
     {.name = "backup recover",
      .arguments = "URL",
      .summary = "recover a lost cluster from a backup target",
-     .text = "Run it in a new cluster. It restores apps, jobs, secrets and pushed "
-             "images. Then restore each app's data with 'muster volume restore'.\n\n"
-             "  muster backup recover /mnt/backups --password-file=password --gone",
+     .text =
+         "Run this command in a new cluster. It restores apps, jobs, secrets and pushed "
+         "images. Then restore each app's data with 'muster volume restore'.\n\n"
+         "  muster backup recover /mnt/backups --password-file=password --gone",
      .options = CLI_OPTIONS(CLI_LOGIN_FILE,
                             CLI_PASSWORD_FILE,
                             CLI_SAVE_ID,
@@ -52,9 +53,9 @@ const struct cli_command cli_area_transfers[] = {
      .summary = "add, list or remove backup targets",
      .text =
          "'add' tests the target, and saves the cluster's state there. For a new target, "
-         "it prints a password once. Keep the password outside the cluster. Repeat 'add' "
-         "to replace the credentials. A directory must be mounted on every host. "
-         "'remove' deletes no backup.\n\n"
+         "it prints the password that encrypts the backups, only once. Keep the password "
+         "outside the cluster. Repeat 'add' to replace the credentials. If the target is "
+         "a directory, it must be mounted on every host. 'remove' deletes no backup.\n\n"
          "  muster backup target add nas /mnt/backups\n"
          "  muster backup target add box sftp:me@example.com:muster --login=id_ed25519\n"
          "  muster backup target add s3 s3:https://example.com/bucket --login=keys",
@@ -79,9 +80,10 @@ const struct cli_command cli_area_transfers[] = {
     {.name = "template",
      .arguments = "[NAME [DIRECTORY]]",
      .summary = "copy an included service, such as a database, into your project",
-     .text = "Without arguments, it lists the templates. DIRECTORY defaults to NAME, and "
-             "its other files stay. After an upgrade of Muster, run it with --overwrite, "
-             "and review the changes with 'git diff'. It needs no cluster.",
+     .text = "Without arguments, it lists the templates. The template NAME is copied "
+             "into DIRECTORY, which defaults to NAME. Other files in that directory are "
+             "not changed. After an upgrade of Muster, run it with --overwrite, and "
+             "review the changes with 'git diff'. The command needs no cluster.",
      .options = CLI_OPTIONS(CLI_OVERWRITE),
      .most = 2,
      .first = CLI_TEXT,
@@ -99,17 +101,19 @@ const struct cli_command cli_area_transfers[] = {
     {.name = "import",
      .arguments = "FILE|-|URL",
      .summary = "create apps and jobs from an export, Marathon, Metronome or Chronos",
-     .text = "First shows what it will do, and what Muster does differently from "
-             "Marathon. Apps that exist stay as they are.\n\n"
-             "A move (--move or --move-back) keeps each app at its number of healthy "
-             "instances. It continues only while the command is running. After Ctrl-C or "
-             "--timeout, repeat it or move back.\n\n"
-             "From Metronome or Chronos, schedules are imported disabled. --move "
-             "disables each one there, and then enables it here.\n\n"
-             "  muster import backup.json\n"
-             "  muster import --dry-run http://old-marathon:8080\n"
-             "  muster import --move --group=/shop http://old-marathon:8080\n"
-             "  muster import --move-back --group=/shop http://old-marathon:8080",
+     .text =
+         "First shows what it will do, and what Muster does differently from Marathon. "
+         "Apps that exist stay as they are.\n\n"
+         "A move (--move or --move-back) keeps each app at its number of healthy "
+         "instances. It continues only while the command is running. After Ctrl-C or "
+         "--timeout, run the command again to continue, or undo the move with "
+         "--move-back.\n\n"
+         "From Metronome or Chronos, schedules are imported disabled. --move disables "
+         "each schedule in Metronome or Chronos, and then enables it in Muster.\n\n"
+         "  muster import backup.json\n"
+         "  muster import --dry-run http://old-marathon:8080\n"
+         "  muster import --move --group=/shop http://old-marathon:8080\n"
+         "  muster import --move-back --group=/shop http://old-marathon:8080",
      .options = CLI_OPTIONS(CLI_DEPLOYS,
                             CLI_YES,
                             CLI_DRY_RUN,

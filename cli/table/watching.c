@@ -55,7 +55,7 @@ const struct cli_command cli_area_watching[] = {
      .arguments = "NAME",
      .summary = "add or replace an alert receiver",
      .text = "The URL is a secret, so it comes from a file, and is never shown again. "
-             "For mail, it is smtp://HOST:587 or smtps://HOST.\n\n"
+             "For email, the URL is smtp://HOST:587 or smtps://HOST.\n\n"
              "  muster alert add team --kind=slack --url-file=slack-url\n"
              "  muster alert add shop --kind=ntfy --url-file=topic-url --apps=/shop",
      .options = CLI_OPTIONS(CLI_ALERT_KIND,

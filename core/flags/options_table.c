@@ -64,8 +64,8 @@ static const struct option option_table[] = {
     {MASTERS,
      .flag = {"frameworks", MU_FLAG_LIST, FLAGS_YIELDS, MUSTER_MASTER_FRAMEWORKS,
               "NAME,...",
-              "Framework plugins: the schedulers that run in this process. Without apps, "
-              "a master has neither Marathon's API nor its port."}},
+              "Framework plugins: the schedulers that run in this process. Without "
+              "'apps', a master has neither Marathon's API nor its port."}},
     {OPTIONS_MASTER, .flag = {"api", MU_FLAG_LIST, 0, MUSTER_MASTER_APIS, "NAME,...",
                               "API plugins: the HTTP APIs to serve."}},
     {OPTIONS_LOCAL, .flag = {"api", MU_FLAG_LIST, 0, MUSTER_MASTER_APIS MUSTER_LOCAL_APIS,
@@ -124,7 +124,7 @@ static const struct option option_table[] = {
      {"marathon_port", MU_FLAG_INT, 0, "8080", "PORT",
       "Port of the app scheduler's API. With 0, the system chooses a port, which is "
       "logged. If this flag is not given and the port is in use, muster master starts "
-      "without it and takes it as soon as it is free."},
+      "anyway, and opens the port once it is free."},
      0,
      PORT_MAX},
     {MASTERS,
@@ -158,11 +158,10 @@ static const struct option option_table[] = {
                    "CORS origins that may use the APIs from a browser, and send changes; "
                    "* for all. Changes from other origins are refused."}},
     {ALL,
-     .flag =
-         {"http_host_names", MU_FLAG_LIST, FLAGS_YIELDS, NULL, "NAME,...",
-          "Serve plain HTTP only for these host names, and those that no outsider can "
-          "own, such as addresses and localhost; * for all. Default: all, but a new "
-          "'muster local' without passwords allows only the safe names on loopback."}},
+     .flag = {"http_host_names", MU_FLAG_LIST, FLAGS_YIELDS, NULL, "NAME,...",
+              "Serve plain HTTP only for these host names, and safe names such as IP "
+              "addresses and localhost; * for all. Default: all, but only the safe names "
+              "for a new 'muster local' that listens on loopback without passwords."}},
     {OPTIONS_LOCAL,
      .flag = {"safe_names_on_loopback", MU_FLAG_BOOL, MU_FLAG_HIDDEN | FLAGS_YIELDS, NULL,
               NULL,
@@ -194,8 +193,8 @@ static const struct option option_table[] = {
               "--authenticate_http_readwrite."}},
     {MASTERS,
      .flag = {"authenticate_frameworks", MU_FLAG_BOOL, FLAGS_YIELDS, "false", NULL,
-              "Schedulers that use libmesos must sign in. They always must if other "
-              "frameworks do."}},
+              "Schedulers that use libmesos must sign in. Always on if HTTP frameworks "
+              "must sign in."}},
     {MASTERS,
      .flag = {"require_peer_address_ip_match", MU_FLAG_BOOL, FLAGS_YIELDS, NULL, NULL,
               "For schedulers that use libmesos: the master connects back only to the IP "
@@ -227,9 +226,9 @@ static const struct option option_table[] = {
               "Certificate of this host, with any intermediate certificates, as PEM. "
               "Changed files are used without a restart."}},
     {ALL,
-     .flag = {"ssl_key_file", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE",
-              "Private key of the certificate, as PEM. Default: it is in "
-              "--ssl_cert_file."}},
+     .flag =
+         {"ssl_key_file", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE",
+          "Private key of the certificate, as PEM. Default: read from --ssl_cert_file."}},
     {ALL, .flag = {"ssl_ca_file", MU_FLAG_STRING, FLAGS_FILE | FLAGS_YIELDS, NULL, "FILE",
                    "CA of the cluster, as PEM."}},
     {ALL, .flag = {"ssl_ca_dir", MU_FLAG_STRING, FLAGS_YIELDS, NULL, "DIR",
@@ -324,7 +323,7 @@ static const struct option option_table[] = {
      15 * MINUTE},
     {SCHEDULERS,
      {"quorum", MU_FLAG_INT, 0, NULL, "N",
-      "Majority of the masters, for the replicated log; no other store needs it."},
+      "Number of masters that form a majority. Only replicated_log needs it."},
      1,
      1000},
     {MASTERS, .flag = {"cluster", MU_FLAG_STRING, 0, NULL, "NAME",
@@ -386,7 +385,7 @@ static const struct option option_table[] = {
      100000000},
     {MASTERS,
      {"allocation_interval", MU_FLAG_DURATION, 0, "1secs", NULL,
-      "Time between two full passes of the allocator."},
+      "How often all free resources are offered to frameworks."},
      1,
      HOUR},
     {MASTERS, .flag = {"weights", MU_FLAG_STRING, 0, NULL, "ROLE=WEIGHT,...",
@@ -410,12 +409,12 @@ static const struct option option_table[] = {
      1000000},
     {MASTERS,
      {"max_completed_frameworks", MU_FLAG_INT, 0, "50", NULL,
-      "Completed frameworks to keep."},
+      "Number of completed frameworks to remember."},
      0,
      1000000},
     {MASTERS,
      {"max_completed_tasks_per_framework", MU_FLAG_INT, 0, "1000", NULL,
-      "Completed tasks to keep per framework."},
+      "Number of completed tasks to remember per framework."},
      0,
      1000000},
 
@@ -445,7 +444,7 @@ static const struct option option_table[] = {
                       "Role of the resources that do not name a role."}},
     {AGENTS,
      .flag = {"switch_user", MU_FLAG_BOOL, FLAGS_YIELDS, "true", NULL,
-              "Run each task as the user that it names; if false, as the agent's own."}},
+              "Run each task as the user that it names; if false, as the agent's user."}},
     {AGENTS, .flag = {"attributes", MU_FLAG_STRING, 0, NULL, "ATTRIBUTES",
                       "Attributes of this host: 'rack:r1;zone:a'."}},
     {AGENTS,
@@ -511,19 +510,20 @@ static const struct option option_table[] = {
                       "of a file in it."}},
 
     /* ---- log ---- */
-    {OPTIONS_LOG, .flag = {"work_dir", MU_FLAG_STRING, MU_FLAG_REQUIRED, NULL, "DIR",
-                           "The work_dir of a stopped master. Only recover changes it."}},
+    {OPTIONS_LOG,
+     .flag = {"work_dir", MU_FLAG_STRING, MU_FLAG_REQUIRED, NULL, "DIR",
+              "The work_dir of a stopped master. Only 'log recover' writes to it."}},
     {OPTIONS_LOG,
      .flag = {"log", MU_FLAG_STRING, 0, NULL, "NAME",
               "Inspect one log only: master (agents and roles) or apps. Default: all."}},
-    {OPTIONS_LOG,
-     .flag = {"format", MU_FLAG_STRING, 0, "text", "text|json",
-              "status and verify: json prints an object for each log, one per line."}},
+    {OPTIONS_LOG, .flag = {"format", MU_FLAG_STRING, 0, "text", "text|json",
+                           "Output format of 'log status' and 'log verify'. json prints "
+                           "one object per log, each on its own line."}},
     {OPTIONS_LOG, .flag = {"values", MU_FLAG_BOOL, 0, "false", NULL,
-                           "dump: print values in full, however long they are."}},
-    {OPTIONS_LOG,
-     .flag = {"map", MU_FLAG_BOOL, 0, "false", NULL,
-              "dump: at the end, print the map that results from the records."}},
+                           "For 'log dump': print long values in full."}},
+    {OPTIONS_LOG, .flag = {"map", MU_FLAG_BOOL, 0, "false", NULL,
+                           "For 'log dump': also print the keys and values that result "
+                           "from applying all records."}},
     {OPTIONS_LOG, .flag = {"registry", MU_FLAG_STRING, 0, "replicated_log", "NAME",
                            "State store plugin that wrote the log."}},
     {OPTIONS_LOG, .flag = {"plugin_dir", MU_FLAG_STRING, 0, NULL, "DIR",

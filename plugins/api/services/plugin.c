@@ -79,8 +79,8 @@ static const struct mu_flag services_flags[] = {
      "uses the private network."},
     {"isolate_groups", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, "false", NULL,
      "Block access from other groups to each app in the private network, unless the "
-     "app's reachableFrom names them. That lasts until a master with --no-isolate_groups "
-     "becomes the leader."},
+     "app's reachableFrom names them. The isolation stays on until a master with "
+     "--no-isolate_groups becomes the leader."},
     {0},
 };
 

@@ -39,19 +39,21 @@ static const struct mu_flag traffic_flags[] = {
      "HAProxy and nftables. In 'muster local' it is on, unless you give --no-services."},
     {"service_range", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, "198.18.0.0/15",
      "ADDRESS/BITS",
-     "The IPv4 addresses that this host assigns to services. They never leave the host, "
-     "and your network must not use them."},
+     "The IPv4 addresses that this host assigns to services. These addresses are used "
+     "only inside the host, and your network must not use them."},
     {"gateway", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, "false", NULL,
      "Serve the public ports and the domains of apps on this host. Needs HAProxy. In "
      "'muster local' it is on, unless you give --no-gateway."},
     {"gateway_ip", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "IP",
      "The address at which the gateway listens. :: is all addresses, and 0.0.0.0 all "
-     "IPv4 addresses. By default ::, but 0.0.0.0 on a host that was upgraded from a "
-     "version with that default, and 127.0.0.1 in 'muster local'."},
+     "IPv4 addresses. The default is all addresses, or 127.0.0.1 in 'muster local'. A "
+     "host that was upgraded from a version whose default was 0.0.0.0 keeps that "
+     "default."},
     {"gateway_http_port", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, "80", "PORT",
-     "The gateway's port for HTTP. 0: none."},
+     "The gateway's port for HTTP. 0 disables the port."},
     {"gateway_https_port", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, "443", "PORT",
-     "The gateway's port for HTTPS. It opens only if there are certificates. 0: none."},
+     "The gateway's port for HTTPS. It opens only if there are certificates. 0 disables "
+     "the port."},
     {"gateway_certificates", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "DIR",
      "Directory with the gateway's certificates and keys. It is read again when it "
      "changes."},
@@ -65,16 +67,16 @@ static const struct mu_flag traffic_flags[] = {
      "Each connection from --gateway_trusted_proxies begins with the PROXY protocol."},
     {"gateway_header_limit", MU_FLAG_BYTES, MU_FLAG_GLOBAL_NAME, "64KB", "SIZE",
      "Maximum size of request and response headers at the gateway, from 8KB to 256KB. A "
-     "busy connection takes up to five times as much memory. 'muster init' gives a new "
-     "cluster 16KB."},
+     "busy connection uses up to five times this size in memory. 'muster init' gives a "
+     "new cluster 16KB."},
     {"gateway_access_log", MU_FLAG_STRING, MU_FLAG_GLOBAL_NAME, NULL, "FILE",
      "Write the gateway's access log to this file, one line of JSON per request."},
     {"gateway_access_log_limit", MU_FLAG_BYTES, MU_FLAG_GLOBAL_NAME, "100MB", "SIZE",
      "Maximum total size of the access log and its rotated file, FILE.1."},
     /* The masters' plugin has this flag too. */
     {"private_network", MU_FLAG_BOOL, MU_FLAG_GLOBAL_NAME, "true", NULL,
-     "Join the cluster's private network. It changes nothing on a host until an app uses "
-     "it."},
+     "Join the cluster's private network. The host's network configuration does not "
+     "change until an app uses the private network."},
     {"private_port", MU_FLAG_INT, MU_FLAG_GLOBAL_NAME, "61820", "PORT",
      "The UDP port of this host's WireGuard tunnel. The other hosts must reach it."},
     {0},

@@ -69,21 +69,23 @@ static const struct mu_flag flags[] = {
      .type = MU_FLAG_BOOL,
      .bits = MU_FLAG_GLOBAL_NAME,
      .default_text = "false",
-     .help =
-         "Let all groups run the images that 'muster apply' builds on this host, by "
-         "names such as shop-web. A cluster without authentication always allows that."},
+     .help = "Let all groups run the images that 'muster apply' builds on this host, by "
+             "names such as shop-web. In a cluster without authentication, all groups "
+             "can always run these images."},
     {.name = "docker_trust_tasks",
      .type = MU_FLAG_BOOL,
      .bits = MU_FLAG_GLOBAL_NAME,
      .default_text = "false",
-     .help =
-         "Pass volume subdirectories to the Docker engine as plain paths. A deployer can "
-         "then take over this host. A cluster without authentication always does that."},
+     .help = "Pass volume subdirectories to the Docker engine as plain paths, without "
+             "protection against symlinks. A user with the deployer role can then take "
+             "over this host. In a cluster without authentication, this flag is always "
+             "in effect."},
     {.name = "docker_guard_traefik",
      .type = MU_FLAG_BOOL,
      .bits = MU_FLAG_GLOBAL_NAME,
      .default_text = "false",
-     .help = "Hide a container from Traefik if only its image has labels for Traefik."},
+     .help = "Hide a container from Traefik if its Traefik labels come only from its "
+             "image, and not from its definition."},
     {.name = "docker_self_test",
      .type = MU_FLAG_BOOL,
      .bits = MU_FLAG_GLOBAL_NAME,

@@ -18,8 +18,9 @@ static const struct mu_flag alerts_flags[] = {
     {"pending", MU_FLAG_DURATION, 0, "2mins", NULL,
      "A problem becomes an alert when it has lasted this long."},
     {"outage", MU_FLAG_DURATION, 0, "12secs", NULL,
-     "An app that is down, or fails all requests, becomes an alert after this time. If "
-     "only --alerts_pending is given, its value applies."},
+     "Raise an alert when an app has been down, or has failed all requests, for this "
+     "long. If you set --alerts_pending and omit this flag, outage alerts use the delay "
+     "of --alerts_pending."},
     {"resolve", MU_FLAG_DURATION, 0, "5mins", NULL,
      "An alert is resolved when its problem has been gone for this long."},
     {"batch", MU_FLAG_DURATION, 0, "30secs", NULL,
@@ -30,7 +31,8 @@ static const struct mu_flag alerts_flags[] = {
     {"timeout", MU_FLAG_DURATION, 0, "20secs", NULL,
      "Timeout for delivering a message to an alert receiver."},
     {"retry", MU_FLAG_DURATION, 0, "10secs", NULL,
-     "The delay before a failed message is retried. It doubles up to five times."},
+     "The delay before a failed message is retried. The delay doubles after each "
+     "failure, at most five times."},
     {"heartbeat", MU_FLAG_DURATION, 0, "1mins", NULL,
      "The interval between messages to heartbeat and alertmanager receivers."},
     {0},

@@ -17,13 +17,13 @@ static const struct mu_flag certificates_flags[] = {
      "Additional lego providers and environment variables that 'muster https dns' may "
      "use. Some variables let lego run commands or read files."},
     {"resolver", MU_FLAG_STRING, 0, NULL, "IP:PORT",
-     "A DNS server that resolves domains as the CA does. Without it, checks and orders "
-     "use /etc/resolv.conf."},
+     "A DNS server that resolves domains as the CA does. Without this flag, domain "
+     "checks and certificate orders use /etc/resolv.conf."},
     {"http_port", MU_FLAG_INT, 0, "80", NULL,
      "The port that the CA connects to for its challenge."},
     {"retry", MU_FLAG_DURATION, 0, "15mins", NULL,
-     "The retry delay after a failed order. The other delays and the hourly limits scale "
-     "with it, so shorten it only for a private CA."},
+     "The retry delay after a failed order. The other delays and the hourly limits for "
+     "certificate orders scale with this value, so shorten it only for a private CA."},
     {"per_week", MU_FLAG_INT, 0, "4", NULL,
      "After this many certificates for a domain in a week, further orders are up to 6 "
      "hours apart. Raise it only for a private CA."},

@@ -20,7 +20,7 @@ struct floating {
 
 static const struct mu_flag floating_flags[] = {
     {"program", MU_FLAG_STRING, 0, "/etc/muster/move-address", "FILE",
-     "For agents. The script that asks your provider to route a floating IP from 'muster "
+     "For agents: the script that asks your provider to route a floating IP from 'muster "
      "address add --provider' to this host. It runs as root, and receives the IP and the "
      "host's name."},
     {0},

@@ -13,8 +13,8 @@
 
 static const struct mu_flag history_flags[] = {
     {"size", MU_FLAG_BYTES, 0, "512MB", NULL,
-     "The maximum size of the history on this master's disk. The oldest rows of the "
-     "largest part are deleted first."},
+     "The maximum size of the history on this master's disk. At the limit, the oldest "
+     "records of the kind that uses the most space are deleted first."},
     {0},
 };
 

@@ -36,9 +36,9 @@ static const struct mu_flag images_flags[] = {
     {"disk_reserve", MU_FLAG_BYTES, 0, "2GB", NULL,
      "For masters: the disk space in --work_dir that pushed images must leave free."},
     {"keep", MU_FLAG_DURATION, 0, "1days", NULL,
-     "For masters: how long an unused pushed image is kept. Its files are then kept for "
-     "the same time again. Agents keep unused read-only mounts this long, but at most 15 "
-     "minutes."},
+     "For masters: how long an unused pushed image is kept. After the image is removed, "
+     "its files stay on disk for the same time again. Agents keep their copies of unused "
+     "read-only mounts for this time too, but at most 15 minutes."},
     {0},
 };
 

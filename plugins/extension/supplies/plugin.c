@@ -148,18 +148,19 @@ static const struct mu_flag supplies_flags[] = {
      "of your own ZooKeeper."},
     {"disk_timeout", MU_FLAG_DURATION, 0, "20secs", NULL,
      "The disk of --work_dir counts as hung if a small write takes this long. A master "
-     "then gives up leadership, if another can lead. With 0secs, nothing is written."},
+     "then gives up leadership, if another can lead. 0secs disables this write test."},
     {"disk_percent", MU_FLAG_INT, 0, "90", NULL,
-     "For masters. Report a problem for a disk if more than this percentage of its bytes "
+     "For masters: report a problem for a disk if more than this percentage of its bytes "
      "or inodes is used. 100 disables the check."},
     {"memory_percent", MU_FLAG_INT, 0, "90", NULL,
-     "For masters. Report a problem for a host if more than this percentage of its "
+     "For masters: report a problem for a host if more than this percentage of its "
      "memory is used. With 100, only OOM kills are reported."},
     {"certificate_notice", MU_FLAG_DURATION, 0, "0secs", NULL,
-     "For masters. Report a problem this long before a host or CA certificate expires. "
-     "With 0secs, that is a twelfth of its lifetime, from 14 to 90 days."},
+     "For masters: report a problem this long before a host or CA certificate expires. "
+     "With 0secs, the notice period is a twelfth of the certificate's lifetime, but at "
+     "least 14 and at most 90 days."},
     {"interval", MU_FLAG_DURATION, 0, "10secs", NULL,
-     "For masters. The time between two measurements of a host."},
+     "For masters: how often to check each host's disks, memory and certificates."},
     {0},
 };
 

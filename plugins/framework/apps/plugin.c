@@ -50,8 +50,8 @@ static const struct mu_flag flags[] = {
      "Time for a launched task to start running, in milliseconds. The time restarts "
      "whenever a download or a pull for the task makes progress."},
     {"draining_seconds", MU_FLAG_INT, GLOBAL, "0", "SECONDS",
-     "Apps leave a host this long before its planned maintenance begins. After that, "
-     "nothing more starts there."},
+     "Apps leave a host this long before its planned maintenance begins. From then on, "
+     "no new instances start on that host."},
     {"kill_retry_timeout", MU_FLAG_INT, GLOBAL | MU_FLAG_HIDDEN, "30000", "MS",
      "Time after which a kill request is repeated, in milliseconds."},
     {"max_instances_per_offer", MU_FLAG_INT, GLOBAL, "100", NULL,
@@ -59,7 +59,8 @@ static const struct mu_flag flags[] = {
     {"max_running_deployments", MU_FLAG_INT, GLOBAL, "100", NULL,
      "Maximum number of concurrent deployments in each top-level group."},
     {"zk_max_versions", MU_FLAG_INT, GLOBAL | MU_FLAG_YIELDS, "50", NULL,
-     "Versions of each app to keep, with any state store."},
+     "Number of versions to keep of each app. Despite its name, this flag applies to "
+     "every state store."},
     {"local_port_min", MU_FLAG_INT, GLOBAL, "10000", "PORT",
      "First service port to give to apps."},
     {"local_port_max", MU_FLAG_INT, GLOBAL, "20000", "PORT",

@@ -11,8 +11,8 @@ static const struct mu_flag flags[] = {
     {"framework_name", MU_FLAG_STRING, 0, "jobs", "NAME",
      "Name of the job scheduler's framework."},
     {"history", MU_FLAG_INT, 0, "100", NULL,
-     "Finished runs to keep per job. With more than 1000 jobs, the total is limited to "
-     "that of 1000 jobs."},
+     "Finished runs to keep per job. With more than 1000 jobs, all jobs together keep at "
+     "most 1000 times this number."},
     {"max_active_runs", MU_FLAG_INT, 0, "100", NULL,
      "Maximum number of runs of one job that wait or run at a time."},
     {0},

@@ -69,9 +69,9 @@ static const struct mu_flag rlog_flags[] = {
      .type = MU_FLAG_INT,
      .bits = MU_FLAG_GLOBAL_NAME,
      .default_text = "1",
-     .help = "How many replicas must store a change before it is committed: Q of 2Q-1 "
-             "masters. To add masters, restart the existing masters with the new quorum, "
-             "then start the new masters."},
+     .help = "How many replicas must store a change before it is committed: a majority "
+             "of the masters, such as 2 of 3 or 3 of 5. To add masters, restart the "
+             "existing masters with the new quorum, then start the new masters."},
     {.name = "log_peers",
      .type = MU_FLAG_LIST,
      .bits = MU_FLAG_GLOBAL_NAME,
