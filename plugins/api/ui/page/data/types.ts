@@ -843,7 +843,7 @@ export interface Run {
   waitKind?: WaitKind; // Category of `waitsFor`.
   attempts: number; // Number of attempts so far.
   tasks: Attempt[]; // The task of each attempt.
-  warnings?: string[]; // Warnings. Only in the response to starting the run.
+  warnings?: string[]; // Warnings about the run, included only in the response to the request that starts it.
 }
 
 export interface Job {
@@ -852,7 +852,7 @@ export interface Job {
   compose_summary?: Record<string, string[]>; // For a Compose service: its settings as lines of text, keyed by heading.
   version: string | null; // When the definition was stored.
   once: boolean; // Whether this is a one-off job.
-  next: string[]; // Upcoming start times with their UTC offset: one in a list of jobs, otherwise five.
+  next: string[]; // Upcoming start times with their UTC offset. A list of jobs has only the next start time, and other responses have the next five.
   notes: string[]; // Remarks about the schedule.
   waitsFor: string | null; // What the job is waiting for.
   waitKind?: WaitKind; // Category of `waitsFor`.
