@@ -24,7 +24,7 @@ def is_loaded(c):
 
 def refuse_bad_receivers(c, hook, mail):
     for receiver, changes, text in ((hook, {"kind": "pager"}, "'kind'"), (hook, {"url": f"file://{c.dir}/{SECRET}"}, "https://"), (mail, {"url": hook.settings["url"]}, "smtp://"),
-                                    (hook, {"url": f"http://me:{SECRET}@127.0.0.1:{hook.port}"}, "login"), (hook, {"password": SECRET}, "https://"),
+                                    (hook, {"url": f"http://me:{SECRET}@127.0.0.1:{hook.port}"}, "credentials"), (hook, {"password": SECRET}, "https://"),
                                     (hook, {"apps": "shop"}, "'apps'"), (hook, {"to": "a@example.com"}, "neither"), (mail, {"password": None}, "'user'"),
                                     (mail, {"to": "a@example.com\r\nBcc: b@example.com"}, "plain addresses")):
         says(c, "alert add bad", text, *receiver.options(c.dir, **changes), fails=True)
