@@ -73,7 +73,7 @@ static void list_mounts(const struct mu_app *app, struct mu_strings *lines)
 static void list_files(const struct mu_app *app, struct mu_strings *lines)
 {
     for (size_t i = 0; i < app->files.count; i++) {
-        if (app->files.v[i].path[0] == '/') {
+        if (app->files.v[i].kind != MU_FILE_OWNER && app->files.v[i].path[0] == '/') {
             mu_strings_add(lines, app->files.v[i].path);
         }
     }
