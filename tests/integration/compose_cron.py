@@ -51,7 +51,7 @@ def a_cron_job_is_a_part_of_its_project():
         check(job(p)["lastRun"] is None and not job(p)["activeRuns"], "up starts no run", job(p))
         check(job(p)["definition"]["schedules"][0]["concurrencyPolicy"] == "FORBID", "runs do not overlap", job(p))
         check(f"Scheduled ({NEVER})" in compose(p, "ps"), "ps shows the schedule", p.said)
-        check(p.command(p.muster, "job", "show", f"{p.name}.report") == 0 and p.said.count("/run/secrets/word") == 1, "a mounted file is listed once", p.said)
+        check(p.command(p.muster, "job", "show", f"{p.name}.report") == 0 and p.said.partition("\nFiles")[2].count("/run/secrets/word") == 1, "a mounted file is listed once", p.said)
         start_job(p)
         check(page(80) == "hello\none sesame hello", "a run has the built image, the secret, the network and the volume", page(80))
         check("one sesame hello" in compose(p, "logs", "report"), "logs shows the run", p.said)
