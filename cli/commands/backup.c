@@ -27,6 +27,8 @@ enum {
     /* How long to repeat a restore that has changed nothing, and the pause between. */
     REPEAT_MS = 30000,
     PAUSE_MS = 500,
+    /* How long to wait for the optional list of tokens. */
+    TOKENS_MS = 5000,
     /* How long the next leader may take to finish a restore. */
     LOAD_MS = 600000,
 };
@@ -228,6 +230,8 @@ static void say_changes(struct cli_session *s, const json_t *changes)
         cli_say(s, "  %s %s %s", cli_text(one, "kind"), cli_text(one, "id"),
                 cli_text(one, "change"));
     }
+    cli_say(s, "If users or tokens have changed since the backup, the restore suspends "
+               "all of them until you run 'muster token resume'.");
     if (cli_find(changes, "kind", "secret") != NULL) {
         cli_hint(
             s, "Running tasks keep the values of their secrets, but new tasks get those "
@@ -292,6 +296,26 @@ static int send_file(struct cli_session *s, const struct mu_buf *file)
     return status;
 }
 
+static void warn_of_suspension(struct cli_session *s)
+{
+    struct cli_answer answer = {0};
+    struct mu_error err;
+    cli_client_set_patience(s->client, TOKENS_MS);
+    /* A cluster without users and tokens may lack this route. */
+    int rc = cli_client_call(s->client, "GET", "/muster/tokens", NULL, &answer, &err);
+    cli_client_set_patience(s->client, LOAD_MS);
+    json_auto_t *list = json_loadb(mu_buf_str(&answer.body), answer.body.len, 0, NULL);
+    mu_buf_release(&answer.body);
+    /* 401: the credentials that have sent the backup are suspended too. */
+    if ((rc == 0 && answer.status == 401) ||
+        json_is_true(json_object_get(list, "suspended"))) {
+        cli_hint(s, "Warning: The restore has suspended all users and tokens, because "
+                    "the backup may contain revoked ones.");
+        cli_hint(s, "As admin, check 'muster user list' and 'muster token list'. Then "
+                    "run 'muster token resume'.");
+    }
+}
+
 static int wait_until_loaded(struct cli_session *s)
 {
     struct cli_reply r;
@@ -307,6 +331,9 @@ static int wait_until_loaded(struct cli_session *s)
         cli_hint(s, "The backup is stored. The next master that leads restores it.");
     } else if (!s->wants_json) {
         cli_say(s, "The backup is restored. 'muster status' shows the cluster.");
+    }
+    if (status == CLI_DONE || r.status == 401) {
+        warn_of_suspension(s);
     }
     return status;
 }

@@ -151,8 +151,11 @@ def story(root):
         trust = f'mount -t tmpfs none /etc/ssl/certs && cp {ca} /etc/ssl/certs/ca-certificates.crt && exec "$@"'
         type_a_code(c, Laptop(root / "public", ["unshare", "--mount", "sh", "-c", trust, "sh"]))
         admin.says("token resume")
+        admin.says("backup save saved")
+        admin.says("backup restore --replace --dry-run saved", "until you run 'muster token resume'")
         admin.says("user remove ann", "removed")
         ann.says("logout", "Signed out")
+        admin.says("backup restore --replace saved", "has suspended all users and tokens")
 
 
 if __name__ == "__main__":
