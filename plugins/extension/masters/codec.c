@@ -21,10 +21,11 @@ char *masters_encode_report(const struct masters_report *report,
         json_pack("{s:i, s:o}", "id", (int)report->id, "roster", roster_encode(r));
     if (password != NULL) {
         (void)json_object_update_new(
-            j, json_pack("{s:s, s:I, s:I, s:b, s:b, s:s}", "password", password, "epoch",
-                         (json_int_t)report->epoch, "serial", (json_int_t)report->serial,
-                         "follows", report->follows, "votes", report->votes, "version",
-                         report->version));
+            j,
+            json_pack("{s:s, s:I, s:I, s:b, s:b, s:b, s:s}", "password", password,
+                      "epoch", (json_int_t)report->epoch, "serial",
+                      (json_int_t)report->serial, "follows", report->follows, "votes",
+                      report->votes, "leads", report->leads, "version", report->version));
     }
     return take_text(j);
 }
@@ -49,7 +50,8 @@ bool masters_decode_report(const char *text,
                                    .serial = (uint32_t)serial,
                                    .is_up = true,
                                    .follows = follows,
-                                   .votes = votes};
+                                   .votes = votes,
+                                   .leads = json_is_true(json_object_get(j, "leads"))};
     (void)snprintf(out->version, sizeof(out->version), "%s", version);
     /* Look at the numbers first, because it takes time to check the certificates. */
     struct roster r = {.epoch = (uint32_t)roster_epoch,

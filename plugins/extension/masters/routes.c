@@ -50,6 +50,19 @@ static void write_master(const struct membership_facts *f,
     mu_jw_object_end(w);
 }
 
+/* After a reboot, a master reaches its peers long before its own ZooKeeper server tells
+ * it who leads. Their reports may be a few seconds old, so no decision relies on them. */
+static master_set reported_leader(const struct masters *m)
+{
+    for (size_t i = 0; i < m->roster.count; i++) {
+        const struct masters_report *report = survey_report(m, m->roster.members[i].id);
+        if (report != NULL && report->is_up && report->leads) {
+            return 1u << i;
+        }
+    }
+    return 0;
+}
+
 static void
 on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req)
 {
@@ -64,6 +77,9 @@ on_list(void *arg, struct mu_http_exchange *x, const struct mu_http_request *req
     (void)req;
     if (m->roster.count > 0) {
         survey_facts(m, &f, &self);
+        if (f.leader == 0) {
+            f.leader = reported_leader(m);
+        }
         membership_next(&f, &step);
         roster_release(&step.next);
         margin = membership_margin(&f, 0);

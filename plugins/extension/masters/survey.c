@@ -177,6 +177,7 @@ static void on_master(void *arg, const void *data)
     struct collection *c = arg;
     const struct mu_master_row *row = data;
     const struct roster *r = &c->m->roster;
+    c->self.leads = row->leading;
     for (size_t i = 0; i < r->count; i++) {
         const struct roster_member *member = &r->members[i];
         bool leads = member->id == c->m->self
