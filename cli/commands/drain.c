@@ -357,9 +357,9 @@ static int check_deadline(struct cli_session *s)
     return status;
 }
 
-/* Name the apps that lose data with the node, and return whether there are any. An older
- * master does not list volumes. */
-static bool say_losses(struct cli_session *s, const char *id)
+/* Name the volumes that become unavailable, and return whether there are any. Kept
+ * volumes matter only if the node is removed. An older master does not list volumes. */
+static bool say_losses(struct cli_session *s, const char *id, bool is_removal)
 {
     bool has_any = false;
     struct cli_reply r;
@@ -368,14 +368,21 @@ static bool say_losses(struct cli_session *s, const char *id)
         size_t i;
         json_t *volume;
         json_array_foreach (json_object_get(r.json, "volumes"), i, volume) {
-            /* A move leaves a copy behind, which no instance needs. */
-            bool is_copy =
-                cli_has(&s->args, CLI_MOVE_VOLUMES) && cli_volume_is_given_up(volume);
-            if (!is_copy && cli_is(volume, "node", id) &&
-                cli_text(volume, "app")[0] != '\0') {
-                cli_hint(s, "%s has the volume '%s' on this host.",
-                         cli_text(volume, "app"), cli_text(volume, "path"));
+            const char *app = cli_text(volume, "app"), *path = cli_text(volume, "path");
+            if (!cli_is(volume, "node", id) || app[0] == '\0') {
+                continue;
+            }
+            if (!cli_volume_is_given_up(volume)) {
+                cli_hint(s, "%s has the volume '%s' on this host.", app, path);
                 has_any = true;
+            } else if (is_removal) {
+                cli_hint(s,
+                         "This host keeps a deleted or moved volume '%s' of %s. No "
+                         "instance uses "
+                         "it, but it cannot be restored after the host is removed.",
+                         path, app);
+                /* A move always leaves such a copy behind. */
+                has_any |= !cli_has(&s->args, CLI_MOVE_VOLUMES);
             }
         }
     }
@@ -445,7 +452,8 @@ static int await_death(struct cli_session *s, const json_t *node)
 static int remove_node(struct cli_session *s, const json_t *node)
 {
     const char *id = cli_text(node, "id"), *host = cli_text(node, "hostname");
-    (void)say_losses(s, id); /* the host may have volumes that the master does not list */
+    /* The host may have volumes that the master does not list. */
+    (void)say_losses(s, id, true);
     if (!is_confirmed(s, host, "Is the host switched off for good?")) {
         return CLI_FAILED;
     }
@@ -483,12 +491,12 @@ static int drain_node(struct cli_session *s, const json_t *node)
         cli_hint(s, "The drain has not begun. To go on, repeat the command.");
         return status;
     }
-    if (cli_has(&s->args, CLI_GONE) && say_losses(s, d.id) &&
+    if (cli_has(&s->args, CLI_GONE) && say_losses(s, d.id, true) &&
         !is_confirmed(s, d.host, "Remove the host after the drain?")) {
         return CLI_FAILED;
     }
     /* Without a minimumHealthCapacity, as from Compose, nothing waits or says why. */
-    if (!cli_has(&s->args, CLI_GONE) && say_losses(s, d.id)) {
+    if (!cli_has(&s->args, CLI_GONE) && say_losses(s, d.id, false)) {
         cli_hint(s, "Instances that use these volumes cannot start on another host. Once "
                     "stopped, they stay down until the host is undrained.");
     }

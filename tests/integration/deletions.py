@@ -6,7 +6,7 @@ import signal
 from unittest import mock
 
 import cluster
-from cluster import Cluster, check
+from cluster import Cluster, check, wait
 from command_line import User
 
 SMALL = {"cmd": "exec sleep 1000", "cpus": 0.1, "mem": 32, "taskKillGracePeriodSeconds": 0}
@@ -61,6 +61,14 @@ def a_terminal_is_asked_and_a_script_is_told():
             with user.terminal("app", "delete", name) as t:
                 check("depends" not in t.end(code), "there is no question if nothing else is affected", t.text)
         check("volumes" in user.out("help", "app", "delete"), "the help mentions volumes")
+
+        wait(lambda: {v["state"] for v in c.get("/muster/volumes")["volumes"]} == {"kept"}, "only kept volumes are left")
+        check("volume" not in user.run("node", "drain", "127.0.0.1").stderr, "a drain does not warn of kept volumes")
+        with user.terminal("node", "drain", "127.0.0.1", "--gone", columns=250) as t:
+            t.expect("cannot be restored after the host is removed")
+            t.expect("Remove the host after the drain?")
+            t.type("n\n")
+            t.end(1)
 
 
 def an_older_master_is_known_to_keep_nothing():
