@@ -299,9 +299,38 @@ static void plan_failures(struct writer *wr)
     }
 }
 
+static void note_oldest_version(void *arg, const void *row)
+{
+    int64_t *oldest_ms = arg;
+    const struct mu_app *version = ((const struct mu_app_row *)row)->app;
+    if (version->version_ms < *oldest_ms) {
+        *oldest_ms = version->version_ms;
+    }
+}
+
+/* The master also remembers the tasks of a deleted app that had the same id. */
+static void drop_failures_of_deleted_app(struct writer *wr, const struct mu_app *app)
+{
+    int64_t oldest_ms = app->version_ms;
+    size_t count = 0;
+    mst_each_version(&wr->survey.cluster.viewer, app, note_oldest_version, &oldest_ms);
+    for (size_t i = 0; i < wr->failure_count; i++) {
+        const struct failure *f = &wr->failures[i];
+        /* A task can outlive the record of its version, and its host's clock can be slow.
+         */
+        if (f->at_ms >= oldest_ms || f->version_ms >= oldest_ms) {
+            wr->failures[count++] = *f;
+        }
+    }
+    wr->failure_count = count;
+}
+
 static void write_failures(struct writer *wr, const struct mu_app_row *app)
 {
     const struct mu_task_failure *last = app->last_failure;
+    if (wr->failure_count > 0) {
+        drop_failures_of_deleted_app(wr, app->app);
+    }
     /* For a pod, the app scheduler's last failure names the whole instance. Prefer the
      * failed containers that the master knows, because users can read the output of a
      * container. */
