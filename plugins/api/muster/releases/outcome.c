@@ -83,7 +83,7 @@ struct failure_writer {
 
 struct run_question {
     struct failure_writer *f;
-    const char *framework_user;
+    const struct mu_local_task_row *app_task;
 };
 
 static void on_like_user(void *arg, const void *row)
@@ -98,7 +98,7 @@ static void ask_about_run(void *arg, const void *row)
     const struct plug_job_row *job = row;
     const struct plug_viewer *v = q->f->viewer;
     const struct mu_app *app = q->f->row->app;
-    struct mu_task_info info = {0};
+    struct mu_task_info info = {.framework_id = q->app_task->info->framework_id};
     (void)snprintf(info.id.s, sizeof(info.id.s), "%s",
                    q->f->row->release_failure->task_id);
     if (job->like != NULL ? strcmp(job->like, app->id) == 0 : job->task->image == NULL) {
@@ -112,7 +112,7 @@ static void ask_about_run(void *arg, const void *row)
         mu_text_set(&info.command.user, job->task->user);
     }
     const struct mu_local_task_row task = {.info = &info,
-                                           .framework_user = q->framework_user};
+                                           .framework_user = q->app_task->framework_user};
     q->f->may_read = plug_may_with_local_task(v, MU_ACTION_ACCESS_SANDBOXES, &task);
     free(info.command.user);
     mu_pairs_release(&info.labels);
@@ -125,15 +125,21 @@ static void ask_about_sandbox(void *arg, const void *row)
     struct failure_writer *f = arg;
     struct mu_task_info info = {.command.user = f->row->app->user};
     (void)snprintf(info.id.s, sizeof(info.id.s), "%s", f->row->release_failure->task_id);
-    const struct mu_local_task_row task = {
-        .info = &info, .framework_user = ((const struct mu_scheduler_row *)row)->user};
+    const struct mu_scheduler_row *scheduler = row;
+    /* A user who is limited to some groups sees only tasks of Muster's own schedulers. */
+    if (scheduler->framework_id != NULL) {
+        (void)snprintf(info.framework_id.s, sizeof(info.framework_id.s), "%s",
+                       scheduler->framework_id);
+    }
+    const struct mu_local_task_row task = {.info = &info,
+                                           .framework_user = scheduler->user};
     struct plug_app_id job;
     if (plug_job_of_task(info.id.s, &job)) {
         const struct mu_core *core = f->viewer->core;
         f->may_read =
             mst_may_read_old_run(f->viewer, info.id.s); /* the job may be gone */
         (void)core->query(core, PLUG_Q_JOB, job.s, ask_about_run,
-                          &(struct run_question){f, task.framework_user});
+                          &(struct run_question){f, &task});
         return;
     }
     const struct mu_pod *pod = f->row->app->pod;
