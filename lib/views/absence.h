@@ -10,6 +10,18 @@ static inline bool plug_is_away(const struct mu_agent_row *a)
     return (!a->connected && !a->active) || a->silence != MU_SILENCE_NONE;
 }
 
+/* How long an agent usually needs at most to find a new leader. */
+#define PLUG_REJOIN_MS 10000
+
+/* The agent has not registered with this new leader yet, and there is no reason to worry.
+ * The time limit is needed because some dead hosts never get `seems_dead`. */
+static inline bool plug_is_rejoining(const struct mu_agent_row *a, int64_t wall_ms)
+{
+    return a->registered_ms == 0 && a->unreachable_ms == 0 && !a->seems_dead &&
+           (a->silence == MU_SILENCE_NONE ||
+            wall_ms - a->silent_since_ms < PLUG_REJOIN_MS);
+}
+
 static inline void plug_note_absence(void *is_away, const void *row)
 {
     *(bool *)is_away = plug_is_away(row);

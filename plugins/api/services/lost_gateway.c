@@ -4,6 +4,7 @@
 #include <muster/findings.h>
 
 #include "kit/alloc.h"
+#include "views/absence.h"
 #include "views/problem_keys.h"
 
 static void note_lost_router(void *arg, const void *row)
@@ -18,11 +19,31 @@ static void note_lost_router(void *arg, const void *row)
         return;
     }
     if (!is_lost) {
+        int64_t now_ms = g->leader->host->wall_ms(g->leader->host);
+        /* An agent opens its feed shortly after it has registered. */
+        bool is_just_back = a->connected && a->reregistered_ms != 0 &&
+                            now_ms - a->reregistered_ms < PLUG_REJOIN_MS;
         g->may_return = true;
+        g->is_awaited |= is_just_back || plug_is_rejoining(a, now_ms);
     } else if (g->host == NULL) {
         g->host = plug_strdup(a->hostname);
         g->is_shut_down = a->unwell != NULL;
     }
+}
+
+static void search_routers(struct svl_lost_gateway *g, const struct svl_leader *l)
+{
+    if (g->leader == NULL) {
+        g->leader = l;
+        (void)l->core->query(l->core, MU_Q_AGENTS, NULL, note_lost_router, g);
+        (void)l->core->query(l->core, MU_Q_UNREACHABLE_AGENTS, NULL, note_lost_router, g);
+    }
+}
+
+bool svl_lost_gateway_is_awaited(struct svl_lost_gateway *g, const struct svl_leader *l)
+{
+    search_routers(g, l);
+    return g->is_awaited;
 }
 
 bool svl_lost_gateway_tell(struct svl_lost_gateway *g,
@@ -30,11 +51,7 @@ bool svl_lost_gateway_tell(struct svl_lost_gateway *g,
                            const struct mu_problem_reader *reader,
                            const char *app_id)
 {
-    if (g->leader == NULL) {
-        g->leader = l;
-        (void)l->core->query(l->core, MU_Q_AGENTS, NULL, note_lost_router, g);
-        (void)l->core->query(l->core, MU_Q_UNREACHABLE_AGENTS, NULL, note_lost_router, g);
-    }
+    search_routers(g, l);
     if (g->host == NULL || g->may_return) {
         return false;
     }

@@ -13,6 +13,7 @@ struct svl_lost_gateway {
     char *host;
     bool is_shut_down;
     bool may_return; /* a host lacks its feed, but does not seem dead */
+    bool is_awaited; /* such a host is still reconnecting after an election */
 };
 
 /* Tell the reader that the app has lost its gateway. false: no host is to blame. */
@@ -20,5 +21,8 @@ bool svl_lost_gateway_tell(struct svl_lost_gateway *g,
                            const struct svl_leader *l,
                            const struct mu_problem_reader *reader,
                            const char *app_id);
+
+/* Whether it is too early to say that a gateway is missing. */
+bool svl_lost_gateway_is_awaited(struct svl_lost_gateway *g, const struct svl_leader *l);
 
 #endif

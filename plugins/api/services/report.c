@@ -806,7 +806,15 @@ static void write_problems(struct report *r,
     bool is_outage = unserved != NULL && r->reader != NULL && a != NULL &&
                      r->gateway_count == 0 &&
                      svl_lost_gateway_tell(&r->lost_gateway, r->leader, r->reader, id);
-    if (unserved != NULL && !is_outage) {
+    bool lacks_udp = lacks_udp_gateway(r, id);
+    bool is_early = (unserved != NULL || lacks_udp) &&
+                    svl_lost_gateway_is_awaited(&r->lost_gateway, r->leader);
+    if (is_early) {
+        write_problem(r,
+                      "The leader is still waiting for agents to reconnect, so the "
+                      "gateways are not known yet.",
+                      NULL);
+    } else if (unserved != NULL && !is_outage) {
         char *door = svl_door_text(unserved);
         const char *advice =
             unserved->groups.count > 0 ? "Name a gateway's group in HAPROXY_GROUP, or "
@@ -835,7 +843,7 @@ static void write_problems(struct report *r,
     if (of_role != NULL) {
         write_problem(r, of_role, NULL);
     }
-    if (lacks_udp_gateway(r, id)) {
+    if (lacks_udp && !is_early) {
         write_problem(r,
                       "No gateway serves its public UDP ports. Start an agent of the "
                       "private network with --gateway.",

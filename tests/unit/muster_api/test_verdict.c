@@ -371,6 +371,8 @@ static void an_outage_names_the_host_the_backup_and_the_way_on(void **state)
         {MST_SILENT, NOW - 200000,
          "/a is down, because h3 does not respond. Its last backup is 3 min old",
          "'muster node remove h3' and 'muster volume restore /owner --backup=latest'"},
+        {MST_REJOINING, 0, "/a is in an unknown state, because the new leader is still",
+         "waiting for the agent on h3. Check again in a few seconds"},
         {MST_UNHEARD, 0,
          "/a may be down, because the agent on h3 is away. It has no backup",
          "Bring h3 back, which has its volumes"},

@@ -417,6 +417,11 @@ static void without_hosts_only_expose_is_a_problem(void **state)
         "{'hosts':[],'host_count':0,'gateway_count':0,'services':[{'id':'/web',"
         "'problems':[{'text':'No gateway serves the public port 8000. Start an agent "
         "with --gateway.'}]}]}");
+    w.agents[2] = AGENT_AWAITED;
+    assert_has(world_report("view=problems"), "still waiting for agents");
+    w.are_awaited_dead = true;
+    assert_has(world_report("view=problems"), "No gateway serves");
+    w.agents[2] = AGENT_ABSENT;
     /* An open page must not keep the table of a cluster that has grown large. */
     w.other_tasks = SVL_ASKED_TASKS_MAX + 1;
     assert_false(svl_leader_is_worth_waking(&w.leader));

@@ -60,10 +60,13 @@ static const char *keep(struct mst_cluster *c, const char *text)
 
 /* ---- the views ---- */
 
-static enum mst_absence absence_of_agent(const struct mu_agent_row *a)
+static enum mst_absence absence_of_agent(const struct mu_agent_row *a, int64_t now_ms)
 {
     if (a->unwell != NULL) {
         return MST_SHUT_DOWN;
+    }
+    if (plug_is_rejoining(a, now_ms)) {
+        return MST_REJOINING;
     }
     if (a->registered_ms != 0 && a->unreachable_ms == 0 &&
         a->silence == MU_SILENCE_NONE) {
@@ -83,7 +86,7 @@ static void on_lost_agent(void *arg, const void *row)
                                 .host = keep(c, a->hostname),
                                 .ip = keep(c, a->ip),
                                 .unreachable_ms = a->unreachable_ms,
-                                .absence = absence_of_agent(a),
+                                .absence = absence_of_agent(a, c->now_ms),
                                 .cpus_milli = mu_resources_scalar(a->total, "cpus"),
                                 .mem_milli = mu_resources_scalar(a->total, "mem")};
 }

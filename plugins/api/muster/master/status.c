@@ -350,7 +350,10 @@ static void add_lost_hosts(struct summary *s)
         const char *host = lost[i].host;
         mu_auto_free char *key = plug_format("host/%s", host);
         mu_auto_free char *command = plug_format("muster node show %s", host);
-        mu_auto_free char *remedy = plug_format("Bring it back, or see '%s'", command);
+        mu_auto_free char *remedy =
+            lost[i].absence == MST_REJOINING
+                ? plug_strdup(MST_REJOIN_ADVICE)
+                : plug_format("Bring it back, or see '%s'", command);
         MU_AUTO_BUF(text, 4096);
         mst_put_absence(lost[i].absence, host, &text);
         const struct mst_problem p = {.f = {key, mu_buf_str(&text), .command = command},

@@ -117,8 +117,9 @@ static bool is_expected(const struct mst_outages *l,
                             f->symptoms.counts[MST_CRASHING] == 0;
         return is_replacing || c->has_shutdowns;
     }
-    return was_stopped_in_order(f) ||
-           (mst_absence_of(f) == MST_UNHEARD && c->away_count > RETURNING_MAX);
+    bool may_return =
+        mst_absence_of(f) == MST_REJOINING || mst_absence_of(f) == MST_UNHEARD;
+    return was_stopped_in_order(f) || (may_return && c->away_count > RETURNING_MAX);
 }
 
 void mst_outages_note_gateway(struct mst_outages *l, const struct mu_finding *f)

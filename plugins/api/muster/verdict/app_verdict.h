@@ -40,7 +40,8 @@ struct mst_example {
 /* What is known about a host without news. */
 enum mst_absence {
     MST_JUST_LEFT, /* its agent has closed the link in the last seconds */
-    MST_UNHEARD,   /* its agent may only be restarting, or looking for a new leader */
+    MST_REJOINING, /* its agent is probably looking for this new leader */
+    MST_UNHEARD,   /* its agent may only be restarting */
     MST_SILENT,
     MST_SHUT_DOWN, /* in order */
     MST_REMOVED    /* for good, or the host has lost the volumes */

@@ -121,6 +121,10 @@ void mst_put_absence(enum mst_absence absence, const char *host, struct mu_buf *
     case MST_UNHEARD:
         (void)mu_buf_printf(out, "the agent on %s is away", host);
         break;
+    case MST_REJOINING:
+        (void)mu_buf_printf(out, "the new leader is still waiting for the agent on %s",
+                            host);
+        break;
     case MST_SILENT:
         (void)mu_buf_printf(out, "%s does not respond", host);
         break;
@@ -140,6 +144,10 @@ static enum mst_absence absence_behind(const struct mst_outage_facts *o)
 
 static void put_down(const struct mst_outage_facts *o, struct mu_buf *out)
 {
+    if (absence_behind(o) == MST_REJOINING) {
+        (void)mu_buf_puts(out, " is in an unknown state");
+        return;
+    }
     (void)mu_buf_puts(out, absence_behind(o) < MST_SILENT ? " may be down" : " is down");
 }
 
@@ -164,7 +172,7 @@ static void put_ways_to_data(const struct mst_outage_facts *o, struct mu_buf *ou
     if (!is_removed) {
         (void)mu_buf_printf(out, ". Bring %s back, which has its volumes", s->host);
         if (s->absence < MST_SILENT) {
-            return; /* after an election, every host is away for a moment */
+            return; /* the agent may only be restarting */
         }
         if (o->omits_last_resort) {
             (void)mu_buf_printf(out, ". If it stays away, see 'muster app why %s'",
@@ -299,7 +307,9 @@ void mst_put_outage(const struct mst_outage_facts *o, struct mu_buf *out)
     if (o->dependent_site != NULL) {
         (void)mu_buf_printf(out, ". The site %s depends on it", o->dependent_site);
     }
-    if (kind == MST_DATA_DOWN) {
+    if (absence_behind(o) == MST_REJOINING) {
+        (void)mu_buf_puts(out, ". " MST_REJOIN_ADVICE);
+    } else if (kind == MST_DATA_DOWN) {
         put_backup_age(o, out);
         put_ways_to_data(o, out);
     } else {

@@ -52,6 +52,7 @@ const char *mst_outage_host(const struct mst_outage_facts *o);
 void mst_put_outage(const struct mst_outage_facts *o, struct mu_buf *out);
 /* Append only what the clients get, for the line of another cause. */
 void mst_put_outage_effect(const struct mst_outage_facts *o, struct mu_buf *out);
+#define MST_REJOIN_ADVICE "Check again in a few seconds"
 /* Append a clause such as "host1 does not answer". */
 void mst_put_absence(enum mst_absence absence, const char *host, struct mu_buf *out);
 bool mst_is_site(const struct mu_app *app);
