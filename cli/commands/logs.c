@@ -728,36 +728,56 @@ void cli_logs_follow(struct cli_logs *l)
 
 enum {
     LINES = 5,
+    CRASH_LINES = 20, /* as many as the leader stores for a failed release */
+    SHOWN_BYTES_MAX = 1024 * 1024,
     /* Wait only briefly: the agent may be unreachable, and this output is optional. */
     LAST_OUTPUT_MS = 3000
 };
 
+/* Append the printed text to `out`. */
+static void say_stream_end(struct cli_session *s,
+                           const char *task,
+                           const char *stream,
+                           int lines,
+                           struct mu_buf *out)
+{
+    mu_auto_free char *id = cli_encode(task);
+    mu_auto_free char *path =
+        mu_xasprintf("/muster/tasks/%s/output?stream=%s&tail=%d", id, stream, lines);
+    struct cli_answer answer = {0};
+    struct mu_error err;
+    cli_client_set_patience(s->client, LAST_OUTPUT_MS);
+    /* cli_ask() would print an error, but the user has not asked for this output. */
+    int status = cli_client_call(s->client, "GET", path, NULL, &answer, &err);
+    bool has_text = status == 0 && answer.status == 200 && answer.body.len > 0;
+    const char *line = has_text ? mu_buf_str(&answer.body) : "";
+    if (has_text) {
+        cli_say(s, "The end of its %s:", stream);
+        (void)mu_buf_puts(out, line);
+    }
+    /* Print each line by itself, because cli_say() shows a line break as "\n". */
+    while (*line != '\0') {
+        size_t len = strcspn(line, "\n");
+        cli_say(s, "  %.*s", (int)len, line);
+        line += len + (line[len] == '\n');
+    }
+    mu_buf_release(&answer.body);
+}
+
 void cli_say_last_output(struct cli_session *s, const char *task)
 {
-    /* Most programs write to stderr why they end. stdout is only read if stderr is empty.
-     */
-    static const char *const streams[] = {"stderr", "stdout"};
-    mu_auto_free char *id = cli_encode(task);
-    bool has_text = false;
-    cli_client_set_patience(s->client, LAST_OUTPUT_MS);
-    for (size_t i = 0; i < MU_COUNT_OF(streams) && !has_text; i++) {
-        mu_auto_free char *path = mu_xasprintf(
-            "/muster/tasks/%s/output?stream=%s&tail=%d", id, streams[i], LINES);
-        struct cli_answer answer = {0};
-        struct mu_error err;
-        /* cli_ask() would print an error, but the user has not asked for this output. */
-        int status = cli_client_call(s->client, "GET", path, NULL, &answer, &err);
-        has_text = status == 0 && answer.status == 200 && answer.body.len > 0;
-        const char *line = has_text ? mu_buf_str(&answer.body) : "";
-        if (has_text) {
-            cli_say(s, "The end of its %s:", streams[i]);
-        }
-        /* Print each line by itself, because cli_say() shows a line break as "\n". */
-        while (*line != '\0') {
-            size_t len = strcspn(line, "\n");
-            cli_say(s, "  %.*s", (int)len, line);
-            line += len + (line[len] == '\n');
-        }
-        mu_buf_release(&answer.body);
+    MU_AUTO_BUF(shown, SHOWN_BYTES_MAX);
+    /* Most programs write to stderr why they exit. */
+    say_stream_end(s, task, "stderr", LINES, &shown);
+    if (shown.len == 0) {
+        say_stream_end(s, task, "stdout", LINES, &shown);
     }
+}
+
+char *cli_say_crash_output(struct cli_session *s, const char *task)
+{
+    MU_AUTO_BUF(shown, SHOWN_BYTES_MAX);
+    say_stream_end(s, task, "stdout", CRASH_LINES, &shown);
+    say_stream_end(s, task, "stderr", CRASH_LINES, &shown);
+    return mu_xstrdup(mu_buf_str(&shown));
 }

@@ -56,5 +56,7 @@ bool cli_logs_are_over(struct cli_logs *l);
  * because the caller also prints the message of the failure. The function shortens the
  * timeout for all later requests of the session, so call it last. */
 void cli_say_last_output(struct cli_session *s, const char *task);
+/* The same with more lines, and both streams. The caller frees the printed lines. */
+char *cli_say_crash_output(struct cli_session *s, const char *task);
 
 #endif

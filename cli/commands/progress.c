@@ -47,7 +47,7 @@ struct follow {
     json_t *outcome;    /* the answer of GET /muster/deployments/ID; NULL: none */
     uint64_t failed_ms; /* when the command learnt that the release has failed */
     bool is_watched;    /* the wait has ended early, for `skips_watch` */
-    json_t *crashed;    /* the keys are the apps whose crash was shown */
+    json_t *crashed;    /* app id -> the log lines that were shown for its crash */
     uint64_t crashes_asked_ms;
 };
 
@@ -201,12 +201,12 @@ static void show_crash(struct follow *f, const char *id)
     if (failure == NULL) {
         return;
     }
-    (void)json_object_set_new(f->crashed, id, json_true());
     cli_status_line_clear(&f->status);
     cli_hint(s, "An instance of %s has failed: %s", id, cli_text(failure, "message"));
     const struct cli_screen out = s->out;
     s->out = s->err;
-    cli_say_last_output(s, cli_text(failure, "taskId"));
+    mu_auto_free char *shown = cli_say_crash_output(s, cli_text(failure, "taskId"));
+    (void)json_object_set_new(f->crashed, id, json_string_nocheck(shown));
     s->out = out;
     cli_client_reset_patience(s->client);
 }
@@ -516,6 +516,36 @@ static void follow_rollback(const struct follow *failed, const char *id)
     cli_status_line_release(&f.status);
 }
 
+static char *without_digits(const char *text)
+{
+    char *copy = mu_xstrdup(text), *end = copy;
+    for (; *text != '\0'; text++) {
+        if (*text < '0' || *text > '9') {
+            *end++ = *text;
+        }
+    }
+    *end = '\0';
+    return copy;
+}
+
+/* Whether show_crash() has printed these log lines. Two crashes with the same cause
+ * differ in timestamps and process ids, so digits do not count. */
+static bool is_output_shown(const struct follow *f, const json_t *failure)
+{
+    mu_auto_free char *shown =
+        without_digits(cli_text(f->crashed, cli_text(failure, "app")));
+    mu_auto_free char *output = without_digits(cli_text(failure, "output"));
+    for (const char *rest = output; *rest != '\0';) {
+        size_t len = strcspn(rest, "\n");
+        mu_auto_free char *line = mu_xstrndup(rest, len);
+        if (strstr(shown, line) == NULL) {
+            return false;
+        }
+        rest += len + (rest[len] == '\n');
+    }
+    return shown[0] != '\0';
+}
+
 static int report_failed_release(struct follow *f, const json_t *failure)
 {
     struct cli_session *s = f->s;
@@ -523,7 +553,8 @@ static int report_failed_release(struct follow *f, const json_t *failure)
     cli_error(s, "The release of %s has failed. %s", app, cli_text(failure, "reason"));
     if (s->wants_json) {
         print_result(f, "failed");
-    } else {
+    } else if (s->wishes == NULL || !is_output_shown(f, failure)) {
+        /* Outside `muster compose`, scripts expect these lines on stdout. */
         cli_say_release_output(s, failure);
     }
     if (rollback[0] != '\0') {
