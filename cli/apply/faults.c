@@ -154,7 +154,7 @@ print_settings(struct cli_session *s, const struct cli_sources *all, const json_
     return json_array_size(settings) > 0;
 }
 
-/* Returns false unless `x-muster` has set the field at `path`. */
+/* Returns false unless `x-muster` or `ports` has set the field at `path`. */
 static bool print_extension_fault(struct cli_session *s,
                                   const struct cli_sources *all,
                                   const json_t *detail,

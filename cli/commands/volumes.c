@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "apps/app_of_task.h"
+#include "apps/applying/owners.h"
 #include "apps/backups/pins.h"
 #include "base/alloc.h"
 #include "cli/connection/addresses.h"
@@ -335,6 +336,24 @@ static int send_about(struct cli_session *s,
                                                          : status;
 }
 
+/* The command that starts an app without instances. The caller frees it. */
+static char *start_command_of(struct cli_session *s, const char *id)
+{
+    json_auto_t *app = NULL;
+    const char *slash = strrchr(id, '/');
+    if (slash == NULL || slash == id || cli_view_app(s, id, &app) != CLI_DONE ||
+        json_object_get(app, "compose_summary") == NULL) {
+        return mu_xasprintf("muster app scale %s 1", id);
+    }
+    mu_auto_free char *project = mu_xstrndup(id + 1, (size_t)(slash - id - 1));
+    const json_t *labels = json_object_get(json_object_get(app, "definition"), "labels");
+    /* Of a removed service, only the volumes are left. */
+    if (json_object_get(labels, PLUG_LABEL_HOLDER) != NULL) {
+        return mu_xasprintf("muster compose -p %s up -d", project);
+    }
+    return mu_xasprintf("muster compose -p %s start %s", project, slash + 1);
+}
+
 static void tell_restore(struct cli_session *s, const json_t *answer)
 {
     const char *app = cli_text(answer, "app");
@@ -344,9 +363,8 @@ static void tell_restore(struct cli_session *s, const json_t *answer)
         cli_say(s, "It replaces an instance, whose data becomes a kept volume in turn.");
     }
     if (cli_integer(answer, "instances") == 0) {
-        cli_hint(s,
-                 "The data can expire until that instance starts: muster app scale %s 1",
-                 app);
+        mu_auto_free char *start = start_command_of(s, app);
+        cli_hint(s, "The data can expire until that instance starts: %s", start);
     } else {
         cli_hint(s, "To see what it waits for: muster app why %s", app);
     }

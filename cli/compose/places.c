@@ -193,6 +193,12 @@ char *cmp_places_find_field(const json_t *places, const char *id, const char *pa
     }
     const char *exact = find_place(places, id, path, strlen(path));
     const char *slash = strrchr(path, '/');
+    /* The field `expose` also has the entries that `ports` generates. */
+    const char *ports = find_place(places, id, "ports", strlen("ports"));
+    if (ports != NULL && strcmp(path, "/expose") == 0) {
+        return exact != NULL ? mu_xasprintf("%s or ports", exact)
+                             : mu_xasprintf("%s: ports", ports);
+    }
     if (exact != NULL) {
         return mu_xstrdup(exact);
     }

@@ -169,7 +169,11 @@ static void print_details(struct cli_session *s, const json_t *details)
                 text =
                     "use lower-case letters, digits and hyphens; a slash makes a group";
             }
-            cli_hint(s, "%s: %s", cli_text(one, "path"), text);
+            if (cli_is(one, "path", "/")) { /* the whole definition */
+                cli_hint(s, "%s", text);
+            } else {
+                cli_hint(s, "%s: %s", cli_text(one, "path"), text);
+            }
         }
     }
 }

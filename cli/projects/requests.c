@@ -6,6 +6,7 @@
 
 #include <muster/task.h>
 
+#include "apps/project_secrets.h"
 #include "base/alloc.h"
 #include "cli/commands/progress.h"
 #include "cli/connection/addresses.h"
@@ -133,6 +134,20 @@ static int look_at_project(void *arg)
     return CLI_FAILED;
 }
 
+/* Name a step's object as the user knows it. The caller frees the result. */
+static char *object_of_step(const json_t *step)
+{
+    const char *id = cli_text(step, "id"), *slash = strrchr(id, '/');
+    bool is_secret = cli_is(step, "kind", "secret") && slash != NULL;
+    if (is_secret && strstr(id, PLUG_DEPLOYED_VARIABLES) != NULL) {
+        return mu_xasprintf("deployed value of the variable %s", slash + 1);
+    }
+    if (is_secret && plug_is_registry_secret(id)) {
+        return mu_xasprintf("credentials for the registry %s", slash + 1);
+    }
+    return mu_xasprintf("%s %s", cli_text(step, "kind"), id);
+}
+
 static void print_project_plan(struct cli_session *s, const json_t *plan)
 {
     size_t i, k;
@@ -143,8 +158,9 @@ static void print_project_plan(struct cli_session *s, const json_t *plan)
             (void)json_array_append(members, json_object_get(change, "member"));
         }
         mu_auto_free char *names = cli_joined(members);
-        cli_say(s, "%s the %s %s%s%s", cli_text(item, "action"), cli_text(item, "kind"),
-                cli_text(item, "id"), k > 0 ? ": " : "", k > 0 ? names : "");
+        mu_auto_free char *object = object_of_step(item);
+        cli_say(s, "%s the %s%s%s", cli_text(item, "action"), object, k > 0 ? ": " : "",
+                k > 0 ? names : "");
     }
     json_array_foreach (json_object_get(plan, "kept"), i, item) {
         cli_say(s, "%s", cli_text(item, "text"));

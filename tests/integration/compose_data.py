@@ -171,7 +171,8 @@ def a_deleted_volume_is_restored_beside_the_bind_mounts():
                 stops = has_holder or name == "second"
                 if stops:
                     r.run("compose stop", 0)
-                r.run(f"volume restore {volume}", 0)
+                said = r.run(f"volume restore {volume}", 0)
+                check(has_holder or not stops or "muster compose -p shop start db" in said, "the advice is a Compose command", said)
                 wait(lambda: volume not in kept(c, "rows"), "the restore does not wait for an instance")
                 if stops:
                     r.run("compose start", 0)

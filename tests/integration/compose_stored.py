@@ -144,6 +144,26 @@ def jobs_follow_the_release_and_errors_quote_no_value():
     wait(lambda: [row["name"] for row in C.get("/muster/secrets")["secrets"] if "/jobs/" in row["name"]] == ["shop/jobs/_variables/V"], "only the variable stays")
 
 
+def messages_use_the_terms_of_the_file():
+    web = service(environment={"A": "${V}"}, ports=["8123:80"], restart="always", healthcheck={"test": "test -e /ready", "interval": "1s"}, command="sh -c 'touch /ready; sleep 900'")
+    ci = Checkout("terms", "shop/terms", {"web": web})
+    ci("variables", "set", "V", given=MARK)
+    ci("up", "--wait")
+    said = ci("-p", "shop/rival", "up", "-d", V="a", status=1)
+    check("both claim the public port 8123" in said and "expose" not in said, "a clash of `ports` does not blame `expose`")
+    ci.file["services"] = {"web": {**web, "command": "sh -c 'date +%s; echo broken | tr a-z A-Z; exit 3'"}}
+    check(ci("up", "--wait", status=1).count("BROKEN") == 1, "a failed release prints its log once")
+    wait(lambda: "BROKEN" in ci("why"), "a deployer reads the stored log of the failed release")
+    check("BROKEN" not in ci("why", who="stranger", status=1), "another team does not")
+    said = ci("down", "--remove-project")
+    check("variable V stays" in said and "/_" not in said, "the removal names variables, not their secrets")
+    ci.file["services"] = {"web": service()}
+    ci("up", "--wait")
+    check("status 3" not in ci("why"), "a new project does not inherit the failure")
+    ci("down", "--remove-project")
+    ci("-p", "shop/terms", "variables", "rm", "V")
+
+
 def push(registry, name, content):
     return registry.push(save_image(registry.dir / "image.tar", [busybox(entry("version", content.encode()))], Volumes={"/data": {}}), name)
 
@@ -208,10 +228,10 @@ if __name__ == "__main__":
             people_kit.wait_loaded(C.api)
             wait(lambda: C.get("/muster/network")["is_ready"], "the private network is ready")
             for name, apps in {"deployer": "/shop", "stranger": "/blog"}.items():
-                TOKENS[name] = people_kit.token(C.api, name, "deployer", apps=apps)
+                TOKENS[name] = people_kit.token(C.api, name, "deployer", apps=apps, ports="8123")
             try:
                 cluster.main(a_pipeline_deploys_variables_that_it_never_sees, mistakes_are_refused, all_pulls_of_a_project_use_its_credentials,
-                             *cluster.if_long(jobs_follow_the_release_and_errors_quote_no_value))
+                             *cluster.if_long(jobs_follow_the_release_and_errors_quote_no_value, messages_use_the_terms_of_the_file))
             except SystemExit as end:
                 if end.code:  # the cluster then prints its log
                     raise

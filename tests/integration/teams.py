@@ -45,6 +45,7 @@ def a_team_cannot_lift_its_quota():
                     ("POST", "/muster/apply", {"definitions": [app("/shop/more", 200)]})):
         status, text = send("shop", *request)
         check(status == 422 and "its quota is 512" in text, "a change above the quota is refused", request, status, text)
+    check("\nThe group /shop would" in muster("shop", "app scale shop/web 2 --force", 1), "the CLI prints the reason without a path")
     check(reserved("/shop") == 400, "the refused changes reserve nothing")
 
     check("above its quota" in muster("admin", "quota set shop --mem 100"), "a quota below the reservations gives a warning")

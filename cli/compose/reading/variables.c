@@ -160,8 +160,10 @@ static bool expand_braces(struct expansion *x, const char *s, const char *end, i
         x->r->gap_count++;
     } else if (*sign == '?' && !is_set) {
         cmp_error(x->r, x->at,
-                  "The variable %s needs a value%s%.*s. Set it, or add it to .env. To "
-                  "store it in the cluster, use 'muster compose variables set'.",
+                  "The variable %s needs a value%s%.*s. Set it, or add it to .env. If "
+                  "it is used only in environment, command, health checks or secrets, "
+                  "you can also store it with "
+                  "'muster compose variables set'.",
                   name, sign + 1 < end ? ": " : "", (int)(end - sign - 1), sign + 1);
     } else if (*sign != '+') {
         put_variable(x, name, true);

@@ -253,6 +253,18 @@ void prj_plan_app_deletion(const struct prj *p,
     plan_app_removal(&(struct removal){.p = p, .j = j, .plan = plan}, app);
 }
 
+static char *kept_secret_text(const char *name, const char *why)
+{
+    const char *variable = strstr(name, PLUG_STORED_VARIABLES);
+    if (variable == NULL) {
+        return mu_xasprintf("The secret %s stays, because %s.", name, why);
+    }
+    const char *key = variable + strlen(PLUG_STORED_VARIABLES);
+    return mu_xasprintf("The stored variable %s stays. To delete it: muster compose -p "
+                        "%.*s variables rm %s",
+                        key, (int)(variable - name), name, key);
+}
+
 static void plan_secret_removal(struct removal *r)
 {
     struct mu_strings names = {0};
@@ -270,8 +282,7 @@ static void plan_secret_removal(struct removal *r)
         if (why == NULL) {
             mu_pairs_add(&r->plan->removed, "secret", name);
         } else if (prj_may_see(r->v, as_app)) {
-            prj_plan_keep(r->plan, "secret", name,
-                          mu_xasprintf("The secret %s stays, because %s.", name, why));
+            prj_plan_keep(r->plan, "secret", name, kept_secret_text(name, why));
         }
     }
     mu_strings_release(&names);

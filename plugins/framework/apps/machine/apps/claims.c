@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "apps/compose_service.h"
 #include "base/alloc.h"
 #include "domain/texts.h"
 #include "machine/deployments/changes.h"
@@ -111,9 +112,11 @@ int claims_check(const struct scheduler *s,
             const char *other = mu_omap_put(&given, claim, app->id);
             other = other != NULL ? other : unchanged_owner(s, changes, count, claim);
             if (other != NULL && strcmp(other, app->id) != 0) {
+                /* A Compose file usually publishes its ports with `ports`. */
+                bool is_published = n % ENTRY_PLACES == 0 && plug_is_compose_service(app);
                 mu_auto_free char *rest = mu_xasprintf(
-                    "and %.80s both claim %.120s. Change the 'expose' of one of them.",
-                    app->id, claim);
+                    "and %.80s both claim %.120s. Change the %s of one of them.", app->id,
+                    claim, is_published ? "published port" : "'expose'");
                 out_other->id = other;
                 (void)snprintf(out_other->without, sizeof(out_other->without),
                                "Another app %s", rest);
