@@ -25,6 +25,14 @@ class Customers:
 
     def request(self, method, path, turn=0):
         """The gateway, the status, the app's version and the text."""
+        def exchange(connection):
+            connection.request(method, path)
+            answer = connection.getresponse()
+            return answer.status, *answer.read().decode().partition(" ")[::2]
+        return self.visit(exchange, turn)
+
+    def visit(self, exchange, turn):
+        """The gateway, and the three results of exchange(connection)."""
         hosts = collections.deque(self.gateways)
         hosts.rotate(turn)
         for seconds, host in itertools.product((0.3, 3), hosts):
@@ -41,9 +49,7 @@ class Customers:
         try:
             with plain, contextlib.closing(http.client.HTTPConnection(SITE)) as connection:
                 connection.sock = self.tls.wrap_socket(plain, server_hostname=SITE)
-                connection.request(method, path)
-                answer = connection.getresponse()
-                return host.name, answer.status, *answer.read().decode().partition(" ")[::2]
+                return host.name, *exchange(connection)
         except (OSError, http.client.HTTPException) as error:
             return host.name, None, None, repr(error)
 

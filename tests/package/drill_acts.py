@@ -4,6 +4,7 @@ import time
 
 from machines import ADDRESSES, Machine
 from cluster_life import PACKAGE, printed_join
+from drill_plan import SIGNALS
 from drill_rules import Backup
 from drill_site import APPLY, DISK, facts_of, instances
 from first_year import point_dns, rent
@@ -16,14 +17,14 @@ class Stuck(Exception):
     """People cannot go on with this cluster."""
 
 
-def type_in(scene, command, host=None, expected=0, text=""):
-    """Returns the output if the command has exited with 0, or else None. A step's Ctrl-C hits its first command. With nothing in its way, a command must work."""
-    host, delay, scene.ctrl_c = host or scene.site.laptop, scene.ctrl_c, None
-    if delay is not None:
-        command = f"timeout --preserve-status --signal=INT {delay + 0.3} {command}"
+def type_in(scene, command, host=None, expected=0, text="", preamble=""):
+    """Returns the output if the command has exited with 0, or else None. A step's signal hits its first command. With nothing in its way, a command must work."""
+    host, interruption, scene.interruption = host or scene.site.laptop, scene.interruption, None
+    if interruption:
+        command = f"timeout --preserve-status --signal={SIGNALS[interruption.name]} {interruption.begin + 0.3} {command}"
     print(f"{time.strftime('%T')} {host}# {command}\n", end="", flush=True)
     begin = time.monotonic()
-    status, output = host.attempt(command, COMMAND_SECONDS, text) if host.init() else (1, "the host is off\n")
+    status, output = host.attempt(preamble + command, COMMAND_SECONDS, text) if host.init() else (1, "the host is off\n")
     print(f"{output}[{command}: status {status} after {time.monotonic() - begin:.0f} s]\n", end="", flush=True)
     if status is None:
         scene.find(4, f"a command does not end\n{command}")
@@ -32,10 +33,10 @@ def type_in(scene, command, host=None, expected=0, text=""):
     return output if status == 0 else None
 
 
-def insist(scene, command, host=None):
+def insist(scene, command, host=None, **options):
     """For work that cannot stay half done. The person repeats the command when the faults are over."""
     def complaints():
-        outputs.append(type_in(scene, command, host))
+        outputs.append(type_in(scene, command, host, **options))
         return outputs[-1] is None
     outputs = []
     if complaints():
@@ -169,7 +170,7 @@ def new_host(scene, old):
     insist(scene, f"muster node drain {old} --move-volumes --gone")
     insist(scene, f"muster master remove {old}")
     scene.faults_over.wait()
-    left = [one for one in instances() if one.host == old.name]
+    left = [one for one in site.instances() if one.host == old.name]
     if left and scene.is_alone():
         scene.find(3, f"a retired host still has instances\n{left}")
     old.destroy()
@@ -179,13 +180,13 @@ def new_host(scene, old):
 def upgrade(scene, host):
     """One host in each step. The laptop follows the last one."""
     site = scene.site
-    host, before = site.old_hosts[0], instances()
+    host, before = site.old_hosts[0], site.instances()
     for machine in [host] if site.old_hosts[1:] else [host, site.laptop]:
         machine.copy(PACKAGE, "muster.deb")
         insist(scene, "apt-get install -qq -y ./muster.deb", machine)
     site.old_hosts.pop(0)
-    if scene.is_alone() and instances() != before:
-        scene.find(3, f"an upgrade has restarted instances\n{before}\n{instances()}")
+    if scene.is_alone() and site.instances() != before:
+        scene.find(3, f"an upgrade has restarted instances\n{before}\n{site.instances()}")
 
 
 ACTS = {act.__name__: act for act in (release, bad_release, new_name, rollback, scale, secret, down_up, backup, restore, move, reboot, new_host, upgrade)}

@@ -8,7 +8,7 @@ import re
 import socket
 import time
 
-from drill_acts import DATABASE, Stuck, backup, type_in
+from drill_acts import Stuck, backup, type_in
 import drill_rules as rules
 from drill_site import facts_of, instances
 from first_year import WORLD
@@ -55,7 +55,7 @@ def what_goes_on(site):
         return ["no master leads"]
     if status["deployments"]:
         return ["a deployment runs"]
-    if status["instances"]["wanted"] != len(instances()):
+    if status["instances"]["wanted"] != len(site.instances()):
         return ["the status wants another number of instances than there are"]
     return [f"a {one['kind']} is {one['state']}" for one in site.ask("volume backups").get("operations", []) if one["state"] not in ("done", "failed")]
 
@@ -69,10 +69,10 @@ def news(site, complaints):
     return [text for text in complaints if kind_of(text) not in site.known]
 
 
-def wait_for_return(scene):
+def wait_for_return(scene, find_failures):
     """Rule 4."""
     def complaints():
-        return what_does_not_work(scene, since) or what_goes_on(site)
+        return find_failures(scene, since) or what_goes_on(site)
     site, since = scene.site, time.time()
     if not site.until(complaints, RETURN_SECONDS):
         return
@@ -114,15 +114,15 @@ def expire_locks(scene):
     return found
 
 
-def check_calm(scene):
+def check_calm(scene, back_up):
     """The second half of rule 2."""
     def complaints():
         status = site.status() or {"problems": ["the status fails"]}
         return news(site, rules.present_problems(status) + rules.stale_memories(status, time.time() - site.disturbed))
     site = scene.site
     # A failed backup is a true problem until somebody repeats it.
-    if expire_locks(scene) or f"muster volume backup {DATABASE}" in dict(rules.remedies((site.status() or {}).get("problems", []))):
-        backup(scene, None)
+    if expire_locks(scene) or any(command.startswith("muster volume backup /") for command, _ in rules.remedies((site.status() or {}).get("problems", []))):
+        back_up(scene, None)
     for text in site.until(complaints, max(CALM_SECONDS, *(MEMORY_SECONDS.get(part.name, 0) for part in scene.step))):
         site.known.add(kind_of(text))
         scene.find(2, f"all works, but a problem stays: {text}")
@@ -220,7 +220,7 @@ def leftover_znodes(site):
 def check_leftovers(scene):
     """Rule 5."""
     def complaints():
-        running = instances()
+        running = site.instances()
         found = sum(site.on_each_host(lambda host: leftovers_on(site, host, running)), leftover_znodes(site))
         built = set(site.laptop.run("docker images -q").split())
         return news(site, found + ([f"the laptop keeps old builds\n{len(built)} images"] if len(built) > IMAGES_OF_BUILDS else []))
@@ -230,20 +230,25 @@ def check_leftovers(scene):
         scene.find(5, text)
 
 
-def check(scene):
+# The parts of the rules that depend on the project.
+Checks = collections.namedtuple("Checks", "find_failures check_data check_facts back_up must_recover")
+CHECKS = Checks(what_does_not_work, check_orders, check_facts, backup, must_recover)
+
+
+def check(scene, checks):
     """Returns doubts: what would be a finding on a machine without other work. The status and the tidiness of an older version are not judged."""
     site = scene.site
     try:
-        wait_for_return(scene)
+        wait_for_return(scene, checks.find_failures)
     finally:
         doubts = [] if site.old_hosts or scene.step[:1] and scene.step[0].name == "upgrade" else check_statuses(scene)
     if any(order.status != 200 for order in site.customers.orders if order.end >= scene.begin) or not scene.is_alone() or scene.causes:
         site.disturbed = time.time()
-    check_orders(scene)
+    checks.check_data(scene)
     if not site.old_hosts:
-        check_calm(scene)
+        check_calm(scene, checks.back_up)
         check_leftovers(scene)
-    check_facts(scene)
+    checks.check_facts(scene)
     return doubts
 
 
@@ -255,8 +260,9 @@ def keep_evidence(scene, folder):
         return time.strftime("%T", time.localtime(moment))
     (folder / "orders").write_text("".join(f"{clock_time(order.begin)} {order}\n" for order in sorted(site.customers.orders) if order.end >= scene.begin))
     (folder / "statuses").write_text("".join(f"{clock_time(one.end)} {json.dumps(one.answer and one.answer['problems'])}\n" for one in site.statuses if one.end >= scene.begin))
-    questions = "status", "history --since=1h", "task list", "deployment list", "volume list", "volume backups", "app why shop", "node list", "master list", "network"
+    questions = "status", "history --since=1h", "task list", "deployment list", "volume list", "volume backups", "app why shop", "app versions shop", "node list", "master list", "network"
     (folder / "cluster").write_text(site.laptop.attempt("set +e -x\n" + "\n".join(f"timeout 20 muster {words}" for words in questions))[1])
-    (folder / "machine").write_text(f"load {os.getloadavg()}\n" + "".join(f"{one}\n" for one in instances()))
+    (folder / "logs").write_text(site.laptop.attempt("timeout 20 muster compose -p shop logs --timestamps --tail=200")[1])
+    (folder / "machine").write_text(f"load {os.getloadavg()}\n" + "".join(f"{one}\n" for one in site.instances()))
     for host in site.hosts:
         (folder / f"{host}.journal").write_text(host.journal(f"--since=@{scene.begin - 60:.0f}"))

@@ -125,6 +125,6 @@ def silent_ca(site, host):
         yield "certificate"
 
 
-# Ctrl-C belongs to the command that it interrupts: see drill_acts.py.
+# A signal belongs to the command that it interrupts: see drill_acts.py.
 FAULTS = {fault.__name__: fault for fault in (power_cut, partition, full_disk, docker_stop, firewall_restart, crash, silent_target, silent_ca,
                                               one_way_partition, packet_loss, pause, hung_disk, failing_instance)}

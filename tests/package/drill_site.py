@@ -16,13 +16,12 @@ from machines import ROOT, Machine
 from cluster import Failed, check
 from cluster_life import PACKAGE, ask, released_package
 from customers import SITE, Customers, Order
-from drill_plan import HOSTS
+from drill_plan import HOST, HOSTS, SIGNALS
 from drill_rules import Cause, Clock, Status
 from first_year import TARGET, WORLD, check_out, enter, init, join, point_dns, rent, sign_in
 
 OLD_RELEASE = "afe6d770"
-DISK = "4g"  # pushed images leave 2 GB free, and each restore keeps the old data
-ORDERS_PER_SECOND = 4
+DISK = "5g"  # pushed images leave 2 GB free, and each restore keeps the old data
 FLOATING_IP = "10.0.0.100"
 APPLY = "muster apply -f shop/compose.yaml --name shop"
 COMMANDS = {"web": b"python3\0shop.py\0web\0", "worker": b"python3\0shop.py\0worker\0", "db": b"postgres\0-c\0listen_addresses=*\0"}
@@ -54,22 +53,29 @@ def start_clocks():
 class Crowd(Customers):
     """New customers come at a fixed rate, however long the others wait."""
 
+    ORDERS_PER_SECOND = 4
+
     def __init__(self, root_certificate):
         super().__init__(root_certificate)
         self.ending = threading.Event()
 
-    def start(self):
-        def order(number):
-            begin = time.time()
-            answer = self.request("POST", f"/orders/{number}", number)
-            self.orders.append(Order(number, begin, time.time(), *answer))
-            self.open.remove(number)
+    def send(self, number):
+        return self.request("POST", f"/orders/{number}", number)
 
+    def order(self, number):
+        begin = time.time()
+        answer = self.send(number)
+        order = Order(number, begin, time.time(), *answer)
+        self.orders.append(order)
+        self.open.discard(number)
+        return order
+
+    def start(self):
         def come():
-            while not self.ending.wait(1 / ORDERS_PER_SECOND):
+            while not self.ending.wait(1 / self.ORDERS_PER_SECOND):
                 number = next(self.numbers)
                 self.open.add(number)
-                in_background(order, number)
+                in_background(self.order, number)
         in_background(come)
 
 
@@ -125,9 +131,7 @@ class Site:
         self.laptop.copy(WORLD / "sftp/backup-key", "backup-key")
         enter(self.laptop, f"muster https enable --email=ops@example.org --directory={self.ca.directory} --trust=acme.pem")
         enter(self.laptop, f"muster backup target add offsite {TARGET}-{time.time_ns()} --login=backup-key")
-        enter(self.laptop, "muster secret set shop/note", text=self.facts["note"])
-        self.write_project("1")
-        enter(self.laptop, APPLY)
+        self.deploy()
         for host in others:
             join(first, host)
         point_dns(self, hosts)
@@ -135,6 +139,17 @@ class Site:
         enter(self.laptop, f"muster address add {FLOATING_IP} --timeout=60s")
         self.customers.start()
         in_background(self.watch_status)
+
+    def deploy(self):
+        enter(self.laptop, "muster secret set shop/note", text=self.facts["note"])
+        self.write_project("1")
+        enter(self.laptop, APPLY)
+
+    def begin_step(self, step):
+        return Scene(self, step)
+
+    def instances(self):
+        return instances()
 
     def close(self):
         self.customers.ending.set()
@@ -181,7 +196,7 @@ class Site:
 
     def host_of(self, target):
         """`web` and `other` avoid the roles before them, if they can."""
-        running, leading = instances(), (self.status() or {}).get("leader", {}).get("hostname")
+        running, leading = self.instances(), (self.status() or {}).get("leader", {}).get("hostname")
         database, web = ({one.host for one in running if one.app == app} for app in ("db", "web"))
         order = {"db": lambda name: name not in database, "leader": lambda name: name != leading, "web": lambda name: (name not in web, name in database),
                  "other": lambda name: (name in database, name == leading)}
@@ -204,13 +219,13 @@ class Scene:
 
     def __init__(self, site, step):
         self.site, self.step, self.begin = site, step, time.time()
-        self.targets = {part.target: site.host_of(part.target) for part in step if part.target}
+        self.targets = {part.target: site.host_of(part.target) for part in step if part.target in HOST}
         self.allowed = {fact: {value} for fact, value in site.facts.items()}
         self.findings, self.causes, self.excused = [], [], []  # `excused` has the periods in which the site is off on purpose
         self.faults_over = threading.Event()
         self.restore = None  # the backup, the beginning and the end of the command, if that was a success
         self.new_name, self.is_rolled_back = None, False
-        self.ctrl_c = next((part.begin for part in step if part.name == "ctrl_c"), None)
+        self.interruption = next((part for part in step if part.name in SIGNALS), None)
 
     def is_alone(self):
         return len(self.step) == 1

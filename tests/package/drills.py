@@ -9,25 +9,34 @@ import sys
 import time
 
 import machines
+import app_acts
+import app_checker
+import app_images
+from app_site import DjangoSite, WordPressSite
 from cluster_life import provide_package
 import drill_acts
 import drill_checker
 import drill_faults
 import drill_plan as plan
-from drill_site import Scene, Site, start_clocks
+from drill_site import Site, start_clocks
 from first_year import world
 
-FIRST_STEP = plan.parse_step("backup")  # so that each restore has a backup
+Project = collections.namedtuple("Project", "name site acts checks")
+PROJECTS = {project.name: project for project in (Project("shop", Site, drill_acts.ACTS, drill_checker.CHECKS),
+                                                  Project("wordpress", WordPressSite, app_acts.ACTS, app_checker.CHECKS),
+                                                  Project("django", DjangoSite, app_acts.ACTS, app_checker.CHECKS))}
+FIRST_STEP = plan.PLANS["shop"].parse_step("backup")  # so that each restore has a backup
 
 
-def happen(scene, part):
+def happen(project, scene, part):
     time.sleep(part.begin)
     host = scene.targets.get(part.target)
-    if part.name in drill_acts.ACTS:
-        drill_acts.ACTS[part.name](scene, host)
+    if part.name in project.acts:
+        is_on_host = plan.PLANS[project.name].acts[part.name].targets == plan.HOST
+        project.acts[part.name](scene, host if is_on_host else part.target)
         return
     print(f"{time.strftime('%T')} ! {part.name} {host or ''}\n", end="", flush=True)
-    watched = scene.site.floating_customers() if drill_checker.must_recover(scene, part) else contextlib.nullcontext()
+    watched = scene.site.floating_customers() if project.checks.must_recover(scene, part) else contextlib.nullcontext()
     with watched as customers, drill_faults.FAULTS[part.name](scene.site, host) as pattern:
         scene.blame(pattern)
         time.sleep(part.end - part.begin)
@@ -38,16 +47,16 @@ def happen(scene, part):
     print(f"{time.strftime('%T')} ! {part.name} is over\n", end="", flush=True)
 
 
-def play(scene):
+def play(project, scene):
     """Returns whether the cluster is fit for another step, and the checker's doubts."""
     try:
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            acts, faults = ([pool.submit(happen, scene, part) for part in scene.step if part.name in table] for table in (drill_acts.ACTS, drill_faults.FAULTS))
+            acts, faults = ([pool.submit(happen, project, scene, part) for part in scene.step if part.name in table] for table in (project.acts, drill_faults.FAULTS))
             concurrent.futures.wait(faults)
             scene.faults_over.set()
         for part in faults + acts:
             part.result()
-        return True, drill_checker.check(scene)
+        return True, drill_checker.check(scene, project.checks)
     except drill_acts.Stuck as stuck:
         scene.find(4, str(stuck))
         return False, []
@@ -60,20 +69,20 @@ class Drill:
         self.outside, self.folder, self.clocks = outside, folder, start_clocks()
         self.seconds, self.findings, self.doubts = [], [], 0
 
-    def run(self, label, steps):
+    def run(self, project, label, steps):
         rest = collections.deque(enumerate(steps, 1))
         while rest:
-            with contextlib.closing(Site(self.outside, self.clocks)) as site:
+            with contextlib.closing(project.site(self.outside, self.clocks)) as site:
                 with self.transcript(label):
                     site.set_up(is_old=rest[0][1][0].name == "upgrade")
                     site.customers.wait_for_service()
                 done = []
-                if not self.step(site, label, 0, FIRST_STEP, done):
+                if not self.step(project, site, label, 0, FIRST_STEP, done):
                     return
                 while rest:
                     number, step = rest.popleft()
                     done.append(step)
-                    if not self.step(site, label, number, step, done):
+                    if not self.step(project, site, label, number, step, done):
                         break
             # A new cluster has the new package.
             while rest and rest[0][1][0].name == "upgrade":
@@ -85,12 +94,12 @@ class Drill:
         with open(self.folder / label / "transcript", "a") as file, contextlib.redirect_stdout(file):
             yield
 
-    def step(self, site, label, number, step, done):
+    def step(self, project, site, label, number, step, done):
         title = f"{label}, step {number}: {plan.format_steps([step])}"
         with self.transcript(label):
             print(f"\n==== {time.strftime('%T')} {title}", flush=True)
-            scene = Scene(site, step)
-            is_fit, doubts = play(scene)
+            scene = site.begin_step(step)
+            is_fit, doubts = play(project, scene)
         seconds = time.time() - scene.begin
         self.seconds += [seconds] if number else []
         self.doubts += len(doubts)
@@ -105,7 +114,7 @@ class Drill:
         if scene.findings or doubts:
             evidence = self.folder / label / f"step-{number}"
             drill_checker.keep_evidence(scene, evidence)
-            print(f"     evidence: {evidence}\n     again: tests/package/drills.py {plan.format_steps(done)}", flush=True)
+            print(f"     evidence: {evidence}\n     again: tests/package/drills.py --project={project.name} {plan.format_steps(done)}", flush=True)
         return is_fit
 
     def sum_up(self):
@@ -113,36 +122,43 @@ class Drill:
         print(*self.findings, f"NUMBER {len(self.seconds)} steps of {mean:.0f} s, {len(self.findings)} findings, {self.doubts} doubts", sep="\n", flush=True)
 
 
+def parse_steps(name, words):
+    steps = [plan.PLANS[name].parse_step(word) for word in words]
+    upgrades = [number for number, step in enumerate(steps) if any(part.name == "upgrade" for part in step)]
+    if upgrades != list(range(min(len(upgrades), plan.HOSTS))) or any(steps[number][0].name != "upgrade" for number in upgrades):
+        raise ValueError(f"only the first {plan.HOSTS} steps can be upgrades, and they must begin with that word")
+    return steps
+
+
 def read_arguments():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("step", nargs="*", help="run these steps, such as move+power_cut:db@3-28, and draw none")
+    parser.add_argument("--project", action="append", choices=PROJECTS, help="can be repeated. Default: all, or shop for named steps")
     parser.add_argument("--seeds", type=int, nargs="+", default=[1, 3], metavar="SEED")
     parser.add_argument("--steps", type=int, default=25, help="for each seed")
     parser.add_argument("--list", action="store_true", help="only print the steps")
     parser.add_argument("--evidence", type=pathlib.Path, default=machines.ROOT / "build/drills", help="the folder for transcripts and evidence")
     options = parser.parse_args()
+    if not options.step:
+        return options, [(name, f"{name}-{seed}", plan.PLANS[name].draw(seed, options.steps)) for seed in options.seeds for name in options.project or PROJECTS]
     try:
-        named = [plan.parse_step(word) for word in options.step]
+        return options, [(name, name, parse_steps(name, options.step)) for name in options.project or ["shop"]]
     except ValueError as error:
         parser.error(str(error))
-    upgrades = [number for number, step in enumerate(named) if any(part.name == "upgrade" for part in step)]
-    if upgrades != list(range(min(len(upgrades), plan.HOSTS))) or any(named[number][0].name != "upgrade" for number in upgrades):
-        parser.error(f"only the first {plan.HOSTS} steps can be upgrades, and they must begin with that word")
-    return options, {"named": named} if named else {f"seed-{seed}": plan.draw(seed, options.steps) for seed in options.seeds}
 
 
 def main():
     options, lists = read_arguments()
     if options.list:
-        print(*(f"{label}: {plan.format_steps(steps)}" for label, steps in lists.items()), sep="\n")
+        print(*(f"{label}: {plan.format_steps(steps)}" for _, label, steps in lists), sep="\n")
         return
-    machines.isolate()
+    machines.isolate(app_images.download)
     provide_package()
     with world() as outside:
         drill = Drill(outside, options.evidence / time.strftime("%F-%H%M%S"))
         try:
-            for label, steps in lists.items():
-                drill.run(label, steps)
+            for name, label, steps in lists:
+                drill.run(PROJECTS[name], label, steps)
         finally:
             drill.sum_up()
     sys.exit(1 if drill.findings else 0)
