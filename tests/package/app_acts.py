@@ -165,10 +165,13 @@ def clone(scene, _):
     urls = ",".join(f"https://{host}:5050" for host in site.hosts)
     pipeline = f"""cd "$(mktemp -d)"; git clone -q /root/shop job 2>/dev/null; cd job
         export HOME=$OLDPWD MUSTER_URL={urls} MUSTER_CA=/root/ca.pem MUSTER_TOKEN=$(cat /root/token) $(cat /root/shop/.env); """
-    if scene.is_alone():
+    # The clone lacks the first upload. If that shares a mount with tracked files, the two checkouts deploy different versions of the mount.
+    is_same = not site.ARE_UPLOADS_BESIDE_CODE
+    if scene.is_alone() and is_same:
         deploy(scene, "up --wait", {}, preamble=pipeline)
         check_bystanders(scene)
     deploy(scene, "up --wait", new_version(scene), preamble=pipeline)
+    site.is_in_sync &= is_same
 
 
 def login(scene, _):

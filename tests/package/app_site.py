@@ -119,7 +119,7 @@ class WordPressSite(AppSite):
     DATA = {"web": {"upload"}, "db": {"post"}}
     VERSION_FILE, VERSION_INSIDE = "wp-content/mu-plugins/version", "var/www/wp-content/mu-plugins/version"
     UPLOADS, UPLOADS_INSIDE = "wp-content/uploads", "/var/www/wp-content/uploads"
-    DOES_BROKEN_VERSION_CRASH = False
+    DOES_BROKEN_VERSION_CRASH, ARE_UPLOADS_BESIDE_CODE = False, True
 
 
 class DjangoSite(AppSite):
@@ -129,7 +129,7 @@ class DjangoSite(AppSite):
     DATA = {"web": {"upload"}, "db": {"post", "job"}, "broker": {"job"}}
     VERSION_FILE, VERSION_INSIDE = "app/version", "app/version"
     UPLOADS, UPLOADS_INSIDE = "media", "/media"
-    DOES_BROKEN_VERSION_CRASH = True
+    DOES_BROKEN_VERSION_CRASH, ARE_UPLOADS_BESIDE_CODE = True, False
 
     def deploy(self):
         app_images.publish("django", "1")

@@ -2,13 +2,15 @@
 """The parts of the drills that need no host: the drawing of steps, and the judgements."""
 import collections
 import ipaddress
+import itertools
 import types
 import unittest
 from unittest import mock
 
 import drill_checker as checker
-import drill_plan as plan
+from drill_plan import PLANS, format_steps
 import drill_rules as rules
+import drills
 
 Order = collections.namedtuple("Order", "number begin end gateway status text")
 
@@ -20,21 +22,23 @@ def orders(seconds, status=200, text="first process", gateways=("host1",)):
 
 class Plan(unittest.TestCase):
     def test_a_seed_has_its_own_steps_and_more_of_them_begin_with_fewer(self):
-        self.assertEqual(plan.draw(1, 50)[:20], plan.draw(1, 20))
-        self.assertNotEqual(plan.draw(1, 20), plan.draw(2, 20))
+        for plan in PLANS.values():
+            self.assertEqual(plan.draw(1, 50)[:20], plan.draw(1, 20))
+            self.assertNotEqual(plan.draw(1, 20), plan.draw(2, 20))
 
     def test_the_printed_steps_are_read_back(self):
-        for seed in range(1, 11):
+        for plan, seed in itertools.product(PLANS.values(), range(1, 11)):
             steps = plan.draw(seed, 50)
-            self.assertEqual([plan.parse_step(word) for word in plan.format_steps(steps).split()], steps)
+            self.assertEqual([plan.parse_step(word) for word in format_steps(steps).split()], steps)
 
-    def test_ten_seeds_have_each_act_and_each_fault(self):
-        self.assertEqual({part.name for seed in range(1, 11) for step in plan.draw(seed, 50) for part in step}, {*plan.ACTS, *plan.FAULTS})
+    def test_twenty_seeds_have_each_act_and_each_fault(self):
+        for name, plan in PLANS.items():
+            self.assertEqual({part.name for seed in range(1, 21) for step in plan.draw(seed, 50) for part in step}, {*drills.PROJECTS[name].acts, *plan.faults})
 
     def test_a_step_that_cannot_be_played_or_judged_is_refused(self):
         for word in "relase", "power_cut", "power_cut:moon", "move:db", "move@1-5", "crash:db@5-1", "release+rollback", "ctrl_c", "move+silent_ca", "move+backup+crash:db", "":
             with self.subTest(word), self.assertRaises(ValueError):
-                plan.parse_step(word)
+                PLANS["shop"].parse_step(word)
 
 
 class Restores(unittest.TestCase):
