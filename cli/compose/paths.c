@@ -1046,9 +1046,12 @@ label_files(struct path_plan *p, struct cmp_app *a, const struct local_path *pat
     const char *label = path_label(p, PLUG_LABEL_FILES, path);
     const json_t *stored = cli_find(p->all->cluster->apps, "id", a->id);
     const char *old = cli_text(json_object_get(cmp_stored(p->all, a), "labels"), label);
-    /* A file that is not sent stays in its volume as it is. */
-    json_auto_t *hash = json_string(
-        needs_frame(path) && old[0] != '\0' ? old : cli_text(path->scan, "hash"));
+    /* A file that is not sent stays in its volume as it is. So does a directory that is
+     * missing or empty here, as that of the uploads in a fresh clone. */
+    bool sends_nothing =
+        needs_frame(path) || (path == path->root && file_count(path) == 0);
+    json_auto_t *hash =
+        json_string(sends_nothing && old[0] != '\0' ? old : cli_text(path->scan, "hash"));
     bool is_corrected = cli_is(path->scan, "plainHash", old) &&
                         !cli_is(path->scan, "hash", old) &&
                         rule_for(p->wished_sends, path) == NULL;
