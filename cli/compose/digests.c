@@ -39,6 +39,14 @@ has_stored_name(const struct digest_choice *d, const struct cmp_app *a, const ch
     return cli_is(json_object_get(container, "docker"), "image", image);
 }
 
+/* Only the row of a removed service names an image. */
+static bool
+had_name(const struct digest_choice *d, const struct cmp_app *a, const char *image)
+{
+    return has_stored_name(d, a, image) ||
+           cli_is(cli_find(d->rows, "id", a->id), "image", image);
+}
+
 static bool pulls_always(const struct cli_session *s, const struct cmp_app *a)
 {
     const char *flag = cli_value(&s->args, VERB_PULL);
@@ -98,7 +106,7 @@ static int pull_by_policy(const struct digest_choice *d)
 static const char *
 stored_digest(const struct digest_choice *d, const struct cmp_app *a, const char *image)
 {
-    if (!has_stored_name(d, a, image)) {
+    if (!had_name(d, a, image)) {
         return "";
     }
     const char *pulled = cli_text(cli_find(d->rows, "id", a->id), "pulled");
@@ -112,7 +120,7 @@ static const char *choose_digest(const struct digest_choice *d, const struct cmp
     if (digest[0] != '\0' || pulls_always(d->s, a)) {
         return digest;
     }
-    if (has_stored_name(d, a, image)) {
+    if (had_name(d, a, image)) {
         return stored_digest(d, a, image);
     }
     for (size_t i = 0; i < d->all->count; i++) {

@@ -1,9 +1,9 @@
 /* Chooses the image digest of each service, for `apply`, `diff` and `compose up`.
  *
- * A service keeps its digest while its image name is the same. It gets another one from
- * `muster compose pull`, or from a pull that its policy asks for. A service with a new
- * name takes the digest of the other services with that name, if they agree. Otherwise
- * the scheduler resolves the tag. */
+ * A service keeps its digest while its image name is the same, also through `down
+ * --volumes`. It gets another one from `muster compose pull`, or from a pull that its
+ * policy asks for. A service with a new name takes the digest of the other services with
+ * that name, if they agree. Otherwise the scheduler resolves the tag. */
 #ifndef MU_CLI_COMPOSE_DIGESTS_H
 #define MU_CLI_COMPOSE_DIGESTS_H
 

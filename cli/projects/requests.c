@@ -72,6 +72,7 @@ int cli_project_apps(struct cli_session *s, const char *id, json_t **out)
     mu_auto_free char *path = project_path(id, "");
     int status = cli_ask(s, "GET", path, NULL, &r);
     *out = json_incref(json_object_get(r.json, "apps"));
+    (void)json_array_extend(*out, json_object_get(r.json, "removedServices"));
     /* After a temporary failure, the caller would miss a pulled image. */
     if (status == CLI_DONE && r.status >= 502) {
         status = cli_reply_explain(s, &r);

@@ -37,8 +37,8 @@ int cli_project_knows_action(struct cli_session *s,
                              const char *action,
                              bool *out);
 
-/* The `apps` of the project. The caller owns *out, which is NULL if the leader does not
- * know the project, or has no projects. */
+/* The `apps` and `removedServices` of the project. The caller owns *out, which is NULL if
+ * the leader does not know the project, or has no projects. */
 int cli_project_apps(struct cli_session *s, const char *id, json_t **out);
 
 #endif

@@ -321,6 +321,7 @@ def only_a_pull_or_the_policy_deploys_a_tag_that_has_moved():
             check("digest" in muster("app", "versions", "--json", "tags").stdout, "the project's release names the change")
             muster("app", "rollback", "tags")
             runs("first", "a rollback restores the image")
+            check("sha256:" not in p("up", "--dry-run").stdout, "the pull is used up, so the next deploy does not undo the rollback")
             for target, word in ("tags/web", "fourth"), ("tags", "fifth"):
                 push(word)
                 check("The image of /tags/web has changed" in muster("app", "restart", target).stderr, "app restart says that the image changes")
@@ -343,6 +344,29 @@ def only_a_pull_or_the_policy_deploys_a_tag_that_has_moved():
             muster("app", "delete", "tags/worker", who="admin")
             r.process.kill()
             check("is not pulled" in p("pull", "-q", status=1).stderr and "is not pulled" in apply(status=1).stderr, "a failed pull says so")
+
+
+def a_service_with_uploads_survives_a_fresh_clone_and_down_volumes():
+    with Registry(has_password=False) as r:
+        def push(word):
+            return r.push(save_image(r.dir / "image.tar", [busybox()], Env=[f"WORD={word}"]), "blog:live")
+
+        def deployed():
+            p("up", "--wait")
+            return p("exec", "-T", "web", "sh", "-c", "echo $WORD; cat /uploads/photo", who="operator").stdout.split()
+        with Project("tags", web=service(image=push("first"), volumes=["./uploads:/uploads"])) as p:
+            (p.dir / "uploads").mkdir()
+            (p.dir / "uploads/photo").write_text("cat")
+            deployed()
+            before = p.ids()
+            shutil.rmtree(p.dir / "uploads")
+            check(deployed() == ["first", "cat"] and p.ids() == before, "a checkout without the directory restarts nothing")
+            push("second")
+            p("down", "--volumes")
+            check(deployed() == ["first", "cat"], "the kept data gets the image that has written it")
+            p("down", "--volumes")
+            p("pull")
+            check(deployed() == ["second", "cat"], "a pull counts while the service is removed")
 
 
 def lines_have_the_times_at_which_they_were_written():
@@ -385,6 +409,7 @@ def main():
         try:
             cluster.main(a_day_gives_the_results_of_compose, the_project_is_found_as_by_compose, up_leaves_the_watch_and_the_services_to_the_cluster,
                          a_copy_stays_in_its_container, a_folder_removes_no_foreign_group, only_its_starter_gives_a_run_input, one_command_family_covers_a_life,
+                         a_service_with_uploads_survives_a_fresh_clone_and_down_volumes,
                          *cluster.if_long(a_first_release_that_crashes_shows_why_and_takes_a_fix, a_run_has_a_terminal_and_takes_no_cut_input,
                                           only_a_pull_or_the_policy_deploys_a_tag_that_has_moved, lines_have_the_times_at_which_they_were_written,
                                           a_deployer_deletes_volumes_and_keeps_bind_mounts))

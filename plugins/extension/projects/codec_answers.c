@@ -294,6 +294,24 @@ static json_t *app_value(const struct prj_project *j, const struct prj_app *app)
                      "pulled", prj_pulls_get(&j->book, app->now));
 }
 
+static json_t *removed_values(const struct answering *a)
+{
+    json_t *all = json_array();
+    struct prj_services removed = {0};
+    prj_pulls_find_removed(a->j, &removed);
+    for (size_t i = 0; i < removed.count; i++) {
+        const struct mu_app *app = removed.v[i];
+        if (prj_may_see(a->v, app->id)) {
+            json_array_append_new(all, json_pack("{s:s, s:s, s:s*, s:s*}", "id", app->id,
+                                                 "image", app->image, "digest",
+                                                 plug_image_at(app, 0).digest, "pulled",
+                                                 prj_pulls_get(&a->j->book, app)));
+        }
+    }
+    MU_VEC_RELEASE(&removed);
+    return all;
+}
+
 static void add_volume_values(void *arg, const void *row)
 {
     const struct mu_home_row *h = row;
@@ -426,6 +444,7 @@ json_t *prj_project_answer(const struct prj *p,
                   "releases", releases, "rollback",
                   optional_number(with_releases ? prj_rollback_default(p, j) : 0));
     json_object_update(o, rest);
+    json_object_set_new(o, "removedServices", removed_values(&a));
     return o;
 }
 

@@ -5,6 +5,7 @@
 #include "apps/applying/projects.h"
 #include "apps/compose_service.h"
 #include "containers/images/pins.h"
+#include "kit/texts.h"
 
 static bool can_be_pulled(const struct mu_app *app)
 {
@@ -51,6 +52,27 @@ static bool may_deploy_digest(const struct prj *p,
     return may;
 }
 
+void prj_pulls_find_removed(const struct prj_project *j, struct prj_services *out)
+{
+    struct mu_strings seen = {0}; /* only the newest deletion of a service counts */
+    for (size_t i = j->book.releases.count; i-- > 0;) {
+        const struct prj_release *r = &j->book.releases.v[i];
+        for (size_t k = 0; k < r->changes.count; k++) {
+            const struct prj_change *c = &r->changes.v[k];
+            if (c->event != PRJ_DELETED || prj_survey_app(&j->survey, c->id) != NULL ||
+                plug_is_listed(&seen, c->id)) {
+                continue;
+            }
+            mu_strings_add(&seen, c->id);
+            const struct mu_app *app = prj_app_at(j, c->id, c->before_ms);
+            if (r->is_removal && app != NULL && can_be_pulled(app)) {
+                MU_VEC_PUSH(out, app);
+            }
+        }
+    }
+    mu_strings_release(&seen);
+}
+
 void prj_pulls_record(const struct prj *p,
                       struct prj_project *j,
                       const struct plug_viewer *v,
@@ -58,8 +80,13 @@ void prj_pulls_record(const struct prj *p,
                       struct mu_strings *out_refused)
 {
     struct mu_pairs pulled = {0};
+    struct prj_services services = {0};
+    prj_pulls_find_removed(j, &services);
     for (size_t i = 0; i < j->survey.apps.count; i++) {
-        const struct mu_app *app = j->survey.apps.v[i].now;
+        MU_VEC_PUSH(&services, j->survey.apps.v[i].now);
+    }
+    for (size_t i = 0; i < services.count; i++) {
+        const struct mu_app *app = services.v[i];
         /* A subgroup is another Compose project. */
         if (!can_be_pulled(app) || strchr(app->id + strlen(j->id) + 1, '/') != NULL) {
             continue;
@@ -79,6 +106,29 @@ void prj_pulls_record(const struct prj *p,
             mu_pairs_add(&pulled, key, digest);
         }
     }
+    MU_VEC_RELEASE(&services);
     mu_pairs_release(&j->book.pulled);
     j->book.pulled = pulled;
+}
+
+static bool is_deployed(const struct prj_survey *survey, const struct mu_pair *pull)
+{
+    mu_auto_free char *id = mu_xstrndup(pull->key, strcspn(pull->key, " "));
+    const struct prj_app *app = prj_survey_app(survey, id);
+    return app != NULL && can_be_pulled(app->now) && !app->is_deploying &&
+           app->versions.v[0].is_known_good &&
+           plug_same_text(plug_image_at(app->now, 0).digest, pull->value);
+}
+
+void prj_pulls_settle(struct prj_project *j)
+{
+    struct mu_pairs waiting = {0};
+    for (size_t i = 0; i < j->book.pulled.count; i++) {
+        const struct mu_pair *pull = &j->book.pulled.v[i];
+        if (!is_deployed(&j->survey, pull)) {
+            mu_pairs_add(&waiting, pull->key, pull->value);
+        }
+    }
+    mu_pairs_release(&j->book.pulled);
+    j->book.pulled = waiting;
 }

@@ -1621,6 +1621,12 @@ export interface ProjectPage {
   why?: string; // What the project is waiting for.
   problem?: string; // Why the last action is incomplete.
   apps: ProjectApp[]; // The project's apps.
+  removedServices?: {
+    id: string; // App ID.
+    image: string; // Image name.
+    digest?: string; // Digest of the image that the service had.
+    pulled?: string; // The digest from a later pull, which the next `up` deploys instead.
+  }[]; // The services that `down --volumes` has deleted. The next `up` gives them the same images.
   jobs: {
     id: string; // Job ID.
     paused: boolean; // Whether a stop action has paused the job.
