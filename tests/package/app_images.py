@@ -9,7 +9,7 @@ from machines import ROOT, VISITOR, call, check
 from registry import entry, tar_of
 
 PACKAGES = {
-    "wordpress": "wordpress apache2 libapache2-mod-php wordpress-theme-twentytwentythree",
+    "wordpress": "wordpress apache2 libapache2-mod-php php-xml wordpress-theme-twentytwentythree",
     "mariadb": "mariadb-server",
     "django": "python3-django python3-celery python3-psycopg2 gunicorn tzdata",
     "rabbitmq": "rabbitmq-server",
@@ -26,10 +26,12 @@ CONFIGS = {
 # The hosts' disks are in memory.
 UNUSED = """usr/share/{doc,locale,man,i18n,perl} usr/lib/*/{libLLVM*,libz3*,libperl*,gconv,perl} usr/bin/{aria_,myisam}* usr/lib/postgresql/*/lib/{llvmjit*,bitcode}
     var/lib/{mysql,postgresql,dpkg}/* var/cache/*/* usr/lib/python3/dist-packages/django/contrib/*/locale""".split()
+ALSO_UNUSED = {"wordpress": ["usr/bin/{maria*,my*,resolve*,perror,replace,innochecksum,php*}", "usr/lib/*/lib{x265,Svt,aom,rav1e,dav1d}*", "etc/php/*/*/conf.d/*-gd.ini"]}
 
 
 def system_layer(name):
-    options = ["--variant=essential", f"--include={PACKAGES[name]}", f'--customize-hook=chroot "$1" bash -c "cd /; rm -rf {" ".join(UNUSED)}"']
+    unused = " ".join(UNUSED + ALSO_UNUSED.get(name, []))
+    options = ["--variant=essential", f"--include={PACKAGES[name]}", f'--customize-hook=chroot "$1" bash -c "cd /; rm -rf {unused}"']
     return machines.cached(f"{name}-{hashlib.sha256(repr(options).encode()).hexdigest()[:8]}.tar",
                            lambda path: call("unshare", "--mount", "mmdebstrap", *options, "bookworm", path, f"deb {machines.mirror()} bookworm main"))
 

@@ -5,7 +5,7 @@ import ipaddress
 import itertools
 import re
 
-NOTICE_SECONDS = 15
+NOTICE_FAILURES, NOTICE_SECONDS = 10, 12.5  # Muster takes fewer failures for chance
 RECOVERED_ORDERS, PATIENCE_SECONDS = 40, 10
 # `answer` is that of `muster status --json`, or None if the command has failed.
 Status = collections.namedtuple("Status", "begin end answer")
@@ -57,9 +57,9 @@ def judge_restore(orders, stored, backup, begin, done):
 
 
 def outages(orders):
-    """The beginnings of the first and the last order of each series of failures."""
+    """The beginnings of the tenth and the last order of each series of failures."""
     series = (list(run) for is_good, run in itertools.groupby(sorted(orders, key=lambda order: order.begin), lambda order: order.status == 200) if not is_good)
-    return [(run[0].begin, run[-1].begin) for run in series]
+    return [(run[NOTICE_FAILURES - 1].begin, run[-1].begin) for run in series if len(run) >= NOTICE_FAILURES]
 
 
 def has_recovered(orders, open_numbers, since):
