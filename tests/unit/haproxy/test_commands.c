@@ -203,12 +203,15 @@ static void requests_hang_if_a_prompt_instance_falls_silent(void **state)
         int answers, slow;
         int open[5]; /* every five seconds */
         const char *said;
-    } rows[] = {{20, 0, {4, 8, 12, 16, 20}, "0/20 8/8 4/4 4/4 "},
-                {20, 1, {4, 8, 12, 16, 20}, "0/20 8/8 4/4 4/4 "},
-                {20, 5, {4, 8, 12, 16, 20}, "0/20 "}, /* long polls */
-                {4, 0, {4, 8, 12, 16, 20}, "0/4 "},
-                {20, 0, {9, 30, 30, 30, 30}, "0/20 "}, /* a batch */
-                {20, 0, {1, 2, 3, 4, 4}, "0/20 "}};
+        bool is_new; /* the answers were those of its predecessor */
+    } rows[] = {{20, 0, {4, 8, 12, 16, 20}, "8/8 4/4 4/4 ", true},
+                {4, 0, {4, 8, 12, 16, 20}, "", true},
+                {20, 0, {4, 8, 12, 16, 20}, "0/20 8/8 4/4 4/4 ", false},
+                {20, 1, {4, 8, 12, 16, 20}, "0/20 8/8 4/4 4/4 ", false},
+                {20, 5, {4, 8, 12, 16, 20}, "0/20 ", false}, /* long polls */
+                {4, 0, {4, 8, 12, 16, 20}, "0/4 ", false},
+                {20, 0, {9, 30, 30, 30, 30}, "0/20 ", false}, /* a batch */
+                {20, 0, {1, 2, 3, 4, 4}, "0/20 ", false}};
     struct bench *b = *state;
     move(b, "two", "10.0.0.2", 0, SVC_UP);
     b->m.counted = on_requests;
@@ -219,10 +222,10 @@ static void requests_hang_if_a_prompt_instance_falls_silent(void **state)
         mu_auto_free char *notes = plug_format(
             "# table:\n0x2: key=b1/10.0.0.2:80/slow use=0 gpc0=%d\n", rows[i].slow);
         hap_requests_take(&b->m, notes);
-        show_server(b, 2, 0, rows[i].answers, 0);
+        show_server(b, rows[i].is_new ? 1 : 2, 0, rows[i].answers, 0);
         for (size_t k = 0; k < PLUG_COUNT_OF(rows[i].open); k++) {
             b->m.now_ms += 5000;
-            show_server(b, 2, rows[i].open[k], rows[i].answers, 0);
+            show_server(b, 2, rows[i].open[k], rows[i].is_new ? 0 : rows[i].answers, 0);
         }
         assert_string_equal(mu_buf_str(&b->said), rows[i].said);
     }

@@ -45,6 +45,7 @@ struct hap_pool_tally {
     uint64_t refused, stalled;      /* not yet set off against other counters */
     uint64_t prompt, uploads;       /* answers that were not slow; open uploads */
     uint64_t connections;           /* the sessions of a TCP pool that are reported */
+    uint32_t habit;                 /* of the server that has answered last */
     bool was_open, is_due;
 };
 struct hap_server_tally {

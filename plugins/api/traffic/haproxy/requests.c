@@ -163,7 +163,10 @@ static uint64_t count_hung(const struct hap_model *m,
     }
     uint64_t due =
         others > 0 ? smaller(count, (p->tally.prompt - t->prompt) / others) : 0;
-    if (t->habit < HABIT_MIN || t->arrivals < HANG_ARRIVALS) {
+    /* A new instance that hangs from its start is judged by the one that it replaces. */
+    bool is_successor = t->answers == 0 && p->tally.prompt == t->prompt;
+    uint32_t habit = is_successor ? p->tally.habit : t->habit;
+    if (habit < HABIT_MIN || t->arrivals < HANG_ARRIVALS) {
         count = due;
     }
     uint64_t silence_ms = m->now_ms - t->silent_ms;
@@ -227,6 +230,9 @@ static void count_server(const struct hap_model *m, struct hap_server *s, char *
     uint64_t slow = draw(&t->slow, answers);
     s->pool->tally.prompt += answers - slow;
     note_habit(t, answers - slow, slow);
+    if (answers > 0) {
+        s->pool->tally.habit = t->habit;
+    }
     answers += draw(&t->upgrades, UINT64_MAX);
     bool has_answered = answers > 0;
 
