@@ -85,6 +85,30 @@ def visitors_wait_for_the_replacement_of_the_only_instance(c, p):
     check(connection.getresponse().status == 200, "the gateway holds the request")
 
 
+def the_site_is_down_until_the_replacement_listens(c, p):
+    """Otherwise the start of each replacement would hide the outage for 15 seconds."""
+    def is_down():
+        for _ in range(10):
+            page(80)
+        return any(f"({SITE}) is down" in text for text in c.get("/muster/status")["problems"])
+
+    def replace():
+        old = c.running("ready/web")[0]["id"]
+        c.accepted("DELETE", f"/v2/apps/ready/web/tasks/{old}")
+        wait(lambda: [task["id"] for task in c.running("ready/web")] not in ([], [old]) and p.command(p.muster, "app", "why", "ready/web") == 0 and CLOSED in p.said,
+             "the replacement runs")
+    (p.out / "_open").unlink()
+    replace()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        wait(is_down, "the status reports the outage")
+        replaced = pool.submit(replace)
+        wait(lambda: page(80) and replaced.done(), "visitors keep coming", 120)
+        replaced.result()
+    check(is_down(), "the outage lasts")
+    p.say("_open", "now")
+    wait(lambda: not is_down(), "the outage ends")
+
+
 def a_listener_on_loopback_fails_the_release(p, serving):
     write(p, "bad", listen="127.0.0.1:80", deadline=10, has_domain=False)
     with visitors([8080], serving):
@@ -110,6 +134,7 @@ def instances_wait_for_their_ports():
             check(page(80) == "two", "the new version serves")
         if not cluster.IS_SHORT:
             visitors_wait_for_the_replacement_of_the_only_instance(c, p)
+            the_site_is_down_until_the_replacement_listens(c, p)
             with visitors([80, 8080], "two"):
                 start_slowly(c, p, "compose", "restart", "web")
                 start_slowly(c, p, "app", "scale", "ready/web", "2")

@@ -135,12 +135,14 @@ tally_of(struct mst_tallies *t, const struct mu_app *app, int64_t config_ms)
     return k != NULL ? &k->tally : NULL;
 }
 
-/* Return the tally REFUSED or CONNECTIONS, unless a start explains its failures. */
+/* Return the tally REFUSED or CONNECTIONS, unless its failures are from before the start
+ * of an instance that may be serving. */
 static const struct mst_tally *
 refusals_of(struct mst_tallies *t, const struct mst_app_facts *f, int64_t kind)
 {
     const struct mst_tally *refused = tally_of(t, f->row->app, kind);
-    if (refused == NULL || f->crowd == NULL || f->row->running == f->row->unhealthy ||
+    if (refused == NULL || f->crowd == NULL ||
+        f->row->running <= f->row->unhealthy + f->crowd->closed.count ||
         f->symptoms.counts[MST_CRASHING] > 0) {
         return refused;
     }
