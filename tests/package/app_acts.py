@@ -265,11 +265,12 @@ def work_inside(scene, _):
     site = scene.site
     copied, written = -next(site.numbers), -next(site.numbers)
     site.laptop.write("upload.txt", content_of(copied))
-    if compose(scene, f"run --rm -T web sh -c 'cat >{site.UPLOADS_INSIDE}/{written}.txt'", text=content_of(written)) is not None:
+    run = "run --rm -T" if site.is_in_sync else "run --rm -T --no-build"
+    if compose(scene, f"{run} web sh -c 'cat >{site.UPLOADS_INSIDE}/{written}.txt'", text=content_of(written)) is not None:
         site.add_file(written)
     if compose(scene, f"cp ../upload.txt web:{site.UPLOADS_INSIDE}/{copied}.txt") is not None:
         site.add_file(copied)
-    for words in "exec -T", "run --rm -T":
+    for words in "exec -T", run:
         expect(scene, f"{words} db sed 's/.*/build &./' /build", f"build {site.facts['image of db']}.")
 
 

@@ -17,8 +17,12 @@ def exchange(connection, method, path, body=None, content_type="text/plain"):
 
 
 class Users(Crowd):
-    ORDERS_PER_SECOND = 1
+    HANG_SECONDS = 60  # a gateway needs five waiting requests to see a hang
     KINDS, UPLOADS = (), ""
+
+    def pause(self):
+        """Real servers need much CPU time, so few users come. They try again quickly after an error."""
+        return 0.5 if len(self.open) < 2 and self.orders[-1].status != 200 else 2.5
 
     def kind_of(self, number):
         """Negative numbers are files that were not sent over HTTP."""

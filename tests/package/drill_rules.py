@@ -56,10 +56,10 @@ def judge_restore(orders, stored, backup, begin, done):
     return due | (numbers | backup.due) & stored, [f"the backup {backup.id} was done, but lacks the orders {spans(lacking)}"] if lacking else []
 
 
-def outages(orders):
-    """The beginnings of the tenth and the last order of each series of failures."""
+def outages(orders, hang_seconds):
+    """For each series of failures, the time of its tenth, and the beginning of its last order."""
     series = (list(run) for is_good, run in itertools.groupby(sorted(orders, key=lambda order: order.begin), lambda order: order.status == 200) if not is_good)
-    return [(run[NOTICE_FAILURES - 1].begin, run[-1].begin) for run in series if len(run) >= NOTICE_FAILURES]
+    return [(sorted(min(order.end, order.begin + hang_seconds) for order in run)[NOTICE_FAILURES - 1], run[-1].begin) for run in series if len(run) >= NOTICE_FAILURES]
 
 
 def has_recovered(orders, open_numbers, since):
@@ -98,11 +98,11 @@ def fault_of_status(status, causes, is_whole_site):
     return None
 
 
-def judge_statuses(orders, statuses, causes, between):
+def judge_statuses(orders, statuses, causes, between, hang_seconds=0):
     """Rule 2, for the whole site and for the visitors of each gateway. between(begin, end) counts the seconds. One wrong status may be a race, so it takes two in a row."""
     gateways = sorted({order.gateway for order in orders if order.gateway})
     for gateway in None, *gateways:
-        for begin, end in outages([order for order in orders if gateway in (None, order.gateway)]):
+        for begin, end in outages([order for order in orders if gateway in (None, order.gateway)], hang_seconds):
             during = [status for status in statuses if status.end <= end and between(begin, status.begin) >= NOTICE_SECONDS]
             for first, second in itertools.pairwise(during):
                 fault = fault_of_status(first, causes, not gateway) and fault_of_status(second, causes, not gateway)

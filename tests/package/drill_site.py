@@ -53,11 +53,14 @@ def start_clocks():
 class Crowd(Customers):
     """New customers come at a fixed rate, however long the others wait."""
 
-    ORDERS_PER_SECOND = 4
+    HANG_SECONDS = 0  # until a hanging order counts as failed, for rule 2
 
     def __init__(self, root_certificate):
         super().__init__(root_certificate)
         self.ending = threading.Event()
+
+    def pause(self):
+        return 0.25
 
     def send(self, number):
         return self.request("POST", f"/orders/{number}", number)
@@ -72,7 +75,7 @@ class Crowd(Customers):
 
     def start(self):
         def come():
-            while not self.ending.wait(1 / self.ORDERS_PER_SECOND):
+            while not self.ending.wait(self.pause()):
                 number = next(self.numbers)
                 self.open.add(number)
                 in_background(self.order, number)
@@ -182,8 +185,10 @@ class Site:
 
     def watch_status(self):
         while not self.customers.ending.wait(1.5):
-            with contextlib.suppress(Failed):  # the drill has ended
-                self.status()
+            # Rule 2 needs the status only while orders fail or hang.
+            if len(self.customers.open) > 1 or any(order.status != 200 for order in self.customers.orders[-6:]):
+                with contextlib.suppress(Failed):  # the drill has ended
+                    self.status()
 
     def status(self):
         begin = time.time()
