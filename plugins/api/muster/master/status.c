@@ -203,12 +203,20 @@ static void app_finding(struct summary *s,
         f->crowd->sick.count > 0) {
         cause = plug_format(PLUG_KEY_HUNG_DISK "%s", f->crowd->sick.host);
     }
-    const struct mst_problem p = {.f = {key, text, command, id, cause, since_ms}};
-    if (is_spelled_out) {
+    struct mst_problem p = {.f = {key, text, command, id, cause, since_ms}};
+    if (s->findings != NULL) {
         report(s, &p.f, MST_NO_LOSS);
-    } else {
-        mst_causes_add(&s->causes, &p);
+        return;
     }
+    if (is_spelled_out) {
+        mu_strings_add(&s->problems, text);
+    }
+    /* A lost database explains failed requests, also if they are too few for an outage.
+     */
+    if (symptom == mst_symptom_names[MST_FAILING_REQUESTS]) {
+        p.needed_app = mst_outages_lost_dependency(s->cluster, f);
+    }
+    mst_causes_add(&s->causes, &p);
 }
 
 /* The reason for the wait of a database is why its site fails. The site's requests may

@@ -71,6 +71,14 @@ static void find_needed_app(const struct mst_cluster *c, struct mst_outage_facts
     }
 }
 
+const char *mst_outages_lost_dependency(const struct mst_cluster *c,
+                                        const struct mst_app_facts *f)
+{
+    struct mst_outage_facts o = {.app = f};
+    find_needed_app(c, &o);
+    return o.need == MST_NEED_AWAY ? o.needed_app : NULL;
+}
+
 static void note_backup_member(void *has_it, const void *row)
 {
     *(bool *)has_it = ((const struct mu_app_row *)row)->app->backup_json != NULL;

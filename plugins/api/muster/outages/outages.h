@@ -51,6 +51,9 @@ void mst_outages_add_causes(const struct mst_outages *l, struct mst_causes *out)
 /* Return the name of a site that depends on the app, or NULL. l owns it. */
 const char *
 mst_outages_site_of(struct mst_outages *l, const struct mst_cluster *c, const char *id);
+/* Return the id of a dependency whose host is away, or NULL. The app's row owns it. */
+const char *mst_outages_lost_dependency(const struct mst_cluster *c,
+                                        const struct mst_app_facts *f);
 void mst_outages_release(struct mst_outages *l);
 
 #endif
