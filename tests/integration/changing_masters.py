@@ -222,6 +222,7 @@ def grow_and_heal(h1, h2, h3, h4):
         garbled_logs_heal([h1, h2, h3], count)
 
     h2.run("systemctl stop muster-master; systemctl stop muster-zookeeper; systemctl start muster-master")
+    h2.run("systemctl stop muster-zookeeper")  # the master's unit has started it again
     wait(lambda: leader(h2) in ("host1", "host3"), "a master names the leader before its own ZooKeeper runs")
     h2.run("systemctl stop muster-zookeeper; kill -KILL $(systemctl show --value -p MainPID muster-master); systemctl stop muster-master")
     has_problems(h1, "host2 (10.78.0.2) does not respond", "no master may fail")
