@@ -60,6 +60,9 @@ class Authors(Users):
         try:
             return gateway, status, version, xmlrpc.client.loads(text)[0][0]
         except (xmlrpc.client.Error, xml.parsers.expat.ExpatError):
+            # XML-RPC reports its errors with 200, so the author looks at the home page.
+            if status == 200:
+                status = self.call("GET", "/", turn=turn)[1]
             return gateway, "fault" if status == 200 else status, version, " ".join(text.split())[-300:]
 
     def send(self, number):
