@@ -177,6 +177,7 @@ def clone(scene, _):
 def login(scene, _):
     config = {"auths": {REGISTRY: {"auth": base64.b64encode(b"ops:only-for-tests").decode()}}}
     scene.site.laptop.write(".docker/config.json", json.dumps(config))
+    disturb(scene, *scene.site.IMAGES)  # their definitions get a reference to the credentials
     deploy(scene, "up -d --with-registry-auth", {})
     compose(scene, f"logout {REGISTRY}")
 
