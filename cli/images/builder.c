@@ -140,6 +140,8 @@ static int run_builder(struct cli_session *s, struct builder_run *r)
     /* NOLINTBEGIN(concurrency-mt-unsafe): the command has one thread */
     (void)setenv("BUILDX_NO_DEFAULT_ATTESTATIONS", "1", 0);
     (void)setenv("BUILDAH_FORMAT", "docker", 0);
+    /* The CLI reads only the digest from the metadata file. */
+    (void)setenv("BUILDX_METADATA_PROVENANCE", "disabled", 0);
     /* NOLINTEND(concurrency-mt-unsafe) */
     int rc =
         pipe2(ends, O_CLOEXEC) < 0 ? errno : spawn_builder(r, program, ends[1], &pid);
@@ -261,41 +263,34 @@ json_t *cli_builder_find(struct cli_session *s, const char *image)
 }
 
 /* Docker before 23 uses BuildKit only on request. Later ones refuse that request if they
- * lack the plugin buildx, and Podman's engine has no BuildKit. */
-static void prefer_buildkit(struct cli_session *s)
+ * lack the plugin buildx, and Podman's engine has no BuildKit. Returns the help text of
+ * the chosen builder, or NULL if it is unavailable or the user chose the classic one. */
+static char *choose_builder(struct cli_session *s)
 {
     static const char doing[] = "Asking the builder";
     /* NOLINTBEGIN(concurrency-mt-unsafe): the command has one thread */
     const char *chosen = getenv("DOCKER_BUILDKIT");
-    if (chosen != NULL && chosen[0] != '\0') {
-        return;
-    }
-    (void)setenv("DOCKER_BUILDKIT", "1", 1);
-    mu_auto_free char *help =
-        cli_builder_try(s, doing, json_pack("[ss]", "build", "--help"));
-    mu_auto_free char *version =
-        help != NULL ? cli_builder_try(s, doing, json_pack("[s]", "version")) : NULL;
-    if (version == NULL || strstr(version, "Podman") != NULL) {
+    if (chosen == NULL || chosen[0] == '\0') {
+        (void)setenv("DOCKER_BUILDKIT", "1", 1);
+        mu_auto_free char *help =
+            cli_builder_try(s, doing, json_pack("[ss]", "build", "--help"));
+        mu_auto_free char *version =
+            help != NULL ? cli_builder_try(s, doing, json_pack("[s]", "version")) : NULL;
+        if (version != NULL && strstr(version, "Podman") == NULL) {
+            return mu_steal(&help);
+        }
         (void)unsetenv("DOCKER_BUILDKIT");
+    } else if (strcmp(chosen, "0") == 0 && getenv("BUILDX_BUILDER") == NULL) {
+        return NULL;
     }
     /* NOLINTEND(concurrency-mt-unsafe) */
+    return cli_builder_try(s, doing, json_pack("[ss]", "build", "--help"));
 }
 
-/* A builder outside the engine keeps its result, unless it gets --load. The classic
- * builder refuses that option. */
-static bool can_load(struct cli_session *s)
-{
-    /* NOLINTBEGIN(concurrency-mt-unsafe): the command has one thread */
-    const char *buildkit = getenv("DOCKER_BUILDKIT");
-    if (buildkit != NULL && strcmp(buildkit, "0") == 0 &&
-        getenv("BUILDX_BUILDER") == NULL) {
-        return false;
-    }
-    /* NOLINTEND(concurrency-mt-unsafe) */
-    mu_auto_free char *help =
-        cli_builder_try(s, "Asking the builder", json_pack("[ss]", "build", "--help"));
-    return help != NULL && strstr(help, " --load") != NULL;
-}
+/* The options that only some builders accept. */
+struct builder_features {
+    bool has_load, has_metadata_file;
+};
 
 static void add_name_mark(json_t *words, const struct cli_build *build, const char *name)
 {
@@ -303,15 +298,15 @@ static void add_name_mark(json_t *words, const struct cli_build *build, const ch
     (void)json_array_append_new(words, json_sprintf("--tag=%s%s", build->marks, mark));
 }
 
-/* `option` and `value` ask for the result. */
+/* `result_options` make the builder identify its result. */
 static int run_build(struct cli_session *s,
                      const struct cli_build *build,
-                     const char *option,
-                     const char *value)
+                     struct builder_features features,
+                     json_t *result_options)
 {
     mu_auto_free char *doing = mu_xasprintf("Building %s", build->tag);
-    json_auto_t *words = json_pack("[ssssso]", "build", "--platform", build->platform,
-                                   "--force-rm", option, json_string_nocheck(value));
+    json_auto_t *words =
+        json_pack("[ssss]", "build", "--platform", build->platform, "--force-rm");
     json_auto_t *end =
         json_pack("[ssss]", "-t", build->tag, "--", cli_text(build->order, "context"));
     json_t *options = json_object_get(build->order, "options");
@@ -321,7 +316,9 @@ static int run_build(struct cli_session *s,
         .input = json_string_value(json_object_get(build->order, "inline")),
         .out_fd = -1,
         .stages = build->stages};
-    if (can_load(s)) {
+    (void)json_array_extend(words, result_options);
+    /* A builder outside the engine keeps its result, unless it gets --load. */
+    if (features.has_load) {
         (void)json_array_append_new(words, json_string("--load"));
     }
     add_name_mark(words, build, build->tag);
@@ -343,19 +340,49 @@ static int run_build(struct cli_session *s,
     return status;
 }
 
-/* *out_id is NULL if the builder has named no id. */
-static int
-build_for_id(struct cli_session *s, const struct cli_build *build, char **out_id)
+/* With containerd's store, an image's id is the digest of its manifest. Some versions of
+ * buildx report that digest only in the metadata file. */
+static json_t *
+find_reported_image(struct cli_session *s, const char *id_file, const char *metadata_file)
 {
-    /* Builders remove the file and make it anew, so it needs a private folder. */
+    mu_auto_free char *id = take_file_text(open(id_file, O_RDONLY | O_CLOEXEC));
+    if (id != NULL) {
+        id[strcspn(id, "\n")] = '\0';
+        json_t *image = cli_builder_find(s, id);
+        if (image != NULL) {
+            return image;
+        }
+    }
+    json_auto_t *metadata = json_load_file(metadata_file, 0, NULL);
+    const char *digest = cli_text(metadata, "containerimage.digest");
+    return digest[0] != '\0' ? cli_builder_find(s, digest) : NULL;
+}
+
+/* *out is NULL if the builder has reported no id that the engine knows. */
+static int build_for_id(struct cli_session *s,
+                        const struct cli_build *build,
+                        struct builder_features features,
+                        json_t **out)
+{
+    /* Builders remove the files and create them again, so the directory is private. */
     char folder[] = "/tmp/muster-build-XXXXXX";
+    *out = NULL;
     if (mkdtemp(folder) == NULL) {
         return CLI_DONE;
     }
-    mu_auto_free char *file = mu_xasprintf("%s/id", folder);
-    int status = run_build(s, build, "--iidfile", file);
-    *out_id = take_file_text(open(file, O_RDONLY | O_CLOEXEC));
-    (void)unlink(file); /* a failed build leaves none */
+    mu_auto_free char *id_file = mu_xasprintf("%s/id", folder);
+    mu_auto_free char *metadata_file = mu_xasprintf("%s/metadata", folder);
+    json_auto_t *options = json_pack("[ss]", "--iidfile", id_file);
+    if (features.has_metadata_file) {
+        (void)json_array_append_new(options,
+                                    json_sprintf("--metadata-file=%s", metadata_file));
+    }
+    int status = run_build(s, build, features, options);
+    if (status == CLI_DONE) {
+        *out = find_reported_image(s, id_file, metadata_file);
+    }
+    (void)unlink(id_file); /* a failed build leaves neither file */
+    (void)unlink(metadata_file);
     (void)rmdir(folder);
     return status;
 }
@@ -363,21 +390,20 @@ build_for_id(struct cli_session *s, const struct cli_build *build, char **out_id
 /* The usual tag proves nothing. It may be of an earlier build, or of another pipeline. */
 int cli_builder_build(struct cli_session *s, const struct cli_build *build, json_t **out)
 {
-    mu_auto_free char *id = NULL;
-    prefer_buildkit(s);
-    int status = build_for_id(s, build, &id);
-    if (id != NULL) {
-        id[strcspn(id, "\n")] = '\0';
-    }
-    if (status != CLI_DONE ||
-        (id != NULL && inspect_image(s, id, true, out) == CLI_DONE)) {
+    mu_auto_free char *help = choose_builder(s);
+    const struct builder_features features = {
+        .has_load = help != NULL && strstr(help, " --load") != NULL,
+        .has_metadata_file = help != NULL && strstr(help, " --metadata-file") != NULL};
+    int status = build_for_id(s, build, features, out);
+    if (status != CLI_DONE || *out != NULL) {
         return status;
     }
-    /* A builder may name the digest of the configuration, by which containerd's store
-     * finds no image. A tag that no other build has tells the result as well. */
+    /* A tag that no other build has identifies the result too, but takes another build.
+     */
     mu_auto_free char *once = mu_xasprintf("%s:once-%" PRId64 "-%d", build->marks,
                                            rt_clock_wall_ms(), (int)getpid());
-    status = run_build(s, build, "--tag", once);
+    json_auto_t *options = json_pack("[so]", "--tag", json_string_nocheck(once));
+    status = run_build(s, build, features, options);
     if (status == CLI_DONE && inspect_image(s, once, true, out) != CLI_DONE) {
         cli_error(
             s, "The build of %s has finished, but its image has not reached the engine.",

@@ -145,17 +145,23 @@ def one_master():
 # As buildx with a builder outside the engine. BUILDX_BUILDER chooses its fault.
 OUTSIDE = """#!/bin/bash
 [ "$1" = build ] || exec DOCKER "$@"
-[ "$2" != --help ] || { echo "      --load"; exit; }
+[ "$2" != --help ] || { echo "      --load"; [ "$BUILDX_BUILDER" != id-in-metadata ] || echo "      --metadata-file"; exit; }
+echo "$BUILDX_BUILDER" >>"$0.builds"
 words=()
 for word; do
-    [ "$word" = --load ] || words+=("$word")
+    case $word in
+        --load) loads=1 ;;
+        --metadata-file=*) metadata=${word#*=} ;;
+        *) words+=("$word") ;;
+    esac
     [ "$last" != --iidfile ] || file=$word
     last=$word
 done
-[ ${#words[@]} != $# ] && [ "$BUILDX_BUILDER" != keeps ] || exit 0
+[ -n "$loads" ] && [ "$BUILDX_BUILDER" != keeps ] || exit 0
 fault=$BUILDX_BUILDER
 BUILDX_BUILDER= DOCKER "${words[@]}" || exit
-[ "$fault" != other-id ] || [ -z "$file" ] || echo sha256:0123456789abcdef >"$file"
+[ -z "$metadata" ] || DOCKER image inspect --format '{"containerimage.digest": "{{.Id}}"}' shop-site >"$metadata"
+[ "$fault" = race ] || [ -z "$file" ] || echo sha256:0123456789abcdef >"$file"
 [ "$fault" != race ] || DOCKER tag busybox shop-site
 """
 
@@ -165,12 +171,14 @@ def the_image_comes_from_the_build():
         s = Shop(c)
         put(s.dir / "bin/docker", OUTSIDE.replace("DOCKER", shutil.which("docker")))
         put(s.dir / "app.json", {"id": "/shop/site", "build": "site", "instances": 0})
-        for fault in "race", "other-id", "keeps":
+        for fault in "race", "id-in-metadata", "other-id", "keeps":
             put(s.dir / "site/Dockerfile", f"FROM scratch\nCOPY Dockerfile /\nLABEL fault={fault}\n")
             with mock.patch.dict(os.environ, BUILDX_BUILDER=fault):
                 s.run("apply -f app.json", *((1, "has not reached the engine") if fault == "keeps" else ()))
             running = [i["image_id"] for i in c.get("/muster/images")["images"] if i["name"] == s.image("site")]
             check(running == [docker("images", "-q", "--no-trunc", f"--filter=label=fault={fault.replace('keeps', 'other-id')}").split()[0]], "the app has the last real build", fault)
+        builds = (s.dir / "bin/docker.builds").read_text().split()
+        check(builds.count("id-in-metadata") == 1, "the id in the metadata file makes a second build unnecessary", builds)
         builds_ask_for_buildkit(s)
 
 
