@@ -41,7 +41,7 @@ def release(folder, port, text, words):
             failed += seen is None
             if took is None and text in str(seen):
                 took = time.monotonic() - begun
-            cluster.check(time.monotonic() - begun < 60 and not (done.done() and done.exception()), "the release works", done.done() and done.exception())
+            cluster.check(time.monotonic() - begun < 600 and not (done.done() and done.exception()), "the release works", done.done() and done.exception())
             time.sleep(0.02)
     return took, failed
 

@@ -3,6 +3,8 @@ import contextlib
 import json
 import os
 import statistics
+import subprocess
+import time
 
 import cluster
 import meter
@@ -71,20 +73,32 @@ def many_projects(table, quick):
     table.row("200 projects against 20", f"{medians[1] / medians[0]:.2f}", "< 1.2", "")
 
 
+def deploy_changes(c, size_mb, rounds):
+    """For each tool, the median seconds until a change of 1 MB on top of `size_mb` is served."""
+    tools = {"muster": [MUSTER, "compose"], **({"peer": [PEER]} if PEER else {})}
+    ports, runs = {"muster": 8001, "peer": 8002}, {name: [] for name in tools}
+    for name in tools:
+        write_project(c.dir / name, {"build": ".", "init": True, "ports": [f"{ports[name]}:80"]})
+        (c.dir / name / "Dockerfile").write_text(f'FROM busybox\nRUN head -c {size_mb * MB} /dev/urandom > /large\nCMD ["httpd", "-f", "-h", "/www"]\nCOPY index.html code /www/\n')
+    for n in range(rounds + 1):
+        for name, tool in tools.items():
+            (c.dir / name / "code").write_bytes(os.urandom(MB))
+            runs[name].append(release(c.dir / name, ports[name], f"version {size_mb}.{n}", [*tool, "up", "-d", "--build"])[0])
+            c.wait_quiet()
+    return {name: statistics.median(seconds[1:]) for name, seconds in runs.items()}
+
+
 def large_image(table, quick):
-    size = 50 if quick else 500
-    ways = {8001: [*UP, "--build"], **({8002: [PEER, "up", "-d", "--build"]} if PEER else {})}
-    runs = {port: [] for port in ways}
+    """The row without a large layer shows the part of a deploy that no faster push can remove."""
+    large_mb = 50 if quick else 500
     with one_host() as c:
-        for port in ways:
-            write_project(c.dir / f"image{port}", {"build": ".", "init": True, "ports": [f"{port}:80"]})
-            (c.dir / f"image{port}/Dockerfile").write_text(f'FROM busybox\nRUN head -c {size * MB} /dev/urandom > /large\nCMD ["httpd", "-f", "-h", "/www"]\nCOPY index.html code /www/\n')
-        for n in range(4):
-            for port, words in ways.items():
-                (c.dir / f"image{port}/code").write_bytes(os.urandom(MB))
-                runs[port].append(release(c.dir / f"image{port}", port, f"version {n}", words)[0])
-                c.wait_quiet()
-        if PEER:
-            command(c.dir / "image8002", PEER, "down")
-    took = {port: statistics.median(seconds[1:]) for port, seconds in runs.items()}
-    table.row(f"deploy 1 MB in an image of {size} MB", f"{took[8001]:.2f} s", *((f"< {1.5 * took[8002]:.2f} s", f"Compose: {took[8002]:.2f} s") if PEER else ("", "")))
+        for size_mb, title in (0, "a minimal image"), (large_mb, f"an image of {large_mb} MB"):
+            took = deploy_changes(c, size_mb, 1 if quick else 3)
+            beside = (f"< {1.5 * took['peer']:.2f} s", f"Compose: {took['peer']:.2f} s, ratio {took['muster'] / took['peer']:.1f}") if PEER else ()
+            table.row(f"deploy 1 MB in {title}", f"{took['muster']:.2f} s", *beside)
+        begun = time.monotonic()
+        with open(c.dir / "saved.tar", "wb") as file:
+            subprocess.run(["docker", "save", "muster-web"], stdout=file, check=True)
+        table.row("docker save of that image alone", f"{time.monotonic() - begun:.2f} s")
+    if not PEER:
+        table.skip("the same with docker compose up --build", "run the benchmark under tests/platforms/with-compose")
