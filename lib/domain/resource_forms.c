@@ -101,8 +101,7 @@ static char *base_role(const char *role)
     if (!was_made(role)) {
         return mu_xstrdup(role);
     }
-    /* Every query of the agents comes here for each volume. Usually no detail remains,
-     * and then the slow parsing is not needed. */
+    /* Usually no detail remains, and then the slow parsing is not needed. */
     if (strstr(role, " static=") == NULL && strstr(role, " path=") == NULL &&
         strstr(role, " mount=") == NULL) {
         return reservation_is_dynamic(role) ? mu_xstrdup("*") : plain_role(role);

@@ -100,6 +100,7 @@ struct master_agent {
     uint32_t operation_count;
     /* Read `free` with master_agent_free_resources(), which updates it. */
     struct mu_resources used, offered, free;
+    struct mu_resources plain, base; /* info.resources for views; empty: not computed */
     /* Only views need the holdings. master_agent_update_holdings() computes them. */
     struct {
         struct master_holding *v;

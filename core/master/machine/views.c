@@ -248,7 +248,8 @@ static int agent_row(const struct sink *s, struct master_agent *a)
         is_unreachable != (s->type == MU_Q_UNREACHABLE_AGENTS)) {
         return 0;
     }
-    struct mu_resources total = {0}, used = {0}, offered = {0}, base = {0};
+    const struct mu_resources *all = &a->info.resources;
+    struct mu_resources used = {0}, offered = {0};
     struct capability_names names;
     MU_AUTO_BUF(waiting, WAITING_MAX);
     struct mu_named named = {.without = "its tasks to end or to move away"};
@@ -264,10 +265,10 @@ static int agent_row(const struct sink *s, struct master_agent *a)
         .connected = a->state == AGENT_ACTIVE,
         .registered_ms = a->registered_ms,
         .reregistered_ms = a->reregistered_ms,
-        .total = resources_shown(&a->info.resources, &total),
+        .total = a->plain.count > 0 ? &a->plain : resources_shown(all, &a->plain),
         .used = resources_shown(&a->used, &used),
         .offered = resources_shown(&a->offered, &offered),
-        .total_detailed = &a->info.resources,
+        .total_detailed = all,
         .used_detailed = &a->used,
         .offered_detailed = &a->offered,
         .attributes = &a->info.attributes,
@@ -287,7 +288,7 @@ static int agent_row(const struct sink *s, struct master_agent *a)
         .task_count = a->task_count,
         .drain_deadline_ms = a->drain.state == MU_DRAINING ? a->drain.deadline_ms : 0,
         .unreachable_ms = is_unreachable ? a->since_ms : 0,
-        .configured = resources_configured(&a->info.resources, &base),
+        .configured = a->base.count > 0 ? &a->base : resources_configured(all, &a->base),
         .routes_traffic = (a->info.abilities & MU_ROUTES_TRAFFIC) != 0,
         .silence = is_silent ? a->silence.kind : MU_SILENCE_NONE,
         .seems_dead = is_silent && a->silence.seems_dead,
@@ -296,8 +297,6 @@ static int agent_row(const struct sink *s, struct master_agent *a)
         .capability_count = agent_capabilities(a->info.abilities, &names),
     };
     s->cb(s->arg, &row);
-    mu_resources_release(&base);
-    mu_resources_release(&total);
     mu_resources_release(&used);
     mu_resources_release(&offered);
     return 1;

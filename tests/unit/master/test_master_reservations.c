@@ -172,6 +172,48 @@ static void only_the_first_volume_of_an_agent_is_stored(void **state)
     end(&s);
 }
 
+struct shown_disk {
+    int64_t reserved, configured;
+};
+
+static void check_shown_disk(void *arg, const void *row)
+{
+    const struct shown_disk *expected = arg;
+    const struct mu_agent_row *a = row;
+    assert_int_equal(mu_resources_find(a->total, "disk", ROLE)->scalar_milli,
+                     expected->reserved * 1000);
+    assert_int_equal(mu_resources_scalar(a->configured, "disk"),
+                     expected->configured * 1000);
+}
+
+static void expect_disk(struct scenery *s, struct shown_disk expected)
+{
+    assert_int_equal(master_query(s->k.m, MU_Q_AGENTS, S0, check_shown_disk, &expected),
+                     1);
+}
+
+static void the_row_of_an_agent_follows_its_resources(void **state)
+{
+    (void)state;
+    struct scenery s;
+    struct mu_resources all = {0};
+    begin(&s);
+    add(&s, MU_OPERATION_RESERVE, NULL, "disk", MINE, 300);
+    send(&s);
+    expect_disk(&s, (struct shown_disk){300, 1000});
+
+    assert_int_equal(mu_resources_parse("cpus:4;mem:4096;disk:600", "*", &all, NULL), 0);
+    assert_int_equal(mu_resources_add_scalar(&all, "disk", MINE, 400000, NULL), 0);
+    (void)join(&s.k, S0, &all);
+    expect_disk(&s, (struct shown_disk){400, 1000});
+
+    assert_int_equal(mu_resources_add_scalar(&all, "disk", MINE, 100000, NULL), 0);
+    (void)join(&s.k, S0, &all);
+    expect_disk(&s, (struct shown_disk){500, 1100});
+    mu_resources_release(&all);
+    end(&s);
+}
+
 static void one_accept_can_reserve_create_and_launch(void **state)
 {
     (void)state;
@@ -848,6 +890,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_the_first_volume_of_an_agent_is_stored),
+        cmocka_unit_test(the_row_of_an_agent_follows_its_resources),
         cmocka_unit_test(one_accept_can_reserve_create_and_launch),
         cmocka_unit_test(operators_see_the_reservations_of_an_offer),
         cmocka_unit_test(a_volume_changes_its_size),

@@ -55,6 +55,8 @@ static void store_info(struct master_agent *a, const struct mu_agent_info *info)
     mu_agent_info_copy(&a->info, info);
     a->info.id = id;
     a->free_stale = true;
+    mu_resources_release(&a->plain);
+    mu_resources_release(&a->base);
 }
 
 void master_agent_set_info(struct master *m,
@@ -128,6 +130,8 @@ void master_agent_destroy(struct master *m, struct master_agent *a)
     mu_resources_release(&a->used);
     mu_resources_release(&a->offered);
     mu_resources_release(&a->free);
+    mu_resources_release(&a->plain);
+    mu_resources_release(&a->base);
     mu_msg_release(&a->waiting);
     mu_agent_info_release(&a->info);
     free(a->trouble);

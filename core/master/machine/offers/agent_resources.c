@@ -323,6 +323,8 @@ void master_agent_set_resources(struct master *m,
                                 const struct mu_resources *total)
 {
     mu_resources_copy(&a->info.resources, total);
+    mu_resources_release(&a->plain);
+    mu_resources_release(&a->base);
     a->free_stale = true;
     if (a->in_allocator) {
         allocator_set_reservations(&m->leadership->allocator, &a->alloc, total);
