@@ -153,6 +153,20 @@ def every_kind_of_deletion_keeps_the_data():
         check([(c.dir / "work/kept" / v["id"] / "log").read_text() for v in kept] == ["a\n", "b\n", "c\n"], "each app's data is kept", kept)
 
 
+def a_filter_lists_the_used_and_kept_volumes_of_a_group():
+    with Cluster(docker="") as c:
+        names = ["/my.shop/old", "/my.shop/sub/db", "/my.shop/sub/db-2", "/my.shop2/db"]
+        for name in names:
+            c.accepted("POST", "/v2/apps", app(name, "word"))
+        c.wait_quiet()
+        c.accepted("DELETE", "/v2/apps/my.shop/old")
+        wait_kept(c, 1)
+        rows = list(zip(names, ["kept", "used", "used", "used"]))
+        for group, expected in ("/", rows), ("my.shop/", rows[:3]), ("/my.shop/sub/db", rows[1:2]), ("/shop", []):
+            found = [(v["app"], v["state"]) for v in c.get(f"/muster/volumes?app={group}")["volumes"]]
+            check(found == expected, f"the volumes of {group}", found)
+
+
 def a_volume_of_an_operator_is_listed_and_destroyed_at_once():
     with Cluster(docker="") as c:
         agent = {"value": request(c.port, "GET", "/state")[2]["slaves"][0]["id"]}
@@ -301,6 +315,7 @@ def old_sandboxes_go_before_kept_volumes():
 
 if __name__ == "__main__":
     cluster.main(the_manual_brings_a_deleted_database_back, every_kind_of_deletion_keeps_the_data, a_volume_of_an_operator_is_listed_and_destroyed_at_once,
+                 a_filter_lists_the_used_and_kept_volumes_of_a_group,
                  the_data_goes_when_its_time_is_over, a_deletion_warns_if_nothing_is_kept, a_separate_scheduler_says_that_it_keeps_nothing,
                  a_mount_disk_hides_its_kept_data_and_gives_up_the_oldest, the_data_stays_on_a_disk_that_is_mounted_at_volumes, old_sandboxes_go_before_kept_volumes,
                  a_restore_needs_the_right_to_both_apps_and_one_instance_to_replace, the_copy_of_a_failed_move_is_not_taken_for_the_data)

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "apps/home_keys.h"
 #include "base/alloc.h"
 #include "codec/kept_json.h"
 #include "master/machine/master.h"
@@ -49,6 +50,7 @@ void volume_views_take(struct volume_views *v,
 struct query {
     const struct volume_views *of;
     const struct master *m;
+    const char *word; /* of PLUG_VOLUMES_WITH, or NULL */
     mu_row_cb cb;
     void *arg;
     int count;
@@ -75,7 +77,7 @@ static void show_volumes(void *arg, const void *data)
     for (size_t i = 0; a->total_detailed != NULL && i < a->total_detailed->count; i++) {
         const struct mu_resource *r = &a->total_detailed->v[i];
         struct resource_details d;
-        if (reservation_is_volume(r->role) &&
+        if (plug_has_word(r->role, q->word) && reservation_is_volume(r->role) &&
             resource_details_parse(r->role, &d, NULL) == 0) {
             struct mu_volume_row row = kept_source_row(&d, r->scalar_milli);
             row.role = r->role;
@@ -110,10 +112,11 @@ static void show_retention(void *arg, const void *data)
 int volume_views_query(struct volume_views *v,
                        const struct master *m,
                        uint32_t type,
-                       const char *agent_id,
+                       const char *key,
                        mu_row_cb cb,
                        void *arg)
 {
+    const char *word = plug_word_of_key(key), *agent_id = word == NULL ? key : NULL;
     /* A query about all agents also drops the reports of agents that have left. */
     if (agent_id == NULL) {
         mu_map_foreach_safe (e, &v->reports) {
@@ -122,7 +125,7 @@ int volume_views_query(struct volume_views *v,
             }
         }
     }
-    struct query q = {.of = v, .m = m, .cb = cb, .arg = arg};
+    struct query q = {.of = v, .m = m, .word = word, .cb = cb, .arg = arg};
     int rc = master_query(m, MU_Q_AGENTS, agent_id,
                           type == MU_Q_VOLUMES ? show_volumes : show_retention, &q);
     return rc < 0 ? rc : q.count;

@@ -25,7 +25,7 @@ void volume_views_take(struct volume_views *v,
 int volume_views_query(struct volume_views *v,
                        const struct master *m,
                        uint32_t type,
-                       const char *agent_id,
+                       const char *key,
                        mu_row_cb cb,
                        void *arg);
 /* Forget all reports. v can be used again. */

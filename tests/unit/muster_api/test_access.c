@@ -44,7 +44,7 @@ struct mu_http_exchange {
     void *closed_arg;
 };
 
-enum home_state { IS_FREE, IS_HELD, IS_REPLACED, IS_UNKNOWN };
+enum home_state { IS_FREE, IS_HELD, IS_REPLACED, IS_GIVEN_UP, IS_UNKNOWN };
 
 struct world {
     struct mu_host host;
@@ -1081,6 +1081,7 @@ static int query_home(
                                   .app_id = "/team-a/web",
                                   .agent_id = "S0",
                                   .host = "h1",
+                                  .is_given_up = w->home == IS_GIVEN_UP,
                                   .volumes = &v,
                                   .volume_count = 1,
                                   .restore = &(struct mu_pairs){0}});

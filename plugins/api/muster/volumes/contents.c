@@ -25,7 +25,7 @@ static void on_searched_home(void *arg, const void *row)
 {
     struct home_search *s = arg;
     const struct mu_home_row *h = row;
-    for (size_t i = 0; i < h->volume_count; i++) {
+    for (size_t i = 0; !h->is_given_up && i < h->volume_count; i++) {
         if (strcmp(h->volumes[i].persistence_id, s->volume_id) == 0) {
             s->is_found = true;
             s->is_lost = h->is_lost;
@@ -48,7 +48,8 @@ static const char *veto_late_answer(void *arg, struct mu_http_exchange *x)
     const struct mst *m = arg;
     struct home_search s = {.volume_id = m->host->http_request_of(x)->params[0]};
     if (!is_held(m, s.volume_id)) {
-        (void)m->core->query(m->core, MU_Q_HOMES, NULL, on_searched_home, &s);
+        mu_auto_free char *key = mst_inventory_key(s.volume_id);
+        (void)m->core->query(m->core, MU_Q_HOMES, key, on_searched_home, &s);
     }
     return s.is_found
                ? NULL
@@ -67,8 +68,9 @@ void mst_on_volume_files(void *arg,
         return;
     }
     mst_viewer_init(m, req, &viewer);
-    const struct mst_volume *v = mst_inventory_find(m, x, &viewer, req->params[0], &all);
-    if (v != NULL && (v->state >= MST_RESTORING || strcmp(v->id, req->params[0]) != 0)) {
+    const char *id = req->params[0];
+    const struct mst_volume *v = mst_inventory_find(m, x, &viewer, id, id, &all);
+    if (v != NULL && (v->state >= MST_RESTORING || strcmp(v->id, id) != 0)) {
         mst_refuse(m, x, 409, "Only the volume of an existing app has this route.");
     } else if (v != NULL && is_held(m, v->id)) {
         mst_refuse(m, x, 409,

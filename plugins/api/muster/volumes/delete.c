@@ -103,7 +103,8 @@ void mst_on_volume_delete(void *arg,
         return;
     }
     mst_viewer_init(m, req, &viewer);
-    const struct mst_volume *v = mst_inventory_find(m, x, &viewer, req->params[0], &all);
+    const struct mst_volume *v =
+        mst_inventory_find(m, x, &viewer, req->params[0], "", &all);
     if (v == NULL || (v->app_id != NULL && !mst_may_change(m, x, &viewer, v->app_id))) {
         mst_inventory_release(&all);
         return;

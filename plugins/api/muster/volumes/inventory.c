@@ -6,6 +6,7 @@
 
 #include "apps/app_borrows.h"
 #include "apps/app_of_task.h"
+#include "apps/home_keys.h"
 #include "apps/retention.h"
 #include "kit/alloc.h"
 #include "kit/no_work.h"
@@ -184,19 +185,38 @@ static void sort(struct mst_inventory *all, int (*compare)(const void *, const v
     }
 }
 
-int mst_inventory_read(const struct plug_viewer *viewer, struct mst_inventory *out)
+char *mst_inventory_key(const char *id)
 {
+    /* Any word of the id would be correct. The longest one matches the fewest rows. */
+    const char *word = id;
+    size_t word_len = 0;
+    for (const char *at = id; *at != '\0'; at += strcspn(at, PLUG_WORD_CHARACTERS)) {
+        size_t len = strspn(at, PLUG_WORD_CHARACTERS);
+        if (len > word_len) {
+            word = at;
+            word_len = len;
+        }
+        at += len;
+    }
+    return plug_format(PLUG_VOLUMES_WITH "%.*s", (int)word_len, word);
+}
+
+int mst_inventory_read(const struct plug_viewer *viewer,
+                       const char *hint,
+                       struct mst_inventory *out)
+{
+    mu_auto_free char *key = mst_inventory_key(hint);
     *out = (struct mst_inventory){0};
     struct reading r = {.viewer = viewer, .all = out};
     mst_scheduler_id_read(viewer, &r.scheduler);
     /* A process may run only a master, or only an app scheduler. */
-    int rc = plug_view(viewer, MU_Q_HOMES, MU_HOMES_ALL, on_home, &r);
+    int rc = plug_view(viewer, MU_Q_HOMES, key, on_home, &r);
     if (rc < 0 && rc != MU_E_UNSUPPORTED) {
         return rc;
     }
     sort(out, by_home);
     r.of_homes = out->count;
-    rc = plug_view(viewer, MU_Q_VOLUMES, NULL, on_volume, &r);
+    rc = plug_view(viewer, MU_Q_VOLUMES, key, on_volume, &r);
     drop_released(viewer, out);
     sort(out, for_people);
     return rc < 0 && rc != MU_E_UNSUPPORTED ? rc : 0;
@@ -220,6 +240,7 @@ const struct mst_volume *mst_inventory_find(struct mst *m,
                                             struct mu_http_exchange *x,
                                             const struct plug_viewer *viewer,
                                             const char *id,
+                                            const char *hint,
                                             struct mst_inventory *all)
 {
     char node[MST_TEXT_MAX];
@@ -227,7 +248,7 @@ const struct mst_volume *mst_inventory_find(struct mst *m,
     if (!mst_get_text(m, x, "node", node)) {
         return NULL;
     }
-    int rc = mst_inventory_read(viewer, all);
+    int rc = mst_inventory_read(viewer, hint, all);
     if (rc < 0) {
         mst_refuse_code(m, x, rc);
         return NULL;

@@ -41,19 +41,28 @@ struct mst_inventory {
     size_t count, cap;
 };
 
-/* The list is sorted by app, and volumes without an app come last. Returns 0, or the
+/* Return a key with PLUG_VOLUMES_WITH for the id of a group, an app, a home or a volume.
+ * The caller frees it. */
+char *mst_inventory_key(const char *id);
+/* `hint` is such an id, or "" for all volumes. The list may lack volumes that do not
+ * belong to that id.
+ *
+ * The list is sorted by app, and volumes without an app come last. Returns 0, or the
  * error of a query. The caller releases `out` in any case. */
-int mst_inventory_read(const struct plug_viewer *viewer, struct mst_inventory *out);
+int mst_inventory_read(const struct plug_viewer *viewer,
+                       const char *hint,
+                       struct mst_inventory *out);
 void mst_inventory_release(struct mst_inventory *all);
 /* Return true if `id` is the id of v, or of the instance that has v. */
 bool mst_volume_has_name(const struct mst_volume *v, const char *id);
 /* Find the volume that the request's path and its parameter `node` name. If there is not
  * exactly one, answer the request and return NULL. The caller releases `all` in any case.
- */
+ * `hint` is as for mst_inventory_read(). */
 const struct mst_volume *mst_inventory_find(struct mst *m,
                                             struct mu_http_exchange *x,
                                             const struct plug_viewer *viewer,
                                             const char *id,
+                                            const char *hint,
                                             struct mst_inventory *all);
 /* Return true if the user may change this app. Otherwise answer the request. */
 bool mst_may_change(struct mst *m,

@@ -237,7 +237,7 @@ static enum mst_progress answer(struct mst_survey *s)
 {
     struct request *rq = (struct request *)s;
     struct mst_inventory all;
-    int rc = mst_inventory_read(&s->cluster.viewer, &all);
+    int rc = mst_inventory_read(&s->cluster.viewer, rq->app, &all);
     if (rc < 0) {
         mst_inventory_release(&all);
         mst_refuse_code(s->m, s->x, rc);

@@ -263,7 +263,7 @@ void mst_on_volume_restore(void *arg,
         return;
     }
     mst_viewer_init(r.m, req, &viewer);
-    r.kept = mst_inventory_find(r.m, x, &viewer, req->params[0], &r.all);
+    r.kept = mst_inventory_find(r.m, x, &viewer, req->params[0], "", &r.all);
     if (r.kept != NULL && r.kept->state != MST_KEPT) {
         mst_refuse(r.m, x, 409,
                    "The volume %s is not a kept volume, so there is nothing to restore.",

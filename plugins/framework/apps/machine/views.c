@@ -31,6 +31,7 @@
 #include "machine/health/explain.h"
 #include "machine/health/replacements.h"
 #include "machine/holdups.h"
+#include "machine/homes/homes.h"
 #include "machine/homes/pauses.h"
 #include "machine/homes/rows.h"
 #include "machine/homes/sites.h"
@@ -668,11 +669,24 @@ int scheduler_read_tasks(const struct scheduler *s,
     return 0;
 }
 
+static bool home_has_word(const struct sched_home *h, const char *word)
+{
+    bool has = plug_has_word(h->key, word);
+    for (size_t i = 0; !has && i < h->resources.count; i++) {
+        has = plug_has_word(h->resources.v[i].role, word);
+    }
+    return has;
+}
+
 static bool
 is_home_meant(const struct scheduler *s, const struct sched_home *h, const char *key)
 {
     if (key != NULL && strcmp(key, MU_HOMES_ALL) == 0) {
         return true;
+    }
+    const char *word = plug_word_of_key(key);
+    if (word != NULL) {
+        return home_has_word(h, word);
     }
     return h->state != HOME_GIVEN_UP &&
            (key == NULL || strcmp(h->app_id, key) == 0 ||
@@ -688,7 +702,11 @@ query_homes(const struct scheduler *s, const char *key, mu_row_cb cb, void *arg)
         return way_back_query(s, key + len, cb, arg);
     }
     int rows = 0;
-    mu_omap_foreach (e, &s->homes.all) {
+    /* The homes of an app are adjacent, and come right after its id. */
+    bool is_app = key != NULL && key[0] == '/';
+    for (const struct mu_omap_entry *e =
+             mu_omap_lower_bound(&s->homes.all, is_app ? key : "");
+         e != NULL && (!is_app || home_key_is_of(e->key, key)); e = e->next) {
         const struct sched_home *h = e->value;
         if (is_home_meant(s, h, key)) {
             struct home_row r;
