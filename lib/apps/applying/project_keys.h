@@ -1,4 +1,4 @@
-/* What the extension `projects` may ask of the app scheduler, beyond the stable ABI. */
+/* What Muster's own plugins may ask of the app scheduler, beyond the stable ABI. */
 #ifndef PLUG_APPLYING_PROJECT_KEYS_H
 #define PLUG_APPLYING_PROJECT_KEYS_H
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apps/applying/project_keys.h"
 #include "apps/job_view.h"
 #include "apps/task_key.h"
 #include "base/alloc.h"
@@ -236,14 +237,15 @@ query_apps(struct fake *f, uint32_t type, const char *key, mu_row_cb cb, void *a
     return rows;
 }
 
-static int query_below(struct fake *f, const char *group, mu_row_cb cb, void *arg)
+static int
+query_below(struct fake *f, const char *group, bool pods, mu_row_cb cb, void *arg)
 {
     size_t len = strcmp(group, "/") == 0 ? 0 : strlen(group);
     int rows = 0;
-    f->walks += len == 0;
+    f->walks += len == 0 && !pods;
     for (size_t i = 0; i < f->app_count; i++) {
         const char *id = f->apps[i].app->id;
-        if (f->apps[i].app->pod == NULL && strncmp(id, group, len) == 0 &&
+        if ((f->apps[i].app->pod != NULL) == pods && strncmp(id, group, len) == 0 &&
             id[len] == '/') {
             show_app(&f->apps[i], cb, arg);
             rows++;
@@ -329,12 +331,15 @@ static int core_query(
     case MU_Q_APPS:
     case MU_Q_APP_TASKS:
     case MU_Q_APP_VERSIONS:
-    case MU_Q_PODS:
     case MU_Q_POD_INSTANCES:
     case MU_Q_POD_VERSIONS:
         return query_apps(f, type, key, cb, arg);
+    case MU_Q_PODS:
+        return key != NULL && strncmp(key, PLUG_KEY_BELOW, strlen(PLUG_KEY_BELOW)) == 0
+                   ? query_below(f, key + strlen(PLUG_KEY_BELOW), true, cb, arg)
+                   : query_apps(f, type, key, cb, arg);
     case MU_Q_APPS_BELOW:
-        return query_below(f, key, cb, arg);
+        return query_below(f, key, false, cb, arg);
     case MU_Q_DEPLOYMENTS:
         for (size_t i = 0; i < f->deployment_count; i++) {
             cb(arg, &f->deployments[i]);

@@ -108,13 +108,27 @@ static void add_parents(const char *id, struct mu_strings *out)
     }
 }
 
+/* Return a group that contains all named groups, of which there is at least one. */
+static const char *group_around_named(const struct mrt_plan *p)
+{
+    const struct mu_strings *sorted = &p->named_groups;
+    for (size_t i = 1; i < sorted->count; i++) {
+        if (!mrt_is_below(sorted->v[i], sorted->v[0])) {
+            return "/";
+        }
+    }
+    return sorted->v[0];
+}
+
 /* `existing` gets the groups that exist through their apps. */
 static int find_unlisted(struct mrt_plan *p,
                          const struct plug_viewer *v,
                          struct mu_strings *existing)
 {
     struct mrt_apps all = {0};
-    int rc = p->named_groups.count > 0 ? mrt_find_apps_below(v, "/", &all) : 0;
+    int rc = p->named_groups.count > 0
+                 ? mrt_find_apps_below(v, group_around_named(p), &all)
+                 : 0;
     for (size_t i = 0; i < all.count; i++) {
         const struct mu_app *app = all.v[i];
         if (!is_in_named_group(p, app->id)) {

@@ -6,6 +6,7 @@
 
 #include <muster/time.h>
 
+#include "apps/applying/project_keys.h"
 #include "apps/secret_names.h"
 #include "definitions/app_id.h"
 #include "fields/codec_fields.h"
@@ -141,29 +142,14 @@ static void take_below(void *arg, const void *row)
     mrt_apps_add(arg, r->app);
 }
 
-struct pod_search {
-    const char *path;
-    struct mrt_apps *out;
-};
-
-/* The core has no query for the pods of a group, so filter the list of all pods. */
-static void take_pod_below(void *arg, const void *row)
-{
-    const struct pod_search *s = arg;
-    const struct mu_app *pod = ((const struct mu_app_row *)row)->app;
-    if (mrt_is_below(pod->id, s->path)) {
-        mrt_apps_add(s->out, pod);
-    }
-}
-
 int mrt_find_apps_below(const struct plug_viewer *v,
                         const char *path,
                         struct mrt_apps *out)
 {
-    struct pod_search s = {path, out};
+    mu_auto_free char *below = plug_format(PLUG_KEY_BELOW "%s", path);
     *out = (struct mrt_apps){0};
     int rc = plug_view(v, MU_Q_APPS_BELOW, path, take_below, out);
-    rc = rc < 0 ? rc : plug_view(v, MU_Q_PODS, NULL, take_pod_below, &s);
+    rc = rc < 0 ? rc : plug_view(v, MU_Q_PODS, below, take_below, out);
     return rc < 0 ? rc : 0;
 }
 

@@ -202,6 +202,7 @@ struct outcome {
     const char *id;
     struct plug_viewer viewer;
     struct mst_object answer;
+    struct mu_strings apps; /* the apps and pods whose version it may have made */
     bool is_running, is_known, is_cancelled, has_failed;
 };
 
@@ -261,6 +262,24 @@ static void write_version_of_app(void *arg, const void *row)
     }
 }
 
+static void note_made_app(void *arg, const void *row)
+{
+    struct outcome *o = arg;
+    const struct mu_app_row *r = row;
+    if (r->made_by != NULL && strcmp(r->made_by, o->id) == 0) {
+        mu_strings_add(&o->apps, r->app->id);
+    }
+}
+
+static void each_app_of_outcome(struct outcome *o, mu_row_cb cb)
+{
+    for (size_t i = 0; i < o->apps.count; i++) {
+        if (plug_view(&o->viewer, MU_Q_APPS, o->apps.v[i], cb, o) <= 0) {
+            (void)plug_view(&o->viewer, MU_Q_PODS, o->apps.v[i], cb, o);
+        }
+    }
+}
+
 static void find_running(void *arg, const void *row)
 {
     struct outcome *o = arg;
@@ -273,6 +292,10 @@ static void find_running(void *arg, const void *row)
         mu_jw_kv_bool(&o->answer.w, "serves", d->serves);
         mu_jw_kv_bool(&o->answer.w, "crashing", d->is_crashing);
         plug_kv_optional(&o->answer.w, "why", d->waiting_for);
+        /* Clients poll a running deployment, so its response must not visit all apps. */
+        for (size_t i = 0; o->is_running && i < d->affected_count; i++) {
+            mu_strings_add(&o->apps, d->affected[i]);
+        }
     }
 }
 
@@ -308,18 +331,17 @@ void mst_on_outcome(void *arg,
     }
     plug_kv_array(&o.answer.w, "warnings");
     if (!o.is_running) {
-        (void)plug_view(&o.viewer, MU_Q_APPS, NULL, warn_of_app, &o);
-        (void)plug_view(&o.viewer, MU_Q_PODS, NULL, warn_of_app, &o);
+        (void)plug_view(&o.viewer, MU_Q_APPS, NULL, note_made_app, &o);
+        (void)plug_view(&o.viewer, MU_Q_PODS, NULL, note_made_app, &o);
+        each_app_of_outcome(&o, warn_of_app);
     }
     mu_jw_array_end(&o.answer.w);
     plug_kv_array(&o.answer.w, "traffic");
-    (void)plug_view(&o.viewer, MU_Q_APPS, NULL, write_traffic_of_app, &o);
-    (void)plug_view(&o.viewer, MU_Q_PODS, NULL, write_traffic_of_app, &o);
+    each_app_of_outcome(&o, write_traffic_of_app);
     mu_jw_array_end(&o.answer.w);
     if (!o.is_running) {
         plug_kv_object(&o.answer.w, "versions");
-        (void)plug_view(&o.viewer, MU_Q_APPS, NULL, write_version_of_app, &o);
-        (void)plug_view(&o.viewer, MU_Q_PODS, NULL, write_version_of_app, &o);
+        each_app_of_outcome(&o, write_version_of_app);
         mu_jw_object_end(&o.answer.w);
     }
     mu_jw_kv_string(&o.answer.w, "id", o.id);
@@ -329,6 +351,7 @@ void mst_on_outcome(void *arg,
                     : o.is_cancelled ? "cancelled"
                                      : "succeeded");
     mst_object_reply(&o.answer, m, x);
+    mu_strings_release(&o.apps);
 }
 
 /* ---- the promotion ---- */

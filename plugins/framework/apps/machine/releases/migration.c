@@ -76,8 +76,9 @@ struct migration migration_since(const struct sched_app *a, const struct mu_app 
 
 bool migration_blocks_rollback(const struct sched_app *a)
 {
-    return a->def != NULL && plug_is_compose_service(a->def) &&
-           migration_since(a, known_good_newest(a)).state != MIGRATION_NONE;
+    return a->def != NULL &&
+           migration_since(a, known_good_newest(a)).state != MIGRATION_NONE &&
+           plug_is_compose_service(a->def);
 }
 
 bool migration_is_kept(const struct sched_app *a)
