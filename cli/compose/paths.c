@@ -41,6 +41,7 @@ struct local_path {
     bool is_exact;     /* a folder; see copies.h */
     bool keeps_owner;  /* a new volume gets the owner and mode of the empty directory */
     bool is_text;      /* see BOTH_TEXT */
+    bool skips_hashes; /* see may_stay_blob() */
     enum path_kind kind, wished;
     json_t *order, *scan;    /* an element of "folders", and the answer of the world */
     struct local_path *root; /* has the volume. NULL: the files are copies */
@@ -384,6 +385,9 @@ static json_t *begin_order(const struct path_plan *p,
                                   "only", slash + 1)
                       : json_pack("{ss}", "folder", path->local);
     cmp_json_set(order, "sendsIgnored", json_boolean(sends_ignored));
+    if (path->skips_hashes) {
+        cmp_json_set(order, "skipsHashes", json_true());
+    }
     cmp_json_set(order, "maxBytes", cmp_json_number(max_bytes));
     cmp_json_set(order, "project", json_string(cmp_absolute(p->r, p->all->folder)));
     return order;
@@ -686,6 +690,25 @@ static bool leaves_volume(struct path_plan *p, struct local_path *path)
     return true;
 }
 
+/* Packing reads all files, and the blob's digest shows every change. So the scan of such
+ * a path need not hash them too. */
+static bool may_stay_blob(const struct path_plan *p, const struct local_path *path)
+{
+    return path->kind == PATH_FILES && !path->has_volume && path->mounts.count > 0 &&
+           json_object_get(cmp_copies_stored(&path->mounts.v[0]), "blob") != NULL &&
+           !was_sent(p, path);
+}
+
+/* A path that stops being a blob needs its hashes after all. */
+static void complete_scan(struct path_plan *p, struct local_path *path)
+{
+    if (path->skips_hashes && path->scan != NULL && path->pack == NULL &&
+        !cmp_has_failed(p->r)) {
+        path->skips_hashes = false;
+        scan_for_kind(p, path);
+    }
+}
+
 static void choose_kind(struct path_plan *p, struct local_path *path)
 {
     enum path_kind stored = (enum path_kind)cli_integer(p->stored, path->key);
@@ -709,6 +732,7 @@ static void choose_kind(struct path_plan *p, struct local_path *path)
     if (path->is_file && path->kind == PATH_OPEN) {
         path->kind = kind_of_file(p, path);
     }
+    path->skips_hashes = may_stay_blob(p, path);
     if (leaves_volume(p, path)) {
         path->has_volume = false;
     } else if (path->scan != NULL) {
@@ -1275,6 +1299,7 @@ void cmp_paths_plan(struct cmp_apps *all)
     for (size_t i = 0; i < p.paths.count && !cmp_has_failed(p.r); i++) {
         struct local_path *path = &p.paths.v[i];
         choose_root(&p, path);
+        complete_scan(&p, path);
         if (path->root != NULL) {
             write_store(&p, path);
         }

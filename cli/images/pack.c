@@ -160,6 +160,9 @@ static bool read_pack_piece(struct packing *p,
                                  .offset = offset,
                                  .data = got->data,
                                  .len = got->len};
+    } else if (got == NULL) {
+        p->scan.error =
+            mu_arena_printf(&end->arena, "In '%s', %s.", end->folder, end->err.text);
     } else {
         p->scan.error =
             mu_arena_printf(&end->arena, "'%s' has changed while it was read. Try again.",

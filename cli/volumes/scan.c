@@ -304,7 +304,12 @@ static void scan_directory(struct cli_scan *scan,
             ask_git(scan, e->path, counted); /* a submodule */
         }
         scan->file_count += e->kind != VF_DIRECTORY;
-        cli_end_queue(&scan->end, &(struct vf_entry){.kind = VF_STAT, .path = e->path});
+        if (scan->skips_hashes) {
+            MU_VEC_PUSH(&scan->entries, *e);
+        } else {
+            cli_end_queue(&scan->end,
+                          &(struct vf_entry){.kind = VF_STAT, .path = e->path});
+        }
     }
     (void)cli_end_collect(&scan->end, &scan->entries);
     MU_VEC_RELEASE(&all);
@@ -331,6 +336,7 @@ static void scan_checkout(const json_t *folder, struct cli_scan *out)
                              .ignored = json_object(),
                              .omitted = json_object(),
                              .withheld = json_array()};
+    out->skips_hashes = json_is_true(json_object_get(folder, "skipsHashes"));
     if (access(out->end.folder, F_OK) < 0 && errno == ENOENT) {
         return;
     }
@@ -396,7 +402,8 @@ struct cli_scans {
 static json_t *copy_scan_rules(const json_t *folder)
 {
     static const char *const keys[] = {"folder",       "only",       "skip",
-                                       "sendsIgnored", "sendsBelow", "maxBytes"};
+                                       "sendsIgnored", "sendsBelow", "maxBytes",
+                                       "skipsHashes"};
     json_t *rules = json_object();
     for (size_t i = 0; i < MU_COUNT_OF(keys); i++) {
         (void)json_object_set_new(rules, keys[i],
@@ -496,27 +503,42 @@ static uint64_t hash_entry(uint64_t hash, const struct vf_entry *e)
     return mu_siphash(hash, 0, e->hash, strlen(e->hash));
 }
 
-static json_t *encode_scan(const struct cli_scan *scan)
+static void encode_scan_hashes(const struct cli_scan *scan, json_t *result)
 {
-    json_t *files = json_array();
-    json_t *entries = scan->entries.count <= LISTED_MAX ? json_array() : NULL;
     uint64_t hash = 0, plain_hash = 0;
     for (size_t i = 0; i < scan->entries.count; i++) {
         const struct vf_entry *e = &scan->entries.v[i];
         if (e->kind != VF_DIRECTORY) {
             hash = hash_entry(hash, e);
             plain_hash = e->is_extra ? plain_hash : hash_entry(plain_hash, e);
+        }
+    }
+    (void)json_object_set_new(result, "hash", json_sprintf("%016" PRIx64, hash));
+    (void)json_object_set_new(result, "plainHash",
+                              json_sprintf("%016" PRIx64, plain_hash));
+}
+
+static json_t *encode_scan(const struct cli_scan *scan)
+{
+    json_t *files = json_array();
+    json_t *entries = scan->entries.count <= LISTED_MAX ? json_array() : NULL;
+    for (size_t i = 0; i < scan->entries.count; i++) {
+        const struct vf_entry *e = &scan->entries.v[i];
+        if (e->kind != VF_DIRECTORY) {
             (void)json_array_append_new(files, json_string(e->path));
         }
         if (entries != NULL) {
             (void)json_array_append_new(entries, encode_found(scan, e));
         }
     }
-    return json_pack("{soso*sIsOsbsososo*}", "files", files, "entries", entries, "bytes",
-                     (json_int_t)scan->bytes, "withheld", scan->withheld, "isTooLarge",
-                     scan->is_too_large, "hash", json_sprintf("%016" PRIx64, hash),
-                     "plainHash", json_sprintf("%016" PRIx64, plain_hash), "error",
-                     json_string_nocheck(scan->error));
+    json_t *result =
+        json_pack("{soso*sIsOsbso*}", "files", files, "entries", entries, "bytes",
+                  (json_int_t)scan->bytes, "withheld", scan->withheld, "isTooLarge",
+                  scan->is_too_large, "error", json_string_nocheck(scan->error));
+    if (!scan->skips_hashes) {
+        encode_scan_hashes(scan, result);
+    }
+    return result;
 }
 
 json_t *cli_folder_scan(struct cli_scans **io_scans, const json_t *folder)

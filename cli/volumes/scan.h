@@ -7,7 +7,7 @@
 
 struct cli_scan {
     struct cli_end end;
-    struct cli_entries entries; /* sorted, with hashes, and without the folder itself */
+    struct cli_entries entries; /* sorted, and without the folder itself */
     size_t file_count;          /* without directories */
     int64_t bytes;
     json_t *ignored;  /* its keys are the paths among `entries` that git omits */
@@ -16,6 +16,7 @@ struct cli_scan {
     /* Path -> true if git has not checked it out, or false for a directory above one. */
     json_t *omitted;
     bool is_too_large;
+    bool skips_hashes; /* "skipsHashes" of `folder`: the scan opens no file */
     const char *error; /* a sentence, or NULL */
 };
 
@@ -53,7 +54,7 @@ void cli_scan_drop_ignored(const struct cli_scan *scan, struct cli_entries *path
  *   "entries"  the same for all paths of a small folder, with "path", "link", and
  *              "isExtra" for one that git ignores beside files that it does not
  *   "files", "bytes", "hash"  of the files and links
- *   "plainHash"  the hash without the extra ones
+ *   "plainHash"  the hash without the extra ones. "skipsHashes" omits both hashes
  *   "withheld", "isTooLarge", "error"  see struct cli_scan
  * The modes are still the checkout's, with "isTracked" for cli_mode_to_deploy(). */
 json_t *cli_folder_scan(struct cli_scans **io_scans, const json_t *folder);

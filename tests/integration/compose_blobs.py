@@ -15,7 +15,7 @@ from compose_mounts import Shop, files, ignore
 from compose_volumes import project, wish
 from differential_kit import Project, one_host
 from ha_images import Files, Image, expect, file_order, order
-from volume_files import put
+from volume_files import count_reads, put
 
 NEW = os.path.abspath(cluster.MUSTER)
 LARGE = "x" * 600_000
@@ -63,6 +63,32 @@ def each_checkout_gives_the_same_digest():
             change()
             check(p.run("diff", web=SITE) == 7, "the content, an executable bit and a chosen owner count")
             p.release(web=SITE)
+
+
+def a_deployed_blob_is_read_once_and_no_change_is_missed():
+    with project() as p:
+        put(p.folder, {"site/big": LARGE, "site/page": "1", "index": "1"})
+        page = p.folder / "site/page"
+
+        def change(text):
+            before = page.stat()
+            page.write_text(text)
+            os.utime(page, ns=(before.st_atime_ns, before.st_mtime_ns))
+        p.release(web=SITE)
+        reads = count_reads([page], lambda: check(p.run("diff", web=SITE) == 0, "nothing has changed", p.said))
+        check(reads == [1], "the CLI reads the file once", reads)
+        change("2")
+        check(p.run("diff", web=SITE) == 7, "a change with the same size and time counts", p.said)
+        os.link(page, p.folder / "link")
+        os.chown(page, 999, 999)
+        p.refuses("'page': it is a hard link", web=SITE)
+        (p.folder / "link").unlink()
+        labels = []
+        for text in "34":
+            change(text)
+            p.run("diff", web=SITE, writer=[".:/all"])
+            labels.append(p.sent["web"]["labels"])
+        check("borrows" in p.sent["web"] and labels[0] != labels[1], "a blob that moves into a volume gets the hash of its files", p.sent)
 
 
 def key_files_stay_secrets():
@@ -325,6 +351,7 @@ if __name__ == "__main__":
     os.umask(0o022)
     os.environ["MUSTER_IMAGES_DISK_RESERVE"] = "1MB"
     cluster.main(only_a_writer_makes_a_volume, each_checkout_gives_the_same_digest, the_limit_names_the_way_forward,
+                 a_deployed_blob_is_read_once_and_no_change_is_missed,
                  password_files_stay_out_of_a_blob, a_strict_umask_makes_no_secrets, a_deployer_uses_only_its_own_blobs, releases_and_rollbacks_bring_their_files,
                  *cluster.if_long(a_volume_is_left_when_its_files_change, suspects_fit_into_the_definition, a_fresh_clone_warns_of_ignored_files,
                                   key_files_stay_secrets, a_removed_mount_blocks_nothing, a_bad_blob_starts_no_task))
