@@ -1,4 +1,5 @@
 """The cost of a deploy with many mounted files, many projects or a large image. Runs inside `tests/integration/with-dockerd`."""
+import concurrent.futures
 import contextlib
 import json
 import os
@@ -54,18 +55,22 @@ def many_projects(table, quick):
     """Each other project has a volume and a service without instances."""
     service = {**SERVICE, "volumes": ["./data:/data"]}
     medians = []
-    with one_host() as c:
+
+    def create(directory):
+        write_project(directory, {**service, "deploy": {"replicas": 0}})
+        (directory / "data").mkdir()
+        (directory / "data/page").write_text("text")
+        command(directory, *UP)
+
+    with one_host() as c, concurrent.futures.ThreadPoolExecutor(4) as pool:
         for first, count in (0, 20), (20, 200):
-            for n in range(first, count):
-                write_project(c.dir / f"site{n}", {**service, "deploy": {"replicas": 0}})
-                (c.dir / f"site{n}/data").mkdir()
-                (c.dir / f"site{n}/data/page").write_text("text")
-                command(c.dir / f"site{n}", *UP)
-            runs = []
-            for n in range(5 if quick else 21):
+            list(pool.map(create, [c.dir / f"site{n}" for n in range(first, count)]))
+            # Each size deploys a new project, so that both histories have the same length.
+            directory, runs = c.dir / f"site{first}", []
+            for n in range(5 if quick else 15):
                 c.wait_quiet()
-                write_project(c.dir / "site0", {**service, "environment": {"VERSION": f"{count}.{n}"}})
-                runs.append(cpu_of_up(c, c.dir / "site0")[1])
+                write_project(directory, {**service, "environment": {"VERSION": str(n)}})
+                runs.append(cpu_of_up(c, directory)[1])
             medians.append(statistics.median(runs))
             table.row(f"the master's CPU for one deploy, {count} projects", f"{medians[-1] * 1000:.1f} ms", "", "")
     table.row("200 projects against 20", f"{medians[1] / medians[0]:.2f}", "< 1.2", "")
