@@ -2,13 +2,15 @@
 """The parts of the drills that need no host: the drawing of steps, and the judgements."""
 import collections
 import ipaddress
+import itertools
 import types
 import unittest
 from unittest import mock
 
 import drill_checker as checker
-import drill_plan as plan
+from drill_plan import PLANS, format_steps
 import drill_rules as rules
+import drills
 
 Order = collections.namedtuple("Order", "number begin end gateway status text")
 
@@ -20,21 +22,23 @@ def orders(seconds, status=200, text="first process", gateways=("host1",)):
 
 class Plan(unittest.TestCase):
     def test_a_seed_has_its_own_steps_and_more_of_them_begin_with_fewer(self):
-        self.assertEqual(plan.draw(1, 50)[:20], plan.draw(1, 20))
-        self.assertNotEqual(plan.draw(1, 20), plan.draw(2, 20))
+        for plan in PLANS.values():
+            self.assertEqual(plan.draw(1, 50)[:20], plan.draw(1, 20))
+            self.assertNotEqual(plan.draw(1, 20), plan.draw(2, 20))
 
     def test_the_printed_steps_are_read_back(self):
-        for seed in range(1, 11):
+        for plan, seed in itertools.product(PLANS.values(), range(1, 11)):
             steps = plan.draw(seed, 50)
-            self.assertEqual([plan.parse_step(word) for word in plan.format_steps(steps).split()], steps)
+            self.assertEqual([plan.parse_step(word) for word in format_steps(steps).split()], steps)
 
-    def test_ten_seeds_have_each_act_and_each_fault(self):
-        self.assertEqual({part.name for seed in range(1, 11) for step in plan.draw(seed, 50) for part in step}, {*plan.ACTS, *plan.FAULTS})
+    def test_twenty_seeds_have_each_act_and_each_fault(self):
+        for name, plan in PLANS.items():
+            self.assertEqual({part.name for seed in range(1, 21) for step in plan.draw(seed, 50) for part in step}, {*drills.PROJECTS[name].acts, *plan.faults})
 
     def test_a_step_that_cannot_be_played_or_judged_is_refused(self):
         for word in "relase", "power_cut", "power_cut:moon", "move:db", "move@1-5", "crash:db@5-1", "release+rollback", "ctrl_c", "move+silent_ca", "move+backup+crash:db", "":
             with self.subTest(word), self.assertRaises(ValueError):
-                plan.parse_step(word)
+                PLANS["shop"].parse_step(word)
 
 
 class Restores(unittest.TestCase):
@@ -69,18 +73,18 @@ class Statuses(unittest.TestCase):
         return "".join(text.splitlines()[0] for text in rules.judge_statuses(placed, statuses, [rules.Cause(0, "host2")], clock.between))
 
     def test_a_long_outage_must_be_named_with_its_cause(self):
-        failing = orders(range(10, 35), 503)
+        failing = orders(range(10, 42), 503)
         self.assertEqual(self.judge(failing, []), "the site fails, and the status does not say so")
         self.assertEqual(self.judge(failing, ["/shop/web is down"]), "the site fails, and the status does not name the cause")
         self.assertEqual(self.judge(failing, ["/shop/db is down, because host2 does not respond"]), "")
-        self.assertEqual(self.judge(orders(range(10, 24), 503), []), "")
+        self.assertEqual(self.judge(orders(range(10, 30), 503), []), "")
 
     def test_one_gateway_counts_too(self):
         placed = orders(range(0, 40, 2)) + orders(range(1, 40, 2), 503, gateways=["host2"])
         self.assertEqual(self.judge(placed, []), "the gateway of host2 fails, and the status does not say so")
 
     def test_a_busy_machine_gets_more_time_but_not_all(self):
-        self.assertEqual(self.judge(orders(range(10, 35), 503), [], slowness=3), "")
+        self.assertEqual(self.judge(orders(range(10, 42), 503), [], slowness=3), "")
         self.assertNotEqual(self.judge(orders(range(10, 90), 503), [], slowness=30), "")
 
     def test_a_memory_is_no_problem_until_its_time_is_over(self):
