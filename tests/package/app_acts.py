@@ -163,8 +163,8 @@ def clone(scene, _):
     """A pipeline deploys a fresh clone with a deployer's token: first the commit that runs, then a new one."""
     site = scene.site
     urls = ",".join(f"https://{host}:5050" for host in site.hosts)
-    pipeline = f"""cd "$(mktemp -d)"; git clone -q /root/shop job 2>/dev/null; cd job
-        export HOME=$OLDPWD MUSTER_URL={urls} MUSTER_CA=/root/ca.pem MUSTER_TOKEN=$(cat /root/token) $(cat /root/shop/.env); """
+    pipeline = f"""cd "$(mktemp -d)"; git clone -q ~/shop job 2>/dev/null; cd job
+        export MUSTER_URL={urls} MUSTER_CA=~/ca.pem MUSTER_TOKEN=$(cat ~/token) $(cat ~/shop/.env); HOME=$OLDPWD; """
     # The clone lacks the first upload. If that shares a mount with tracked files, the two checkouts deploy different versions of the mount.
     is_same = not site.ARE_UPLOADS_BESIDE_CODE
     if scene.is_alone() and is_same:
@@ -279,7 +279,7 @@ def backup(scene, _):
     """After a failure, the latest backup of a service may be this one or an earlier one."""
     site = scene.site
     due = set(site.stored)
-    if compose(scene, "backup") is None:
+    if type_in(scene, "muster volume backup shop" if site.old_hosts else "muster compose backup", preamble=IN_CHECKOUT) is None:
         due &= site.backup.due if site.backup else set()
     site.backup = Backup("latest", due, None)
 

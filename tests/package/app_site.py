@@ -47,7 +47,7 @@ class AppSite(Site):
         self.laptop.write("shop/.gitignore", ".env\n")
         self.laptop.write("shop/.env", "DB_PASSWORD=correct-horse-7f3a\n")
         self.laptop.run(f"""ln -s git /usr/bin/git-upload-pack; git config --global user.name ops; git config --global user.email ops@example.org
-            cd shop; git init; git remote add origin /root/shop; touch settings.env {self.VERSION_FILE}; git add .""")
+            cd shop; git init; git remote add origin ~/shop; touch settings.env {self.VERSION_FILE}; git add .""")
         self.commit()
         self.laptop.write(f"shop/{self.UPLOADS}/-1.txt", content_of(-1))  # from the time before Muster, and not in git
         self.add_file(-1)
@@ -83,7 +83,7 @@ class AppSite(Site):
 
     def read_container(self, process, host, name):
         config = json.loads((Machine(host).disk / "docker/containers" / name / "config.v2.json").read_text())["Config"]
-        service, environment = config["Labels"]["com.docker.compose.service"], dict(line.split("=", 1) for line in config["Env"])
+        service, environment = config["Labels"].get("com.docker.compose.service"), dict(line.split("=", 1) for line in config["Env"] or ())
         facts = {name.lower(): environment[name] for name in ("SETTING", "GREETING") if name in environment}
         if service in self.IMAGES:
             facts[f"image of {service}"] = (process / "root/build").read_text()
@@ -98,7 +98,7 @@ class AppSite(Site):
                 scope = re.search(r"/(host\d)/.*/docker-(\w+)\.scope", (process / "cgroup").read_text())
                 if scope and re.search(r"^NSpid:.*\s1$", (process / "status").read_text(), re.M):
                     found.append(self.read_container(process, *scope.groups()))
-        return found
+        return [one for one in found if one.app]  # the agent has short-lived containers of its own
 
     def observe(self):
         """For each thing that people decide, the values that the containers have."""
