@@ -112,7 +112,7 @@ static void pull(struct fixture *x, const char *name)
     snprintf(answer, sizeof(answer), "{\"Id\":\"sha256:%s\",\"RepoTags\":[\"%s:1\"]}",
              name, name);
     mu_auto_free char *ref = mu_xasprintf("%s:1", name);
-    dkr_image_gc_on_pulled(x->in.image_gc, ref);
+    dkr_image_gc_on_pulled(x->in.image_gc, ref, false);
     fake_answer(fake_take(&x->host, request), 200, answer);
     fake_advance(&x->host, 1000);
 }
@@ -231,7 +231,9 @@ static void a_pulled_image_that_already_had_another_tag_is_not_removed(void **st
 {
     struct fixture *x = *state;
     begin(x, always_short);
-    dkr_image_gc_on_pulled(x->in.image_gc, "a:1");
+    dkr_image_gc_on_pulled(x->in.image_gc, "a:1", true);
+    assert_int_equal(fake_pending(&x->host), 0); /* a cancelled pull gets time to end */
+    fake_advance(&x->host, 10000);
     fake_answer(fake_take(&x->host, "GET " V "/images/a:1/json"), 200,
                 "{\"Id\":\"sha256:a\",\"RepoTags\":[\"a:1\",\"mine:1\"]}");
     fake_advance(&x->host, 10 * MINUTE_MS);

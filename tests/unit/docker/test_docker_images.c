@@ -104,10 +104,10 @@ static void an_absent_image_is_pulled_once_for_all_waiting_tasks(void **state)
     assert_int_equal(x->host.image_pull_ms, 700);
 }
 
-static void count_new(void *arg, const char *ref)
+static void count_new(void *arg, const char *ref, bool is_cancelled)
 {
     assert_string_equal(ref, IMAGE);
-    ++*(unsigned *)arg;
+    *(unsigned *)arg += is_cancelled ? 100 : 1;
 }
 
 /* Muster may remove only images that it has pulled itself. */
@@ -125,6 +125,17 @@ static void a_pull_is_reported_as_new_only_if_it_downloaded_an_image(void **stat
     fake_answer(fake_take(&x->host, PULL), 200,
                 "{\"status\":\"Status: Downloaded newer image for " IMAGE "\"}");
     assert_int_equal(new_images, 1);
+    dkr_images_cancel(ensure(x, &a, true));
+    assert_int_equal(new_images, 1);
+
+    static const char layer[] = "{\"status\":\"Extracting\",\"id\":\"a\","
+                                "\"progressDetail\":{\"current\":1,\"total\":2}}\r\n";
+    struct dkr_image_wait *wait = ensure(x, &a, true);
+    struct mu_http_call *call = fake_take(&x->host, PULL);
+    fake_headers(call, 200);
+    fake_data(call, layer, strlen(layer));
+    dkr_images_cancel(wait);
+    assert_int_equal(new_images, 101);
 }
 
 static void a_forced_pull_skips_the_lookup(void **state)

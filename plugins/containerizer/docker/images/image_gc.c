@@ -23,6 +23,7 @@
 
 enum {
     ASK_TIMEOUT_MS = 60000,
+    CANCELLED_PULL_MS = 10000, /* until the engine has completed or dropped it */
     /* Removing a large image from a slow disk takes minutes. */
     REMOVE_TIMEOUT_MS = 600000,
     PATH_MAX_BYTES = 4096,
@@ -164,6 +165,8 @@ struct dkr_image_gc {
     bool knows_storage;
     char *measured_dir; /* for the log */
     struct mu_timer *timer;
+    struct mu_strings cancelled; /* pulls whose images may still appear */
+    struct mu_timer *cancelled_timer;
     bool is_busy; /* a round is under way */
     /* The disk was short of space at the last measurement. */
     bool was_short;
@@ -470,9 +473,8 @@ static void on_arrived(void *arg, const struct dkr_reply *reply)
     free(a);
 }
 
-void dkr_image_gc_on_pulled(void *arg, const char *ref)
+static void look_up_arrival(struct dkr_image_gc *gc, const char *ref)
 {
-    struct dkr_image_gc *gc = arg;
     struct mu_buf path;
     if (gc->file.path == NULL) {
         /* Without a stored list, no image is ever removed. */
@@ -491,6 +493,30 @@ void dkr_image_gc_on_pulled(void *arg, const char *ref)
                                            .timeout_ms = ASK_TIMEOUT_MS},
                          on_arrived, a);
     mu_buf_release(&path);
+}
+
+static void on_cancelled_due(void *arg)
+{
+    struct dkr_image_gc *gc = arg;
+    gc->cancelled_timer = NULL;
+    for (size_t i = 0; i < gc->cancelled.count; i++) {
+        look_up_arrival(gc, gc->cancelled.v[i]);
+    }
+    mu_strings_release(&gc->cancelled);
+}
+
+void dkr_image_gc_on_pulled(void *arg, const char *ref, bool is_cancelled)
+{
+    struct dkr_image_gc *gc = arg;
+    const struct mu_host *host = gc->in->host;
+    if (!is_cancelled) {
+        look_up_arrival(gc, ref);
+    } else if (!gc->in->is_stopping) {
+        mu_strings_add(&gc->cancelled, ref);
+        host->timer_cancel(host, gc->cancelled_timer);
+        gc->cancelled_timer =
+            host->timer_start(host, CANCELLED_PULL_MS, on_cancelled_due, gc);
+    }
 }
 
 void dkr_image_gc_on_used(struct dkr_image_gc *gc, const char *ref)
@@ -540,6 +566,7 @@ void dkr_image_gc_destroy(struct dkr_image_gc *gc)
         pulled_file_release(&gc->file);
         dkr_stock_release(&gc->stock);
         release_storage(gc);
+        mu_strings_release(&gc->cancelled);
         free(gc->measured_dir);
         free(gc);
     }
@@ -555,6 +582,7 @@ void dkr_image_gc_start(struct dkr_image_gc *gc)
 
 void dkr_image_gc_stop(struct dkr_image_gc *gc)
 {
+    gc->in->host->timer_cancel(gc->in->host, mu_steal(&gc->cancelled_timer));
     gc->in->host->timer_cancel(gc->in->host, gc->timer);
     gc->timer = NULL;
 }

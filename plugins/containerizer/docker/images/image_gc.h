@@ -24,8 +24,8 @@ void dkr_image_gc_destroy(struct dkr_image_gc *gc); /* accepts NULL */
 /* Read the list and begin to watch the disk. Call it once, when the work_dir exists. */
 void dkr_image_gc_start(struct dkr_image_gc *gc);
 void dkr_image_gc_stop(struct dkr_image_gc *gc);
-/* A pull has downloaded an image that the engine did not have. arg is the collector. */
-void dkr_image_gc_on_pulled(void *arg, const char *ref);
+/* A dkr_image_new_cb (pulls.h). arg is the collector. */
+void dkr_image_gc_on_pulled(void *arg, const char *ref, bool is_cancelled);
 /* A container started from this image, or ended. */
 void dkr_image_gc_on_used(struct dkr_image_gc *gc, const char *ref);
 /* The engine has gone or come back. It may keep its images in another place afterwards.

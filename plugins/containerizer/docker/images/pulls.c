@@ -281,7 +281,7 @@ static void finish_pull(struct image *image)
     struct dkr_images *images = image->images;
     bool is_new = dkr_starts_with(image->status, "Status: Downloaded newer image");
     if (is_new && images->on_new != NULL) {
-        images->on_new(images->on_new_arg, image->ref);
+        images->on_new(images->on_new_arg, image->ref, false);
     }
     if (dkr_starts_with(image->status, "Status: Image is up to date") ||
         images->syncer == NULL) {
@@ -507,6 +507,11 @@ void dkr_images_cancel(struct dkr_image_wait *wait)
         if (image->is_pulling) {
             image->images->host->log(image->images->host, MU_INFO, "pull cancelled",
                                      "image=%s", image->ref);
+        }
+        /* The engine reports the progress only of layers that it lacks. */
+        if (image->call != NULL && image->layer_count > 0 &&
+            image->images->on_new != NULL) {
+            image->images->on_new(image->images->on_new_arg, image->ref, true);
         }
         dkr_engine_cancel(image->call);
         PLUG_UNLINK(&image->images->first, image);

@@ -21,8 +21,9 @@ typedef void (*dkr_image_cb)(void *arg, enum dkr_outcome outcome, const char *te
 
 struct dkr_images *dkr_images_create(const struct mu_host *host,
                                      struct dkr_engine *engine);
-/* Called when a pull has downloaded an image that the engine did not have. */
-typedef void (*dkr_image_new_cb)(void *arg, const char *ref);
+/* Called when a pull has downloaded an image that the engine did not have. With
+ * is_cancelled, the engine may still be completing that pull, or may have dropped it. */
+typedef void (*dkr_image_new_cb)(void *arg, const char *ref, bool is_cancelled);
 void dkr_images_on_new(struct dkr_images *images, dkr_image_new_cb cb, void *arg);
 /* From now on, a download ends only when its files are on the disk (syncs.h). */
 void dkr_images_sync_with(struct dkr_images *images, struct dkr_instance *in);
