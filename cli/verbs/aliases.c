@@ -16,6 +16,7 @@
 #include "cli/verbs/states.h"
 #include "cli/volumes/backups.h"
 #include "cli/volumes/operations.h"
+#include "cli/volumes/scaling.h"
 
 /* Replace the user's arguments with those of the other command. `second` may be NULL. */
 static void set_alias_words(struct verb *v, const char *first, const char *second)
@@ -137,6 +138,13 @@ int verb_scale(struct verb *v)
     }
     const char *id;
     const json_t *count;
+    json_object_foreach (wanted, id, count) {
+        if (status == CLI_DONE) {
+            json_auto_t *change =
+                json_pack("{ss}", "instances", json_string_value(count));
+            status = cli_scaling_check_service(v->s, id, change);
+        }
+    }
     json_object_foreach (wanted, id, count) {
         if (status == CLI_DONE) {
             set_alias_words(v, id, json_string_value(count));

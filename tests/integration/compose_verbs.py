@@ -367,6 +367,11 @@ def a_service_with_uploads_survives_a_fresh_clone_and_down_volumes():
             p("down", "--volumes")
             p("pull")
             check(deployed() == ["second", "cat"], "a pull counts while the service is removed")
+            p.change(db=service(volumes=["./db:/db"]), cache=service(volumes=["/cache"]))
+            p("up", "-d")
+            check("empty volumes" in p("scale", "cache=2", "db=2", status=1).stderr and len(p.ids()) == 3, "scaling does not split a bind mount")
+            p("scale", "-d", "cache=2")
+            p("scale", "-d", "--allow-data-loss", "db=2")
 
 
 def lines_have_the_times_at_which_they_were_written():

@@ -200,7 +200,7 @@ def rollback(scene, _):
 def scale(scene, _):
     site = scene.site
     if "worker" not in site.SERVICES:
-        compose(scene, "scale db=2", expected=1)  # two servers would write to one directory
+        compose(scene, "scale db=2", expected=1)  # a second database would split the posts
         return
     change = {"workers": 3 - site.facts["workers"]}
     allow(scene, change)
