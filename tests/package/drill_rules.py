@@ -56,9 +56,16 @@ def judge_restore(orders, stored, backup, begin, done):
     return due | (numbers | backup.due) & stored, [f"the backup {backup.id} was done, but lacks the orders {spans(lacking)}"] if lacking else []
 
 
+def split_at_new_instance(failures):
+    """When the gateways stop responding with 503, an instance has started. Muster counts its failures from zero."""
+    cut = max((index + 1 for index, order in enumerate(failures) if order.status == 503), default=0)
+    return failures[:cut], failures[cut:]
+
+
 def outages(orders, hang_seconds):
     """For each series of failures, the time of its tenth, and the beginning of its last order."""
     series = (list(run) for is_good, run in itertools.groupby(sorted(orders, key=lambda order: order.begin), lambda order: order.status == 200) if not is_good)
+    series = [part for run in series for part in split_at_new_instance(run)]
     return [(sorted(min(order.end, order.begin + hang_seconds) for order in run)[NOTICE_FAILURES - 1], run[-1].begin) for run in series if len(run) >= NOTICE_FAILURES]
 
 
@@ -90,7 +97,7 @@ def fault_of_status(status, causes, is_whole_site):
     if not status.answer or "leader" not in status.answer:
         return None
     problems = status.answer["problems"]
-    if not any(re.search(r"\b(is|may be) down\b", text) or not is_whole_site for text in problems):
+    if not any(re.search(r"\b(is|may be) down\b|new leader is still waiting", text) or not is_whole_site for text in problems):
         return "does not say so"
     patterns = [cause.pattern for cause in causes if cause.begin <= status.end]
     if patterns and not any(re.search(pattern, text) for pattern in patterns for text in problems):
