@@ -192,7 +192,11 @@ def a_given_pending_time_holds_and_a_new_leader_misses_the_gateway():
         lose_the_gateway(c)
         c.processes[0].kill()
         c.processes[0].start()
+        wait(lambda: problems(c), "the master leads")
+        search = "POST", "/muster/image-facts", {"app": "/shop/web", "image": "shop"}
+        check(c.ask(*search)[0] == 202 or "still waiting" not in problems(c), "the search for an image waits for the agents too")
         wait(lambda: re.search(NO_GATEWAY, problems(c)), "the new leader names the site", every=0.3)
+        wait(lambda: c.ask(*search)[0] == 501, "the search goes on without the dead host")
         end = time.monotonic() + 15  # more than the default of --alerts_outage
         wait(lambda: hook.texts() or time.monotonic() > end, "an alert would have come", every=0.5)
         check(not hook.texts(), "the outage waits for --alerts_pending", hook.texts())

@@ -18,6 +18,7 @@
 #include "requests/answers.h"
 #include "rights/identities.h"
 #include "rights/walls.h"
+#include "views/absence.h"
 
 enum { FACTS_IMAGE_MAX = 1024, FACTS_ANSWER_MAX = 1024 * 1024 };
 
@@ -73,12 +74,20 @@ read_facts_wish(struct mst *m, struct mu_http_exchange *x, struct facts_wish *ou
     return status == 0 ? json_incref(body) : NULL;
 }
 
+struct agent_choice {
+    int64_t now_ms;
+    struct mu_strings usable;
+    bool is_incomplete; /* an agent is about to reconnect to a new leader */
+};
+
 static void add_usable_agent(void *arg, const void *row)
 {
+    struct agent_choice *c = arg;
     const struct mu_agent_row *a = row;
     if (a->connected && a->active && a->silence == MU_SILENCE_NONE) {
-        mu_strings_add(arg, a->id);
+        mu_strings_add(&c->usable, a->id);
     }
+    c->is_incomplete |= plug_is_rejoining(a, c->now_ms);
 }
 
 static int compare_agent_ids(const void *a, const void *b)
@@ -130,9 +139,13 @@ void mst_on_image_facts(void *arg,
     if (body == NULL || !add_project_credentials(m, x, &wish, body)) {
         return;
     }
-    struct mu_strings agents = {0};
-    (void)m->core->query(m->core, MU_Q_AGENTS, NULL, add_usable_agent, &agents);
-    if ((size_t)wish.host >= agents.count) {
+    struct agent_choice choice = {.now_ms = m->host->wall_ms(m->host)};
+    (void)m->core->query(m->core, MU_Q_AGENTS, NULL, add_usable_agent, &choice);
+    struct mu_strings agents = choice.usable;
+    if (choice.is_incomplete && !wish.may_pull && !wish.is_fresh) {
+        /* The client would miss the host that has the image, and download it again. */
+        mst_refuse(m, x, 202, "The new leader is still waiting for its agents.");
+    } else if ((size_t)wish.host >= agents.count) {
         mst_refuse_as(m, x, 404, PLUG_NO_AGENT, "%zu agents are connected.",
                       agents.count);
     } else {
