@@ -6,6 +6,7 @@ import itertools
 import re
 
 NOTICE_FAILURES, NOTICE_SECONDS = 10, 12.5  # Muster takes fewer failures for chance
+NEW_LEADER_SECONDS = 10  # it knows no failed request until the hosts have reported twice
 RECOVERED_ORDERS, PATIENCE_SECONDS = 40, 10
 # `answer` is that of `muster status --json`, or None if the command has failed.
 Status = collections.namedtuple("Status", "begin end answer")
@@ -108,9 +109,12 @@ def fault_of_status(status, causes, is_whole_site):
 def judge_statuses(orders, statuses, causes, between, hang_seconds=0):
     """Rule 2, for the whole site and for the visitors of each gateway. between(begin, end) counts the seconds. One wrong status may be a race, so it takes two in a row."""
     gateways = sorted({order.gateway for order in orders if order.gateway})
+    led = [status for status in statuses if "leader" in (status.answer or {})]
+    elections = [second.begin for first, second in itertools.pairwise(led) if first.answer["leader"] != second.answer["leader"]]
     for gateway in None, *gateways:
         for begin, end in outages([order for order in orders if gateway in (None, order.gateway)], hang_seconds):
-            during = [status for status in statuses if status.end <= end and between(begin, status.begin) >= NOTICE_SECONDS]
+            during = [status for status in statuses if status.end <= end and between(begin, status.begin) >= NOTICE_SECONDS
+                      and not any(0 <= between(election, status.end) < NEW_LEADER_SECONDS for election in elections)]
             for first, second in itertools.pairwise(during):
                 fault = fault_of_status(first, causes, not gateway) and fault_of_status(second, causes, not gateway)
                 if fault:
