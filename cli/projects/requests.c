@@ -108,6 +108,30 @@ static int send_project_order(void *arg)
     return status;
 }
 
+/* A callback of cli_wait(). */
+static int look_at_last_release(void *arg)
+{
+    struct project_order *o = arg;
+    json_auto_t *project = cli_peek_json(o->line.s, o->path);
+    if (!cli_is(json_object_get(project, "release"), "outcome", "running") ||
+        rt_clock_now_ms() - o->line.began_ms >= OBSTACLE_PATIENCE_MS) {
+        return CLI_DONE;
+    }
+    cli_status_line_show(&o->line, "Waiting for the last release to finish.");
+    return CLI_LOOK_AGAIN;
+}
+
+int cli_project_await_release(struct cli_session *s, const char *id)
+{
+    mu_auto_free char *path = project_path(id, "");
+    struct project_order o = {.path = path};
+    cli_status_line_begin(&o.line, s, NULL);
+    int status = cli_wait(&o.line, look_at_last_release, &o);
+    cli_status_line_clear(&o.line);
+    cli_status_line_release(&o.line);
+    return status;
+}
+
 /* A callback of cli_wait(), for the work that follows the deployment. */
 static int look_at_project(void *arg)
 {

@@ -19,6 +19,8 @@ int cli_project_get(struct cli_session *s,
                     const char *id,
                     bool with_releases,
                     json_t **out);
+/* Give the project's running release up to a minute to finish. */
+int cli_project_await_release(struct cli_session *s, const char *id);
 /* Say that the leader knows no projects. */
 int cli_project_refuse_off(struct cli_session *s);
 

@@ -9,6 +9,7 @@
 #include "cli/commands/app_views.h"
 #include "cli/exit_status.h"
 #include "cli/fields.h"
+#include "cli/guards.h"
 #include "cli/jobs/views.h"
 #include "cli/logs/writers.h"
 #include "cli/projects/commands.h"
@@ -144,6 +145,10 @@ int verb_scale(struct verb *v)
                 json_pack("{ss}", "instances", json_string_value(count));
             status = cli_scaling_check_service(v->s, id, change);
         }
+    }
+    /* `up -d` exits while its release still locks the services. */
+    if (status == CLI_DONE && !cli_skips_guard(&v->s->args, GUARD_DEPLOYMENTS)) {
+        status = cli_project_await_release(v->s, v->group);
     }
     json_object_foreach (wanted, id, count) {
         if (status == CLI_DONE) {

@@ -370,7 +370,7 @@ def a_service_with_uploads_survives_a_fresh_clone_and_down_volumes():
             p.change(db=service(volumes=["./db:/db"]), cache=service(volumes=["/cache"]))
             p("up", "-d")
             check("empty volumes" in p("scale", "cache=2", "db=2", status=1).stderr and len(p.ids()) == 3, "scaling does not split a bind mount")
-            p("scale", "-d", "cache=2")
+            p("scale", "cache=2")  # waits for the release of `up -d`
             p("scale", "-d", "--allow-data-loss", "db=2")
 
 
