@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/omap.h"
 #include "codec_images.h"
 #include "container/container.h"
 #include "containers/images/codec_gc_config.h"
@@ -23,7 +24,9 @@
 
 enum {
     ASK_TIMEOUT_MS = 60000,
-    CANCELLED_PULL_MS = 10000, /* until the engine has completed or dropped it */
+    /* The engine may go on with a cancelled pull for minutes. */
+    CANCELLED_PULL_MS = 10000,
+    CANCELLED_LOOKS = 60,
     /* Removing a large image from a slow disk takes minutes. */
     REMOVE_TIMEOUT_MS = 600000,
     PATH_MAX_BYTES = 4096,
@@ -165,7 +168,7 @@ struct dkr_image_gc {
     bool knows_storage;
     char *measured_dir; /* for the log */
     struct mu_timer *timer;
-    struct mu_strings cancelled; /* pulls whose images may still appear */
+    struct mu_omap cancelled; /* the name of a cancelled pull -> looks left (unsigned) */
     struct mu_timer *cancelled_timer;
     bool is_busy; /* a round is under way */
     /* The disk was short of space at the last measurement. */
@@ -463,6 +466,7 @@ static void on_arrived(void *arg, const struct dkr_reply *reply)
     struct mu_error err;
     if (reply->outcome == DKR_OK &&
         dkr_decode_image(reply->body, reply->len, &seen, &err) == 0) {
+        free(mu_omap_remove(&gc->cancelled, a->ref));
         if (dkr_pulled_note(&gc->file.list, &seen, a->ref, host->wall_ms(host))) {
             pulled_file_save(&gc->file);
             watch(gc);
@@ -495,27 +499,41 @@ static void look_up_arrival(struct dkr_image_gc *gc, const char *ref)
     mu_buf_release(&path);
 }
 
+static void on_cancelled_due(void *arg);
+
+static void watch_cancelled(struct dkr_image_gc *gc)
+{
+    const struct mu_host *host = gc->in->host;
+    if (gc->cancelled.count > 0 && gc->cancelled_timer == NULL) {
+        gc->cancelled_timer =
+            host->timer_start(host, CANCELLED_PULL_MS, on_cancelled_due, gc);
+    }
+}
+
 static void on_cancelled_due(void *arg)
 {
     struct dkr_image_gc *gc = arg;
     gc->cancelled_timer = NULL;
-    for (size_t i = 0; i < gc->cancelled.count; i++) {
-        look_up_arrival(gc, gc->cancelled.v[i]);
+    mu_omap_foreach_safe (e, &gc->cancelled) {
+        unsigned *looks_left = e->value;
+        look_up_arrival(gc, e->key);
+        if (--*looks_left == 0) {
+            free(mu_omap_remove(&gc->cancelled, e->key));
+        }
     }
-    mu_strings_release(&gc->cancelled);
+    watch_cancelled(gc);
 }
 
 void dkr_image_gc_on_pulled(void *arg, const char *ref, bool is_cancelled)
 {
     struct dkr_image_gc *gc = arg;
-    const struct mu_host *host = gc->in->host;
     if (!is_cancelled) {
         look_up_arrival(gc, ref);
     } else if (!gc->in->is_stopping) {
-        mu_strings_add(&gc->cancelled, ref);
-        host->timer_cancel(host, gc->cancelled_timer);
-        gc->cancelled_timer =
-            host->timer_start(host, CANCELLED_PULL_MS, on_cancelled_due, gc);
+        unsigned *looks_left = PLUG_NEW(unsigned);
+        *looks_left = CANCELLED_LOOKS;
+        free(mu_omap_put(&gc->cancelled, ref, looks_left));
+        watch_cancelled(gc);
     }
 }
 
@@ -566,7 +584,10 @@ void dkr_image_gc_destroy(struct dkr_image_gc *gc)
         pulled_file_release(&gc->file);
         dkr_stock_release(&gc->stock);
         release_storage(gc);
-        mu_strings_release(&gc->cancelled);
+        mu_omap_foreach (e, &gc->cancelled) {
+            free(e->value);
+        }
+        mu_omap_release(&gc->cancelled);
         free(gc->measured_dir);
         free(gc);
     }

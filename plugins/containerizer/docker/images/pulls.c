@@ -502,15 +502,16 @@ void dkr_images_cancel(struct dkr_image_wait *wait)
     PLUG_UNLINK(&image->waits, wait);
     free(wait);
     if (image->waits == NULL && !image->is_done) {
-        /* No task waits for the image any more. The engine ends the pull when the
+        /* No task waits for the image any more. The engine may end the pull when the
          * connection closes. */
         if (image->is_pulling) {
             image->images->host->log(image->images->host, MU_INFO, "pull cancelled",
                                      "image=%s", image->ref);
         }
         /* The engine reports the progress only of layers that it lacks. */
-        if (image->call != NULL && image->layer_count > 0 &&
-            image->images->on_new != NULL) {
+        bool may_be_new =
+            image->is_pulling && (!image->must_pull || image->layer_count > 0);
+        if (image->call != NULL && may_be_new && image->images->on_new != NULL) {
             image->images->on_new(image->images->on_new_arg, image->ref, true);
         }
         dkr_engine_cancel(image->call);
