@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/omap.h"
+#include "base/map.h"
 #include "codec_images.h"
 #include "container/container.h"
 #include "containers/images/codec_gc_config.h"
@@ -168,7 +168,7 @@ struct dkr_image_gc {
     bool knows_storage;
     char *measured_dir; /* for the log */
     struct mu_timer *timer;
-    struct mu_omap cancelled; /* the name of a cancelled pull -> looks left (unsigned) */
+    struct mu_map cancelled; /* the name of a cancelled pull -> looks left (unsigned) */
     struct mu_timer *cancelled_timer;
     bool is_busy; /* a round is under way */
     /* The disk was short of space at the last measurement. */
@@ -466,7 +466,7 @@ static void on_arrived(void *arg, const struct dkr_reply *reply)
     struct mu_error err;
     if (reply->outcome == DKR_OK &&
         dkr_decode_image(reply->body, reply->len, &seen, &err) == 0) {
-        free(mu_omap_remove(&gc->cancelled, a->ref));
+        free(mu_map_remove(&gc->cancelled, a->ref));
         if (dkr_pulled_note(&gc->file.list, &seen, a->ref, host->wall_ms(host))) {
             pulled_file_save(&gc->file);
             watch(gc);
@@ -514,11 +514,11 @@ static void on_cancelled_due(void *arg)
 {
     struct dkr_image_gc *gc = arg;
     gc->cancelled_timer = NULL;
-    mu_omap_foreach_safe (e, &gc->cancelled) {
+    mu_map_foreach_safe (e, &gc->cancelled) {
         unsigned *looks_left = e->value;
         look_up_arrival(gc, e->key);
         if (--*looks_left == 0) {
-            free(mu_omap_remove(&gc->cancelled, e->key));
+            free(mu_map_remove(&gc->cancelled, e->key));
         }
     }
     watch_cancelled(gc);
@@ -532,7 +532,7 @@ void dkr_image_gc_on_pulled(void *arg, const char *ref, bool is_cancelled)
     } else if (!gc->in->is_stopping) {
         unsigned *looks_left = PLUG_NEW(unsigned);
         *looks_left = CANCELLED_LOOKS;
-        free(mu_omap_put(&gc->cancelled, ref, looks_left));
+        free(mu_map_put(&gc->cancelled, ref, looks_left));
         watch_cancelled(gc);
     }
 }
@@ -584,10 +584,10 @@ void dkr_image_gc_destroy(struct dkr_image_gc *gc)
         pulled_file_release(&gc->file);
         dkr_stock_release(&gc->stock);
         release_storage(gc);
-        mu_omap_foreach (e, &gc->cancelled) {
+        mu_map_foreach (e, &gc->cancelled) {
             free(e->value);
         }
-        mu_omap_release(&gc->cancelled);
+        mu_map_release(&gc->cancelled);
         free(gc->measured_dir);
         free(gc);
     }
