@@ -18,7 +18,7 @@ def what_does_not_work(scene, _):
     complaints = [f"{counts[service]} containers of {service} run" for service in site.SERVICES if not counts[service] or (service in site.DATA and counts[service] > 1)]
     if complaints:
         return complaints
-    for number in [next(users.numbers) for _ in users.KINDS]:
+    for number in [next(users.numbers) for _ in range(5)]:
         order = users.order(number)
         if order.status != 200:
             return [f"a {users.kind_of(number)} fails: {order}"]

@@ -25,8 +25,8 @@ class Users(Crowd):
         return 0.5 if len(self.open) < 2 and self.orders[-1].status != 200 else 2.5
 
     def kind_of(self, number):
-        """Negative numbers are files that were not sent over HTTP."""
-        return "upload" if number < 0 else self.KINDS[number % len(self.KINDS)]
+        """Negative numbers are files that were not sent over HTTP. With a cycle of five, each gateway gets each kind."""
+        return "upload" if number < 0 else self.KINDS[number % 5 % len(self.KINDS)]
 
     def call(self, *request, turn=0):
         return self.visit(lambda connection: exchange(connection, *request), turn)
@@ -47,7 +47,7 @@ class Users(Crowd):
 
 
 class Authors(Users):
-    KINDS, UPLOADS = ("post", "post", "post", "upload"), "/wp-content/uploads"
+    KINDS, UPLOADS = ("post", "upload"), "/wp-content/uploads"
     USER, PASSWORD = "admin", "only-for-tests"
 
     def install(self):
@@ -68,7 +68,9 @@ class Authors(Users):
     def send(self, number):
         if self.kind_of(number) == "post":
             return self.call_method("wp.newPost", {"post_title": str(number), "post_status": "publish"}, number)
-        return self.call_method("wp.uploadFile", {"name": f"{number}.txt", "type": "text/plain", "bits": content_of(number).encode()}, number)
+        gateway, status, version, text = self.call_method("wp.uploadFile", {"name": f"{number}.txt", "type": "text/plain", "bits": content_of(number).encode()}, number)
+        # On a full disk, WordPress reports success for an empty file.
+        return gateway, "fault" if status == 200 and not self.read_uploads([number]) else status, version, text
 
     def read_rows(self):
         _, status, _, posts = self.call_method("mt.getRecentPostTitles", 100_000)
@@ -76,7 +78,7 @@ class Authors(Users):
 
 
 class Clerks(Users):
-    KINDS, UPLOADS = ("post", "job", "post", "upload"), "/media"
+    KINDS, UPLOADS = ("post", "job", "upload"), "/media"
 
     def install(self):
         """The web service migrates the database when it starts."""
