@@ -41,7 +41,7 @@ def start_clocks():
             asleep = time.monotonic()
             time.sleep(0.5)
             awake, processor = time.monotonic(), time.thread_time()
-            hashlib.pbkdf2_hmac("sha256", b"", b"", 30000)
+            hashlib.pbkdf2_hmac("sha256", b"", b"", 10000)
             end, used = time.monotonic(), time.thread_time() - processor
             clocks.work.advance(time.time(), (end - awake) / used)
             clocks.timers.advance(time.time(), (end - asleep) / (0.5 + used))
