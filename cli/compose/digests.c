@@ -11,6 +11,7 @@
 #include "cli/images/pulls.h"
 #include "cli/projects/requests.h"
 #include "cli/session.h"
+#include "containers/images/pins.h"
 
 struct digest_choice {
     struct cli_session *s;
@@ -134,6 +135,22 @@ static const char *choose_digest(const struct digest_choice *d, const struct cmp
     return digest;
 }
 
+/* The container of `compose run` gets the image that `up` would give its service. A job
+ * has no field for a digest, so that becomes a part of the name. */
+static void pin_one_off(const struct digest_choice *d, const struct cmp_app *copy)
+{
+    const char *name = cli_text(copy->docker, "image");
+    if (strchr(name, '@') != NULL || strcmp(name, cmp_image_name(copy->original)) != 0) {
+        return;
+    }
+    const char *digest = choose_digest(d, copy->original);
+    if (digest[0] != '\0') {
+        mu_auto_free char *pinned =
+            plug_image_task_name(&(struct plug_image){.name = name, .digest = digest});
+        cmp_json_set(copy->docker, "image", json_string(pinned));
+    }
+}
+
 json_t *cmp_digests_choose(struct cmp_choice *c, struct cmp_apps *all)
 {
     json_t *chosen = json_object(), *sent = json_object();
@@ -152,6 +169,9 @@ json_t *cmp_digests_choose(struct cmp_choice *c, struct cmp_apps *all)
     }
     for (size_t i = 0; i < all->count; i++) {
         const struct cmp_app *a = &all->v[i];
+        if (a->original != NULL) {
+            pin_one_off(&d, a);
+        }
         const char *digest = takes_digest(a) ? choose_digest(&d, a) : "";
         if (digest[0] == '\0') {
             continue;

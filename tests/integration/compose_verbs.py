@@ -364,12 +364,21 @@ def a_service_with_uploads_survives_a_fresh_clone_and_down_volumes():
             push("second")
             p("down", "--volumes")
             check(deployed() == ["first", "cat"], "the kept data gets the image that has written it")
+            subprocess.run(["docker", "pull", "-q", p.services["web"]["image"]], check=True, capture_output=True)
+            one_off = "run", "--rm", "-T", "web", "sh", "-c", "echo $WORD"
+            check(p(*one_off).stdout == "first\n", "run takes the image of its service, whatever the host has under the tag")
+            p.change(cron={"image": p.services["web"]["image"], "command": "sh -c 'echo $$WORD'", "x-muster": {"schedule": "0 0 29 2 *"}})
+            p("up", "--wait")
+            check("first" in muster("job", "start", "tags.cron").stdout, "so does a cron job")
+            p("pull")
+            check(p(*one_off).stdout == "second\n", "after a pull, run can migrate the data before the deploy")
+            push("third")
             p("down", "--volumes")
             p("pull")
-            check(deployed() == ["second", "cat"], "a pull counts while the service is removed")
+            check(deployed() == ["third", "cat"], "a pull counts while the service is removed")
             p.change(db=service(volumes=["./db:/db"]), cache=service(volumes=["/cache"]))
             p("up", "-d")
-            check("empty volumes" in p("scale", "cache=2", "db=2", status=1).stderr and len(p.ids()) == 3, "scaling does not split a bind mount")
+            check("empty volumes" in p("scale", "cache=2", "db=2", status=1).stderr and len(p.ids("cache", "db")) == 2, "scaling does not split a bind mount")
             p("scale", "cache=2")  # waits for the release of `up -d`
             p("scale", "-d", "--allow-data-loss", "db=2")
 

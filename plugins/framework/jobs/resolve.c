@@ -8,6 +8,7 @@
 
 #include "apps/app_borrows.h"
 #include "apps/app_secrets.h"
+#include "apps/compose_service.h"
 #include "apps/home_keys.h"
 #include "apps/job_view.h"
 #include "apps/secret_names.h"
@@ -25,6 +26,7 @@ struct resolution {
     struct jobs_launch *out;
     const struct mu_app *model; /* a reference to the app of `like`; NULL: none */
     struct mu_app *changed;     /* NULL: the run executes the job's own task */
+    char *service_id;           /* see follow_service_image() */
     char *home_id;              /* of the best home so far */
     bool is_home_wanted;
     struct plug_borrow borrow; /* the entry that is being looked up */
@@ -187,6 +189,54 @@ static void pin_own_image(struct resolution *r, const struct mu_app *release)
             r->changed->force_pull = false;
         }
     }
+}
+
+static void on_project_app(void *arg, const void *row)
+{
+    struct resolution *r = arg;
+    const struct mu_app *app = ((const struct mu_app_row *)row)->app,
+                        *task = r->job->task;
+    bool is_sibling =
+        strrchr(app->id, '/') - app->id == strrchr(task->id, '/') - task->id;
+    /* A stopped service may have been left behind with an old image. */
+    if (is_sibling && plug_is_compose_service(app) && app->instances > 0 &&
+        texts_equal(app->image, task->image) &&
+        (r->service_id == NULL || plug_borrows_from(task, app->id, NULL))) {
+        mu_text_set(&r->service_id, app->id);
+    }
+}
+
+static void on_service_version(void *arg, const void *row)
+{
+    pin_own_image(arg, ((const struct mu_app_row *)row)->app);
+}
+
+/* Under Docker Compose, one image name is one image in the whole project. Here, the tag
+ * differs from host to host, so a job takes the digest of a service with that name. */
+static bool follow_service_image(struct resolution *r)
+{
+    const struct mu_app *task = r->job->task;
+    if (!plug_is_compose_service(task) || task->image == NULL || task->force_pull ||
+        strchr(task->image, '@') != NULL) {
+        return true;
+    }
+    /* Deployers choose that digest, so it must not run with access to the host. */
+    MU_AUTO_BUF(why, 4096);
+    const struct plug_viewer v = {
+        .host = r->cache->host, .core = r->core, .is_process = true};
+    if (plug_verdict(
+            &(struct plug_case){.v = &v, .id = task->id, .is_job = true, .why = &why},
+            task) != 0) {
+        return true;
+    }
+    mu_auto_free char *project =
+        mu_xstrndup(task->id, (size_t)(strrchr(task->id, '/') - task->id));
+    if (project[0] == '\0' || !look_up(r, MU_Q_APPS_BELOW, project, on_project_app) ||
+        r->service_id == NULL) {
+        return r->out->waits_for == NULL;
+    }
+    mu_auto_free char *key = mu_xasprintf(PLUG_VERSION_GOOD "%s", r->service_id);
+    return look_up(r, MU_Q_APP_VERSIONS, key, on_service_version);
 }
 
 /* ---- borrows ---- */
@@ -419,12 +469,14 @@ void resolve_launch(const struct mu_core *core,
         (void)snprintf(out->agent_id.s, sizeof(out->agent_id.s), "%s", job->agent_id);
     }
     pin_own_image(&r, release);
-    if (find_model(&r, release) && apply_like(&r) && stays_behind_walls(&r) &&
-        find_borrowed(&r) && may_use_volumes(&r) && pin_secrets(&r, release) &&
-        find_group(&r) && fits_record(&r)) {
+    if ((release != NULL || follow_service_image(&r)) && find_model(&r, release) &&
+        apply_like(&r) && stays_behind_walls(&r) && find_borrowed(&r) &&
+        may_use_volumes(&r) && pin_secrets(&r, release) && find_group(&r) &&
+        fits_record(&r)) {
         out->app = mu_app_ref(r.changed != NULL ? r.changed : job->task);
     }
     mu_app_unref(r.changed);
     mu_app_unref(r.model);
     free(r.home_id);
+    free(r.service_id);
 }
