@@ -130,8 +130,8 @@ int cli_scaling_check_service(struct cli_session *s, const char *id, const json_
         return CLI_DONE;
     }
     cli_error(s,
-              "Nothing is changed, because a second replica of %s would start with empty "
-              "volumes, and get half of the clients.",
+              "Nothing is changed, because a second replica of %s would get half of the "
+              "clients, but not the data of the first.",
               id);
     cli_hint(s, "If each replica is meant to have its own data, add --allow-data-loss.");
     return CLI_FAILED;

@@ -19,6 +19,13 @@
 #include "records/job_json.h"
 #include "rights/verdict.h"
 
+/* See follow_service_image(). */
+struct image_source {
+    const struct mu_app *app; /* a reference; NULL: none */
+    bool is_lender;           /* the job mounts its volumes */
+    bool is_ambiguous; /* services differ, and digests do not tell which image is newer */
+};
+
 struct resolution {
     const struct mu_core *core;
     struct resolve_cache *cache;
@@ -26,8 +33,8 @@ struct resolution {
     struct jobs_launch *out;
     const struct mu_app *model; /* a reference to the app of `like`; NULL: none */
     struct mu_app *changed;     /* NULL: the run executes the job's own task */
-    char *service_id;           /* see follow_service_image() */
-    char *home_id;              /* of the best home so far */
+    struct image_source service;
+    char *home_id; /* of the best home so far */
     bool is_home_wanted;
     struct plug_borrow borrow; /* the entry that is being looked up */
     uint32_t lender_homes;
@@ -198,11 +205,20 @@ static void on_project_app(void *arg, const void *row)
                         *task = r->job->task;
     bool is_sibling =
         strrchr(app->id, '/') - app->id == strrchr(task->id, '/') - task->id;
+    bool is_lender = plug_borrows_from(task, app->id, NULL);
     /* A stopped service may have been left behind with an old image. */
-    if (is_sibling && plug_is_compose_service(app) && app->instances > 0 &&
-        texts_equal(app->image, task->image) &&
-        (r->service_id == NULL || plug_borrows_from(task, app->id, NULL))) {
-        mu_text_set(&r->service_id, app->id);
+    if (!is_sibling || !plug_is_compose_service(app) ||
+        !texts_equal(app->image, task->image) ||
+        (!is_lender && (app->instances == 0 || r->service.is_lender))) {
+        return;
+    }
+    const char *digest = plug_image_at(app, 0).digest;
+    if (is_lender || r->service.app == NULL) {
+        mu_app_unref(r->service.app);
+        r->service =
+            (struct image_source){.app = mu_app_ref(app), .is_lender = is_lender};
+    } else if (!texts_equal(digest, plug_image_at(r->service.app, 0).digest)) {
+        r->service.is_ambiguous = true;
     }
 }
 
@@ -220,10 +236,10 @@ static bool follow_service_image(struct resolution *r)
         strchr(task->image, '@') != NULL) {
         return true;
     }
-    /* Deployers choose that digest, so it must not run with access to the host. */
+    /* Deployers choose that digest, so it must not run with access to the host. Without
+     * `host`, this viewer sees no approvals. */
     MU_AUTO_BUF(why, 4096);
-    const struct plug_viewer v = {
-        .host = r->cache->host, .core = r->core, .is_process = true};
+    const struct plug_viewer v = {.core = r->core, .is_process = true};
     if (plug_verdict(
             &(struct plug_case){.v = &v, .id = task->id, .is_job = true, .why = &why},
             task) != 0) {
@@ -232,10 +248,10 @@ static bool follow_service_image(struct resolution *r)
     mu_auto_free char *project =
         mu_xstrndup(task->id, (size_t)(strrchr(task->id, '/') - task->id));
     if (project[0] == '\0' || !look_up(r, MU_Q_APPS_BELOW, project, on_project_app) ||
-        r->service_id == NULL) {
+        r->service.app == NULL || r->service.is_ambiguous) {
         return r->out->waits_for == NULL;
     }
-    mu_auto_free char *key = mu_xasprintf(PLUG_VERSION_GOOD "%s", r->service_id);
+    mu_auto_free char *key = mu_xasprintf(PLUG_VERSION_GOOD "%s", r->service.app->id);
     return look_up(r, MU_Q_APP_VERSIONS, key, on_service_version);
 }
 
@@ -478,5 +494,5 @@ void resolve_launch(const struct mu_core *core,
     mu_app_unref(r.changed);
     mu_app_unref(r.model);
     free(r.home_id);
-    free(r.service_id);
+    mu_app_unref(r.service.app);
 }

@@ -232,11 +232,12 @@ static void a_pulled_image_that_already_had_another_tag_is_not_removed(void **st
     struct fixture *x = *state;
     begin(x, always_short);
     dkr_image_gc_on_pulled(x->in.image_gc, "a:1", true);
+    dkr_image_gc_on_pulled(x->in.image_gc, "a@1", true);
     assert_int_equal(fake_pending(&x->host), 0); /* a cancelled pull gets time to end */
     fake_advance(&x->host, 10000);
-    fake_answer(fake_take(&x->host, "GET " V "/images/a:1/json"), 404, "{}");
+    fake_answer(fake_take(&x->host, "GET " V "/images/a@1/json"), 404, "{}");
     fake_advance(&x->host, 10000);
-    fake_answer(fake_take(&x->host, "GET " V "/images/a:1/json"), 200,
+    fake_answer(fake_take(&x->host, "GET " V "/images/a@1/json"), 200,
                 "{\"Id\":\"sha256:a\",\"RepoTags\":[\"a:1\",\"mine:1\"]}");
     fake_advance(&x->host, 10 * MINUTE_MS);
     assert_int_equal(fake_pending(&x->host), 0);

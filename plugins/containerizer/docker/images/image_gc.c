@@ -529,7 +529,8 @@ void dkr_image_gc_on_pulled(void *arg, const char *ref, bool is_cancelled)
     struct dkr_image_gc *gc = arg;
     if (!is_cancelled) {
         look_up_arrival(gc, ref);
-    } else if (!gc->in->is_stopping) {
+    } else if (!gc->in->is_stopping && strchr(ref, '@') != NULL) {
+        /* Under a tag, somebody could load their only copy of an image meanwhile. */
         unsigned *looks_left = PLUG_NEW(unsigned);
         *looks_left = CANCELLED_LOOKS;
         free(mu_map_put(&gc->cancelled, ref, looks_left));
