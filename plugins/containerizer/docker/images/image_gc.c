@@ -9,7 +9,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/map.h"
 #include "codec_images.h"
 #include "container/container.h"
 #include "containers/images/codec_gc_config.h"
@@ -19,6 +18,7 @@
 #include "kit/alloc.h"
 #include "kit/files.h"
 #include "kit/jobs.h"
+#include "kit/list.h"
 #include "pulled.h"
 #include "text.h"
 
@@ -160,6 +160,13 @@ static void pulled_file_release(struct dkr_pulled_file *f)
     *f = (struct dkr_pulled_file){0};
 }
 
+/* Its image may still appear. */
+struct cancelled_pull {
+    struct cancelled_pull *next;
+    char *ref;
+    unsigned looks_left;
+};
+
 struct dkr_image_gc {
     struct dkr_instance *in;
     struct plug_gc_config config;
@@ -168,7 +175,7 @@ struct dkr_image_gc {
     bool knows_storage;
     char *measured_dir; /* for the log */
     struct mu_timer *timer;
-    struct mu_map cancelled; /* the name of a cancelled pull -> looks left (unsigned) */
+    struct cancelled_pull *cancelled;
     struct mu_timer *cancelled_timer;
     bool is_busy; /* a round is under way */
     /* The disk was short of space at the last measurement. */
@@ -457,6 +464,23 @@ struct arrival {
     char *ref;
 };
 
+static void forget_cancelled(struct dkr_image_gc *gc, struct cancelled_pull *pull)
+{
+    PLUG_UNLINK(&gc->cancelled, pull);
+    free(pull->ref);
+    free(pull);
+}
+
+static void stop_looking_for(struct dkr_image_gc *gc, const char *ref)
+{
+    for (struct cancelled_pull *pull = gc->cancelled; pull != NULL; pull = pull->next) {
+        if (dkr_equal(pull->ref, ref)) {
+            forget_cancelled(gc, pull);
+            return;
+        }
+    }
+}
+
 static void on_arrived(void *arg, const struct dkr_reply *reply)
 {
     struct arrival *a = arg;
@@ -466,7 +490,7 @@ static void on_arrived(void *arg, const struct dkr_reply *reply)
     struct mu_error err;
     if (reply->outcome == DKR_OK &&
         dkr_decode_image(reply->body, reply->len, &seen, &err) == 0) {
-        free(mu_map_remove(&gc->cancelled, a->ref));
+        stop_looking_for(gc, a->ref);
         if (dkr_pulled_note(&gc->file.list, &seen, a->ref, host->wall_ms(host))) {
             pulled_file_save(&gc->file);
             watch(gc);
@@ -504,7 +528,7 @@ static void on_cancelled_due(void *arg);
 static void watch_cancelled(struct dkr_image_gc *gc)
 {
     const struct mu_host *host = gc->in->host;
-    if (gc->cancelled.count > 0 && gc->cancelled_timer == NULL) {
+    if (gc->cancelled != NULL && gc->cancelled_timer == NULL) {
         gc->cancelled_timer =
             host->timer_start(host, CANCELLED_PULL_MS, on_cancelled_due, gc);
     }
@@ -514,11 +538,11 @@ static void on_cancelled_due(void *arg)
 {
     struct dkr_image_gc *gc = arg;
     gc->cancelled_timer = NULL;
-    mu_map_foreach_safe (e, &gc->cancelled) {
-        unsigned *looks_left = e->value;
-        look_up_arrival(gc, e->key);
-        if (--*looks_left == 0) {
-            free(mu_map_remove(&gc->cancelled, e->key));
+    for (struct cancelled_pull *pull = gc->cancelled, *next; pull != NULL; pull = next) {
+        next = pull->next;
+        look_up_arrival(gc, pull->ref);
+        if (--pull->looks_left == 0) {
+            forget_cancelled(gc, pull);
         }
     }
     watch_cancelled(gc);
@@ -531,9 +555,10 @@ void dkr_image_gc_on_pulled(void *arg, const char *ref, bool is_cancelled)
         look_up_arrival(gc, ref);
     } else if (!gc->in->is_stopping && strchr(ref, '@') != NULL) {
         /* Under a tag, somebody could load their only copy of an image meanwhile. */
-        unsigned *looks_left = PLUG_NEW(unsigned);
-        *looks_left = CANCELLED_LOOKS;
-        free(mu_map_put(&gc->cancelled, ref, looks_left));
+        stop_looking_for(gc, ref);
+        struct cancelled_pull *pull = plug_alloc(sizeof(*pull));
+        *pull = (struct cancelled_pull){gc->cancelled, plug_strdup(ref), CANCELLED_LOOKS};
+        gc->cancelled = pull;
         watch_cancelled(gc);
     }
 }
@@ -585,10 +610,9 @@ void dkr_image_gc_destroy(struct dkr_image_gc *gc)
         pulled_file_release(&gc->file);
         dkr_stock_release(&gc->stock);
         release_storage(gc);
-        mu_map_foreach (e, &gc->cancelled) {
-            free(e->value);
+        while (gc->cancelled != NULL) {
+            forget_cancelled(gc, gc->cancelled);
         }
-        mu_map_release(&gc->cancelled);
         free(gc->measured_dir);
         free(gc);
     }
