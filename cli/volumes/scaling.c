@@ -123,7 +123,11 @@ int cli_scaling_check_service(struct cli_session *s, const char *id, const json_
     if (wanted_instances(change) <= 1 || cli_skips_guard(&s->args, GUARD_DATA_LOSS)) {
         return CLI_DONE;
     }
-    json_auto_t *app = peek_at_app(s, id);
+    json_auto_t *app = NULL;
+    int status = cli_view_app(s, id, &app);
+    if (status != CLI_DONE) {
+        return status;
+    }
     const json_t *present = json_object_get(app, "definition");
     if (cli_number(app, "instances") > 1 || has_role_check(present, change) ||
         !has_data_to_split(present)) {
