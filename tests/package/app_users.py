@@ -17,7 +17,7 @@ def exchange(connection, method, path, body=None, content_type="text/plain"):
 
 
 class Users(Crowd):
-    HANG_SECONDS = 60  # a gateway needs five waiting requests to see a hang
+    IS_QUIET = True
     KINDS, UPLOADS = (), ""
 
     def pause(self):

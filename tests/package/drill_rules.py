@@ -5,7 +5,10 @@ import ipaddress
 import itertools
 import re
 
-NOTICE_FAILURES, NOTICE_SECONDS = 10, 12.5  # Muster takes fewer failures for chance
+NOTICE_SECONDS = 15
+# The next limits are for a quiet site.
+HANG_SECONDS = 60  # a gateway needs five waiting requests to see a hang
+NOTICE_FAILURES, QUIET_NOTICE_SECONDS = 10, 12.5  # Muster takes fewer failures for chance
 NEW_LEADER_SECONDS = 10  # it knows no failed request until the hosts have reported twice
 RECOVERED_ORDERS, PATIENCE_SECONDS = 40, 10
 # `answer` is that of `muster status --json`, or None if the command has failed.
@@ -63,11 +66,13 @@ def split_at_new_instance(failures):
     return failures[:cut], failures[cut:]
 
 
-def outages(orders, hang_seconds):
-    """For each series of failures, the time of its tenth, and the beginning of its last order."""
-    series = (list(run) for is_good, run in itertools.groupby(sorted(orders, key=lambda order: order.begin), lambda order: order.status == 200) if not is_good)
-    series = [part for run in series for part in split_at_new_instance(run)]
-    return [(sorted(min(order.end, order.begin + hang_seconds) for order in run)[NOTICE_FAILURES - 1], run[-1].begin) for run in series if len(run) >= NOTICE_FAILURES]
+def outages(orders, is_quiet):
+    """For each series of failures, when it begins to count, and the beginning of its last order. At a quiet site, it counts from its tenth failure."""
+    series = [list(run) for is_good, run in itertools.groupby(sorted(orders, key=lambda order: order.begin), lambda order: order.status == 200) if not is_good]
+    if not is_quiet:
+        return [(run[0].begin, run[-1].begin) for run in series]
+    series = [part for run in series for part in split_at_new_instance(run) if len(part) >= NOTICE_FAILURES]
+    return [(sorted(min(order.end, order.begin + HANG_SECONDS) for order in run)[NOTICE_FAILURES - 1], run[-1].begin) for run in series]
 
 
 def has_recovered(orders, open_numbers, since):
@@ -106,14 +111,14 @@ def fault_of_status(status, causes, is_whole_site):
     return None
 
 
-def judge_statuses(orders, statuses, causes, between, hang_seconds=0):
+def judge_statuses(orders, statuses, causes, between, is_quiet=False):
     """Rule 2, for the whole site and for the visitors of each gateway. between(begin, end) counts the seconds. One wrong status may be a race, so it takes two in a row."""
     gateways = sorted({order.gateway for order in orders if order.gateway})
-    led = [status for status in statuses if "leader" in (status.answer or {})]
+    led = [status for status in statuses if is_quiet and "leader" in (status.answer or {})]
     elections = [second.begin for first, second in itertools.pairwise(led) if first.answer["leader"] != second.answer["leader"]]
     for gateway in None, *gateways:
-        for begin, end in outages([order for order in orders if gateway in (None, order.gateway)], hang_seconds):
-            during = [status for status in statuses if status.end <= end and between(begin, status.begin) >= NOTICE_SECONDS
+        for begin, end in outages([order for order in orders if gateway in (None, order.gateway)], is_quiet):
+            during = [status for status in statuses if status.end <= end and between(begin, status.begin) >= (QUIET_NOTICE_SECONDS if is_quiet else NOTICE_SECONDS)
                       and not any(0 <= between(election, status.end) < NEW_LEADER_SECONDS for election in elections)]
             for first, second in itertools.pairwise(during):
                 fault = fault_of_status(first, causes, not gateway) and fault_of_status(second, causes, not gateway)

@@ -53,7 +53,7 @@ def start_clocks():
 class Crowd(Customers):
     """New customers come at a fixed rate, however long the others wait."""
 
-    HANG_SECONDS = 0  # until a hanging order counts as failed, for rule 2
+    IS_QUIET = False  # for rule 2
 
     def __init__(self, root_certificate):
         super().__init__(root_certificate)

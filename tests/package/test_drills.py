@@ -73,18 +73,21 @@ class Statuses(unittest.TestCase):
         return "".join(text.splitlines()[0] for text in rules.judge_statuses(placed, statuses, [rules.Cause(0, "host2")], clock.between))
 
     def test_a_long_outage_must_be_named_with_its_cause(self):
-        failing = orders(range(10, 42), 503)
+        failing = orders(range(10, 35), 503)
         self.assertEqual(self.judge(failing, []), "the site fails, and the status does not say so")
         self.assertEqual(self.judge(failing, ["/shop/web is down"]), "the site fails, and the status does not name the cause")
         self.assertEqual(self.judge(failing, ["/shop/db is down, because host2 does not respond"]), "")
-        self.assertEqual(self.judge(orders(range(10, 30), 503), []), "")
+        self.assertEqual(self.judge(orders(range(10, 24), 503), []), "")
+
+    def test_at_a_quiet_site_an_outage_counts_from_its_tenth_failure(self):
+        self.assertEqual(rules.outages(orders(range(20), 503) + orders(range(20, 25), 500), True), [(9.1, 19)])
 
     def test_one_gateway_counts_too(self):
         placed = orders(range(0, 40, 2)) + orders(range(1, 40, 2), 503, gateways=["host2"])
         self.assertEqual(self.judge(placed, []), "the gateway of host2 fails, and the status does not say so")
 
     def test_a_busy_machine_gets_more_time_but_not_all(self):
-        self.assertEqual(self.judge(orders(range(10, 42), 503), [], slowness=3), "")
+        self.assertEqual(self.judge(orders(range(10, 35), 503), [], slowness=3), "")
         self.assertNotEqual(self.judge(orders(range(10, 90), 503), [], slowness=30), "")
 
     def test_a_memory_is_no_problem_until_its_time_is_over(self):
