@@ -118,10 +118,42 @@ refuse_release(struct cli_session *s, const struct cli_stack *stack, const json_
     return CLI_FAILED;
 }
 
+/* Returns whether the release gives a service a second replica without its data. */
+static bool warn_of_split_data(struct cli_session *s,
+                               const struct cli_stack *stack,
+                               const json_t *diff)
+{
+    bool splits = false;
+    const char *id;
+    const json_t *path;
+    json_object_foreach (stack->split_paths, id, path) {
+        const json_t *row = cli_find(json_object_get(diff, "apps"), "id", id);
+        const json_t *change =
+            cli_find(json_object_get(row, "changes"), "member", "instances");
+        if (change != NULL && cli_number(change, "before") <= 1) {
+            cli_hint(s,
+                     "Warning: A second replica of %s would get half of the clients, but "
+                     "an empty volume at %s.",
+                     id, json_string_value(path));
+            splits = true;
+        }
+    }
+    return splits;
+}
+
 int cli_losses_check(struct cli_session *s,
                      const struct cli_stack *stack,
                      const json_t *diff)
 {
+    bool may_stop = strcmp(s->command->name, "apply") == 0;
+    if (warn_of_split_data(s, stack, diff) && may_stop &&
+        !cli_skips_guard(&s->args, GUARD_DATA_LOSS)) {
+        cli_error(s,
+                  "Nothing is changed, because the replicas would have different data.");
+        cli_hint(s, "If that is intended, set 'shared: false' for the path under "
+                    "'x-muster.mounts', or add --allow-data-loss.");
+        return CLI_FAILED;
+    }
     cli_scaling_warn_diff(s, diff);
     warn_of_empty_volumes(s, stack);
     json_auto_t *hazards = json_array();
@@ -148,6 +180,5 @@ int cli_losses_check(struct cli_session *s,
     }
     /* The leader would refuse too, but only after secrets, files and jobs have changed.
      */
-    bool may_stop = strcmp(s->command->name, "apply") == 0;
     return obstacle != NULL && may_stop ? refuse_release(s, stack, obstacle) : CLI_DONE;
 }

@@ -140,6 +140,27 @@ static bool is_for_replicas(const struct cmp_apps *all,
            !cmp_must_spread(a);
 }
 
+static size_t count_homes(const struct cmp_apps *all, const char *id, const char *volume)
+{
+    size_t i, count = 0;
+    const json_t *row;
+    json_array_foreach (all->cluster->volumes, i, row) {
+        count += cmp_is_home_of(row, id) && cli_is(row, "path", volume);
+    }
+    return count;
+}
+
+static bool has_primary(const struct cmp_app *a)
+{
+    CMP_EACH(entry, cmp_get(a->service, "x-muster.expose"))
+    {
+        if (cmp_get(entry, "roleCheck") != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Leaves `owner` NULL if the store goes to a holder. */
 static void choose_owner(struct cmp_apps *all, struct cmp_store *store)
 {
@@ -198,6 +219,10 @@ static void choose_owner(struct cmp_apps *all, struct cmp_store *store)
                   store->shown, owner->service->key);
     } else if (cmp_text(store->at, "source", "")[0] != '\0' &&
                store->separated_at == NULL) {
+        if (count_homes(all, owner->id, store->name) == 1 && !has_primary(owner)) {
+            cmp_json_set(all->out->split_paths, owner->id,
+                         json_string(cmp_text(store->at, "target", "")));
+        }
         cmp_warn(all->r, store->at,
                  "Each instance of '%s' gets its own volume '%s'. They share no files, "
                  "unless a new volume has 'x-muster: {mounts: {%s: {shared: true}}}'.",

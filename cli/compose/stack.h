@@ -82,7 +82,9 @@ struct cli_stack {
     struct cli_scans *scans; /* owned; see cli/volumes/scan.h */
     json_t *holder_hosts;    /* a new holder's id -> the host that must get its volumes */
     json_t *temporary_paths; /* an app's id -> the paths whose data may end with a task */
-    json_t *fresh_volumes;   /* Docker Compose's name of a new volume -> Muster's name */
+    /* A service's id -> the path of existing data that further replicas would not get. */
+    json_t *split_paths;
+    json_t *fresh_volumes; /* Docker Compose's name of a new volume -> Muster's name */
 
     json_t *kept_defaults; /* a service's id -> the list of its old defaults */
     json_t *corrections;   /* [{"id", "text", "member"}], for cli/apply/corrected.h */

@@ -6,6 +6,7 @@
 
 #include "apps/applying/writers.h"
 #include "apps/backups/pins.h"
+#include "apps/compose_service.h"
 #include "base/alloc.h"
 #include "cli/compose/carried.h"
 #include "cli/compose/copies.h"
@@ -67,7 +68,7 @@ static bool is_unnamed(const struct cmp_node *entry)
 const char *
 cmp_anonymous_volume_name(struct cmp_run *r, const char *service, const char *path)
 {
-    return cmp_store_name(r, "at",
+    return cmp_store_name(r, PLUG_ANONYMOUS_VOLUME,
                           mu_arena_printf(&r->arena, "%s:%s", service,
                                           path[0] == '/' ? cmp_absolute(r, path) : path));
 }

@@ -17,7 +17,6 @@
 #include "cli/verbs/states.h"
 #include "cli/volumes/backups.h"
 #include "cli/volumes/operations.h"
-#include "cli/volumes/scaling.h"
 
 /* Replace the user's arguments with those of the other command. `second` may be NULL. */
 static void set_alias_words(struct verb *v, const char *first, const char *second)
@@ -137,19 +136,12 @@ int verb_scale(struct verb *v)
     for (size_t i = 0; status == CLI_DONE && i < v->s->args.words.count; i++) {
         status = parse_replicas(v, project, v->s->args.words.v[i], wanted);
     }
-    const char *id;
-    const json_t *count;
-    json_object_foreach (wanted, id, count) {
-        if (status == CLI_DONE) {
-            json_auto_t *change =
-                json_pack("{ss}", "instances", json_string_value(count));
-            status = cli_scaling_check_service(v->s, id, change);
-        }
-    }
     /* `up -d` exits while its release still locks the services. */
     if (status == CLI_DONE && !cli_skips_guard(&v->s->args, GUARD_DEPLOYMENTS)) {
         status = cli_project_await_release(v->s, v->group);
     }
+    const char *id;
+    const json_t *count;
     json_object_foreach (wanted, id, count) {
         if (status == CLI_DONE) {
             set_alias_words(v, id, json_string_value(count));

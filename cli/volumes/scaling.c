@@ -3,15 +3,11 @@
 
 #include <string.h>
 
-#include "apps/backups/pins.h"
 #include "base/alloc.h"
 #include "base/parse.h"
 #include "cli/connection/addresses.h"
 #include "cli/connection/api.h"
-#include "cli/connection/views.h"
-#include "cli/exit_status.h"
 #include "cli/fields.h"
-#include "cli/guards.h"
 #include "cli/session.h"
 
 /* The master also takes the number as a text. */
@@ -101,44 +97,6 @@ void cli_scaling_warn(struct cli_session *s, const char *id, const json_t *chang
         has_idle
             ? " An instance that was scaled down earlier gets its own old volumes again."
             : "");
-}
-
-static bool has_data_to_split(const json_t *definition)
-{
-    size_t i;
-    const json_t *volume, *container = json_object_get(definition, "container");
-    json_array_foreach (json_object_get(container, "volumes"), i, volume) {
-        const char *name = cli_text(volume, "containerPath");
-        /* Under Docker Compose too, each replica has its own anonymous volumes. */
-        if (json_object_get(volume, "persistent") != NULL && !plug_is_pin_name(name) &&
-            strncmp(name, "at-", strlen("at-")) != 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-int cli_scaling_check_service(struct cli_session *s, const char *id, const json_t *change)
-{
-    if (wanted_instances(change) <= 1 || cli_skips_guard(&s->args, GUARD_DATA_LOSS)) {
-        return CLI_DONE;
-    }
-    json_auto_t *app = NULL;
-    int status = cli_view_app(s, id, &app);
-    if (status != CLI_DONE) {
-        return status;
-    }
-    const json_t *present = json_object_get(app, "definition");
-    if (cli_number(app, "instances") > 1 || has_role_check(present, change) ||
-        !has_data_to_split(present)) {
-        return CLI_DONE;
-    }
-    cli_error(s,
-              "Nothing is changed, because a second replica of %s would get half of the "
-              "clients, but not the data of the first.",
-              id);
-    cli_hint(s, "If each replica is meant to have its own data, add --allow-data-loss.");
-    return CLI_FAILED;
 }
 
 void cli_scaling_warn_all(struct cli_session *s, const json_t *definitions)

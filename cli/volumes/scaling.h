@@ -11,11 +11,6 @@ struct cli_session;
 
 /* `change` is the app's next definition, or a part of it. */
 void cli_scaling_warn(struct cli_session *s, const char *id, const json_t *change);
-/* Return an exit status. Refuse a second replica of a Compose service, if that would get
- * an empty copy of data that replicas share under Docker Compose. */
-int cli_scaling_check_service(struct cli_session *s,
-                              const char *id,
-                              const json_t *change);
 /* Like cli_scaling_warn(), for an array of whole definitions. */
 void cli_scaling_warn_all(struct cli_session *s, const json_t *definitions);
 /* The same for the answer to the dry run of `muster apply`. */

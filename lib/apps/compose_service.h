@@ -8,6 +8,9 @@
 
 #include <muster/app.h>
 
+/* The name of a service's anonymous volume begins with this word and a hyphen. */
+#define PLUG_ANONYMOUS_VOLUME "at"
+
 /* Every released CLI gives each service this label, in both network forms. */
 static inline bool plug_has_compose_label(const struct mu_pairs *labels)
 {

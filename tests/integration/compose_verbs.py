@@ -376,11 +376,9 @@ def a_service_with_uploads_survives_a_fresh_clone_and_down_volumes():
             p("down", "--volumes")
             p("pull")
             check(deployed() == ["third", "cat"], "a pull counts while the service is removed")
-            p.change(db=service(volumes=["./db:/db"]), cache=service(volumes=["/cache"]))
+            p.change(cache=service(volumes=["/cache"]))
             p("up", "-d")
-            check("not the data of the first" in p("scale", "cache=2", "db=2", status=1).stderr and len(p.ids("cache", "db")) == 2, "scaling does not split a bind mount")
             p("scale", "cache=2")  # waits for the release of `up -d`
-            p("scale", "-d", "--allow-data-loss", "db=2")
 
 
 def lines_have_the_times_at_which_they_were_written():

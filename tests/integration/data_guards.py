@@ -163,6 +163,24 @@ def a_second_writer_needs_the_file_or_force():
                 check(len(C.running(f"{p.name}/db")) == 2 and C.running(f"{p.name}/postgres"), "the sharing that the user has asked for runs")
 
 
+def a_second_replica_does_not_split_the_data():
+    with Project("split", "deployer") as p:
+        def write(**more):
+            p.write({"db": {"volumes": ["data:/data"], **more}, "files": {"volumes": ["./files:/files"]}, "cache": {"volumes": ["/cache"]}}, volumes={"data": {}})
+        write()
+        p.up()
+        p.refuses("an empty volume at /data", [*changes_of_instances(p, "db", 2), ("compose -p @ up -d --scale db=2", None),
+                                               ("compose -p @ scale db=2 --allow-shared-data", None)])
+        p.refuses("an empty volume at /files", [("compose -p @ scale files=2", None)])
+        write(scale=2)
+        p.refuses("an empty volume at /data", [("compose -p @ up -d", None)])
+        p.do("compose -p @ up -d --no-deps cache")
+        write(scale=2, **{"x-muster": {**SERVICE["x-muster"], "mounts": {"/data": {"shared": False}}}})
+        for way in "up -d", "scale cache=2", "scale files=2 --allow-data-loss", "scale files=1", "scale files=2":
+            p.do(f"compose -p @ {way}")
+        check([len(tasks) for _, tasks in p.state().values()] == [2, 2, 2], "the replicas that the user has asked for run", p.state())
+
+
 def the_bridge_form_does_not_drop_a_volume():
     for who in USERS:
         with Project("form", who) as p:
@@ -192,7 +210,7 @@ if __name__ == "__main__":
             wait(lambda: C.get("/muster/network")["is_ready"], "the private network is ready")
             TOKENS.update(admin=people_kit.token(C.api, "admin", "admin"), deployer=people_kit.token(C.api, "deployer", "deployer", apps="/shop"))
             try:
-                cluster.main(anonymous_volumes_are_not_destroyed, a_second_writer_needs_the_file_or_force,
+                cluster.main(anonymous_volumes_are_not_destroyed, a_second_writer_needs_the_file_or_force, a_second_replica_does_not_split_the_data,
                              *cluster.if_long(the_bridge_form_does_not_drop_a_volume, other_apps_get_only_warnings, a_released_client_keeps_its_temporary_volumes))
             except SystemExit as end:
                 if end.code:  # the cluster then prints its log

@@ -9,9 +9,11 @@
 #include "apps/mounts/mounts.h"
 #include "base/alloc.h"
 #include "machine/deployments/changes.h"
+#include "machine/homes/homes.h"
 #include "machine/machine.h"
 #include "machine/states.h"
 #include "machine/tasks/tasks.h"
+#include "services/traffic/role_check.h"
 
 /* A service may own a volume that only other services mount. */
 static bool is_written_data(const struct plug_mount *m)
@@ -110,17 +112,69 @@ static void find_second_instance(const struct sched_app *a,
     }
 }
 
+/* Under Docker Compose, replicas share all volumes except the anonymous ones. */
+static bool is_split_by_scaling(const struct plug_mount *m)
+{
+    const char *anonymous = PLUG_ANONYMOUS_VOLUME "-";
+    return m->kind == PLUG_MOUNT_DATA && is_written_data(m) && !m->is_shared &&
+           strncmp(m->source, anonymous, strlen(anonymous)) != 0;
+}
+
+static void
+find_split_data(const struct sched_app *a, const struct mu_app *next, struct hazards *out)
+{
+    /* With a role check, the instances replicate, and clients reach only the primary. */
+    if (!plug_is_compose_service(next) || plug_has_role_check(next)) {
+        return;
+    }
+    PLUG_AUTO_MOUNTS mounts = plug_mounts_of(next);
+    for (size_t i = 0; i < mounts.count; i++) {
+        const struct plug_mount *m = &mounts.v[i];
+        if (!is_split_by_scaling(m) || !mounts_for_writing(a->def, m) ||
+            (a->def->instances == 0 && had_several_writers(a, m))) {
+            continue;
+        }
+        mu_auto_free char *text =
+            mu_xasprintf("A second replica of %s would get half of the clients, but an "
+                         "empty volume at %s.",
+                         a->id, m->target);
+        hazards_add(out, &(struct mu_hazard){.kind = MU_HAZARD_UNMOUNTED_VOLUME,
+                                             .needs_force = true,
+                                             .app_id = a->id,
+                                             .path = m->target,
+                                             .text = text});
+        return;
+    }
+}
+
+static bool has_one_home(const struct scheduler *s, const char *id)
+{
+    size_t count = 0;
+    for (const struct sched_home *h = homes_first(s, id); h != NULL;
+         h = homes_next(s, h)) {
+        count += h->state != HOME_GIVEN_UP;
+    }
+    return count == 1;
+}
+
 void writers_find_instances(const struct scheduler *s, struct proposal *p)
 {
     /* A file that states its replicas needs no warning, either. */
-    if ((p->command->accepted_hazards & MU_HAZARD_SECOND_INSTANCE) != 0) {
-        return;
-    }
+    bool may_share = (p->command->accepted_hazards & MU_HAZARD_SECOND_INSTANCE) != 0;
     for (size_t i = 0; i < p->deployment->change_count; i++) {
         const struct scheduler_change *c = &p->deployment->changes[i];
-        if (c->from != NULL && c->to != NULL && c->to->instances > 1 &&
-            !c->to->every_host) {
+        if (c->from == NULL || c->to == NULL || c->to->instances <= 1 ||
+            c->to->every_host) {
+            continue;
+        }
+        if (!may_share) {
             find_second_instance(app_get(s, c->app_id), c->to, &p->hazards);
+        }
+        /* Only the CLI knows whether a file asks for separate volumes (losses.c there).
+         */
+        if (!is_declared(p, c->app_id) && c->from->instances <= 1 &&
+            has_one_home(s, c->app_id)) {
+            find_split_data(app_get(s, c->app_id), c->to, &p->hazards);
         }
     }
 }
