@@ -23,7 +23,7 @@ OF_TASKS = f"""
     /muster/versions/large /muster/deployments/DEPLOYMENT /muster/history /muster/nodes /muster/nodes/NODE
     /muster/tasks /muster/tasks?app=/large&offset=10000 /muster/tasks?node=NODE&ended=true /muster/tasks/TASK /muster/tasks/NAME
     /muster/tasks/TASK/usage /muster/tasks/NAME/usage /muster/frameworks /muster/frameworks/FRAMEWORK /muster/roles /muster/volumes /muster/orphans
-    /muster/rebalance /muster/secrets /muster/backup /muster/backup/ready
+    /muster/quotas /muster/rebalance /muster/secrets /muster/backup /muster/backup/ready
     /muster/traefik /muster/traefik?name=second /muster/services?view=problems /muster/services?view=brief /muster/services /muster/services?app=/service
     /muster/network /muster/network/why?from=/large&to=/service /muster/network/shared?name=proxy&group=/web /muster/schema /muster/openapi.json
     /metrics/prometheus / /ui /ui/apps /ui/socket
