@@ -27,16 +27,22 @@ def what_does_not_work(scene, _):
     return []
 
 
-def read_back(site, numbers):
-    """The orders that the application has. Its queue keeps the order of jobs, so all are done when the last one is."""
+def last_queued(jobs):
+    """The jobs that may be at the end of the queue. Requests overlap, so their numbers do not tell."""
+    latest = max((job.begin for job in jobs), default=0)
+    return {job.number for job in jobs if job.end >= latest}
+
+
+def read_back(site, orders):
+    """The numbers of the orders that the application has. Its queue keeps the order of jobs, so all are done when the last ones are."""
     def complaints():
         found[:] = [users.read_rows()]
-        if found[0] is None or not set(last_job) <= found[0]:
+        if found[0] is None or not last_jobs <= found[0]:
             return "the posts are not listed" if found[0] is None else "the worker does not finish the jobs"
         found.append(users.read_uploads([number for number in numbers if users.kind_of(number) == "upload"]))
         return found[1] is None and "the uploads are not served"
-    users, found = site.customers, []
-    last_job = sorted(number for number in numbers if users.kind_of(number) == "job")[-1:]
+    users, numbers, found = site.customers, {order.number for order in orders}, []
+    last_jobs = last_queued([order for order in orders if users.kind_of(order.number) == "job"])
     if text := site.until(complaints, RETURN_SECONDS):
         raise Stuck(text)
     return numbers & set().union(*found)
@@ -56,7 +62,7 @@ def check_data(scene):
     site, users = scene.site, scene.site.customers
     orders = [order for order in users.acknowledged() if order.number not in site.given_up]
     numbers = {order.number for order in orders}
-    stored = read_back(site, numbers)
+    stored = read_back(site, orders)
     lost = {order.number for order in orders if order.number not in stored and not may_be_lost(scene, order)}
     for kind in set(map(users.kind_of, lost)):
         scene.find(1, f"acknowledged {kind}s are lost\n{spans(number for number in lost if users.kind_of(number) == kind)}")
