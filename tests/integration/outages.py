@@ -122,6 +122,29 @@ def a_site_that_hangs_is_down():
         wait(is_named, "the status names the site long before the requests time out", 90, every=0.5)
 
 
+def a_site_is_down_until_its_replacement_is_healthy():
+    with shop(DB) as (c, _, _):
+        def is_down():
+            for _ in range(10):
+                visit(c)
+            return re.search("/shop/web .* is down", problems(c))
+
+        def replace():
+            old = c.running("shop/web")[0]["id"]
+            c.accepted("DELETE", f"/v2/apps/shop/web/tasks/{old}")
+            wait(lambda: visit(c) and [task["id"] for task in c.running("shop/web")] not in ([], [old]), "the replacement runs")
+        sick = c.dir / "sick"
+        c.accepted("PUT", "/v2/apps/shop/web", {"cmd": FAILS.replace("500", "200"), "healthChecks": [{**DB["healthChecks"][0], "command": {"value": f"test ! -e {sick}"}}]})
+        c.wait_quiet()
+        sick.touch()
+        replace()
+        wait(is_down, "the status reports the outage", 120)
+        replace()
+        check(is_down(), "the start of another instance does not hide the outage", problems(c))
+        sick.unlink()
+        wait(lambda: not is_down(), "the outage ends")
+
+
 def the_example_of_the_manual_pages_for_a_half_dead_site():
     with shop(DB, []) as (c, user, _), Webhook() as pagerduty:
         c.accepted("PUT", "/v2/apps/shop/web", {"cmd": FAILS.replace("return 500;", "location /order { return 500; } location / { return 200; }")})
@@ -222,4 +245,5 @@ def the_commands_of_the_status_bring_the_data_back():
 if __name__ == "__main__":
     cluster.main(a_silent_host_is_told_by_its_effect, a_stalled_gateway_is_an_outage_but_is_not_removed, a_failing_instance_is_ejected_and_named,
                  *cluster.if_long(the_example_of_the_manual_pages_for_a_half_dead_site, a_tcp_port_that_refuses_is_down, a_site_that_hangs_is_down,
+                                  a_site_is_down_until_its_replacement_is_healthy,
                                   the_commands_of_the_status_bring_the_data_back, a_given_pending_time_holds_and_a_new_leader_misses_the_gateway))

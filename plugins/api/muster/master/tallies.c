@@ -141,8 +141,7 @@ static const struct mst_tally *
 refusals_of(struct mst_tallies *t, const struct mst_app_facts *f, int64_t kind)
 {
     const struct mst_tally *refused = tally_of(t, f->row->app, kind);
-    if (refused == NULL || f->crowd == NULL ||
-        f->row->running <= f->row->unhealthy + f->crowd->closed.count ||
+    if (refused == NULL || f->crowd == NULL || f->crowd->serving == 0 ||
         f->symptoms.counts[MST_CRASHING] > 0) {
         return refused;
     }

@@ -42,6 +42,18 @@ const char *mst_first_check(const struct mu_app_task_row *t)
                                                                          : NULL;
 }
 
+bool mst_may_serve(const struct mu_app_task_row *t)
+{
+    for (size_t i = 0; t->app != NULL && i < t->app->checks.count; i++) {
+        bool has_passed = i < t->check_count &&
+                          (t->checks[i].is_good || plug_check_is_left_out(&t->checks[i]));
+        if (t->app->checks.v[i].purpose == MU_CHECK_HEALTH && !has_passed) {
+            return false;
+        }
+    }
+    return t->closed_port == 0 && (!t->has_healthy || t->healthy);
+}
+
 const char *mst_start_activity(const struct mu_app_task_row *t)
 {
     return t->wait == MU_WAIT_ACTIVITY ? t->waiting_for : NULL;

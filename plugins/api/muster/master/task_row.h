@@ -40,6 +40,8 @@ const char *mst_failed_check(const struct mu_app_task_row *t);
 /* If the task waits for its first health check, return the text that says when this check
  * runs. Otherwise return NULL. */
 const char *mst_first_check(const struct mu_app_task_row *t);
+/* Has a running task opened its ports and passed its latest health checks? */
+bool mst_may_serve(const struct mu_app_task_row *t);
 /* Return what the agent does to start the task, such as "pulling image 'x'", or NULL. */
 const char *mst_start_activity(const struct mu_app_task_row *t);
 /* Does this state claim that the task starts or runs? */
