@@ -19,6 +19,11 @@ RETURN_SECONDS, CALM_SECONDS, TIDY_SECONDS = 75, 30, 15
 MEMORY_SECONDS = {"packet_loss": 60, "failing_instance": 300}
 PRIVATE_RANGE = ipaddress.ip_network("10.56.0.0/13")
 MORE_DESCRIPTORS = 25  # than at the first look: connections come and go
+# Connections to a host that is off do not count while TCP retransmits. The kernel closes them after 15 minutes.
+COUNT_DESCRIPTORS = """for unit in muster-master muster-agent; do
+    pid=$(systemctl show -P MainPID $unit)
+    echo $unit $(($(ls /proc/$pid/fd | wc -l) - $(ss -tnpo | grep -c "pid=$pid,.*timer:(on,[^,]*,[1-9]" || true)))
+done"""
 IMAGES_OF_BUILDS = 12
 ABRUPT = {"power_cut", "partition", "crash", "silent_target", "one_way_partition"}
 LASTING_SECONDS, RECOVERY_SECONDS = 25, 45
@@ -190,7 +195,7 @@ def leftovers_on(site, host, running):
     looks = {"containers": "docker ps -a --format '{{.Names}} {{.Status}}'", "links": "ip -o link | grep -o ' mu-[^:@]*@' || true",
              "network": "nft list ruleset 2>/dev/null; ip route show table all; ip -o address", "rules": "iptables-save | grep ^-A || true; ip rule | cut -f2",
              "images": "docker images -q --no-trunc", "helpers": "ps -o pid=,args= -C restic,rsync,lego,ssh || true",
-             "daemons": "for unit in muster-master muster-agent; do echo $unit $(ls /proc/$(systemctl show -P MainPID $unit)/fd | wc -l); done"}
+             "daemons": COUNT_DESCRIPTORS}
     status, output = host.attempt("\necho ====\n".join(looks.values()))
     if status != 0:
         return [f"{host} cannot be searched for leftovers\n{output[-500:]}"]
