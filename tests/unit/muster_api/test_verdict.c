@@ -439,6 +439,32 @@ static void a_failing_site_names_the_trouble_of_its_dependency(void **state)
     mu_app_unref(w.app);
 }
 
+static void a_failing_site_says_why_it_has_no_instance(void **state)
+{
+    static const struct {
+        struct mst_crowd crowd;
+        const char *text;
+    } cases[] = {
+        {{.running = 2, .serving = 1}, "in 5 s. See"},
+        {{.running = 2}, "in 5 s. No instance is ready. See"},
+        {{.starting.count = 1}, "in 5 s. No instance is ready. See"},
+        {{.ending = 1}, "in 5 s. No instance is running: constraint rack UNIQUE. See"},
+    };
+    (void)state;
+    struct world w;
+    healthy_world(&w);
+    w.facts.symptoms.outage = (struct mst_error_rate){10, 10, 5000};
+    w.facts.queued = &w.queued;
+    for (size_t i = 0; i < MU_COUNT_OF(cases); i++) {
+        MU_AUTO_BUF(text, 4096);
+        w.facts.crowd = &cases[i].crowd;
+        mst_put_outage(&(struct mst_outage_facts){.app = &w.facts}, &text);
+        assert_non_null(strstr(mu_buf_str(&text), cases[i].text));
+    }
+    mst_room_release(&w.room);
+    mu_app_unref(w.app);
+}
+
 static void an_app_with_stand_ins_runs(void **state)
 {
     struct world w;
@@ -571,6 +597,7 @@ int main(void)
         cmocka_unit_test(a_site_whose_instances_all_crash_is_down_without_visitors),
         cmocka_unit_test(an_outage_names_the_host_the_backup_and_the_way_on),
         cmocka_unit_test(a_failing_site_names_the_trouble_of_its_dependency),
+        cmocka_unit_test(a_failing_site_says_why_it_has_no_instance),
         cmocka_unit_test(an_app_with_stand_ins_runs),
         cmocka_unit_test(an_outage_is_a_share_of_failed_requests),
         cmocka_unit_test(an_outage_ends_when_its_reports_end),

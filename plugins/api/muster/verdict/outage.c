@@ -258,9 +258,25 @@ static void put_missing_primary(const struct mst_outage_facts *o, struct mu_buf 
     (void)mu_buf_printf(out, ". See 'muster app logs %s'", id);
 }
 
+/* Say why no instance gets the requests. Crashes have their own sentence. */
+static void put_missing_instance(const struct mst_app_facts *f, struct mu_buf *out)
+{
+    const struct mst_crowd *crowd = f->crowd;
+    if (f->symptoms.outage.bad == 0 || (crowd != NULL && crowd->serving > 0)) {
+        return;
+    }
+    if (crowd != NULL && crowd->running + crowd->starting.count > 0) {
+        (void)mu_buf_puts(out, ". No instance is ready");
+    } else if (f->queued != NULL && f->queued->waiting_for != NULL) {
+        (void)mu_buf_printf(out, ". No instance is running: %.300s",
+                            f->queued->waiting_for);
+    }
+}
+
 static void put_failed_requests(const struct mst_outage_facts *o, struct mu_buf *out)
 {
     put_failures(o, out);
+    put_missing_instance(o->app, out);
     if (o->need == MST_NEED_AWAY) {
         (void)mu_buf_printf(out, ". It depends on %s, whose host %s is away",
                             o->needed_app, o->needed_host);
