@@ -15,8 +15,9 @@ from first_year import WORLD
 
 # Seconds on a machine without other work. A crashed instance may wait a minute for its next start.
 RETURN_SECONDS, CALM_SECONDS, TIDY_SECONDS = 75, 30, 15
-# The loss of a path is an average, and an ejected instance waits for the end of its back-off.
+# The loss of a path is an average, and an ejected instance waits for the end of its back-off. Any fault can cause one ejection.
 MEMORY_SECONDS = {"packet_loss": 60, "failing_instance": 300}
+EJECTION_SECONDS = 90
 PRIVATE_RANGE = ipaddress.ip_network("10.56.0.0/13")
 MORE_DESCRIPTORS = 25  # than at the first look: connections come and go
 # Connections to a host that is off do not count while TCP retransmits. The kernel closes them after 15 minutes.
@@ -128,7 +129,10 @@ def check_calm(scene, back_up):
     # A failed backup is a true problem until somebody repeats it.
     if expire_locks(scene) or any(command.startswith("muster volume backup /") for command, _ in rules.remedies((site.status() or {}).get("problems", []))):
         back_up(scene, None)
-    for text in site.until(complaints, max(CALM_SECONDS, *(MEMORY_SECONDS.get(part.name, 0) for part in scene.step))):
+    left = site.until(complaints, max(CALM_SECONDS, *(MEMORY_SECONDS.get(part.name, 0) for part in scene.step)))
+    if left and all("ejected for failed requests" in text for text in left):
+        left = site.until(complaints, EJECTION_SECONDS)
+    for text in left:
         site.known.add(kind_of(text))
         scene.find(2, f"all works, but a problem stays: {text}")
 
