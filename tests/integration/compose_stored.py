@@ -168,6 +168,23 @@ def push(registry, name, content):
     return registry.push(save_image(registry.dir / "image.tar", [busybox(entry("version", content.encode()))], Volumes={"/data": {}}), name)
 
 
+def a_rollback_keeps_the_credentials():
+    with Registry() as r:
+        image = push(r, "db:one", "one")
+        ci = Checkout("late-login", "shop/late", {"db": service(image), "web": service(environment={"A": "old"})})
+        ci.log_in(auths={r.host: login(PASSWORD)})
+        call("docker", "--config", ci.dir / ".docker", "pull", image)
+        ci("up", "--wait")
+        ci.file["services"]["web"]["environment"]["A"] = "new"
+        ci("up", "--wait", "--with-registry-auth")
+        before = container("shop/late/db")
+        ci("rollback")
+        check(inside("shop/late/web", "echo $A").strip() == "old", "the release is undone")
+        ci("up", "--wait")
+        check(container("shop/late/db") == before, "neither the rollback nor the next deploy restarts the database")
+        ci("down", "--remove-project")
+
+
 def all_pulls_of_a_project_use_its_credentials():
     with Registry() as r:
         one, two, tool = (push(r, f"app:{tag}", tag) for tag in ("one", "two", "tool"))
@@ -231,7 +248,7 @@ if __name__ == "__main__":
                 TOKENS[name] = people_kit.token(C.api, name, "deployer", apps=apps, ports="8123")
             try:
                 cluster.main(a_pipeline_deploys_variables_that_it_never_sees, mistakes_are_refused, all_pulls_of_a_project_use_its_credentials,
-                             *cluster.if_long(jobs_follow_the_release_and_errors_quote_no_value, messages_use_the_terms_of_the_file))
+                             *cluster.if_long(jobs_follow_the_release_and_errors_quote_no_value, messages_use_the_terms_of_the_file, a_rollback_keeps_the_credentials))
             except SystemExit as end:
                 if end.code:  # the cluster then prints its log
                     raise

@@ -18,5 +18,5 @@ projects_sources = files('app_command.c', 'book.c', 'chores.c', 'codec_answers.c
     'releases/restoration.c',
     'releases/runner.c',
     'releases/subrequest.c',)
-projects_deps = [dep_common, dep_http_wire, dep_job_definitions, declare_dependency(link_with: [mu_records, plug_protection], include_directories: '.')]
+projects_deps = [dep_common, dep_http_wire, dep_job_definitions, declare_dependency(link_with: [mu_records, plug_images, plug_protection], include_directories: '.')]
 plugin_list += {'extension_projects': {'sources': projects_sources + files('plugin.c'), 'locked': true, 'deps': projects_deps}}

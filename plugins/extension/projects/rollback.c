@@ -9,6 +9,7 @@
 #include "apps/rollback/protection.h"
 #include "apps/secret_names.h"
 #include "codec_records.h"
+#include "containers/images/codec_credentials.h"
 #include "kit/texts.h"
 #include "peers/older/masters.h"
 #include "rights/walls.h"
@@ -131,6 +132,27 @@ static void retire_added_app(struct way_back *w, const struct mu_app *now)
     }
 }
 
+/* Registry credentials belong to the project, not to a release. Without them, the old
+ * image might not be pulled, and the next deploy would restart the app to add them. */
+static void keep_registry_credentials(const struct way_back *w,
+                                      struct mu_app *app,
+                                      const struct mu_app *now)
+{
+    const char *name = mu_pairs_get(&now->pull_secrets, "");
+    if (name == NULL || app->image == NULL || app->pull_secrets.count > 0 ||
+        app->container_type != now->container_type ||
+        mu_pairs_get(&app->secrets, name) != NULL) {
+        return;
+    }
+    mu_auto_free char *source = plug_registry_secret(w->j->id, app->image);
+    const char *version = mu_pairs_get(&now->secret_versions, source);
+    if (version != NULL && plug_same_text(source, mu_pairs_get(&now->secrets, name))) {
+        mu_pairs_add(&app->pull_secrets, "", name);
+        mu_pairs_add(&app->secrets, name, source);
+        mu_pairs_set(&app->secret_versions, source, version);
+    }
+}
+
 /* `now` may be NULL. */
 static struct mu_app *
 restored_app(const struct way_back *w, const struct mu_app *old, const struct mu_app *now)
@@ -155,6 +177,10 @@ restored_app(const struct way_back *w, const struct mu_app *old, const struct mu
             now->instances == 0 && prj_book_member(&w->j->book, now->id)->count > 0;
         app->instances = is_suspended ? 0 : plug_instances_after(now, app);
         add_lent_volumes(w, app, now);
+    }
+    /* After a failed release, the old instances may still run, and must stay. */
+    if (now != NULL && !w->is_automatic) {
+        keep_registry_credentials(w, app, now);
     }
     return app;
 }
