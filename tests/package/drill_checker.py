@@ -128,6 +128,8 @@ def check_calm(scene, back_up):
     site = scene.site
     # A failed backup is a true problem until somebody repeats it.
     if expire_locks(scene) or any(command.startswith("muster volume backup /") for command, _ in rules.remedies((site.status() or {}).get("problems", []))):
+        # An agent reconnects when its disk has space again, which would interrupt the backup.
+        site.until(lambda: [text for text in complaints() if text.startswith("agent ")], CALM_SECONDS)
         back_up(scene, None)
     left = site.until(complaints, max(CALM_SECONDS, *(MEMORY_SECONDS.get(part.name, 0) for part in scene.step)))
     if left and all("ejected for failed requests" in text for text in left):
