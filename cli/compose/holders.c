@@ -161,6 +161,16 @@ static bool has_primary(const struct cmp_app *a)
     return false;
 }
 
+static void note_split_path(struct cmp_apps *all,
+                            const struct cmp_store *store,
+                            const struct cmp_app *owner)
+{
+    if (count_homes(all, owner->id, store->name) == 1 && !has_primary(owner)) {
+        cmp_json_set(all->out->split_paths, owner->id,
+                     json_string(cmp_text(store->at, "target", "")));
+    }
+}
+
 /* Leaves `owner` NULL if the store goes to a holder. */
 static void choose_owner(struct cmp_apps *all, struct cmp_store *store)
 {
@@ -219,10 +229,7 @@ static void choose_owner(struct cmp_apps *all, struct cmp_store *store)
                   store->shown, owner->service->key);
     } else if (cmp_text(store->at, "source", "")[0] != '\0' &&
                store->separated_at == NULL) {
-        if (count_homes(all, owner->id, store->name) == 1 && !has_primary(owner)) {
-            cmp_json_set(all->out->split_paths, owner->id,
-                         json_string(cmp_text(store->at, "target", "")));
-        }
+        note_split_path(all, store, owner);
         cmp_warn(all->r, store->at,
                  "Each instance of '%s' gets its own volume '%s'. They share no files, "
                  "unless a new volume has 'x-muster: {mounts: {%s: {shared: true}}}'.",
