@@ -461,6 +461,34 @@ int cli_app_scale(struct cli_session *s)
     return status;
 }
 
+int cli_apps_scale(struct cli_session *s, json_t *counts)
+{
+    const char *id;
+    json_t *count;
+    json_auto_t *changes = json_array();
+    json_object_foreach (counts, id, count) {
+        json_t *change = json_pack("{s:s, s:O}", "id", id, "instances", count);
+        cli_scaling_warn(s, id, change);
+        (void)json_array_append_new(changes, change);
+    }
+    mu_auto_free char *query = cli_guards_marathon_query(&s->args);
+    mu_auto_free char *path = mu_xasprintf("/v2/apps?%s", query);
+    struct cli_reply r;
+    int status = cli_ask(s, "PATCH", path, changes, &r);
+    if (status == CLI_DONE && !cli_reply_is_good(&r)) {
+        return cli_follow_change(s, &r, CLI_OTHER_GOAL, NULL);
+    }
+    /* The apps share one deployment, but each has its own result. */
+    json_object_foreach (counts, id, count) {
+        if (status == CLI_DONE) {
+            struct cli_reply copy = {.status = r.status, .json = json_incref(r.json)};
+            status = cli_follow_change(s, &copy, CLI_APP_RUNS, id);
+        }
+    }
+    cli_reply_release(&r);
+    return status;
+}
+
 int cli_app_restart(struct cli_session *s)
 {
     mu_auto_free char *id = cli_app_id(s->args.words.v[0]);

@@ -124,7 +124,7 @@ parse_replicas(struct verb *v, const json_t *project, const char *word, json_t *
                   service);
         return CLI_NOT_FOUND;
     }
-    (void)json_object_set_new(wanted, id, json_string(word + len + 1));
+    (void)json_object_set_new(wanted, id, json_integer((json_int_t)count));
     return CLI_DONE;
 }
 
@@ -132,7 +132,6 @@ int verb_scale(struct verb *v)
 {
     json_auto_t *project = NULL, *wanted = json_object();
     int status = read_deployed_project(v, false, &project);
-    /* A mistake in the last argument must not leave the first service scaled. */
     for (size_t i = 0; status == CLI_DONE && i < v->s->args.words.count; i++) {
         status = parse_replicas(v, project, v->s->args.words.v[i], wanted);
     }
@@ -140,16 +139,7 @@ int verb_scale(struct verb *v)
     if (status == CLI_DONE && !cli_skips_guard(&v->s->args, GUARD_DEPLOYMENTS)) {
         status = cli_project_await_release(v->s, v->group);
     }
-    const char *id;
-    const json_t *count;
-    json_object_foreach (wanted, id, count) {
-        if (status == CLI_DONE) {
-            set_alias_words(v, id, json_string_value(count));
-            status = cli_app_scale(v->s);
-        }
-    }
-    v->s->args.words.count = 0; /* they point into `wanted` */
-    return status;
+    return status == CLI_DONE ? cli_apps_scale(v->s, wanted) : status;
 }
 
 /* cli_volume_operate() takes the operation from the verb's name. */

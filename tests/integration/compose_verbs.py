@@ -376,9 +376,13 @@ def a_service_with_uploads_survives_a_fresh_clone_and_down_volumes():
             p("down", "--volumes")
             p("pull")
             check(deployed() == ["third", "cat"], "a pull counts while the service is removed")
-            p.change(cache=service(volumes=["/cache"]))
+            p.change(db=service(volumes=["./db:/db"]), cache=service(volumes=["/cache"]))
             p("up", "-d")
-            p("scale", "cache=2")  # waits for the release of `up -d`
+            refusal = p("scale", "cache=2", "db=2", status=1).stderr  # waits for the release of `up -d`
+            check("an empty volume at /db" in refusal and "1 of 1" in p("why", "cache").stdout, "a refused service leaves the others unscaled", refusal)
+            p("scale", "cache=2")
+            said = p("scale", "--allow-data-loss", "cache=1", "db=2").stderr
+            check("/tags/cache runs: 1 instance." in said and "/tags/db runs: 2 instances." in said, "each service has its result", said)
 
 
 def lines_have_the_times_at_which_they_were_written():
