@@ -185,6 +185,20 @@ def a_rollback_keeps_the_credentials():
         ci("down", "--remove-project")
 
 
+def a_rollback_after_a_login_goes_back_only_one_release():
+    with Registry() as r:
+        ci = Checkout("only-login", "shop/login", {"db": service("")})
+        ci.log_in(auths={r.host: login(PASSWORD)})
+        for version in "10", "11":
+            image = ci.file["services"]["db"]["image"] = push(r, f"db:{version}", version)
+            call("docker", "--config", ci.dir / ".docker", "pull", image)
+            ci("up", "--wait")
+        ci("up", "--wait", "--with-registry-auth")
+        said = ci("rollback")
+        check(inside("shop/login/db", "cat /version") == "11", "the older database does not start on the upgraded data", said)
+        ci("down", "--remove-project")
+
+
 def all_pulls_of_a_project_use_its_credentials():
     with Registry() as r:
         one, two, tool = (push(r, f"app:{tag}", tag) for tag in ("one", "two", "tool"))
@@ -248,7 +262,8 @@ if __name__ == "__main__":
                 TOKENS[name] = people_kit.token(C.api, name, "deployer", apps=apps, ports="8123")
             try:
                 cluster.main(a_pipeline_deploys_variables_that_it_never_sees, mistakes_are_refused, all_pulls_of_a_project_use_its_credentials,
-                             *cluster.if_long(jobs_follow_the_release_and_errors_quote_no_value, messages_use_the_terms_of_the_file, a_rollback_keeps_the_credentials))
+                             *cluster.if_long(jobs_follow_the_release_and_errors_quote_no_value, messages_use_the_terms_of_the_file, a_rollback_keeps_the_credentials,
+                                              a_rollback_after_a_login_goes_back_only_one_release))
             except SystemExit as end:
                 if end.code:  # the cluster then prints its log
                     raise

@@ -178,10 +178,6 @@ restored_app(const struct way_back *w, const struct mu_app *old, const struct mu
         app->instances = is_suspended ? 0 : plug_instances_after(now, app);
         add_lent_volumes(w, app, now);
     }
-    /* After a failed release, the old instances may still run, and must stay. */
-    if (now != NULL && !w->is_automatic) {
-        keep_registry_credentials(w, app, now);
-    }
     return app;
 }
 
@@ -231,6 +227,14 @@ static bool may_go_back_automatically(const struct way_back *w,
     return old == NULL || old->is_known_good || old->result != MU_RELEASE_FAILED;
 }
 
+/* Until a release has succeeded, its credentials may be wrong, and the old instances may
+ * still run. A comparison must see the difference, or the default target would skip the
+ * release before the one that added them. */
+static bool may_keep_credentials(const struct way_back *w, const struct prj_app *a)
+{
+    return w->v != NULL && !w->is_automatic && a->versions.v[0].is_known_good;
+}
+
 static bool take_app_back(struct way_back *w, const struct prj_change *c)
 {
     const struct prj_app *present = prj_survey_app(&w->j->survey, c->id);
@@ -246,6 +250,9 @@ static bool take_app_back(struct way_back *w, const struct prj_change *c)
         return c->event == PRJ_CREATED;
     }
     PLUG_AUTO_APP *app = restored_app(w, old, now);
+    if (now != NULL && may_keep_credentials(w, present)) {
+        keep_registry_credentials(w, app, now);
+    }
     if (now != NULL && now->instances == app->instances && mu_app_same_config(now, app) &&
         mu_pairs_equal(&now->image_digests, &app->image_digests)) {
         return true;
