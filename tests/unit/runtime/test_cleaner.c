@@ -227,7 +227,8 @@ static void a_sweep_removes_empty_leftover_directories_but_no_sandbox(void **sta
     /* The sweep runs on another worker thread and has no callback, so poll for its
      * result. */
     uint64_t end_ms = x->th->host->now_ms(x->th->host) + WAIT_MS;
-    while (is_there(x, "slaves/S1") && x->th->host->now_ms(x->th->host) < end_ms) {
+    while ((is_there(x, "slaves/S1") || is_there(x, TASK "old")) &&
+           x->th->host->now_ms(x->th->host) < end_ms) {
         x->is_done = false;
         cleaner_measure(x->cleaner);
         assert_true(test_host_run_until(x->th, &x->is_done, WAIT_MS));
