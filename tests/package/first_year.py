@@ -127,7 +127,8 @@ def pipeline(team, version, status=0):
 
 
 def containers(hosts):
-    return {name for host in hosts for name in host.run("cd /sys/fs/cgroup; find *.slice -name 'docker-*.scope'").split()}
+    """Only those of tasks. An agent that has just started tests its engine with a container outside muster.slice."""
+    return {name for host in hosts for name in host.run("cd /sys/fs/cgroup; find *.slice -path 'muster.slice/*' -name 'docker-*.scope'").split()}
 
 
 def database_host(team):
