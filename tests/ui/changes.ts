@@ -108,7 +108,7 @@ export const changeTests: [string, (w: { cluster: Cluster; page: Page }) => Prom
   ["the first deployment has one step, and its rollback says that the app is deleted", async ({ cluster, page }) => {
     await cluster.ask("POST", "/v2/apps", { id: "/big", ...TOO_BIG });
     await page.goto(`${cluster.url}/ui/cluster`);
-    await page.locator(".notice").getByRole("link", { name: "/big" }).click();
+    await page.locator(".notice").getByRole("link", { name: "/big" }).first().click();
     await page.getByText("Start big").waitFor();
     assert.equal(await page.getByText("Scale big").count(), 0);
     await page.getByRole("button", { name: "Roll back", exact: true }).click();
