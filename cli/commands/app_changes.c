@@ -475,7 +475,7 @@ int cli_apps_scale(struct cli_session *s, json_t *counts)
     mu_auto_free char *path = mu_xasprintf("/v2/apps?%s", query);
     struct cli_reply r;
     int status = cli_ask(s, "PATCH", path, changes, &r);
-    if (status == CLI_DONE && !cli_reply_is_good(&r)) {
+    if (status == CLI_DONE && (!cli_reply_is_good(&r) || cli_has(&s->args, CLI_DETACH))) {
         return cli_follow_change(s, &r, CLI_OTHER_GOAL, NULL);
     }
     /* The apps share one deployment, but each has its own result. */

@@ -383,6 +383,8 @@ def a_service_with_uploads_survives_a_fresh_clone_and_down_volumes():
             p("scale", "cache=2")
             said = p("scale", "--allow-data-loss", "cache=1", "db=2").stderr
             check("/tags/cache runs: 1 instance." in said and "/tags/db runs: 2 instances." in said, "each service has its result", said)
+            said = p("scale", "-d", "cache=0", "web=0").stderr.splitlines()
+            check(0 < len(said) == len(set(said)), "one deployment is reported once", said)
 
 
 def lines_have_the_times_at_which_they_were_written():
