@@ -27,6 +27,7 @@ from visitors import SOLO, WEB, Visitors, visit  # noqa: E402
 
 PARTS = "partial", "cuts", "upgrade", "saturated", "busy", "swarm"
 WHOSE = "another host", "the leader's host"
+GOALS = dict(zip(WHOSE, (0.5, 0.25)))  # the time until a replacement runs, divided by Swarm's
 RATE = 40  # requests per second
 
 
@@ -53,7 +54,8 @@ def cut_muster(table, hosts, alerts, whose, rounds):
     times = power_cuts.Times(*zip(*found))
     table.row(f"{whose}: until no new request fails", seconds(times.last_failed), "< 3 s", load())
     table.row(f"{whose}: until none takes over 1.5 s", seconds(times.last_slow), "< 5 s")
-    table.row(f"{whose}: until the replacement runs", seconds(times.replaced), "half of Swarm's", f"until it answers a visitor: {seconds(times.served)}")
+    table.row(f"{whose}: until the replacement runs", seconds(times.replaced), f"{GOALS[whose]:.2f} of Swarm's",
+              f"until it answers a visitor: {seconds(times.served)}")
     table.row(f"{whose}: until the status is true", seconds(times.status), "< 15 s")
     table.row(f"{whose}: until the alert arrives", seconds(times.alert), "< 30 s")
     return times.replaced
@@ -154,7 +156,7 @@ def measure(table, parts, quick):
             theirs = [cut_swarm(hosts, whose, turn) for turn in range(rounds)]
             table.row(f"{whose}: until Swarm's replacement runs", seconds(theirs), "", f"{hosts[0].run('docker --version').split(',')[0]}; {load()}")
             if ours:
-                table.row(f"{whose}: Muster's time by Swarm's", f"{statistics.median(ours[whose]) / statistics.median(theirs):.2f}", "at most 0.50")
+                table.row(f"{whose}: Muster's time by Swarm's", f"{statistics.median(ours[whose]) / statistics.median(theirs):.2f}", f"at most {GOALS[whose]:.2f}")
 
 
 def section(*parts, program=__file__):
