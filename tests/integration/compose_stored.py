@@ -182,6 +182,10 @@ def a_rollback_keeps_the_credentials():
         check(inside("shop/late/web", "echo $A").strip() == "old", "the release is undone")
         ci("up", "--wait")
         check(container("shop/late/db") == before, "neither the rollback nor the next deploy restarts the database")
+        ci.file["services"]["db"]["healthcheck"] = {"test": "false", "start_period": "1h"}
+        ci.muster("apply", "--detach", "-f", "compose.yaml")
+        ci("rollback", "1")
+        check(C.get("/v2/apps/shop/late/db")["app"].get("secrets"), "a rollback from an unfinished release keeps them too")
         ci("down", "--remove-project")
 
 
@@ -196,6 +200,7 @@ def a_rollback_after_a_login_goes_back_only_one_release():
         ci("up", "--wait", "--with-registry-auth")
         said = ci("rollback")
         check(inside("shop/login/db", "cat /version") == "11", "the older database does not start on the upgraded data", said)
+        check("name an earlier release" in said, "the user learns how to go further back", said)
         ci("down", "--remove-project")
 
 

@@ -227,12 +227,22 @@ static bool may_go_back_automatically(const struct way_back *w,
     return old == NULL || old->is_known_good || old->result != MU_RELEASE_FAILED;
 }
 
-/* Until a release has succeeded, its credentials may be wrong, and the old instances may
- * still run. A comparison must see the difference, or the default target would skip the
- * release before the one that added them. */
+static bool has_run_with_credentials(const struct prj_app *a)
+{
+    for (size_t i = 0; i < a->versions.count; i++) {
+        if (a->versions.v[i].is_known_good) {
+            return a->versions.v[i].app->pull_secrets.count > 0;
+        }
+    }
+    return false;
+}
+
+/* Until a release has succeeded with them, the credentials may be wrong, and the old
+ * instances may still run. A comparison must see the difference, or the default target
+ * would skip the release before the one that added them. */
 static bool may_keep_credentials(const struct way_back *w, const struct prj_app *a)
 {
-    return w->v != NULL && !w->is_automatic && a->versions.v[0].is_known_good;
+    return w->v != NULL && !w->is_automatic && has_run_with_credentials(a);
 }
 
 static bool take_app_back(struct way_back *w, const struct prj_change *c)
@@ -624,6 +634,11 @@ int prj_plan_rollback(const struct prj *p,
     }
     int rc = plan_way_back((struct way_back){.p = p, .v = v, .j = j, .plan = plan},
                            target, err);
+    if (rc == 0 && !prj_plan_changes(plan)) {
+        prj_plan_warn(plan, mu_xasprintf("A rollback to release %u changes nothing. To "
+                                         "go further back, name an earlier release.",
+                                         target));
+    }
     if (rc == 0 && (order->allowed & PLUG_GUARD_SHARED_DATA) == 0) {
         rc = check_handovers(plan, err);
     }
