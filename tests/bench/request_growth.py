@@ -213,7 +213,7 @@ def _(m, n):
     m.ask("PATCH", "/v2/apps?force=true", each(n, lambda i: {"id": f"a{i}", "mem": 1}))
 
 
-@row("app: too many persistent volumes", 10000)
+@row("app: too many persistent volumes", 12000)
 def _(m, n):
     m.ask("POST", "/v2/apps", app(**volumes(n, lambda i: {"persistent": {"size": 1}})), want=(422,))
 
