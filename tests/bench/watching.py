@@ -1,6 +1,8 @@
 """The section `watching`: the verdicts on releases, the history's size and speed, what the four extensions cost a large cluster, and the messages for a dead host.
 
-docs/design/measurements.md describes the method."""
+The verdicts use simulated requests. Old and new instances both have error rates of 0 to 20 %, and half of the releases coincide with an outage.
+The history has 100 apps on 5 hosts for 30 days, each with a release a day. In the large cluster, 100,000 tasks start on 1,000 simulated agents
+that report no request metrics, five times with the extensions and five times without."""
 import contextlib
 import json
 import os
