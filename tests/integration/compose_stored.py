@@ -204,6 +204,39 @@ def a_rollback_after_a_login_goes_back_only_one_release():
         ci("down", "--remove-project")
 
 
+def a_rollback_drops_the_untried_credentials_of_another_registry():
+    with Registry() as first, Registry() as second:
+        image = push(first, "db:one", "one")
+        db = service(image)
+        ci = Checkout("two-logins", "shop/logins", {"db": db})
+        ci.log_in(auths={r.host: login(PASSWORD) for r in (first, second)})
+        call("docker", "--config", ci.dir / ".docker", "pull", image)
+        ci("up", "--wait")
+        db["image"] = push(second, "db:two", "two")
+        ci("up", "--wait", "--with-registry-auth")
+        db.update(image=image, healthcheck={"test": "false", "start_period": "1h"})
+        ci.muster("apply", "--detach", "--with-registry-auth", "-f", "compose.yaml")
+        check(C.app("shop/logins/db").get("secrets"), "the unfinished release has credentials")
+        ci("rollback", "1")
+        check(not C.app("shop/logins/db").get("secrets"), "the first release runs without them again")
+        check("earlier release" not in ci("rollback", "1"), "no release comes before the first")
+        ci("down", "--remove-project")
+
+
+def a_repeated_rollback_does_not_advise_going_further_back():
+    db = service(volumes=["data:/data"], healthcheck={"test": "test ! -e /data/hold-$$V", "interval": "1s", "start_period": "1h"})
+    ci = Checkout("repeated", "shop/repeated", {"db": db}, volumes={"data": {}})
+    for version in "123":
+        db["environment"] = {"V": version}
+        ci("up", "--wait")
+    inside("shop/repeated/db", "touch /data/hold-2")
+    ci("rollback", "--detach")
+    said = ci("rollback", "--detach")
+    check(C.get("/v2/deployments") and C.app("shop/repeated/db")["env"]["V"] == "2", "the first rollback still runs")
+    check("earlier release" not in said, "the user is not sent further back", said)
+    ci("down", "--remove-project", "--force")
+
+
 def all_pulls_of_a_project_use_its_credentials():
     with Registry() as r:
         one, two, tool = (push(r, f"app:{tag}", tag) for tag in ("one", "two", "tool"))
@@ -268,7 +301,9 @@ if __name__ == "__main__":
             try:
                 cluster.main(a_pipeline_deploys_variables_that_it_never_sees, mistakes_are_refused, all_pulls_of_a_project_use_its_credentials,
                              *cluster.if_long(jobs_follow_the_release_and_errors_quote_no_value, messages_use_the_terms_of_the_file, a_rollback_keeps_the_credentials,
-                                              a_rollback_after_a_login_goes_back_only_one_release))
+                                              a_rollback_after_a_login_goes_back_only_one_release,
+                                              a_rollback_drops_the_untried_credentials_of_another_registry,
+                                              a_repeated_rollback_does_not_advise_going_further_back))
             except SystemExit as end:
                 if end.code:  # the cluster then prints its log
                     raise

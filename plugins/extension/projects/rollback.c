@@ -227,11 +227,18 @@ static bool may_go_back_automatically(const struct way_back *w,
     return old == NULL || old->is_known_good || old->result != MU_RELEASE_FAILED;
 }
 
+static const char *registry_secret_of(const struct mu_app *app)
+{
+    const char *name = mu_pairs_get(&app->pull_secrets, "");
+    return name != NULL ? mu_pairs_get(&app->secrets, name) : NULL;
+}
+
 static bool has_run_with_credentials(const struct prj_app *a)
 {
     for (size_t i = 0; i < a->versions.count; i++) {
         if (a->versions.v[i].is_known_good) {
-            return a->versions.v[i].app->pull_secrets.count > 0;
+            return plug_same_text(registry_secret_of(a->versions.v[i].app),
+                                  registry_secret_of(a->now));
         }
     }
     return false;
@@ -634,7 +641,9 @@ int prj_plan_rollback(const struct prj *p,
     }
     int rc = plan_way_back((struct way_back){.p = p, .v = v, .j = j, .plan = plan},
                            target, err);
-    if (rc == 0 && !prj_plan_changes(plan)) {
+    /* During a deployment, the plan of a repeated rollback is empty too. */
+    if (rc == 0 && !prj_plan_changes(plan) && j->survey.deployments.count == 0 &&
+        prj_book_numbered(&j->book, target - 1) != NULL) {
         prj_plan_warn(plan, mu_xasprintf("A rollback to release %u changes nothing. To "
                                          "go further back, name an earlier release.",
                                          target));
