@@ -42,7 +42,8 @@ static void scan_root(struct sup_volume_gauge *g, const char *root)
     uint64_t bytes = 0;
     bool is_complete = false;
     dev_t device = 0;
-    for (FTSENT *e; !g->is_stopping && (e = fts_read(tree)) != NULL;) {
+    /* Read first: glibc's fts_close() can leak a tree that was never read. */
+    for (FTSENT *e; (e = fts_read(tree)) != NULL && !g->is_stopping;) {
         bool is_volume = e->fts_level == VOLUME_LEVEL;
         if (is_volume && e->fts_info == FTS_D) {
             bytes = 0;
