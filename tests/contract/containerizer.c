@@ -370,6 +370,18 @@ static void container_that_vanished_is_reported_as_lost(void **state)
     assert_false(r->how.has_status);
 }
 
+static void destroy_completes_for_a_container_that_recover_reports_as_lost(void **state)
+{
+    struct world *w = *state;
+    struct run *r = run_new(w);
+    factory->fill(r->task, "true");
+    r->destroys_when_recovered = true;
+    world_restart(w);
+    world_recover(w, &r, 1, true);
+    assert_true(kit_run_until(&kit, &r->destroyed));
+    assert_int_equal(r->destroy_status, 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_setup, world_teardown)
 
 int containerizer_suite(void)
@@ -401,6 +413,7 @@ int containerizer_suite(void)
         TEST(container_unknown_to_the_agent_is_destroyed_after_a_restart),
         TEST(recover_reports_a_container_that_never_started_without_an_exit),
         TEST(container_that_vanished_is_reported_as_lost),
+        TEST(destroy_completes_for_a_container_that_recover_reports_as_lost),
     };
     return kit_run(&kit, tests, MU_COUNT_OF(tests));
 }

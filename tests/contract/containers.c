@@ -113,6 +113,10 @@ static void on_recovered(void *arg,
     if (how != NULL) {
         keep_how(r, how);
     }
+    if (r->destroys_when_recovered) {
+        w->ops->destroy(kit.instance, id, run_on_destroyed, r);
+        assert_false(r->destroyed); /* never inside the call */
+    }
 }
 
 static void on_recovery_done(void *arg, int status, const char *error_text)

@@ -28,6 +28,7 @@ struct run {
     /* recovered_running: recover() has reported that the container runs. recovered_how:
      * recover() has reported how the container ended. */
     bool recovered_running, recovered_how;
+    bool destroys_when_recovered; /* inside the callback, as the agent does */
     struct mu_container_exit how;
     char how_text[512];
     int order_exited,

@@ -372,6 +372,8 @@ static void apply(struct dkr_container *c, const struct dkr_effect *fx)
         dkr_naming_pass_on(c);
         dkr_parts_unpin(c);
         let_go(c, true);
+        /* A destroy that is still posted will never reach the machine. */
+        dkr_report_destroyed(c, 0, "");
         break;
     }
 }
