@@ -466,7 +466,9 @@ int cli_apps_scale(struct cli_session *s, json_t *counts)
     const char *id;
     json_t *count;
     json_auto_t *changes = json_array();
+    struct mu_strings ids = {0};
     json_object_foreach (counts, id, count) {
+        mu_strings_add(&ids, id);
         json_t *change = json_pack("{s:s, s:O}", "id", id, "instances", count);
         cli_scaling_warn(s, id, change);
         (void)json_array_append_new(changes, change);
@@ -475,17 +477,14 @@ int cli_apps_scale(struct cli_session *s, json_t *counts)
     mu_auto_free char *path = mu_xasprintf("/v2/apps?%s", query);
     struct cli_reply r;
     int status = cli_ask(s, "PATCH", path, changes, &r);
-    if (status == CLI_DONE && (!cli_reply_is_good(&r) || cli_has(&s->args, CLI_DETACH))) {
-        return cli_follow_change(s, &r, CLI_OTHER_GOAL, NULL);
+    if (status != CLI_DONE) {
+        cli_reply_release(&r);
+    } else if (cli_has(&s->args, CLI_DETACH)) {
+        status = cli_follow_change(s, &r, CLI_OTHER_GOAL, NULL);
+    } else {
+        status = cli_follow_apps(s, &r, &ids);
     }
-    /* The apps share one deployment, but each has its own result. */
-    json_object_foreach (counts, id, count) {
-        if (status == CLI_DONE) {
-            struct cli_reply copy = {.status = r.status, .json = json_incref(r.json)};
-            status = cli_follow_change(s, &copy, CLI_APP_RUNS, id);
-        }
-    }
-    cli_reply_release(&r);
+    mu_strings_release(&ids);
     return status;
 }
 

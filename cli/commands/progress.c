@@ -40,6 +40,8 @@ enum {
 struct follow {
     struct cli_session *s;
     const char *deployment, *version, *app;
+    /* Of cli_follow_apps(), else NULL. `app` then points to one of these ids. */
+    const struct mu_strings *apps;
     enum cli_goal goal;
     const json_t *before, *after; /* of cli_follow_way_back(), else NULL */
     bool has_ended; /* an instance of a new app has ended without a failure */
@@ -241,6 +243,21 @@ static bool only_watch_is_left(struct follow *f)
            !json_is_true(json_object_get(row, "crashing"));
 }
 
+/* Make the status line and the advice after a timeout name the app that is not ready. */
+static void select_awaited_app(struct follow *f)
+{
+    if (f->apps == NULL || f->apps->count < 2) {
+        return;
+    }
+    mu_auto_free char *path = mu_xasprintf("/muster/deployments/%s", f->deployment);
+    json_auto_t *row = glance_at(f->s, path);
+    for (size_t i = 0; i < f->apps->count; i++) {
+        if (cli_is(row, "wait_app", f->apps->v[i])) {
+            f->app = f->apps->v[i];
+        }
+    }
+}
+
 /* Poll the deployment. cli_wait() calls this function. */
 static int look_at_deployment(void *arg)
 {
@@ -266,6 +283,7 @@ static int look_at_deployment(void *arg)
             result = CLI_DONE;
         } else {
             show_crashes(f, own);
+            select_awaited_app(f);
             mu_auto_free char *text = explain(f, own);
             cli_status_line_show(&f->status, text);
             /* After a failure, stop waiting. report() prints the reason. */
@@ -437,6 +455,19 @@ static int report_app(struct follow *f)
         status = report_end(f, app);
     }
     json_decref(app);
+    return status;
+}
+
+static int report_each_app(struct follow *f)
+{
+    if (f->apps == NULL) {
+        return report_app(f);
+    }
+    int status = CLI_DONE;
+    for (size_t i = 0; status == CLI_DONE && i < f->apps->count; i++) {
+        f->app = f->apps->v[i];
+        status = report_app(f);
+    }
     return status;
 }
 
@@ -644,7 +675,7 @@ static int report(struct follow *f, int status)
         return report_early_end(f);
     }
     if (status == CLI_DONE && f->app != NULL) {
-        return report_app(f);
+        return report_each_app(f);
     }
     if (s->wants_json) {
         print_result(f, status == CLI_DONE ? "done" : "running");
@@ -757,6 +788,16 @@ int cli_follow_change(struct cli_session *s,
                       const char *app)
 {
     return follow_reply((struct follow){.s = s, .app = app, .goal = goal}, reply);
+}
+
+int cli_follow_apps(struct cli_session *s,
+                    struct cli_reply *reply,
+                    const struct mu_strings *apps)
+{
+    MU_ASSERT(apps->count > 0);
+    const struct follow f = {
+        .s = s, .app = apps->v[0], .apps = apps, .goal = CLI_APP_RUNS};
+    return follow_reply(f, reply);
 }
 
 int cli_follow_way_back(struct cli_session *s,

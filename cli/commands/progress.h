@@ -7,6 +7,7 @@
 #include "cli/connection/api.h"
 
 struct cli_status_line;
+struct mu_strings;
 
 enum cli_goal {
     CLI_APP_RUNS,
@@ -25,6 +26,10 @@ int cli_follow_change(struct cli_session *s,
                       struct cli_reply *reply,
                       enum cli_goal goal,
                       const char *app);
+/* The same for one or more apps that share a deployment. Each app gets its own result. */
+int cli_follow_apps(struct cli_session *s,
+                    struct cli_reply *reply,
+                    const struct mu_strings *apps);
 /* The same for an app that goes from the definition `before` back to `after`. It fails if
  * the files of a mounted folder have not gone back. */
 int cli_follow_way_back(struct cli_session *s,

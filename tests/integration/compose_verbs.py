@@ -387,6 +387,16 @@ def a_service_with_uploads_survives_a_fresh_clone_and_down_volumes():
             check(0 < len(said) == len(set(said)), "one deployment is reported once", said)
 
 
+def a_scale_that_times_out_names_the_service_that_waits():
+    with Project("life", cache=service(), web=service(deploy={"placement": {"max_replicas_per_node": 1}})) as p:
+        p("up", "--wait")
+        done = p("scale", "--wait-timeout=1", "cache=1", "web=2", status=None)
+        check(done.returncode != 0 and "Timed out" in done.stderr, "one host cannot run both replicas", done.stderr)
+        check("why web" in done.stderr and "why cache" not in done.stderr, "the advice names the service that waits", done.stderr)
+        said = p("scale", "--cancel-deployments", "cache=2", "web=1").stderr
+        check("/life/cache runs: 2 instances." in said and "/life/web runs: 1 instance." in said, "the next scale reports both services", said)
+
+
 def lines_have_the_times_at_which_they_were_written():
     script = "for n in 1 2 1; do date +%s >&$n; sleep 1.1; done; printf end"
     with Project("times", docker=service(script.replace("$", "$$") + "; echo")) as p:
@@ -430,7 +440,7 @@ def main():
                          a_service_with_uploads_survives_a_fresh_clone_and_down_volumes,
                          *cluster.if_long(a_first_release_that_crashes_shows_why_and_takes_a_fix, a_run_has_a_terminal_and_takes_no_cut_input,
                                           only_a_pull_or_the_policy_deploys_a_tag_that_has_moved, lines_have_the_times_at_which_they_were_written,
-                                          a_deployer_deletes_volumes_and_keeps_bind_mounts))
+                                          a_deployer_deletes_volumes_and_keeps_bind_mounts, a_scale_that_times_out_names_the_service_that_waits))
         except SystemExit as end:
             return end.code
 
