@@ -97,8 +97,8 @@ def shared_memory_counts():
     with small_host() as (c, _):
         start(c, app("docker", "db", "dd if=/dev/zero of=/dev/shm/buffers bs=1M count=280; echo full; sleep 600", shm_size="1g"), "full")
         wait(lambda: has_problem(c, "is low on memory", f"of {SLICE_MB} MB", "/docker/db 28"), "the status names the consumer")
-        node, = c.get("/muster/nodes")["nodes"]
-        check(node["mem_available"] <= 20 << 20, "the node shows what is free", node)
+        # The kernel's counters for the slice can trail those for the task by 2 s.
+        wait(lambda: c.get("/muster/nodes")["nodes"][0]["mem_available"] <= 20 << 20, "the node shows at most 20 MB as free")
         c.accepted("DELETE", "/v2/apps/docker/db?force=true")
         wait(lambda: not has_problem(c, "is low on memory"), "the problem ends")
 
