@@ -10,7 +10,6 @@
 #include "base/prng.h"
 #include "kit/alloc.h"
 #include "kit/texts.h"
-#include "lib/stride.h"
 #include "private/answers.h"
 #include "private/why.h"
 #include "rights/identities.h"
@@ -758,7 +757,7 @@ static void no_address_ever_has_two_peered_owners(void **state)
 {
     static const struct svc_table_events events = {.node = on_node};
     const char *text = getenv("MUSTER_SEEDS");
-    uint64_t seeds = text != NULL ? strtoull(text, NULL, 10) : test_rounds(100);
+    uint64_t seeds = text != NULL ? strtoull(text, NULL, 10) : 100;
     for (uint64_t i = 1; i <= seeds + 1; i++) {
         /* In 328, a late store moves a block between two peers. */
         uint64_t seed = i <= seeds ? i : 328;

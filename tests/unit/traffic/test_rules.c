@@ -11,7 +11,6 @@
 #include "addresses.h"
 #include "base/alloc.h"
 #include "base/prng.h"
-#include "lib/stride.h"
 #include "private/rules.h"
 #include "services/reach.h"
 
@@ -299,7 +298,7 @@ static void check_whole_script(struct world *w, uint64_t now_ms)
 static void differences_lead_to_the_sets_of_the_whole_table(void **state)
 {
     (void)state;
-    for (uint64_t seed = 0; seed < test_rounds(20); seed++) {
+    for (uint64_t seed = 0; seed < 20; seed++) {
         struct world w;
         open_world(&w);
         mu_prng_seed(&w.random, seed);
