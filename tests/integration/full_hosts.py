@@ -45,6 +45,11 @@ def has_problem(c, *texts):
     return any(all(text in problem for text in texts) for problem in c.get("/muster/status")["problems"])
 
 
+def free_memory(c):
+    node, = c.get("/muster/nodes")["nodes"]
+    return node["mem_available"]
+
+
 def can_read_kernel_log():
     with contextlib.suppress(OSError):
         os.close(os.open("/dev/kmsg", os.O_RDONLY))
@@ -98,7 +103,7 @@ def shared_memory_counts():
         start(c, app("docker", "db", "dd if=/dev/zero of=/dev/shm/buffers bs=1M count=280; echo full; sleep 600", shm_size="1g"), "full")
         wait(lambda: has_problem(c, "is low on memory", f"of {SLICE_MB} MB", "/docker/db 28"), "the status names the consumer")
         # The kernel's counters for the slice can trail those for the task by 2 s.
-        wait(lambda: c.get("/muster/nodes")["nodes"][0]["mem_available"] <= 20 << 20, "the node shows at most 20 MB as free")
+        wait(lambda: free_memory(c) <= 20 << 20, "the node shows at most 20 MB as free")
         c.accepted("DELETE", "/v2/apps/docker/db?force=true")
         wait(lambda: not has_problem(c, "is low on memory"), "the problem ends")
 
