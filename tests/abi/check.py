@@ -36,6 +36,7 @@ RELEASED = {
     "headers_0_9": "f2c595455852ea88801aa55492a4afdbb3d32f96",  # 22b7807b
     "headers_0_10": "606bd83733ec5d6db8b6fdc73ea03f868b19015c",  # 4e893318
     "headers_0_11": "49e2394e75c525704285836b04b8682e8363e27e",  # afe6d770
+    "headers_0_12": "efaac2725bb42688277771d2bd85f9be95298342",  # 218d0b51
 }
 # The structs that may grow at their end although they do not begin with struct_size, and those that may not although they do.
 MAY_GROW = r"mu_plugin|mu_app|mu_task_info|mu_\w+_row"

@@ -28,6 +28,8 @@
  *   0.11 the typed values of flags
  *        check_flags(), address_flag and traits of plugins; fields.h; sealing.h
  *   0.12 the "known good" mark of versions; releases that protect an app's data
+ *   0.13 containerizers that run the type DOCKER without an engine; abilities() of
+ *        containerizers
  */
 #ifndef MU_ABI_H
 #define MU_ABI_H
@@ -37,7 +39,7 @@
 #include <stdint.h>
 
 #define MU_ABI_MAJOR 0
-#define MU_ABI_MINOR 12
+#define MU_ABI_MINOR 13
 #define MU_PLUGIN_MAGIC 0x4d555354u /* "MUST" */
 
 /* Exports a symbol from libmuster.so or from a plugin. All other symbols are hidden. */

@@ -49,6 +49,9 @@ enum mu_plugin_traits {
     MU_TRAIT_ONE_TYPE = 1u << 1,
     /* A containerizer that applies a task's linux_info and mounts files into the task. */
     MU_TRAIT_CONFINES = 1u << 2,
+    /* Since 0.13. A containerizer that gets a task of the type DOCKER only if no other
+     * containerizer of the agent handles that type, whatever their order. */
+    MU_TRAIT_DOCKER_FALLBACK = 1u << 3,
 };
 
 /* Since 0.11. The process in which a plugin is about to run, for check_flags(). */

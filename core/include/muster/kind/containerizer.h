@@ -160,6 +160,15 @@ enum mu_task_kinds {
     MU_RUNS_COMMANDS = 1u << 0, /* without an image, and not of the type DOCKER */
     MU_RUNS_IMAGES = 1u << 1,   /* with an image, and not of the type DOCKER */
     MU_RUNS_DOCKER = 1u << 2,   /* of the type DOCKER */
+    /* Since 0.13. Of the type DOCKER, unless a setting of the task needs a Docker engine,
+     * such as a log driver. */
+    MU_RUNS_DOCKER_NATIVELY = 1u << 3,
+};
+
+/* Since 0.13. What a containerizer can do for its tasks, for abilities() below. */
+enum mu_containerizer_abilities {
+    MU_CONTAINERIZER_EXEC = 1u << 0,            /* COMMAND checks and shells */
+    MU_CONTAINERIZER_PRIVATE_NETWORK = 1u << 1, /* see <muster/network.h> */
 };
 
 struct mu_containerizer_ops {
@@ -300,6 +309,9 @@ struct mu_containerizer_ops {
                    mu_resolved_cb cb,
                    void *arg,
                    struct mu_error *err);
+    /* Since 0.13, optional (NULL: placement assumes all abilities). Return the bits of
+     * enum mu_containerizer_abilities. Answer from memory, as for kinds(). */
+    uint32_t (*abilities)(void *instance);
 };
 #define MU_EXEC_UNREAD_MAX (1024u * 1024)
 
