@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <muster/problems.h>
+
 #include "base/alloc.h"
 #include "base/check.h"
 #include "host/host.h"
@@ -76,6 +78,26 @@ create_one(struct runtime *rt, const struct plugin_choice *choice, struct mu_buf
     return 0;
 }
 
+/* See MU_TRAIT_DOCKER_FALLBACK. Any number of plugins may offer problems. */
+static bool yields(const struct runtime *rt, const struct mu_plugin *p, const char *name)
+{
+    if (!MU_HAS(struct mu_plugin, p, traits) ||
+        (p->traits & MU_TRAIT_DOCKER_FALLBACK) == 0 ||
+        strcmp(name, MU_PROBLEMS_INTERFACE) == 0) {
+        return false;
+    }
+    for (size_t k = 0; k < rt->plugin_count; k++) {
+        const struct mu_plugin *other = rt->plugins[k].plugin;
+        const struct mu_interface *i = loader_interfaces(other);
+        for (; i->name != NULL && other != p; i++) {
+            if (other->kind == MU_KIND_CONTAINERIZER && strcmp(i->name, name) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static int offer_interfaces(const struct runtime *rt, struct mu_buf *errors)
 {
     int status = 0;
@@ -84,7 +106,8 @@ static int offer_interfaces(const struct runtime *rt, struct mu_buf *errors)
         const struct mu_interface *i = loader_interfaces(p->plugin);
         for (; i->name != NULL && p != rt->master_election; i++) {
             struct mu_error err;
-            if (rt_host_offer(p->host, i->name, i->table, p->instance, &err) < 0) {
+            if (!yields(rt, p->plugin, i->name) &&
+                rt_host_offer(p->host, i->name, i->table, p->instance, &err) < 0) {
                 (void)mu_buf_printf(errors, "%s\n", err.text);
                 status = MU_E_PLUGIN;
             }
