@@ -36,7 +36,9 @@ static void put_image(const struct nat_launch *l, struct nat_out *out)
 {
     const struct nat_rootfs *r = l->rootfs;
     put_place(r, l->inside, out);
-    nat_out_text(out, NAT_KEY_LOWER, r->lower);
+    for (size_t i = 0; i < r->layers.count; i++) {
+        nat_out_text(out, NAT_KEY_LOWER, r->layers.v[i]);
+    }
     nat_out_u64(out, NAT_KEY_STOP_SIGNAL, (uint64_t)r->stop_signal);
     nat_out_text(out, NAT_KEY_PROGRAM, r->program);
     for (size_t i = 0; i < r->argv.count; i++) {

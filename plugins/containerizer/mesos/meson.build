@@ -54,6 +54,7 @@ native_sources = native_shared_sources + files(
     'nursery_client.c',
     'plugin.c',
     'rights.c',
+    'rootfs/merged.c',
     'rootfs/passwd.c',
     'rootfs/rootfs.c',
     'spawn.c',

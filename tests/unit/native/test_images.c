@@ -175,7 +175,7 @@ on_image(void *arg, int status, const char *text, const struct nat_image *image)
     a->status = status;
     snprintf(a->text, sizeof(a->text), "%s", text);
     if (status == 0) {
-        snprintf(a->rootfs, sizeof(a->rootfs), "%s", image->rootfs);
+        snprintf(a->rootfs, sizeof(a->rootfs), "%s", image->layers->v[0]);
         snprintf(a->cmd, sizeof(a->cmd), "%s", image->cmd->v[0]);
         snprintf(a->user, sizeof(a->user), "%s", image->user);
     }

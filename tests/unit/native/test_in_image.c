@@ -20,6 +20,7 @@
 #include "fake_images.h"
 
 static char image_dir[] = "/tmp/muster-image-XXXXXX";
+static const struct mu_strings layers = {.v = (char *[]){image_dir}, .count = 1};
 static struct mu_strings nothing;
 static struct mu_strings cmd;
 static struct mu_pairs image_env;
@@ -28,7 +29,7 @@ static int open_kit(void **state)
 {
     struct kit *k = kit_open("linux", NULL, NULL);
     *state = k;
-    fake_images = (struct fake_images){.image = {.rootfs = image_dir,
+    fake_images = (struct fake_images){.image = {.layers = &layers,
                                                  .entrypoint = &nothing,
                                                  .cmd = &cmd,
                                                  .env = &image_env,

@@ -155,11 +155,12 @@ static void user_is_found_in_the_image(void **state)
         "# a comment\nroot:x:0:0:root:/root:/bin/sh\nbroken\n"
         "app:x:1000:1001::/srv/app:/bin/sh\n");
     put(*state, "etc/group", "wheel:x:10:root\nstaff:x:50:\nmore:x:5:other,app\n");
+    const struct mu_strings layers = {.v = (char **)state, .count = 1};
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct plug_user u;
         struct mu_error err;
         char text[600];
-        if (nat_passwd_find(*state, NULL, cases[i].user, &u, &err) < 0) {
+        if (nat_passwd_find(&layers, NULL, cases[i].user, &u, &err) < 0) {
             snprintf(text, sizeof(text), "%s", err.text);
         } else {
             snprintf(text, sizeof(text), "%u %u ", u.uid, u.gid);
@@ -178,12 +179,13 @@ static void user_is_found_in_the_image(void **state)
 static void links_of_the_image_do_not_lead_to_the_host(void **state)
 {
     const char *dir = *state;
+    const struct mu_strings layers = {.v = (char **)state, .count = 1};
     struct plug_user u;
     struct mu_error err;
     sub_dir(dir, "etc");
     /* The host has this file and this user. */
     link_in(dir, "etc/passwd", "/etc/passwd");
-    assert_true(nat_passwd_find(dir, NULL, "nobody", &u, &err) < 0);
+    assert_true(nat_passwd_find(&layers, NULL, "nobody", &u, &err) < 0);
     /* A mount point below such a link is created inside the image. */
     link_in(dir, "up", "../../../..");
     link_in(dir, "dangling", "/no/such/place");

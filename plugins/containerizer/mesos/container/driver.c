@@ -38,7 +38,7 @@ static void find_rights(void *arg)
     struct rights_request *r = arg;
     const struct nat_rootfs *image = r->c->rootfs;
     if (image != NULL) {
-        r->code = nat_passwd_find(image->lower, r->task->command.user, image->user,
+        r->code = nat_passwd_find(&image->layers, r->task->command.user, image->user,
                                   &r->rights.user, &r->err);
         r->rights.has_user = r->code == 0;
     }

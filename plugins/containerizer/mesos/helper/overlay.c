@@ -7,7 +7,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static int overlay_fault(const struct nat_spec *spec, int err, struct nat_fault *fault)
+/* mount(2) takes one page of options. */
+#define OPTIONS_SIZE 4096
+_Static_assert(NAT_LAYERS_MAX * sizeof("/proc/self/fd/1234567890") + 256 < OPTIONS_SIZE,
+               "the layers fit into the options");
+
+static int overlay_fault(const char *upper_dir, int err, struct nat_fault *fault)
 {
     if (err == ENODEV) {
         return nat_fault_set(fault, 0,
@@ -20,53 +25,73 @@ static int overlay_fault(const struct nat_spec *spec, int err, struct nat_fault 
                ? nat_fault_set(fault, 0,
                                "the file system of '%s' cannot hold a container's layer "
                                "above an image: put --work_dir on ext4 or xfs",
-                               spec->state_dir)
-               : nat_fault_set(fault, err, "mount the image '%s'", spec->lower);
+                               upper_dir)
+               : nat_fault_set(fault, err, "mount the image");
 }
 
-/* After a crash of the host, the container is gone and its writable layer is of no use.
- * So the option "volatile" tells the kernel not to sync the layer. Kernels before 5.10
- * refuse that option, so try again without it. */
-static int mount_overlay(const struct nat_spec *spec, int lower, struct nat_fault *fault)
+/* After a crash of the host, the upper directory is of no use. So the option "volatile"
+ * tells the kernel not to sync it. Kernels before 5.10 refuse that option, so try again
+ * without it. Returns an errno value. */
+static int mount_layers(const int *fds, const struct nat_overlay *o)
 {
-    static const char *const ends[] = {",volatile", ""};
-    /* A device node in an image would bypass the container's own /dev. */
-    unsigned long flags =
-        MS_NODEV | ((spec->flags & NAT_NO_SETUID) != 0 ? (unsigned long)MS_NOSUID : 0ul);
-    int err = 0;
-    for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
-        /* A path could contain a comma or a colon, which are separators in mount options.
-         * So use paths relative to the working directory, and name the image by a
-         * descriptor. */
-        char options[128];
-        snprintf(options, sizeof(options),
-                 "lowerdir=/proc/self/fd/%d,upperdir=upper,workdir=work%s", lower,
-                 ends[i]);
-        if (mount("overlay", "root", "overlay", flags, options) == 0) {
-            return 0;
-        }
-        err = errno;
+    /* A path could contain a comma or a colon, which are separators in mount options. So
+     * use paths relative to the working directory, and name the layers by descriptors. */
+    char options[OPTIONS_SIZE];
+    size_t len = (size_t)snprintf(options, sizeof(options),
+                                  "%supperdir=upper,workdir=work,lowerdir", o->options);
+    for (size_t i = o->layer_count; i-- > 0;) {
+        len +=
+            (size_t)snprintf(options + len, sizeof(options) - len, "%c/proc/self/fd/%d",
+                             i + 1 == o->layer_count ? '=' : ':', fds[i]);
     }
-    return overlay_fault(spec, err, fault);
+    snprintf(options + len, sizeof(options) - len, ",volatile");
+    if (mount("overlay", "root", "overlay", o->flags, options) == 0) {
+        return 0;
+    }
+    options[len] = '\0';
+    return mount("overlay", "root", "overlay", o->flags, options) == 0 ? 0 : errno;
+}
+
+int nat_overlay_mount(const struct nat_overlay *o, struct nat_fault *fault)
+{
+    static const char *const names[] = {"upper", "work", "root"};
+    if (chdir(o->dir) < 0) {
+        return nat_fault_set(fault, errno, "enter '%s'", o->dir);
+    }
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (mkdir(names[i], 0755) < 0 && errno != EEXIST) {
+            return nat_fault_set(fault, errno, "make '%s/%s'", o->dir, names[i]);
+        }
+    }
+    int fds[NAT_LAYERS_MAX];
+    size_t count = 0;
+    int rc = 0;
+    while (rc == 0 && count < o->layer_count) {
+        fds[count] = open(o->layers[count], O_PATH | O_DIRECTORY | O_CLOEXEC);
+        if (fds[count] < 0) {
+            rc = nat_fault_set(fault, errno, "open the layer '%s'", o->layers[count]);
+        } else {
+            count++;
+        }
+    }
+    int err = rc == 0 ? mount_layers(fds, o) : 0;
+    while (count > 0) {
+        close(fds[--count]);
+    }
+    return err != 0 ? overlay_fault(o->dir, err, fault) : rc;
 }
 
 int nat_overlay_make(const struct nat_spec *spec, struct nat_fault *fault)
 {
-    static const char *const names[] = {"upper", "work", "root"};
-    if (chdir(spec->state_dir) < 0) {
-        return nat_fault_set(fault, errno, "enter '%s'", spec->state_dir);
-    }
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        if (mkdir(names[i], 0755) < 0 && errno != EEXIST) {
-            return nat_fault_set(fault, errno, "make '%s/%s'", spec->state_dir, names[i]);
-        }
-    }
-    int lower = open(spec->lower, O_PATH | O_DIRECTORY | O_CLOEXEC);
-    if (lower < 0) {
-        return nat_fault_set(fault, errno, "open the image '%s'", spec->lower);
-    }
-    int rc = mount_overlay(spec, lower, fault);
-    close(lower);
+    /* A device node in an image would bypass the container's own /dev. */
+    unsigned long flags =
+        MS_NODEV | ((spec->flags & NAT_NO_SETUID) != 0 ? (unsigned long)MS_NOSUID : 0ul);
+    const struct nat_overlay overlay = {.dir = spec->state_dir,
+                                        .layers = spec->layers,
+                                        .layer_count = spec->layer_count,
+                                        .flags = flags,
+                                        .options = ""};
+    int rc = nat_overlay_mount(&overlay, fault);
     int root = rc == 0 ? open("root", O_PATH | O_DIRECTORY | O_CLOEXEC) : -1;
     if (rc == 0 && root < 0) {
         return nat_fault_set(fault, errno, "open '%s/root'", spec->state_dir);

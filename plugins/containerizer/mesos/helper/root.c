@@ -292,7 +292,7 @@ static int place_sandbox(const struct nat_spec *spec, int root, struct nat_fault
 
 int nat_root_make(const struct nat_spec *spec, struct nat_fault *fault)
 {
-    if (spec->lower == NULL || spec->inside == NULL) {
+    if (spec->layer_count == 0 || spec->inside == NULL) {
         return nat_fault_set(fault, EPROTO, "description of an image");
     }
     int root = nat_overlay_make(spec, fault);

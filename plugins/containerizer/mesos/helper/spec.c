@@ -115,8 +115,6 @@ static char **text_member(struct nat_spec *s, uint8_t key)
         return &s->program;
     case NAT_KEY_BOOT:
         return &s->boot;
-    case NAT_KEY_LOWER:
-        return &s->lower;
     case NAT_KEY_INSIDE:
         return &s->inside;
     case NAT_KEY_WORKDIR:
@@ -211,6 +209,12 @@ static bool take_field(struct nat_spec *s, const struct nat_field *f)
         return true;
     case NAT_KEY_ENV:
         s->envp[s->envc++] = f->data;
+        return true;
+    case NAT_KEY_LOWER:
+        if (s->layer_count == NAT_LAYERS_MAX) {
+            return false;
+        }
+        s->layers[s->layer_count++] = f->data;
         return true;
     case NAT_KEY_DIRECTORY:
         s->directories[s->directory_count++] = f->data;

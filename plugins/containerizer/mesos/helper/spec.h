@@ -15,6 +15,7 @@
 #define NAT_LEAVES_MAX 4
 #define NAT_VIEWS_MAX 4
 #define NAT_RLIMITS_MAX 16
+#define NAT_LAYERS_MAX 127
 
 struct nat_cgroup {
     uint8_t flags; /* enum nat_cgroup_flags */
@@ -36,13 +37,15 @@ struct nat_volume {
 
 struct nat_spec {
     char *id, *state_dir, *sandbox, *label, *program, *boot;
-    char *lower, *inside, *workdir; /* only with NAT_IMAGE; workdir may be NULL */
-    char *network_dir;              /* NULL: the host's network */
-    char *resolvers;                /* NAT_KEY_RESOLVERS; may be NULL */
-    char *oom_score;                /* may be NULL */
-    uint32_t flags;                 /* enum nat_spec_flags */
-    char **argv, **envp;            /* end with NULL */
-    size_t argc, envc;              /* envp has room for one more variable */
+    char *inside, *workdir;       /* only with NAT_IMAGE; workdir may be NULL */
+    char *network_dir;            /* NULL: the host's network */
+    char *resolvers;              /* NAT_KEY_RESOLVERS; may be NULL */
+    char *oom_score;              /* may be NULL */
+    uint32_t flags;               /* enum nat_spec_flags */
+    char **argv, **envp;          /* end with NULL */
+    size_t argc, envc;            /* envp has room for one more variable */
+    char *layers[NAT_LAYERS_MAX]; /* NAT_KEY_LOWER */
+    size_t layer_count;
     char **directories;
     size_t directory_count;
     bool has_user;

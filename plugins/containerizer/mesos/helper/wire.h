@@ -79,7 +79,7 @@ enum nat_key {
     NAT_KEY_NO_NEW_PRIVS,
     NAT_KEY_FILTER, /* an array of struct sock_filter */
     /* These three are for NAT_IMAGE. */
-    NAT_KEY_LOWER,   /* the read-only directory with the image's files */
+    NAT_KEY_LOWER,   /* once for each layer of the image, the lowest first */
     NAT_KEY_INSIDE,  /* where the container sees its sandbox */
     NAT_KEY_WORKDIR, /* where the program starts; default: the sandbox */
     /* The directory of the container's network (../network/directory.h). Without it, the

@@ -154,7 +154,7 @@ static void on_named(void *arg, int status, const char *text)
 static void on_used(void *arg,
                     int status,
                     const char *text,
-                    const char *rootfs,
+                    const struct mu_strings *layers,
                     const struct nat_image_config *config)
 {
     struct nat_image_wait *w = arg;
@@ -178,7 +178,7 @@ static void on_used(void *arg,
         const struct nat_store_new named = {.digest = w->used, .names = {w->name.pinned}};
         nat_store_add(&w->s->store, &named, on_named, NULL);
     }
-    const struct nat_image image = {.rootfs = rootfs,
+    const struct nat_image image = {.layers = layers,
                                     .entrypoint = &config->entrypoint,
                                     .cmd = &config->cmd,
                                     .env = &config->env,

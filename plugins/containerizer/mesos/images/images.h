@@ -40,10 +40,11 @@ struct nat_instance;
 
 /* An image that is unpacked on this host. Valid during the callback. */
 struct nat_image {
-    /* The absolute path of the image's files: the lower directory of an overlay. Never
-     * write to it. The files come from a registry and are untrusted: they may be device
-     * nodes and setuid programs, and symbolic links may point anywhere. */
-    const char *rootfs;
+    /* The absolute paths of the image's layers, the lowest first. They are the lower
+     * directories of an overlay, and there is at least one. Never write to them. The
+     * files come from a registry and are untrusted: they may be device nodes and setuid
+     * programs, and symbolic links may point anywhere. */
+    const struct mu_strings *layers;
     const struct mu_strings *entrypoint, *cmd; /* never NULL */
     const struct mu_pairs *env;                /* never NULL */
     /* Both are NULL if the image does not set them. `user` is "name", "uid", "uid:gid" or

@@ -211,7 +211,7 @@ static void on_used(void *arg)
         return;
     }
     char *rootfs = plug_format("%s/images/%s/rootfs", s->shelf.dir, c->digest);
-    c->used_cb(c->arg, 0, "", rootfs, &c->config);
+    c->used_cb(c->arg, 0, "", &(struct mu_strings){.v = &rootfs, .count = 1}, &c->config);
     free(rootfs);
 }
 

@@ -57,7 +57,7 @@ void nat_store_unpin(struct nat_store *s, const char *digest);
 typedef void (*nat_store_used_cb)(void *arg,
                                   int status,
                                   const char *text,
-                                  const char *rootfs,
+                                  const struct mu_strings *layers,
                                   const struct nat_image_config *config);
 void nat_store_use(struct nat_store *s,
                    const struct mu_container_id *container,

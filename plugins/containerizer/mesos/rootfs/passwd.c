@@ -5,15 +5,15 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "helper/inside.h"
 #include "kit/alloc.h"
 #include "kit/files.h"
+#include "merged.h"
 
 /* Read a file of the image. Returns NULL if the file is missing, is not a regular file,
  * or is too large. */
-static char *read_user_file(int root, const char *path)
+static char *read_user_file(const struct mu_strings *layers, const char *path)
 {
-    int place = root >= 0 ? nat_inside_open(root, path) : -1;
+    int place = nat_merged_open(layers, path);
     struct stat st;
     char *text = NULL;
     if (place >= 0 && fstat(place, &st) == 0 && S_ISREG(st.st_mode) &&
@@ -31,16 +31,14 @@ static char *read_user_file(int root, const char *path)
     return text;
 }
 
-int nat_passwd_find(const char *rootfs,
+int nat_passwd_find(const struct mu_strings *layers,
                     const char *task_user,
                     const char *image_user,
                     struct plug_user *out,
                     struct mu_error *err)
 {
-    int root = open(rootfs, O_PATH | O_DIRECTORY | O_CLOEXEC);
-    const struct plug_user_files files = {read_user_file(root, "/etc/passwd"),
-                                          read_user_file(root, "/etc/group")};
-    plug_close(root);
+    const struct plug_user_files files = {read_user_file(layers, "/etc/passwd"),
+                                          read_user_file(layers, "/etc/group")};
     int rc = plug_user_find_in_image(task_user, image_user, &files, out, err);
     free(files.passwd);
     free(files.group);

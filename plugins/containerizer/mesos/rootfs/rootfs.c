@@ -70,7 +70,7 @@ int nat_rootfs_create(const struct nat_image *image,
     r->may_skip_program = may_skip_program(image, task);
     r->stop_signal =
         image->stop_signal != NULL ? plug_stop_signal_parse(image->stop_signal) : 0;
-    r->lower = plug_strdup(image->rootfs);
+    mu_strings_copy(&r->layers, image->layers);
     r->user = plug_strdup(image->user);
     bool has_workdir = image->workdir != NULL && image->workdir[0] != '\0';
     /* The image's author may have left out the first slash. */
@@ -92,7 +92,7 @@ void nat_rootfs_free(struct nat_rootfs *r)
     mu_strings_release(&r->argv);
     mu_strings_release(&r->volumes);
     free(r->workdir);
-    free(r->lower);
+    mu_strings_release(&r->layers);
     free(r->user);
     free(r->program);
     free(r);

@@ -18,9 +18,10 @@
 struct nat_rootfs {
     struct mu_pairs env; /* of the image */
     char *workdir;       /* NULL: the sandbox */
-    /* Only for the launch: the directory with the image's files, the image's user (NULL:
+    /* Only for the launch: the image's layers, the image's user (NULL:
      * none), and the command. */
-    char *lower, *user, *program;
+    struct mu_strings layers;
+    char *user, *program;
     struct mu_strings argv;
     struct mu_strings volumes; /* the paths of VOLUME */
     int stop_signal;           /* 0: the image names none, or no valid one */
